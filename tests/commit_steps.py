@@ -1,6 +1,6 @@
 """Holds, fails or kills a server at the steps of distributed commits, and skews its groups' clocks.
 
-Only a build with slow checks heeds it (src/session/shard/commit/faults.c)."""
+Only a build with slow checks heeds it (src/distributed/commit/faults.c)."""
 import contextlib
 import pathlib
 import subprocess

@@ -5,13 +5,22 @@
 
 #include "copy/copy.h"
 #include "ddl/ddl.h"
+#include "distributed/distributed.h"
+#include "incremental/incremental.h"
+#include "logical/logical.h"
 #include "plpgsql/plpgsql.h"
 
 Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 {
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
     static const Language *const languages[] = {&PLPGSQL_LANGUAGE, NULL};
-    static const SessionModules modules = {
-        .commands = commands, .copy = &COPY_OPS, .ddl = &DDL_OPS, .languages = languages};
+    static const EnginePart *const parts[] = {&LOGICAL_PART, &INCREMENTAL_PART, &DISTRIBUTED_PART};
+    static const SessionModules modules = {.commands = commands,
+                                           .copy = &COPY_OPS,
+                                           .ddl = &DDL_OPS,
+                                           .languages = languages,
+                                           .parts = parts,
+                                           .n_parts = sizeof parts / sizeof *parts,
+                                           .distribution = &DISTRIBUTION};
     return engine_open_with(o, &modules, err, out_engine);
 }

@@ -8,7 +8,7 @@
 #include "parse/parse.h"
 #include "catalog/objects/trigger.h"
 #include "copy/copy_int.h"
-#include "session/shard/remote.h"
+#include "distributed/remote.h"
 
 enum { FILE_PORTION_BYTES = 256 * 1024 };
 

@@ -8,7 +8,7 @@
 #define RDB_SESSION_DDL_INT_H
 
 #include "base/try.h"
-#include "session/frame.h"
+#include "session/statement/frame.h"
 
 /* pg_class etc. as object classes: pg_depend.classid, pg_description.classoid. */
 enum {

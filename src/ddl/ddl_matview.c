@@ -7,7 +7,7 @@
  * CONCURRENTLY: readers go on with the rows there are, so the new ones go to a table of their own first, which nobody else ever sees. Then
  * only those rows change that differ. A unique index tells which belong together.
  *
- * The rows of a view WITH (incremental) are left to session/projection.
+ * The rows of a view WITH (incremental) are left to incremental/projection.
  */
 #include <stdio.h>
 
@@ -15,7 +15,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
-#include "session/projection/projection.h"
+#include "incremental/projection/projection.h"
 
 /* ---- filling ---- */
 

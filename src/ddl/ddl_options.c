@@ -13,7 +13,7 @@
 #include "ddl/index/index.h"
 #include "ddl/history.h"
 #include "ddl/shard/place.h"
-#include "session/projection/projection.h"
+#include "incremental/projection/projection.h"
 #include "types/array/array.h"
 
 typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_TEXT } OptionType;

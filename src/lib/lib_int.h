@@ -15,7 +15,7 @@
 
 #include "rustdb.h"
 #include "base/map.h"
-#include "session/param_rows.h"
+#include "session/statement/param_rows.h"
 
 struct rdb_engine {
     Engine *engine;

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "pgwire/pgwire_int.h"
-#include "session/shard/batch.h"
+#include "distributed/batch.h"
 
 /* ---- what the session has to tell ---- */
 

@@ -12,7 +12,7 @@
 #define RDB_PLPGSQL_PROGRAM_H
 
 #include "base/try.h"
-#include "session/frame_statement.h"
+#include "session/statement/frame_statement.h"
 #include "session/routine.h"
 
 typedef struct PlExpr PlExpr;

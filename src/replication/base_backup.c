@@ -3,7 +3,7 @@
  *
  *     checkpoint --> "data" --> segments of the log --> small files, label, control file, version --> manifest
  *
- * The "data" of further groups follows home's, and their other files follow home's log (session/shard/backup).
+ * The "data" of further groups follows home's, and their other files follow home's log (distributed/backup).
  * The keyring is taken after the end of the log is fixed, so it has every key that a page or a block can need. The version file
  * is the last, so no server opens a directory that was unpacked in part. The other small files are listed here by name: a master
  * key, a log or an export that lies in the data directory must not get into a backup.
@@ -17,7 +17,7 @@
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
 #include "session/foreign_command.h"
-#include "session/shard/backup/backup.h"
+#include "distributed/backup/backup.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/side_file.h"

@@ -1,5 +1,5 @@
 /*
- * replication/logical.h: the commands of logical replication. Slots and decoding are in session/logical.
+ * replication/logical.h: the commands of logical replication. Slots and decoding are in the module `logical`.
  */
 #ifndef RDB_REPLICATION_LOGICAL_H
 #define RDB_REPLICATION_LOGICAL_H

@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "replication/logical.h"
-#include "session/logical/slots.h"
+#include "logical/slots.h"
 
 enum { DROP_RETRY_US = 20 * 1000 };
 

@@ -11,7 +11,7 @@
 #include "os/thread.h"
 #include "replication/logical.h"
 #include "session/feed/feeds.h"
-#include "session/logical/decoder.h"
+#include "logical/decoder.h"
 #include "types/datetime/datetime.h"
 
 enum {

@@ -5,7 +5,7 @@
 
 #include "session/core.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/define/definition.h"
+#include "session/cluster/distribution.h"
 #include "session/trigger/event_trigger.h"
 
 /* ---- names ---- */
@@ -147,8 +147,16 @@ Status command_define_with(Session *s, Status (*run)(Session *s, void *arg), voi
     return end_definition(s, frame, unsettled, run(s, arg));
 }
 
-static Status define_here(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
+typedef struct Defining {
+    Portal *portal;
+    AstNode *tree;
+    const PlanShower *shower;
+} Defining;
+
+static Status define_here(Session *s, void *arg)
 {
+    const Defining *d = arg;
+    AstNode *tree = d->tree;
     const CommandDef *c = command_of(s, tree);
     Frame *frame;
     const bool runs_query = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
@@ -158,15 +166,13 @@ static Status define_here(Session *s, Portal *p, AstNode *tree, const PlanShower
         frame->tables = frame->parent->tables;
     }
     const size_t unsettled = capture_before_definition(s);
-    const Status st = shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree);
+    const Status st = d->shower != NULL ? create_as_run(s, d->portal, tree, d->shower) : c->run(s, d->portal, tree);
     return end_definition(s, frame, unsettled, st);
 }
 
 static Status define(Session *s, Portal *p, AstNode *tree, const char *name, const PlanShower *shower)
 {
-    Definition definition;
-    const Status st = definition_begin(s, name, tree, p->statement->text, &definition);
-    return definition_end(&definition, st == ST_OK ? define_here(s, p, tree, shower) : st);
+    return distribution(s)->define(s, name, tree, p->statement->text, define_here, &(Defining){p, tree, shower});
 }
 
 Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)

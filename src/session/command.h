@@ -68,7 +68,7 @@ typedef struct DdlOps {
     Status (*drop_quietly)(Session *s, CatAddress object);
     /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
     Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
-    /* These two run as definitions (shard/define/definition.h). */
+    /* These two run as definitions (distributed/define/definition.h). */
     Status (*convert_table)(Session *s, const TableConversion *conversion);
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
 } DdlOps;
@@ -78,6 +78,9 @@ typedef struct SessionModules {
     const CopyOps *copy;
     const DdlOps *ddl;
     const struct Language *const *languages; /* of routines (routine.h); ends with NULL, and may be NULL */
+    const struct EnginePart *const *parts;   /* engine/part.h */
+    size_t n_parts;
+    const struct Distribution *distribution; /* cluster/distribution.h */
 } SessionModules;
 
 /* engine_open, with the modules named by the caller. They must outlive the engine. */

@@ -232,6 +232,7 @@ void commands_init(Engine *e, const SessionModules *modules)
     for (const CommandTable *const *table = modules->commands; *table != NULL; table++) {
         add_table(e, *table);
     }
+    e->modules = modules;
     e->copy = modules->copy;
     e->ddl = modules->ddl;
     e->languages = modules->languages;

@@ -26,7 +26,7 @@
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
 #include "session/feed/capture.h"
-#include "session/frame_statement.h"
+#include "session/statement/frame_statement.h"
 #include "session/past/as_of.h"
 #include "session/resources/role_limits.h"
 #include "session/trigger/triggers.h"

@@ -7,9 +7,8 @@
 
 #include "base/rng.h"
 #include "session/core.h"
-#include "session/shard/link/hooks.h"
+#include "session/cluster/distribution.h"
 #include "session/resources/sizing.h"
-#include "session/shard/commit/commit.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
 
@@ -292,7 +291,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
         path[--first] = v->temp;
     }
     if (s->own->participant != NULL) {
-        participant_place_temporaries(s, v->temp_named ? temp_at - first : 0);
+        distribution(s)->place_temporaries(s, v->temp_named ? temp_at - first : 0);
     }
     *out_n = n - first;
     memmove(path, path + first, *out_n * sizeof *path);
@@ -346,7 +345,7 @@ Status facts_from_catalog(Session *s)
     SessionPrivate *own = s->own;
     /* Acquire: what was committed before the number rose is found by the look-ups below. */
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
-    TRY(session_group(s) != GROUP_HOME && !own->options.internal ? shard_admit_client(s) : ST_OK);
+    TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
     TRY(find_role(s));
     const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
     TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */

@@ -7,7 +7,7 @@
  */
 #include "session/engine/locks.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/define/definition.h"
+#include "session/cluster/distribution.h"
 
 typedef struct Locking {
     Session *s;
@@ -110,7 +110,7 @@ static Status lock_by_oid(Locking *l, const CatRelation *unlocked)
     if (st != ST_OK) {
         return name_refusal(l, st, (Str){0}, unlocked->name);
     }
-    st = definition_lock_table(s, rel, l->mode, l->wait);
+    st = distribution(s)->lock_table(s, rel, l->mode, l->wait);
     st = st == ST_OK ? follow_view(l, rel) : name_refusal(l, st, (Str){0}, rel->name);
     st = st == ST_OK ? lock_children(l, rel) : st;
     catalog_release(rel);
@@ -163,7 +163,7 @@ static Status lock_by_name(Locking *l, const AstRangeVar *rv)
         return name_refusal(l, st, rv->schema, rv->name.p);
     }
     st = check(l, rel); /* the name may be another relation's by now */
-    st = st == ST_OK ? name_refusal(l, definition_lock_table(s, rel, l->mode, l->wait), rv->schema, rv->name.p) : st;
+    st = st == ST_OK ? name_refusal(l, distribution(s)->lock_table(s, rel, l->mode, l->wait), rv->schema, rv->name.p) : st;
     st = st == ST_OK ? follow_view(l, rel) : st;
     st = st == ST_OK && rv->inherit ? lock_children(l, rel) : st;
     catalog_release(rel);

@@ -1,7 +1,7 @@
 /*
  * session/notice.c: notices wait here until the protocol fetches them.
  */
-#include "session/shard/link/hooks.h"
+#include "session/cluster/distribution.h"
 #include "catalog/shard/oid_tape.h"
 
 /* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */

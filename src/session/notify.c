@@ -9,7 +9,7 @@
 #include "catalog/shard/whole.h"
 #include "session/notify_queue.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/link/hooks.h"
+#include "session/cluster/distribution.h"
 
 enum { WARNING_EVERY_US = 5 * 1000 * 1000 };
 

@@ -4,7 +4,7 @@
 #include "session/reuse.h"
 
 #include "session/core.h"
-#include "session/logical/slots.h"
+#include "session/engine/part.h"
 #include "txn/next.h"
 
 uint64_t engine_definitions(Engine *e)
@@ -28,7 +28,7 @@ static bool holds_nothing(const Session *s)
 {
     const SessionPrivate *own = s->own;
     return !own->temp.used && own->notify == NULL && own->all_portals == NULL && own->statements.map.count == 0 &&
-           !txn_home_has_locks(own->last_txn) && !slots_are_held(s);
+           !txn_home_has_locks(own->last_txn) && !parts_hold_session(s);
 }
 
 bool session_reset(Session *s, const SessionMark *mark)

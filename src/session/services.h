@@ -9,6 +9,7 @@
 #include "bind/bind.h"
 #include "exec/write/write.h"
 #include "parse/ast.h"
+#include "catalog/shard/groups.h"
 #include "session/engine/engine.h"
 #include "session/session.h"
 #include "settings/settings.h"
@@ -150,5 +151,16 @@ const char *references_cast(const CatRelation *child, const CatRelation *parent,
 /* Appends the COLLATE clause that does the same for the collation, if one is needed. */
 void references_put_collate(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i,
                             StrBuf *sb);
+
+/* In the middle of any definition: the session's plans are checked against their relations before they run again. */
+void session_check_plans_again(Session *s);
+
+/* ---- groups of a cluster ---- */
+
+/* The group of the session's engine; GROUP_HOME on a single server. */
+GroupId session_group(const Session *s);
+bool session_is_participant(const Session *s);
+/* For a plan that a command starts itself, under the snapshot of its statement: sets env->remote until its portal ends. */
+STATUS session_plan_begins(Session *s, const Plan *p, ExecEnv *env);
 
 #endif

@@ -4,11 +4,9 @@
 #include <stdio.h>
 
 #include "session/core.h"
-#include "session/logical/slots.h"
+#include "session/engine/part.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/backup/backup.h"
-#include "session/shard/link/hooks.h"
-#include "session/shard/move/rows.h"
+#include "session/cluster/distribution.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -419,12 +417,7 @@ void session_close(Session *s)
     block_abort(s, NULL);
     own->guard.failed = false; /* its temporary tables are dropped all the same */
     temp_end(s);
-    if (own->coordinator != NULL) {
-        remote_done(s);
-    }
-    move_session_ends(s);
-    backup_session_ends(s);
-    slots_session_ends(s);
+    parts_session_ends(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);
     stats_session_rest(s);
@@ -525,7 +518,7 @@ void session_rest(Session *s)
     SessionPrivate *own = s->own;
     source_cache_clear(s);
     if (own->coordinator != NULL) {
-        remote_rest(s);
+        distribution(s)->rest(s);
     }
     plans_forget_rested(s);
     stats_session_rest(s);

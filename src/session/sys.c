@@ -4,10 +4,9 @@
 #include <stdio.h>
 
 #include "base/scrub.h"
-#include "session/cluster/cluster_sql.h"
+#include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/notify_queue.h"
-#include "session/shard/sizes.h"
 #include "settings/value.h"
 
 static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
@@ -287,7 +286,7 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
     }
     VEC_DONE(&all.sessions);
     u64map_done(&all.by_pid);
-    return st == ST_OK ? cluster_each_sender(s->engine, fn, fn_arg) : st;
+    return st == ST_OK ? distribution(s)->each_sender(s->engine, fn, fn_arg) : st;
 }
 
 static void sys_counts(void *arg, Oid database, uint64_t *out_sessions, uint64_t out_counts[COUNT_KINDS])
@@ -396,7 +395,7 @@ void sys_init(Session *s)
                           .origin = &s->own->options.origin,
                           .bans = engine_bans(s->engine),
                           .backups = s->engine->backups,
-                          .groups = s->engine->links != NULL ? &shard_sys_groups : NULL,
+                          .groups = s->engine->links != NULL ? distribution(s)->sys_groups : NULL,
                           .arg = s,
                           .revoked = sys_revoked,
                           .warn = sys_warn,

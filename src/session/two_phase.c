@@ -11,10 +11,9 @@
 
 #include "catalog/prepared.h"
 #include "feed/store.h"
-#include "session/projection/projection.h"
+#include "session/engine/part.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/commit/commit.h"
-#include "session/shard/link/hooks.h"
+#include "session/cluster/distribution.h"
 #include "txn/snapshot.h"
 
 static void gate_answer(Session *s)
@@ -52,7 +51,7 @@ static Status may_prepare(Session *s)
     if (txn_has_exports(s->txn)) {
         return refuse(s, "exported snapshots");
     }
-    return s->own->coordinator != NULL ? remote_refuse_prepare(s) : ST_OK;
+    return s->own->coordinator != NULL ? distribution(s)->refuse_prepare(s) : ST_OK;
 }
 
 static void put_sections(Session *s, StrBuf *state)
@@ -155,7 +154,7 @@ Status two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t)
     definer_leave(e, defines);
     announce(&e->credentials.revocations, (did & DID_REVOKE) != 0);
     if (defines) {
-        projections_look_again(e);
+        parts_definitions_changed(e);
     }
     if (has_events) {
         feed_committed(e->feed);
@@ -184,7 +183,7 @@ Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running
     TRY(block_statement(s, running));
     TRY(session_prevent_block(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
     bool is_distributed = false;
-    TRY(s->engine->links != NULL ? shard_end_by_hand(s, gid, commits, &is_distributed) : ST_OK);
+    TRY(s->engine->links != NULL ? distribution(s)->end_by_hand(s, gid, commits, &is_distributed) : ST_OK);
     TRY(block_commit(s, running));
     if (is_distributed) {
         return ST_OK;

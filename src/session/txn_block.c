@@ -5,9 +5,9 @@
 
 #include "catalog/objects/large_object.h"
 #include "session/core.h"
-#include "session/projection/projection.h"
+#include "session/engine/part.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/link/hooks.h"
+#include "session/cluster/distribution.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
 #include "txn/freeze/freeze.h"
@@ -91,12 +91,12 @@ Status block_statement(Session *s, const Portal *running)
     }
     settle_validation(s);
     if (UNLIKELY(s->own->coordinator != NULL)) {
-        remote_before_statement(s);
+        distribution(s)->before_statement(s);
     }
     txn_statement(s->txn);
     const bool is_first = s->own->block.statements++ == 0;
     return UNLIKELY(s->engine->links != NULL) && is_first && txn_isolation(s->txn) != TXN_READ_COMMITTED
-               ? remote_first_snapshot(s)
+               ? distribution(s)->first_snapshot(s)
                : ST_OK;
 }
 
@@ -140,7 +140,7 @@ static void ended(Session *s, bool committed)
 {
     Block *b = &s->own->block;
     if (UNLIKELY(s->own->coordinator != NULL)) {
-        remote_transaction_ended(s, committed);
+        distribution(s)->transaction_ended(s, committed);
     }
     forget_savepoints(s, 0);
     references_end(s);
@@ -164,7 +164,7 @@ static void roll_back(Session *s)
 {
     Block *b = &s->own->block;
     if (UNLIKELY(s->own->participant != NULL)) {
-        participant_close_runs(s);
+        distribution(s)->close_runs(s);
     }
     if (s->txn != NULL) {
         /* Nothing is to interrupt it, and it has no errors of its own but those of an engine that stopped, which the next call meets. */
@@ -216,17 +216,17 @@ Status block_commit(Session *s, const Portal *keep)
     Status held = references_settle(s);
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
-    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? remote_note_temporaries(s) : held;
+    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? distribution(s)->note_temporaries(s) : held;
     if (held == ST_OK) {
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);
     }
     bool is_shared = false;
     if (UNLIKELY(own->participant != NULL)) {
-        participant_close_runs(s);
+        distribution(s)->close_runs(s);
     }
-    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? remote_before_commit(s, &is_shared) : held;
-    own->capture.wrote_uncaptured |= is_shared && remote_has_written(s); /* its events here are only a part */
+    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? distribution(s)->before_commit(s, &is_shared) : held;
+    own->capture.wrote_uncaptured |= is_shared && session_wrote_remotely(s); /* its events here are only a part */
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
@@ -249,7 +249,7 @@ Status block_commit(Session *s, const Portal *keep)
     if (s->txn != NULL) {
         Lsn gate;
         txn_set_async_commit(s->txn, !synchronous);
-        st = UNLIKELY(is_shared) ? shard_commit(s, &gate) : catalog_commit(&s->cx, &s->view, &gate);
+        st = UNLIKELY(is_shared) ? distribution(s)->commit(s, &gate) : catalog_commit(&s->cx, &s->view, &gate);
         if (st != ST_OK && s->txn != NULL) { /* otherwise other sessions see the commit, and must be told of it */
             definer_leave(s->engine, defines);
             block_abort(s, keep);
@@ -273,7 +273,7 @@ Status block_commit(Session *s, const Portal *keep)
     if (defines) {
         atomic_fetch_add_explicit(&s->engine->definitions, 1, memory_order_release);
         definer_leave(s->engine, defines);
-        projections_look_again(s->engine);
+        parts_definitions_changed(s->engine);
     }
     if (b->revoked) {
         atomic_fetch_add(&s->engine->credentials.revocations, 1);
@@ -289,6 +289,22 @@ Status block_commit(Session *s, const Portal *keep)
 
 /* ---- after errors ---- */
 
+/* Undoes the changes since the savepoint, in all groups. The session forgets them even if the rollback fails. */
+static Status undo_since(Session *s, const Savepoint *point)
+{
+    audit_rolled_back(s, point->audit_seq, "ROLLBACK TO SAVEPOINT");
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        distribution(s)->roll_back_to(s, point->number);
+    }
+    const Status st = txn_rollback_to(&s->cx, s->txn, &point->txn);
+    catalog_rolled_back(&s->view);
+    table_changes_back(s);
+    capture_back_to(s, &point->capture);
+    large_objects_back_to(&s->view, point->number);
+    references_back_to(s, point->deferred);
+    return st;
+}
+
 void block_failed(Session *s)
 {
     Block *b = &s->own->block;
@@ -301,25 +317,17 @@ void block_failed(Session *s)
     size_t n = b->savepoints.n;
     b->state = BLOCK_FAILED;
     if (n > 0 && s->txn != NULL) {
+        const Savepoint *last = &b->savepoints.v[n - 1];
         Error kept;
         err_copy(&kept, &s->error);
-        portals_drop(s, b->savepoints.v[n - 1].number, NULL);
+        portals_drop(s, last->number, NULL);
         uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         err_clear(&s->error);
-        audit_rolled_back(s, b->savepoints.v[n - 1].audit_seq, "ROLLBACK TO SAVEPOINT");
-        if (UNLIKELY(s->own->coordinator != NULL)) {
-            remote_roll_back_to(s, b->savepoints.v[n - 1].number);
-        }
-        Status st = txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[n - 1].txn);
+        const Status st = undo_since(s, last);
         atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
         err_copy(&s->error, &kept);
-        catalog_rolled_back(&s->view);
-        table_changes_back(s);
-        capture_back_to(s, &b->savepoints.v[n - 1].capture);
-        large_objects_back_to(&s->view, b->savepoints.v[n - 1].number);
-        references_back_to(s, b->savepoints.v[n - 1].deferred);
-        settings_back_to(s, b->savepoints.v[n - 1].number);
-        b->read_only = b->savepoints.v[n - 1].read_only;
+        settings_back_to(s, last->number);
+        b->read_only = last->read_only;
         b->serial++;
         if (st == ST_OK) {
             return;
@@ -475,7 +483,7 @@ Status block_import_snapshot(Session *s, Str name)
     settle_validation(s);
     TRY(txn_import_snapshot(&s->cx, s->txn, s->view.database, name));
     b->statements++;
-    return UNLIKELY(s->engine->links != NULL) ? remote_import_snapshot(s) : ST_OK;
+    return UNLIKELY(s->engine->links != NULL) ? distribution(s)->import_snapshot(s) : ST_OK;
 }
 
 bool block_is_read_only(const Session *s)
@@ -570,16 +578,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     size_t at = 0;
     TRY(find_savepoint(s, name, &at));
     portals_drop(s, b->savepoints.v[at].number, p);
-    audit_rolled_back(s, b->savepoints.v[at].audit_seq, "ROLLBACK TO SAVEPOINT");
-    if (UNLIKELY(s->own->coordinator != NULL)) {
-        remote_roll_back_to(s, b->savepoints.v[at].number);
-    }
-    TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
-    catalog_rolled_back(&s->view);
-    table_changes_back(s);
-    capture_back_to(s, &b->savepoints.v[at].capture);
-    large_objects_back_to(&s->view, b->savepoints.v[at].number);
-    references_back_to(s, b->savepoints.v[at].deferred);
+    TRY(undo_since(s, &b->savepoints.v[at]));
     notify_back_to(s, b->savepoints.v[at].notify);
     s->own->path_serial += b->types_changed;
     if (b->defined) {

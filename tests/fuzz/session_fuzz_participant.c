@@ -12,7 +12,7 @@
 
 #include "bind/ship/ship.h"
 #include "boot/boot.h"
-#include "session/shard/link/imitation.h"
+#include "distributed/link/imitation.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /*
  * catalog/objects/projection.h: what is stored of an incremental materialized view beside its rows, in rdb_projection and
- * rdb_projection_state. No SQL reaches either table. session/projection/README.md tells what the values mean.
+ * rdb_projection_state. No SQL reaches either table. incremental/projection/README.md tells what the values mean.
  */
 #ifndef RDB_CATALOG_PROJECTION_H
 #define RDB_CATALOG_PROJECTION_H

@@ -12,7 +12,7 @@
 #include "cli/restore/groups.h"
 #include "os/signal.h"
 #include "os/tree.h"
-#include "session/shard/backup/backup.h"
+#include "distributed/backup/backup.h"
 #include "storage/archive/restore.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"

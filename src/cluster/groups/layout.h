@@ -6,8 +6,8 @@
 #define RDB_CLUSTER_GROUPS_LAYOUT_H
 
 #include "cluster/groups/news.h"
-#include "session/cluster/roster.h"
-#include "session/shard/links.h"
+#include "distributed/roster/roster.h"
+#include "session/cluster/links.h"
 
 typedef enum NodeStance { STANCE_STAYS, STANCE_DRAINS, STANCE_LEAVES } NodeStance;
 

@@ -1,7 +1,7 @@
 /*
  * cluster/manager/manager.h: the cluster manager of a node: membership, jobs, and what SQL and the metrics show of the cluster.
  *
- * Key idea: what the operator wants stands in replicated tables, the roster (session/cluster/roster.h). At the leader, one thread
+ * Key idea: what the operator wants stands in replicated tables, the roster (distributed/roster/roster.h). At the leader, one thread
  * compares the roster with Raft's members and takes the next step. It keeps nothing else, so the next leader resumes every job.
  *
  * A manager belongs to one engine, and the node makes a new one for the next:

@@ -10,7 +10,7 @@
 #include "cluster/manager/plan.h"
 #include "os/thread.h"
 #include "raft/group.h"
-#include "session/cluster/manager_ops.h"
+#include "distributed/roster/manager_ops.h"
 
 enum {
     MANAGER_TICK_US = 100 * 1000,

@@ -7,7 +7,7 @@
 #define RDB_CLUSTER_MANAGER_PLAN_H
 
 #include "cluster/groups/layout.h"
-#include "session/cluster/roster.h"
+#include "distributed/roster/roster.h"
 
 typedef struct Situation {
     Roster *roster;

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
 #include "session/replica/replica.h"
-#include "session/shard/move/partitioner.h"
+#include "distributed/move/partitioner.h"
 
 enum { POLL_US = 1000, LOCK_POLL_US = 10 * 1000, ADMISSION_US_MAX = 10 * 1000 * 1000 };
 

@@ -7,7 +7,7 @@
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "parse/deparse.h"
-#include "session/frame_statement.h"
+#include "session/statement/frame_statement.h"
 
 /* ---- statements that change rows ---- */
 

@@ -12,7 +12,7 @@
 #include "ddl/history.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
-#include "session/shard/move/rows.h"
+#include "distributed/move/rows.h"
 
 typedef struct Converted {
     const CatRelation *table; /* as it was before */

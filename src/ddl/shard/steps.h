@@ -1,5 +1,5 @@
 /*
- * ddl/shard/steps.h: what the statements need to run in all members (session/shard/define/definition.h).
+ * ddl/shard/steps.h: what the statements need to run in all members (distributed/define/definition.h).
  *
  * A step is a part of a statement that a member runs by OIDs, after home has checked the privileges and done the same. A new
  * step is a function beside the code that it repeats, and a row in steps.c.
@@ -10,7 +10,7 @@
 #include "catalog/shard/placement.h"
 #include "ddl/ddl_int.h"
 #include "session/command.h"
-#include "session/shard/define/definition.h"
+#include "distributed/define/definition.h"
 
 /* The numbers are sent. The first argument of each is a table; the comments name the others. */
 typedef enum DdlStepKind {

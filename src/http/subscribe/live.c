@@ -1,7 +1,7 @@
 /*
- * http/subscribe/live.c: the source of /live: the snapshots and deltas of session/live.h.
+ * http/subscribe/live.c: the source of /live: the snapshots and deltas of incremental/live/live.h.
  */
-#include "session/live.h"
+#include "incremental/live/live.h"
 
 #include "base/try.h"
 #include "http/subscribe/source.h"

@@ -9,7 +9,7 @@
  * D2  A constraint that has been set IMMEDIATE has no pending events.
  */
 #include "session/core.h"
-#include "session/shard/write/write.h"
+#include "session/cluster/distribution.h"
 
 enum { ALL_CONSTRAINTS = 0, KEPT_STATES = 16 };
 #define NO_STATE UINT64_MAX
@@ -289,7 +289,7 @@ Status references_set_mode(Session *s, const AstConstraintsSetStmt *stmt)
     for (uint32_t i = 0; i < stmt->constraints.count; i++) {
         TRY(find_constraints(s, AST_CAST(stmt->constraints.items[i], RangeVar, RANGE_VAR), stmt->deferred));
     }
-    TRY(s->own->shard_writes != NULL ? shard_writes_modes_set(s, !stmt->deferred) : ST_OK);
+    TRY(s->own->shard_writes != NULL ? distribution(s)->writes_modes_set(s, !stmt->deferred) : ST_OK);
     return stmt->deferred ? ST_OK : check_immediate(s);
 }
 

@@ -18,7 +18,7 @@
 #include "catalog/objects/trigger.h"
 #include "os/thread.h"
 #include "session/core.h"
-#include "session/shard/write/write.h"
+#include "session/cluster/distribution.h"
 #include "txn/serial/serial.h"
 #include "types/text/collator.h"
 
@@ -84,7 +84,7 @@ void references_done(Session *s)
     deferred_done(s);
     triggers_done(s);
     if (s->own->shard_writes != NULL) {
-        shard_writes_done(s);
+        distribution(s)->writes_done(s);
     }
 }
 
@@ -114,7 +114,7 @@ void references_back_to(Session *s, DeferredMark mark)
     forget_events(s, s->own->frame->events_from);
     deferred_back_to(s, mark);
     if (s->own->shard_writes != NULL) {
-        shard_writes_back(s, false);
+        distribution(s)->writes_back(s, false);
     }
 }
 
@@ -124,7 +124,7 @@ void references_end(Session *s)
     triggers_forget(s, 0);
     deferred_back_to(s, (DeferredMark){0});
     if (UNLIKELY(s->own->shard_writes != NULL)) {
-        shard_writes_back(s, true);
+        distribution(s)->writes_back(s, true);
     }
 }
 
@@ -877,13 +877,13 @@ static Status settle_all(Session *s)
         TRY(st);
     }
     forget_events(s, events_from(s));
-    return UNLIKELY(s->own->shard_writes != NULL) ? shard_writes_settle(s) : ST_OK;
+    return UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s) : ST_OK;
 }
 
 Status references_settle(Session *s)
 {
     References *r = &s->own->references;
-    TRY(UNLIKELY(s->own->shard_writes != NULL) ? shard_writes_settle(s) : ST_OK);
+    TRY(UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s) : ST_OK);
     const bool idle = check_queue_end(&r->events) <= s->own->frame->events_from && s->own->triggers.targets.n == 0;
     return idle ? ST_OK : settle_all(s);
 }

@@ -10,7 +10,7 @@
 #include "os/process.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
-#include "session/shard/backup/backup.h"
+#include "session/cluster/distribution.h"
 #include "settings/value.h"
 #include "storage/archive/archiver.h"
 #include "storage/archive/backup_label.h"
@@ -157,7 +157,7 @@ void archiving_stop(Engine *e, bool is_clean_stop)
 void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     ArchiverStats n;
-    const int64_t others_us = group_archives_lag_us(cx, e);
+    const int64_t others_us = e->modules->distribution->archives_lag_us(cx, e);
     archiver_stats(e->archiver, &n);
     const int64_t own_us = n.complete_us != 0 ? os_wall_us() - n.complete_us : 0;
     metrics_write_counter(out, "rustdb_archive_files_total", "Files written to the archive.", (double)n.archived);

@@ -2,8 +2,7 @@
  * session/engine/check.c: the verifier over an open engine.
  */
 #include "session/engine/engine_int.h"
-#include "session/projection/projection.h"
-#include "session/shard/move/partitioner.h"
+#include "session/engine/part.h"
 #include "txn/freeze/freeze.h"
 
 enum { ARENA_BYTES = 64 * 1024 };
@@ -12,8 +11,7 @@ Status engine_check(Engine *e, CatalogCheck *check, Error *err)
 {
     Ctx cx;
     Arena arena;
-    projections_stop(e); /* Their workers write by themselves. */
-    partitioner_stop(e);
+    parts_stop(e); /* Their threads write by themselves. */
     txn_stop_freezing(e->txns);
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);

@@ -9,7 +9,7 @@
 
 #include "backup/record.h"
 #include "base/text_file.h"
-#include "session/cluster/cluster_sql.h"
+#include "session/engine/part.h"
 #include "session/core.h"
 
 #include "audit/audit.h"
@@ -22,15 +22,9 @@
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
-#include "session/logical/slots.h"
 #include "session/past/undo.h"
-#include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/commit/commit.h"
-#include "session/shard/link/hooks.h"
-#include "session/shard/sequences.h"
-#include "session/shard/move/partitioner.h"
-#include "session/shard/define/definition.h"
+#include "session/cluster/distribution.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -319,7 +313,7 @@ static Status write_secret(Engine *e, Error *err)
 static Status finish_initialising(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     TRY(o->password != NULL ? set_admin_password(cx, e, o->password) : ST_OK);
-    TRY(local_groups_found(cx, e));
+    TRY(parts_step(cx, e, STEP_INITIALISE));
     return write_secret(e, cx->err);
 }
 
@@ -516,133 +510,101 @@ static Status open_directory(Ctx *cx, Engine *e, const EngineOptions *o)
     return engine_read_master_keys(e, cx->err);
 }
 
-static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const SessionModules *modules)
+static Status register_functions(Ctx *cx, Engine *e)
+{
+    TRY(registry_init(&e->registry, &e->budget, cx->err));
+    TRY(sysinfo_register(&e->registry, cx->err));
+    feed_functions_register(&e->registry);
+    undo_register(&e->registry);
+    encryption_view_register(&e->registry);
+    TRY(routines_register(&e->registry, cx->err));
+    TRY(replica_functions_register(&e->registry, cx->err));
+    return parts_step(cx, e, STEP_REGISTER);
+}
+
+/* *out_is_complete: the directory has been initialised to the end. */
+static Status open_secret(Ctx *cx, Engine *e, bool *out_is_complete)
+{
+    TRY(read_secret(e, cx->err, out_is_complete));
+    if (!*out_is_complete && engine_follows(e)) { /* a replica is never initialised here */
+        TRY(write_secret(e, cx->err));
+        *out_is_complete = true;
+    }
+    share_secret(e);
+    return ST_OK;
+}
+
+static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    TRY(catalog_new(&e->budget, e->vfs, cx->err, &e->catalog));
+    e->index_facts = session_facts_default;
+    e->index_facts.tz_cache = e->zones;
+    e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
+    catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
+    if (o->links != NULL && o->links->here != GROUP_HOME) {
+        catalog_leave_home(e->catalog);
+    }
+    catalog_set_log(e->catalog, e->log);
+    return ST_OK;
+}
+
+static Status recover(Ctx *cx, Engine *e, const EngineOptions *o, bool is_complete)
+{
+    bool has_catalog = false;
+    TRY(is_complete && o->salvage == NULL ? catalog_check_format(cx, e->catalog) : ST_OK);
+    /* With a catalog, a missing control file is damage: a new store would wipe the data. */
+    TRY(catalog_exists(e->catalog, cx->err, &has_catalog));
+    TRY(directory_raise_version(e, cx->err));
+    return open_store(cx, e, !is_complete && !has_catalog, o);
+}
+
+static Status open_data(Ctx *cx, Engine *e, const EngineOptions *o, bool is_complete)
 {
     const bool follows = engine_follows(e); /* then engine_promote does all that writes */
-    bool complete = false, has_catalog = false;
-    Status st = refuse_unfinished_repair(e, cx->err);
-    if (st == ST_OK) {
-        st = open_directory(cx, e, o);
-    }
-    if (st == ST_OK) {
-        st = links_prepare(e, o, modules, cx->err);
-        st = st == ST_OK ? sequence_ranges_open(e, cx->err) : st;
-        st = st == ST_OK ? partitioner_new(e, cx->err) : st;
-    }
-    if (st == ST_OK) {
-        st = registry_init(&e->registry, &e->budget, cx->err);
-    }
-    if (st == ST_OK) {
-        st = sysinfo_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        feed_functions_register(&e->registry);
-        undo_register(&e->registry);
-        commit_view_register(&e->registry);
-        encryption_view_register(&e->registry);
-        st = logical_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = routines_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = projections_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = cluster_sql_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = replica_functions_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = definition_functions_register(&e->registry, cx->err);
-    }
-    if (st == ST_OK) {
-        st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
-    }
-    if (st == ST_OK) {
-        st = read_secret(e, cx->err, &complete);
-    }
-    if (st == ST_OK && !complete && follows) { /* a replica is never initialised here */
-        st = write_secret(e, cx->err);
-        complete = true;
-    }
-    if (st == ST_OK) {
-        share_secret(e);
-        st = catalog_new(&e->budget, e->vfs, cx->err, &e->catalog);
-    }
-    if (st == ST_OK) {
-        e->index_facts = session_facts_default;
-        e->index_facts.tz_cache = e->zones;
-        e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
-        catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
-        if (o->links != NULL && o->links->here != GROUP_HOME) {
-            catalog_leave_home(e->catalog);
-        }
-        catalog_set_log(e->catalog, e->log);
-        st = complete && o->salvage == NULL ? catalog_check_format(cx, e->catalog) : ST_OK;
-    }
-    if (st == ST_OK) { /* with a catalog, a missing control file is damage: a new store would wipe the data */
-        st = catalog_exists(e->catalog, cx->err, &has_catalog);
-    }
-    if (st == ST_OK) {
-        st = directory_raise_version(e, cx->err);
-    }
-    if (st == ST_OK) {
-        st = open_store(cx, e, !complete && !has_catalog, o);
-    }
-    if (st == ST_OK && o->salvage != NULL) {
-        return catalog_salvage(cx, e->catalog, e->txns, engine_feed_mend, e);
-    }
-    if (st == ST_OK && !complete) {
-        st = initialise(cx, e, o);
-    }
-    if (st == ST_OK) {
-        st = follows ? catalog_open_following(cx, e->catalog, e->txns) : catalog_open(cx, e->catalog, e->txns);
-    }
-    if (st == ST_OK && !follows) {
-        st = txn_sweep(cx, e->txns);
-    }
-    if (st == ST_OK) {
-        st = engine_feed_open(cx, e);
-        st = st == ST_OK ? slots_open(cx, e, &e->slots) : st;
-    }
-    if (st == ST_OK && !complete) {
-        st = finish_initialising(cx, e, o);
-        e->is_new = true;
-    }
-    if (st == ST_OK && !follows) {
-        st = archiving_start(cx, e, o);
-    }
-    if (st == ST_OK) {
-        st = engine_audit_open(e, cx->err);
-    }
-    if (st == ST_OK) {
-        engine_encryption_start(e);
-        st = stats_open(e, cx->err);
-    }
-    if (st == ST_OK) {
-        st = backup_record_open(cx, e->vfs, e->log, &e->backups);
-    }
-    if (st == ST_OK) {
-        st = governor_start(e->governor, o->serves, cx->err);
-    }
-    if (st == ST_OK && e->has_threads) {
-        st = timers_start(e, cx->err);
-    }
-    if (st == ST_OK && complete && !follows) {
-        st = engine_sweep_temporary(cx, e);
-    }
-    if (st == ST_OK && e->has_threads) {
-        st = projections_start(cx, e);
-    }
-    if (st == ST_OK && follows) {
+    TRY(is_complete ? ST_OK : initialise(cx, e, o));
+    TRY(follows ? catalog_open_following(cx, e->catalog, e->txns) : catalog_open(cx, e->catalog, e->txns));
+    TRY(follows ? ST_OK : txn_sweep(cx, e->txns));
+    TRY(engine_feed_open(cx, e));
+    TRY(parts_step(cx, e, STEP_OPEN));
+    e->is_new = !is_complete;
+    return is_complete ? ST_OK : finish_initialising(cx, e, o);
+}
+
+static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    const bool follows = engine_follows(e);
+    TRY(follows ? ST_OK : archiving_start(cx, e, o));
+    TRY(engine_audit_open(e, cx->err));
+    engine_encryption_start(e);
+    TRY(stats_open(e, cx->err));
+    TRY(backup_record_open(cx, e->vfs, e->log, &e->backups));
+    TRY(governor_start(e->governor, o->serves, cx->err));
+    TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
+    TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
+    TRY(parts_step(cx, e, STEP_START));
+    if (follows) {
         return replica_start(cx, e);
     }
-    st = st == ST_OK ? decisions_start(e, cx->err) : st;
-    st = st == ST_OK ? local_groups_open(cx, e) : st;
-    st = st == ST_OK ? partitioner_start(e, cx->err) : st;
-    return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
+    TRY(parts_step(cx, e, STEP_SERVE));
+    return e->has_threads ? auto_analyze_start(e, cx->err) : ST_OK;
+}
+
+static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    bool is_complete = false;
+    TRY(refuse_unfinished_repair(e, cx->err));
+    TRY(open_directory(cx, e, o));
+    TRY(parts_prepare(e, o, cx->err));
+    TRY(register_functions(cx, e));
+    TRY(tz_cache_new(&e->budget, NULL, cx->err, &e->zones));
+    TRY(open_secret(cx, e, &is_complete));
+    TRY(new_catalog(cx, e, o));
+    TRY(recover(cx, e, o, is_complete));
+    if (o->salvage != NULL) {
+        return catalog_salvage(cx, e->catalog, e->txns, engine_feed_mend, e);
+    }
+    TRY(open_data(cx, e, o, is_complete));
+    return start_services(cx, e, o);
 }
 
 static Status open_vfs(Engine *e, const EngineOptions *o, Error *err)
@@ -694,7 +656,7 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
         st = archiving_check_directory(e, o, err);
     }
     if (st == ST_OK) {
-        st = open_parts(&cx, e, o, modules);
+        st = open_all(&cx, e, o);
     }
     arena_done(&arena);
     if (status_is_damage(st) || (st == ST_FILE_NOT_FOUND && e->catalog != NULL)) {
@@ -722,17 +684,12 @@ void engine_close(Engine *e, bool checkpoint)
     err_clear(&err);
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
     ctx_init(&cx, &err, &e->budget, &arena);
-    decisions_stop(e);
+    parts_interrupt(e);
     replica_stop(e);
-    partitioner_stop(e);
     token_watch_stop(e);
     auto_analyze_stop(e);
-    projections_stop(e);
-    local_groups_close(e, checkpoint);
-    decisions_free(e);
-    sequence_ranges_close(e);
-    partitioner_free(e);
-    links_done(e);
+    parts_stop(e);
+    parts_close(e, checkpoint);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
         last_logins_save(e);
     }
@@ -741,7 +698,7 @@ void engine_close(Engine *e, bool checkpoint)
     engine_encryption_stop(e);
     audit_log_free(e->audit);
     stats_done(e, checkpoint);
-    slots_free(e->slots);
+    parts_release(e);
     feed_stop(e->feed, checkpoint);
     backup_record_free(e->backups);
     archiving_stop(e, checkpoint);

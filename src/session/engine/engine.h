@@ -43,7 +43,7 @@ typedef struct EngineOptions {
     struct EntryLog *entry_log;
     Lsn recover_to;                      /* with entry_log: recovery ends here, at the end of a committed entry */
     const struct EngineCluster *cluster; /* with entry_log (session/replica/engine_cluster.h); may be NULL */
-    const struct ShardLinks *links;      /* to the other groups (session/shard/links.h); NULL: there can be none */
+    const struct ShardLinks *links;      /* to the other groups (session/cluster/links.h); NULL: there can be none */
 } EngineOptions;
 
 /* engine_open is in boot/boot.h. */

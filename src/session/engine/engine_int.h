@@ -65,6 +65,7 @@ struct Engine {
     ServerSettings *settings;
     Governor *governor;
     const CommandDef *commands[AST_TAG_COUNT]; /* by tag; NULL = not known */
+    const SessionModules *modules;
     const CopyOps *copy;
     const DdlOps *ddl;
     const struct Language *const *languages;

@@ -5,7 +5,7 @@
 #include "session/core.h"
 #include "session/replica/replica_int.h"
 #include "session/feed/feeds.h"
-#include "session/shard/write/write.h"
+#include "session/cluster/distribution.h"
 #include "txn/prepared/prepared.h"
 
 static bool is_in_use(const Session *s)
@@ -65,8 +65,11 @@ static Status row(void *arg, const CatRelation *rel, const HeapValue *old_row, c
 void capture_init(Session *s)
 {
     SessionCapture *c = &s->own->capture;
-    c->hooks = (ExecCapture){
-        .arg = s, .wants = wants, .row = row, .wrote_uncaptured = &c->wrote_uncaptured, .shards = &shard_write_hooks};
+    c->hooks = (ExecCapture){.arg = s,
+                             .wants = wants,
+                             .row = row,
+                             .wrote_uncaptured = &c->wrote_uncaptured,
+                             .shards = distribution(s)->write_hooks};
 }
 
 void capture_done(Session *s)

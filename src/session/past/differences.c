@@ -12,7 +12,7 @@
 #include "feed/reader.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
-#include "session/shard/remote.h"
+#include "session/cluster/distribution.h"
 
 typedef struct Comparison {
     Session *s;

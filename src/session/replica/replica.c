@@ -7,13 +7,10 @@
 #include "catalog/following.h"
 #include "feed/store.h"
 #include "session/engine/archiving.h"
-#include "session/logical/slots.h"
-#include "session/projection/projection.h"
+#include "session/engine/part.h"
 #include "session/replica/replica_int.h"
-#include "session/shard/commit/commit.h"
 #include "session/stats/metrics.h"
 #include "session/two_phase.h"
-#include "session/shard/move/partitioner.h"
 
 enum { ARENA_BYTES = 4096 };
 
@@ -135,7 +132,7 @@ static void settle(void *arg)
     report(e, clean_up(&job.cx, e), &err, "dropping the temporary tables of the previous leader");
     atomic_store(&r->is_unsettled, 0);
     os_unpark(&r->is_unsettled, UINT_MAX);
-    report(e, e->has_threads ? projections_find(&job.cx, e) : ST_OK, &err, "looking for projections");
+    report(e, e->has_threads ? parts_step(&job.cx, e, STEP_SETTLED) : ST_OK, &err, "resuming background work");
     arena_done(&job.arena);
 }
 
@@ -185,9 +182,8 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
     TRY(lead_catalog(cx, e));
     TRY(txn_sweep(cx, e->txns));
     TRY(feed_lead(cx, e->feed));
-    TRY(slots_adopt(cx, e->slots));
     TRY(start_archiving(cx, e));
-    TRY(decisions_start(e, cx->err));
+    TRY(parts_step(cx, e, STEP_PROMOTE));
     atomic_store(&r->is_unsettled, 1);
     atomic_store(&e->is_follower, false);
     replica_set_admission(r, ADMISSION_OPEN);
@@ -196,7 +192,7 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
         return ST_OK;
     }
     TRY(os_thread_start("settle", settle, r, cx->err, &r->settler));
-    TRY(partitioner_start(e, cx->err));
+    TRY(parts_step(cx, e, STEP_LEAD));
     return auto_analyze_start(e, cx->err);
 }
 

@@ -6,12 +6,10 @@
 #include "base/metrics_text.h"
 #include "os/process.h"
 #include "os/usage.h"
-#include "session/cluster/cluster_sql.h"
+#include "session/engine/part.h"
 #include "session/core.h"
 #include "session/engine/archiving.h"
 #include "session/feed/engine_feed.h"
-#include "session/logical/slots.h"
-#include "session/shard/move/partitioner.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -217,9 +215,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);
-    TRY(slots_write_metrics(cx, e, out));
-    TRY(cluster_write_metrics(cx, e, out));
-    partitioner_write_metrics(e, out);
+    TRY(parts_write_metrics(cx, e, out));
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

@@ -15,7 +15,7 @@ from pgwire import PgError
 NO_NEW_BLOCKS, NO_WRITES = 1, 2  # as in machine_faults.c
 JOB_SECONDS, LULL_AFTER_SECONDS = 300, 15
 MOMENT_SECONDS = 40  # for which a fault waits for its moment
-MOVE_STAGES = range(1, 8)  # as in src/session/shard/move/move.c
+MOVE_STAGES = range(1, 8)  # as in src/distributed/move/move.c
 SECTOR, BLOCK_MAGIC = 4096, (b"BKWR", b"SLWR")
 
 

@@ -11,6 +11,10 @@ import tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 MODULES = sys.argv[1:]
+# These modules work inside sessions and engines, and no others may.
+SESSION_PARTS = ("distributed", "logical", "incremental")
+SESSION_INSIDE = ("session/core.h", "session/engine/engine_int.h", "session/replica/replica_int.h",
+                  "session/cluster/distribution.h")
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 
 
@@ -36,7 +40,8 @@ def modules_include_only_below():
                 owner = name.split("/")[0] if "/" in name else module
                 if owner in MODULES and MODULES.index(owner) > rank:
                     problems.append(f"{path.relative_to(ROOT)} includes {name} of a module above it")
-                if owner != module and name.endswith(("_int.h", "/core.h")):
+                if owner != module and name.endswith(("_int.h", "/core.h", "/distribution.h")) and not (
+                        module in SESSION_PARTS and name in SESSION_INSIDE):
                     problems.append(f"{path.relative_to(ROOT)} includes {name}, which is private to {owner}")
     fail_on(problems)
 

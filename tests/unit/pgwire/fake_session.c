@@ -14,7 +14,7 @@
 #include "session/client_text.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
-#include "session/shard/batch.h"
+#include "distributed/batch.h"
 #include "session/stats/metrics.h"
 #include "settings/settings.h"
 

@@ -1,0 +1,84 @@
+/*
+ * distributed/backup/backup.h: the further groups in a backup of home. README.md tells why the result is consistent.
+ *
+ *     (group_backup_next: "data" of each group) ... --> group_backup_cut --> (group_backup_next: the other files) ...
+ */
+#ifndef RDB_DISTRIBUTED_BACKUP_BACKUP_H
+#define RDB_DISTRIBUTED_BACKUP_BACKUP_H
+
+#include "backup/groups.h"
+#include "backup/manifest.h"
+#include "backup/start.h"
+#include "distributed/remote.h"
+#include "storage/archive/restore.h"
+
+/* ---- in home ---- */
+
+typedef struct GroupBackup {
+    Session *session;
+    BackupStart start;
+    bool verifies;
+    GroupList opened;
+    bool is_cut;
+    uint32_t n_done; /* after the cut: so many of `opened` have given all their files */
+    GroupId reading;
+    uint64_t left_bytes; /* of the file that is being read */
+    uint64_t due_bytes;  /* an estimate of the files that have not begun; of logs only after the cut */
+    StrBuf answer;
+} GroupBackup;
+
+typedef struct GroupFile {
+    char path[BACKUP_PATH_BYTES]; /* in the backup */
+    uint64_t bytes;
+} GroupFile;
+
+/* group_backup_end is needed after a failure too. Fails with 0A000 unless the session can back up the whole cluster. */
+STATUS group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBackup *out_backup);
+/* Releases the log that the groups hold. It keeps the session's error. A zeroed one is allowed. */
+void group_backup_end(GroupBackup *b);
+
+/* Begins the next file. ST_END, without an error: there is no other before the cut, or after it none at all. */
+STATUS group_backup_next(GroupBackup *b, GroupFile *out_file);
+/* The next piece of that file, valid until the next call; empty at its end. */
+STATUS group_backup_read(GroupBackup *b, Str *out_piece);
+
+/*
+ * Fixes the end of the log in all groups at one moment, and last that of `home`, as store_copy_stop does. If there are
+ * several, all commits wait meanwhile.
+ */
+STATUS group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop);
+
+/* ---- in a further group ---- */
+
+CallHandler backup_serve; /* CALL_BACKUP */
+void backup_session_ends(Session *s);
+
+/* ---- the archives of the other groups; these do nothing unless the own group has one ---- */
+
+/* Warns of each group whose log is not being archived. */
+STATUS group_archives_check(Session *s);
+/* SysGroups.flush_archives: the same, after each has archived all its commits. */
+STATUS group_archives_flush(void *session);
+/* Logs that the new member needs a new backup. */
+void group_archives_note_member(Engine *e, GroupId group);
+/* The longest time since one that answers was complete. For a group without an archive that is the age of this engine. */
+int64_t group_archives_lag_us(Ctx *cx, Engine *e);
+
+/* ---- in a restore ---- */
+
+/*
+ * Once home has reached its target: the same moment for the copy of a further group in `directory`, which also gets the archive's
+ * keyring. The caller frees out_restore->archive.
+ */
+STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const char *directory, Restore *out_restore);
+/* 0A000: the group is a member at the target, and the backup lacks it. */
+Status restore_refuse_new_group(Error *err, GroupId group);
+
+/*
+ * For an engine that was opened with EngineOptions.restore: waits until the partition manager has moved all shards into home and
+ * retired the other groups. *out_is_whole is false if that has stopped making progress; a server then goes on with it. Fails with
+ * 0A000 if a member is missing from the directory.
+ */
+STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
+
+#endif

@@ -1,0 +1,37 @@
+/*
+ * distributed/commit/commit.h: what the rest of the session layer calls of distributed commits. shard_commit is in shard/remote.h.
+ */
+#ifndef RDB_DISTRIBUTED_COMMIT_COMMIT_H
+#define RDB_DISTRIBUTED_COMMIT_COMMIT_H
+
+#include "distributed/remote.h"
+
+/* Before the first session that may write, in an engine that leads its group. Does nothing without links. */
+STATUS decisions_start(Engine *e, Error *err);
+/* The two steps of closing: the threads end while other groups can still be called, and the rest goes after the last session. */
+void decisions_stop(Engine *e);
+void decisions_free(Engine *e);
+
+/*
+ * May `group` be retired, as far as this engine is concerned? The group's own answer decides: it has no decision left that a
+ * participant may ask for, and makes no more unless it becomes ACTIVE again. It must be DRAINING or FORMING.
+ */
+STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
+
+/*
+ * For a client's session in a further group, after definitions have changed: 57P01 once the group is DRAINING. It hears of no change
+ * after its retirement, not even of that.
+ */
+STATUS shard_admit_client(Session *s);
+
+/*
+ * COMMIT PREPARED and ROLLBACK PREPARED for a name of rustdb_distributed_transactions: ends the parts in all groups that answer.
+ * 55000 while the coordinator's group does. *out_is_found false: no part has that name.
+ */
+STATUS shard_end_by_hand(Session *s, Str name, bool commits, bool *out_is_found);
+
+void commit_view_register(Registry *registry); /* rustdb_distributed_transactions */
+
+CallHandler commit_serve_prepare, commit_serve_raise, commit_serve_commit, commit_serve_resolve, commit_serve_waits;
+
+#endif

@@ -1,0 +1,107 @@
+/*
+ * distributed/define/replay.c: a member's side of a definition (see definition.h).
+ *
+ * The statement's function is called directly. So no event trigger fires, and neither the firewall nor the audit log hears of it:
+ * home has done all that.
+ */
+#include "session/cluster/distribution.h"
+#include "session/replica/replica_int.h"
+#include "distributed/define/request.h"
+
+typedef struct Replay {
+    DefineHeader header;
+    Str body;
+} Replay;
+
+static Status malformed(Session *s)
+{
+    return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed definition from another group");
+}
+
+static Status run_statement(Session *s, Statement *statement)
+{
+    const CommandDef *command = statement != NULL ? s->engine->commands[statement->tree->tag] : NULL;
+    if (command == NULL || (command->flags & COMMAND_DEFINES) == 0 || command->run == NULL ||
+        statement->tree->tag == AST_SELECT_STMT || tree_creates_table_as(statement->tree)) {
+        return malformed(s);
+    }
+    Portal portal = {.session = s, .kind = PORTAL_COMMAND, .statement = statement};
+    return command->run(s, &portal, statement->tree);
+}
+
+static Status run_text(Session *s, void *arg)
+{
+    const Replay *replay = arg;
+    Source *source = NULL;
+    Status st = source_new(s, replay->body, &source);
+    st = st == ST_OK ? run_statement(s, source_only_statement(source)) : st;
+    source_release(s, source);
+    return st;
+}
+
+static Status run_step(Session *s, void *arg)
+{
+    const Replay *replay = arg;
+    if (replay->body.len % sizeof(uint32_t) != 0) {
+        return malformed(s);
+    }
+    const uint32_t *args = arena_copy(s->cx.arena, replay->body.p, replay->body.len);
+    return args != NULL
+               ? s->engine->ddl->run_step(s, replay->header.step, args, (uint32_t)(replay->body.len / sizeof *args))
+               : ctx_nomem(&s->cx, replay->body.len);
+}
+
+static Status run_with_tape(Session *s, Replay *replay, Str recorded)
+{
+    OidTape tape = {.replays = true, .left = recorded}, *outer = s->view.oid_tape;
+    TRY(session_prepare(s)); /* the role's search path */
+    s->view.oid_tape = &tape;
+    const Status st = command_define_with(s, replay->header.kind == DEFINE_TEXT ? run_text : run_step, replay);
+    s->view.oid_tape = outer;
+    if (st != ST_OK) {
+        s->error.position = 0; /* of another text than the client's */
+        return st;
+    }
+    return tape.left.len == 0 && tape.digest == replay->header.digest ? ST_OK : tape_diverged(&s->cx);
+}
+
+static Status lock_table(Session *s, Str body)
+{
+    DefineLock lock;
+    CatRelation *rel = NULL;
+    if (body.len != sizeof lock) {
+        return malformed(s);
+    }
+    memcpy(&lock, body.p, sizeof lock);
+    if (lock.mode < LOCK_ACCESS_SHARE || lock.mode >= LOCK_MODE_END) {
+        return malformed(s);
+    }
+    TRY(catalog_open_oid_wait(&s->cx, &s->view, lock.table, (LockMode)lock.mode,
+                              lock.is_nowait ? LOCK_NOWAIT : LOCK_WAIT, &rel));
+    catalog_release(rel);
+    return ST_OK;
+}
+
+Status definition_serve(Session *s, Str request, StrBuf *answer)
+{
+    Replay replay;
+    Frame *frame = NULL;
+    (void)answer;
+    if (request.len < sizeof replay.header) {
+        return malformed(s);
+    }
+    memcpy(&replay.header, request.p, sizeof replay.header);
+    const DefineHeader *header = &replay.header;
+    const size_t left = request.len - sizeof *header;
+    if (header->body_bytes > left || header->kind < DEFINE_TEXT || header->kind > DEFINE_LOCK || header->role == 0 ||
+        s->view.database == 0) {
+        return malformed(s);
+    }
+    replay.body = (Str){request.p + sizeof *header, header->body_bytes};
+    TRY(replica_await_settled(s));
+    if (header->kind == DEFINE_LOCK) {
+        return lock_table(s, replay.body);
+    }
+    TRY(frame_push(s, &(FrameOptions){.role = header->role, .becomes_user = true}, &frame));
+    return frame_pop(frame, run_with_tape(s, &replay, (Str){replay.body.p + replay.body.len, left - replay.body.len}));
+}

@@ -1,0 +1,31 @@
+/*
+ * distributed/define/request.h: the bytes of CALL_DEFINE: a DefineHeader, the body, and the tape. The answer is empty. Private.
+ */
+#ifndef RDB_DISTRIBUTED_DEFINE_REQUEST_H
+#define RDB_DISTRIBUTED_DEFINE_REQUEST_H
+
+#include "distributed/define/definition.h"
+
+/* The numbers are sent. */
+typedef enum DefineKind {
+    DEFINE_TEXT = 1, /* the body is one statement */
+    DEFINE_STEP = 2, /* the body is the step's arguments, each a u32 */
+    DEFINE_LOCK = 3, /* the body is a DefineLock */
+} DefineKind;
+
+typedef struct DefineHeader {
+    uint32_t kind;
+    uint32_t step;
+    Oid role; /* the current one, which in a SECURITY DEFINER function no setting tells */
+    uint32_t body_bytes;
+    uint64_t digest; /* OidTape.digest */
+} DefineHeader;
+STATIC_ASSERT(sizeof(DefineHeader) == 24, "the header of a definition's request");
+
+typedef struct DefineLock {
+    Oid table;
+    uint32_t mode;
+    uint32_t is_nowait;
+} DefineLock;
+
+#endif

@@ -1,0 +1,52 @@
+/*
+ * distributed/distribution.c: the table by which transactions and statements reach the other groups.
+ */
+#include "distributed/distributed.h"
+
+#include "distributed/backup/backup.h"
+#include "distributed/commit/commit.h"
+#include "distributed/define/definition.h"
+#include "distributed/link/hooks.h"
+#include "distributed/roster/cluster_sql.h"
+#include "distributed/sizes.h"
+#include "distributed/write/write.h"
+
+static Status define(Session *s, const char *name, const AstNode *tree, Str text, Status (*run)(Session *s, void *arg),
+                     void *arg)
+{
+    Definition definition;
+    const Status st = definition_begin(s, name, tree, text, &definition);
+    return definition_end(&definition, st == ST_OK ? run(s, arg) : st);
+}
+
+const Distribution DISTRIBUTION = {
+    .before_statement = remote_before_statement,
+    .has_written = remote_has_written,
+    .note_temporaries = remote_note_temporaries,
+    .before_commit = remote_before_commit,
+    .commit = shard_commit,
+    .refuse_prepare = remote_refuse_prepare,
+    .roll_back_to = remote_roll_back_to,
+    .transaction_ended = remote_transaction_ended,
+    .export_snapshot = remote_export_snapshot,
+    .view_end = remote_view_end,
+    .rest = remote_rest,
+    .close_runs = participant_close_runs,
+    .place_temporaries = participant_place_temporaries,
+    .writes_send = shard_writes_send,
+    .writes_settle = shard_writes_settle,
+    .writes_modes_set = shard_writes_modes_set,
+    .writes_back = shard_writes_back,
+    .writes_done = shard_writes_done,
+    .first_snapshot = remote_first_snapshot,
+    .import_snapshot = remote_import_snapshot,
+    .view_begin = remote_view_begin,
+    .admit_client = shard_admit_client,
+    .end_by_hand = shard_end_by_hand,
+    .sys_groups = &shard_sys_groups,
+    .define = define,
+    .lock_table = definition_lock_table,
+    .write_hooks = &shard_write_hooks,
+    .each_sender = cluster_each_sender,
+    .archives_lag_us = group_archives_lag_us,
+};

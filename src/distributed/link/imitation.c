@@ -1,0 +1,219 @@
+/*
+ * distributed/link/imitation.c: see imitation.h.
+ *
+ * Key idea: a participant logs in as the administrator, and is then told who it is. Its settings are plain copies that no rollback
+ * touches, because the coordinator sends those again that its own rollback has changed. What a trigger sets stands above the
+ * copy, until the coordinator sends that setting again or the transaction ends.
+ */
+#include "distributed/link/imitation.h"
+
+#include "base/rng.h"
+#include "settings/copies.h"
+#include "settings/value.h"
+#include "txn/distributed.h"
+
+enum {
+    CONTEXT_READ_ONLY = 1u << 0,
+    CONTEXT_CONFINED = 1u << 1,
+    CONTEXT_CATALOG_PATH = 1u << 2,
+    CONTEXT_DEFINES = 1u << 3,
+    CONTEXT_WITHOUT_TRIGGERS = 1u << 4,
+};
+
+/* The coordinator enforces these, and a participant has these values. */
+static const struct {
+    SettingId id;
+    const char *value;
+} OWN_SETTINGS[] = {{SETTING_statement_timeout, "0"},
+                    {SETTING_transaction_timeout, "0"},
+                    {SETTING_client_encoding, "UTF8"},
+                    {SETTING_as_of, ""}};
+
+static bool travels(SettingId id)
+{
+    for (size_t i = 0; i < ARRAY_LEN(OWN_SETTINGS); i++) {
+        if (id == OWN_SETTINGS[i].id) {
+            return false;
+        }
+    }
+    return (setting_defs[id].context >= SETTING_SU_BACKEND && !setting_of_transaction(id)) ||
+           id == SETTING_is_superuser;
+}
+
+/* ---- the coordinator's side ---- */
+
+uint64_t imitation_hash(uint64_t seed, Str text)
+{
+    uint64_t hash = seed;
+    for (size_t i = 0; i < text.len; i++) {
+        hash = mix64(hash + (uint8_t)text.p[i]);
+    }
+    return mix64(hash + text.len);
+}
+
+static void note(struct SettingSeen *seen, uint64_t hash, uint64_t serial)
+{
+    if (seen->serial == 0 || seen->hash != hash) {
+        *seen = (struct SettingSeen){hash, serial};
+    }
+}
+
+static void look_at_settings(const SessionSettings *v, SettingsHistory *history)
+{
+    history->serial = settings_serial(v);
+    for (SettingId id = 0; id < SETTING_COUNT; id++) {
+        const double real = setting_defs[id].type == SETTING_REAL ? setting_real(v, id) : 0;
+        const uint64_t hash = setting_defs[id].type == SETTING_STRING ? imitation_hash(0, setting_str(v, id))
+                              : setting_defs[id].type == SETTING_REAL ? load_u64(&real)
+                                                                      : (uint64_t)setting_i64(v, id);
+        note(&history->settings[id], hash, history->serial);
+    }
+}
+
+/* Unlike setting_text it loses nothing. */
+static void write_value(const SessionSettings *v, SettingId id, StrBuf *out)
+{
+    if (setting_defs[id].type == SETTING_REAL) {
+        strbuf_printf(out, "%.17g", setting_real(v, id));
+    } else if (setting_takes_auto(id) && setting_i64(v, id) == SETTING_AUTO) {
+        strbuf_puts(out, "auto");
+    } else {
+        setting_text(v, id, out);
+    }
+}
+
+void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_serial, StrBuf *out)
+{
+    const SessionSettings *v = s->settings;
+    if (LIKELY(*io_serial == settings_serial(v))) {
+        return;
+    }
+    if (history->serial != settings_serial(v)) {
+        look_at_settings(v, history);
+    }
+    wire_put_u8(out, STEP_SETTINGS);
+    for (SettingId id = 0; id < SETTING_COUNT; id++) {
+        if ((history->settings[id].serial > *io_serial || setting_touched_since(v, id, *io_serial)) && travels(id)) {
+            wire_put_field(out, str_from(setting_defs[id].name));
+            const size_t begin = wire_field_begin(out);
+            write_value(v, id, out);
+            wire_field_end(out, begin);
+        }
+    }
+    Str name, value;
+    for (uint32_t at = 0; setting_next_touched_custom(v, *io_serial, &at, &name, &value);) {
+        wire_put_field(out, name);
+        wire_put_field(out, value.p != NULL ? value : STR_LIT(""));
+    }
+    wire_put_field(out, STR_LIT(""));
+    *io_serial = history->serial;
+}
+
+void imitation_put_context(const Session *s, StrBuf *out)
+{
+    const Frame *f = s->own->frame;
+    const unsigned flags = (block_is_read_only(s) ? CONTEXT_READ_ONLY : 0u) | (f->confined ? CONTEXT_CONFINED : 0u) |
+                           (s->view.path != s->own->path.v ? CONTEXT_CATALOG_PATH : 0u) |
+                           (f->defines && f->options.refreshed == 0 ? CONTEXT_DEFINES : 0u) |
+                           (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u);
+    wire_put_u8(out, STEP_CONTEXT);
+    wire_put_u8(out, flags);
+    wire_put_u32(out, s->session_role);
+    wire_put_u32(out, s->role);
+    wire_put_u32(out, s->view.role);
+    wire_put_u64(out, (uint64_t)s->facts.transaction_us);
+    wire_put_u64(out, (uint64_t)s->facts.statement_us);
+    wire_put_u32(out, (uint32_t)(s->own->lock_timeout_us / 1000));
+    wire_put_u32(out, s->view.txn != NULL ? txn_last_command(s->view.txn) : 0);
+}
+
+/* ---- the participant's side ---- */
+
+Status imitation_begin(Session *s)
+{
+    role_limits_leave(s);
+    for (size_t i = 0; i < ARRAY_LEN(OWN_SETTINGS); i++) {
+        TRY(setting_put(s->settings, OWN_SETTINGS[i].id, str_from(OWN_SETTINGS[i].value), &s->error));
+    }
+    TRY(setting_put(s->settings, SETTING_role, STR_LIT("none"), &s->error));
+    TRY(setting_put(s->settings, SETTING_default_transaction_read_only, STR_LIT("off"), &s->error));
+    TRY(setting_put(s->settings, SETTING_default_transaction_isolation, STR_LIT("read committed"), &s->error));
+    facts_from_settings(s);
+    return ST_OK;
+}
+
+/* A participant never follows a reload, so a value that it has already need not be stored. */
+static Status take_setting(Session *s, Str name, Str value, StrBuf *scratch)
+{
+    const SettingId id = setting_find(name);
+    TRY(setting_unset(s->settings, name, &s->error));
+    if (id == SETTING_COUNT) { /* without a dot it is a parameter of a later version */
+        return memchr(name.p, '.', name.len) != NULL
+                   ? setting_set(s->settings, name, value, SETTING_CONNECT, true, &s->error)
+                   : ST_OK;
+    }
+    strbuf_reset(scratch);
+    write_value(s->settings, id, scratch);
+    return !travels(id) || (!scratch->failed && str_eq(strbuf_str(scratch), value))
+               ? ST_OK
+               : setting_put(s->settings, id, value, &s->error);
+}
+
+Status imitation_take_settings(Session *s, WireReader *r)
+{
+    Status st = ST_OK;
+    StrBuf scratch;
+    strbuf_init(&scratch, &s->budget);
+    for (Str name = wire_take_text(r); st == ST_OK && name.len > 0; name = wire_take_text(r)) {
+        const Str value = wire_take_text(r);
+        st = r->is_broken ? ST_OK : take_setting(s, name, value, &scratch);
+    }
+    strbuf_done(&scratch);
+    return st == ST_OK ? wire_check(&s->cx, r, true) : st;
+}
+
+Status imitation_take_context(Session *s, WireReader *r, Imitated *out_imitated)
+{
+    const unsigned flags = wire_take_u8(r);
+    Imitated i = {.is_read_only = (flags & CONTEXT_READ_ONLY) != 0,
+                  .is_confined = (flags & CONTEXT_CONFINED) != 0,
+                  .frame = {.catalog_path = (flags & CONTEXT_CATALOG_PATH) != 0,
+                            .defines = (flags & CONTEXT_DEFINES) != 0,
+                            .without_triggers = (flags & CONTEXT_WITHOUT_TRIGGERS) != 0}};
+    i.session_role = wire_take_u32(r);
+    i.role = wire_take_u32(r);
+    const Oid privileged = wire_take_u32(r);
+    i.frame.role = privileged != i.role ? privileged : 0;
+    i.transaction_us = (int64_t)wire_take_u64(r);
+    i.statement_us = (int64_t)wire_take_u64(r);
+    i.lock_timeout_us = (int64_t)wire_take_u32(r) * 1000;
+    i.last_command = wire_take_u32(r);
+    TRY(wire_check(&s->cx, r, i.session_role != 0 && i.role != 0 && i.transaction_us >= 0 && i.statement_us >= 0));
+    *out_imitated = i;
+    return ST_OK;
+}
+
+static void become(Session *s, Oid session_role, Oid role)
+{
+    SessionPrivate *own = s->own;
+    mutex_lock(&s->engine->sessions_mutex); /* sessions_login_role reads it */
+    own->login_role = session_role;
+    mutex_unlock(&s->engine->sessions_mutex);
+    own->root_frame.user = role;
+    own->names_are_old = true;
+}
+
+void imitation_apply(Session *s, const Imitated *imitated)
+{
+    SessionPrivate *own = s->own;
+    if (own->login_role != imitated->session_role || own->root_frame.user != imitated->role) {
+        become(s, imitated->session_role, imitated->role);
+    }
+    s->facts.transaction_us = imitated->transaction_us;
+    s->facts.statement_us = imitated->statement_us;
+    own->lock_timeout_us = imitated->lock_timeout_us;
+    if (s->txn != NULL) {
+        own->block.read_only = imitated->is_read_only;
+        txn_raise_command(s->txn, imitated->last_command);
+    }
+}

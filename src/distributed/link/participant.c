@@ -1,0 +1,569 @@
+/*
+ * distributed/link/participant.c: a session that serves the session of another group: its messages, its transaction and its calls.
+ *
+ * Key idea: a participant undoes nothing by itself. After a failed request it waits for the coordinator to name the savepoint, or to
+ * end the transaction. So an error in rows that were computed ahead, and are never read, has no effect.
+ */
+#include "distributed/link/participant_int.h"
+#include "txn/distributed.h"
+#include "txn/serial/serial.h"
+
+Origin session_origin(const Session *s)
+{
+    const Participant *p = s->own->participant;
+    if (p != NULL) {
+        return (Origin){p->origin_group, p->origin_pid,
+                        atomic_load_explicit(&p->origin_transaction_us, memory_order_relaxed)};
+    }
+    spin_lock(&s->own->activity_lock);
+    const int64_t transaction_us = s->own->activity.xact_start_us;
+    spin_unlock(&s->own->activity_lock);
+    return (Origin){session_group(s), s->pid, transaction_us};
+}
+
+/* ---- the transaction ---- */
+
+/* After the end of the transaction, whoever has ended it. Settings that its triggers have changed were never the coordinator's. */
+static Status leave(Participant *p)
+{
+    Session *s = p->session;
+    participant_close_runs(s);
+    if (s->own->block.begun || s->own->block.state != BLOCK_NONE) {
+        block_abort(s, NULL);
+    }
+    p->is_joined = p->has_been_called = false;
+    spin_lock(&p->lock);
+    p->exported = (Ts){0};
+    spin_unlock(&p->lock);
+    if (p->settings_serial != settings_serial(s->settings)) {
+        TRY(setting_reset_all(s->settings, &s->error));
+        p->settings_serial = settings_serial(s->settings);
+    }
+    return ST_OK;
+}
+
+static Status serve_begin(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    Block *b = &s->own->block;
+    const unsigned isolation = wire_take_u8(r);
+    const bool validates = wire_take_u8(r) != 0;
+    TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->imitates));
+    TRY(p->is_joined ? leave(p) : ST_OK);
+    session_enter(s);
+    block_begin(s);
+    b->isolation = (Isolation)isolation;
+    b->read_only = p->imitated.is_read_only;
+    b->state = BLOCK_OPEN;
+    TRY(block_need(s));
+    if (b->isolation == ISOLATION_SERIALIZABLE && !validates) {
+        txn_forgo_validation(s->txn);
+    }
+    p->is_joined = true;
+    p->joined_at = b->n_ended;
+    return ST_OK;
+}
+
+static Status serve_end(Participant *p, WireReader *r)
+{
+    (void)r;
+    return leave(p);
+}
+
+static Status release_down_to(Session *s, size_t n)
+{
+    while (s->own->block.savepoints.n > n) {
+        TRY(block_inner_end(s, false, NULL));
+    }
+    return ST_OK;
+}
+
+static Status serve_savepoint(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    const uint32_t n_kept = wire_take_u32(r);
+    TRY(wire_check(&s->cx, r, n_kept <= s->own->block.savepoints.n));
+    TRY(release_down_to(s, n_kept));
+    return block_inner_begin(s);
+}
+
+/* The events of a change whose rows are still coming stay queued. */
+static Status serve_rollback_to(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    const Block *b = &s->own->block;
+    const uint32_t at = wire_take_u32(r);
+    TRY(wire_check(&s->cx, r, at < b->savepoints.n));
+    TRY(release_down_to(s, (size_t)at + 1));
+    s->own->root_frame.events_from = b->savepoints.v[at].deferred.queued;
+    atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed); /* relaxed: own thread reads it */
+    const Status st = block_inner_end(s, true, NULL);
+    s->own->root_frame.events_from = 0;
+    return st;
+}
+
+static Status begin_statement(Participant *p)
+{
+    Session *s = p->session;
+    p->flags |= ANSWER_SPOILED; /* if it fails */
+    p->has_been_called = true;
+    TRY(txn_await_definitions(&s->cx, s->engine->txns));
+    TRY(session_prepare(s));
+    return block_statement(s, NULL);
+}
+
+static Status serve_settle(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    (void)r;
+    TRY(begin_statement(p));
+    TRY(references_settle(s));
+    TRY(references_settle_deferred(s));
+    deferred_back_to(s, (DeferredMark){0}); /* no rollback to a savepoint can follow */
+    return ST_OK;
+}
+
+/* ---- calls ---- */
+
+/* What the handler has begun outside of the coordinator's transaction ends with the call. */
+static Status end_own_transaction(Participant *p, Status st)
+{
+    Session *s = p->session;
+    if (participant_is_joined(p) || !s->own->block.begun || s->own->guard.failed) {
+        return st;
+    }
+    if (st == ST_OK) {
+        return block_commit(s, NULL);
+    }
+    frame_name_types(s);
+    block_abort(s, NULL);
+    return st;
+}
+
+static Status serve_call(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    const unsigned kind = wire_take_u8(r);
+    CallHandler *handler = call_handler(kind);
+    const bool is_outside = (wire_take_u8(r) & CALL_OUTSIDE) != 0;
+    const Str request = wire_take_rest(r);
+    TRY(wire_check(&s->cx, r, handler != NULL && (is_outside || participant_is_joined(p))));
+    ASSERT(handler != NULL);
+    const bool was_joined = participant_is_joined(p);
+    p->has_read |= call_needs_lead(kind);
+    TRY(is_outside ? ST_OK : begin_statement(p));
+    StrBuf answer;
+    strbuf_init(&answer, &s->budget);
+    Status st = handler(s, request, &answer);
+    st = end_own_transaction(p, st == ST_OK && answer.failed ? ctx_nomem(&s->cx, answer.len) : st);
+    p->flags |= was_joined && !participant_is_joined(p) ? ANSWER_SPOILED : 0u; /* if it has failed */
+    if (st == ST_OK) {
+        wire_put_u8(&p->items, ITEM_BYTES);
+        strbuf_append(&p->items, answer.p, answer.len);
+    }
+    strbuf_done(&answer);
+    return st;
+}
+
+static Status serve_cancel(Participant *p, WireReader *r)
+{
+    const uint64_t id = wire_take_u64(r), request = wire_take_u64(r);
+    TRY(wire_check(&p->session->cx, r, request != 0));
+    wire_put_u8(&p->items, ITEM_BYTES);
+    wire_put_u8(&p->items, participants_cancel(p->engine, id, request));
+    return ST_OK;
+}
+
+/* ---- steps ---- */
+
+static Status serve_settings(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    const bool was_in_step = p->settings_serial == settings_serial(s->settings);
+    TRY(imitation_take_settings(s, r));
+    p->settings_serial = was_in_step ? settings_serial(s->settings) : 0;
+    return ST_OK;
+}
+
+static Status serve_text(Participant *p, WireReader *r)
+{
+    const Str text = wire_take_field(r);
+    TRY(wire_check(&p->session->cx, r, text.p != NULL));
+    session_running(p->session, text);
+    session_awaits_request(p->session);
+    return ST_OK;
+}
+
+static Status serve_context(Participant *p, WireReader *r)
+{
+    TRY(imitation_take_context(p->session, r, &p->imitated));
+    atomic_store_explicit(&p->origin_transaction_us, p->imitated.transaction_us, memory_order_relaxed);
+    p->imitates = true;
+    return ST_OK;
+}
+
+static const struct {
+    StepHandler *serve;
+    bool needs_transaction;
+} STEPS[STEP_KINDS] = {
+    [STEP_SETTINGS] = {serve_settings, false},
+    [STEP_TEXT] = {serve_text, false},
+    [STEP_CONTEXT] = {serve_context, false},
+    [STEP_BEGIN] = {serve_begin, false},
+    [STEP_SNAPSHOT] = {serve_snapshot, true},
+    [STEP_SAVEPOINT] = {serve_savepoint, true},
+    [STEP_ROLLBACK_TO] = {serve_rollback_to, true},
+    [STEP_END] = {serve_end, false},
+    [STEP_FRAGMENT] = {serve_fragment, false},
+    [STEP_CLOSE] = {serve_close, false},
+    [STEP_DROP_VIEW] = {serve_drop_view, false},
+    [STEP_TEMPORARIES] = {serve_temporaries, false},
+    [STEP_CALL] = {serve_call, false},
+    [STEP_FLOOR] = {serve_floor, true},
+    [STEP_OPEN] = {serve_open, true},
+    [STEP_FEED] = {serve_feed, true},
+    [STEP_START] = {serve_start, true},
+    [STEP_FETCH] = {serve_fetch, true},
+    [STEP_SETTLE] = {serve_settle, true},
+    [STEP_EXPORT] = {serve_export, true},
+    [STEP_IMPORT] = {serve_import, true},
+    [STEP_CANCEL] = {serve_cancel, false},
+};
+
+/* Up to the end of the message, or to STEP_REQUEST. */
+static Status serve_steps(Participant *p, WireReader *r, bool in_request)
+{
+    while (r->left.len > 0 && (in_request || r->left.p[0] != STEP_REQUEST)) {
+        const uint8_t step = wire_take_u8(r);
+        const bool is_known = step < STEP_KINDS && STEPS[step].serve != NULL && (step > STEP_REQUEST) == in_request;
+        TRY(wire_check(&p->session->cx, r, is_known && (!STEPS[step].needs_transaction || participant_is_joined(p))));
+        TRY(STEPS[step].serve(p, r));
+    }
+    return ST_OK;
+}
+
+/* ---- requests ---- */
+
+static void set_running(Participant *p, uint64_t request)
+{
+    spin_lock(&p->lock);
+    p->running = request;
+    if (request != 0 && p->cancelled == request) {
+        atomic_fetch_or(&p->session->intr, INTR_CANCEL);
+    }
+    spin_unlock(&p->lock);
+}
+
+static Status serve_request(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    (void)wire_take_u8(r);
+    const uint64_t request = wire_take_u64(r);
+    TRY(wire_check(&s->cx, r, request != 0));
+    session_enter(s);
+    interrupts_statement_begins(s);
+    session_busy(s);
+    if (p->imitates) {
+        imitation_apply(s, &p->imitated);
+    } else {
+        s->facts.statement_us = os_wall_us() - EPOCH_2000_US;
+    }
+    p->has_work = r->left.len > 0;
+    set_running(p, request);
+    const Status st = serve_steps(p, r, true);
+    if (participant_is_joined(p)) {
+        txn_statement_end(s->txn);
+    }
+    return st == ST_OK && p->items.failed ? ctx_nomem(&s->cx, p->items.len) : st;
+}
+
+static Status put_notification(void *out, Str channel, Str payload)
+{
+    wire_put_u8(out, ITEM_NOTIFY);
+    wire_put_field(out, channel);
+    wire_put_field(out, payload);
+    return ST_OK;
+}
+
+static void put_head(Participant *p, bool has_failed, StrBuf *out)
+{
+    Session *s = p->session;
+    SessionNotice notice;
+    const bool is_joined = participant_is_joined(p);
+    unsigned flags = has_failed ? p->flags | ANSWER_FINAL : p->flags & ~(unsigned)ANSWER_SPOILED;
+    if (is_joined) {
+        flags |= ANSWER_JOINED | (txn_id(s->txn).v != 0 ? ANSWER_WRITTEN : 0u) |
+                 (txn_has_reads(s->txn) ? ANSWER_HAS_READS : 0u) |
+                 (check_queue_end(&s->own->deferred.events) > 0 ? ANSWER_DEFERRED : 0u);
+    }
+    wire_put_u8(out, flags);
+    wire_put_u32(out, is_joined ? txn_last_command(s->txn) : 0);
+    const size_t begin = wire_field_begin(out);
+    while (session_next_notice(s, &notice)) {
+        wire_put_u8(out, ITEM_NOTICE);
+        wire_put_field(out, str_from(notice.severity));
+        wire_put_error(out, &notice.error);
+    }
+    out->failed |= notify_hand_over(s, put_notification, out) != ST_OK;
+    wire_field_end(out, begin);
+}
+
+/*
+ * An answer tells of nothing that could be lost. A transaction that has written here shows with its commit that this engine was the
+ * leader, and so does a gate that has become durable since the request came.
+ */
+static Status pass_gate(Participant *p, Lsn log_end, bool has_failed)
+{
+    Session *s = p->session;
+    const ShardLinks *links = p->engine->links;
+    const Lsn gate = session_gate(s);
+    TRY(wal_wait(&s->cx, engine_store(p->engine), gate));
+    const bool will_prove = participant_is_joined(p) && txn_id(s->txn).v != 0;
+    const bool needs_proof = has_failed || ((p->has_read || p->has_read_alone) && !will_prove);
+    if (!needs_proof || links->confirm_lead == NULL || !lsn_le(gate, log_end)) {
+        return ST_OK;
+    }
+    const int64_t staleness_ms =
+        has_failed || p->has_read ? 0 : setting_i64(s->settings, SETTING_cluster_max_staleness);
+    return links->confirm_lead(links->arg, &s->cx, 1000 * staleness_ms);
+}
+
+static void put_failure(Participant *p, Status st)
+{
+    Session *s = p->session;
+    if (s->error.status == ST_OK) {
+        (void)err_set(&s->error, st, NULL);
+    }
+    if (s->txn != NULL) {
+        frame_name_types(s);
+    }
+    if (p->items.failed) {
+        strbuf_reset(&p->items);
+    }
+    wire_put_u8(&p->items, ITEM_ERROR);
+    wire_put_error(&p->items, &s->error);
+    err_clear(&s->error);
+}
+
+static Status answer(Participant *p, Ctx *cx, Status st, Lsn log_end, StrBuf *head)
+{
+    Session *s = p->session;
+    set_running(p, 0);
+    session_awaits_request(s);
+    interrupts_forget(s);
+    if (st != ST_OK) {
+        put_failure(p, st);
+    }
+    TRY(p->has_work ? pass_gate(p, log_end, st != ST_OK) : ST_OK);
+    strbuf_reset(head);
+    put_head(p, st != ST_OK, head);
+    const Str parts[] = {strbuf_str(head), strbuf_str(&p->items)};
+    TRY(head->failed || p->items.failed ? ctx_nomem(cx, head->len) : ST_OK);
+    return wire_send(cx, p->engine, p->conduit, parts, ARRAY_LEN(parts));
+}
+
+/* The coordinator takes the participant's end for the loss of its group. */
+static bool ends_participant(Participant *p, Status st)
+{
+    return session_ends_with(st) || (st != ST_OK && engine_state(p->engine, NULL) != ST_OK);
+}
+
+/* A failure ends the participant. */
+static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head)
+{
+    Session *s = p->session;
+    const Lsn log_end = wal_end(engine_store(p->engine));
+    p->flags = 0;
+    p->has_read = p->has_read_alone = p->has_work = false;
+    strbuf_reset(&p->items);
+    Status st = SESSION_GUARDED(s, serve_steps(p, r, false));
+    if (st != ST_OK) {
+        p->flags = ANSWER_FATAL;
+    } else if (r->left.len > 0) {
+        st = SESSION_GUARDED(s, serve_request(p, r));
+    } else {
+        return ST_OK;
+    }
+    TRY(ends_participant(p, st) ? st : answer(p, cx, st, log_end, head));
+    TRY((p->flags & ANSWER_FATAL) != 0 ? st : ST_OK);
+    return p->is_joined && !participant_is_joined(p) ? SESSION_GUARDED(s, leave(p)) : ST_OK;
+}
+
+/* ---- life ---- */
+
+static void interrupted(void *participant, uint32_t bits)
+{
+    Participant *p = participant;
+    atomic_fetch_or(&p->intr, bits & (INTR_TERMINATE | INTR_SHUTDOWN));
+}
+
+typedef struct Login {
+    Oid database;
+    CatObject role, object;
+} Login;
+
+static Status find_names(void *login, Ctx *cx, CatView *v)
+{
+    Login *l = login;
+    TRY(catalog_object(cx, v, CAT_ROLE, OID_ADMIN, &l->role));
+    return l->database != 0 ? catalog_object(cx, v, CAT_DATABASE, l->database, &l->object) : ST_OK;
+}
+
+static Status open_session(Participant *p, Ctx *cx, Oid database)
+{
+    Login l = {.database = database};
+    Lsn gate;
+    TRY(engine_transact(cx, p->engine, find_names, &l, &gate));
+    if (database != 0 && l.object.oid == 0) { /* its creation may be decided, and not have arrived here */
+        TRY(txn_await_definitions(cx, p->engine->txns));
+        TRY(engine_transact(cx, p->engine, find_names, &l, &gate));
+    }
+    if (database != 0 && l.object.oid == 0) {
+        return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID %u does not exist in group %u", database,
+                       p->engine->links->here);
+    }
+    const SessionOptions o = {.user = l.role.name,
+                              .database = database != 0 ? l.object.name : "",
+                              .application_name = "group participant",
+                              .pid = engine_new_pid(p->engine),
+                              .owner = p,
+                              .interrupted = interrupted,
+                              .internal = true};
+    return session_open(cx, p->engine, &o, &p->session);
+}
+
+static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
+{
+    const bool is_hello = wire_take_u8(r) == STEP_HELLO && wire_take_u32(r) == LINK_FORMAT;
+    p->id = wire_take_u64(r);
+    p->origin_group = wire_take_u32(r);
+    p->origin_pid = (int32_t)wire_take_u32(r);
+    const Oid database = wire_take_u32(r);
+    TRY(wire_check(cx, r, is_hello));
+    TRY(open_session(p, cx, database));
+    Session *s = p->session;
+    mutex_lock(&p->engine->sessions_mutex); /* for session_origin */
+    s->own->participant = p;
+    mutex_unlock(&p->engine->sessions_mutex);
+    u64map_init(&p->views, &s->budget);
+    u64map_init(&p->runs, &s->budget);
+    u64map_init(&p->temporaries.hashes, &s->budget);
+    strbuf_init(&p->items, &s->budget);
+    const Status st = imitation_begin(s);
+    if (st != ST_OK) {
+        err_copy(cx->err, &s->error);
+        return st;
+    }
+    p->settings_serial = settings_serial(s->settings);
+    return participants_add(p, cx->err);
+}
+
+static Status refuse_hello(Participant *p, Ctx *cx, Status st, StrBuf *out)
+{
+    wire_put_u8(out, ANSWER_FATAL | ANSWER_FINAL);
+    wire_put_u32(out, 0);
+    wire_put_field(out, STR_LIT(""));
+    wire_put_u8(out, ITEM_ERROR);
+    wire_put_error(out, cx->err);
+    if (!out->failed && !ends_participant(p, st)) {
+        (void)!wire_send(cx, p->engine, p->conduit, &(Str){out->p, out->len}, 1);
+    }
+    return st;
+}
+
+static void set_idle(Participant *p, bool is_idle)
+{
+    spin_lock(&p->lock);
+    p->is_idle = is_idle;
+    spin_unlock(&p->lock);
+}
+
+static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
+{
+    TRY(wire_receive(cx, p->conduit, inbox));
+    while (wire_is_step(strbuf_str(inbox), STEP_PING)) {
+        TRY(wire_send(cx, p->engine, p->conduit, &(Str){inbox->p, inbox->len}, 1));
+        strbuf_reset(inbox);
+        TRY(wire_receive(cx, p->conduit, inbox));
+    }
+    WireReader r = {.left = strbuf_str(inbox)};
+    const Status st = serve_hello(p, cx, &r);
+    TRY(st != ST_OK ? refuse_hello(p, cx, st, head) : ST_OK);
+    cx->intr = p->engine->has_threads ? &p->intr : cx->intr; /* the watcher passes the caller's interrupts on */
+    for (;;) {
+        TRY(serve_message(p, cx, &r, head));
+        arena_reset(&p->session->own->scratch);
+        session_idle(p->session);
+        strbuf_reset(inbox);
+        if (!p->is_joined) {
+            wire_shrink(inbox);
+            wire_shrink(&p->items);
+        }
+        set_idle(p, !p->is_joined);
+        TRY(wire_receive(cx, p->conduit, inbox));
+        set_idle(p, false);
+        TRY(ctx_interrupted(cx));
+        r = (WireReader){.left = strbuf_str(inbox)};
+        if (wire_is_step(r.left, STEP_BYE)) {
+            return ST_OK;
+        }
+    }
+}
+
+static void close_session(Participant *p)
+{
+    Session *s = p->session;
+    participants_remove(p);
+    frames_abandon(s);
+    participant_close_runs(s);
+    fragment_plans_done(s, &p->plans);
+    u64map_done(&p->views);
+    u64map_done(&p->runs);
+    u64map_done(&p->temporaries.hashes);
+    strbuf_done(&p->items);
+    session_close(s);
+}
+
+/* ST_OK: the conduit is spare. */
+static Status serve_one(Ctx *cx, Engine *e, Conduit *c)
+{
+    Participant *p = mem_alloc0(&e->budget, sizeof *p);
+    if (p == NULL) {
+        return ctx_nomem(cx, sizeof *p);
+    }
+    p->engine = e;
+    p->conduit = c;
+    p->stop = cx->intr;
+    spin_init(&p->lock, RANK_LEAF);
+    Ctx own;
+    StrBuf inbox, head;
+    ctx_init(&own, cx->err, &e->budget, cx->arena);
+    own.intr = cx->intr;
+    strbuf_init(&inbox, &e->budget);
+    strbuf_init(&head, &e->budget);
+    const Status st = serve(p, &own, &inbox, &head);
+    if (p->session != NULL) {
+        if (cx->err->status == ST_OK) {
+            err_copy(cx->err, &p->session->error);
+        }
+        close_session(p);
+    }
+    strbuf_done(&head);
+    strbuf_done(&inbox);
+    mem_free(&e->budget, p, sizeof *p);
+    return st;
+}
+
+Status participant_serve(Ctx *cx, Engine *e, Conduit *c)
+{
+    Status st = ST_OK;
+    ASSERT(e->participants != NULL);
+    while ((st = serve_one(cx, e, c)) == ST_OK) {
+        err_clear(cx->err);
+    }
+    if (st == ST_CONNECTION_FAILURE) { /* as every conduit ends */
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    return cx->err->status == ST_OK ? err_set(cx->err, st, NULL) : st;
+}

@@ -1,0 +1,132 @@
+/*
+ * distributed/link/participant_int.h: the participant's side from inside, and what an engine keeps of all its participants.
+ */
+#ifndef RDB_DISTRIBUTED_LINK_PARTICIPANT_INT_H
+#define RDB_DISTRIBUTED_LINK_PARTICIPANT_INT_H
+
+#include "distributed/link/fragment_run.h"
+#include "distributed/link/hooks.h"
+#include "distributed/link/imitation.h"
+#include "distributed/link/temporaries.h"
+
+typedef struct Participant {
+    Engine *engine;
+    Conduit *conduit;
+    const _Atomic uint32_t *stop; /* the interrupts of participant_serve's caller; may be NULL */
+    _Atomic uint32_t intr;        /* ends its wait for a message */
+
+    /* Set by STEP_HELLO, before others can find it: */
+    Session *session;
+    uint64_t id; /* 0: its requests cannot be cancelled */
+    GroupId origin_group;
+    int32_t origin_pid;
+    _Atomic int64_t origin_transaction_us; /* relaxed: it only orders the victims of deadlocks */
+
+    SpinLock lock;                             /* guards the next four */
+    uint64_t running;                          /* the request; 0 = none */
+    uint64_t cancelled;                        /* the last one for which a cancel request has come */
+    bool is_idle;                              /* it waits for a message, outside of any transaction */
+    Ts exported;                               /* the snapshot that it offers, */
+    char export_name[TXN_SNAPSHOT_NAME_BYTES]; /* which is written before that */
+
+    /* The rest is its own thread's. */
+    Imitated imitated;
+    uint64_t settings_serial; /* after the last settings that it was sent */
+    FarTemporaries temporaries;
+    FragmentPlans plans;
+    bool imitates; /* false for remote_ask */
+
+    /* Of the coordinator's transaction: */
+    bool is_joined, has_been_called;
+    uint64_t joined_at; /* Block.n_ended */
+    U64Map views;       /* by id: ParticipantView */
+    U64Map runs;        /* by id: ParticipantRun */
+
+    /* Of the request: */
+    StrBuf items;
+    unsigned flags;
+    bool has_read;       /* its answer rests on this engine being the leader */
+    bool has_read_alone; /* the same, under a snapshot that no other group shares, which may therefore be stale */
+    bool has_work;       /* it has steps, so its answer passes the gate */
+} Participant;
+
+/* Is it still in the transaction, which the handler of a call may have ended? */
+static inline bool participant_is_joined(const Participant *p)
+{
+    return p->is_joined && p->session->txn != NULL && p->session->own->block.n_ended == p->joined_at;
+}
+
+/* Takes the fields of one step, and does it. */
+typedef Status StepHandler(Participant *p, WireReader *r);
+
+/* ---- participant_views.c ---- */
+
+StepHandler serve_floor, serve_snapshot, serve_drop_view, serve_export, serve_import;
+
+typedef struct ViewWanted {
+    uint32_t id;
+    Ts snapshot; /* TS_NONE: the participant's own */
+    TxnNewerRows newer;
+} ViewWanted;
+/* The view's snapshot, which is taken or raised now if the view has none yet. */
+STATUS participant_view(Participant *p, const ViewWanted *wanted, Ts *out_snapshot);
+/* Would participant_view take a new snapshot? */
+bool participant_view_is_new(const Participant *p, const ViewWanted *wanted);
+void participant_drop_view(Participant *p, uint32_t id);
+void participant_forget_views(Participant *p); /* with the transaction */
+
+/* ---- participant_runs.c ---- */
+
+StepHandler serve_fragment, serve_open, serve_feed, serve_start, serve_fetch, serve_close;
+
+/* ---- temporaries.c ---- */
+
+StepHandler serve_temporaries;
+
+/* ---- handlers.c, calls.c ---- */
+
+CallHandler *call_handler(unsigned kind); /* NULL: there is none */
+/* Must a majority confirm the leader before the answer? Not if it rests on a record of its own, or is harmless when stale. */
+bool call_needs_lead(unsigned kind);
+CallHandler serve_sql;
+
+/* ---- participants.c ---- */
+
+typedef struct IdleConduit {
+    GroupId group;
+    Oid database;
+    Conduit *conduit;
+} IdleConduit;
+
+enum { IDLE_CONDUITS_MAX = 2 * GROUPS_MAX };
+
+typedef struct Participants {
+    Engine *engine;
+    Counter *messages, *bytes;
+
+    Mutex mutex;  /* RANK_SERVER: the next five */
+    U64Map all;   /* the participants that have a session, by their addresses */
+    U64Map by_id; /* those with an id */
+    OsThread *watcher;
+    bool stops;
+    Cond changed;
+
+    Mutex idle_mutex;                    /* RANK_LEAF: the rest */
+    IdleConduit idle[IDLE_CONDUITS_MAX]; /* of remote_ask, and spare ones; the oldest first */
+    uint32_t n_idle;
+    GroupList down; /* the last attempt to dial these has failed */
+} Participants;
+
+STATUS participants_new(Engine *e, Error *err);
+void participants_free(Engine *e);
+STATUS participants_add(Participant *p, Error *err);
+void participants_remove(Participant *p);
+/* False: there is no participant with this id. */
+bool participants_cancel(Engine *e, uint64_t id, uint64_t request);
+/* The name under which a participant of that group's sessions has exported the snapshot; false: none has. */
+bool participants_find_export(Engine *e, GroupId origin, Ts snapshot, char out_name[TXN_SNAPSHOT_NAME_BYTES]);
+
+bool group_was_down(Engine *e, GroupId group);
+void group_note_down(Engine *e, GroupId group, bool is_down);
+
+#endif

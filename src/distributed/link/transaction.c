@@ -1,0 +1,321 @@
+/*
+ * distributed/link/transaction.c: how participants follow the coordinator's transaction: joining, savepoints, and its end.
+ *
+ * Key idea: a participant hears of a savepoint only when it is next used, and of all that were made since its last use as one. To
+ * roll back to savepoint K, it returns to its oldest savepoint that it has made while K existed.
+ */
+#include "distributed/link/link_int.h"
+#include "txn/distributed.h"
+#include "txn/serial/serial.h"
+
+/* ---- joining ---- */
+
+/* Has the coordinator a savepoint with a number in (after, last]? */
+static bool has_savepoint_in(const Block *b, uint32_t after, uint32_t last)
+{
+    size_t low = 0, high = b->savepoints.n;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (b->savepoints.v[middle].number <= after) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < b->savepoints.n && b->savepoints.v[low].number <= last;
+}
+
+static void follow_savepoints(Link *link)
+{
+    const Block *b = &link->session->own->block;
+    const uint32_t innermost = b->savepoints.n > 0 ? b->savepoints.v[b->savepoints.n - 1].number : 0;
+    const uint32_t *made = link->savepoints.v;
+    size_t n = link->savepoints.n;
+    if (innermost <= (n > 0 ? made[n - 1] : 0)) {
+        return;
+    }
+    while (n > 0 && !has_savepoint_in(b, n > 1 ? made[n - 2] : 0, made[n - 1])) { /* all that led there are released */
+        n--;
+    }
+    link->savepoints.n = n;
+    wire_put_u8(&link->steps, STEP_SAVEPOINT);
+    wire_put_u32(&link->steps, (uint32_t)n);
+    link->steps.failed |= !VEC_PUSH(&link->savepoints, innermost);
+}
+
+void link_join(Link *link, bool uses)
+{
+    Session *s = link->session;
+    ASSERT(s->txn != NULL);
+    if (!link->is_joined) {
+        wire_put_u8(&link->steps, STEP_BEGIN);
+        wire_put_u8(&link->steps, s->own->block.isolation);
+        wire_put_u8(&link->steps, txn_records_reads(s->txn));
+        link->is_joined = true;
+        link->joins++;
+    }
+    if (link->snapshot == SNAPSHOT_DUE) {
+        wire_put_u8(&link->steps, STEP_SNAPSHOT);
+        wire_put_u64(&link->steps, s->own->coordinator->snapshot.v);
+        link->snapshot = SNAPSHOT_TAKEN;
+    }
+    if (uses) {
+        follow_savepoints(link);
+    }
+}
+
+/* Leaves the reader at the error of an answer; false: it has none. */
+static bool skip_to_error(WireReader *answer)
+{
+    (void)wire_take_u8(answer);
+    (void)wire_take_u32(answer);
+    (void)wire_take_field(answer);
+    while (!answer->is_broken && answer->left.len > 0) {
+        switch (wire_take_u8(answer)) {
+        case ITEM_ERROR: return true;
+        case ITEM_ROWS: (void)wire_take_field(answer); break;
+        case ITEM_FAILED_ROW: (void)wire_take_u64(answer); break;
+        default: return false;
+        }
+    }
+    return false;
+}
+
+/* While groups write a batch of an INSERT, its query or a trigger may come to use the link before the batch's answer is read. */
+Status link_refuse_spoiled(const Link *link)
+{
+    Error *err = link->session->cx.err;
+    if (!link->is_spoiled) {
+        return ST_OK;
+    }
+    const bool is_unread = link->spoiler != NULL && link->spoiler->state == REQUEST_ANSWERED;
+    WireReader answer = {.left = is_unread ? strbuf_str(&link->spoiler->answer) : STR_LIT("")};
+    return is_unread && skip_to_error(&answer)
+               ? wire_take_error(&answer, err)
+               : err_set(err, ST_IN_FAILED_SQL_TRANSACTION, "current transaction is aborted in group %u", link->group);
+}
+
+void remote_before_statement(Session *s)
+{
+    if (s->txn != NULL) { /* txn_fresh_end frees the numbers under which nothing was written here */
+        txn_raise_command(s->txn, s->own->coordinator->last_command);
+    }
+}
+
+/* ---- who takes part ---- */
+
+void remote_use(const Session *s, RemoteUse *out_use)
+{
+    const Coordinator *co = s->own->coordinator;
+    out_use->all.n = out_use->writers.n = out_use->readers.n = 0;
+    for (size_t i = 0; co != NULL && i < co->links.n; i++) {
+        const Link *link = co->links.v[i];
+        if (link->is_used) {
+            group_list_add(&out_use->all, link->group);
+        }
+        if (link->is_used && link->may_have_written) {
+            group_list_add(&out_use->writers, link->group);
+        }
+        if (link->is_used && link->has_reads) {
+            group_list_add(&out_use->readers, link->group);
+        }
+    }
+}
+
+bool remote_has_written(const Session *s)
+{
+    const Coordinator *co = s->own->coordinator;
+    for (size_t i = 0; co != NULL && i < co->links.n; i++) {
+        if (co->links.v[i]->may_have_written) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void remote_ended(Session *s, const GroupList *groups)
+{
+    const Coordinator *co = s->own->coordinator;
+    for (size_t i = 0; co != NULL && i < co->links.n; i++) {
+        if (group_list_has(groups, co->links.v[i]->group)) {
+            link_left(co->links.v[i]);
+        }
+    }
+}
+
+Status remote_refuse_prepare(Session *s)
+{
+    const Coordinator *co = s->own->coordinator;
+    for (size_t i = 0; i < co->links.n; i++) {
+        if (co->links.v[i]->is_used || co->links.v[i]->is_lost) {
+            const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                      "cannot PREPARE a transaction that has used other groups of the cluster");
+            err_hint(&s->error, "Use COMMIT, which is atomic across groups.");
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- committing ---- */
+
+/* What was only read stays true when the participant is lost, but cannot be validated any more. */
+static Status may_commit(Session *s, Link *link)
+{
+    TRY(link->is_used ? link_drain(link) : ST_OK);
+    TRY(link_refuse_spoiled(link));
+    if (!link->is_lost || !(link->may_have_written || txn_records_reads(s->txn))) {
+        return ST_OK;
+    }
+    const Request about = {.link = link};
+    return link_refuse(&about, "The connection to its leader was lost, and the transaction has been rolled back.");
+}
+
+Status remote_note_temporaries(Session *s)
+{
+    return s->txn != NULL && remote_has_written(s) ? temporaries_list(s, &s->own->coordinator->temporaries) : ST_OK;
+}
+
+/* Deferred triggers run now, while their notifications can still join the coordinator's. */
+Status remote_before_commit(Session *s, bool *out_is_shared)
+{
+    const Coordinator *co = s->own->coordinator;
+    GroupList deferring = {0};
+    *out_is_shared = false;
+    for (size_t i = 0; s->txn != NULL && i < co->links.n; i++) {
+        Link *link = co->links.v[i];
+        TRY(may_commit(s, link));
+        *out_is_shared |= link->is_used && (link->may_have_written || link->has_reads);
+        if (link->has_deferred) {
+            group_list_add(&deferring, link->group);
+        }
+    }
+    const char step = STEP_SETTLE;
+    const Broadcast settle = {.groups = &deferring, .how = SEND_JOINS | SEND_USES, .parts = {{&step, 1}}};
+    return deferring.n > 0 ? link_broadcast(s, &settle) : ST_OK;
+}
+
+/* ---- rolling back ---- */
+
+/* A client that hears of the rollback may rely on the row locks being free. */
+static void await_writers(const Coordinator *co)
+{
+    for (size_t i = 0; i < co->links.n; i++) {
+        Link *link = co->links.v[i];
+        if (link->is_undoing) {
+            link->is_undoing = false;
+            const Status st = link_drain(link);
+            ASSERT(st == ST_OK); /* interrupts are masked */
+        }
+    }
+}
+
+static void roll_back_to(Link *link, uint32_t savepoint)
+{
+    if (link->savepoints.n == 0 || link->savepoints.v[link->savepoints.n - 1] < savepoint ||
+        link_drain(link) != ST_OK || !link->is_joined) {
+        return;
+    }
+    while (link->savepoints.n > 0 && link->savepoints.v[link->savepoints.n - 1] >= savepoint) {
+        link->savepoints.n--;
+    }
+    wire_put_u8(&link->steps, STEP_ROLLBACK_TO);
+    wire_put_u32(&link->steps, (uint32_t)link->savepoints.n);
+    link->is_spoiled = false;
+    link->is_undoing = link->may_have_written;
+    link_flush(link, link->is_undoing);
+}
+
+void remote_roll_back_to(Session *s, uint32_t savepoint)
+{
+    const Coordinator *co = s->own->coordinator;
+    Quiet quiet;
+    quiet_begin(s, &quiet);
+    for (size_t i = 0; i < co->links.n; i++) {
+        roll_back_to(co->links.v[i], savepoint);
+    }
+    await_writers(co);
+    quiet_end(s, &quiet);
+}
+
+static void end_part(Link *link)
+{
+    if (link->request != NULL) { /* of a run that a failed assertion has left behind */
+        link->request->state = REQUEST_LOST;
+        link->request = NULL;
+    }
+    const bool is_cancelled = link->awaits_answer && !link->is_told;
+    if ((link->is_joined || is_cancelled) && link_drain(link) == ST_OK && link->is_joined) {
+        wire_put_u8(&link->steps, STEP_END);
+        link->is_undoing = link->may_have_written;
+        link_flush(link, link->is_undoing);
+    }
+    link_left(link);
+    link->is_lost = false;
+}
+
+/* The statement has failed here after its only participant had committed. */
+static void report_unknown_outcome(Session *s)
+{
+    Error cause;
+    err_copy(&cause, &s->error);
+    err_clear(&s->error);
+    (void)err_set(&s->error, ST_TRANSACTION_RESOLUTION_UNKNOWN, "the statement has failed after its commit");
+    err_detail(&s->error, "%s", cause.message);
+}
+
+void remote_transaction_ended(Session *s, bool committed)
+{
+    Coordinator *co = s->own->coordinator;
+    Quiet quiet;
+    views_release_all(s);
+    quiet_begin(s, &quiet);
+    for (size_t i = 0; i < co->links.n; i++) {
+        end_part(co->links.v[i]);
+    }
+    await_writers(co);
+    quiet_end(s, &quiet);
+    if (co->is_committed && !committed && s->error.status != ST_OK) {
+        report_unknown_outcome(s);
+    }
+    co->last_command = 0;
+    co->sharing = SHARING_NONE;
+    co->asked.n = 0;
+    co->last_of_batch = NULL;
+    co->has_exported = co->is_committed = false;
+}
+
+void remote_rest(Session *s)
+{
+    Coordinator *co = s->own->coordinator;
+    fragment_plans_done(s, &co->own_plans);
+    for (size_t i = 0; i < co->links.n; i++) {
+        Link *link = co->links.v[i];
+        if (link->inbox.len == 0 && link->steps.len == 0 && !link->steps.failed) {
+            wire_shrink(&link->inbox);
+            wire_shrink(&link->steps);
+        }
+    }
+}
+
+/* A participant that is told to commit must not take the end of its conduit for a reason to stop. */
+void remote_done(Session *s)
+{
+    Coordinator *co = s->own->coordinator;
+    Quiet quiet;
+    views_release_all(s);
+    quiet_begin(s, &quiet);
+    for (size_t i = 0; i < co->links.n; i++) {
+        const Status st = link_drain(co->links.v[i]);
+        ASSERT(st == ST_OK); /* interrupts are masked */
+        link_free(co->links.v[i]);
+    }
+    quiet_end(s, &quiet);
+    fragment_plans_done(s, &co->own_plans);
+    strbuf_done(&co->temporaries.hashes);
+    u64map_done(&co->by_group);
+    VEC_DONE(&co->links);
+    VEC_DONE(&co->holds);
+    mem_free(&s->budget, co, sizeof *co);
+    s->own->coordinator = NULL;
+}

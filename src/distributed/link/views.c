@@ -1,0 +1,434 @@
+/*
+ * distributed/link/views.c: which snapshot a statement reads at in each group.
+ *
+ * Key idea: a snapshot of several groups takes one round. Each group holds a purge floor and tells what it has published, and the
+ * snapshot is the greatest of those. A group learns the result with the first run that it gets. A statement at READ COMMITTED that
+ * reads one group needs no round: that group takes its own snapshot, and keeps it for the statement's other runs.
+ */
+#include "base/planted.h"
+#include "plan/shard/split.h"
+#include "distributed/batch.h"
+#include "distributed/link/link_int.h"
+#include "txn/distributed.h"
+
+/* ---- life ---- */
+
+static bool is_kept_by(const struct ViewKept *kept)
+{
+    return kept->link->is_joined && kept->link->joins == kept->joins;
+}
+
+static struct ViewKept *find_kept(RemoteView *v, const Link *link)
+{
+    for (uint32_t i = 0; i < v->n_kept; i++) {
+        if (v->kept[i].link == link) {
+            return &v->kept[i];
+        }
+    }
+    return NULL;
+}
+
+static void note_kept(RemoteView *v, Link *link)
+{
+    struct ViewKept *kept = find_kept(v, link);
+    ASSERT(kept != NULL || v->n_kept < GROUPS_MAX);
+    *(kept != NULL ? kept : &v->kept[v->n_kept++]) = (struct ViewKept){link, link->joins};
+}
+
+/* The participants hear of it with their next message. */
+void view_release(RemoteView *v)
+{
+    if (--v->references > 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < v->n_kept; i++) {
+        if (is_kept_by(&v->kept[i])) {
+            wire_put_u8(&v->kept[i].link->steps, STEP_DROP_VIEW);
+            wire_put_u32(&v->kept[i].link->steps, v->id);
+        }
+    }
+    mem_free(&v->session->budget, v, sizeof *v);
+}
+
+void remote_view_end(Session *s, const void *owner)
+{
+    Coordinator *co = s->own->coordinator;
+    for (size_t i = co->holds.n; i-- > 0;) {
+        if (co->holds.v[i].owner == owner) {
+            view_release(co->holds.v[i].view);
+            co->holds.n--;
+            memmove(&co->holds.v[i], &co->holds.v[i + 1], (co->holds.n - i) * sizeof *co->holds.v);
+        }
+    }
+}
+
+void views_release_all(Session *s)
+{
+    Coordinator *co = s->own->coordinator;
+    while (co->holds.n > 0) {
+        view_release(co->holds.v[--co->holds.n].view);
+    }
+}
+
+static TxnView current_view(Txn *t)
+{
+    const TxnView now = txn_view_swap(t, (TxnView){0});
+    (void)!txn_view_swap(t, now).command;
+    return now;
+}
+
+static Status hold_new_view(Session *s, const void *owner, TxnNewerRows newer, RemoteView **out_view)
+{
+    Coordinator *co = NULL;
+    TRY(coordinator_get(s, &co));
+    RemoteView *v = VEC_RESERVE(&co->holds, 1) ? mem_alloc(&s->budget, sizeof *v) : NULL;
+    if (v == NULL) {
+        return ctx_nomem(&s->cx, sizeof *v);
+    }
+    const bool is_read_committed = txn_isolation(s->txn) == TXN_READ_COMMITTED;
+    *v = (RemoteView){.ops = RUN_OPS,
+                      .session = s,
+                      .references = 1,
+                      .local = current_view(s->txn),
+                      .newer = is_read_committed ? TXN_NEWER_HIDDEN : newer};
+    v->ops.arg = v;
+    v->ops.here = session_group(s);
+    v->id = is_read_committed || newer != TXN_NEWER_HIDDEN ? coordinator_new_id(co) : VIEW_OF_TRANSACTION;
+    co->holds.v[co->holds.n++] = (ViewHold){owner, v};
+    *out_view = v;
+    return ST_OK;
+}
+
+/* ---- rounds ---- */
+
+typedef struct Floors {
+    RemoteView *view; /* NULL: they are for the transaction */
+    Ts greatest;
+    GroupList answered;
+} Floors;
+
+static Status take_floor(void *floors, Link *link, Str answer)
+{
+    Floors *f = floors;
+    WireReader r = {.left = answer};
+    const uint64_t published = wire_take_u64(&r);
+    TRY(wire_check(&link->session->cx, &r, true));
+    f->greatest.v = published > f->greatest.v ? published : f->greatest.v;
+    group_list_add(&f->answered, link->group);
+    if (f->view != NULL) {
+        note_kept(f->view, link);
+    }
+    return ST_OK;
+}
+
+/* Afterwards the statement reads at f->greatest here. */
+static Status agree(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
+{
+    char step[1 + sizeof(uint32_t)] = {STEP_FLOOR};
+    store_u32(step + 1, f->view != NULL ? f->view->id : VIEW_OF_TRANSACTION);
+    const Broadcast b = {.groups = groups,
+                         .needed = needed,
+                         .how = SEND_JOINS,
+                         .parts = {{step, sizeof step}},
+                         .take = take_floor,
+                         .arg = f};
+    f->greatest = txn_hold_floor(s->txn);
+    Status st = link_broadcast(s, &b);
+    st = st == ST_OK ? txn_read_at(&s->cx, s->txn, f->greatest) : st;
+    txn_release_floor(s->txn);
+    return st;
+}
+
+/* A participant and a follower reach no other group. */
+static Status find_reachable(Session *s, GroupList *out_groups)
+{
+    out_groups->n = 0;
+    if (s->engine->links == NULL || session_is_participant(s) || engine_follows(s->engine)) {
+        return ST_OK;
+    }
+    TRY(catalog_member_groups(&s->cx, &s->view, out_groups));
+    group_list_remove(out_groups, session_group(s));
+    return ST_OK;
+}
+
+/* ---- the snapshot of a transaction ---- */
+
+static void note_snapshots(const Coordinator *co, const GroupList *groups, LinkSnapshot state)
+{
+    for (size_t i = 0; i < co->links.n; i++) {
+        if (co->links.v[i]->is_joined && group_list_has(groups, co->links.v[i]->group)) {
+            co->links.v[i]->snapshot = state;
+        }
+    }
+}
+
+Status remote_first_snapshot(Session *s)
+{
+    Coordinator *co = NULL;
+    GroupList others;
+    Floors floors = {0};
+    TRY(find_reachable(s, &others));
+    if (others.n == 0) {
+        return ST_OK;
+    }
+    TRY(coordinator_get(s, &co));
+    if (setting_on(s->settings, SETTING_cluster_single_group)) {
+        co->sharing = SHARING_SINGLE;
+        co->snapshot = (Ts){0};
+        return ST_OK;
+    }
+    TRY(agree(s, &others, &(GroupList){0}, &floors));
+    co->sharing = SHARING_ALL;
+    co->snapshot = floors.greatest;
+    co->asked = others;
+    note_snapshots(co, &floors.answered, SNAPSHOT_DUE);
+    return ST_OK;
+}
+
+Status remote_export_snapshot(Session *s)
+{
+    Coordinator *co = s->own->coordinator;
+    GroupList groups = {0};
+    if (co->has_exported || co->sharing == SHARING_SINGLE || s->txn == NULL || !txn_has_exports(s->txn)) {
+        return ST_OK;
+    }
+    co->has_exported = true;
+    for (size_t i = 0; i < co->links.n; i++) {
+        if (co->links.v[i]->snapshot != SNAPSHOT_NONE) {
+            group_list_add(&groups, co->links.v[i]->group);
+        }
+    }
+    const char step = STEP_EXPORT;
+    return link_broadcast(
+        s, &(Broadcast){.groups = &groups, .needed = &(GroupList){0}, .how = SEND_JOINS, .parts = {{&step, 1}}});
+}
+
+static Status take_import(void *arg, Link *link, Str answer)
+{
+    (void)arg;
+    link->snapshot = answer.len == 1 && answer.p[0] == 1 ? SNAPSHOT_TAKEN : SNAPSHOT_NONE;
+    return ST_OK;
+}
+
+Status remote_import_snapshot(Session *s)
+{
+    Coordinator *co = NULL;
+    GroupList others;
+    TRY(find_reachable(s, &others));
+    if (others.n == 0) {
+        return ST_OK;
+    }
+    TRY(coordinator_get(s, &co));
+    co->sharing = SHARING_IMPORTED;
+    co->snapshot = txn_snapshot_ts(s->txn);
+    char step[1 + sizeof(uint64_t)] = {STEP_IMPORT};
+    store_u64(step + 1, co->snapshot.v);
+    const Broadcast b = {.groups = &others,
+                         .needed = &(GroupList){0},
+                         .how = SEND_JOINS,
+                         .parts = {{step, sizeof step}},
+                         .take = take_import};
+    return link_broadcast(s, &b);
+}
+
+/* Under cluster_single_group the first group that a statement uses becomes the transaction's. */
+static Status admit_single(Session *s, Coordinator *co, GroupId group)
+{
+    if (co->asked.n == 0) {
+        group_list_add(&co->asked, group);
+    }
+    if (co->asked.v[0] == group) {
+        return ST_OK;
+    }
+    const Status st =
+        err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                "the transaction has its snapshot in group %u, and cannot use group %u", co->asked.v[0], group);
+    err_hint(&s->error, "Turn cluster_single_group off.");
+    return st;
+}
+
+static Status admit_to_transaction(const Request *r)
+{
+    Link *link = r->link;
+    Session *s = link->session;
+    Coordinator *co = s->own->coordinator;
+    if (link->snapshot != SNAPSHOT_NONE) {
+        return ST_OK;
+    }
+    if (co->sharing == SHARING_SINGLE) {
+        TRY(admit_single(s, co, link->group));
+        link->snapshot = SNAPSHOT_DUE;
+        return ST_OK;
+    }
+    if (co->sharing == SHARING_IMPORTED) {
+        const Status st =
+            err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "the imported snapshot does not cover group %u", link->group);
+        err_hint(&s->error,
+                 "Export it with pg_export_snapshot() at REPEATABLE READ or above, while all groups are up.");
+        return st;
+    }
+    return group_list_has(&co->asked, link->group) ? link_refuse(r, "The transaction has no snapshot there.")
+                                                   : fragment_refuse_moved(s);
+}
+
+/* ---- the view of a statement ---- */
+
+Status view_admit(RemoteView *v, const Request *r, Ts *out_snapshot)
+{
+    *out_snapshot = (Ts){0};
+    TRY(txn_isolation(v->session->txn) != TXN_READ_COMMITTED ? admit_to_transaction(r) : ST_OK);
+    if (!group_list_has(&v->shared, r->link->group)) {
+        return ST_OK;
+    }
+    const struct ViewKept *kept = find_kept(v, r->link);
+    *out_snapshot = (Ts){v->local.snapshot};
+    return kept != NULL && is_kept_by(kept) ? ST_OK : link_refuse(r, "The statement has no snapshot there.");
+}
+
+void view_note_start(RemoteView *v, Link *link)
+{
+    if (v->id != VIEW_OF_TRANSACTION) {
+        note_kept(v, link);
+    }
+}
+
+/* A function that is not volatile reads under the view of the statement that calls it. */
+static RemoteView *find_callers_view(Session *s, const RemoteReach *reach)
+{
+    const Coordinator *co = s->own->coordinator;
+    const TxnView now = current_view(s->txn);
+    for (size_t i = co != NULL && s->own->frame->read_only ? co->holds.n : 0; i-- > 0;) {
+        RemoteView *v = co->holds.v[i].view;
+        bool covers = v->is_open && v->local.snapshot == now.snapshot && v->local.command == now.command;
+        for (uint32_t k = 0; covers && k < reach->reads.n; k++) {
+            covers = reach->reads.v[k] == v->ops.here || group_list_has(&v->shared, reach->reads.v[k]);
+        }
+        if (covers) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+static Status share(Session *s, RemoteView *v, const RemoteReach *reach, const GroupList *others)
+{
+    Floors floors = {.view = v};
+    v->is_open = reach->is_open;
+    v->shared = reach->is_open ? *others : reach->reads;
+    group_list_remove(&v->shared, v->ops.here);
+    TRY(agree(s, &v->shared, &reach->reads, &floors));
+    v->local.snapshot = floors.greatest.v;
+    return ST_OK;
+}
+
+/* Is it a chain of operators with one that talks to groups? Then nothing starts a fragment twice. */
+static bool has_one_run(const PhysicalPlan *plan)
+{
+    uint32_t n = 0;
+    for (const Physical *node = plan->root; node != NULL; node = node->left) {
+        n += node->kind == PHYSICAL_REMOTE || node->kind == PHYSICAL_ROUTE;
+        if (node->right != NULL ||
+            (node->left == NULL) != (node->kind == PHYSICAL_REMOTE || node->kind == PHYSICAL_RESULT)) {
+            return false;
+        }
+    }
+    return n == 1 && plan->n_subplans == 0 && plan->n_ctes == 0;
+}
+
+void session_foresee_batch(Session *s, const Portal *last)
+{
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        s->own->coordinator->last_of_batch = last;
+    }
+}
+
+/* Is the statement all of its transaction, and can nothing but its one run change anything or fail? */
+static bool may_commit_with_run(const Session *s, const Plan *p, const void *owner, const RemoteReach *reach)
+{
+    const SessionPrivate *own = s->own;
+    const Portal *portal = own->running;
+    if (portal != owner || !(portal->ends_text || portal == own->coordinator->last_of_batch) ||
+        portal->kind != PORTAL_PLANNED || portal->columns != NULL || portal->audit.due != 0 ||
+        own->block.state != BLOCK_NONE || own->block.statements != 1 || own->temp.ends.n > 0 || reach->writes.n != 1 ||
+        txn_isolation(s->txn) != TXN_READ_COMMITTED) {
+        return false;
+    }
+    for (uint32_t i = 0; i < p->logical->n_relations; i++) {
+        if (p->logical->relations[i]->fires.after_statement != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* At READ COMMITTED a statement can have taken its snapshot before it waited for the move, as COPY does. */
+static Status check_map(Session *s, const LogicalStatement *l)
+{
+    Ts valid_from = fragment_valid_from(l);
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        const CatPlacement *placement = l->relations[i]->placement;
+        valid_from =
+            placement != NULL && placement->converted_at.v > valid_from.v ? placement->converted_at : valid_from;
+    }
+    if (txn_snapshot_ts(s->txn).v >= valid_from.v || PLANTED("stale_map")) {
+        return ST_OK;
+    }
+    if (txn_isolation(s->txn) != TXN_READ_COMMITTED || s->own->frame->read_only || engine_follows(s->engine)) {
+        return fragment_refuse_moved(s);
+    }
+    const Ts published = txn_hold_floor(s->txn);
+    const Status st = txn_read_at(&s->cx, s->txn, published.v > valid_from.v ? published : valid_from);
+    txn_release_floor(s->txn);
+    return st;
+}
+
+static Status admit_reach(Session *s, const RemoteReach *reach)
+{
+    Coordinator *co = s->own->coordinator;
+    for (uint32_t i = 0; co != NULL && co->sharing == SHARING_SINGLE && i < reach->reads.n + reach->writes.n; i++) {
+        TRY(admit_single(s, co, i < reach->reads.n ? reach->reads.v[i] : reach->writes.v[i - reach->reads.n]));
+    }
+    return ST_OK;
+}
+
+static Status hold_view(Session *s, const void *owner, RemoteView *v)
+{
+    if (!VEC_PUSH(&s->own->coordinator->holds, ((ViewHold){owner, v}))) {
+        return ctx_nomem(&s->cx, sizeof(ViewHold));
+    }
+    v->references++;
+    return ST_OK;
+}
+
+Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
+{
+    GroupList others;
+    RemoteReach reach = {0};
+    TRY(check_map(s, p->logical));
+    TRY(find_reachable(s, &others));
+    if (others.n > 0) {
+        const ExecRemote here = {.here = session_group(s)};
+        ExecEnv asking = *env;
+        asking.remote = &here;
+        TRY(exec_remote_reach(&asking, p->physical, &reach));
+        TRY(admit_reach(s, &reach));
+    }
+    const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
+    const bool is_single = s->own->coordinator != NULL && s->own->coordinator->sharing == SHARING_SINGLE;
+    const bool needs_round = takes_snapshot && !is_single && (reach.is_open || reach.reads.n > 1);
+    const SplitStatement *split = p->physical->statement->split;
+    if ((split == NULL || !split->is_cut) && !needs_round) {
+        return ST_OK;
+    }
+    RemoteView *v = find_callers_view(s, &reach);
+    if (v != NULL) {
+        TRY(hold_view(s, owner, v));
+    } else {
+        TRY(hold_new_view(s, owner, newer, &v));
+        TRY(needs_round ? share(s, v, &reach, &others) : ST_OK);
+        v->has_one_run = !reach.is_open && has_one_run(p->physical);
+        v->may_commit = v->has_one_run && may_commit_with_run(s, p, owner, &reach);
+    }
+    env->remote = &v->ops;
+    return ST_OK;
+}

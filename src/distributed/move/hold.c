@@ -1,0 +1,225 @@
+/*
+ * distributed/move/hold.c: getting ACCESS EXCLUSIVE on the tables of a colocation in one group, without holding others up for long.
+ *
+ * Transactions lock tables in any order. So under load, whoever locks them one by one soon waits for a transaction that waits for him.
+ * The *turnstile* avoids that: while it is closed, a transaction waits before its first lock on any of the tables, and those that
+ * have one run to their end. It only makes the locks easy to get; nothing else rests on it.
+ */
+#include "catalog/shard/turnstile.h"
+#include "distributed/move/move_int.h"
+
+enum {
+    TURNSTILE_CLASS = 9754, /* rdb_placement */
+    POLL_US = 2000,
+    WAIT_US_MAX = 10 * 1000 * 1000,
+};
+
+typedef struct Hold {
+    uint32_t colocation;
+    Oid *tables;
+    uint32_t n_tables;
+    int64_t deadline_us;
+} Hold;
+
+static Status take_hold(Session *s, MoveMessage *request, Hold *out)
+{
+    out->colocation = move_take32(request);
+    const uint64_t wait_us = move_take(request);
+    request->failed |= wait_us > WAIT_US_MAX;
+    TRY(move_took_all(&s->cx, request));
+    out->deadline_us = os_monotonic_us() + (int64_t)wait_us;
+    return catalog_colocated_tables(&s->cx, &s->view, out->colocation, &out->tables, &out->n_tables);
+}
+
+/* ---- the turnstile ---- */
+
+static LockTag turnstile_tag(const CatView *v, uint32_t colocation)
+{
+    return lock_tag_object(v->database, TURNSTILE_CLASS, colocation);
+}
+
+/* 0 if the table is not distributed. */
+static Status find_colocation(Ctx *cx, CatView *v, Oid table, uint32_t *out_colocation)
+{
+    CatRelation *rel = NULL;
+    const Status st = catalog_relation(cx, v, table, &rel);
+    *out_colocation = st == ST_OK && cat_is_distributed(rel) ? rel->placement->colocation.id : 0;
+    catalog_release(rel);
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+}
+
+static Status holds_any(Ctx *cx, CatView *v, uint32_t colocation, bool *out_holds)
+{
+    Oid *tables = NULL;
+    uint32_t n = 0;
+    TRY(catalog_colocated_tables(cx, v, colocation, &tables, &n));
+    *out_holds = false;
+    for (uint32_t i = 0; i < n && !*out_holds; i++) {
+        const LockTag tag = lock_tag_table(v->database, tables[i]);
+        *out_holds = lock_held(txn_lock_owner(v->txn), &tag, LOCK_ACCESS_SHARE);
+    }
+    return ST_OK;
+}
+
+/* A participant's transaction has passed the turnstile of its coordinator's group. */
+static Status pass_turnstile(Ctx *cx, CatView *v, Oid table)
+{
+    uint32_t colocation = 0;
+    bool is_inside = false;
+    if (table < OID_FIRST_NORMAL || cx->session == NULL || session_is_participant(cx->session)) {
+        return ST_OK;
+    }
+    TRY(find_colocation(cx, v, table, &colocation));
+    TRY(colocation != 0 ? holds_any(cx, v, colocation, &is_inside) : ST_OK);
+    if (colocation != 0 && !is_inside) {
+        const LockTag tag = turnstile_tag(v, colocation);
+        TRY(lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_SHARE, LOCK_WAIT, -1));
+        (void)lock_release(txn_lock_owner(v->txn), &tag, LOCK_SHARE);
+    }
+    return ST_OK;
+}
+
+/* Lacking the lock in time, or having to give way in a deadlock, is an answer and no failure. */
+static Status try_lock(Session *s, const LockTag *tag, LockMode mode, int64_t deadline_us, bool *out_has)
+{
+    const int64_t left_us = deadline_us - os_monotonic_us();
+    const Status st = lock_acquire(&s->cx, txn_lock_owner(s->txn), tag, mode, LOCK_WAIT, left_us > 1 ? left_us : 1);
+    *out_has = st == ST_OK;
+    if (st == ST_LOCK_NOT_AVAILABLE || st == ST_DEADLOCK_DETECTED) {
+        err_clear(&s->error);
+        return ST_OK;
+    }
+    return st;
+}
+
+static Status close_turnstile(Session *s, const Hold *hold, bool *out_is_closed)
+{
+    const LockTag tag = turnstile_tag(&s->view, hold->colocation);
+    Mover *mover = NULL;
+    TRY(mover_of(s, &mover));
+    if (!mover->has_turnstile) {
+        catalog_add_turnstile(s->engine->catalog, pass_turnstile);
+        mover->has_turnstile = true;
+    }
+    return try_lock(s, &tag, LOCK_EXCLUSIVE, hold->deadline_us, out_is_closed);
+}
+
+void turnstile_remove(Session *s)
+{
+    if (s->own->mover != NULL && s->own->mover->has_turnstile) {
+        catalog_remove_turnstile(s->engine->catalog);
+        s->own->mover->has_turnstile = false;
+    }
+}
+
+static void open_turnstile(Session *s, const Hold *hold)
+{
+    const LockTag tag = turnstile_tag(&s->view, hold->colocation);
+    turnstile_remove(s);
+    (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE);
+}
+
+/* ---- waiting for the present users, in no queue ---- */
+
+typedef struct Users {
+    Oid database;
+    uint64_t own_serial;
+    U64Map tables;
+    U64Map transactions; /* serial of a lock owner -> the number of its transaction */
+    bool is_first_look, failed;
+    uint32_t n_left;
+} Users;
+
+static void note_user(void *arg, const LockInfo *info)
+{
+    Users *users = arg;
+    uint64_t value = 0;
+    if (info->tag.kind != LOCK_KIND_TABLE || info->tag.field[0] != users->database ||
+        info->owner_serial == users->own_serial || !u64map_get(&users->tables, info->tag.field[1], &value)) {
+        return;
+    }
+    if (users->is_first_look) {
+        users->failed |= !u64map_put(&users->transactions, info->owner_serial, info->virtual_txn);
+    }
+    users->n_left += u64map_get(&users->transactions, info->owner_serial, &value) && value == info->virtual_txn;
+}
+
+static Status watch_users(Session *s, const Hold *hold, Users *users)
+{
+    for (uint32_t i = 0; i < hold->n_tables; i++) {
+        users->failed |= !u64map_put(&users->tables, hold->tables[i], 0);
+    }
+    for (users->is_first_look = true;; users->is_first_look = false) {
+        users->n_left = 0;
+        TRY(lock_each(&s->cx, txn_locks(s->engine->txns), note_user, users));
+        TRY(users->failed ? ctx_nomem(&s->cx, sizeof(uint64_t)) : ctx_poll(&s->cx));
+        if (users->n_left == 0 || os_monotonic_us() >= hold->deadline_us) {
+            return ST_OK;
+        }
+        ctx_wait_begin(&s->cx, WAIT_SLEEP);
+        os_sleep_us(POLL_US);
+        ctx_wait_end(&s->cx);
+    }
+}
+
+static Status outwait(Session *s, const Hold *hold, bool *out_have_ended)
+{
+    Users users = {.database = s->view.database, .own_serial = txn_lock_owner(s->txn)->serial};
+    u64map_init(&users.tables, &s->budget);
+    u64map_init(&users.transactions, &s->budget);
+    const Status st = watch_users(s, hold, &users);
+    u64map_done(&users.tables);
+    u64map_done(&users.transactions);
+    *out_have_ended = users.n_left == 0;
+    return st;
+}
+
+/* ---- operations ---- */
+
+Status move_op_outwait(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    Hold hold = {0};
+    bool have_ended = false;
+    TRY(take_hold(s, request, &hold));
+    TRY(outwait(s, &hold, &have_ended));
+    move_put(answer, have_ended);
+    return ST_OK;
+}
+
+Status move_op_drain(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    Hold hold = {0};
+    bool is_closed = false, have_ended = false;
+    TRY(take_hold(s, request, &hold));
+    TRY(close_turnstile(s, &hold, &is_closed));
+    TRY(is_closed ? outwait(s, &hold, &have_ended) : ST_OK);
+    move_put(answer, have_ended);
+    return ST_OK;
+}
+
+Status move_op_lock(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    Hold hold = {0};
+    bool has_all = true;
+    TRY(take_hold(s, request, &hold));
+    for (uint32_t i = 0; i < hold.n_tables && has_all; i++) {
+        const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
+        TRY(try_lock(s, &tag, LOCK_ACCESS_EXCLUSIVE, hold.deadline_us, &has_all));
+    }
+    turnstile_remove(s); /* those who wait there stay until the transaction ends */
+    move_put(answer, has_all);
+    return ST_OK;
+}
+
+Status move_op_release(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    Hold hold = {0};
+    (void)answer;
+    TRY(take_hold(s, request, &hold));
+    for (uint32_t i = 0; i < hold.n_tables; i++) {
+        const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
+        (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_ACCESS_EXCLUSIVE);
+    }
+    open_turnstile(s, &hold);
+    return ST_OK;
+}

@@ -1,0 +1,145 @@
+/*
+ * distributed/move/move_int.h: what a group does for CALL_MOVE. Private.
+ *
+ * A request is the number of an operation and its arguments. Each operation has a row in serve.c. "a -> b" below names the
+ * arguments and the answer.
+ */
+#ifndef RDB_DISTRIBUTED_MOVE_MOVE_INT_H
+#define RDB_DISTRIBUTED_MOVE_MOVE_INT_H
+
+#include "feed/reader.h"
+#include "session/core.h"
+#include "distributed/move/message.h"
+
+/* The numbers are sent. */
+typedef enum MoveOp {
+    /* In the session's transaction: */
+    OP_READ = 1,   /* rows, place -> batch, and as its last numbers: rows, place, whether there are more */
+    OP_INSERT = 2, /* batch -> */
+    OP_DELETE = 3, /* rows -> how many */
+    /* In the source of a move: */
+    OP_OPEN = 4,    /* colocation, shards -> */
+    OP_COPY = 5,    /* -> batch, rows, whether there are more */
+    OP_CHANGES = 6, /* -> batch, rows, whether there are more */
+    /* On strays. These commit by themselves, behind the fence: */
+    OP_FENCE = 7, /* colocation -> */
+    OP_APPLY = 8, /* batch -> */
+    OP_SWEEP = 9, /* table, storage, page -> storage, page, whether there are more */
+    /* Holding the tables of a colocation: */
+    OP_OUTWAIT = 10, /* colocation, microseconds -> whether their present users have ended */
+    OP_DRAIN = 11,   /* the same behind a closed turnstile */
+    OP_LOCK = 12,    /* colocation, microseconds -> whether they are locked */
+    OP_RELEASE = 13, /* colocation -> */
+    /* Questions: */
+    OP_PUBLISHED = 14, /* -> timestamp */
+    OP_SETTLED = 15,   /* -> whether no transaction is in doubt because of this group */
+    OP_CLOSE = 16,     /* in the source: -> */
+    MOVE_OPS
+} MoveOp;
+
+/* cx->arena ends with the call. */
+typedef Status MoveHandler(Session *s, MoveMessage *request, StrBuf *answer);
+MoveHandler move_op_read, move_op_delete, move_op_sweep;                   /* scan.c */
+MoveHandler move_op_insert, move_op_apply;                                 /* apply.c */
+MoveHandler move_op_open, move_op_copy, move_op_changes, move_op_close;    /* source.c */
+MoveHandler move_op_outwait, move_op_drain, move_op_lock, move_op_release; /* hold.c */
+MoveHandler move_op_fence;                                                 /* strays.c */
+
+/* ---- calls (serve.c) ---- */
+
+/* One request after another, and their answers. */
+typedef struct MoveCall {
+    Session *session;
+    StrBuf request, answer;
+} MoveCall;
+
+void move_call_init(MoveCall *call, Session *s);
+void move_call_done(MoveCall *call);
+/* Begins the next request. The last answer stays until it is sent. */
+StrBuf *move_call_begin(MoveCall *call, MoveOp op);
+/* The group may be the session's own. */
+STATUS move_call_group(MoveCall *call, GroupId group, unsigned flags);
+/* The own group first, if it is in the list, and then all others at once. Their answers stand end to end. */
+STATUS move_call_groups(MoveCall *call, const GroupList *groups, unsigned flags);
+/* Takes the last n numbers off the answer. */
+STATUS move_call_numbers(MoveCall *call, unsigned n, uint64_t *out_numbers);
+
+/* ---- what a session keeps between calls (serve.c) ---- */
+
+typedef struct MoveSource MoveSource;
+typedef struct Mover {
+    MoveSource *source; /* NULL unless shards leave this group */
+    Txn *batch;         /* between strays_begin and strays_end */
+    U64Map last_pages;  /* table -> where the last search without an index has ended */
+    bool has_turnstile;
+} Mover;
+
+STATUS mover_of(Session *s, Mover **out_mover);
+void move_source_free(Session *s, MoveSource *source); /* NULL is allowed */
+void turnstile_remove(Session *s);
+
+/* ---- tables (scan.c) ---- */
+
+/* 08P01 unless it is a table of users. */
+STATUS move_open_table(Session *s, Oid table, LockMode mode, CatRelation **out_rel);
+uint32_t shard_of_row(const CatRelation *rel, int16_t key, uint32_t n_shards, const HeapValue *row);
+
+/* Reads a table by the snapshot of `txn`, a page at a time. */
+typedef struct ShardScan {
+    Ctx *cx;
+    Txn *txn;
+    const CatRelation *rel;
+    int16_t key; /* as in RowSet */
+    const ShardSet *shards;
+    uint16_t n_physical, *columns;
+    HeapValue *row; /* of shard_scan_fetch */
+    Tid *tids;      /* of shard_scan_page */
+    uint32_t n_tids;
+} ShardScan;
+
+typedef struct ScanPlace {
+    uint32_t page;
+    uint32_t row; /* among those of the page that the scan wants */
+} ScanPlace;
+
+STATUS shard_scan_open(Ctx *cx, Txn *txn, const CatRelation *rel, int16_t key, const ShardSet *shards,
+                       ShardScan *out_scan);
+/* Finds the page's rows that are in the shards. *out_exists false: the table ends before it. */
+STATUS shard_scan_page(ShardScan *scan, uint32_t page, bool *out_exists);
+/* The whole row with its long values, in cx->arena. */
+STATUS shard_scan_fetch(ShardScan *scan, Tid tid, bool *out_found);
+/* Deletes a row that nobody else changes. */
+STATUS shard_scan_delete(ShardScan *scan, Tid tid);
+/* Appends a batch of the rows from *io_place on. It may be empty though there are more. */
+STATUS shard_scan_batch(ShardScan *scan, ScanPlace *io_place, StrBuf *out, uint64_t *out_rows, bool *out_more);
+
+/* ---- strays (strays.c) ---- */
+
+/*
+ * Checks that the session is behind the fence of the table's colocation, and that the group is marked as having strays. The caller
+ * has locked the table.
+ */
+STATUS strays_check(Session *s, const CatRelation *rel);
+/* A transaction beside the session's. The end commits it if `st` is ST_OK, and gives up the table locks taken since `locks`. */
+STATUS strays_begin(Session *s, Txn **out_txn);
+STATUS strays_end(Session *s, LockMark locks, Status st);
+
+/* ---- rows by their images (match.c) ---- */
+
+/* A multiset of images. It lives in cx->arena. */
+typedef struct ImageCount {
+    Str image;
+    int64_t count; /* above 0: so many rows to insert; below 0: to delete */
+} ImageCount;
+typedef struct ImageSet {
+    ImageCount *v; /* in the order of their arrival */
+    uint32_t n;
+    uint32_t *slots, mask; /* open addressing: subscripts of `v`, plus 1 */
+} ImageSet;
+
+STATUS images_init(Ctx *cx, uint32_t n_max, ImageSet *out_set);
+STATUS images_add(Ctx *cx, ImageSet *set, Str image, int64_t count);
+/* Deletes the rows whose counts are below 0, which become 0. ST_INTERNAL if the table lacks one. */
+STATUS images_delete(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set);
+
+#endif

@@ -1,0 +1,428 @@
+/*
+ * distributed/move/partitioner.c: the partition manager's thread (see partitioner.h).
+ *
+ * A pass reads the catalogs, settles the jobs and does one task. It remembers nothing that the next pass needs, so a new leader simply
+ * makes the next pass.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/metrics_text.h"
+#include "session/audit/audit.h"
+#include "distributed/move/partitioner_int.h"
+#include "storage/archive/archiver.h"
+
+enum {
+    ARENA_BYTES = 16 * 1024,
+    IDLE_US = 500 * 1000,
+    WAIT_US = 50 * 1000, /* while it waits for the nodes */
+    RETRY_US_MIN = 50 * 1000,
+    RETRY_US_MAX = 1600 * 1000,
+    POLL_US = 10 * 1000,
+    LOG_POLL_US = 1000,
+};
+
+/* ---- waits ---- */
+
+Status partitioner_pause(Ctx *cx, int64_t pause_us)
+{
+    for (const int64_t end_us = os_monotonic_us() + pause_us; os_monotonic_us() < end_us;) {
+        TRY(ctx_poll(cx));
+        ctx_wait_begin(cx, WAIT_SLEEP);
+        os_sleep_us(POLL_US);
+        ctx_wait_end(cx);
+    }
+    return ST_OK;
+}
+
+Status partitioner_await_log(Ctx *cx, Engine *e, Lsn gate)
+{
+    Store *store = engine_store(e);
+    while (lsn_lt(wal_durable(store), gate)) {
+        TRY(ctx_poll(cx));
+        TRY(engine_state(e, cx->err));
+        wal_request(store, gate);
+        ctx_wait_begin(cx, WAIT_LOG);
+        os_sleep_us(LOG_POLL_US);
+        ctx_wait_end(cx);
+    }
+    return ST_OK;
+}
+
+/* ---- its sessions ---- */
+
+static void publish_session(Partitioner *p, Oid database, int32_t pid)
+{
+    mutex_lock(&p->mutex);
+    p->database = database;
+    p->pid = pid;
+    mutex_unlock(&p->mutex);
+}
+
+/* database 0: wherever it is. */
+static void end_session(Partitioner *p, Oid database)
+{
+    mutex_lock(&p->mutex);
+    const int32_t pid = database == 0 || p->database == database ? p->pid : 0;
+    mutex_unlock(&p->mutex);
+    if (pid != 0) {
+        (void)engine_interrupt(p->engine, pid, INTR_TERMINATE);
+    }
+}
+
+static Status note_open_database(void *arg, Ctx *cx, const CatRow *row)
+{
+    Oid *chosen = arg;
+    (void)cx;
+    if (row->values[pg_database_datallowconn].u8 != 0 && (*chosen == 0 || *chosen == OID_TEMPLATE1)) {
+        *chosen = cat_get_oid(&row->values[pg_database_oid]);
+    }
+    return ST_OK;
+}
+
+static Status choose_database(void *arg, Ctx *cx, CatView *v)
+{
+    return cat_scan(cx, v, CAT_pg_database, note_open_database, arg);
+}
+
+static Status open_session(Partitioner *p, Oid database, Session **out_session)
+{
+    /* Whatever is set for the server, the role or the database. */
+    static const char *const settings[][2] = {{"application_name", "partition manager"},
+                                              {"role", "none"},
+                                              {"as_of", ""},
+                                              {"lock_timeout", "0"},
+                                              {"statement_timeout", "0"},
+                                              {"transaction_timeout", "0"},
+                                              {"default_transaction_read_only", "off"},
+                                              {"default_transaction_isolation", "read committed"},
+                                              {"cluster_single_group", "off"},
+                                              {"synchronous_commit", "on"}};
+    Engine *e = p->engine;
+    EngineNames names;
+    Lsn gate;
+    TRY(database == 0 ? engine_transact(&p->cx, e, choose_database, &database, &gate) : ST_OK);
+    TRY(engine_names(&p->cx, e, database, &names));
+    if (names.database[0] == '\0') {
+        return err_set(&p->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "database %u takes no connections", database);
+    }
+    const SessionOptions options = {.user = names.admin,
+                                    .database = names.database,
+                                    .pid = engine_new_pid(e),
+                                    .internal = true,
+                                    .settings = &settings[0][0],
+                                    .n_settings = ARRAY_LEN(settings),
+                                    .client_address = ""};
+    TRY(session_open(&p->cx, e, &options, out_session));
+    publish_session(p, database, options.pid);
+    if ((*out_session)->view.database != database) {
+        return err_set(&p->error, ST_OBJECT_IN_USE, "database \"%s\" has been renamed", names.database);
+    }
+    return ctx_poll(&p->cx); /* partitioner_stop sees the session, or this sees the stop */
+}
+
+Status partitioner_in_session(Partitioner *p, Oid database, PartitionWork *work, const PartitionTask *task)
+{
+    Session *s = NULL;
+    Status st = open_session(p, database, &s);
+    if (st == ST_OK) {
+        ASSERT(s != NULL);
+        session_enter(s);
+        session_running(s, task->map != NULL ? STR_LIT("moving shards") : STR_LIT("changing the groups"));
+        st = session_leave(s, SESSION_GUARDED(s, work(p, s, task)));
+        err_copy(&p->error, session_error(s));
+    }
+    session_close(s);
+    publish_session(p, 0, 0);
+    return st;
+}
+
+/* ---- what others see ---- */
+
+void partitioner_record(Partitioner *p, const char *object, const char *fmt, ...)
+{
+    const AuditClient client = {.role = STR_LIT("partition manager"), .database = STR_LIT("")};
+    char event[JOB_DETAIL_BYTES];
+    Error err;
+    va_list arguments;
+    va_start(arguments, fmt);
+    (void)vsnprintf(event, sizeof event, fmt, arguments);
+    va_end(arguments);
+    log_line(p->engine->log, LOG_INFO, "shards: %s: %s", object, event);
+    err_clear(&err);
+    if (engine_audit_event(p->engine, &client, true, AUDIT_ADMIN, str_from(object), event, &err) != ST_OK) {
+        log_error(p->engine->log, LOG_WARNING, &err, "auditing the partition manager");
+    }
+}
+
+void partitioner_set_stalled(Partitioner *p, bool is_stalled)
+{
+    mutex_lock(&p->mutex);
+    if (is_stalled != (p->counts.stalled_since_us != 0)) {
+        p->counts.stalled_since_us = is_stalled ? os_monotonic_us() : 0;
+    }
+    mutex_unlock(&p->mutex);
+}
+
+static void publish_task(Partitioner *p, const PartitionTask *task)
+{
+    mutex_lock(&p->mutex);
+    p->move = task->kind != TASK_MOVE
+                  ? (ShardMove){0}
+                  : (ShardMove){task->map->database, task->map->colocation.first_shard, task->shards, task->to};
+    p->counts.shards_left = p->shards_left;
+    mutex_unlock(&p->mutex);
+}
+
+static void publish_layout(Partitioner *p, const ShardLayout *layout)
+{
+    uint32_t n_members = 1;
+    for (uint32_t i = 0; i < layout->n_groups; i++) {
+        n_members += layout->groups[i].state == GROUP_ACTIVE || layout->groups[i].state == GROUP_DRAINING;
+    }
+    archiver_set_is_one_of_several(store_archiver(engine_store(p->engine)), n_members > 1);
+    atomic_store(&p->has_shards, layout->n_maps > 0);
+    mutex_lock(&p->mutex);
+    p->counts.groups = n_members;
+    mutex_unlock(&p->mutex);
+}
+
+ShardMove partitioner_move(Engine *e)
+{
+    ShardMove move = {0};
+    if (e->partitioner != NULL) {
+        mutex_lock(&e->partitioner->mutex);
+        move = e->partitioner->move;
+        mutex_unlock(&e->partitioner->mutex);
+    }
+    return move;
+}
+
+bool partitioner_has_shards(Engine *e)
+{
+    return e->partitioner != NULL && atomic_load(&e->partitioner->has_shards);
+}
+
+void partitioner_write_metrics(Engine *e, StrBuf *out)
+{
+    Partitioner *p = e->partitioner;
+    if (p == NULL) {
+        return;
+    }
+    mutex_lock(&p->mutex);
+    const PartitionCounts c = p->counts;
+    mutex_unlock(&p->mutex);
+    metrics_write_gauge(out, "rustdb_shards_groups", "Groups that have the schema; 0 on a follower.", c.groups);
+    metrics_write_gauge(out, "rustdb_shards_to_move", "Shards that the running jobs have yet to move.", c.shards_left);
+    metrics_write_gauge(out, "rustdb_shards_stalled_seconds", "For how long the partition manager has had to wait.",
+                        c.stalled_since_us != 0 ? (double)(os_monotonic_us() - c.stalled_since_us) / 1e6 : 0);
+    metrics_write_counter(out, "rustdb_shards_moved_total", "Shards that have changed their group.", (double)c.shards);
+    metrics_write_counter(out, "rustdb_shards_copied_rows_total", "Rows that moves have copied.", (double)c.rows);
+    metrics_write_counter(out, "rustdb_shards_retries_total", "Tasks of the partition manager that were cut short.",
+                          (double)c.failures);
+    metrics_write_counter(out, "rustdb_shards_blocked_seconds_total", "Time for which moves have blocked tables.",
+                          (double)c.held_us / 1e6);
+    metrics_write_gauge(out, "rustdb_shards_longest_block_seconds", "The longest of those times.",
+                        (double)c.longest_hold_us / 1e6);
+}
+
+/* ---- passes ---- */
+
+static PartitionTask choose_task(Partitioner *p, const ShardLayout *layout, const ShardNodes *nodes, Roster *roster)
+{
+    p->is_rebalancing = roster_rebalancing(roster) != NULL;
+    p->shards_left = p->is_rebalancing ? policy_shards_left(layout, nodes->n) : 0;
+    for (const RosterJob *job = roster->jobs; job < roster->jobs + roster->job_count; job++) {
+        p->shards_left += !p->is_rebalancing && job->kind == JOB_MOVE && job->state == JOB_RUNNING;
+    }
+    const PartitionTask task = p->is_rebalancing ? policy_rebalance(layout, nodes, p->shards_max)
+                                                 : policy_ordered_move(layout, roster, p->shards_max);
+    return task.kind != TASK_NONE ? task : policy_tidy(layout);
+}
+
+/* Strays take room and keep definitions out. So they do not wait for the next attempt, unless the same obstacle would be met again. */
+static void tidy_after_failure(Partitioner *p, const PartitionTask *failed, Status st)
+{
+    const PartitionTask tidy = {.kind = TASK_TIDY, .map = failed->map};
+    Error cause;
+    if (st != ST_LOCK_NOT_AVAILABLE && !session_ends_with(st) && strncmp(status_sqlstate(st), "08", 2) != 0) {
+        err_copy(&cause, &p->error);
+        err_clear(&p->error);
+        const Status unwanted = partitioner_in_session(p, tidy.map->database, partitioner_move_shards, &tidy);
+        (void)unwanted;
+        err_copy(&p->error, &cause);
+    }
+}
+
+/* A move that has outlasted its snapshot or its events is tried with fewer shards. */
+static Status move_shards(Partitioner *p, const PartitionTask *task)
+{
+    const Status st = partitioner_in_session(p, task->map->database, partitioner_move_shards, task);
+    if (st == ST_SNAPSHOT_TOO_OLD && task->n_shards > 1) {
+        p->shards_max = task->n_shards / 2;
+    }
+    if (st != ST_OK && task->kind == TASK_MOVE) {
+        tidy_after_failure(p, task, st);
+    }
+    return st;
+}
+
+static Status do_task(Partitioner *p, const PartitionTask *task, const Roster *roster, int64_t *out_pause_us)
+{
+    bool waits = task->kind == TASK_WAIT || task->kind == TASK_NONE;
+    publish_task(p, task);
+    if (task->kind == TASK_WAIT) {
+        jobs_report(p, "waiting for %s", task->reason);
+    } else if (task->kind == TASK_MOVE || task->kind == TASK_TIDY) {
+        TRY(move_shards(p, task));
+    } else if (task->kind != TASK_NONE) {
+        TRY(partitioner_change_group(p, task, roster, &waits));
+    }
+    partitioner_set_stalled(p, waits && jobs_need_partitioner(roster));
+    *out_pause_us = waits ? WAIT_US : 0;
+    return ST_OK;
+}
+
+static Status make_pass(Partitioner *p, int64_t *out_pause_us)
+{
+    Engine *e = p->engine;
+    const uint64_t definitions = atomic_load(&e->definitions);
+    ShardNodes nodes = {0};
+    ShardLayout layout;
+    Roster *roster = NULL;
+    *out_pause_us = IDLE_US;
+    TRY(engine_state(e, &p->error));
+    e->links->nodes(e->links->arg, &nodes);
+    TRY(jobs_read(p, &roster));
+    if (definitions == p->definitions && nodes.n == p->n_nodes && !jobs_need_partitioner(roster)) {
+        return ST_OK;
+    }
+    p->definitions = 0;
+    *out_pause_us = WAIT_US;
+    TRY(layout_load(&p->cx, e, &layout));
+    if (layout.is_partial) {
+        return ST_OK;
+    }
+    publish_layout(p, &layout);
+    if (nodes.n == 0) {
+        return ST_OK;
+    }
+    TRY(jobs_settle(p, &layout, &nodes, &roster));
+    const PartitionTask task = choose_task(p, &layout, &nodes, roster);
+    TRY(do_task(p, &task, roster, out_pause_us));
+    if (task.kind == TASK_NONE && !jobs_need_partitioner(roster)) {
+        p->definitions = definitions;
+        p->n_nodes = nodes.n;
+        p->shards_max = SHARDS_MAX;
+        *out_pause_us = IDLE_US;
+    }
+    return ST_OK;
+}
+
+static void report_failure(Partitioner *p, Status st, bool is_first)
+{
+    if (atomic_load(&p->intr) != 0 || engine_state(p->engine, NULL) != ST_OK) {
+        return;
+    }
+    const char *message = p->error.status != ST_OK && p->error.message != NULL ? p->error.message : status_text(st);
+    if (is_first) {
+        log_line(p->engine->log, st == ST_LOCK_NOT_AVAILABLE ? LOG_INFO : LOG_WARNING,
+                 "shards: the partition manager will try again: %s", message);
+    }
+    partitioner_set_stalled(p, true);
+    jobs_report(p, "waiting to try again: %s", message);
+    mutex_lock(&p->mutex);
+    p->counts.failures++;
+    mutex_unlock(&p->mutex);
+}
+
+static void run(void *arg)
+{
+    Partitioner *p = arg;
+    int64_t retry_us = RETRY_US_MIN;
+    for (Status last = ST_OK; atomic_load(&p->intr) == 0;) {
+        const uint32_t wakes = atomic_load(&p->wakes);
+        int64_t pause_us = 0;
+        err_clear(&p->error);
+        const Status st = make_pass(p, &pause_us);
+        if (st != ST_OK) {
+            report_failure(p, st, st != last);
+        }
+        publish_task(p, &(PartitionTask){.kind = TASK_NONE});
+        arena_reset(&p->arena);
+        if (st != ST_OK) {
+            os_park(&p->intr, 0, retry_us);
+        } else if (pause_us > 0 && atomic_load(&p->intr) == 0) {
+            os_park(&p->wakes, wakes, pause_us);
+        }
+        retry_us = st == ST_OK ? RETRY_US_MIN : retry_us < RETRY_US_MAX ? 2 * retry_us : retry_us;
+        last = st;
+    }
+}
+
+/* ---- start and stop ---- */
+
+void partitioner_wake(Engine *e)
+{
+    if (e->partitioner != NULL) {
+        atomic_fetch_add(&e->partitioner->wakes, 1);
+        os_unpark(&e->partitioner->wakes, 1);
+    }
+}
+
+void partitioner_leave(Engine *e, Oid database)
+{
+    if (e->partitioner != NULL) {
+        end_session(e->partitioner, database);
+    }
+}
+
+Status partitioner_new(Engine *e, Error *err)
+{
+    if (e->links == NULL || e->links->here != GROUP_HOME || !e->has_threads) {
+        return ST_OK;
+    }
+    Partitioner *p = mem_alloc0(&e->budget, sizeof *p);
+    if (p == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    p->engine = e;
+    p->shards_max = SHARDS_MAX;
+    mutex_init(&p->mutex, RANK_LEAF);
+    arena_init(&p->arena, &e->budget, ARENA_BYTES);
+    ctx_init(&p->cx, &p->error, &e->budget, &p->arena);
+    p->cx.intr = &p->intr;
+    e->partitioner = p;
+    return ST_OK;
+}
+
+Status partitioner_start(Engine *e, Error *err)
+{
+    return e->partitioner != NULL ? os_thread_start("partition", run, e->partitioner, err, &e->partitioner->thread)
+                                  : ST_OK;
+}
+
+void partitioner_stop(Engine *e)
+{
+    Partitioner *p = e->partitioner;
+    if (p != NULL && p->thread != NULL) {
+        atomic_store(&p->intr, INTR_TERMINATE);
+        os_unpark(&p->intr, 1);
+        partitioner_wake(e);
+        end_session(p, 0);
+        os_thread_join(p->thread);
+        p->thread = NULL;
+    }
+}
+
+void partitioner_free(Engine *e)
+{
+    Partitioner *p = e->partitioner;
+    if (p != NULL) {
+        ASSERT(p->thread == NULL);
+        arena_done(&p->arena);
+        mutex_done(&p->mutex);
+        mem_free(&e->budget, p, sizeof *p);
+        e->partitioner = NULL;
+    }
+}

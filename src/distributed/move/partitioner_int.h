@@ -1,0 +1,72 @@
+/*
+ * distributed/move/partitioner_int.h: the partition manager from inside. Private.
+ */
+#ifndef RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
+#define RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
+
+#include "distributed/move/move_int.h"
+#include "distributed/move/partitioner.h"
+#include "distributed/move/policy.h"
+
+typedef struct PartitionCounts {
+    uint32_t groups, shards_left; /* now */
+    uint64_t shards, rows, failures;
+    int64_t held_us, longest_hold_us; /* for which transactions had to wait at the tables */
+    int64_t stalled_since_us;         /* monotonic; 0 = it gets on, or has nothing to do */
+} PartitionCounts;
+
+/* `mutex` (RANK_LEAF) guards the fields from `pid` to `counts`. Those behind them are the thread's. */
+typedef struct Partitioner {
+    Engine *engine;
+    OsThread *thread;
+    _Atomic uint32_t intr, wakes;
+    _Atomic bool has_shards;
+
+    Mutex mutex;
+    int32_t pid; /* of its session; 0 = none */
+    Oid database;
+    ShardMove move;
+    PartitionCounts counts;
+
+    Ctx cx; /* for what needs no session; its arena ends with each pass */
+    Error error;
+    Arena arena;
+    uint64_t definitions; /* Engine.definitions and the nodes, when a pass last found nothing to do */
+    uint32_t n_nodes;
+    bool is_rebalancing;   /* the task is one of the rebalancing */
+    uint32_t shards_max;   /* of one move */
+    uint32_t shards_left;  /* of the rebalancing, with those of the task */
+    uint32_t shards_moved; /* since the last report, */
+    uint64_t rows_copied;  /* likewise */
+    int64_t reported_us;
+} Partitioner;
+
+/* ---- partitioner.c ---- */
+
+/* Runs `work` in a new superuser's session in the database (0: any), and copies its error to p->error. */
+typedef Status PartitionWork(Partitioner *p, Session *s, const PartitionTask *task);
+STATUS partitioner_in_session(Partitioner *p, Oid database, PartitionWork *work, const PartitionTask *task);
+/* Writes what has been done into the server's log and the audit log. */
+void partitioner_record(Partitioner *p, const char *object, const char *fmt, ...) PRINTF_LIKE(3, 4);
+void partitioner_set_stalled(Partitioner *p, bool is_stalled);
+/* Sleeps, and heeds cx. */
+STATUS partitioner_pause(Ctx *cx, int64_t pause_us);
+/* Unlike wal_wait it heeds cx, so that a node without a majority can stop. */
+STATUS partitioner_await_log(Ctx *cx, Engine *e, Lsn gate);
+
+/* ---- move.c, members.c ---- */
+
+PartitionWork partitioner_move_shards; /* TASK_MOVE and TASK_TIDY */
+STATUS partitioner_change_group(Partitioner *p, const PartitionTask *task, const Roster *roster, bool *out_waits);
+
+/* ---- jobs.c ---- */
+
+/* The roster as it is, in p->arena. */
+STATUS jobs_read(Partitioner *p, Roster **out_roster);
+bool jobs_need_partitioner(const Roster *roster);
+/* Starts the rebalancing that is due, and ends the jobs that have reached their goal or cannot. *io_roster was read before the layout, and is brought up to date. */
+STATUS jobs_settle(Partitioner *p, const ShardLayout *layout, const ShardNodes *nodes, Roster **io_roster);
+/* Says in the running jobs what the manager does or waits for, and adds the progress since the last report. */
+void jobs_report(Partitioner *p, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+#endif

@@ -1,0 +1,65 @@
+/*
+ * distributed/move/policy.h: the partition manager's next task, as a function of what the catalogs say. It reads no clock and waits
+ * for nothing.
+ */
+#ifndef RDB_DISTRIBUTED_MOVE_POLICY_H
+#define RDB_DISTRIBUTED_MOVE_POLICY_H
+
+#include "distributed/roster/roster.h"
+#include "distributed/move/rows.h"
+
+/* The groups and the shard maps of all databases. */
+typedef struct LayoutMap {
+    Oid database;
+    CatColocation colocation;
+} LayoutMap;
+
+typedef struct ShardLayout {
+    const CatGroup *groups; /* by id; without home */
+    uint32_t n_groups;
+    const LayoutMap *maps;
+    uint32_t n_maps;
+    bool is_partial; /* it lacks a database that is being dropped or renamed */
+} ShardLayout;
+
+/* Reads the newest committed rows into cx->arena, in transactions of its own (layout.c). */
+STATUS layout_load(Ctx *cx, Engine *e, ShardLayout *out_layout);
+
+typedef enum TaskKind {
+    TASK_NONE,
+    TASK_WAIT,   /* for what `reason` says */
+    TASK_PUT,    /* store `group`: it is new, or changes its state */
+    TASK_SEED,   /* `group` is forming */
+    TASK_RETIRE, /* `group` is drained */
+    TASK_MOVE,   /* `shards` of `map` go from `from` to `to` */
+    TASK_TIDY,   /* `map` has strays */
+} TaskKind;
+
+typedef struct PartitionTask {
+    TaskKind kind;
+    const char *reason;
+    CatGroup group;
+    const LayoutMap *map;
+    ShardSet shards;
+    uint32_t n_shards;
+    GroupId from, to;
+} PartitionTask;
+
+/* Are the groups other than `n_nodes` nodes need? Then a rebalancing is due. */
+bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes);
+/* Has a group strays? */
+PartitionTask policy_tidy(const ShardLayout *layout);
+/* The next task of a rebalancing; TASK_NONE at its end. A move has at most `shards_max` shards. */
+PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *nodes, uint32_t shards_max);
+/* How many shards a rebalancing has yet to move. */
+uint32_t policy_shards_left(const ShardLayout *layout, uint32_t n_nodes);
+/* The move for the oldest running JOB_MOVE whose shard is not in its place, and for all others that go the same way. */
+PartitionTask policy_ordered_move(const ShardLayout *layout, const Roster *roster, uint32_t shards_max);
+
+/* The map with the shard of this number; NULL = none. */
+const LayoutMap *layout_map_of(const ShardLayout *layout, Oid database, uint32_t shard);
+bool layout_is_active(const ShardLayout *layout, GroupId group);
+/* Does the group own a shard, or have strays? */
+bool layout_uses(const ShardLayout *layout, GroupId group);
+
+#endif

@@ -1,0 +1,84 @@
+/*
+ * distributed/part.c: the life cycle of this module in an engine.
+ */
+#include "distributed/distributed.h"
+
+#include "distributed/backup/backup.h"
+#include "distributed/commit/commit.h"
+#include "distributed/define/definition.h"
+#include "distributed/link/hooks.h"
+#include "distributed/move/partitioner.h"
+#include "distributed/move/rows.h"
+#include "distributed/roster/cluster_sql.h"
+#include "distributed/sequences.h"
+
+static Status prepare(Engine *e, const EngineOptions *o, Error *err)
+{
+    TRY(links_prepare(e, o, err));
+    TRY(sequence_ranges_open(e, err));
+    return partitioner_new(e, err);
+}
+
+static Status register_sql(Ctx *cx, Engine *e)
+{
+    commit_view_register(&e->registry);
+    TRY(cluster_sql_register(&e->registry, cx->err));
+    return definition_functions_register(&e->registry, cx->err);
+}
+
+static Status promote(Ctx *cx, Engine *e)
+{
+    return decisions_start(e, cx->err);
+}
+
+/* The partition manager runs statements, so it starts only when writers are admitted. */
+static Status lead(Ctx *cx, Engine *e)
+{
+    return partitioner_start(e, cx->err);
+}
+
+static Status serve(Ctx *cx, Engine *e)
+{
+    TRY(promote(cx, e));
+    TRY(local_groups_open(cx, e));
+    return lead(cx, e);
+}
+
+static void close_all(Engine *e, bool checkpoint)
+{
+    local_groups_close(e, checkpoint);
+    decisions_free(e);
+    sequence_ranges_close(e);
+    partitioner_free(e);
+    links_done(e);
+}
+
+static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
+{
+    TRY(cluster_write_metrics(cx, e, out));
+    partitioner_write_metrics(e, out);
+    return ST_OK;
+}
+
+static void session_ends(Session *s)
+{
+    if (s->own->coordinator != NULL) {
+        remote_done(s);
+    }
+    move_session_ends(s);
+    backup_session_ends(s);
+}
+
+const EnginePart DISTRIBUTED_PART = {
+    .prepare = prepare,
+    .steps[STEP_REGISTER] = register_sql,
+    .steps[STEP_INITIALISE] = local_groups_found,
+    .steps[STEP_SERVE] = serve,
+    .steps[STEP_PROMOTE] = promote,
+    .steps[STEP_LEAD] = lead,
+    .interrupt = decisions_stop,
+    .stop = partitioner_stop,
+    .close = close_all,
+    .write_metrics = write_metrics,
+    .session_ends = session_ends,
+};

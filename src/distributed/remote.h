@@ -1,0 +1,102 @@
+/*
+ * distributed/remote.h: a session's remote sessions, one in each other group that it uses.
+ *
+ * Terms
+ *   coordinator   the session of the client
+ *   participant   a session in another group that imitates it: database, roles, settings, clock, isolation level, savepoints
+ *   call          a request of some kind, and its answer
+ *
+ * A participant joins the coordinator's transaction with its first call or fragment. An answer leaves it only after its gate, as
+ * a client's reply would. Its errors and notices become the coordinator's, and a cancel request reaches it. A participant that
+ * loses its conduit rolls back, unless it is prepared; the coordinator's transaction then cannot go on. A participant itself
+ * reaches no other group (0A000), except by remote_ask.
+ */
+#ifndef RDB_DISTRIBUTED_REMOTE_H
+#define RDB_DISTRIBUTED_REMOTE_H
+
+#include "session/statement/frame.h"
+#include "session/cluster/links.h"
+
+/* The numbers are sent. Each kind has a row in link/handlers.c. */
+typedef enum CallKind {
+    CALL_SQL = 1,     /* remote_query */
+    CALL_DEFINE = 2,  /* a definition that home has run */
+    CALL_PLACE = 3,   /* a change of the shard map or of the groups */
+    CALL_APPLY = 4,   /* changed rows of reference tables */
+    CALL_PREPARE = 5, /* the steps of a commit */
+    CALL_RAISE = 6,
+    CALL_COMMIT = 7,
+    CALL_RESOLVE = 8,   /* the outcome of a transaction that is in doubt */
+    CALL_WAITS = 9,     /* the wait-for graph, and its victims */
+    CALL_SEQUENCE = 10, /* a range of a sequence */
+    CALL_SEED = 11,     /* the catalog, for a group that is forming */
+    CALL_MOVE = 12,     /* rows of shards that move */
+    CALL_BACKUP = 13,
+    CALL_STATISTICS = 14, /* samples, sizes and counts of a table */
+    CALL_KINDS
+} CallKind;
+
+/*
+ * Runs in the participant, within its guard, and appends the answer. A failure has the effect of a failed statement. Request and
+ * answer may be longer than a piece of a conduit.
+ */
+typedef Status CallHandler(Session *s, Str request, StrBuf *answer);
+
+/* ---- calls in the session's transaction ---- */
+
+/* Takes the answer of one group; valid during the call. */
+typedef Status CallAnswer(void *arg, GroupId group, Str answer);
+
+enum {
+    CALL_WRITES = 1u << 0, /* the group takes part in the commit as a writer */
+    CALL_OUTSIDE =
+        1u << 1, /* it neither begins nor needs a transaction there: the handler may end one, or make its own */
+};
+
+/*
+ * Sends the request to all groups of the list but the session's own, and then waits for all answers. Returns the first failure;
+ * 08006 or 08001 names a group that is gone. `take` may be NULL.
+ */
+STATUS remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned flags, Str request, CallAnswer *take,
+                   void *arg);
+/* The same without waiting. The next use of each conduit takes the answer, and drops it. A failure only closes the conduit. */
+void remote_tell(Session *s, const GroupList *groups, CallKind kind, Str request);
+/* frame_query in a group, which may be the own one, over the rows that are there, strays included. */
+STATUS remote_query(Session *s, GroupId group, unsigned flags, const char *sql, FrameRow *row, void *arg);
+
+/* The other groups that the transaction has used. */
+typedef struct RemoteUse {
+    GroupList all;
+    GroupList writers; /* where it has changed or locked rows, or made a call with CALL_WRITES */
+    GroupList readers; /* where txn_has_reads was true at the last answer */
+} RemoteUse;
+void remote_use(const Session *s, RemoteUse *out_use);
+/* After the steps of a commit: these groups have ended their part. When the transaction ends, all others are rolled back. */
+void remote_ended(Session *s, const GroupList *groups);
+
+/* Names a transaction's coordinator in all groups: in a participant, the session that it serves; otherwise the session itself. */
+typedef struct Origin {
+    GroupId group;
+    int32_t pid;
+    int64_t transaction_us;
+} Origin;
+Origin session_origin(const Session *s); /* also from other threads, within sessions_each */
+
+/* Ends the participants in a database that have no transaction. Their coordinators dial again. */
+void participants_leave(Engine *e, Oid database);
+
+/* ---- calls of the engine ---- */
+
+/*
+ * One call with CALL_OUTSIDE, by a superuser's session in a database (0: any), on a conduit that the engine keeps for such calls.
+ * Any thread. `timeout_us` bounds the wait for a leader.
+ */
+STATUS remote_ask(Ctx *cx, Engine *e, GroupId group, Oid database, CallKind kind, Str request, int64_t timeout_us,
+                  StrBuf *answer);
+
+/* ---- the session's hooks into commit/ ---- */
+
+/* Distribution.commit. */
+STATUS shard_commit(Session *s, Lsn *out_gate);
+
+#endif

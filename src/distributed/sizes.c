@@ -1,0 +1,98 @@
+/*
+ * distributed/sizes.c: the sizes of tables and databases over all groups (see sizes.h).
+ *
+ * The groups are asked in the session's transaction, so they know the tables that it has created. A request is a u32 that
+ * says whether a database is meant, and the OID; an answer is a SysSizes.
+ */
+#include "distributed/sizes.h"
+
+#include "catalog/shard/placement.h"
+#include "session/core.h"
+#include "distributed/backup/backup.h"
+#include "distributed/sequences.h"
+
+typedef struct SizeRequest {
+    uint32_t is_database;
+    Oid oid;
+} SizeRequest;
+
+static Status malformed(Ctx *cx)
+{
+    return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid message about sizes from another group");
+}
+
+Status sizes_serve(Session *s, Str request, StrBuf *answer)
+{
+    SizeRequest asked;
+    SysSizes sizes;
+    if (request.len != sizeof asked || s->txn == NULL || s->view.database == 0) {
+        return malformed(&s->cx);
+    }
+    memcpy(&asked, request.p, sizeof asked);
+    TRY(asked.is_database != 0 ? sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)
+                               : sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, &sizes));
+    strbuf_append(answer, &sizes, sizeof sizes);
+    return answer->failed ? ctx_nomem(&s->cx, sizeof sizes) : ST_OK;
+}
+
+typedef struct Sum {
+    Session *session;
+    SysSizes *sizes;
+} Sum;
+
+static Status add_answer(void *arg, GroupId group, Str answer)
+{
+    const Sum *sum = arg;
+    SysSizes theirs;
+    (void)group;
+    if (answer.len != sizeof theirs) {
+        return malformed(&sum->session->cx);
+    }
+    memcpy(&theirs, answer.p, sizeof theirs);
+    const bool overflows = __builtin_add_overflow(sum->sizes->table, theirs.table, &sum->sizes->table) ||
+                           __builtin_add_overflow(sum->sizes->indexes, theirs.indexes, &sum->sizes->indexes);
+    return overflows ? malformed(&sum->session->cx) : ST_OK;
+}
+
+static Status add_groups(Session *s, GroupList groups, SizeRequest request, SysSizes *io_sizes)
+{
+    group_list_remove(&groups, session_group(s));
+    return groups.n == 0 ? ST_OK
+                         : remote_call(s, &groups, CALL_STATISTICS, 0, (Str){(const char *)&request, sizeof request},
+                                       add_answer, &(Sum){s, io_sizes});
+}
+
+/* Each copy of a reference table counts. */
+static Status relation_sizes(void *session, const CatRelation *table, Oid relation, SysSizes *io_sizes)
+{
+    Session *s = session;
+    GroupList groups = {0};
+    if (table->placement != NULL) {
+        TRY(catalog_member_groups(&s->cx, &s->view, &groups));
+    } else if (cat_is_home_table(table) && session_group(s) != GROUP_HOME) {
+        group_list_add(&groups, GROUP_HOME);
+        *io_sizes = (SysSizes){0};
+    }
+    return add_groups(s, groups, (SizeRequest){false, relation}, io_sizes);
+}
+
+static Status database_sizes(void *session, Oid database, SysSizes *io_sizes)
+{
+    Session *s = session;
+    GroupList members;
+    TRY(catalog_member_groups(&s->cx, &s->view, &members));
+    return add_groups(s, members, (SizeRequest){true, database}, io_sizes);
+}
+
+static bool is_participant(void *session)
+{
+    return session_is_participant(session);
+}
+
+const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
+                                    .sequence_set = shard_sequence_set,
+                                    .sequence_state = shard_sequence_state,
+                                    .is_participant = is_participant,
+                                    .relation_sizes = relation_sizes,
+                                    .database_sizes = database_sizes,
+                                    .flush_archives = group_archives_flush};

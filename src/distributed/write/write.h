@@ -1,0 +1,24 @@
+/*
+ * distributed/write/write.h: what a session's changes leave to do in other groups. Private to distributed; README.md has the rules.
+ *
+ * All but the first two need SessionPrivate.shard_writes, which is NULL until the session changes a reference table or another group.
+ */
+#ifndef RDB_DISTRIBUTED_WRITE_WRITE_H
+#define RDB_DISTRIBUTED_WRITE_WRITE_H
+
+#include "exec/shard/write_hooks.h"
+#include "session/cluster/distribution.h"
+
+extern const ExecShardWrites shard_write_hooks;
+
+/* The handler of CALL_APPLY. */
+Status shard_apply(Session *s, Str request, StrBuf *answer);
+
+/* session/cluster/distribution.h has the contracts of these. */
+STATUS shard_writes_send(Session *s);
+STATUS shard_writes_settle(Session *s);
+STATUS shard_writes_modes_set(Session *s, bool checks);
+void shard_writes_back(Session *s, bool ends);
+void shard_writes_done(Session *s);
+
+#endif

@@ -1,0 +1,49 @@
+/*
+ * incremental/live/live_int.h: a live query from inside. Private.
+ */
+#ifndef RDB_INCREMENTAL_LIVE_LIVE_INT_H
+#define RDB_INCREMENTAL_LIVE_LIVE_INT_H
+
+#include "session/core.h"
+#include "incremental/delta/delta.h"
+#include "incremental/live/live.h"
+
+enum { LIVE_ARENA_BYTES = 4096 };
+
+struct Live {
+    Session *session;
+    Source *source;
+    FeedConsumer *consumer; /* NULL: it reads no table that can be captured */
+    FeedWatch watch;
+    Lsn position;    /* of what the consumer of the events has; before the first step, its cursor */
+    bool has_result; /* a step has been made, and the fields below describe the consumer's rows */
+    uint64_t stamp;
+    uint64_t definitions; /* Engine.definitions at the last run */
+    bool compares;        /* the query has no delta query: it is run again, and `memory` is a bag of its rows as JSON */
+    bool polls;           /* it also reads what no event tells of */
+    int64_t last_run_us;  /* monotonic */
+    RowMap memory;        /* unless it compares: the states of its groups */
+    size_t state_bytes;   /* of those states */
+    /* The event: */
+    Arena arena;
+    ValueType text_type;
+    RowSpool rows; /* as JSON */
+    uint64_t next_row;
+    const LogicalColumns *columns; /* during a step */
+    StrBuf text;
+};
+
+/* ---- result.c. All run in the step's transaction, and leave the rows of the event in `rows` ---- */
+
+/* Forgets the rows of the event, */
+void live_drop_rows(Live *live);
+/* and what is known of the result. */
+void live_forget(Live *live);
+
+STATUS live_fill(Live *live, const DeltaShape *shape, LiveEvent *io_event);
+/* With `resumes` nothing is known of the result that the events follow. ST_RETRY as in delta.h. */
+STATUS live_advance(Live *live, const DeltaShape *shape, FeedReader *reader, bool resumes, LiveEvent *io_event);
+/* Runs the query. The event is a snapshot, or else the difference from the last run. */
+STATUS live_compare(Live *live, const Plan *plan, bool is_snapshot, LiveEvent *io_event);
+
+#endif

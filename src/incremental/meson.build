@@ -1,0 +1,15 @@
+incremental_sources = files(
+  'delta/accumulator.c',
+  'delta/delta.c',
+  'delta/groups.c',
+  'delta/rows.c',
+  'delta/term.c',
+  'live/live.c',
+  'live/result.c',
+  'part.c',
+  'projection/functions.c',
+  'projection/hub.c',
+  'projection/maintain.c',
+  'projection/view_rows.c',
+  'projection/worker.c',
+)

@@ -1,0 +1,265 @@
+/*
+ * logical/decoder.c: drives an output plugin from a reader of the event store, and checks rights (see decoder.h).
+ */
+#include "base/try.h"
+#include "catalog/objects/publication.h"
+#include "session/feed/feeds.h"
+#include "logical/plugin.h"
+#include "settings/value.h"
+
+enum { ARENA_BYTES = 2048, RIGHTS_MAX = 4096 };
+
+const OutputPlugin *output_plugin_named(Str name)
+{
+    static const OutputPlugin *const plugins[] = {&PGOUTPUT_PLUGIN, &TEST_DECODING_PLUGIN};
+    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
+        if (str_eq(name, str_from(plugins[i]->name))) {
+            return plugins[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- rights ---- */
+
+typedef struct TableRights {
+    FeedAccess *access;
+    Lsn checked_for; /* the position of the last transaction for which they were checked */
+    bool is_dropped;
+} TableRights;
+
+static void forget_rights(Decoder *d)
+{
+    uint64_t table, value;
+    for (size_t cursor = 0; u64map_next(&d->rights, &cursor, &table, &value);) {
+        TableRights *rights = (TableRights *)(uintptr_t)value;
+        feed_access_free(rights->access);
+        mem_free(&d->session->budget, rights, sizeof *rights);
+    }
+    u64map_clear(&d->rights);
+}
+
+static Status rights_on(Decoder *d, Oid table, TableRights **out_rights)
+{
+    uint64_t value = 0;
+    if (!u64map_get(&d->rights, table, &value)) {
+        if (d->rights.count >= RIGHTS_MAX) {
+            forget_rights(d);
+        }
+        TableRights *rights = mem_alloc0(&d->session->budget, sizeof *rights);
+        value = (uintptr_t)rights;
+        if (rights == NULL || !u64map_put(&d->rights, table, value)) {
+            mem_free(&d->session->budget, rights, sizeof *rights);
+            return ctx_nomem(d->cx, sizeof *rights);
+        }
+    }
+    *out_rights = (TableRights *)(uintptr_t)value;
+    return ST_OK;
+}
+
+/* Nobody can be given rights on a dropped table, so an error would stop the slot for good. */
+static Status check_rights(Decoder *d, Oid table, const FeedTable *changed, TableRights *rights)
+{
+    Status st = rights->access == NULL ? feed_access_new(d->session, &table, 1, &rights->access) : ST_OK;
+    st = st == ST_OK ? feed_access_check(rights->access) : st;
+    rights->checked_for = d->commit->position;
+    if (st != ST_UNDEFINED_TABLE) {
+        return st;
+    }
+    err_clear(d->cx->err);
+    rights->is_dropped = true;
+    session_notice(d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
+                   "Only a superuser receives the changes of a table that has been dropped.",
+                   "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
+    return ST_OK;
+}
+
+Status decoder_authorize(Decoder *d, Oid table, FeedChange *io_change, bool *out_visible)
+{
+    TableRights *rights = NULL;
+    *out_visible = d->superuser;
+    if (d->superuser) {
+        return ST_OK;
+    }
+    TRY(rights_on(d, table, &rights));
+    ASSERT(rights != NULL);
+    if (!rights->is_dropped && rights->checked_for.v != d->commit->position.v) {
+        TRY(check_rights(d, table, io_change->table, rights));
+    }
+    FeedChange asked = *io_change;
+    asked.named = table;
+    return rights->is_dropped ? ST_OK : feed_access_filter(rights->access, &asked, io_change, out_visible);
+}
+
+/* ---- for plugins ---- */
+
+Status decoder_emit(Decoder *d, Lsn lsn)
+{
+    if (d->message.failed) {
+        return ctx_nomem(d->cx, d->message.len);
+    }
+    d->counts.bytes += d->message.len;
+    const DecodedMessage message = {lsn.v != 0 ? lsn : d->change_lsn, lsn.v == 0, d->commit, strbuf_str(&d->message)};
+    const Status st = d->emit(d->arg, &message);
+    strbuf_reset(&d->message);
+    return st;
+}
+
+static bool same_value(const ValueType *type, const HeapValue *a, const HeapValue *b)
+{
+    if (a->state != HEAP_PRESENT || b->state != HEAP_PRESENT) {
+        return a->state == b->state;
+    }
+    return type->phys == P_STR ? str_eq(cat_get_str(a), cat_get_str(b))
+                               : memcmp(a->bytes, b->bytes, phys_bytes((PhysType)type->phys)) == 0;
+}
+
+bool change_needs_old_row(const FeedChange *change)
+{
+    const FeedTable *table = change->table;
+    const bool always = change->op == FEED_DELETE || table->identity == IDENTITY_FULL;
+    for (unsigned i = 0; i < table->n_columns; i++) {
+        const FeedColumn *c = &table->columns[i];
+        if (c->in_identity &&
+            (always || !same_value(&c->value_type, &change->old_row.values[i], &change->new_row.values[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+Status decoder_option_bool(Decoder *d, const DecoderOption *option, bool *out_value)
+{
+    *out_value = true;
+    return option->value == NULL || setting_read_bool(str_from(option->value), out_value)
+               ? ST_OK
+               : err_set(d->cx->err, ST_INVALID_PARAMETER_VALUE, "could not parse value \"%s\" for parameter \"%s\"",
+                         option->value, option->name);
+}
+
+/* ---- the life of a decoder ---- */
+
+static Status start(Decoder *d, const DecoderRequest *request)
+{
+    Session *s = d->session;
+    FeedConsumer *consumer = slot_consumer(d->slot);
+    TRY(slot_check_readable(s, d->slot));
+    d->state = arena_alloc0(&d->arena, d->plugin->state_bytes);
+    if (d->state == NULL) {
+        return ctx_nomem(d->cx, d->plugin->state_bytes);
+    }
+    TRY(d->plugin->start(d, request->options, request->n_options));
+    d->position = lsn_max(request->after, feed_consumer_position(consumer));
+    const Lsn until = request->until.v != 0 ? lsn_max(request->until, d->position) : LSN_NONE;
+    const FeedQuery query = {.after = d->position, .until = until, .consumer = consumer};
+    TRY(feed_reader_new(d->cx, engine_feed(s->engine), &s->view, &query, &d->reader));
+    return wal_wait(d->cx, engine_store(s->engine), d->position);
+}
+
+Status decoder_new(Session *s, Slot *slot, const DecoderRequest *request, Decoder **out_decoder)
+{
+    Decoder *d = mem_alloc(&s->budget, sizeof *d);
+    if (d == NULL) {
+        return ctx_nomem(&s->cx, sizeof *d);
+    }
+    *d = (Decoder){.session = s,
+                   .cx = &s->cx,
+                   .fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts},
+                   .plugin = output_plugin_named(str_from(slot_plugin(slot))),
+                   .slot = slot,
+                   .emit = request->emit,
+                   .arg = request->arg};
+    arena_init(&d->arena, &s->budget, ARENA_BYTES);
+    strbuf_init(&d->message, &s->budget);
+    u64map_init(&d->rights, &s->budget);
+    const Status st = start(d, request);
+    if (st != ST_OK) {
+        decoder_free(d);
+        return st;
+    }
+    *out_decoder = d;
+    return ST_OK;
+}
+
+void decoder_report(Decoder *d)
+{
+    slot_count(d->slot, &d->counts);
+    d->counts = (SlotCounts){0};
+}
+
+void decoder_free(Decoder *d)
+{
+    if (d == NULL) {
+        return;
+    }
+    decoder_report(d);
+    if (d->state != NULL) {
+        d->plugin->stop(d);
+    }
+    if (d->reader != NULL) {
+        feed_reader_free(d->reader);
+    }
+    forget_rights(d);
+    u64map_done(&d->rights);
+    strbuf_done(&d->message);
+    arena_done(&d->arena);
+    mem_free(&d->session->budget, d, sizeof *d);
+}
+
+static Status next_transaction(Decoder *d)
+{
+    TRY(feed_next_commit(d->cx, &d->session->view, d->reader, &d->commit));
+    d->first_lsn = LSN_NONE;
+    if (d->commit == NULL) {
+        d->position = lsn_max(d->position, feed_reader_position(d->reader));
+        return slot_check_readable(d->session, d->slot);
+    }
+    return slots_may_use(d->session, &d->superuser);
+}
+
+static Status step(Decoder *d, DecoderStep *out_step)
+{
+    const FeedChange *change = NULL;
+    TRY(d->commit == NULL ? next_transaction(d) : ST_OK);
+    if (d->commit == NULL) {
+        *out_step = DECODER_CAUGHT_UP;
+        return ST_OK;
+    }
+    TRY(feed_next_change(d->cx, &d->session->view, d->reader, &change));
+    if (change != NULL) {
+        *out_step = DECODER_INSIDE;
+        d->first_lsn = d->first_lsn.v != 0 ? d->first_lsn : change->lsn;
+        d->change_lsn = change->lsn;
+        d->counts.changes++;
+        return d->plugin->change(d, change);
+    }
+    *out_step = DECODER_COMMITTED;
+    TRY(d->plugin->commit(d));
+    d->position = d->commit->position;
+    d->commit = NULL;
+    d->counts.transactions++;
+    return ST_OK;
+}
+
+Status decoder_step(Decoder *d, DecoderStep *out_step)
+{
+    Arena *scratch = d->cx->arena;
+    const ArenaMark mark = arena_mark(scratch);
+    d->fx.arena = scratch;
+    Status st = step(d, out_step);
+    arena_rewind(scratch, mark);
+    if (st == ST_SNAPSHOT_TOO_OLD && feed_consumer_is_lost(slot_consumer(d->slot))) {
+        st = slot_check_readable(d->session, d->slot); /* says why, and what to do */
+    }
+    return st;
+}
+
+Lsn decoder_position(const Decoder *d)
+{
+    return d->position;
+}
+
+bool decoder_is_binary(const Decoder *d)
+{
+    return d->is_binary;
+}

@@ -1,0 +1,122 @@
+/*
+ * session/cluster/distribution.h: where transactions and statements meet the other groups of a cluster. The module
+ * `distributed` fills the table. Private to session and to that module.
+ *
+ * The callers test what the comments name, so that a session which uses no other group pays a comparison.
+ */
+#ifndef RDB_SESSION_CLUSTER_DISTRIBUTION_H
+#define RDB_SESSION_CLUSTER_DISTRIBUTION_H
+
+#include "exec/shard/write_hooks.h"
+#include "session/cluster/links.h"
+#include "session/core.h"
+#include "sysinfo/groups.h"
+
+typedef struct Distribution {
+    /* ---- transactions of sessions with own->coordinator ---- */
+
+    void (*before_statement)(Session *s);  /* before it takes its command number */
+    bool (*has_written)(const Session *s); /* has the transaction written in another group? */
+    /* Before ON COMMIT drops tables, which the participants' deferred triggers must still know of. */
+    Status (*note_temporaries)(Session *s);
+    /* No statement may run afterwards. *out_is_shared: `commit` is to commit the transaction. */
+    Status (*before_commit)(Session *s, bool *out_is_shared);
+    /*
+     * In place of catalog_commit: commits the transaction everywhere, or nowhere. On failure the caller rolls back. 08007 if
+     * the outcome is not known; if s->txn is NULL then, the caller ends it as one that has committed.
+     */
+    Status (*commit)(Session *s, Lsn *out_gate);
+    Status (*refuse_prepare)(Session *s); /* 0A000 if the transaction has used other groups */
+    /* These two keep the session's error, and cannot be interrupted. */
+    void (*roll_back_to)(Session *s, uint32_t savepoint);
+    void (*transaction_ended)(Session *s, bool committed);
+    Status (*export_snapshot)(Session *s); /* at the end of a statement, which may have exported the snapshot */
+    void (*view_end)(Session *s, const void *owner);
+    void (*rest)(Session *s); /* session_rest */
+
+    /* ---- sessions with own->participant ---- */
+
+    void (*close_runs)(Session *s); /* before their transaction ends */
+    /* Whenever their search path is made: so many of its schemas come before the temporary one. */
+    void (*place_temporaries)(Session *s, uint32_t place);
+
+    /* ---- sessions with own->shard_writes, which have changed a reference table or another group ---- */
+
+    /* Before a nested statement or a savepoint: sends the changed rows of reference tables that wait. */
+    Status (*writes_send)(Session *s);
+    /* At the end of a statement: sends them too, and has the groups settle the checks and triggers that it has left there. */
+    Status (*writes_settle)(Session *s);
+    Status (*writes_modes_set)(Session *s, bool checks); /* after SET CONSTRAINTS; `checks`: some are immediate now */
+    void (*writes_back)(Session *s, bool ends);          /* after a rollback to a savepoint, or the transaction's end */
+    void (*writes_done)(Session *s);
+
+    /* ---- engines with links ---- */
+
+    /* A transaction above READ COMMITTED has taken its snapshot, or has imported it. */
+    Status (*first_snapshot)(Session *s);
+    Status (*import_snapshot)(Session *s);
+    Status (*view_begin)(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);
+    Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
+    /* COMMIT PREPARED or ROLLBACK PREPARED of a part of a distributed transaction. *out_is_found false: no part has that name. */
+    Status (*end_by_hand)(Session *s, Str name, bool commits, bool *out_is_found);
+    const SysGroups *sys_groups;
+
+    /* ---- all engines ---- */
+
+    /* Calls `run` for a statement that defines something, and repeats the definition in the other groups. `name` is for errors. */
+    Status (*define)(Session *s, const char *name, const AstNode *tree, Str text, Status (*run)(Session *s, void *arg),
+                     void *arg);
+    /* LOCK TABLE has locked the table here. Locks it in the other groups too, if it has rows there and the mode keeps writers out. */
+    Status (*lock_table)(Session *s, const CatRelation *rel, LockMode mode, LockWait wait);
+    const ExecShardWrites *write_hooks;
+    /* The rows that the other nodes have in the leader's pg_stat_activity. */
+    Status (*each_sender)(Engine *e, Status (*fn)(void *arg, const SysActivity *a), void *arg);
+    int64_t (*archives_lag_us)(Ctx *cx, Engine *e); /* the longest lag of the archive of another group */
+} Distribution;
+
+static inline const Distribution *distribution(const Session *s)
+{
+    return s->engine->modules->distribution;
+}
+
+/* Has the transaction written in another group? Any session may ask. */
+static inline bool session_wrote_remotely(const Session *s)
+{
+    return UNLIKELY(s->own->coordinator != NULL) && distribution(s)->has_written(s);
+}
+
+/*
+ * The statement has taken its snapshot and is about to start its plan with `env`, whose parameters are set. Agrees on the snapshot
+ * with the groups that it reads, and sets env->remote. That lasts until remote_plan_ends for the same owner, a portal or a frame.
+ */
+static inline Status remote_plan_begins(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
+{
+    const bool is_alone = s->engine->links == NULL && p->physical->statement->split == NULL;
+    return LIKELY(is_alone) ? ST_OK : distribution(s)->view_begin(s, p, owner, newer, env);
+}
+
+static inline void remote_plan_ends(Session *s, const void *owner)
+{
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        distribution(s)->view_end(s, owner);
+    }
+}
+
+/* 0A000 in a participant: "cannot <action> ...". */
+STATUS participant_refuse(Session *s, const char *action);
+
+/* ---- what `distributed` needs of the session beyond core.h ---- */
+
+/* notice.c: queues a notice that a participant has sent. `severity` is static. */
+void notice_pass_on(Session *s, const char *severity, const Error *notice);
+/* notify.c: gives the notifications of the transaction to `fn`, and forgets them. */
+STATUS notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str payload), void *arg);
+/* command.c: runs `run` in the frame of a definition, and has the session forget what it knew of names. */
+STATUS command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg);
+/* For a changed row in a copy of a reference table: the checks and actions of the distributed tables that reference it. */
+Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+/* Appends what SET CONSTRAINTS has said in this transaction; and says the same in a participant. 08P01. */
+void deferred_put_modes(const Session *s, StrBuf *out);
+STATUS deferred_take_modes(Session *s, Str modes);
+
+#endif

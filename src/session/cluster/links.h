@@ -1,0 +1,64 @@
+/*
+ * session/cluster/links.h: how an engine reaches the other groups. The node provides it, in EngineOptions.links, and
+ * debug_groups does so for engines in one process.
+ */
+#ifndef RDB_SESSION_CLUSTER_LINKS_H
+#define RDB_SESSION_CLUSTER_LINKS_H
+
+#include "catalog/shard/groups.h"
+#include "session/engine/engine.h"
+
+enum { CONDUIT_PIECE_BYTES_MAX = 4 << 20 };
+
+/*
+ * A connection to the engine that leads a group, which carries pieces in order. One thread uses an end at a time, and its waits heed
+ * `cx`. They have no time limit, but fail with 08006 within a few election timeouts if the other engine has closed or its node
+ * has fallen silent. After an interrupted receive the conduit is still good; after any other failure it can only be closed.
+ */
+typedef struct Conduit Conduit;
+typedef struct ConduitOps {
+    Status (*send)(Ctx *cx, Conduit *c, const Str *parts, unsigned n_parts);
+    Status (*receive)(Ctx *cx, Conduit *c, Str *out_piece); /* valid until the next receive */
+    bool (*is_broken)(Conduit *c);                          /* as far as is known without waiting; any thread */
+    void (*close)(Conduit *c);
+} ConduitOps;
+struct Conduit {
+    const ConduitOps *ops;
+};
+
+/* What the partition manager must know of the nodes. */
+typedef struct ShardNodes {
+    uint32_t n;         /* 0 = not known yet; ask again */
+    uint32_t idle_node; /* one that serves and leads no group, to found the next; 0 = none */
+    GroupId to_retire;  /* if there are more groups than `n`: the one that should go; never home */
+} ShardNodes;
+
+typedef struct ShardLinks {
+    void *arg;
+    GroupId here;
+    /* Waits at most timeout_us for the group to have a leader; 08001 then. participant_serve runs at the other end. */
+    Status (*dial)(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit);
+    /*
+     * Returns when a majority has confirmed that this engine still leads its group, in a round that began at most `staleness_us` before
+     * the call; 57P03 otherwise. An answer that waits for no commit of its own needs it. NULL: the group has no other replicas.
+     */
+    Status (*confirm_lead)(void *arg, Ctx *cx, int64_t staleness_us);
+    /* Raft's term in which this engine writes; 0 on a follower. May be NULL like confirm_lead. */
+    uint64_t (*term)(void *arg);
+    /* The others are for home's leader. `n` counts the nodes that have joined and neither drain nor leave, up or down. */
+    void (*nodes)(void *arg, ShardNodes *out_nodes);
+    /* Has the group a leader, and as many voters as it should? Only then may it get data. */
+    bool (*is_replicated)(void *arg, GroupId group);
+    /* rdb_group has changed: groups that are FORMING are to be founded, and those that are RETIRED deleted. Does not wait. */
+    void (*groups_changed)(void *arg);
+    /* Are no replicas and no leads of groups on their way to other nodes? NULL: there never are. */
+    bool (*is_settled)(void *arg);
+} ShardLinks;
+
+/*
+ * Serves one conduit on the caller's thread, until it ends or `cx` is interrupted. The engine leads its group, and stays open
+ * until this returns. The caller closes the conduit.
+ */
+STATUS participant_serve(Ctx *cx, Engine *e, Conduit *c);
+
+#endif

@@ -1,0 +1,54 @@
+/*
+ * session/engine/part.h: the life cycle of a module that lies above the session and keeps state in an engine.
+ *
+ * `boot` lists the parts. What starts something runs in the order of that list, and what ends something in the reverse order.
+ * Every function may be NULL. Those that end something also meet a part that is half opened, or was never reached.
+ */
+#ifndef RDB_SESSION_ENGINE_PART_H
+#define RDB_SESSION_ENGINE_PART_H
+
+#include "session/engine/engine.h"
+#include "session/session.h"
+
+/* The first five are the steps of opening, in their order. The others are those of a follower's promotion. */
+typedef enum EngineStep {
+    STEP_REGISTER,   /* SQL functions and views go into the registry */
+    STEP_OPEN,       /* the catalog and the event store are open */
+    STEP_INITIALISE, /* only in a new directory; repeated if the initialisation is cut short */
+    STEP_START,      /* sessions can run; also on a follower */
+    STEP_SERVE,      /* after all parts have started; not on a follower */
+    STEP_PROMOTE,    /* the engine can write, and admits no writer yet */
+    STEP_LEAD,       /* writers are admitted; only with threads */
+    STEP_SETTLED,    /* in the background, once the previous leader's temporary tables are gone; only with threads */
+    ENGINE_STEPS
+} EngineStep;
+
+typedef struct EnginePart {
+    Status (*prepare)(Engine *e, const EngineOptions *o, Error *err); /* the settings are read; before all steps */
+    Status (*steps[ENGINE_STEPS])(Ctx *cx, Engine *e);
+
+    /* Closing, in this order. */
+    void (*interrupt)(Engine *e);              /* ends threads that wait for the replica, which stops next */
+    void (*stop)(Engine *e);                   /* ends threads that write; also before a check, so maybe twice */
+    void (*close)(Engine *e, bool checkpoint); /* no session is left; transactions still work */
+    void (*release)(Engine *e);                /* nothing reads the part's state any more */
+
+    Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
+    void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
+    void (*session_ends)(Session *s);
+    bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
+} EnginePart;
+
+/* Each calls the function of its name in all parts. Those with a status stop at the first failure. */
+STATUS parts_prepare(Engine *e, const EngineOptions *o, Error *err);
+STATUS parts_step(Ctx *cx, Engine *e, EngineStep step);
+void parts_interrupt(Engine *e);
+void parts_stop(Engine *e);
+void parts_close(Engine *e, bool checkpoint);
+void parts_release(Engine *e);
+STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
+void parts_definitions_changed(Engine *e);
+void parts_session_ends(Session *s);
+bool parts_hold_session(const Session *s);
+
+#endif

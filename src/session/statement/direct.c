@@ -1,0 +1,163 @@
+/*
+ * session/statement/direct.c: statements and runs for callers in this process, by pointer.
+ *
+ * A run is a portal without a name. It has no Sync behind it, so what a batch does for clients of the protocol is done here: outside of a
+ * block a run's transaction ends with the run. One that must give way to another call is set aside: a cursor WITH HOLD from then on.
+ */
+#include "session/core.h"
+
+/* Outside of a block: the end of the transaction that calls have begun implicitly. */
+static Status end_implicit(Session *s)
+{
+    SessionPrivate *own = s->own;
+    Status st = own->block.state == BLOCK_NONE && own->block.begun ? SESSION_GUARDED(s, block_commit(s, NULL)) : ST_OK;
+    arena_reset(&own->scratch);
+    session_idle(s);
+    return st;
+}
+
+/* ---- statements ---- */
+
+Status session_statement_new(Session *s, const char *text, size_t len, Statement **out)
+{
+    Source *source = NULL;
+    session_settings_refresh(s->settings);
+    session_enter(s);
+    session_running(s, (Str){text, len});
+    Status st = SESSION_GUARDED(s, statement_new(s, (Str){text, len}, NULL, 0, &source));
+    if (st == ST_OK) {
+        st = end_implicit(s);
+    }
+    if (st != ST_OK) {
+        source_release(s, source);
+        return session_leave(s, st);
+    }
+    *out = &source->statements[0];
+    return ST_OK;
+}
+
+void session_statement_free(Session *s, Statement *st)
+{
+    if (st != NULL) {
+        source_release(s, st->source);
+    }
+}
+
+void session_statement_shape(const Statement *st, const Oid **out_params, uint32_t *out_n_params,
+                             const LogicalColumns **out_columns)
+{
+    *out_params = st->params;
+    *out_n_params = st->n_params;
+    *out_columns = st->columns;
+}
+
+Status session_read_value(Session *s, const ValueType *type, const SessionValue *value, Arena *heap, void *out_value)
+{
+    FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
+    const Str text = {value->p, value->len};
+    session_enter(s);
+    Status st = SESSION_GUARDED(s, session_prepare(s));
+    if (st == ST_OK) {
+        st = SESSION_GUARDED(s, (value->binary ? type_recv : type_in)(&fx, type, text, heap, out_value));
+    }
+    if (st == ST_OK) {
+        st = end_implicit(s);
+    }
+    return session_leave(s, st);
+}
+
+/* Its text may have names out of the catalog. */
+static bool is_named(Oid type)
+{
+    Oid element = type_element(type);
+    type = element != 0 ? element : type;
+    return type == OID_RECORD || type == OID_ACLITEM || type >= OID_FIRST_NORMAL ||
+           (type_is_unsigned_i32(type) && type != OID_OID && type != OID_XID && type != OID_CID);
+}
+
+Status session_write_value(Session *s, const ValueType *type, const void *value, bool binary, StrBuf *out)
+{
+    FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
+    bool begins = UNLIKELY(s->txn == NULL && is_named(type->oid)); /* rows may outlive their transaction */
+    session_enter(s);
+    Status st = begins ? SESSION_GUARDED(s, session_prepare(s)) : ST_OK;
+    if (st == ST_OK) {
+        st = SESSION_GUARDED(s, (binary ? type_send : type_out)(&fx, type, value, out));
+    }
+    if (st == ST_OK && out->failed) {
+        st = ctx_nomem(&s->cx, out->len);
+    }
+    if (st == ST_OK && begins) {
+        st = end_implicit(s);
+    }
+    return session_leave(s, st);
+}
+
+/* ---- runs ---- */
+
+/* Everything into memory; the transaction may end. */
+static Status hold(Session *s, Portal *p)
+{
+    if (p->exec != NULL) {
+        TRY(portal_collect(p));
+    }
+    p->held = true;
+    return end_implicit(s);
+}
+
+Status direct_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, struct ParamFeed *feed,
+                  Portal **holder)
+{
+    Portal *p;
+    session_running_prepared(s, st);
+    TRY(block_admits(s, st->tree));
+    TRY(portal_open(s, NULL, st, params, n_params, &p));
+    p->feed = feed;
+    p->holder = holder;
+    *holder = p;
+    p->holds = p->ends_text = true;
+    if (p->kind == PORTAL_PLANNED && p->columns != NULL && !p->plan->logical->read_only) {
+        stats_portal_begins(s, p);
+        TRY(portal_start(s, p));
+        return hold(s, p);
+    }
+    return ST_OK;
+}
+
+Status session_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, Portal **holder)
+{
+    session_settings_refresh(s->settings);
+    session_enter(s);
+    return session_leave(s, SESSION_GUARDED(s, direct_run(s, st, params, n_params, NULL, holder)));
+}
+
+void session_run_end(Session *s, Portal *p)
+{
+    session_enter(s);
+    bool given_up = p->copy != NULL && portal_copy_ops(p)->is_from(p->copy) && !p->copy_done;
+    portal_close(s, p);
+    /* Other changes were committed when they were made: there is nothing left whose failure would be news. */
+    (void)session_leave(s, given_up ? err_set(&s->error, ST_QUERY_CANCELED, "COPY from stdin failed: it was given up")
+                                    : end_implicit(s));
+}
+
+void portal_unread(Portal *p, uint32_t n)
+{
+    ASSERT(n <= p->given && n <= p->run_rows);
+    p->given -= n;
+    p->run_rows -= n;
+}
+
+void portal_leave_open(Portal *p)
+{
+    p->ends_text = false;
+}
+
+Status session_set_aside(Session *s, Portal *p)
+{
+    session_enter(s);
+    if (p->copy != NULL) { /* no failed call: the COPY goes on */
+        return err_set(&s->error, ST_OBJECT_IN_USE, "COPY is underway on this connection");
+    }
+    return session_leave(s, SESSION_GUARDED(s, hold(s, p)));
+}

@@ -1,0 +1,138 @@
+/*
+ * session/statement/frame_statement.h: the statements of routines: any statement, with variables, run to its end or row by row.
+ *
+ * All of this is for frames whose snapshot is FRAME_AS_CLIENT, FRAME_VOLATILE or FRAME_READ_ONLY, and `f` is the top
+ * frame. A Statement (source_new, source_only_statement) keeps its plan from one run to the next, and is planned again
+ * when a definition, the role or the search path has changed.
+ */
+#ifndef RDB_SESSION_STATEMENT_FRAME_STATEMENT_H
+#define RDB_SESSION_STATEMENT_FRAME_STATEMENT_H
+
+#include "bind/variable.h"
+#include "session/statement/frame.h"
+
+/* The variables of one statement. A name must have the same number and type in every run, or see statement_forget_plan. */
+typedef struct FrameVariables {
+    BindVariables names;
+    /*
+     * Writes the values of parameters 1 to n, once the statement is planned; `arg` is names.arg. Each starts as NULL.
+     * Strings must stay as they are until frame_run or frame_open returns.
+     */
+    Status (*values)(void *arg, ExprParam *out_values, uint32_t n);
+} FrameVariables;
+
+/* Variables that are $1 to $n and may have names, alone or behind `qualifier`. A column of the same name is preferred. */
+typedef struct FrameArguments {
+    const char *qualifier;    /* NULL = none */
+    const char *const *names; /* NULL, or NULL for each that has none */
+    const ValueType *types;
+    const ExprParam *values;
+    uint32_t n;
+} FrameArguments;
+/* `arguments` must outlive the result. */
+FrameVariables frame_arguments(FrameArguments *arguments);
+
+/* Takes the rows of a statement; the first columns->n vectors of the chunk are theirs, and valid during the call. */
+typedef struct RowSink {
+    Status (*take)(void *arg, const LogicalColumns *columns, const Chunk *chunk);
+    /* May be NULL. Called before the statement runs; `columns` is NULL if it returns no rows. */
+    Status (*begin)(void *arg, const LogicalColumns *columns);
+    void *arg;
+} RowSink;
+
+typedef struct FrameRun {
+    const FrameVariables *variables; /* NULL = none */
+    const RowSink *sink;             /* NULL: the rows are dropped. It must run no statements */
+    uint64_t max_rows;               /* a query that changes nothing stops after so many; 0 = no limit */
+} FrameRun;
+
+/*
+ * Runs a statement, with the AFTER triggers and constraint checks that it causes. Fails with 0A000 for transaction
+ * control, for COPY from or to the client, and in a read-only frame for all but a SELECT that locks nothing.
+ */
+STATUS frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_counts);
+/* Statement number i of a text, from 0; NULL behind the last. */
+Statement *source_statement(Source *source, uint32_t i);
+/* The procedure of a CALL that has been planned. */
+const struct UserFn *statement_procedure(const Statement *st);
+/* The types of the statement's variables have changed. */
+void statement_forget_plan(Session *s, Statement *st);
+
+/* ---- cursors ---- */
+
+typedef enum FrameScroll {
+    FRAME_NO_SCROLL,
+    FRAME_SCROLL,
+    FRAME_SCROLL_IF_READ_ONLY, /* it scrolls unless its query locks rows */
+} FrameScroll;
+
+typedef struct FrameCursor {
+    const FrameVariables *variables; /* NULL = none; their values are copied */
+    const char *name;                /* by which SQL finds it; NULL = none */
+    FrameScroll scroll;
+} FrameCursor;
+
+/*
+ * Starts a statement whose rows are fetched one by one, while other statements run. It lasts until frame_close or the end
+ * of its transaction or savepoint. Fails with 42P11 if it returns no rows, and with 42P03 if the name is taken.
+ */
+STATUS frame_open(Frame *f, Statement *st, const FrameCursor *how, Portal **out_cursor);
+/* For a loop: SQL cannot close the cursor, and it outlasts frame_end_transaction. The caller must call frame_close. */
+void frame_pin(Portal *cursor);
+/* Finds a cursor by its name; 34000. */
+STATUS frame_find_cursor(Session *s, const char *name, Portal **out_cursor);
+bool frame_has_cursor(const Session *s, const char *name);
+/* Writes a name that no cursor has. */
+enum { FRAME_CURSOR_NAME_BYTES = 48 };
+void frame_cursor_name(Session *s, char out_name[FRAME_CURSOR_NAME_BYTES]);
+
+/* A row of a cursor, valid until the session is called again. Its columns are portal_columns. */
+typedef struct FrameCursorRow {
+    const Chunk *chunk; /* NULL: there is no row */
+    uint32_t at;
+} FrameCursorRow;
+STATUS frame_fetch_next(Frame *f, Portal *cursor, FrameCursorRow *out_row);
+/* MOVE, or with `out_row` a FETCH of one row; `how` gives direction and count. *out_n: the rows that it passed. */
+STATUS frame_fetch(Frame *f, Portal *cursor, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n);
+void frame_close(Session *s, Portal *cursor);
+/* CLOSE: fails with 24000 for a cursor that is pinned or running. */
+STATUS frame_close_cursor(Session *s, Portal *cursor);
+
+/* ---- between statements ---- */
+
+/* Before an expression that may read tables: in all but a read-only frame it sees what earlier statements have done. */
+STATUS frame_see_changes(Frame *f);
+
+/* What names were resolved under. Whatever was bound outside a plan is good as long as this stays the same. */
+typedef struct FrameNames {
+    uint64_t definitions, own_definitions, path;
+    Oid role;
+} FrameNames;
+/* Begins a transaction if there is none, and brings role and search path up to date. */
+STATUS frame_names(Session *s, FrameNames *out_names);
+static inline bool frame_names_same(const FrameNames *a, const FrameNames *b)
+{
+    return a->definitions == b->definitions && a->own_definitions == b->own_definitions && a->path == b->path &&
+           a->role == b->role;
+}
+/* For binding outside a plan. `catalog` is filled, and must outlive the result. */
+BindEnv frame_bind_env(Session *s, BindCatalog *catalog, Str text);
+
+/* May a procedure or DO block that starts now end the transaction? */
+bool frame_may_end_transaction(const Session *s);
+/* COMMIT or ROLLBACK in a procedure; a new transaction follows. Fails with 2D000 unless `f` and all below it allow that. */
+STATUS frame_end_transaction(Frame *f, bool commit, bool chain);
+
+/* Appends a line or more for each routine that is running, innermost first, but for the first `skipped`. */
+void frame_call_stack(const Session *s, unsigned skipped, StrBuf *out);
+/* Sends a notice with the call stack as its CONTEXT, and logs it, as client_min_messages and log_min_messages allow. */
+void frame_notice(Session *s, const char *severity, Error *notice);
+/* Before s->error is caught: replaces the OIDs of types in it by their names. */
+void frame_name_types(Session *s);
+/* Writes the CONTEXT line of a statement: the start of its text, without passwords. */
+enum { FRAME_SQL_LINE_BYTES = 640 };
+void frame_sql_line(Str text, char out_line[FRAME_SQL_LINE_BYTES]);
+/* Appends a line to the CONTEXT of the error. */
+void frame_error_context(Error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+#endif

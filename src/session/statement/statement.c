@@ -1,0 +1,1004 @@
+/*
+ * session/statement/statement.c: texts, their statements, and plans.
+ */
+#include "session/core.h"
+#include "session/in_use.h"
+#include "session/planning.h"
+#include "settings/value.h"
+
+#include "catalog/statistics/joint_statistics.h"
+#include "catalog/statistics/statistics.h"
+#include "exec/resting.h"
+#include "parse/normalize.h"
+#include "parse/parse.h"
+#include "plan/shard/split.h"
+#include "session/cluster/distribution.h"
+#include "storage/frozen/frozen.h"
+#include "txn/serial/serial.h"
+
+enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
+
+/* ---- texts ---- */
+
+/*
+ * What Source.text points into. Statements that outlive their text (PREPARE, DECLARE) need all of it, since positions in errors count from
+ * its start. Those of one text share one copy, which lies in a source without statements, so that the trees of the others can go.
+ */
+typedef struct Text {
+    Source *shared; /* has that copy; NULL = none was made. Every other source with this Text holds it */
+    char bytes[];
+} Text;
+
+static Text *text_of(const Source *source)
+{
+    return (Text *)((uintptr_t)source->text.p - offsetof(Text, bytes));
+}
+
+static Status copy_text(Session *s, Source *source, Str text)
+{
+    Text *copy = arena_alloc(&source->arena, sizeof *copy + text.len + 1);
+    if (copy == NULL) {
+        return ctx_nomem(&s->cx, text.len);
+    }
+    copy->shared = NULL;
+    if (text.len > 0) {
+        memcpy(copy->bytes, text.p, text.len);
+    }
+    copy->bytes[text.len] = '\0';
+    source->text = (Str){copy->bytes, text.len};
+    return ST_OK;
+}
+
+static void parser_notice(void *owner, ParseNoticeLevel level, const Error *notice)
+{
+    session_notice(owner, level == PARSE_WARNING ? "WARNING" : "NOTICE", notice->status, notice->detail, "%s",
+                   notice->message);
+}
+
+static Status source_empty(Session *s, Source **out)
+{
+    Source *source = s->own->free_source;
+    s->own->free_source = NULL;
+    if (source == NULL) {
+        source = mem_alloc0(&s->budget, sizeof *source);
+        if (source == NULL) {
+            return ctx_nomem(&s->cx, sizeof *source);
+        }
+        arena_init(&source->arena, &s->budget, SOURCE_ARENA_BYTES);
+    }
+    source->references = 1;
+    *out = source;
+    return ST_OK;
+}
+
+static Status fill(Session *s, Source *source, Str text, bool own)
+{
+    AstStmtList *list;
+    Arena *a = &source->arena;
+    const ParseEnv env = {.notice = parser_notice, .owner = s, .stored = own};
+    TRY(copy_text(s, source, text));
+    const char *copy = source->text.p;
+    Arena *outer = s->cx.arena;
+    s->cx.arena = a;
+    Status st = parse_sql(&env, &s->cx, copy, text.len, &list);
+    s->cx.arena = outer;
+    if (st != ST_OK) {
+        return st;
+    }
+    source->statements = ARENA_ARRAY(a, Statement, list->count);
+    if (source->statements == NULL) {
+        return ctx_nomem(&s->cx, list->count * sizeof(Statement));
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        const AstRawStmt *raw = &list->items[i];
+        source->statements[i] = (Statement){.source = source, .tree = raw->stmt, .text = {copy + raw->begin, raw->len}};
+    }
+    source->n = (uint32_t)list->count;
+    return ST_OK;
+}
+
+static Status source_of(Session *s, Str text, bool own, Source **out)
+{
+    Source *source;
+    TRY(source_empty(s, &source));
+    Status st = fill(s, source, text, own);
+    if (st != ST_OK) {
+        source_release(s, source);
+        return st;
+    }
+    *out = source;
+    return ST_OK;
+}
+
+Status source_new(Session *s, Str text, Source **out)
+{
+    return source_of(s, text, false, out);
+}
+
+Status source_own(Session *s, Str text, Source **out)
+{
+    return source_of(s, text, true, out);
+}
+
+static Status share_text(Session *s, Source *source, const Source *from)
+{
+    Text *original = text_of(from);
+    if (original->shared == NULL) {
+        Source *shared;
+        TRY(source_empty(s, &shared));
+        Status st = copy_text(s, shared, from->text);
+        if (st != ST_OK) {
+            source_release(s, shared);
+            return st;
+        }
+        original->shared = text_of(shared)->shared = shared;
+    }
+    source->text = source_hold(original->shared)->text;
+    return ST_OK;
+}
+
+Status source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out)
+{
+    Source *source;
+    TRY(source_empty(s, &source));
+    Arena *a = &source->arena;
+    source->statements = ARENA_NEW(a, Statement);
+    AstNode *own_tree = NULL;
+    Status st =
+        source->statements == NULL ? ctx_nomem(&s->cx, sizeof(Statement)) : ast_copy(&s->cx, a, tree, &own_tree);
+    if (st == ST_OK) {
+        st = from->n > 1 ? share_text(s, source, from) : copy_text(s, source, from->text);
+    }
+    if (st != ST_OK) {
+        source_release(s, source);
+        return st;
+    }
+    const char *copy = source->text.p;
+    source->n = 1;
+    source->statements[0] =
+        (Statement){.source = source, .tree = own_tree, .text = {copy + (text.p - from->text.p), text.len}};
+    *out = source;
+    return ST_OK;
+}
+
+Statement *source_only_statement(Source *source)
+{
+    return source->n == 1 && source->statements[0].tree != NULL ? &source->statements[0] : NULL;
+}
+
+AstNode *statement_tree(const Statement *st)
+{
+    return st->tree;
+}
+
+uint64_t statement_fingerprint(Statement *st)
+{
+    if (st->fingerprint == 0) {
+        st->fingerprint = normalize_fingerprint(st->text);
+    }
+    return st->fingerprint;
+}
+
+Source *source_hold(Source *source)
+{
+    source->references++;
+    return source;
+}
+
+void source_release(Session *s, Source *source)
+{
+    if (source == NULL || --source->references > 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < source->n; i++) {
+        plan_drop(s, source->statements[i].plan);
+        source_release(s, source->statements[i].for_rows);
+    }
+    Source *shared = source->text.p != NULL ? text_of(source)->shared : NULL;
+    if (shared != source) {
+        source_release(s, shared);
+    }
+    arena_reset(&source->arena);
+    source->text = (Str){0};
+    source->statements = NULL;
+    source->n = 0;
+    source->gaps = NULL;
+    source->n_gaps = source->n_params = 0;
+    if (s->own->free_source == NULL) {
+        s->own->free_source = source;
+    } else {
+        arena_done(&source->arena);
+        mem_free(&s->budget, source, sizeof *source);
+    }
+}
+
+/* ---- plans ---- */
+
+static Plan *plan_empty(Session *s)
+{
+    Plan *p = s->own->free_plan;
+    s->own->free_plan = NULL;
+    if (p == NULL) {
+        p = mem_alloc0(&s->budget, sizeof *p);
+        if (p != NULL) {
+            arena_init(&p->arena, &s->budget, PLAN_ARENA_BYTES);
+        }
+    }
+    return p;
+}
+
+const LogicalStatement *plan_logical(const Plan *p)
+{
+    return p->logical;
+}
+
+PhysicalPlan *plan_physical(const Plan *p)
+{
+    return p->physical;
+}
+
+const LogicalColumns *plan_columns(const Plan *p)
+{
+    return p->logical->call != NULL ? &p->logical->call->columns : &p->physical->output;
+}
+
+Plan *plan_keep(Plan *p)
+{
+    p->references++;
+    return p;
+}
+
+/* ---- executions that rest ---- */
+
+/* A session's resting executions may hold this much, and the larger amount while the engine has memory to spare. */
+enum { RESTED_BYTES_SURE = 256 * 1024, RESTED_BYTES_MAX = 2 * 1024 * 1024 };
+
+static Exec *wake(Session *s, Plan *p)
+{
+    SessionPrivate *own = s->own;
+    Exec *e = p->resting;
+    if (e != NULL) {
+        *(p->rested_before != NULL ? &p->rested_before->rested_after : &own->rested.oldest) = p->rested_after;
+        *(p->rested_after != NULL ? &p->rested_after->rested_before : &own->rested.newest) = p->rested_before;
+        own->rested.bytes -= p->resting_bytes;
+        p->resting = NULL;
+    }
+    return e;
+}
+
+static void put_to_rest(Session *s, Plan *p, Exec *e)
+{
+    SessionPrivate *own = s->own;
+    p->resting = e;
+    p->resting_bytes = exec_resting_bytes(e);
+    p->rested_before = own->rested.newest;
+    p->rested_after = NULL;
+    *(own->rested.newest != NULL ? &own->rested.newest->rested_after : &own->rested.oldest) = p;
+    own->rested.newest = p;
+    own->rested.bytes += p->resting_bytes;
+}
+
+static void free_rested_down_to(Session *s, size_t bytes)
+{
+    while (s->own->rested.bytes > bytes) {
+        exec_free(wake(s, s->own->rested.oldest));
+    }
+}
+
+void plan_env(const Plan *p, ExecEnv *env)
+{
+    env->uses = p->logical->uses;
+    env->n_uses = p->logical->n_uses;
+    env->vector_size = p->logical->row_by_row ? 1 : env->vector_size;
+}
+
+Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
+{
+    Exec *e = wake(s, p);
+    plan_env(p, env);
+    if (e != NULL && exec_again(e, env)) {
+        *out = e;
+        return ST_OK;
+    }
+    exec_free(e);
+    return exec_start(env, p->physical, out);
+}
+
+void plan_end(Session *s, Plan *p, Exec *e, bool failed)
+{
+    SessionPrivate *own = s->own;
+    failed |= s->error.status != ST_OK; /* also where another portal met the error */
+    if (e == NULL || failed || p->resting != NULL || !exec_rest(e)) {
+        exec_free(e);
+        return;
+    }
+    put_to_rest(s, p, e);
+    if (own->rested.bytes > RESTED_BYTES_SURE) {
+        free_rested_down_to(s, budget_surplus(&s->budget) >= RESTED_BYTES_MAX ? RESTED_BYTES_MAX : RESTED_BYTES_SURE);
+    }
+}
+
+void plans_forget_rested(Session *s)
+{
+    free_rested_down_to(s, 0);
+}
+
+void plan_drop(Session *s, Plan *p)
+{
+    if (p == NULL || --p->references > 0) {
+        return;
+    }
+    exec_free(wake(s, p));
+    BindCatalog catalog = bind_catalog(&s->view);
+    plan_release(p->physical);
+    logical_release(&catalog, p->logical);
+    arena_reset(&p->arena);
+    p->physical = NULL;
+    p->logical = NULL;
+    if (s->own->free_plan == NULL) {
+        s->own->free_plan = p;
+    } else {
+        arena_done(&p->arena);
+        mem_free(&s->budget, p, sizeof *p);
+    }
+}
+
+/*
+ * As PostgreSQL guesses: the pages there are now, as densely filled as ANALYZE found them, or else as the columns' likely widths let them be.
+ * Before its first ANALYZE a table has ten pages at least: it has probably just been made and will grow.
+ */
+static void relation_size(void *arg, const CatRelation *r, double *out_pages, double *out_rows)
+{
+    (void)arg;
+    enum { ROW_OVERHEAD = 2, STRING_BYTES = 32, NEW_TABLE_PAGES = 10 };
+    double width = ROW_OVERHEAD;
+    for (uint16_t i = 0; i < r->n_columns; i++) {
+        if (!r->columns[i].dropped) {
+            PhysType phys = (PhysType)r->columns[i].value_type.phys;
+            width += phys == P_STR ? STRING_BYTES : (double)phys_bytes(phys);
+        }
+    }
+    double pages = r->table == NULL ? 0 : object_plain_pages(txn_table_object(r->table));
+    double density = r->stat_rows >= 0 && r->stat_pages > 0 ? (double)r->stat_rows / r->stat_pages : PAGE_BYTES / width;
+    if (r->stat_rows < 0 && pages < NEW_TABLE_PAGES) {
+        pages = NEW_TABLE_PAGES;
+    }
+    *out_pages = pages;
+    *out_rows = pages * density;
+}
+
+static double rebuilt_share(void *arg, const CatRelation *r)
+{
+    (void)arg;
+    return r->table == NULL ? 0 : object_rebuilt_share(txn_table_object(r->table));
+}
+
+/* What the planner asks about columns, and what came of it. */
+typedef struct Asked {
+    Session *s;
+    Arena arena; /* the answers, while a plan is made */
+    Status failed;
+} Asked;
+
+static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
+{
+    Asked *a = arg;
+    Ctx *cx = &a->s->cx;
+    bool found = false;
+    if (a->failed != ST_OK) {
+        return NULL;
+    }
+    Arena *outer = cx->arena;
+    cx->arena = &a->arena;
+    CatStatistics *out = ARENA_NEW(&a->arena, CatStatistics);
+    a->failed = out != NULL ? catalog_column_statistics(cx, &a->s->view, r->oid, attnum, out, &found)
+                            : ctx_nomem(cx, sizeof *out);
+    cx->arena = outer;
+    return found ? out : NULL;
+}
+
+static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *r)
+{
+    Asked *a = arg;
+    Ctx *cx = &a->s->cx;
+    const CatJointStatistics *found = NULL;
+    Arena *outer = cx->arena;
+    cx->arena = &a->arena;
+    a->failed = a->failed == ST_OK ? catalog_joint_statistics(cx, &a->s->view, r->oid, &found) : a->failed;
+    cx->arena = outer;
+    return found;
+}
+
+static uint64_t pages_of(const LogicalStatement *l)
+{
+    uint64_t pages = 0;
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        TxnTable *t = l->relations[i]->table;
+        pages += t != NULL ? object_plain_pages(txn_table_object(t)) : 0;
+    }
+    return pages;
+}
+
+static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const ExprParam *params,
+                        PhysicalPlan **out_plan)
+{
+    const SplitOptions split = {&s->view, session_group(s), rows, s->engine->links != NULL};
+    Asked asked = {.s = s};
+    const PlanStatistics statistics = {
+        .arg = &asked,
+        .relation = relation_size,
+        .rebuilt_share = rebuilt_share,
+        .column = column_statistics,
+        .joint = joint_statistics,
+        .facts = &s->facts,
+        .snapshot = txn_snapshot_ts(s->txn),
+        .params = params,
+    };
+    arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
+    PlanSettings settings = s->own->planning;
+    settings.narrow_reads = txn_records_reads(s->txn);
+    const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
+    arena_done(&asked.arena);
+    return st == ST_OK ? asked.failed : st;
+}
+
+/* Each group runs a definition, and checks a foreign key, over its own rows. */
+static SplitRows rows_meant(const Frame *f)
+{
+    const FrameOptions *o = &f->options;
+    if (o->stored_rows || (o->internal && f->defines && o->refreshed == 0)) {
+        return o->stored_rows ? SPLIT_STORED : SPLIT_OWNED;
+    }
+    return o->internal && o->leaves_events ? SPLIT_OWNED : SPLIT_ALL;
+}
+
+Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+{
+    return plan_rows(s, l, rows_meant(s->own->frame), params, out_plan);
+}
+
+Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+{
+    return plan_rows(s, l, SPLIT_OWNED, params, out_plan);
+}
+
+/* What a plan is made for, beside its statement. */
+typedef struct PlanFor {
+    const ExprParam *params;    /* of one execution; NULL = any */
+    const GivenRelations *over; /* NULL = none */
+    bool cursor;                /* rows may be changed through it */
+    bool literals;              /* its parameters stand for literals (text_cache.c) */
+    bool rows;                  /* its parameters are the columns of rows that are handed in */
+    bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
+} PlanFor;
+
+/* The checks and actions of constraints see all rows; a materialized view gets those that its owner sees. */
+static bool obeys_policies(const Session *s)
+{
+    const FrameOptions *o = &s->own->frame->options;
+    return !o->internal || o->refreshed != 0;
+}
+
+static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                        const PlanFor *use)
+{
+    BindCatalog catalog = bind_catalog(&s->view);
+    const Frame *frame = s->own->frame;
+    const GivenRelations *over = use->over != NULL || use->prepared ? use->over : frame->tables;
+    catalog.given = over != NULL ? over->v : NULL;
+    catalog.n_given = over != NULL ? over->n : 0;
+    p->has_variables = frame->variables != NULL && !use->prepared;
+    p->reads_past = as_of_applies(s);
+    const BindEnv env = {.catalog = &catalog,
+                         .registry = &s->engine->registry,
+                         .facts = &s->facts,
+                         .text = text.p,
+                         .text_len = text.len,
+                         .param_types = given,
+                         .n_params = n_given,
+                         .params_are_literals = use->literals,
+                         .params_are_rows = use->rows,
+                         .policy_view = obeys_policies(s) ? &s->view : NULL,
+                         .user = frame->options.role != 0 ? frame->options.role : s->role,
+                         .refreshed = s->own->frame->options.refreshed,
+                         .refreshes_query = s->own->frame->options.refreshes_query,
+                         .is_cursor = use->cursor && !p->reads_past,
+                         .reads_past = p->reads_past,
+                         .variables = p->has_variables ? &frame->variables->names : NULL};
+    const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
+    Status st = tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, &env, copy, &p->logical)
+                                           : bind_statement(&s->cx, &env, tree, &p->logical);
+    if (st != ST_OK) {
+        return st;
+    }
+    p->narrow_reads = txn_records_reads(s->txn);
+    p->pages = pages_of(p->logical);
+    return session_plan_logical(s, p->logical, use->params, &p->physical);
+}
+
+/* Rises with every definition, the session's own or another's. */
+static uint64_t definitions_seen(const Session *s)
+{
+    return s->own->definitions + s->own->own_definitions;
+}
+
+/* An empty plan that knows what it is made under. */
+static Plan *plan_for_now(Session *s)
+{
+    Plan *p = plan_empty(s);
+    if (p == NULL) {
+        return NULL;
+    }
+    p->references = 1;
+    p->role = s->role;
+    p->path_serial = s->own->path_serial;
+    /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
+    p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
+    p->locked_serial = s->own->block.serial;
+    p->rights_serial = 0;
+    return p;
+}
+
+static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, const PlanFor *use,
+                       Plan **out_plan)
+{
+    Plan *p = plan_for_now(s);
+    if (p == NULL) {
+        return ctx_nomem(&s->cx, sizeof *p);
+    }
+    Arena *outer = s->cx.arena;
+    s->cx.arena = &p->arena;
+    const uint64_t regclass_reads = s->view.regclass_reads;
+    Status st = make_plan(s, p, tree, text, given, n_given, use);
+    p->names_serial = s->view.regclass_reads != regclass_reads ? s->own->rights_serial : 0;
+    p->definitions = definitions_seen(s);
+    s->cx.arena = outer;
+    if (st != ST_OK) {
+        plan_drop(s, p);
+        return st;
+    }
+    *out_plan = p;
+    return ST_OK;
+}
+
+Status plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, Plan **out_plan)
+{
+    return new_plan(s, tree, text, given, n_given, &(PlanFor){0}, out_plan);
+}
+
+Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                     const GivenRelations *over, Plan **out_plan)
+{
+    return new_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, out_plan);
+}
+
+Status plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan)
+{
+    Plan *p;
+    const LogicalStatement *l = (*io_plan)->logical;
+    Oid *types = ARENA_ARRAY(s->cx.arena, Oid, l->n_params + 1u);
+    if (types == NULL) {
+        return ctx_nomem(&s->cx, l->n_params * sizeof *types);
+    }
+    for (uint32_t i = 0; i < l->n_params; i++) {
+        types[i] = type_declared(&l->params[i]);
+    }
+    const PlanFor use = {
+        .params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
+    TRY(new_plan(s, st->tree, st->source->text, types, l->n_params, &use, &p));
+    plan_drop(s, *io_plan);
+    *io_plan = p;
+    return plan_may_run(s, p);
+}
+
+/* What was right for a few rows may take forever for many. */
+static bool has_outgrown(const Plan *p)
+{
+    enum { TIMES = 4, FREE_PAGES = 64 };
+    return pages_of(p->logical) > TIMES * p->pages + FREE_PAGES;
+}
+
+static bool types_are_same(const Session *s, const Plan *p)
+{
+    return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
+}
+
+/* Relations that literals name are neither held nor locked: after any definition the names may mean others. */
+static bool names_are_same(const Session *s, const Plan *p)
+{
+    return p->path_serial == s->own->path_serial && (p->names_serial == 0 || p->names_serial == s->own->rights_serial);
+}
+
+/* Which policies apply depends on the attributes and memberships of roles, which no relation's version follows. */
+static bool role_is_same(const Session *s, const Plan *p)
+{
+    return p->role == s->role && (!p->logical->depends_on_role || p->definitions == definitions_seen(s));
+}
+
+/* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
+static bool suits_isolation(const Session *s, const Plan *p)
+{
+    return s->own->block.isolation != ISOLATION_SERIALIZABLE || p->narrow_reads || !txn_records_reads(s->txn);
+}
+
+/* Locks what the plan uses and asks whether all of it is still the same. */
+static Status plan_lock(Session *s, Plan *p, bool *out_good)
+{
+    *out_good = false;
+    if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
+        p->reads_past != as_of_applies(s) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+        return ST_OK;
+    }
+    const bool is_locked = p->locked_serial == s->own->block.serial;
+    for (uint32_t i = 0; (!is_locked || p->logical->hierarchies != NULL) && i < p->logical->n_relations; i++) {
+        const CatRelation *used = p->logical->relations[i];
+        const LockMode mode = p->logical->lock_modes[i];
+        CatRelation *now;
+        if (is_locked && used->partitioning == NULL && used->n_children == 0) {
+            continue; /* only children can be added without waiting for our lock */
+        }
+        Status st = mode != 0 && !is_locked ? catalog_open_oid(&s->cx, &s->view, used->oid, mode, &now)
+                                            : catalog_relation(&s->cx, &s->view, used->oid, &now);
+        if (st == ST_UNDEFINED_TABLE) {
+            err_clear(&s->error);
+            return ST_OK;
+        }
+        if (st != ST_OK) {
+            return st;
+        }
+        bool same = now == used || now->version == used->version;
+        catalog_release(now);
+        if (!same) {
+            return ST_OK;
+        }
+    }
+    if (!types_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
+        return ST_OK;
+    }
+    *out_good = p->locked_serial == s->own->block.serial || !has_outgrown(p);
+    p->locked_serial = s->own->block.serial;
+    return ST_OK;
+}
+
+static bool same_columns(const LogicalColumns *a, const LogicalColumns *b)
+{
+    if (a->n != b->n) {
+        return false;
+    }
+    for (uint32_t i = 0; i < a->n; i++) {
+        if (a->v[i].type.oid != b->v[i].type.oid || a->v[i].type.typmod != b->v[i].type.typmod ||
+            strcmp(a->v[i].name, b->v[i].name) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static Status check_populated(Session *s, const CatRelation *rel)
+{
+    if (rel->kind != 'm' || rel->populated || rel->oid == s->own->frame->options.refreshed) {
+        return ST_OK;
+    }
+    Status st = err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                        "materialized view \"%s\" has not been populated", rel->name);
+    err_hint(&s->error, "Use the REFRESH MATERIALIZED VIEW command.");
+    return st;
+}
+
+/* pg_dump sets restrict_nonsystem_relation_kind, so that a view put in a table's place cannot run as the dumping role. */
+static Status check_restricted(Session *s, const CatRelation *rel)
+{
+    if (rel->kind != 'v' || rel->oid < OID_FIRST_NORMAL ||
+        !setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("view"))) {
+        return ST_OK;
+    }
+    return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "access to non-system view \"%s\" is restricted",
+                   rel->name);
+}
+
+/* With row_security = off a statement gets all rows or none: pg_dump relies on that. */
+static Status refuse_policies(Session *s, const CatRelation *rel)
+{
+    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                              "query would be affected by row-level security policy for table \"%s\"", rel->name);
+    if (rel->force_row_security && rel->owner == s->role) {
+        err_hint(&s->error,
+                 "To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.");
+    }
+    return st;
+}
+
+Status plan_may_run(Session *s, Plan *p)
+{
+    const LogicalStatement *l = p->logical;
+    if (UNLIKELY(l->secured != NULL) && !setting_on(s->settings, SETTING_row_security)) {
+        return refuse_policies(s, l->secured);
+    }
+    TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
+    if (LIKELY(p->rights_serial == s->own->rights_serial)) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        /* Its owner may fill it, whatever its ACL says. */
+        bool refreshed =
+            l->relations[i]->oid == s->own->frame->options.refreshed && s->own->frame->options.refreshes_query;
+        TRY(check_populated(s, l->relations[i]));
+        TRY(check_restricted(s, l->relations[i]));
+        TRY(l->wanted[i] != 0 && !refreshed
+                ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
+                : ST_OK);
+    }
+    p->rights_serial = s->own->rights_serial;
+    return ST_OK;
+}
+
+/* Whether it may be run is not asked: PREPARE and Parse are free to all, as in PostgreSQL. */
+static Status refresh_plan(Session *s, Statement *st)
+{
+    bool good = false;
+    if (st->plan != NULL) {
+        TRY(plan_lock(s, st->plan, &good));
+    }
+    if (!good) {
+        Plan *p;
+        const Oid *types = st->analysed ? st->params : st->given;
+        const PlanFor use = {.cursor = st->is_cursor,
+                             .literals = st->source->n_params > 0,
+                             .rows = st->takes_rows,
+                             .prepared = st->from_sql || st->analysed};
+        const bool is_timed = s->own->stats.tracks_planning;
+        const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
+        TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
+        if (is_timed) {
+            stats_planned(s, st, &begin);
+        }
+        if (st->analysed && st->columns != NULL && !same_columns(st->columns, plan_columns(p))) {
+            plan_drop(s, p);
+            Status failed = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
+            err_routine(&s->error, "RevalidateCachedQuery");
+            return failed;
+        }
+        plan_drop(s, st->plan);
+        st->plan = p;
+    }
+    return ST_OK;
+}
+
+static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg)
+{
+    p->has_variables = false;
+    p->names_serial = 0;
+    p->reads_past = as_of_applies(s);
+    TRY(bind(arg, s, &p->logical));
+    p->narrow_reads = txn_records_reads(s->txn);
+    p->pages = pages_of(p->logical);
+    p->definitions = definitions_seen(s);
+    return session_plan_fragment(s, p->logical, NULL, &p->physical);
+}
+
+/* Like a text that comes again, and unlike a prepared statement, it is planned anew after any definition or change of the planner's settings. */
+Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
+{
+    bool good = false;
+    TRY(*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s) ? plan_lock(s, *io_plan, &good) : ST_OK);
+    if (good) {
+        return ST_OK;
+    }
+    Plan *p = plan_for_now(s);
+    if (p == NULL) {
+        return ctx_nomem(&s->cx, sizeof *p);
+    }
+    Arena *outer = s->cx.arena;
+    s->cx.arena = &p->arena;
+    const Status st = make_bound_plan(s, p, bind, arg);
+    s->cx.arena = outer;
+    plan_drop(s, st == ST_OK ? *io_plan : p);
+    *io_plan = st == ST_OK ? p : *io_plan;
+    return st;
+}
+
+Status plan_get(Session *s, Statement *st, Plan **out_plan)
+{
+    TRY(refresh_plan(s, st));
+    TRY(plan_may_run(s, st->plan));
+    *out_plan = plan_keep(st->plan);
+    return ST_OK;
+}
+
+/* ---- prepared statements ---- */
+
+Status columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const LogicalColumns **out)
+{
+    LogicalColumns *to = ARENA_NEW(a, LogicalColumns);
+    LogicalColumn *v = ARENA_ARRAY(a, LogicalColumn, from->n);
+    if (to == NULL || v == NULL) {
+        return ctx_nomem(cx, from->n * sizeof *v);
+    }
+    for (uint32_t i = 0; i < from->n; i++) {
+        v[i] = from->v[i];
+        v[i].name = arena_strdup(a, from->v[i].name);
+        if (v[i].name == NULL) {
+            return ctx_nomem(cx, sizeof *v);
+        }
+    }
+    *to = (LogicalColumns){v, from->n};
+    *out = to;
+    return ST_OK;
+}
+
+static Status note_params(Session *s, Statement *st, const LogicalStatement *l)
+{
+    Oid *params = ARENA_ARRAY(&st->source->arena, Oid, l->n_params);
+    if (params == NULL) {
+        return ctx_nomem(&s->cx, l->n_params * sizeof(Oid));
+    }
+    for (uint32_t i = 0; i < l->n_params; i++) {
+        params[i] = type_declared(&l->params[i]);
+    }
+    st->params = params;
+    st->n_params = l->n_params;
+    return ST_OK;
+}
+
+static Status analyse_planned(Session *s, Statement *st)
+{
+    TRY(session_prepare(s));
+    TRY(refresh_plan(s, st));
+    TRY(note_params(s, st, st->plan->logical));
+    const LogicalColumns *output = plan_columns(st->plan);
+    return output->n > 0 ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
+}
+
+static Status analyse_command(Session *s, Statement *st)
+{
+    AstNode *query = tree_query(st->tree);
+    st->params = st->given;
+    st->n_params = st->n_given;
+    AstSelectStmt without_into;
+    if (query != NULL && tree_creates_table_as(query)) {
+        without_into = *AST_CAST(query, SelectStmt, SELECT_STMT);
+        without_into.into = NULL;
+        query = &without_into.node;
+    }
+    if (query != NULL) {
+        Plan *p;
+        TRY(session_prepare(s));
+        TRY(plan_new(s, query, st->source->text, st->given, st->n_given, &p));
+        Status status = note_params(s, st, p->logical);
+        plan_drop(s, p);
+        TRY(status);
+    }
+    return command_columns(s, st->tree, &st->source->arena, &st->columns);
+}
+
+Status statement_analyse(Session *s, Statement *st)
+{
+    if (st->analysed || st->tree == NULL) {
+        return ST_OK;
+    }
+    TRY(tree_is_planned(st->tree) || st->tree->tag == AST_CALL_STMT ? analyse_planned(s, st) : analyse_command(s, st));
+    st->analysed = true;
+    return ST_OK;
+}
+
+Status statement_add(Session *s, const char *name, Statement *st)
+{
+    if (names_find(&s->own->statements, name) != NULL) {
+        return err_set(&s->error, ST_DUPLICATE_PREPARED_STATEMENT, "prepared statement \"%s\" already exists", name);
+    }
+    st->named.name = arena_strdup(&st->source->arena, name);
+    if (st->named.name == NULL || !names_add(&s->own->statements, &st->named)) {
+        return ctx_nomem(&s->cx, strlen(name));
+    }
+    st->prepared_us = os_wall_us() - EPOCH_2000_US;
+    (void)source_hold(st->source);
+    return ST_OK;
+}
+
+Status statement_find(Session *s, const char *name, Statement **out)
+{
+    Named *n = name[0] == '\0' ? NULL : names_find(&s->own->statements, name);
+    *out = name[0] == '\0' ? s->own->unnamed : (Statement *)(void *)n;
+    if (*out == NULL) {
+        return name[0] == '\0'
+                   ? err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "unnamed prepared statement does not exist")
+                   : err_set(&s->error, ST_INVALID_SQL_STATEMENT_NAME, "prepared statement \"%s\" does not exist",
+                             name);
+    }
+    return ST_OK;
+}
+
+void session_close_statement(Session *s, const char *name)
+{
+    if (name[0] == '\0') {
+        Statement *st = s->own->unnamed;
+        s->own->unnamed = NULL;
+        source_release(s, st != NULL ? st->source : NULL);
+        return;
+    }
+    Named *n = names_find(&s->own->statements, name);
+    if (n != NULL) {
+        names_remove(&s->own->statements, n);
+        source_release(s, ((Statement *)(void *)n)->source);
+    }
+}
+
+void statements_drop_all(Session *s)
+{
+    for (Named *n; (n = names_any(&s->own->statements)) != NULL;) {
+        names_remove(&s->own->statements, n);
+        source_release(s, ((Statement *)(void *)n)->source);
+    }
+}
+
+Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
+{
+    TRY(source_new(s, text, out));
+    Source *source = *out;
+    if (source->n > 1) {
+        return err_set(&s->error, ST_SYNTAX_ERROR, "cannot insert multiple commands into a prepared statement");
+    }
+    if (source->n == 0) { /* an empty text is a statement here */
+        source->statements = ARENA_NEW(&source->arena, Statement);
+        if (source->statements == NULL) {
+            return ctx_nomem(&s->cx, sizeof(Statement));
+        }
+        source->statements->source = source;
+        source->statements->text = source->text;
+        source->n = 1;
+    }
+    Statement *st = &source->statements[0];
+    st->given = arena_copy(&source->arena, types, n * sizeof *types);
+    st->n_given = n;
+    if (st->given == NULL) {
+        return ctx_nomem(&s->cx, n * sizeof *types);
+    }
+    TRY(block_admits(s, st->tree));
+    Status status = statement_firewall_admit(s, st);
+    if (status == ST_OK) {
+        status = statement_analyse(s, st);
+    }
+    if (status != ST_OK) {
+        audit_statement_failed(s, st, NULL);
+    }
+    return status;
+}
+
+static Status parse_one(Session *s, const char *name, Str text, const Oid *types, uint32_t n, Source **out)
+{
+    TRY(statement_new(s, text, types, n, out));
+    Statement *st = &(*out)->statements[0];
+    if (name[0] != '\0') {
+        return statement_add(s, name, st);
+    }
+    session_close_statement(s, "");
+    s->own->unnamed = st;
+    (void)source_hold(st->source);
+    return ST_OK;
+}
+
+Status session_parse(Session *s, const char *name, const char *text, size_t len, const Oid *param_types,
+                     uint32_t n_params)
+{
+    Source *source = NULL;
+    session_settings_refresh(s->settings);
+    session_enter(s);
+    session_running(s, (Str){text, len});
+    Status st = SESSION_GUARDED(s, parse_one(s, name, (Str){text, len}, param_types, n_params, &source));
+    source_release(s, source);
+    return session_leave(s, st);
+}
+
+Status session_describe_statement(Session *s, const char *name, const Oid **out_params, uint32_t *out_n_params,
+                                  const LogicalColumns **out_columns)
+{
+    Statement *st;
+    session_enter(s);
+    Status status = statement_find(s, name, &st);
+    if (status == ST_OK) {
+        *out_params = st->params;
+        *out_n_params = st->n_params;
+        *out_columns = st->columns;
+    }
+    return session_leave(s, status);
+}

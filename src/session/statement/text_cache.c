@@ -1,0 +1,393 @@
+/*
+ * session/statement/text_cache.c: texts that come again with other literals keep their plan.
+ *
+ * Key idea: the scanner cuts a text into fixed pieces and gaps, the literals (parse/scan.h). When a fingerprint comes for the second
+ * time, literals that stand where a parameter would mean the same become parameters in the tree: operands of comparisons and of
+ * arithmetic in conditions, values of INSERT and UPDATE. All others are pinned: a later text must have the same there. So it skips parser,
+ * binder and planner, and what remains is what a prepared statement costs.
+ *
+ * Pinned literals were read when the plan was made: whatever changes their meaning empties the cache (source_cache_clear), and those
+ * that mean the time of reading are never kept.
+ */
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "os/thread.h"
+#include "parse/parse.h"
+#include "session/core.h"
+
+enum { TEXT_BYTES_MAX = 8192, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
+
+typedef bool NodeTest(const AstNode *node);
+
+static Status find_node(void *arg, AstNode *node)
+{
+    NodeTest *const *test = arg;
+    return (*test)(node) || !os_stack_ok(OS_STACK_RESERVE) ? ST_END : ast_each_child(node, find_node, arg);
+}
+
+/* Also true for a tree that is too deep to tell. */
+static bool tree_has(AstNode *tree, NodeTest *test)
+{
+    return find_node(&test, tree) == ST_END;
+}
+
+static bool is_column(const AstNode *node)
+{
+    return node->tag == AST_COLUMN_REF;
+}
+
+static bool is_parameter(const AstNode *node)
+{
+    return node->tag == AST_PARAM_REF;
+}
+
+/* ---- literals into parameters ---- */
+
+typedef struct Lift {
+    Session *s;
+    Source *source;
+    Oid types[GAPS_MAX];
+} Lift;
+
+/* The gap in which a constant stands: ascending by position. */
+static uint32_t gap_at(const Source *source, uint32_t location)
+{
+    uint32_t low = 0, high = source->n_gaps;
+    while (low < high) {
+        uint32_t mid = low + (high - low) / 2;
+        if (source->gaps[mid].begin < location) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    return low < source->n_gaps && (source->gaps[low].begin == location || source->gaps[low].minus == location)
+               ? low
+               : UINT32_MAX;
+}
+
+static Status lift_const(Lift *l, AstNode **io)
+{
+    const AstConst *c = (const AstConst *)*io;
+    Source *source = l->source;
+    uint32_t at = c->node.location >= 0 ? gap_at(source, (uint32_t)c->node.location) : UINT32_MAX;
+    bool is_int = c->kind == AST_CONST_INT;
+    if (at == UINT32_MAX || !(is_int || c->kind == AST_CONST_STRING) || source->gap_params[at] != 0) {
+        return ST_OK;
+    }
+    AstParamRef *p = ARENA_NEW(&source->arena, AstParamRef);
+    if (p == NULL) {
+        return ctx_nomem(&l->s->cx, sizeof *p);
+    }
+    l->types[source->n_params++] = is_int ? OID_INT4 : 0;
+    p->node = (AstNode){AST_PARAM_REF, c->node.location};
+    p->number = (int32_t)source->n_params;
+    source->gap_params[at] = source->n_params | (source->gaps[at].minus == (uint32_t)c->node.location ? NEGATIVE : 0);
+    *io = &p->node;
+    return ST_OK;
+}
+
+static bool is_one_of(Str name, const char *const *names)
+{
+    while (*names != NULL && !str_eq(name, str_from(*names))) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+static Status lift_condition(Lift *l, AstNode **io);
+
+static Status lift_operand(Lift *l, AstNode **io, bool compares)
+{
+    if (*io != NULL && (*io)->tag == AST_CONST && (compares || ((const AstConst *)*io)->kind == AST_CONST_INT)) {
+        return lift_const(l, io);
+    }
+    return lift_condition(l, io);
+}
+
+/* Logic, comparisons and arithmetic; everything else stays as it is written. */
+static Status lift_condition(Lift *l, AstNode **io)
+{
+    static const char *const comparisons[] = {"=", "<>", "<", ">", "<=", ">=", NULL}, *const arithmetic[] = {"+", "-",
+                                                                                                             "*", NULL};
+    AstNode *node = *io;
+    if (node != NULL && node->tag == AST_BOOL_EXPR) {
+        AstBoolExpr *b = (AstBoolExpr *)node;
+        for (uint32_t i = 0; i < b->args.count; i++) {
+            TRY(lift_condition(l, &b->args.items[i]));
+        }
+    } else if (node != NULL && node->tag == AST_OP_EXPR) {
+        AstOpExpr *op = (AstOpExpr *)node;
+        bool compares = op->name.count == 1 && is_one_of(op->name.items[0], comparisons);
+        bool constant = !tree_has(node, is_column); /* to be folded */
+        if (op->kind == AST_OP && op->left != NULL && !constant &&
+            (compares || (op->name.count == 1 && is_one_of(op->name.items[0], arithmetic)))) {
+            TRY(lift_operand(l, &op->left, compares));
+            TRY(lift_operand(l, &op->right, compares));
+        }
+    }
+    return ST_OK;
+}
+
+static Status lift_insert(Lift *l, const AstInsertStmt *stmt)
+{
+    AstSelectStmt *rows =
+        stmt->source != NULL && stmt->source->tag == AST_SELECT_STMT ? (AstSelectStmt *)stmt->source : NULL;
+    if (rows == NULL || rows->values.count != 1) { /* many rows: constants are cheaper than as many parameters */
+        return ST_OK;
+    }
+    AstNodeList *row = AST_CAST(rows->values.items[0], NodeList, NODE_LIST);
+    for (uint32_t i = 0; i < row->items.count; i++) {
+        TRY(lift_operand(l, &row->items.items[i], true));
+    }
+    return ST_OK;
+}
+
+static Status lift_update(Lift *l, AstUpdateStmt *stmt)
+{
+    for (uint32_t i = 0; i < stmt->targets.count; i++) {
+        AstResTarget *t = AST_CAST(stmt->targets.items[i], ResTarget, RES_TARGET);
+        TRY(lift_operand(l, &t->value, true));
+    }
+    return lift_condition(l, &stmt->where);
+}
+
+static Status lift(Lift *l, AstNode *tree)
+{
+    switch (tree->tag) {
+    case AST_SELECT_STMT: return lift_condition(l, &((AstSelectStmt *)tree)->where);
+    case AST_DELETE_STMT: return lift_condition(l, &((AstDeleteStmt *)tree)->where);
+    case AST_UPDATE_STMT: return lift_update(l, (AstUpdateStmt *)tree);
+    case AST_INSERT_STMT: return lift_insert(l, (const AstInsertStmt *)tree);
+    default: return ST_OK;
+    }
+}
+
+/* ---- literals that cannot be kept ---- */
+
+static bool names_a_time(const AstNode *node)
+{
+    const AstConst *c = (const AstConst *)node;
+    const Str text = node->tag == AST_CONST && c->kind == AST_CONST_STRING ? c->text : (Str){0};
+    static const char *const words[] = {"now", "today", "tomorrow", "yesterday"};
+    for (size_t i = 0; i < text.len; i++) {
+        for (size_t w = 0; w < ARRAY_LEN(words); w++) {
+            size_t len = strlen(words[w]);
+            if (i + len <= text.len && str_eq_ascii_nocase((Str){text.p + i, len}, (Str){words[w], len})) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* ---- the cache ---- */
+
+/* Where the text of this hash is, or else what its set has not used for longest. */
+static struct CachedText *slot_of(SessionPrivate *own, uint64_t hash)
+{
+    struct CachedText *set = own->cached + hash % (SOURCE_CACHE / SOURCE_WAYS) * SOURCE_WAYS, *slot = set;
+    for (int i = 0; i < SOURCE_WAYS; i++) {
+        if (set[i].hash == hash) {
+            slot = &set[i];
+            break;
+        }
+        slot = set[i].used < slot->used ? &set[i] : slot;
+    }
+    slot->used = ++own->cache_clock;
+    return slot;
+}
+
+static void forget(Session *s, struct CachedText *slot)
+{
+    source_release(s, slot->source);
+    *slot = (struct CachedText){0};
+}
+
+void source_cache_clear(Session *s)
+{
+    references_clear(s);
+    s->own->own_definitions++;
+    for (int i = 0; i < SOURCE_CACHE; i++) {
+        forget(s, &s->own->cached[i]);
+    }
+}
+
+/* The values of the literals that are parameters in `source`, as they stand in this text. */
+static Status take_values(Session *s, const Source *source, Str text, const ScanGap *gaps)
+{
+    SessionPrivate *own = s->own;
+    Arena *a = &own->scratch;
+    own->values = ARENA_ARRAY(a, SessionValue, source->n_params);
+    own->submitted = (Str){arena_strndup(a, text.p, text.len), text.len};
+    if (own->values == NULL || own->submitted.p == NULL) {
+        return ctx_nomem(&s->cx, text.len);
+    }
+    text.p = own->submitted.p; /* values may be slices of it */
+    for (uint32_t i = 0; i < source->n_gaps; i++) {
+        uint32_t param = source->gap_params[i];
+        const ScanGap *g = &gaps[i];
+        Str value = {text.p + g->begin, g->len};
+        if (param == 0) {
+            continue;
+        }
+        if (g->cls == SCAN_GAP_STRING && !scan_string_value(text.p, g, a, &value)) {
+            return ctx_nomem(&s->cx, g->len);
+        }
+        if ((param & NEGATIVE) != 0) {
+            value.p = arena_printf(a, "-%.*s", (int)value.len, value.p);
+            value.len++;
+            if (value.p == NULL) {
+                return ctx_nomem(&s->cx, value.len);
+            }
+        }
+        own->values[(param & ~(uint32_t)NEGATIVE) - 1] = (SessionValue){.p = value.p, .len = (uint32_t)value.len};
+    }
+    own->n_values = source->n_params;
+    return ST_OK;
+}
+
+static bool fits(const Source *source, Str text, const ScanGap *gaps, uint32_t n)
+{
+    const ScanText a = {source->text.p, source->text.len, source->gaps, source->n_gaps},
+                   b = {text.p, text.len, gaps, n};
+    if (n != source->n_gaps || !scan_same(&a, &b)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const ScanGap *g = &source->gaps[i];
+        if (source->gap_params[i] == 0 && g->cls != SCAN_GAP_COMMENT &&
+            !str_eq((Str){a.text + g->begin, g->len}, (Str){text.p + gaps[i].begin, gaps[i].len})) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Makes a source that has just been parsed one to be kept. *out_useful false: nothing to gain or nothing that may be kept. */
+static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t n, bool *out_useful)
+{
+    Lift l = {.s = s, .source = source};
+    AstNode *tree = source->n == 1 ? source->statements[0].tree : NULL;
+    *out_useful =
+        tree != NULL && (tree_is_planned(tree) || tree->tag == AST_TRANSACTION_STMT) && !tree_has(tree, is_parameter);
+    if (!*out_useful) {
+        return ST_OK;
+    }
+    source->gaps = arena_copy(&source->arena, gaps, n * sizeof *gaps);
+    source->gap_params = ARENA_ARRAY(&source->arena, uint32_t, n);
+    if (source->gaps == NULL || source->gap_params == NULL) {
+        return ctx_nomem(&s->cx, n * sizeof *gaps);
+    }
+    source->n_gaps = n;
+    Statement *st = &source->statements[0];
+    TRY(lift(&l, st->tree));
+    st->given = arena_copy(&source->arena, l.types, source->n_params * sizeof *l.types);
+    st->n_given = source->n_params;
+    *out_useful = !tree_has(st->tree, names_a_time);
+    return st->given == NULL ? ctx_nomem(&s->cx, sizeof l.types) : ST_OK;
+}
+
+static Status second_time(Session *s, struct CachedText *slot, Str text, const ScanGap *gaps, uint32_t n, Source **out)
+{
+    Source *source;
+    bool useful;
+    TRY(source_new(s, text, &source));
+    Status st = prepare(s, source, gaps, n, &useful);
+    if (st == ST_OK && source->n_params > 0) {
+        st = take_values(s, source, text, gaps);
+    }
+    if (st != ST_OK) {
+        source_release(s, source);
+        return st;
+    }
+    slot->useless = !useful;
+    slot->source = useful ? source_hold(source) : NULL;
+    *out = source;
+    return ST_OK;
+}
+
+static void forget_outdated(Session *s)
+{
+    SessionPrivate *own = s->own;
+    /* Acquire: what the number says has changed is seen changed. */
+    uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
+    if (own->cached_definitions != definitions) {
+        source_cache_clear(s);
+        own->cached_definitions = definitions;
+    }
+}
+
+Status source_parameterized(Session *s, Str text, Source **out)
+{
+    const bool may_keep = text.len <= TEXT_BYTES_MAX;
+    const uint64_t hash = may_keep ? XXH3_64bits(text.p, text.len) : 0;
+    forget_outdated(s);
+    struct CachedText *slot = may_keep ? slot_of(s->own, hash) : NULL;
+    if (slot != NULL && slot->hash == hash && slot->source != NULL && str_eq(slot->source->text, text)) {
+        *out = source_hold(slot->source);
+        return ST_OK;
+    }
+    TRY(source_new(s, text, out));
+    Source *source = *out;
+    if (source->n > 1) {
+        return err_set(&s->error, ST_SYNTAX_ERROR, "cannot insert multiple commands into a prepared statement");
+    }
+    Statement *st = source_only_statement(source);
+    if (st != NULL && !tree_is_planned(st->tree)) {
+        TRY(block_admits(s, st->tree));
+        return statement_analyse(s, st); /* a command learns the types of its parameters no other way */
+    }
+    if (st != NULL && slot != NULL && !tree_has(st->tree, names_a_time)) {
+        source_release(s, slot->source);
+        *slot = (struct CachedText){.hash = hash, .source = source_hold(source), .used = slot->used};
+    }
+    return ST_OK;
+}
+
+Status source_cached(Session *s, Str text, Source **out)
+{
+    SessionPrivate *own = s->own;
+    ScanGap gaps[GAPS_MAX];
+    ScanFingerprint print;
+    forget_outdated(s);
+    if (text.len > TEXT_BYTES_MAX ||
+        !scan_fingerprint(text.p, text.len, load_u64(s->engine->secret), gaps, GAPS_MAX, &print)) {
+        return source_new(s, text, out);
+    }
+    struct CachedText *slot = slot_of(own, print.hash);
+    if (slot->hash != print.hash) {
+        source_release(s, slot->source);
+        /* Worth more if it comes a second time. */
+        *slot = (struct CachedText){.hash = print.hash, .used = slot->used};
+        return source_new(s, text, out);
+    }
+    if (slot->source == NULL) {
+        return slot->useless ? source_new(s, text, out) : second_time(s, slot, text, gaps, print.gap_count, out);
+    }
+    if (!fits(slot->source, text, gaps, print.gap_count)) {
+        return source_new(s, text, out);
+    }
+    if (slot->source->n_params > 0) {
+        TRY(take_values(s, slot->source, text, gaps));
+    }
+    *out = source_hold(slot->source);
+    return ST_OK;
+}
+
+Status source_plain(Session *s, Source **io_source)
+{
+    SessionPrivate *own = s->own;
+    for (int i = 0; i < SOURCE_CACHE; i++) {
+        if (own->cached[i].source == *io_source) {
+            source_release(s, own->cached[i].source);
+            own->cached[i].source = NULL;
+            own->cached[i].useless = true;
+        }
+    }
+    source_release(s, *io_source);
+    *io_source = NULL;
+    own->n_values = 0;
+    return source_new(s, own->submitted, io_source);
+}

@@ -1,0 +1,1 @@
+distributed_tests = files('test_shard_policy.c')
