@@ -299,7 +299,7 @@ oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must 
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'
 	tools/oracle.sh tests/isolation/run.py postgres
 
-coverage-of-sql: all deps-test ## how many of PostgreSQL 15's functions, operators, casts and aggregates work; writes docs/SQL.md
+coverage-of-sql: all deps-test ## how many of PostgreSQL 15's functions, operators, casts and aggregates work; writes docs/sql/SQL.md
 	tools/oracle.sh tools/coverage_of_sql.py $(BUILD)/rustdb --write
 
 CORPUS := $(addprefix ../shared/corpus/,duckdb tpch sqlite)

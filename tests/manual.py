@@ -26,7 +26,8 @@ def matches(expected, output):
 
 def run(page, server, env=None):
     """Returns the output of each block."""
-    blocks = BLOCK.findall((DOCS / page).read_text(encoding="utf-8"))
+    (path,) = DOCS.glob(f"*/{page}")
+    blocks = BLOCK.findall(path.read_text(encoding="utf-8"))
     assert blocks, f"{page} has no examples"
     script = "set -e -o pipefail\n"
     for language, text, _ in blocks:

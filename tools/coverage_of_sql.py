@@ -5,7 +5,7 @@
 
 Goes through pg_operator, pg_cast, pg_proc and pg_aggregate of the PostgreSQL in PGHOST, runs uses of each entry with generated arguments there
 and on a server of our own, and counts an entry only when every value or SQLSTATE agrees. Prints what is missing (0A000 only here) and what
-differs; --write makes docs/SQL.md of it. Left out are functions that serve only the server itself: input and output, index support, transition
+differs; --write makes docs/sql/SQL.md of it. Left out are functions that serve only the server itself: input and output, index support, transition
 functions, and what asks for the state or files of a server (pg_*).
 """
 import argparse
@@ -21,7 +21,7 @@ import oracle  # noqa: E402
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
-DOC = ROOT / "docs/SQL.md"
+DOC = ROOT / "docs/sql/SQL.md"
 
 # The types, by how the manual groups them; what stands for a polymorphic argument.
 KINDS = {
@@ -327,7 +327,7 @@ def try_entry(make, rounds, ours, theirs):
     return "works", "", None, None
 
 
-# ---- docs/SQL.md ----
+# ---- docs/sql/SQL.md ----
 
 CHAPTERS = [
     ("Formatting", lambda n, t, r: n in ("to_char", "to_date", "to_timestamp", "to_number")),
@@ -353,7 +353,7 @@ def listing(found, words):
 
 
 def document(results):
-    """The text of docs/SQL.md."""
+    """The text of docs/sql/SQL.md."""
     def of(kind):
         return [r for r in results if r[0] == kind]
 
@@ -366,7 +366,7 @@ def document(results):
              "*In part*: some argument types or some results. What is missing answers 0A000.", "",
              "| | works |", "|---|---|", *(f"| {kind} | {share(of(kind))} |" for kind in CATALOG), "", "## Types", "",
              "| | |", "|---|---|", *(f"| {kind} | {', '.join(f'`{t}`' for t in types)} |" for kind, types in KINDS.items()),
-             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](DIFFERENCES.md#queries-and-the-protocol).", "", "## Functions", "",
+             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](../reference/DIFFERENCES.md#queries-and-the-protocol).", "", "## Functions", "",
              "| | work | in part | missing |", "|---|---|---|---|"]
     chapters = {title: [] for title, _ in CHAPTERS}
     for _, name, types, result, documented, state, *_ in of("functions"):
@@ -388,7 +388,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--only", help="entries of this name")
     parser.add_argument("--show", type=int, default=1000, help="how many of the differing entries are printed")
-    parser.add_argument("--write", action="store_true", help="write docs/SQL.md")
+    parser.add_argument("--write", action="store_true", help="write docs/sql/SQL.md")
     options = parser.parse_args()
     theirs = Connection(host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]), user=os.environ["PGUSER"])
     results = []

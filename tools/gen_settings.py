@@ -4,7 +4,7 @@
     tools/oracle.sh tools/gen_settings.py
 
 LIVE names the parameters of PostgreSQL that mean something here. All others are accepted and shown with their checks, but change
-nothing: they are marked inert, and tools/setting_classes.py must account for them. OWN are RustDB's. tools/settings_doc.py puts all of them into docs/SETTINGS.md.
+nothing: they are marked inert, and tools/setting_classes.py must account for them. OWN are RustDB's. tools/settings_doc.py puts all of them into docs/reference/SETTINGS.md.
 """
 import json
 import os

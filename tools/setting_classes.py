@@ -4,7 +4,7 @@
 - Values that cannot be honoured are refused: src/settings/limited.def has a row for it.
 - It is harmless: ignoring it changes no result and weakens neither security nor durability. HARMLESS says why.
 
-tools/settings_doc.py puts the classes into docs/SETTINGS.md, and tests/wire/test_setting_classes.py checks them.
+tools/settings_doc.py puts the classes into docs/reference/SETTINGS.md, and tests/wire/test_setting_classes.py checks them.
 """
 import pathlib
 import re
@@ -46,7 +46,7 @@ HARMLESS = {
         data_sync_retry fsync full_page_writes ignore_invalid_pages min_wal_size recovery_init_sync_method
         recovery_prefetch wal_buffers wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero
         wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
-    "Archiving and replication": ("A [cluster](CLUSTER.md) takes the place of standbys, and there are no "
+    "Archiving and replication": ("A [cluster](../cluster/CLUSTER.md) takes the place of standbys, and there are no "
                                   "subscriptions. Logical decoding works at any "
                                   "`wal_level`, and holds no transaction in memory. Only `max_connections` limits "
                                   "replication connections.", """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the lists of docs/SETTINGS.md from src/settings/settings.def; with --check, only says whether they are as they should be.
+"""Writes the lists of docs/reference/SETTINGS.md from src/settings/settings.def; with --check, only says whether they are as they should be.
 
     tools/settings_doc.py [--check]
 """
@@ -12,7 +12,7 @@ import gen_settings
 import setting_classes
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-DOC = ROOT / "docs/SETTINGS.md"
+DOC = ROOT / "docs/reference/SETTINGS.md"
 SETTING = re.compile(r'SETTING\(([\w.]+), SETTING_(\w+), SETTING_(\w+), ("[^"]*"), (".*?(?<!\\)"), (".*?(?<!\\)"), (NULL|".*?(?<!\\)"), '
                      r'([^,]*), ([^,]*), (NULL|"[^"]*"), (true|false), (true|false), (?:true|false)\)')
 AUTO = {"buffer_pool_size", "memory_limit", "work_mem"}
@@ -80,7 +80,7 @@ def main():
         head, rest = text.split(begin)
         text = head + begin + content + end + rest.split(end)[1]
     if "--check" in sys.argv:
-        print("1..1\n" + ("ok 1" if text == before else "not ok 1 - docs/SETTINGS.md is old: run tools/settings_doc.py"))
+        print("1..1\n" + ("ok 1" if text == before else "not ok 1 - docs/reference/SETTINGS.md is old: run tools/settings_doc.py"))
     else:
         DOC.write_text(text, encoding="utf-8")
     return text != before and "--check" in sys.argv

@@ -1,4 +1,4 @@
-# Prometheus for one RustDB server on the same machine. docs/MONITORING.md tells how to scrape from another one.
+# Prometheus for one RustDB server on the same machine. docs/operate/MONITORING.md tells how to scrape from another one.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,7 +1,7 @@
 /*
  * ddl/ddl_options.c: storage parameters, WITH (fillfactor = 70): checked as PostgreSQL does, kept in pg_class.reloptions.
  *
- * Apart from `history` (history.c), `incremental` and the placement (shard/place.c) nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
+ * Apart from `history` (history.c), `incremental` and the placement (shard/place.c) nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/internals/ARCHITECTURE.md lists them.
  * Those of a TOAST table (toast.x) are only checked: there is none. Those of a column are in pg_attribute.attoptions, for ANALYZE.
  */
 #include <errno.h>

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""grpcurl, and the examples of docs/GRPC.md for it and for Node.js: tests/clients/grpc_manual.py PROGRAM FOLDER
+"""grpcurl, and the examples of docs/connect/GRPC.md for it and for Node.js: tests/clients/grpc_manual.py PROGRAM FOLDER
 
 grpcurl is installed into FOLDER. NODE_PATH names the packages of package.json.
 """
@@ -24,7 +24,7 @@ def output_of(*command):
 
 
 def try_node():
-    page = (ROOT / "docs/GRPC.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/connect/GRPC.md").read_text(encoding="utf-8")
     example = re.search(r"^```js\n(.*?)^```", page, re.MULTILINE | re.DOTALL)[1]
     example = example.replace("5432", str(server.port)).replace("/usr/share/rustdb", str(ROOT))
     assert output_of("node", "-e", example) == "[ '1', '1' ]\n[ '2', '4' ]\n[ '3', '9' ]\n"

@@ -1,4 +1,4 @@
-"""What a failed assertion or a fatal signal does to the server, its clients and its log (docs/FAILURES.md).
+"""What a failed assertion or a fatal signal does to the server, its clients and its log (docs/operate/FAILURES.md).
 
     tests/failures/test_failures.py PROGRAM [slow_checks]      (PROGRAM is linked with faults_by_value.c)
 """

@@ -22,7 +22,7 @@ FUNCTIONS = f"""select quote_ident(proname), proargtypes::regtype[]::text from p
 OPERATORS = f"""select oprname, oprleft::regtype, oprright::regtype from pg_operator
     where oprkind = 'b' and array[oprleft, oprright] && {TYPES}
     and array[oprleft, oprright, oprresult] <@ ({TYPES} || {OTHERS}) order by oid"""
-# The nearest point of a box is compared only where no rounding is involved (docs/DIFFERENCES.md).
+# The nearest point of a box is compared only where no rounding is involved (docs/reference/DIFFERENCES.md).
 NEAREST = {"dist_pb", "dist_bp", "close_pb", "##", "<->"}
 PLAIN = ["0", "1", "2", "-1", "3", "2.5", "-7", "100"]
 FLOATS = [*PLAIN * 4, "-0", "1.0000005", "1.000002", "0.1", "1e-200", "1e200", "1.7e308", "NaN", "Infinity", "-inf"]

@@ -133,7 +133,7 @@ class Pair:
             return ("columns",), [str(c) for c in columns]
         if ours.tag != theirs.tag:
             return ("tag",), [ours.tag, theirs.tag]
-        if "pg_get_viewdef" in sql:  # the implicit cast of an array of a domain is not shown: docs/DIFFERENCES.md
+        if "pg_get_viewdef" in sql:  # the implicit cast of an array of a domain is not shown: docs/reference/DIFFERENCES.md
             for r in (ours, theirs):
                 r.rows[:] = [[re.sub(rb"\((ARRAY\[[^]]*::small[^]]*\])\)::integer\[\]", rb"\1", v) for v in row] for row in r.rows]
         rows = [r.rows if re.search(r"ORDER BY [^()]*$|^FETCH|^COPY \(", sql) else sorted(r.rows, key=self.order) for r in (ours, theirs)]

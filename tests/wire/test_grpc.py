@@ -408,7 +408,7 @@ def reflection_describes_every_service():
 
 
 def the_python_example_of_the_manual_runs():
-    page = (ROOT / "docs/GRPC.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/connect/GRPC.md").read_text(encoding="utf-8")
     example = re.search(r"^```python\n(.*?)^```", page, re.MULTILINE | re.DOTALL)[1].replace("5432", str(server.port))
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(["protoc", f"-I{ROOT / 'proto'}", "--python_out=.", "rustdb/v1/database.proto"], cwd=folder,

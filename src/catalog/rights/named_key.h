@@ -1,5 +1,5 @@
 /*
- * catalog/rights/named_key.h: the keys that seal single values (docs/KEYS.md), in the private tables rdb_key, rdb_key_version
+ * catalog/rights/named_key.h: the keys that seal single values (docs/secure/KEYS.md), in the private tables rdb_key, rdb_key_version
  * and rdb_key_grant. They are shared by all databases. Nothing here checks privileges.
  *
  * Each version of a key is 32 random bytes, wrapped by the keyring (storage/seal/keyring.h). A change of the master key

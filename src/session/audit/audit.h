@@ -1,5 +1,5 @@
 /*
- * session/audit/audit.h: how the rest of the server writes to the audit log (docs/AUDIT.md).
+ * session/audit/audit.h: how the rest of the server writes to the audit log (docs/secure/AUDIT.md).
  *
  * Most events need no call:
  *  - session_open records a login, or its own refusal, from SessionOptions. An HTTP or gRPC request that is given a pooled

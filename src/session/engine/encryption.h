@@ -1,5 +1,5 @@
 /*
- * session/engine/encryption.h: an engine's master keys, and encryption as operators see it (docs/ENCRYPTION.md).
+ * session/engine/encryption.h: an engine's master keys, and encryption as operators see it (docs/secure/ENCRYPTION.md).
  */
 #ifndef RDB_SESSION_ENGINE_ENCRYPTION_H
 #define RDB_SESSION_ENGINE_ENCRYPTION_H

@@ -1,5 +1,5 @@
 /*
- * session/past/as_of.h: the setting as_of, which makes a session read tables as they were (docs/TIME_TRAVEL.md).
+ * session/past/as_of.h: the setting as_of, which makes a session read tables as they were (docs/changes/TIME_TRAVEL.md).
  *
  * While it is set the session is read-only, and its plans scan the past of every permanent table of users. Code that
  * decides on behalf of another role does not follow its caller there, or the caller could choose a moment that suits it:

@@ -1,5 +1,5 @@
 /*
- * session/past/undo.h: rustdb_undo, which takes a committed transaction back by a new one (docs/TIME_TRAVEL.md).
+ * session/past/undo.h: rustdb_undo, which takes a committed transaction back by a new one (docs/changes/TIME_TRAVEL.md).
  */
 #ifndef RDB_SESSION_PAST_UNDO_H
 #define RDB_SESSION_PAST_UNDO_H

@@ -1,5 +1,5 @@
 /*
- * sysinfo/keys/keys.h: the SQL functions of named keys (docs/KEYS.md). Private to sysinfo.
+ * sysinfo/keys/keys.h: the SQL functions of named keys (docs/secure/KEYS.md). Private to sysinfo.
  */
 #ifndef RDB_SYSINFO_KEYS_KEYS_H
 #define RDB_SYSINFO_KEYS_KEYS_H

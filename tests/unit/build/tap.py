@@ -1,5 +1,8 @@
-"""The least of TAP: run(case, ...) calls each function, which raises to fail, and exits accordingly."""
+"""The least of TAP: run(case, ...) calls each function, which raises to fail, and exits accordingly.
 
+RDB_CASE in the environment picks the cases whose names contain it."""
+
+import os
 import sys
 import traceback
 
@@ -9,6 +12,7 @@ class Skip(Exception):
 
 
 def run(*cases):
+    cases = [case for case in cases if os.environ.get("RDB_CASE", "") in case.__name__]
     print(f"1..{len(cases)}")
     failed = False
     for number, case in enumerate(cases, 1):
