@@ -193,6 +193,11 @@ Status catalog_open_following(Ctx *cx, Catalog *c, TxnSystem *ts)
     return catalog_open(cx, c, ts);
 }
 
+int catalog_active_format(const Catalog *c)
+{
+    return c->stale_format != 0 && atomic_load(&c->follows) ? c->stale_format : CATALOG_FORMAT;
+}
+
 bool catalog_needs_upgrade(const Catalog *c)
 {
     return c->stale_format != 0;

@@ -66,6 +66,7 @@ static Status add_foreign_key_triggers(Ctx *cx, CatView *v)
 
 static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
+    {4, "the active format of a cluster", NULL, NULL},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
