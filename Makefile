@@ -14,7 +14,7 @@ LIBDIR ?= lib$(if $(filter /usr /usr/local,$(call absolute,$(PREFIX))),$(addpref
 RELEASE_SETUP = "-Dprefix=$(call absolute,$(PREFIX))" "-Dlibdir=$(LIBDIR)" $(CONSOLE_SETUP)
 # Test builds link the engine into more than a hundred programs, which takes minutes with the default linker.
 FAST_LINK    := -Dc_link_args=-fuse-ld=mold
-TEST_SETUP    = -Dslow_checks=enabled $(FAST_LINK) $(CONSOLE_SETUP)
+TEST_SETUP    = -Doptimization=1 -Dc_args=-g1 -Dslow_checks=enabled $(FAST_LINK) $(CONSOLE_SETUP)
 
 # The web console is built once, and each build directory embeds the same bundle.
 CONSOLE ?= yes
@@ -34,24 +34,22 @@ RUN_TESTS := tools/run_tests.py
 TEST_ARGS  = --num-processes $(JOBS)
 SANITIZED_TEST_ARGS = $(TEST_ARGS) --suite unit --timeout-multiplier 5
 
-# Both are -O1: enough to be fast, little enough for exact stack traces, which need no more than the line tables of -g1.
+# Test builds are -O1: enough to be fast, little enough for exact stack traces, which need no more than the line tables of -g1.
 ASAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=address,undefined $(FAST_LINK)
 TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 
 # The sanitizers of these compilers cannot place their shadow in a very random address space (vm.mmap_rnd_bits 32).
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
-# Each run of the simulator is a new process, and would spend a third of its time in page faults.
-FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
-
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics bench-large cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help help-all deps deps-test run cluster configure-test build-tests check test \
+        test-all test-rest hostile ci-more asan clang clients format lint lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
 	$(NINJA) -C $(BUILD) rustdb
 
-console: $(CONSOLE_DIR)/console_bundle.h ## build the bundle of the web console: build-console/
+console: $(CONSOLE_DIR)/console_bundle.h ### build the bundle of the web console: build-console/
 
 $(CONSOLE_DIR)/console_bundle.h: $(NODE_MODULES) web/build.js web/tsconfig.json $(shell find web/src)
 	node web/build.js $(CONSOLE_DIR)
@@ -73,8 +71,15 @@ deb: plugin ## build a Debian package: build/rustdb_VERSION_ARCH.deb
 	$(NINJA) -C $(BUILD) installed
 	@tools/package/build-deb.sh $(BUILD) $(BUILD)
 
-help: ## list the targets
-	@sed -n 's/^\([a-z][a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 20
+# `make help` shows the descriptions behind two hashes in this file. Those behind three are left to `make help-all`.
+HASH := \#
+list_targets = sed -n 's/^\([a-z][a-z-]*\):[^$(HASH)]*$(1) \(.*\)/  make \1\t\2/p' $(2) | expand -t 26
+
+help:
+	@$(call list_targets,##,Makefile)
+
+help-all: ## list all targets: also the single steps of CI, the long runs and the benchmarks
+	@$(call list_targets,###*,$(MAKEFILE_LIST))
 
 deps:
 	@tools/install-deps.sh
@@ -88,238 +93,64 @@ run: all ## build, start the server on data/, open the shell on it
 cluster: plugin ## build, start three nodes on data-cluster/, open the shell on the first
 	@tools/cluster.sh $(BUILD)/rustdb $(DATA)-cluster
 
-test: deps-test $(WITH_CONSOLE) ## build with slow checks and run the tests
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+configure-test: deps-test $(WITH_CONSOLE)
+	@$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+
+build-tests: configure-test
 	$(NINJA) -C $(BUILD)-test
 	@$(call with_plugin,$(BUILD)-test)
-	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --no-suite hostile
 
-hostile: deps-test $(WITH_CONSOLE) ## the SQL tests again under rare conditions: a tiny pool, equal hashes, crashes and others
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+check: configure-test ## build and run one test: T=test_pool, T=wire/test_http, T=FILE.slt or T=FILE.spec; CASE=TEXT picks its cases
+	@$(call with_plugin,$(BUILD)-test)
+	@JOBS=$(JOBS) RDB_CASE="$(CASE)" tools/check.py $(BUILD)-test "$(T)"
+
+test: build-tests ## build with slow checks and run the short tests of every part
+	@$(RUN_TESTS) $(BUILD)-test --short --num-processes $$(($(JOBS) + 1))
+
+test-all: test test-rest ## and all others: long scripts, the browser, the package, random comparisons, rare conditions
+
+test-rest: build-tests ### the tests that `make test` leaves out
+	@$(RUN_TESTS) $(BUILD)-test --long --num-processes $$(($(JOBS) + 1))
+
+hostile: configure-test ### the SQL tests again under rare conditions: a tiny pool, equal hashes, crashes and others
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite hostile
 
-ci-more: lint clang asan hostile ## what CI runs after the tests: the linters, a clang build, the address sanitizer, rare conditions
+ci-more: lint-all all clang asan test-rest ## what CI runs after `make test`: linters, builds by gcc and clang, sanitizers, the other tests
 
-asan: deps-test ## unit tests and the sweep of the catalogs under the address and undefined-behaviour sanitizers
+asan: deps-test ### unit tests and the sweep of the catalogs under the address and undefined-behaviour sanitizers
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
 	$(NINJA) -C $(BUILD)-asan
 	@$(call with_plugin,$(BUILD)-asan)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan --suite sweep --verbose
 
-tsan: deps-test ## unit and isolation tests under the thread sanitizer
-	$(CONFIGURE) $(BUILD)-tsan $(TSAN_SETUP)
-	$(NINJA) -C $(BUILD)-tsan
-	@$(call with_plugin,$(BUILD)-tsan)
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
-
-clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other things than gcc, and needs no optimisation for that
+clang: deps-test $(WITH_CONSOLE) ### build with clang, which warns about other things than gcc, and needs no optimisation for that
 	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(FAST_LINK) $(CONSOLE_SETUP)
 	$(NINJA) -C $(BUILD)-clang
-
-fuzz: deps-test ## run each fuzzer for FUZZ_SECONDS (60)
-	CC=clang $(CONFIGURE) $(BUILD)-fuzz $(ASAN_SETUP) -Db_lundef=false -Dfuzz=true
-	$(NINJA) -C $(BUILD)-fuzz
-	@$(call with_plugin,$(BUILD)-fuzz)
-	@$(FIXED_ADDRESSES) tools/fuzz.sh $(BUILD)-fuzz/tests
-
-sqlsmith: all deps-test ## random statements of SQLsmith for SQLSMITH_SECONDS (600): no crash, hang or internal error; finds go to sqlsmith.log
-	tests/sql/sqlsmith.py $(BUILD)/rustdb --seconds $${SQLSMITH_SECONDS:-600}
-
-soak: deps-test ## random transactions with power cuts, SOAK_SECONDS (3600) in each of three builds; resumes from soak.log
-	for build in asan tsan release; do BUILD=$(BUILD) tools/soak.sh $$build $${SOAK_SECONDS:-3600} || exit 1; done
-
-replay: deps-test ## random transactions beside followers, with failovers at random records, for REPLAY_SECONDS (600)
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test tests/crash/crash_replay_cuts
-	RDB_REPLAY_SECONDS=$${REPLAY_SECONDS:-600} $(BUILD)-test/tests/crash/crash_replay_cuts
-
-crash-pools: deps-test $(WITH_CONSOLE) ## the whole crash suite once for each combination of eviction policy and write strategy
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test
-	@for eviction in $(or $(RDB_EVICTION),clock sampled_lru random); do \
-	    for strategy in $(or $(RDB_WRITE_STRATEGY),write_back write_behind write_through); do \
-	        echo "# $$eviction, $$strategy"; \
-	        RDB_EVICTION=$$eviction RDB_WRITE_STRATEGY=$$strategy \
-	            $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3 || exit 1; \
-	    done; done
-
-crash-encrypted: deps-test $(WITH_CONSOLE) ## the crash suite on encrypted stores, then CRASH_SECONDS (300) of power cuts in conversions, and KILL_ROUNDS (50) kills
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test
-	RDB_ENCRYPTION=on $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3
-	RDB_CRASH_SECONDS=$${CRASH_SECONDS:-300} $(BUILD)-test/tests/crash_encryption_cuts
-	/usr/bin/python3 tests/wire/test_encryption.py $(BUILD)-test/rustdb $${KILL_ROUNDS:-50}
-
-kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
-	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}
-
-kill-subscribers: all deps-test ## kill -9 KILL_ROUNDS (1000) times under subscribers of /changes and /live on each transport
-	tests/crash/kill_subscribers.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-1000}
-
-kill-changes: all deps-test ## kill -9 KILL_ROUNDS (1000) times while a reader follows rustdb_changes; it must lose and repeat nothing
-	tests/crash/kill_changes.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-1000} --seed $${KILL_SEED:-1}
-
-subscriber: all deps-test ## PostgreSQL 15 subscribes and stays equal while either side is killed, SUBSCRIBER_KILLS (1000) times
-	tools/oracle.sh tests/crash/kill_subscriber.py $(BUILD)/rustdb --kills $${SUBSCRIBER_KILLS:-1000}
-restores: all deps-test ## backups under load with DDL and kills, restored to RESTORES (100) random moments, clear and encrypted
-	tests/crash/restore_moments.py $(BUILD)/rustdb $${RESTORES:-100}
-
-damage: all deps-test ## damage a random sector, DAMAGE_ROUNDS (500) times from DAMAGE_SEED (1000) on; start, check, repair
-	tests/crash/damage_sectors.py $(BUILD)/rustdb --seed $${DAMAGE_SEED:-1000} --rounds $${DAMAGE_ROUNDS:-500}
-
-long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
-	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
-
-history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
-	for level in serializable "repeatable read"; do \
-	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
-
-cluster-failover: plugin deps-test ## real nodes through restarts, base copies, damage and force; founding with a cut at every write
-	$(NINJA) -C $(BUILD) tests/cluster_test_founding tests/isolation/machine_faults.so
-	/usr/bin/python3 tests/wire/test_cluster_failover.py $(BUILD)/rustdb all
-	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding
-
-cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels
-	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
-	for level in serializable "repeatable read"; do \
-	    tests/isolation/history/run_cluster.py $(BUILD)/rustdb --level "$$level" --minutes $${CLUSTER_MINUTES:-60} || exit 1; done
-
-test-via-follower: all plugin deps-test ## the SQL, isolation and client suites through a follower of three nodes, then the SQL suite with its queries offloaded
-	RDB_VIA_FOLLOWER=on tests/sql/run.py $(BUILD)/rustdb
-	RDB_VIA_FOLLOWER=on tests/isolation/run.py $(BUILD)/rustdb
-	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
-	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
-
-cluster-sim: deps-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1)
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
-	@$(call with_plugin,$(BUILD)-test)
-	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
-
-cluster-plants: deps-test ## show that each planted bug of a cluster is found within a minute
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts
-	@$(call with_plugin,$(BUILD)-test)
-	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
-	        no_read_index no_invalidate sequence_state_kept; do \
-	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
-	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
-
-shard-tests: deps-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, backups, growth
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test rustdb
-	@$(call with_plugin,$(BUILD)-test)
-	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump cluster_groups; do \
-	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
-	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
-	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb
-
-shard-answers: plugin deps-test ## three nodes answer as one does: random statements beside PostgreSQL 15, random queries and TPC-H beside plain copies
-	$(NINJA) -C $(BUILD) bench/tpch_data
-	tools/oracle.sh tests/sql/random_statements.py $(BUILD)/rustdb --shards nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30}
-	tests/sql/random_shards.py $(BUILD)/rustdb --nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30} --tpch $(BUILD)/bench/tpch_data
-	tests/wire/test_shard_keys.py $(BUILD)/rustdb all
-
-shard-sql: all deps-test ## the SQL tests with their tables distributed over three groups
-	tests/sql/run.py --hostile distributed $(BUILD)/rustdb
-
-shard-history: deps-test ## histories across shards with kills at the steps of commits, for SHARD_MINUTES (30) at each of two levels: in one process, then on 3 to 5 nodes
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test rustdb tests/isolation/machine_faults.so
-	@$(call with_plugin,$(BUILD)-test)
-	for level in serializable "repeatable read"; do \
-	    tests/isolation/history/run.py $(BUILD)-test/rustdb --shards --level "$$level" --seconds 5 --rounds $$((8 * $${SHARD_MINUTES:-30})) && \
-	    tests/isolation/history/run_cluster.py $(BUILD)-test/rustdb --shards --level "$$level" --rounds 4 --minutes $${SHARD_MINUTES:-30} || exit 1; done
-
-shard-plants: deps-test ## show that each planted bug of snapshots and commits across shards is found within a minute
-	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test rustdb tests/txn_test_shared
-	$(BUILD)-test/tests/txn_test_shared # plants no_ceiling itself
-	/usr/bin/python3 tests/wire/test_shard_commit.py $(BUILD)-test/rustdb plants
-
-past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
-	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200
-
-projections: all deps-test ## PROJECTION_QUERIES (1000) random queries as projections and live queries, under random changes and kills
-	tests/crash/kill_projections.py $(BUILD)/rustdb $${PROJECTION_QUERIES:-1000} $${PROJECTION_SEED:-1000}
-
-anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
-	@tests/isolation/anomaly_table.py $(BUILD)/rustdb
 
 clients: all deps-test ## client libraries and applications from Debian and npm against the server
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 
-# KEEP=dir keeps the loaded analytical data there, for profiles and the next run. TURNS=n is for REPORT.md.
-KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
-
-bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
-	@tools/install-deps.sh bench
-	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
-	bench/bench.py $(BUILD) $(if $(TURNS),--turns $(TURNS)) $(BENCH)
-	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
-	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD))
-
-bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
-	@tools/install-deps.sh bench
-	$(NINJA) -C $(BUILD) bench/tpch_data
-	bench/serving.py $(BUILD) $(BENCH)
-
-bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
-	bench/features.py $(BUILD) $(BENCH)
-
-bench-bulk: all deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
-	bench/bulk.py $(BUILD) $(BENCH)
-
-bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 10 minutes: bench/HISTORY.md
-	bench/history.py $(BUILD) $(BENCH)
-
-bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
-	bench/replicas.py $(BUILD) $(BENCH)
-
-bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
-	$(NINJA) -C $(BUILD) bench/tpch_data
-	bench/shards.py $(BUILD) $(BENCH)
-
-bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
-	@tools/install-deps.sh bench
-	$(NINJA) -C $(BUILD) bench/tpch_data
-	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
-
-bench-large: all deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/LARGE.md
-	@tools/install-deps.sh bench
-	$(NINJA) -C $(BUILD) bench/tpch_data
-	bench/large.py $(BUILD) $(KEPT_DATA) $(BENCH)
-
-oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
-	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'
-	tools/oracle.sh tests/isolation/run.py postgres
-
-coverage-of-sql: all deps-test ## how many of PostgreSQL 15's functions, operators, casts and aggregates work; writes docs/sql/SQL.md
-	tools/oracle.sh tools/coverage_of_sql.py $(BUILD)/rustdb --write
-
-CORPUS := $(addprefix ../shared/corpus/,duckdb tpch sqlite)
-
-corpus: all deps-test ## the test files in ../shared/corpus over the wire and through the library
-	$(NINJA) -C $(BUILD) library
-	tests/sql/run.py $(BUILD)/rustdb $(CORPUS)
-	tests/sql/run.py $(BUILD)/librustdb.so $(CORPUS)
-
-corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configuration
-	status=0; for how in small_pool small_vectors equal_hashes files parallel crashes; do \
-	    echo "# $$how"; tests/sql/run.py --hostile $$how --queries 20000 $(BUILD)/rustdb $(CORPUS) || status=1; done; exit $$status
-
 format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format
 	@tools/lint.sh format
 	@cd web && npm run --silent format
 
-lint: deps-test $(NODE_MODULES) ## clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go vet; tsc, eslint and prettier
+lint: deps-test $(NODE_MODULES) ## run the linters on the files that differ from HEAD
+	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh changed
+	@test -z "$$(git status --porcelain web 2>&1)" || { cd web && npm run --silent lint; }
+
+lint-all: deps-test $(NODE_MODULES) ### clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go vet; tsc, eslint and prettier
 	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh check
 	@cd web && npm run --silent lint
 
+docs: ## build the manual as a web site: build-docs/site/index.html
+	@tools/install-deps.sh docs
+	tools/manual/build_site.py $(BUILD)-docs
+
 clean: ## remove the build directories
-	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
+	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
+
+include tests/long.mk bench/bench.mk

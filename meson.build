@@ -1,5 +1,5 @@
 project('rustdb', 'c',
-  version: '0.1.0',
+  version: '0.3.0',
   license: 'PostgreSQL',
   meson_version: '>= 1.0.0',
   default_options: [
@@ -12,7 +12,7 @@ project('rustdb', 'c',
 )
 
 # The modules, bottom up. Each is a folder of src/ and a static library of its own, and uses only those before it.
-# A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in README.md.
+# A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in docs/internals/CONTRIBUTING.md.
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
@@ -55,9 +55,9 @@ if sanitized
   if sanitize.contains('undefined') and not fuzz # tools/fuzz.sh decides whether a fuzzer goes on
     args += '-fno-sanitize-recover=undefined'
   endif
-  if cc.get_id() == 'gcc'
-    args += '-Wno-maybe-uninitialized' # gcc's manual: false warnings are to be expected with -fsanitize
-  endif
+endif
+if cc.get_id() == 'gcc' and (sanitized or get_option('optimization') == '1')
+  args += '-Wno-maybe-uninitialized' # These builds get false warnings. The release build has the true ones.
 endif
 if fuzz
   if cc.get_id() != 'clang'

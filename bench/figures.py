@@ -17,6 +17,10 @@ class Figure:
     aim: str = ""
     met: bool = True
 
+    @property
+    def verdict(self) -> str:
+        return "" if not self.aim else "yes" if self.met else "**no**"
+
 
 Case = Callable[[pathlib.Path], Iterator[Figure]]
 
@@ -40,7 +44,7 @@ def main(cases: Sequence[Case], title: str, report: str, method: str) -> None:
     rows = []
     for case in cases:
         for f in case(options.build.resolve()) if options.only in case.__name__ else ():
-            rows.append(f"| {f.work} | {f.aim} | {f.result} | {'yes' if f.met else '**no**'} |")
+            rows.append(f"| {f.work} | {f.aim} | {f.result} | {f.verdict} |")
             print(rows[-1], flush=True)
     if not options.only:
         pathlib.Path(__file__).with_name(f"{report.upper()}.md").write_text("\n".join([

@@ -103,7 +103,7 @@ RDB_API rdb_engine *rdb_open(const char *directory, const rdb_options *options, 
  * freed: before this call, in it, or later.
  */
 RDB_API void rdb_close(rdb_engine *engine);
-/* "0.1.0". */
+/* Such as "0.3.0". */
 RDB_API const char *rdb_version(void);
 
 /* ---- connections ---- */

@@ -39,7 +39,7 @@ def run(page, server, env=None):
         os.symlink(server.program, f"{folder}/bin/rustdb")
         os.symlink(server.data, f"{folder}/data")
         variables = {**os.environ, "PATH": f"{folder}/bin:{os.environ['PATH']}", "PGHOST": server.folder,
-                     "PGPORT": str(server.port), "PGUSER": "postgres", "PGDATABASE": "postgres", "no_proxy": "*",
+                     "PGPORT": str(server.port), "PGUSER": "postgres", "PGDATABASE": "", "no_proxy": "*",
                      **(env or {})}
         done = subprocess.run(["bash", "-c", script], cwd=folder, env=variables, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=300, check=False)

@@ -3,7 +3,11 @@ cmocka_env = environment({'CMOCKA_MESSAGE_OUTPUT': 'TAP'})
 cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1')
 cmocka_env.prepend('UBSAN_OPTIONS', 'print_stacktrace=1')
 cmocka_env.prepend('TSAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:second_deadlock_stack=1')
-cmocka_dep = dependency('cmocka')
+cmocka_dep = declare_dependency(
+  dependencies: dependency('cmocka'),
+  link_whole: static_library('pick_case', 'pick_case.c', dependencies: dependency('cmocka')),
+)
+cmocka_tap = find_program('cmocka_tap.sh')
 test_include_dirs = include_directories('.')
 
 subdir('unit/build')
@@ -19,8 +23,9 @@ foreach module, dep : module_deps
       program = executable(module + '_' + name, source, get_variable(module + '_test_helpers', []),
         include_directories: test_include_dirs,
         dependencies: [module == 'session' ? module_deps['boot'] : dep, cmocka_dep],
+        override_options: 'optimization=0', # it compiles faster, and the time goes into the module
       )
-      test(module / name, program, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300)
+      test(module / name, cmocka_tap, args: program, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300)
     endforeach
   endif
 endforeach
@@ -36,7 +41,7 @@ foreach suite : ['crash', 'isolation', 'sql', 'wire', 'lib', 'clients', 'failure
         include_directories: test_include_dirs,
         dependencies: [engine_dep, cmocka_dep],
       )
-      test(suite / name, program, suite: suite, protocol: 'tap', env: cmocka_env, timeout: 600)
+      test(suite / name, cmocka_tap, args: program, suite: suite, protocol: 'tap', env: cmocka_env, timeout: 600)
     endforeach
   endif
 endforeach

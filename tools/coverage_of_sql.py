@@ -356,15 +356,12 @@ def document(results):
     """The text of docs/sql/SQL.md."""
     def of(kind):
         return [r for r in results if r[0] == kind]
-
-    def share(rows):
-        return f"{sum(r[5] == 'works' for r in rows)} of {len(rows)}"
     states = ({True}, {True, False}, {False})
     lines = ["# Types, operators and functions", "",
-             "What PostgreSQL 15 has over the types below, and how much of it works here. `make coverage-of-sql` writes this page: it runs uses of every",
-             "entry of `pg_operator`, `pg_cast`, `pg_proc` and `pg_aggregate` on PostgreSQL and here; an entry works when all values and SQLSTATEs are equal.",
-             "*In part*: some argument types or some results. What is missing answers 0A000.", "",
-             "| | works |", "|---|---|", *(f"| {kind} | {share(of(kind))} |" for kind in CATALOG), "", "## Types", "",
+             "The types of RustDB, and the operators and functions that compute with them. `make coverage-of-sql` writes this page: it runs uses of each",
+             "on PostgreSQL 15 and here; one works when all values and SQLSTATEs are equal. *In part*: some argument types or some results.",
+             "It leaves out other types, and functions that ask the server. [Missing functions](../reference/MISSING_FUNCTIONS.md) covers all of `pg_proc`.", "",
+             "## Types", "",
              "| | |", "|---|---|", *(f"| {kind} | {', '.join(f'`{t}`' for t in types)} |" for kind, types in KINDS.items()),
              "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](../reference/DIFFERENCES.md#queries-and-the-protocol).", "", "## Functions", "",
              "| | work | in part | missing |", "|---|---|---|---|"]
@@ -377,7 +374,7 @@ def document(results):
         lines += ["", f"## {kind.capitalize()}", "", "| work | in part | missing |", "|---|---|---|",
                   f"| {' | '.join(listing([(r[1], r[5]) for r in of(kind)], states))} |"]
     missing = [f"`{r[2][0]}` to `{r[1]}`" for r in of("casts") if r[5] != "works"]
-    lines += ["", "## Casts", "", f"All but {', '.join(missing)}." if missing else "All."]
+    lines += ["", "## Casts", "", f"All but {', '.join(missing)}." if missing else "All between these types."]
     return "\n".join(lines) + "\n"
 
 

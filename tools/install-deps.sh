@@ -5,6 +5,7 @@
 #   tools/install-deps.sh plugin   and what building the Raft plug-in needs
 #   tools/install-deps.sh deb      and what building the Debian package needs
 #   tools/install-deps.sh test     and what the tests and development targets need
+#   tools/install-deps.sh docs     what the site of the manual needs
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 #   tools/install-deps.sh applications  and what the applications of `make clients` need
 # Without root it names what is missing and the command that installs it.
@@ -43,10 +44,11 @@ console) wanted="$build_packages $console_packages" ;;
 plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 test) wanted="$build_packages $deb_packages $test_packages" ;;
+docs) wanted=mkdocs ;;
 bench) wanted="$build_packages $test_packages $console_packages nghttp2-client python3-matplotlib sysbench" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | test | bench | applications]" >&2
+    echo "usage: $0 [console | plugin | deb | test | docs | bench | applications]" >&2
     exit 2
     ;;
 esac

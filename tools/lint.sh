@@ -2,14 +2,21 @@
 # Format, linters and type checker. Files named in tools/lint_exempt.txt are passed over.
 #   tools/lint.sh format [FILE...]   rewrites C and Go sources into the common format
 #   tools/lint.sh check [FILE...]    changes nothing; fails when something is out of order
+#   tools/lint.sh changed            checks the files that differ from HEAD
 # Without files, all of the project's. JOBS bounds the parallel work. PLUGIN_DIR (build-raft) keeps the Go packages.
 set -eu
 cd "$(dirname "$0")/.."
 export LC_ALL=C
 
 mode=${1-}
+if [ "$mode" = changed ]; then
+    mapfile -t changed < <(git diff --name-only --diff-filter=d HEAD && git ls-files --others --exclude-standard)
+    [ ${#changed[@]} -gt 0 ] || { echo "lint: no file differs from HEAD; make lint-all checks all" && exit; }
+    mode=check
+    set -- check "${changed[@]}"
+fi
 if [ "$mode" != format ] && [ "$mode" != check ]; then
-    echo "usage: $0 format|check [FILE...]" >&2
+    echo "usage: $0 format|check [FILE...], or $0 changed" >&2
     exit 2
 fi
 shift
@@ -90,7 +97,7 @@ each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"
 each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
-each env MYPYPATH=tools:tests /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
+each env MYPYPATH=tools:tools/manual:tools/package:tests /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
     --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
 
 if [ $failed -eq 0 ]; then

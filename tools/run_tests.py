@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """Runs a build directory's tests and counts their single cases.
 
-    tools/run_tests.py BUILD_DIR [arguments of meson test...]
+    tools/run_tests.py BUILD_DIR [--short | --long] [arguments of meson test...]
+
+--long runs the tests that tests/long.txt names, and --short all others.
 
 Meson runs the programs and keeps their TAP output; this adds up the cases in it. The last line is
 `N passed, N failed[, N skipped]`. Exit status 1 when a case or a program failed, or when nothing ran.
@@ -9,12 +11,16 @@ With RDB_TEST_TALLY in the environment the three numbers are also appended to th
 the failed cases and their reasons to that one.
 """
 
+import fnmatch
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
 
+MESON = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
+LONG_TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests/long.txt"
 PLAN = re.compile(r"1\.\.(\d+)")
 CASE = re.compile(r"(not )?ok\b[^#]*(?:#\s*(skip|todo)\b)?", re.IGNORECASE)
 
@@ -62,19 +68,34 @@ def summary(passed, failed, skipped):
     return f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")
 
 
+def registered(build_dir: str) -> list[dict]:
+    """Meson's descriptions of all tests."""
+    return json.loads(pathlib.Path(build_dir, "meson-info/intro-tests.json").read_text(encoding="utf-8"))
+
+
+def pick(names: list[str], long_text: str, long: bool) -> list[str]:
+    """The names that match a pattern of long.txt, or all others."""
+    patterns = re.sub("#.*", "", long_text).split()
+    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns) == long]
+
+
 def main(build_dir, meson_args):
+    if meson_args[:1] in (["--short"], ["--long"]):
+        names = [test["name"] for test in registered(build_dir)]
+        meson_args = meson_args[1:] + pick(names, LONG_TESTS.read_text(encoding="utf-8"), meson_args[0] == "--long")
     log = os.path.join(build_dir, "meson-logs", "testlog.json")
     if os.path.exists(log):
         os.unlink(log)  # never count an earlier run
-    meson = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
-    status = subprocess.run([meson, "test", "-C", build_dir, "--print-errorlogs", *meson_args]).returncode
+    status = subprocess.run([MESON, "test", "-C", build_dir, "--print-errorlogs", *meson_args]).returncode
 
     totals = [0, 0, 0]
+    times = []
     explained = False  # why meson's own status is not 0
     if os.path.exists(log):
         with open(log, encoding="utf-8") as lines:
             for line in lines:
                 run = json.loads(line)
+                times.append((run["duration"], run["name"].split(" / ")[-1]))
                 counts = count_program(run.get("stdout", ""), run["result"], run["returncode"])
                 totals = [total + count for total, count in zip(totals, counts)]
                 if counts[1]:
@@ -87,6 +108,8 @@ def main(build_dir, meson_args):
                 elif run["result"] == "FAIL":
                     explained = True
                     print(f"Not a failure, only skipped cases: {run['name']}: {summary(*counts)}")
+    if len(times) > 10:
+        print("Slowest:", ", ".join(f"{name} {seconds:.0f} s" for seconds, name in sorted(times, reverse=True)[:10]))
     passed, failed, skipped = totals
     if status != 0 and failed == 0 and not explained:
         failed = 1  # the build broke, or meson itself failed

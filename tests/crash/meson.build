@@ -9,7 +9,7 @@ test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, 
 
 # The same beside followers, with failovers; `make replay` tries new seeds.
 replay_cuts = executable('crash_replay_cuts', 'replay_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])
-test('crash/replay_cuts', replay_cuts, suite: 'crash', protocol: 'tap', env: cmocka_env, timeout: 600)
+test('crash/replay_cuts', cmocka_tap, args: replay_cuts, suite: 'crash', protocol: 'tap', env: cmocka_env, timeout: 600)
 
 test('crash/kill_sequences', python, args: [files('kill_sequences.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_triggers', python, args: [files('kill_triggers.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)

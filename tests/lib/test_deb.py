@@ -2,6 +2,7 @@
 
     tests/lib/test_deb.py BUILD_DIR
 """
+import ctypes
 import gzip
 import os
 import pathlib
@@ -12,8 +13,9 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools/manual")]
 import cluster  # noqa: E402
+import links  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
@@ -29,7 +31,7 @@ def has_its_files_and_dependencies():
     listing = run("dpkg-deb", "--contents", package)
     assert all(line.split()[1] == "root/root" for line in listing.splitlines()) and "usr/local" not in listing
     assert "./var" not in listing  # so that dpkg has no data to remove
-    for name in ("/librustdb.a", "/librustdb.so.0 ", "/rustdb.h", "/rustdb.pc", "doc/rustdb/INSTALL.md",
+    for name in ("/librustdb.a", "/librustdb.so.0 ", "/rustdb.h", "/rustdb.pc", "doc/rustdb/docs/start/INSTALL.md",
                  "share/rustdb/monitoring/alerts.yml", "share/rustdb/monitoring/dashboard.json",
                  "share/rustdb/proto/rustdb/v1/database.proto", "usr/lib/rustdb/rustdb-raft.so"):
         assert name in listing, name
@@ -43,6 +45,20 @@ def has_its_files_and_dependencies():
     unit = (usr.parent / "lib/systemd/system/rustdb.service").read_text(encoding="utf-8")
     assert "\nRestart=on-failure\n" in unit and "\nUser=rustdb\n" in unit
     assert os.access(usr.parent / re.search(r"^ExecStart=/(\S+)", unit, re.MULTILINE)[1], os.X_OK)
+
+
+def the_links_of_its_manual_lead_somewhere():
+    pages = list((usr / "share/doc/rustdb").rglob("*.md"))
+    assert len(pages) > 60 and not list(links.broken(pages)), list(links.broken(pages))
+
+
+def all_parts_have_the_version_of_the_release_notes():
+    version = re.search(r"^## (.*)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)[1]
+    assert run(usr / "bin/rustdb", "--version") == f"rustdb {version}\n"
+    assert run("dpkg-deb", "--field", package, "Version").strip() == version
+    library = ctypes.CDLL(str(next(usr.rglob("librustdb.so.0"))))
+    library.rdb_version.restype = ctypes.c_char_p
+    assert library.rdb_version().decode() == version
 
 
 def complete(*words):
@@ -114,5 +130,7 @@ with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
     package = run(ROOT / "tools/package/build-deb.sh", sys.argv[1], folder).strip()
     run("dpkg-deb", "--extract", package, f"{folder}/root")
     usr = pathlib.Path(folder, "root/usr")
-    tap.run(has_its_files_and_dependencies, man_page_and_completion_follow_the_help, a_program_builds_against_it,
+    tap.run(has_its_files_and_dependencies, the_links_of_its_manual_lead_somewhere,
+            all_parts_have_the_version_of_the_release_notes,
+            man_page_and_completion_follow_the_help, a_program_builds_against_it,
             the_service_has_a_password_and_survives_a_kill, a_node_finds_the_plugin_or_says_that_it_is_missing)

@@ -36,6 +36,7 @@ wire_scripts = [
   'test_logical',
   'test_login',
   'test_long_values',
+  'test_manual',
   'test_memory',
   'test_metrics',
   'test_named_keys',

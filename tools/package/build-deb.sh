@@ -45,7 +45,7 @@ install -D -m 644 -t usr/lib/rustdb "$work/rustdb-raft.so"
 install -D -m 755 "$here/service" usr/libexec/rustdb/service
 install -D -m 644 "$here/rustdb.service" lib/systemd/system/rustdb.service
 install -D -m 644 "$here/debian/lintian-overrides" usr/share/lintian/overrides/rustdb
-install -D -m 644 -t "$doc" "$top"/docs/*.md "$top"/docs/*.png
+"$top/tools/manual/stage.py" "$doc"
 mv "$doc/LICENSE" "$doc/copyright"
 for notices in "$doc"/*-notices.txt; do
     { echo && cat "$notices"; } >>"$doc/copyright"

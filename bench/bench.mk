@@ -1,0 +1,46 @@
+# The benchmarks. The top Makefile includes this file; `make help-all` lists its targets.
+
+.PHONY: bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics \
+        bench-large
+
+# KEEP=dir keeps the loaded analytical data there, for profiles and the next run. TURNS=n is for REPORT.md.
+KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
+
+bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
+	bench/bench.py $(BUILD) $(if $(TURNS),--turns $(TURNS)) $(BENCH)
+	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
+	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD))
+
+bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/serving.py $(BUILD) $(BENCH)
+
+bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
+	bench/features.py $(BUILD) $(BENCH)
+
+bench-bulk: all deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
+	bench/bulk.py $(BUILD) $(BENCH)
+
+bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 10 minutes: bench/HISTORY.md
+	bench/history.py $(BUILD) $(BENCH)
+
+bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
+	bench/replicas.py $(BUILD) $(BENCH)
+
+bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/shards.py $(BUILD) $(BENCH)
+
+bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
+
+bench-large: all deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/LARGE.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/large.py $(BUILD) $(KEPT_DATA) $(BENCH)
