@@ -442,6 +442,13 @@ static Status cast(Binder *b, Scope *s, const AstTypeCast *e, const Expr **out)
         TRY(bind_row_or_expr(b, s, e->arg, &arg));
     }
     int32_t at = e->node.location >= 0 ? e->node.location : e->type->node.location;
+    if (e->type->stored && b->c.facts->xml_document) { /* a stored constant is valid under any xmloption */
+        SessionFacts facts = *b->c.facts;
+        Coercer of_content = b->c;
+        facts.xml_document = false;
+        of_content.facts = &facts;
+        return coerce_cast(&of_content, arg, &to, at, out);
+    }
     return coerce_cast(&b->c, arg, &to, at, out);
 }
 

@@ -636,6 +636,30 @@ static const char *call_name(Binder *b, const AstFuncCall *e)
     return arena_printf(b->c.b.arena, "%s.%s", e->name.items[e->name.count - 2].p, last.p);
 }
 
+/*
+ * For type(value). A built-in function or type of that name comes first, so that most calls need no look-up. A temporary type must be named
+ * with its schema, as a temporary function must: otherwise any role could put the check of a domain in the place of another's function.
+ */
+static Status find_named_type(Binder *b, const AstFuncCall *e, const char *name, ValueType *room, CallArgs *io)
+{
+    const BindCatalog *c = b->env->catalog;
+    const Str schema = e->name.count > 1 ? e->name.items[e->name.count - 2] : (Str){0};
+    uint32_t first;
+    Oid oid = 0;
+    CatObject type = {0};
+    if (io->n != 1 || e->stored || b->c.view == NULL || c->type == NULL || fn_by_name(str_from(name), &first) > 0 ||
+        type_by_name(str_from(name)) != NULL) {
+        return ST_OK;
+    }
+    TRY(c->type(c->arg, b->cx, schema, e->name.items[e->name.count - 1], &oid));
+    TRY(oid != 0 ? catalog_object(b->cx, b->c.view, CAT_TYPE, oid, &type) : ST_OK);
+    if (type.oid == 0 || type.relation != 0 || (schema.p == NULL && type.schema == b->c.view->temp)) {
+        return ST_OK;
+    }
+    io->named_type = room;
+    return bind_value_type(b, oid, -1, room);
+}
+
 static Status choose_function(Binder *b, const AstFuncCall *e, const char *name, CallArgs *call, Overload *out)
 {
     const Status st = routine_visible_functions(b, &e->name, e->stored, &call->visible);
@@ -661,6 +685,7 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
 {
     CallArgs call;
     Overload o;
+    ValueType to = {0};
     const char *name = call_name(b, e);
     if (name == NULL) {
         return ctx_nomem(b->cx, 0);
@@ -674,10 +699,10 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
             return ST_OK;
         }
     }
+    TRY(find_named_type(b, e, name, &to, &call));
     TRY(choose_function(b, e, name, &call, &o));
     if (o.cast_to != 0) {
-        ValueType to;
-        Status st = value_type(o.cast_to, -1, b->cx->err, &to);
+        Status st = call.named_type != NULL ? ST_OK : value_type(o.cast_to, -1, b->cx->err, &to);
         if (st != ST_OK) {
             err_position(b->cx->err, e->node.location + 1);
             return st;

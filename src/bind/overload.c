@@ -632,15 +632,15 @@ static bool is_cast_call(const Coercer *c, const char *name, const CallArgs *cal
     if (call->n != 1 || call->names[0] != NULL || call->variadic) {
         return false;
     }
-    const TypeRow *t = type_by_name(str_from(name));
-    Oid from = call->args[0]->type.oid;
-    if (t == NULL || (t->kind != 'b' && t->kind != 'r' && t->kind != 'm')) {
+    const TypeRow *t = call->named_type != NULL ? type_by_oid(call->named_type->oid) : type_by_name(str_from(name));
+    if (t == NULL || t->kind == 'p') {
         return false;
     }
-    const CastRow *row = cast_find(from, t->oid);
-    bool relabel = from == t->oid || (row != NULL && row->method == 'b');
-    bool through_text = row == NULL && (type_category(from) == 'S' || t->category == 'S');
-    *out_type = t->oid;
+    const Oid from = call->args[0]->type.oid, to = call->named_type != NULL ? call->named_type->oid : t->oid;
+    const CastRow *row = cast_find(from, to);
+    bool relabel = from == to || (row != NULL && row->method == 'b');
+    bool through_text = row == NULL && (type_category(from) == 'S' || (t->category == 'S' && from != OID_RECORD));
+    *out_type = to;
     const bool literal = from == OID_UNKNOWN && (call->args[0]->kind != EXPR_PARAM || c->params_are_literals);
     return literal || relabel || through_text;
 }

@@ -38,6 +38,7 @@ typedef struct CallArgs {
     int32_t location;
     Visible visible;
     bool is_procedure; /* of a CALL: for messages */
+    const ValueType *named_type; /* the type of a user's or an extension's that has the call's name; may be NULL */
 } CallArgs;
 
 /* What was chosen. */

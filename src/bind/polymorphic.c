@@ -92,16 +92,15 @@ static bool is_poly(Oid t)
 
 bool overload_undetermined(const Oid *actual, const Oid *params, uint32_t n)
 {
-    bool some = false, known = false, some_range = false, known_range = false;
+    enum { ELEMENT = 1, RANGE = 2, COMPATIBLE_RANGE = 4 }; /* anycompatible alone falls back on text */
+    unsigned needed = 0, known = 0;
     for (uint32_t i = 0; i < n; i++) {
-        some |= is_poly(params[i]);
-        known |= is_poly(params[i]) && actual[i] != OID_UNKNOWN;
-        if (takes_range(params[i]) || takes_multirange(params[i])) {
-            some_range = true;
-            known_range |= actual[i] != OID_UNKNOWN;
-        }
+        const bool is_range = takes_range(params[i]) || takes_multirange(params[i]);
+        const unsigned told = is_poly(params[i]) ? ELEMENT | (is_range ? RANGE : 0) : is_range ? COMPATIBLE_RANGE : 0;
+        needed |= told;
+        known |= actual[i] != OID_UNKNOWN ? told : 0;
     }
-    return (some && !known) || (some_range && !known_range);
+    return needed != known;
 }
 
 static bool is_compatible_poly(Oid t)
@@ -119,6 +118,7 @@ bool bind_is_polymorphic(Oid type)
 static bool compatible_note(PolyFamily *f, Oid declared, Oid actual)
 {
     Oid element = actual;
+    f->needs_nonarray |= declared == OID_ANYCOMPATIBLENONARRAY;
     if (actual == OID_UNKNOWN) {
         return true;
     }
@@ -134,7 +134,6 @@ static bool compatible_note(PolyFamily *f, Oid declared, Oid actual)
             return false;
         }
     }
-    f->needs_nonarray |= declared == OID_ANYCOMPATIBLENONARRAY;
     if (f->element == 0 || f->element == element) {
         f->element = element;
         return true;
@@ -206,6 +205,9 @@ bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declar
             }
         }
     }
+    any.needs_nonarray |= declared_result == OID_ANYNONARRAY;
+    any.needs_enum |= declared_result == OID_ANYENUM;
+    compatible.needs_nonarray |= declared_result == OID_ANYCOMPATIBLENONARRAY;
     *out_result = declared_result;
     if (!some) {
         return true;

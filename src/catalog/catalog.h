@@ -446,9 +446,9 @@ STATUS catalog_index_values(Ctx *cx, CatKeys *k, unsigned index, const HeapValue
                             CatKeyKind *out_kind);
 /* Marks the columns, by physical number, that say whether and where a row is in the index. */
 void catalog_index_reads(const CatRelation *rel, const CatIndex *index, bool *io_physical);
-/* A key as definitions and messages show it: the column, or the expression with the parentheses it needs. */
+/* A key as definitions and messages show it: the column, or the expression with the parentheses it needs. `facts` NULL: as it is stored. */
 STATUS catalog_index_key_text(Ctx *cx, const CatRelation *rel, const CatIndex *index, unsigned key, bool pretty,
-                              const NameHooks *names, StrBuf *out);
+                              const SessionFacts *facts, StrBuf *out);
 
 /* A value on pages into row `row` of a vector of its type, and back; strings are not copied. */
 void heap_value_show(Vector *v, uint32_t row, const HeapValue *value);

@@ -333,7 +333,7 @@ static bool looks_like_function(Str s)
 }
 
 STATUS catalog_index_key_text(Ctx *cx, const CatRelation *rel, const CatIndex *index, unsigned key, bool pretty,
-                              const NameHooks *hooks, StrBuf *out)
+                              const SessionFacts *facts, StrBuf *out)
 {
     int16_t attnum = index->columns[key].attnum;
     if (attnum > 0) {
@@ -342,7 +342,7 @@ STATUS catalog_index_key_text(Ctx *cx, const CatRelation *rel, const CatIndex *i
     }
     StrBuf text;
     Naming n = {.rel = rel};
-    ExprNames names = {.arg = &n, .column = column_name, .hooks = hooks};
+    ExprNames names = {.arg = &n, .column = column_name, .hooks = facts != NULL ? facts->names : NULL, .facts = facts};
     strbuf_init(&text, cx->budget);
     Status st = expr_deparse(cx, index->computed->keys[key], &names, pretty, &text);
     if (st == ST_OK) {

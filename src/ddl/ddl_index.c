@@ -362,7 +362,7 @@ STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement)
     AstStmtList *list = NULL;
     TRY(query != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     strbuf_init(&sb, d->cx->budget);
-    Status st = frame_query(d->s, NULL, query, keep_text, &sb, NULL);
+    Status st = frame_query_exactly(d->s, query, keep_text, &sb);
     const char *text = st == ST_OK && !sb.failed ? arena_strndup(d->cx->arena, sb.p, sb.len) : NULL;
     st = st == ST_OK && text == NULL ? ctx_nomem(d->cx, sb.len) : st;
     strbuf_done(&sb);

@@ -1,7 +1,8 @@
 /*
  * sysinfo/definition.c: indexes, constraints, views and defaults as the SQL that would make them.
  *
- * Catalogs keep expressions as SQL text (PostgreSQL: node trees), so pg_get_expr has little to do but for objects that stand there by OID.
+ * Catalogs keep expressions as SQL text (PostgreSQL: node trees), so pg_get_expr has little to do but for objects that stand there by OID,
+ * and for constants, which are stored in the default styles and shown in the session's.
  */
 #include "bind/bind.h"
 #include "bind/stored/row_condition.h"
@@ -21,16 +22,18 @@ static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
 
 /* ---- expressions ---- */
 
-/* Does the text have a value like '16400'::regclass, a type of users (bind/typename.c) or a field (bind/record.c)? */
-static bool has_object(Str text)
+/*
+ * May the text be shown otherwise than it is stored? It is if it has a value like '16400'::regclass, a type of users (bind/typename.c),
+ * a field (bind/record.c), or a constant whose text follows DateStyle or another setting.
+ */
+static bool needs_binding(Str text)
 {
-    static const char marks[][13] = {"'::reg", "pg_catalog.\"", ".\"#", "OPERATOR(\"#"};
-    for (size_t i = 0; i < text.len; i++) {
-        for (unsigned k = 0; k < ARRAY_LEN(marks); k++) {
-            size_t len = strlen(marks[k]);
-            if (i + len < text.len && memcmp(text.p + i, marks[k], len) == 0) {
-                return true;
-            }
+    static const char *const marks[] = {"'::reg",     "pg_catalog.\"", ".\"#",     "OPERATOR(\"#", "'::date",
+                                        "'::timest",  "'::interval",   "'::ts",    "'::bytea",     "'::money",
+                                        "'::real",    "'::double",     "'::point", "'::box"};
+    for (unsigned k = 0; text.len > 0 && k < ARRAY_LEN(marks); k++) {
+        if (memmem(text.p, text.len, marks[k], strlen(marks[k])) != NULL) {
+            return true;
         }
     }
     return false;
@@ -48,7 +51,7 @@ static Status put_expression(SysRow *r, const CatRelation *rel, Str text, bool p
     if (bind_is_row_condition(text)) {
         return bind_row_condition_shown(r->cx, &env, text, pretty, sb);
     }
-    if (pretty || has_object(text)) {
+    if (pretty || needs_binding(text)) {
         TRY(bind_shown(r->cx, &env, rel, text, pretty, &text));
     }
     strbuf_append(sb, text.p, text.len);
@@ -100,7 +103,7 @@ typedef struct IndexText {
 
 static Status put_key(IndexText *t, unsigned i, StrBuf *sb)
 {
-    return catalog_index_key_text(t->r->cx, t->table, t->index, i, t->pretty, t->r->fx->facts->names, sb);
+    return catalog_index_key_text(t->r->cx, t->table, t->index, i, t->pretty, t->r->fx->facts, sb);
 }
 
 /* "fillfactor=70" -> fillfactor='70', in parentheses behind `opening`. */
@@ -383,7 +386,7 @@ static Status put_domain_check(SysRow *r, const HeapValue *row)
     Str text = cat_get_str(&row[pg_constraint_conbin]);
     Oid domain = cat_get_oid(&row[pg_constraint_contypid]);
     bool pretty = r->n_args > 1 && sys_bool(r, 1);
-    if (domain >= OID_FIRST_NORMAL && (pretty || has_object(text))) {
+    if (domain >= OID_FIRST_NORMAL && (pretty || needs_binding(text))) {
         BindCatalog catalog = bind_catalog(r->view);
         BindEnv env = {.catalog = &catalog,
                        .registry = r->fx->call->registry,

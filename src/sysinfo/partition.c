@@ -45,7 +45,7 @@ static Status put_key(SysRow *r, const CatRelation *rel)
             k->attnum > 0 ? rel->columns[k->attnum - 1].collation : p->key.computed->keys[i]->type.collation;
         bool found = false;
         strbuf_puts(&r->text, i > 0 ? ", " : "");
-        TRY(catalog_index_key_text(r->cx, rel, &p->key, i, false, r->fx->facts->names, &r->text));
+        TRY(catalog_index_key_text(r->cx, rel, &p->key, i, false, r->fx->facts, &r->text));
         if (k->type.collation != own && k->type.collation != 0) {
             strbuf_puts(&r->text, " COLLATE ");
             TRY(catalog_collation_text(r->cx, r->view, k->type.collation, &r->text, &found));

@@ -2,6 +2,7 @@
  * bind/routine/aggregate.c: the functions of a user's aggregate, for the types of one call and for CREATE AGGREGATE.
  */
 #include "bind/routine/routine_int.h"
+#include "types/range/range.h"
 
 /* Values of these types that nothing can fold. */
 static Status stand_ins(Binder *b, const ValueType *types, uint32_t n, const Expr **out)
@@ -55,7 +56,7 @@ static Status state_type(Binder *b, const UserFn *u, const ValueType *arg_types,
         return bind_error(b, -1, ST_UNDEFINED_FUNCTION, "aggregate %s does not exist", u->row.name);
     }
     UserFn giving_state = *user_fn(fn);
-    TRY(bind_value_type(b, declared, -1, &giving_state.result));
+    TRY(catalog_parameter_type(b->cx, b->c.view, declared, &giving_state.result));
     TRY(stand_ins(b, arg_types, u->row.nargs, args));
     TRY(routine_instance(b, &giving_state, args, &actual));
     *out = actual->result;
@@ -90,32 +91,54 @@ Status routine_aggregate(Binder *b, UserFn *io)
 
 /* ---- CREATE AGGREGATE ---- */
 
-/* A polymorphic type is tried with a member of its family that few functions are overloaded for. */
-static const struct {
-    Oid declared, tried;
-} TRIALS[] = {{OID_ANYELEMENT, OID_PG_LSN},    {OID_ANYNONARRAY, OID_PG_LSN},
-              {OID_ANYCOMPATIBLE, OID_PG_LSN}, {OID_ANYCOMPATIBLENONARRAY, OID_PG_LSN},
-              {OID_ANYARRAY, OID_PG_LSN + 1},  {OID_ANYCOMPATIBLEARRAY, OID_PG_LSN + 1}};
+enum { OID_DATE_ARRAY = 1182 };
 
-static ValueType tried_type(const ValueType *declared)
+/* A polymorphic type is tried with a member of its family that few functions are overloaded for; beside a range, with one that has ranges. */
+static const struct {
+    Oid declared, compatible; /* the same place in both families */
+    Oid tried[2];             /* without and with ranges */
+} TRIALS[] = {{OID_ANYELEMENT, OID_ANYCOMPATIBLE, {OID_PG_LSN, OID_DATE}},
+              {OID_ANYNONARRAY, OID_ANYCOMPATIBLENONARRAY, {OID_PG_LSN, OID_DATE}},
+              {OID_ANYARRAY, OID_ANYCOMPATIBLEARRAY, {OID_PG_LSN + 1, OID_DATE_ARRAY}},
+              {OID_ANYRANGE, OID_ANYCOMPATIBLERANGE, {0, OID_DATERANGE}},
+              {OID_ANYMULTIRANGE, OID_ANYCOMPATIBLEMULTIRANGE, {0, OID_DATEMULTIRANGE}}};
+
+typedef struct Family {
+    bool has_ranges, is_compatible;
+} Family;
+
+static Family family_of(const ValueType *args, uint32_t n)
+{
+    Family f = {0};
+    for (uint32_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < ARRAY_LEN(TRIALS); k++) {
+            const bool is_compatible = args[i].oid == TRIALS[k].compatible;
+            f.has_ranges |= (is_compatible || args[i].oid == TRIALS[k].declared) && TRIALS[k].tried[0] == 0;
+            f.is_compatible |= is_compatible;
+        }
+    }
+    return f;
+}
+
+static ValueType tried_type(Family f, const ValueType *declared)
 {
     for (size_t i = 0; i < ARRAY_LEN(TRIALS); i++) {
-        if (TRIALS[i].declared == declared->oid) {
-            return value_type_of(TRIALS[i].tried);
+        if (TRIALS[i].declared == declared->oid || TRIALS[i].compatible == declared->oid) {
+            return value_type_of(TRIALS[i].tried[f.has_ranges]);
         }
     }
     return *declared;
 }
 
-/* The declared type that the tried result stands for, in the family of the arguments. */
-static Oid declared_result(const ValueType *args, uint32_t n, Oid tried)
+/* The declared type that the tried result stands for. */
+static Oid declared_result(Family f, Oid tried)
 {
-    bool compatible = false;
-    for (uint32_t i = 0; i < n; i++) {
-        compatible |= args[i].oid == OID_ANYCOMPATIBLE || args[i].oid == OID_ANYCOMPATIBLEARRAY;
+    for (size_t i = 0; i < ARRAY_LEN(TRIALS); i++) {
+        if (TRIALS[i].tried[f.has_ranges] == tried) {
+            return f.is_compatible ? TRIALS[i].compatible : TRIALS[i].declared;
+        }
     }
-    return tried == OID_PG_LSN ? (compatible ? OID_ANYCOMPATIBLE : OID_ANYELEMENT)
-                               : (compatible ? OID_ANYCOMPATIBLEARRAY : OID_ANYARRAY);
+    return tried;
 }
 
 static Status no_coercion(Binder *b, const FnRow *fn, const ValueType *given, uint32_t n)
@@ -142,8 +165,9 @@ Status bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
     bool is_polymorphic = false;
     b.c = bind_coercer(&b);
     ASSERT(n <= FN_CALL_ARGS);
+    const Family family = family_of(args, n);
     for (uint32_t i = 0; i < n; i++) {
-        tried[i] = tried_type(&args[i]);
+        tried[i] = tried_type(family, &args[i]);
         is_polymorphic |= tried[i].oid != args[i].oid;
     }
     TRY(stand_ins(&b, tried, n, call.args));
@@ -158,7 +182,7 @@ Status bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
     *out_fn = o.fn;
     *out_result = u != NULL ? u->result : value_type_of(o.result);
     if (is_polymorphic && bind_is_polymorphic(o.fn->rettype)) {
-        *out_result = value_type_of(declared_result(args, n, out_result->oid));
+        TRY(catalog_parameter_type(cx, b.c.view, declared_result(family, out_result->oid), out_result));
     } else if (u == NULL) {
         TRY(coerce_shared_composite(&b.c, call.args, n, out_result->oid, &out_result->domain));
     }

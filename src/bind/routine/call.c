@@ -323,9 +323,9 @@ static Status operator_function(Binder *b, const UserOperator *op, UserFn *out)
         out->row.flags |= FN_USER;
         for (uint32_t i = 0; i < fn->nargs; i++) {
             params[i].mode = 'i';
-            TRY(value_type(fn->args[i], -1, b->cx->err, &params[i].type));
+            TRY(catalog_parameter_type(b->cx, b->c.view, fn->args[i], &params[i].type));
         }
-        TRY(value_type(fn->rettype, -1, b->cx->err, &out->result));
+        TRY(catalog_parameter_type(b->cx, b->c.view, fn->rettype, &out->result));
     }
     out->oper = op->row.oid;
     out->oper_name = op->row.name;

@@ -309,15 +309,17 @@ static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *
     return st == ST_OK && names->hooks == NULL ? bind_check_stored(b, *out, false) : st;
 }
 
-/* Without hooks: the text to be stored. */
-static Status text_of(Binder *b, const Expr *e, bool pretty, const NameHooks *hooks, Str *out)
+/* The text as a session with these facts is shown it; NULL: the text to be stored. */
+static Status text_of(Binder *b, const Expr *e, bool pretty, const SessionFacts *facts, Str *out)
 {
+    const NameHooks *hooks = facts != NULL ? facts->names : NULL;
     const ExprNames names = {.arg = b,
                              .column = column_name,
                              .field = hooks != NULL ? shown_field : stored_field,
                              .row = no_whole_row,
                              .attributes = hooks == NULL ? bind_attributes : NULL,
-                             .hooks = hooks};
+                             .hooks = hooks,
+                             .facts = facts};
     return text_with(b, e, pretty, &names, out);
 }
 
@@ -577,7 +579,7 @@ static Status shown(Binder *b, const CatRelation *rel, const ValueType *value, S
         return ST_OUT_OF_MEMORY;
     }
     TRY(bind_expr_at(b, s, node, PLACE_WHERE, &e));
-    return text_of(b, e, pretty, b->env->facts->names, out);
+    return text_of(b, e, pretty, b->env->facts, out);
 }
 
 Status bind_shown(Ctx *cx, const BindEnv *env, const CatRelation *rel, Str text, bool pretty, Str *out)

@@ -20,7 +20,7 @@ typedef struct Writing {
 
 static Status put_key(Writing *w, unsigned column)
 {
-    return catalog_index_key_text(w->cx, w->parent, &w->p->key, column, false, &w->hooks, w->out);
+    return catalog_index_key_text(w->cx, w->parent, &w->p->key, column, false, &w->facts, w->out);
 }
 
 /* The key compares under its own collation, which need not be its column's. */

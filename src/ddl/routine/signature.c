@@ -103,7 +103,8 @@ static Status read_default(Ddl *d, const AstFunctionParameter *p, Oid type, Rout
     if (!is_input) {
         return invalid(d, "only input parameters can have default values");
     }
-    TRY(catalog_value_type(d->cx, d->v, type, -1, &value_type));
+    TRY(bind_is_polymorphic(type) ? catalog_parameter_type(d->cx, d->v, type, &value_type)
+                                  : catalog_value_type(d->cx, d->v, type, -1, &value_type));
     return bind_parameter_default(d->cx, &d->bind, &value_type, p->default_value, &io->defaults[io->n_defaults++]);
 }
 

@@ -124,7 +124,7 @@ static Status put_key(Router *r, const RouteLevel *level, StrBuf *out)
     FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = r->op->exec->env->facts};
     for (uint16_t k = 0; k < key->n_keys; k++) {
         strbuf_puts(out, k == 0 ? "(" : ", ");
-        TRY(catalog_index_key_text(cx, level->rel, key, k, true, fx.facts->names, out));
+        TRY(catalog_index_key_text(cx, level->rel, key, k, true, fx.facts, out));
     }
     for (uint16_t k = 0; k < key->n_keys; k++) {
         strbuf_puts(out, k == 0 ? ") = (" : ", ");

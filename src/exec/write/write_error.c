@@ -206,7 +206,7 @@ static STATUS key_text(Report *r, unsigned index, const HeapValue *row)
     Status st = catalog_index_values(&r->cx, &r->w->keys, index, row, values, &kind);
     for (uint16_t k = 0; k < x->n_keys && st == ST_OK; k++) {
         strbuf_puts(&r->text, k == 0 ? "(" : ", ");
-        st = catalog_index_key_text(&r->cx, r->w->rel, x, k, true, r->w->env->facts->names, &r->text);
+        st = catalog_index_key_text(&r->cx, r->w->rel, x, k, true, r->w->env->facts, &r->text);
     }
     for (uint16_t k = 0; k < x->n_keys && st == ST_OK; k++) {
         strbuf_puts(&r->text, k == 0 ? ")=(" : ", ");

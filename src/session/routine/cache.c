@@ -210,8 +210,8 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     to->kind = declared->row.kind;
     to->volatility = (call != NULL ? call : declared)->row.volatility;
     to->returns_set = (declared->row.flags & FN_RETSET) != 0;
-    to->is_trigger = declared->result.phys == P_NONE;
     to->is_event_trigger = declared->result.oid == OID_EVENT_TRIGGER;
+    to->is_trigger = declared->result.oid == OID_TRIGGER || to->is_event_trigger;
     to->has_sql_body = row.values[pg_proc_prosqlbody].state == HEAP_PRESENT;
     const Str source = cat_get_str(&row.values[to->has_sql_body ? pg_proc_prosqlbody : pg_proc_prosrc]);
     to->source = (Str){arena_strndup(to->arena, source.p, source.len), source.len};

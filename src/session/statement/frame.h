@@ -98,5 +98,7 @@ typedef Status FrameRow(void *arg, const Str *values, uint32_t n);
  */
 STATUS frame_query(Session *s, const FrameOptions *options, const char *sql, FrameRow *row, void *arg,
                    FrameCounts *out_counts);
+/* frame_query for texts that are parsed again: times and floats are written so that they keep their values. */
+STATUS frame_query_exactly(Session *s, const char *sql, FrameRow *row, void *arg);
 
 #endif

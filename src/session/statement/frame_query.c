@@ -79,3 +79,15 @@ Status frame_query(Session *s, const FrameOptions *options, const char *sql, Fra
     }
     return frame_pop(f, st);
 }
+
+Status frame_query_exactly(Session *s, const char *sql, FrameRow *row, void *arg)
+{
+    const uint8_t date_style = s->facts.date_style;
+    const int8_t extra_float_digits = s->facts.extra_float_digits;
+    s->facts.date_style = DATESTYLE_ISO; /* the others abbreviate zones ambiguously */
+    s->facts.extra_float_digits = 1;
+    const Status st = frame_query(s, NULL, sql, row, arg, NULL);
+    s->facts.date_style = date_style;
+    s->facts.extra_float_digits = extra_float_digits;
+    return st;
+}

@@ -98,7 +98,7 @@ static Status extreme_update(FnCtx *fx, const AggCall *c, Arena *arena, void *st
 {
     return extreme_take(fx, c, arena, state, vec_at(args[0], row));
 }
-/* Are the values signed integers in the order of the type? */
+/* Are the values signed integers in the order of the type? Those of numeric are of one scale, and in order but for NaN. */
 static bool orders_as_integer(const ValueType *t)
 {
     switch (t->oid) {
@@ -108,17 +108,21 @@ static bool orders_as_integer(const ValueType *t)
     case OID_DATE:
     case OID_TIMESTAMP:
     case OID_TIMESTAMPTZ: return true;
-    case OID_NUMERIC: return t->phys == P_I64; /* of one scale */
+    case OID_NUMERIC: return t->phys == P_I64;
     default: return false;
     }
 }
 
 enum { EXTREME_BLOCK = 64 }; /* a loop of a fixed length becomes vector code */
 
-/* `flip` has all bits set for max: the greatest value is the one with the least complement. */
+/*
+ * The loops look for the least *rank*. `flip` has all bits set for max: the greatest value is the one with the least complement. `shift` is 1
+ * for numeric: subtracting it takes NaN, the least integer, round to the greatest.
+ */
+#define RANK(T, value) (T)((T)((uint64_t)(value) - shift) ^ flip)
 #define INTEGER_EXTREMES(name, T)                                                                                      \
-    static void name(T flip, char *base, size_t stride, const uint32_t *group, const T *v, const uint16_t *sel,       \
-                     uint32_t n)                                                                                       \
+    static void name(T flip, uint64_t shift, char *base, size_t stride, const uint32_t *group, const T *v,             \
+                     const uint16_t *sel, uint32_t n)                                                                  \
     {                                                                                                                  \
         const uint32_t run = group == NULL ? n : 1;                                                                    \
         for (uint32_t at = 0; at < n; at += run) {                                                                     \
@@ -127,20 +131,20 @@ enum { EXTREME_BLOCK = 64 }; /* a loop of a fixed length becomes vector code */
             if (s->any) {                                                                                              \
                 memcpy(&best, s->value, sizeof best);                                                                  \
             }                                                                                                          \
-            best ^= flip;                                                                                              \
+            best = RANK(T, best);                                                                                      \
             uint32_t i = at;                                                                                           \
             for (; sel == NULL && i + EXTREME_BLOCK <= at + run; i += EXTREME_BLOCK) {                                 \
                 const T *block = v + i;                                                                                \
                 for (size_t k = 0; k < EXTREME_BLOCK; k++) {                                                           \
-                    const T x = block[k] ^ flip;                                                                       \
+                    const T x = RANK(T, block[k]);                                                                     \
                     best = x < best ? x : best;                                                                        \
                 }                                                                                                      \
             }                                                                                                          \
             for (; i < at + run; i++) {                                                                                \
-                const T x = v[sel_row(sel, i)] ^ flip;                                                                 \
+                const T x = RANK(T, v[sel_row(sel, i)]);                                                               \
                 best = x < best ? x : best;                                                                            \
             }                                                                                                          \
-            best ^= flip;                                                                                              \
+            best = (T)((uint64_t)(best ^ flip) + shift);                                                                \
             memcpy(s->value, &best, sizeof best);                                                                      \
             s->any = true;                                                                                             \
         }                                                                                                              \
@@ -155,9 +159,9 @@ static void extreme_rows(const AggCall *c, char *base, size_t stride, const uint
 {
     const int16_t flip = c->def->what == W_MAX ? -1 : 0;
     switch (arg->phys) {
-    case P_I16: extremes_i16(flip, base, stride, group, arg->data, sel, n); break;
-    case P_I32: extremes_i32(flip, base, stride, group, arg->data, sel, n); break;
-    default: extremes_i64(flip, base, stride, group, arg->data, sel, n); break;
+    case P_I16: extremes_i16(flip, 0, base, stride, group, arg->data, sel, n); break;
+    case P_I32: extremes_i32(flip, 0, base, stride, group, arg->data, sel, n); break;
+    default: extremes_i64(flip, c->args[0].oid == OID_NUMERIC, base, stride, group, arg->data, sel, n); break;
     }
 }
 

@@ -247,6 +247,9 @@ int array_compare(const ValueType *t, const void *x, const void *y)
     if (a.n != b.n) {
         return a.n < b.n ? -1 : 1;
     }
+    if (t->oid == OID_OIDVECTOR) {
+        return 0; /* one that ARRAY[] has made begins at 1, the others at 0 */
+    }
     if (a.ndim != b.ndim) {
         return a.ndim < b.ndim ? -1 : 1;
     }
@@ -289,6 +292,9 @@ void array_key(const ValueType *t, const void *value, StrBuf *out)
     ValueType elem = type_of_elements(t, a.elem);
     if (t->oid == OID_OIDVECTOR) {
         put_be32(out, a.n);
+        a.ndim = 1; /* its shape does not count */
+        a.dims[0] = (int32_t)a.n;
+        a.lower[0] = 0;
     }
     for (uint32_t i = 0; i < a.n; i++) {
         uint64_t v[2] VALUE_ALIGNED;

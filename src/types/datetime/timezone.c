@@ -455,7 +455,8 @@ Status tz_find(TzCache *c, Str name, Error *err, TimeZone *room, const TimeZone 
         return ST_OK;
     }
     Status st = c != NULL ? find_file(c, name, err, out) : ST_OK;
-    if (st == ST_OK && *out == NULL && zone_of_rule(name, room)) {
+    /* A name like EST5EDT is a rule only if it is no file, which nobody can tell without a cache. */
+    if (st == ST_OK && *out == NULL && zone_of_rule(name, room) && (c != NULL || !room->rule.has_dst)) {
         *out = room;
     }
     return st;

@@ -35,8 +35,11 @@ Status tz_of_abbreviation(TzCache *cache, const TzAbbreviation *a, Error *err, T
                           const TimeZone **out_zone)
 {
     const TimeZone *zone = NULL;
-    Status st = a->zone != NULL ? tz_find(cache, str_from(a->zone), err, room, &zone) : ST_OK;
     *out_zone = NULL;
+    if (a->zone != NULL && cache == NULL) { /* today's offset would be a guess; a plan leaves the call to its execution */
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "time zone \"%s\" not recognized", a->name);
+    }
+    Status st = a->zone != NULL ? tz_find(cache, str_from(a->zone), err, room, &zone) : ST_OK;
     if (st == ST_OK && zone != NULL) {
         *room = *zone;
         room->abbreviation = a->name;

@@ -1,8 +1,9 @@
 /*
- * types/numeric/num_cast.c: casts between numeric and the other number types.
+ * types/numeric/num_cast.c: casts between numeric and the other number types, and pg_lsn as a number of bytes.
  */
 #include <math.h>
 
+#include "base/try.h"
 #include "types/numeric/num_kernels.h"
 
 static Status to_int(FnCtx *fx, const Num *x, int64_t min, int64_t max, const char *type, int64_t *out)
@@ -126,11 +127,55 @@ KERNEL_FN(k_from_float4)
     return ST_OK;
 }
 
+/* ---- pg_lsn ---- */
+
+static Status to_lsn(FnCtx *fx, const Num *x, uint64_t *out)
+{
+    Num whole;
+    Int128 v = 0;
+    if (num_is_special(x)) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot convert %s to pg_lsn",
+                       x->kind == NUM_NAN ? "NaN" : "infinity");
+    }
+    TRY(num_round(fx->cx, fx->arena, x, 0, &whole));
+    if (!num_to_i128(&whole, 0, &v) || v < 0 || v > UINT64_MAX) {
+        return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "pg_lsn out of range");
+    }
+    *out = (uint64_t)v;
+    return ST_OK;
+}
+
+static Status move_lsn(FnCtx *fx, uint64_t lsn, const StrView *by, bool backward, uint64_t *out)
+{
+    Num start, bytes, end;
+    const ArenaMark mark = arena_mark(fx->arena);
+    TRY(num_from_view(fx->cx, fx->arena, by, &bytes));
+    if (bytes.kind == NUM_NAN) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot %s pg_lsn",
+                       backward ? "subtract NaN from" : "add NaN to");
+    }
+    TRY(num_from_i128(fx->cx, fx->arena, lsn, 0, &start));
+    TRY((backward ? num_sub : num_add)(fx->cx, fx->arena, &start, &bytes, &end));
+    TRY(to_lsn(fx, &end, out));
+    arena_rewind(fx->arena, mark);
+    return ST_OK;
+}
+
+KERNEL_FN(k_to_lsn)
+{
+    NUM_ROWS(uint64_t, r = 0; FAIL_IF(to_lsn(fx, &x, &r));)
+}
+KERNEL2(k_lsn_plus, uint64_t, StrView, uint64_t, r = 0; FAIL_IF(move_lsn(fx, a, &b, false, &r));)
+KERNEL2(k_plus_lsn, StrView, uint64_t, uint64_t, r = 0; FAIL_IF(move_lsn(fx, b, &a, false, &r));)
+KERNEL2(k_lsn_minus, uint64_t, StrView, uint64_t, r = 0; FAIL_IF(move_lsn(fx, a, &b, true, &r));)
+
 /* clang-format off */
 KERNEL_LIST(num_cast_kernel_list,
     {"numeric_int2", k_to_int2, 0, num_resolve_any}, {"numeric_int4", k_to_int4, 0, num_resolve_any},
     {"numeric_int8", k_to_int8, 0, num_resolve_any}, {"numeric_float4", k_to_float4, 0, num_resolve_any},
     {"numeric_float8", k_to_float8, 0, num_resolve_any}, {"int2_numeric", k_int2_i64, 0, resolve_from_int},
     {"int4_numeric", k_int4_i64, 0, resolve_from_int}, {"int8_numeric", k_int8_i128, 0, resolve_from_int},
-    {"float4_numeric", k_from_float4, 0, NULL}, {"float8_numeric", k_from_float8, 0, NULL})
+    {"float4_numeric", k_from_float4, 0, NULL}, {"float8_numeric", k_from_float8, 0, NULL},
+    {"numeric_pg_lsn", k_to_lsn, 0, num_resolve_any}, K("pg_lsn_pli", k_lsn_plus), K("pg_lsn_mii", k_lsn_minus),
+    K("numeric_pl_pg_lsn(numeric, pg_lsn)", k_plus_lsn))
 /* clang-format on */
