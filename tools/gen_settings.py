@@ -33,6 +33,8 @@ role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
 max_prepared_transactions zero_damaged_pages compute_query_id max_standby_streaming_delay
 force_parallel_mode max_parallel_workers max_parallel_workers_per_gather parallel_setup_cost
+log_error_verbosity log_min_duration_sample log_parameter_max_length log_parameter_max_length_on_error log_statement_sample_rate
+log_temp_files log_transaction_sample_rate
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'max_prepared_transactions': '1000', 'wal_level': 'logical', 'max_parallel_workers': '1024', 'max_parallel_workers_per_gather': '63',
@@ -46,6 +48,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
 SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
+OWN_INERT = {'auto_explain.log_triggers'}
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
           'standard_conforming_strings', 'TimeZone'}
@@ -117,6 +120,21 @@ OWN = [
     ('pg_stat_statements.track_planning', 'bool', 'suset', '', STATISTICS, 'Counts and times planning in pg_stat_statements.', 'off', 0, 0, None),
     ('pg_stat_statements.track_utility', 'bool', 'suset', '', STATISTICS,
      'Counts statements other than SELECT, INSERT, UPDATE, DELETE and MERGE in pg_stat_statements.', 'on', 0, 0, None),
+
+    ('auto_explain.log_min_duration', 'integer', 'suset', 'ms', AUDIT,
+     'Sets the execution time from which the plan of a statement is logged; -1 turns that off.', '-1', -1, 2147483647, None),
+    ('auto_explain.log_analyze', 'bool', 'suset', '', AUDIT, 'Logs plans as EXPLAIN ANALYZE shows them.', 'off', 0, 0, None),
+    ('auto_explain.log_buffers', 'bool', 'suset', '', AUDIT, 'Adds the use of pages to the plans of log_analyze.', 'off', 0, 0, None),
+    ('auto_explain.log_wal', 'bool', 'suset', '', AUDIT, 'Adds the use of the write-ahead log to the plans of log_analyze.', 'off', 0, 0, None),
+    ('auto_explain.log_timing', 'bool', 'suset', '', AUDIT, 'Adds the time of each node to the plans of log_analyze.', 'on', 0, 0, None),
+    ('auto_explain.log_triggers', 'bool', 'suset', '', AUDIT, 'Has no effect: plans do not show the times of triggers.', 'off', 0, 0, None),
+    ('auto_explain.log_verbose', 'bool', 'suset', '', AUDIT, 'Logs plans as EXPLAIN VERBOSE shows them.', 'off', 0, 0, None),
+    ('auto_explain.log_settings', 'bool', 'suset', '', AUDIT, 'Adds the changed settings that affect planning to logged plans.', 'off', 0, 0, None),
+    ('auto_explain.log_format', 'enum', 'suset', '', AUDIT, 'Selects the format of logged plans.', 'text', 0, 0, 'text,json,xml,yaml'),
+    ('auto_explain.log_level', 'enum', 'suset', '', AUDIT, 'Selects the level at which plans are logged.',
+     'log', 0, 0, 'debug5,debug4,debug3,debug2,debug1,debug,info,notice,warning,log'),
+    ('auto_explain.log_nested_statements', 'bool', 'suset', '', AUDIT, 'Also logs the plans of statements within routines.', 'off', 0, 0, None),
+    ('auto_explain.sample_rate', 'real', 'suset', '', AUDIT, 'Sets the fraction of statements whose plans may be logged.', '1', 0, 1, None),
 
     ('pg_trgm.similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operator %.', '0.3', 0, 1, None),
     ('pg_trgm.word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <% and %>.', '0.6', 0, 1, None),
@@ -213,7 +231,7 @@ def main():
                      s['min_val'], s['max_val'], words, name in REPORT, name not in LIVE,
                      name not in shown_to_all))
     known = {row[0] for row in rows}
-    rows += [(*own, own[0] in REPORT, False, own[0] in SECRET) for own in OWN + HIDDEN if own[0] not in known]
+    rows += [(*own, own[0] in REPORT, own[0] in OWN_INERT, own[0] in SECRET) for own in OWN + HIDDEN if own[0] not in known]
     rows = [(*r[:7], FIXED[r[0]], FIXED[r[0]], *r[9:]) if r[0] in ('server_version_num', 'block_size') else r for r in rows]
     rows.sort(key=lambda r: r[0].lower())
     contexts = {'superuser-backend': 'SU_BACKEND', 'superuser': 'SUSET'}

@@ -23,7 +23,7 @@ tzdata
 test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client-15 python3-psycopg2
-curl python3-h2
+curl nginx-light python3-h2
 python3-grpcio python3-protobuf
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter

@@ -11,14 +11,15 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/log_long.h"
 #include "base/scrub.h"
 #include "base/str.h"
 
 enum { LINE_BYTES = 8192, MESSAGE_BYTES = 4096 + 1024 };
 
 typedef struct Line {
-    size_t len;
-    char p[LINE_BYTES];
+    char *p;
+    size_t len, room;
 } Line;
 
 /* Bytes kept for what ends a line. */
@@ -36,7 +37,7 @@ static void put(Line *line, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    size_t room = LINE_BYTES - LINE_TAIL - line->len;
+    size_t room = line->room - LINE_TAIL - line->len;
     int n = vsnprintf(line->p + line->len, room, fmt, ap);
     va_end(ap);
     line->len += n < 0 ? 0 : (size_t)n < room ? (size_t)n : room - 1;
@@ -46,7 +47,7 @@ static void put(Line *line, const char *fmt, ...)
 static void put_escaped(Line *line, const char *text, LogFormat format)
 {
     for (const char *c = text; *c != 0; c++) {
-        if (line->len + 8 >= LINE_BYTES - LINE_TAIL) {
+        if (line->len + 8 >= line->room - LINE_TAIL) {
             line->len = utf8_complete(line->p, line->len);
             return;
         }
@@ -99,10 +100,8 @@ static void put_source(Line *line, const LogSource *s, LogFormat format)
     put(line, "%s", format == LOG_JSON ? "\"" : "] ");
 }
 
-static void write_message(Log *log, LogLevel level, const char *sqlstate, const char *message)
+static void write_in(Line line, Log *log, LogLevel level, const char *sqlstate, const char *message)
 {
-    Line line;
-    line.len = 0;
     if (log->format == LOG_JSON) {
         put(&line, "{\"time\":\"");
         put_time(&line, log);
@@ -128,6 +127,12 @@ static void write_message(Log *log, LogLevel level, const char *sqlstate, const 
     log->write_line(log->sink, line.p, line.len);
 }
 
+static void write_message(Log *log, LogLevel level, const char *sqlstate, const char *message)
+{
+    char buffer[LINE_BYTES];
+    write_in((Line){.p = buffer, .room = sizeof buffer}, log, level, sqlstate, message);
+}
+
 static bool wanted(Log *log, LogLevel level)
 {
     /* Relaxed: a new level may take effect a line late. */
@@ -150,6 +155,22 @@ void log_line(Log *log, LogLevel level, const char *fmt, ...)
         message[utf8_complete(message, sizeof message - 1)] = 0;
     }
     write_message(log, level, NULL, message);
+}
+
+void log_long_line(Log *log, LogLevel level, const char *message, Budget *budget)
+{
+    enum { ESCAPED_BYTES_MAX = 6 }; /* of one byte of the message */
+    if (!wanted(log, level)) {
+        return;
+    }
+    const size_t escaped_bytes = ESCAPED_BYTES_MAX * strlen(message), room = LINE_BYTES + escaped_bytes;
+    char *buffer = escaped_bytes > LINE_BYTES / 2 ? mem_alloc(budget, room) : NULL;
+    if (buffer == NULL) {
+        write_message(log, level, NULL, message);
+        return;
+    }
+    write_in((Line){.p = buffer, .room = room}, log, level, NULL, message);
+    mem_free(budget, buffer, room);
 }
 
 void log_error(Log *log, LogLevel level, const Error *err, const char *doing)

@@ -4,6 +4,7 @@ base_sources = files(
   'backtrace.c',
   'check.c',
   'ctx.c',
+  'distinct_names.c',
   'encoding_name.c',
   'guard.c',
   'log.c',

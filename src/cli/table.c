@@ -6,6 +6,7 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "base/distinct_names.h"
 #include "base/scrub.h"
 #include "cli/shell.h"
 
@@ -93,11 +94,32 @@ bool table_can_stream(const Format *f)
     return f->layout != LAYOUT_ALIGNED;
 }
 
+static bool rename_equal_columns(Table *t)
+{
+    Str *names = ARENA_ARRAY(&t->arena, Str, t->n_columns + 1);
+    for (uint32_t i = 0; names != NULL && i < t->n_columns; i++) {
+        names[i] = t->columns[i].name;
+    }
+    if (names == NULL || !names_make_distinct(names, t->n_columns, &t->arena, t->budget)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        t->columns[i].name = names[i];
+    }
+    return true;
+}
+
+static void begin_layout(Table *t, const Format *f, FILE *out)
+{
+    t->failed |= f->layout == LAYOUT_JSON && !rename_equal_columns(t);
+    layout_head(t, f, out);
+}
+
 void table_stream(Table *t, const Format *f, FILE *out)
 {
     t->format = f;
     t->stream = out;
-    layout_head(t, f, out);
+    begin_layout(t, f, out);
 }
 
 /* ---- widths ---- */
@@ -471,7 +493,7 @@ static void print_kept(Table *t, const Format *f, FILE *out)
         t->values.v[i] = without_controls(t, t->values.v[i]);
     }
     if (f->layout != LAYOUT_ALIGNED) {
-        layout_head(t, f, out);
+        begin_layout(t, f, out);
         for (size_t r = 0; r < t->n_rows; r++) {
             layout_row(t, f, out, t->n_columns > 0 ? &t->values.v[r * t->n_columns] : NULL, r);
         }

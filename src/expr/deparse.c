@@ -315,6 +315,10 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
         strbuf_puts(d->out, "NULL");
         return label ? put_type(d, &e->type, true) : ST_OK;
     }
+    if (d->names->hides_constants) {
+        strbuf_puts(d->out, "'***'");
+        return ST_OK;
+    }
     if (type_is_composite(&e->type) && d->names->attributes != NULL) {
         return put_stored_record(d, e);
     }

@@ -51,6 +51,7 @@ typedef struct ExprNames {
         *facts; /* for constants that look different from session to session; NULL: for text to be stored */
     /* The text must parse to this very tree: the parser would take - 1 for a constant, and join AND with an AND below it. */
     bool exact;
+    bool hides_constants; /* they may be secrets, and are written as '***' */
     ExprPlace place;
     int indent; /* of the line on which the text begins */
 } ExprNames;

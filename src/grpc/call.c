@@ -206,6 +206,7 @@ static Status step(HttpExchange *x)
     ASSERT(call->method != NULL);
     if (!call->method->is_anonymous) {
         TRY(http_login(x));
+        TRY(login_renew_token(http_task(x), http_principal(x), http_error(x)));
     }
     TRY(call->method->step(x));
     http_add_trailer(x, "grpc-status", STR_LIT("0"));
@@ -216,7 +217,8 @@ static unsigned flags_of_method(HttpExchange *x)
 {
     const GrpcService *service = NULL;
     const GrpcMethod *method = method_of(http_path(x), &service);
-    return method == NULL || method->step == NULL || method->is_anonymous ? ROUTE_IS_LOCAL : method->flags;
+    return method == NULL || method->step == NULL ? ROUTE_IS_LOCAL
+                                                  : method->flags | (method->is_anonymous ? ROUTE_IS_LOCAL : 0);
 }
 
 static GrpcCode code_of_failure(HttpExchange *x, const Call *call)

@@ -49,7 +49,7 @@ typedef struct GrpcMethod {
     const ProtobufCMessageDescriptor *request; /* the type of the client's messages */
     bool is_anonymous;                         /* otherwise http_login has succeeded before the first step */
     unsigned
-        flags; /* for a cluster: ROUTE_ENDLESS, ROUTE_NEEDS_LEADER, ROUTE_IS_STICKY. An anonymous method is local */
+        flags; /* ROUTE_ENDLESS, ROUTE_NEEDS_LEADER, ROUTE_IS_STICKY, ROUTE_IS_PROBE. An anonymous method is local */
     size_t state_bytes; /* of grpc_state, zeroed */
     /* As HttpRoute.step. NULL: the method answers UNIMPLEMENTED with 0A000. */
     Status (*step)(HttpExchange *x);

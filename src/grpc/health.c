@@ -116,6 +116,7 @@ static const GrpcMethod METHODS[] = {
     {.name = "Check",
      .request = &grpc__health__v1__health_check_request__descriptor,
      .is_anonymous = true,
+     .flags = ROUTE_IS_PROBE,
      .step = check},
     {.name = "Watch",
      .request = &grpc__health__v1__health_check_request__descriptor,

@@ -62,22 +62,54 @@ static bool is_localhost_or_address(Str host)
     return str_eq_ascii_nocase(name, STR_LIT("localhost")) || net_addr_parse(text, &address);
 }
 
+/* Fields that gateways, balancers and tunnels add. A last '-' stands for any rest. */
+static bool is_mark_of_proxy(Str name)
+{
+    static const char *const marks[] = {"cdn-loop",     "cf-connecting-ip", "forwarded", "true-client-ip",
+                                        "via",          "x-client-ip",      "x-envoy-",  "x-forwarded",
+                                        "x-forwarded-", "x-original-",      "x-real-ip"};
+    for (size_t i = 0; i < ARRAY_LEN(marks) && name.len > 0; i++) {
+        if ((name.p[0] | 0x20) == marks[i][0]) {
+            const Str mark = str_from(marks[i]);
+            Str rest = name;
+            if (strip_prefix(&rest, mark) && (rest.len == 0 || mark.p[mark.len - 1] == '-')) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool has_passed_proxy(const HttpExchange *x)
+{
+    Str name, value;
+    for (size_t at = 0; fields_next(&x->head, &at, &name, &value);) {
+        if (is_mark_of_proxy(name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool http_may_trust(const HttpExchange *x)
 {
     const Str origin = http_header(x, "origin");
     return is_localhost_or_address(request_host(x)) && (origin.p == NULL || is_own_origin(x, origin)) &&
-           http_header(x, "forwarded").p == NULL && http_header(x, "x-forwarded-for").p == NULL;
+           !has_passed_proxy(x);
 }
 
 /* ---- every request ---- */
 
 /* A proxy might act on another one of them than the server does. */
-static Status check_single_fields(HttpExchange *x)
+static Status check_fields(HttpExchange *x)
 {
     const Str single[] = {STR_LIT("authorization"), STR_LIT("host"), STR_LIT("origin")};
     unsigned seen = 0;
     Str name, value;
     for (size_t at = 0; fields_next(&x->head, &at, &name, &value);) {
+        if (name.len == 0) {
+            return err_set(&x->error, ST_PROTOCOL_VIOLATION, "the request has a header without a name");
+        }
         for (unsigned i = 0; i < ARRAY_LEN(single); i++) {
             const unsigned bit = name.len == single[i].len && str_eq_ascii_nocase(name, single[i]) ? 1u << i : 0;
             if ((seen & bit) != 0) {
@@ -92,15 +124,17 @@ static Status check_single_fields(HttpExchange *x)
 
 Status access_check(HttpExchange *x, ClientProtocol protocol)
 {
-    TRY(check_single_fields(x));
+    TRY(check_fields(x));
     TRY(check_origin(x));
     if (!server_serves(x->server, protocol)) {
         return http_refuse(x, 403, ST_FEATURE_NOT_SUPPORTED, "the setting \"protocols\" does not list %s",
                            client_protocol_name(protocol));
     }
-    const Str encoding = http_header(x, "content-encoding");
-    if (encoding.len > 0 && !str_eq_ascii_nocase(encoding, STR_LIT("identity"))) {
-        return http_refuse(x, 415, ST_FEATURE_NOT_SUPPORTED, "a body with a Content-Encoding is not supported");
+    Str coding;
+    for (FieldItems codings = header_items(x, "content-encoding"); items_next(&codings, &coding);) {
+        if (!str_eq_ascii_nocase(coding, STR_LIT("identity"))) {
+            return http_refuse(x, 415, ST_FEATURE_NOT_SUPPORTED, "a body with a Content-Encoding is not supported");
+        }
     }
     return ST_OK;
 }

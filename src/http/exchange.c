@@ -1,8 +1,8 @@
 /*
  * http/exchange.c: the task of an exchange: it steps the route, keeps its time limits, and delivers the end.
  *
- *     step ... step --complete or failed--> ended --log durable, refusal's delay over--> delivered
- *                   --client gone, server dropped-----------------------------------------^
+ *     step ... step --complete or failed--> ended --log durable--> delivered
+ *                   --client gone, server dropped--------------------^
  */
 #include "http/cluster/cluster.h"
 #include "http/http_int.h"
@@ -62,7 +62,7 @@ void exchange_release(HttpExchange *x)
 /* The task's deadline is the earliest time at which something is due. */
 static void set_alarm(HttpExchange *x)
 {
-    int64_t at = x->has_ended ? x->not_before_us : x->deadline_us;
+    int64_t at = x->has_ended ? 0 : x->deadline_us;
     if (!x->has_ended && x->awaited != AWAITS_NOTHING && (at == 0 || x->awaited_until_us < at)) {
         at = x->awaited_until_us;
     }
@@ -139,6 +139,7 @@ static Status step(HttpExchange *x, uint32_t signals)
     if ((signals & SIGNAL_INTERRUPT) != 0 && x->session != NULL && session_poll(pool_session(x->session)) != ST_OK) {
         return http_session_failed(x);
     }
+    TRY(anonymous_check(x));
     if (x->route == NULL) {
         TRY(route_choose(x));
     }
@@ -193,14 +194,6 @@ Status exchange_pass_gate(HttpExchange *x, Error *err)
     return task_is_durable(x->task, x->gate) ? ST_OK : ST_WOULD_BLOCK;
 }
 
-static bool may_deliver(HttpExchange *x)
-{
-    if (x->not_before_us != 0 && os_monotonic_us() >= x->not_before_us) {
-        x->not_before_us = 0;
-    }
-    return x->not_before_us == 0 && exchange_pass_gate(x, NULL) == ST_OK;
-}
-
 static void advance(HttpExchange *x, uint32_t signals, bool is_dropped)
 {
     worker_statement_begin(x->task->worker);
@@ -211,6 +204,9 @@ static void advance(HttpExchange *x, uint32_t signals, bool is_dropped)
     if (st != ST_WOULD_BLOCK) {
         end(x);
     }
+    /* In a cluster it may wait for a leader instead, or for the node that logs its client in. */
+    const bool is_served_here = x->relay == NULL && (x->is_placed || server_cluster(x->server) == NULL);
+    anonymous_note(x, !x->has_ended && !x->has_principal && is_served_here);
     worker_statement_end(x->task->worker);
 }
 
@@ -226,7 +222,7 @@ Turn exchange_run(Connection *task, uint32_t signals)
     if (!x->has_ended) {
         advance(x, signals, is_dropped);
     }
-    bool is_done = x->has_ended && (x->is_aborted || may_deliver(x));
+    bool is_done = x->has_ended && (x->is_aborted || exchange_pass_gate(x, NULL) == ST_OK);
     if (UNLIKELY(x->is_fenced) && x->has_ended && !is_dropped) {
         is_done |= cluster_overrules(x, is_done);
     }
@@ -239,6 +235,19 @@ Turn exchange_run(Connection *task, uint32_t signals)
     connection_wake_after(task, x->connection, SIGNAL_WAKE);
     exchange_release(x);
     return TURN_DONE;
+}
+
+void exchange_run_at_once(HttpExchange *x)
+{
+    Status st = route_choose(x);
+    if (st == ST_OK) {
+        st = x->route->step(x);
+    }
+    ASSERT(st != ST_WOULD_BLOCK);
+    if (st != ST_OK) {
+        answer_error(x, st);
+    }
+    (void)answer_hand_over(x, true);
 }
 
 /* ---- small things ---- */

@@ -33,13 +33,16 @@ enum {
     ROUTE_IS_LOCAL = 1u << 3,     /* the node that is asked answers, also without a majority */
     ROUTE_NEEDS_LEADER = 1u << 4, /* whatever cluster_route says */
     ROUTE_IS_STICKY = 1u << 5,    /* it keeps state between requests, so they go to the same replica */
+    /* For monitoring, which must work under any load: */
+    ROUTE_IS_PROBE = 1u << 6,     /* it is served on a surplus connection, and its task is a TASK_PROBE */
+    ROUTE_IS_IMMEDIATE = 1u << 7, /* one step completes it and never waits, so it runs without a task */
 };
 
 struct HttpRoute {
     const char *method; /* GET also serves HEAD */
     const char *path;   /* a last '*' matches any rest */
     unsigned flags;
-    unsigned (*more_flags)(HttpExchange *x); /* for a cluster, of this very request. May be NULL. */
+    unsigned (*more_flags)(HttpExchange *x); /* of this very request, by its head alone. May be NULL. */
     size_t state_bytes;                      /* of http_state, zeroed */
     /* ST_OK: the answer is complete. ST_WOULD_BLOCK: call again later. Others: it has failed with http_error. */
     Status (*step)(HttpExchange *x);
@@ -68,7 +71,7 @@ void http_clear_deadline(HttpExchange *x);
 
 /* These live as long as the exchange. p is NULL for what is absent. */
 Str http_method(const HttpExchange *x);
-Str http_path(const HttpExchange *x);                     /* without the query, and not decoded */
+Str http_path(const HttpExchange *x); /* without the query; only unreserved characters are decoded */
 Str http_header(const HttpExchange *x, const char *name); /* the first one, in any case */
 /* Of the URL's query, decoded. 08P01 for a broken escape, 22021 if it is no UTF-8 text. */
 STATUS http_parameter(HttpExchange *x, const char *name, Str *out_value);

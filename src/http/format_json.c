@@ -2,6 +2,7 @@
  * http/format_json.c: a result as one JSON document, or as NDJSON with an object on each line. Values are as to_json
  * writes them.
  */
+#include "base/distinct_names.h"
 #include "base/try.h"
 #include "http/row_format.h"
 #include "session/reuse.h"
@@ -80,13 +81,32 @@ const RowFormat FORMAT_JSON = {
 
 /* ---- NDJSON ---- */
 
+typedef struct Ndjson {
+    Str *names;
+} Ndjson;
+
+static Status ndjson_begin(RowWriter *w)
+{
+    Ctx *cx = http_ctx(w->x);
+    const uint32_t n = w->columns->n;
+    Str *names = ARENA_ARRAY(cx->arena, Str, n + 1);
+    for (uint32_t i = 0; names != NULL && i < n; i++) {
+        names[i] = str_from(row_column_name(w, i));
+    }
+    ((Ndjson *)w->state)->names = names;
+    return names != NULL && names_make_distinct(names, n, cx->arena, cx->budget)
+               ? ST_OK
+               : ctx_nomem(w->fx.cx, n * sizeof *names);
+}
+
 static Status ndjson_row(RowWriter *w, const Chunk *chunk, uint32_t row)
 {
+    const Str *names = ((const Ndjson *)w->state)->names;
     const size_t from = w->out->len;
     strbuf_putc(w->out, '{');
     for (uint32_t i = 0; i < w->columns->n; i++) {
         strbuf_append(w->out, ",", i > 0);
-        json_put_string(str_from(row_column_name(w, i)), w->out);
+        json_put_string(names[i], w->out);
         strbuf_putc(w->out, ':');
         TRY(put_value(w, chunk, row, i));
     }
@@ -104,4 +124,8 @@ static void ndjson_fail(RowWriter *w)
     put_error(w);
 }
 
-const RowFormat FORMAT_NDJSON = {.content_type = "application/x-ndjson", .row = ndjson_row, .fail = ndjson_fail};
+const RowFormat FORMAT_NDJSON = {.content_type = "application/x-ndjson",
+                                 .state_bytes = sizeof(Ndjson),
+                                 .begin = ndjson_begin,
+                                 .row = ndjson_row,
+                                 .fail = ndjson_fail};

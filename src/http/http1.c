@@ -31,7 +31,7 @@ typedef struct Http1 {
     bool is_clean;     /* the last request was read to its end */
     bool close_resets; /* a body that only the close ends is incomplete, so an orderly close would mislead */
     bool is_endless;   /* the request's route is ROUTE_ENDLESS */
-    bool keeps_alive, has_chunks, drops_body;
+    bool keeps_alive, has_chunks, drops_body, has_bad_target;
 } Http1;
 
 /* ---- the parser's callbacks ---- */
@@ -92,7 +92,8 @@ static int on_head_end(llhttp_t *parser)
     h->keeps_alive = llhttp_should_keep_alive(parser) != 0;
     h->has_chunks = parser->http_major == 1 && parser->http_minor >= 1;
     h->drops_body = parser->method == HTTP_HEAD;
-    h->is_endless = parser->method == HTTP_GET && route_is_endless(h->x);
+    h->has_bad_target = !target_normalize(h->x);
+    h->is_endless = parser->method == HTTP_GET && (route_flags(h->x) & ROUTE_ENDLESS) != 0;
     h->x->is_upgraded = h->is_endless && h->has_chunks && !has_body(parser) && websocket_is_offered(h->x);
     h->x->link.has_request = true;
     return HPE_PAUSED;
@@ -147,6 +148,9 @@ static void refuse(Connection *c, unsigned status, Status st, const char *what, 
     h->phase = PHASE_LAST;
     h->is_clean = h->drops_body = false;
     if (h->x == NULL) {
+        if (!may_have_run && outq_queued_bytes(&c->out) == 0) {
+            connection_refuse(c, ST_OUT_OF_MEMORY);
+        }
         c->broken = true;
         return;
     }
@@ -157,6 +161,36 @@ static void refuse(Connection *c, unsigned status, Status st, const char *what, 
 static void refuse_malformed(Connection *c, const char *why)
 {
     refuse(c, 400, ST_PROTOCOL_VIOLATION, "malformed HTTP request", why);
+}
+
+/* llhttp only needs `chunked` to be the last coding, and decodes no other (RFC 9112, sections 6.1 and 6.3). */
+static bool check_codings(Connection *c)
+{
+    const Http1 *h = c->state;
+    Str coding, last = {0};
+    unsigned n = 0;
+    for (FieldItems items = header_items(h->x, "transfer-encoding"); items_next(&items, &coding); n++) {
+        last = coding;
+    }
+    if (!h->has_chunks || !str_eq_ascii_nocase(last, STR_LIT("chunked"))) {
+        refuse_malformed(c, h->has_chunks ? "The last transfer coding is not chunked"
+                                          : "HTTP/1.0 has no transfer codings");
+        return false;
+    }
+    if (n > 1) {
+        refuse(c, 501, ST_FEATURE_NOT_SUPPORTED, "the transfer coding is not supported", "only chunked is");
+    }
+    return n == 1;
+}
+
+static bool check_whole_head(Connection *c)
+{
+    const Http1 *h = c->state;
+    if (h->has_bad_target || (h->has_chunks && request_host(h->x).p == NULL)) {
+        refuse_malformed(c, h->has_bad_target ? "Invalid authority in the target" : "Missing Host header");
+        return false;
+    }
+    return (h->parser.flags & F_TRANSFER_ENCODING) == 0 || check_codings(c);
 }
 
 /* What llhttp lets pass: a head of any size, and lines that continue a field (RFC 9112, section 5.2). */
@@ -174,11 +208,7 @@ static bool check_head(Connection *c, Str parsed)
             return false;
         }
     }
-    if (h->phase == PHASE_BODY && h->has_chunks && !h->x->head.failed && request_host(h->x).p == NULL) {
-        refuse_malformed(c, "Missing Host header");
-        return false;
-    }
-    return true;
+    return h->phase != PHASE_BODY || h->x->head.failed || check_whole_head(c);
 }
 
 /* Parses up to the end of a request, and returns the bytes behind it. */
@@ -334,7 +364,7 @@ static bool give_output(Connection *c)
     if (x == NULL || !x->link.started) {
         return false;
     }
-    (void)link_collect(x);
+    (void)link_collect(x, c);
     if (x->link.in_wanted && !x->link.continued && !x->link.has_head) {
         x->link.continued = true;
         const bool waits = h->phase == PHASE_BODY && h->has_chunks;
@@ -452,6 +482,18 @@ static bool recognizes(Str opening)
     return opening.p[0] >= 'A' && opening.p[0] <= 'Z';
 }
 
+static Str refusal(Status why)
+{
+#define REFUSAL(bytes)                                                                                                 \
+    "HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/problem+json\r\nconnection: "                       \
+    "close\r\ncontent-length: " #bytes "\r\n\r\n"
+#define PROBLEM "{\"type\":\"about:blank\",\"title\":\"Service Unavailable\",\"status\":503,\"severity\":\"ERROR\","
+#define NO_MEMORY PROBLEM "\"code\":\"53200\",\"message\":\"out of memory\"}\n"
+#define NO_PLACE PROBLEM "\"code\":\"53300\",\"message\":\"sorry, too many clients already\"}\n"
+    STATIC_ASSERT(sizeof NO_MEMORY - 1 == 126 && sizeof NO_PLACE - 1 == 144, "content-length");
+    return why == ST_OUT_OF_MEMORY ? STR_LIT(REFUSAL(126) NO_MEMORY) : STR_LIT(REFUSAL(144) NO_PLACE);
+}
+
 static void open_connection(Connection *c)
 {
     Http1 *h = c->state;
@@ -478,6 +520,7 @@ const Protocol HTTP1_PROTOCOL = {
     .recognizes = recognizes,
     .open = open_connection,
     .turn = turn,
+    .refusal = refusal,
     .when_relayed = &HTTP_RELAYED_PROTOCOL,
     .close = close_connection,
 };

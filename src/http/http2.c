@@ -234,11 +234,26 @@ static int submit_head(Http2 *h, HttpExchange *x)
     return nghttp2_submit_response(h->session, x->link.stream, head.v, head.n, has_body ? &body : NULL);
 }
 
-/* Tells nghttp2 what the stream's task has done. Returns its error code. */
-static int attend(Http2 *h, HttpExchange *x)
+/* The route wants the body, for which the client may be waiting (RFC 9110, section 10.1.1). */
+static int submit_continue(Http2 *h, HttpExchange *x)
 {
+    Fields head;
+    x->link.continued = true;
+    if (!header_has_item(x, "expect", STR_LIT("100-continue")) ||
+        nghttp2_session_get_stream_remote_close(h->session, x->link.stream) != 0) {
+        return 0;
+    }
+    head.n = 0;
+    add_field(&head, STR_LIT(":status"), STR_LIT("100"));
+    return nghttp2_submit_headers(h->session, NGHTTP2_FLAG_NONE, x->link.stream, NULL, head.v, head.n, NULL);
+}
+
+/* Tells nghttp2 what the stream's task has done. Returns its error code. */
+static int attend(Connection *c, HttpExchange *x)
+{
+    Http2 *h = c->state;
     Link *l = &x->link;
-    if (!link_collect(x)) {
+    if (!link_collect(x, c)) {
         return 0;
     }
     if (l->aborted) {
@@ -247,7 +262,7 @@ static int attend(Http2 *h, HttpExchange *x)
     const int result = l->in_taken > 0 ? nghttp2_session_consume_stream(h->session, l->stream, l->in_taken) : 0;
     l->in_taken = 0;
     if (result != 0 || !l->has_head) {
-        return result;
+        return result == 0 && l->in_wanted && !l->continued ? submit_continue(h, x) : result;
     }
     if (!l->head_sent) {
         return submit_head(h, x);
@@ -262,9 +277,12 @@ static bool attend_all(Connection *c)
     bool is_busy = false;
     for (HttpExchange *x = h->first; x != NULL; x = x->link.next) {
         if (x->link.has_request && !x->link.started) {
+            if (!target_normalize(x)) {
+                (void)err_set(&x->error, ST_PROTOCOL_VIOLATION, "invalid authority in the target");
+            }
             link_start(x, c);
         }
-        c->broken |= attend(h, x) != 0;
+        c->broken |= attend(c, x) != 0;
         is_busy |= x->link.started && !x->link.task_is_done;
     }
     return is_busy;
@@ -361,6 +379,14 @@ static bool recognizes(Str opening)
     return str_eq(opening, STR_LIT("PRI "));
 }
 
+/* SETTINGS, then GOAWAY with ENHANCE_YOUR_CALM. It does not claim that no stream has been processed. */
+static Str refusal(Status why)
+{
+    (void)why;
+    return STR_LIT("\0\0\0\4\0\0\0\0\0"
+                   "\0\0\x08\7\0\0\0\0\0\x7f\xff\xff\xff\0\0\0\x0b");
+}
+
 static int make_session(Connection *c, nghttp2_session_callbacks *callbacks, nghttp2_option *options)
 {
     Http2 *h = c->state;
@@ -391,10 +417,14 @@ static void open_connection(Connection *c)
     nghttp2_session_callbacks *callbacks = NULL;
     nghttp2_option *options = NULL;
     connection_client(c, &h->client);
-    c->broken = nghttp2_session_callbacks_new(&callbacks) != 0 || nghttp2_option_new(&options) != 0 ||
-                make_session(c, callbacks, options) != 0 ||
-                nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, ARRAY_LEN(settings)) != 0 ||
-                nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, 0, CONNECTION_WINDOW_BYTES) != 0;
+    const bool failed =
+        nghttp2_session_callbacks_new(&callbacks) != 0 || nghttp2_option_new(&options) != 0 ||
+        make_session(c, callbacks, options) != 0 ||
+        nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, ARRAY_LEN(settings)) != 0 ||
+        nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, 0, CONNECTION_WINDOW_BYTES) != 0;
+    if (failed) {
+        connection_refuse(c, ST_OUT_OF_MEMORY);
+    }
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
 }
@@ -415,5 +445,6 @@ const Protocol HTTP2_PROTOCOL = {
     .recognizes = recognizes,
     .open = open_connection,
     .turn = turn,
+    .refusal = refusal,
     .close = close_connection,
 };

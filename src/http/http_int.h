@@ -34,6 +34,13 @@ typedef struct Pool {
     uint32_t n_idle;
 } Pool;
 
+/* The exchanges that wait for a client which has not logged in. */
+typedef struct AnonymousWaiters {
+    Mutex mutex; /* RANK_LEAF; guards the rest, and the links of the exchanges */
+    HttpExchange *oldest, *newest;
+    uint32_t n;
+} AnonymousWaiters;
+
 typedef struct SubscriptionCounts {
     _Atomic uint64_t open, rows, lost;
 } SubscriptionCounts;
@@ -42,6 +49,7 @@ typedef struct HttpService {
     Server *server;
     HttpOptions options;
     Pool pool;
+    AnonymousWaiters anonymous;
     void *grpc_state;
     SubscriptionCounts subscriptions[2]; /* by SubscriptionKind */
 } HttpService;
@@ -66,8 +74,18 @@ void pool_init(Pool *pool, Budget *budget);
 void pool_done(Pool *pool);
 /* Closes the sessions that have been idle for long. True: others are left. */
 bool pool_expire(Pool *pool);
+void pool_close_idle(Pool *pool);
 void pool_release(HttpExchange *x); /* the exchange's session, if it has one */
 Session *pool_session(const HttpSession *session);
+
+/* ---- anonymous.c ---- */
+
+void anonymous_init(AnonymousWaiters *all);
+void anonymous_done(AnonymousWaiters *all);
+/* The task calls it at the end of each turn, with whether it waits for a client that has not logged in. */
+void anonymous_note(HttpExchange *x, bool waits);
+/* Fails with 53300 if the exchange must give way to a newer one. */
+STATUS anonymous_check(HttpExchange *x);
 
 /* ---- the exchange ---- */
 
@@ -123,6 +141,8 @@ struct HttpExchange {
     _Atomic bool is_read;   /* the client has taken a part of a long piece, since the task last looked */
     Mailbox mailbox;
     Link link;
+    HttpExchange *older_anonymous, *newer_anonymous;
+    _Atomic bool is_evicted; /* from the anonymous waiters; written under their mutex */
 
     /* The task's own. The connection reads the answer's head and trailers once the mailbox calls them final. */
     Connection *task;
@@ -133,6 +153,7 @@ struct HttpExchange {
     StrBuf body, piece;
     bool has_body;
     bool has_principal;
+    bool waits_anonymously;
     Principal principal;
     HttpSession *session;
     Lsn gate;
@@ -141,7 +162,7 @@ struct HttpExchange {
     bool is_fenced;        /* the route runs here, behind the task's fence */
     HttpRelay *relay;      /* NULL unless another node runs the route */
     int64_t deadline_us;   /* http_set_deadline; 0 = none */
-    int64_t not_before_us; /* of a refused login; 0 = none */
+    int64_t not_before_us; /* the connection holds back the answer to a refused login so long; 0 = none */
     int64_t awaited_until_us;
     Awaited awaited;
     bool awaits_again; /* this turn has ended in that wait */
@@ -158,6 +179,8 @@ struct HttpExchange {
 HttpExchange *exchange_new(Connection *c, const Client *client, bool is_http2); /* NULL: no memory */
 void exchange_release(HttpExchange *x);
 Turn exchange_run(Connection *task, uint32_t signals);
+/* Answers a ROUTE_IS_IMMEDIATE route on the connection's own turn. */
+void exchange_run_at_once(HttpExchange *x);
 /* Returns ST_WOULD_BLOCK. The time limit runs from the first such call since exchange_progress. */
 STATUS exchange_await(HttpExchange *x, Awaited what);
 void exchange_progress(HttpExchange *x);
@@ -175,7 +198,7 @@ bool link_has_room(HttpExchange *x); /* for more of the body */
 void link_start(HttpExchange *x, Connection *c);
 /* Instead of link_start: answers http_error without a route. */
 void link_answer_error(HttpExchange *x);
-bool link_collect(HttpExchange *x); /* false: there is no news */
+bool link_collect(HttpExchange *x, Connection *c); /* false: there is no news */
 /* Up to `max` bytes of the answer's body, valid until the next call. */
 Str link_next_output(HttpExchange *x, size_t max);
 static inline bool link_is_drained(const HttpExchange *x)
@@ -187,7 +210,7 @@ void link_close(HttpExchange *x);
 /* Times a connection that has no running task. `progress` starts the time anew. */
 void link_watch(Connection *c, bool is_busy, bool progress);
 
-/* ---- request.c, answer.c, access.c, routes.c ---- */
+/* ---- request.c, target.c, answer.c, access.c, routes.c ---- */
 
 /* Steps through a list like HttpExchange.head. *io_at is 0 at first. */
 bool fields_next(const StrBuf *fields, size_t *io_at, Str *out_name, Str *out_value);
@@ -195,10 +218,26 @@ bool fields_next(const StrBuf *fields, size_t *io_at, Str *out_name, Str *out_va
 void request_index_fields(HttpExchange *x);
 /* The next item of a list with this separator, trimmed. False: there is no more. */
 bool list_next(Str *io_list, char separator, Str *out_item);
+/* The items of a field whose value is a list with commas, over all its lines (RFC 9110, section 5.3). */
+typedef struct FieldItems {
+    const HttpExchange *x;
+    Str name, rest;
+    size_t at; /* in the head, behind the line that `rest` is of */
+} FieldItems;
+FieldItems header_items(const HttpExchange *x, const char *name);
+bool items_next(FieldItems *items, Str *out_item); /* passes over empty ones */
 bool header_has_item(const HttpExchange *x, const char *name, Str item);
+/* The byte that a %XX at this place stands for; -1: there is none. */
+int percent_escape_at(Str text, size_t at);
 /* As http_body_poll, and tells whether the body ends with these bytes. */
 STATUS request_poll(HttpExchange *x, Str *out_data, bool *out_ended);
 Str request_host(const HttpExchange *x);
+
+/*
+ * Rewrites a complete head so that its target is a path in which no unreserved character is escaped. The authority of an
+ * absolute target replaces Host. False: that authority is malformed. A lack of memory shows in head.failed.
+ */
+MUST_CHECK bool target_normalize(HttpExchange *x);
 
 /* Completes the head of the answer with the default headers. */
 void answer_seal(HttpExchange *x);
@@ -210,7 +249,8 @@ const char *status_phrase(unsigned status);
 STATUS access_check(HttpExchange *x, ClientProtocol protocol);
 
 STATUS route_choose(HttpExchange *x);
-bool route_is_endless(const HttpExchange *x); /* for the connection, once the head is complete */
+/* Those of the route that route_choose would find, or 0. For the connection, once the head is complete. */
+unsigned route_flags(HttpExchange *x);
 
 /* ---- websocket.c ---- */
 

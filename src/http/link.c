@@ -31,7 +31,7 @@ static void unlock_and_tell(HttpExchange *x)
 void link_give_body(HttpExchange *x, Str data)
 {
     mutex_lock(&x->mailbox.mutex);
-    if (!x->mailbox.ended) {
+    if (!x->link.task_is_done) { /* by the mailbox, the client could tell when a refused login has ended */
         strbuf_append(&x->mailbox.in, data.p, data.len); /* the task sees a failure in the buffer */
     }
     unlock_and_tell(x);
@@ -70,8 +70,19 @@ void link_start(HttpExchange *x, Connection *c)
         return;
     }
     request_index_fields(x);
+    const unsigned flags = route_flags(x);
+    const bool is_probe = (flags & ROUTE_IS_PROBE) != 0;
+    if ((flags & ROUTE_IS_IMMEDIATE) != 0) {
+        x->link.started = true;
+        exchange_run_at_once(x);
+        return;
+    }
+    if (!is_probe && connection_has_place(c, &x->error) != ST_OK) {
+        link_answer_error(x);
+        return;
+    }
     atomic_store_explicit(&x->owners, 2, memory_order_relaxed); /* relaxed: starting the task orders it */
-    x->link.started = task_start(c->server, c, exchange_run, x, &x->task_key);
+    x->link.started = task_start(c->server, c, is_probe ? TASK_PROBE : TASK_ORDINARY, exchange_run, x, &x->task_key);
     if (!x->link.started) {
         atomic_store_explicit(&x->owners, 1, memory_order_relaxed);
         (void)err_set(&x->error, ST_TOO_MANY_CONNECTIONS, "too many requests are in progress");
@@ -81,11 +92,16 @@ void link_start(HttpExchange *x, Connection *c)
 
 /* ---- the answer ---- */
 
-static void collect(HttpExchange *x)
+/* False: it is too early for the answer to a refused login. The connection holds that back, so strangers hold no tasks. */
+static bool collect(HttpExchange *x)
 {
     Mailbox *m = &x->mailbox;
     Link *l = &x->link;
     mutex_lock(&m->mutex);
+    if (m->ended && UNLIKELY(x->not_before_us != 0) && os_monotonic_us() < x->not_before_us) {
+        mutex_unlock(&m->mutex);
+        return false;
+    }
     const bool refills = l->sent == l->sending.len && m->out.len > 0;
     if (refills) {
         StrBuf empty = l->sending;
@@ -107,15 +123,23 @@ static void collect(HttpExchange *x)
     } else {
         mutex_unlock(&m->mutex);
     }
+    return true;
 }
 
-bool link_collect(HttpExchange *x)
+bool link_collect(HttpExchange *x, Connection *c)
 {
-    const bool has_news = atomic_load(&x->has_news) && atomic_exchange(&x->has_news, false);
-    if (has_news) {
-        collect(x);
+    if (!atomic_load(&x->has_news) || !atomic_exchange(&x->has_news, false)) {
+        return false;
     }
-    return has_news;
+    if (collect(x)) {
+        return true;
+    }
+    atomic_store(&x->has_news, true);
+    const int64_t wake_us = atomic_load(&c->wake_us); /* for another stream, after which this one asks again */
+    if (wake_us == 0 || x->not_before_us < wake_us) {
+        task_wake_at(c, x->not_before_us);
+    }
+    return false;
 }
 
 /* A task that waits for room behind a long piece must not take its client for silent. */
@@ -133,7 +157,7 @@ Str link_next_output(HttpExchange *x, size_t max)
 {
     Link *l = &x->link;
     if (l->sent == l->sending.len && !l->is_last) {
-        collect(x);
+        (void)collect(x);
     }
     const size_t left = l->aborted ? 0 : l->sending.len - l->sent;
     const Str next = {l->sending.p + l->sent, left < max ? left : max};

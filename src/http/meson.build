@@ -1,5 +1,6 @@
 http_sources = files(
   'access.c',
+  'anonymous.c',
   'answer.c',
   'cluster/frames.c',
   'cluster/inbound.c',
@@ -33,6 +34,7 @@ http_sources = files(
   'subscribe/message.c',
   'subscribe/route.c',
   'subscribe/subscription.c',
+  'target.c',
   'websocket.c',
 )
 http_sources += custom_target(

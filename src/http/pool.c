@@ -67,6 +67,11 @@ static void interrupted(void *owner, uint32_t bits)
     connection_wake(hs->server, atomic_load(&hs->waking), SIGNAL_INTERRUPT);
 }
 
+static void make_room(void *owner)
+{
+    connection_make_room(((HttpSession *)owner)->task);
+}
+
 static void set_task(HttpSession *hs, Connection *task)
 {
     hs->task = task;
@@ -170,6 +175,11 @@ bool pool_expire(Pool *pool)
     return close_idle_since(pool, os_monotonic_us() - IDLE_US);
 }
 
+void pool_close_idle(Pool *pool)
+{
+    (void)close_idle_since(pool, os_monotonic_us());
+}
+
 void pool_done(Pool *pool)
 {
     (void)close_idle_since(pool, INT64_MAX);
@@ -203,6 +213,7 @@ static Status open_session(HttpExchange *x, HttpSession *hs)
         .wait_end = wait_end,
         .poll_hook = polled,
         .interrupted = interrupted,
+        .make_room = make_room,
     };
     hs->mark.definitions = engine_definitions(engine);
     TRY(session_open(&x->cx, engine, &options, &hs->session));
@@ -220,12 +231,7 @@ static Status make_session(HttpExchange *x, const PoolKey *key, uint64_t hash, H
     memcpy(&hs->key, key, sizeof *key);
     hs->hash = hash;
     set_task(hs, x->task);
-    Status st = open_session(x, hs);
-    if (st == ST_TOO_MANY_CONNECTIONS) { /* idle sessions count against the limit of a role or database */
-        (void)close_idle_since(&service_of(x->server)->pool, os_monotonic_us());
-        err_clear(&x->error);
-        st = open_session(x, hs);
-    }
+    const Status st = open_session(x, hs);
     if (st != ST_OK) {
         destroy(hs);
         return st;

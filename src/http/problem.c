@@ -26,6 +26,7 @@ const char *status_phrase(unsigned status)
     case 429: return "Too Many Requests";
     case 431: return "Request Header Fields Too Large";
     case 500: return "Internal Server Error";
+    case 501: return "Not Implemented";
     case 503: return "Service Unavailable";
     default: return "";
     }
@@ -45,11 +46,13 @@ Status http_refuse(HttpExchange *x, unsigned status, Status st, const char *fmt,
 
 unsigned http_error_status(const HttpExchange *x)
 {
+    /* The first prefix that matches decides. Clients and balancers repeat a request after 503. */
     static const struct {
         const char *prefix;
         unsigned status;
-    } by_sqlstate[] = {{"08004", 429}, {"08007", 500}, {"23", 409},    {"28", 401}, {"40", 409},
-                       {"42501", 403}, {"53", 503},    {"57P03", 503}, {"72", 410}};
+    } by_sqlstate[] = {{"08004", 429}, {"08007", 500}, {"08P01", 400}, {"08", 503}, {"23", 409},
+                       {"28", 401},    {"40", 409},    {"42501", 403}, {"53", 503}, {"57P0", 503},
+                       {"58", 500},    {"72", 410},    {"F0", 500},    {"XX", 500}};
     if (x->error_status != 0) {
         return x->error_status;
     }
@@ -98,6 +101,15 @@ void http_put_problem(const Error *problem, unsigned status, StrBuf *out)
     strbuf_putc(out, '}');
 }
 
+/* It would ask its user for a password, keep that, and send it with the requests of other sites' pages too. */
+static bool is_from_browser(const HttpExchange *x)
+{
+    const Str agent = http_header(x, "user-agent"), browser = STR_LIT("Mozilla/");
+    return http_header(x, "origin").p != NULL || http_header(x, "sec-fetch-mode").p != NULL ||
+           http_header(x, "sec-fetch-site").p != NULL || http_header(x, "sec-fetch-dest").p != NULL ||
+           (agent.len >= browser.len && memcmp(agent.p, browser.p, browser.len) == 0);
+}
+
 void http_answer_problem(HttpExchange *x, unsigned status)
 {
     if (x->has_begun) {
@@ -109,7 +121,10 @@ void http_answer_problem(HttpExchange *x, unsigned status)
     http_set_status(x, status);
     http_set_type(x, "application/problem+json");
     if (status == 401) {
-        http_add_header(x, "www-authenticate", STR_LIT("Bearer")); /* a browser would keep the answer to Basic */
+        http_add_header(x, "www-authenticate", STR_LIT("Bearer"));
+    }
+    if (status == 401 && !is_from_browser(x)) {
+        http_add_header(x, "www-authenticate", STR_LIT("Basic realm=\"rustdb\", charset=\"UTF-8\""));
     }
     http_put_problem(&x->error, status, &x->out);
     strbuf_putc(&x->out, '\n');

@@ -33,17 +33,29 @@ void request_index_fields(HttpExchange *x)
     x->has_index = true;
 }
 
-Str http_header(const HttpExchange *x, const char *name)
+FieldItems header_items(const HttpExchange *x, const char *name)
 {
     const Str wanted = str_from(name);
     const uint32_t first = x->has_index ? x->first_field[bucket_of(wanted)] : 1;
+    return (FieldItems){.x = x, .name = wanted, .at = first != 0 ? first - 1 : x->head.len};
+}
+
+/* p is NULL if the field has no further line. */
+static Str next_line(FieldItems *items)
+{
     Str field, value;
-    for (size_t at = first != 0 ? first - 1 : x->head.len; fields_next(&x->head, &at, &field, &value);) {
-        if (field.len == wanted.len && str_eq_ascii_nocase(field, wanted)) {
+    while (fields_next(&items->x->head, &items->at, &field, &value)) {
+        if (field.len == items->name.len && str_eq_ascii_nocase(field, items->name)) {
             return str_trim(value);
         }
     }
     return (Str){0};
+}
+
+Str http_header(const HttpExchange *x, const char *name)
+{
+    FieldItems items = header_items(x, name);
+    return next_line(&items);
 }
 
 bool list_next(Str *io_list, char separator, Str *out_item)
@@ -58,10 +70,21 @@ bool list_next(Str *io_list, char separator, Str *out_item)
     return true;
 }
 
+bool items_next(FieldItems *items, Str *out_item)
+{
+    do {
+        items->rest = items->rest.p != NULL ? items->rest : next_line(items);
+        if (!list_next(&items->rest, ',', out_item)) {
+            return false;
+        }
+    } while (out_item->len == 0);
+    return true;
+}
+
 bool header_has_item(const HttpExchange *x, const char *name, Str item)
 {
     Str next;
-    for (Str list = http_header(x, name); list_next(&list, ',', &next);) {
+    for (FieldItems items = header_items(x, name); items_next(&items, &next);) {
         if (str_eq_ascii_nocase(next, item)) {
             return true;
         }
@@ -118,10 +141,10 @@ static unsigned closeness(Str range, Str type)
 }
 
 /* The weight of the closest range decides, and among equal weights the closer range. */
-static unsigned preference(Str accept, Str type)
+static unsigned preference(FieldItems accept, Str type)
 {
     unsigned closest = 0, weight = 0;
-    for (Str item, range; list_next(&accept, ',', &item);) {
+    for (Str item, range; items_next(&accept, &item);) {
         const unsigned close = list_next(&item, ';', &range) ? closeness(range, type) : 0;
         if (close > closest) {
             closest = close;
@@ -133,9 +156,11 @@ static unsigned preference(Str accept, Str type)
 
 unsigned http_accepted(const HttpExchange *x, const char *const *media_types, unsigned n)
 {
-    const Str accept = http_header(x, "accept");
+    const FieldItems accept = header_items(x, "accept");
+    FieldItems first = accept;
+    Str any;
     unsigned best = n, best_preference = 0;
-    if (accept.len == 0) {
+    if (!items_next(&first, &any)) {
         return 0;
     }
     for (unsigned i = 0; i < n; i++) {
@@ -163,6 +188,13 @@ static int hex_value(char c)
     return ascii_digit(c) ? c - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+int percent_escape_at(Str text, size_t at)
+{
+    const bool is_escape =
+        text.p[at] == '%' && at + 2 < text.len && hex_value(text.p[at + 1]) >= 0 && hex_value(text.p[at + 2]) >= 0;
+    return is_escape ? 16 * hex_value(text.p[at + 1]) + hex_value(text.p[at + 2]) : -1;
+}
+
 Status http_unescape(HttpExchange *x, Str text, bool is_query, Str *out_text)
 {
     char *plain = arena_alloc(&x->arena, text.len + 1);
@@ -173,8 +205,8 @@ Status http_unescape(HttpExchange *x, Str text, bool is_query, Str *out_text)
     for (size_t i = 0; i < text.len; i++) {
         if (text.p[i] != '%') {
             plain[n++] = is_query && text.p[i] == '+' ? ' ' : text.p[i];
-        } else if (i + 2 < text.len && hex_value(text.p[i + 1]) >= 0 && hex_value(text.p[i + 2]) >= 0) {
-            plain[n++] = (char)(16 * hex_value(text.p[i + 1]) + hex_value(text.p[i + 2]));
+        } else if (percent_escape_at(text, i) >= 0) {
+            plain[n++] = (char)percent_escape_at(text, i);
             i += 2;
         } else {
             return err_set(&x->error, ST_PROTOCOL_VIOLATION, "invalid percent-encoding in a URL");

@@ -63,8 +63,8 @@ static void add_headers(HttpExchange *x)
 /* RFC 9110, section 12.5.3: a weight without a digit above 0 refuses the coding. */
 static bool accepts_gzip(const HttpExchange *x)
 {
-    Str list = http_header(x, "accept-encoding"), item, coding;
-    while (list_next(&list, ',', &item)) {
+    Str item, coding;
+    for (FieldItems items = header_items(x, "accept-encoding"); items_next(&items, &item);) {
         if (list_next(&item, ';', &coding) && str_eq_ascii_nocase(coding, STR_LIT("gzip"))) {
             bool has_weight = item.len == 0;
             for (size_t i = 0; i < item.len; i++) {
@@ -78,8 +78,8 @@ static bool accepts_gzip(const HttpExchange *x)
 
 static bool client_has_it(const HttpExchange *x)
 {
-    Str list = http_header(x, "if-none-match"), tag;
-    while (list_next(&list, ',', &tag)) {
+    Str tag;
+    for (FieldItems items = header_items(x, "if-none-match"); items_next(&items, &tag);) {
         if (str_eq(tag, STR_LIT(ENTITY_TAG))) {
             return true;
         }

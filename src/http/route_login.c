@@ -14,7 +14,8 @@ static Status log_in(HttpExchange *x)
     struct tm fields;
     TRY(http_login(x));
     strbuf_puts(out, "{\"token\":\"");
-    TRY(login_create_token(http_task(x), http_client(x), http_principal(x), out, http_error(x), &expires_s));
+    TRY(login_create_token(http_task(x), http_client(x), http_principal(x), TOKEN_EXPIRES, out, http_error(x),
+                           &expires_s));
     (void)strftime(expires_at, sizeof expires_at, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&(time_t){expires_s}, &fields));
     strbuf_printf(out, "\",\"expires_at\":\"%s\"}\n", expires_at);
     http_set_type(x, "application/json");

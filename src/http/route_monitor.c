@@ -71,6 +71,8 @@ static Status answer_metrics(HttpExchange *x)
     return engine_write_metrics(http_ctx(x), engine, out);
 }
 
-const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = ROUTE_IS_LOCAL, .step = answer_ok};
-const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .flags = ROUTE_IS_LOCAL, .step = answer_ready};
-const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .flags = ROUTE_IS_LOCAL, .step = answer_metrics};
+enum { PROBE = ROUTE_IS_LOCAL | ROUTE_IS_PROBE, IMMEDIATE_PROBE = PROBE | ROUTE_IS_IMMEDIATE };
+
+const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = IMMEDIATE_PROBE, .step = answer_ok};
+const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .flags = IMMEDIATE_PROBE, .step = answer_ready};
+const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .flags = PROBE, .step = answer_metrics};

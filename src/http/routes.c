@@ -29,10 +29,21 @@ static const HttpRoute *route_of(Str path)
     return NULL;
 }
 
-bool route_is_endless(const HttpExchange *x)
+/* NULL unless the request is a call of gRPC. */
+static const HttpRoute *grpc_route_of(const HttpExchange *x)
 {
-    const HttpRoute *route = x->head.failed ? NULL : route_of(http_path(x));
-    return route != NULL && (route->flags & ROUTE_ENDLESS) != 0;
+    const bool is_call = x->is_http2 && has_prefix(http_header(x, "content-type"), STR_LIT("application/grpc"));
+    return is_call ? service_of(x->server)->options.grpc_route : NULL;
+}
+
+unsigned route_flags(HttpExchange *x)
+{
+    if (x->head.failed) {
+        return 0;
+    }
+    const HttpRoute *route = grpc_route_of(x);
+    route = route != NULL ? route : route_of(http_path(x));
+    return route == NULL ? 0 : route->flags | (route->more_flags != NULL ? route->more_flags(x) : 0);
 }
 
 /* CORS: access_check has accepted the origin. */
@@ -87,8 +98,8 @@ static Status adopt(HttpExchange *x, const HttpRoute *route)
 
 Status route_choose(HttpExchange *x)
 {
-    const HttpRoute *route = service_of(x->server)->options.grpc_route;
-    if (route != NULL && x->is_http2 && has_prefix(http_header(x, "content-type"), STR_LIT("application/grpc"))) {
+    const HttpRoute *route = grpc_route_of(x);
+    if (route != NULL) {
         TRY(adopt(x, route)); /* first, so that a refusal has the form of gRPC */
         return access_check(x, CLIENT_GRPC);
     }

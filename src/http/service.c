@@ -10,6 +10,7 @@ static void close_service(void *state)
         h->options.grpc_service->close(h->grpc_state);
     }
     pool_done(&h->pool);
+    anonymous_done(&h->anonymous);
     mem_free(server_budget(h->server), h, sizeof *h);
 }
 
@@ -22,6 +23,7 @@ static Status open_service(Server *s, const void *options, Error *err, void **ou
     h->server = s;
     h->options = *(const HttpOptions *)options;
     pool_init(&h->pool, server_budget(s));
+    anonymous_init(&h->anonymous);
     const ServerService *grpc = h->options.grpc_service;
     const Status st = grpc != NULL ? grpc->open(s, NULL, err, &h->grpc_state) : ST_OK;
     if (st != ST_OK) {
@@ -39,4 +41,10 @@ static bool tick(void *state)
     return pool_expire(&h->pool) || grpc_is_busy;
 }
 
-const ServerService HTTP_SERVICE = {.open = open_service, .tick = tick, .close = close_service};
+static void close_idle_sessions(void *state)
+{
+    pool_close_idle(&((HttpService *)state)->pool);
+}
+
+const ServerService HTTP_SERVICE = {
+    .open = open_service, .tick = tick, .close_idle_sessions = close_idle_sessions, .close = close_service};

@@ -16,6 +16,7 @@
 #ifndef RDB_TXN_LOCK_INT_H
 #define RDB_TXN_LOCK_INT_H
 
+#include "base/map.h"
 #include "os/thread.h"
 #include "lock/lock.h"
 #include "lock/lock_host.h"
@@ -207,6 +208,9 @@ void lock_owner_add(LockOwner *owner, LockHold *hold); /* a granted hold; cannot
 void lock_owner_remove(LockOwner *owner, LockHold *hold);
 void lock_owner_count(LockOwner *owner, LockHold *hold, LockScope scope); /* one acquisition more */
 void lock_owner_uncount(LockOwner *owner, LockHold *hold, LockScope scope, uint64_t n);
+typedef VEC(int32_t) LockPids;
+/* Appends those who block the wait of `pid` by what they hold, and those who do by waiting before it. False: no memory. */
+MUST_CHECK bool lock_who_blocks(LockManager *mgr, int32_t pid, LockPids *holders, LockPids *queue);
 /* Puts the wait into the registry, for the search for deadlocks and for lock_blockers; and takes it out. */
 void lock_note_wait(LockOwner *owner);
 void lock_unnote_wait(LockOwner *owner);

@@ -160,10 +160,8 @@ STATUS lock_each(Ctx *cx, LockManager *mgr, void (*fn)(void *arg, const LockInfo
 
 /* ---- who blocks whom ---- */
 
-typedef VEC(int32_t) PidVec;
-
 typedef struct Wanted {
-    PidVec pids;
+    LockPids *holders, *queue;
     U64Map listed; /* the same pids: an owner can be in the way with several modes */
     bool failed;
 } Wanted;
@@ -172,10 +170,9 @@ static void add_pid(void *arg, const LockOwner *waiter, const LockOwner *blocker
 {
     Wanted *w = arg;
     (void)waiter;
-    (void)queued;
     uint64_t key = (uint32_t)blocker->pid, unused;
     if (!u64map_get(&w->listed, key, &unused)) {
-        w->failed |= !u64map_put(&w->listed, key, 0) || !VEC_PUSH(&w->pids, blocker->pid);
+        w->failed |= !u64map_put(&w->listed, key, 0) || !VEC_PUSH(queued ? w->queue : w->holders, blocker->pid);
     }
 }
 
@@ -208,23 +205,22 @@ static void add_runner(LockManager *mgr, uint64_t txn, Wanted *w)
         mutex_lock(&s->mutex);
         for (const LockOwner *o = s->owners; o != NULL; o = o->registry_next) {
             if (txn_of(o).v == txn) {
-                w->failed |= !VEC_PUSH(&w->pids, o->pid);
+                w->failed |= !VEC_PUSH(w->holders, o->pid);
             }
         }
         mutex_unlock(&s->mutex);
     }
 }
 
-STATUS lock_blockers(Ctx *cx, LockManager *mgr, int32_t pid, void (*fn)(void *arg, int32_t blocker_pid), void *arg)
+bool lock_who_blocks(LockManager *mgr, int32_t pid, LockPids *holders, LockPids *queue)
 {
     const LockOwner *waiter;
     LockWaitNote note;
-    Wanted w = {.pids = {.budget = cx->budget}};
-    Status st = ST_OK;
+    Wanted w = {.holders = holders, .queue = queue};
     if (!find_wait(mgr, pid, &waiter, &note)) {
-        return ST_OK;
+        return true;
     }
-    u64map_init(&w.listed, cx->budget);
+    u64map_init(&w.listed, holders->budget);
     /* The note outlasts the wait until the waiter runs again: only its queue says whether it is still blocked. */
     if (note.tag.kind != LOCK_KIND_TRANSACTION) {
         lock_each_blocker(mgr, waiter, note.seq, &note.tag, add_pid, &w);
@@ -232,13 +228,16 @@ STATUS lock_blockers(Ctx *cx, LockManager *mgr, int32_t pid, void (*fn)(void *ar
         add_runner(mgr, note.tag.field[0], &w);
     }
     u64map_done(&w.listed);
-    if (w.failed) {
-        st = ctx_nomem(cx, (w.pids.n + 1) * sizeof *w.pids.v);
-    } else {
-        for (size_t i = 0; i < w.pids.n; i++) {
-            fn(arg, w.pids.v[i]);
-        }
+    return !w.failed;
+}
+
+STATUS lock_blockers(Ctx *cx, LockManager *mgr, int32_t pid, void (*fn)(void *arg, int32_t blocker_pid), void *arg)
+{
+    LockPids pids = {.budget = cx->budget};
+    const Status st = lock_who_blocks(mgr, pid, &pids, &pids) ? ST_OK : ctx_nomem(cx, (pids.n + 1) * sizeof *pids.v);
+    for (size_t i = 0; st == ST_OK && i < pids.n; i++) {
+        fn(arg, pids.v[i]);
     }
-    VEC_DONE(&w.pids);
+    VEC_DONE(&pids);
     return st;
 }

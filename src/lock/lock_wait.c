@@ -10,6 +10,7 @@
  *     owner's memory, which may be gone when the wake-up itself comes.
  */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "lock/lock_int.h"
 
@@ -30,14 +31,40 @@ static int64_t time_after(int64_t start_us, int64_t us)
     return us < 0 || us > INT64_MAX - start_us ? INT64_MAX : start_us + us;
 }
 
-static void log_wait(const LockOwner *owner, const Sleep *s, const char *what, const char *how)
+static void log_wait(const LockOwner *owner, const Sleep *s, const char *what, const char *how, const char *detail)
 {
     char text[LOCK_TAG_TEXT_BYTES];
     const LockWaiter *w = &owner->wait;
     int64_t us = os_monotonic_us() - s->start_us;
-    log_line(owner->mgr->log, LOG_ASKED, "process %" PRId32 " %s %s on %s%s after %" PRId64 ".%03d ms", owner->pid,
+    log_line(owner->mgr->log, LOG_ASKED, "process %" PRId32 " %s %s on %s%s after %" PRId64 ".%03d ms%s", owner->pid,
              what, lock_mode_name(w->mode), lock_tag_text(&w->tag, text, sizeof text), how, us / 1000,
-             (int)(us % 1000));
+             (int)(us % 1000), detail);
+}
+
+static void put_pids(const LockPids *pids, StrBuf *out)
+{
+    for (size_t i = 0; i < pids->n; i++) {
+        strbuf_printf(out, "%s%" PRId32, i > 0 ? ", " : "", pids->v[i]);
+    }
+}
+
+/* Without memory the line names nobody. */
+static void log_still_waiting(const Ctx *cx, const LockOwner *owner, const Sleep *s)
+{
+    LockPids holders = {.budget = cx->budget}, queue = {.budget = cx->budget};
+    StrBuf detail;
+    strbuf_init(&detail, cx->budget);
+    if (lock_who_blocks(owner->mgr, owner->pid, &holders, &queue) && VEC_PUSH(&queue, owner->pid)) {
+        strbuf_printf(&detail, " DETAIL: Process%s holding the lock: ", holders.n == 1 ? "" : "es");
+        put_pids(&holders, &detail);
+        strbuf_puts(&detail, ". Wait queue: ");
+        put_pids(&queue, &detail);
+        strbuf_putc(&detail, '.');
+    }
+    log_wait(owner, s, "still waiting for", "", detail.failed ? "" : detail.p);
+    strbuf_done(&detail);
+    VEC_DONE(&holders);
+    VEC_DONE(&queue);
 }
 
 /* The search that is due after deadlock_timeout. Not ST_OK: this owner is the victim and has left its queue. */
@@ -52,15 +79,15 @@ static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
     case FOUND_REORDERED:
         s->search_at_us = s->start_us;
         if (s->settings.log_waits) {
-            log_wait(owner, s, "avoided deadlock for", " by rearranging queue order");
+            log_wait(owner, s, "avoided deadlock for", " by rearranging queue order", "");
         }
         return ST_OK;
-    case FOUND_VICTIM: log_wait(owner, s, "detected deadlock while waiting for", ""); return ST_DEADLOCK_DETECTED;
+    case FOUND_VICTIM: log_wait(owner, s, "detected deadlock while waiting for", "", ""); return ST_DEADLOCK_DETECTED;
     }
     bool over = (atomic_load_explicit(&owner->park, memory_order_relaxed) & PARK_OVER) != 0; /* relaxed: a log line */
     if (!over && !s->reported && s->settings.log_waits) {
         s->reported = true;
-        log_wait(owner, s, "still waiting for", "");
+        log_still_waiting(cx, owner, s);
     }
     return ST_OK;
 }
@@ -166,7 +193,7 @@ STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
     s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);
     Status st = sleep_until_over(cx, owner, &s);
     if (st == ST_OK && s.reported) {
-        log_wait(owner, &s, "acquired", "");
+        log_wait(owner, &s, "acquired", "", "");
     }
     ctx_wait_end(cx);
     lock_unnote_wait(owner);

@@ -102,6 +102,15 @@ void admission_set_limit(Server *s, uint32_t connections_max)
     mutex_unlock(&s->table);
 }
 
+/* Idle sessions hold no place of max_connections, but count against the limits of their role and database. */
+void connection_make_room(void *owner)
+{
+    const Server *s = ((Connection *)owner)->server;
+    if (s->service_state != NULL && s->service->close_idle_sessions != NULL) {
+        s->service->close_idle_sessions(s->service_state);
+    }
+}
+
 bool connection_register(Connection *c, int32_t pid)
 {
     Server *s = c->server;

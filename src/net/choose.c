@@ -26,6 +26,11 @@ bool connection_adopt_protocol(Connection *c, const Protocol *protocol)
     if (c->state == NULL) {
         log_line(c->server->log, LOG_NOTICE, "a connection was closed: %s",
                  protocol == NULL ? "it speaks no protocol that is served" : "out of memory");
+        if (protocol != NULL) {
+            c->protocol = protocol;
+            connection_refuse(c, ST_OUT_OF_MEMORY);
+            c->protocol = NULL; /* it has no state to close */
+        }
         connection_close(c);
         return false;
     }
@@ -47,13 +52,29 @@ static bool choose_by_alpn(Connection *c)
     return connection_adopt_protocol(c, *p);
 }
 
-static bool choose_by_opening(Connection *c, Str opening)
+/* Too few bytes give the protocol that accepts any. */
+static const Protocol *protocol_of(const Server *s, Str opening)
 {
-    const Protocol *const *p = c->server->protocols;
-    while (*p != NULL && (*p)->recognizes != NULL && !(*p)->recognizes(opening)) {
+    const Protocol *const *p = s->protocols;
+    while (*p != NULL && (*p)->recognizes != NULL && (opening.len < OPENING_BYTES || !(*p)->recognizes(opening))) {
         p++;
     }
-    return connection_adopt_protocol(c, *p);
+    return *p;
+}
+
+/* What has arrived is read first: closing a socket with unread bytes resets it, which may overtake the refusal. */
+void choose_refusal(Server *s, int fd, Status why)
+{
+    char early[EARLY_BYTES];
+    size_t n = 0;
+    Error ignored;
+    err_clear(&ignored);
+    n = net_read(fd, early, sizeof early, &ignored, &n) == ST_OK ? n : 0;
+    const Protocol *protocol = protocol_of(s, (Str){early, n < OPENING_BYTES ? n : OPENING_BYTES});
+    if (protocol != NULL && protocol->refusal != NULL && (n == 0 || early[0] != TLS_HANDSHAKE)) {
+        const Str bytes = protocol->refusal(why);
+        (void)!net_write(fd, bytes.p, bytes.len, &ignored, &n);
+    }
 }
 
 void connection_enter_tunnel(Connection *c, const Protocol *inner, const Tunnel *tunnel, void *tunnel_state)
@@ -84,7 +105,7 @@ bool choose_protocol(Connection *c)
         return c->tls != NULL && choose_by_alpn(c);
     }
     if (st == ST_OK && n == sizeof opening) {
-        return choose_by_opening(c, (Str){opening, n});
+        return connection_adopt_protocol(c, protocol_of(c->server, (Str){opening, n}));
     }
     if ((st != ST_OK && st != ST_WOULD_BLOCK) || c->hung_up || c->terminated) {
         connection_close(c);

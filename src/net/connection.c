@@ -103,7 +103,7 @@ static MUST_CHECK bool add_block_locked(Server *s)
     return true;
 }
 
-typedef enum SlotKind { SLOT_CLIENT, SLOT_TASK, SLOT_RELAYED } SlotKind;
+typedef enum SlotKind { SLOT_CLIENT, SLOT_SURPLUS, SLOT_TASK, SLOT_PROBE, SLOT_RELAYED } SlotKind;
 
 /*
  * For each session that max_connections allows, another connection may be logging in, and another task may wait. Sessions
@@ -112,9 +112,14 @@ typedef enum SlotKind { SLOT_CLIENT, SLOT_TASK, SLOT_RELAYED } SlotKind;
 static bool has_room_locked(const Server *s, SlotKind kind)
 {
     const uint32_t sessions = s->sessions > s->connections_max ? s->sessions : s->connections_max;
-    const uint32_t limit = 2 * sessions + (kind == SLOT_CLIENT ? SLOTS_PER_BLOCK : TASKS_SPARE);
-    const uint32_t taken[] = {[SLOT_CLIENT] = s->connections - s->tasks - s->relayed, [SLOT_TASK] = s->tasks, [SLOT_RELAYED] = s->relayed};
-    return taken[kind] < limit;
+    switch (kind) {
+    case SLOT_CLIENT: return s->connections - s->tasks - s->relayed - s->surplus < 2 * sessions + SLOTS_PER_BLOCK;
+    case SLOT_SURPLUS: return s->surplus < 2 * SURPLUS_KEPT;
+    case SLOT_TASK: return s->tasks < 2 * sessions + TASKS_SPARE;
+    case SLOT_PROBE: return s->tasks < 2 * sessions + TASKS_SPARE + TASKS_OF_PROBES;
+    case SLOT_RELAYED: return s->relayed < 2 * sessions + TASKS_SPARE;
+    }
+    UNREACHABLE();
 }
 
 /* A slot that the caller owns, or NULL: all are taken, or no memory. */
@@ -126,9 +131,11 @@ static Connection *take_slot(Server *s, SlotKind kind)
         c = s->free_slots;
         s->free_slots = c->next;
         s->connections++;
-        s->tasks += kind == SLOT_TASK;
+        c->is_task = kind == SLOT_TASK || kind == SLOT_PROBE;
+        c->is_surplus = kind == SLOT_SURPLUS;
+        s->tasks += c->is_task;
+        s->surplus += c->is_surplus;
         s->relayed += kind == SLOT_RELAYED;
-        c->is_task = kind == SLOT_TASK;
         uint64_t next = (uint64_t)(generation_of(atomic_load_explicit(&c->signals, memory_order_relaxed)) + 1);
         atomic_store_explicit(&c->signals, next << GENERATION_SHIFT | OWNED, memory_order_release);
     }
@@ -154,8 +161,54 @@ static void give_slot_back(Connection *c)
     s->free_slots = c;
     s->connections--;
     s->tasks -= c->is_task;
+    s->surplus -= c->is_surplus;
     s->relayed -= is_relayed;
     mutex_unlock(&s->table);
+}
+
+/* The oldest surplus client gives way, so silent ones cannot keep a probe out. */
+static Connection *take_surplus_slot(Server *s)
+{
+    Connection *c = take_slot(s, SLOT_SURPLUS);
+    if (c != NULL) {
+        mutex_lock(&s->table);
+        ConnectionKey *kept = &s->newest_surplus[s->surplus_at++ % SURPLUS_KEPT];
+        const ConnectionKey oldest = *kept;
+        *kept = connection_key(c);
+        mutex_unlock(&s->table);
+        connection_wake(s, oldest, SIGNAL_EVICT);
+    }
+    return c;
+}
+
+Status connection_has_place(Connection *c, Error *err)
+{
+    Server *s = c->server;
+    if (LIKELY(!c->is_surplus)) {
+        return ST_OK;
+    }
+    mutex_lock(&s->table);
+    c->is_surplus = !has_room_locked(s, SLOT_CLIENT);
+    s->surplus -= !c->is_surplus;
+    mutex_unlock(&s->table);
+    if (!c->is_surplus) {
+        return ST_OK;
+    }
+    if (err == NULL) {
+        return ST_TOO_MANY_CONNECTIONS;
+    }
+    const Status st = err_set(err, ST_TOO_MANY_CONNECTIONS, "sorry, too many clients already");
+    err_detail(err, "Too many connections are open, counting those that have no session.");
+    return st;
+}
+
+/* Why take_slot has failed. */
+static Status lack_of_slots(Server *s)
+{
+    mutex_lock(&s->table);
+    const bool has_room = has_room_locked(s, SLOT_SURPLUS);
+    mutex_unlock(&s->table);
+    return has_room ? ST_OUT_OF_MEMORY : ST_TOO_MANY_CONNECTIONS;
 }
 
 void connections_each(Server *s, void (*fn)(void *arg, Connection *c), void *arg)
@@ -196,9 +249,9 @@ static void reset(Connection *c, int fd, const NetAddr *peer)
     atomic_store_explicit(&c->links_to_leader, false, memory_order_relaxed);
 }
 
-Connection *connection_new_task(Server *s)
+Connection *connection_new_task(Server *s, TaskKind kind)
 {
-    Connection *c = take_slot(s, SLOT_TASK);
+    Connection *c = take_slot(s, kind == TASK_PROBE ? SLOT_PROBE : SLOT_TASK);
     if (c != NULL) {
         reset(c, -1, &(NetAddr){.family = NET_UNIX});
     }
@@ -239,14 +292,20 @@ static Connection *take_connection(Server *s, int fd, const NetAddr *peer, Error
 {
     const char *refusal = firewall_enter(&s->firewall, peer);
     if (refusal != NULL) {
+        if (refusal == FIREWALL_NO_MEMORY) { /* a client that the firewall itself refuses is told nothing */
+            choose_refusal(s, fd, ST_OUT_OF_MEMORY);
+        }
         net_close(fd);
         login_report_filtered(s, peer, refusal);
         return NULL;
     }
     Connection *c = take_slot(s, SLOT_CLIENT);
+    c = c != NULL ? c : take_surplus_slot(s);
     if (c == NULL) {
+        const Status why = lack_of_slots(s);
         firewall_leave(&s->firewall, peer);
-        log_line(s->log, LOG_WARNING, "too many connections that have not logged in: one was refused");
+        log_line(s->log, LOG_WARNING, "a connection was refused: %s", status_text(why));
+        choose_refusal(s, fd, why);
         net_close(fd);
         return NULL;
     }
@@ -438,6 +497,10 @@ bool connection_flush(Connection *c, bool all)
 
 void connection_sent(Connection *c, Status st)
 {
+    /* During the login nothing has run, so the refusal denies no commit. */
+    if (UNLIKELY(st != ST_OK) && c->deadline == DEADLINE_LOGIN && outq_queued_bytes(&c->out) == 0) {
+        connection_refuse(c, ST_OUT_OF_MEMORY);
+    }
     if (st != ST_OK && !c->ending) {
         log_line(c->server->log, LOG_WARNING, "no memory for a reply: the connection is closed");
         c->broken = true;
@@ -458,6 +521,23 @@ void connection_end(Connection *c, const Error *problem)
     c->ending = true;
     c->protocol->fail(c, problem);
     connection_finish(c);
+}
+
+void connection_refuse(Connection *c, Status why)
+{
+    ASSERT(outq_queued_bytes(&c->out) == 0);
+    if (c->fd >= 0 && !c->broken && c->tunnel == NULL && c->tls == NULL && c->protocol == NULL) {
+        choose_refusal(c->server, c->fd, why);
+    } else if (c->fd >= 0 && !c->broken && c->tunnel == NULL && c->protocol != NULL && c->protocol->refusal != NULL &&
+               (c->tls == NULL || tls_is_open(c->tls))) {
+        const Str bytes = c->protocol->refusal(why);
+        const struct iovec all = {(void *)(uintptr_t)bytes.p, bytes.len};
+        Error ignored;
+        size_t sent = 0;
+        err_clear(&ignored);
+        (void)!connection_write_socket(c, &all, 1, &ignored, &sent); /* it fits any socket's buffer */
+    }
+    c->broken = true;
 }
 
 void connection_finish(Connection *c)
@@ -615,6 +695,13 @@ static Turn turn(Connection *c, uint32_t bits)
     }
     if (atomic_load_explicit(&c->server->failed, memory_order_acquire) || (bits & SIGNAL_DROP) != 0) {
         connection_close(c); /* without a reply: nobody knows what will be found after recovery */
+        return TURN_DONE;
+    }
+    if (UNLIKELY((bits & SIGNAL_EVICT) != 0) && connection_has_place(c, NULL) != ST_OK) {
+        if (outq_queued_bytes(&c->out) == 0) {
+            connection_refuse(c, ST_TOO_MANY_CONNECTIONS);
+        }
+        connection_close(c);
         return TURN_DONE;
     }
     if (c->terminated && c->unwritable && outq_queued_bytes(&c->out) >= QUEUED_BYTES_MAX) {

@@ -3,6 +3,8 @@
  */
 #include "net/firewall.h"
 
+const char FIREWALL_NO_MEMORY[] = "out of memory";
+
 void firewall_init(Firewall *f, ServerSettings *settings, Budget *budget)
 {
     *f = (Firewall){.settings = settings, .deny.set.budget = budget, .allow.set.budget = budget};
@@ -45,7 +47,7 @@ static const char *enter_locked(Firewall *f, const NetAddr *peer)
     uint64_t open = 0;
     if (!refresh(&f->deny, server_setting(f->settings, SETTING_firewall_deny).s) ||
         !refresh(&f->allow, server_setting(f->settings, SETTING_firewall_allow).s)) {
-        return "out of memory";
+        return FIREWALL_NO_MEMORY;
     }
     const char *refusal = firewall_filter(&f->deny.set, &f->allow.set, peer);
     if (refusal != NULL) {
@@ -54,7 +56,7 @@ static const char *enter_locked(Firewall *f, const NetAddr *peer)
     if (u64map_get(&f->connections, client, &open) && limit > 0 && open >= limit) {
         return "the address has reached firewall_max_connections_per_address";
     }
-    return u64map_put(&f->connections, client, open + 1) ? NULL : "out of memory";
+    return u64map_put(&f->connections, client, open + 1) ? NULL : FIREWALL_NO_MEMORY;
 }
 
 const char *firewall_enter(Firewall *f, const NetAddr *peer)

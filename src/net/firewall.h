@@ -26,6 +26,7 @@ typedef struct Firewall {
 void firewall_init(Firewall *f, ServerSettings *settings, Budget *budget);
 void firewall_done(Firewall *f);
 
+extern const char FIREWALL_NO_MEMORY[];
 /* NULL: the connection is admitted and counted until firewall_leave. Otherwise why it is not, as a static string. */
 MUST_CHECK const char *firewall_enter(Firewall *f, const NetAddr *peer);
 void firewall_leave(Firewall *f, const NetAddr *peer);

@@ -66,9 +66,14 @@ STATUS login_routing(Connection *c, Str user, Str database, Error *err, LoginRou
 
 /* ---- tokens ---- */
 
+typedef enum TokenLife { TOKEN_EXPIRES, TOKEN_IS_RENEWED } TokenLife; /* the latter by login_renew_token */
 /* Appends a new token that lives for token_lifetime. It is durable on return. The time is in seconds since 1970. */
-STATUS login_create_token(Connection *c, const Client *client, const Principal *principal, StrBuf *out, Error *err,
-                          int64_t *out_expires_s);
+STATUS login_create_token(Connection *c, const Client *client, const Principal *principal, TokenLife life, StrBuf *out,
+                          Error *err, int64_t *out_expires_s);
+/* Has the principal come in by a token of TOKEN_IS_RENEWED? */
+bool login_is_renewable(const Principal *principal);
+/* Makes such a token last for token_lifetime again, once half of that has passed. For other principals it does nothing. */
+STATUS login_renew_token(Connection *c, const Principal *principal, Error *err);
 /* Revokes the token by which the principal has come in. That is durable on return. */
 STATUS login_revoke_token(Connection *c, const Client *client, const Principal *principal, Error *err);
 

@@ -4,6 +4,7 @@
  * A hash takes milliseconds, and a client of HTTP sends its password with each request. So a success is remembered for
  * LOGIN_REMEMBERED_US under an HMAC of record and password. A new password has another record, and finds no entry.
  */
+#include "auth/renewable.h"
 #include "net/login_int.h"
 #include "net/token_verify.h"
 
@@ -55,7 +56,8 @@ Status login_read_token(Server *s, Ctx *cx, Str text, EngineToken *out_token, bo
     }
     TRY(engine_token(cx, s->engine, claims.id, out_token));
     /* Whoever has a replaced key cannot use it for the row of a newer token. */
-    if (out_token->row.key_id != key_id || out_token->row.claims.expires_s != claims.expires_s) {
+    if (out_token->row.key_id != key_id || out_token->row.claims.expires_s < claims.expires_s ||
+        (out_token->row.claims.expires_s > claims.expires_s && !token_is_renewable(claims.id))) {
         out_token->row.until_us = 0;
     }
     return ST_OK;

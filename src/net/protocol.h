@@ -44,6 +44,7 @@ enum {
     SIGNAL_WAKE = 1u << 12,      /* a task or connection has news for this one (task.h) */
     SIGNAL_UPLINK = 1u << 13,    /* its uplink can be read or written (cluster/uplink.h) */
     SIGNAL_UNLINK = 1u << 14,    /* the node at the other end of its uplink, or the one that relays it, is gone */
+    SIGNAL_EVICT = 1u << 15,     /* if it is surplus still, it gives way to a newer one; a protocol never sees it */
 };
 
 /* Why the deadline was set. */
@@ -85,6 +86,7 @@ typedef struct Connection {
     Server *server; /* never changes, nor does `slot` */
     uint32_t slot;
     bool is_task;     /* guarded by Server.table too */
+    bool is_surplus;  /* see connection_has_place; guarded by Server.table too */
     Worker *worker;   /* on which the owner runs */
     Scratch *scratch; /* that worker's */
     struct Connection *next;
@@ -142,6 +144,11 @@ struct Protocol {
      * dropped. NULL: the connection goes on, because its queue has no gates and its tasks answer by themselves.
      */
     void (*abandon)(Connection *c, bool had_output);
+    /*
+     * The bytes that end a connection which the server cannot serve, for ST_OUT_OF_MEMORY or ST_TOO_MANY_CONNECTIONS. They are
+     * static, and fit wherever the client waits for a message. NULL: there are none.
+     */
+    Str (*refusal)(Status why);
     /* Serves an uplink that a connection of this protocol has dialed. NULL = none. */
     const Protocol *when_relayed;
     /* Closes the sessions that are left and frees what the state holds. Called once. */
@@ -205,8 +212,16 @@ void connection_end(Connection *c, const Error *problem);
 void connection_finish(Connection *c);
 /* Ends it at once, through Protocol.close. */
 void connection_close(Connection *c);
+/* Sends Protocol.refusal, which needs no memory, and breaks the connection. No output may be queued. */
+void connection_refuse(Connection *c, Status why);
 
 /* ---- sessions ---- */
+
+/*
+ * A client that comes while all connections are taken is accepted as *surplus*, so that its probe or cancel request is served
+ * and anything else gets an error. This call makes it an ordinary client if there is room by now, and otherwise fails with 53300.
+ */
+STATUS connection_has_place(Connection *c, Error *err);
 
 /* Takes one of the max_connections places for a session. Fails with 53300 when none is left for such a role. */
 STATUS server_admit(Server *s, bool superuser, Error *err);
@@ -226,6 +241,7 @@ void worker_wait_end(void *owner);
 void worker_poll(void *owner);
 void connection_interrupted(void *owner, uint32_t bits);
 void connection_notified(void *owner);
+void connection_make_room(void *owner);
 
 /* These two stand around calls of a session, so that a long statement hands the worker's other connections on. */
 void worker_statement_begin(Worker *w);

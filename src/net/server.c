@@ -250,7 +250,8 @@ static Status size_up(Server *s, Error *err)
     limits_follow_connections(s);
     s->seats = limits_seats(s);
     /* The table of blocks never moves (N2), so it is made for the largest max_connections. */
-    const uint64_t slots = 4 * (uint64_t)setting_defs[SETTING_max_connections].max + TASKS_SPARE + 2 * SLOTS_PER_BLOCK;
+    const uint64_t slots = 4 * (uint64_t)setting_defs[SETTING_max_connections].max + TASKS_SPARE +
+                           TASKS_OF_PROBES + 2 * SURPLUS_KEPT + 2 * SLOTS_PER_BLOCK;
     s->blocks_max = (uint32_t)(slots / SLOTS_PER_BLOCK);
     s->blocks = mem_alloc0(&s->budget, s->blocks_max * sizeof *s->blocks);
     s->seated = mem_alloc0(&s->budget, SEATS_MAX * sizeof *s->seated);

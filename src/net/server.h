@@ -39,6 +39,8 @@ typedef struct ServerService {
     Status (*open)(Server *s, const void *options, Error *err, void **out_state);
     /* Called about once a second by the clock, which must not be held up. True: call again even without connections. */
     bool (*tick)(void *state);
+    /* Closes the sessions that it keeps for later requests. Any worker. May be NULL. */
+    void (*close_idle_sessions)(void *state);
     void (*close)(void *state); /* no connection or task is left */
 } ServerService;
 

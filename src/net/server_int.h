@@ -35,6 +35,7 @@ enum {
     SLOTS_PER_BLOCK = 64,
     SEATS_MAX = 1024,            /* the largest run_tokens */
     TASKS_SPARE = 1024,          /* beyond two for each session, so that a small max_connections still queues a burst */
+    SURPLUS_KEPT = 128,          /* clients; the oldest gives way, and as many again may be about to go */
     STATEMENT_SHORT_US = 1000,   /* longer ones hand the batch on */
     REST_US = 2 * 1000 * 1000,   /* silence after which memory is given back */
     GOODBYE_US = 5 * 1000 * 1000 /* for the last message to get away */
@@ -129,6 +130,9 @@ struct Server {
     uint32_t connections;                     /* slots in use */
     uint32_t relayed;                         /* of those */
     uint32_t tasks;                           /* of those */
+    uint32_t surplus;                         /* of those */
+    ConnectionKey newest_surplus[SURPLUS_KEPT]; /* a ring */
+    uint32_t surplus_at;
     Connection *waiting_first, *waiting_last; /* tasks that wait for a place */
     uint32_t sessions;                        /* counted against max_connections */
     U64Map pids;                              /* pid -> address of a slot */
@@ -226,7 +230,7 @@ void connection_run(Worker *w, Connection *c); /* the caller owns it */
 /* Queues the connections that the throttle has released. */
 void connections_resume(ThrottleEntry *released);
 /* A slot that the caller owns, without a socket. NULL: all are taken, or no memory. */
-Connection *connection_new_task(Server *s);
+Connection *connection_new_task(Server *s, TaskKind kind);
 Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer); /* the same with a socket */
 /* Starts the time for the login, and has the poller watch the socket. After a failure the connection is closed. */
 STATUS connection_watch(Connection *c, Error *err);
@@ -242,6 +246,8 @@ void connections_each(Server *s, void (*fn)(void *arg, Connection *c), void *arg
 
 /* Gives the connection its protocol, if enough has arrived. False: not yet, or the connection has been closed. */
 MUST_CHECK bool choose_protocol(Connection *c);
+/* For a socket without a protocol or TLS: sends the refusal of the protocol that its first bytes suggest. */
+void choose_refusal(Server *s, int fd, Status why);
 /* Gives it this one. False: the connection has been closed. */
 bool connection_adopt_protocol(Connection *c, const Protocol *protocol);
 

@@ -7,10 +7,10 @@
 /* The clock looks at all connections each time, so times of waking are rounded up to bound how often it does. */
 enum { WAKE_GRAIN_US = 10 * 1000 };
 
-bool task_start(Server *s, Connection *parent, Turn (*run)(Connection *task, uint32_t signals), void *state,
-                ConnectionKey *out_key)
+bool task_start(Server *s, Connection *parent, TaskKind kind, Turn (*run)(Connection *task, uint32_t signals),
+                void *state, ConnectionKey *out_key)
 {
-    Connection *task = connection_new_task(s);
+    Connection *task = connection_new_task(s, kind);
     if (task == NULL) {
         return false;
     }

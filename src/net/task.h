@@ -15,13 +15,17 @@
 typedef uint64_t ConnectionKey;                    /* 0 = none */
 ConnectionKey connection_key(const Connection *c); /* for its owner */
 
+/* Probes have room beyond that of all other tasks, so that no backlog of requests keeps them out. */
+enum { TASKS_OF_PROBES = 512 };
+typedef enum TaskKind { TASK_ORDINARY, TASK_PROBE } TaskKind;
+
 /*
  * Makes a task whose first turn has SIGNAL_WAKE. `run` is called for each turn until it has called task_end; it must
  * do so on SIGNAL_DROP. With a `parent`, which the caller owns, the task starts as by connection_wake_after.
  * *out_key is set before the task can run. False: there are too many tasks, or no memory.
  */
-MUST_CHECK bool task_start(Server *s, Connection *parent, Turn (*run)(Connection *task, uint32_t signals), void *state,
-                           ConnectionKey *out_key);
+MUST_CHECK bool task_start(Server *s, Connection *parent, TaskKind kind,
+                           Turn (*run)(Connection *task, uint32_t signals), void *state, ConnectionKey *out_key);
 void task_end(Connection *task);
 
 /* Sends signals. Any thread. */
@@ -35,7 +39,7 @@ void connection_wake_after(Connection *from, ConnectionKey key, uint32_t signals
 void task_abandon(Server *s, ConnectionKey key);
 
 /*
- * Sends the task SIGNAL_WAKE at this monotonic time, or a few milliseconds later. Unlike a deadline, it leaves the task's
+ * Sends the task, or a connection, SIGNAL_WAKE at this monotonic time, or a few milliseconds later. Unlike a deadline, it leaves the task's
  * session alone. It replaces the time of an earlier call; 0 = never.
  */
 void task_wake_at(Connection *task, int64_t at_us);

@@ -194,6 +194,10 @@ void temp_free(TempFile *t)
     if (t->quota != NULL) {
         ASSERT(t->quota->used_bytes >= t->charged_bytes);
         t->quota->used_bytes -= t->charged_bytes;
+        const TempReport *report = &t->quota->report;
+        if (report->removed != NULL && t->size_bytes > 0 && t->size_bytes >= report->size_bytes_min) {
+            report->removed(report->arg, t->path, t->size_bytes);
+        }
     }
     mem_free(v->budget, t->unwritten, t->unwritten_bytes);
     OPENSSL_cleanse(t->key, sizeof t->key);

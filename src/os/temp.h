@@ -16,10 +16,18 @@
 
 #include "os/file.h"
 
+/* Who is told of a file when it is removed, on the thread that removes it. */
+typedef struct TempReport {
+    void (*removed)(void *arg, const char *path, uint64_t size_bytes); /* NULL = nobody */
+    void *arg;
+    uint64_t size_bytes_min;
+} TempReport;
+
 /* The disk space of one session's temporary files. */
 typedef struct TempQuota {
     uint64_t used_bytes;
     int64_t limit_bytes; /* temp_file_limit; negative = none */
+    TempReport report;
 } TempQuota;
 
 typedef struct TempFile TempFile;

@@ -455,7 +455,6 @@ static const char *unsupported_feature(const Node *node)
     case T_AlterSubscriptionStmt: return "ALTER SUBSCRIPTION";
     case T_DropSubscriptionStmt: return "DROP SUBSCRIPTION";
     case T_SecLabelStmt: return "SECURITY LABEL";
-    case T_LoadStmt: return "LOAD";
     case T_AlterOperatorStmt: return "ALTER OPERATOR";
     case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";
     default: return NULL;

@@ -2,6 +2,7 @@ parse_deps = [pg_query_dep]
 parse_sources = files(
   'ast.c',
   'bridge.c',
+  'connection_secrets.c',
   'convert.c',
   'convert_enums.c',
   'deparse_expr.c',

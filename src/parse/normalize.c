@@ -9,6 +9,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "parse/connection_secrets.h"
 #include "parse/scan.h"
 
 enum {
@@ -390,14 +391,25 @@ static void write_text(Str text, bool unparsed, StrBuf *to)
     run(&out, text, 0, unparsed);
 }
 
+/* A URI can stand where SQL has no literal: in double quotes, or in the body of a routine of another language. */
+static void write_shown(Str text, bool is_unparsed, StrBuf *out)
+{
+    const size_t from = out->len;
+    write_text(text, is_unparsed, out);
+    if (out->len > from) {
+        out->len = from + hide_connection_secrets(out->p + from, out->len - from, TEXT_IS_SQL);
+        out->p[out->len] = '\0';
+    }
+}
+
 void normalize_text(Str text, StrBuf *out)
 {
-    write_text(text, false, out);
+    write_shown(text, false, out);
 }
 
 void normalize_unparsed_text(Str text, StrBuf *out)
 {
-    write_text(text, true, out);
+    write_shown(text, true, out);
 }
 
 uint64_t normalize_tokens(Str text, StrBuf *out)

@@ -41,6 +41,7 @@ static const Sample samples[] = {
     {"CHECKPOINT", AST_CHECKPOINT_STMT},
     {"LISTEN c", AST_LISTEN_STMT},
     {"UNLISTEN *", AST_UNLISTEN_STMT},
+    {"LOAD 'auto_explain'", AST_LOAD_STMT},
     {"NOTIFY c, 'x'", AST_NOTIFY_STMT},
     {"DO 'x'", AST_DO_STMT},
     {"CALL f()", AST_CALL_STMT},

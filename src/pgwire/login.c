@@ -206,6 +206,7 @@ static Status open_session(Connection *c)
         .poll_hook = worker_poll,
         .interrupted = connection_interrupted,
         .notified = connection_notified,
+        .make_room = connection_make_room,
         .reports_before_undo = true,
         .converts_text = true,
     };
@@ -561,7 +562,7 @@ static void begin_session(Connection *c, Str body)
     memcpy(l->body, body.p, body.len);
     order_event(&pg(c)->order, ORDER_SESSION);
     wire_set_phase(&pg(c)->in, WIRE_AUTH);
-    if (wire_decode_start((Str){l->body, body.len}, err, &l->start) != ST_OK) {
+    if (wire_decode_start((Str){l->body, body.len}, err, &l->start) != ST_OK || connection_has_place(c, err) != ST_OK) {
         connection_end(c, err);
         return;
     }

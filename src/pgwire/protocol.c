@@ -52,6 +52,14 @@ static void fail_connection(Connection *c, const Error *problem)
     close_session(c);
 }
 
+static Str refusal(Status why)
+{
+#define NO_MEMORY "SFATAL\0VFATAL\0C53200\0Mout of memory\0\0"
+#define NO_PLACE "SFATAL\0VFATAL\0C53300\0Msorry, too many clients already\0\0"
+    STATIC_ASSERT(4 + sizeof NO_MEMORY - 1 == 0x29 && 4 + sizeof NO_PLACE - 1 == 0x3b, "the lengths of the messages");
+    return why == ST_OUT_OF_MEMORY ? STR_LIT("E\0\0\0\x29" NO_MEMORY) : STR_LIT("E\0\0\0\x3b" NO_PLACE);
+}
+
 static void close_connection(Connection *c)
 {
     close_session(c);
@@ -444,6 +452,7 @@ const Protocol PGWIRE_PROTOCOL = {
     .turn = turn,
     .fail = fail_connection,
     .abandon = abandon_connection,
+    .refusal = refusal,
     .when_relayed = &PGWIRE_PROTOCOL,
     .close = close_connection,
 };

@@ -121,6 +121,19 @@ static Status refuse_command(Replication *r, const ReplCommand *command)
                    command->kind == REPL_TIMELINE_HISTORY ? "TIMELINE_HISTORY" : "this replication command");
 }
 
+/* For the statement firewall. Clients name other slots and positions from run to run, so those do not count. */
+static const char *const KIND_NAMES[REPL_KINDS] = {
+    [REPL_IDENTIFY_SYSTEM] = "IDENTIFY_SYSTEM",
+    [REPL_BASE_BACKUP] = "BASE_BACKUP",
+    [REPL_CREATE_PHYSICAL_SLOT] = "CREATE_REPLICATION_SLOT PHYSICAL",
+    [REPL_CREATE_LOGICAL_SLOT] = "CREATE_REPLICATION_SLOT LOGICAL",
+    [REPL_READ_SLOT] = "READ_REPLICATION_SLOT",
+    [REPL_DROP_SLOT] = "DROP_REPLICATION_SLOT",
+    [REPL_START_PHYSICAL] = "START_REPLICATION PHYSICAL",
+    [REPL_START_LOGICAL] = "START_REPLICATION LOGICAL",
+    [REPL_TIMELINE_HISTORY] = "TIMELINE_HISTORY",
+};
+
 static Status begin_command(Call *call)
 {
     Replication *r = call->r;
@@ -136,7 +149,7 @@ static Status begin_command(Call *call)
         end_command(r, ST_OK);
         return ST_OK;
     }
-    TRY(session_foreign_admit(s));
+    TRY(session_foreign_admit(s, str_from(KIND_NAMES[command->kind])));
     const ReplCommandDef *def = repl_command_def(r, command);
     if (def == NULL) {
         return refuse_command(r, command);

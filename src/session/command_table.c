@@ -3,6 +3,7 @@
  */
 #include "session/core.h"
 #include "session/engine/locks.h"
+#include "settings/value.h"
 
 /* ---- names that depend on clauses ---- */
 
@@ -145,6 +146,23 @@ static Status run_set_constraints(Session *s, Portal *p, AstNode *tree)
     return set_constraints(s, (const AstConstraintsSetStmt *)tree);
 }
 
+/* The libraries that may be preloaded are built in, so loading one changes nothing and takes no privilege. */
+static Status run_load(Session *s, Portal *p, AstNode *tree)
+{
+    const Str given = ((const AstLoadStmt *)tree)->library;
+    const char *slash = memrchr(given.p, '/', given.len);
+    Str name = slash != NULL ? str_from(slash + 1) : given;
+    (void)p;
+    name.len -= name.len > 3 && strcmp(name.p + name.len - 3, ".so") == 0 ? 3 : 0;
+    const char *built_in = setting_accepted_values(SETTING_session_preload_libraries);
+    if (setting_list_has(str_from(built_in), name)) {
+        return ST_OK;
+    }
+    const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "loading library \"%s\" is not supported", given.p);
+    err_hint(&s->error, "These libraries are built in: %s. CREATE EXTENSION enables an extension.", built_in);
+    return st;
+}
+
 static Status run_listen(Session *s, Portal *p, AstNode *tree)
 {
     (void)p;
@@ -208,6 +226,7 @@ static const CommandDef commands[] = {
     {AST_ALTER_SYSTEM_STMT, "ALTER SYSTEM", 0, run_alter_system, NULL, NULL},
     {AST_CHECKPOINT_STMT, "CHECKPOINT", COMMAND_READS, run_checkpoint, NULL, NULL},
     {AST_CONSTRAINTS_SET_STMT, "SET CONSTRAINTS", COMMAND_READS, run_set_constraints, NULL, NULL},
+    {AST_LOAD_STMT, "LOAD", COMMAND_READS, run_load, NULL, NULL},
     {AST_LISTEN_STMT, "LISTEN", COMMAND_READS, run_listen, NULL, NULL},
     {AST_UNLISTEN_STMT, "UNLISTEN", COMMAND_READS, run_unlisten, NULL, NULL},
     {AST_NOTIFY_STMT, "NOTIFY", COMMAND_READS, run_notify, NULL, NULL},

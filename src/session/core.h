@@ -26,6 +26,8 @@
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
 #include "session/feed/capture.h"
+#include "session/log/auto_explain.h"
+#include "session/log/statement_log.h"
 #include "session/statement/frame_statement.h"
 #include "session/past/as_of.h"
 #include "session/resources/role_limits.h"
@@ -380,6 +382,7 @@ struct Portal {
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
     PortalAudit audit;
+    AutoExplain explained;
     void *note;
     char tag[TAG_BYTES];
     Portal **holder;     /* of a direct one: the caller's pointer, NULL once the portal is closed */
@@ -520,7 +523,6 @@ typedef enum BlockState { BLOCK_NONE, BLOCK_IMPLICIT, BLOCK_OPEN, BLOCK_FAILED }
 
 /* Subscripts of enumerated settings. */
 enum { SYNCHRONOUS_COMMIT_OFF = 4 };
-typedef enum LogStatement { LOG_STATEMENT_NONE, LOG_STATEMENT_DDL, LOG_STATEMENT_MOD, LOG_STATEMENT_ALL } LogStatement;
 typedef enum DebugExecution {
     DEBUG_NORMAL,
     DEBUG_SMALL_VECTORS,
@@ -677,9 +679,7 @@ typedef struct SessionPrivate {
     Log log; /* the engine's with the session's own log_min_messages */
     LogSource log_source;
     GuardOwner guard;            /* s->cx.guard points here */
-    int64_t log_min_duration_us; /* -1 = none */
-    bool log_duration;
-    LogStatement log_statement;
+    StatementLog statement_log;
     TempQuota temp_quota;
     Isolation default_isolation;
     bool default_read_only, default_deferrable;
@@ -754,6 +754,7 @@ typedef struct SessionPrivate {
         uint32_t query_len;
         bool active;
         bool has_hidden; /* parts of the text */
+        bool is_cut;     /* the text is longer than `query` */
         char block;      /* session_status */
         int64_t backend_start_us, xact_start_us, query_start_us, state_change_us;
         Oid role;
@@ -774,7 +775,7 @@ Status session_leave(Session *s, Status st);
 void session_running(Session *s, Str text);
 /* The same for one that is likely to be what ran last. */
 void session_running_prepared(Session *s, Statement *st);
-/* Does a text have the word PASSWORD, or a token? If so, what is shown of it goes through hide_passwords: in place, gives the new length. */
+/* Does a text have the word PASSWORD, a token or a URI? If so, what is shown of it goes through hide_passwords: in place, gives the new length. */
 bool text_has_password(Str text);
 size_t hide_passwords(char *text, size_t len);
 /* A syntax error of such a text does not quote a literal, or a token that `shown` hides. */
@@ -782,9 +783,6 @@ void hide_in_error(Error *err, Str shown);
 void session_idle(Session *s);
 /* It works, though its client has asked for nothing: a transaction that was left open is rolled back. */
 void session_busy(Session *s);
-/* log_statement, when a portal begins; log_duration and log_min_duration_statement, when it has ended. */
-void session_log_statement(Session *s, const AstNode *tree);
-void session_log_duration(Session *s);
 
 /* Is any interrupt set, masked or not? Relaxed: advisory. */
 static inline bool interrupts_pending(const Session *s)

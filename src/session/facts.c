@@ -115,12 +115,7 @@ void facts_from_settings(Session *s)
     own->lock_timeout_us = ms(s, SETTING_lock_timeout);
     own->transaction_timeout_us = own->automatic ? 0 : ms(s, SETTING_transaction_timeout);
     interrupts_settings_changed(s);
-    int64_t least_ms = setting_i64(v, SETTING_log_min_duration_statement);
-    own->log_min_duration_us = least_ms < 0 ? -1 : least_ms * 1000;
-    own->log_duration = setting_on(v, SETTING_log_duration);
-    own->log_statement = (LogStatement)setting_i64(v, SETTING_log_statement);
-    atomic_store_explicit(&own->log.min_level, setting_log_level(setting_i64(v, SETTING_log_min_messages)),
-                          memory_order_relaxed); /* relaxed: this thread reads it */
+    statement_log_read_settings(s);
     own->default_isolation = (Isolation)setting_i64(v, SETTING_default_transaction_isolation);
     own->default_read_only = setting_on(v, SETTING_default_transaction_read_only);
     own->default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);

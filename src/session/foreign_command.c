@@ -19,7 +19,7 @@ Status session_foreign_call(Session *s, Status (*work)(void *arg), void *arg)
     return session_leave(s, SESSION_GUARDED(s, work(arg)));
 }
 
-Status session_foreign_admit(Session *s)
+Status session_foreign_admit(Session *s, Str name)
 {
     SessionPrivate *own = s->own;
     if (own->block.state == BLOCK_FAILED) {
@@ -30,7 +30,7 @@ Status session_foreign_admit(Session *s)
         log_line(&own->log, LOG_ASKED, "received replication command: %.*s", (int)own->activity.query_len,
                  own->activity.query);
     }
-    return ST_OK;
+    return statement_firewall_admit_command(s, name);
 }
 
 void session_wake(Session *s)

@@ -12,8 +12,11 @@
 void session_foreign_begin(Session *s, Str text);
 /* Runs a part of the command as a call of the session: a failure has the consequences that session.h describes. */
 STATUS session_foreign_call(Session *s, Status (*work)(void *arg), void *arg);
-/* For the first part: 25P02 in a failed transaction block. Logs the command if log_replication_commands is on. */
-STATUS session_foreign_admit(Session *s);
+/*
+ * For the first part: 25P02 in a failed transaction block, 42501 if the statement firewall refuses commands of this name.
+ * Logs the command if log_replication_commands is on.
+ */
+STATUS session_foreign_admit(Session *s, Str name);
 /* Calls SessionOptions.notified. Any thread, while the session is open. */
 void session_wake(Session *s);
 const char *session_database_name(const Session *s);

@@ -5,10 +5,11 @@
  * parsed are shown and logged too. What it takes for a password by mistake costs a reader of the log a literal.
  *
  * Where a password is to be expected but no literal follows, as in a mistyped ALTER ROLE or a connection string, nobody knows where it ends,
- * and the rest of the text is hidden. Tokens are hidden wherever they stand.
+ * and the rest of the text is hidden. Tokens and the passwords of URIs are hidden wherever they stand.
  */
 #include <string.h>
 
+#include "parse/connection_secrets.h"
 #include "session/core.h"
 
 static const char WORD[] = "password";
@@ -45,7 +46,7 @@ static size_t find_word(Str text, size_t from)
 
 bool text_has_password(Str text)
 {
-    return find_word(text, 0) < text.len || text_has_token(text);
+    return find_word(text, 0) < text.len || text_has_token(text) || sql_may_have_connection_secret(text);
 }
 
 static bool starts_with(Str t, size_t at, const char two[2])
@@ -224,7 +225,7 @@ size_t hide_passwords(char *text, size_t len)
         }
         in = behind;
     }
-    return hide_tokens(text, out);
+    return hide_tokens(text, hide_connection_secrets(text, out, TEXT_IS_SQL));
 }
 
 /* `token` ends with the closing quote of the message. */

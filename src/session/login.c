@@ -185,7 +185,14 @@ static Status enter_database(Session *s)
                                   : read_role_limit(s, &limits.of_role));
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
-    TRY(sessions_add(s->engine, s, &limits, &s->error));
+    const SessionOptions *o = &s->own->options;
+    Status st = sessions_add(s->engine, s, &limits, &s->error);
+    if (st == ST_TOO_MANY_CONNECTIONS && o->make_room != NULL) {
+        err_clear(&s->error);
+        o->make_room(o->owner);
+        st = sessions_add(s->engine, s, &limits, &s->error);
+    }
+    TRY(st);
     if (s->own->automatic) {
         facts_from_settings(s); /* it has no timeouts */
     } else {

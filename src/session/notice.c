@@ -77,7 +77,7 @@ void frame_notice(Session *s, const char *severity, Error *notice)
         {"DEBUG", LOG_DEBUG}, {"INFO", LOG_INFO}, {"NOTICE", LOG_NOTICE}, {"WARNING", LOG_WARNING}, {"LOG", LOG_ASKED}};
     for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
         if (strcmp(levels[i].severity, severity) == 0) {
-            log_line(s->engine->log != NULL ? &s->own->log : NULL, levels[i].level, "%s", notice->message);
+            session_log_message(s, levels[i].level, notice->message);
         }
     }
     if (!is_wanted(s, severity, ROUTINE_NOTICES_MAX)) {

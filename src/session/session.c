@@ -132,6 +132,7 @@ static bool begin_with_text(Session *s, Str text, bool may_have_password)
     memcpy(a->query, text.p, len);
     a->query_len = (uint32_t)len;
     a->has_hidden = hide;
+    a->is_cut = text.len > QUERY_TEXT_BYTES;
     note_active(s, a);
     spin_unlock(&own->activity_lock);
     return hide;
@@ -181,54 +182,6 @@ void session_idle(Session *s)
     own->activity.role = own->login_role; /* whatever SET ROLE says, as in PostgreSQL */
     own->activity.xact_start_us = own->block.begun ? s->facts.transaction_us : 0;
     spin_unlock(&own->activity_lock);
-}
-
-static Log *log_of(Session *s)
-{
-    return s->engine->log != NULL ? &s->own->log : NULL;
-}
-
-void session_log_statement(Session *s, const AstNode *tree)
-{
-    LogStatement wanted = s->own->log_statement;
-    if (LIKELY(wanted == LOG_STATEMENT_NONE) || tree == NULL) {
-        return;
-    }
-    LogStatement is = tree_is_planned(tree) ? (tree->tag == AST_SELECT_STMT ? LOG_STATEMENT_ALL : LOG_STATEMENT_MOD)
-                      : tree->tag == AST_COPY_STMT && ((const AstCopyStmt *)tree)->is_from ? LOG_STATEMENT_MOD
-                      : tree->tag == AST_TRUNCATE_STMT                                     ? LOG_STATEMENT_MOD
-                      : tree_is_harmless(s, tree)                                          ? LOG_STATEMENT_ALL
-                                                                                           : LOG_STATEMENT_DDL;
-    if (is <= wanted) {
-        log_line(log_of(s), LOG_ASKED, "statement: %.*s", (int)s->own->activity.query_len, s->own->activity.query);
-    }
-}
-
-void session_log_duration(Session *s)
-{
-    int64_t least_us = s->own->log_min_duration_us;
-    if (LIKELY(least_us < 0 && !s->own->log_duration)) {
-        return;
-    }
-    int64_t us = os_wall_us() - EPOCH_2000_US - s->facts.statement_us;
-    if (least_us >= 0 && us >= least_us) {
-        log_line(log_of(s), LOG_ASKED, "duration: %lld.%03d ms  statement: %.*s", (long long)(us / 1000),
-                 (int)(us % 1000), (int)s->own->activity.query_len, s->own->activity.query);
-    } else if (s->own->log_duration) {
-        log_line(log_of(s), LOG_ASKED, "duration: %lld.%03d ms", (long long)(us / 1000), (int)(us % 1000));
-    }
-}
-
-void session_log_error(Session *s)
-{
-    const struct Activity *a = &s->own->activity; /* only this thread writes it */
-    if (s->error.status == ST_ASSERTION_FAILED) {
-        return; /* the guard has logged it */
-    }
-    log_error(log_of(s), LOG_ERROR, &s->error, NULL);
-    if (setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= LOG_ERROR && a->query_len > 0) {
-        log_line(log_of(s), LOG_ERROR, "STATEMENT: %.*s", (int)a->query_len, a->query);
-    }
 }
 
 /* ---- hooks of the context ---- */
@@ -320,7 +273,7 @@ static Session *session_new(Engine *e)
     ctx_init(&s->cx, &s->error, &s->budget, &own->scratch);
     s->cx.intr = own->timers.intr = &s->intr;
     s->cx.tally = &own->tally;
-    own->guard = (GuardOwner){.log = log_of(s),
+    own->guard = (GuardOwner){.log = session_log(s),
                               .statement = own->activity.query,
                               .statement_len = &own->activity.query_len,
                               .contains = guard_is_enabled()};
@@ -339,14 +292,25 @@ static Session *session_new(Engine *e)
     return s;
 }
 
+/* Frees what session_new and keep_options have made. */
+static void session_free(Session *s)
+{
+    Engine *e = s->engine;
+    SessionPrivate *own = s->own;
+    arena_done(&own->scratch);
+    arena_done(&own->arena);
+    budget_done(&s->budget);
+    mem_free(&e->budget, own, sizeof *own);
+    mem_free(&e->budget, s, sizeof *s);
+}
+
+/* Nothing fails before the login, because session_close needs all parts of the session. */
 static Status open_session(Session *s, const SessionOptions *o)
 {
-    TRY(keep_options(s, o));
     s->pid = o->pid;
     s->own->log_source = (LogSource){o->pid, s->own->options.user, s->own->options.database};
     s->own->log.source = &s->own->log_source;
     s->cx.poll_hook = o->poll_hook != NULL ? polled : NULL;
-    TRY(session_settings_new(&s->budget, s->engine->settings, &s->error, &s->settings));
     sys_init(s);
     frames_init(s);
     u64map_init(&s->own->firewall.allowed, &s->budget);
@@ -363,6 +327,11 @@ Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Sess
     Session *s = session_new(engine);
     if (s == NULL) {
         return ctx_nomem(cx, sizeof *s);
+    }
+    if (keep_options(s, options) != ST_OK ||
+        session_settings_new(&s->budget, engine->settings, &s->error, &s->settings) != ST_OK) {
+        session_free(s);
+        return ctx_nomem(cx, SESSION_ARENA_BYTES);
     }
     Status st = audit_login(s, options, open_session(s, options));
     if (st != ST_OK) {
@@ -446,11 +415,7 @@ void session_close(Session *s)
     VEC_DONE(&own->block.savepoints);
     VEC_DONE(&own->path);
     strbuf_done(&own->report);
-    arena_done(&own->scratch);
-    arena_done(&own->arena);
-    budget_done(&s->budget);
-    mem_free(&e->budget, own, sizeof *own);
-    mem_free(&e->budget, s, sizeof *s);
+    session_free(s);
 }
 
 /* ---- small things ---- */

@@ -49,6 +49,8 @@ typedef struct SessionOptions {
     void (*interrupted)(void *owner, uint32_t bits);
     /* Told, under the same rules, when a notification comes for a session that had none waiting. NULL = nothing. */
     void (*notified)(void *owner);
+    /* The login has met the CONNECTION LIMIT of its role or database, and tries once more after this call. NULL = it fails. */
+    void (*make_room)(void *owner);
     bool internal;            /* the engine's own, not a client's: it is not audited */
     bool reports_before_undo; /* see session_undo_is_due */
     bool converts_text;       /* see client_text.h; without it, client_encoding cannot be set to need conversion */

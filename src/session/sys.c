@@ -6,6 +6,7 @@
 #include "base/scrub.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "settings/file_report.h"
 #include "session/notify_queue.h"
 #include "settings/value.h"
 
@@ -110,6 +111,22 @@ static Status sys_settings(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
         }
     }
     arena_done(&a);
+    return st;
+}
+
+static Status file_settings(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const FileSetting *f), void *fn_arg)
+{
+    Engine *e = ((Session *)arg)->engine;
+    StrBuf conf, altered;
+    strbuf_init(&conf, cx->budget);
+    strbuf_init(&altered, cx->budget);
+    Status st = engine_read_conf_files(e, &conf, &altered, cx->err);
+    if (st == ST_OK) {
+        st = settings_report_files(e->settings, strbuf_str(&conf), strbuf_str(&altered), cx->budget, cx->err, fn,
+                                   fn_arg);
+    }
+    strbuf_done(&conf);
+    strbuf_done(&altered);
     return st;
 }
 
@@ -404,6 +421,7 @@ void sys_init(Session *s)
                           .setting = sys_setting,
                           .set = sys_set,
                           .settings = sys_settings,
+                          .file_settings = file_settings,
                           .activity = sys_activity,
                           .counts = sys_counts,
                           .table = sys_table,

@@ -14,6 +14,11 @@ static const Limit limits[SETTING_COUNT] = {
 #undef LIMITED
 };
 
+const char *setting_accepted_values(SettingId id)
+{
+    return limits[id].accepted;
+}
+
 Str setting_list_next(Str *io_list)
 {
     const char *comma = memchr(io_list->p, ',', io_list->len);

@@ -1,5 +1,6 @@
 settings_sources = files(
   'conf_file.c',
+  'file_report.c',
   'limited.c',
   'settings.c',
   'settings_check.c',

@@ -28,6 +28,8 @@ STATUS setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
 /* 0A000 for a value that means what the server cannot do. The second is the part that limited.def lists. */
 STATUS setting_supported(const SettingDef *d, Str text, const SettingValue *value, Error *err);
 STATUS setting_within_limits(const SettingDef *d, Str text, const SettingValue *value, Error *err);
+/* What limited.def accepts, as a list with commas. NULL: every value. */
+const char *setting_accepted_values(SettingId id);
 /* Takes the next item off a list with commas, without blanks and double quotes around it. */
 Str setting_list_next(Str *io_list);
 /* Is the item in a list with commas, in any case? */

@@ -1,10 +1,11 @@
 /*
- * sysinfo/hba.c: pg_hba_file_rules: the host rules as the file has them now, errors included; the server may still go by an older one.
+ * sysinfo/hba.c: pg_hba_file_rules and pg_file_settings: what the files say now, errors included; the server may still go by older ones.
  */
 #include <stdio.h>
 
 #include "auth/hba.h"
 #include "os/process.h"
+#include "settings/file_report.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/array/array.h"
 
@@ -109,13 +110,13 @@ static Status add_line(SysRow *r, SrfState *state, const HbaLine *line)
     return srf_add(r->fx, state, cells);
 }
 
-static Status may_see(const SysRow *r)
+static Status may_see(const SysRow *r, const char *function)
 {
     CatObject o;
     TRY(catalog_object(r->cx, r->view, CAT_ROLE, r->view->role, &o));
     return o.superuser
                ? ST_OK
-               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_hba_file_rules");
+               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", function);
 }
 
 Status sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values)
@@ -125,7 +126,7 @@ Status sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values)
     HbaRules *rules = NULL;
     (void)values;
     TRY(sys_begin(fx, &r));
-    TRY(may_see(&r));
+    TRY(may_see(&r, "pg_hba_file_rules"));
     strbuf_init(&path, fx->cx->budget);
     strbuf_init(&text, fx->cx->budget);
     Status st = path_of(&r, &path);
@@ -140,5 +141,52 @@ Status sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values)
     }
     strbuf_done(&text);
     strbuf_done(&path);
+    return st;
+}
+
+/* ---- pg_file_settings ---- */
+
+typedef struct SettingRows {
+    SysRow row;
+    SrfState *state;
+    StrBuf directory;
+    int32_t n;
+} SettingRows;
+
+static const void *text_cell(const char *text, StrView *room)
+{
+    *room = view_of(text != NULL ? text : "");
+    return text != NULL ? room : NULL;
+}
+
+static Status add_setting(void *arg, const FileSetting *f)
+{
+    SettingRows *rows = arg;
+    Ctx *cx = rows->row.cx;
+    const char *path = f->file != NULL ? arena_printf(cx->arena, "%s/%s", rows->directory.p, f->file) : NULL;
+    const int32_t line = (int32_t)f->line;
+    StrView file, name, value, error;
+    TRY(f->file == NULL || path != NULL ? ST_OK : ctx_nomem(cx, rows->directory.len));
+    rows->n++;
+    return srf_add(rows->row.fx, rows->state,
+                   (const void *[]){text_cell(path, &file), path != NULL ? &line : NULL, &rows->n,
+                                    text_cell(f->name, &name), text_cell(f->value, &value), &f->is_applied,
+                                    text_cell(f->error, &error)});
+}
+
+Status sys_file_settings(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SettingRows rows = {.state = state};
+    bool found = false;
+    (void)values;
+    TRY(sys_begin(fx, &rows.row));
+    TRY(may_see(&rows.row, "pg_show_all_file_settings"));
+    const SysSession *s = rows.row.session;
+    strbuf_init(&rows.directory, fx->cx->budget);
+    Status st = s->setting(s->arg, fx->cx, STR_LIT("data_directory"), &rows.directory, &found);
+    if (st == ST_OK) {
+        st = s->file_settings(s->arg, fx->cx, add_setting, &rows);
+    }
+    strbuf_done(&rows.directory);
     return st;
 }

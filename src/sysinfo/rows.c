@@ -503,7 +503,7 @@ static const SrfDef srfs[] = {
     {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
     {.fn = 1065, .rows = all_prepared},                                     /* pg_prepared_xact */
     {.fn = 3400, .rows = nothing},                                          /* pg_config */
-    {.fn = 3329, .rows = nothing},                                          /* pg_show_all_file_settings */
+    {.fn = 3329, .rows = sys_file_settings},                                /* pg_show_all_file_settings */
     {.fn = 3401, .rows = sys_hba_rules},     {.fn = 6250, .rows = nothing}, /* pg_ident_file_mappings */
     {.fn = 2282, .rows = nothing},                                          /* pg_get_backend_memory_contexts */
     {.fn = 5052, .rows = nothing},                                          /* pg_get_shmem_allocations */

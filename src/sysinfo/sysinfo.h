@@ -110,6 +110,8 @@ typedef struct SysRandom {
 } SysRandom;
 void sysinfo_seed(SysRandom *random, double seed); /* -1 to 1 */
 
+struct FileSetting;
+
 typedef struct SysSession {
     CatView *view;
     Oid session_role, role;
@@ -132,6 +134,8 @@ typedef struct SysSession {
     Status (*setting)(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found);
     Status (*set)(void *arg, Ctx *cx, Str name, Str value, bool is_local);
     Status (*settings)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysSetting *s), void *fn_arg);
+    /* The lines of the configuration files as they are now (settings/file_report.h). */
+    Status (*file_settings)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const struct FileSetting *f), void *fn_arg);
     Status (*activity)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysActivity *a), void *fn_arg);
     /* What the sessions of a database have done since the engine was opened. */
     void (*counts)(void *arg, Oid database, uint64_t *out_sessions, uint64_t out_counts[COUNT_KINDS]);

@@ -44,6 +44,7 @@ STATUS sys_run_as_owner(SysFn *fn, FnCtx *fx, const Vector *const *args, const u
 STATUS sys_begin(FnCtx *fx, SysRow *r);
 bool sys_follows(const SysRow *r);        /* Is this node a follower? (transaction.c) */
 STATUS sys_refuse_in_recovery(SysRow *r); /* 55000 there, for the functions that control the log */
+STATUS sys_file_settings(FnCtx *fx, SrfState *state, const void *const *values); /* of pg_file_settings (hba.c) */
 STATUS sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values); /* rows of pg_hba_file_rules (hba.c) */
 STATUS sys_backup_progress(FnCtx *fx, SrfState *state); /* for pg_stat_progress_basebackup (backups.c) */
 

@@ -376,6 +376,25 @@ def handles_belong_to_their_token():
         assert state_of(nobody.begin).startswith("28")
 
 
+def the_token_of_a_handshake_lasts_while_it_is_used():
+    with Server(sys.argv[1], "--set", "token_lifetime=4s") as own, Flight(own) as first:
+        fixed = web.request(own, "POST", "/login").json()["token"]
+        idle, token = first.handshake(), first.handshake()
+        with Flight(own, token=token) as busy, Flight(own, token=fixed) as other:
+            transaction, end = busy.begin(), time.monotonic() + 5
+            while time.monotonic() < end:
+                assert busy.column("SELECT 1", transaction) == [1]
+                state_of(other.column, "SELECT 1")
+                time.sleep(0.1)
+            assert [web.query(own, "SELECT 1", token=t).status for t in (token, idle, fixed)] == [200, 401, 401]
+            busy.call(SERVICE + "DoAction", flight("Action", type="CloseSession"))
+            assert state_of(busy.column, "SELECT 1") == "28000"
+    token = web.request(server, "POST", "/login").json()["token"]
+    with Flight(server, token=token) as other:
+        other.call(SERVICE + "DoAction", flight("Action", type="CloseSession"))
+        assert other.column("SELECT 1") == [1]
+
+
 def closing_the_session_ends_the_handles_of_its_connection():
     fresh_table()
     with Flight(server) as leaving:
@@ -474,7 +493,7 @@ with Server(sys.argv[1]) as server, Flight(server) as c:
             a_fetch_that_is_given_up_leaves_its_transaction_alone,
             calls_of_one_transaction_take_turns, many_rows_of_parameters_are_one_transaction,
             a_query_runs_for_each_row_that_is_bound, text_of_parameters_must_be_utf8, handles_belong_to_their_token,
-            closing_the_session_ends_the_handles_of_its_connection,
+            the_token_of_a_handshake_lasts_while_it_is_used, closing_the_session_ends_the_handles_of_its_connection,
             an_idle_or_terminated_transaction_gives_up_its_locks, handles_are_bounded_and_expire,
             what_is_not_flight_sql_is_refused, the_catalog_commands_give_rows, the_examples_of_the_manual_run,
             the_server_stops_with_handles_open)

@@ -148,6 +148,22 @@ def a_superuser_can_always_turn_it_off():
     c.query("set statement_firewall = off; select 1")
 
 
+def it_holds_for_replication_commands():
+    server.connect().query("create user copier replication; alter role copier set statement_firewall = learn")
+    c = server.connect("copier", replication="database")
+    c.query("IDENTIFY_SYSTEM")
+    c.query("CREATE_REPLICATION_SLOT first TEMPORARY LOGICAL pgoutput")
+    c.close()
+    assert learnt("copier") == ["IDENTIFY_SYSTEM", "CREATE_REPLICATION_SLOT LOGICAL"]
+    server.connect().query("alter role copier set statement_firewall = enforce")
+    c = server.connect("copier", replication="database")
+    assert sqlstate(c, "CREATE_REPLICATION_SLOT second TEMPORARY LOGICAL pgoutput") == ""
+    assert sqlstate(c, "START_REPLICATION SLOT second LOGICAL 0/0") == "42501"
+    c.close()
+    c = server.connect("copier", replication="true")
+    assert sqlstate(c, "IDENTIFY_SYSTEM") == "" and sqlstate(c, "BASE_BACKUP") == "42501"
+
+
 with Server(sys.argv[1]) as server:
     server.connect().query("create user admin in role pg_administrator; create user plain;"
                            "create table t (id int, v text); insert into t values (1, 'a')")
@@ -155,4 +171,4 @@ with Server(sys.argv[1]) as server:
             it_learns_in_any_transaction_and_survives_a_crash,
             no_statement_leads_around_it, a_role_cannot_lift_it_even_with_learnt_statements,
             forgetting_is_transactional_and_reaches_open_sessions, sessions_learn_side_by_side_up_to_the_limit,
-            a_superuser_can_always_turn_it_off)
+            a_superuser_can_always_turn_it_off, it_holds_for_replication_commands)

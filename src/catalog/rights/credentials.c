@@ -4,9 +4,11 @@
 #include "catalog/rights/credentials.h"
 
 #include "auth/password.h"
+#include "auth/renewable.h"
 #include "base/try.h"
 #include "os/thread.h"
 #include "types/datetime/datetime.h"
+#include "catalog/upgrade/upgrade.h"
 #include "types/json/json.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -269,6 +271,8 @@ Status catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, Str
     CatObject role = {.oid = 0};
     TokenKey key = {.id = 0};
     os_random_bytes(claims.id, sizeof claims.id);
+    /* Programs of format 3 refuse a token whose row has another expiry than its text. */
+    token_mark(claims.id, order->is_renewable && catalog_active_format(v->catalog) >= 4);
     TRY(catalog_object(cx, v, CAT_ROLE, order->role, &role));
     TRY(check_role(cx, v, order, role.oid != 0 ? role.name : ""));
     TRY(order->origin->by_token ? fit_to_parent(cx, v, order->origin->token, &claims) : ST_OK);
@@ -282,7 +286,41 @@ Status catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, Str
     return st;
 }
 
+Status catalog_renew_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s)
+{
+    ASSERT(token_is_renewable(id));
+    const HeapValue key = id_value(id);
+    const int64_t now_us = os_wall_us();
+    HeapValue values[rdb_token_parent + 1];
+    CatRowSet keys;
+    CatRow row;
+    TRY(cat_find_one(cx, v, rdb_token_id_index, &key, 1, &row));
+    if (row.values == NULL || expires_us(&row) <= now_us || expires_us(&row) - now_us >= lifetime_s * SECOND_US / 2) {
+        return ST_OK;
+    }
+    TRY(cat_find(cx, v, rdb_token_key_id_index, NULL, 0, &keys));
+    const CatRow *newest = newest_key(&keys);
+    if (newest == NULL || newest->values[rdb_token_key_id].u64 != row.values[rdb_token_signed_with].u64) {
+        return ST_OK;
+    }
+    memcpy(values, row.values, sizeof values);
+    values[rdb_token_expires_s] = heap_i64((now_us + SECOND_US - 1) / SECOND_US + lifetime_s);
+    return cat_update(cx, v, CAT_rdb_token, &row, values);
+}
+
 /* ---- ending tokens ---- */
+
+/* Another transaction has revoked the token, or renewed it. A renewal must not undo this revocation. */
+static Status revoke_changed(Ctx *cx, CatView *v, const CatRow *changed)
+{
+    const HeapValue id = changed->values[rdb_token_id];
+    CatRow row = {.values = NULL};
+    err_clear(cx->err);
+    if (token_is_renewable((const uint8_t *)cat_get_str(&id).p)) {
+        TRY(cat_find_one(cx, v, rdb_token_id_index, &id, 1, &row));
+    }
+    return row.values != NULL ? cat_delete(cx, v, CAT_rdb_token, &row) : ST_OK;
+}
 
 static Status revoke_all(Ctx *cx, CatView *v, CatIndexNo index, HeapValue key)
 {
@@ -293,11 +331,7 @@ static Status revoke_all(Ctx *cx, CatView *v, CatIndexNo index, HeapValue key)
             continue; /* T2 */
         }
         const Status st = cat_delete(cx, v, CAT_rdb_token, &tokens.rows[i]);
-        if (st == ST_SERIALIZATION_FAILURE) {
-            err_clear(cx->err); /* rows are never updated, so another transaction has revoked it */
-        } else if (st != ST_OK) {
-            return st;
-        }
+        TRY(st == ST_SERIALIZATION_FAILURE ? revoke_changed(cx, v, &tokens.rows[i]) : st);
     }
     return ST_OK;
 }

@@ -52,9 +52,15 @@ typedef struct CatTokenOrder {
     uint64_t password_stamp;     /* of the role, when the client was authenticated */
     int64_t lifetime_s;          /* it is cut to that of the client's own token */
     const SessionOrigin *origin; /* of the client that asks */
+    bool is_renewable;           /* auth/renewable.h */
 } CatTokenOrder;
 /* Appends the token. Fails with 28000 if it would not be valid, and with 54000 beyond TOKEN_CHAIN_MAX. */
 STATUS catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, StrBuf *out, TokenClaims *out_claims);
+/*
+ * Makes a valid renewable token last for `lifetime_s` from now, if less than half of that is left. One that a replaced key
+ * has signed runs out.
+ */
+STATUS catalog_renew_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s);
 /* These two do nothing about tokens that have no row, or have expired. */
 STATUS catalog_revoke_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES]);
 STATUS catalog_revoke_tokens_of(Ctx *cx, CatView *v, Oid role);

@@ -177,6 +177,9 @@ Status worker_next(Worker *w, Chunk **out_chunk)
 static ExecEnv worker_env(Team *t, Worker *w)
 {
     const ExecEnv *env = t->leader->env;
+    if (env->temp_quota != NULL) {
+        w->quota.report = env->temp_quota->report;
+    }
     if (env->temp_quota != NULL && env->temp_quota->limit_bytes >= 0) {
         const int64_t left = env->temp_quota->limit_bytes - (int64_t)env->temp_quota->used_bytes;
         w->quota.limit_bytes = left > 0 ? left / t->n_workers : 0;

@@ -5,6 +5,7 @@
  */
 #include "base/try.h"
 #include "grpc/flight/methods.h"
+#include "session/replica/replica.h"
 
 static Status send_result(HttpExchange *x, ProtobufCBinaryData body)
 {
@@ -121,6 +122,9 @@ static Status close_session(HttpExchange *x, FlightCall *call)
     ProtobufCBinaryData body = {0};
     (void)call;
     handles_drop_own(x);
+    if (login_is_renewable(http_principal(x)) && !engine_is_follower(server_engine(http_server(x)))) {
+        TRY(login_revoke_token(http_task(x), http_client(x), http_principal(x), http_error(x)));
+    }
     result.status = ARROW__FLIGHT__PROTOCOL__CLOSE_SESSION_RESULT__STATUS__CLOSED;
     TRY(flight_pack(x, &result.base, &body));
     return send_result(x, body);
@@ -143,7 +147,8 @@ static const struct {
     {"EndTransaction", FLIGHT_SQL_TYPE(action_end_transaction_request), end_transaction,
      "Commits a transaction or rolls it back."},
     {"CloseSession", NULL, close_session,
-     "Rolls back the caller's transactions on this connection, and frees its prepared statements and results."},
+     "Rolls back the caller's transactions on this connection, frees its prepared statements and results, and revokes "
+     "the token of its Handshake."},
 };
 
 Status flight_do_action(HttpExchange *x)

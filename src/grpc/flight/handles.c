@@ -481,7 +481,7 @@ static bool tick(void *state)
         starts = t->is_reaping = !e->is_taken && has_expired(e, &now_us);
     }
     mutex_unlock(&t->mutex);
-    if (starts && (server_is_draining(t->server) || !task_start(t->server, NULL, reap, t, &task))) {
+    if (starts && (server_is_draining(t->server) || !task_start(t->server, NULL, TASK_ORDINARY, reap, t, &task))) {
         mutex_lock(&t->mutex);
         t->is_reaping = false;
         mutex_unlock(&t->mutex);

@@ -40,7 +40,7 @@ static void close_call(HttpExchange *x)
     handle_drop(x, call->doomed);
 }
 
-/* A client that shows a token keeps it. */
+/* A client that shows a token keeps it. Flight's clients shake hands only once, so a new one lasts while it is used. */
 static Status give_token(HttpExchange *x)
 {
     const Principal *principal = http_principal(x);
@@ -54,7 +54,8 @@ static Status give_token(HttpExchange *x)
     if (credentials.kind == CREDENTIAL_TOKEN) {
         strbuf_append(&value, credentials.secret.p, credentials.secret.len);
     } else {
-        st = login_create_token(http_task(x), http_client(x), principal, &value, http_error(x), &expires_s);
+        st = login_create_token(http_task(x), http_client(x), principal, TOKEN_IS_RENEWED, &value, http_error(x),
+                                &expires_s);
     }
     if (st == ST_OK && value.failed) {
         st = ctx_nomem(http_ctx(x), value.len);

@@ -130,7 +130,7 @@ static bool give_output(Connection *c)
     if (h->x == NULL) {
         return false;
     }
-    (void)link_collect(h->x);
+    (void)link_collect(h->x, c);
     const bool gave = h->x->link.has_head && outq_queued_bytes(&c->out) < PIECE_BYTES && put_answer(c, h->x);
     if (outq_open_bytes(&c->out) > 0 || c->out.failed) {
         connection_sent(c, outq_commit(&c->out, LSN_NONE, NULL)); /* the task has waited for gate and fence */

@@ -191,7 +191,7 @@ static void fail(HttpExchange *x)
 {
     const SubscribeState *state = http_state(x);
     const bool is_in_event = state->subscription.writer.is_in_event;
-    const unsigned status = x->error.status == ST_ADMIN_SHUTDOWN ? 503 : http_error_status(x);
+    const unsigned status = http_error_status(x);
     /* EventSource gives up for good on any status but 200, so one that reconnects is not told to try again by 503. */
     const bool retries = status == 503 && !x->is_upgraded && http_header(x, "last-event-id").len > 0;
     if (!x->has_begun && !retries) {

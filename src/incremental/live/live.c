@@ -298,7 +298,7 @@ static Status run_query(Live *live, LiveEvent *io_event)
     TRY(find_position(live, &io_event->lsn));
     TRY(check_rights_again(s, query));
     TRY(delta_shape(&(ExprBuilder){&s->cx, s->cx.arena, &s->engine->registry}, query, DELTA_IN_SESSION, &shape));
-    live->columns = shape->obstacle != NULL ? p->columns : &query->query->output;
+    TRY(live_set_columns(live, shape->obstacle != NULL ? p->columns : &query->query->output));
     const uint64_t stamp = stamp_of(live, shape);
     const bool is_same = live->has_result && stamp == live->stamp;
     live->polls = false;
@@ -374,7 +374,7 @@ static Status open_query(Live *live, Str text)
     bool is_new = false;
     TRY(parse_query(live, text));
     TRY(begin_transaction(live));
-    session_log_statement(s, source_only_statement(live->source)->tree);
+    session_log_statement(s, source_only_statement(live->source)->tree, NULL);
     TRY(open_portal(live, &p));
     audit_portal_begins(s, p);
     TRY(portal_audit(s, p));

@@ -30,11 +30,14 @@ struct Live {
     RowSpool rows; /* as JSON */
     uint64_t next_row;
     const LogicalColumns *columns; /* during a step */
+    const Str *names;              /* theirs in JSON */
     StrBuf text;
 };
 
 /* ---- result.c. All run in the step's transaction, and leave the rows of the event in `rows` ---- */
 
+/* Sets `columns` and `names` for the step. */
+STATUS live_set_columns(Live *live, const LogicalColumns *columns);
 /* Forgets the rows of the event, */
 void live_drop_rows(Live *live);
 /* and what is known of the result. */

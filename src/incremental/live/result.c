@@ -1,6 +1,7 @@
 /*
  * incremental/live/result.c: the rows of a live query's events, and what it remembers between them (live_int.h).
  */
+#include "base/distinct_names.h"
 #include "incremental/live/live_int.h"
 #include "types/json/json.h"
 
@@ -20,6 +21,20 @@ static Status check_memory(Live *live, size_t bytes)
 
 /* ---- rows as JSON ---- */
 
+Status live_set_columns(Live *live, const LogicalColumns *columns)
+{
+    Ctx *cx = &live->session->cx;
+    Str *names = ARENA_ARRAY(cx->arena, Str, columns->n + 1);
+    for (uint32_t i = 0; names != NULL && i < columns->n; i++) {
+        names[i] = str_from(columns->v[i].name);
+    }
+    live->columns = columns;
+    live->names = names;
+    return names != NULL && names_make_distinct(names, columns->n, cx->arena, cx->budget)
+               ? ST_OK
+               : ctx_nomem(cx, columns->n * sizeof *names);
+}
+
 static Status write_row(Live *live, RowValues values, Str *out)
 {
     Session *s = live->session;
@@ -31,7 +46,7 @@ static Status write_row(Live *live, RowValues values, Str *out)
     for (uint32_t i = 0; i < live->columns->n; i++) {
         const LogicalColumn *column = &live->columns->v[i];
         strbuf_append(text, ",", i > 0);
-        json_put_string(str_from(column->name), text);
+        json_put_string(live->names[i], text);
         strbuf_puts(text, values[i] != NULL ? ":" : ":null");
         TRY(values[i] != NULL ? json_put_value(&fx, &column->type, values[i], false, text) : ST_OK);
     }

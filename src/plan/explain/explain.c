@@ -845,6 +845,11 @@ Status plan_explain(Ctx *cx, const PhysicalPlan *p, const ExplainOptions *o, Str
         explain_begin(&x);
         explain_open(&x, "Query", NULL, '{');
     }
+    if (o->query_text != NULL && is_text(&x)) {
+        strbuf_printf(out, "Query Text: %s\n", o->query_text);
+    } else if (o->query_text != NULL) {
+        explain_text(&x, "Query Text", o->query_text);
+    }
     TRY(put_node(&x, p->root, NULL, NULL));
     put_settings(&x);
     put_planning(&x);

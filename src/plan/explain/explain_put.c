@@ -150,6 +150,7 @@ Status explain_expr(Explain *x, const Expr *e, StrBuf *out)
                              .window = window_name,
                              .field = field_name,
                              .facts = x->o->facts,
+                             .hides_constants = x->o->hides_constants,
                              .hooks = x->o->facts != NULL ? x->o->facts->names : NULL};
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(x->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);

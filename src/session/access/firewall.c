@@ -128,12 +128,12 @@ static Status learn(Session *s, Entry *e)
 
 /* ---- a session's statement ---- */
 
-static Status describe(Session *s, const Statement *st, Entry *out)
+static Status describe(Session *s, Str text, Entry *out)
 {
     StrBuf tokens;
-    *out = (Entry){.engine = s->engine, .role = s->own->login_role, .text = st->text};
+    *out = (Entry){.engine = s->engine, .role = s->own->login_role, .text = text};
     strbuf_init(&tokens, &s->budget);
-    out->fingerprint = normalize_tokens(st->text, &tokens);
+    out->fingerprint = normalize_tokens(text, &tokens);
     const bool hashed = !tokens.failed && SHA256((const uint8_t *)tokens.p, tokens.len, out->digest) != NULL;
     const Status status = hashed ? ST_OK : ctx_nomem(&s->cx, tokens.len);
     strbuf_done(&tokens);
@@ -196,8 +196,20 @@ Status statement_firewall_admit(Session *s, Statement *st)
         return ST_OK;
     }
     Entry e;
-    TRY(describe(s, st, &e));
+    TRY(describe(s, st->text, &e));
     TRY(find_or_learn(s, &e, mode, definitions));
     st->allowed_at = e.is_allowed ? definitions : 0;
+    return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
+}
+
+Status statement_firewall_admit_command(Session *s, Str name)
+{
+    const FirewallMode mode = (FirewallMode)setting_i64(s->settings, SETTING_statement_firewall);
+    if (mode == FIREWALL_OFF) {
+        return ST_OK;
+    }
+    Entry e;
+    TRY(describe(s, name, &e));
+    TRY(find_or_learn(s, &e, mode, engine_definitions(s->engine)));
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }

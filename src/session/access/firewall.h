@@ -42,5 +42,7 @@ typedef struct FirewallCache {
 
 /* As statement_firewall says: does nothing, learns the statement, or fails with 42501 unless it was learnt. */
 STATUS statement_firewall_admit(Session *s, Statement *st);
+/* The same for a command that is not SQL. It is known by the words of `name`, whatever its arguments. */
+STATUS statement_firewall_admit_command(Session *s, Str name);
 
 #endif

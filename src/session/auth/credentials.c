@@ -137,3 +137,31 @@ Status engine_token_revoke(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES])
     atomic_fetch_add(&e->credentials.revocations, 1);
     return wal_wait(cx, engine_store(e), gate);
 }
+
+typedef struct Renewal {
+    const uint8_t *id;
+    int64_t lifetime_s;
+} Renewal;
+
+static Status renew(void *arg, Ctx *cx, CatView *v)
+{
+    const Renewal *r = arg;
+    txn_lock_owner(v->txn)->never_waits = true;
+    const Status st = catalog_renew_token(cx, v, r->id, r->lifetime_s);
+    txn_lock_owner(v->txn)->never_waits = false;
+    return st;
+}
+
+Status engine_token_renew(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s)
+{
+    Lsn gate = LSN_NONE;
+    if (engine_follows(e)) {
+        return ST_OK;
+    }
+    const Status st = engine_transact(cx, e, renew, &(Renewal){id, lifetime_s}, &gate);
+    if (st == ST_LOCK_NOT_AVAILABLE || st == ST_SERIALIZATION_FAILURE) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    return st == ST_OK ? wal_wait(cx, engine_store(e), gate) : st;
+}

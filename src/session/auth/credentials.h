@@ -25,6 +25,8 @@ STATUS engine_token_key(Ctx *cx, Engine *e, uint64_t id, TokenKey *out_key, bool
 /* Both are durable on return. Revoking fails with 55P03 while an open transaction has revoked the same token. */
 STATUS engine_token_create(Ctx *cx, Engine *e, const CatTokenOrder *order, StrBuf *out, TokenClaims *out_claims);
 STATUS engine_token_revoke(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES]);
+/* catalog_renew_token, durable on return. It does nothing on a follower, or while another transaction changes the token. */
+STATUS engine_token_renew(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s);
 
 /* From now until the engine closes, the sessions of tokens that end are terminated, and expired tokens deleted. */
 STATUS engine_watch_tokens(Engine *e, Error *err);

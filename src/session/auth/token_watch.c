@@ -43,7 +43,7 @@ static int64_t valid_until(Watch *w, const uint8_t token[TOKEN_ID_BYTES])
     EngineToken found = {.row.until_us = 0};
     Error err;
     Ctx cx;
-    if (u64map_get(&w->known, key, &known)) {
+    if (u64map_get(&w->known, key, &known) && (int64_t)known > os_wall_us()) { /* it may have been renewed */
         return (int64_t)known;
     }
     err_clear(&err);

@@ -78,19 +78,19 @@ static Vfs *node_directory(const Engine *e)
     return e->cluster != NULL && e->cluster->node_vfs != NULL ? e->cluster->node_vfs : e->vfs;
 }
 
+Status engine_read_conf_files(Engine *e, StrBuf *conf, StrBuf *auto_conf, Error *err)
+{
+    TRY(directory_read(node_directory(e), CONF_NAME, conf, err));
+    TRY(text_file_decode(conf, CONF_NAME, err));
+    return directory_read_auto_conf(node_directory(e), auto_conf, err);
+}
+
 static Status read_conf(Engine *e, bool reload, Error *err)
 {
     StrBuf conf, altered;
     strbuf_init(&conf, &e->budget);
     strbuf_init(&altered, &e->budget);
-    Vfs *vfs = node_directory(e);
-    Status st = directory_read(vfs, CONF_NAME, &conf, err);
-    if (st == ST_OK) {
-        st = text_file_decode(&conf, CONF_NAME, err);
-    }
-    if (st == ST_OK) {
-        st = directory_read_auto_conf(vfs, &altered, err);
-    }
+    Status st = engine_read_conf_files(e, &conf, &altered, err);
     if (st == ST_OK) {
         st = server_settings_load(e->settings, strbuf_str(&conf), strbuf_str(&altered), reload, log_skipped, e->log,
                                   err);

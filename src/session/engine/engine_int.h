@@ -174,6 +174,8 @@ enum { DIRECTORY_FILE_BYTES_MAX = 1 << 20 };
 STATUS directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err);
 /* The text of rustdb.auto.conf, which is empty if there is no such file. */
 STATUS directory_read_auto_conf(Vfs *vfs, StrBuf *out, Error *err);
+/* Appends the texts of the node's rustdb.conf and rustdb.auto.conf (engine.c). */
+STATUS engine_read_conf_files(Engine *e, StrBuf *conf, StrBuf *auto_conf, Error *err);
 /* Replaces the file as a whole, durably. */
 STATUS directory_write(Vfs *vfs, const char *name, Str text, Error *err);
 

@@ -9,6 +9,7 @@
 #include "exec/shard/gather.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/explain.h"
 
 typedef struct Options {
     bool analyze, verbose, costs, buffers, wal, settings, timing, summary;
@@ -139,7 +140,7 @@ static ExplainPages pages_between(ExecPages before, ExecPages now)
                           .wal_bytes = (double)(now.wal_bytes - before.wal_bytes)};
 }
 
-static void actual_of(void *arg, uint32_t node, ExplainActual *out)
+void explain_actual_of(void *arg, uint32_t node, ExplainActual *out)
 {
     const ExecNodeStats *n = exec_node_stats(arg, node);
     *out = (ExplainActual){.startup_ms = (double)n->startup_us / 1000,
@@ -190,7 +191,7 @@ static Status analyse(Session *s, Portal *p, const Options *o, ExplainOptions *s
     }
     TRY(run_to_end(s, *out_exec));
     show->execution_ms = ms_since(begin_us);
-    show->actual = actual_of;
+    show->actual = explain_actual_of;
     show->arg = *out_exec;
     return ST_OK;
 }
@@ -230,8 +231,7 @@ static bool counts_for_plans(SettingId id)
     return yes;
 }
 
-/* Those that are not as they come, into the portal's arena. */
-static Status list_settings(Session *s, Portal *p, ExplainOptions *show)
+Status explain_list_settings(Session *s, Portal *p, ExplainOptions *show)
 {
     ExplainSetting *list = ARENA_ARRAY(&p->arena, ExplainSetting, SETTING_COUNT);
     StrBuf text;
@@ -272,7 +272,7 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
                            .wal = o->wal,
                            .planning_pages = planning_pages,
                            .planning_ms = planning_ms};
-    Status st = o->settings ? list_settings(s, p, &show) : ST_OK;
+    Status st = o->settings ? explain_list_settings(s, p, &show) : ST_OK;
     st = st == ST_OK && o->analyze ? analyse(s, p, o, &show, &exec) : st;
     strbuf_init(&sb, &s->budget);
     if (st == ST_OK) {

@@ -56,6 +56,9 @@ static void end_execution(Portal *p)
 {
     SessionPrivate *own = p->session->own;
     p->changed = p->exec != NULL ? exec_rows_changed(p->exec) : p->changed;
+    if (UNLIKELY(p->explained.is_on)) {
+        auto_explain_end(p->session, p);
+    }
     plan_end(p->session, p->plan, p->exec, p->broken);
     p->exec = NULL;
     remote_plan_ends(p->session, p);
@@ -388,6 +391,7 @@ Status portal_collect(Portal *p)
     const bool was_active = p->active;
     s->cx.arena = &p->arena;
     p->active = true;
+    auto_explain_resume(&p->explained);
     Status st = p->chunk != NULL && p->given < chunk_rows(p->chunk) ? keep_rest(p, p->chunk, p->given) : ST_OK;
     exec_want(p->exec, UINT32_MAX);
     for (ExecAnswer answer = EXEC_OUTPUT; st == ST_OK && answer != EXEC_DONE;) {
@@ -474,7 +478,8 @@ static Status begin_planned(Session *s, Portal *p)
     p->env.n_params = p->n_params;
     s->own->live = p;
     TRY(remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env));
-    return plan_start(s, p->plan, &p->env, &p->exec);
+    return UNLIKELY(s->own->statement_log.explains) ? auto_explain_start(s, p)
+                                                    : plan_start(s, p->plan, &p->env, &p->exec);
 }
 
 static Status begin_copy(Session *s, Portal *p)
@@ -493,8 +498,8 @@ static Status begin_copy(Session *s, Portal *p)
 static Status begin(Session *s, Portal *p)
 {
     p->begun = true;
-    if (!s->own->frame->in_routine) {
-        session_log_statement(s, p->statement->tree);
+    if (UNLIKELY(s->own->statement_log.statements != LOG_STATEMENT_NONE) && !s->own->frame->in_routine) {
+        session_log_statement(s, p->statement->tree, p);
     }
     audit_portal_begins(s, p);
     switch (p->kind) {
@@ -555,8 +560,8 @@ static Status finish(Session *s, Portal *p)
     if (s->txn != NULL && s->own->live == NULL && !s->own->frame->keeps_view) { /* a cursor may go on reading */
         txn_statement_end(s->txn);
     }
-    if (!s->own->frame->in_routine) {
-        session_log_duration(s);
+    if (UNLIKELY(s->own->statement_log.logs_durations) && !s->own->frame->in_routine) {
+        session_log_duration(s, p);
     }
     if (p == s->own->running) { /* the end of a cursor is not that of the FETCH */
         role_turn_end(&s->own->role_share);
@@ -631,6 +636,14 @@ static Status fetch(Portal *p, uint64_t max_rows)
     return references_settle(p->session);
 }
 
+static Status fetch_timed(Portal *p, uint64_t max_rows)
+{
+    auto_explain_resume(&p->explained);
+    const Status st = fetch(p, max_rows);
+    auto_explain_pause(&p->explained);
+    return st;
+}
+
 /* Before each step: commands, and rows that are ready, come without any operator that would poll. */
 static Status check_interrupts(Session *s)
 {
@@ -649,8 +662,10 @@ static Status take_turn(Session *s, const Portal *p)
 static Status offer_to_follower(Session *s, Portal *p)
 {
     bool is_done = false;
+    auto_explain_resume(&p->explained);
     TRY(offload_try(s, p, &is_done));
     if (is_done) {
+        p->explained.analyzes = false;
         end_execution(p);
         p->kind = PORTAL_ROWS;
     }
@@ -705,7 +720,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         return ST_OK;
     }
     if (p->chunk == NULL || p->given == chunk_rows(p->chunk)) {
-        TRY(fetch(p, max_rows));
+        TRY(UNLIKELY(p->explained.is_on) ? fetch_timed(p, max_rows) : fetch(p, max_rows));
     }
     if (p->chunk != NULL) {
         /* Rows may outlive their transaction, but writing an enum or a regclass needs one. Direct callers have session_write_value. */
@@ -793,6 +808,7 @@ static Status leave(Session *s, Portal *p, Status st)
         audit_statement_failed(s, p->statement, p);
         p->broken = true;
         end_execution(p);
+        portal_add_error_parameters(s, p);
     }
     return session_leave(s, st);
 }

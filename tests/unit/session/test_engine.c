@@ -192,6 +192,38 @@ static void each_allocation_fails(void **state)
     sql_close(&q); /* asserts that nothing is left allocated */
 }
 
+static void a_login_survives_every_lack_of_memory(void **state)
+{
+    Sql q = {0};
+    MemFault fault = {.countdown = -1};
+    (void)state;
+    sql_prepare(&q);
+    q.root.fault = &fault;
+    assert_int_equal(simdisk_vfs(q.disk, &q.err, &q.vfs), ST_OK);
+    const EngineOptions o = {
+        .vfs = q.vfs, .budget = &q.root, .settings = sql_small, .n_settings = SQL_SMALL, .no_threads = true};
+    assert_int_equal(engine_open(&o, &q.err, &q.engine), ST_OK);
+    for (int persists = 0; persists < 2; persists++) {
+        fault.persistent = persists != 0;
+        for (int64_t n = 1;; n++) {
+            const SessionOptions who = {.user = "postgres", .database = "postgres", .pid = engine_new_pid(q.engine)};
+            const uint64_t before = atomic_load(&fault.fired);
+            Session *s = NULL;
+            err_clear(&q.err);
+            atomic_store(&fault.countdown, n);
+            const Status st = session_open(&q.cx, q.engine, &who, &s);
+            atomic_store(&fault.countdown, -1);
+            assert_true(st == ST_OK || (st == ST_OUT_OF_MEMORY && q.err.status == st));
+            session_close(s);
+            if (atomic_load(&fault.fired) == before) {
+                assert_true(st == ST_OK && n > 4);
+                break;
+            }
+        }
+    }
+    sql_close(&q);
+}
+
 static void library_spares_limited_addresses(void **state)
 {
     Sql q = {0};
@@ -214,7 +246,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(login_facts),           cmocka_unit_test(opened_again),
         cmocka_unit_test(survives_a_cut),        cmocka_unit_test(refusals),
-        cmocka_unit_test(each_allocation_fails), cmocka_unit_test(library_spares_limited_addresses),
+        cmocka_unit_test(each_allocation_fails), cmocka_unit_test(a_login_survives_every_lack_of_memory),
+        cmocka_unit_test(library_spares_limited_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

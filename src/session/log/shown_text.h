@@ -1,0 +1,25 @@
+/*
+ * session/log/shown_text.h: a statement and its parameters as the log may show them, without secrets.
+ */
+#ifndef RDB_SESSION_LOG_SHOWN_TEXT_H
+#define RDB_SESSION_LOG_SHOWN_TEXT_H
+
+#include "session/session.h"
+
+/* Appends the client's running statement, of which pg_stat_activity has only the start. `p` is its portal, or NULL. */
+void put_running_text(const Session *s, const Portal *p, StrBuf *out);
+/* Appends the portal's own statement, which may be nested in the client's. */
+void put_portal_text(const Session *s, const Portal *p, StrBuf *out);
+
+/* Does the portal's statement name a password, a token, a secret or a function of cryptography? */
+bool portal_names_secret(const Portal *p);
+/*
+ * Appends `label` and "$1 = '5', $2 = NULL", or nothing if the client has bound no parameter. `value_bytes_max` is as
+ * log_parameter_max_length has it. With portal_names_secret no value is shown.
+ */
+void put_parameters(Session *s, const Portal *p, const char *label, int64_t value_bytes_max, StrBuf *out);
+
+/* Runs `work`, which may read catalogs, so that neither its failure nor an interrupt touches the session's statement. */
+STATUS session_run_aside(Session *s, Status (*work)(Session *s, void *arg), void *arg);
+
+#endif

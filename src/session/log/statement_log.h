@@ -1,0 +1,40 @@
+/*
+ * session/log/statement_log.h: what a session writes to the server log about its statements.
+ *
+ * While nothing is asked for, a statement only tests the fields of StatementLog. The other settings are read when a line
+ * is written. Logging never fails a statement.
+ */
+#ifndef RDB_SESSION_LOG_STATEMENT_LOG_H
+#define RDB_SESSION_LOG_STATEMENT_LOG_H
+
+#include "base/log.h"
+#include "parse/ast.h"
+#include "session/session.h"
+
+/* The words of log_statement. */
+typedef enum LogStatement { LOG_STATEMENT_NONE, LOG_STATEMENT_DDL, LOG_STATEMENT_MOD, LOG_STATEMENT_ALL } LogStatement;
+
+typedef struct StatementLog {
+    LogStatement statements;
+    bool logs_durations; /* any of the settings that log a statement at its end is on */
+    bool explains;       /* auto_explain is on */
+    /* By log_min_error_statement, for the line of a temporary file. Guarded by SessionPrivate.activity_lock. */
+    bool names_statement;
+} StatementLog;
+
+void statement_log_read_settings(Session *s);
+Log *session_log(Session *s); /* NULL if the engine has none */
+
+/* log_statement, when a statement begins. `p` is NULL for one that runs without a portal. */
+void session_log_statement(Session *s, const AstNode *tree, const Portal *p);
+/* log_duration, log_min_duration_statement and the samples, when the portal has ended. */
+void session_log_duration(Session *s, const Portal *p);
+/* A message whose text a user has chosen. */
+void session_log_message(Session *s, LogLevel level, const char *message);
+/* log_parameter_max_length_on_error: adds a line to the context of the error with which the portal has failed. */
+void portal_add_error_parameters(Session *s, const Portal *p);
+
+/* Is the client's running statement in a sample of this fraction? All its nested statements get the same answer. */
+bool statement_is_sampled(const Session *s, double rate);
+
+#endif
