@@ -185,7 +185,8 @@ STATUS bind_view_relations(Ctx *cx, CatView *v, const CatRelation *view, Status 
 STATUS bind_view_updatable(Ctx *cx, const BindEnv *env, Str text, const char **out_reason);
 /* What can be done to a relation, and (attribute not 0) to that column of it; as pg_relation_is_updatable numbers the commands. */
 enum { BIND_EVENT_UPDATE = 1 << 2, BIND_EVENT_INSERT = 1 << 3, BIND_EVENT_DELETE = 1 << 4, BIND_EVENTS_ALL = 7 << 2 };
-STATUS bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel, int16_t attribute, uint32_t *out);
+STATUS bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel, int16_t attribute,
+                             bool with_triggers, uint32_t *out);
 /* What EXECUTE gives for parameter `number` (from 1): an expression over nothing, cast to `type` by assignment, or 42804. */
 STATUS bind_argument(Ctx *cx, const BindEnv *env, AstNode *node, uint32_t number, Oid type, const Expr **out);
 /* A type name of a definition, with its modifiers. */

@@ -187,6 +187,8 @@ struct CteEntry {
     bool recursive;
     bool is_working; /* its own step is being bound */
     bool once;       /* may be merged when there is one user */
+    const Scope *owner;
+    ExprVec outer; /* of a volatile one: the columns of enclosing queries that it names */
     BIND_VEC(Logical *) scans;
 };
 
@@ -257,6 +259,7 @@ typedef struct Binder {
     Notes *notes; /* NULL: the query is not to become text. Else it is not to be planned either */
     bool writes;  /* changes or locks rows */
     bool changes;
+    bool has_inlined;        /* LogicalStatement.inlines_routine */
     bool inlines;            /* what it binds is to be run, not stored: functions in SQL may give way to their bodies */
     uint32_t volatile_calls; /* of routines, that may be made more than once */
     const LogicalCall *call;
@@ -429,6 +432,8 @@ typedef struct ItemLock {
 } ItemLock;
 /* Of the locking clauses that mean an item the strongest counts, and NOWAIT before SKIP LOCKED before waiting. */
 ItemLock bind_item_lock(const AstList *clauses, const RangeItem *item);
+/* After the query of scope `s` is bound: makes its volatile WITH queries run each time that it does. */
+STATUS bind_with_again(Binder *b, const Scope *s, Rows *io);
 STATUS bind_one_row(Binder *b, Logical **out); /* of no columns */
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_uneven_values(Binder *b, const AstList *row); /* 42601 */

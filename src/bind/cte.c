@@ -48,6 +48,7 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
     TRY(bind_alias(b, item, rv->alias, -1));
     TRY(PUSH(b, &cte->scans, *out));
     s->reads_work |= cte->is_working;
+    cte->once &= cte->outer.n == 0 || s == cte->owner;
     *out_item = item;
     return scope_add(b, s, item);
 }
@@ -205,19 +206,21 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     return ST_OK;
 }
 
+/* ---- volatile queries ---- */
+
 typedef struct Outside {
     Binder *b;
     ColumnId first; /* of the query's own columns */
-    bool named;
+    ExprVec *named;
 } Outside;
 
+/* An aggregate may be one of the outer query, whose columns can then stand nowhere else. */
 static Status note_outside(void *arg, const Expr *e, uint32_t depth, const Expr **out)
 {
     Outside *o = arg;
     (void)depth;
-    o->named |= e->kind == EXPR_COLUMN && e->u.column < o->first;
-    *out = o->named ? e : NULL;
-    return ST_OK;
+    *out = e->kind == EXPR_AGGREGATE ? e : NULL;
+    return e->kind == EXPR_COLUMN && e->u.column < o->first ? PUSH(o->b, o->named, e) : ST_OK;
 }
 
 static Status find_outside(void *arg, const Expr **io)
@@ -226,18 +229,65 @@ static Status find_outside(void *arg, const Expr **io)
 }
 
 /*
- * Merged into its reader, a volatile query would run as often as that does. One that names outer columns is merged all the same: it must
- * run for each outer row, and kept rows serve all those with equal values.
+ * Merged into its reader, a volatile query would run as often as that does. One that names outer columns must run for each outer row, so
+ * it may be merged into the query that has the WITH clause (bind_cte_scan).
  */
-static Status may_merge(Binder *b, const LogicalQuery *q, ColumnId first, bool *out)
+static Status judge_volatility(Binder *b, CteEntry *e, ColumnId first)
 {
-    Outside outside = {.b = b, .first = first};
+    Outside outside = {b, first, &e->outer};
     bool is_volatile = false;
-    TRY(bind_is_volatile(b, q, &is_volatile));
-    TRY(is_volatile ? logical_each_expr(b, q->root, find_outside, &outside) : ST_OK);
-    *out = !is_volatile || outside.named;
+    TRY(bind_is_volatile(b, e->query, &is_volatile));
+    TRY(is_volatile ? logical_each_expr(b, e->query->root, find_outside, &outside) : ST_OK);
+    e->once &= !is_volatile || e->outer.n > 0;
     return ST_OK;
 }
+
+/* One row with one column, which has another value each time that it is computed for the columns `outer`. */
+static Status new_run(Binder *b, ExprVec *outer, Logical **out, const Expr **out_column)
+{
+    LogicalColumn *column = ARENA_NEW(b->c.b.arena, LogicalColumn);
+    const Expr **value = ARENA_NEW(b->c.b.arena, const Expr *);
+    const Expr *unique = NULL;
+    Logical *row = NULL;
+    if (column == NULL || value == NULL) {
+        return ctx_nomem(b->cx, sizeof *column);
+    }
+    TRY(bind_call(b, "gen_random_uuid", NULL, 0, -1, &unique));
+    TRY(PUSH(b, outer, unique));
+    TRY(expr_row(&b->c.b, outer->v, NULL, outer->n, -1, value));
+    *column = (LogicalColumn){.type = (*value)->type, .name = "run"};
+    TRY(bind_new_column(b, NULL, NULL, column->name, &column->id));
+    TRY(bind_one_row(b, &row));
+    TRY(bind_logical(b, LOGICAL_PROJECT, row, NULL, out));
+    (*out)->columns = (LogicalColumns){column, 1};
+    (*out)->u.project = (LogicalExprs){value, 1};
+    return expr_column(&b->c.b, column->id, &column->type, -1, out_column);
+}
+
+/* Kept rows serve as long as the outer columns are equal. So the query gets one more to name, which never is. */
+static Status run_each_time(Binder *b, CteEntry *e, Rows *io)
+{
+    Logical **rows = e->recursive ? &e->query->root->left : &e->query->root;
+    Logical *run = NULL;
+    const Expr *column = NULL;
+    TRY(new_run(b, &e->outer, &run, &column));
+    TRY(bind_logical(b, LOGICAL_FILTER, *rows, NULL, rows));
+    TRY(expr_null_test(&b->c.b, column, true, &(*rows)->u.filter.condition));
+    TRY(bind_logical(b, LOGICAL_JOIN, run, io->root, &io->root));
+    io->root->u.join.kind = LOGICAL_INNER;
+    io->root->u.join.lateral = true;
+    return ST_OK;
+}
+
+Status bind_with_again(Binder *b, const Scope *s, Rows *io)
+{
+    for (CteEntry *e = s->ctes; e != NULL && e->owner == s; e = e->next) {
+        TRY(e->outer.n > 0 && e->scans.n > (e->once ? 1u : 0u) ? run_each_time(b, e, io) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* ---- the clause ---- */
 
 static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommonTableExpr *c)
 {
@@ -250,6 +300,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     }
     e->name = c->name.p;
     e->number = b->next_cte++;
+    e->owner = s;
     TRY(with->recursive ? bind_recursion(b, c, &e->recursive) : ST_OK);
     if (searches(c) && !e->recursive) {
         return bind_error(b, c->node.location, ST_SYNTAX_ERROR, "WITH query is not recursive");
@@ -268,7 +319,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     e->next = s->ctes;
     s->ctes = e;
     TRY(bind_query_of(b, &own, &rows, &e->query));
-    TRY(e->once ? may_merge(b, e->query, first, &e->once) : ST_OK);
+    TRY(judge_volatility(b, e, first));
     return PUSH(b, &b->frame->ctes, e);
 }
 

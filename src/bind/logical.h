@@ -123,6 +123,7 @@ typedef struct LogicalFunctions {
     LogicalExprs calls;     /* EXPR_SET, or scalar calls that yield one row */
     const uint32_t *widths; /* columns that each call delivers: srf_columns; 1 of what is no call */
     bool ordinality;        /* the last column */
+    bool of_select_list;    /* volatile ones run for each row of the left side, whatever their arguments name */
     const char *alias;
 } LogicalFunctions;
 
@@ -346,6 +347,7 @@ typedef struct LogicalStatement {
     /* Its volatile routines can tell in which order rows are changed or other calls are made: a batch is one row. */
     bool row_by_row;
     const LogicalCall *call; /* NULL unless it is a CALL */
+    bool inlines_routine;       /* the body of a function of users stands in it */
     bool depends_on_role;       /* row-level security has looked at the role's attributes and memberships */
     const CatRelation *secured; /* the first table whose policies apply; NULL = none */
     const LogicalPlace *places; /* of a cursor's query, for WHERE CURRENT OF */

@@ -163,6 +163,7 @@ Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const E
     functions->u.functions = (LogicalFunctions){.calls = {calls, n},
                                                 .widths = widths,
                                                 .ordinality = out_number != NULL,
+                                                .of_select_list = true,
                                                 .alias = calls[0]->u.call->call.fn->name};
     TRY(bind_logical(b, LOGICAL_JOIN, *io, functions, io));
     (*io)->u.join.kind = LOGICAL_INNER;

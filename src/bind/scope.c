@@ -4,6 +4,7 @@
 #include "bind/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/scope_error.h"
+#include "bind/stored/query_text.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
 {
@@ -239,7 +240,9 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         const RangeColumn *c = &item->columns[i];
         fields[i] = c->expr;
         names[i] = c->name;
-        carried[i] = item->rel != NULL ? item->rel->columns[c->attribute - 1].name : c->name;
+        carried[i] = item->rel != NULL ? item->rel->columns[c->attribute - 1].name
+                     : b->stored > 0   ? query_text_column_name(item, c->name)
+                                       : c->name;
         TRY(bind_reads(b, c->table, c->attribute));
     }
     TRY(expr_row(&b->c.b, fields, item->row_type == 0 ? carried : NULL, n, location, out));

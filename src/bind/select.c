@@ -848,5 +848,6 @@ Status bind_select(Binder *b, Scope *parent, AstNode *node, bool resolve_unknown
     if (node->tag != AST_SELECT_STMT) {
         return bind_unsupported(b, node->location, "a data-modifying statement here");
     }
-    return bind_select_in(b, s, (AstSelectStmt *)node, resolve_unknown, out);
+    TRY(bind_select_in(b, s, (AstSelectStmt *)node, resolve_unknown, out));
+    return resolve_unknown && b->notes == NULL ? bind_with_again(b, s, out) : ST_OK;
 }

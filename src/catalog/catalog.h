@@ -366,6 +366,7 @@ typedef struct CatRelation {
     ObjectRef object;
     TxnTable *table;
     HeapShape shape;
+    Ts filled_at; /* older snapshots would miss rows or values (define/filled.h); TS_NONE = none would */
     /* Indexes: the table. */
     Oid index_of;
     bool security_barrier; /* of a view: conditions from outside must not see rows that it leaves out */

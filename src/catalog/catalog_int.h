@@ -231,6 +231,8 @@ typedef struct StorageRow {
     Shape shape; /* empty for indexes */
 } StorageRow;
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out); /* ST_NOT_FOUND */
+/* Sets rel->filled_at (define/filled.h). */
+STATUS storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel);
 STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorage *s, Ts valid_from,
                    const Shape *shape);
 STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStorage *s, Ts valid_from,

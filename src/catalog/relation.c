@@ -1,6 +1,7 @@
 /*
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
 #include "catalog/rights/policy.h"
@@ -210,6 +211,7 @@ static STATUS load_storage(Load *l)
     if (st != ST_OK) {
         return st == ST_NOT_FOUND ? err_set(l->cx->err, ST_CORRUPTED, "relation %u has no storage", rel->oid) : st;
     }
+    TRY(storage_load_filled_at(l->cx, l->v, &l->storage, rel));
     bool *dropped = ARENA_ARRAY(l->cx->arena, bool, rel->n_columns + 1);
     if (dropped == NULL) {
         return ctx_nomem(l->cx, rel->n_columns);
@@ -341,6 +343,14 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     return st == ST_OK ? index_load_sections(l->cx, l->v, l->arena, x) : st;
 }
 
+/* No count of a CatRelation wraps round. A definition that goes too far fails when it loads the relation again. */
+static STATUS check_count(const Load *l, uint32_t n, const char *what)
+{
+    return n <= UINT16_MAX
+               ? ST_OK
+               : err_set(l->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "table \"%s\" has too many %s", l->rel->name, what);
+}
+
 static STATUS load_indexes(Load *l)
 {
     CatRowSet set;
@@ -349,6 +359,7 @@ static STATUS load_indexes(Load *l)
     if (st != ST_OK) {
         return st;
     }
+    TRY(check_count(l, set.n, "indexes"));
     l->rel->indexes = ARENA_ARRAY(l->arena, CatIndex, set.n);
     if (l->rel->indexes == NULL) {
         return ctx_nomem(l->cx, set.n * sizeof *l->rel->indexes);
@@ -457,6 +468,7 @@ static STATUS load_references(Load *l)
         if (st != ST_OK || is_copy) {
             continue;
         }
+        TRY(check_count(l, rel->n_references + 1u, "foreign keys that reference it"));
         if (rel->references == NULL) {
             rel->references = ARENA_ARRAY(l->arena, CatReference, n);
             if (rel->references == NULL) {
@@ -481,6 +493,7 @@ static STATUS load_constraints(Load *l)
     if (st != ST_OK) {
         return st;
     }
+    TRY(check_count(l, set.n, "constraints"));
     l->rel->constraints = ARENA_ARRAY(l->arena, CatConstraint, set.n);
     if (l->rel->constraints == NULL) {
         return ctx_nomem(l->cx, set.n * sizeof *l->rel->constraints);

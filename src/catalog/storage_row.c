@@ -1,8 +1,13 @@
 /*
  * catalog/storage_row.c: rows of rdb_storage: where a relation has its pages.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/define/filled.h"
+#include "txn/shared/birth.h"
 #include "types/text/collator.h"
+
+enum { MARK_FILLED = 2 }; /* in the valid_from of a table; 1 is that of catalog_note_rows_moved */
 
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out)
 {
@@ -54,6 +59,26 @@ STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStor
         row[rdb_storage_icu_version] = r[rdb_storage_icu_version];
     }
     return st == ST_OK ? cat_update(cx, v, CAT_rdb_storage, &old->row, row) : st;
+}
+
+/* The timestamp of the commit is not known yet. So the row is inserted anew with a mark, and its birth tells the time. */
+Status catalog_note_filled(Ctx *cx, CatView *v, Oid table)
+{
+    StorageRow old;
+    TRY(cat_changed_relation(cx, v, table));
+    TRY(storage_find(cx, v, v->database, table, &old));
+    TRY(cat_delete(cx, v, CAT_rdb_storage, &old.row));
+    return storage_add(cx, v, v->database, table, &old.storage, (Ts){MARK_FILLED}, &old.shape);
+}
+
+Status storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel)
+{
+    CatTable *storages = NULL;
+    if (storage->valid_from.v != MARK_FILLED) {
+        return ST_OK;
+    }
+    TRY(table_handles(cx, v->catalog, v->catalog->shared, CAT_rdb_storage, &storages));
+    return txn_row_birth(cx, v->txn, storages->heap, storage->row.tid, &rel->filled_at);
 }
 
 /* Also frees the pages, once the transaction has committed and nobody can see them. */

@@ -4,6 +4,7 @@
  * Subcommands run in passes, as in PostgreSQL: what is dropped first, then new columns, then what needs them. Each pass takes the
  * subcommands that belong to it in the order written.
  */
+#include "catalog/define/filled.h"
 #include "catalog/objects/publication.h"
 #include "expr/eval.h"
 #include "expr/fold.h"
@@ -13,6 +14,7 @@
 #include "ddl/index/index.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/routine/named.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
 
@@ -108,7 +110,7 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
     Status st = sql != NULL ? frame_query(d->s, &(FrameOptions){.over = &given}, sql, NULL, NULL, NULL)
                             : ctx_nomem(d->cx, name.len);
     strbuf_done(&name);
-    return st;
+    return st == ST_OK ? catalog_note_filled(d->cx, d->v, rel->oid) : st;
 }
 
 /* About the NULL that the rows there are have in a new column. */
@@ -146,6 +148,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     c.as_new.not_null = not_null && filled;
     c.as_new.fill = filled ? &fill : NULL;
     const Oid row_type = rel->row_type;
+    TRY(bodies_admit_column(d, rel, c.as_new.name));
     TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_add_column(d->cx, d->v, table, &c.as_new, &attnum));
     TRY(c.inherited > 0 ? ddl_set_column_origin(d, table, attnum, c.inherited, false) : ST_OK);
@@ -785,6 +788,8 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", q->new_name.p,
                         rel->name);
     }
+    TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
+    TRY(bodies_admit_column(d, rel, q->new_name));
     TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     TRY(rename_in_checks(d, rel, c, q->new_name));
@@ -822,6 +827,7 @@ static Status rename_part(Ddl *d, const CatRelation *rel, const AstRenameStmt *q
 static Status rename_whole(Ddl *d, const CatRelation *rel, Str name)
 {
     TRY(ddl_may_create_in(d, rel->schema));
+    TRY(bodies_release_relation(d, rel));
     TRY(capture_alter(d->s, rel, 0));
     return catalog_rename_relation(d->cx, d->v, rel->oid, name);
 }
@@ -889,6 +895,7 @@ static Status rename_schema(Ddl *d, Str old_name, Str new_name)
         return st;
     }
     HeapValue key = cat_oid(o.oid);
+    TRY(bodies_release_name(d, (CatAddress){CLASS_NAMESPACE, o.oid, 0}, old_name));
     TRY(cat_find_one(d->cx, d->v, pg_namespace_oid_index, &key, 1, &row));
     session_types_changed(d->s); /* all plans go: their qualified names may mean something else now */
     const CatSet set = {pg_namespace_nspname, cat_str(new_name)};

@@ -12,6 +12,7 @@
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
+#include "session/in_use.h"
 
 /* ---- progress ---- */
 
@@ -51,7 +52,12 @@ STATUS ddl_fill_index(Ddl *d, Oid table, Oid index)
         return ddl_fail(d, -1, ST_INTERNAL, "index %u is not among those of its table", index);
     }
     const BuildObserver observer = ddl_build_observer(d, index);
-    return x->valid ? exec_build_index(&d->exec, rel, (uint32_t)(x - rel->indexes), &observer) : ST_OK;
+    const InUseFilling outer = in_use_set_filling(d->s, (InUseFilling){.table = table});
+    ExecEnv env = d->exec;
+    env.records_reads &= x->unique || x->exclusion != NULL; /* other builds tell the transaction nothing about the rows */
+    const Status st = x->valid ? exec_build_index(&env, rel, (uint32_t)(x - rel->indexes), &observer) : ST_OK;
+    (void)in_use_set_filling(d->s, outer);
+    return st;
 }
 
 STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *options, bool rows, Oid *out_oid)

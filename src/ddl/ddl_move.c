@@ -5,6 +5,7 @@
 #include "ddl/history.h"
 #include "ddl/publication/publication.h"
 #include "ddl/shard/place.h"
+#include "ddl/routine/named.h"
 
 /* ---- SET SCHEMA ---- */
 
@@ -81,6 +82,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot move objects into or out of temporary schemas");
     }
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
+    TRY(bodies_release_relation(d, rel));
     TRY(capture_alter(d->s, rel, 0));
     TRY(rel->partitioning != NULL ? publication_invalidate(d, NULL) : ST_OK); /* partitions are published with it */
     TRY(catalog_set_schema(d->cx, d->v, rel->oid, schema));

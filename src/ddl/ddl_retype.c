@@ -13,6 +13,7 @@
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
+#include "session/in_use.h"
 
 typedef struct Change {
     const AstColumnDef *def;
@@ -345,7 +346,9 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
     const char *sql = ddl_text(d, "INSERT INTO \"new\" SELECT %s FROM ONLY \"old\"%s", values, order);
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     const GivenRelations over = {given, ARRAY_LEN(given)};
+    const InUseFilling outer = in_use_set_filling(d->s, (InUseFilling){.table = old->oid, .rows = true});
     Status st = frame_query(d->s, &(FrameOptions){.over = &over}, sql, NULL, NULL, NULL);
+    (void)in_use_set_filling(d->s, outer);
     TRY(st == ST_NOT_NULL_VIOLATION ? contains_nulls(d, now) : st);
     for (uint16_t i = 0; i < now->n_indexes; i++) {
         TRY(ddl_fill_index(d, now->oid, now->indexes[i].oid));

@@ -5,6 +5,7 @@
  */
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
+#include "ddl/routine/named.h"
 
 /* ---- names and locks ---- */
 
@@ -356,6 +357,7 @@ STATUS ddl_rename_type(Ddl *d, const AstNames *names, bool domain, Str name)
     TRY(open_kind(d, names, domain, &o));
     TRY(must_own(d, &o));
     TRY(stands_alone(d, &o));
+    TRY(bodies_release_name(d, (CatAddress){CLASS_TYPE, o.oid, 0}, str_from(o.name)));
     return o.relation != 0 ? catalog_rename_relation(d->cx, d->v, o.relation, name)
                            : catalog_rename_type(d->cx, d->v, o.oid, name);
 }
@@ -386,6 +388,7 @@ STATUS ddl_move_type(Ddl *d, const AstNames *names, bool domain, Str schema)
     if (to == o.schema) {
         return ST_OK;
     }
+    TRY(bodies_release_name(d, (CatAddress){CLASS_TYPE, o.oid, 0}, str_from(o.name)));
     TRY(catalog_object_named(d->cx, d->v, CAT_TYPE, to, str_from(o.name), &other));
     return other.oid == 0
                ? catalog_move_type(d->cx, d->v, o.oid, to)

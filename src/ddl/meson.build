@@ -77,7 +77,7 @@ ddl_sources = files(
   'routine/cast.c',
   'routine/definition.c',
   'routine/function.c',
-  'routine/names.c',
+  'routine/named.c', 'routine/names.c',
   'routine/operator.c',
   'routine/options.c',
   'routine/signature.c',

@@ -10,6 +10,7 @@
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/routine/named.h"
 
 const ObjectClass *const object_classes[] = {
     &PUBLICATION_CLASS, &PUBLISHED_TABLE_CLASS, &PUBLISHED_SCHEMA_CLASS, &POLICY_CLASS,  &EVENT_TRIGGER_CLASS,
@@ -283,6 +284,7 @@ Status object_rename(Ddl *d, const AstRenameStmt *q)
     const Oid schema = c->schema != 0 ? cat_get_oid(&row.values[c->schema]) : 0;
     TRY(schema != 0 ? ddl_may_create_in(d, schema) : ST_OK);
     TRY(c->check_name != NULL ? c->check_name(d, row.values, q->new_name, schema) : ST_OK);
+    TRY(bodies_release_name(d, (CatAddress){c->class_id, oid_of(row.values), 0}, cat_get_str(&row.values[c->name])));
     return object_set(d, c, &row, &(CatSet){c->name, cat_str(q->new_name)}, 1);
 }
 
@@ -330,6 +332,7 @@ Status object_alter_schema(Ddl *d, const AstAlterSchemaStmt *q)
     }
     TRY(c->check_name != NULL ? c->check_name(d, row.values, name, to) : ST_OK);
     const CatAddress object = {c->class_id, oid_of(row.values), 0};
+    TRY(bodies_release_name(d, object, name));
     TRY(object_set(d, c, &row, &(CatSet){c->schema, cat_oid(to)}, 1));
     TRY(catalog_independent(d->cx, d->v, object, (CatAddress){CLASS_NAMESPACE, from, 0}));
     return catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_NAMESPACE, to, 0}, 'n');

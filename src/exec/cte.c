@@ -242,7 +242,7 @@ static bool may_restart(const Op *op)
             return true;
         }
         if (op == op->parent->child[1] &&
-            (p->kind == PHYSICAL_RECURSIVE || (p->kind == PHYSICAL_NESTED_LOOP && p->u.join.n_params > 0))) {
+            (p->kind == PHYSICAL_RECURSIVE || (p->kind == PHYSICAL_NESTED_LOOP && p->u.join.restarts))) {
             return true;
         }
     }

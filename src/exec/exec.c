@@ -329,7 +329,7 @@ static ExprVisit note_subplan(void *arg, const Expr *e)
 Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpExprs *out)
 {
     Exec *e = op->exec;
-    *out = (OpExprs){.exprs = exprs, .exec = e, .subplans_first = UINT32_MAX};
+    *out = (OpExprs){.exprs = exprs, .exec = e, .in_turn = exprs->in_turn, .subplans_first = UINT32_MAX};
     for (uint32_t i = 0; i < exprs->n; i++) {
         if (exprs->exprs[i]->facts & EXPR_HAS_VOLATILE) {
             out->is_volatile = true;
@@ -346,11 +346,20 @@ Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpEx
     return expr_state_new(e->cx, exprs->program, &e->expr, capacity, &e->arena, &out->state);
 }
 
+/* What is the same for all rows, such as a setting, may have been changed for the row before. */
+static void begin_turn(const OpExprs *x)
+{
+    if (UNLIKELY(x->in_turn)) {
+        expr_params_changed(x->state);
+    }
+}
+
 Status op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t n)
 {
     if (x->state == NULL) {
         return ST_OK;
     }
+    begin_turn(x);
     return expr_project(x->state, in, in == NULL ? NULL : sel, in == NULL ? 1 : n, x->values);
 }
 
@@ -358,6 +367,7 @@ Status op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t 
 static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
                          uint32_t *out_passed)
 {
+    begin_turn(x);
     return out_sel == NULL ? expr_project(x->state, in, sel, n, x->values)
                            : expr_filter(x->state, in, sel, n, out_sel, out_passed);
 }
@@ -485,8 +495,28 @@ Status exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *roo
     return ST_OK;
 }
 
+/* A table that the statement reads and that was filled after its snapshot; NULL = none. */
+static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement *l)
+{
+    for (uint32_t i = 0; l != NULL && i < l->n_relations; i++) {
+        const Ts filled_at = l->relations[i]->filled_at;
+        if (UNLIKELY(filled_at.v != TS_NONE.v) && l->wanted[i] != ACL_INSERT &&
+            txn_snapshot_ts(env->txn).v != TS_NONE.v && txn_snapshot_ts(env->txn).v < filled_at.v) {
+            return l->relations[i];
+        }
+    }
+    return NULL;
+}
+
 Status exec_start(const ExecEnv *env, PhysicalPlan *plan, Exec **out_exec)
 {
+    const CatRelation *newer = newer_table(env, plan->statement);
+    if (newer != NULL) {
+        const Status st = err_set(env->cx->err, ST_SERIALIZATION_FAILURE,
+                                  "could not serialize access because table \"%s\" has been rewritten", newer->name);
+        err_hint(env->cx->err, "The transaction might succeed if retried.");
+        return st;
+    }
     return exec_start_at(env, plan, plan->root, NULL, out_exec);
 }
 
@@ -582,7 +612,7 @@ bool exec_again(Exec *e, const ExecEnv *env)
     if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
         old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
         old->capture_serial != env->capture_serial || old->parallel.helpers != env->parallel.helpers ||
-        old->parallel.forced != env->parallel.forced) {
+        old->parallel.forced != env->parallel.forced || newer_table(env, e->plan->statement) != NULL) {
         return false;
     }
     take_env(e, env);

@@ -91,6 +91,8 @@ typedef struct ExecPinned {
     Tid tid;      /* its newest version is read, by txn_fetch_newest; TID_NONE: the scan gives nothing */
     bool stays;   /* it has not changed, or is a partner: the version that the snapshot sees is read */
     TxnSeen seen; /* result: what was seen */
+    bool hides_ctid; /* a row that has changed gets a ctid that no row has, in the same page (again.c) */
+    bool gave_ctid;  /* result: it got such a one */
     const PhysicalPartner *partner; /* NULL: a table that is changed or locked */
     const Chunk *joined; /* a partner that is no table has its values in row `number` of this; NULL: it gives nothing */
     uint32_t number;
@@ -197,6 +199,7 @@ typedef struct OpExprs {
     ExprState *state;
     const Vector **values;
     const Exec *exec;
+    bool in_turn; /* PhysicalExprs.in_turn */
     bool is_volatile;
     uint32_t subplans_first, subplans_end; /* if so: the numbers of their subplans */
 } OpExprs;

@@ -1,8 +1,9 @@
 /*
  * exec/result.c: rows out of expressions (VALUES, SELECT without FROM), and rows handed in from outside (COPY FROM).
  *
- * Constants are copied from the plan, where their strings stay; what is computed is computed at the first row, all at once.
+ * Constants are copied from the plan, where their strings stay; the others are computed for one chunk at a time, in the order of rows.
  */
+#include "base/try.h"
 #include "exec/exec_int.h"
 
 typedef struct ResultState {
@@ -43,6 +44,16 @@ static void put_cell(ResultState *s, Vector *v, uint32_t row, const Expr *cell)
     put(v, row, vec_is_null(from, 0) ? NULL : vec_at(from, 0));
 }
 
+/* Those of the next `n_cells` that are no constants. */
+static Status compute_cells(ResultState *s, const Expr *const *cells, size_t n_cells, bool are_last)
+{
+    uint32_t end = are_last ? s->computed.exprs->n : s->next_computed;
+    for (size_t i = 0; i < n_cells && !are_last; i++) {
+        end += !expr_is_const(cells[i]);
+    }
+    return expr_project_range(s->computed.state, s->next_computed, end, s->computed.values);
+}
+
 static Status result_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     (void)in;
@@ -53,16 +64,13 @@ static Status result_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         *out_answer = EXEC_DONE;
         return ST_OK;
     }
-    if (s->next_row == 0) {
-        s->next_computed = 0;
-        Status st = op_exprs_eval(&s->computed, NULL, NULL, 1);
-        if (st != ST_OK) {
-            return st;
-        }
-    }
-    n = n < op->capacity ? n : op->capacity;
-    chunk_reset(op->out);
     const Expr *const *cell = p->u.result.cells + (size_t)s->next_row * p->n_columns;
+    n = n < op->capacity ? n : op->capacity;
+    if (s->computed.state != NULL) {
+        n = s->computed.in_turn ? 1 : op->wanted < n ? op->wanted : n;
+        TRY(compute_cells(s, cell, (size_t)n * p->n_columns, s->next_row + n == p->u.result.n_rows));
+    }
+    chunk_reset(op->out);
     for (uint32_t r = 0; r < n; r++) {
         for (uint32_t c = 0; c < p->n_columns; c++) {
             put_cell(s, &op->out->columns[c], r, *cell++);
@@ -78,7 +86,7 @@ static Status result_restart(Op *op)
 {
     ResultState *s = op->state;
     op_exprs_restart(&s->computed);
-    s->next_row = 0;
+    s->next_row = s->next_computed = 0;
     return ST_OK;
 }
 

@@ -21,8 +21,8 @@ static Status input_open(Op *op, Input *p)
     return p->rest != NULL ? ST_OK : ctx_nomem(op->exec->cx, op->capacity * sizeof *p->rest);
 }
 
-/* How many rows to evaluate next, and which. `paced`: none more than are wanted, as with volatile functions, which may take locks or numbers. */
-static uint32_t input_next(Op *op, Input *p, const Chunk *in, bool paced, uint16_t **out_sel)
+/* For how many rows to evaluate `x` next, and which. `paced`: none more than are wanted, as with volatile functions, which may take locks or numbers. */
+static uint32_t input_next(Op *op, Input *p, const Chunk *in, const OpExprs *x, bool paced, uint16_t **out_sel)
 {
     op->child[0]->wanted = op->wanted;
     if (in != NULL) {
@@ -42,7 +42,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, bool paced, uint16
         }
         *out_sel = p->rest;
     }
-    return paced && op->wanted < n ? op->wanted : n;
+    return x->in_turn && n > 1 ? 1 : (paced || x->is_volatile) && op->wanted < n ? op->wanted : n;
 }
 
 /* ---- filter ---- */
@@ -114,7 +114,7 @@ static Status filter_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         return ST_OK;
     }
     uint16_t *sel;
-    uint32_t n = input_next(op, &s->input, in, s->condition.is_volatile, &sel);
+    uint32_t n = input_next(op, &s->input, in, &s->condition, false, &sel);
     uint32_t passed;
     if (n == 0) {
         *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
@@ -179,6 +179,7 @@ const OpClass op_filter = {
 typedef struct ProjectState {
     OpExprs values;
     bool reads_setting; /* which may have another value at the next FETCH */
+    bool is_stable;     /* it may depend on one, as the text of a time does */
     Input input;
 } ProjectState;
 
@@ -196,6 +197,7 @@ static Status project_open(Op *op)
     Status st = input_open(op, &s->input);
     for (uint32_t i = 0; st == ST_OK && i < p->u.project.n; i++) {
         const Expr *e = p->u.project.exprs[i];
+        s->is_stable |= (e->facts & EXPR_HAS_STABLE) != 0;
         st = e->facts & EXPR_HAS_STABLE ? expr_walk(e, find_setting, &s->reads_setting, op->exec->cx->err) : ST_OK;
     }
     st = st == ST_OK ? op_new_view(op, p->types, p->n_columns, &op->out) : st;
@@ -206,12 +208,11 @@ static Status project_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     ProjectState *s = op->state;
     uint16_t *sel;
-    uint32_t n = input_next(op, &s->input, in, s->values.is_volatile || s->reads_setting, &sel);
+    uint32_t n = input_next(op, &s->input, in, &s->values, s->reads_setting || (s->is_stable && op == op->exec->root), &sel);
     if (n == 0) {
         *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
         return ST_OK;
     }
-    n = s->values.exprs->in_turn ? 1 : n;
     Status st = op_exprs_project(&s->values, s->input.in, sel, &n);
     if (st != ST_OK) {
         return st;

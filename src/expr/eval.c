@@ -418,6 +418,16 @@ Status expr_project(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
     return st;
 }
 
+Status expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vector **out)
+{
+    ASSERT(first <= end && end <= s->program->nroots);
+    Status st = begin(s, NULL, NULL, 1);
+    for (uint32_t i = first; i < end && st == ST_OK; i++) {
+        st = step_eval(s, s->program->roots[i], NULL, 1, &out[i]);
+    }
+    return st;
+}
+
 Status expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)
 {
     Status st = begin(s, chunk, sel, n);

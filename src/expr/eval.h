@@ -84,6 +84,8 @@ void expr_params_changed(ExprState *s);
 STATUS expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out);
 /* The same for all expressions: out has room for as many pointers. */
 STATUS expr_project(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out);
+/* The expressions from `first` up to `end` alone, over one row of nothing. */
+STATUS expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vector **out);
 /*
  * The rows for which expression 0, a boolean, is true, ascending, to out_sel (room for n; may be sel). Of an AND each
  * part sees only the rows that passed those before it.

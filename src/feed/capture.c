@@ -20,6 +20,7 @@ Status feed_capture_new(const CaptureEnv *env, FeedCapture **out_capture)
     }
     c->env = *env;
     c->unsettled.budget = budget;
+    c->rewrites.budget = budget;
     arena_init(&c->scratch, budget, SCRATCH_BYTES);
     u64map_init(&c->tables, budget);
     strbuf_init(&c->batch, budget);
@@ -39,6 +40,7 @@ void feed_capture_free(FeedCapture *c)
     strbuf_done(&c->batch);
     strbuf_done(&c->text);
     VEC_DONE(&c->unsettled);
+    VEC_DONE(&c->rewrites);
     mem_free(c->env.cx->budget, c, sizeof *c);
 }
 
@@ -416,6 +418,9 @@ void feed_capture_back_to(FeedCapture *c, const FeedMark *mark)
     c->note = mark->note;
     c->unsettled.n = mark->n_unsettled < c->unsettled.n ? mark->n_unsettled : c->unsettled.n;
     c->said_uncaptured = mark->said_uncaptured;
+    while (c->rewrites.n > 0 && c->rewrites.v[c->rewrites.n - 1].batch > mark->note.n_batches) {
+        c->rewrites.n--;
+    }
 }
 
 Status feed_capture_finish(FeedCapture *c, CommitNote *out_note)

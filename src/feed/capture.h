@@ -43,6 +43,8 @@ STATUS feed_capture_message(FeedCapture *c, bool transactional, Str prefix, Str 
 
 /* False if the transaction has no event of the table or its descendants; true may also come from another table's. */
 bool feed_capture_may_have_changed(const FeedCapture *c, Oid table);
+/* Does the transaction have an event with FEED_REWRITTEN for the table? */
+bool feed_capture_has_rewritten(const FeedCapture *c, Oid table);
 
 /* ---- DDL ---- */
 

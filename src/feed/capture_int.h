@@ -33,6 +33,11 @@ typedef struct Unsettled {
     const Description *before; /* NULL: it was not captured */
 } Unsettled;
 
+typedef struct Rewrite {
+    Oid table;
+    uint32_t batch; /* that has its event, from 1 */
+} Rewrite;
+
 struct FeedCapture {
     CaptureEnv env;
     Arena scratch;
@@ -47,6 +52,7 @@ struct FeedCapture {
     Lsn lsn; /* of its last change */
     bool said_uncaptured;
     VEC(Unsettled) unsettled;
+    VEC(Rewrite) rewrites; /* oldest first */
 };
 
 /* ---- captured_table.c ---- */

@@ -38,7 +38,19 @@ static Status settle_table(FeedCapture *c, const Unsettled *u, const CatRelation
     if (t->description == NULL || (u->flags == 0 && is_same(u->before, t->description))) {
         return ST_OK;
     }
-    return capture_event(c, t, FEED_SCHEMA, u->flags & STORED_FLAGS);
+    TRY(capture_event(c, t, FEED_SCHEMA, u->flags & STORED_FLAGS));
+    const Rewrite rewrite = {rel->oid, c->note.n_batches};
+    return (u->flags & FEED_REWRITTEN) == 0 || VEC_PUSH(&c->rewrites, rewrite) ? ST_OK
+                                                                               : ctx_nomem(c->env.cx, sizeof rewrite);
+}
+
+bool feed_capture_has_rewritten(const FeedCapture *c, Oid table)
+{
+    bool has = false;
+    for (size_t i = 0; i < c->rewrites.n; i++) {
+        has |= c->rewrites.v[i].table == table;
+    }
+    return has;
 }
 
 Status feed_capture_settle(FeedCapture *c, size_t from)

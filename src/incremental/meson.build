@@ -5,7 +5,7 @@ incremental_sources = files(
   'delta/rows.c',
   'delta/term.c',
   'live/live.c',
-  'live/result.c',
+  'live/result.c', 'live/wording.c',
   'part.c',
   'projection/functions.c',
   'projection/hub.c',

@@ -11,6 +11,7 @@
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/scan/tid_source.h"
+#include "types/user_fn.h"
 
 /* What the parent makes of positions. */
 typedef enum Positions { BY_ID, FIRST, EXACT } Positions;
@@ -75,48 +76,91 @@ static void forget(Planner *p, uint32_t mark)
 /* pg_proc.oid of what uses sequences */
 enum { PROC_NEXTVAL = 1574, PROC_CURRVAL = 1575, PROC_SETVAL = 1576, PROC_SETVAL_CALLED = 1765, PROC_LASTVAL = 2559 };
 
-typedef struct SequenceUse {
+/* The calls of some expressions that change the state of the session, or that read it. */
+typedef struct Effects {
     const Expr *first; /* nextval(): of which sequence */
-    uint32_t calls;
+    uint32_t on_sequences, others, readers;
     bool meet; /* one call may see what another has done */
-} SequenceUse;
+} Effects;
 
-static ExprVisit note_sequence(void *arg, const Expr *e)
+static bool has_other_effect(const FnRow *fn)
 {
-    SequenceUse *u = arg;
-    if (!(e->facts & EXPR_HAS_VOLATILE)) {
+    static const char *const prefixes[] = {"set_config",  "setseed",         "pg_notify", "pg_logical_emit_message",
+                                           "pg_advisory", "pg_try_advisory", "lo"};
+    if (fn->volatility != 'v' || user_fn(fn) != NULL) {
+        return fn->volatility == 'v' && user_fn_has_body(user_fn(fn));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
+        if (strncmp(fn->name, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_call(Effects *u, const Expr *e, const FnRow *fn)
+{
+    if (fn->oid == PROC_NEXTVAL || fn->oid == PROC_CURRVAL || fn->oid == PROC_SETVAL || fn->oid == PROC_SETVAL_CALLED ||
+        fn->oid == PROC_LASTVAL) {
+        const Expr *of = fn->oid == PROC_NEXTVAL && expr_is_const(e->args[0]) ? e->args[0] : NULL;
+        /* Two serial columns are common and do not meet; with more than two calls nobody looks closer. */
+        u->meet |= u->on_sequences > 1 ||
+                   (u->on_sequences == 1 && (of == NULL || u->first == NULL || expr_same_node(of, u->first)));
+        u->first = of;
+        u->on_sequences++;
+    } else if (has_other_effect(fn)) {
+        u->others++;
+    } else if (strcmp(fn->name, "current_setting") == 0 || strcmp(fn->name, "random") == 0) {
+        u->readers++;
+    } else {
+        return;
+    }
+    u->meet |= u->others > 0 && u->on_sequences + u->others + u->readers > 1;
+}
+
+static ExprVisit note_effect(void *arg, const Expr *e)
+{
+    Effects *u = arg;
+    if (!(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_STABLE))) {
         return EXPR_SKIP;
     }
-    Oid fn = e->kind == EXPR_CALL && e->u.call->call.fn != NULL ? e->u.call->call.fn->oid : 0;
-    if (fn == PROC_NEXTVAL || fn == PROC_CURRVAL || fn == PROC_SETVAL || fn == PROC_SETVAL_CALLED ||
-        fn == PROC_LASTVAL) {
-        const Expr *of = fn == PROC_NEXTVAL && expr_is_const(e->args[0]) ? e->args[0] : NULL;
-        /* Two serial columns are common and do not meet; with more than two calls nobody looks closer. */
-        u->meet |= u->calls > 1 || (u->calls == 1 && (of == NULL || u->first == NULL || expr_same_node(of, u->first)));
-        u->first = of;
-        u->calls++;
+    if (e->kind == EXPR_CALL && e->u.call->call.fn != NULL) {
+        note_call(u, e, e->u.call->call.fn);
     }
     return u->meet ? EXPR_STOP : EXPR_DESCEND;
 }
 
-static Status note_sequences(Planner *p, const PhysicalExprs *e, SequenceUse *io)
+static Status note_effects(Planner *p, const PhysicalExprs *e, Effects *io)
 {
     for (uint32_t i = 0; i < e->n; i++) {
-        TRY(expr_walk(e->exprs[i], note_sequence, io, p->cx->err));
+        TRY(expr_walk(e->exprs[i], note_effect, io, p->cx->err));
     }
     return ST_OK;
 }
 
-/* Select lists below `e` whose use of sequences meets its own must not run ahead of it. */
+/* What a node computes for its rows, if it can do so one row at a time. */
+static PhysicalExprs *row_exprs(Physical *n)
+{
+    switch (n->kind) {
+    case PHYSICAL_PROJECT: return &n->u.project;
+    case PHYSICAL_FILTER: return &n->u.filter.condition;
+    case PHYSICAL_RESULT: return &n->u.result.computed;
+    default: return physical_is_scan(n) ? &n->u.scan.filter : NULL;
+    }
+}
+
+/* Expressions below `e` whose effects meet its own must not run ahead of it. */
 static Status keep_in_turn(Planner *p, const PhysicalExprs *e, Physical *below)
 {
-    SequenceUse above = {0};
-    TRY(note_sequences(p, e, &above));
-    for (Physical *n = below; n != NULL && above.calls > 0; n = n->left) {
-        if (n->kind == PHYSICAL_PROJECT) {
-            SequenceUse both = {.first = above.first, .calls = above.calls};
-            TRY(note_sequences(p, &n->u.project, &both));
-            n->u.project.in_turn |= both.meet;
+    Effects above = {0};
+    TRY(note_effects(p, e, &above));
+    above.meet = false;
+    for (Physical *n = below; n != NULL && above.on_sequences + above.others + above.readers > 0; n = n->left) {
+        PhysicalExprs *exprs = row_exprs(n);
+        Effects both = above;
+        if (exprs != NULL) {
+            TRY(note_effects(p, exprs, &both));
+            exprs->in_turn |= both.meet;
         }
     }
     return ST_OK;
@@ -124,8 +168,8 @@ static Status keep_in_turn(Planner *p, const PhysicalExprs *e, Physical *below)
 
 static Status compile(Planner *p, PhysicalExprs *e, const ExprLayout *layout)
 {
-    SequenceUse u = {0};
-    TRY(note_sequences(p, e, &u));
+    Effects u = {0};
+    TRY(note_effects(p, e, &u));
     e->in_turn = u.meet;
     return e->n == 0 ? ST_OK : expr_compile(p->cx, p->b.arena, e->exprs, e->n, layout, &e->program);
 }
@@ -624,14 +668,14 @@ static Status lay_new_row(Planner *p, PhysicalModify *m, const ExprLayout *from,
     return compile(p, &m->checks, out_row);
 }
 
-/* ON CONFLICT and RETURNING use sequences after a row's values and before those of the next row. */
+/* ON CONFLICT and RETURNING have their effects after a row's values and before those of the next row. */
 static Status keep_rows_in_turn(Planner *p, PhysicalModify *m, Physical *below)
 {
     const PhysicalConflict none = {0}, *c = m->conflict != NULL ? m->conflict : &none;
     const PhysicalExprs *lists[] = {&m->values, &c->condition, &c->values, &m->returning};
-    SequenceUse all = {0};
+    Effects all = {0};
     for (uint32_t i = 0; i < ARRAY_LEN(lists); i++) {
-        TRY(note_sequences(p, lists[i], &all));
+        TRY(note_effects(p, lists[i], &all));
         TRY(keep_in_turn(p, lists[i], below));
     }
     m->values.in_turn = all.meet;
@@ -816,7 +860,10 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
 {
     Physical *n = *io;
     switch (n->kind) {
-    case PHYSICAL_RESULT: return compile(p, &n->u.result.computed, &nothing);
+    case PHYSICAL_RESULT:
+        TRY(compile(p, &n->u.result.computed, &nothing));
+        n->u.result.computed.in_turn = false; /* they are in the order of their rows */
+        return ST_OK;
     case PHYSICAL_INPUT: return ST_OK;
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN:

@@ -73,7 +73,7 @@ typedef struct PhysicalExprs {
     const ExprProgram *program; /* NULL when n is 0 */
     const Expr *const *exprs;   /* for EXPLAIN; types of the results are exprs[i]->type */
     uint32_t n;
-    bool in_turn; /* a row's values need to be there before the next row's: nextval() beside currval() */
+    bool in_turn; /* a row's values need to be there before the next row's: nextval() beside currval(), set_config() beside current_setting() */
 } PhysicalExprs;
 
 /*
@@ -158,7 +158,8 @@ typedef struct PhysicalJoin {
         condition; /* one boolean over [left columns, right columns]; HASH_JOIN, MERGE_JOIN: beside the keys */
     /* NESTED_LOOP */
     const PhysicalParam *params;
-    uint32_t n_params; /* 0: the right side is read once and kept */
+    uint32_t n_params;
+    bool restarts; /* the right side runs for each left row, as it must with parameters; otherwise it is read once and kept */
     /* HASH_JOIN, MERGE_JOIN: pairwise of one type and representation; NULL equals nothing unless null_equal says so. */
     PhysicalExprs left_keys;  /* over the left chunk */
     PhysicalExprs right_keys; /* over the right chunk */
@@ -484,6 +485,7 @@ typedef struct PlanSettings {
     bool enable_bitmapscan, enable_tidscan, enable_incremental_sort;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
+    Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;
 

@@ -248,7 +248,7 @@ STATUS build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
 STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
                   bool *out_by_index);
 /* May the plan read by this index? */
-bool scan_may_use(const Planner *p, const CatIndex *x);
+bool scan_may_use(const Planner *p, const CatRelation *table, const CatIndex *x);
 
 /* ---- past_scan.c: build_scan and scan_price for a LogicalScan that is `past` ---- */
 STATUS build_past_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);

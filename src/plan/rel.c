@@ -199,8 +199,9 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     switch (l->kind) {
     case LOGICAL_PROJECT: /* one that is dropped stands for nothing: what is below it meets the same parents */
         return !may_drop(p, l, mode) ? REL_ANY : may_drop(p, l, REL_COLUMNS) ? mode : once;
+    case LOGICAL_LIMIT: /* a second look at a changed row keeps what such a subquery has computed (partners.c) */
+        return mode == REL_OUTPUT || l->u.limit.barrier || p->plan->statement->read_only ? mode : REL_COLUMNS;
     case LOGICAL_REMOTE:
-    case LOGICAL_LIMIT:
     case LOGICAL_LOCK: return mode; /* computed above it */
     case LOGICAL_SORT: return sorts_by_sublink(l) ? once : mode;
     case LOGICAL_FILTER:

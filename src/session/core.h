@@ -26,6 +26,7 @@
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
 #include "session/feed/capture.h"
+#include "session/in_use.h"
 #include "session/log/auto_explain.h"
 #include "session/log/statement_log.h"
 #include "session/statement/frame_statement.h"
@@ -67,6 +68,7 @@ struct Frame {
     uint64_t written; /* for txn_expression */
     /* Of the statement that it runs now (frame_statement.c): */
     Portal *portal;
+    const Portal *computing; /* whose rows are being computed: that portal, or a cursor that it fetches from */
     const FrameVariables *variables;
     bool opens_cursor;
     const GivenRelations *tables; /* the transition tables of a trigger */
@@ -727,6 +729,7 @@ typedef struct SessionPrivate {
     Deferred deferred;
     Triggers triggers;
     VEC(Oid) defined; /* the relations that running definitions have open (in_use.c) */
+    InUseFilling filling;
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
     struct BackupSource *backup_source; /* shard/backup; NULL unless it gives its group's files to a backup */

@@ -7,12 +7,12 @@
 
 /* ---- definitions ---- */
 
-static Status check_not_defined(Session *s, const CatRelation *rel)
+static Status check_not_defined(Session *s, const CatRelation *rel, const char *verb)
 {
     for (size_t i = 0; i < s->own->frame->n_defined; i++) {
         if (s->own->defined.v[i] == rel->oid) {
             return err_set(&s->error, ST_OBJECT_IN_USE,
-                           "cannot change \"%s\" because it is being used by active queries in this session",
+                           "cannot %s \"%s\" because it is being used by active queries in this session", verb,
                            rel->name);
         }
     }
@@ -21,7 +21,7 @@ static Status check_not_defined(Session *s, const CatRelation *rel)
 
 Status in_use_open(Session *s, const CatRelation *rel)
 {
-    TRY(check_not_defined(s, rel));
+    TRY(check_not_defined(s, rel, "change"));
     return VEC_PUSH(&s->own->defined, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
 }
 
@@ -31,10 +31,21 @@ void in_use_close(Session *s)
     s->own->defined.n--;
 }
 
+InUseFilling in_use_set_filling(Session *s, InUseFilling filling)
+{
+    const InUseFilling outer = s->own->filling;
+    s->own->filling = filling;
+    return outer;
+}
+
 Status in_use_admit(Session *s, const LogicalStatement *l)
 {
-    for (uint32_t i = 0; l->changes && i < l->n_relations; i++) {
-        TRY(check_not_defined(s, l->relations[i]));
+    const InUseFilling *filling = &s->own->filling;
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        const CatRelation *rel = l->relations[i];
+        if (l->changes || (filling->rows && filling->table == rel->oid)) {
+            TRY(check_not_defined(s, rel, l->changes ? "change" : "read"));
+        }
     }
     return ST_OK;
 }

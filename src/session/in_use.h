@@ -10,7 +10,14 @@
 STATUS in_use_open(Session *s, const CatRelation *rel);
 /* Ends the last in_use_open. */
 void in_use_close(Session *s);
-/* Fails with 55006 for a statement that changes rows and names such a relation. */
+/* A table whose indexes are being filled, which no plan may use meanwhile. With `rows` it is itself, and no function may read it. */
+typedef struct InUseFilling {
+    Oid table; /* 0 = none */
+    bool rows;
+} InUseFilling;
+/* Returns what held before, which the caller puts back. */
+InUseFilling in_use_set_filling(Session *s, InUseFilling filling);
+/* Fails with 55006 for a statement that changes rows and names an open relation, or that reads a table whose rows are not all there. */
 STATUS in_use_admit(Session *s, const LogicalStatement *l);
 /* session_reads, of the statements that change rows. */
 bool in_use_by_writer(const Session *s, Oid relation);

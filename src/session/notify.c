@@ -153,6 +153,7 @@ Status notify_send(Session *s, Str channel, Str payload)
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "%s", wrong);
     }
     TRY(replica_refuse(s, "NOTIFY"));
+    TRY(sysinfo_refuse_in_live_query(&s->sys, &s->error, "NOTIFY"));
     /* All listeners are in home. A participant hands its notifications to its coordinator. */
     TRY(session_is_participant(s) ? ST_OK : whole_require_home(&s->cx, &s->view, "NOTIFY"));
     TRY(attach(s));

@@ -6,12 +6,15 @@
 #include "session/resources/sizing.h"
 #include "txn/serial/serial.h"
 
-/* Definitions read the newest rows under locks that keep writers out; only what fills a materialized view is a query like any other. */
+/*
+ * Definitions read the newest rows under locks that keep writers out. That does not do for what fills a materialized view, nor behind a
+ * savepoint: a rollback to it frees the locks, and the transaction still knows what it has read.
+ */
 static bool records_reads(const Session *s)
 {
     const SessionPrivate *own = s->own;
     return own->block.isolation == ISOLATION_SERIALIZABLE && s->txn != NULL && txn_records_reads(s->txn) &&
-           (!own->frame->defines || own->frame->options.refreshed != 0);
+           (!own->frame->defines || own->frame->options.refreshed != 0 || own->block.savepoints.n > 0);
 }
 
 /* Helpers get the processors that the session's own thread leaves. Forced, there are two on any machine. */

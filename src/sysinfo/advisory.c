@@ -23,6 +23,7 @@ static Status acquire(SysRow *r, LockScope scope, LockMode mode, LockWait wait)
     if (sys_follows(r)) { /* it would exclude nobody on the other nodes */
         return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot acquire advisory locks during recovery");
     }
+    TRY(scope == LOCK_SCOPE_SESSION ? sysinfo_refuse_in_live_query(r->session, r->cx->err, "pg_advisory_lock()") : ST_OK);
     TRY(whole_require_home(r->cx, r->view, "an advisory lock"));
     if (r->session->groups != NULL && r->session->groups->is_participant(r->session->arg)) { /* its client cannot release it */
         return placement_refuse(r->cx, "Connect with cluster_route = leader.",

@@ -586,7 +586,7 @@ static Status updatable(SysRow *r, int16_t attribute, uint32_t *out_events)
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? ST_OK : st;
     }
-    st = bind_updatable_events(r->cx, &env, rel, attribute, out_events);
+    st = bind_updatable_events(r->cx, &env, rel, attribute, *(const uint8_t *)r->args[r->n_args - 1] != 0, out_events);
     catalog_release(rel);
     return st;
 }

@@ -122,6 +122,7 @@ typedef struct SysSession {
     SysSequences sequences;
     SysRandom random;
     const bool *read_only; /* the transaction */
+    bool runs_live_query;  /* which must leave nothing behind, since it runs again and again */
     const size_t *n_savepoints;
     const SessionOrigin *origin;
     struct Bans *bans;
@@ -166,6 +167,13 @@ typedef struct SysSession {
 
 /* Appends the object in words, as pg_describe_object does ("table t", "constraint c on table t"); nothing when it is gone. */
 STATUS sysinfo_describe(Ctx *cx, CatView *v, CatAddress object, StrBuf *sb);
+
+/* 25006 in a live query: "cannot execute <what> in a live query". */
+static inline Status sysinfo_refuse_in_live_query(const SysSession *s, Error *err, const char *what)
+{
+    return s->runs_live_query ? err_set(err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute %s in a live query", what)
+                              : ST_OK;
+}
 
 /* Registers all of this module's functions. */
 STATUS sysinfo_register(Registry *r, Error *err);

@@ -42,9 +42,13 @@ SYS_FN(current_xact_id_if_assigned)
     return r->value.i64 == 0 ? sys_null(r) : ST_OK;
 }
 
+/* A follower has not heard of a transaction that has only locked rows so far, and would count it as ended. */
 SYS_FN(current_snapshot)
 {
     SnapshotIds ids;
+    if (sys_follows(r)) {
+        return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute pg_current_snapshot() during recovery");
+    }
     TRY(txn_snapshot_ids(r->cx, r->view->txn, &ids));
     r->is_view = true;
     return snapshot_value(r->cx, ids.xmin, ids.xmax, ids.running, ids.n_running, r->heap, &r->value.str);

@@ -15,6 +15,7 @@ wire_scripts = [
   'test_cluster_storage',
   'test_copy_files',
   'test_damage',
+  'test_definitions_in_use',
   'test_descriptors',
   'test_encodings',
   'test_encryption',

@@ -221,6 +221,21 @@ def rights_are_those_of_the_present() -> None:
     fails(c, f"set role reader; set as_of = '{then}'; table t", "42501")
 
 
+def a_function_reads_the_moment_of_its_query() -> None:
+    c = fresh("follows")
+    then = changed_table(c)
+    c.query("""create function has(int) returns bool language plpgsql as 'begin return $1 in (select k from t); end';
+               create function had(int, text) returns bool language plpgsql as
+                   $$ begin perform set_config('as_of', $2, true); return has($1); end $$""")
+    expect(c, f"select set_config('as_of', '{then}', true) is null, has(2)", "f|f")
+    expect(c, f"select k, had(k, '{then}'), has(k) from t order by k", "1|t|t", "3|t|t", "4|f|t")
+    declare = "begin; declare c cursor for select has(2) from t; move 1 in c"
+    expect(c, f"{declare}; set local as_of = '{then}'; fetch 1 from c", "f")
+    expect(c, f"rollback; set as_of = '{then}'; {declare}; fetch 1 from c", "t")
+    fails(c, "reset as_of; fetch 1 from c", "55000", "as_of has changed")
+    c.query("rollback")
+
+
 def a_deferred_trigger_reads_the_present() -> None:
     c = fresh("triggers")
     then = changed_table(c)
@@ -304,6 +319,7 @@ with server.Server(PROGRAM) as SERVER:
             a_lookup_uses_its_index, rows_need_no_key_and_no_equality, columns_are_the_present_ones,
             partitions_and_children_go_with_their_table, a_table_needs_history_that_reaches_back,
             the_snapshot_does_not_matter,
-            rights_are_those_of_the_present, a_deferred_trigger_reads_the_present,
+            rights_are_those_of_the_present, a_function_reads_the_moment_of_its_query,
+            a_deferred_trigger_reads_the_present,
             a_writer_cannot_move_its_checks_into_the_past, maintenance_keeps_the_past,
             writers_do_not_disturb_it, a_role_can_lag_behind)

@@ -14,6 +14,8 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
 from answers import expect, fails, one, wait_until  # noqa: E402
+from pgwire import PgError  # noqa: E402
+from shards import Shards  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OLD, NEW = "11" * 32, "22" * 32
@@ -86,6 +88,22 @@ def only_granted_roles_use_a_key() -> None:
                "role|7")
 
 
+def rows_in_other_groups_never_share_a_sealed_value() -> None:
+    with Shards(PROGRAM, "--set", f"encryption_key_command=echo {OLD}") as s:
+        c = s.connect()
+        c.query("select rustdb_create_key('k')")
+        c.query("create table t (k int, n int, v bytea, primary key (k, n)) with (distributed_by = k)")
+        c.query("insert into t select k, n from generate_series(1, 12) k, generate_series(1, 2) n")
+        for k in range(1, 13):  # some are in each group
+            c.query(f"update t set v = rustdb_seal('secret', 'k') where k = {k} and n = 1")
+            try:
+                c.query(f"update t set v = rustdb_seal('secret', 'k') where k = {k}")
+            except PgError as e:
+                assert e.sqlstate == "0A000", e
+        fails(c, "update t set v = rustdb_seal('secret', 'k')", "0A000", "rustdb_seal")
+        expect(c, "select count(v) = count(distinct v), count(v) >= 12 from t", "t|t")
+
+
 def values_survive_rotations_and_end_with_their_key() -> None:
     with keyed_server() as (s, file):
         c = s.connect()
@@ -110,4 +128,5 @@ def values_survive_rotations_and_end_with_their_key() -> None:
 
 
 tap.run(a_key_needs_a_master_key, values_are_sealed_and_authenticated, only_granted_roles_use_a_key,
+        rows_in_other_groups_never_share_a_sealed_value,
         values_survive_rotations_and_end_with_their_key)

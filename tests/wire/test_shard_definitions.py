@@ -203,6 +203,15 @@ def tables_are_converted_with_their_rows() -> None:
     expect(c, f"{convert}; {digest}", before)
 
 
+def an_older_snapshot_is_refused_after_undistribute() -> None:
+    c, older = fresh("gathered"), SERVER.connect()
+    c.query("create table t (k int) with (distributed_by = k); insert into t select generate_series(1, 20)")
+    older.query("begin isolation level repeatable read; select 1")
+    c.query("select rustdb_undistribute('t')")
+    fails(older, "select count(*) from gathered.t", "40001")
+    expect(older, "rollback; select count(*) from gathered.t", "20")
+
+
 def a_template_is_copied_in_all_groups() -> None:
     c = SERVER.connect()
     c.query("create database origin")
@@ -273,5 +282,6 @@ if __name__ == "__main__":
         tap.run(all_kinds_of_definitions_run, an_event_trigger_hears_of_a_renamed_key,
                 each_group_checks_its_own_rows, rewrites_keep_all_rows,
                 locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
+                an_older_snapshot_is_refused_after_undistribute,
                 a_template_is_copied_in_all_groups, nothing_takes_a_part_for_the_whole,
                 without_one_group_nothing_is_defined, home_alone_defines_nothing, all_groups_have_the_same_catalogs)

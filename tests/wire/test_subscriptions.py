@@ -2,6 +2,7 @@
 
     tests/wire/test_subscriptions.py PROGRAM [PART OF THE NAMES OF CASES]
 """
+import base64
 import contextlib
 import json
 import pathlib
@@ -12,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -244,7 +246,53 @@ def a_live_query_resumes_only_with_history() -> None:
         assert foreign.next()["event"] == "snapshot"
 
 
+def a_live_query_resumes_only_if_its_rows_read_the_same() -> None:
+    root.query("create type mood as enum ('sad'); create type pair as (a int, b int); create user eve;"
+               "create function twice(int) returns int immutable return $1 * 2")
+    table("t", "id int, at timestamptz default now(), m mood[] default '{sad}', p pair default (1, 2)")
+    root.query("grant select on t to eve; insert into t values (1)")
+
+    def after_change(query: str, change: str, then: str = "") -> str:
+        with live(server, "http/1.1", query, user="eve") as first:
+            cursor = first.next()["id"]
+        root.query(change)
+        root.query("insert into t values (2)")
+        with live(server, "http/1.1", then or query, after=cursor, user="eve") as again:
+            return str(again.news()["event"])
+
+    assert after_change("table t", "create type other as enum ()") == "delta"
+    assert after_change("table t", "alter role eve set timezone = 'Asia/Tokyo'") == "snapshot"
+    assert after_change("table t", "alter type mood rename value 'sad' to 'glad'") == "snapshot"
+    assert after_change("table t", "alter type pair rename attribute a to z") == "snapshot"
+    assert after_change("select twice(id) from t",
+                        "create or replace function twice(int) returns int immutable return $1 * 3") == "snapshot"
+    assert after_change("select id from t where id > 0", "select", "select id from t where id > 1") == "snapshot"
+    root.query("drop table t; drop role eve")
+
+
+def a_live_query_leaves_nothing_behind() -> None:
+    root.query("create function tell() returns int language plpgsql as $$ begin notify c; return 1; end $$")
+    for call in "pg_advisory_lock(1)", "pg_notify('c', '')", "pg_logical_emit_message(false, 'p', '')", "tell()":
+        assert outcome(live(server, "http/1.1", f"select {call}::text")) == "25006", call
+
+
 # ---- rights, and the end ----
+
+def a_revoked_right_ends_a_snapshot_that_is_being_sent() -> None:
+    rows, pad = 1000, 20000  # more than the buffers of sockets take
+    table("t")
+    root.query(f"create user dan; grant select on t to dan; insert into t select generate_series(1, {rows})")
+    query = urllib.parse.quote(f"select id, repeat('x', {pad}) from t")
+    before, received = metric("rustdb_subscription_rows_total"), 0
+    with socket.create_connection((server.host, server.port), timeout=60) as client:
+        client.sendall(f"GET /live?query={query} HTTP/1.1\r\nHost: localhost\r\n"
+                       f"Authorization: Basic {base64.b64encode(b'dan:').decode()}\r\n\r\n".encode())
+        until(lambda: metric("rustdb_subscription_rows_total") > before)
+        root.query("revoke select on t from dan")
+        while more := client.recv(1 << 20):  # in the middle of an event the connection just ends
+            received += len(more)
+    assert received < rows * pad
+
 
 def ends_with(sqlstates: str, action: str, **login: Any) -> None:
     """Both routes on each transport end when `action` has run."""
@@ -487,6 +535,9 @@ CASES = (
     snapshot_and_deltas_equal_the_query,
     a_large_result_comes_whole,
     a_live_query_resumes_only_with_history,
+    a_live_query_resumes_only_if_its_rows_read_the_same,
+    a_live_query_leaves_nothing_behind,
+    a_revoked_right_ends_a_snapshot_that_is_being_sent,
     a_subscription_ends_with_its_session_or_its_rights,
     an_expired_token_ends_a_subscription,
     a_revoked_right_holds_for_its_own_transaction,

@@ -149,6 +149,15 @@ def a_new_attribute_ends_the_past_of_stored_values() -> None:
     expect(c, "table u", "2|(2,)")
 
 
+def a_rewrite_by_the_own_transaction_counts() -> None:
+    c = fresh("own_rewrite")
+    xid = commit(c, "delete from t where k = 1")
+    c.query("begin; savepoint s; alter table t alter v type text using upper(v)")
+    fails(c, undo(xid), "55000", "has rewritten")
+    c.query(f"rollback to s; alter table t add n int; {undo(xid)}; commit")
+    expect(c, "select v from t where k = 1", "one")
+
+
 def it_has_the_rights_of_the_caller() -> None:
     c = fresh("rights")
     c.query(f"""create role clerk; create table p (k int primary key, owner name, v int) partition by range (k) {KEPT};
@@ -205,5 +214,6 @@ def a_large_transaction_spills() -> None:
 with server.Server(PROGRAM) as SERVER:
     tap.run(it_applies_the_inverse_changes, conflicts_are_listed_and_change_nothing, what_cannot_be_undone_is_refused,
             triggers_and_cascades_stay_off_and_constraints_hold, values_come_back_exactly,
-            a_new_attribute_ends_the_past_of_stored_values, it_has_the_rights_of_the_caller,
+            a_new_attribute_ends_the_past_of_stored_values, a_rewrite_by_the_own_transaction_counts,
+            it_has_the_rights_of_the_caller,
             a_concurrent_writer_is_not_overwritten, a_large_transaction_spills)

@@ -9,6 +9,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
+#include "catalog/objects/user_trigger.h"
 
 /* ---- which views can be changed ---- */
 
@@ -131,8 +132,10 @@ Status bind_view_updatable(Ctx *cx, const BindEnv *env, Str text, const char **o
     return ST_OK;
 }
 
-/* What a relation allows to be done, and (attribute not 0) to that column. */
-static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, uint32_t *out)
+static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, bool with_triggers, uint32_t *out);
+
+/* What a relation allows to be done without triggers of its own, and (attribute not 0) to that column. */
+static Status automatic_events(Binder *b, const CatRelation *rel, int16_t attribute, bool with_triggers, uint32_t *out)
 {
     const BindCatalog *c = b->env->catalog;
     const CatRelation *below;
@@ -155,16 +158,26 @@ static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, ui
         some |= wanted && base_column(q, i) != 0;
     }
     TRY(c->relation_by_oid(c->arg, b->cx, oid, 0, &below));
-    Status st = events_of(b, below, attribute != 0 && some ? base : 0, out);
+    Status st = events_of(b, below, attribute != 0 && some ? base : 0, with_triggers, out);
     c->release(c->arg, below);
     *out &= some ? BIND_EVENTS_ALL : BIND_EVENT_DELETE;
     return st;
 }
 
-Status bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel, int16_t attribute, uint32_t *out)
+static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, bool with_triggers, uint32_t *out)
+{
+    const unsigned instead = with_triggers ? rel->fires.instead : 0;
+    TRY(automatic_events(b, rel, attribute, with_triggers, out));
+    *out |= (instead & TRIGGER_INSERT ? BIND_EVENT_INSERT : 0u) | (instead & TRIGGER_UPDATE ? BIND_EVENT_UPDATE : 0u) |
+            (instead & TRIGGER_DELETE ? BIND_EVENT_DELETE : 0u);
+    return ST_OK;
+}
+
+Status bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel, int16_t attribute, bool with_triggers,
+                             uint32_t *out)
 {
     Binder b = {.cx = cx, .env = env};
-    return events_of(&b, rel, attribute, out);
+    return events_of(&b, rel, attribute, with_triggers, out);
 }
 
 /* ---- the target ---- */

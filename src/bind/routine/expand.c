@@ -158,6 +158,7 @@ static Outside enter_body(Binder *b, const Body *body, InlinedArgs *args)
 
 static Status leave_body(Binder *b, const Body *body, const Outside *outside, Status st)
 {
+    b->has_inlined = true;
     b->inlined = outside->inlined;
     b->stored = outside->stored;
     b->reader = outside->reader;

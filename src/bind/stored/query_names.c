@@ -44,6 +44,23 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
     item->written = (int16_t)written;
 }
 
+#define REPEATED_MARK "##"
+
+const char *query_text_column_name(const RangeItem *item, const char *name)
+{
+    const char *mark = item->rel == NULL ? strstr(name, REPEATED_MARK) : NULL;
+    uint32_t number = 0;
+    if (mark == NULL || !read_number(str_from(mark), sizeof REPEATED_MARK - 1, &number)) {
+        return name;
+    }
+    for (uint32_t i = 0; i < item->n_columns; i++) {
+        if (str_eq(str_from(item->columns[i].name), (Str){name, (size_t)(mark - name)})) {
+            return item->columns[i].name;
+        }
+    }
+    return name;
+}
+
 /* ---- names ---- */
 
 static uint64_t hash_of(const char *s)
@@ -55,14 +72,15 @@ static uint64_t hash_of(const char *s)
     return h >> 1; /* a map has no key of all ones */
 }
 
-Status text_take_name(const Text *t, U64Map *taken, const char *name, const char **out)
+/* The name, or if it is taken the first free one with `mark` and a number behind it. */
+static Status take_name(const Text *t, U64Map *taken, const char *name, const char *mark, const char **out)
 {
     uint64_t ignored;
     char text[CAT_NAME_MAX + 1];
     *out = name;
     for (unsigned n = 1; u64map_get(taken, hash_of(*out), &ignored); n++) {
         char suffix[16];
-        int len = snprintf(suffix, sizeof suffix, "_%u", n);
+        int len = snprintf(suffix, sizeof suffix, "%s%u", mark, n);
         size_t kept = utf8_clip(name, strlen(name), sizeof text - 1 - (size_t)len);
         memcpy(text, name, kept);
         memcpy(text + kept, suffix, (size_t)len + 1);
@@ -70,6 +88,11 @@ Status text_take_name(const Text *t, U64Map *taken, const char *name, const char
     }
     *out = *out == text ? arena_strdup(t->b->c.b.arena, text) : name;
     return *out != NULL && u64map_put(taken, hash_of(*out), 0) ? ST_OK : ctx_nomem(t->b->cx, sizeof text);
+}
+
+Status text_take_name(const Text *t, U64Map *taken, const char *name, const char **out)
+{
+    return take_name(t, taken, name, "_", out);
 }
 
 static ColumnOwner *owner_of(const Text *t, const Expr *e)
@@ -154,7 +177,7 @@ static Status name_using_alias(Text *t, const RangeItem *item)
 static const char *own_name(const Text *t, const RangeItem *item, const RangeColumn *c)
 {
     bool table = item->rel != NULL && !t->form->stored && c->attribute > item->written;
-    return table ? item->rel->columns[c->attribute - 1].name : c->name;
+    return table ? item->rel->columns[c->attribute - 1].name : query_text_column_name(item, c->name);
 }
 
 /* Names by which USING joins first: the others have to give way. */
@@ -172,7 +195,8 @@ static Status name_columns(const Text *t, const Using *u, const RangeItem *item,
             if ((merged != NULL) != (pass == 0)) {
                 continue;
             }
-            TRY(text_take_name(t, taken, merged != NULL ? merged : own, &names[i]));
+            const char *mark = t->form->stored && item->rel == NULL ? REPEATED_MARK : "_";
+            TRY(take_name(t, taken, merged != NULL ? merged : own, mark, &names[i]));
             *out_changed |= strcmp(names[i], own) != 0;
         }
     }

@@ -75,5 +75,7 @@ STATUS query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf
 Oid query_text_relation(const AstRangeVar *rv);
 /* Gives an item of a table the names of the stored query; hides the columns that are newer. */
 void query_text_names(const AstRangeVar *rv, RangeItem *item);
+/* A stored query calls the second column "i" of a subquery or join "i##1". Returns the name that it has in the whole row. */
+const char *query_text_column_name(const RangeItem *item, const char *name);
 
 #endif

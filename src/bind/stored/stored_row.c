@@ -62,6 +62,14 @@ static Status as_attribute(Binder *b, const Expr *value, ValueType to, bool lite
                                            type_text(type_declared(&value->type)).s, type_text(type_declared(&to)).s);
 }
 
+/* A set-returning function whose attribute is gone still says how many rows there are: the value is (ROW(row, set)).f1. */
+static Status keep_set(Binder *b, const Expr *set, const Expr **io_row)
+{
+    const Expr *both[] = {*io_row, set}, *pair = NULL;
+    TRY(expr_row(&b->c.b, both, NULL, ARRAY_LEN(both), -1, &pair));
+    return expr_field(&b->c.b, pair, 0, &both[0]->type, both[0]->location, io_row);
+}
+
 Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out)
 {
     const BindCatalog *c = b->env->catalog;
@@ -69,6 +77,7 @@ Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueTyp
     const bool literal = to->typmod == ENUM_BY_KEY;
     ValueType made = *to;
     CatComposite type;
+    ExprVec sets = {0};
     ASSERT(args->count <= e->type->typmods.count);
     made.typmod = -1;
     TRY(c->composite(c->arg, b->cx, to->domain, &type));
@@ -88,7 +97,11 @@ Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueTyp
         /* Even if it is left out: it may be the aggregate that makes its query one of groups. */
         TRY(bind_expr(b, s, args->items[i], &value));
         TRY(at < type.n ? as_attribute(b, value, type.types[at], literal, &fields[at]) : ST_OK);
+        TRY(at == type.n && (value->facts & EXPR_HAS_SET) && b->notes == NULL ? PUSH(b, &sets, value) : ST_OK);
     }
     TRY(bind_composite_of(b, &made, fields, type.names, type.n, e->arg->location, out));
+    for (uint32_t i = 0; i < sets.n; i++) {
+        TRY(keep_set(b, sets.v[i], out));
+    }
     return literal ? expr_fold_now(&b->c.b, b->c.facts, *out, out) : ST_OK;
 }

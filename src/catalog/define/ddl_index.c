@@ -522,8 +522,29 @@ static STATUS constraint_depends(Ctx *cx, CatView *v, Oid table, Oid oid, const 
                : st;
 }
 
+/* A CatRelation counts its constraints, and the foreign keys that reference it, in 16 bits. */
+static STATUS check_room(Ctx *cx, CatView *v, const CatRelation *rel, const CatConstraintNew *c)
+{
+    CatRelation *referenced = NULL;
+    if (rel->n_constraints == UINT16_MAX) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "table \"%s\" can have at most %d constraints", rel->name,
+                       UINT16_MAX);
+    }
+    if (c->type != 'f') {
+        return ST_OK;
+    }
+    TRY(catalog_relation(cx, v, c->ref_table, &referenced));
+    const Status st = referenced->n_references < UINT16_MAX
+                          ? ST_OK
+                          : err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
+                                    "at most %d foreign keys can reference table \"%s\"", UINT16_MAX, referenced->name);
+    catalog_release(referenced);
+    return st;
+}
+
 static STATUS add_constraint(Ctx *cx, CatView *v, const CatRelation *rel, const CatConstraintNew *c, Oid *out_oid)
 {
+    TRY(check_room(cx, v, rel, c));
     CatRow row;
     HeapValue key[3] = {cat_oid(rel->oid), cat_oid(0), cat_str(c->name)};
     Status st = check_name(cx, c->name);

@@ -2,7 +2,7 @@
  * ddl/routine/sql_body.c: bodies written as RETURN or BEGIN ATOMIC, which are bound when the routine is created.
  *
  * bind/routine/routine.h tells how they are stored. A query is stored as a view's is. No such form exists of a statement
- * that changes rows, so that is stored as it was written, with the schemas of its names filled in.
+ * that changes rows, so that is stored as it was written, with the schemas of its names filled in. named.h keeps their meaning.
  */
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
@@ -119,6 +119,26 @@ static Status read_change(Ddl *d, AstNode *statement, StrBuf *text, BindView *ou
                                                                                  : ctx_nomem(d->cx, sizeof *out);
 }
 
+/* The columns that it uses of the relations that it names, which must then stay. */
+static Status find_columns(Ddl *d, const BindEnv *env, AstNode *statement, BindView *io)
+{
+    LogicalStatement *l = NULL;
+    TRY(bind_statement(d->cx, env, statement, &l));
+    const uint32_t n_max = l->n_uses;
+    CatColumnUse *uses = ARENA_ARRAY(d->cx->arena, CatColumnUse, n_max + 1u);
+    for (uint32_t i = 0; uses != NULL && i < n_max; i++) {
+        bool is_named = false;
+        for (uint32_t k = 0; k < io->n_relations; k++) {
+            is_named |= io->relations[k] == l->uses[i].table;
+        }
+        uses[io->n_uses] = l->uses[i];
+        io->n_uses += is_named;
+    }
+    logical_release(env->catalog, l);
+    io->uses = uses;
+    return uses != NULL ? ST_OK : ctx_nomem(d->cx, n_max * sizeof *uses);
+}
+
 /* ---- the body ---- */
 
 static Status read_statement(Ddl *d, const BindEnv *env, AstNode *statement, StrBuf *text, BindView *out)
@@ -131,7 +151,8 @@ static Status read_statement(Ddl *d, const BindEnv *env, AstNode *statement, Str
         statement = &query.node;
     }
     if (bind_changes_rows(statement)) {
-        return read_change(d, statement, text, out);
+        TRY(read_change(d, statement, text, out));
+        return find_columns(d, env, statement, out);
     }
     if (statement->tag != AST_SELECT_STMT || ((const AstSelectStmt *)statement)->into != NULL) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "%s is not yet supported in unquoted SQL function body",

@@ -7,6 +7,7 @@
  * Two tables with a foreign key between their distribution keys could not be converted one after the other, as the state between
  * breaks the rules. So such tables are converted together.
  */
+#include "catalog/define/filled.h"
 #include "catalog/objects/projection.h"
 #include "catalog/shard/rules.h"
 #include "ddl/history.h"
@@ -232,7 +233,7 @@ static Status spread_rows(Ddl *d, Oid oid, const GroupList *others)
     return st;
 }
 
-/* Home rewrites the table, so that an older snapshot does not see just the rows that were there before. */
+/* Home rewrites the table. An older snapshot would miss the rows that come, so it is refused. */
 static Status gather_rows(Ddl *d, const CatRelation *was, const GroupList *others)
 {
     const GroupList home = {.n = 1, .v = {GROUP_HOME}};
@@ -247,6 +248,7 @@ static Status gather_rows(Ddl *d, const CatRelation *was, const GroupList *other
     }
     TRY(ddl_again(d, was->oid, &table));
     TRY(ddl_rewrite_rows(d, table, "*", ""));
+    TRY(catalog_note_filled(d->cx, d->v, was->oid));
     return ddl_send_step(d, STEP_EMPTY, table, NULL, 0);
 }
 

@@ -111,7 +111,7 @@ static Status open_right(Op *op, NestedLoop *s)
     if (s->merge != NULL) {
         return merge_find(s->merge, sel_row(s->left->sel, s->row));
     }
-    if (j->n_params == 0) {
+    if (!j->restarts) {
         return keep_right(op, s);
     }
     uint32_t row = sel_row(s->left->sel, s->row);
@@ -132,7 +132,7 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
     if (s->merge != NULL) {
         return merge_next(s->merge, out);
     }
-    if (op->node->u.join.n_params == 0) {
+    if (!op->node->u.join.restarts) {
         return rows_read(&s->reader, out);
     }
     /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */

@@ -185,7 +185,7 @@ static bool passes_rows_on(const Physical *node)
     case PHYSICAL_FILTER: return !node->u.filter.once && node->u.filter.lasting.n == 0;
     case PHYSICAL_PROJECT: return !node->is_partner;
     case PHYSICAL_HASH_JOIN: return true;
-    case PHYSICAL_NESTED_LOOP: return node->u.join.n_params > 0;
+    case PHYSICAL_NESTED_LOOP: return node->u.join.restarts;
     default: return false;
     }
 }

@@ -136,6 +136,16 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m,
     return ST_OK;
 }
 
+static void hide_ctid(ExecPinned *pin, const PhysicalScan *scan, Chunk *out, uint32_t row)
+{
+    for (uint32_t i = 0; pin != NULL && pin->hides_ctid && i < out->ncolumns; i++) {
+        if (scan->attributes[i] == ATTRIBUTE_CTID) {
+            ((int64_t *)out->columns[i].data)[row] |= UINT16_MAX;
+            pin->gave_ctid = true;
+        }
+    }
+}
+
 Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *strings, Chunk *out, uint32_t row,
                   bool *out_found)
 {
@@ -146,6 +156,9 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
     Status st = fetch(op, scan, m, tid, &stamp, out_found);
     if (st == ST_OK && *out_found) {
         st = put_row(op, scan, m, tid, stamp, m->values, out, row);
+    }
+    if (UNLIKELY(op->exec->pinned != NULL) && st == ST_OK && *out_found) {
+        hide_ctid(scan_pinned(op, scan), scan, out, row);
     }
     cx->arena = outer;
     return st;

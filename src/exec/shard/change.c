@@ -4,6 +4,7 @@
 #include "exec/shard/change.h"
 
 #include "base/try.h"
+#include "catalog/shard/rules.h"
 #include "exec/shard/remote.h"
 #include "exec/shard/write_hooks.h"
 #include "exec/write/batch.h"
@@ -44,10 +45,31 @@ static bool has_other_changes(const PhysicalPlan *plan)
     return false;
 }
 
-STATUS shard_change_starts(Op *op, const Fragment *fragment, GroupId group, bool *out_waits)
+static ExprVisit find_seal(void *found, const Expr *e)
+{
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    *(bool *)found |= fn != NULL && fn->oid < OID_FIRST_NORMAL && strcmp(fn->name, "rustdb_seal") == 0;
+    return e->facts & EXPR_HAS_VOLATILE ? EXPR_DESCEND : EXPR_SKIP;
+}
+
+/* Only the coordinator can seal, and it does so once. Rows that shared the result would show that their secrets are equal. */
+static STATUS seals_once(Op *op, const PhysicalCall *call, bool *out)
+{
+    *out = false;
+    for (uint32_t i = 0; i < call->values.n; i++) {
+        const Expr *e = call->values.exprs[i];
+        TRY(e->facts & EXPR_HAS_VOLATILE ? expr_walk(e, find_seal, out, op->exec->cx->err) : ST_OK);
+    }
+    return ST_OK;
+}
+
+STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool *out_waits)
 {
     const ExecEnv *env = op->exec->env;
-    *out_waits = fragment->statement->changes && has_other_changes(op->exec->plan);
+    const Fragment *fragment = call->fragment;
+    bool may_be_refused = false; /* at its end, so no group may commit by itself */
+    TRY(seals_once(op, call, &may_be_refused));
+    *out_waits = fragment->statement->changes && (may_be_refused || has_other_changes(op->exec->plan));
     if (!fragment->statement->changes || group == env->remote->here) {
         return ST_OK;
     }
@@ -65,12 +87,19 @@ static LogicalModifyKind counted_kind(const LogicalModify *m)
     return m->kind;
 }
 
-STATUS shard_change_ends(Op *op, const Fragment *fragment, uint64_t changed_elsewhere)
+STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed)
 {
     const ExecEnv *env = op->exec->env;
+    const Fragment *fragment = call->fragment;
     const Logical *root = fragment->statement->query->root;
-    if (root->kind == LOGICAL_MODIFY && changed_elsewhere > 0 && env->changed != NULL) {
-        env->changed(env->changed_arg, root->u.modify.relation, counted_kind(&root->u.modify), changed_elsewhere);
+    bool shares_seal = false;
+    TRY(changed.rows > 1 ? seals_once(op, call, &shares_seal) : ST_OK);
+    if (shares_seal) {
+        return placement_refuse(op->exec->cx, "Compute the values in a WITH query marked MATERIALIZED, and join it.",
+                                "a statement that changes several rows in other groups cannot use rustdb_seal there");
+    }
+    if (root->kind == LOGICAL_MODIFY && changed.elsewhere > 0 && env->changed != NULL) {
+        env->changed(env->changed_arg, root->u.modify.relation, counted_kind(&root->u.modify), changed.elsewhere);
     }
     return call_all_hooks(op, fragment, false);
 }

@@ -7,13 +7,17 @@
 #define RDB_EXEC_SHARD_CHANGE_H
 
 #include "exec/exec_int.h"
-#include "plan/shard/fragment.h"
+#include "plan/shard/remote_plan.h"
 
 /* Before anything of the fragment runs: BEFORE statement triggers. 0A000 if a trigger wants transition tables. */
 STATUS shard_change_begins(Op *op, const Fragment *fragment);
 /* Once for each group, before the fragment's first start there. *out_waits: every start is to have `more_follow`. */
-STATUS shard_change_starts(Op *op, const Fragment *fragment, GroupId group, bool *out_waits);
-/* After its last row: queues AFTER statement triggers, and counts the rows that it has changed in groups other than the own. */
-STATUS shard_change_ends(Op *op, const Fragment *fragment, uint64_t changed_elsewhere);
+STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool *out_waits);
+
+typedef struct ShardChanged {
+    uint64_t rows, elsewhere; /* in all groups; in those other than the own */
+} ShardChanged;
+/* After its last row: queues AFTER statement triggers, and counts the rows. 0A000 if several have got one result of rustdb_seal. */
+STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed);
 
 #endif

@@ -53,7 +53,7 @@ typedef struct Route {
     uint32_t batch_rows;
     size_t batch_bytes;
     bool begun, is_running, is_last;
-    uint64_t changed_elsewhere;
+    ShardChanged changed;
     uint64_t failed_row;
 } Route;
 
@@ -163,7 +163,7 @@ static void route_end(Op *op)
 static STATUS open_run(Route *r, Lane *l, uint32_t shard)
 {
     const Fragment *fragment = r->plan->call.fragment;
-    TRY(shard_change_starts(r->op, fragment, l->group, &l->waits));
+    TRY(shard_change_starts(r->op, &r->plan->call, l->group, &l->waits));
     return r->remote->open(r->remote->arg, fragment, l->group, r->plan->logical->relation, shard, &l->run);
 }
 
@@ -249,7 +249,8 @@ static STATUS lane_advance(Route *r, Lane *l)
         l->is_running = l->head != NULL;
         if (!l->is_running) {
             const uint64_t changed = r->remote->changed(l->run);
-            r->changed_elsewhere += l->group != r->remote->here ? changed : 0;
+            r->changed.rows += changed;
+            r->changed.elsewhere += l->group != r->remote->here ? changed : 0;
             r->op->exec->rows_changed += r->op == r->op->exec->root ? changed : 0;
         }
     }
@@ -376,7 +377,7 @@ static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (r->is_last) {
             close_lanes(r);
             *out_answer = EXEC_DONE;
-            return shard_change_ends(op, fragment, r->changed_elsewhere);
+            return shard_change_ends(op, &r->plan->call, r->changed);
         }
         TRY(r->in != NULL ? take_input(r) : op->ended[0] ? start_batch(r, true) : ST_OK);
         if (!r->is_last && r->in == NULL && !(r->is_running && r->is_lockstep)) {
@@ -400,7 +401,7 @@ static bool route_renew(Op *op)
     op_exprs_restart(&r->values);
     op_exprs_restart(&r->returning);
     r->begun = r->is_last = false;
-    r->changed_elsewhere = 0;
+    r->changed = (ShardChanged){0};
     return true;
 }
 

@@ -5,6 +5,7 @@
  * each. So whatever conditions and expressions the plan has are applied to the newest version, and nothing here knows them. What the
  * row was joined with is pinned too (plan/partners.c): a table by its TID, anything else by its values.
  */
+#include "base/try.h"
 #include "exec/exec_int.h"
 
 enum { AGAIN_ROWS = 16 }; /* chunks of such an execution; nearly always they hold one row */
@@ -146,6 +147,25 @@ static STATUS look(Op *op, ExecPinned *pins, Chunk **out_row)
     return ST_OK;
 }
 
+/*
+ * In PostgreSQL each version of a row has a ctid of its own, so WHERE ctid = ... holds for no newer one. Here the ctid stays. So the
+ * conditions are tried with another one first, and only a row that passes them is made again with its own.
+ */
+static STATUS look_at_new_versions(Op *op, ExecPinned *pins, Chunk **out_row)
+{
+    bool gave_ctid = false;
+    for (ExecPinned *p = pins; p != NULL; p = p->next) {
+        p->hides_ctid = !p->stays;
+        p->gave_ctid = false;
+    }
+    TRY(look(op, pins, out_row));
+    for (ExecPinned *p = pins; p != NULL; p = p->next) {
+        p->hides_ctid = false;
+        gave_ctid |= p->gave_ctid;
+    }
+    return gave_ctid && *out_row != NULL ? look(op, pins, out_row) : ST_OK;
+}
+
 /* A row that is locked only FOR KEY SHARE may have moved on since its TID was learnt. */
 static STATUS follow(Op *op, ExecPinned *pins, bool *out_moved)
 {
@@ -177,7 +197,7 @@ STATUS exec_look_again(Op *op, ExecPinned *pins, const Chunk *joined, uint32_t n
         }
     }
     while (st == ST_OK && *out_row == NULL && moved) {
-        st = look(op, pins, out_row);
+        st = look_at_new_versions(op, pins, out_row);
         if (st == ST_OK && *out_row == NULL) {
             st = follow(op, pins, &moved);
         }

@@ -19,6 +19,13 @@ void cursor_make(const Store *store, Lsn lsn, Cursor *out_cursor)
     out_cursor->bytes = (uint8_t)strlen(text);
 }
 
+void cursor_set_wording(Cursor *c, uint64_t wording)
+{
+    const size_t at = strcspn(c->text, ".");
+    c->bytes =
+        (uint8_t)(at + (size_t)snprintf(c->text + at, CURSOR_BYTES - at, ".%016llX", (unsigned long long)wording));
+}
+
 static bool take_char(Str *io_text, char c)
 {
     const bool is_there = io_text->len > 0 && io_text->p[0] == c;
@@ -44,11 +51,30 @@ static bool take_half(Str *io_text, uint64_t *out_half)
     return n > 0;
 }
 
+/* Returns the text before it. */
+static Str cut_wording(Str text, uint64_t *out_wording)
+{
+    const char *dot = text.len > 0 ? memchr(text.p, '.', text.len) : NULL;
+    const Str before = {text.p, dot != NULL ? (size_t)(dot - text.p) : text.len};
+    Str rest = {dot, text.len - before.len};
+    uint64_t high = 0, low = 0;
+    const bool has = take_char(&rest, '.') && take_half(&rest, &high) && take_half(&rest, &low) && rest.len == 0;
+    *out_wording = has ? high << 32 | low : 0;
+    return has ? before : text;
+}
+
+uint64_t cursor_wording(Str text)
+{
+    uint64_t wording = 0;
+    (void)cut_wording(text, &wording);
+    return wording;
+}
+
 Status cursor_parse(Store *store, Str text, Error *err, Lsn *out_lsn)
 {
     HistoryId history = store_history(store);
-    uint64_t high = 0, low = 0;
-    Str rest = text;
+    uint64_t high = 0, low = 0, wording = 0;
+    Str rest = cut_wording(text, &wording);
     if (!take_half(&rest, &high) || !take_char(&rest, '/') || !take_half(&rest, &low) ||
         (rest.len > 0 && !(take_char(&rest, '@') && history_id_parse(rest, &history)))) {
         const size_t shown = utf8_valid(text.p, text.len, NULL) ? utf8_clip(text.p, text.len, QUOTED_BYTES_MAX) : 0;

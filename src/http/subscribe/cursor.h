@@ -1,5 +1,5 @@
 /*
- * http/subscribe/cursor.h: a subscriber's place, as the text LSN@HISTORY.
+ * http/subscribe/cursor.h: a subscriber's place, as the text LSN@HISTORY. That of a live query ends with .WORDING (LiveEvent.wording).
  *
  * After a restore, equal LSNs name other records (storage/archive/history.h). The history tells such cursors apart.
  */
@@ -8,7 +8,7 @@
 
 #include "storage/archive/history.h"
 
-enum { CURSOR_BYTES = sizeof "FFFFFFFF/FFFFFFFF" + HISTORY_TEXT_BYTES };
+enum { CURSOR_BYTES = sizeof "FFFFFFFF/FFFFFFFF" + HISTORY_TEXT_BYTES + sizeof ".FFFFFFFFFFFFFFFF" };
 
 typedef struct Cursor {
     Lsn lsn; /* LSN_NONE: there is no place yet, and the text is empty */
@@ -18,6 +18,9 @@ typedef struct Cursor {
 
 /* A place in the store's own history. */
 void cursor_make(const Store *store, Lsn lsn, Cursor *out_cursor);
+void cursor_set_wording(Cursor *c, uint64_t wording);
+/* Of a text that cursor_parse accepts; 0: it has none. */
+uint64_t cursor_wording(Str text);
 /*
  * Reads a cursor, or a bare LSN, which counts as one of the store's history. Fails with 22023 if it is malformed, and
  * with 72000 if it is no place in the store's log.

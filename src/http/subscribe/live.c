@@ -96,6 +96,7 @@ static Status open_live(Subscription *sub)
         return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "\"query\" must not be empty");
     }
     TRY(find_start(sub, &options.after));
+    options.wording = cursor_wording(sub->request.after);
     strbuf_init(&query, cx->budget);
     Status st = put_query(cx, &sub->request, &query);
     options.query = strbuf_str(&query);
@@ -133,6 +134,9 @@ static Status begin_event(Subscription *sub)
         return http_session_failed(sub->writer.x);
     }
     subscription_reach(sub, event.lsn);
+    if (sub->cursor.lsn.v != LSN_NONE.v) {
+        cursor_set_wording(&sub->cursor, event.wording);
+    }
     if (event.kind == LIVE_NOTHING) {
         sub->round_us = event.wait_us > 0 ? os_monotonic_us() + event.wait_us : 0;
         if (!l->has_told) { /* it has resumed, and nothing has changed meanwhile */

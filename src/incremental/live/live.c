@@ -82,17 +82,11 @@ static Status capture_tables(Live *live, const LogicalStatement *query, bool *ou
     return def.n_tables > 0 ? feed_consumer_start(&s->cx, &s->view, live->consumer) : ST_OK;
 }
 
-/* Also of what the texts of rows depend on: names, settings, labels of enums. */
-static uint64_t stamp_of(const Live *live, const DeltaShape *shape)
+/* Within the session, any change of a setting or a routine counts. */
+static uint64_t stamp_of(const Live *live, const DeltaShape *shape, uint64_t wording)
 {
     const Session *s = live->session;
-    uint64_t stamp = mix64(shape->obstacle == NULL ? shape->stamp : 0);
-    for (uint32_t i = 0; i <= live->columns->n; i++) {
-        for (const char *p = i < live->columns->n ? live->columns->v[i].name : s->own->role_name; *p != '\0'; p++) {
-            stamp = mix64(stamp ^ (uint8_t)*p);
-        }
-        stamp = mix64(stamp);
-    }
+    uint64_t stamp = mix64(wording ^ (shape->obstacle == NULL ? shape->stamp : 0));
     stamp = mix64(stamp ^ s->own->settings_serial);
     return mix64(stamp ^ atomic_load(&s->engine->type_changes));
 }
@@ -182,27 +176,27 @@ static Status advance(Live *live, const DeltaShape *shape, LiveEvent *io_event)
     return st;
 }
 
-static ExprVisit find_user_function(void *arg, const Expr *e)
+static ExprVisit find_changeable(void *arg, const Expr *e)
 {
     const bool calls = e->kind == EXPR_CALL || e->kind == EXPR_SET || e->kind == EXPR_ANY_ALL ||
                        e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF;
-    *(bool *)arg |= calls && user_fn(e->u.call->call.fn) != NULL;
+    *(bool *)arg |= expr_volatility(e) != 'i' || (calls && user_fn(e->u.call->call.fn) != NULL);
     return EXPR_DESCEND;
 }
 
-/* No event tells whether a policy, a view or a function was the same when the consumer got its rows. */
+/* No event tells whether a policy, a view, a function or the session was the same when the consumer got its rows. */
 static bool may_resume(const Live *live, const LogicalStatement *query, Lsn position)
 {
     if (live->has_result || live->position.v == LSN_NONE.v || lsn_lt(position, live->position)) {
         return false;
     }
-    bool may_differ = query->depends_on_role;
+    bool may_differ = query->depends_on_role || query->inlines_routine;
     Error ignored;
     err_clear(&ignored);
     for (uint32_t i = 0; i < query->n_relations; i++) {
         may_differ |= query->relations[i]->kind == 'v';
     }
-    return logical_walk_exprs(query->query, find_user_function, &may_differ, &ignored) == ST_OK && !may_differ;
+    return logical_walk_exprs(query->query, find_changeable, &may_differ, &ignored) == ST_OK && !may_differ;
 }
 
 static Status follow(Live *live, const DeltaShape *shape, bool continues, LiveEvent *io_event)
@@ -299,14 +293,18 @@ static Status run_query(Live *live, LiveEvent *io_event)
     TRY(check_rights_again(s, query));
     TRY(delta_shape(&(ExprBuilder){&s->cx, s->cx.arena, &s->engine->registry}, query, DELTA_IN_SESSION, &shape));
     TRY(live_set_columns(live, shape->obstacle != NULL ? p->columns : &query->query->output));
-    const uint64_t stamp = stamp_of(live, shape);
+    uint64_t wording = 0;
+    TRY(live_wording(live, query, &wording));
+    live->position = live->has_result || wording == live->wording ? live->position : LSN_NONE;
+    live->wording = wording;
+    const uint64_t stamp = stamp_of(live, shape, wording);
     const bool is_same = live->has_result && stamp == live->stamp;
     live->polls = false;
     TRY(shape->obstacle == NULL ? follow(live, shape, is_same && !has_missed, io_event)
                                 : run_again(live, p->plan, is_same, io_event));
     live->has_result = true;
     live->stamp = stamp;
-    live->definitions = definitions;
+    live->definitions = live->checked = definitions;
     live->last_run_us = os_monotonic_us();
     return ST_OK;
 }
@@ -331,6 +329,7 @@ Status live_step(Live *live, LiveEvent *out_event)
 {
     Session *s = live->session;
     LiveEvent event = {.lsn = live->has_result ? live->position : LSN_NONE};
+    event.wording = live->wording;
     live_drop_rows(live);
     event.wait_us = live->compares ? time_left_us(live->last_run_us, COMPARE_PAUSE_US) : 0;
     if (event.wait_us > 0) {
@@ -342,6 +341,7 @@ Status live_step(Live *live, LiveEvent *out_event)
     TRY(session_leave(s, SESSION_GUARDED(s, step(live, &event))));
     TRY(session_end_of_batch(s));
     live->position = event.lsn;
+    event.wording = live->wording;
     if (live->consumer != NULL) {
         feed_consumer_advance(live->consumer, live->position);
         feed_watch(engine_feed(s->engine), &live->watch, live->position);
@@ -352,6 +352,29 @@ Status live_step(Live *live, LiveEvent *out_event)
     return ST_OK;
 }
 
+static Status open_for_rights(Live *live)
+{
+    Portal *p = NULL;
+    TRY(begin_transaction(live));
+    TRY(session_prepare(live->session));
+    TRY(open_portal(live, &p));
+    return block_commit(live->session, NULL);
+}
+
+/* A slow consumer can take any time over the rows of one event. */
+static Status check_rights(Live *live)
+{
+    Session *s = live->session;
+    const uint64_t definitions = atomic_load(&s->engine->definitions);
+    if (LIKELY(definitions == live->checked)) {
+        return ST_OK;
+    }
+    live->checked = definitions;
+    session_enter(s);
+    TRY(session_leave(s, SESSION_GUARDED(s, open_for_rights(live))));
+    return session_end_of_batch(s);
+}
+
 Status live_row(Live *live, Str *out_json)
 {
     const Chunk *chunk = NULL;
@@ -360,6 +383,7 @@ Status live_row(Live *live, Str *out_json)
         live_drop_rows(live);
         return ST_END;
     }
+    TRY(check_rights(live));
     TRY(session_leave(live->session, exec_kept_read(live->rows.kept, live->next_row++, &chunk, &row)));
     *out_json = strview_str(vec_at(&chunk->columns[0], row));
     return ST_OK;
@@ -393,7 +417,9 @@ Status live_open(Session *s, const LiveOptions *options, Live **out_live)
     *live = (Live){.session = s,
                    .watch = {.wake = options->wake, .arg = options->owner},
                    .position = options->after,
+                   .wording = options->wording,
                    .text_type = value_type_of(OID_TEXT)};
+    s->sys.runs_live_query = true;
     row_map_init(&live->memory, &s->budget, sizeof(Str));
     arena_init(&live->arena, &s->budget, LIVE_ARENA_BYTES);
     strbuf_init(&live->text, &s->budget);
@@ -413,6 +439,7 @@ void live_close(Live *live)
         return;
     }
     Session *s = live->session;
+    s->sys.runs_live_query = false;
     feed_unwatch(engine_feed(s->engine), &live->watch);
     feed_consumer_release(live->consumer);
     live_forget(live);

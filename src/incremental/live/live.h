@@ -33,6 +33,7 @@ typedef struct LiveOptions {
      * LSN_NONE: there is none. Where the query cannot resume from it, the first event is a snapshot.
      */
     Lsn after;
+    uint64_t wording; /* of that event; 0: it is not known */
     /*
      * Another live_step is due. Called from any thread, also during a step, and never after live_close has returned.
      * It must not block, nor call the session or the Live.
@@ -49,7 +50,8 @@ typedef enum LiveKind {
 
 typedef struct LiveEvent {
     LiveKind kind;
-    Lsn lsn;                     /* the position that the result has reached; of LIVE_NOTHING too, once there is one */
+    Lsn lsn;          /* the position that the result has reached; of LIVE_NOTHING too, once there is one */
+    uint64_t wording; /* with it: a hash of the query and of the names and settings that its rows depend on */
     uint64_t n_added, n_removed; /* the rows of a snapshot count as added */
     int64_t wait_us;             /* LIVE_NOTHING: step again after so long even without `wake`; 0 = only after `wake` */
 } LiveEvent;
@@ -64,6 +66,7 @@ STATUS live_step(Live *live, LiveEvent *out_event);
 /*
  * The next row of the event: first the n_added, then the n_removed, then ST_END. It is a JSON object without line ends,
  * with values as to_json writes them, and is valid until the next call. A row is removed by the text it was added with.
+ * Fails with 42501 if the role has lost a privilege since the step.
  */
 STATUS live_row(Live *live, Str *out_json);
 void live_close(Live *live); /* before session_close; NULL is allowed */

@@ -18,7 +18,9 @@ struct Live {
     Lsn position;    /* of what the consumer of the events has; before the first step, its cursor */
     bool has_result; /* a step has been made, and the fields below describe the consumer's rows */
     uint64_t stamp;
-    uint64_t definitions; /* Engine.definitions at the last run */
+    uint64_t wording;     /* of what the consumer has, like `position` */
+    uint64_t definitions; /* Engine.definitions at the last run, */
+    uint64_t checked;     /* and when the role's privileges were last checked */
     bool compares;        /* the query has no delta query: it is run again, and `memory` is a bag of its rows as JSON */
     bool polls;           /* it also reads what no event tells of */
     int64_t last_run_us;  /* monotonic */
@@ -33,6 +35,9 @@ struct Live {
     const Str *names;              /* theirs in JSON */
     StrBuf text;
 };
+
+/* wording.c. For LiveEvent.wording; `columns` must be set. */
+STATUS live_wording(const Live *live, const LogicalStatement *query, uint64_t *out_hash);
 
 /* ---- result.c. All run in the step's transaction, and leave the rows of the event in `rows` ---- */
 

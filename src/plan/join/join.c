@@ -188,6 +188,7 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
         add_leaf_of(g, r->left, lateral);
         add_leaf_of(g, r->right, true);
         g->v[g->n - 1].needs = join_bit(g->n - 2);
+        g->v[g->n - 1].for_each_row = r->right->l->u.functions.of_select_list;
         return ST_OK;
     }
     if (kind == LOGICAL_INNER) {

@@ -44,8 +44,15 @@ typedef struct Leaf {
         needs; /* leaves that must be there before: whose columns it takes, or its join's conditions name; 0: none */
     uint64_t near; /* leaves that conditions tie it to */
     bool lateral;
+    bool for_each_row; /* it has effects for each row of the leaves that it needs */
     Lookup *lookups;
 } Leaf;
+
+/* Does it run again for each row of the left side? */
+static inline bool join_leaf_restarts(const Leaf *leaf)
+{
+    return leaf->for_each_row || leaf->outer.params.n > 0;
+}
 
 /* A condition over several leaves, or one that must be tested on joined rows. */
 typedef struct Edge {

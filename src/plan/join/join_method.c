@@ -99,6 +99,7 @@ static Status loop_params(Planner *p, const Outer *o, PhysicalJoin *j)
     }
     j->params = v;
     j->n_params = o->params.n;
+    j->restarts = j->n_params > 0;
     return ST_OK;
 }
 
@@ -196,8 +197,10 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
         return make_by_keys(g, t, kind, conds, left, right, out);
     }
     TRY(place_all(p, conds, &placed));
-    return nested_loop(p, kind, left, right, leaf != NULL && leaf->outer.params.n > 0 ? &leaf->outer : NULL, &placed,
-                       out);
+    const bool restarts = leaf != NULL && join_leaf_restarts(leaf);
+    TRY(nested_loop(p, kind, left, right, restarts ? &leaf->outer : NULL, &placed, out));
+    (*out)->u.join.restarts = restarts;
+    return ST_OK;
 }
 
 /* The sides that are read row by row have no place of their own for them. */

@@ -304,7 +304,7 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     }
     for (uint32_t i = 0; i < t->n_indexes; i++) {
         const CatIndex *x = &t->indexes[i];
-        for (uint32_t k = 0; k < x->n_keys && scan_may_use(p, x); k++) {
+        for (uint32_t k = 0; k < x->n_keys && scan_may_use(p, t, x); k++) {
             int16_t attribute = x->columns[k].attnum;
             if (attribute == 0 && x->computed->n_inputs > 0) { /* f(a): looked for as a */
                 attribute = (int16_t)(x->computed->inputs[0] + 1);
@@ -541,7 +541,7 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
 {
     const Planner *p = g->p;
     Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left->leaves, right->leaves), .io = io};
-    const bool again = right->method == JOIN_LEAF && g->v[join_first(right->leaves)].outer.params.n > 0;
+    const bool again = right->method == JOIN_LEAF && join_leaf_restarts(&g->v[join_first(right->leaves)]);
     const LogicalJoinKind like = c.tie.wants_unmatched ? LOGICAL_ANTI : c.tie.kind;
     c.rows = fmax(1, c.tie.above * joined_rows(like, left->cost.rows, right->cost.rows, c.tie.selectivity));
     if (io->leaves != 0) { /* the same rows, whatever the order: who knows of a unique key knows best */

@@ -40,7 +40,7 @@ static Status is_bound(const Group *g, uint64_t leaf, const Exprs *conds, Column
 static Status binds_index(const Group *g, uint64_t leaf, const Exprs *conds, const Logical *scan, const CatIndex *x,
                           bool *out)
 {
-    *out = x->unique && x->immediate && x->computed == NULL && scan_may_use(g->p, x);
+    *out = x->unique && x->immediate && x->computed == NULL && scan_may_use(g->p, scan->u.scan.relation, x);
     for (uint32_t k = 0; k < x->n_keys && *out; k++) {
         uint32_t at = 0;
         while (at < scan->columns.n && scan->u.scan.attributes[at] != x->columns[k].attnum) {

@@ -45,9 +45,10 @@ static bool is_safer(const Scan *s, const Match *a, const Match *b)
 
 /* ---- choice ---- */
 
-bool scan_may_use(const Planner *p, const CatIndex *x)
+bool scan_may_use(const Planner *p, const CatRelation *table, const CatIndex *x)
 {
-    return x->valid && x->stale_icu == 0 && x->n_keys <= KEYS_MAX && x->valid_from.v <= p->snapshot.v;
+    return x->valid && x->stale_icu == 0 && x->n_keys <= KEYS_MAX && x->valid_from.v <= p->snapshot.v &&
+           table->oid != p->settings->unindexed;
 }
 
 /* So that a later snapshot may have a better plan. */
@@ -72,7 +73,7 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
     for (uint32_t i = 0; i < s->relation->n_indexes && !io->one_row; i++) {
         Match m;
         bool useful;
-        if (!scan_may_use(s->p, &s->relation->indexes[i])) {
+        if (!scan_may_use(s->p, s->relation, &s->relation->indexes[i])) {
             note_passed(s->p, &s->relation->indexes[i]);
             continue;
         }

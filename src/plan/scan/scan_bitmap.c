@@ -185,7 +185,7 @@ static Status offer(Scan *s, uint32_t i, Candidate *io, bool *out_found)
     if (i < rel->n_indexes) {
         const CatIndex *x = &rel->indexes[i];
         /* Without bitmap scans there is no other way to read such an index. */
-        const bool may = scan_may_use(s->p, x) && (bitmaps || offer_of(x) != offer_ranges);
+        const bool may = scan_may_use(s->p, s->relation, x) && (bitmaps || offer_of(x) != offer_ranges);
         return may ? offer_of(x)(s, i, &io->source, io->covered, out_found) : ST_OK;
     }
     const uint32_t cond = i - rel->n_indexes;

@@ -262,7 +262,7 @@ Status scan_find_rare(Scan *s)
     }
     for (uint32_t number = 0; number < s->relation->n_indexes; number++) {
         const CatIndex *x = &s->relation->indexes[number];
-        bool usable = x->sections != NULL && scan_may_use(s->p, x);
+        bool usable = x->sections != NULL && scan_may_use(s->p, s->relation, x);
         Match m;
         TRY(usable ? scan_match_computed(s, number, &m, &usable) : ST_OK);
         for (uint32_t i = 0; usable && i < s->conds->n; i++) {

@@ -80,6 +80,7 @@ void capture_done(Session *s)
 Status session_emit_message(Session *s, bool transactional, Str prefix, Str content, Lsn *out_lsn)
 {
     TRY(replica_refuse(s, "pg_logical_emit_message()"));
+    TRY(sysinfo_refuse_in_live_query(&s->sys, &s->error, "pg_logical_emit_message()"));
     TRY(need(s));
     return feed_capture_message(s->own->capture.feed, transactional, prefix, content, out_lsn);
 }

@@ -157,6 +157,23 @@ ExecMoment as_of_ignore(Session *s, bool ignores)
     return outer;
 }
 
+Status as_of_follow_query(Session *s, const char *function, bool reads_present, ExecMoment *out_outer)
+{
+    const Portal *query = s->own->frame->computing;
+    if (!reads_present && query != NULL && query->plan->reads_past) {
+        const ExecMoment now = as_of_moment(s);
+        if (!s->own->as_of.is_set || now.kind != query->env.as_of.kind || now.value != query->env.as_of.value) {
+            const Status st =
+                err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                        "cannot call function %s, because as_of has changed since its query began", function);
+            err_hint(&s->error, "Fetch all rows before you change as_of.");
+            return st;
+        }
+    }
+    *out_outer = as_of_ignore(s, reads_present || (query != NULL && !query->plan->reads_past));
+    return ST_OK;
+}
+
 void as_of_heed(Session *s, ExecMoment outer)
 {
     s->own->as_of.ignored = outer;

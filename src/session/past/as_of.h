@@ -35,6 +35,11 @@ Status as_of_refuse_write(Session *s, const char *command);
  * read the present, unless it sets as_of itself.
  */
 ExecMoment as_of_ignore(Session *s, bool ignores);
+/*
+ * as_of_ignore for a function in a query. It reads the moment that the query reads, whatever has been set since that
+ * began, or the present if it has `reads_present`. Fails with 55000 if the query reads a past that is no longer set.
+ */
+STATUS as_of_follow_query(Session *s, const char *function, bool reads_present, ExecMoment *out_outer);
 void as_of_heed(Session *s, ExecMoment outer);
 
 extern const struct ExecPast as_of_past; /* differences.c */

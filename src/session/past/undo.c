@@ -91,6 +91,9 @@ static Status open_table(Undo *u, const FeedTable *described, Lsn position, Undo
     TRY(catalog_may_use(&s->cx, &s->view, t->named, ACL_SELECT));
     TRY(whole_require_table(&s->cx, &s->view, t->rel, "rustdb_undo", UNDO_HINT));
     TRY(must_have_history(u, described, position));
+    if (s->own->capture.feed != NULL && feed_capture_has_rewritten(s->own->capture.feed, t->rel->oid)) {
+        return undo_refuse(u, "the current transaction has rewritten table \"%s\"", t->rel->name);
+    }
     TRY(find_key(u, t));
     TRY(feed_access_new(s, &t->named->oid, 1, &t->access));
     TRY(feed_access_check(t->access));

@@ -165,6 +165,12 @@ static ExprParam argument(const void *value, PhysType phys)
     return p;
 }
 
+/* The caller gives *out_outer to as_of_heed. */
+static Status choose_moment(Session *s, const CachedRoutine *r, const UserFn *u, ExecMoment *out_outer)
+{
+    return as_of_follow_query(s, u->row.name, u->in_policy || r->is_definer, out_outer);
+}
+
 /* ---- in expressions ---- */
 
 static Status call_for_row(Session *s, CachedRoutine *r, const Vector *const *args, uint32_t row, ExprParam *room,
@@ -189,10 +195,13 @@ static Status call_for_rows(FnCtx *fx, const Vector *const *args, const uint16_t
     CachedRoutine *r = NULL;
     Status st = n > 0 ? routine_of_call(fx, &r) : ST_OK;
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
-        const ExecMoment outer = as_of_ignore(fx->cx->session, user_fn(fx->call->fn)->in_policy);
+        ExecMoment outer = {0};
         fx->error_row = sel_row(sel, i);
-        st = call_for_row(fx->cx->session, r, args, sel_row(sel, i), room, out);
-        as_of_heed(fx->cx->session, outer);
+        st = choose_moment(fx->cx->session, r, user_fn(fx->call->fn), &outer);
+        if (st == ST_OK) {
+            st = call_for_row(fx->cx->session, r, args, sel_row(sel, i), room, out);
+            as_of_heed(fx->cx->session, outer);
+        }
     }
     routine_release(fx->cx->session, r);
     return st;
@@ -250,7 +259,8 @@ static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, c
     for (uint32_t i = 0; i < u->row.nargs; i++) {
         args[i] = argument(values[i], (PhysType)u->args[i].type.phys);
     }
-    const ExecMoment outer = as_of_ignore(s, u->in_policy);
+    ExecMoment outer = {0};
+    TRY(choose_moment(s, r, u, &outer));
     const Status st = run(s, r, &(RoutineCall){.args = args, .results = &set->results});
     as_of_heed(s, outer);
     TRY(st);

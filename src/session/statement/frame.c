@@ -164,7 +164,9 @@ void frames_abandon(Session *s)
         free_top(s);
         s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
     }
+    s->own->frame->computing = NULL;
     s->own->defined.n = 0;
+    s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         p->active = p->pinned = false;

@@ -374,13 +374,19 @@ static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_an
 static Status advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Txn *txn = p->session->txn;
+    Frame *frame = p->session->own->frame;
+    const Portal *outer = frame->computing;
+    Status st = ST_OK;
     exec_follow_settings(p->exec, settings_serial(p->session->settings));
+    frame->computing = p;
     if (!p->aside) {
-        return next_of_execution(p, out_chunk, out_answer);
+        st = next_of_execution(p, out_chunk, out_answer);
+    } else {
+        const TxnView others = txn_view_swap(txn, p->view);
+        st = next_of_execution(p, out_chunk, out_answer);
+        p->view = txn_view_swap(txn, others);
     }
-    TxnView others = txn_view_swap(txn, p->view);
-    Status st = next_of_execution(p, out_chunk, out_answer);
-    p->view = txn_view_swap(txn, others);
+    frame->computing = outer;
     return st;
 }
 

@@ -437,6 +437,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
     PlanSettings settings = s->own->planning;
     settings.narrow_reads = txn_records_reads(s->txn);
+    settings.unindexed = s->own->filling.table;
     const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
     arena_done(&asked.arena);
     return st == ST_OK ? asked.failed : st;

@@ -61,7 +61,10 @@ static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pret
     RecordField f;
     RecordFields declared = {0};
     ArenaMark mark = arena_mark(fx->arena);
-    Status st = type_is_composite(t) && !w.named ? record_type_fields(fx, t, &declared) : ST_OK;
+    /* A value that was a whole row has the names of that time, and a field may have been renamed since. */
+    const bool asks_type = type_is_composite(t) && (!w.named || fx->facts->names != NULL);
+    Status st = asks_type ? record_type_fields(fx, t, &declared) : ST_OK;
+    declared.n = w.named && declared.n < w.left ? 0 : declared.n;
     strbuf_putc(out, '{');
     for (uint32_t i = 0; st == ST_OK && record_next(&w, &f); i++) {
         if (i > 0) {

@@ -365,7 +365,9 @@ static Status descend(Run *r, const PathNode *node, Str item, uint32_t level, Si
 {
     const bool wants_leaves = node->first == PATH_LEVEL_LAST && node->last == PATH_LEVEL_LAST;
     if (level >= node->first || (wants_leaves && level > 0 && !jsonb_is_container(item))) {
-        TRY(pass(r, node, item, sink));
+        const Status st = pass(r, node, item, sink);
+        /* As in PostgreSQL, a silent error on the container at the top does not end the path. */
+        TRY(st == ST_NOT_FOUND && level == 0 && jsonb_is_container(item) ? ST_OK : st);
     }
     if (!jsonb_is_container(item) || level >= node->last) {
         return ST_OK;

@@ -3,6 +3,7 @@
  *
  * Patterns are PostgreSQL's; the engine is PCRE2, so they are translated first (regex_translate.c). A boolean match asks pcre2_match. Where the extent
  * of the match matters, PostgreSQL takes the longest, or the shortest: it is found by pcre2_dfa_match, and pcre2_match fills the groups on that span.
+ * The DFA cannot follow back references: with them pcre2_match is made to try every way, by a callout at the end that refuses each match.
  * What still differs: the groups of patterns that mix greedy and non-greedy quantifiers.
  *
  * Classes (\w, [[:alpha:]]) and cases are those of ASCII under the locale C, and those of Unicode (PCRE2_UCP) under all others.
@@ -53,6 +54,7 @@ void regex_free(void *self)
     }
     pcre2_code_free(re->code);
     pcre2_code_free(re->watched);
+    pcre2_code_free(re->ending);
     pcre2_match_context_free(re->short_limits);
     block_free(re->text, re->budget);
     pcre2_match_data_free(re->data);
@@ -137,15 +139,15 @@ static Status keep_text(FnCtx *fx, Regex *re, const StrBuf *text, uint32_t optio
     return ST_OK;
 }
 
-/* Compiles re->text, to machine code too where the system allows it; otherwise the interpreter runs. */
-static Status compile_text(FnCtx *fx, Regex *re, uint32_t options, pcre2_code **out)
+/* Compiles a translated pattern, to machine code too where the system allows it; otherwise the interpreter runs. */
+static Status compile_text(FnCtx *fx, Regex *re, Str text, uint32_t options, pcre2_code **out)
 {
     int error = PCRE2_ERROR_HEAP_FAILED;
     PCRE2_SIZE at;
     size_t jit_bytes = 0;
     pcre2_compile_context *context = pcre2_compile_context_create(re->memory);
     pcre2_code *code =
-        context != NULL ? pcre2_compile((PCRE2_SPTR)re->text, re->text_len, options, &error, &at, context) : NULL;
+        context != NULL ? pcre2_compile((PCRE2_SPTR)text.p, text.len, options, &error, &at, context) : NULL;
     pcre2_compile_context_free(context);
     if (code == NULL) {
         return compile_error(fx, error);
@@ -158,7 +160,7 @@ static Status compile_text(FnCtx *fx, Regex *re, uint32_t options, pcre2_code **
     }
     re->jit_bytes += jit_bytes;
     *out = code;
-    return ctx_work(fx->cx, WORK_NODE * (re->text_len + 16));
+    return ctx_work(fx->cx, WORK_NODE * (text.len + 16));
 }
 
 /* An item like a* can run over the whole subject between two callouts. */
@@ -174,7 +176,8 @@ static int on_callout(pcre2_callout_block *block, void *arg)
 /* Makes re->watched ready for a match. */
 static Status watch(FnCtx *fx, Regex *re)
 {
-    TRY(re->watched == NULL ? compile_text(fx, re, re->options | PCRE2_AUTO_CALLOUT, &re->watched) : ST_OK);
+    const Str text = {re->text, re->text_len};
+    TRY(re->watched == NULL ? compile_text(fx, re, text, re->options | PCRE2_AUTO_CALLOUT, &re->watched) : ST_OK);
     re->cx = fx->cx;
     (void)pcre2_set_callout(re->limits, on_callout, re);
     return ST_OK;
@@ -206,7 +209,7 @@ static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
     options |= shortest ? PCRE2_NO_AUTO_POSSESS : 0; /* a possessive item would hide the shorter matches from the DFA */
     Status st = text.failed ? ctx_nomem(fx->cx, pattern.len) : code != 0 ? compile_error(fx, code) : ST_OK;
     st = st != ST_OK ? st : keep_text(fx, re, &text, options);
-    st = st != ST_OK ? st : compile_text(fx, re, options, &re->code);
+    st = st != ST_OK ? st : compile_text(fx, re, (Str){re->text, re->text_len}, options, &re->code);
     if (st == ST_OK) {
         uint32_t back = 0;
         (void)pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &back);
@@ -326,6 +329,65 @@ Status regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out)
     return ST_OK;
 }
 
+/* ---- the extent of a match ---- */
+
+enum { CALLOUT_AT_END = 1, CALLOUT_GO_ON = 0, CALLOUT_GO_BACK = 1 };
+
+static int on_ending(pcre2_callout_block *block, void *arg)
+{
+    Regex *re = arg;
+    const PCRE2_SIZE at = block->current_position;
+    if (block->callout_number != CALLOUT_AT_END) {
+        return on_callout(block, arg);
+    }
+    if (re->must_end_there) {
+        return at == re->best_end ? CALLOUT_GO_ON : CALLOUT_GO_BACK;
+    }
+    re->best_end = (re->non_greedy ? at < re->best_end : at > re->best_end) ? at : re->best_end;
+    return !re->non_greedy && at == block->subject_length ? CALLOUT_GO_ON : CALLOUT_GO_BACK;
+}
+
+static Status compile_ending(FnCtx *fx, Regex *re)
+{
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    strbuf_puts(&text, "(?:");
+    strbuf_append(&text, re->text, re->text_len);
+    strbuf_printf(&text, ")(?C%d)", CALLOUT_AT_END);
+    const uint32_t options = re->options | PCRE2_AUTO_CALLOUT | PCRE2_NO_AUTO_POSSESS;
+    const Status st =
+        text.failed ? ctx_nomem(fx->cx, re->text_len) : compile_text(fx, re, strbuf_str(&text), options, &re->ending);
+    strbuf_done(&text);
+    return st;
+}
+
+/* Runs re->ending at `from`. With `must_end_there` it fills the groups of a match up to `end`; otherwise it looks for a better end. */
+static Status match_ending(FnCtx *fx, Regex *re, Str s, size_t from, size_t end, bool must_end_there)
+{
+    TRY(re->ending == NULL ? compile_ending(fx, re) : ST_OK);
+    re->cx = fx->cx;
+    re->best_end = end;
+    re->must_end_there = must_end_there;
+    (void)pcre2_set_callout(re->limits, on_ending, re);
+    const int rc = pcre2_match(re->ending, (PCRE2_SPTR)s.p, s.len, from,
+                               PCRE2_ANCHORED | PCRE2_NO_JIT | PCRE2_NO_UTF_CHECK, re->data, re->limits);
+    return rc >= 0 || (rc == PCRE2_ERROR_NOMATCH && !must_end_there) ? ST_OK : match_error(fx, rc);
+}
+
+static bool looks_ahead(const Regex *re)
+{
+    return memmem(re->text, re->text_len, "(?=", 3) != NULL || memmem(re->text, re->text_len, "(?!", 3) != NULL;
+}
+
+/* A match from `from` to `to` is known. A shorter one needs no more of the subject than the character behind it. */
+static Status find_with_back_references(FnCtx *fx, Regex *re, Str s, size_t from, size_t to)
+{
+    enum { CHARACTER_BYTES_MAX = 4 };
+    const size_t needed = re->non_greedy && !looks_ahead(re) ? utf8_clip(s.p, s.len, to + CHARACTER_BYTES_MAX) : s.len;
+    TRY(match_ending(fx, re, (Str){s.p, needed}, from, to, false));
+    return match_ending(fx, re, s, from, re->best_end, true);
+}
+
 /*
  * The match from `start` on with PostgreSQL's extent; group offsets are then in re->data. *out false = none.
  */
@@ -344,14 +406,14 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
         return match_error(fx, rc);
     }
     *out = true;
-    if (re->back_references) {
-        return ST_OK; /* the DFA cannot follow them */
-    }
     PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
     size_t from = v[0];
     size_t to = v[1];
     if (to == s.len && !re->non_greedy) {
         return ST_OK; /* no match is longer */
+    }
+    if (re->back_references) {
+        return find_with_back_references(fx, re, s, from, to);
     }
     pcre2_match_data *spans = pcre2_match_data_create(16, re->memory);
     if (spans == NULL) {
@@ -369,8 +431,8 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
     if (st == ST_OK && to != v[1]) {
         const uint32_t cut = to < s.len ? PCRE2_NOTEOL : 0;
         st = match(fx, re, (Str){s.p, to}, from, PCRE2_ANCHORED | PCRE2_ENDANCHORED | cut, &rc);
-        if (st == ST_OK && rc < 0) { /* a look-ahead at the end: keep PCRE2's own match */
-            st = match(fx, re, s, start, 0, &rc);
+        if (st == ST_OK && rc < 0) { /* a look-ahead at the end needs the rest of the subject */
+            return match_ending(fx, re, s, from, to, true);
         }
     }
     return st != ST_OK ? st : rc < 0 ? match_error(fx, rc) : ST_OK;

@@ -44,6 +44,9 @@ typedef struct Regex {
     size_t jit_bytes; /* charged for machine code, which PCRE2 maps by itself */
     pcre2_code *code;
     pcre2_code *watched; /* with callouts; NULL = not needed yet */
+    pcre2_code *ending;  /* the same with one more where a match would end; NULL = not needed yet */
+    PCRE2_SIZE best_end; /* that this callout has seen, or PCRE2_UNSET */
+    bool must_end_there; /* it lets no other match end; otherwise it lets none end */
     char *text;          /* as PCRE2 reads it, for that */
     size_t text_len;
     uint32_t options;

@@ -368,6 +368,32 @@ static void dropping_a_column_drops_what_uses_it(void **state)
     check_store(f);
 }
 
+/* The counts are set by hand: making 65,535 constraints would take hours. */
+static void counts_of_constraints_do_not_wrap_round(void **state)
+{
+    Fixture *f = *state;
+    CatView v = view_of(f, OID_POSTGRES_DB);
+    Oid constraint = 0;
+    begin(f, &v);
+    const Oid parent = create_table(f, &v, "parent"), child = create_table(f, &v, "child");
+    create_pkey(f, &v, parent, "parent_pkey");
+    commit(f, &v);
+    begin(f, &v);
+    CatRelation *referenced = relation(f, &v, parent), *referencing = relation(f, &v, child);
+    const CatConstraintNew key = {.name = STR_LIT("one_more"), .type = 'f', .ref_table = parent};
+    uint16_t *counts[] = {&referenced->n_references, &referencing->n_constraints};
+    for (unsigned i = 0; i < ARRAY_LEN(counts); i++) {
+        *counts[i] = UINT16_MAX;
+        assert_int_equal(catalog_add_constraint(&f->cx, &v, child, &key, &constraint), ST_PROGRAM_LIMIT_EXCEEDED);
+        err_clear(f->cx.err);
+        *counts[i] = 0;
+    }
+    catalog_release(referenced);
+    catalog_release(referencing);
+    commit(f, &v);
+    catalog_view_done(&v);
+}
+
 static void schemas_roles_and_databases(void **state)
 {
     Fixture *f = *state;
@@ -552,6 +578,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(truncate_swaps_the_storage, setup, teardown),
         cmocka_unit_test_setup_teardown(dropping_a_table_drops_all_of_its_rows, setup, teardown),
         cmocka_unit_test_setup_teardown(dropping_a_column_drops_what_uses_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(counts_of_constraints_do_not_wrap_round, setup, teardown),
         cmocka_unit_test_setup_teardown(schemas_roles_and_databases, setup, teardown),
         cmocka_unit_test_setup_teardown(a_role_is_known_to_others_from_its_commit_on, setup, teardown),
         cmocka_unit_test_setup_teardown(names_and_types_as_sql_shows_them, setup, teardown),

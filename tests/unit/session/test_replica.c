@@ -93,6 +93,7 @@ static void a_follower_only_reads(void **state)
         {"LISTEN c", IN_RECOVERY("LISTEN")},
         {"SELECT pg_notify('c', '')", IN_RECOVERY("NOTIFY")},
         {"SELECT pg_current_xact_id()", IN_RECOVERY("pg_current_xact_id()")},
+        {"SELECT pg_current_snapshot()", IN_RECOVERY("pg_current_snapshot()")},
         {"COMMIT PREPARED 'p'", IN_RECOVERY("COMMIT PREPARED")},
         {"SELECT 1 LIMIT 0; LOCK t IN SHARE MODE", "SELECT 0\n" IN_RECOVERY("LOCK TABLE")},
         {"SELECT pg_try_advisory_lock(1)", "ERROR 25006: cannot acquire advisory locks during recovery\n"},

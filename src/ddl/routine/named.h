@@ -1,0 +1,19 @@
+/*
+ * ddl/routine/named.h: keeps the meaning of the names in BEGIN ATOMIC bodies.
+ *
+ * A statement that changes rows is stored there by names (sql_body.c). After a rename it would fail, or act on whatever has got the name.
+ * So these fail with 0A000 if such a statement would notice.
+ */
+#ifndef RDB_DDL_ROUTINE_NAMED_H
+#define RDB_DDL_ROUTINE_NAMED_H
+
+#include "ddl/ddl_int.h"
+
+/* Before an object, or a column of it, that is called `name` is renamed or moved. The object may be a schema. */
+STATUS bodies_release_name(Ddl *d, CatAddress object, Str name);
+/* The same for a relation and its row type. */
+STATUS bodies_release_relation(Ddl *d, const CatRelation *rel);
+/* Before the relation gets a column of this name, which would hide a parameter or a column of another relation. */
+STATUS bodies_admit_column(Ddl *d, const CatRelation *rel, Str name);
+
+#endif
