@@ -89,6 +89,9 @@ wire_scripts = [
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
+# One backup, with its check and a start from it: the short form of test_backup.
+test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_program], env: ['RDB_CASE=manual'],
+  suite: 'wire', protocol: 'tap', timeout: 600)
 if not sanitized # their runtime must be the first library
   failing_disk = shared_module('failing_disk', 'failing_disk.c', name_prefix: '', dependencies: meson.get_compiler('c').find_library('dl'))
   test('wire/test_disk', python, args: [files('test_disk.py'), rustdb_program, failing_disk], suite: 'wire', protocol: 'tap', timeout: 300)

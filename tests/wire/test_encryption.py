@@ -284,7 +284,7 @@ def the_tools_open_and_repair_it() -> None:
 
 
 def directories_of_an_earlier_release_are_encrypted() -> None:
-    archives = sorted((ROOT.parent / "shared/compat").glob("*/*.tar.zst"))
+    archives = sorted((ROOT.parent / "shared/compat").glob("a8aeede/*.tar.zst"))  # the release without encryption
     if not archives:
         raise tap.Skip("there is no ../shared/compat")
     for archive in archives:

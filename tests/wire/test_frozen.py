@@ -97,6 +97,30 @@ def old_rows_do_not_depend_on_the_log():
         assert rows(s.start(), "select count(*), sum(few) from t") == expected
 
 
+def a_row_group_that_is_partly_written_costs_no_rows():
+    """As after a kill in the middle of the page writer's work, if the log is lost too."""
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        expected = rows(s, "select count(*), sum(few) from t")
+        s.stop()
+        data = pathlib.Path(s.data, "data")
+        plain = data.read_bytes()
+        freeze(s.start())
+        s.stop()
+        frozen = data.read_bytes()
+        heads = [at for at in range(0, len(frozen), PAGE_BYTES)
+                 if frozen[at + TYPE_AT] == GROUP_PAGE and frozen[at + FLAGS_AT] == 1]
+        assert heads
+        cut = bytearray(plain.ljust(len(frozen), b"\0"))
+        for at in heads:
+            cut[at:at + PAGE_BYTES] = frozen[at:at + PAGE_BYTES]
+        data.write_bytes(cut)
+        for path in [*pathlib.Path(s.data, "wal").glob("*.wal"), pathlib.Path(s.data, "control")]:
+            path.unlink()
+        assert run("repair", "--yes", s.data).returncode == 0
+        assert rows(s.start(), "select count(*), sum(few) from t") == expected
+
+
 def frozen_rows_change_as_others_do():
     changes = """update t set note = note || ' and more', few = 9 where id % 997 = 0;
         delete from t where id between 20000 and 29000; insert into t values (0, 1);
@@ -271,6 +295,7 @@ def followers_freeze_and_thaw_with_the_leader():
 
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
+        a_row_group_that_is_partly_written_costs_no_rows,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
         repair_keeps_frozen_rows, a_frozen_table_beyond_the_pool_is_scanned_sooner,

@@ -2,7 +2,8 @@
  * storage/frozen/salvage.c: which pages of a damaged store are frozen.
  *
  * An extent map that is valid tells it, provided the log is whole. Otherwise the newest row group of the extent does: each of its pages
- * is taken as frozen unless the file has a later state of it.
+ * is taken as frozen unless the file has a later state of it. If a crash has left that row group partly written, no hole has been
+ * punched for it (N7), and the pages in the file count.
  */
 #include "storage/frozen/frozen_int.h"
 
@@ -54,13 +55,43 @@ void frozen_survey_page(Store *s, const uint8_t *page)
     }
 }
 
+static Status read_page(Ctx *cx, Store *s, PageId id, uint8_t *page)
+{
+    if (extent_of(id) >= s->survey->n_extents) {
+        memset(page, 0, PAGE_BYTES);
+        return ST_OK;
+    }
+    return file_read(s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err);
+}
+
+/* Is the place of one of the row group's parts still empty, or as it was before? A damaged part may have been written. */
+static Status lacks_part(Ctx *cx, Store *s, const FoundGroup *found, uint8_t *page, bool *out_lacks)
+{
+    bool lacks = false;
+    TRY(read_page(cx, s, entry_group(&found->guessed), page));
+    const bool is_readable = page_unseal(s->keyring, page) == UNSEALED_OK && group_head_ok(page);
+    const GroupHead head = *group_head(page);
+    for (uint32_t i = 0; is_readable && !lacks && i < head.n_parts; i++) {
+        const PageId id = {head.parts[i]};
+        TRY(read_page(cx, s, id, page));
+        lacks = page_all_zero(page) ||
+                (page_valid(page, id) && page_unseal(s->keyring, page) == UNSEALED_OK &&
+                 (page_header_const(page)->type != PAGE_GROUP || page_header_const(page)->lsn < found->as_of));
+    }
+    *out_lacks = lacks;
+    return ST_OK;
+}
+
 /* A page that is damaged may be a later state, so only a hole or an earlier state counts as frozen. */
 static Status leave_out_thawed(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found, uint8_t *page)
 {
+    bool is_partial = false;
+    TRY(found->guessed.used != 0 ? lacks_part(cx, s, found, page, &is_partial) : ST_OK);
     for (uint64_t left = found->guessed.used; left != 0; left &= left - 1) {
         const PageId id = extent_page(extent, (unsigned)__builtin_ctzll(left));
-        TRY(file_read(s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err));
-        if (!page_all_zero(page) && !(page_valid(page, id) && page_header_const(page)->lsn <= found->as_of)) {
+        TRY(read_page(cx, s, id, page));
+        const bool is_superseded = !is_partial && page_valid(page, id) && page_header_const(page)->lsn <= found->as_of;
+        if (!page_all_zero(page) && !is_superseded) {
             found->guessed.used &= ~page_bit(id);
         }
     }
