@@ -5,6 +5,7 @@
  * level's grouping (group.c) replaces it by a column.
  */
 #include "bind/routine/routine_int.h"
+#include "catalog/upgrade/upgrade.h"
 #include "types/srf.h"
 
 /* ---- arguments ---- */
@@ -667,7 +668,12 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
         err_position(b->cx->err, e->node.location + 1);
         return st;
     }
-    return overload_function(&b->c, name, call, out);
+    TRY(overload_function(&b->c, name, call, out));
+    /* Other nodes may have to run the call. Stored text has passed this check already, or is a system view's. */
+    return out->fn != NULL && b->stored == 0 && b->c.view != NULL
+               ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(out->fn->oid), "function",
+                                        out->fn->name, b->cx->err)
+               : ST_OK;
 }
 
 Status bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out)

@@ -128,6 +128,9 @@ Status bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelat
         TRY(bind_logical(b, LOGICAL_LIMIT, rows.root, NULL, &rows.root));
         rows.root->u.limit.barrier = true;
     }
+    if (rel->oid < OID_FIRST_NORMAL && rows.n > rel->n_columns) {
+        rows.n = rel->n_columns; /* The catalog has yet to be upgraded to the columns that this program has added. */
+    }
     if (rows.n != rel->n_columns) {
         return bind_error(b, -1, ST_CORRUPTED, "view \"%s\" has %u columns, its query %u", rel->name, rel->n_columns,
                           rows.n);

@@ -146,7 +146,7 @@ static STATUS fill_all(Boot *b)
     }
     if (st == ST_OK) {
         HeapValue created[CAT_COLUMNS_MAX];
-        history_row(CATALOG_FORMAT, HISTORY_CREATED, created);
+        history_row(catalog_new_format(b->c), HISTORY_CREATED, created);
         st = insert_row(b, CAT_rdb_upgrade, created);
     }
     for (unsigned d = 0; d < 3; d++) {
@@ -210,7 +210,9 @@ STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, 
     }
     st = wal_wait(cx, txn_store(ts), gate);
     if (st == ST_OK) {
-        st = root_write(cx, c, &b.dbs[0]->tables[CAT_rdb_storage]);
+        const CatTable *rdb_storage = &b.dbs[0]->tables[CAT_rdb_storage];
+        st = c->kept_format != 0 ? root_write_unreconciled(cx, c, rdb_storage, c->kept_format)
+                                 : root_write(cx, c, rdb_storage);
     }
 out:
     for (unsigned d = 0; d < 3; d++) {

@@ -127,9 +127,13 @@ struct Catalog {
     void *bind_arg;
     const SessionFacts *index_facts;
     bool is_outside_home; /* shard/whole.h */
+    /* upgrade/upgrade.h */
+    int kept_format;  /* of catalog_keep_format, else 0 */
+    int stale_format; /* of the root file if catalog_open has left an upgrade undone, else 0; set when it opens */
+    _Atomic int active_format;
+    _Atomic bool needs_upgrade;
     /* following.h */
     _Atomic bool follows;
-    int stale_format; /* of a follower's root file if the program's catalog is another one, else 0; set when it opens */
     CatCommitHook *commit_hook;
     void *commit_arg;
     /* shard/turnstile.h */

@@ -8,12 +8,11 @@
 #include "catalog/catalog.h"
 
 /*
- * catalog_open for a follower, which writes nothing. A catalog that is older than the program stays so until a leader upgrades it;
- * meanwhile a catalog table that it lacks answers 55000 (object_not_in_prerequisite_state).
+ * catalog_open for a follower, which writes nothing. A catalog that is older than the program stays so until a leader calls
+ * catalog_upgrade; meanwhile a catalog table that it lacks answers 55000 (object_not_in_prerequisite_state).
  */
 STATUS catalog_open_following(Ctx *cx, Catalog *c, TxnSystem *ts);
-bool catalog_needs_upgrade(const Catalog *c);
-/* After txn_promote, while nobody else uses the catalog. It upgrades the catalog if need be, and then waits for the log. */
+/* After txn_promote, while nobody else uses the catalog. */
 STATUS catalog_lead(Ctx *cx, Catalog *c);
 
 /*

@@ -71,6 +71,8 @@ catalog_sources = files(
   'table.c',
   'define/table_fill.c',
   'objects/trigger.c',
+  'upgrade/active.c',
+  'upgrade/collations.c',
   'upgrade/reconcile.c',
   'upgrade/root.c',
   'upgrade/upgrade.c',

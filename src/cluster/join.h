@@ -21,8 +21,11 @@
 struct EntryLog;
 struct Store;
 
-/* What nodes must agree on, for PeersConfig: the formats of log, store, catalog and fragments, and the collations. Returns how many. */
-unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX]);
+/*
+ * What nodes must agree on, for PeersConfig: the formats of log, store, catalog, fragments and links, and the collations.
+ * `format` is that of the node's directory, which decides on the versions that the node uses. Returns how many.
+ */
+unsigned join_terms(int format, PeerTerm out_terms[PEER_TERMS_MAX]);
 
 /* ---- tokens ---- */
 
@@ -67,10 +70,11 @@ typedef struct JoinOptions {
     Log *log;
     const char *address, *listen_address; /* as in PeersConfig */
     SimHost *host;
+    const struct MasterSeal *seal; /* of the identity's file (join/identity_file.h); NULL = none */
 } JoinOptions;
 
 /*
- * Trades the token for an identity, and saves it with peer_identity_save. It asks the members in turn until one decides or `cx`
+ * Trades the token for an identity, and saves it with identity_file_save. It asks the members in turn until one decides or `cx`
  * is interrupted, and logs why it waits. Fails with 22023 for a bad token, 28000 if the cluster refuses it, and 08004 if the
  * node disagrees with the cluster on a term. A directory whose identity has `node` 0 has begun to join, and must call this again.
  */
@@ -84,7 +88,7 @@ STATUS join_cluster(Ctx *cx, const JoinOptions *options, Str token, PeerIdentity
 STATUS join_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count,
                   PeerIdentity *out_identity);
 /* Durably marks the saved identity as one that must not vote again. join_again does this too, but a node calls it at once. */
-STATUS join_begin_again(Vfs *vfs, const PeerContact *members, unsigned member_count, Error *err);
+STATUS join_begin_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count);
 bool join_is_rejoining(const PeerIdentity *identity);
 
 /* ---- base copy: the source ---- */

@@ -45,12 +45,13 @@ enum {
     NODE_CANNOT_WRITE = 1u << 0, /* its disk is full or fails, so it should not lead */
     NODE_IS_STOPPING = 1u << 1,  /* it should get neither clients nor the lead */
     NODE_IS_ENCRYPTED = 1u << 2,
-    NODE_IS_DAMAGED = 1u << 3, /* it has met a damaged page, and will return under a new id */
+    NODE_IS_DAMAGED = 1u << 3,   /* it has met a damaged page, and will return under a new id */
+    NODE_IS_UPGRADING = 1u << 4, /* it leads, and its program has a later format than its group */
 };
 
 /*
  * Each node publishes its report every NODE_REPORT_EVERY_US, and when its phase changes. Reports can be lost or late, so
- * correctness rests on none of the fields. The load is measured once a second.
+ * correctness rests on none of the fields but `format`, which only rises. The load is measured once a second.
  */
 typedef struct NodeReport {
     NodePhase phase;
@@ -63,6 +64,7 @@ typedef struct NodeReport {
     uint64_t memory_bytes; /* resident */
     uint64_t disk_free_bytes;
     char version[NODE_VERSION_BYTES]; /* of the program; ends with a zero */
+    uint16_t format, newest_format;   /* of its directory; that its program can write */
 } NodeReport;
 
 /* ---- start and stop ---- */
@@ -114,7 +116,8 @@ typedef struct NodeOptions {
  *   a single server's, with token  55000 (object_not_in_prerequisite_state): joining would discard its data
  *
  * Founding and joining can be cut off anywhere, and the same call goes on with them. Founding also fails as engine_open and
- * peers_open do. What fails later, on the node's thread, ends the node: a refused token, a port in use, a wrong master key.
+ * peers_open do, and with 55000 if the nodes of a cluster call its address (node/founder.c).
+ * What fails later, on the node's thread, ends the node: a refused token, a port in use, a wrong master key.
  * *out_node is set before any hook is called.
  */
 STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node);

@@ -127,7 +127,8 @@ static Status pass_on(Caller *c, Error *err)
 {
     Peers *p = c->worker->peers;
     const NodeId id = c->stream->node;
-    TRY(id != 0 ? terms_agree(&p->terms, &c->hello.terms, err) : refuse_outsider(c, err));
+    const Terms terms = peers_terms(p);
+    TRY(id != 0 ? terms_agree(&terms, &c->hello.terms, err) : refuse_outsider(c, err));
     if (peers_is_removed(p, id)) {
         return err_set(err, ST_CANNOT_CONNECT_NOW, "node %" PRIu64 " has been removed from the cluster", id);
     }
@@ -166,6 +167,8 @@ static void note_refusal(const Caller *c, Status st, const Error *err)
 {
     Peers *p = c->worker->peers;
     char doing[160];
+    peers_count(&p->distrusted, c->stream->link->is_distrusted);
+    peers_count(&p->foreign_members, c->stream->link->is_of_foreign_member);
     const bool has_ended = st == ST_CONNECTION_FAILURE && strstr(err->message, "handshake") == NULL;
     if (has_ended || st == ST_CANNOT_CONNECT_NOW || atomic_load(&c->worker->intr) != 0) {
         return;

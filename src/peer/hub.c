@@ -10,13 +10,13 @@
 typedef struct Dialer {
     struct Dialer *earlier;
     Endpoint *endpoint;
-    Terms terms;
 } Dialer;
 
 struct PeerHub {
     Budget *budget;
     Mutex mutex; /* RANK_TASK; guards the rest, and Peers.next_tenant */
     Dialer *dialer;
+    Terms terms;
     Peers *tenants;
 };
 
@@ -59,25 +59,33 @@ Status hub_take_identity(PeerHub *hub, const EndpointOptions *options, const Ter
         mem_free(hub->budget, d, d != NULL ? sizeof *d : 0);
         return st;
     }
-    d->terms = *terms;
     mutex_lock(&hub->mutex);
+    hub->terms = *terms;
     d->earlier = hub->dialer;
     hub->dialer = d;
     mutex_unlock(&hub->mutex);
     return ST_OK;
 }
 
-Status hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, const Terms **out_terms)
+void hub_set_terms(PeerHub *hub, const Terms *terms)
+{
+    mutex_lock(&hub->mutex);
+    hub->terms = *terms;
+    mutex_unlock(&hub->mutex);
+}
+
+Status hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, Terms *out_terms)
 {
     mutex_lock(&hub->mutex);
     const Dialer *d = hub->dialer;
+    const Terms terms = hub->terms;
     mutex_unlock(&hub->mutex);
     if (d == NULL) {
         (void)err_set(err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "this node has no certificate yet");
         return ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION;
     }
     *out_endpoint = d->endpoint;
-    *out_terms = &d->terms;
+    *out_terms = terms;
     return ST_OK;
 }
 

@@ -31,6 +31,8 @@ typedef struct Link {
     bool may_read;    /* of a watched link: set by `poll`, cleared by the `read` that finds nothing more */
     bool wants_write; /* after ST_WOULD_BLOCK: the link waits for room, not for bytes */
     char remote[80];  /* for messages */
+    /* After an incoming handshake has failed; see PeerStats. */
+    bool is_distrusted, is_of_foreign_member;
 } Link;
 
 typedef struct EndpointOptions {

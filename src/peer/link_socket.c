@@ -11,6 +11,15 @@
 
 enum { BACKLOG = 512, EVENTS_MAX = 64 };
 
+/*
+ * A member names its cluster as the server that it wants (SNI). It breaks the handshake off when it sees a foreign
+ * certificate, so that name is all that the other side learns.
+ */
+#define CLUSTER_NAME_SUFFIX ".rustdb.invalid"
+typedef struct ClusterName {
+    char text[PEER_CLUSTER_TEXT_BYTES + sizeof CLUSTER_NAME_SUFFIX]; /* "" for a guest */
+} ClusterName;
+
 /* A stream whose other side has vanished ends after half a minute, also one without a timeout. */
 static const NetKeepalive KEEPALIVE = {.idle_s = 15, .interval_s = 5, .count = 3};
 
@@ -18,6 +27,7 @@ typedef struct SocketEndpoint {
     Endpoint base;
     HostPort own;
     TlsContext *context;
+    ClusterName cluster;
     bool is_tenant, is_listening;
     NetListener listener;
     NetPoller accepting, polling;
@@ -29,6 +39,7 @@ typedef struct SocketLink {
     int fd;
     Tls *tls;
     NetPoller *poller; /* that watches it */
+    ClusterName cluster;
 } SocketLink;
 
 static int to_ms(int64_t timeout_us)
@@ -58,12 +69,13 @@ static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is
         net_close(fd);
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    *l = (SocketLink){.base = {.ops = e->base.ops}, .budget = e->base.budget, .fd = fd};
+    *l = (SocketLink){.base = {.ops = e->base.ops}, .budget = e->base.budget, .fd = fd, .cluster = e->cluster};
     net_addr_text(remote, host);
     (void)snprintf(l->base.remote, sizeof l->base.remote, "%s", host);
     Status st = net_set_keepalive(fd, &KEEPALIVE, err);
     if (st == ST_OK) {
-        st = is_client ? tls_connect(e->context, l->budget, fd, host, err, &l->tls)
+        const char *server_name = e->cluster.text[0] != '\0' ? e->cluster.text : host;
+        st = is_client ? tls_connect(e->context, l->budget, fd, server_name, err, &l->tls)
                        : tls_accept(e->context, l->budget, fd, STR_LIT(""), err, &l->tls);
     }
     if (st != ST_OK) {
@@ -72,6 +84,13 @@ static Status new_link(SocketEndpoint *e, int fd, const NetAddr *remote, bool is
     }
     *out_link = &l->base;
     return ST_OK;
+}
+
+static bool names_other_cluster(const SocketLink *l)
+{
+    const char *name = tls_node_server_name(l->tls);
+    return name != NULL && strlen(name) == strlen(l->cluster.text) && strstr(name, CLUSTER_NAME_SUFFIX) != NULL &&
+           strcmp(name, l->cluster.text) != 0;
 }
 
 static Status shake(Link *link, Error *err)
@@ -87,6 +106,8 @@ static Status shake(Link *link, Error *err)
     if (st == ST_OK || st == ST_WOULD_BLOCK) {
         return st;
     }
+    link->is_distrusted = strstr(cause.message, "alert bad certificate") != NULL;
+    link->is_of_foreign_member = names_other_cluster(l);
     if (tls_node_is_foreign(l->tls)) {
         return link_foreign(err);
     }
@@ -324,6 +345,11 @@ Status socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
     e->base = (Endpoint){&SOCKET_OPS, options->budget};
     e->own = options->own;
     e->is_tenant = options->is_tenant;
+    if (identity != NULL) {
+        char cluster[PEER_CLUSTER_TEXT_BYTES];
+        peer_cluster_text(identity, cluster);
+        (void)snprintf(e->cluster.text, sizeof e->cluster.text, "%s" CLUSTER_NAME_SUFFIX, cluster);
+    }
     const Status st = e->is_tenant ? ST_OK : tls_node_context(&tls, options->budget, err, &e->context);
     if (st != ST_OK) {
         free_endpoint(&e->base);

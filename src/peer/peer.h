@@ -84,6 +84,9 @@ STATUS peers_open(const PeersConfig *config, Error *err, Peers **out_peers);
 /* Interrupts the services and waits for them. Nobody may poll, and streams that this node opened must be closed. NULL is allowed. */
 void peers_close(Peers *p);
 
+/* Replaces the terms for the connections to come, also those of tenants. Any thread. */
+void peers_set_terms(Peers *p, const PeerTerm *terms, unsigned term_count);
+
 /* ---- nodes; any thread ---- */
 
 NodeId peers_self(const Peers *p);
@@ -111,6 +114,9 @@ typedef struct PeerStats {
     uint64_t dropped_messages;
     uint64_t connects; /* for messages, outgoing */
     uint64_t refused;  /* incoming connections that failed the handshake or P4 */
+    /* Of the incoming handshakes that failed, those in which the caller ... */
+    uint64_t distrusted;      /* has rejected this node's certificate */
+    uint64_t foreign_members; /* has said that it is a member of another cluster, which nothing proves */
 } PeerStats;
 PeerStats peers_stats(Peers *p);
 

@@ -82,13 +82,13 @@ struct Peers {
     PeersConfig config; /* its pointers to identity, addresses and terms are cleared */
     PeerIdentity identity;
     char address[PEER_ADDRESS_BYTES];
-    Terms terms;
     Endpoint *endpoint;
     OsThread *acceptor;
     Peers *next_tenant; /* the hub's */
 
     Mutex mutex; /* RANK_IO; guards all that follows, but for what is atomic */
     Cond handler_ended;
+    Terms terms;
     bool is_closing;
     Service services[SERVICES_MAX];
     Worker *workers;
@@ -103,7 +103,7 @@ struct Peers {
 
     _Atomic bool has_news; /* a Node has something for the poller */
     _Atomic int poller_state;
-    _Atomic uint64_t sent_bytes, received_bytes, dropped_messages, connects, refused;
+    _Atomic uint64_t sent_bytes, received_bytes, dropped_messages, connects, refused, distrusted, foreign_members;
 };
 
 struct PeerStream {
@@ -132,6 +132,7 @@ Node *peers_find(Peers *p, NodeId id); /* with the mutex, or on the poller */
 /* Finds or adds the node. NULL if there is no room. */
 Node *peers_add_locked(Peers *p, NodeId id);
 void peers_tell_poller(Peers *p);
+Terms peers_terms(Peers *p);
 /* Starts a thread, which owns `link`. Fails with 53000 if there are too many. */
 STATUS peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err);
 /* The same for a tenant, to answer a link whose hello the owner of the port has read. */
@@ -143,7 +144,8 @@ void peers_complain(Peers *p, LogLevel level, const Error *err, const char *doin
 
 /* From now on tenants connect with this certificate. */
 STATUS hub_take_identity(PeerHub *hub, const EndpointOptions *options, const Terms *terms, Error *err);
-STATUS hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, const Terms **out_terms);
+STATUS hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, Terms *out_terms);
+void hub_set_terms(PeerHub *hub, const Terms *terms);
 void hub_add(PeerHub *hub, Peers *tenant);
 void hub_remove(PeerHub *hub, Peers *tenant);
 /* Gives the stream's link to the tenant that the hello names. 57P03 if there is none. `hub` may be NULL. */

@@ -111,8 +111,33 @@ void peers_tell_poller(Peers *p)
 
 PeerStats peers_stats(Peers *p)
 {
-    return (PeerStats){atomic_load(&p->sent_bytes), atomic_load(&p->received_bytes), atomic_load(&p->dropped_messages),
-                       atomic_load(&p->connects), atomic_load(&p->refused)};
+    return (PeerStats){.sent_bytes = atomic_load(&p->sent_bytes),
+                       .received_bytes = atomic_load(&p->received_bytes),
+                       .dropped_messages = atomic_load(&p->dropped_messages),
+                       .connects = atomic_load(&p->connects),
+                       .refused = atomic_load(&p->refused),
+                       .distrusted = atomic_load(&p->distrusted),
+                       .foreign_members = atomic_load(&p->foreign_members)};
+}
+
+Terms peers_terms(Peers *p)
+{
+    mutex_lock(&p->mutex);
+    const Terms terms = p->terms;
+    mutex_unlock(&p->mutex);
+    return terms;
+}
+
+void peers_set_terms(Peers *p, const PeerTerm *terms, unsigned term_count)
+{
+    Terms next;
+    terms_init(&next, terms, term_count);
+    mutex_lock(&p->mutex);
+    p->terms = next;
+    mutex_unlock(&p->mutex);
+    if (p->config.hub != NULL && p->config.tenant == 0) {
+        hub_set_terms(p->config.hub, &next);
+    }
 }
 
 static uint64_t hash_text(uint64_t hash, const char *text)

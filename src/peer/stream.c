@@ -260,7 +260,7 @@ void stream_send_failure(PeerStream *s, const Error *failure, bool is_removal)
 typedef struct Call {
     Peers *peers; /* NULL for a visit */
     Endpoint *endpoint;
-    const Terms *terms;
+    Terms terms;
     NodeId to; /* 0 = whichever member is there */
     const char *address, *service;
     int64_t timeout_us;
@@ -281,7 +281,7 @@ static Status greet(Ctx *cx, const Call *call, PeerStream *s)
     }
     const Route route = {call->tenant, call->peers != NULL ? peers_self(call->peers) : 0, call->to};
     strbuf_init(&hello, s->budget);
-    hello_write(call->service, call->peers != NULL ? call->peers->address : "", call->terms, route, &hello);
+    hello_write(call->service, call->peers != NULL ? call->peers->address : "", &call->terms, route, &hello);
     const Status st = hello.failed ? ctx_nomem(cx, hello.len)
                                    : stream_send_frame(cx, s, FRAME_HELLO, (const Str[]){strbuf_str(&hello)}, 1);
     strbuf_done(&hello);
@@ -365,7 +365,7 @@ Status peer_stream_open(Ctx *cx, Peers *p, NodeId to, const char *service, int64
 {
     char address[PEER_ADDRESS_BYTES];
     TRY(find_address(p, to, cx->err, address));
-    Call call = {p, p->endpoint, &p->terms, to, address, service, timeout_us, p->config.tenant};
+    Call call = {p, p->endpoint, peers_terms(p), to, address, service, timeout_us, p->config.tenant};
     TRY(call.tenant != 0 ? hub_dialer(p->config.hub, cx->err, &call.endpoint, &call.terms) : ST_OK);
     return open_call(cx, &call, out_stream);
 }
@@ -388,7 +388,7 @@ Status peer_stream_visit(Ctx *cx, const PeerVisit *visit, const char *service, i
     terms_init(&terms, visit->terms, visit->term_count);
     TRY(host_port_parse(visit->own_address, cx->err, &options.own));
     TRY(endpoint_new(&options, cx->err, &e));
-    const Status st = open_call(cx, &(Call){NULL, e, &terms, 0, visit->address, service, timeout_us, 0}, out_stream);
+    const Status st = open_call(cx, &(Call){NULL, e, terms, 0, visit->address, service, timeout_us, 0}, out_stream);
     e->ops->free(e);
     return st;
 }

@@ -65,6 +65,7 @@ session_sources = files(
   'replica/offload_serve.c',
   'replica/reads.c',
   'replica/replica.c',
+  'replica/upgrade.c',
   'resources/governor.c',
   'resources/role_limits.c',
   'resources/sizing.c',

@@ -6,7 +6,7 @@
 
 SYS_FN(format_version)
 {
-    r->value.i32 = CATALOG_FORMAT;
+    r->value.i32 = catalog_active_format(r->view->catalog);
     return ST_OK;
 }
 

@@ -188,3 +188,8 @@ bool tls_node_is_foreign(const Tls *t)
 {
     return SSL_get_verify_result(tls_ssl(t)) == X509_V_ERR_CERT_UNTRUSTED;
 }
+
+const char *tls_node_server_name(const Tls *t)
+{
+    return SSL_get_servername(tls_ssl(t), TLSEXT_NAMETYPE_host_name);
+}

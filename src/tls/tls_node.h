@@ -39,5 +39,7 @@ STATUS tls_node_context(const TlsNodeOptions *options, Budget *budget, Error *er
 uint64_t tls_node_of(const Tls *t);
 /* Has the handshake failed because another authority signed the other side's certificate? */
 bool tls_node_is_foreign(const Tls *t);
+/* The name that the client has asked for (SNI), also after a failed handshake; NULL = none. */
+const char *tls_node_server_name(const Tls *t);
 
 #endif

@@ -404,6 +404,57 @@ static void foreign_keys_get_their_triggers(void **state)
     sql_close(&q);
 }
 
+/* As format 2 has stored what is computed from text. */
+static Status give_collation(void *arg, Ctx *cx, const CatRow *row)
+{
+    const Scan *s = arg;
+    const Oid defaults[] = {COLLATION_DEFAULT, COLLATION_DEFAULT};
+    if (s->table == CAT_pg_attribute && cat_get_oid(row->values) >= OID_FIRST_NORMAL &&
+        (int16_t)row->values[pg_attribute_attnum].u16 > 0 &&
+        cat_get_oid(&row->values[pg_attribute_attcollation]) == 0) {
+        return cat_set(cx, s->v, s->table, row, &(CatSet){pg_attribute_attcollation, cat_oid(COLLATION_DEFAULT)}, 1);
+    }
+    if ((s->table != CAT_pg_index && s->table != CAT_pg_partitioned_table) ||
+        cat_get_oid(row->values) < OID_FIRST_NORMAL) {
+        return ST_OK;
+    }
+    CatSet set = {.column = s->table == CAT_pg_index ? (unsigned)pg_index_indcollation
+                                                     : (unsigned)pg_partitioned_table_partcollation};
+    const Status st = cat_vector(cx, OID_OID, 0, defaults, sizeof defaults[0], ARRAY_LEN(defaults), &set.value);
+    return st == ST_OK ? cat_set(cx, s->v, s->table, row, &set, 1) : st;
+}
+
+static void give_collations(Sql *q, CatView *v, void *arg)
+{
+    (void)arg;
+    scan_tables(q, &(Scan){.v = v}, give_collation);
+}
+
+static void types_without_collations_lose_them(void **state)
+{
+    Sql q;
+    (void)state;
+    sql_prepare(&q);
+    start(&q, NULL);
+    run(&q, "CREATE DOMAIN word AS text; CREATE TABLE t (ts timestamptz, s text, w word[], n int[]);"
+            "INSERT INTO t VALUES ('2020-01-01 00:00+0', 'a');"
+            "CREATE INDEX zone ON t ((ts AT TIME ZONE 'Europe/Prague'), lower(s));"
+            "CREATE TABLE made AS SELECT s, length(s) FROM t; CREATE INDEX ON made (length, s);"
+            "CREATE INDEX ON made USING brin (length, s); CREATE VIEW v AS SELECT s LIKE 'a' AS b, s FROM t;"
+            "CREATE TABLE parts (LIKE made) PARTITION BY RANGE (length, s)");
+    const uint64_t catalogs = hash_catalogs(&q);
+    each_database(&q, give_collations, NULL);
+    assert_int_not_equal(hash_catalogs(&q), catalogs);
+    kill_engine(&q);
+    write_root(&q, 3, 0);
+    write_file(&q, "rustdb.version", STR_LIT("3\n"));
+    start(&q, NULL);
+    assert_int_equal(hash_catalogs(&q), catalogs);
+    SQL(&q, "SELECT pg_get_indexdef('zone'::regclass) ~ 'COLLATE'", "f\nSELECT 1\n");
+    assert_sound(&q);
+    sql_close(&q);
+}
+
 /* The rows of a table are written without its last column, as by a program that did not have that column. */
 static void a_catalog_column_may_be_appended(void **state)
 {
@@ -461,6 +512,7 @@ int main(void)
         cmocka_unit_test(a_prepared_transaction_on_a_changed_row_postpones_its_database),
         cmocka_unit_test(a_users_relation_keeps_its_name),
         cmocka_unit_test(foreign_keys_get_their_triggers),
+        cmocka_unit_test(types_without_collations_lose_them),
         cmocka_unit_test(a_catalog_column_may_be_appended),
         cmocka_unit_test(a_newer_directory_is_refused_untouched),
         cmocka_unit_test(a_power_cut_at_any_io_loses_nothing),

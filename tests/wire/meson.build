@@ -8,6 +8,7 @@ wire_scripts = [
   'test_bounds',
   'test_changes',
   'test_cluster_failover',
+  'test_cluster_founding',
   'test_cluster_groups',
   'test_cluster_manager',
   'test_cluster_routing',

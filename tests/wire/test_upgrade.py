@@ -1,21 +1,34 @@
 #!/usr/bin/python3
-"""Directories that earlier releases wrote open whole. Speaks TAP.
+"""Directories that earlier releases wrote open whole, and their dumps load into RustDB and into PostgreSQL. Speaks TAP.
 
     tests/wire/test_upgrade.py build/rustdb
 
-They lie beside the source tree, in ../shared/compat/RELEASE, as NAME.tar.zst, with queries.sql and its output
-NAME.expected. Without them the test is skipped.
+They lie beside the source tree, in ../shared/compat/RELEASE. Without them the test is skipped.
 """
+import contextlib
 import difflib
+import fcntl
+import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
-import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
 from server import Server  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+FORMAT_2, FORMAT_3 = (ROOT.parent / "shared/compat" / release for release in ("a8aeede", "2bcce3b2"))
+STORED_PEERS = [f"127.0.0.1:{port}" for port in (26971, 26972, 26973)]
+
+# What a dump has that only RustDB knows, and that whoever moves to PostgreSQL takes out.
+OWN_FEATURES = re.compile("|".join((r"\sWITH \((history|incremental|distributed_by|reference)=[^)]*\)",
+                                    r"GRANT pg_(readonly|regular|developer|administrator) TO .*",
+                                    r"ALTER ROLE \w+ SET (statement_firewall|role_\w+) .*")))
 
 # The built-in rows of the catalogs that define objects. A user's objects have OIDs from 16384 on.
 BUILTINS = {table: f"SELECT t::text FROM {table} t WHERE {column} < 16384 ORDER BY 1" for table, column in (
@@ -29,29 +42,43 @@ def rows(connection, query):
 
 
 def builtins(connection):
-    return {table: rows(connection, f"SELECT md5(string_agg(r, '')) FROM ({query}) q(r)")
-            for table, query in BUILTINS.items()}
+    connection.query("SET search_path = pg_catalog")  # a function of an extension may have the name of a built-in one
+    return [f"{table} {row}" for table, query in BUILTINS.items() for row, in rows(connection, query)]
 
 
-def has_what_a_new_directory_has(server, new):
+def run(*command, text=None):
+    done = subprocess.run(command, input=text, capture_output=True, encoding="utf-8", check=False,
+                          env=os.environ | {"PGUSER": "postgres", "PGTZ": "UTC"})
+    assert done.returncode == 0, f"{command[0]}: {(done.stdout + done.stderr)[-3000:]}"
+    return done
+
+
+def at(server):
+    return "-h", server.host, "-p", str(server.port)
+
+
+def assert_same(wanted, got):
+    differences = [line[:200] for line in difflib.unified_diff(wanted, got, lineterm="", n=0)]
+    assert not differences, "\n".join(differences[:60])
+
+
+def has_what_a_new_directory_has(server, first_format):
     for (database,) in rows(server.connect(), "SELECT datname FROM pg_database"):
         connection = server.connect(database=database)
-        assert builtins(connection) == new, database
+        assert_same(NEW_BUILTINS, builtins(connection))
         history = rows(connection, "SELECT min(format), max(format) = rustdb_format_version() FROM rustdb_upgrades")
-        assert history == [["2", "t"]], history
+        assert history == [[str(first_format), "t"]], history
         without_triggers = rows(connection, "SELECT conname FROM pg_constraint c WHERE contype = 'f' "
                                 "AND (SELECT count(*) FROM pg_trigger WHERE tgconstraint = c.oid) <> 4")
-        assert not without_triggers, without_triggers
+        assert first_format > 2 or not without_triggers, without_triggers
         connection.close()
 
 
-def answers_as_before(server, archive):
-    with open(archive.with_name("queries.sql"), "rb") as queries:
-        done = subprocess.run(["psql", "-X", "-q", "-A", "-h", server.host, "-p", str(server.port), "-U", "postgres",
-                               "-f", "-"], stdin=queries, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    expected = archive.with_name(archive.name.replace(".tar.zst", ".expected")).read_text(encoding="utf-8")
-    differences = list(difflib.unified_diff(expected.splitlines(), done.stdout.decode().splitlines(), lineterm=""))
-    assert not differences, "\n".join(differences[:60])
+def answers_as_before(server, expected):
+    with open(expected.with_name("queries.sql"), "rb") as queries:
+        done = subprocess.run(["psql", "-X", "-q", "-A", *at(server), "-U", "postgres", "-f", "-"], stdin=queries,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    assert_same(expected.read_text(encoding="utf-8").splitlines(), done.stdout.decode().splitlines())
 
 
 def can_be_captured(server):
@@ -61,42 +88,112 @@ def can_be_captured(server):
     connection.close()
 
 
-def opens_whole(program, archive, new):
+def lines_of(dump):
+    """In no order, since that of rows is none, and without what each run of pg_dump makes up."""
+    return sorted(line for line in dump.split("\n") if not re.match(r"--|\\(un)?restrict|$", line))
+
+
+def data_of(dump):
+    return sorted(line for block in re.findall(r"(?ms)^COPY .*?^\\\.$", dump) for line in block.split("\n"))
+
+
+def its_dump_loads(server, target=None):
+    """Into `target` or a new server, and into PostgreSQL."""
+    dump = run("pg_dumpall", *at(server)).stdout
+    script = dump.replace("CREATE ROLE postgres;\n", "")
+    load = "psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-o", "/dev/null", "-f", "-"
+    assert data_of(dump)
+    with contextlib.nullcontext(target) if target else Server(PROGRAM) as restored:
+        run(*load, *at(restored), text=script)
+        assert_same(lines_of(dump), lines_of(run("pg_dumpall", *at(restored)).stdout))
+    again = run(ROOT / "tools/oracle.sh", "sh", "-c", " ".join(load) + " && pg_dumpall", text=OWN_FEATURES.sub("", script))
+    assert_same(data_of(dump), data_of(again.stdout))
+
+
+def format_2(name):
+    def opens_whole():
+        with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+            run("tar", "--zstd", "--no-same-owner", "-xf", FORMAT_2 / f"{name}.tar.zst", "-C", folder)
+            with Server(PROGRAM, data=folder) as server:
+                log = server.log()
+                assert "upgrading data directory" in log and "step to format 3" in log and "step to format 4" in log, log
+                assert "stay as they were" not in log, log
+                has_what_a_new_directory_has(server, 2)
+                answers_as_before(server, FORMAT_2 / f"{name}.expected")
+                its_dump_loads(server)
+                can_be_captured(server)
+                assert server.stop() == 0, server.log()
+                done = run(PROGRAM, "check", server.data)
+                assert "upgrad" not in done.stdout + done.stderr, done
+    opens_whole.__name__ = f"format_2_{name}_opens_whole"
+    return opens_whole
+
+
+@contextlib.contextmanager
+def unpacked(*names):
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
-        subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", folder], check=True)
-        with Server(program, data=folder) as server:
-            log = server.log()
-            assert "upgrading data directory" in log and "step to format 3" in log, log
-            assert "stay as they were" not in log, log
-            has_what_a_new_directory_has(server, new)
-            answers_as_before(server, archive)
-            can_be_captured(server)
-            assert server.stop() == 0, server.log()
-            done = subprocess.run([program, "check", server.data], capture_output=True, text=True, check=False)
-            assert done.returncode == 0 and "upgrad" not in done.stdout + done.stderr, done
+        run("tar", "-I", "zstd --long=30", "--no-same-owner", "-xf", FORMAT_3 / "stored.tar.zst", "-C", folder, *names)
+        yield pathlib.Path(folder)
 
 
-def main():
-    program = sys.argv[1]
-    archives = sorted((ROOT.parent / "shared" / "compat").glob("*/*.tar.zst"))
-    if not archives:
-        print("1..0 # SKIP there is no ../shared/compat")
-        return 0
-    with Server(program) as server:
-        new = builtins(server.connect())
-    print(f"1..{len(archives)}")
-    failed = 0
-    for number, archive in enumerate(archives, 1):
-        name = f"{archive.parent.name}/{archive.name}"
-        try:
-            opens_whole(program, archive, new)
-            print(f"ok {number} - {name}")
-        except Exception:
-            failed = 1
-            print(f"not ok {number} - {name}")
-            print("".join(f"# {line}\n" for line in traceback.format_exc().splitlines()), end="")
-    return failed
+@contextlib.contextmanager
+def stored_ports():
+    """The stored nodes keep their addresses, so two runs of this test take turns."""
+    with open(FORMAT_3 / "check.py", "rb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def upgraded_dump_loads(folder, *options):
+    with Server(PROGRAM, *options, data=folder, locale=None) as server:
+        assert "stay as they were" not in server.log(), server.log()
+        has_what_a_new_directory_has(server, 3)
+        for gid, in rows(server.connect(), "SELECT gid FROM pg_prepared_xacts"):
+            server.connect().query(f"COMMIT PREPARED '{gid}'")
+        its_dump_loads(server)
+
+
+def format_3(name, *options):
+    def is_dumped():
+        with unpacked(name) as folder:
+            (folder / name).rename(folder / "data")
+            upgraded_dump_loads(folder, *options)
+    is_dumped.__name__ = f"format_3_{name}_is_dumped"
+    return is_dumped
+
+
+def format_3_backup_is_dumped():
+    with unpacked("backup", "archive") as folder:
+        run(PROGRAM, "restore", "--backup", folder / "backup", "--archive", folder / "archive", "--data", folder / "data")
+        upgraded_dump_loads(folder, "--set", "archive_directory=")
+
+
+def format_3_cluster_is_dumped():
+    with stored_ports(), unpacked("cluster") as folder, contextlib.ExitStack() as stack:
+        nodes = []
+        for number, address in enumerate(STORED_PEERS, 1):
+            nodes.append(Server(PROGRAM, "--cluster", address, "--set", "cluster_election_timeout=3s", locale=None))
+            (folder / f"cluster/node{number}").rename(nodes[-1].data)
+            stack.push(nodes[-1]).launch()
+        wait_until(lambda: rows(nodes[0].connect(), "SELECT rustdb_cluster_wait(), rustdb_format_version()")[0][1] != "3"
+                   and rows(nodes[0].connect(), "SELECT count(*) FROM purchase"), "the upgrade")
+        has_what_a_new_directory_has(nodes[0], 3)
+        with Cluster(PROGRAM, size=1) as target:
+            its_dump_loads(nodes[0], target.leader())
+
+
+def format_3_passes_its_own_check():
+    with stored_ports():
+        done = subprocess.run([sys.executable, FORMAT_3 / "check.py", PROGRAM], capture_output=True, text=True, check=False)
+    print("#", done.stdout.splitlines()[-1])
+    assert done.returncode == 0, "\n".join(line for line in done.stdout.splitlines() if not line.startswith("ok"))
+
+
+if not FORMAT_2.exists():
+    print("1..0 # SKIP there is no ../shared/compat")
+    sys.exit(0)
+with Server(PROGRAM) as fresh:
+    NEW_BUILTINS = builtins(fresh.connect())
+tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("killed"),
+        format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
+        format_3_cluster_is_dumped, format_3_passes_its_own_check)

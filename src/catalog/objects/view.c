@@ -125,7 +125,7 @@ STATUS database_fill(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
             found =
                 found && storage_of(&set, cat_index_defs[c->indexes[t].first + x].oid, &db->tables[t].index_storage[x]);
         }
-        if (!found && !(c->stale_format != 0 && atomic_load(&c->follows))) {
+        if (!found && c->stale_format == 0) {
             st = err_set(cx->err, ST_CORRUPTED, "catalog table \"%s\" of database %u has no storage",
                          cat_table_defs[t].name, db->oid);
         }
@@ -157,7 +157,7 @@ Status database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no)
     TRY(internal_end(cx, &v, database_fill(cx, c, &v, now)));
     if (!has_storage(c, &now->tables[no])) {
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "catalog table \"%s\" does not exist until a node of this version has led the cluster",
+                       "catalog table \"%s\" does not exist until all nodes of the cluster run this version",
                        cat_table_defs[no].name);
     }
     mutex_lock(&c->databases_mutex);

@@ -178,16 +178,31 @@ static bool is_builtin(const Reconcile *r, const HeapValue *row)
     return cat_table_defs[r->table].schema != OID_PG_CATALOG || cat_get_oid(&row[object]) < OID_FIRST_NORMAL;
 }
 
+/* In a cluster, sessions may have looked the name up, here and on the followers. */
+static STATUS note_change(const Reconcile *r, const HeapValue *row)
+{
+    return r->table == CAT_pg_class ? cat_changed_name(r->cx, r->view, cat_get_oid(&row[pg_class_relnamespace]),
+                                                       cat_get_str(&row[pg_class_relname]))
+                                    : ST_OK;
+}
+
+static STATUS delete_stored(const Reconcile *r, const CatRow *stored)
+{
+    TRY(note_change(r, stored->values));
+    return cat_delete(r->cx, r->view, r->table, stored);
+}
+
 /* A row that differs is deleted here and inserted with the missing ones, so that two rows can exchange their names. */
 static Status compare_stored(void *arg, Ctx *cx, const CatRow *stored)
 {
     Reconcile *r = arg;
     Wanted *w = find_wanted(r, stored->values);
     const bool replaces = rules[r->table].treatment == REPLACE;
+    (void)cx;
     if (w == NULL) {
         const bool withdrawn = replaces && is_builtin(r, stored->values);
         r->counts.removed += withdrawn;
-        return withdrawn ? cat_delete(cx, r->view, r->table, stored) : ST_OK;
+        return withdrawn ? delete_stored(r, stored) : ST_OK;
     }
     w->seen = true;
     w->stored = !replaces || same_in(r->shape, w->row, stored->values, ~r->kept);
@@ -196,11 +211,12 @@ static Status compare_stored(void *arg, Ctx *cx, const CatRow *stored)
     }
     r->counts.changed++;
     TRY(copy_columns(r, stored->values, r->kept, w->row));
-    return cat_delete(cx, r->view, r->table, stored);
+    return delete_stored(r, stored);
 }
 
 static STATUS insert_wanted(Reconcile *r, const Wanted *w)
 {
+    TRY(note_change(r, w->row));
     TRY(cat_insert(r->cx, r->view, r->table, w->row));
     if (w->seen) {
         return ST_OK;

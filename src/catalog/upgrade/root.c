@@ -158,7 +158,21 @@ static Status upgrade(Ctx *cx, Catalog *c, int format)
 {
     bool complete = false;
     TRY(upgrade_catalog(cx, c, format, &complete));
-    return complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK;
+    atomic_store(&c->active_format, CATALOG_FORMAT);
+    TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);
+    atomic_store(&c->needs_upgrade, !complete);
+    return ST_OK;
+}
+
+static Status open_as_it_is(Ctx *cx, Catalog *c, int format, bool is_current)
+{
+    CatView v;
+    c->stale_format = is_current ? 0 : format;
+    atomic_store(&c->needs_upgrade, !is_current);
+    atomic_store(&c->active_format, format);
+    TRY(internal_begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
+    return catalog_follow_format(cx, c);
 }
 
 Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
@@ -175,14 +189,9 @@ Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
     }
     locate_rdb_storage(&root, &c->shared->tables[CAT_rdb_storage]);
     const bool is_current = root.words[ROOT_FORMAT] == CATALOG_FORMAT && root.words[ROOT_DIGEST] == digest;
-    if (is_current || atomic_load(&c->follows)) {
-        CatView v;
-        c->stale_format = is_current ? 0 : (int)root.words[ROOT_FORMAT];
-        TRY(internal_begin(cx, c, 0, &v));
-        TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
-    } else {
-        TRY(upgrade(cx, c, (int)root.words[ROOT_FORMAT]));
-    }
+    const int format = (int)root.words[ROOT_FORMAT];
+    const bool upgrades = !is_current && !atomic_load(&c->follows) && c->kept_format == 0;
+    TRY(upgrades ? upgrade(cx, c, format) : open_as_it_is(cx, c, format, is_current));
     atomic_store_explicit(&c->ready, true, memory_order_release); /* release: purge reads the rest after it */
     return ST_OK;
 }
@@ -193,20 +202,21 @@ Status catalog_open_following(Ctx *cx, Catalog *c, TxnSystem *ts)
     return catalog_open(cx, c, ts);
 }
 
-int catalog_active_format(const Catalog *c)
+Status catalog_lead(Ctx *cx, Catalog *c)
 {
-    return c->stale_format != 0 && atomic_load(&c->follows) ? c->stale_format : CATALOG_FORMAT;
+    atomic_store(&c->follows, false);
+    TRY(catalog_follow_format(cx, c));
+    return catalog_reload_locales(cx, c);
 }
 
 bool catalog_needs_upgrade(const Catalog *c)
 {
-    return c->stale_format != 0;
+    return atomic_load(&c->needs_upgrade);
 }
 
-/* Each replica has its own root file. So the upgrade runs again on each that comes to lead, and finds nothing left to do (U1). */
-Status catalog_lead(Ctx *cx, Catalog *c)
+/* Each replica has its own root file. So the upgrade runs once on each that comes to lead, and finds nothing left to do (U1). */
+Status catalog_upgrade(Ctx *cx, Catalog *c)
 {
-    atomic_store(&c->follows, false);
-    TRY(catalog_needs_upgrade(c) ? upgrade(cx, c, c->stale_format) : ST_OK);
-    return catalog_reload_locales(cx, c);
+    ASSERT(c->stale_format != 0 && !atomic_load(&c->follows));
+    return upgrade(cx, c, c->stale_format);
 }

@@ -6,10 +6,11 @@
  * after a crash the whole upgrade is run again and does what is left.
  *
  * U1  Step.run commits together with its row in rdb_upgrade, and runs only if there is no such row: exactly once.
- * U2  No transaction of an upgrade waits for a lock. Only a prepared transaction could hold it, and nobody can end
- *     that before the engine is open.
+ * U2  No transaction of an upgrade waits for a lock. A prepared transaction may hold it, and on a single server nobody
+ *     can end that before the engine is open.
  */
 #include "base/try.h"
+#include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/datetime/datetime.h"
@@ -66,7 +67,7 @@ static Status add_foreign_key_triggers(Ctx *cx, CatView *v)
 
 static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
-    {4, "the active format of a cluster", NULL, NULL},
+    {4, "collations only on types that have them", NULL, drop_needless_collations},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
@@ -74,6 +75,25 @@ static STATUS begin(Ctx *cx, Catalog *c, Oid database, CatView *out_view)
 {
     TRY(internal_begin(cx, c, database, out_view));
     txn_lock_owner(out_view->txn)->never_waits = true; /* U2 */
+    return ST_OK;
+}
+
+static Status note_format(void *io_newest, Ctx *cx, const CatRow *row)
+{
+    int *newest = io_newest;
+    const int format = (int)row->values[rdb_upgrade_format].u32;
+    (void)cx;
+    *newest = format > *newest ? format : *newest;
+    return ST_OK;
+}
+
+Status history_newest(Ctx *cx, Catalog *c, int *out_format)
+{
+    CatView v;
+    int newest = 0;
+    TRY(begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, cat_scan(cx, &v, CAT_rdb_upgrade, note_format, &newest)));
+    *out_format = newest;
     return ST_OK;
 }
 
@@ -144,7 +164,8 @@ static Status add_tables_to_listed(void *arg, Ctx *cx, const CatRow *row)
 static STATUS add_tables(Ctx *cx, CatView *v)
 {
     TRY(add_tables_to(cx, v, 0));
-    TRY(database_fill(cx, v->catalog, v, v->catalog->shared));
+    /* A catalog that is open finds its new tables when they are first used. */
+    TRY(v->catalog->stale_format == 0 ? database_fill(cx, v->catalog, v, v->catalog->shared) : ST_OK);
     return cat_scan(cx, v, CAT_pg_database, add_tables_to_listed, v);
 }
 
@@ -169,7 +190,7 @@ static STATUS upgrade_database(Ctx *cx, CatView *v, int format, Reconciled *out_
     for (size_t i = 0; v->database != 0 && i < ARRAY_LEN(steps); i++) {
         TRY(steps[i].format > format && steps[i].run_in_database != NULL ? steps[i].run_in_database(cx, v) : ST_OK);
     }
-    return ST_OK;
+    return catalog_touch_all_relations(cx, v);
 }
 
 /* `what` names the database in the log. */

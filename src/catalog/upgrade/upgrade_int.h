@@ -9,9 +9,15 @@
 
 /* ---- the root file: root.c ---- */
 
+/* The format that a bootstrap writes. */
+static inline int catalog_new_format(const Catalog *c)
+{
+    return c->kept_format != 0 ? c->kept_format : CATALOG_FORMAT;
+}
+
 /* Replaces the root file durably. It then says that the catalog is exactly as this program would have it. */
 STATUS root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage);
-/* For a repair: a root file after which catalog_open upgrades from `format`, and so restores the built-in rows. */
+/* A root file after which the catalog is upgraded from `format`, and so gets the built-in rows of the program that does it. */
 STATUS root_write_unreconciled(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int format);
 /* What the root file says. ST_FILE_NOT_FOUND, ST_CORRUPTED, 0A000 for a later format. */
 STATUS root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_format);
@@ -24,11 +30,18 @@ STATUS root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_form
 void history_row(int format, const char *description, HeapValue out_row[CAT_COLUMNS_MAX]);
 
 /*
- * Brings a catalog of `format` up to this program's, and waits until that is durable. Of c->shared only rdb_storage
- * has been located; afterwards all shared tables are. Nobody else uses the catalog, but prepared transactions may hold
- * locks. *out_complete false: a database had to be left as it was, with a warning, and the next start must try again.
+ * Brings a catalog of `format` up to this program's, and waits until that is durable. Of c->shared at least rdb_storage
+ * has been located. No definition runs meanwhile, but other transactions may hold locks. *out_complete false: a database
+ * had to be left as it was, with a warning, and the upgrade must be tried again.
  */
 STATUS upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete);
+
+/* The newest format in rdb_upgrade; 0 if the table is empty. */
+STATUS history_newest(Ctx *cx, Catalog *c, int *out_format);
+
+/* ---- the step to format 4: collations.c ---- */
+
+STATUS drop_needless_collations(Ctx *cx, CatView *v);
 
 /* ---- built-in rows: reconcile.c ---- */
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "catalog/upgrade/upgrade.h"
 #include "cluster/groups/groups_int.h"
 #include "cluster/route/route.h"
 
@@ -122,6 +123,11 @@ bool seat_shuns_lead(const Seat *seat)
     return atomic_load(&seat->groups->is_drained) || atomic_load(&seat->groups->is_stopping);
 }
 
+int seat_active_format(const Seat *seat)
+{
+    return atomic_load(&seat->groups->active_format);
+}
+
 /* G1. The last three digits show the node in the server log. */
 uint64_t seat_draw_id(const Seat *seat)
 {
@@ -191,6 +197,7 @@ void seat_fill_table(Seat *seat, EngineCluster *io_table)
         const uint32_t node = atomic_load(&g->node_id);
         io_table->node_id = node != 0 ? node : 1;
         io_table->further_group = seat->group;
+        io_table->kept_format = seat_active_format(seat) < CATALOG_FORMAT ? seat_active_format(seat) : 0;
         io_table->node_vfs = g->vfs;
     }
 }
@@ -275,6 +282,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     g->log = cluster_node_log(home);
     g->vfs = vfs;
     atomic_init(&g->engine_count, 1);
+    atomic_init(&g->active_format, CATALOG_FORMAT_OLDEST_ACTIVE);
     mutex_init(&g->mutex, RANK_ENGINE);
     mutex_init(&g->doors_mutex, RANK_NONE);
     seat_init(&g->home_seat, g, GROUP_HOME);
@@ -331,6 +339,13 @@ void groups_reload(Groups *g)
     if (g != NULL) {
         atomic_store(&g->wants_reload, true);
         keeper_wake(g);
+    }
+}
+
+void groups_note_format(Groups *g, int format)
+{
+    if (format > atomic_load(&g->active_format)) {
+        atomic_store(&g->active_format, format);
     }
 }
 

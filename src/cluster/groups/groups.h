@@ -31,6 +31,8 @@ Seat *groups_home_seat(Groups *g);
 /* The node's id, and the other members of home. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
+void groups_note_format(Groups *g, int format); /* that is active in home */
+
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
 GroupId groups_choose_door(Groups *g, Engine *home);
 struct Connection;
@@ -55,6 +57,8 @@ void seat_close_conduits(Peers *peers);
 
 /* Is the node drained, being removed, or stopping? */
 bool seat_shuns_lead(const Seat *seat);
+/* The format that is active in home, or an earlier one while this node does not know. */
+int seat_active_format(const Seat *seat);
 /* An id that no member of the group has ever had. */
 uint64_t seat_draw_id(const Seat *seat);
 /* Has the group's leader added that id? Then it sets the contacts of the identity, and gives the index of the list of members. */

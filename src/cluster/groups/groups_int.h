@@ -67,6 +67,7 @@ struct Groups {
     OsThread *teller, *keeper;
 
     _Atomic uint32_t node_id, engine_count;
+    _Atomic int active_format;
     _Atomic uint32_t served_count; /* conduits that end here */
     _Atomic bool is_stopping, is_orderly, is_drained, wants_reload, ends_teller, ends_keeper;
     _Atomic uint32_t keeper_events, keeper_intr;

@@ -64,4 +64,19 @@ static bool is_converting(void *groups, uint32_t key_id)
     return converts;
 }
 
-const ClusterGroupOps GROUP_OPS = {.survey = survey, .is_converting = is_converting};
+static bool is_upgrading(void *groups)
+{
+    Groups *g = groups;
+    bool upgrades = false;
+    mutex_lock(&g->mutex);
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        const bool is_up = n->news != NULL && neighbour_is_up_locked(g, n, os_monotonic_us());
+        for (uint32_t i = 0; is_up && i < n->news->count; i++) {
+            upgrades |= (n->news->at[i].flags & NODE_IS_UPGRADING) != 0;
+        }
+    }
+    mutex_unlock(&g->mutex);
+    return upgrades;
+}
+
+const ClusterGroupOps GROUP_OPS = {.survey = survey, .is_converting = is_converting, .is_upgrading = is_upgrading};

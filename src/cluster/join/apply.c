@@ -2,6 +2,8 @@
  * cluster/join/apply.c: the new node's side of joining: it asks the members in turn until one of them decides.
  */
 #include "base/try.h"
+#include "catalog/upgrade/upgrade.h"
+#include "cluster/join/identity_file.h"
 #include "cluster/join/join_int.h"
 #include "os/thread.h"
 
@@ -22,6 +24,27 @@ typedef struct Application {
     unsigned foreign_count; /* of the contacts of this round that belong to another cluster */
     int64_t quiet_until_us;
 } Application;
+
+static IdentityFile file_of(const Ctx *cx, const JoinOptions *o)
+{
+    IdentityFile file = {.vfs = o->vfs, .budget = cx->budget};
+    if (o->seal != NULL) {
+        file.seal = *o->seal;
+    }
+    return file;
+}
+
+static Status load_identity(Ctx *cx, const JoinOptions *o, PeerIdentity *out_identity)
+{
+    const IdentityFile file = file_of(cx, o);
+    return identity_file_load(&file, cx->err, out_identity);
+}
+
+static Status save_identity(Ctx *cx, const JoinOptions *o, const PeerIdentity *identity)
+{
+    const IdentityFile file = file_of(cx, o);
+    return identity_file_save(&file, identity, cx->err);
+}
 
 static Status visit(Ctx *cx, const Application *a, const char *address, const char *service, PeerStream **out_stream)
 {
@@ -170,7 +193,7 @@ static Status refuse_foreign(const Application *a, Error *err)
 static Status apply(Ctx *cx, Application *a, PeerIdentity *out_identity)
 {
     PeerIdentity granted;
-    a->term_count = join_terms(a->terms);
+    a->term_count = join_terms(CATALOG_FORMAT_OLDEST_ACTIVE, a->terms); /* It has no data, and takes any format. */
     Status st = ask_all(cx, a, &granted);
     for (unsigned round = 1; st == ST_WOULD_BLOCK; round++) {
         if (a->identity.node == 0 && a->foreign_count == a->token.contacts.count) {
@@ -183,7 +206,7 @@ static Status apply(Ctx *cx, Application *a, PeerIdentity *out_identity)
         st = ask_all(cx, a, &granted);
     }
     TRY(st);
-    TRY(peer_identity_save(a->options->vfs, &granted, cx->err));
+    TRY(save_identity(cx, a->options, &granted));
     *out_identity = granted;
     return ST_OK;
 }
@@ -196,11 +219,11 @@ Status join_cluster(Ctx *cx, const JoinOptions *options, Str token, PeerIdentity
     TRY(peer_address_check(options->address, cx->err));
     TRY(vfs_exists(options->vfs, PEER_IDENTITY_FILE, cx->err, &has_begun));
     if (has_begun) {
-        TRY(peer_identity_load(options->vfs, cx->err, &a.identity));
+        TRY(load_identity(cx, options, &a.identity));
     } else {
         os_random_bytes(a.identity.next_key, sizeof a.identity.next_key);
     }
-    TRY(peer_identity_save(options->vfs, &a.identity, cx->err)); /* J2; a process that died may not have synced it */
+    TRY(save_identity(cx, options, &a.identity)); /* J2; a process that died may not have synced it */
     if (a.identity.node != 0) {
         *out_identity = a.identity;
         return ST_OK;
@@ -215,11 +238,11 @@ bool join_is_rejoining(const PeerIdentity *identity)
     return identity->is_rejoining != 0;
 }
 
-Status join_begin_again(Vfs *vfs, const PeerContact *members, unsigned member_count, Error *err)
+Status join_begin_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count)
 {
     PeerIdentity identity;
     Contacts contacts = {0};
-    TRY(peer_identity_load(vfs, err, &identity));
+    TRY(load_identity(cx, options, &identity));
     for (unsigned i = 0; i < member_count + identity.contact_count; i++) {
         contacts_add(&contacts, i < member_count ? &members[i] : &identity.contacts[i - member_count]);
     }
@@ -229,15 +252,15 @@ Status join_begin_again(Vfs *vfs, const PeerContact *members, unsigned member_co
         os_random_bytes(identity.next_key, sizeof identity.next_key);
         identity.is_rejoining = 1;
     }
-    return peer_identity_save(vfs, &identity, err);
+    return save_identity(cx, options, &identity);
 }
 
 Status join_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count,
                   PeerIdentity *out_identity)
 {
     Application a = {.options = options};
-    TRY(join_begin_again(options->vfs, members, member_count, cx->err));
-    TRY(peer_identity_load(options->vfs, cx->err, &a.identity));
+    TRY(join_begin_again(cx, options, members, member_count));
+    TRY(load_identity(cx, options, &a.identity));
     TRY(peer_public_key(a.identity.authority_key, cx->err, &a.token.authority));
     a.token.contacts.count = a.identity.contact_count;
     memcpy(a.token.contacts.at, a.identity.contacts, sizeof a.identity.contacts);

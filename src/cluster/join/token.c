@@ -1,35 +1,15 @@
 /*
- * cluster/join/token.c: the text of a token, lists of contacts, and the terms on which nodes must agree.
+ * cluster/join/token.c: the text of a token, and lists of contacts.
  */
 #include <stdio.h>
 
 #include "auth/base64.h"
 #include "base/try.h"
-#include "bind/ship/ship.h"
-#include "catalog/upgrade/upgrade.h"
 #include "cluster/join/join_int.h"
 #include "os/thread.h"
-#include "storage/copy/at_rest.h"
-#include "storage/wal_format.h"
-#include "types/text/collator.h"
 
 static const char TOKEN_PREFIX[] = "rdbjoin1.";
 enum { CHECK_BYTES = 4, TOKEN_BYTES_MAX = 128 + PEER_CONTACTS_MAX * (12 + PEER_ADDRESS_BYTES) };
-
-unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX])
-{
-    const uint32_t icu = (uint32_t)collator_library_version();
-    const StoreFormats store = store_formats();
-    const PeerTerm terms[] = {
-        {"log format", WAL_FORMAT, WAL_FORMAT_OLDEST, WAL_FORMAT},
-        {"store format", store.newest, store.oldest, store.newest},
-        {"catalog format", CATALOG_FORMAT, CATALOG_FORMAT_OLDEST, CATALOG_FORMAT},
-        {"format of fragments", SHIP_FORMAT, SHIP_FORMAT, SHIP_FORMAT},
-        {"collation library (ICU)", icu, icu, icu}, /* index keys of two releases cannot be compared */
-    };
-    memcpy(out_terms, terms, sizeof terms);
-    return ARRAY_LEN(terms);
-}
 
 /* ---- contacts ---- */
 

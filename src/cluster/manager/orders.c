@@ -108,6 +108,8 @@ Status order_readmit(const Situation *s, const char *address, uint32_t old_id, R
     if (present == NULL || present->id != old_id || present->state == ROSTER_INVITED) {
         return refuse(err, "the node has been removed from the cluster, or has another address there");
     }
+    const RosterJob *former_job = roster_job_of(r, old_id);
+    const bool is_drained = present->state == ROSTER_DRAINING || (former_job != NULL && former_job->kind == JOB_DRAIN);
     RosterNode *node =
         r->last_node < INT32_MAX ? roster_insert_node(r, r->last_node + 1, address, ROSTER_JOINING) : NULL;
     if (node == NULL) {
@@ -119,7 +121,7 @@ Status order_readmit(const Situation *s, const char *address, uint32_t old_id, R
     node->key = key;
     roster_node(r, old_id)->state = ROSTER_LEAVING;
     roster_note(roster_start_job(r, JOB_REMOVE, old_id, s->now_us), "the node has lost its data");
-    (void)roster_start_job(r, JOB_REJOIN, node->id, s->now_us);
+    (void)roster_start_job(r, is_drained ? JOB_DRAIN : JOB_REJOIN, node->id, s->now_us);
     *out_node = node->id;
     return ST_OK;
 }

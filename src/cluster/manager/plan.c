@@ -102,6 +102,8 @@ static void follow_join(const Situation *s, RosterNode *node, const SurveyMember
         (void)roster_start_job(s->roster, JOB_REMOVE, node->id, s->now_us);
     } else if (!is_ready(s, member)) {
         roster_note(job, member->has_report && !member->is_copying ? "catching up" : "copying the data");
+    } else if (job != NULL && job->kind == JOB_DRAIN && (member->is_voter || !has_free_vote(s))) {
+        node->state = ROSTER_DRAINING; /* It was drained under its former id. */
     } else if (member->is_voter || !has_free_vote(s)) {
         const bool awaits_shards = s->has_shards && job != NULL && job->kind == JOB_ADD;
         roster_note(job, "waiting for its shards");

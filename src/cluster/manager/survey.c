@@ -59,6 +59,7 @@ static void add_report(const NodeReport *report, SurveyMember *out)
     out->is_encrypted = (report->flags & NODE_IS_ENCRYPTED) != 0;
     out->replayed = report->replayed;
     out->sessions = report->sessions;
+    out->newest_format = report->newest_format;
     out->processors = report->processors;
     out->cpu_permille = report->cpu_permille;
     out->memory_bytes = report->memory_bytes;

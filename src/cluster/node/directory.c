@@ -18,15 +18,13 @@
 #include "settings/conf_file.h"
 
 #define MARK_FILE "rustdb.member"
-#define MARK_NEW_FILE MARK_FILE ".new"
 #define LOCK_FILE MARK_FILE ".lock"
 
 enum { FOUNDER_ID = 1, SMALL_FILE_BYTES_MAX = 1 << 20, LOG_RING_BYTES = 16 << 20 };
 
 /* ---- small files ---- */
 
-/* Appends nothing if there is no such file. */
-static Status read_file(Vfs *vfs, const char *name, StrBuf *out, Error *err)
+Status node_read_file(Vfs *vfs, const char *name, StrBuf *out, Error *err)
 {
     File *file = NULL;
     uint64_t size = 0;
@@ -51,7 +49,22 @@ static Status read_file(Vfs *vfs, const char *name, StrBuf *out, Error *err)
     return st;
 }
 
-static Status remove_file(Vfs *vfs, const char *name, Error *err)
+Status node_write_file(Vfs *vfs, const char *name, Str text, Error *err)
+{
+    char unfinished[64];
+    File *file = NULL;
+    (void)snprintf(unfinished, sizeof unfinished, "%s.new", name);
+    TRY(vfs_open(vfs, unfinished, FILE_CREATE, err, &file));
+    Status st = file_truncate(file, 0, err);
+    st = st == ST_OK ? file_write(file, text.p, text.len, 0, err) : st;
+    st = st == ST_OK ? file_sync(file, err) : st;
+    file_close(file);
+    TRY(st);
+    TRY(vfs_rename(vfs, unfinished, name, err));
+    return vfs_sync_dir(vfs, "", err);
+}
+
+Status node_remove_file(Vfs *vfs, const char *name, Error *err)
 {
     bool exists = false;
     TRY(vfs_exists(vfs, name, err, &exists));
@@ -83,7 +96,7 @@ static Status read_mark(ClusterNode *node, Error *err)
 {
     StrBuf text;
     strbuf_init(&text, &node->budget);
-    const Status st = read_file(node->vfs, MARK_FILE, &text, err);
+    const Status st = node_read_file(node->vfs, MARK_FILE, &text, err);
     if (st == ST_OK && text.len > 0 && !parse_mark(text.p, &node->mark)) {
         log_line(node->log, LOG_WARNING, "file \"%s\" is damaged", MARK_FILE);
     }
@@ -95,21 +108,13 @@ Status node_write_mark(ClusterNode *node, uint64_t id, bool is_removed, Error *e
 {
     MemberMark mark = {.id = id, .is_removed = is_removed};
     char text[sizeof mark.address + sizeof "18446744073709551615 removed \n"];
-    File *file = NULL;
     if (node->mark.id == id && node->mark.is_removed == is_removed && node->mark.address[0] != '\0') {
         return ST_OK;
     }
     (void)snprintf(mark.address, sizeof mark.address, "%s", node->options.address);
     const int len =
         snprintf(text, sizeof text, "%" PRIu64 " %s %s\n", id, is_removed ? "removed" : "member", mark.address);
-    TRY(vfs_open(node->vfs, MARK_NEW_FILE, FILE_CREATE, err, &file));
-    Status st = file_truncate(file, 0, err);
-    st = st == ST_OK ? file_write(file, text, (size_t)len, 0, err) : st;
-    st = st == ST_OK ? file_sync(file, err) : st;
-    file_close(file);
-    TRY(st);
-    TRY(vfs_rename(node->vfs, MARK_NEW_FILE, MARK_FILE, err));
-    TRY(vfs_sync_dir(node->vfs, "", err));
+    TRY(node_write_file(node->vfs, MARK_FILE, (Str){text, (size_t)len}, err));
     node->mark = mark;
     return ST_OK;
 }
@@ -119,9 +124,9 @@ Status node_reload_settings(ClusterNode *node, Error *err)
     StrBuf conf, altered;
     strbuf_init(&conf, &node->budget);
     strbuf_init(&altered, &node->budget);
-    Status st = read_file(node_settings_vfs(node), CONF_NAME, &conf, err);
+    Status st = node_read_file(node_settings_vfs(node), CONF_NAME, &conf, err);
     st = st == ST_OK ? text_file_decode(&conf, CONF_NAME, err) : st;
-    st = st == ST_OK ? read_file(node_settings_vfs(node), AUTO_CONF_NAME, &altered, err) : st;
+    st = st == ST_OK ? node_read_file(node_settings_vfs(node), AUTO_CONF_NAME, &altered, err) : st;
     st = st == ST_OK ? text_file_decode(&altered, AUTO_CONF_NAME, err) : st;
     if (st == ST_OK) {
         st = server_settings_load(node->settings, strbuf_str(&conf), strbuf_str(&altered), true, NULL, NULL, err);
@@ -208,23 +213,33 @@ static Status stop_cleanly(ClusterNode *node, Error *err)
     return ST_OK;
 }
 
+static Status save_first_identity(ClusterNode *node, Error *err)
+{
+    bool has_keyring = false;
+    TRY(vfs_exists(node->vfs, KEYRING_FILE, err, &has_keyring));
+    TRY(has_keyring ? node_choose_seal(node, err) : ST_OK);
+    return identity_file_save(&node->identity_file, &node->identity, err);
+}
+
 static Status convert(Ctx *cx, ClusterNode *node)
 {
     TRY(stop_cleanly(node, cx->err));
     TRY(take_lock(node, cx->err));
     /* Both files can be left from a former cluster. */
-    TRY(remove_file(node->vfs, PEER_REMOVED_FILE, cx->err));
+    TRY(node_remove_file(node->vfs, PEER_REMOVED_FILE, cx->err));
     TRY(node_write_mark(node, node->identity.node, false, cx->err));
     TRY(with_log_config(cx, node, convert_log));
-    return peer_identity_save(node->vfs, &node->identity, cx->err);
+    return save_first_identity(node, cx->err);
 }
 
 static Status found(Ctx *cx, ClusterNode *node)
 {
     TRY(peer_identity_found(FOUNDER_ID, cx->err, &node->identity));
     TRY(node_open_peers(node, cx->err)); /* An address that cannot be bound must not become the node's for good. */
+    const Status st = founder_listen(cx, node);
     peers_close(node->peers);
     node->peers = NULL;
+    TRY(st);
     TRY(convert(cx, node));
     log_line(node->log, LOG_NOTICE, "founded a cluster in data directory \"%s\"", vfs_root(node->vfs));
     return ST_OK;
@@ -255,7 +270,7 @@ static Status finish_founding(Ctx *cx, ClusterNode *node)
     node->mark = (MemberMark){0};
     (void)snprintf(node->mark.address, sizeof node->mark.address, "%.*s", RAFT_ADDRESS_BYTES - 1, members.v[0].address);
     TRY(peer_identity_found(members.v[0].id, cx->err, &node->identity));
-    return peer_identity_save(node->vfs, &node->identity, cx->err);
+    return save_first_identity(node, cx->err);
 }
 
 /* ---- joining ---- */
@@ -266,7 +281,7 @@ static Status refuse_other_file(void *arg, const char *name)
     return engine_tolerates_file(name) ? ST_OK : ST_FILE_EXISTS;
 }
 
-static Status prepare_to_join(ClusterNode *node, Error *err)
+static Status prepare_to_join(ClusterNode *node, bool has_begun, Error *err)
 {
     if (node->options.join_token == NULL) {
         const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -284,6 +299,7 @@ static Status prepare_to_join(ClusterNode *node, Error *err)
     }
     TRY(st);
     vfs_make_private(node->vfs, node->log);
+    TRY(has_begun ? ST_OK : node_choose_seal(node, err));
     return take_lock(node, err);
 }
 
@@ -327,12 +343,12 @@ Status node_prepare_directory(Ctx *cx, ClusterNode *node)
         return node->options.founds ? found_further(cx, node) : take_lock(node, cx->err);
     }
     if (!has_identity && !has_log) {
-        return node->options.join_token != NULL ? prepare_to_join(node, cx->err) : found(cx, node);
+        return node->options.join_token != NULL ? prepare_to_join(node, false, cx->err) : found(cx, node);
     }
     TRY(take_lock(node, cx->err));
     TRY(read_mark(node, cx->err));
-    TRY(has_identity ? peer_identity_load(node->vfs, cx->err, &node->identity) : finish_founding(cx, node));
-    return node->identity.node == 0 ? prepare_to_join(node, cx->err) : check_mark(node, cx->err);
+    TRY(has_identity ? node_load_identity(node, cx->err) : finish_founding(cx, node));
+    return node->identity.node == 0 ? prepare_to_join(node, true, cx->err) : check_mark(node, cx->err);
 }
 
 /* ---- forcing ---- */
@@ -371,7 +387,8 @@ Status node_force(Ctx *cx, ClusterNode *node)
                        vfs_root(node->vfs));
     }
     TRY(with_log_config(cx, node, try_keys));
-    TRY(remove_file(node->vfs, PEER_IDENTITY_FILE, cx->err));
+    TRY(node_remove_file(node->vfs, PEER_IDENTITY_FILE, cx->err));
+    TRY(founder_forget(node, cx->err));
     TRY(with_log_config(cx, node, dissolve_log));
     if (former.address[0] == '\0' ||
         node_is_further(node)) { /* The next start founds the cluster, with its own address. */

@@ -73,7 +73,7 @@ Status node_await_admission(Ctx *cx, ClusterNode *node)
         }
         os_park(&node->events, seen, LOOK_EVERY_US);
     }
-    TRY(peer_identity_save(node->vfs, &next, cx->err));
+    TRY(identity_file_save(&node->identity_file, &next, cx->err));
     node->identity = next;
     node->news.members_index = members_index;
     log_line(node->log, LOG_NOTICE, "added to the group as node %" PRIu64, next.node);

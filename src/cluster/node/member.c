@@ -30,13 +30,19 @@ static void pause_after_failure(ClusterNode *node)
 
 /* ---- the id ---- */
 
+static JoinOptions join_options(ClusterNode *node)
+{
+    return (JoinOptions){.vfs = node->vfs,
+                         .log = node->log,
+                         .address = node->options.address,
+                         .listen_address = listen_address(node),
+                         .host = node->options.host,
+                         .seal = &node->identity_file.seal};
+}
+
 static Status obtain_id(Ctx *cx, ClusterNode *node)
 {
-    const JoinOptions options = {.vfs = node->vfs,
-                                 .log = node->log,
-                                 .address = node->options.address,
-                                 .listen_address = listen_address(node),
-                                 .host = node->options.host};
+    const JoinOptions options = join_options(node);
     PeerIdentity *identity = &node->identity;
     if (identity->node != 0 && !join_is_rejoining(identity)) {
         return ST_OK;
@@ -88,7 +94,7 @@ void node_remember_members(ClusterNode *node)
     }
     const bool differs = memcmp(next.contacts, node->identity.contacts, sizeof next.contacts) != 0;
     err_clear(&err);
-    if (differs && peer_identity_save(node->vfs, &next, &err) != ST_OK) {
+    if (differs && identity_file_save(&node->identity_file, &next, &err) != ST_OK) {
         log_error(node->log, LOG_WARNING, &err, "storing the addresses of the other nodes");
     }
     node->identity = next;
@@ -100,7 +106,8 @@ void node_remember_members(ClusterNode *node)
 
 static Status note_rejoining(Ctx *cx, ClusterNode *node)
 {
-    return join_begin_again(node->vfs, node->identity.contacts, node->identity.contact_count, cx->err);
+    const JoinOptions options = join_options(node);
+    return join_begin_again(cx, &options, node->identity.contacts, node->identity.contact_count);
 }
 
 /* N3. The data stay until the cluster has granted the next id: they may be the last copy. */
@@ -116,7 +123,7 @@ static Status give_up_id(Ctx *cx, ClusterNode *node)
              "node %" PRIu64 " no longer votes: it asks the leader for a new id, and then copies the data again",
              node->identity.node);
     TRY(when_there_is_room(cx, node, note_rejoining));
-    return peer_identity_load(node->vfs, err, &node->identity);
+    return identity_file_load(&node->identity_file, err, &node->identity);
 }
 
 /* ---- the data ---- */
@@ -186,7 +193,7 @@ static void on_removed(void *node)
 Status node_open_peers(ClusterNode *node, Error *err)
 {
     PeerTerm terms[PEER_TERMS_MAX];
-    const unsigned term_count = join_terms(terms);
+    const unsigned term_count = join_terms(node->format.stored, terms);
     const PeersConfig config = {.budget = &node->budget,
                                 .log = node->log,
                                 .identity = &node->identity,

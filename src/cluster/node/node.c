@@ -6,6 +6,7 @@
 
 #include "auth/password.h"
 #include "base/try.h"
+#include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
 
 /* ---- the thread ---- */
@@ -91,6 +92,7 @@ static void reload(ClusterNode *node)
     }
     if (node->engine != NULL) {
         engine_reload(node->engine);
+        node_tend_seal(node);
     }
     if (hooks->reloaded != NULL) {
         hooks->reloaded(hooks->arg, node->engine);
@@ -142,6 +144,7 @@ static void node_free(ClusterNode *node)
     mutex_done(&node->mutex);
     budget_done(&node->budget);
     auth_wipe(&node->identity, sizeof node->identity);
+    auth_wipe(&node->identity_file, sizeof node->identity_file);
     free(node);
 }
 
@@ -151,6 +154,7 @@ static Status open_directory(ClusterNode *node, Error *err)
     EngineBasics basics = {0};
     node->vfs = o->vfs;
     TRY(o->vfs != NULL ? ST_OK : vfs_open_data_dir(&node->budget, o->dir, !o->must_exist, err, &node->vfs));
+    node->identity_file = (IdentityFile){.vfs = node->vfs, .budget = &node->budget};
     TRY(engine_basics_read(node_settings_vfs(node), o, &node->budget, err, &basics));
     node->settings = basics.settings;
     basics.settings = NULL;
@@ -171,6 +175,7 @@ static ClusterNode *node_new(const NodeOptions *options)
         cond_init(&node->switched);
         err_clear(&node->failure);
         node->seat = options->seat;
+        node->format.stored = CATALOG_FORMAT_OLDEST_ACTIVE;
         node_fill_table(node);
         if (node_is_further(node)) {
             node->options.engine.cluster = &node->table;
@@ -203,6 +208,8 @@ static Status prepare(ClusterNode *node, Error *err)
     TRY(make_groups(node, err));
     node->seat = node->groups != NULL ? groups_home_seat(node->groups) : node->seat;
     TRY(node_prepare_directory(&cx, node));
+    TRY(node_read_format(node, err));
+    TRY(founder_resume(node, err));
     atomic_store(&node->id, node->identity.node);
     atomic_store(&node->phase, node->identity.node != 0 ? NODE_WAITING : NODE_JOINING);
     if (node->groups == NULL) {

@@ -12,6 +12,7 @@
 
 #include "cluster/groups/groups.h"
 #include "cluster/join.h"
+#include "cluster/join/identity_file.h"
 #include "cluster/manager/manager.h"
 #include "cluster/node.h"
 #include "cluster/route/route.h"
@@ -50,6 +51,16 @@ typedef struct NodeWatch {
     int64_t damaged_since_us; /* 0 = no damage is known */
 } NodeWatch;
 
+/* The state of format.c. */
+typedef struct NodeFormat {
+    int stored;         /* in rustdb.version; CATALOG_FORMAT_OLDEST_ACTIVE unless `is_known` */
+    bool is_known;      /* the file is there, and whole */
+    uint64_t waits_for; /* the member that the server log has last named as the obstacle */
+    int64_t retry_us;   /* no attempt to raise the format before */
+    OsThread *upgrader; /* of the present engine, or NULL */
+    _Atomic uint32_t upgrader_intr;
+} NodeFormat;
+
 /* All that is neither atomic nor under `mutex` belongs to the node's thread, or does not change. */
 struct ClusterNode {
     NodeOptions options;
@@ -72,6 +83,11 @@ struct ClusterNode {
 
     MemberMark mark;
     PeerIdentity identity;
+    IdentityFile identity_file;
+    uint64_t sealed_generation; /* of the keyring, when the identity's seal was last compared with it; see identity.c */
+    int64_t seal_retry_us;
+    NodeFormat format;
+    bool is_lone_founder; /* see founder.c */
     Peers *peers;
     NodeId copy_from;
 
@@ -126,6 +142,35 @@ STATUS node_write_mark(ClusterNode *node, uint64_t id, bool is_removed, Error *e
 STATUS node_refuse_removed(const ClusterNode *node, Status st, Error *err); /* sets the message; returns st */
 STATUS node_open_log(Ctx *cx, ClusterNode *node);
 STATUS node_reload_settings(ClusterNode *node, Error *err);
+/* Small files of the directory. Reading a missing file appends nothing, and removing one does nothing. */
+STATUS node_read_file(Vfs *vfs, const char *name, StrBuf *out, Error *err);
+STATUS node_write_file(Vfs *vfs, const char *name, Str text, Error *err);
+STATUS node_remove_file(Vfs *vfs, const char *name, Error *err);
+
+/* ---- identity.c ---- */
+
+STATUS node_load_identity(ClusterNode *node, Error *err);
+/* Before the first identity is saved in the directory. */
+STATUS node_choose_seal(ClusterNode *node, Error *err);
+/* With an open log: writes the identity again if the keyring or the format asks for another seal. */
+void node_tend_seal(ClusterNode *node);
+
+/* ---- founder.c ---- */
+
+/* Before a cluster is founded, with open peers. Fails with 55000 if the address seems to be a member's of another cluster. */
+STATUS founder_listen(Ctx *cx, ClusterNode *node);
+STATUS founder_resume(ClusterNode *node, Error *err); /* at a start; fails likewise */
+STATUS founder_check(ClusterNode *node, Error *err);  /* while Raft runs; fails likewise */
+STATUS founder_forget(ClusterNode *node, Error *err);
+
+/* ---- format.c ---- */
+
+/* Reads the directory's format, and sets the terms of the peers if they are open. Fails with 0A000 for a later format. */
+STATUS node_read_format(ClusterNode *node, Error *err);
+/* With each report: takes the next step to a new format, if one is due. */
+void node_tend_format(ClusterNode *node, const RaftStatus *status);
+bool node_is_upgrading(const ClusterNode *node);
+void node_stop_upgrading(ClusterNode *node); /* before the engine closes */
 
 /* ---- the loops ---- */
 
@@ -154,6 +199,8 @@ void node_watch_store(ClusterNode *node); /* takes note of the engine's StoreHea
 void node_note_damage(ClusterNode *node);
 /* Is this node damaged, and would a sound majority remain without it? */
 bool node_should_leave(ClusterNode *node);
+/* The report of another member that was heard within so many election timeouts, and that takes part in Raft. */
+bool node_recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t timeouts, NodeReport *out_report);
 /* Could this member take the lead now? *out_report is its report then. */
 bool node_may_succeed(ClusterNode *node, const RaftPeerStatus *peer, NodeReport *out_report);
 uint64_t node_best_successor(ClusterNode *node); /* 0 = there is none */

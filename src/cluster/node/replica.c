@@ -21,6 +21,9 @@ NodeStep node_check_group(ClusterNode *node)
     if (atomic_load(&node->is_removed) || atomic_load(&node->stop) != STOP_NOT_ASKED) {
         return STEP_END;
     }
+    if (founder_check(node, &node->failure) != ST_OK) {
+        return STEP_END;
+    }
     switch (state.condition) {
     case RAFT_NEEDS_BASE_COPY: node->copy_from = state.leader; return STEP_BASE_COPY;
     case RAFT_LOG_LOST: return STEP_REJOIN;
@@ -31,7 +34,9 @@ NodeStep node_check_group(ClusterNode *node)
 
 static Status open_replica(Ctx *cx, ClusterNode *node)
 {
+    TRY(node_read_format(node, cx->err)); /* A base copy brings the file along. */
     TRY(node_open_log(cx, node));
+    node_tend_seal(node);
     TRY(node_write_mark(node, cluster_node_id(node), false, cx->err)); /* N4 */
     TRY(copy_source_open(&node->budget, node->log, node->peers, node->vfs, node->entry_log, cx->err,
                          &node->copy_source));

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
 #include "cluster/node/report_format.h"
 #include "os/sim/sched.h"
@@ -30,8 +31,7 @@ bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report,
     return true;
 }
 
-/* The report of another member that was heard within so many election timeouts, and that takes part in Raft. */
-static bool recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t timeouts, NodeReport *out_report)
+bool node_recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t timeouts, NodeReport *out_report)
 {
     return peer->member.id != cluster_node_id(node) && peer->heard && peer->condition == RAFT_RUNNING &&
            peer->silent_us < timeouts * node_setting(node, SETTING_cluster_election_timeout) &&
@@ -40,7 +40,7 @@ static bool recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t
 
 bool node_may_succeed(ClusterNode *node, const RaftPeerStatus *peer, NodeReport *out_report)
 {
-    return peer->member.voter && recent_report(node, peer, 1, out_report) && out_report->phase == NODE_FOLLOWING &&
+    return peer->member.voter && node_recent_report(node, peer, 1, out_report) && out_report->phase == NODE_FOLLOWING &&
            (out_report->flags & SHOULD_NOT_LEAD) == 0;
 }
 
@@ -71,7 +71,7 @@ static void heed_followers(ClusterNode *node, const RaftStatus *status)
     Lsn furthest = LSN_NONE;
     for (uint32_t i = 0; i < status->count; i++) {
         NodeReport report;
-        if (!recent_report(node, &status->at[i], ALIVE_TIMEOUTS, &report) || report.phase != NODE_FOLLOWING) {
+        if (!node_recent_report(node, &status->at[i], ALIVE_TIMEOUTS, &report) || report.phase != NODE_FOLLOWING) {
             continue;
         }
         if (report.oldest_snapshot.v != 0 && (oldest.v == 0 || report.oldest_snapshot.v < oldest.v)) {
@@ -109,7 +109,7 @@ bool node_should_leave(ClusterNode *node)
         const RaftPeerStatus *peer = &status.at[i];
         NodeReport report;
         voters += peer->member.voter;
-        sound += peer->member.voter && recent_report(node, peer, 1, &report) &&
+        sound += peer->member.voter && node_recent_report(node, peer, 1, &report) &&
                  (report.phase == NODE_FOLLOWING || report.phase == NODE_LEADING) &&
                  (report.flags & (NODE_IS_DAMAGED | NODE_CANNOT_WRITE)) == 0;
     }
@@ -174,6 +174,9 @@ static uint32_t own_flags(ClusterNode *node, const RaftState *state, int64_t now
     if (keyring_current(entry_log_keyring(node->entry_log)) != 0) {
         flags |= NODE_IS_ENCRYPTED;
     }
+    if (node_is_upgrading(node)) {
+        flags |= NODE_IS_UPGRADING;
+    }
     return flags;
 }
 
@@ -193,6 +196,10 @@ void node_report(ClusterNode *node)
     if (report->processors == 0 || now_us - w->measured_us >= MEASURE_EVERY_US) {
         measure_load(node, now_us);
     }
+    node_tend_format(node, &status);
+    node_tend_seal(node);
+    report->format = (uint16_t)node->format.stored;
+    report->newest_format = CATALOG_FORMAT;
     report->flags = own_flags(node, &status.state, now_us);
     report->replayed = has_engine ? engine_replayed_lsn(node->engine) : LSN_NONE;
     report->oldest_snapshot =

@@ -11,6 +11,8 @@ enum {
     AT_SESSIONS = 24,
     AT_PROCESSORS = 28,
     AT_CPU = 32,
+    AT_FORMAT = 36,
+    AT_NEWEST_FORMAT = 38,
     AT_MEMORY = 40,
     AT_DISK_FREE = 48,
     AT_VERSION = 56,
@@ -27,9 +29,17 @@ void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_
     store_u32(out_bytes + AT_SESSIONS, report->sessions);
     store_u32(out_bytes + AT_PROCESSORS, report->processors);
     store_u32(out_bytes + AT_CPU, report->cpu_permille);
+    store_u16(out_bytes + AT_FORMAT, report->format);
+    store_u16(out_bytes + AT_NEWEST_FORMAT, report->newest_format);
     store_u64(out_bytes + AT_MEMORY, report->memory_bytes);
     store_u64(out_bytes + AT_DISK_FREE, report->disk_free_bytes);
     memcpy(out_bytes + AT_VERSION, report->version, NODE_VERSION_BYTES);
+}
+
+static uint16_t load_format(const uint8_t *bytes)
+{
+    enum { FORMAT_WITHOUT_FIELD = 3 };
+    return load_u16(bytes) != 0 ? load_u16(bytes) : FORMAT_WITHOUT_FIELD;
 }
 
 bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report)
@@ -45,7 +55,9 @@ bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report
                                .processors = load_u32(bytes + AT_PROCESSORS),
                                .cpu_permille = load_u32(bytes + AT_CPU),
                                .memory_bytes = load_u64(bytes + AT_MEMORY),
-                               .disk_free_bytes = load_u64(bytes + AT_DISK_FREE)};
+                               .disk_free_bytes = load_u64(bytes + AT_DISK_FREE),
+                               .format = load_format(bytes + AT_FORMAT),
+                               .newest_format = load_format(bytes + AT_NEWEST_FORMAT)};
     const uint8_t *version = bytes + AT_VERSION;
     for (unsigned i = 0; i + 1 < NODE_VERSION_BYTES && version[i] >= ' ' && version[i] <= '~'; i++) {
         out_report->version[i] = (char)version[i];

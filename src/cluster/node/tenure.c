@@ -137,6 +137,7 @@ static void close_engine(Tenure *t, NodeClosing how)
     if (t->is_served && hooks->closing != NULL) {
         hooks->closing(hooks->arg, engine, how);
     }
+    node_stop_upgrading(node);
     seat_close_conduits(node->peers);
     manager_stop(node->manager);
     if (node->router != NULL) {

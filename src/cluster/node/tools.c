@@ -11,12 +11,23 @@
 
 typedef Status EngineTool(Ctx *cx, Engine *engine, void *arg);
 
+/* Opening the log may have sealed the keyring with a new master key. A damaged identity is no concern of a tool. */
+static void follow_keyring(ClusterNode *node)
+{
+    Error ignored;
+    err_clear(&ignored);
+    if (node_read_format(node, &ignored) == ST_OK && node_load_identity(node, &ignored) == ST_OK) {
+        node_tend_seal(node);
+    }
+}
+
 /* Opens the engine as a follower, which writes no log. */
 static Status with_engine(Ctx *cx, ClusterNode *node, EngineTool *tool, void *arg)
 {
     EngineOptions options = node->options.engine;
     Engine *engine = NULL;
     TRY(node_open_log(cx, node));
+    follow_keyring(node);
     options.vfs = node->vfs;
     options.entry_log = node->entry_log;
     Status st = engine_open(&options, cx->err, &engine);

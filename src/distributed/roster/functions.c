@@ -5,7 +5,9 @@
  */
 #include <stdio.h>
 
+#include "catalog/upgrade/upgrade.h"
 #include "session/audit/audit.h"
+#include "session/cluster/group_ops.h"
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/roster/manager_ops.h"
 #include "session/core.h"
@@ -328,6 +330,24 @@ static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
     return ST_OK;
 }
 
+/* The step to a new format has no job (cluster/node/format.c). */
+static bool is_upgrade_due(Engine *e)
+{
+    const EngineCluster *cluster = engine_cluster(e);
+    ClusterSurvey survey;
+    if (!cluster_survey(e, &survey)) {
+        return false;
+    }
+    if (catalog_active_format(e->catalog) == CATALOG_FORMAT) {
+        return cluster->groups != NULL && cluster->groups->is_upgrading(cluster->groups_arg);
+    }
+    bool are_all_able = true;
+    for (const SurveyMember *m = survey.at; m < survey.at + survey.count; m++) {
+        are_all_able &= m->is_up && m->newest_format >= CATALOG_FORMAT;
+    }
+    return are_all_able;
+}
+
 /* Work on shards is due before it has a job, and its job runs on after it has ceased to be due. So the jobs are read twice. */
 static Status look_at_work(Ctx *cx, Session *s, Watch *w)
 {
@@ -335,6 +355,10 @@ static Status look_at_work(Ctx *cx, Session *s, Watch *w)
     bool is_due = false;
     TRY(look_at_jobs(cx, s, w, &r));
     if (w->is_running) {
+        return ST_OK;
+    }
+    if (is_upgrade_due(s->engine)) {
+        w->is_running = w->concerns_shards = true; /* It needs the same lock. */
         return ST_OK;
     }
     TRY(partitioner_is_due(cx, s->engine, r, &is_due));

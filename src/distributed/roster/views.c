@@ -77,6 +77,8 @@ static Status capabilities_of(const Listing *l, const SurveyMember *member, StrV
     const SurveyMember *m = member != NULL && member->is_up ? member : &nobody;
     const bool describes = m->has_report && l->with_details;
     char version[sizeof "version=" + SURVEY_VERSION_BYTES], processors[sizeof "processors=4294967295"];
+    char format[sizeof "format=-2147483648"];
+    (void)snprintf(format, sizeof format, "format=%d", m->newest_format);
     (void)snprintf(version, sizeof version, "version=%s", m->version);
     (void)snprintf(processors, sizeof processors, "processors=%u", m->processors);
     const struct {
@@ -88,7 +90,8 @@ static Status capabilities_of(const Listing *l, const SurveyMember *member, StrV
                {m->is_voter && m->serves && !m->is_stopping && !m->cannot_write, "lead"},
                {describes && m->is_encrypted, "encrypted"},
                {describes, processors},
-               {describes, version}};
+               {describes, version},
+               {describes, format}};
     Ctx *cx = l->fx->cx;
     ArrayBuilder words;
     array_builder_init(&words, cx->arena, OID_TEXT);

@@ -25,6 +25,8 @@ typedef struct ClusterGroupOps {
     void (*survey)(void *arg, GroupId group, GroupSurvey *out_survey);
     /* Has a replica of a further group on this node yet to reach this data key of home, or to rewrite its pages? */
     bool (*is_converting)(void *arg, uint32_t key_id);
+    /* Does the leader of some group still have an earlier active format than its program? */
+    bool (*is_upgrading)(void *arg);
 } ClusterGroupOps;
 
 /* Hands all rows of rdb_group to `take`, in a transaction of its own. They are durable when the log is up to *out_gate. */

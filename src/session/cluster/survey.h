@@ -40,6 +40,7 @@ typedef struct SurveyMember {
     uint32_t sessions, processors, cpu_permille;
     uint64_t memory_bytes, disk_free_bytes;
     char version[SURVEY_VERSION_BYTES];
+    int newest_format; /* that its program can write */
 } SurveyMember;
 
 typedef struct ClusterSurvey {

@@ -13,6 +13,8 @@
 #include "base/text_file.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
+#include "session/engine/format.h"
+#include "session/replica/engine_cluster.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 
@@ -100,11 +102,17 @@ static Status found_name(void *arg, const char *name)
     return ST_END; /* one is enough */
 }
 
-static Status write_version(Engine *e, Error *err)
+Status directory_write_format(Vfs *vfs, int format, Error *err)
 {
     char text[16];
-    (void)snprintf(text, sizeof text, "%d\n", CATALOG_FORMAT);
-    return directory_write(e->vfs, version_name, str_from(text), err);
+    (void)snprintf(text, sizeof text, "%d\n", format);
+    return directory_write(vfs, version_name, str_from(text), err);
+}
+
+/* The format that an engine gives its directory, unless it is a replica. */
+static int own_format(const Engine *e)
+{
+    return e->cluster != NULL && e->cluster->kept_format != 0 ? e->cluster->kept_format : CATALOG_FORMAT;
 }
 
 static Status begin_fresh(Engine *e, bool must_exist, Error *err)
@@ -126,34 +134,32 @@ static Status begin_fresh(Engine *e, bool must_exist, Error *err)
         err_hint(err, "Name an empty or a new directory, or one that RustDB has initialised.");
         return st;
     }
-    return st == ST_OK ? write_version(e, err) : st;
+    return st == ST_OK ? directory_write_format(e->vfs, own_format(e), err) : st;
 }
 
-static Status refuse_version(Engine *e, unsigned version, Error *err)
+static Status refuse_format(Vfs *vfs, int format, Error *err)
 {
-    const bool newer = version > CATALOG_FORMAT;
     Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED,
-                        "directory \"%s\" has format version %u, this program reads versions %d to %d",
-                        vfs_root(e->vfs), version, CATALOG_FORMAT_OLDEST, CATALOG_FORMAT);
-    err_hint(err, newer ? "A newer RustDB has written it. Open it with that version or a later one."
-                        : "Dump it with pg_dump through the version that made it, and load that into a new directory.");
+                        "directory \"%s\" has format version %d, this program reads versions %d to %d", vfs_root(vfs),
+                        format, CATALOG_FORMAT_OLDEST, CATALOG_FORMAT);
+    err_hint(err, format > CATALOG_FORMAT
+                      ? "A newer RustDB has written it. Open it with that version or a later one."
+                      : "Dump it with pg_dump through the version that made it, and load that into a new directory.");
     return st;
 }
 
-/* Only reads. ST_FILE_NOT_FOUND: there is no version file. 0A000: this program cannot open that version. */
-static Status read_version(Engine *e, Error *err, unsigned *out_version)
+Status directory_read_format(Vfs *vfs, Budget *budget, Error *err, int *out_format)
 {
     StrBuf sb;
-    strbuf_init(&sb, &e->budget);
-    Status st = directory_read(e->vfs, version_name, &sb, err);
+    strbuf_init(&sb, budget);
+    Status st = directory_read(vfs, version_name, &sb, err);
     const size_t digits = st == ST_OK && sb.len > 0 ? strspn(sb.p, "0123456789") : 0;
     if (st == ST_OK && (digits == 0 || digits > 9 || digits != strcspn(sb.p, "\r\n"))) {
-        st = err_set(err, ST_CORRUPTED, "file \"%s/%s\" names no format version", vfs_root(e->vfs), version_name);
+        st = err_set(err, ST_CORRUPTED, "file \"%s/%s\" names no format version", vfs_root(vfs), version_name);
     } else if (st == ST_OK) {
-        *out_version = (unsigned)strtoul(sb.p, NULL, 10);
-        if (*out_version < CATALOG_FORMAT_OLDEST || *out_version > CATALOG_FORMAT) {
-            st = refuse_version(e, *out_version, err);
-        }
+        const int format = (int)strtol(sb.p, NULL, 10);
+        st = format < CATALOG_FORMAT_OLDEST || format > CATALOG_FORMAT ? refuse_format(vfs, format, err) : ST_OK;
+        *out_format = st == ST_OK ? format : *out_format;
     }
     strbuf_done(&sb);
     return st;
@@ -161,8 +167,8 @@ static Status read_version(Engine *e, Error *err, unsigned *out_version)
 
 static Status check_version(Engine *e, bool must_exist, Error *err)
 {
-    unsigned version;
-    Status st = read_version(e, err, &version);
+    int format = 0;
+    Status st = directory_read_format(e->vfs, &e->budget, err, &format);
     if (st == ST_FILE_NOT_FOUND) {
         err_clear(err);
         st = begin_fresh(e, must_exist, err);
@@ -172,16 +178,16 @@ static Status check_version(Engine *e, bool must_exist, Error *err)
 
 Status directory_raise_version(Engine *e, Error *err)
 {
-    unsigned version = CATALOG_FORMAT;
-    Status st = read_version(e, err, &version);
-    if (st != ST_OK || version == CATALOG_FORMAT) {
+    int format = 0;
+    const Status st = directory_read_format(e->vfs, &e->budget, err, &format);
+    if (st != ST_OK || format >= own_format(e)) {
         return st;
     }
     log_line(
         e->log, LOG_INFO,
-        "upgrading data directory \"%s\" from format %u to %d; earlier versions of RustDB cannot open it afterwards",
-        vfs_root(e->vfs), version, CATALOG_FORMAT);
-    return write_version(e, err);
+        "upgrading data directory \"%s\" from format %d to %d; earlier versions of RustDB cannot open it afterwards",
+        vfs_root(e->vfs), format, own_format(e));
+    return directory_write_format(e->vfs, own_format(e), err);
 }
 
 /* ---- temporary files ---- */
@@ -269,9 +275,9 @@ static void take_lock_file_away(Engine *e)
 Status directory_open(Engine *e, bool must_exist, Error *err)
 {
     bool has_conf;
-    unsigned version;
+    int format = 0;
     /* Taking the lock writes its file, and a directory that is refused stays as it is. The check that counts follows. */
-    Status st = read_version(e, err, &version);
+    Status st = directory_read_format(e->vfs, &e->budget, err, &format);
     if (st == ST_FEATURE_NOT_SUPPORTED) {
         return st;
     }

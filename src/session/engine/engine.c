@@ -544,6 +544,9 @@ static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
     if (o->links != NULL && o->links->here != GROUP_HOME) {
         catalog_leave_home(e->catalog);
     }
+    if (e->cluster != NULL && e->cluster->kept_format != 0) {
+        catalog_keep_format(e->catalog, e->cluster->kept_format);
+    }
     catalog_set_log(e->catalog, e->log);
     return ST_OK;
 }
@@ -554,7 +557,7 @@ static Status recover(Ctx *cx, Engine *e, const EngineOptions *o, bool is_comple
     TRY(is_complete && o->salvage == NULL ? catalog_check_format(cx, e->catalog) : ST_OK);
     /* With a catalog, a missing control file is damage: a new store would wipe the data. */
     TRY(catalog_exists(e->catalog, cx->err, &has_catalog));
-    TRY(directory_raise_version(e, cx->err));
+    TRY(e->replica == NULL ? directory_raise_version(e, cx->err) : ST_OK); /* format.h */
     return open_store(cx, e, !is_complete && !has_catalog, o);
 }
 

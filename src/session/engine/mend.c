@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
+#include "session/engine/format.h"
 #include "base/text_file.h"
 #include "settings/conf_file.h"
 
@@ -34,15 +35,13 @@ static Status read_file(Mending *m, const char *name)
 /* The catalog's root file has the format too, so a directory of a later release is still refused. */
 static Status mend_version(Mending *m)
 {
-    char text[16];
     TRY(read_file(m, "rustdb.version"));
     const size_t digits = m->content.len > 0 ? strspn(m->content.p, "0123456789") : 0;
     if (digits > 0 && digits == strcspn(m->content.p, "\r\n")) {
         return ST_OK;
     }
     salvage_report(m->salvage, FINDING_MENDED, "File \"rustdb.version\" is missing or damaged. It is written anew.");
-    (void)snprintf(text, sizeof text, "%d\n", CATALOG_FORMAT);
-    return directory_write(m->vfs, "rustdb.version", str_from(text), m->err);
+    return directory_write_format(m->vfs, CATALOG_FORMAT, m->err);
 }
 
 /* It only disguises failed logins of roles that do not exist, so any random bytes will do. */

@@ -32,7 +32,8 @@ typedef struct EngineCluster {
     const _Atomic uint32_t *engine_count; /* so many share the memory that automatic sizes give */
     /* Of an engine in another group than home, also while its directory is initialised; otherwise 0 and NULL. */
     uint32_t further_group;
-    Vfs *node_vfs; /* the node's own directory, which has the settings and at which their paths begin */
+    int kept_format; /* while it is older than the program's, home's active format: a new group must not be ahead of it */
+    Vfs *node_vfs;   /* the node's own directory, which has the settings and at which their paths begin */
 } EngineCluster;
 
 /* The table of EngineOptions.cluster; NULL on a single server. */

@@ -143,25 +143,6 @@ static Status release_locks(void *arg, Ctx *cx)
     return ST_OK;
 }
 
-/* Sessions and followers have seen the built-in objects as they were. */
-static Status announce_upgrade(void *arg, Ctx *cx, CatView *v)
-{
-    Engine *e = arg;
-    atomic_fetch_add(&e->definitions, 1);
-    atomic_fetch_add(&e->type_changes, 1);
-    TRY(txn_assign_id(cx, v->txn));
-    return replica_note_announcement(cx, v->txn, DID_DEFINE | DID_CHANGE_TYPES);
-}
-
-static Status lead_catalog(Ctx *cx, Engine *e)
-{
-    Lsn gate;
-    const bool upgrades = catalog_needs_upgrade(e->catalog);
-    TRY(upgrades ? txn_wait_losers(cx, e->txns) : ST_OK);
-    TRY(catalog_lead(cx, e->catalog));
-    return upgrades ? engine_transact(cx, e, announce_upgrade, e, &gate) : ST_OK;
-}
-
 /* The archive's settings may be read again at any time. */
 static Status start_archiving(Ctx *cx, Engine *e)
 {
@@ -179,7 +160,7 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
     conflicts_end_readers(r);
     TRY(txn_promote(cx, e->txns, log_end, release_locks, r));
     TRY(replica_note_prepared(cx, e));
-    TRY(lead_catalog(cx, e));
+    TRY(catalog_lead(cx, e->catalog));
     TRY(txn_sweep(cx, e->txns));
     TRY(feed_lead(cx, e->feed));
     TRY(start_archiving(cx, e));

@@ -9,6 +9,7 @@
 #include "storage/seal/encryption.h"
 #include "storage/seal/key_witness.h"
 #include "storage/seal/keyring_int.h"
+#include "storage/seal/master_seal.h"
 
 enum { LANES = 32 };
 
@@ -182,6 +183,14 @@ KeyringStatus keyring_status(Keyring *ring)
 uint64_t keyring_generation(Keyring *ring)
 {
     return keyring_status(ring).generation;
+}
+
+void keyring_master_seal(Keyring *ring, MasterSeal *out_seal)
+{
+    spin_lock(&ring->lock);
+    const KeyringContent *c = &ring->content;
+    *out_seal = c->label.generation > 0 ? (MasterSeal){c->recipe, c->master} : (MasterSeal){0};
+    spin_unlock(&ring->lock);
 }
 
 uint32_t keyring_current(Keyring *ring)

@@ -291,6 +291,23 @@ static void a_damaged_node_returns_under_a_new_id(void **state)
     assert_int_equal(order_readmit(&w.s, "3", 3, digest(5), &w.err, &id), ST_INVALID_AUTHORIZATION_SPECIFICATION);
 }
 
+static void a_drained_node_stays_drained_under_its_new_id(void **state)
+{
+    World w;
+    uint32_t id = 0;
+    (void)state;
+    begin(&w, 3, 3);
+    assert_int_equal(order(&w, JOB_DRAIN, 3), ST_OK);
+    assert_string_equal(settle(&w), "");
+    assert_int_equal(order_readmit(&w.s, "3", 3, digest(5), &w.err, &id), ST_OK);
+    assert_string_equal(settle(&w), "-3 +4");
+    set_up(&w, 4, true);
+    assert_string_equal(settle(&w), "v4");
+    assert_int_equal(roster_node(w.s.roster, 4)->state, ROSTER_DRAINING);
+    assert_string_equal(settle(&w), "");
+    assert_null(roster_job_of(w.s.roster, 4));
+}
+
 static void the_voters_follow_cluster_replicas(void **state)
 {
     World w;
@@ -389,6 +406,7 @@ int main(void)
         cmocka_unit_test(a_dead_voter_is_replaced_only_by_a_learner),
         cmocka_unit_test(a_drained_node_gives_up_the_lead_and_then_its_vote),
         cmocka_unit_test(a_damaged_node_returns_under_a_new_id),
+        cmocka_unit_test(a_drained_node_stays_drained_under_its_new_id),
         cmocka_unit_test(the_voters_follow_cluster_replicas),
         cmocka_unit_test(the_roster_is_bounded_and_belongs_to_one_cluster),
         cmocka_unit_test(all_jobs_end_once_all_nodes_are_up),

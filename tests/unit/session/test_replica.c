@@ -5,6 +5,7 @@
 #include "base/rng.h"
 #include "replica_fixture.h"
 #include "session/engine/engine_int.h"
+#include "session/engine/format.h"
 #include "txn/replay/replay.h"
 
 #define READ_ONLY(command) "ERROR 25006: cannot execute " command " in a read-only transaction\n"
@@ -405,6 +406,9 @@ static void a_leader_upgrades_the_catalog(void **state)
     ON(&g, 1, "SELECT rolname FROM pg_roles WHERE rolcanlogin", "postgres\nSELECT 1\n");
     assert_non_null(strstr(sql_answer_of(&g.q, g.nodes[1].session, users), "ERROR 55000: catalog table \"rdb_login\""));
     group_elect(&g, 0);
+    assert_true(engine_needs_upgrade(g.nodes[0].engine));
+    MUST(&g.q.err, engine_upgrade(g.nodes[0].engine, NULL, &g.q.err));
+    assert_false(engine_needs_upgrade(g.nodes[0].engine));
     group_sync(&g);
     ON(&g, 1, users, "0\nSELECT 1\n");
     group_fail_over(&g, 2);

@@ -1,0 +1,54 @@
+/*
+ * catalog/upgrade/active.c: the active format (see upgrade.h). It is the newest format in rdb_upgrade, which all
+ * replicas of a group share, while the root file only says what its own replica has verified.
+ */
+#include "base/try.h"
+#include "catalog/upgrade/upgrade_int.h"
+
+/* RustDB's own built-in objects get their OIDs in ascending ranges, one for each format. */
+static const struct {
+    int format;
+    Oid first;
+} builtin_ranges[] = {{4, 16000}};
+STATIC_ASSERT(ARRAY_LEN(builtin_ranges) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST_ACTIVE, "one range for each format");
+
+int catalog_format_of_builtin(Oid oid)
+{
+    int format = CATALOG_FORMAT_OLDEST_ACTIVE;
+    for (size_t i = 0; i < ARRAY_LEN(builtin_ranges) && oid < OID_FIRST_NORMAL; i++) {
+        format = oid >= builtin_ranges[i].first ? builtin_ranges[i].format : format;
+    }
+    return format;
+}
+
+int catalog_active_format(const Catalog *c)
+{
+    return atomic_load(&c->active_format);
+}
+
+Status catalog_require_format(const Catalog *c, int format, const char *kind, const char *name, Error *err)
+{
+    if (format <= CATALOG_FORMAT_OLDEST_ACTIVE || format <= catalog_active_format(c)) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "%s \"%s\" cannot be used until all nodes of the cluster are upgraded", kind, name);
+    err_detail(err, "It needs format %d, and the cluster has format %d.", format, catalog_active_format(c));
+    return st;
+}
+
+void catalog_keep_format(Catalog *c, int format)
+{
+    ASSERT(c->shared == NULL && format >= CATALOG_FORMAT_OLDEST_ACTIVE && format < CATALOG_FORMAT);
+    c->kept_format = format;
+}
+
+Status catalog_follow_format(Ctx *cx, Catalog *c)
+{
+    int newest = 0;
+    TRY(catalog_active_format(c) < CATALOG_FORMAT ? history_newest(cx, c, &newest) : ST_OK);
+    if (newest > catalog_active_format(c)) {
+        atomic_store(&c->active_format, newest < CATALOG_FORMAT ? newest : CATALOG_FORMAT);
+    }
+    return ST_OK;
+}

@@ -1,0 +1,246 @@
+#!/usr/bin/python3
+"""A running cluster of the previous release is upgraded node by node under pgbench. Speaks TAP.
+
+    tests/clients/rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM
+
+tools/build_release.sh makes the old program. Each program needs its rustdb-raft.so.
+"""
+import contextlib
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+from cluster_ledger import Ledger  # noqa: E402
+from pgwire import PgError  # noqa: E402
+from server import Server  # noqa: E402
+
+OLD, NEW = map(os.path.abspath, sys.argv[1:3])
+OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=64MB"
+FUNCTIONS = "SELECT oid, proname, pronargs - pronargdefaults FROM pg_proc WHERE oid < 16384"
+BUILTINS = [f"SELECT count(*), md5(string_agg(t::text, '' ORDER BY t::text)) FROM {table} t WHERE {column} < 16384"
+            for table, column in (("pg_proc", "oid"), ("pg_attribute", "attrelid"), ("pg_type", "oid"))]
+VIEWS = "SELECT oid::regclass FROM pg_class WHERE relkind = 'v' AND relnamespace = 'pg_catalog'::regnamespace"
+
+SHARDED = """CREATE TABLE account (id int PRIMARY KEY, balance int) WITH (distributed_by = 'id', shards = 8);
+             CREATE TABLE transfer (account int, amount int) WITH (distributed_by = 'account', shards = 8);
+             CREATE TABLE fee (n int) WITH (reference)"""
+TRANSFER = """\\set a random(1, 100)
+\\set b random(101, 200)
+\\set amount random(1, 50)
+BEGIN;
+UPDATE account SET balance = balance - :amount WHERE id = :a;
+UPDATE account SET balance = balance + :amount WHERE id = :b;
+INSERT INTO transfer VALUES (:b, :amount);
+END;
+"""
+
+
+def value(node, sql, **more):
+    return wait_until(lambda: node.check_alive() or node.rows(sql, **more), sql)[0][0]
+
+
+def builtins(node, **more):
+    return [node.rows(query, **more) for query in BUILTINS]
+
+
+def stored_formats(node):
+    return {int(file.read_text(encoding="ascii")) for file in pathlib.Path(node.data).rglob("rustdb.version")}
+
+
+class Pgbench:
+    """Runs pgbench again and again, since a change of the leader ends it, and counts the acknowledged transactions."""
+
+    def __init__(self, cluster, *options):
+        self.cluster, self.options = cluster, options
+        self.acknowledged, self.ended = 0, threading.Event()
+        self.thread = threading.Thread(target=self.work, daemon=True)
+
+    def run(self, *options):
+        nodes = self.cluster.running()
+        where = f"host={','.join(n.host for n in nodes)} port={','.join(str(n.port) for n in nodes)} user=postgres"
+        return subprocess.run(["pgbench", *options, where], capture_output=True, text=True, timeout=300, check=False)
+
+    def work(self):
+        while not self.ended.wait(0.05):
+            done = self.run("-n", "-c", "2", "-T", "1", "-R", "40", *self.options)
+            self.acknowledged += sum(map(int, re.findall(r"actually processed: (\d+)", done.stdout)))
+
+    def goes_on(self):
+        goal = self.acknowledged + 5
+        wait_until(lambda: self.acknowledged >= goal, "transactions of pgbench")
+
+    def __enter__(self):
+        self.thread.start()
+        self.goes_on()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.thread.join()
+        print(f"# pgbench: {self.acknowledged} transactions acknowledged")
+
+
+def restart(node, program, load):
+    assert node.stop() == 0
+    node.program = program
+    node.start()
+    load.goes_on()
+
+
+def make_leader(cluster, node):
+    def leads():
+        if node.role() != "leader":
+            node.rows(f"SELECT rustdb_switchover({node.node_id()})")
+            cluster.settle()
+        return node.role() == "leader"
+    wait_until(leads, f"the lead of {node}")
+
+
+def failure(node, sql):
+    try:
+        node.rows(sql, cluster_route="local")
+    except PgError as error:
+        return error.sqlstate
+    return None
+
+
+def unreadable_views(node):
+    return {view for view, in node.rows(VIEWS) if failure(node, f"TABLE {view}")}
+
+
+def keeps_old_format(cluster):
+    for node in cluster.running():
+        assert value(node, "SELECT rustdb_format_version()", cluster_route="local") == str(OLD_FORMAT)
+        assert stored_formats(node) == {OLD_FORMAT}
+    assert builtins(cluster.leader()) == OLD_BUILTINS
+
+
+def has_new_format(cluster):
+    cluster.settle()
+    assert value(cluster.leader(), "SELECT rustdb_format_version()") == str(NEW_FORMAT)
+    for node in cluster.running():
+        wait_until(lambda: stored_formats(node) == {NEW_FORMAT}, f"the format of all groups of {node}")
+        wait_until(lambda: value(node, "SELECT rustdb_format_version()", cluster_route="local") == str(NEW_FORMAT),
+                   f"the active format at {node}")
+        assert builtins(node, cluster_route="local") == NEW_BUILTINS
+        assert not [line for line in node.log().splitlines() if "upgrad" in line and "stay as they were" in line]
+
+
+def refuses_old_program(node):
+    assert node.stop() == 0
+    done = subprocess.run([OLD, "check", node.data], capture_output=True, text=True, check=False)
+    assert done.returncode != 0 and f"has format version {NEW_FORMAT}" in done.stderr, done
+    node.program = OLD
+    node.launch()
+    wait_until(lambda: "disagree on the version of the catalog format" in node.log(), "the refusal of the old program")
+    node.kill()
+    node.program = NEW
+    node.start()
+
+
+def an_encrypted_cluster_is_upgraded():
+    with tempfile.NamedTemporaryFile("w") as key:
+        print(os.urandom(32).hex(), file=key, flush=True)
+        with Cluster(OLD, *OPTIONS, "--key-file", key.name) as cluster:
+            first, second, third = cluster.nodes
+            load = Pgbench(cluster)
+            assert load.run("-i", "-I", "dtGp").returncode == 0
+            unreadable = unreadable_views(cluster.leader())
+            with Ledger(cluster, clients=1), load:
+                restart(second, NEW, load)
+                make_leader(cluster, second)
+                load.goes_on()
+                keeps_old_format(cluster)
+                assert unreadable_views(second) <= unreadable
+                for _, name, arguments in NEW_FUNCTIONS:
+                    assert arguments != "0" or failure(second, f"SELECT {name}()") == "55000", name
+                restart(second, OLD, load)  # the way back is open
+                restart(second, NEW, load)
+                restart(first, NEW, load)
+                assert third.stop() == 0
+                load.goes_on()
+                cluster.settle()
+                keeps_old_format(cluster)  # a node that is down may return with either program
+                with contextlib.ExitStack() as stack:
+                    sessions = [stack.enter_context(contextlib.closing(node.local())) for node in (first, second)]
+                    for session in sessions:
+                        for view in NEW_VIEWS:
+                            assert session.query(f"SELECT to_regclass('{view}')")[0].rows == [(None,)]
+                    restart(third, NEW, load)
+                    has_new_format(cluster)
+                    for session in sessions:  # they go on, and see the new objects
+                        for view in NEW_VIEWS:
+                            session.query(f"TABLE {view} LIMIT 0")
+                        assert session.query("SELECT max(format) FROM rustdb_upgrades")[0].rows[0][0] == b"%d" % NEW_FORMAT
+                load.goes_on()
+            sums = [value(first, f"SELECT sum({column}) FROM pgbench_{table}") for table, column in (
+                ("accounts", "abalance"), ("tellers", "tbalance"), ("branches", "bbalance"), ("history", "delta"))]
+            assert len(set(sums)) == 1, sums
+            assert int(value(first, "SELECT count(*) FROM pgbench_history")) >= load.acknowledged
+            for node in cluster.nodes:
+                assert pathlib.Path(node.data, "rustdb.node").read_bytes().startswith(b"RDBNODE2")
+
+
+def a_cluster_with_distributed_tables_is_upgraded_and_grows():
+    with Cluster(OLD, *OPTIONS) as cluster, tempfile.NamedTemporaryFile("w") as script:
+        print(TRANSFER, file=script, flush=True)
+        first, second, third = cluster.nodes
+        first.rows(SHARDED)
+        cluster.settle()
+        first.rows("INSERT INTO account SELECT i, 0 FROM generate_series(1, 200) i; INSERT INTO fee VALUES (1)")
+        with Ledger(cluster, clients=1), Pgbench(cluster, "-f", script.name) as load:
+            restart(second, NEW, load)
+            cluster.program = NEW
+            fourth = cluster.add_node()  # it founds a group, of which old nodes get replicas
+            assert "founded the group" in fourth.log()
+            keeps_old_format(cluster)
+            restart(fourth, OLD, load)
+            restart(fourth, NEW, load)
+            make_leader(cluster, second)
+            wait_until(lambda: second.rows("CREATE INDEX IF NOT EXISTS mixed ON transfer (amount); SELECT 1"), "an index")
+            restart(first, NEW, load)
+            keeps_old_format(cluster)
+            restart(third, NEW, load)
+            has_new_format(cluster)
+            groups = value(first, "SELECT count(DISTINCT group_id) FROM rustdb_replicas")
+            upgraded = set(re.findall(rf"(group \d+: )?upgrade: step to format {NEW_FORMAT}",
+                                      "".join(node.log() for node in cluster.nodes)))
+            assert len(upgraded) == int(groups) == 4, upgraded
+            for number, view in enumerate(NEW_VIEWS):  # a definition runs in all groups
+                first.rows(f"CREATE VIEW v{number} AS TABLE {view}")
+            refuses_old_program(cluster.followers()[0])
+            load.goes_on()
+        received = value(first, "SELECT sum(balance) FROM account WHERE id > 100")
+        assert value(first, "SELECT sum(balance) FROM account") == "0"
+        assert value(first, "SELECT sum(amount) FROM transfer") == received
+        assert int(value(first, "SELECT count(*) FROM transfer")) >= load.acknowledged
+        cluster.program = OLD
+        late = cluster.invite()
+        late.launch()
+        assert late.process.wait(90) != 0 and "disagree on the version of the catalog format" in late.log()
+
+
+def describe(program):
+    with Server(program) as server:
+        def rows(sql):
+            return [tuple(v.decode() for v in row) for row in connection.query(sql)[0].rows]
+        connection = server.connect()
+        return (int(rows("SELECT rustdb_format_version()")[0][0]), [rows(query) for query in BUILTINS],
+                set(rows(FUNCTIONS)), {view for view, in rows(VIEWS)})
+
+
+OLD_FORMAT, OLD_BUILTINS, old_functions, old_views = describe(OLD)
+NEW_FORMAT, NEW_BUILTINS, new_functions, new_views = describe(NEW)
+NEW_FUNCTIONS = [row for row in new_functions if row[0] not in {oid for oid, _, _ in old_functions}]
+NEW_VIEWS = sorted(new_views - old_views)
+assert NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
+print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
+tap.run(an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows)
