@@ -4,7 +4,8 @@
 - Values that cannot be honoured are refused: src/settings/limited.def has a row for it.
 - It is harmless: ignoring it changes no result and weakens neither security nor durability. HARMLESS says why.
 
-tools/settings_doc.py puts the classes into docs/reference/SETTINGS.md, and tests/wire/test_setting_classes.py checks them.
+tools/settings_doc.py puts the classes into docs/reference/SETTINGS.md,
+and tests/wire/test_setting_classes.py checks them.
 """
 import pathlib
 import re

@@ -239,7 +239,8 @@ def parameters_that_are_not_understood_are_refused():
 
 
 def the_example_of_the_manual_runs():
-    example = re.search(r"```python\n(.*?)```", (ROOT / "docs/connect/ARROW.md").read_text(encoding="utf-8"), re.DOTALL)[1]
+    page = (ROOT / "docs/connect/ARROW.md").read_text(encoding="utf-8")
+    example = re.search(r"```python\n(.*?)```", page, re.DOTALL)[1]
     names = {}
     exec(example.replace("5432", str(server.port)), names)
     assert names["table"].to_pydict() == {"n": [1, 2, 3]}

@@ -49,8 +49,8 @@ def statements_page(connection: Connection, folder: str) -> str:
     missing = [name for name in works if not works[name]]
     return f"""# Statements
 
-Of the {len(works)} commands in PostgreSQL 15's reference, {len(works) - len(missing)} work and {len(missing)} answer 0A000.
-{WRITTEN} from one use of each.
+Of the {len(works)} commands in PostgreSQL 15's reference, {len(works) - len(missing)} work
+and {len(missing)} answer 0A000. {WRITTEN} from one use of each.
 [Not supported](../reference/UNSUPPORTED.md) lists the forms and options that are missing from the commands that work.
 
 ## Not supported

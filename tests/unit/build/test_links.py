@@ -25,7 +25,8 @@ def links_lead_somewhere():
 
 def the_contents_have_every_page():
     contents = (ROOT / "docs/README.md").read_text(encoding="utf-8")
-    fail_on(str(page) for page in (ROOT / "docs").glob("*/*.md") if f"]({page.parent.name}/{page.name})" not in contents)
+    pages = (ROOT / "docs").glob("*/*.md")
+    fail_on(str(page) for page in pages if f"]({page.parent.name}/{page.name})" not in contents)
 
 
 def the_copy_stands_alone():
