@@ -202,7 +202,8 @@ typedef struct InsertJob {
     uint32_t n;
     uint32_t done;
     Tid *tids;
-    Lsn *lsns; /* NULL = not wanted */
+    Lsn *lsns;        /* NULL = not wanted */
+    bool keeps_order; /* no row goes back to a page that the transaction has moved on from */
 } InsertJob;
 
 static void fill_builder(InsertJob *j, HeapInsert *b)
@@ -288,6 +289,19 @@ static Status try_page(Ctx *cx, InsertJob *j, StoreOp *op, HeapPlace *pl, BufFra
     return st;
 }
 
+/*
+ * A later, shorter row could still fit the page. It would then be read before the rows that came first, and people
+ * expect a table that they have loaded to have the order of their file. The room is offered again when a row is freed.
+ */
+static void leave_page(Ctx *cx, const InsertJob *j, HeapPlace *pl, BufFrame *f)
+{
+    const bool closes = j->keeps_order && page_eq(buf_page_id(f), j->t->filled);
+    heap_place_reject(cx, pl, f, versions_reserved(f));
+    if (closes) {
+        object_note_space(cx, j->tb->object, pl->ordinal, 0);
+    }
+}
+
 static Status insert_some(Ctx *cx, InsertJob *j)
 {
     Txn *t = j->t;
@@ -318,10 +332,11 @@ static Status insert_some(Ctx *cx, InsertJob *j)
         while ((st = heap_place_next(cx, &op, &pl, &f)) == ST_OK) {
             st = try_page(cx, j, &op, &pl, f);
             if (st == ST_RETRY) {
-                heap_place_reject(cx, &pl, f, versions_reserved(f));
+                leave_page(cx, j, &pl, f);
                 continue;
             }
             if (st == ST_OK) {
+                t->filled = j->keeps_order ? buf_page_id(f) : t->filled;
                 heap_place_done(cx, &pl, f, versions_reserved(f));
                 buf_unfix(f);
             } else if (pl.is_new) {
@@ -375,7 +390,8 @@ Status txn_insert_many_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape,
     if (st == ST_OK && planned == NULL) {
         st = ctx_nomem(cx, n * sizeof *planned);
     }
-    InsertJob j = {.t = t, .tb = tb, .shape = shape, .rows = planned, .tids = out_tids, .lsns = out_lsns};
+    InsertJob j = {
+        .t = t, .tb = tb, .shape = shape, .rows = planned, .tids = out_tids, .lsns = out_lsns, .keeps_order = true};
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         const HeapShape *stored = shape;
         st = plan_row(cx, t, tb, &stored, rows[i], &planned[i]);

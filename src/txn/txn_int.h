@@ -436,6 +436,7 @@ struct Txn {
     uint8_t *buf; /* HEAP_DATA_MAX bytes for building changes, and as many for images */
     HeapInsert *insert;
     ObjId for_all; /* the table of txn_insert_for_all, 0 = none */
+    PageId filled; /* the page that its last new row went to */
     void *note;    /* for commit_hook */
     Lsn last_lsn;  /* the end of its newest record that has undo */
     struct Deferred *deferred; /* index entries that are still to be inserted; NULL = none */
