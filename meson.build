@@ -96,7 +96,7 @@ foreach module, library : module_libraries
   lower_libraries += library
 endforeach
 rustdb_all = custom_target('rustdb_all',
-  input: [module_libraries['lib']] + lower_libraries,
+  input: [module_libraries['lib']] + lower_libraries + [stemmer_archive],
   output: 'rustdb_all.o',
   command: [find_program('ld'), '-r', '--whole-archive', '@INPUT0@', '--no-whole-archive', '--start-group', '@INPUT@',
     '--end-group', '-o', '@OUTPUT@'],
@@ -123,7 +123,7 @@ install_subdir('examples/monitoring', install_dir: get_option('datadir') / 'rust
 import('pkgconfig').generate(rustdb_shared,
   description: 'SQL database in your process, with the dialect of PostgreSQL',
   requires_private: module_externals,
-  libraries_private: ['-lstemmer', '-lm', '-pthread', stay_loaded],
+  libraries_private: ['-lm', '-pthread', stay_loaded],
 )
 
 # The program: src/cli/meson.build sets cli_main to the file with main().

@@ -49,6 +49,11 @@ def libraries_show_what_the_header_declares():
         assert shown == declared(), f"{library}: too many {shown - declared()}, missing {declared() - shown}"
 
 
+def the_libraries_bring_their_own_stemmers():
+    for flags, library in ((["-D"], "librustdb.so"), (["-g"], "librustdb.a")):
+        assert "sb_stemmer" not in run("nm", *flags, "--undefined-only", BUILD / library), library
+
+
 def examples_run():
     for program in EXAMPLES:
         name = os.path.basename(program).removeprefix("example_")
@@ -87,5 +92,5 @@ def an_unusual_host_is_safe():
         run(f"{folder}/host", BUILD / "librustdb.so", f"{folder}/data")
 
 
-tap.run(a_program_linked_without_versions_runs, an_unusual_host_is_safe,
+tap.run(a_program_linked_without_versions_runs, an_unusual_host_is_safe, the_libraries_bring_their_own_stemmers,
         header_is_clean_c_and_cpp, libraries_show_what_the_header_declares, examples_run, package_is_enough_to_build_with)
