@@ -15,6 +15,7 @@
 #include "grpc/service.h"
 #include "http/service.h"
 #include "os/fatal.h"
+#include "os/net/notify.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"
 #include "os/process.h"
@@ -187,6 +188,16 @@ static Status have_certificate(Engine *e, Error *err)
     return st;
 }
 
+/* systemd starts the units that come after this one only now. */
+static void tell_ready(Log *log)
+{
+    Error err;
+    err_clear(&err);
+    if (net_notify_manager("READY=1", &err) != ST_OK) {
+        log_error(log, LOG_WARNING, &err, "telling the service manager that the server is ready");
+    }
+}
+
 Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *more, Error *err, Server **out_server)
 {
     StrBuf addresses, dirs;
@@ -225,6 +236,7 @@ Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
         if (st == ST_OK) {
             log_line(engine_log(e), LOG_NOTICE, "ready for connections on %s%s%s, port %u", addresses.p,
                      addresses.len > 0 && dirs.len > 0 ? " and " : "", dirs.p, server_port(*out_server));
+            tell_ready(engine_log(e));
         }
     }
     strbuf_done(&addresses);

@@ -23,6 +23,7 @@ os_sources = files(
   'sim/sim_tree.c',
   'sim/sim_vfs.c',
   'sim/simdisk.c',
+  'net/notify.c',
   'net/socket.c',
   'sync.c',
   'temp.c',

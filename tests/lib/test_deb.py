@@ -38,12 +38,13 @@ def has_its_files_and_dependencies():
     depends = run("dpkg-deb", "--field", package, "Depends")
     assert all(name in depends for name in ("adduser", "tzdata", "libc6 (>=", "libicu", "libssl", "libedit")), depends
     notices = (usr / "share/doc/rustdb/copyright").read_text(encoding="utf-8")
-    assert all(name in notices for name in ("libpg_query", "PostgreSQL Global", "xxHash", "protobuf-c"))
+    assert all(name in notices for name in ("libpg_query", "PostgreSQL Global", "xxHash", "protobuf-c", "Snowball"))
     assert "etcd" in notices and "Go Authors" in notices
     assert "etcd (= " in run("dpkg-deb", "--field", package, "Built-Using")
     assert ("\npreact\n" in notices) == (b"/console/console.js" in (usr / "bin/rustdb").read_bytes())
     unit = (usr.parent / "lib/systemd/system/rustdb.service").read_text(encoding="utf-8")
-    assert "\nRestart=on-failure\n" in unit and "\nUser=rustdb\n" in unit
+    assert "\nRestart=on-failure\n" in unit and "\nUser=rustdb\n" in unit and "\nType=notify\n" in unit
+    assert "libstemmer" not in depends
     assert os.access(usr.parent / re.search(r"^ExecStart=/(\S+)", unit, re.MULTILINE)[1], os.X_OK)
 
 
