@@ -140,6 +140,14 @@ groups:
           summary: Nobody reads a replication slot, and changes pile up
           description: "See pg_replication_slots on {{ $labels.instance }}."
 
+      - alert: RustDBStaleIndexes
+        expr: rustdb_stale_indexes > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: ICU has changed, and writes fail until indexes are rebuilt
+          description: "The log of {{ $labels.instance }} names the databases. Run REINDEX DATABASE in each."
+
       - alert: RustDBLockWaits
         expr: rustdb_lock_waiting_sessions > 5
         for: 5m

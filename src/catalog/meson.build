@@ -54,6 +54,7 @@ catalog_sources = files(
   'salvage/tables.c',
   'objects/routine.c',
   'objects/sequence.c',
+  'objects/stale_indexes.c',
   'shape.c',
   'shard/far_temp.c',
   'shard/groups.c',

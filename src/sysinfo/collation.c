@@ -1,8 +1,12 @@
 /*
- * sysinfo/collation.c: the collation of an expression, and the versions of collations.
+ * sysinfo/collation.c: the collation of an expression, the versions of collations, and the rows of
+ * rustdb_stale_indexes.
  */
 #include "catalog/objects/collation.h"
 
+#include <stdio.h>
+
+#include "catalog/objects/stale_indexes.h"
 #include "sysinfo/sysinfo_int.h"
 
 SYS_FN(collation_for)
@@ -46,9 +50,35 @@ SYS_FN(database_version)
                : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "database with OID %u does not exist", sys_oid(r, 0));
 }
 
+typedef struct StaleRows {
+    FnCtx *fx;
+    SrfState *state;
+} StaleRows;
+
+static Status add_stale_index(void *arg, Ctx *cx, const CatRelation *table, const CatIndex *index)
+{
+    const StaleRows *rows = arg;
+    char text[COLLATOR_VERSION_BYTES];
+    (void)cx;
+    const int len = snprintf(text, sizeof text, "%d.%d", index->stale_icu >> 8, index->stale_icu & UINT8_MAX);
+    const StrView built_with = strview_make(text, (uint32_t)len);
+    const void *cells[] = {&index->oid, &table->oid, index->stale_icu > 0 ? &built_with : NULL};
+    return srf_add(rows->fx, rows->state, cells);
+}
+
+static Status get_stale_indexes(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    (void)values;
+    TRY(sys_begin(fx, &r));
+    return catalog_each_stale_index(r.cx, r.view, r.view->database, add_stale_index, &(StaleRows){fx, state});
+}
+
+static const SrfDef srfs[] = {{.fn = 16300, .rows = get_stale_indexes}};
 static const KernelDef kernels[] = {
     SYS("pg_collation_for", collation_for),
     SYS("pg_collation_actual_version", collation_version),
     SYS("pg_database_collation_actual_version", database_version),
 };
-const SysList sys_collation_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};
+const SysList sys_collation_list = {
+    .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

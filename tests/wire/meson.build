@@ -63,6 +63,7 @@ wire_scripts = [
   'test_saved_files',
   'test_sealed_scratch',
   'test_setting_classes',
+  'test_system',
   'test_settings',
   'test_shard_moves',
   'test_shard_backup',

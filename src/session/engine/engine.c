@@ -10,6 +10,7 @@
 #include "backup/record.h"
 #include "base/text_file.h"
 #include "session/engine/part.h"
+#include "session/engine/stale_indexes.h"
 #include "session/core.h"
 
 #include "audit/audit.h"
@@ -585,6 +586,9 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
     TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
     TRY(parts_step(cx, e, STEP_START));
+    if (o->serves) {
+        stale_indexes_warn(cx, e);
+    }
     if (follows) {
         return replica_start(cx, e);
     }

@@ -9,6 +9,7 @@
 #include "session/engine/part.h"
 #include "session/core.h"
 #include "session/engine/archiving.h"
+#include "session/engine/stale_indexes.h"
 #include "session/feed/engine_feed.h"
 #include "txn/prepared/prepared.h"
 
@@ -212,6 +213,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_log(engine_store(e), out);
     backup_record_write_metrics(e->backups, out);
     engine_encryption_metrics(e, out);
+    stale_indexes_write_metrics(cx, e, out);
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);
