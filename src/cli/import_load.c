@@ -107,54 +107,16 @@ static Status set_encoding(Load *l, Encoding encoding)
     return run_sql(l, (Fate){0});
 }
 
-/* Rows of (name, type); a table without columns has one row of NULLs. */
-static Status keep_columns(Load *l, const Table *t)
-{
-    ImportColumn *columns = ARENA_ARRAY(&l->arena, ImportColumn, t->n_rows);
-    uint32_t n = 0;
-    if (columns == NULL) {
-        return ctx_nomem(&l->cx, t->n_rows * sizeof *columns);
-    }
-    for (size_t row = 0; row < t->n_rows && t->n_columns == 2; row++) {
-        Str name = table_value(t, row, 0), type = table_value(t, row, 1);
-        if (name.p == NULL || type.p == NULL) {
-            continue;
-        }
-        columns[n] =
-            (ImportColumn){arena_strndup(&l->arena, name.p, name.len), arena_strndup(&l->arena, type.p, type.len), ""};
-        if (columns[n].name == NULL || columns[n].type == NULL) {
-            return ctx_nomem(&l->cx, name.len + type.len);
-        }
-        n++;
-    }
-    l->table.exists = t->n_rows > 0;
-    l->table.columns = columns;
-    l->table.n_columns = n;
-    return ST_OK;
-}
-
 static Status look_up_table(Load *l)
 {
-    StrBuf name;
     Table t;
-    strbuf_init(&name, &l->s->budget);
     table_init(&t, &l->s->budget);
-    import_put_table(&l->table, &name);
-    strbuf_puts(&l->sql, "WITH RECURSIVE a(number, name, type, typmod) AS ("
-                         " SELECT attnum, attname, atttypid, atttypmod FROM pg_catalog.pg_class c"
-                         " LEFT JOIN pg_catalog.pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped"
-                         " AND attgenerated = '' WHERE c.oid = pg_catalog.to_regclass(");
-    append_quoted(&l->sql, strbuf_str(&name), '\'');
-    strbuf_puts(&l->sql, ") UNION ALL SELECT number, name, typbasetype, typtypmod"
-                         " FROM a JOIN pg_catalog.pg_type t ON t.oid = a.type AND typtype = 'd')"
-                         " SELECT name, pg_catalog.format_type(a.type, a.typmod)"
-                         " FROM a LEFT JOIN pg_catalog.pg_type t ON t.oid = a.type"
-                         " WHERE typtype IS DISTINCT FROM 'd' ORDER BY number");
-    l->sql.failed |= name.failed;
+    import_put_lookup(&l->table, &l->sql);
     Status st = run_sql(l, (Fate){.keep = &t});
-    st = st == ST_OK ? keep_columns(l, &t) : st;
+    for (size_t row = 0; st == ST_OK && row < t.n_rows && t.n_columns == 2; row++) {
+        st = import_table_add(&l->cx, &l->table, table_value(&t, row, 0), table_value(&t, row, 1));
+    }
     table_done(&t);
-    strbuf_done(&name);
     return st;
 }
 

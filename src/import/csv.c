@@ -91,7 +91,8 @@ static CsvResult take_quoted(Cursor *c, const char *open, Field *out_field)
     Str text = {open + 1, (size_t)(close - open - 1)};
     out_field->kind = FIELD_QUOTED;
     out_field->text = escapes ? unescape(c, text) : text;
-    c->split->lines += breaks ? text_count_lines(text) : 0;
+    c->split->breaks += breaks ? text_count_lines(text) : 0;
+    c->split->lines = c->split->breaks;
     c->split->quoted++;
     c->p = after;
     return CSV_RECORD;

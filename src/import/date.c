@@ -196,17 +196,30 @@ bool date_read(Str text, ImportDateOrder order, DateTime *out_date)
     return true;
 }
 
+static Traits traits_in_order(Str text, ImportDateOrder order)
+{
+    DateTime d;
+    return date_read(text, order, &d) ? d.traits : 0;
+}
+
 Traits date_traits(Str text, ImportDateOrder order)
 {
-    DateTime first, second;
-    if (!date_read(text, order, &first)) { /* without an order, the day was tried first */
-        return order == IMPORT_ORDER_DETECT ? date_traits(text, IMPORT_ORDER_MDY) : 0;
+    if (order == IMPORT_ORDER_YMD) {
+        return traits_in_order(text, order);
     }
-    if (order != IMPORT_ORDER_DETECT || !(first.traits & HAS(DAY_FIRST)) ||
-        !date_read(text, IMPORT_ORDER_MDY, &second)) {
-        return first.traits;
+    const Traits dmy = traits_in_order(text, IMPORT_ORDER_DMY);
+    if (dmy != 0 && !(dmy & HAS(DAY_FIRST))) {
+        return dmy;
     }
-    return (first.traits & second.traits) | (memchr(text.p, '.', 3) != NULL ? HAS(EITHER_DOTTED) : HAS(EITHER_ORDER));
+    const Traits mdy = traits_in_order(text, IMPORT_ORDER_MDY);
+    if ((dmy | mdy) == 0 || (order != IMPORT_ORDER_DETECT && ((dmy | mdy) & HAS(SHORT_YEAR)))) {
+        return order == IMPORT_ORDER_MDY ? mdy : dmy;
+    }
+    const bool dotted = memchr(text.p, '.', 3) != NULL;
+    if (dmy != 0 && mdy != 0) {
+        return (dmy & mdy) | (dotted ? HAS(EITHER_DOTTED) : HAS(EITHER_ORDER));
+    }
+    return dmy | mdy | (dotted ? HAS(SHOWS_DOTTED) : HAS(SHOWS_ORDER));
 }
 
 static void put_two_digits(char *out, int value)

@@ -1,11 +1,12 @@
 /*
- * import/header.c: the line on which a table begins below its titles, and whether that line is a header.
+ * import/header.c: the line on which a table begins below its titles, whether that line is a header, and whether
+ * rows of units follow it.
  *
- * Both mistakes lose or invent a row, so each decision needs evidence. Without it the user is asked for an option.
+ * A mistake loses or invents a row, so each decision needs evidence. Without it the user is asked for an option.
  */
 #include "import/import_int.h"
 
-enum { LINES_MAX = 200, TITLE_LINES_MAX = 40, YEAR_MIN = 1800, YEAR_MAX = 2200 };
+enum { LINES_MAX = 200, TITLE_LINES_MAX = 40, UNIT_ROWS_SOUGHT = 3, YEAR_MIN = 1800, YEAR_MAX = 2200 };
 
 /* Words that headings often are or end with, and values seldom. */
 static const char LABELS[] =
@@ -139,15 +140,28 @@ typedef struct Below {
     unsigned common_style;
 } Below;
 
-static Below look_below(const Lines *lines, uint32_t head, uint32_t column)
+static bool repeats_any(const Lines *lines, const Line *line, uint32_t first, uint32_t last)
+{
+    for (uint32_t i = first; i <= last; i++) {
+        if (str_eq(without_mark(line->record.raw), lines->v[i].record.raw)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Looks below line `last`. Repetitions of the lines from `head` to that one, and units, are not values. */
+static Below look_below(const Lines *lines, uint32_t head, uint32_t last, uint32_t column)
 {
     Below below = {.common_style = STYLE_CAPITAL | STYLE_DIGIT | STYLE_SIGN};
     const Line *top = &lines->v[head];
-    for (uint32_t i = head + 1; i < lines->n; i++) {
+    for (uint32_t i = last + 1, header = head; i < lines->n; i++) {
         const Line *line = &lines->v[i];
         Traits traits = column < line->record.n ? field_traits(&line->record.fields[column], lines->im->options) : 0;
         Str text = cell(line, column);
-        if (traits != 0 && !looks_missing(text) && !str_eq(without_mark(line->record.raw), top->record.raw)) {
+        if (repeats_any(lines, line, head, last)) {
+            header = i;
+        } else if (traits != 0 && !looks_missing(text) && !(i <= header + UNIT_ROWS_SOUGHT && looks_like_unit(text))) {
             below.values++;
             below.typed += !(traits & HAS(TEXT));
             below.years += is_year(text);
@@ -165,7 +179,7 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
     if (traits == 0 || looks_missing(text)) {
         return;
     }
-    Below below = look_below(lines, head, column);
+    Below below = look_below(lines, head, head, column);
     bool typed_below = below.values > 0 && 2 * below.typed >= below.values;
     if (!(traits & HAS(TEXT))) {
         bool year = is_year(text) && 2 * below.years < below.values;
@@ -335,6 +349,114 @@ static Status decide_header(const Lines *lines, uint32_t start)
     return ST_OK;
 }
 
+/* ---- rows of units ---- */
+
+/* Numbers and dates, also irregular ones such as "<5". */
+static bool is_value(const Lines *lines, const Line *line, uint32_t column)
+{
+    const Str text = cell(line, column);
+    const Traits traits = field_traits(&line->record.fields[column], lines->im->options);
+    return (traits & CLASS_TRAITS & ~HAS(TEXT)) != 0 ||
+           (traits != 0 && (style_of(text) & STYLE_DIGIT) && (text.p[0] & 0xc0) != 0x40 && !looks_like_unit(text));
+}
+
+/* A row of units has no value, except for a "1" among them for a quantity without unit. */
+static bool has_values(const Lines *lines, const Line *line)
+{
+    uint32_t values = 0, units = 0;
+    for (uint32_t column = 0; column < line->record.n; column++) {
+        values += is_value(lines, line, column);
+        units += looks_like_unit(cell(line, column));
+    }
+    return values > 0 && values >= units;
+}
+
+/* Whether a line without values, between the header and line `last`, belongs to the header. */
+static Verdict judge_units(const Lines *lines, const Line *line, uint32_t head, uint32_t last)
+{
+    uint32_t units = 0, words = 0, others = 0; /* the first two stand above numbers or dates */
+    Str word = {0};
+    bool words_differ = false;
+    for (uint32_t column = 0; column < line->record.n; column++) {
+        const Str text = cell(line, column);
+        if (field_traits(&line->record.fields[column], lines->im->options) == 0 || looks_missing(text)) {
+            continue;
+        }
+        const Below below = look_below(lines, head, last, column);
+        if (below.values == 0 || 4 * below.typed < 3 * below.values) {
+            others += !looks_like_unit(text) && text.p[0] != '(' && text.p[0] != '[';
+        } else if (looks_like_unit(text)) {
+            units++;
+        } else {
+            words_differ |= words++ > 0 && !str_eq(text, word);
+            word = text;
+        }
+    }
+    if (units > 0) {
+        return words + others == 0 && line->record.n > 1 ? VERDICT_HEADER : VERDICT_UNCLEAR;
+    }
+    /* "Ann,absent,absent" is a row whose numbers are missing. */
+    return words > 0 && line->record.n > 1 && (others == 0 || words_differ) ? VERDICT_UNCLEAR : VERDICT_DATA;
+}
+
+static Status fail_units(const Lines *lines, const Record *record, uint32_t count)
+{
+    Error *err = lines->im->cx->err;
+    (void)err_set(err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a row of units or a row of data",
+                  record->line);
+    err_detail(err, "The line is %s.", import_show(record->raw).text);
+    err_hint(err,
+             "--units %u leaves it out, and --units 0 loads it. --skip %" PRIu64
+             " --no-header leaves out the header too.",
+             count, record->line);
+    return ST_BAD_COPY_FILE_FORMAT;
+}
+
+static Status count_unit_rows(const Lines *lines, uint32_t head, uint64_t *out_count)
+{
+    uint32_t last = head, count = 0, certain = 0;
+    const Record *lowest = NULL;
+    while (last + 1 < lines->n && last < head + UNIT_ROWS_SOUGHT && !has_values(lines, &lines->v[last + 1])) {
+        last++;
+    }
+    for (uint32_t i = head + 1, rows = 0; i <= last; i++) {
+        const Line *line = &lines->v[i];
+        if (line->filled == 0 || str_eq(without_mark(line->record.raw), lines->v[head].record.raw)) {
+            continue;
+        }
+        const Verdict verdict = judge_units(lines, line, head, last);
+        rows++;
+        certain += verdict == VERDICT_HEADER;
+        if (verdict != VERDICT_DATA) {
+            count = rows;
+            lowest = &line->record;
+        }
+    }
+    *out_count = count;
+    return certain == count ? ST_OK : fail_units(lines, lowest, count);
+}
+
+static Status find_units(const Lines *lines, uint32_t head)
+{
+    Import *im = lines->im;
+    Shape *shape = &im->shape;
+    uint64_t count = im->options->units;
+    ASSERT(count <= IMPORT_UNIT_ROWS_MAX);
+    if (!shape->has_header) {
+        return count == 0 ? ST_OK
+                          : err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "--units needs a file with a header");
+    }
+    TRY(im->options->has_units ? ST_OK : count_unit_rows(lines, head, &count));
+    for (uint32_t i = head + 1; i < lines->n && shape->n_units < count; i++) {
+        const Str raw = lines->v[i].record.raw;
+        if (lines->v[i].filled > 0) {
+            shape->units[shape->n_units] = (Str){arena_strndup(&im->arena, raw.p, raw.len), raw.len};
+            TRY(shape->units[shape->n_units++].p != NULL ? ST_OK : ctx_nomem(im->cx, raw.len));
+        }
+    }
+    return ST_OK;
+}
+
 static Status detect(Lines *lines, const Sample *sample)
 {
     Import *im = lines->im;
@@ -352,6 +474,7 @@ static Status detect(Lines *lines, const Sample *sample)
         im->shape.title = import_show(lines->v[0].filled == 1 ? cell(&lines->v[0], 0) : lines->v[0].record.raw);
     }
     TRY(decide_header(lines, start));
+    TRY(find_units(lines, start));
     im->shape.width = im->shape.has_header && has_table_width(lines, start) ? lines->width : first->record.n;
     for (uint32_t i = 0; i < im->shape.width; i++) {
         TRY(survey_add_column(im, im->shape.has_header ? cell(first, i) : STR_LIT("")));

@@ -12,9 +12,7 @@ static const size_t FIELDS_BYTES = (IMPORT_COLUMNS_MAX + 1) * sizeof(Field);
 
 static Status plan(Import *im)
 {
-    if (im->table->n_columns > IMPORT_COLUMNS_MAX) {
-        return err_set(im->cx->err, ST_TOO_MANY_COLUMNS, "the table has more than %d columns", IMPORT_COLUMNS_MAX);
-    }
+    ASSERT(im->table->n_columns <= IMPORT_COLUMNS_MAX);
     im->fields = mem_alloc0(im->cx->budget, FIELDS_BYTES);
     if (im->fields == NULL) {
         return ctx_nomem(im->cx, FIELDS_BYTES);

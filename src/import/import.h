@@ -16,6 +16,7 @@
 enum {
     IMPORT_COLUMNS_MAX = 1600,
     IMPORT_NAME_BYTES_MAX = 63,
+    IMPORT_UNIT_ROWS_MAX = 10,
     IMPORT_RECORD_BYTES_MAX = 64 * 1024 * 1024,
 };
 
@@ -54,8 +55,9 @@ typedef struct ImportOptions {
     char decimal;          /* '.' or ',' */
     ImportDateOrder date_order;
     ImportHeader header;
-    bool has_skip, has_footer;
+    bool has_skip, has_units, has_footer;
     uint64_t skip;       /* lines above the header or the first row */
+    uint64_t units;      /* rows below the header that are not data; at most IMPORT_UNIT_ROWS_MAX */
     uint64_t footer;     /* rows at the end that are not data */
     const char *columns; /* names for the file's columns, separated by commas */
     ImportList nulls;    /* texts that stand for NULL */
@@ -67,6 +69,17 @@ typedef struct ImportOptions {
     bool pad;            /* fields missing at the end of a row are NULL */
     bool coerce;         /* a column's type may round or shorten a value */
 } ImportOptions;
+
+/* The options as a user writes them. NULL: not given. A switch is on if it has any text. */
+typedef struct ImportWords {
+    const char *format, *encoding, *separator, *quote, *escape, *skip, *units, *footer, *header, *no_header, *pad;
+    const char *decimal, *date_order, *keep_empty, *coerce;
+    const char *columns, *keep_names, *all_text;
+    ImportList nulls, types, ignored;
+} ImportWords;
+
+/* The options point to the texts of `w`. Fails with 22023 (invalid_parameter_value). */
+STATUS import_options_read(const ImportWords *w, Error *err, ImportOptions *out_options);
 
 typedef struct ImportColumn {
     const char *name;
@@ -104,6 +117,10 @@ typedef struct Import Import;
  */
 STATUS import_table_name(Ctx *cx, const char *given, const char *path, ImportTable *out_table);
 void import_put_table(const ImportTable *table, StrBuf *out); /* the name as SQL */
+/* A query for the table's writable columns, as rows of name and type. Pass each of its rows to import_table_add. */
+void import_put_lookup(const ImportTable *table, StrBuf *out);
+/* Marks the table as existing, and adds the column, in cx->arena, unless name.p is NULL. */
+STATUS import_table_add(Ctx *cx, ImportTable *table, Str name, Str type);
 
 /*
  * Surveys the whole file. All arguments must outlive the import, and its later errors also go to cx->err. Memory is

@@ -17,12 +17,30 @@ typedef struct Shape {
     Shown title;   /* the first of them that is not blank; "" if there is none */
     bool has_header;
     uint64_t header_line;
+    Str units[IMPORT_UNIT_ROWS_MAX]; /* the rows below the header that are not data, as they stand in the file */
+    uint32_t n_units;
 } Shape;
 
 /* Lines of one sort that a pass has met. */
 typedef struct Seen {
     uint64_t count, first_line;
 } Seen;
+
+static inline void seen_note(Seen *seen, uint64_t line)
+{
+    seen->first_line = seen->count++ == 0 ? line : seen->first_line;
+}
+
+/* What the records of a pass show of whether the file uses quoting at all. */
+typedef struct Quoting {
+    uint64_t fields;     /* in quotes */
+    bool is_needed;      /* one of them has a separator, a quote or a line break, and is not in doubt */
+    Seen strays;         /* records with a field that only begins with a quote */
+    Seen joins;          /* records whose lines could each be a row */
+    Seen typed_joins;    /* those of them with numbers or dates in the same places on each line */
+    uint64_t broken;     /* the other records of several lines */
+    uint64_t first_line; /* of a field in quotes */
+} Quoting;
 
 /* One pass over the data rows. */
 typedef struct Rows {
@@ -36,8 +54,9 @@ typedef struct Rows {
     bool held;            /* `record` is still to be delivered */
     Field null_field;
     Record null_row;
-    Seen blank, headers, padded, strays, multiline, footer;
-    uint64_t quoted_fields;
+    uint32_t below_header; /* rows of units since the last header; n_units after a row of data */
+    Seen blank, headers, units, padded, multiline, footer;
+    Quoting quoting;
 } Rows;
 
 /* How a column's type takes a value, as far as the conversion has to know. */
@@ -126,8 +145,14 @@ typedef struct Sample {
 
 /* Sets im->shape.dialect and im->shape.width. */
 STATUS dialect_detect(Import *im, const Sample *sample, char declared_separator);
-/* Finds the line on which the table begins, and whether that is a header. Sets the rest of im->shape, and the columns. */
+/* Finds the table's first line, whether that is a header, and its units. Sets the rest of im->shape, and the columns. */
 STATUS header_detect(Import *im, const Sample *sample);
+
+/* ---- quoting.c ---- */
+
+void quoting_note(Import *im, const Record *record, const CsvSplit *split); /* adds to im->rows.quoting */
+/* After the last record: fails if the file's quotes could as well be ordinary characters. */
+STATUS quoting_check(Import *im);
 
 /* ---- rows.c ---- */
 

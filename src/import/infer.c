@@ -1,14 +1,16 @@
 /*
  * import/infer.c: from the traits of a column's values to its type, its decimal mark and its date order.
  *
- * A column gets a type other than text only if every value keeps its meaning in it. Where a column's own values allow
- * two readings (1,234; 01/02/2024), the other columns of the file decide if they agree, and otherwise the user must.
+ * A column gets a type other than text only if every value keeps its meaning in it. Where a value allows two readings
+ * (1,234; 01/02/2024), only the other values of its column or the user can decide. Columns come from different sources,
+ * so another column can cast doubt on the usual reading, but never proves one.
  */
 #include "import/import_int.h"
 
 #define POINT_TRAITS (HAS(DECIMAL_POINT) | HAS(COMMA_GROUPS))
 #define COMMA_TRAITS (HAS(DECIMAL_COMMA) | HAS(POINT_GROUPS))
 #define EITHER_MARK (HAS(EITHER_POINT) | HAS(EITHER_COMMA))
+#define GROUPS (HAS(COMMA_GROUPS) | HAS(POINT_GROUPS) | HAS(SPACE_GROUPS))
 #define DECIMALS (HAS(DECIMAL_POINT) | HAS(DECIMAL_COMMA) | HAS(EXPONENT) | EITHER_MARK)
 
 static Status add_remark(Import *im, Column *c, const char *fmt, ...) PRINTF_LIKE(3, 4);
@@ -31,12 +33,32 @@ static Status add_remark(Import *im, Column *c, const char *fmt, ...)
 static Trait seen_trait(const Column *c, Traits traits, bool last)
 {
     ASSERT((c->traits & traits) != 0);
-    Trait best = (Trait)__builtin_ctz(c->traits & traits);
+    Trait best = lowest_trait(c->traits & traits);
     for (Traits rest = c->traits & traits; rest != 0; rest &= rest - 1) {
-        Trait t = (Trait)__builtin_ctz(rest);
+        Trait t = lowest_trait(rest);
         best = (c->examples[t].line > c->examples[best].line) == last ? t : best;
     }
     return best;
+}
+
+/* The mark that the traits prove, or 0. */
+static char proven_mark(Traits t)
+{
+    return !(t & POINT_TRAITS) == !(t & COMMA_TRAITS) ? '\0' : t & POINT_TRAITS ? '.' : ',';
+}
+
+static ImportDateOrder proven_order(Traits t)
+{
+    if (!(t & HAS(DAY_FIRST)) == !(t & HAS(MONTH_FIRST))) {
+        return IMPORT_ORDER_DETECT;
+    }
+    return t & HAS(DAY_FIRST) ? IMPORT_ORDER_DMY : IMPORT_ORDER_MDY;
+}
+
+/* A program that separates values by commas writes decimal points, as a rule. */
+static bool has_commas_between(const Import *im)
+{
+    return im->is_json || im->shape.dialect.separator == ',';
 }
 
 /* ---- types ---- */
@@ -52,9 +74,12 @@ static Status infer_number(Import *im, Column *c, Traits file)
 {
     const Traits t = c->traits;
     const bool whole = !(t & DECIMALS);
-    const bool mark_given = im->options->decimal != 0;
+    const bool mark_given = im->options->decimal != 0 && !im->is_json; /* JSON's numbers have their own */
     if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
         return keep_as_text(im, c, POINT_TRAITS | COMMA_TRAITS, ", with another decimal mark than other lines");
+    }
+    if (mark_given && proven_mark(t) != 0 && proven_mark(t) != im->options->decimal) {
+        return keep_as_text(im, c, POINT_TRAITS | COMMA_TRAITS, ", which is no number with the mark of --decimal");
     }
     if (t & HAS(LEADING_ZERO)) {
         return keep_as_text(im, c, HAS(LEADING_ZERO), ", whose leading zero a number would lose");
@@ -65,10 +90,15 @@ static Status infer_number(Import *im, Column *c, Traits file)
     if (whole && (t & HAS(BEYOND_BIGINT))) {
         return keep_as_text(im, c, HAS(BEYOND_BIGINT), ", too long for bigint");
     }
-    Traits codes = HAS(BARE_EXPONENT) | (mark_given ? 0 : HAS(SPACE_GROUPS));
-    codes |= mark_given || (file & HAS(DECIMAL_COMMA)) ? 0 : HAS(POINT_GROUPS);
+    const Traits codes = HAS(BARE_EXPONENT) | (!(t & HAS(SURE_GROUPS)) ? GROUPS
+                                               : mark_given            ? 0
+                                                                       : HAS(SPACE_GROUPS) | HAS(POINT_GROUPS));
     if (!(t & DECIMALS & ~EITHER_MARK) && (t & codes)) {
-        return keep_as_text(im, c, codes, ", which may be a code rather than a number");
+        return keep_as_text(im, c, codes, ", which may be a code or a list; --type makes it a number");
+    }
+    if ((t & HAS(DECIMAL_COMMA)) && !(t & HAS(SURE_DECIMALS)) && !mark_given &&
+        (has_commas_between(im) || (file & HAS(DECIMAL_POINT)))) {
+        return keep_as_text(im, c, HAS(DECIMAL_COMMA), ", which may be a list; --decimal comma makes it a number");
     }
     c->type = (t & ~EITHER_MARK & DECIMALS) || (t & HAS(NOT_FINITE)) ? "numeric" : "bigint"; /* see settle_decimal */
     return ST_OK;
@@ -83,6 +113,11 @@ static Status infer_date(Import *im, Column *c)
     if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))) {
         return keep_as_text(im, c, HAS(DAY_FIRST) | HAS(MONTH_FIRST),
                             ", with day and month in another order than other lines");
+    }
+    if (im->options->date_order != IMPORT_ORDER_DETECT && proven_order(t) != IMPORT_ORDER_DETECT &&
+        proven_order(t) != im->options->date_order) {
+        return keep_as_text(im, c, HAS(DAY_FIRST) | HAS(MONTH_FIRST),
+                            ", which is no date in the order of --date-order");
     }
     if ((t & HAS(ZONE)) && (t & HAS(NO_ZONE))) {
         return keep_as_text(im, c, HAS(ZONE) | HAS(NO_ZONE), ", and only some lines have a time zone");
@@ -123,6 +158,9 @@ static Status infer_type(Import *im, Column *c, Traits file)
     if (classes == HAS(DATE) || classes == HAS(TIME)) {
         return infer_date(im, c);
     }
+    if ((classes & HAS(NESTED)) && (classes & HAS(NOT_FINITE))) {
+        return keep_as_text(im, c, HAS(NOT_FINITE), ", and the type json has neither NaN nor Infinity");
+    }
     c->type = classes & HAS(NESTED)     ? "json"
               : classes == HAS(BOOLEAN) ? "boolean"
               : classes == HAS(UUID)    ? "uuid"
@@ -146,34 +184,47 @@ static Status fail_ambiguous(Import *im, const Column *c, Traits traits, const c
     Trait t = seen_trait(c, traits, false);
     (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION, "line %" PRIu64 ", column %s: in %s %s",
                   c->examples[t].line, c->name, example_shown(c, t).text, doubt);
-    err_detail(im->cx->err, "No other value in the file decides it.");
-    err_hint(im->cx->err, "%s", hint);
+    err_detail(im->cx->err, "The other values of the column do not decide it.");
+    err_hint(im->cx->err, "%s%s", hint,
+             im->table->exists ? "" : " --all-text, or --type with text, keeps the values as they are written.");
     return ST_INVALID_TEXT_REPRESENTATION;
 }
 
-/* The mark that the traits prove, or 0. */
-static char proven_mark(Traits t)
+/* Whether the mark of values such as 1.234 is beyond doubt. `thousands`: the proven mark makes 1234 of them. */
+static bool shows_mark(const Import *im, Traits t, Traits file, bool thousands)
 {
-    return !(t & POINT_TRAITS) == !(t & COMMA_TRAITS) ? '\0' : t & POINT_TRAITS ? '.' : ',';
+    if (proven_mark(t) == 0) {
+        return has_commas_between(im) && !(t & HAS(EITHER_COMMA)) && !(file & HAS(DECIMAL_COMMA));
+    }
+    /* One value with another decimal mark may be a slip. It must not multiply the others against other signs. */
+    return !thousands || (t & (HAS(COMMA_GROUPS) | HAS(POINT_GROUPS))) ||
+           !((t & HAS(UNGROUPED)) || (im->shape.dialect.separator == ',' && proven_mark(t) == ','));
+}
+
+static Status choose_mark(Import *im, Column *c, Traits file)
+{
+    const Traits t = c->traits;
+    const char proven = proven_mark(t), given = im->options->decimal;
+    const Traits thousands = t & (proven == '.' ? HAS(EITHER_COMMA) : proven == ',' ? HAS(EITHER_POINT) : 0);
+    if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
+        return fail_conflict(im, c, POINT_TRAITS, COMMA_TRAITS, "the decimal mark");
+    }
+    if (given != 0 && given != proven && thousands != 0) {
+        return fail_conflict(im, c, thousands, POINT_TRAITS | COMMA_TRAITS, "the decimal mark");
+    }
+    if (given == 0 && (t & EITHER_MARK) && !shows_mark(im, t, file, thousands != 0)) {
+        return fail_ambiguous(im, c, thousands != 0 ? thousands : EITHER_MARK,
+                              "the mark could stand before decimals or between thousands",
+                              "Name the decimal mark: --decimal point or --decimal comma.");
+    }
+    c->decimal = (char)(proven != 0 ? proven : given != 0 ? given : '.');
+    return ST_OK;
 }
 
 static Status settle_decimal(Import *im, Column *c, Traits file, bool inferred)
 {
     const Traits t = c->traits;
-    if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
-        return fail_conflict(im, c, POINT_TRAITS, COMMA_TRAITS, "the decimal mark");
-    }
-    c->decimal = (char)(im->options->decimal != 0 ? im->options->decimal : proven_mark(t));
-    if (c->decimal == 0 && (t & EITHER_MARK)) {
-        c->decimal = proven_mark(file);
-    }
-    /* A program that separates fields by commas does not use the comma for decimals. */
-    bool point_is_decimal = (im->is_json || im->shape.dialect.separator == ',') && !(t & HAS(EITHER_COMMA));
-    if (c->decimal == 0 && (t & EITHER_MARK) && !point_is_decimal) {
-        return fail_ambiguous(im, c, EITHER_MARK, "the mark could stand before decimals or between thousands",
-                              "Name the file's decimal mark: --decimal point or --decimal comma.");
-    }
-    c->decimal = (char)(c->decimal != 0 ? c->decimal : '.');
+    TRY(choose_mark(im, c, file));
     const bool comma = c->decimal == ',';
     const Traits decimals = comma ? HAS(DECIMAL_COMMA) | HAS(EITHER_COMMA) : HAS(DECIMAL_POINT) | HAS(EITHER_POINT);
     const Traits groups =
@@ -189,47 +240,48 @@ static Status settle_decimal(Import *im, Column *c, Traits file, bool inferred)
                : ST_OK;
 }
 
-static ImportDateOrder proven_order(Traits t)
+/* The dates whose order is open. Those with dots and those without say nothing about each other. */
+static Traits open_dates(Traits t, Traits file)
 {
-    if (!(t & HAS(DAY_FIRST)) == !(t & HAS(MONTH_FIRST))) {
-        return IMPORT_ORDER_DETECT;
-    }
-    return t & HAS(DAY_FIRST) ? IMPORT_ORDER_DMY : IMPORT_ORDER_MDY;
+    const bool dotted_is_open = !(t & HAS(SHOWS_DOTTED)) && ((t | file) & HAS(MONTH_FIRST));
+    return t & ((t & HAS(SHOWS_ORDER) ? 0 : HAS(EITHER_ORDER)) | (dotted_is_open ? HAS(EITHER_DOTTED) : 0));
 }
 
 static Status settle_order(Import *im, Column *c, Traits file)
 {
-    static const char hint[] = "Use --date-order dmy or --date-order mdy.";
     const Traits t = c->traits;
-    c->order = im->options->date_order;
-    if (c->order == IMPORT_ORDER_DETECT && (t & HAS(SHORT_YEAR))) {
+    const ImportDateOrder proven = proven_order(t), given = im->options->date_order;
+    if (given == IMPORT_ORDER_DETECT && (t & HAS(SHORT_YEAR))) {
         return fail_ambiguous(im, c, HAS(SHORT_YEAR), "the year could stand first or last",
                               "Use --date-order dmy, mdy or ymd. Years are then taken to be from 1970 to 2069.");
     }
     if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))) {
         return fail_conflict(im, c, HAS(DAY_FIRST), HAS(MONTH_FIRST), "the order of day and month");
     }
-    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : proven_order(t);
-    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : proven_order(file);
-    if (c->order == IMPORT_ORDER_DETECT && (t & HAS(EITHER_ORDER))) {
-        return fail_ambiguous(im, c, HAS(EITHER_ORDER), "either the day or the month could stand first", hint);
+    if (given == IMPORT_ORDER_DETECT && open_dates(t, file) != 0) {
+        return fail_ambiguous(im, c, open_dates(t, file), "either the day or the month could stand first",
+                              "Use --date-order dmy or --date-order mdy.");
     }
-    /* Wherever dates are written with dots, the day stands first. */
-    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : IMPORT_ORDER_DMY;
+    /* What remains open is written with dots, and then the day stands first. */
+    c->order = proven != IMPORT_ORDER_DETECT && open_dates(t, 0) == 0 ? proven
+               : given != IMPORT_ORDER_DETECT                         ? given
+                                                                      : IMPORT_ORDER_DMY;
     if (t & (HAS(DAY_FIRST) | HAS(MONTH_FIRST) | HAS(EITHER_ORDER) | HAS(EITHER_DOTTED))) {
         TRY(add_remark(im, c, c->order == IMPORT_ORDER_MDY ? "month before day" : "day before month"));
     }
     return t & HAS(SHORT_YEAR) ? add_remark(im, c, "years from 1970 to 2069") : ST_OK;
 }
 
-/* What the columns that hold only numbers or only dates show of the file's conventions. */
+/* What casts doubt on the usual readings: the decimal marks of all columns of numbers, and 12.31.2024 in one of dates. */
 static Traits file_traits(const Import *im)
 {
     Traits file = 0;
     for (size_t i = 0; i < im->columns.n; i++) {
-        Traits t = im->columns.v[i].traits, classes = t & CLASS_TRAITS & ~HAS(NOT_FINITE);
-        if (classes == HAS(NUMBER) || (classes == HAS(DATE) && !(t & HAS(SHORT_YEAR)))) {
-            file |= t & ~HAS(POINT_GROUPS); /* alone, those may be addresses or codes */
+        const Traits t = im->columns.v[i].traits, classes = t & CLASS_TRAITS;
+        if ((classes & HAS(NUMBER)) && im->columns.v[i].n_typed >= im->columns.v[i].n_text) {
+            file |= t & (HAS(DECIMAL_POINT) | HAS(DECIMAL_COMMA));
+        } else if (classes == HAS(DATE) && (t & HAS(SHOWS_DOTTED)) && !(t & HAS(SHORT_YEAR))) {
+            file |= t & HAS(MONTH_FIRST);
         }
     }
     return file;

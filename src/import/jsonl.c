@@ -1,7 +1,8 @@
 /*
  * import/jsonl.c: JSON Lines as records. Each line is an object, and each of its keys is a column.
  *
- * yajl parses. Numbers, arrays and objects are passed on as the text they have in the file.
+ * yajl parses. Numbers, arrays and objects are passed on as the text they have in the file. Python writes NaN and
+ * Infinity, which are not JSON, so the parser gets a copy of such a line with digits in their place.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@ struct JsonReader {
     size_t depth;     /* 1 within the line's object */
     size_t token_end; /* of the last key, or of the last value at depth 1 */
     uint32_t column;  /* of the last key */
+    bool has_nan;     /* its value has NaN or Infinity within */
     bool complete;    /* the line's object has ended */
 };
 
@@ -110,7 +112,9 @@ static int on_boolean(void *arg, int value)
 
 static int on_number(void *arg, const char *p, size_t len)
 {
-    return take_value(arg, FIELD_JSON_NUMBER, (Str){p, len});
+    JsonReader *j = arg;
+    j->has_nan |= !ascii_digit(j->record->raw.p[yajl_get_bytes_consumed(j->parser) - 1]);
+    return take_value(j, FIELD_JSON_NUMBER, (Str){p, len});
 }
 
 static int on_string(void *arg, const unsigned char *p, size_t len)
@@ -141,6 +145,7 @@ static int on_key(void *arg, const unsigned char *p, size_t len)
     if (j->depth != 1) {
         return 1;
     }
+    j->has_nan = false;
     if (!keep_string(j, take_token(j), &key) || !find_column(j, key)) {
         return 0;
     }
@@ -173,7 +178,7 @@ static int on_end(void *arg)
 {
     JsonReader *j = arg;
     if (--j->depth > 0) {
-        return take_value(j, FIELD_JSON_NESTED, (Str){0});
+        return take_value(j, j->has_nan ? FIELD_JSON_NESTED_NAN : FIELD_JSON_NESTED, (Str){0});
     }
     (void)take_token(j);
     j->complete = true;
@@ -225,6 +230,40 @@ static void fail_syntax(JsonReader *j)
     yajl_free_error(j->parser, reason);
 }
 
+/* The length of NaN, Infinity or -Infinity if that is the value at line.p[at], or 0. */
+static size_t word_bytes(Str line, size_t at)
+{
+    static const char *const words[] = {"NaN", "Infinity", "-Infinity"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        const size_t len = strlen(words[i]);
+        if (at > 0 && at + len < line.len && memcmp(line.p + at, words[i], len) == 0 &&
+            strchr(":[, \t", line.p[at - 1]) != NULL && strchr("]}, \t", line.p[at + len]) != NULL) {
+            return len;
+        }
+    }
+    return 0;
+}
+
+/* The line as the parser is to read it; NULL without memory. */
+static const char *with_digits_for_words(JsonReader *j, Str line)
+{
+    if (memmem(line.p, line.len, "NaN", 3) == NULL && memmem(line.p, line.len, "Infinity", 8) == NULL) {
+        return line.p;
+    }
+    char *copy = arena_copy(&j->strings, line.p, line.len);
+    bool in_string = false;
+    for (size_t at = 0; copy != NULL && at < line.len; at++) {
+        if (in_string && line.p[at] == '\\') {
+            at++;
+        } else if (line.p[at] == '"') {
+            in_string = !in_string;
+        } else if (!in_string) {
+            memset(copy + at, '1', word_bytes(line, at));
+        }
+    }
+    return copy;
+}
+
 Status jsonl_next(JsonReader *j, TextReader *text, Record *out_record)
 {
     do {
@@ -239,7 +278,11 @@ Status jsonl_next(JsonReader *j, TextReader *text, Record *out_record)
     j->token_end = 0;
     j->column = UINT32_MAX;
     j->complete = false;
-    yajl_status parsed = yajl_parse(j->parser, (const unsigned char *)out_record->raw.p, out_record->raw.len);
+    const char *line = with_digits_for_words(j, out_record->raw);
+    if (line == NULL) {
+        return ctx_nomem(j->cx, out_record->raw.len);
+    }
+    yajl_status parsed = yajl_parse(j->parser, (const unsigned char *)line, out_record->raw.len);
     if (parsed == yajl_status_error) {
         fail_syntax(j);
     } else if (parsed == yajl_status_ok && (!j->complete || j->token_end != out_record->raw.len)) {

@@ -5,8 +5,10 @@
  *  - A reading is clean if it has next to no oddities, such as a symbol or a change of script within a word.
  *  - A reading fits if it is clean and its letters are those of one language written in that encoding (CLDR's
  *    exemplar characters).
- * Windows-1252 is by far the most common, so it is taken if it fits, or if it is clean and nothing else fits. ICU's
- * statistical detector, which needs some running text, decides among the others. What is still open is an error.
+ * Windows-1252 is by far the most common, so it is taken if it fits, or if it is clean and nothing else fits. But the
+ * other Latin code pages have letters for the same bytes, so it loses that advantage if its letters stand where western
+ * languages do not put them. ICU's statistical detector, which needs some running text, decides among the others. What is still open is an
+ * error.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +20,14 @@
 #include "base/try.h"
 #include "import/input_int.h"
 
-enum { LANGUAGES_MAX = 12, ODDITIES_PERCENT = 2, FOREIGN_PERCENT = 5, CONFIDENCE_MIN = 30, READINGS_SHOWN = 4 };
+enum {
+    LANGUAGES_MAX = 13,
+    ODDITIES_PERCENT = 2,
+    FOREIGN_PERCENT = 5,
+    MISPLACED_PERCENT = 15,
+    CONFIDENCE_MIN = 30,
+    READINGS_SHOWN = 4,
+};
 
 typedef struct Candidate {
     Encoding encoding;
@@ -27,7 +36,7 @@ typedef struct Candidate {
 
 /* By how common they are. */
 static const Candidate CANDIDATES[] = {
-    {ENC_WIN1252, {"de", "fr", "es", "pt", "it", "nl", "sv", "da", "nb", "fi", "ca"}},
+    {ENC_WIN1252, {"de", "fr", "es", "pt", "it", "nl", "sv", "da", "nb", "fi", "ca", "is"}},
     {ENC_WIN1250, {"pl", "cs", "sk", "hu", "hr", "sl", "ro"}},
     {ENC_WIN1251, {"ru", "uk", "bg", "be", "sr", "mk"}},
     {ENC_GB18030, {"zh"}},
@@ -50,6 +59,7 @@ enum { N_CANDIDATES = ARRAY_LEN(CANDIDATES) };
 typedef struct Reading {
     StrBuf text;
     bool valid, clean, fits;
+    bool misplaced; /* of Windows-1252: its letters stand as in no western language */
 } Reading;
 
 /* ---- oddities ---- */
@@ -93,6 +103,9 @@ static bool is_odd_symbol(Character before, Character c, Character after, size_t
 {
     static const UChar32 in_words[] = {u'´', u'·', u'’', u'‘', u'…', u'“', u'”',
                                        u'«', u'»', u'®', u'™', u'°', u'€', 0xad};
+    if ((c.code == u'“' || c.code == u'”') && is_letter(before) && is_letter(after) && !is_east_asian(after)) {
+        return true;
+    }
     for (size_t i = 0; i < ARRAY_LEN(in_words); i++) {
         if (c.code == in_words[i]) {
             return false;
@@ -142,14 +155,83 @@ static bool is_of_language(Str text, const char *language)
     size_t letters = 0, foreign = 0;
     for (size_t at = 0; U_SUCCESS(status) && at < text.len;) {
         Character c = next_character(text, &at);
-        if (c.code >= 0x80 && is_letter(c) && c.code != u'µ' && c.code != u'º' && c.code != u'ª') {
+        size_t behind = at;
+        const bool is_ordinal = (c.code == u'º' || c.code == u'ª') && !is_letter(next_character(text, &behind));
+        if (c.code >= 0x80 && is_letter(c) && c.code != u'µ' && !is_ordinal) {
             letters++;
-            foreign += !uset_contains(alphabet, c.code);
+            /* Code pages write Romanian's ș and ț with a cedilla. */
+            const UChar32 lower = u_tolower(c.code), with_comma = lower == u'ş' ? u'ș' : lower == u'ţ' ? u'ț' : c.code;
+            foreign += !uset_contains(alphabet, c.code) && !uset_contains(alphabet, with_comma);
         }
     }
     uset_close(alphabet);
     ulocdata_close(data);
     return U_SUCCESS(status) && 100 * foreign <= FOREIGN_PERCENT * letters;
+}
+
+/* Where western languages have a letter. A space stands for the border of a word, and NULL for any neighbor. */
+typedef struct Place {
+    UChar32 letter;
+    const char *before, *after;
+} Place;
+
+#define CONSONANTS "bcçdfghjklmnpqrstvwxz"
+#define VOWELS "aeiouyáéíóúãõ"
+
+/* The comments name the letters that Central European, Turkish and Baltic code pages have for the same byte. */
+static const Place WESTERN_PLACES[] = {
+    {u'è', CONSONANTS "iouyé", "bcdfglmnpqrstvxz"}, /* č */
+    {u'è', CONSONANTS "ou ", " "},
+    {u'è', " ", "rs"},
+    {u'æ', CONSONANTS " ", CONSONANTS "ðþ "},  /* ć ę */
+    {u'ø', CONSONANTS " ", CONSONANTS "y "},   /* ř ų */
+    {u'ì', NULL, " "},                         /* ě ģ */
+    {u'ù', NULL, " "},                         /* ů ł */
+    {u'ò', CONSONANTS "iu ", CONSONANTS " "},  /* ň ņ */
+    {u'ñ', NULL, VOWELS},                      /* ń */
+    {u'ê', "bcdfghlmnpqrstuv ", "clmnpqstv "}, /* ę ź */
+    {u'ã', NULL, "eios"},                      /* ă ć */
+    {u'õ', NULL, "e"},                         /* ő */
+    {u'û', NULL, "clmnrt"},                    /* ű ū */
+    {u'œ', NULL, "iu"},                        /* ś */
+    {u'ë', VOWELS, NULL},                      /* ė */
+    {u'ï', VOWELS, NULL},                      /* ď ļ */
+    {u'î', NULL, "clmnt"},                     /* ī */
+    {u'ç', NULL, "aâàouãõéóú "},               /* ē */
+    {u'ý', "", ""},                            /* ı; this and the next two are only Icelandic */
+    {u'ð', "", ""},                            /* đ ğ š */
+    {u'þ', "", ""},                            /* ţ ş ž */
+    {u'º', " n", " "},                         /* ş */
+    {u'ª', " dmr", " "},                       /* Ş */
+};
+
+static bool is_among(Character c, const char *letters)
+{
+    char bytes[5] = {0};
+    (void)utf8_encode(is_letter(c) ? (uint32_t)u_tolower(c.code) : ' ', bytes);
+    return letters == NULL || strstr(letters, bytes) != NULL;
+}
+
+static bool has_misplaced_letters(Str text)
+{
+    size_t at = 0, letters = 0, misplaced = 0;
+    Character before = {' ', U_GC_ZS_MASK, USCRIPT_COMMON}, c = next_character(text, &at);
+    while (at <= text.len) {
+        const Character after = next_character(text, &at);
+        bool is_listed = false, is_in_place = false;
+        for (size_t i = 0; c.code >= 0x80 && i < ARRAY_LEN(WESTERN_PLACES); i++) {
+            const Place *place = &WESTERN_PLACES[i];
+            if (place->letter == u_tolower(c.code)) {
+                is_listed = true;
+                is_in_place |= is_among(before, place->before) && is_among(after, place->after);
+            }
+        }
+        letters += is_listed;
+        misplaced += is_listed && !is_in_place;
+        before = c;
+        c = after;
+    }
+    return 100 * misplaced > MISPLACED_PERCENT * letters;
 }
 
 static Status read_as(Ctx *cx, Str sample, const Candidate *candidate, Reading *r)
@@ -167,6 +249,7 @@ static Status read_as(Ctx *cx, Str sample, const Candidate *candidate, Reading *
     }
     r->valid = st == ST_OK;
     r->clean = r->valid && is_clean(strbuf_str(&r->text));
+    r->misplaced = r->clean && candidate->encoding == ENC_WIN1252 && has_misplaced_letters(strbuf_str(&r->text));
     for (size_t i = 0; r->clean && !r->fits && candidate->languages[i] != NULL; i++) {
         r->fits = is_of_language(strbuf_str(&r->text), candidate->languages[i]);
     }
@@ -228,14 +311,18 @@ static int choose(Str sample, const Reading *readings)
         rivals += readings[i].fits;
         rival = readings[i].fits ? i : rival;
     }
-    if (readings[0].fits || (readings[0].clean && rivals == 0)) {
+    const Reading *western = &readings[0];
+    if (western->misplaced ? western->fits && rivals == 0 : western->fits || (western->clean && rivals == 0)) {
         return 0;
     }
     if (!readings[0].clean && rivals == 1) {
         return rival;
     }
     int detected = ask_detector(sample, readings);
-    return detected >= 0 && (readings[detected].fits || rivals == 0) ? detected : -1;
+    if (detected < 0 || readings[detected].misplaced) {
+        return -1;
+    }
+    return readings[detected].fits || (rivals == 0 && !western->misplaced) ? detected : -1;
 }
 
 /* The first line from the word of its first character beyond ASCII on. */
@@ -278,7 +365,8 @@ Status legacy_choose(Ctx *cx, Str sample, uint64_t line, Encoding *out_encoding,
     Status st = ST_OK;
     for (int i = 0; i < N_CANDIDATES; i++) {
         strbuf_init(&readings[i].text, cx->budget);
-        st = st == ST_OK && !readings[0].fits ? read_as(cx, sample, &CANDIDATES[i], &readings[i]) : st;
+        const bool is_settled = readings[0].fits && !readings[0].misplaced;
+        st = st == ST_OK && !is_settled ? read_as(cx, sample, &CANDIDATES[i], &readings[i]) : st;
         for (int earlier = 0; earlier < i; earlier++) { /* the same text is no alternative */
             if (readings[earlier].valid && str_eq(strbuf_str(&readings[earlier].text), strbuf_str(&readings[i].text))) {
                 readings[earlier].fits |= readings[i].fits;

@@ -13,11 +13,15 @@ import_sources = files(
   'legacy.c',
   'names.c',
   'number.c',
+  'options.c',
+  'quoting.c',
   'report.c',
   'rows.c',
   'show.c',
   'survey.c',
+  'table.c',
   'text.c',
+  'units.c',
   'value.c',
 )
 # Not by pkg-config: they would enter rustdb.pc, and the library does not use this module.

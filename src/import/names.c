@@ -1,5 +1,5 @@
 /*
- * import/names.c: see names_int.h. Also the name of the table.
+ * import/names.c: see names_int.h.
  */
 #define XXH_INLINE_ALL
 #include <stdio.h>
@@ -161,90 +161,4 @@ Status names_make_unique(Ctx *cx, Name *names, uint32_t n)
     }
     nameset_done(&taken);
     return st;
-}
-
-/* ---- the table ---- */
-
-static Str without_extension(Str file)
-{
-    const char *dot = memrchr(file.p, '.', file.len);
-    return dot != NULL && dot > file.p ? (Str){file.p, (size_t)(dot - file.p)} : file;
-}
-
-static Status name_from_path(Ctx *cx, const char *path, ImportTable *out_table)
-{
-    const char *slash = strrchr(path, '/');
-    Str file = str_from(slash != NULL ? slash + 1 : path);
-    Str stem = without_extension(file);
-    if (str_eq_ascii_nocase(str_from(stem.p + stem.len), STR_LIT(".gz"))) {
-        stem = without_extension(stem);
-    }
-    Name name = name_simplified(utf8_valid(stem.p, stem.len, NULL) ? stem : STR_LIT(""));
-    if (name.text[0] == '\0') {
-        (void)err_set(cx->err, ST_INVALID_NAME, "there is no file name to name the table after");
-        err_hint(cx->err, "Name the table with --table.");
-        return ST_INVALID_NAME;
-    }
-    const char *copy = arena_strdup(cx->arena, name.text);
-    if (copy == NULL) {
-        return ctx_nomem(cx, sizeof name);
-    }
-    *out_table = (ImportTable){.name = copy};
-    return ST_OK;
-}
-
-/* Reads up to a dot outside quotes. False if that part is empty, too long, or has an open quote. */
-static bool read_name_part(const char **io_p, Name *out_name)
-{
-    const char *p = *io_p;
-    size_t len = 0;
-    bool quoted = false;
-    for (; *p != '\0' && (quoted || *p != '.'); p++) {
-        if (*p == '"' && !(quoted && p[1] == '"')) {
-            quoted = !quoted;
-            continue;
-        }
-        if (len == IMPORT_NAME_BYTES_MAX) {
-            return false;
-        }
-        p += *p == '"';
-        out_name->text[len++] = (char)(!quoted && *p >= 'A' && *p <= 'Z' ? *p - 'A' + 'a' : *p);
-    }
-    out_name->text[len] = '\0';
-    *io_p = p;
-    return len > 0 && !quoted;
-}
-
-Status import_table_name(Ctx *cx, const char *given, const char *path, ImportTable *out_table)
-{
-    if (given == NULL) {
-        return name_from_path(cx, path, out_table);
-    }
-    Name *parts = ARENA_ARRAY(cx->arena, Name, 2);
-    if (parts == NULL) {
-        return ctx_nomem(cx, 2 * sizeof *parts);
-    }
-    const char *p = given;
-    bool valid = utf8_valid(given, strlen(given), NULL) && read_name_part(&p, &parts[0]);
-    bool qualified = valid && *p == '.';
-    if (qualified) {
-        p++;
-        valid = read_name_part(&p, &parts[1]) && *p == '\0';
-    }
-    if (!valid) {
-        (void)err_set(cx->err, ST_INVALID_NAME, "invalid table name %s", import_show(str_from(given)).text);
-        err_hint(cx->err, "Write NAME or SCHEMA.NAME, each of at most %d bytes.", IMPORT_NAME_BYTES_MAX);
-        return ST_INVALID_NAME;
-    }
-    *out_table = (ImportTable){.schema = qualified ? parts[0].text : NULL, .name = parts[qualified].text};
-    return ST_OK;
-}
-
-void import_put_table(const ImportTable *table, StrBuf *out)
-{
-    if (table->schema != NULL) {
-        strbuf_put_ident(out, str_from(table->schema));
-        strbuf_putc(out, '.');
-    }
-    strbuf_put_ident(out, str_from(table->name));
 }

@@ -38,9 +38,23 @@ static Str group_separator(const char *p, const char *end, char mark)
     return (Str){p, 0};
 }
 
+/* Four numbers up to 255 between points. */
+static bool is_address(Str whole)
+{
+    unsigned parts = 1, value = 0;
+    for (size_t i = 0; i < whole.len && value <= UINT8_MAX; i++) {
+        parts += whole.p[i] == '.';
+        value = ascii_digit(whole.p[i]) ? 10 * value + (unsigned)(whole.p[i] - '0') : 0;
+    }
+    return parts == 4 && value <= UINT8_MAX;
+}
+
 /* Groups have three digits. Between commas those before the last may all have two, as in India. NULL: malformed. */
 static const char *read_groups(const char *p, const char *end, Str separator, Number *n)
 {
+    const uint32_t first = n->whole_digits;
+    const char *previous = NULL;
+    bool has_padded_group = false, ascends = true;
     size_t last = 0, inner = 0;
     if (n->whole_digits == 0 || n->whole_digits > 3 || n->whole.p[0] == '0') {
         return NULL;
@@ -57,10 +71,19 @@ static const char *read_groups(const char *p, const char *end, Str separator, Nu
             return NULL;
         }
         n->whole_digits += (uint32_t)last;
+        has_padded_group |= *digits == '0';
+        ascends &= previous == NULL || memcmp(previous, digits, last < inner ? last : inner) < 0;
+        previous = digits;
     }
     n->traits |= separator.p[0] == ','   ? HAS(COMMA_GROUPS)
                  : separator.p[0] == '.' ? HAS(POINT_GROUPS)
                                          : HAS(SPACE_GROUPS);
+    /* The items of a list or a code tend to be of like length, a list's to ascend, and only a code's begin with 0. */
+    const bool may_be_items = first == 3 || inner == 2 || (first == 2 && ascends && (n->traits & HAS(COMMA_GROUPS))) ||
+                              is_address((Str){n->whole.p, (size_t)(p - n->whole.p)});
+    if (!may_be_items || (has_padded_group && !(n->traits & HAS(SPACE_GROUPS)))) {
+        n->traits |= HAS(SURE_GROUPS);
+    }
     return last == 3 ? p : NULL;
 }
 
@@ -128,6 +151,11 @@ bool number_read(Str text, char mark, Number *out_number)
         return false;
     }
     n.traits |= n.whole_digits > 1 && n.whole.p[0] == '0' ? HAS(LEADING_ZERO) : 0;
+    n.traits |= n.whole_digits > 3 && separator.len == 0 ? HAS(UNGROUPED) : 0;
+    if (n.fraction.len > 0 &&
+        (separator.len > 0 || n.exponent != 0 || (n.fraction.len > 1 && n.fraction.p[0] == '0'))) {
+        n.traits |= HAS(SURE_DECIMALS);
+    }
     n.traits |= beyond_bigint(&n) ? HAS(BEYOND_BIGINT) : 0;
     *out_number = n;
     return true;
@@ -147,7 +175,8 @@ Traits number_traits(Str text, char mark)
     if (!one_mark || !number_read(text, ',', &comma)) {
         return point.traits;
     }
-    return (point.traits & comma.traits) | (point.fraction.len > 0 ? HAS(EITHER_POINT) : HAS(EITHER_COMMA));
+    return (point.traits & comma.traits) | ((point.traits | comma.traits) & HAS(SURE_GROUPS)) |
+           (point.fraction.len > 0 ? HAS(EITHER_POINT) : HAS(EITHER_COMMA));
 }
 
 bool number_is_not_finite(Str text)

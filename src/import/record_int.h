@@ -12,9 +12,10 @@ typedef enum FieldKind {
     FIELD_BARE,
     FIELD_QUOTED,
     FIELD_JSON_STRING,
-    FIELD_JSON_NUMBER,
+    FIELD_JSON_NUMBER, /* also NaN, Infinity and -Infinity, as Python writes them */
     FIELD_JSON_BOOLEAN,
     FIELD_JSON_NESTED,
+    FIELD_JSON_NESTED_NAN, /* an array or object with one of those words, which the type json refuses */
 } FieldKind;
 
 typedef struct Field {
@@ -48,6 +49,7 @@ typedef enum CsvResult {
 typedef struct CsvSplit {
     size_t bytes;       /* of the record with its line end */
     uint64_t lines;     /* line ends in those bytes; after a failure, those before the field */
+    uint64_t breaks;    /* those of them within quotes */
     uint32_t quoted;    /* fields in quotes */
     uint32_t strays;    /* fields that begin with a quote but do not end with it; they are taken as they stand */
     bool in_quotes;     /* CSV_INCOMPLETE: where the text ended */

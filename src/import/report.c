@@ -41,7 +41,7 @@ static Status report_format(Import *im)
     } else if (d->separator != IMPORT_NONE) {
         (void)snprintf(separated, sizeof separated, "separated by \"%c%s\"", d->separator, d->spaced ? " " : "");
     }
-    if (im->rows.quoted_fields > 0) {
+    if (im->rows.quoting.fields > 0) {
         (void)snprintf(quoted, sizeof quoted, ", quoted with %c%s", d->quote,
                        d->escape == '\\' ? ", escaped with \\" : "");
     }
@@ -77,12 +77,14 @@ Status report_file(Import *im)
     TRY(report_encoding(im));
     TRY(report_format(im));
     TRY(report_start(im));
+    TRY(report_seen(im, "left out", r->units, "row", " of units below the header"));
     TRY(report_seen(im, "left out", r->blank, "line", " without values"));
     TRY(report_seen(im, "left out", r->headers, "repeated header", ""));
     TRY(report_seen(im, "left out", r->footer, "row", " at the end"));
     TRY(report_seen(im, "note", r->padded, "short row", " filled up with NULL"));
     TRY(report_seen(im, "note", r->multiline, "row", " with a line break in quotes"));
-    return report_seen(im, "note", r->strays, "row", " with quotes around only a part of a value, which keeps them");
+    return report_seen(im, "note", r->quoting.strays, "row",
+                       " with quotes around only a part of a value, which keeps them");
 }
 
 Status report_columns(Import *im)

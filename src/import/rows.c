@@ -1,14 +1,9 @@
 /*
- * import/rows.c: one pass over the data rows: without titles, header, blank lines and footer, and all of one width.
+ * import/rows.c: one pass over the data rows: without titles, header, units, blank lines and footer, and all of one width.
  *
  * The survey, the load and the search for a refused row all read through here, so they agree on which row is which.
  */
 #include "import/import_int.h"
-
-static void note(Seen *seen, uint64_t line)
-{
-    seen->first_line = seen->count++ == 0 ? line : seen->first_line;
-}
 
 void rows_done(Import *im)
 {
@@ -29,7 +24,12 @@ static Status skip_to_data(Import *im)
     while (r->text.line <= im->shape.skip) {
         TRY(text_line(&r->text, &unused));
     }
-    return im->shape.has_header ? csv_next(&r->text, &im->shape.dialect, &r->scratch, &r->record, &split) : ST_OK;
+    if (!im->shape.has_header) {
+        return ST_OK;
+    }
+    TRY(csv_next(&r->text, &im->shape.dialect, &r->scratch, &r->record, &split));
+    quoting_note(im, &r->record, &split);
+    return ST_OK;
 }
 
 Status rows_open(Import *im, uint64_t limit)
@@ -71,9 +71,14 @@ static Status fail_width(Import *im, const Record *record)
                   record->line, record->n, plural(record->n), shape->has_header ? "the header" : "the first row",
                   shape->header_line, shape->width);
     err_detail(err, "The line is %s.", import_show(record->raw).text);
-    if (record->n > shape->width) {
+    if (record->n < shape->width && im->options->quote == 0 && im->rows.quoting.fields > 0) {
+        err_hint(err,
+                 "If quotes are ordinary characters in this file, use --quote none. --pad fills short rows up with "
+                 "NULL, and --footer N leaves out the last N lines.");
+    } else if (record->n > shape->width) {
         err_hint(err, "A value that contains the separator must stand in quotes. If the separator or the start of the "
-                      "table was not recognized, use --separator or --skip.");
+                      "table was not recognized, use --separator or --skip. If quotes are ordinary characters, use "
+                      "--quote none.");
     } else if (im->rows.text.last && str_trim(text_window(&im->rows.text)).len == 0) {
         err_hint(err, "The file may have been cut short. --footer 1 leaves its last line out, and --pad fills it up "
                       "with NULL.");
@@ -91,7 +96,7 @@ static Status fit_width(Import *im, Record *record)
     if (record->n > im->shape.width || !im->options->pad) {
         return fail_width(im, record);
     }
-    note(&im->rows.padded, record->line);
+    seen_note(&im->rows.padded, record->line);
     while (record->n < im->shape.width) {
         record->fields[record->n++] = (Field){.kind = FIELD_NULL, .text = STR_LIT("")};
     }
@@ -101,12 +106,8 @@ static Status fit_width(Import *im, Record *record)
 static Status note_quoting(Import *im, const CsvSplit *split)
 {
     Rows *r = &im->rows;
-    r->quoted_fields += split->quoted;
-    if (split->lines > 1) {
-        note(&r->multiline, r->record.line);
-    }
-    if (split->strays > 0) {
-        note(&r->strays, r->record.line);
+    if (split->breaks > 0) {
+        seen_note(&r->multiline, r->record.line);
     }
     if (split->escaped_quote && im->options->escape == 0) {
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " has a backslash before a quote",
@@ -115,6 +116,7 @@ static Status note_quoting(Import *im, const CsvSplit *split)
         err_hint(im->cx->err, "If the backslash escapes the quote, use --escape '\\', otherwise --escape none.");
         return ST_BAD_COPY_FILE_FORMAT;
     }
+    quoting_note(im, &r->record, split);
     return ST_OK;
 }
 
@@ -130,11 +132,16 @@ static Status read_delimited(Import *im)
             if (single) {
                 r->held_blanks++;
             } else {
-                note(&r->blank, r->record.line);
+                seen_note(&r->blank, r->record.line);
             }
         } else if (repeats_header(im, &r->record)) {
-            note(&r->headers, r->record.line);
+            seen_note(&r->headers, r->record.line);
+            r->below_header = 0;
+        } else if (r->below_header < im->shape.n_units && str_eq(r->record.raw, im->shape.units[r->below_header])) {
+            seen_note(&r->units, r->record.line);
+            r->below_header++;
         } else {
+            r->below_header = im->shape.n_units;
             return note_quoting(im, &split);
         }
     }
@@ -166,7 +173,7 @@ static Status next_in_footer(Import *im)
             TRY(text_line(&r->text, &record->raw));
         } while (str_trim(record->raw).len == 0);
     }
-    note(&r->footer, record->line);
+    seen_note(&r->footer, record->line);
     return ST_OK;
 }
 

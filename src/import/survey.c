@@ -30,7 +30,7 @@ static bool has_json_extension(const char *name)
     return false;
 }
 
-/* {"key" or [{ ; an array is refused later, with the way to convert it. */
+/* {"key" or [{  */
 static bool begins_as_json(Str text)
 {
     text = str_trim(text);
@@ -97,6 +97,7 @@ static const char *delimited_option(const ImportOptions *o)
            : o->quote != 0                     ? "--quote"
            : o->escape != 0                    ? "--escape"
            : o->header != IMPORT_HEADER_DETECT ? "--header and --no-header"
+           : o->has_units                      ? "--units"
            : o->pad                            ? "--pad"
                                                : NULL;
 }
@@ -118,6 +119,13 @@ static Status read_start(Import *im, TextReader *text)
         return detect_table(im, text);
     }
     im->shape.skip = o->skip;
+    const Str start = str_trim(text_window(text));
+    if (start.len > 0 && start.p[0] == '[') {
+        (void)err_set(im->cx->err, ST_FEATURE_NOT_SUPPORTED, "the file is a JSON array, not JSON Lines");
+        err_hint(im->cx->err, "Pipe its elements in: jq -c '.[]' FILE | rustdb import - --table NAME. Before version "
+                              "1.7, jq rounds numbers of more than 15 digits.");
+        return ST_FEATURE_NOT_SUPPORTED;
+    }
     if (delimited_option(o) != NULL) {
         (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "JSON Lines has no use for %s", delimited_option(o));
         err_hint(im->cx->err, "If the file is not JSON, use --format csv.");
@@ -132,7 +140,7 @@ static void keep_examples(Column *c, Traits fresh, const Field *field, uint64_t 
 {
     Str text = str_trim(field->text);
     for (; fresh != 0; fresh &= fresh - 1) {
-        Example *example = &c->examples[__builtin_ctz(fresh)];
+        Example *example = &c->examples[lowest_trait(fresh)];
         example->line = line;
         example->len = (uint8_t)utf8_clip(text.p, text.len, sizeof example->text);
         memcpy(example->text, text.p, example->len);
@@ -203,6 +211,7 @@ static Status look_at_rows(Import *im)
     if (st != ST_END) {
         return st;
     }
+    TRY(quoting_check(im));
     return total_row > 1 && total_row == im->rows.count ? fail_total(im, total_line, &total) : ST_OK;
 }
 

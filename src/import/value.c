@@ -56,7 +56,7 @@ static Traits string_traits(Str text, const ImportOptions *options)
 
 static Traits untyped_traits(Str text, const ImportOptions *options)
 {
-    Traits traits = number_traits(text, options->decimal);
+    Traits traits = number_traits(text, 0);
     if (traits != 0) {
         return traits;
     }
@@ -68,7 +68,7 @@ static Traits untyped_traits(Str text, const ImportOptions *options)
 
 static Traits json_number_traits(Str text)
 {
-    Traits traits = number_traits(text, '.');
+    Traits traits = number_is_not_finite(text) ? HAS(NOT_FINITE) : number_traits(text, '.');
     if (traits & (HAS(BARE_EXPONENT) | HAS(BEYOND_BIGINT))) { /* JSON says that it is a number, not a code */
         return HAS(NUMBER) | HAS(EXPONENT);
     }
@@ -88,8 +88,9 @@ Traits field_traits(const Field *field, const ImportOptions *options)
     case FIELD_JSON_NUMBER: return json_number_traits(text);
     case FIELD_JSON_BOOLEAN: return HAS(BOOLEAN);
     case FIELD_JSON_NESTED: return HAS(NESTED);
+    case FIELD_JSON_NESTED_NAN: return HAS(NESTED) | HAS(NOT_FINITE);
     case FIELD_JSON_STRING: /* it stays text, but may be loaded into a column of numbers */
-        return string_traits(text, options) | (number_traits(text, options->decimal) & ~CLASS_TRAITS);
+        return string_traits(text, options) | (number_traits(text, 0) & ~CLASS_TRAITS);
     default: return untyped_traits(text, options);
     }
 }

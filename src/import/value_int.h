@@ -27,6 +27,9 @@ typedef enum Trait {
     TRAIT_SPACE_GROUPS,  /* 1 234 and 1'234 */
     TRAIT_EITHER_POINT,  /* 1.234: a decimal or a thousand */
     TRAIT_EITHER_COMMA,  /* 1,234 */
+    TRAIT_UNGROUPED,     /* 12345: thousands without a separator */
+    TRAIT_SURE_GROUPS,   /* 1,200,150, unlike the list 101,102,103 or the address 10.100.200.201 */
+    TRAIT_SURE_DECIMALS, /* 1,05 and 1.234,5, unlike the list 1,5 */
     TRAIT_EXPONENT,      /* 1e+5, 1.5e5 */
     TRAIT_BARE_EXPONENT, /* 12E3, which may be a code */
     TRAIT_LEADING_ZERO,
@@ -37,6 +40,8 @@ typedef enum Trait {
     TRAIT_MONTH_FIRST,   /* 01/31/2024 */
     TRAIT_EITHER_ORDER,  /* 01/02/2024 */
     TRAIT_EITHER_DOTTED, /* 01.02.2024 */
+    TRAIT_SHOWS_ORDER,   /* day or month first, and written without dots */
+    TRAIT_SHOWS_DOTTED,  /* the same with dots */
     TRAIT_SHORT_YEAR,    /* 01/02/24 */
     TRAIT_CLOCK,         /* a date with a time of day */
     TRAIT_ZONE,
@@ -46,19 +51,28 @@ typedef enum Trait {
     TRAIT_COUNT
 } Trait;
 
-typedef uint32_t Traits;
+typedef uint64_t Traits;
 #define HAS(trait) ((Traits)1 << TRAIT_##trait)
 #define CLASS_TRAITS (HAS(DECIMAL_POINT) - 1)
-STATIC_ASSERT(TRAIT_COUNT <= 32, "a set of traits is one word");
+STATIC_ASSERT(TRAIT_COUNT <= 64, "a set of traits is one word");
+
+static inline Trait lowest_trait(Traits traits)
+{
+    return (Trait)__builtin_ctzll(traits);
+}
 
 /* ---- value.c ---- */
 
-/* 0 for NULL and for white space. Where the options fix decimal mark or date order, other readings count as text. */
+/* 0 for NULL and for white space. */
 Traits field_traits(const Field *field, const ImportOptions *options);
 bool field_is_null(const Field *field, const ImportOptions *options); /* by its kind or by --null */
 bool looks_missing(Str text);                                         /* n/a, NULL, - and the like */
 /* Whether `word` is among the `words`, each of which is followed by a space. ASCII case does not matter. */
 bool is_one_of(Str word, const char *words);
+
+/* ---- units.c ---- */
+
+bool looks_like_unit(Str text); /* kg, m/s, [%] and the like, but no single letter */
 
 /* ---- number.c ---- */
 
@@ -93,7 +107,7 @@ typedef struct DateTime {
 
 /* Reads a date, a date with a time, or a time. `order` applies where the text does not show its own. */
 bool date_read(Str text, ImportDateOrder order, DateTime *out_date);
-Traits date_traits(Str text, ImportDateOrder order); /* 0 if it is no date or time */
+Traits date_traits(Str text, ImportDateOrder order); /* 0 if it is none; `order` places a short year */
 void date_put(const DateTime *d, StrBuf *out);       /* in ISO 8601 */
 
 #endif

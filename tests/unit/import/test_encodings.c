@@ -102,6 +102,49 @@ static void an_unclear_encoding_is_not_guessed(void **state)
     REFUSES("name,n\nZo\xeb,2\n", "line 2", "UTF-8", .options.encoding = "UTF8");
 }
 
+static void western_letters_must_stand_in_western_places(void **state)
+{
+    (void)state;
+    static const struct {
+        Encoding encoding;
+        const char *names;
+    } files[] = {
+        {ENC_WIN1250, "čokolada/kolač/voće/"},
+        {ENC_WIN1250, "Petrović/"},
+        {ENC_WIN1250, "Zupančič/"},
+        {ENC_WIN1250, "Dvořák/"},
+        {ENC_WIN1250, "Plzeň/"},
+        {ENC_WIN1250, "Gdańsk/Poznań/"},
+        {ENC_WIN1250, "Częstochowa/"},
+        {ENC_WIN1250, "Győr/Petőfi/"},
+        {ENC_WIN1250, "Bacău/"},
+        {ENC_WIN1250, "Iaşi/"},
+        {ENC_WIN1257, "Rīga/"},
+        {ENC_WIN1257, "Klaipėda/"},
+        {ENC_WIN1254, "Diyarbakır/Muğla/"},
+        {ENC_WIN1250, "Kovač/Győr/"},
+        {ENC_WIN1254, "Aydın/"},
+    };
+    static const char *const western[] = {"crème/Hélène/fête/août/cœur/Noël/François/",
+                                          "caffè/città/però/più/così/è/",
+                                          "Søren/Næstved/Tromsø/Ærø/",
+                                          "São João/Camões/você/1º/",
+                                          "Muñoz/España/",
+                                          "Þórður/Sæunn/Akureyri/Ísafjörður/"};
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        Outcome o = outcome_in(files[i].encoding, files[i].names);
+        if (strstr(o.said, o.status == ST_OK ? encoding_name(files[i].encoding) : "--encoding") == NULL) {
+            fail_msg("%s: %s", files[i].names, o.said);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(western); i++) {
+        Outcome o = outcome_in(ENC_WIN1252, western[i]);
+        if (strstr(o.said, "encoding: WIN1252") == NULL) {
+            fail_msg("%s: %s", western[i], o.said);
+        }
+    }
+}
+
 static void the_first_accent_may_come_late(void **state)
 {
     (void)state;
@@ -118,6 +161,7 @@ int main(void)
         cmocka_unit_test(a_surrogate_pair_may_span_two_blocks),
         cmocka_unit_test(older_encodings_are_told_apart),
         cmocka_unit_test(an_unclear_encoding_is_not_guessed),
+        cmocka_unit_test(western_letters_must_stand_in_western_places),
         cmocka_unit_test(the_first_accent_may_come_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -41,6 +41,43 @@ static void quotes(void **state)
     expect_refused(late, "line 1002", "--escape", __FILE__, __LINE__);
 }
 
+static void stray_quotes_join_no_rows(void **state)
+{
+    (void)state;
+    REFUSES("id,place,n\n1,Rome,1\n2,\",2\n3,\",3\n", "line 3: a value in quotes takes in", "--quote none", NO_OPTIONS);
+    REFUSES("id\tt\r\n1\t\"Open\r\n2\tPlain\r\n3\t7\"", "line 2", "--quote none", NO_OPTIONS);
+    REFUSES("id,t\n1,\"a, b\"\n2,\"\n3,\"\n", "line 3", "--quote none", NO_OPTIONS);
+    REFUSES("name,city\nLee,Rome\nKim,\"\nMax,\"\n", "line 3", "--quote none", NO_OPTIONS);
+    REFUSES("name\nLee\n\"Kim\nMax\"\n", "line 3", "--quote none", NO_OPTIONS);
+    REFUSES("a,b,c\n1,x,y\n2,\",\"\n3,x,y\n", "line 3 has 2 fields", "--quote none", NO_OPTIONS);
+    REFUSES("id,t\n1,\"Big\" day\n2,\"Help\"\n", "line 3", "--quote none", NO_OPTIONS);
+    LOADS("id,t\n1,\"a\n2,b\"\n", "id bigint, t text: 1|a\\n2,b/", "", .options.quote = '"');
+    LOADS("id,t\n1,\"Hello\nworld, again\"\n", "id bigint, t text: 1|Hello\\nworld, again/", "", NO_OPTIONS);
+    LOADS("name,city\nLee,\"a\nb,c\"\nKim,\"d, e\"\n", "name text, city text: Lee|a\\nb,c/Kim|d, e/", "", NO_OPTIONS);
+    LOADS("id,t\n1,\"a\n2,b\"\n2,\"c\nd\"\n", "id bigint, t text: 1|a\\n2,b/2|c\\nd/", "", NO_OPTIONS);
+    Trial late = {.file = repeated("part,stock\n", "bolt,4\n", 1000, "\",5\n\",7\n")};
+    expect_refused(late, "line 1002", "--quote none", __FILE__, __LINE__);
+}
+
+static void a_row_of_units_is_no_data(void **state)
+{
+    (void)state;
+    LOADS("at,temp,wind\n,\u00b0C,m/s\nx,1,2\n", "at text, temp bigint, wind bigint: x|1|2/", "1 row of units",
+          NO_OPTIONS);
+    LOADS("a;b\r\n[kg];(W m-2)\r\n1;2\r\n\r\na;b\r\n[kg];(W m-2)\r\n3;4\r\n", "a bigint, b bigint: 1|2/3|4/",
+          "2 rows of units", NO_OPTIONS);
+    REFUSES("part,stock\nname,pcs\nbolt,4\n", "line 2 could be a row of units", "--units 1", NO_OPTIONS);
+    REFUSES("a,b\nm,s\n1,2\n", "line 2", "--skip 2 --no-header", .options.header = IMPORT_HEADER_YES);
+    REFUSES("id,b\nkg,cm\nAvg,Max\n1,2\n", "line 3", "--units 2", NO_OPTIONS);
+    LOADS("part,stock\nname,pcs\nbolt,4\n", PARTS "bolt|4/", "", .options = {.has_units = true, .units = 1});
+    LOADS("a,b\nkg,cm\n1,2\n", "a text, b text: kg|cm/1|2/", "", .options.has_units = true);
+    LOADS("name,a,b\nLee,absent,absent\nKim,1,2\n", "name text, a text, b text: Lee|absent|absent/Kim|1|2/", "",
+          NO_OPTIONS);
+    LOADS("id,b\n<1,$3\n1,2\n", "id text, b text: <1|$3/1|2/", "", NO_OPTIONS);
+    LOADS("name,unit\nmass,kg\nsize,cm\n", "name text, unit text: mass|kg/size|cm/", "", NO_OPTIONS);
+    REFUSES("1,2\n3,4\n", "--units needs", "", .options = {.has_units = true, .units = 1});
+}
+
 static void empty_and_null(void **state)
 {
     (void)state;
@@ -108,7 +145,10 @@ static void json_lines(void **state)
     REFUSES("{\"a\":1}\n{\"a\":\n2}\n", "line 2 is not one complete", "jq", NO_OPTIONS);
     REFUSES("{\"a\":1} \"x\n", "line 1 is not one complete", "", NO_OPTIONS);
     REFUSES("{\"a\":1}{\"a\":2}\n", "line 1 is not one complete", "", NO_OPTIONS);
-    REFUSES("[{\"a\":1}]\n", "line 1", "jq -c '.[]'", NO_OPTIONS);
+    LOADS("{\"a\":NaN,\"b\":\"\\\" NaN \",\"c\":[NaN]}\n{\"a\": -Infinity ,\"c\":[1]}\n{\"a\":Infinity}\n{\"a\":2}\n",
+          "a numeric, b text, c text: NaN|\" NaN |[NaN]/-Infinity|~|[1]/Infinity|~|~/2|~|~/", "", NO_OPTIONS);
+    REFUSES("{\"a\":1NaN}\n", "not valid JSON", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1}]\n", "is a JSON array", "jq -c '.[]'", NO_OPTIONS);
     REFUSES("{\"a\":null,\"a\":2}\n", "the key \"a\" twice", "", NO_OPTIONS);
     REFUSES("{\"a\":\"\\ud800x\"}\n", "surrogate", "", NO_OPTIONS);
     REFUSES("{\"a\":\"\\u0000\"}\n", "\\u0000", "", NO_OPTIONS);
@@ -159,6 +199,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(separators),
         cmocka_unit_test(quotes),
+        cmocka_unit_test(stray_quotes_join_no_rows),
+        cmocka_unit_test(a_row_of_units_is_no_data),
         cmocka_unit_test(empty_and_null),
         cmocka_unit_test(titles),
         cmocka_unit_test(headers),

@@ -82,6 +82,12 @@ static void the_table_decides_how_values_are_read(void **state)
     REFUSES("k,v\nx,1\ny,-\n", "line 3, column v: \"-\" is not a number", "--null '-'", ONE("integer"));
     REFUSES("k,v\nx,1.5\n", "is not an integer", "", ONE("integer"));
     REFUSES("k;v\nx;1.5\ny;1,5\n", "line 2 has \"1.5\" and line 3 has \"1,5\"", "", ONE("numeric"));
+    REFUSES("k;v\n52.5201;1,799\n", "column v", "--decimal", ONE("numeric(10,3)"));
+    LOADS("k;v\n52.5201;1,799\n", "k numeric, v numeric: 52.5201|1.799/", "",
+          TABLE({"k", "numeric", ""}, {"v", "numeric", ""}), .options.decimal = ',');
+    REFUSES("k;v\nx;1,799\ny;2.5\n", "differ in the decimal mark", "", ONE("numeric"), .options.decimal = ',');
+    LOADS("k;v\n12/25/2024;01/02/2024\n", "k date, v date: 2024-12-25|2024-02-01/", "",
+          TABLE({"k", "date", ""}, {"v", "date", ""}), .options.date_order = IMPORT_ORDER_DMY);
     REFUSES("k,v\nx,01/02/24\n", "line 2", "--date-order", ONE("date"));
     REFUSES("k,v\nx,01/02/2024 10:00 EST\n", "is not a date", "", ONE("timestamp with time zone"));
 }

@@ -36,13 +36,38 @@ static void what_only_looks_like_a_number_stays_text(void **state)
     STAYS_TEXT("4", "12,34,56", "line 3");
 }
 
-static void an_ambiguous_mark_needs_another_column_or_an_option(void **state)
+static void lists_and_addresses_stay_text(void **state)
+{
+    (void)state;
+    LOADS("a;b\n192.168.100.200;1,5\n", "a text, b numeric: 192.168.100.200|1.5/", "", NO_OPTIONS);
+    LOADS("a;b\n12.345.678;1,5\n", "a text, b numeric: 12.345.678|1.5/", "", NO_OPTIONS);
+    LOADS("a;b;c\n10.100.200.201;12.345.678;612 045 678\n",
+          "a text, b bigint, c text: 10.100.200.201|12345678|612 045 678/", "", .options.decimal = ',');
+    STAYS_TEXT("101,102,103", "104", "a list");
+    STAYS_TEXT("80,443,993", "22", "a list");
+    STAYS_TEXT("10,20,300", "7", "a list");
+    LOADS(COLUMN("101,102,103", "250,000"), AS("bigint", "101102103", "250000"), "", NO_OPTIONS);
+    LOADS(COLUMN("101,102,103", "7"), AS("bigint", "101102103", "7"), "", .options.types = LIST("v=bigint"));
+    LOADS("k,v\nx,\"1,2\"\ny,3\n", AS("text", "1,2", "3"), "--decimal comma", NO_OPTIONS);
+    LOADS("k,v\nx,\"1,2\"\ny,3\n", AS("numeric", "1.2", "3"), "", .options.decimal = ',');
+    LOADS("k,v\nx,\"1,2\"\ny,\"3,05\"\n", AS("numeric", "1.2", "3.05"), "", NO_OPTIONS);
+    LOADS("a\tb\n1,2\t0.5\n", "a text, b numeric: 1,2|0.5/", "a list", NO_OPTIONS);
+    LOADS("a\tb\n1,2\t0.5\n", "a text, b numeric: 1,2|0.5/", "--decimal", .options.decimal = '.');
+}
+
+static void an_ambiguous_mark_needs_its_own_column_or_an_option(void **state)
 {
     (void)state;
     REFUSES(COLUMN("7", "1.234"), "line 3, column v: in \"1.234\"", "--decimal", NO_OPTIONS);
     REFUSES("k,v\nx,\"1,234\"\n", "line 2", "--decimal", NO_OPTIONS);
     LOADS("k,v\nx,1.234\n", "k text, v numeric: x|1.234/", "", NO_OPTIONS);
-    LOADS("a;b\n1.234;2,5\n", "a bigint, b numeric: 1234|2.5/", "thousands", NO_OPTIONS);
+    REFUSES("a;b\n1.234;2,5\n", "column a", "--decimal", NO_OPTIONS);
+    REFUSES("a;b\n1,234;2.5\n", "column a", "--decimal", NO_OPTIONS);
+    REFUSES("a;b\n1.234;2.5\n", "column a", "--decimal", NO_OPTIONS);
+    REFUSES("a,b\n1.234,\"2,5\"\n", "column a", "--decimal", NO_OPTIONS);
+    REFUSES("k,v\nx,1.234\ny,\"2,5\"\nz,\"2,05\"\n", "line 2", "--decimal", NO_OPTIONS);
+    REFUSES(COLUMN("1.234", "5678,5"), "line 2", "--decimal", NO_OPTIONS);
+    LOADS(COLUMN("1.234", "2,5"), AS("numeric", "1234", "2.5"), "thousands", NO_OPTIONS);
     LOADS(COLUMN("7", "1.234"), AS("bigint", "7", "1234"), "", .options.decimal = ',');
     LOADS(COLUMN("7", "1.234"), AS("numeric", "7", "1.234"), "", .options.decimal = '.');
 }
@@ -63,7 +88,13 @@ static void dates(void **state)
     REFUSES(COLUMN("01/01/2024", "03/04/2024"), "line 3, column v: in \"03/04/2024\"", "--date-order", NO_OPTIONS);
     LOADS(COLUMN("01/01/2024", "03/04/99"), AS("date", "2024-01-01", "1999-03-04"), "",
           .options.date_order = IMPORT_ORDER_MDY);
-    LOADS("a;b\n03/04/2024;04/13/2024\n", "a date, b date: 2024-03-04|2024-04-13/", "", NO_OPTIONS);
+    REFUSES("a;b\n03/04/2024;04/13/2024\n", "column a", "--date-order", NO_OPTIONS);
+    LOADS("a;b\n03.04.2024;04/13/2024\n", "a date, b date: 2024-04-03|2024-04-13/", "", NO_OPTIONS);
+    LOADS("a;b\n03/04/2024;04/13/2024\n", "a date, b text: 2024-04-03|04/13/2024/", "",
+          .options.date_order = IMPORT_ORDER_DMY);
+    REFUSES("a;b\n03.04.2024;04.13.2024\n", "column a", "--date-order", NO_OPTIONS);
+    REFUSES(COLUMN("03.04.2024", "04/13/2024"), "line 2", "--date-order", NO_OPTIONS);
+    REFUSES(COLUMN("03/04/2024", "13.04.2024"), "line 2", "--date-order", NO_OPTIONS);
     STAYS_TEXT("2024-02-29", "2023-02-29", "line 3");
     STAYS_TEXT("13/01/2024", "01/13/2024", "another order");
     STAYS_TEXT("1.2.10", "1.3.11", "--date-order");
@@ -98,7 +129,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers),
         cmocka_unit_test(what_only_looks_like_a_number_stays_text),
-        cmocka_unit_test(an_ambiguous_mark_needs_another_column_or_an_option),
+        cmocka_unit_test(lists_and_addresses_stay_text),
+        cmocka_unit_test(an_ambiguous_mark_needs_its_own_column_or_an_option),
         cmocka_unit_test(dates),
         cmocka_unit_test(other_types_and_options),
         cmocka_unit_test(the_last_row_counts_like_the_first),
