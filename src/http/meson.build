@@ -18,6 +18,7 @@ http_sources = files(
   'problem.c',
   'request.c',
   'route_console.c',
+  'route_import.c',
   'route_monitor.c',
   'route_login.c',
   'route_neon.c',

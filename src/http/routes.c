@@ -9,7 +9,7 @@
 static const HttpRoute *const ROUTES[] = {
     &ROUTE_QUERY,         &ROUTE_NEON,    &ROUTE_LOGIN,   &ROUTE_LOGOUT,    &ROUTE_HEALTH,
     &ROUTE_READY,         &ROUTE_METRICS, &ROUTE_OPENAPI, &ROUTE_WEBSOCKET, &ROUTE_CONSOLE,
-    &ROUTE_CONSOLE_FILES, &ROUTE_CHANGES, &ROUTE_LIVE,
+    &ROUTE_CONSOLE_FILES, &ROUTE_CHANGES, &ROUTE_LIVE,    &ROUTE_IMPORT,
 };
 
 static bool has_prefix(Str text, Str prefix)

@@ -7,6 +7,7 @@
 #include "http/exchange.h"
 
 extern const HttpRoute ROUTE_QUERY;
+extern const HttpRoute ROUTE_IMPORT;
 extern const HttpRoute ROUTE_NEON;
 extern const HttpRoute ROUTE_CHANGES, ROUTE_LIVE;
 extern const HttpRoute ROUTE_HEALTH, ROUTE_READY, ROUTE_METRICS;

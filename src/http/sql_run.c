@@ -210,7 +210,7 @@ static Status begin_copy_in(SqlRun *run)
 static Status copy_in(SqlRun *run)
 {
     Str data = {0};
-    TRY(http_body_next(run->writer.x, &data));
+    TRY((run->request.copy_source != NULL ? run->request.copy_source : http_body_next)(run->writer.x, &data));
     if ((data.len > 0 ? portal_copy_data(run->portal, data.p, data.len) : portal_copy_end(run->portal, NULL)) !=
         ST_OK) {
         return session_failed(run);

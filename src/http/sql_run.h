@@ -24,6 +24,8 @@ typedef struct SqlRequest {
     const RowFormat *format; /* NULL: the rows are dropped */
     const void *format_options;
     unsigned flags;
+    /* With SQL_COPIES_IN: gives the data in place of the request's body, as http_body_next would. May be NULL. */
+    Status (*copy_source)(HttpExchange *x, Str *out_data);
 } SqlRequest;
 
 typedef enum SqlPhase { SQL_IDLE, SQL_NEW, SQL_BETWEEN, SQL_ROWS, SQL_COPY_IN, SQL_COPY_OUT, SQL_FINISHED } SqlPhase;

@@ -1,4 +1,4 @@
-"""rustdb import and the shell's \\import, over a server and on a data directory.
+"""rustdb import, the shell's \\import and POST /import, over a server and on a data directory.
 
     tests/wire/test_import.py PROGRAM
 """
@@ -7,14 +7,17 @@ import gzip
 import os
 import pathlib
 import pty
+import random
 import signal
 import subprocess
 import sys
 import time
+import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+import web  # noqa: E402
 from server import Server  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -172,6 +175,58 @@ def progress_is_shown_on_a_terminal_and_ctrl_c_ends_the_wait_for_a_pipe():
     os.close(ours)
 
 
+def post(data, *parameters, **login):
+    return web.request(server, "POST", "/import?" + urllib.parse.urlencode(parameters), data, **login)
+
+
+def rows_keep_the_order_of_the_file():
+    sizes = random.Random(1)
+    for table, choices in ("short", range(200)), ("uneven", (3, 10, 900)), ("long", (0, 10, 1900, 30000)):
+        for first in 0, 700:
+            lines = (f"{i},{sizes.randbytes(sizes.choice(choices) // 2).hex()}x\n" for i in range(first, first + 700))
+            run("import", save(f"{table}.csv", ("id,note\n" + "".join(lines)).encode()))
+        ids = [int(row[0]) for row in rows(f"SELECT id FROM {table}")]
+        assert [i for i in ids if i < 700] + [i for i in ids if i >= 700] == list(range(1400)), table
+
+
+def the_route_gives_what_the_command_gives():
+    text = 'Kunden\n\nName;Preis;Tag;X\nJörg;1.234;01/02/2024;1\n"a\\\tb\nc";n/a;-;2\n'.encode("cp1252")
+    options = [("decimal", "comma"), ("date-order", "mdy"), ("null", "n/a"), ("null", "-"), ("ignore", "x")]
+    dry = post(gzip.compress(text), ("name", "By Route.csv.gz"), ("dry-run", "true"), *options).json()
+    assert (dry["table"], dry["existed"], dry["rows"]) == ("by_route", False, 2) and not exists("by_route"), dry
+    assert dry["sample"] == [["Jörg", "1234", "2024-01-02"], ["a\\\tb\nc", None, None]], dry
+    for existed in False, True:
+        assert post(text, ("table", "by_route"), *options).json()["existed"] == existed
+        run("import", save("same.csv", text), *(f"--{name}={value}" for name, value in options))
+    assert rows("TABLE by_route") == rows("TABLE same") == 2 * dry["sample"]
+    unclear = b"a;b\n52.520;12,50\n"
+    assert post(unclear, ("table", "t")).json()["message"] in run("import", save("unclear.csv", unclear), status=1)
+
+
+def the_route_names_a_refused_line_and_leaves_nothing():
+    answer = post(PARTS + 20000 * b"pin,1\n" + b"\npin,70000\n", ("table", "lost"), ("type", "stock=smallint"))
+    assert answer.sqlstate == "22003" and answer.json()["message"].startswith("line 20005, column stock"), answer
+    answer = post(PARTS + b"pin,1.5\n", ("table", "lost"), ("type", "stock=integer"))
+    assert answer.json()["message"].startswith("line 4") and not exists("lost"), answer
+    for wrong in ("decimals", "comma"), ("decimal", "x"), ("pad", "false"), ("table", "other"), ("units", "99"):
+        assert post(PARTS, ("table", "lost"), wrong).sqlstate == "22023", wrong
+    assert [post(PARTS).sqlstate, post(b"", ("table", "t")).sqlstate] == ["42602", "22P04"]
+
+
+def the_route_has_the_rights_and_limits_of_its_role():
+    rows("CREATE ROLE clerk LOGIN PASSWORD 'secret'; ALTER ROLE clerk SET temp_file_limit = '64kB';"
+         "CREATE TABLE guarded (part text, stock int, who name DEFAULT current_user);"
+         "ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE TABLE open (LIKE guarded INCLUDING DEFAULTS);"
+         "GRANT INSERT ON guarded, open TO clerk; CREATE SCHEMA closed; GRANT USAGE ON SCHEMA closed TO clerk")
+    clerk = {"user": "clerk", "password": "secret"}
+    assert post(PARTS, ("table", "open"), user="nobody").status == 401
+    assert post(PARTS, ("table", "closed.t"), **clerk).sqlstate == "42501"
+    assert post(PARTS, ("table", "guarded"), **clerk).status != 200 and rows("TABLE guarded") == []
+    assert post(PARTS + 12000 * b"pin,1\n", ("table", "open"), **clerk).sqlstate == "53400"
+    assert post(PARTS, ("table", "open"), **clerk).status == 200
+    assert rows("SELECT DISTINCT who FROM open") == [["clerk"]]
+
+
 with Server(PROGRAM) as server:
     tap.run(
         a_spreadsheet_export_is_created_and_appended_to,
@@ -185,4 +240,8 @@ with Server(PROGRAM) as server:
         a_dry_run_and_a_wrong_command_line_change_nothing,
         ctrl_c_during_the_load_leaves_nothing,
         progress_is_shown_on_a_terminal_and_ctrl_c_ends_the_wait_for_a_pipe,
+        rows_keep_the_order_of_the_file,
+        the_route_gives_what_the_command_gives,
+        the_route_names_a_refused_line_and_leaves_nothing,
+        the_route_has_the_rights_and_limits_of_its_role,
     )

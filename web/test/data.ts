@@ -1,8 +1,9 @@
 // The schema browser, row editing, the import and the choice of a database.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import type { Page } from 'playwright-core';
 import { ident, literal } from '../src/lib/sql';
-import { button, consoleTest, eventually, gridRow, ODD, sql } from './browser';
+import { button, consoleTest, eventually, gridRow, ODD, PORT, sql } from './browser';
 
 const odd = ident(ODD.text);
 const ODD_TABLE = `
@@ -61,7 +62,7 @@ async function chooseFile(page: Page, name: string, buffer: Buffer): Promise<voi
 consoleTest('a CSV file is imported into a new and into an existing table', 'Import', '', async (page) => {
   const latin = 'Zip;Größe;Day;<img src=x>\r\n01234;1.50;2024-02-29;"ä;""b""\nc"\r\n99999;"";;\r\n\r\n';
   await chooseFile(page, 'My Places.csv', Buffer.from(latin, 'latin1'));
-  assert.equal(await page.getByLabel('Encoding').inputValue(), 'windows-1252');
+  await page.getByLabel('Preview').getByText('WIN1252').waitFor();
   await button(page, 'Import').click();
   await page.getByText('2 rows imported').waitFor();
   const rows = () => sql('select zip, größe::text, pg_typeof(größe), day + 1, img_src_x from my_places order by 1');
@@ -72,6 +73,7 @@ consoleTest('a CSV file is imported into a new and into an existing table', 'Imp
 
   await button(page, 'Choose another file').click();
   await chooseFile(page, 'my_places.tsv', Buffer.from('\ufeffDay\tZIP\n2000-01-01\t😀', 'utf16le'));
+  await page.getByRole('alert').getByText('exists already').waitFor();
   await button(page, 'Existing table').click();
   await button(page, 'Import').click();
   await page.getByText('1 row imported').waitFor();
@@ -79,9 +81,31 @@ consoleTest('a CSV file is imported into a new and into an existing table', 'Imp
 
   await button(page, 'Choose another file').click();
   await chooseFile(page, 'broken.csv', Buffer.from('a,b\n1,2\n3,4,5\n'));
+  assert.match(await page.getByRole('alert').innerText(), /line 3 has 3 fields/);
+  assert.ok(await button(page, 'Import').isDisabled());
+  await button(page, 'Choose another file').click();
+});
+
+consoleTest('the import asks where the command asks, and loads what the command loads', 'Import', '', async (page) => {
+  const file = 'Shops\n\nshop;lat;price;n\n;deg;EUR;\nNorth;52.520;12,50;1\n<img src=x>;48.137;8,90;2\n';
+  await chooseFile(page, 'shops.csv', Buffer.from(file));
+  assert.match(await page.getByRole('alert').innerText(), /"52\.520"[^]*--decimal point/);
+  await page.getByLabel('Decimal').selectOption('point');
+  await page.getByLabel('Type of n').selectOption('uuid');
+  await page.getByLabel('Type of n').selectOption('integer');
+  await page.getByLabel('Preview').getByText('1 row of units').waitFor();
+  const cells = ['North', '52.520', '12,50', '1', '<img src=x>', '48.137', '8,90', '2'];
+  await eventually(() => page.getByRole('cell').allTextContents(), cells);
   await button(page, 'Import').click();
-  assert.match(await page.getByRole('alert').innerText(), /extra data[^]*line 3/);
-  assert.deepEqual(await sql("select to_regclass('broken')"), [[null]]);
+  await page.getByText('2 rows imported').waitFor();
+
+  const options = ['--table', 'by_command', '--decimal', 'point', '--type', 'n=integer', '-q'];
+  const server = ['-h', '127.0.0.1', '-p', PORT, '-U', 'postgres', '-d', 'postgres'];
+  execFileSync(process.env.RUSTDB_PROGRAM ?? '', ['import', '-', ...options, ...server], { input: file });
+  const contents = (table: string) => sql(`select t::text, pg_typeof(lat), pg_typeof(n) from ${table} t`);
+  assert.deepEqual(await contents('shops'), await contents('by_command'));
+  await button(page, 'Open the table').click();
+  await eventually(() => gridRow(page, 1), cells.slice(0, 4));
 });
 
 consoleTest('the keyboard reaches pages and databases', 'Tables', 'create database "a&b=<c>"', async (page) => {

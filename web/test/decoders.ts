@@ -1,10 +1,9 @@
 // The parts that read text, without a browser.
 import assert from 'node:assert/strict';
 import { Result } from '../src/api/result';
-import { delimited } from '../src/grid/export';
+import { delimited, inert } from '../src/grid/export';
 import { profileOf } from '../src/grid/profile';
 import { sortOrder } from '../src/grid/values';
-import * as csv from '../src/import/csv';
 import { holdsPassword, spanOfPosition, statementAt, statements } from '../src/lib/sql';
 import { parseMetrics, quantile, rate } from '../src/monitor/prometheus';
 import { test } from './tap';
@@ -70,29 +69,15 @@ test('numbers sort by all their digits', () => {
   assert.deepEqual(histogram, [2, 1, 1, 0, 1, 0, 0, 0, 0, 1]);
 });
 
-test('CSV that is written reads back the same', () => {
-  const values = [null, '', '"', '""a', ',', ';', '\r\n', '\n', ' é'];
-  const rows = values.flatMap((a) => values.map((b) => [a, b]));
-  const text = rows.map((row) => delimited(row, ';')).join('\r\n');
-  assert.deepEqual(csv.parseCsv(text, ';', true), rows);
-  assert.deepEqual(csv.parseCsv(text, ';', false), rows.slice(0, -1));
-  assert.equal(csv.detectSeparator(text, true), ';');
+test('CSV has quotes where COPY writes them', () => {
+  const cells = [null, '', '"', ',', ';', '\r\n', ' é', '\\.'];
+  assert.equal(delimited(cells, ';'), ';"";"""";,;";";"\r\n"; é;"\\."');
 });
 
-test('a detected type loses nothing of its values', () => {
-  const expected = {
-    integer: ['1', '-20', ''],
-    bigint: ['1', '9223372036854775807'],
-    numeric: ['9223372036854775808', '1.50'],
-    date: ['2024-02-29'],
-    timestamp: ['2024-01-01', '2024-01-01 10:00'],
-    timestamptz: ['2024-01-01T10:00:00Z'],
-  };
-  for (const [type, values] of Object.entries(expected)) assert.equal(csv.detectType(values, true), type);
-  for (const value of ['01234', '+4912', '2023-02-29', '12e3', '']) assert.equal(csv.detectType([value], true), 'text');
-  assert.equal(csv.detectType(['1'], false), 'bigint');
-  assert.equal(csv.detectHeader(csv.parseCsv('a,1\nb,2', ',', true)), false);
-  assert.deepEqual(csv.columnNames(['Unit Price', 'unit-price', null]), ['unit_price', 'unit_price_2', 'column_3']);
+test('no part of a text is a formula to a spreadsheet', () => {
+  const texts = ['=1+1', '+1', '-x', '@a', ' =1', '\t=1', 'a;=1', 'a\n"=1', 'a=1', 'a; b'];
+  const marked = ["'=1+1", "'+1", "'-x", "'@a", "' =1", "\t'=1", "a;'=1", 'a\n\'"=1', 'a=1', 'a; b'];
+  assert.deepEqual(texts.map(inert), marked);
 });
 
 test('rates and quantiles come from the difference of two readings', () => {

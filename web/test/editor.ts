@@ -25,6 +25,11 @@ async function exported(page: Page, format: string): Promise<string> {
   return readFile(await download.path(), 'utf8');
 }
 
+editorTest('the export for spreadsheets marks texts, and leaves numbers as they are', '', async (page) => {
+  await run(page, `select '=1+1' as "@a", -2.5 as n, '-2.5' as t, '-Infinity'::float8 as f`);
+  assert.equal(await exported(page, 'Spreadsheet'), "\ufeff'@a,n,t,f\r\n'=1+1,-2.5,'-2.5,'-Infinity\r\n");
+});
+
 editorTest('values stay exact and stay text, in the grid and in exports', '', async (page) => {
   await run(page, `select 1/0;\nselect 9007199254740993 as "<img>", 0.10 as n, ${literal(ODD.text)} as t, null as t`);
   await eventually(() => gridRow(page, 1), ['9007199254740993', '0.10', ODD.shown, 'NULL']);

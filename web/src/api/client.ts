@@ -186,21 +186,26 @@ class CopyLines {
   }
 }
 
-/** Sends `data` to the COPY in `query` and returns the tag. Unlike fetch, XMLHttpRequest reports an upload's progress. */
-export function copyIn(query: string, data: Blob, signal: AbortSignal, onProgress: (share: number) => void) {
-  return new Promise<string>((resolve, reject) => {
+/** Sends a file to the server's importer. Unlike fetch, XMLHttpRequest reports an upload's progress. */
+export function importFile<Report>(
+  file: Blob,
+  query: string,
+  signal: AbortSignal,
+  onProgress: (share: number) => void,
+) {
+  return new Promise<Report>((resolve, reject) => {
     const upload = new XMLHttpRequest();
-    upload.open('POST', `${route('query')}&query=${encodeURIComponent(query)}`);
+    upload.open('POST', `${route('import')}&${query}`);
     upload.setRequestHeader('Authorization', bearer());
     upload.upload.onprogress = (event) => onProgress(event.loaded / event.total);
     upload.onload = () => {
-      if (upload.status === 200) resolve((JSON.parse(upload.responseText) as Answer).tag);
+      if (upload.status === 200) resolve(JSON.parse(upload.responseText) as Report);
       else reject(refusal(upload.status, upload.responseText));
     };
     upload.onerror = () => reject(unreachable());
     upload.onabort = () => reject(new ServerError({ message: 'The import was canceled.' }));
     signal.addEventListener('abort', () => upload.abort());
-    upload.send(data);
+    upload.send(file);
   });
 }
 

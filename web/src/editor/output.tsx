@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Result } from '../api/result';
 import { Bars, hasNumbers } from '../grid/bars';
-import { csvParts, download, jsonParts } from '../grid/export';
+import { csvParts, download, jsonParts, spreadsheetParts } from '../grid/export';
 import { Grid, type Place, type Sort } from '../grid/grid';
 import { Profiles } from '../grid/profiles';
 import { ValueDialog } from '../grid/value_dialog';
@@ -127,6 +127,14 @@ function RowOutput({ run }: { run: Run }) {
       )}
       <Button icon="download" kind="quiet" title="Export as CSV" onClick={() => save('result.csv', csvParts)}>
         CSV
+      </Button>
+      <Button
+        icon="download"
+        kind="quiet"
+        title="Export as CSV in which a spreadsheet finds no formula"
+        onClick={() => save('result.csv', spreadsheetParts)}
+      >
+        Spreadsheet
       </Button>
       <Button icon="download" kind="quiet" title="Export as JSON" onClick={() => save('result.json', jsonParts)}>
         JSON

@@ -1,5 +1,6 @@
 // A result as a file.
 import { type Cell, type Result, splitRow } from '../api/result';
+import { kindOf } from './values';
 
 /** As COPY writes CSV: NULL is nothing, and an empty string has quotes. */
 export function delimited(cells: Cell[], separator: string): string {
@@ -11,7 +12,7 @@ export function delimited(cells: Cell[], separator: string): string {
 }
 
 /** Appends a number to each name that an earlier one has. */
-export function distinctNames(names: string[]): string[] {
+function distinctNames(names: string[]): string[] {
   const taken = new Set<string>();
   return names.map((name) => {
     let free = name;
@@ -25,6 +26,23 @@ export function distinctNames(names: string[]): string[] {
 export function csvParts(result: Result, order: number[]): string[] {
   const line = (cells: Cell[]) => `${delimited(cells, ',')}\n`;
   return [line(result.columns.map(({ name }) => name)), ...order.map((row) => line(result.cells(row)))];
+}
+
+/**
+ * A spreadsheet computes a cell that begins with one of these signs, so such a text gets an apostrophe in front (OWASP,
+ * "CSV Injection"). One that splits lines at semicolons would find cells within a text, so those are marked too.
+ */
+export function inert(text: string): string {
+  return text.replace(/(^|[;\t\r\n])(?=[ "]*[=+\-@＝＋－＠])/g, "$1'");
+}
+
+/** CSV that a spreadsheet reads as UTF-8, and in which it finds no formula. */
+export function spreadsheetParts(result: Result, order: number[]): string[] {
+  const isNumber = result.columns.map(({ type }) => kindOf(type) === 'number');
+  const marked = (cell: Cell, i: number) => (cell === null || (isNumber[i] && /\d$/.test(cell)) ? cell : inert(cell));
+  const line = (cells: Cell[]) => `${delimited(cells, ',')}\r\n`;
+  const header = line(result.columns.map(({ name }) => inert(name)));
+  return ['\ufeff', header, ...order.map((row) => line(result.cells(row).map(marked)))];
 }
 
 /** An array of objects. The values are the server's own text, so numbers keep every digit. */

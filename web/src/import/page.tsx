@@ -1,14 +1,13 @@
-// Importing a CSV file: choose it, check what was detected, load it.
+// Importing a file: choose it, check what was detected, load it.
 import { useState } from 'preact/hooks';
-import { useAction } from '../api/hooks';
+import { catalog } from '../api/catalog';
 import { plural } from '../lib/format';
 import { navigate } from '../shell/router';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icon';
-import { Empty, Failure, Page } from '../ui/layout';
-import { type Chosen, type Imported, Setup } from './setup';
-
-const SAMPLE_BYTES = 2 << 20;
+import { Empty, Page } from '../ui/layout';
+import type { Report } from './preview';
+import { Setup } from './setup';
 
 function DropZone({ onFile }: { onFile: (file: File | undefined) => void }) {
   const [isOver, setOver] = useState(false);
@@ -20,52 +19,50 @@ function DropZone({ onFile }: { onFile: (file: File | undefined) => void }) {
   return (
     <label class={`drop-zone empty ${isOver ? 'over' : ''}`} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
       <Icon name="upload" />
-      <h3>Drop a CSV file here, or choose one</h3>
+      <h3>Drop a CSV, TSV or JSON Lines file here, or choose one</h3>
       <p>Its separator, encoding and column types are detected. You see a preview before anything is written.</p>
       <input
         type="file"
-        accept=".csv,.tsv,.txt,text/csv"
+        accept=".csv,.tsv,.txt,.jsonl,.ndjson,.json,.gz,text/csv"
         onChange={(event) => onFile(event.currentTarget.files?.[0])}
       />
     </label>
   );
 }
 
+function Imported({ report: { schema, table, rows } }: { report: Report }) {
+  const relation = catalog.value.relations?.find(
+    (r) => r.name === table && (schema === null ? r.isVisible : r.schema === schema),
+  );
+  return (
+    <div class="card">
+      <Empty icon="check" title={`${plural(rows, 'row')} imported`} note={`into ${relation?.sql ?? table}`}>
+        {relation && (
+          <Button icon="table" kind="primary" onClick={() => navigate('schema', relation.schema, relation.name)}>
+            Open the table
+          </Button>
+        )}
+      </Empty>
+    </div>
+  );
+}
+
 export function ImportPage() {
-  const [chosen, setChosen] = useState<Chosen>();
-  const [imported, setImported] = useState<Imported>();
-  const { problem, start } = useAction();
-  const read = async (file: File) => {
-    if (file.size === 0) throw new Error(`The file "${file.name}" is empty.`);
-    const head = new Uint8Array(await file.slice(0, SAMPLE_BYTES).arrayBuffer());
-    setChosen({ file, head, isWhole: head.length === file.size });
-  };
+  const [file, setFile] = useState<File>();
+  const [imported, setImported] = useState<Report>();
   const restart = () => {
-    setChosen(undefined);
+    setFile(undefined);
     setImported(undefined);
   };
   return (
     <Page
       title="Import"
-      note="A CSV file goes in as one transaction: all of its rows, or none."
-      actions={chosen && <Button onClick={restart}>Choose another file</Button>}
+      note="A file goes in as one transaction: all of its rows, or none."
+      actions={file && <Button onClick={restart}>Choose another file</Button>}
     >
-      <Failure problem={problem} />
-      {!chosen && <DropZone onFile={(file) => file && start(() => read(file))} />}
-      {chosen && !imported && <Setup {...chosen} onDone={setImported} />}
-      {imported && (
-        <div class="card">
-          <Empty
-            icon="check"
-            title={`${plural(imported.rows, 'row')} imported`}
-            note={`into ${imported.schema}.${imported.name}`}
-          >
-            <Button icon="table" kind="primary" onClick={() => navigate('schema', imported.schema, imported.name)}>
-              Open the table
-            </Button>
-          </Empty>
-        </div>
-      )}
+      {!file && <DropZone onFile={setFile} />}
+      {file && !imported && <Setup file={file} onDone={setImported} />}
+      {imported && <Imported report={imported} />}
     </Page>
   );
 }

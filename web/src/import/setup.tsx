@@ -1,138 +1,89 @@
-// The choices of an import, and the preview that shows their effect.
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+// The choices of an import. The server reads the file: once as a dry run for each set of choices, and once to load it.
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { catalog, type Relation, reloadCatalog } from '../api/catalog';
-import { copyIn } from '../api/client';
-import { useAction, useRows } from '../api/hooks';
-import type { Cell, Column } from '../api/result';
-import { kindOf } from '../grid/values';
+import { importFile, problemOf } from '../api/client';
+import { poll, useAction, useSettled } from '../api/hooks';
+import type { Problem } from '../api/result';
 import { bytes, oneLine, percent, plural } from '../lib/format';
 import { qualified } from '../lib/sql';
 import { useStore } from '../lib/store';
-import { Button, Check, Field, Input, type Options, Segments, Select } from '../ui/controls';
+import { Button, Field, Input, Segments, Select } from '../ui/controls';
 import { Card, Failure, Meter } from '../ui/layout';
 import { toast } from '../ui/toast';
-import * as csv from './csv';
-import { type Format, importData, importStatement } from './load';
+import { type Choices, OptionFields, parametersOf } from './options';
+import { Preview, type Report } from './preview';
 
-export interface Chosen {
-  file: File;
-  head: Uint8Array;
-  /** Is `head` all of the file? */
-  isWhole: boolean;
+interface DryRun {
+  query?: string;
+  /** The last one that there was, so that a type which the server refuses can be taken back. */
+  report?: Report;
+  problem?: Problem;
 }
 
-export interface Imported {
-  schema: string;
-  name: string;
-  rows: number;
+function useDryRun(file: File, query: string, onProgress: (share: number) => void): DryRun {
+  const [state, setState] = useState<DryRun>({});
+  useEffect(
+    () =>
+      poll(async (signal) => {
+        try {
+          setState({ query, report: await importFile<Report>(file, `${query}&dry-run`, signal, onProgress) });
+        } catch (error) {
+          if (!signal.aborted) setState(({ report }) => ({ query, report, problem: problemOf(error) }));
+        }
+      }),
+    [query],
+  );
+  return state;
 }
 
-const PREVIEW_ROWS = 12;
-const SCHEMAS = `
-  select nspname as name from pg_namespace
-  where nspname !~ '^pg_' and nspname <> 'information_schema' and has_schema_privilege(oid, 'create')
-  order by nspname is distinct from current_schema(), 1`;
-
-const optionsOf = <T extends string>(values: T[]): Options<T> => values.map((value) => [value, oneLine(value)]);
-const decode = ({ head, isWhole }: Chosen, encoding: csv.Encoding) =>
-  new TextDecoder(encoding).decode(head, { stream: !isWhole });
-
-function detectFormat(chosen: Chosen): Format {
-  const encoding = csv.detectEncoding(chosen.head, chosen.isWhole);
-  const text = decode(chosen, encoding);
-  const separator = csv.detectSeparator(text, chosen.isWhole);
-  return { encoding, separator, hasHeader: csv.detectHeader(csv.parseCsv(text, separator, chosen.isWhole, 200)) };
+interface DestinationProps {
+  /** The name of a new table, or an existing table. */
+  value: string | Relation;
+  proposed: string | undefined;
+  onChange: (value: string | Relation) => void;
 }
 
-function readSample(chosen: Chosen, format: Format): { rows: Cell[][]; columns: Column[] } {
-  const lines = csv.parseCsv(decode(chosen, format.encoding), format.separator, chosen.isWhole);
-  const rows = lines.slice(Number(format.hasHeader));
-  const names = csv.columnNames((lines[0] ?? []).map((cell) => (format.hasHeader ? cell : null)));
-  const typeOf = (column: number) =>
-    csv.detectType(
-      rows.map((row) => row[column] ?? null),
-      chosen.isWhole,
-    );
-  return { rows, columns: names.map((name, i) => ({ name, type: typeOf(i) })) };
-}
-
-/** By name if the file has a header, and else by position. A field without a column has an empty name. */
-function mapOnto(table: Relation, fields: Column[], hasHeader: boolean): Column[] {
-  const byName = new Map(table.columns.map((column) => [csv.plainName(column.name), column]));
-  return fields.map(({ name }, i) => (hasHeader ? byName.get(name) : table.columns[i]) ?? { name: '', type: 'text' });
-}
-
-interface PreviewProps {
-  rows: Cell[][];
-  fields: Column[];
-  columns: Column[];
-  table: Relation | undefined;
-  onChange: (index: number, column: Column) => void;
-}
-
-function Preview({ rows, fields, columns, table, onChange }: PreviewProps) {
-  const head = (column: Column, i: number) =>
-    table ? (
-      <>
-        <span>{fields[i]?.name} goes into</span>
-        <Select
-          label={`Column for field ${i + 1}`}
-          options={[['', 'Choose…'], ...optionsOf(table.columns.map(({ name }) => name))]}
-          value={column.name}
-          onChange={(name) => onChange(i, table.columns.find((c) => c.name === name) ?? { name, type: 'text' })}
-        />
-      </>
-    ) : (
-      <>
-        <Input
-          required
-          label={`Name of column ${i + 1}`}
-          value={column.name}
-          onChange={(name) => onChange(i, { ...column, name })}
-        />
-        <Select
-          label={`Type of column ${i + 1}`}
-          options={optionsOf(csv.COLUMN_TYPES)}
-          value={column.type}
-          onChange={(type) => onChange(i, { ...column, type })}
-        />
-      </>
-    );
+function Destination({ value, proposed, onChange }: DestinationProps) {
+  const tables = (useStore(catalog).relations ?? []).filter(({ kind, isSystem }) => kind === 'r' && !isSystem);
+  const choose = (isIt: (table: Relation) => boolean) => onChange(tables.find(isIt) ?? tables[0] ?? '');
+  const kinds = tables.length > 0 && (
+    <Segments
+      label="Destination"
+      options={[
+        [true, 'New table'],
+        [false, 'Existing table'],
+      ]}
+      value={typeof value === 'string'}
+      onChange={(isNew) => (isNew ? onChange('') : choose(({ name }) => name === proposed))}
+    />
+  );
   return (
-    <div class="table preview">
-      <table>
-        <thead>
-          <tr>
-            {columns.map((column, i) => (
-              <th key={i}>{head(column, i)}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, PREVIEW_ROWS).map((row, n) => (
-            <tr key={n}>
-              {columns.map(({ type }, i) => (
-                <td key={i} class={`${kindOf(type)} ${row[i] == null ? 'null' : ''}`}>
-                  {oneLine(row[i] ?? 'NULL', 60)}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Card title="Destination" actions={kinds}>
+      <div class="fields">
+        {typeof value === 'string' ? (
+          <Field label="Table name">
+            <Input placeholder={proposed ?? 'name or schema.name'} value={value} onChange={onChange} />
+          </Field>
+        ) : (
+          <Field label="Table">
+            <Select
+              options={tables.map(({ oid, sql }) => [oid, oneLine(sql)] as const)}
+              value={value.oid}
+              onChange={(chosen) => choose(({ oid }) => oid === chosen)}
+            />
+          </Field>
+        )}
+      </div>
+    </Card>
   );
 }
 
-export function Setup({ onDone, ...chosen }: Chosen & { onDone: (imported: Imported) => void }) {
-  const { file, isWhole } = chosen;
-  const tables = (useStore(catalog).relations ?? []).filter(({ kind, isSystem }) => kind === 'r' && !isSystem);
-  const schemas = useRows<{ name: string }>(SCHEMAS).rows?.map(({ name }) => name) ?? [];
-  const [format, setFormat] = useState(() => detectFormat(chosen));
-  const [fresh, setFresh] = useState({ schema: '', name: csv.plainName(file.name.replace(/\.\w+$/, '')) });
-  const [table, setTable] = useState<Relation>();
+export function Setup({ file, onDone }: { file: File; onDone: (report: Report) => void }) {
+  const [choices, setChoices] = useState<Choices>({});
+  const [destination, setDestination] = useState<string | Relation>('');
+  const [types, setTypes] = useState(new Map<string, string>());
   const [progress, setProgress] = useState(0);
-  const { busy, problem, start } = useAction();
+  const loading = useAction();
   const upload = useRef<AbortController>();
   useEffect(
     () => () => {
@@ -142,131 +93,70 @@ export function Setup({ onDone, ...chosen }: Chosen & { onDone: (imported: Impor
     [],
   );
 
-  const sample = useMemo(() => readSample(chosen, format), [format]);
-  const proposed = useMemo(
-    () => (table ? mapOnto(table, sample.columns, format.hasHeader) : sample.columns),
-    [sample, table],
-  );
-  // The user's changes hold for the proposal that they were made to.
-  const [changed, setChanged] = useState<{ of: Column[]; columns: Column[] }>();
-  const columns = changed?.of === proposed ? changed.columns : proposed;
-  const { schema, name } = table ?? { schema: fresh.schema || (schemas[0] ?? 'public'), name: fresh.name };
+  const isNew = typeof destination === 'string';
+  const table = isNew ? destination : qualified(destination.schema, destination.name);
+  const query = new URLSearchParams([
+    ...parametersOf({ ...choices, name: file.name, table }),
+    ...(isNew ? [...types].map(([column, type]) => ['type', `${column}=${type}`]) : []),
+  ]).toString();
+  const dryRun = useDryRun(file, useSettled(query), setProgress);
+  const { report } = dryRun;
+  const isChecked = dryRun.query === query;
+  const clash = isNew &&
+    report?.existed && {
+      message: `The table "${report.table}" exists already.`,
+      hint: 'Give another name, or choose “Existing table” to append to it.',
+    };
+  const problem = isChecked ? (dryRun.problem ?? (clash || undefined)) : undefined;
+  const mayLoad = isChecked && !problem && !loading.busy;
 
   const load = async () => {
-    const unmapped = columns.findIndex((column) => column.name === '');
-    if (unmapped >= 0) throw new Error(`Choose a column for field ${unmapped + 1} of the file.`);
     setProgress(0);
-    const statement = importStatement(qualified(schema, name), !table, columns, format);
-    const data = await importData(file, format.encoding);
     upload.current = new AbortController();
-    const tag = await copyIn(statement, data, upload.current.signal, setProgress).finally(
+    const loaded = await importFile<Report>(file, query, upload.current.signal, setProgress).finally(
       () => (upload.current = undefined),
     );
     await reloadCatalog();
-    onDone({ schema, name, rows: Number(tag.split(' ')[1]) });
+    onDone(loaded);
   };
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!busy) start(load);
+    if (mayLoad) loading.start(load);
+  };
+  const choose = (changed: Choices) => {
+    setChoices(changed);
+    setTypes(new Map()); // the columns may have other names then
   };
 
   return (
     <form class="import" onSubmit={submit}>
       <div class="halves">
         <Card title="File" note={`${file.name} · ${bytes(file.size)}`}>
-          <div class="fields">
-            <Field label="Separator">
-              <Select
-                options={csv.SEPARATORS}
-                value={format.separator}
-                onChange={(separator) => setFormat({ ...format, separator })}
-              />
-            </Field>
-            <Field label="Encoding">
-              <Select
-                options={optionsOf(Object.keys(csv.ENCODINGS) as csv.Encoding[])}
-                value={format.encoding}
-                onChange={(encoding) => setFormat({ ...format, encoding })}
-              />
-            </Field>
-            <Check
-              label="Has a header"
-              value={format.hasHeader}
-              onChange={(hasHeader) => setFormat({ ...format, hasHeader })}
-            />
-          </div>
+          <OptionFields choices={choices} onChange={choose} />
         </Card>
-        <Card
-          title="Destination"
-          actions={
-            tables.length > 0 && (
-              <Segments
-                label="Destination"
-                options={[
-                  [true, 'New table'],
-                  [false, 'Existing table'],
-                ]}
-                value={!table}
-                onChange={(isNew) =>
-                  setTable(isNew ? undefined : (tables.find((t) => t.name === fresh.name) ?? tables[0]))
-                }
-              />
-            )
-          }
-        >
-          <div class="fields">
-            {table ? (
-              <Field label="Table">
-                <Select
-                  options={tables.map(({ oid, sql }) => [oid, oneLine(sql)] as const)}
-                  value={table.oid}
-                  onChange={(oid) => setTable(tables.find((t) => t.oid === oid))}
-                />
-              </Field>
-            ) : (
-              <>
-                <Field label="Schema">
-                  <Select
-                    options={optionsOf(schemas)}
-                    value={schema}
-                    onChange={(value) => setFresh({ ...fresh, schema: value })}
-                  />
-                </Field>
-                <Field label="Table name">
-                  <Input required value={name} onChange={(value) => setFresh({ ...fresh, name: value })} />
-                </Field>
-              </>
-            )}
-          </div>
-        </Card>
+        <Destination value={destination} proposed={report?.table} onChange={setDestination} />
       </div>
-      <Failure problem={problem} />
+      <Failure problem={problem ?? loading.problem} />
       <Card
         title="Preview"
-        note={`${plural(columns.length, 'column')} · ${isWhole ? '' : 'types from the first '}${plural(sample.rows.length, 'row')}`}
+        note={report && `${plural(report.columns.length, 'column')} · ${plural(report.rows, 'row')}`}
         actions={
           <>
-            {busy && (
+            {(loading.busy || !isChecked) && (
               <>
                 <Meter share={progress} /> {percent(progress)}
-                <Button onClick={() => upload.current?.abort()}>Cancel</Button>
               </>
             )}
-            <Button submits icon="upload" kind="primary" disabled={busy || columns.length === 0}>
+            {loading.busy && <Button onClick={() => upload.current?.abort()}>Cancel</Button>}
+            <Button submits icon="upload" kind="primary" disabled={!mayLoad}>
               Import
             </Button>
           </>
         }
       >
-        <Preview
-          rows={sample.rows}
-          fields={sample.columns}
-          columns={columns}
-          table={table}
-          onChange={(i, column) =>
-            setChanged({ of: proposed, columns: columns.map((old, j) => (j === i ? column : old)) })
-          }
-        />
+        {report && (
+          <Preview report={report} types={types} onType={(name, type) => setTypes(new Map(types).set(name, type))} />
+        )}
       </Card>
     </form>
   );
