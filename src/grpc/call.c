@@ -206,7 +206,7 @@ static Status step(HttpExchange *x)
     ASSERT(call->method != NULL);
     if (!call->method->is_anonymous) {
         TRY(http_login(x));
-        TRY(login_renew_token(http_task(x), http_principal(x), http_error(x)));
+        login_renew_token(http_task(x), http_principal(x));
     }
     TRY(call->method->step(x));
     http_add_trailer(x, "grpc-status", STR_LIT("0"));

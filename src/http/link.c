@@ -81,6 +81,8 @@ void link_start(HttpExchange *x, Connection *c)
         link_answer_error(x);
         return;
     }
+    link_watch(c, true,
+               false); /* ends the time of the login, in which connection_sent may deny that anything has run */
     atomic_store_explicit(&x->owners, 2, memory_order_relaxed); /* relaxed: starting the task orders it */
     x->link.started = task_start(c->server, c, is_probe ? TASK_PROBE : TASK_ORDINARY, exchange_run, x, &x->task_key);
     if (!x->link.started) {

@@ -498,7 +498,7 @@ bool connection_flush(Connection *c, bool all)
 void connection_sent(Connection *c, Status st)
 {
     /* During the login nothing has run, so the refusal denies no commit. */
-    if (UNLIKELY(st != ST_OK) && c->deadline == DEADLINE_LOGIN && outq_queued_bytes(&c->out) == 0) {
+    if (UNLIKELY(st != ST_OK) && c->deadline == DEADLINE_LOGIN && c->uplink == NULL && outq_queued_bytes(&c->out) == 0) {
         connection_refuse(c, ST_OUT_OF_MEMORY);
     }
     if (st != ST_OK && !c->ending) {

@@ -72,8 +72,11 @@ STATUS login_create_token(Connection *c, const Client *client, const Principal *
                           Error *err, int64_t *out_expires_s);
 /* Has the principal come in by a token of TOKEN_IS_RENEWED? */
 bool login_is_renewable(const Principal *principal);
-/* Makes such a token last for token_lifetime again, once half of that has passed. For other principals it does nothing. */
-STATUS login_renew_token(Connection *c, const Principal *principal, Error *err);
+/*
+ * Makes such a token last for token_lifetime again, once half of that has passed. For other principals it does nothing.
+ * After a failure, as on a full disk, the token is as valid as it was, and the next call tries again.
+ */
+void login_renew_token(Connection *c, const Principal *principal);
 /* Revokes the token by which the principal has come in. That is durable on return. */
 STATUS login_revoke_token(Connection *c, const Client *client, const Principal *principal, Error *err);
 

@@ -41,20 +41,26 @@ bool login_is_renewable(const Principal *principal)
     return principal->origin.by_token && token_is_renewable(principal->origin.token);
 }
 
-Status login_renew_token(Connection *c, const Principal *principal, Error *err)
+void login_renew_token(Connection *c, const Principal *principal)
 {
     if (!login_is_renewable(principal)) {
-        return ST_OK;
+        return;
     }
+    const uint8_t *id = principal->origin.token;
     const int64_t lifetime_s = login_setting(c->server, SETTING_token_lifetime).i;
     const int64_t needed_us = os_wall_us() + lifetime_s * 1000 * 1000 / 2;
     int64_t until_us = 0;
+    Error err;
     Ctx cx;
-    TRY(valid_until(c, principal->origin.token, needed_us, err, &until_us));
-    login_ctx(c, err, &cx);
-    return until_us != 0 && until_us < needed_us
-               ? engine_token_renew(&cx, c->server->engine, principal->origin.token, lifetime_s)
-               : ST_OK;
+    err_clear(&err);
+    login_ctx(c, &err, &cx);
+    Status st = valid_until(c, id, needed_us, &err, &until_us);
+    if (st == ST_OK && until_us != 0 && until_us < needed_us) {
+        st = engine_token_renew(&cx, c->server->engine, id, lifetime_s);
+    }
+    if (st != ST_OK) {
+        log_error(c->server->log, LOG_DEBUG, &err, "renewing a token");
+    }
 }
 
 static Status audit(Server *s, const Client *client, const Principal *who, const uint8_t id[TOKEN_ID_BYTES],

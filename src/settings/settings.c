@@ -649,6 +649,9 @@ static Status read_value(SessionSettings *s, SettingId id, Str text, Error *err,
     if (st == ST_OK && setting_defs[id].type == SETTING_STRING) {
         st = string_copy(s, out->s, &out->s) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
+    if (st != ST_OK) {
+        *out = (SettingValue){0}; /* callers free its string, which is not yet a copy */
+    }
     strbuf_done(&canonical);
     return st;
 }

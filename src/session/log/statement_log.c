@@ -141,7 +141,7 @@ void session_log_duration(Session *s, const Portal *p)
 
 static void hide_in_place(char *text)
 {
-    text[hide_connection_secrets(text, strlen(text), TEXT_IS_PLAIN)] = '\0';
+    text[hide_tokens(text, hide_connection_secrets(text, strlen(text), TEXT_IS_PLAIN))] = '\0';
 }
 
 void session_log_message(Session *s, LogLevel level, const char *message)
