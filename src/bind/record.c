@@ -177,8 +177,8 @@ Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const E
 static Logical *project_of(Logical *l, ColumnId id, uint32_t *out_at)
 {
     while (l->kind == LOGICAL_SORT || l->kind == LOGICAL_LIMIT || l->kind == LOGICAL_FILTER ||
-           l->kind == LOGICAL_LOCK || l->kind == LOGICAL_DISTINCT) {
-        l = l->left;
+           l->kind == LOGICAL_LOCK || l->kind == LOGICAL_DISTINCT || l->kind == LOGICAL_JOIN) {
+        l = l->kind == LOGICAL_JOIN ? l->right : l->left; /* only bind_with_again puts a join above a select list */
     }
     for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->columns.n; i++) {
         if (l->columns.v[i].id == id) {

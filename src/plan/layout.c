@@ -160,7 +160,9 @@ static Status keep_in_turn(Planner *p, const PhysicalExprs *e, Physical *below)
         Effects both = above;
         if (exprs != NULL) {
             TRY(note_effects(p, exprs, &both));
-            exprs->in_turn |= both.meet;
+            /* A condition that only reads, as those of policies do, stays fast; in PostgreSQL too it may be an index's, and read once. */
+            const bool acts = both.on_sequences + both.others > above.on_sequences + above.others;
+            exprs->in_turn |= both.meet && (acts || n->kind == PHYSICAL_PROJECT);
         }
     }
     return ST_OK;

@@ -192,6 +192,35 @@ static bool sorts_by_sublink(const Logical *l)
     return false;
 }
 
+static bool is_produced(void *planner, ColumnId id)
+{
+    return plan_column(planner, id)->place != 0;
+}
+
+/*
+ * Does the select list below a LIMIT or OFFSET name columns from outside, which alone have been produced by now? A second look at a changed
+ * row keeps what it has computed from the old version (partners.c), so it must not be computed above.
+ */
+static bool keeps_outer_values(const Planner *p, const Logical *limit)
+{
+    const Logical *l = limit->left;
+    bool names = false;
+    Error too_deep;
+    if (p->plan->statement->read_only || limit->u.limit.barrier) {
+        return false;
+    }
+    while (l->kind == LOGICAL_SORT || l->kind == LOGICAL_LOCK) {
+        l = l->left;
+    }
+    err_clear(&too_deep);
+    for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->u.project.n && !names; i++) {
+        if (expr_uses_columns(l->u.project.v[i], is_produced, (void *)(uintptr_t)p, &too_deep, &names) != ST_OK) {
+            return true;
+        }
+    }
+    return names;
+}
+
 /* What the parent `l`, which may be told `mode` itself, allows below its left (right) side. */
 static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool right)
 {
@@ -199,8 +228,7 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     switch (l->kind) {
     case LOGICAL_PROJECT: /* one that is dropped stands for nothing: what is below it meets the same parents */
         return !may_drop(p, l, mode) ? REL_ANY : may_drop(p, l, REL_COLUMNS) ? mode : once;
-    case LOGICAL_LIMIT: /* a second look at a changed row keeps what such a subquery has computed (partners.c) */
-        return mode == REL_OUTPUT || l->u.limit.barrier || p->plan->statement->read_only ? mode : REL_COLUMNS;
+    case LOGICAL_LIMIT: return mode != REL_OUTPUT && keeps_outer_values(p, l) ? REL_COLUMNS : mode;
     case LOGICAL_REMOTE:
     case LOGICAL_LOCK: return mode; /* computed above it */
     case LOGICAL_SORT: return sorts_by_sublink(l) ? once : mode;

@@ -84,6 +84,15 @@ def a_clean_load_says_nothing():
         assert load.rows and not load.error and not load.notices, (data, load.error, load.notices)
 
 
+def a_view_counts_the_rows_that_its_trigger_skips():
+    db.query("""CREATE VIEW v AS SELECT 1 AS i;
+                CREATE FUNCTION large() RETURNS trigger LANGUAGE plpgsql AS
+                    'BEGIN RETURN CASE WHEN NEW.i > 1 THEN NEW END; END';
+                CREATE TRIGGER large INSTEAD OF INSERT ON v FOR EACH ROW EXECUTE FUNCTION large()""")
+    assert db.query("COPY v FROM STDIN", b"1\n2\n3\n")[0].tag == "COPY 3"
+    assert db.query("INSERT INTO v VALUES (1), (2), (3)")[0].tag == "INSERT 0 2"
+
+
 def header_skips_so_many_lines():
     data = "Prices\n\nitem,price\ntea,1\n"
     assert Load("FORMAT csv, HEADER 3", data).rows == Load("FORMAT csv, HEADER '3'", data).rows == [("tea", "1")]
@@ -153,4 +162,4 @@ with Server(sys.argv[1]) as server:
             a_doubtful_load_keeps_its_result_and_warns, a_clean_load_says_nothing, header_skips_so_many_lines,
             on_error_ignore_leaves_out_rows_with_bad_values,
             on_error_ignore_covers_domains_but_not_constraints_or_the_format, on_error_ignore_over_many_chunks,
-            options_that_cannot_work_are_refused)
+            options_that_cannot_work_are_refused, a_view_counts_the_rows_that_its_trigger_skips)

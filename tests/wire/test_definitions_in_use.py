@@ -26,10 +26,10 @@ def an_atomic_body_keeps_the_meaning_of_its_names() -> None:
                create procedure bump(step int) begin atomic
                    update t set a = a + step * one(), "Odd" = 2::d; insert into log values (1, 2); end;
                create table read (r int); create function reader() returns int begin atomic table read; end""")
-    for change in ("table t rename to u", "table t rename a to b", 'table t rename "Odd" to even', "table t add step int",
+    for change in ("table t rename to u", "table t rename a to b", 'table t rename "Odd" to even',
                    "table t rename unused to step", "table t set schema public", "schema atomic rename to other",
                    "function one rename to two", "function one set schema public", "domain d rename to e",
-                   "domain d set schema public"):
+                   "domain d set schema public", "table t add step int"):
         fails(c, "alter " + change, "0A000", "routine bump")
     fails(c, "alter table t drop a", "2BP01")
     fails(c, "alter table log drop first", "2BP01")

@@ -283,15 +283,20 @@ def a_revoked_right_ends_a_snapshot_that_is_being_sent() -> None:
     table("t")
     root.query(f"create user dan; grant select on t to dan; insert into t select generate_series(1, {rows})")
     query = urllib.parse.quote(f"select id, repeat('x', {pad}) from t")
-    before, received = metric("rustdb_subscription_rows_total"), 0
-    with socket.create_connection((server.host, server.port), timeout=60) as client:
-        client.sendall(f"GET /live?query={query} HTTP/1.1\r\nHost: localhost\r\n"
-                       f"Authorization: Basic {base64.b64encode(b'dan:').decode()}\r\n\r\n".encode())
-        until(lambda: metric("rustdb_subscription_rows_total") > before)
-        root.query("revoke select on t from dan")
-        while more := client.recv(1 << 20):  # in the middle of an event the connection just ends
-            received += len(more)
-    assert received < rows * pad
+
+    def arrives_whole(definition: str) -> bool:
+        before, received = metric("rustdb_subscription_rows_total"), 0
+        with socket.create_connection((server.host, server.port), timeout=60) as client:
+            client.sendall(f"GET /live?query={query} HTTP/1.1\r\nHost: localhost\r\n"
+                           f"Authorization: Basic {base64.b64encode(b'dan:').decode()}\r\n\r\n".encode())
+            until(lambda: metric("rustdb_subscription_rows_total") > before)
+            root.query(definition)
+            while received < rows * pad and (more := client.recv(1 << 20)):  # within an event the connection just ends
+                received += len(more)
+        return received >= rows * pad
+
+    assert arrives_whole("alter table t add c int")
+    assert not arrives_whole("revoke select on t from dan")
 
 
 def ends_with(sqlstates: str, action: str, **login: Any) -> None:

@@ -80,7 +80,10 @@ static Status search_routine(Search *s, Oid oid)
     }
     const Str body = cat_get_str(&row.values[pg_proc_prosqlbody]);
     const char *text = arena_strndup(d->cx->arena, body.p, body.len);
-    TRY(text != NULL ? parse_sql(&parse_stored, d->cx, text, body.len, &list) : ctx_nomem(d->cx, body.len));
+    if (text == NULL) {
+        return ctx_nomem(d->cx, body.len);
+    }
+    TRY(parse_sql(&parse_stored, d->cx, text, body.len, &list));
     for (const AstRawStmt *raw = list->items; raw < list->items + list->count; raw++) {
         const Status st = bind_changes_rows(raw->stmt) ? s->find(s, raw->stmt) : ST_OK;
         TRY(st == ST_END ? refuse(s, cat_get_str(&row.values[pg_proc_proname])) : st);

@@ -2,7 +2,7 @@
  * exec/write/instead.c: INSERT, UPDATE and DELETE of a view with INSTEAD OF triggers.
  *
  * Nothing is written here. Each row of the child becomes OLD and NEW for the triggers; a row for which they do not return
- * NULL is counted, checked against the CHECK OPTION of the views above, and shown to RETURNING.
+ * NULL is counted, checked against the CHECK OPTION of the views above, and shown to RETURNING. COPY counts all rows, as PostgreSQL's does.
  */
 #include "base/try.h"
 #include "exec/write/batch.h"
@@ -22,6 +22,7 @@ typedef struct Instead {
     uint32_t at;
     uint16_t number; /* of the row at hand in the child's chunk */
     bool begun;
+    bool is_copy;
 } Instead;
 
 static STATUS open_row(Op *op, Instead *s)
@@ -45,6 +46,16 @@ static STATUS open_row(Op *op, Instead *s)
     return ST_OK;
 }
 
+/* Rows from outside are those of COPY, or else sets of parameters. */
+static bool is_copy(const Op *op)
+{
+    const Physical *source = op->node;
+    while (source->left != NULL) {
+        source = source->left;
+    }
+    return source->kind == PHYSICAL_INPUT && op->exec->plan->statement->n_params == 0;
+}
+
 static Status instead_open(Op *op)
 {
     Instead *s = op->state;
@@ -53,6 +64,7 @@ static Status instead_open(Op *op)
     const CatRelation *rel = plan->relation;
     ASSERT(e->env->triggers != NULL && plan->conflict == NULL && plan->system.n == 0);
     op->capacity = op->child[0]->capacity;
+    s->is_copy = is_copy(op);
     arena_init(&s->strings, &e->budget, STRINGS_BYTES);
     TRY(write_open(&s->writer, e->env, &e->budget, &e->arena, rel));
     s->n_old = plan->kind == LOGICAL_INSERT ? 0 : rel->n_columns;
@@ -142,10 +154,10 @@ static STATUS change_row(Op *op, Instead *s, bool *out_skip)
     arena_reset(&s->strings);
     TRY(make_rows(plan, s));
     TRY(hooks->before_row(hooks->arg, &change, &s->strings, new_row, out_skip));
+    op->exec->rows_changed += op == op->exec->root && (!*out_skip || s->is_copy);
     if (*out_skip) {
         return ST_OK;
     }
-    op->exec->rows_changed += op == op->exec->root;
     show_row(s);
     return check_row(plan, s);
 }

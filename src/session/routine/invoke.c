@@ -168,6 +168,7 @@ static ExprParam argument(const void *value, PhysType phys)
 /* The caller gives *out_outer to as_of_heed. */
 static Status choose_moment(Session *s, const CachedRoutine *r, const UserFn *u, ExecMoment *out_outer)
 {
+    ASSERT(r != NULL);
     return as_of_follow_query(s, u->row.name, u->in_policy || r->is_definer, out_outer);
 }
 
