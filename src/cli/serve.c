@@ -188,8 +188,7 @@ static Status have_certificate(Engine *e, Error *err)
     return st;
 }
 
-/* systemd starts the units that come after this one only now. */
-static void tell_ready(Log *log)
+void serve_tell_ready(Log *log)
 {
     Error err;
     err_clear(&err);
@@ -236,7 +235,7 @@ Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
         if (st == ST_OK) {
             log_line(engine_log(e), LOG_NOTICE, "ready for connections on %s%s%s, port %u", addresses.p,
                      addresses.len > 0 && dirs.len > 0 ? " and " : "", dirs.p, server_port(*out_server));
-            tell_ready(engine_log(e));
+            serve_tell_ready(engine_log(e));
         }
     }
     strbuf_done(&addresses);

@@ -19,6 +19,8 @@ STATUS serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
 STATUS serve_open_heeding_signals(Status (*open)(void *arg, Error *err), void *arg, Log *log, WaitingRoom *waiting,
                                   Error *err);
 void serve_tell_user(Log *log, const RunAs *who);
+/* Tells a service manager that the start is over, so that it starts the units that come after this one. */
+void serve_tell_ready(Log *log);
 
 /* ---- serve_node.c ---- */
 

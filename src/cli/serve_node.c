@@ -12,7 +12,7 @@
 #include "peer/peer.h"
 #include "pgwire/protocol.h"
 
-enum { LOOK_EVERY_US = 20 * 1000 };
+enum { LOOK_EVERY_US = 20 * 1000, OTHERS_AWAITED_US = 5 * 1000 * 1000 };
 
 typedef struct Serving {
     NodeOptions options;
@@ -156,11 +156,35 @@ static void stop_node(void *arg)
     s->outcome = cluster_node_stop(s->node, true, &s->err);
 }
 
+/*
+ * A node serves only with a majority. Whoever starts the nodes one after another must not wait for that, so the start
+ * also ends when the node has waited for the others for a while. Returns whether it has ended.
+ */
+static bool end_start(Serving *s, int64_t *io_waiting_since_us)
+{
+    const NodePhase phase = cluster_node_phase(s->node);
+    if (phase == NODE_COPYING || phase == NODE_RECOVERING) {
+        *io_waiting_since_us = os_monotonic_us();
+        return false;
+    }
+    if (phase != NODE_JOINING && phase != NODE_WAITING) {
+        return true; /* serve_start_server tells the service manager */
+    }
+    if (os_monotonic_us() - *io_waiting_since_us < OTHERS_AWAITED_US) {
+        return false;
+    }
+    serve_tell_ready(&s->log->log);
+    return true;
+}
+
 /* Until it is told to stop, or the node has ended. */
 static void attend(Serving *s)
 {
+    int64_t waiting_since_us = os_monotonic_us();
+    bool has_started = false;
     while (!atomic_load(&s->has_ended)) {
-        const OsSignal signal = os_signal_wait(-1);
+        has_started = has_started || end_start(s, &waiting_since_us);
+        const OsSignal signal = os_signal_wait(has_started ? -1 : LOOK_EVERY_US);
         if (signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_INTERRUPT) {
             log_line(&s->log->log, LOG_NOTICE, "told to stop");
             return;

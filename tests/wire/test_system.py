@@ -14,7 +14,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
-from server import Server, free_port  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from server import Server  # noqa: E402
 
 PROGRAM = sys.argv[1]
 OTHER_ICU = """
@@ -50,7 +51,7 @@ def another_icu_is_told_at_the_start_in_a_view_and_in_a_metric():
     with Server(PROGRAM) as server:
         rows(server, "CREATE DATABASE shop")
         for database in "postgres", "shop":
-            rows(server, 'CREATE TABLE t (id int PRIMARY KEY, a text COLLATE "de-x-icu" UNIQUE, b text UNIQUE)', database)
+            rows(server, 'CREATE TABLE t (id int UNIQUE, a text COLLATE "de-x-icu" UNIQUE, b text UNIQUE)', database)
         rows(server, "CREATE INDEX late ON t (id) WHERE a > 'm'", "shop")
         assert stale_count(server) == 0 and rows(server, "TABLE rustdb_stale_indexes") == []
         restart_with_library(server, OTHER_ICU)
@@ -70,25 +71,36 @@ def stems_do_not_depend_on_the_system():
                             " strip(to_tsvector('dutch', 'lopen'))") == [["'ad' 'even' 'organ' 'univers'", "'lop'"]]
 
 
+def launch_and_await_readiness(server, in_abstract_namespace):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        name = f"{server.folder}/manager"
+        manager.bind("\0" + name if in_abstract_namespace else name)
+        manager.settimeout(120)
+        server.environment = {"NOTIFY_SOCKET": "@" + name if in_abstract_namespace else name}
+        server.launch()
+        assert manager.recv(100) == b"READY=1"
+
+
 def the_service_manager_hears_when_connections_are_taken():
-    for options in [], ["--cluster", f"127.0.0.1:{free_port()}"]:
-        if options and not pathlib.Path(PROGRAM).with_name("rustdb-raft.so").exists():
-            continue
-        server = Server(PROGRAM, *options)
-        with contextlib.ExitStack() as stack:
-            stack.push(server)
-            manager = stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
-            name = f"{server.folder}/manager"
-            manager.bind("\0" + name if options else name)
-            manager.settimeout(120)
-            server.environment = {"NOTIFY_SOCKET": "@" + name if options else name}
-            server.launch()
-            assert manager.recv(100) == b"READY=1"
-            assert rows(server, "SELECT 1") == [["1"]]
+    server = Server(PROGRAM)
+    with contextlib.ExitStack() as stack:
+        stack.push(server)
+        launch_and_await_readiness(server, False)
+        assert rows(server, "SELECT 1") == [["1"]]
+
+
+def a_node_without_a_majority_does_not_hold_the_service_manager_up():
+    with Cluster(PROGRAM, size=2) as cluster:
+        nodes = cluster.running()
+        for node in nodes:
+            node.kill()
+        launch_and_await_readiness(nodes[0], True)
+        nodes[0].kill()
 
 
 tap.run(
     another_icu_is_told_at_the_start_in_a_view_and_in_a_metric,
     stems_do_not_depend_on_the_system,
     the_service_manager_hears_when_connections_are_taken,
+    a_node_without_a_majority_does_not_hold_the_service_manager_up,
 )
