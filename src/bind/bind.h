@@ -83,6 +83,7 @@ typedef struct BindEnv {
     CatView *policy_view;     /* row-level security applies, with the roles of this view; NULL: it does not */
     Oid user;                 /* current_user, for row-level security */
     bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
+    bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
 } BindEnv;
 
 /*

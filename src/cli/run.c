@@ -10,6 +10,7 @@
 
 #include "cli/cli_int.h"
 #include "cli/shell_state.h"
+#include "parse/catalog_path.h"
 #include "os/signal.h"
 
 enum { ERROR_LINE_COLUMNS = 120, CLOCK_AFTER_US = 3000000, COPY_BYTES = 64 * 1024 };
@@ -624,5 +625,12 @@ bool run_text(Shell *s, Str text, const Fate *fate)
 
 bool ask(Shell *s, Str sql, bool silent, Table *out)
 {
-    return run_text(s, sql, &(Fate){.keep = out, .silent = silent}) && !out->failed;
+    StrBuf text;
+    strbuf_init(&text, &s->budget);
+    strbuf_puts(&text, CATALOG_PATH_COMMENT);
+    strbuf_append(&text, sql.p, sql.len);
+    out->failed |= text.failed;
+    const bool ran = !text.failed && run_text(s, strbuf_str(&text), &(Fate){.keep = out, .silent = silent});
+    strbuf_done(&text);
+    return ran && !out->failed;
 }

@@ -86,7 +86,9 @@ static Status find_body(Binder *b, const UserFn *u, bool to_judge, Body *out)
         return ST_OK;
     }
     TRY(cat_find_one(b->cx, b->c.view, pg_proc_oid_index, &key, 1, &row));
-    TRY(row.values != NULL ? may_execute(b, row.values, &allowed) : ST_OK);
+    const bool binds_here =
+        row.values != NULL && (!b->env->catalog_path || row.values[pg_proc_prosqlbody].state == HEAP_PRESENT);
+    TRY(binds_here ? may_execute(b, row.values, &allowed) : ST_OK);
     TRY(allowed && b->inlines ? is_indexed(b, u->row.oid, &indexed) : ST_OK);
     return allowed && (!b->inlines || indexed == to_judge) ? parse_body(b, row.values, out) : ST_OK;
 }

@@ -9,6 +9,7 @@
 
 #include "grpc/flight/parameters.h"
 #include "grpc/flight/result.h"
+#include "parse/catalog_path.h"
 
 enum { NULLABLE, NOT_NULL };
 
@@ -22,15 +23,15 @@ enum { NULLABLE, NOT_NULL };
 /* ---- catalogs, schemas and tables ---- */
 
 static const ArrowField CATALOG_FIELDS[] = {TEXT("catalog_name", NOT_NULL)};
-static const char CATALOGS[] = "SELECT current_database()";
+static const char CATALOGS[] = CATALOG_PATH_COMMENT "SELECT current_database()";
 
 static const ArrowField SCHEMA_FIELDS[] = {TEXT("catalog_name", NULLABLE), TEXT("db_schema_name", NOT_NULL)};
-static const char SCHEMAS[] = "SELECT current_database(), nspname FROM pg_catalog.pg_namespace"
+static const char SCHEMAS[] = CATALOG_PATH_COMMENT "SELECT current_database(), nspname FROM pg_catalog.pg_namespace"
                               " WHERE nspname !~ '^pg_(toast|temp_)' AND coalesce(current_database() = $1::text, true)"
                               " AND coalesce(nspname LIKE $2::text, true) ORDER BY 2";
 
 static const ArrowField TABLE_TYPE_FIELDS[] = {TEXT("table_type", NOT_NULL)};
-static const char TABLE_TYPES[] =
+static const char TABLE_TYPES[] = CATALOG_PATH_COMMENT
     "VALUES ('MATERIALIZED VIEW'), ('SYSTEM TABLE'), ('SYSTEM VIEW'), ('TABLE'), ('VIEW')";
 
 static const ArrowField TABLE_FIELDS[] = {
@@ -50,11 +51,11 @@ static const ArrowField TABLE_FIELDS[] = {
     " WHERE coalesce(current_database() = $1::text, true) AND coalesce(nspname LIKE $2::text, true)"                   \
     " AND coalesce(relname LIKE $3::text, true) AND coalesce(kind = ANY (string_to_array($4::text, ',')), true))"
 
-static const char TABLES[] =
+static const char TABLES[] = CATALOG_PATH_COMMENT
     "WITH " CHOSEN_TABLES " SELECT current_database(), nspname, relname, kind FROM tables ORDER BY 2, 3";
 
 /* `walk` follows the domains and array types that users have made down to the type that their values have. */
-static const char TABLES_WITH_COLUMNS[] =
+static const char TABLES_WITH_COLUMNS[] = CATALOG_PATH_COMMENT
     "WITH RECURSIVE " CHOSEN_TABLES ","
     " steps AS (SELECT oid, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END AS next, typtypmod,"
     "  typtype <> 'd' AS is_array FROM pg_catalog.pg_type WHERE typtype = 'd' OR (typelem <> 0 AND oid >= 16384)),"
@@ -102,7 +103,7 @@ static const ArrowField PRIMARY_KEY_FIELDS[] = {
     TEXT("catalog_name", NULLABLE), TEXT("db_schema_name", NULLABLE), TEXT("table_name", NOT_NULL),
     TEXT("column_name", NOT_NULL),  INT32("key_sequence", NOT_NULL),  TEXT("key_name", NULLABLE),
 };
-static const char PRIMARY_KEYS[] =
+static const char PRIMARY_KEYS[] = CATALOG_PATH_COMMENT
     "SELECT current_database(), nspname, relname, attname, place::int4, conname"
     " FROM pg_catalog.pg_constraint JOIN pg_catalog.pg_class c ON c.oid = conrelid"
     " JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace CROSS JOIN unnest(conkey) WITH ORDINALITY k(number, place)"
@@ -129,7 +130,7 @@ static const ArrowField FOREIGN_KEY_FIELDS[] = {
  * The parameters name the referenced table and the referencing one. A command names one of them at least, so this order
  * is by the other one. The rules count from 0: cascade, restrict, set null, no action, set default.
  */
-static const char FOREIGN_KEYS[] =
+static const char FOREIGN_KEYS[] = CATALOG_PATH_COMMENT
     "SELECT current_database(), pn.nspname, p.relname, pa.attname, current_database(), fn.nspname, f.relname,"
     " fa.attname, place::int4, conname, i.relname, (strpos('crnad', confupdtype::text) - 1)::\"char\","
     " (strpos('crnad', confdeltype::text) - 1)::\"char\""
@@ -202,7 +203,7 @@ static const ArrowField TYPE_FIELDS[] = {
     INT32("interval_precision", NULLABLE),
 };
 /* The codes are ODBC's. `searchable` is 3 for a type that has LIKE, 2 for one that only compares. */
-static const char TYPES[] =
+static const char TYPES[] = CATALOG_PATH_COMMENT
     "SELECT name, code, size, quote, quote, string_to_array(params, ','), 1, code IN (1, 12),"
     " CASE WHEN code IN (1, 12, -3) THEN 3 ELSE 2 END, CASE WHEN radix > 0 THEN false END, false,"
     " CASE WHEN radix > 0 THEN false END, name, CASE WHEN scale >= 0 THEN 0 END, scale,"

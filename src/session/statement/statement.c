@@ -10,6 +10,7 @@
 #include "catalog/statistics/statistics.h"
 #include "exec/resting.h"
 #include "parse/normalize.h"
+#include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
@@ -480,6 +481,23 @@ static bool obeys_policies(const Session *s)
     return !o->internal || o->refreshed != 0;
 }
 
+static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, LogicalStatement **out)
+{
+    static const Oid catalog_path[] = {OID_PG_CATALOG};
+    const Oid *path = s->view.path;
+    const unsigned n_path = s->view.n_path;
+    if (env->catalog_path) {
+        s->view.path = catalog_path;
+        s->view.n_path = ARRAY_LEN(catalog_path);
+    }
+    const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
+    const Status st =
+        tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, env, copy, out) : bind_statement(&s->cx, env, tree, out);
+    s->view.path = path;
+    s->view.n_path = n_path;
+    return st;
+}
+
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                         const PlanFor *use)
 {
@@ -505,13 +523,9 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor && !p->reads_past,
                          .reads_past = p->reads_past,
+                         .catalog_path = text_asks_for_catalog_path(text),
                          .variables = p->has_variables ? &frame->variables->names : NULL};
-    const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
-    Status st = tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, &env, copy, &p->logical)
-                                           : bind_statement(&s->cx, &env, tree, &p->logical);
-    if (st != ST_OK) {
-        return st;
-    }
+    TRY(bind_tree(s, &env, tree, &p->logical));
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
     return session_plan_logical(s, p->logical, use->params, &p->physical);

@@ -13,6 +13,7 @@
 #include <xxhash.h>
 
 #include "os/thread.h"
+#include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "session/core.h"
 
@@ -252,7 +253,8 @@ static bool fits(const Source *source, Str text, const ScanGap *gaps, uint32_t n
 {
     const ScanText a = {source->text.p, source->text.len, source->gaps, source->n_gaps},
                    b = {text.p, text.len, gaps, n};
-    if (n != source->n_gaps || !scan_same(&a, &b)) {
+    if (n != source->n_gaps || !scan_same(&a, &b) ||
+        text_asks_for_catalog_path(text) != text_asks_for_catalog_path(source->text)) {
         return false;
     }
     for (uint32_t i = 0; i < n; i++) {

@@ -17,6 +17,9 @@ export const loginEnd = new Store<Problem | undefined>(undefined);
 /** Begins the console's own queries, so that lists can leave them out. pg_stat_statements would drop a comment. */
 export const OWN_MARK = 'with console as (select) ';
 
+/** With this, no function, operator or table of a user can take the place of a built-in one (docs/secure/ROLES.md). */
+const CATALOG_PATH = '/* search_path: pg_catalog */ ';
+
 export class ServerError extends Error {
   constructor(readonly problem: Problem) {
     super(problem.message);
@@ -108,17 +111,24 @@ const post = (query: string, params: Cell[], signal?: AbortSignal) =>
 
 /** By the user's password, because a token that the console's token has created would end with it. */
 export async function createToken(role: string, lifetime: string, password: string): Promise<string> {
-  const init = statement('select rustdb_create_token($1, $2)', [role, lifetime]);
+  const init = statement(`${CATALOG_PATH}select rustdb_create_token($1, $2)`, [role, lifetime]);
   const response = await accepted(await send(route('query'), basic(login.value?.user ?? '', password), init));
   return String(((await response.json()) as Answer).rows[0]?.[0]);
 }
 
-/** Runs a statement of the console's own. Numbers in its answer are JavaScript's: cast to text what must be exact. */
-export async function execute(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> {
+/** Runs a statement that contains the user's SQL, whose names mean what the user's search path says. */
+export async function executeForUser(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> {
   const answer = (await (await accepted(await post(query, params, signal))).json()) as Answer;
   if (answer.error) throw new ServerError(answer.error);
   return answer;
 }
+
+/**
+ * Runs a statement of the console's own, which must name users' objects with their schemas. Numbers in its answer are
+ * JavaScript's: cast to text what must be exact.
+ */
+export const execute = (query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> =>
+  executeForUser(CATALOG_PATH + query, params, signal);
 
 /** The same for a SELECT without a WITH of its own, with each row as an object. */
 export async function select<Row>(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Row[]> {

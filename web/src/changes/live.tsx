@@ -1,7 +1,7 @@
 // A query whose result follows the commits of others.
 import type { EditorView } from '@codemirror/view';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { execute, follow, login, OWN_MARK, problemOf } from '../api/client';
+import { executeForUser, follow, login, OWN_MARK, problemOf } from '../api/client';
 import { LiveRows, members } from '../api/events';
 import { type Cell, cellOf, type Column, type Problem } from '../api/result';
 import { CodeEditor } from '../editor/code';
@@ -37,7 +37,7 @@ interface Shown {
 /** The events name no types, and an empty result names no columns. */
 async function columnsOf(query: string, signal: AbortSignal): Promise<Column[]> {
   const probe = `set transaction read only; ${OWN_MARK}select * from (${query}) live limit 0`;
-  return (await execute(probe, [], signal)).columns;
+  return (await executeForUser(probe, [], signal)).columns;
 }
 
 /** Ends only by an error or by the signal. */

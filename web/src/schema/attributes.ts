@@ -50,7 +50,7 @@ export function selectRows(
     ...attributes.filter((a) => a.isKey).map(column),
   ];
   return [
-    `select ${attributes.map((attribute) => `${column(attribute)}::text`).join(', ')} from ${table} t`,
+    `select ${attributes.map((attribute) => `${column(attribute)}::pg_catalog.text`).join(', ')} from ${table} t`,
     filter.trim() === '' ? '' : `where (${filter}\n)`,
     order.length === 0 ? '' : `order by ${order.join(', ')}`,
     `limit ${limit}`,

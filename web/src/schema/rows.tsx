@@ -1,7 +1,7 @@
 // The rows of a relation, filtered and sorted by the server.
 import { useEffect, useState } from 'preact/hooks';
 import type { Relation } from '../api/catalog';
-import { execute, OWN_MARK, problemOf } from '../api/client';
+import { executeForUser, OWN_MARK, problemOf } from '../api/client';
 import type { Cell, Problem } from '../api/result';
 import { Grid, type Place, type Sort } from '../grid/grid';
 import { ValueDialog } from '../grid/value_dialog';
@@ -30,7 +30,7 @@ export function Rows({ relation, attributes }: { relation: Relation; attributes:
   useEffect(() => {
     const controller = new AbortController();
     const query = selectRows(table, attributes, view.filter, view.sort, view.limit + 1);
-    execute(`set transaction read only; ${OWN_MARK}${query}`, [], controller.signal).then(
+    executeForUser(`set transaction read only; ${OWN_MARK}${query}`, [], controller.signal).then(
       (answer) => setLoaded({ rows: answer.rows as Cell[][] }),
       (error: unknown) => controller.signal.aborted || setLoaded({ problem: problemOf(error) }),
     );
