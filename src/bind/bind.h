@@ -81,7 +81,9 @@ typedef struct BindEnv {
     bool is_cursor;           /* a SELECT also says where its rows stand (LogicalStatement.places) */
     const struct BindVariables *variables; /* of a routine (variable.h); they take the place of $n. NULL = none */
     CatView *policy_view;     /* row-level security applies, with the roles of this view; NULL: it does not */
-    Oid user;                 /* current_user, for row-level security */
+    Oid user;                 /* current_user, for row-level security; 0 = what is bound may run for any role */
+    Oid starter;              /* the current role, where a foreign key's action has made another one `user` */
+    Oid author;               /* the statement is stored text of this role's object (routine/authors.h); 0 = it is not */
     bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
     bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
 } BindEnv;

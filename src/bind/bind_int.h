@@ -229,6 +229,19 @@ typedef struct Changed {
     uint32_t first, n;
 } Changed;
 
+/* Of the stored text that is being bound (routine/authors.h). */
+typedef struct Author {
+    Oid role;       /* whose rights bound those of the text; 0 = nobody's */
+    bool is_lower;  /* otherwise `role` is protected, and an administrator may have written the text */
+    Oid innermost;  /* the owner of the very object that has the text, if that is a lower role */
+    bool is_stored; /* the text is an object's, so `role` depends on which roles are protected */
+} Author;
+
+typedef struct AuthoredRelation {
+    uint32_t held; /* its place in Binder.relations */
+    Author author;
+} AuthoredRelation;
+
 typedef struct Binder {
     Ctx *cx;
     const BindEnv *env;
@@ -266,7 +279,11 @@ typedef struct Binder {
     const CastRow *casts; /* of users, once `knows_casts` */
     uint32_t n_casts;
     bool knows_casts;
-    Oid index_owner; /* see UserFn */
+    bool in_index;
+    Author author;
+    BIND_VEC(AuthoredRelation) authored;
+    bool knows_user, user_is_protected;
+    bool depends_on_role; /* see LogicalStatement */
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
 } Binder;
 

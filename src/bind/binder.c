@@ -8,6 +8,7 @@
 
 #include "base/guard.h"
 #include "base/work.h"
+#include "bind/routine/authors.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
 #include "bind/ship/ship.h"
@@ -140,7 +141,8 @@ Status bind_hold(Binder *b, const AstRangeVar *rv, LockMode mode, AclMode want, 
     *out_rel = rel;
     TRY(PUSH(b, &b->wanted, b->reader == READER_ANY ? 0 : want));
     TRY(PUSH(b, &b->as, b->reader));
-    return PUSH(b, &b->lock_modes, mode);
+    TRY(PUSH(b, &b->lock_modes, mode));
+    return author_names_relation(b);
 }
 
 Status bind_uses(Binder *b, Oid table, int16_t attribute, AclMode mode)
@@ -300,6 +302,7 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     LogicalQuery *q;
     b->frame = &frame;
     TRY(given_params(b));
+    TRY(author_enter_statement(b));
     TRY(bind_rows(b, root, &rows));
     TRY(check_params(b));
     TRY(bind_query_of(b, &frame, &rows, &q));
@@ -312,6 +315,8 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
         TRY(bind_places(b, q->root, out));
     }
     TRY(row_security_finish(b, out));
+    TRY(author_check_relations(b));
+    out->depends_on_role |= b->depends_on_role;
     TRY(bind_finish(b, out));
     out->next_column = b->owners.n;
     return ST_OK;

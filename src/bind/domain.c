@@ -7,6 +7,7 @@
  * put the fields into theirs.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/routine/authors.h"
 #include "types/extensions/extension.h"
 
 struct BoundDomain {
@@ -45,7 +46,7 @@ static Status bind_conditions(Binder *b, const CatDomain *d, BoundDomain *out)
     TRY(bind_value_scope(b, &d->value, &s));
     for (uint32_t i = 0; i < d->n_checks; i++) {
         const Expr *e;
-        TRY(modify_stored_expr(b, s, d->checks[i], PLACE_CHECK, &e));
+        TRY(modify_stored_expr(b, s, 0, d->checks[i], PLACE_CHECK, &e));
         TRY(coerce_boolean(&b->c, e, "CHECK", &out->conditions[i]));
     }
     out->n = d->n_checks;
@@ -94,7 +95,17 @@ static Status read_domain(Binder *b, Oid oid, BoundDomain *out)
                                .not_null = d.not_null,
                                .of_elements = d.of_elements,
                                .names = d.names};
-    return bind_conditions(b, &d, out);
+    /* The conditions serve the whole statement, so they are the same wherever the domain comes first. */
+    const Author author = b->author;
+    Status st = ST_OK;
+    if (d.n_checks > 0) {
+        b->author = b->in_index ? author : (Author){0};
+        st = author_enter_statement(b);
+        st = st == ST_OK ? author_enter_domain(b, d.oid) : st;
+    }
+    st = st == ST_OK ? bind_conditions(b, &d, out) : st;
+    b->author = author;
+    return st;
 }
 
 /* record: of a composite type; NULL: a domain, or arrays of one. */

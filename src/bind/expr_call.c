@@ -5,6 +5,7 @@
  * level's grouping (group.c) replaces it by a column.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/routine/authors.h"
 #include "catalog/upgrade/upgrade.h"
 #include "types/srf.h"
 
@@ -606,7 +607,9 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
         }
     }
     Oid collation = bind_collation(args, n, o->result, &conflict);
-    TRY(expr_function(&b->c.b, o->fn, form, args, n, o->result, collation, call->location, out));
+    const FnRow *fn = o->fn;
+    TRY(author_mark_built_in(b, args, &fn));
+    TRY(expr_function(&b->c.b, fn, form, args, n, o->result, collation, call->location, out));
     /* A row of OUT arguments is never of the composite type that an argument has. */
     TRY(o->fn->rettype != OID_RECORD ? coerce_keep_composite(&b->c, args, n, out) : ST_OK);
     if (type_is_composite(&(*out)->type) && type_is_composite(&args[0]->type)) {

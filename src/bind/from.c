@@ -8,6 +8,7 @@
 #include "bind/given_row.h"
 #include "bind/hierarchy.h"
 #include "bind/modify/modify_int.h"
+#include "bind/routine/authors.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
@@ -107,6 +108,8 @@ static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *re
     TRY(check_recursion(b, rv, rel));
     /* Whoever may read a system view may read what it shows; other views read for their owners. */
     Oid reader = rel->oid < OID_FIRST_NORMAL ? READER_ANY : rel->security_invoker ? 0 : rel->owner;
+    const Author author = b->author;
+    TRY(author_enter(b, rel->oid >= OID_FIRST_NORMAL ? rel->owner : 0, WRITTEN_BY_OWNER));
     Oid outer = bind_stored_begin(b, reader);
     Notes *notes = b->notes; /* what stands in a view is no part of the text */
     b->notes = NULL;
@@ -115,6 +118,7 @@ static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *re
     st = st != ST_OK ? st : bind_select(b, NULL, list->items[0].stmt, true, out);
     b->views = chain.up;
     b->notes = notes;
+    b->author = author;
     return bind_stored_end(b, outer, st, rv->node.location);
 }
 

@@ -348,7 +348,7 @@ typedef struct LogicalStatement {
     bool row_by_row;
     const LogicalCall *call; /* NULL unless it is a CALL */
     bool inlines_routine;       /* the body of a function of users stands in it */
-    bool depends_on_role;       /* row-level security has looked at the role's attributes and memberships */
+    bool depends_on_role;       /* the binder has looked at attributes, memberships or privileges of roles */
     const CatRelation *secured; /* the first table whose policies apply; NULL = none */
     const LogicalPlace *places; /* of a cursor's query, for WHERE CURRENT OF */
     uint32_t n_places;

@@ -46,6 +46,7 @@ bind_sources = files(
   'modify/modify.c',
   'modify/updatable.c',
   'routine/aggregate.c',
+  'routine/authors.c',
   'routine/call.c',
   'routine/expand.c',
   'routine/lookup.c',

@@ -6,6 +6,7 @@
  */
 #include "bind/row_security.h"
 
+#include "bind/routine/authors.h"
 #include "catalog/rights/policy.h"
 #include "expr/require.h"
 
@@ -21,6 +22,7 @@ typedef struct PendingFilter {
     Logical *barrier; /* above the filter */
     const PolicyChain *chain;
     const ViewChain *views;
+    Author author;
 } PendingFilter;
 
 typedef struct RowSecurity {
@@ -99,6 +101,8 @@ static Status bind_policy(Binder *b, SecuredRow of, const char *text, const Expr
     if (link == NULL) {
         return ctx_nomem(b->cx, sizeof *link);
     }
+    const Author author = b->author;
+    TRY(author_enter(b, of.table->rel->owner, WRITTEN_BY_ADMINISTRATORS));
     *link = (PolicyChain){r->chain, of.table->rel->oid};
     r->chain = link;
     const uint32_t n_changed = b->changed.n;
@@ -107,6 +111,7 @@ static Status bind_policy(Binder *b, SecuredRow of, const char *text, const Expr
     const Status st = bind_policy_over(b, text, of.row, out);
     b->changed.n = n_changed;
     r->chain = link->up;
+    b->author = author;
     TRY(bind_stored_end(b, outer, st, -1));
     return ((*out)->facts & EXPR_HAS_SUBLINK) != 0 ? check_recursion(b, of.table->rel) : ST_OK;
 }
@@ -169,7 +174,7 @@ Status row_security_filter(Binder *b, const RangeItem *item, AclMode modes, Logi
     TRY(expr_const_bool(&b->c.b, false, &(*io_rows)->u.filter.condition));
     TRY(bind_logical(b, LOGICAL_LIMIT, *io_rows, NULL, io_rows));
     (*io_rows)->u.limit.barrier = true;
-    const PendingFilter f = {item, modes, *io_rows, b->row_security->chain, b->views};
+    const PendingFilter f = {item, modes, *io_rows, b->row_security->chain, b->views, b->author};
     return PUSH(b, &b->row_security->filters, f);
 }
 
@@ -192,6 +197,7 @@ static Status bind_filter(Binder *b, const PendingFilter *f)
     ExprVec all = {0};
     b->row_security->chain = f->chain;
     b->views = f->views;
+    b->author = f->author;
     TRY(demands_of(b, (SecuredRow){f->item, f->item}, modes, false, &demands));
     for (uint32_t i = 0; i < demands.n; i++) {
         TRY(add_distinct(b, demands.v[i].condition, &all));

@@ -466,10 +466,16 @@ static Status note_row(void *arg, const Str *values, uint32_t n)
     return ST_OK;
 }
 
-STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any)
+STATUS ddl_any_row_by(Ddl *d, Oid owner, const char *sql, bool *out_any)
 {
     *out_any = false;
-    return sql == NULL ? ST_OUT_OF_MEMORY : frame_query(d->s, NULL, sql, note_row, out_any, NULL);
+    return sql == NULL ? ST_OUT_OF_MEMORY
+                       : frame_query(d->s, &(FrameOptions){.author = owner}, sql, note_row, out_any, NULL);
+}
+
+STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any)
+{
+    return ddl_any_row_by(d, 0, sql, out_any);
 }
 
 /* ---- around a statement ---- */

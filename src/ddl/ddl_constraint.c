@@ -53,7 +53,8 @@ static Status check_rows(Ddl *d, const CatRelation *rel, Str name, Str condition
     Str schema;
     bool any;
     TRY(ddl_full_name(d, rel, &table));
-    TRY(ddl_any_row(d, ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p), &any));
+    const char *sql = ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p);
+    TRY(ddl_any_row_by(d, rel->owner, sql, &any));
     if (!any) {
         return ST_OK;
     }

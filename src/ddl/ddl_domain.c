@@ -209,6 +209,7 @@ typedef struct Trial {
     const char *condition;
     const char *complaint; /* "contains null values" */
     Status status;
+    Oid owner; /* of the domain whose check it is; 0 = it is no check */
 } Trial;
 
 static Status in_a_container(Ddl *d, Oid domain, CatAddress column)
@@ -247,7 +248,7 @@ static Status try_column(Ddl *d, const Trial *t, Oid domain, CatAddress column, 
     strbuf_puts(&sb, "SELECT 1 FROM (SELECT ");
     catalog_quote(str_from(c->name), &sb);
     strbuf_printf(&sb, " AS value FROM ONLY %s) AS x WHERE NOT (%s) LIMIT 1", table, t->condition);
-    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_any_row(d, sb.p, &any);
+    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_any_row_by(d, t->owner, sb.p, &any);
     strbuf_done(&sb);
     TRY(st);
     if (!any) {
@@ -309,14 +310,14 @@ static Status set_default(Ddl *d, const CatObject *o, const ValueType *base, Ast
 
 static Status set_not_null(Ddl *d, const CatObject *o, bool not_null)
 {
-    static const Trial trial = {"value IS NOT NULL", "contains null values", ST_NOT_NULL_VIOLATION};
+    static const Trial trial = {"value IS NOT NULL", "contains null values", ST_NOT_NULL_VIOLATION, 0};
     TRY(not_null ? try_users(d, &trial, o->oid, o->oid, false) : ST_OK);
     return catalog_set_type(d->cx, d->v, o->oid, pg_type_typnotnull, cat_bool(not_null));
 }
 
 static Status try_check(Ddl *d, const CatObject *o, const char *text)
 {
-    const Trial trial = {text, "contains values that violate the new constraint", ST_CHECK_VIOLATION};
+    const Trial trial = {text, "contains values that violate the new constraint", ST_CHECK_VIOLATION, o->owner};
     return try_users(d, &trial, o->oid, o->oid, false);
 }
 

@@ -111,6 +111,8 @@ STATUS ddl_may_give_in(Ddl *d, Oid role, Oid schema);
 
 /* Yes if the query, made of our own text, has a row. */
 STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any);
+/* The same for a query with the stored text of an object that `owner` owns. */
+STATUS ddl_any_row_by(Ddl *d, Oid owner, const char *sql, bool *out_any);
 
 /* ---- ddl_name.c ---- */
 
@@ -461,6 +463,8 @@ STATUS ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns);
 STATUS ddl_must_own(Ddl *d, Oid object, Oid owner, const char *kind, const char *name);
 /* For replacing or refreshing a view that the role counts as the owner of: 42501 if that would lend it more rights. */
 STATUS ddl_may_run_as_owner(Ddl *d, const CatRelation *rel);
+/* 42501 if the current role may not make `object`, such as a default or a trigger, call the function or operator. */
+STATUS ddl_may_choose(Ddl *d, CatAddress object, CatAddress routine);
 /* acl_grantor for the current role, which grants in the owner's name if it counts as the owner. */
 STATUS ddl_grantor(Ddl *d, Oid object, Oid owner, const Acl *acl, AclMode want, Oid *out_grantor,
                    AclMode *out_grantable);

@@ -194,6 +194,7 @@ Status object_depend(Ddl *d, CatAddress object, CatAddress on)
             return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s %u was concurrently dropped", ast_object_name(c->kinds[0]),
                             on.oid);
         }
+        TRY(ddl_may_choose(d, object, on));
     }
     return catalog_depend(d->cx, d->v, object, on, 'n');
 }

@@ -3,6 +3,7 @@
  */
 #include "import/input_int.h"
 #include "import/names_int.h"
+#include "parse/catalog_path.h"
 #include "parse/keywords.h"
 
 static Str without_extension(Str file)
@@ -95,6 +96,7 @@ void import_put_lookup(const ImportTable *table, StrBuf *out)
     StrBuf name;
     strbuf_init(&name, out->budget);
     import_put_table(table, &name);
+    strbuf_puts(out, CATALOG_PATH_COMMENT);
     strbuf_puts(out, "WITH RECURSIVE a(number, name, type, typmod) AS ("
                      " SELECT attnum, attname, atttypid, atttypmod FROM pg_catalog.pg_class c"
                      " LEFT JOIN pg_catalog.pg_attribute ON attrelid OPERATOR(pg_catalog.=) c.oid"

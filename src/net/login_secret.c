@@ -112,11 +112,22 @@ bool login_scram_verifier(Connection *c, const LoginAttempt *attempt, ScramVerif
 }
 
 typedef struct PasswordCheck {
-    const PasswordRecord *record;
+    const PasswordRecord *record; /* NULL: the role has none, or does not exist */
     Str password;
     MemoKey key;
     int64_t until_us; /* of the success; 0 = none */
 } PasswordCheck;
+
+/* Takes as long as the check of a password that has been set now. */
+static Status hash_in_vain(Server *s, Ctx *cx)
+{
+    const PasswordVerifiers which = (PasswordVerifiers)login_setting(s, SETTING_password_verifiers).i;
+    StrBuf record;
+    strbuf_init(&record, cx->budget);
+    const Status st = password_make_with(which, STR_LIT("no password"), cx->budget, &record, cx->err);
+    strbuf_done(&record);
+    return st;
+}
 
 /* During the wait at the gate, a ban may have begun, or another request may have hashed the same password. */
 static Status hash_inside_gate(Server *s, Ctx *cx, const LoginAttempt *a, PasswordCheck *check)
@@ -126,6 +137,9 @@ static Status hash_inside_gate(Server *s, Ctx *cx, const LoginAttempt *a, Passwo
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
     }
     TRY(login_check_ban(s, a->client, a->who.user, cx->err));
+    if (check->record == NULL) {
+        return hash_in_vain(s, cx);
+    }
     check->until_us = memo_get(&s->logins.passwords, check->key, 0, os_wall_us(), NULL);
     TRY(check->until_us == 0 ? password_verify(check->record, check->password, cx->budget, cx->err, &equal) : ST_OK);
     if (equal) {
@@ -135,11 +149,12 @@ static Status hash_inside_gate(Server *s, Ctx *cx, const LoginAttempt *a, Passwo
     return ST_OK;
 }
 
+/* Without a record it waits and hashes all the same, so that the time of a refusal does not tell which roles exist. */
 static Status check_password(Server *s, Ctx *cx, LoginAttempt *a, const PasswordRecord *record, Str password)
 {
     const Str parts[] = {str_from(a->found.record), password};
     PasswordCheck check = {record, password, memo_hmac_key(&s->logins.passwords, parts, ARRAY_LEN(parts)), 0};
-    check.until_us = memo_get(&s->logins.passwords, check.key, 0, os_wall_us(), NULL);
+    check.until_us = record != NULL ? memo_get(&s->logins.passwords, check.key, 0, os_wall_us(), NULL) : 0;
     if (check.until_us == 0) {
         HashGate *gate = engine_hash_gate(s->engine);
         TRY(hash_gate_enter(gate, cx));
@@ -166,10 +181,10 @@ Status login_prove_clear(Connection *c, LoginAttempt *attempt, Str secret, Error
         attempt->is_guess = false;
         return token.row.until_us != 0 ? login_accept_token(attempt, &token, err) : login_refuse_token(err);
     }
-    if (secret.len == 0 || secret.len > PASSWORD_BYTES_MAX || !login_read_record(s, attempt, &record)) {
+    if (secret.len == 0 || secret.len > PASSWORD_BYTES_MAX) {
         return login_refuse_password(attempt, err);
     }
-    const Status st = check_password(s, &cx, attempt, &record, secret);
+    const Status st = check_password(s, &cx, attempt, login_read_record(s, attempt, &record) ? &record : NULL, secret);
     auth_wipe(&record, sizeof record);
     return st;
 }

@@ -60,6 +60,10 @@ struct Frame {
     const Plan *plan;      /* that frame_execute runs */
     bool has_savepoint;
     Oid user;        /* current_user, whatever the settings say; 0 = they decide */
+    /* access/authors.h */
+    bool is_lowered; /* it, or one below it, runs a lower role's code for a protected role */
+    Oid author;      /* that code is restricted to what this role may do as well; 0 = it is not */
+    Oid starter;     /* the current role before the code that this very frame has lowered; 0 = none */
     bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */
     bool read_only;  /* its statements read by outer_view */
     bool keeps_view; /* it, or one below it, gives the transaction its view back (R5) */
@@ -121,6 +125,7 @@ struct Plan {
     uint64_t pages; /* of its tables when it was made */
     /* It was made under these. */
     Oid role;
+    Oid author;        /* of BindEnv */
     bool narrow_reads; /* of PlanSettings */
     bool reads_past;   /* of BindEnv */
     bool has_variables; /* its parameters are the variables of a routine */
@@ -239,6 +244,7 @@ STATUS references_set_mode(Session *s, const AstConstraintsSetStmt *stmt);
 
 typedef struct RoutineCache {
     U64Map cached;        /* by a hash of OID and actual types */
+    U64Map is_protected;  /* by role (access/authors.h) */
     uint64_t definitions; /* Engine.definitions when it was last emptied */
     bool is_stale;        /* this session has defined something since, or rolled a definition back */
 } RoutineCache;

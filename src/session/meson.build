@@ -1,4 +1,5 @@
 session_sources = files(
+  'access/authors.c',
   'access/firewall.c',
   'access/setting_rights.c',
   'alter_system.c',
@@ -75,6 +76,7 @@ session_sources = files(
   'routine/call.c',
   'routine/context.c',
   'routine/invoke.c',
+  'routine/marked.c',
   'routine/sql.c',
   'session.c',
   'set.c',

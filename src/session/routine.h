@@ -105,9 +105,9 @@ AstNode *routine_output_argument(const Statement *call, uint32_t column);
 STATUS routine_validate(Session *s, Oid oid);
 
 /*
- * Calls a function that RETURNS trigger, compiled for `table`. EXECUTE is not asked for: CREATE TRIGGER has done that.
+ * Calls a function that RETURNS trigger, compiled for `table`; NULL for an event trigger. EXECUTE is not asked for: CREATE TRIGGER has done that.
  * Fails with the function's errors, and with 54001 when the stack is nearly used up.
  */
-STATUS routine_call_trigger(Session *s, Oid function, Oid table, struct TriggerCall *trigger);
+STATUS routine_call_trigger(Session *s, Oid function, const CatRelation *table, struct TriggerCall *trigger);
 
 #endif

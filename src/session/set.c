@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "session/access/setting_rights.h"
+#include "session/access/authors.h"
 #include "session/core.h"
 #include "settings/value.h"
 #include "types/search/config.h"
@@ -145,6 +146,11 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     if (s->own->frame->user != 0 && (id == SETTING_role || id == SETTING_session_authorization)) {
         return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "cannot set parameter \"%s\" within %s",
                        setting_defs[id].name, "security-definer function");
+    }
+    if (!is_local && authors_confine_setting(s, id)) {
+        session_notice(s, "WARNING", ST_WARNING, "A protected role has started code that another role can write.",
+                       "the change of parameter \"%s\" ends with the call", setting_defs[id].name);
+        how = SETTING_LOCAL;
     }
     bool privileged;
     TRY(has_privilege(s, id, session_prepare, &privileged));

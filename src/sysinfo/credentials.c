@@ -16,6 +16,8 @@
 
 #define SECOND_US INT64_C(1000000)
 
+enum { ROLE_TOKENS_MAX = 1000 }; /* beyond which rustdb_create_token gives a role no more */
+
 static int64_t timestamp_of(int64_t unix_us)
 {
     return unix_us - SECS_1970_TO_2000 * SECOND_US;
@@ -44,6 +46,33 @@ static Status must_manage(const SysRow *r, const CatObject *role)
     return may ? ST_OK
                : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for the tokens of role \"%s\"",
                          role->name);
+}
+
+/* A token outlives a membership, so SET ROLE and SECURITY DEFINER give none to one who could not set the role's password. */
+static Status must_not_be_borrowed(const SysRow *r, const CatObject *role)
+{
+    bool may = role->oid != r->view->role || role->oid == r->session->session_role;
+    TRY(may ? ST_OK : catalog_manages_role(r->cx, r->view, r->session->session_role, role->oid, &may));
+    if (may) {
+        return ST_OK;
+    }
+    const Status st = err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE,
+                              "permission denied to create a token of role \"%s\"", role->name);
+    err_hint(r->cx->err, "Log in as that role, or as an administrator.");
+    return st;
+}
+
+static Status must_have_room(const SysRow *r, const CatObject *role)
+{
+    uint32_t count = 0;
+    TRY(catalog_count_tokens(r->cx, r->view, role->oid, &count));
+    if (count < ROLE_TOKENS_MAX) {
+        return ST_OK;
+    }
+    const Status st =
+        err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "role \"%s\" has %u tokens already", role->name, count);
+    err_hint(r->cx->err, "A role gets at most %d. Revoke some with rustdb_revoke_token.", ROLE_TOKENS_MAX);
+    return st;
 }
 
 static Status must_be_administrator(const SysRow *r, const char *function)
@@ -96,6 +125,8 @@ SYS_FN(create_token)
         return err_set(r->cx->err, ST_UNDEFINED_OBJECT, "role \"%.*s\" does not exist", (int)name.len, name.p);
     }
     TRY(must_manage(r, &role));
+    TRY(must_not_be_borrowed(r, &role));
+    TRY(must_have_room(r, &role));
     TRY(read_lifetime(r, r->args[1], &order.lifetime_s));
     TRY(catalog_account(r->cx, r->view, role.oid, &account));
     if (!account.may_login || account.valid_until_us <= os_wall_us()) {

@@ -72,6 +72,8 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
         resolve_default(&call);
     }
     if (u != NULL) {
+        const KernelDef *by_session = user_fn_needs_session(u) ? registry_kernel_named(r, ROUTINE_KERNEL) : NULL;
+        call.kernel = by_session != NULL ? by_session->kernel : call.kernel;
         call.result.domain = u->result.domain;
     }
     if (st == ST_OK) {

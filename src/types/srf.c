@@ -455,18 +455,38 @@ const SrfDef *srf_find(const Registry *r, Oid fn)
     return NULL;
 }
 
-const SrfDef *srf_of(const Registry *r, const FnRow *fn)
+const SrfDef *srf_of_kernel(const Registry *r, const FnRow *fn)
 {
-    const UserFn *u = user_fn(fn);
-    if (u != NULL && user_fn_has_body(u)) {
-        return r->routine_srf;
-    }
-    for (uint32_t i = 0; u != NULL && i < fn_row_count; i++) { /* LANGUAGE internal: a fixed number, while binding */
+    const bool is_alias = user_fn(fn) != NULL && fn->oid >= OID_FIRST_NORMAL;
+    for (uint32_t i = 0; is_alias && i < fn_row_count; i++) { /* LANGUAGE internal: a fixed number, while binding */
         if (strcmp(fn_rows[i].src, fn->src) == 0) {
             return srf_find(r, fn_rows[i].oid);
         }
     }
     return srf_find(r, fn->oid);
+}
+
+const SrfDef *srf_of(const Registry *r, const FnRow *fn)
+{
+    const UserFn *u = user_fn(fn);
+    return u != NULL && user_fn_needs_session(u) ? r->routine_srf : srf_of_kernel(r, fn);
+}
+
+bool srf_is_added(const Registry *r, const FnRow *fn)
+{
+    const SrfDef *def = srf_of_kernel(r, fn);
+    const FnRow *row = def != NULL ? fn_by_oid(def->fn) : NULL;
+    for (uint32_t i = 0; i < r->n_extension_srfs; i++) {
+        if (r->extension_srfs[i] == def) {
+            return true;
+        }
+    }
+    return row != NULL && def->fn < OID_FIRST_NORMAL && r->fn_srfs[row - fn_rows] == def;
+}
+
+const FnCall *srf_call_of(const SrfState *s)
+{
+    return s->call;
 }
 
 void srf_end(SrfState *s)

@@ -21,6 +21,7 @@ STATUS srf_add(FnCtx *fx, SrfState *state, const void *const *values);
 /* For a function with `next_row`: memory that lives as long as the state, and a pointer that it may keep there. */
 Arena *srf_arena(SrfState *state);
 void **srf_own(SrfState *state);
+const FnCall *srf_call_of(const SrfState *state);
 
 struct SrfDef {
     Oid fn;
@@ -41,6 +42,8 @@ static inline bool fn_gives_rows(const FnRow *fn)
 }
 const SrfDef *srf_find(const Registry *r, Oid fn); /* NULL = not implemented */
 const SrfDef *srf_of(const Registry *r, const FnRow *fn); /* the same, also for the functions of users */
+const SrfDef *srf_of_kernel(const Registry *r, const FnRow *fn); /* of one without a body, whoever its author is */
+bool srf_is_added(const Registry *r, const FnRow *fn);           /* has a module above registered it? */
 /*
  * The columns that a call (of fn_resolve or srf_call) delivers: its OUT arguments, or one. Fills up to `max` types and names
  * (pieces of fn->arg_names; empty = the function's own name); returns how many there are.

@@ -63,7 +63,8 @@ typedef struct UserFn {
     const uint8_t *written; /* [n_written] the place in `args` of each argument in the text; NULL: all, in order */
     uint32_t n_written;
     uint32_t n_positional;          /* the written arguments behind these are named */
-    Oid index_owner;                /* in an index: the owner of the table; else 0 */
+    Oid author;                     /* who has chosen the call, if that bounds its rights (bind/routine/authors.h) */
+    bool in_index;                  /* `author` is then set, and is the owner of the table unless a lower role's */
     bool in_policy;                 /* it stands in a row-level security policy, so it ignores as_of */
     const UserAggregate *aggregate; /* of row.kind 'a' */
 } UserFn;
@@ -78,6 +79,12 @@ static inline const UserFn *user_fn(const FnRow *fn)
 static inline bool user_fn_has_body(const UserFn *u)
 {
     return u->language != OID_LANGUAGE_INTERNAL && u->language != OID_LANGUAGE_C;
+}
+
+/* Must the session run it? Without a body that is so if the author's rights count. */
+static inline bool user_fn_needs_session(const UserFn *u)
+{
+    return user_fn_has_body(u) || u->author != 0;
 }
 
 /* Two rows of one function. Each call of a user's function has a row of its own. */

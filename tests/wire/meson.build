@@ -59,6 +59,8 @@ wire_scripts = [
   'test_replication_login',
   'test_resources',
   'test_roles',
+  'test_borrowed_rights',
+  'test_role_bounds',
   'test_row_locks',
   'test_saved_files',
   'test_sealed_scratch',

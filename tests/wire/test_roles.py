@@ -156,6 +156,11 @@ alter system set audit = ''
 alter system reset audit_retention
 alter system set hba_file = 'x'
 alter system set ssl_key_file = 'x'
+alter system set ssl = on
+alter system set ssl_ciphers = 'x'
+alter system set ssl_min_protocol_version = 'TLSv1.3'
+alter system set port = 1
+alter system set listen_addresses = 'x'
 alter system set log_file = 'x'
 alter system set archive_command = 'true'
 alter system set unix_socket_permissions = 511
@@ -245,6 +250,7 @@ def routines_lend_an_administrator_no_rights():
     admin.query("create function peek(int) returns bool language sql immutable as 'select count(*) > 0 from pg_authid'")
     for sql in ["select secret()", "grant execute on function secret to admin", "alter function secret owner to admin",
                 "create or replace function plain() returns int return 2", "alter function plain security definer",
+                "alter function plain rename to other", "alter function plain set schema s",
                 "create function len(text) returns int language internal strict as 'textlen'",
                 "create index on child (peek(id))",
                 "alter table child add check (peek(id)) not valid; update parent set id = 2",

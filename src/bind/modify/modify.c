@@ -4,6 +4,7 @@
  * LOGICAL_MODIFY itself produces `row_columns`: the new row (DELETE: the old), which CHECK and RETURNING name.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/routine/authors.h"
 #include "bind/row_security.h"
 
 const CatColumn *modify_column(const Modify *m, Str name)
@@ -47,12 +48,15 @@ Status modify_assign(Modify *m, const CatColumn *c, const Expr *e, const Expr **
     return assign_at(m, c, e, expr_leftmost(e), out);
 }
 
-Status modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place, const Expr **out)
+Status modify_stored_expr(Binder *b, Scope *s, Oid owner, const char *text, BindPlace place, const Expr **out)
 {
     AstNode *node;
+    const Author author = b->author;
+    TRY(author_enter(b, owner, WRITTEN_BY_ADMINISTRATORS));
     Oid reader = bind_stored_begin(b, READER_ANY);
     Status st = parse_expr(&parse_stored, b->cx, text, strlen(text), &node);
     st = st != ST_OK ? st : bind_expr_at(b, s, node, place, out);
+    b->author = author;
     return bind_stored_end(b, reader, st, -1);
 }
 
@@ -60,6 +64,20 @@ Status modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place
 static const char *default_text(const Modify *m, const CatColumn *c)
 {
     return m->defaults != NULL && c->attnum != 0 ? m->defaults[c->attnum - 1] : c->default_text;
+}
+
+/* A default comes from the table, from a view above it, or from the domain of a column of either. */
+static Status enter_author_of_default(Modify *m, const CatColumn *c, const char *text)
+{
+    const CatRelation *holder = m->rel;
+    const CatColumn *column = c->attnum != 0 ? &m->rel->columns[c->attnum - 1] : c;
+    if (c->attnum != 0 && m->default_sources != NULL && m->default_sources[c->attnum - 1].column != NULL &&
+        text == m->defaults[c->attnum - 1]) {
+        holder = m->default_sources[c->attnum - 1].view;
+        column = m->default_sources[c->attnum - 1].column;
+    }
+    return column->default_text != NULL ? author_enter(m->b, holder->owner, WRITTEN_BY_ADMINISTRATORS)
+                                        : author_enter_domain(m->b, column->value_type.domain);
 }
 
 /*
@@ -84,7 +102,10 @@ static Status default_of(Modify *m, const CatColumn *c, const char *text, const 
     if (none == NULL) {
         return ST_OUT_OF_MEMORY;
     }
-    TRY(modify_stored_expr(m->b, none, text, PLACE_DEFAULT, &e));
+    const Author author = m->b->author;
+    TRY(enter_author_of_default(m, c, text));
+    TRY(modify_stored_expr(m->b, none, 0, text, PLACE_DEFAULT, &e));
+    m->b->author = author;
     return modify_assign(m, c, e, out);
 }
 
@@ -201,7 +222,7 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
         const CatConstraint *k = &m->rel->constraints[i];
         if (k->type == 'c') {
             checks[n].name = k->name;
-            TRY(modify_stored_expr(b, s, k->text, PLACE_CHECK, &checks[n].condition));
+            TRY(modify_stored_expr(b, s, m->rel->owner, k->text, PLACE_CHECK, &checks[n].condition));
             TRY(coerce_boolean(&b->c, checks[n].condition, "CHECK", &checks[n].condition));
             n++;
         }

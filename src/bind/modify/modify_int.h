@@ -12,6 +12,7 @@ typedef struct ViewTarget {
     AstSelectStmt *query;
     const AstRangeVar *from; /* its one relation */
     Oid reader;              /* with whose rights it reads that */
+    Author author;
     const RangeItem *rows;   /* those to change, as it shows them */
     struct ViewTarget *above;
 } ViewTarget;
@@ -26,6 +27,10 @@ typedef struct Modify {
     const CatColumn *columns; /* that it can name; attnum is the table's, 0 = it cannot be changed */
     uint32_t n_columns;
     const char **defaults; /* of the table's columns, as INSERT through the views has them; NULL: there are no views */
+    struct DefaultSource {
+        const CatRelation *view;
+        const CatColumn *column; /* NULL: the default is the table's */
+    } *default_sources;          /* for each of `defaults` */
     Logical *l;
     BIND_VEC(LogicalModifyColumn) set;
 } Modify;
@@ -34,8 +39,8 @@ typedef struct Modify {
 STATUS modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
                     LogicalModifyKind kind, Logical **out_scan);
 const CatColumn *modify_column(const Modify *m, Str name); /* NULL: there is none */
-/* Stored text as an expression over the items of s. */
-STATUS modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place, const Expr **out);
+/* Stored text as an expression over the items of s. `owner` owns its table; 0 = the caller has named the author. */
+STATUS modify_stored_expr(Binder *b, Scope *s, Oid owner, const char *text, BindPlace place, const Expr **out);
 /* An item that names a row of the table by ids of its own, one for each column of the relation. */
 STATUS modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeItem **out_item);
 /* A value for the column, cast by assignment. */

@@ -6,6 +6,7 @@
  * them in the same way (modify_over_views), and neither planner nor executor know of it.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/routine/authors.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
@@ -234,8 +235,12 @@ static Status open_below(Modify *m, const CatRelation *rel, AclMode want, Logica
     v->from = AST_CAST(v->query->from.items[0], RangeVar, RANGE_VAR);
     v->above = m->views;
     m->views = v;
+    const Author author = b->author;
+    TRY(author_enter(b, rel->oid >= OID_FIRST_NORMAL ? rel->owner : 0, WRITTEN_BY_OWNER));
+    v->author = b->author;
     Oid outer = bind_stored_begin(b, v->reader);
     Status st = modify_open(m, v->from, want, kind, out_scan);
+    b->author = author;
     return bind_stored_end(b, outer, st, -1);
 }
 
@@ -313,8 +318,11 @@ Status modify_over_views(Modify *m, RangeItem *row, const char *name, RangeItem 
     RangeItem *item = row;
     uint32_t n = 0;
     for (ViewTarget *v = m->views; v != NULL; v = v->above, n++) {
+        const Author author = m->b->author;
         Oid outer = bind_stored_begin(m->b, v->reader);
+        m->b->author = v->author;
         Status st = lay_over(m, v, item, &item, &out_conditions[n]);
+        m->b->author = author;
         TRY(bind_stored_end(m->b, outer, st, -1));
         v->rows = row == m->table ? item : v->rows;
     }
@@ -342,7 +350,8 @@ static Status defaults_of_views(Modify *m)
 {
     Arena *a = m->b->c.b.arena;
     m->defaults = ARENA_ARRAY(a, const char *, m->rel->n_columns + 1u);
-    if (m->defaults == NULL) {
+    m->default_sources = ARENA_ARRAY(a, struct DefaultSource, m->rel->n_columns + 1u);
+    if (m->defaults == NULL || m->default_sources == NULL) {
         return ctx_nomem(m->b->cx, m->rel->n_columns * sizeof *m->defaults);
     }
     for (uint32_t i = 0; i < m->rel->n_columns; i++) {
@@ -358,6 +367,7 @@ static Status defaults_of_views(Modify *m)
             }
             if (text != NULL && attnum != 0) {
                 m->defaults[attnum - 1] = text;
+                m->default_sources[attnum - 1] = (struct DefaultSource){v->rel, c};
             }
         }
     }

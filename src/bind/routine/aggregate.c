@@ -2,6 +2,7 @@
  * bind/routine/aggregate.c: the functions of a user's aggregate, for the types of one call and for CREATE AGGREGATE.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/routine/authors.h"
 #include "types/range/range.h"
 
 /* Values of these types that nothing can fold. */
@@ -24,7 +25,7 @@ static Status resolve(Binder *b, Oid function, const ValueType *types, uint32_t 
         return bind_error(b, -1, ST_UNDEFINED_FUNCTION, "function with OID %u does not exist", function);
     }
     TRY(stand_ins(b, types, n, args));
-    TRY(user_fn(fn) != NULL ? routine_instance(b, user_fn(fn), args, &u) : ST_OK);
+    TRY(user_fn(fn) != NULL ? routine_instance(b, user_fn(fn), args, &u) : author_mark_built_in(b, NULL, &fn));
     TRY(fn_resolve(b->c.b.registry, u != NULL ? &u->row : fn, types, n, result->oid, b->cx->err, out));
     bool fits = rep_same(&out->result, result);
     for (uint32_t i = 0; i < n; i++) {

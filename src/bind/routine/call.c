@@ -2,6 +2,7 @@
  * bind/routine/call.c: a call of a user's routine, once overload.c has chosen it: arguments, actual types, columns.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/routine/authors.h"
 #include "bind/row_security.h"
 
 /* ---- actual types ---- */
@@ -96,9 +97,9 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     TRY(refuse_valueless(b, &u->result));
     u->params = params;
     u->args = args;
-    u->index_owner = b->index_owner;
+    author_mark(b, u);
     u->in_policy = row_security_in_policy(b) || guards_a_change(b);
-    if (b->index_owner != 0) { /* whatever has been declared since: it must not write in the middle of a change */
+    if (b->in_index) { /* whatever has been declared since: it must not write in the middle of a change */
         u->row.volatility = 'i';
     }
     *out = u;
@@ -156,8 +157,12 @@ static Status fill_defaults(Binder *b, const UserFn *u, int32_t location, const 
     if (none == NULL) {
         return ST_OUT_OF_MEMORY;
     }
+    const Author author = b->author;
+    TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
     const Oid reader = bind_stored_begin(b, b->reader);
-    return bind_stored_end(b, reader, bind_defaults(b, u, none, io_args), location);
+    const Status st = bind_defaults(b, u, none, io_args);
+    b->author = author;
+    return bind_stored_end(b, reader, st, location);
 }
 
 /* The arguments from `first` on become the array that the last parameter takes. */
@@ -202,12 +207,17 @@ Status routine_user_may_execute(Binder *b, const HeapValue *row)
     CatView *view = b->c.view;
     const Oid binding = view->role;
     view->role = b->env->user != 0 ? b->env->user : binding;
-    const Status st = catalog_may_execute(b->cx, view, row);
+    Status st = catalog_may_execute(b->cx, view, row);
+    if (st == ST_OK && b->author.is_lower && b->env->user != 0) {
+        view->role = b->author.role;
+        st = catalog_may_execute(b->cx, view, row);
+    }
     view->role = binding;
+    b->depends_on_role = true;
     return st;
 }
 
-/* A function with a body is asked at each call. Text to be stored asks nothing. */
+/* A function with a body is asked at each call, and so is any in an index. Text to be stored asks nothing. */
 static Status may_execute(Binder *b, const UserFn *u)
 {
     const HeapValue key = cat_oid(u->row.oid);
@@ -240,7 +250,12 @@ Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Exp
         TRY(convert(b, &u->args[i].type, &out_args[i]));
     }
     TRY(may_execute(b, u));
-    TRY(u->row.kind == 'a' ? routine_aggregate(b, u) : ST_OK);
+    if (u->row.kind == 'a') {
+        const Author author = b->author;
+        TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
+        TRY(routine_aggregate(b, u));
+        b->author = author;
+    }
     o->fn = &u->row;
     o->result = u->result.oid;
     *out_n = n;
@@ -300,6 +315,7 @@ Status routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, u
         return routine_call(b, NULL, u, u->oper != 0 ? EXPR_FORM_OPERATOR : EXPR_FORM_FUNCTION, converted, location,
                             out);
     }
+    TRY(author_mark_built_in(b, converted, &fn));
     TRY(expr_function(&b->c.b, fn, EXPR_FORM_FUNCTION, converted, n, result,
                       bind_collation(converted, n, result, &conflict), location, out));
     return coerce_keep_composite(&b->c, converted, n, out);
@@ -343,9 +359,12 @@ Status overload_user_operator(const Coercer *c, const Expr *left, const Expr *ri
     }
     TRY(operator_function(b, op, &declared));
     ASSERT(declared.row.nargs <= ARRAY_LEN(args));
+    const Author author = b->author;
+    TRY(author_enter_operator(b, op->row.oid));
     TRY(routine_instance(b, &declared, args, &u));
     ASSERT(u != NULL);
     TRY(may_execute(b, u));
+    b->author = author;
     op->function = &u->row;
     io->oper = &op->row;
     io->result = u->result.oid;
@@ -361,7 +380,12 @@ Status overload_call_user_operator(const Coercer *c, const OperRow *oper, const 
     if ((fn->flags & FN_RETSET) != 0) {
         return bind_unsupported(c->param_arg, location, "an operator that returns a set");
     }
-    return routine_plain_call(c->param_arg, fn, args, fn->nargs, location, out);
+    Binder *b = c->param_arg;
+    const Author author = b->author;
+    TRY(author_enter_operator(b, oper->oid));
+    TRY(routine_plain_call(b, fn, args, fn->nargs, location, out));
+    b->author = author;
+    return ST_OK;
 }
 
 Status routine_any_all(Binder *b, const OperRow *oper, bool all, const Expr *scalar, const Expr *array,

@@ -4,9 +4,11 @@
  *
  * Only a statement that is to be planned inlines, and only where nobody can tell: each argument is evaluated as often as
  * before or is cheap, NULL arguments give what STRICT says, and the body is no more volatile than declared. A function that
- * an index uses is never inlined, because queries must look like the index's key.
+ * an index uses is never inlined, because queries must look like the index's key. Nor is one that would run with other rights
+ * than the statement (authors.h), unless its body is immutable.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/routine/authors.h"
 #include "os/thread.h"
 
 enum { CHEAP_NODES = 10 };
@@ -292,11 +294,15 @@ static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool t
         TRY(expr_column(&b->c.b, id, &u->args[i].type, -1, &stand_ins[i]));
     }
     InlinedArgs inlined = {.v = stand_ins, .n = uses.n};
+    const Author author = b->author;
+    TRY(author_enter(b, u->owner, WRITTEN_BY_OWNER));
+    const bool is_lowered = b->author.is_lower;
     const Outside outside = enter_body(b, &body, &inlined);
     TRY(leave_body(b, &body, &outside, bind_value(b, u, node, stand_ins, &e)));
+    b->author = author;
     may = false;
     TRY(e != NULL ? is_equivalent(b, u, e, &uses, &may) : ST_OK);
-    if (!may) {
+    if (!may || (is_lowered && expr_volatility(e) != 'i')) {
         return ST_OK;
     }
     *out = e;
@@ -393,7 +399,7 @@ static Status refuse_changes(void *arg, AstNode *node)
 Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
 {
     const UserFn *u = call->kind == EXPR_SET ? user_fn(call->u.call->call.fn) : NULL;
-    bool is_correlated = (call->facts & EXPR_HAS_COLUMN) != 0;
+    bool is_correlated = (call->facts & EXPR_HAS_COLUMN) != 0, is_lowered = false;
     Body body = {0};
     if (u == NULL || u->row.volatility == 'v' || (u->row.flags & FN_STRICT) != 0 ||
         (call->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) != 0 ||
@@ -401,7 +407,8 @@ Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
         return ST_OK;
     }
     TRY(find_body(b, u, false, &body));
-    if (body.query == NULL || refuse_changes(&is_correlated, &body.query->node) != ST_OK) {
+    TRY(body.query != NULL ? author_lowers(b, u, &is_lowered) : ST_OK);
+    if (body.query == NULL || is_lowered || refuse_changes(&is_correlated, &body.query->node) != ST_OK) {
         return ST_OK;
     }
     InlinedArgs inlined = {.v = call->args, .n = call->nargs};

@@ -128,7 +128,7 @@ static void user_function(Ship *s, UserFn *u)
                 u->quantified == NULL || (user_fn(u->quantified) != NULL && user_fn(u->quantified)->quantified == NULL),
                 "operator");
     ship_bool(s, &u->is_for_all);
-    ship_u32(s, &u->index_owner);
+    ship_u32(s, &u->author);
     ship_bool(s, &u->in_policy);
     UserAggregate *aggregate = SHIP_OPTIONAL(s, u->aggregate);
     if (aggregate != NULL) {

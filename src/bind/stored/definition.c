@@ -230,6 +230,11 @@ static ExprVisit note_objects(void *arg, const Expr *e)
         const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, e->type.collation, 0};
         o->status = PUSH(o->b, &o->routines, collation);
     }
+    if (e->kind == EXPR_DOMAIN) { /* what its checks use is the domain's dependency */
+        const Status st = expr_walk(e->args[0], note_objects, o, o->b->cx->err);
+        o->status = o->status == ST_OK ? st : o->status;
+        return EXPR_SKIP;
+    }
     return EXPR_DESCEND;
 }
 
@@ -555,7 +560,8 @@ Status bind_index_texts(void *arg, Ctx *cx, CatView *v, const CatRelation *rel, 
     BindCatalog catalog = bind_catalog(v);
     BindEnv env = {.catalog = &catalog, .registry = e->registry, .facts = e->facts};
     binder_init(&b, cx, &env, &frame);
-    b.index_owner = rel->owner;
+    b.in_index = true;
+    b.author = (Author){.role = rel->owner, .is_stored = true};
     Oid reader = bind_stored_begin(&b, READER_ANY);
     return bind_stored_end(&b, reader, stored_parts(&b, rel, index, out_keys, out_predicate), -1);
 }

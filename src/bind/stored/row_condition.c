@@ -3,6 +3,7 @@
  */
 #include "bind/stored/row_condition.h"
 
+#include "bind/routine/authors.h"
 #include "bind/row_security.h"
 #include "bind/stored/query_text_int.h"
 
@@ -184,6 +185,7 @@ static Status when(Binder *b, const CatRelation *rel, const char *text, const Ex
     (void)bind_stored_begin(b, READER_ANY);
     TRY(parse_stored_condition(b, str_from(text), &q));
     TRY(trigger_scope(b, rel, q, &s));
+    TRY(author_enter(b, rel->owner, WRITTEN_BY_ADMINISTRATORS));
     return bind_condition(b, s, q->where, PLACE_TRIGGER_WHEN, "WHEN", out);
 }
 

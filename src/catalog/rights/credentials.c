@@ -185,6 +185,19 @@ Status catalog_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], CatT
     return row.values != NULL ? read_token(cx, v, &row, out_token) : ST_OK;
 }
 
+Status catalog_count_tokens(Ctx *cx, CatView *v, Oid role, uint32_t *out_count)
+{
+    const HeapValue key = cat_oid(role);
+    const int64_t now_us = os_wall_us();
+    CatRowSet tokens;
+    TRY(cat_find(cx, v, rdb_token_role_index, &key, 1, &tokens));
+    *out_count = 0;
+    for (uint32_t i = 0; i < tokens.n; i++) {
+        *out_count += expires_us(&tokens.rows[i]) > now_us;
+    }
+    return ST_OK;
+}
+
 typedef struct TokenVisit {
     CatView *view;
     Status (*fn)(void *arg, const CatToken *token);

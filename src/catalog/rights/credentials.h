@@ -44,6 +44,8 @@ typedef struct CatToken {
 /* A token without a row is all zero. */
 STATUS catalog_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], CatToken *out_token);
 STATUS catalog_token_key(Ctx *cx, CatView *v, uint64_t id, TokenKey *out_key, bool *out_found);
+/* Of the role's tokens that have neither expired nor been revoked. */
+STATUS catalog_count_tokens(Ctx *cx, CatView *v, Oid role, uint32_t *out_count);
 /* Calls fn for each valid token, in no order. */
 STATUS catalog_each_token(Ctx *cx, CatView *v, Status (*fn)(void *arg, const CatToken *token), void *arg);
 

@@ -226,8 +226,9 @@ STATUS ddl_partition_condition(Ddl *d, const CatRelation *partition, const char 
     return condition_text(d, partition, NULL, true, out);
 }
 
-/* The first of the tables with a row for which the condition is `wanted`; NULL: none has one. */
-static Status find_rows(Ddl *d, const DdlTables *tables, const char *condition, bool wanted, const CatRelation **out)
+/* The first of the tables with a row for which the condition, of `owner`'s key, is `wanted`; NULL: none has one. */
+static Status find_rows(Ddl *d, Oid owner, const DdlTables *tables, const char *condition, bool wanted,
+                        const CatRelation **out)
 {
     *out = NULL;
     for (uint32_t i = 0; i < tables->n && *out == NULL; i++) {
@@ -235,9 +236,9 @@ static Status find_rows(Ddl *d, const DdlTables *tables, const char *condition, 
         bool any = false;
         if (tables->v[i]->partitioning == NULL) {
             TRY(ddl_full_name(d, tables->v[i], &name));
-            TRY(ddl_any_row(
-                d, ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s(%s) LIMIT 1", name, wanted ? "" : "NOT ", condition),
-                &any));
+            const char *sql =
+                ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s(%s) LIMIT 1", name, wanted ? "" : "NOT ", condition);
+            TRY(ddl_any_row_by(d, owner, sql, &any));
         }
         *out = any ? tables->v[i] : NULL;
     }
@@ -270,7 +271,7 @@ STATUS ddl_check_default_rows(Ddl *d, const CatRelation *parent, const Partition
     TRY(ddl_open_oid(d, parent->children[at], LOCK_ACCESS_EXCLUSIVE, &fallback));
     TRY(ddl_subtree(d, fallback, LOCK_ACCESS_EXCLUSIVE, &tables));
     TRY(condition_text(d, parent, bound, false, &condition));
-    TRY(find_rows(d, &tables, condition != NULL ? condition : "true", true, &found));
+    TRY(find_rows(d, parent->owner, &tables, condition != NULL ? condition : "true", true, &found));
     return found != NULL ? violated(d, found, true) : ST_OK;
 }
 
@@ -279,6 +280,6 @@ STATUS ddl_check_partition_rows(Ddl *d, const CatRelation *parent, const Partiti
     const CatRelation *found = NULL;
     const char *condition = NULL;
     TRY(condition_text(d, parent, bound, true, &condition));
-    TRY(condition != NULL ? find_rows(d, tables, condition, false, &found) : ST_OK);
+    TRY(condition != NULL ? find_rows(d, parent->owner, tables, condition, false, &found) : ST_OK);
     return found != NULL ? violated(d, found, false) : ST_OK;
 }

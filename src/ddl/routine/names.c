@@ -304,6 +304,7 @@ static Status check_routine_name(Ddl *d, const HeapValue *row, Str name, Oid sch
     uint32_t n = 0;
     CatRow other;
     Str in;
+    TRY(routine_may_redefine(d, row)); /* its name decides which of a protected role's calls reach it */
     TRY(cat_find_one(d->cx, d->v, pg_proc_proname_args_nsp_index, key, ARRAY_LEN(key), &other));
     if (other.values == NULL) {
         return ST_OK;

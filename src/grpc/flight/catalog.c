@@ -26,13 +26,14 @@ static const ArrowField CATALOG_FIELDS[] = {TEXT("catalog_name", NOT_NULL)};
 static const char CATALOGS[] = CATALOG_PATH_COMMENT "SELECT current_database()";
 
 static const ArrowField SCHEMA_FIELDS[] = {TEXT("catalog_name", NULLABLE), TEXT("db_schema_name", NOT_NULL)};
-static const char SCHEMAS[] = CATALOG_PATH_COMMENT "SELECT current_database(), nspname FROM pg_catalog.pg_namespace"
-                              " WHERE nspname !~ '^pg_(toast|temp_)' AND coalesce(current_database() = $1::text, true)"
-                              " AND coalesce(nspname LIKE $2::text, true) ORDER BY 2";
+static const char SCHEMAS[] =
+    CATALOG_PATH_COMMENT "SELECT current_database(), nspname FROM pg_catalog.pg_namespace"
+                         " WHERE nspname !~ '^pg_(toast|temp_)' AND coalesce(current_database() = $1::text, true)"
+                         " AND coalesce(nspname LIKE $2::text, true) ORDER BY 2";
 
 static const ArrowField TABLE_TYPE_FIELDS[] = {TEXT("table_type", NOT_NULL)};
-static const char TABLE_TYPES[] = CATALOG_PATH_COMMENT
-    "VALUES ('MATERIALIZED VIEW'), ('SYSTEM TABLE'), ('SYSTEM VIEW'), ('TABLE'), ('VIEW')";
+static const char TABLE_TYPES[] =
+    CATALOG_PATH_COMMENT "VALUES ('MATERIALIZED VIEW'), ('SYSTEM TABLE'), ('SYSTEM VIEW'), ('TABLE'), ('VIEW')";
 
 static const ArrowField TABLE_FIELDS[] = {
     TEXT("catalog_name", NULLABLE),

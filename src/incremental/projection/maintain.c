@@ -477,6 +477,21 @@ static Status become_owner(Work *w)
     return session_set(s, STR_LIT("session_authorization"), str_from(owner.name), true);
 }
 
+static Status audit_pass(Work *w)
+{
+    Session *s = w->session;
+    CatObject schema = {0};
+    if (w->pass->outcome != PASS_UPDATED && w->pass->outcome != PASS_REBUILT) {
+        return ST_OK;
+    }
+    TRY(session_prepare(s));
+    TRY(catalog_object(&s->cx, &s->view, CAT_SCHEMA, w->view->schema, &schema));
+    const char *name = arena_printf(s->cx.arena, "%s.%s", schema.name, w->view->name);
+    return name != NULL
+               ? audit_work(s, name, w->pass->outcome == PASS_UPDATED ? "update projection" : "rebuild projection")
+               : ctx_nomem(&s->cx, CAT_NAME_MAX);
+}
+
 static Status maintain(Work *w)
 {
     Session *s = w->session;
@@ -493,7 +508,7 @@ static Status maintain(Work *w)
         err_clear(&s->error);
         st = in_frame(w, fill, true);
     }
-    return st == ST_OK || is_transient(st) ? st : mark_failed(w, st);
+    return st == ST_OK ? audit_pass(w) : is_transient(st) ? st : mark_failed(w, st);
 }
 
 /* Most commits concern other tables. Passing over those takes no lock and writes nothing. */

@@ -55,7 +55,7 @@ bool expr_node_travels(const Cutter *c, const Expr *e)
 static bool calls_one_of(const Expr *e, const char *const *names, size_t n)
 {
     const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;
-    for (size_t i = 0; fn != NULL && user_fn(fn) == NULL && i < n; i++) {
+    for (size_t i = 0; fn != NULL && fn->oid < OID_FIRST_NORMAL && i < n; i++) {
         if (strcmp(fn->name, names[i]) == 0) {
             return true;
         }

@@ -6,6 +6,7 @@
 #include <openssl/sha.h>
 
 #include "parse/normalize.h"
+#include "session/access/setting_rights.h"
 #include "session/core.h"
 #include "session/reuse.h"
 #include "settings/value.h"
@@ -170,7 +171,7 @@ static bool is_always_allowed(const Session *s, const AstNode *tree)
     case AST_FETCH_STMT:
     case AST_CLOSE_PORTAL_STMT:
     case AST_DEALLOCATE_STMT: return true;
-    case AST_VARIABLE_SET_STMT: /* a setting for a whole database or server must not lock superusers out */
+    case AST_VARIABLE_SET_STMT: /* no setting must lock a superuser out */
         return s->own->login_superuser &&
                setting_find(((const AstVariableSetStmt *)tree)->name) == SETTING_statement_firewall;
     default: return false;
@@ -187,7 +188,7 @@ static Status refuse(Session *s, const Entry *e)
 
 Status statement_firewall_admit(Session *s, Statement *st)
 {
-    const FirewallMode mode = (FirewallMode)setting_i64(s->settings, SETTING_statement_firewall);
+    const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
     if (LIKELY(mode == FIREWALL_OFF) || st->tree == NULL || s->own->automatic || is_always_allowed(s, st->tree)) {
         return ST_OK;
     }
@@ -204,7 +205,7 @@ Status statement_firewall_admit(Session *s, Statement *st)
 
 Status statement_firewall_admit_command(Session *s, Str name)
 {
-    const FirewallMode mode = (FirewallMode)setting_i64(s->settings, SETTING_statement_firewall);
+    const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
     if (mode == FIREWALL_OFF) {
         return ST_OK;
     }

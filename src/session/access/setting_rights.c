@@ -2,11 +2,12 @@
  * session/access/setting_rights.c: who may change which setting (setting_rights.h).
  *
  * Superusers may change all, and everybody the parameters of context `user`. Administrators may change the others,
- * except those that lead to the server's files, to a superuser's rights or around the audit, and their own limits.
+ * except those that lead to the server's files, to a superuser's rights or around the audit, those that could keep the
+ * server from starting, and their own limits.
  */
 #include "session/access/setting_rights.h"
 
-#include "base/try.h"
+#include "session/core.h"
 #include "settings/value.h"
 
 static bool is_for_everybody(SettingId id)
@@ -34,13 +35,15 @@ static bool is_reserved(SettingId id)
     case SETTING_firewall_exempt:
     case SETTING_http_allowed_origins:
     case SETTING_lc_messages:
-    case SETTING_listen_addresses:
     case SETTING_log_line_prefix:
     case SETTING_log_timezone:
     case SETTING_metrics_allow:
-    case SETTING_protocols:
-    case SETTING_ssl_ciphers:
-    case SETTING_ssl_ecdh_curve: return false;
+    case SETTING_protocols: return false;
+    /* Only the next start finds out whether these can be served, and an administrator cannot edit the file then. */
+    case SETTING_port:
+    case SETTING_ssl:
+    case SETTING_ssl_max_protocol_version:
+    case SETTING_ssl_min_protocol_version:
     case SETTING_audit:
     case SETTING_audit_retention:
     case SETTING_local_preload_libraries:
@@ -67,6 +70,20 @@ Status session_can_set(Session *s, SettingId id, SettingTarget target, bool *out
         return ST_OK;
     }
     return session_has_role(s, ROLE_ADMINISTRATOR, out_may);
+}
+
+int64_t session_role_limit(const Session *s, SettingId id)
+{
+    static const char *const for_many[] = {"configuration file", "global", "database"};
+    const int64_t limit = setting_i64(s->settings, id);
+    bool waits = false;
+    ASSERT(is_limit_of_role(id));
+    for (size_t i = 0; UNLIKELY(limit != 0) && s->own->login_superuser && i < ARRAY_LEN(for_many); i++) {
+        if (strcmp(setting_source(s->settings, id, &waits), for_many[i]) == 0) {
+            return 0;
+        }
+    }
+    return limit;
 }
 
 Status session_may_set(Session *s, Str name, SettingTarget target)

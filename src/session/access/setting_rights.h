@@ -21,4 +21,10 @@ STATUS session_can_set(Session *s, SettingId id, SettingTarget target, bool *out
 /* The same by name; fails with 42501 if it may not. */
 STATUS session_may_set(Session *s, Str name, SettingTarget target);
 
+/*
+ * The value of statement_firewall, role_memory_limit or role_max_statements that holds for the session; 0 = none. One that
+ * is set for a database or in a file spares superusers, who must be able to take it back.
+ */
+int64_t session_role_limit(const Session *s, SettingId id);
+
 #endif

@@ -58,6 +58,9 @@ void audit_statement_failed(Session *s, const Statement *st, Portal *p);
 /* Records a read that no portal runs, whose outcome is `st`. Returns `st`, or the failure to record a success. */
 STATUS audit_read(Session *s, Str object, Str statement, Status st);
 
+/* Records in the class `write` what a worker has changed without a statement. */
+STATUS audit_work(Session *s, const char *object, const char *statement);
+
 STATUS audit_before_commit(Session *s);
 STATUS audit_before_prepare(Session *s);
 /* `classes` is SessionAudit.changed of the session that prepared the transaction. */

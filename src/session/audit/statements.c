@@ -10,9 +10,10 @@
 
 static const char succeeded[] = "00000", rolled_back[] = "40000";
 
+/* The statements that the engine writes for a worker are not recorded, but those of users' routines are. */
 static AuditClasses enabled(const Session *s)
 {
-    return s->own->options.internal ? 0 : engine_audit_classes(s->engine);
+    return s->own->options.internal && !s->own->frame->in_routine ? 0 : engine_audit_classes(s->engine);
 }
 
 /* ---- writing ---- */
@@ -25,12 +26,12 @@ static bool is_on_unix_socket(const SessionOptions *o)
 /* Somebody must be able to make room, or to turn the audit off. */
 static bool may_go_unrecorded(const Session *s)
 {
-    return s->own->login_superuser && is_on_unix_socket(&s->own->options);
+    return s->own->login_superuser && !s->own->options.internal && is_on_unix_socket(&s->own->options);
 }
 
 static AuditShare share_of(const Session *s)
 {
-    return s->own->login_superuser ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF;
+    return s->own->login_superuser && !s->own->options.internal ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF;
 }
 
 static AuditRecord record_of(const SessionOptions *o, AuditClasses classes, const char *sqlstate)
@@ -48,6 +49,11 @@ static AuditRecord record_in_transaction(const Session *s, AuditClasses classes,
 {
     AuditRecord record = record_of(&s->own->options, classes, sqlstate);
     record.xid = s->txn != NULL ? txn_id(s->txn).v : 0;
+    if (s->own->options.internal) { /* it has no client, and its login says nothing about whose code runs */
+        record.role = str_from(s->own->role_name);
+        record.address = STR_LIT("");
+        record.protocol = STR_LIT("worker");
+    }
     return record;
 }
 
@@ -269,6 +275,17 @@ Status session_audit_action(Session *s, AuditClass cls, Str object)
 Status session_audit_change(Session *s, AuditClass cls, Str object)
 {
     return record_event(s, cls, object, true);
+}
+
+Status audit_work(Session *s, const char *object, const char *statement)
+{
+    if ((engine_audit_classes(s->engine) & AUDIT_BIT(AUDIT_WRITE)) == 0) {
+        return ST_OK;
+    }
+    AuditRecord record = record_in_transaction(s, AUDIT_BIT(AUDIT_WRITE), succeeded);
+    record.object = str_from(object);
+    record.statement = str_from(statement);
+    return append_in_transaction(s, &record);
 }
 
 /* ---- transactions ---- */

@@ -18,7 +18,8 @@ static Oid client_role(void *arg)
 {
     const Session *s = arg;
     Oid role = s->role;
-    for (const Frame *f = s->own->frame; f->parent != NULL; f = f->parent) {
+    for (const Frame *f = s->own->frame; f != NULL; f = f->parent) {
+        role = f->starter != 0 ? f->starter : role;
         role = f->options.becomes_user ? f->outer.user : role;
     }
     return role;

@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "catalog/objects/trigger.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "session/audit/audit.h"
@@ -82,6 +84,26 @@ static Status find_key(const Undo *u, UndoTable *t)
     return t->key->immediate ? ST_OK : undo_refuse(u, "the primary key of table \"%s\" is deferrable", t->rel->name);
 }
 
+/* No trigger fires, so the caller must be one who could disable them. */
+static Status may_pass_triggers(const Undo *u, const CatRelation *rel)
+{
+    Session *s = u->s;
+    bool fires = false, owns = false;
+    for (uint16_t i = 0; i < rel->n_triggers; i++) {
+        fires |= trigger_fires(rel->triggers[i].enabled, false);
+    }
+    if (!fires || u->dry_run) {
+        return ST_OK;
+    }
+    TRY(catalog_acts_as_owner(&s->cx, &s->view, s->role, rel->oid, rel->owner, &owns));
+    if (owns) {
+        return ST_OK;
+    }
+    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be owner of table %s", rel->name);
+    err_detail(&s->error, "The table has triggers, which rustdb_undo does not fire.");
+    return st;
+}
+
 static Status open_table(Undo *u, const FeedTable *described, Lsn position, UndoTable *t)
 {
     Session *s = u->s;
@@ -89,6 +111,8 @@ static Status open_table(Undo *u, const FeedTable *described, Lsn position, Undo
     TRY(open_relation(u, described->oid, described->name, &t->rel));
     TRY(choose_named(u, t));
     TRY(catalog_may_use(&s->cx, &s->view, t->named, ACL_SELECT));
+    TRY(may_pass_triggers(u, t->rel));
+    TRY(may_pass_triggers(u, t->named));
     TRY(whole_require_table(&s->cx, &s->view, t->rel, "rustdb_undo", UNDO_HINT));
     TRY(must_have_history(u, described, position));
     if (s->own->capture.feed != NULL && feed_capture_has_rewritten(s->own->capture.feed, t->rel->oid)) {

@@ -7,6 +7,7 @@
  */
 #include "session/resources/role_limits.h"
 
+#include "session/access/setting_rights.h"
 #include "session/core.h"
 
 struct RoleUse {
@@ -80,9 +81,9 @@ void role_limits_from_settings(Session *s)
 {
     RoleShare *share = &s->own->role_share;
     if (share->use != NULL) {
-        const size_t limit = (size_t)setting_i64(s->settings, SETTING_role_memory_limit) * 1024;
+        const size_t limit = (size_t)session_role_limit(s, SETTING_role_memory_limit) * 1024;
         budget_set_group(&s->budget, limit != 0 ? &share->use->memory : NULL, limit);
-        share->statements_max = (uint32_t)setting_i64(s->settings, SETTING_role_max_statements);
+        share->statements_max = (uint32_t)session_role_limit(s, SETTING_role_max_statements);
     }
 }
 

@@ -35,15 +35,17 @@ static void forget_all(Session *s)
         routine_release(s, (CachedRoutine *)(uintptr_t)routine);
     }
     u64map_clear(cached);
+    u64map_clear(&s->own->routines.is_protected);
 }
 
 void routines_done(Session *s)
 {
     forget_all(s);
     u64map_done(&s->own->routines.cached);
+    u64map_done(&s->own->routines.is_protected);
 }
 
-static void forget_if_stale(Session *s)
+void routines_forget_if_stale(Session *s)
 {
     RoutineCache *cache = &s->own->routines;
     /* Acquire: what was committed before the number rose is found by the look-ups that follow. */
@@ -302,7 +304,7 @@ Status routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRou
     U64Map *cached = &s->own->routines.cached;
     const uint64_t key = key_of(oid, call, table);
     uint64_t found = 0;
-    forget_if_stale(s);
+    routines_forget_if_stale(s);
     CachedRoutine *r = u64map_get(cached, key, &found) ? (CachedRoutine *)(uintptr_t)found : NULL;
     if (r != NULL && is_for(&r->routine, oid, call, table)) {
         r->references++;

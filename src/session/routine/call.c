@@ -74,7 +74,7 @@ static Status call_procedure(Session *s, Portal *p, CachedRoutine *r, const User
     if (args == NULL) {
         return ctx_nomem(&s->cx, r->routine.n_inputs * sizeof *args);
     }
-    TRY(routine_may_execute(s, r));
+    TRY(routine_may_call(s, r));
     TRY(compute_arguments(s, p, args));
     TRY(routine_invoke(s, r, args, frame_may_end_transaction(s), &p->arena, &result));
     return u->columns.n > 0 ? keep_outputs(s, p, u, &result) : ST_OK;

@@ -1,6 +1,7 @@
 /*
- * session/routine/context.c: SECURITY DEFINER and SET clauses, for the time of a call.
+ * session/routine/context.c: a routine's rights and SET clauses, for the time of a call.
  */
+#include "session/access/authors.h"
 #include "session/routine/routine_int.h"
 
 static Str name_of(const char *setting)
@@ -38,11 +39,21 @@ Status routine_restore_names(Session *s, const CatView *before, bool had_own_pat
     return ST_OK;
 }
 
-Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
+typedef struct InContext {
+    Session *session;
+    const CachedRoutine *cached;
+    RoutineWork *work;
+    void *arg;
+} InContext;
+
+static Status as_declared(void *arg)
 {
+    const InContext *c = arg;
+    Session *s = c->session;
+    const CachedRoutine *r = c->cached;
     const Routine *routine = &r->routine;
     if (LIKELY(!r->is_definer && r->n_settings == 0)) {
-        return work(s, r, arg);
+        return c->work(s, r, c->arg);
     }
     const CatView before = s->view;
     const bool had_own_path = before.path == s->own->path.v;
@@ -54,8 +65,14 @@ Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work,
     TRY(frame_push(s, &options, &frame));
     Status st = apply_settings(s, r);
     st = st == ST_OK ? session_prepare(s) : st;
-    st = st == ST_OK ? work(s, r, arg) : st;
+    st = st == ST_OK ? c->work(s, r, c->arg) : st;
     restore_settings(s, r, mark);
     TRY(frame_pop(frame, st));
     return routine_restore_names(s, &before, had_own_path);
+}
+
+Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
+{
+    const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner};
+    return authors_run(s, &code, as_declared, &(InContext){s, r, work, arg});
 }

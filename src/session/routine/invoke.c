@@ -4,11 +4,10 @@
  * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
  * call fails, and they do without its value.
  */
-#include "catalog/rights/role_rights.h"
 #include "os/thread.h"
+#include "session/access/authors.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"
-#include "types/srf.h"
 
 enum { SET_CHUNK_ROWS = 64, SET_CHUNK_BYTES = 256 * 1024 };
 
@@ -79,26 +78,20 @@ static Status run_body(Session *s, const CachedRoutine *r, void *call)
 }
 
 /*
- * The action of a foreign key lends the rights of the table's owner to the routines that it calls. An administrator can put
- * any call into a protected role's table, so those rights go only to routines of protected roles.
+ * The action of a foreign key has the rights of the table's owner, but a protected one does not lend its right to execute.
+ * In restricted code the author needs that right too.
  */
-static Status role_to_run_as(Session *s, const CachedRoutine *r, Oid *out_role)
+Status routine_may_call(Session *s, CachedRoutine *r)
 {
-    RoleStanding lender = {0}, owner = {0};
-    TRY(catalog_role_standing(&s->cx, &s->view, s->view.role, &lender));
-    TRY(catalog_role_standing(&s->cx, &s->view, r->routine.owner, &owner));
-    *out_role = lender.is_protected && !owner.is_protected ? s->role : s->view.role;
-    return ST_OK;
-}
-
-/* For the same reason a protected role does not lend its right to execute. */
-static Status may_call(Session *s, CachedRoutine *r)
-{
-    const Oid outer = s->view.role;
-    RoleStanding lender = {0};
-    TRY(outer != s->role ? catalog_role_standing(&s->cx, &s->view, outer, &lender) : ST_OK);
-    s->view.role = lender.is_protected ? s->role : outer;
-    const Status st = routine_may_execute(s, r);
+    const Oid outer = s->view.role, author = s->own->frame->author;
+    bool lender_is_protected = false;
+    TRY(outer != s->role ? authors_is_protected(s, outer, &lender_is_protected) : ST_OK);
+    s->view.role = lender_is_protected ? s->role : outer;
+    Status st = routine_may_execute(s, r);
+    if (st == ST_OK && author != 0) {
+        s->view.role = author;
+        st = routine_may_execute(s, r);
+    }
     s->view.role = outer;
     return st;
 }
@@ -110,7 +103,6 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_poll(&s->cx));
-    TRY(lender != 0 ? role_to_run_as(s, r, &s->view.role) : ST_OK);
     call->routine = &r->routine;
     call->may_end_transaction &= !r->is_definer && r->n_settings == 0;
     strbuf_init(&call->results->record, &s->budget);
@@ -133,14 +125,37 @@ Status routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool 
     return ST_OK;
 }
 
-Status routine_call_trigger(Session *s, Oid function, Oid table, struct TriggerCall *trigger)
+typedef struct Firing {
+    Session *session;
+    Oid function, table;
+    struct TriggerCall *trigger;
+} Firing;
+
+static Status fire(void *arg)
 {
+    const Firing *f = arg;
+    Session *s = f->session;
     RoutineResults results = {.arena = s->cx.arena, .value.is_null = true};
     CachedRoutine *r = NULL;
-    TRY(routine_get(s, function, NULL, table, &r));
-    const Status st = run(s, r, &(RoutineCall){.trigger = trigger, .results = &results});
+    TRY(routine_get(s, f->function, NULL, f->table, &r));
+    const Status st = run(s, r, &(RoutineCall){.trigger = f->trigger, .results = &results});
     routine_release(s, r);
     return st;
+}
+
+Status routine_call_trigger(Session *s, Oid function, const CatRelation *table, struct TriggerCall *trigger)
+{
+    Firing firing = {s, function, table != NULL ? table->oid : 0, trigger};
+    return authors_run(s, &(AuthoredCode){.author = table != NULL ? table->owner : 0}, fire, &firing);
+}
+
+static Status run_as_chosen(FnCtx *fx, Status (*work)(void *arg), void *arg)
+{
+    const UserFn *u = user_fn(fx->call->fn);
+    Session *s = fx->cx->session;
+    return s != NULL ? authors_run(s, &(AuthoredCode){.author = u->author}, work, arg)
+                     : err_set(fx->cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION,
+                               "function %s cannot run outside a session", u->row.name);
 }
 
 /* The caller releases *out, also after a failure. */
@@ -148,12 +163,8 @@ static Status routine_of_call(FnCtx *fx, CachedRoutine **out)
 {
     const UserFn *u = user_fn(fx->call->fn);
     Session *s = fx->cx->session;
-    if (s == NULL) {
-        return err_set(fx->cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION,
-                       "function %s cannot run outside a session", u->row.name);
-    }
     TRY(routine_get(s, u->row.oid, u, 0, out));
-    return may_call(s, *out);
+    return routine_may_call(s, *out);
 }
 
 static ExprParam argument(const void *value, PhysType phys)
@@ -190,17 +201,19 @@ static Status call_for_row(Session *s, CachedRoutine *r, const Vector *const *ar
     return ST_OK;
 }
 
-static Status call_for_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+static Status call_for_rows(void *arg)
 {
+    const KernelCall *c = arg;
+    FnCtx *fx = c->fx;
     ExprParam room[FN_ARGS_MAX];
     CachedRoutine *r = NULL;
-    Status st = n > 0 ? routine_of_call(fx, &r) : ST_OK;
-    for (uint32_t i = 0; st == ST_OK && i < n; i++) {
+    Status st = routine_of_call(fx, &r);
+    for (uint32_t i = 0; st == ST_OK && i < c->n; i++) {
         ExecMoment outer = {0};
-        fx->error_row = sel_row(sel, i);
+        fx->error_row = sel_row(c->sel, i);
         st = choose_moment(fx->cx->session, r, user_fn(fx->call->fn), &outer);
         if (st == ST_OK) {
-            st = call_for_row(fx->cx->session, r, args, sel_row(sel, i), room, out);
+            st = call_for_row(fx->cx->session, r, c->args, fx->error_row, room, c->out);
             as_of_heed(fx->cx->session, outer);
         }
     }
@@ -208,15 +221,23 @@ static Status call_for_rows(FnCtx *fx, const Vector *const *args, const uint16_t
     return st;
 }
 
-/* Whoever maintains another's table, as a superuser does, must not lend rights to the functions of its indexes. */
+/* As in PostgreSQL, any member of a table's owner runs the functions of its indexes as the owner, and confined. */
 static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
-    const Oid owner = user_fn(fx->call->fn)->index_owner;
+    const UserFn *u = user_fn(fx->call->fn);
+    const Oid owner = u->in_index ? u->author : 0;
     Session *s = fx->cx->session;
+    KernelCall call = {fx, args, sel, n, out};
     bool steps_down = false;
+    if (n == 0) {
+        return ST_OK;
+    }
+    if (!user_fn_has_body(u)) {
+        return marked_call(&call);
+    }
     TRY(owner != 0 && s != NULL && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
     if (LIKELY(!steps_down)) {
-        return call_for_rows(fx, args, sel, n, out);
+        return run_as_chosen(fx, call_for_rows, &call);
     }
     const CatView before = s->view;
     const bool had_own_path = before.path == s->own->path.v;
@@ -224,7 +245,7 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY, .role = owner, .becomes_user = true}, &frame));
     frame_confine(frame);
     const Status st = session_prepare(s);
-    TRY(frame_pop(frame, st == ST_OK ? call_for_rows(fx, args, sel, n, out) : st));
+    TRY(frame_pop(frame, st == ST_OK ? call_for_rows(&call) : st));
     return routine_restore_names(s, &before, had_own_path);
 }
 
@@ -235,10 +256,17 @@ typedef struct RoutineSet {
     const void *value;
 } RoutineSet;
 
+static bool is_marked(const SrfState *state)
+{
+    return !user_fn_has_body(user_fn(srf_call_of(state)->fn));
+}
+
 static void set_end(SrfState *state)
 {
     RoutineSet *set = *srf_own(state);
-    if (set != NULL) {
+    if (set != NULL && is_marked(state)) {
+        marked_set_end(state);
+    } else if (set != NULL) {
         exec_kept_free(set->results.kept);
         chunk_done(&set->results.rows);
         *srf_own(state) = NULL;
@@ -268,12 +296,29 @@ static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, c
     return set->results.kept != NULL && set->results.rows.count > 0 ? keep_rows(s, type, &set->results) : ST_OK;
 }
 
+typedef struct SetCall {
+    FnCtx *fx;
+    SrfState *state;
+    const void *const *values;
+} SetCall;
+
+static Status call_for_set(void *arg)
+{
+    const SetCall *c = arg;
+    Session *s = c->fx->cx->session;
+    CachedRoutine *r = NULL;
+    Status st = routine_of_call(c->fx, &r);
+    st = st == ST_OK ? collect_set(s, r, user_fn(c->fx->call->fn), c->values, c->state) : st;
+    routine_release(s, r);
+    return st;
+}
+
 static Status set_start(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    CachedRoutine *r = NULL;
-    Status st = routine_of_call(fx, &r);
-    st = st == ST_OK ? collect_set(fx->cx->session, r, user_fn(fx->call->fn), values, state) : st;
-    routine_release(fx->cx->session, r);
+    if (is_marked(state) && fx->cx->session != NULL) {
+        return marked_set_start(fx, state, values);
+    }
+    const Status st = run_as_chosen(fx, call_for_set, &(SetCall){fx, state, values});
     if (st != ST_OK) {
         set_end(state);
     }
@@ -282,11 +327,13 @@ static Status set_start(FnCtx *fx, SrfState *state, const void *const *values)
 
 static Status set_next(FnCtx *fx, SrfState *state, const void *const **out_values)
 {
+    if (is_marked(state)) {
+        return marked_set_next(fx, state, out_values);
+    }
     RoutineSet *set = *srf_own(state);
     RoutineResults *r = &set->results;
     const Chunk *chunk = &r->rows;
     uint32_t at = (uint32_t)r->next;
-    (void)fx;
     if (r->next == (r->kept != NULL ? exec_kept_count(r->kept) : r->rows.count)) {
         set_end(state);
         return ST_END;

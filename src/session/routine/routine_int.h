@@ -6,6 +6,7 @@
 
 #include "session/core.h"
 #include "session/routine.h"
+#include "types/srf.h"
 
 typedef struct CachedRoutine {
     Routine routine;
@@ -24,10 +25,11 @@ typedef struct CachedRoutine {
 STATUS routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRoutine **out);
 void routine_release(Session *s, CachedRoutine *r); /* NULL is allowed */
 STATUS routine_may_execute(Session *s, CachedRoutine *r);
+void routines_forget_if_stale(Session *s);
 
 /* ---- context.c ---- */
 
-/* Runs `work` as the routine's owner if it is SECURITY DEFINER, and under its SET clauses. */
+/* Runs `work` as the routine's owner if it is SECURITY DEFINER or authors_run says so, and under its SET clauses. */
 typedef Status RoutineWork(Session *s, const CachedRoutine *r, void *arg);
 STATUS routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg);
 
@@ -44,9 +46,27 @@ typedef struct RoutineResults {
     StrBuf record;
 } RoutineResults;
 
+/* 42501 without the privilege EXECUTE. */
+STATUS routine_may_call(Session *s, CachedRoutine *r);
 /* Runs a routine that returns no set; `arena` gets the bytes of the value. */
 STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
                       ExprParam *out_value);
+
+/* The arguments of a kernel. */
+typedef struct KernelCall {
+    FnCtx *fx;
+    const Vector *const *args;
+    const uint16_t *sel;
+    uint32_t n;
+    Vector *out;
+} KernelCall;
+
+/* ---- marked.c: the kernel and the SrfDef of a function without a body ---- */
+
+STATUS marked_call(KernelCall *c);
+STATUS marked_set_start(FnCtx *fx, SrfState *state, const void *const *values);
+STATUS marked_set_next(FnCtx *fx, SrfState *state, const void *const **out_values);
+void marked_set_end(SrfState *state);
 
 /* ---- sql.c ---- */
 

@@ -54,6 +54,7 @@ static Status assume_identity(Session *s, Frame *f)
     }
     if (o->becomes_user) {
         f->user = o->role;
+        f->author = 0;
     }
     if (o->becomes_user && o->role != s->role) {
         CatObject role;
@@ -186,6 +187,8 @@ static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
+    f->is_lowered = parent->is_lowered;
+    f->author = parent->author;
     f->confined = parent->confined;
     f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;
     if (o->refreshed != 0) {

@@ -38,6 +38,7 @@ typedef struct FrameOptions {
     FrameSnapshot snapshot;
     Oid role;          /* whose privileges the functions in its statements have; 0 = unchanged */
     bool becomes_user; /* `role` is also current_user */
+    Oid author;        /* its statements contain stored text of an object that this role owns; 0 = none */
     bool catalog_path; /* the search path is pg_catalog alone while its statements run */
     /*
      * The engine wrote the statements: their names are looked up in pg_catalog, no privilege on their relations is

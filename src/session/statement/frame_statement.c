@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "session/cluster/distribution.h"
+#include "session/access/authors.h"
 
 /* ---- arguments ---- */
 
@@ -129,6 +130,7 @@ static Status admit(const Frame *f, const Portal *p)
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "%s is not allowed in a non-volatile function",
                        tree_command(s, tree));
     }
+    TRY(authors_admit(s, tree, p->kind == PORTAL_PLANNED));
     return admit_if_confined(s, tree);
 }
 
@@ -334,7 +336,7 @@ Status frame_names(Session *s, FrameNames *out_names)
 {
     const SessionPrivate *own = s->own;
     TRY(session_prepare(s));
-    *out_names = (FrameNames){own->definitions, own->own_definitions, own->path_serial, s->role};
+    *out_names = (FrameNames){own->definitions, own->own_definitions, own->path_serial, s->role, own->frame->author};
     return ST_OK;
 }
 

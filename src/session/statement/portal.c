@@ -6,6 +6,7 @@
  * So a row that nobody fetches is never computed, nor locked.
  */
 #include "session/core.h"
+#include "session/access/authors.h"
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
 
@@ -365,9 +366,28 @@ static Status keep_rest(Portal *p, const Chunk *c, uint32_t skip)
     return portal_keep(p, p->plan->physical->root->types, c, skip, chunk_rows(c) - skip);
 }
 
+typedef struct Step {
+    Portal *portal;
+    Chunk **out_chunk;
+    ExecAnswer *out_answer;
+} Step;
+
+static Status make_step(void *arg)
+{
+    const Step *step = arg;
+    Portal *p = step->portal;
+    return LIKELY(p->feed == NULL) ? exec_next(p->exec, step->out_chunk, step->out_answer)
+                                   : param_rows_next(p, step->out_chunk, step->out_answer);
+}
+
+/* The query of a cursor is code of the role that has opened it. */
 static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
-    return LIKELY(p->feed == NULL) ? exec_next(p->exec, out_chunk, out_answer) : param_rows_next(p, out_chunk, out_answer);
+    Session *s = p->session;
+    Step step = {p, out_chunk, out_answer};
+    return LIKELY(p->plan == NULL || p->plan->role == s->role)
+               ? make_step(&step)
+               : authors_run(s, &(AuthoredCode){.author = p->plan->role, .is_cursor = true}, make_step, &step);
 }
 
 /* exec_next, as the portal's statement saw the database. */

@@ -493,9 +493,17 @@ static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, LogicalSt
     const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
     const Status st =
         tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, env, copy, out) : bind_statement(&s->cx, env, tree, out);
-    s->view.path = path;
-    s->view.n_path = n_path;
+    if (env->catalog_path) {
+        s->view.path = path;
+        s->view.n_path = n_path;
+    }
     return st;
+}
+
+/* What the engine writes is no code of the routine for which it does so. */
+static Oid author_of_statements(const Frame *f)
+{
+    return f->options.internal ? f->options.author : f->author;
 }
 
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
@@ -519,6 +527,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .params_are_rows = use->rows,
                          .policy_view = obeys_policies(s) ? &s->view : NULL,
                          .user = frame->options.role != 0 ? frame->options.role : s->role,
+                         .starter = s->role,
+                         .author = p->author,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor && !p->reads_past,
@@ -546,6 +556,7 @@ static Plan *plan_for_now(Session *s)
     }
     p->references = 1;
     p->role = s->role;
+    p->author = author_of_statements(s->own->frame);
     p->path_serial = s->own->path_serial;
     /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
@@ -624,10 +635,11 @@ static bool names_are_same(const Session *s, const Plan *p)
     return p->path_serial == s->own->path_serial && (p->names_serial == 0 || p->names_serial == s->own->rights_serial);
 }
 
-/* Which policies apply depends on the attributes and memberships of roles, which no relation's version follows. */
+/* Policies, authors and EXECUTE depend on the attributes and memberships of roles, which no relation's version follows. */
 static bool role_is_same(const Session *s, const Plan *p)
 {
-    return p->role == s->role && (!p->logical->depends_on_role || p->definitions == definitions_seen(s));
+    return p->role == s->role && p->author == author_of_statements(s->own->frame) &&
+           (!p->logical->depends_on_role || p->definitions == definitions_seen(s));
 }
 
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */

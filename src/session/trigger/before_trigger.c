@@ -105,7 +105,7 @@ Status trigger_invoke(Session *s, const CatTrigger *t, const TriggerRows *rows, 
 {
     s->sys.trigger_depth++;
     const Status st = t->function < OID_FIRST_NORMAL ? trigger_call_builtin(s, t->function, rows, call)
-                                                     : routine_call_trigger(s, t->function, call->relation->oid, call);
+                                                     : routine_call_trigger(s, t->function, call->relation, call);
     s->sys.trigger_depth--;
     return st;
 }

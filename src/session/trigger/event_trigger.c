@@ -263,7 +263,7 @@ static Status call_all(const EventRun *run, const char *event)
         TriggerCall call = {.trigger = cat_get_oid(&row[0]), .event = event, .tag = run->tag, .arena = s->cx.arena};
         bool due = false;
         TRY(is_due(run, row, event, &due));
-        TRY(due ? routine_call_trigger(s, cat_get_oid(&row[pg_event_trigger_evtfoid]), 0, &call) : ST_OK);
+        TRY(due ? routine_call_trigger(s, cat_get_oid(&row[pg_event_trigger_evtfoid]), NULL, &call) : ST_OK);
     }
     return ST_OK;
 }

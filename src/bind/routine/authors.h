@@ -1,0 +1,41 @@
+/*
+ * bind/routine/authors.h: who has written the stored text that is being bound.
+ *
+ * A protected role lends its rights to no code of a lower role (session/access/authors.h enforces that, and has the terms).
+ * Stored text becomes a part of the statement that uses it, so the binder keeps track of its author. It marks the calls that
+ * the author has chosen (UserFn.author), and asks the author too for the relations that the text reads in the user's name.
+ * For a statement of a role that is not protected it does neither.
+ */
+#ifndef RDB_BIND_ROUTINE_AUTHORS_H
+#define RDB_BIND_ROUTINE_AUTHORS_H
+
+#include "bind/bind_int.h"
+#include "types/user_fn.h"
+
+/* Who can write the text, beside the owner of its object. */
+typedef enum Writers {
+    WRITTEN_BY_OWNER, /* nobody if the owner is protected: a view's query, a routine, an operator, an aggregate */
+    WRITTEN_BY_ADMINISTRATORS /* the expressions of a table, a column or a domain */
+} Writers;
+
+/* Begins text of an object that `owner` owns; 0 is allowed. The caller puts b->author back when the text ends. */
+STATUS author_enter(Binder *b, Oid owner, Writers writers);
+/* The same for the checks of a domain or of arrays of one, with those of the domains that it is over. */
+STATUS author_enter_domain(Binder *b, Oid type);
+STATUS author_enter_operator(Binder *b, Oid oper);
+/* Begins a statement, which may be stored text itself (BindEnv.author). */
+STATUS author_enter_statement(Binder *b);
+
+/* Would the routine's body run with other rights than the statement? */
+STATUS author_lowers(Binder *b, const UserFn *routine, bool *out_lowers);
+/* Sets io->author for a call of a user's function or operator. */
+void author_mark(Binder *b, UserFn *io);
+/* Replaces a built-in function by a marked copy, if it uses the rights of its caller. `args` may be NULL. */
+STATUS author_mark_built_in(Binder *b, const Expr *const *args, const FnRow **io_fn);
+
+/* Notes that the text names the relation that was held last. */
+STATUS author_names_relation(Binder *b);
+/* 42501 unless the authors may do to those relations what the statement does. */
+STATUS author_check_relations(Binder *b);
+
+#endif

@@ -1,0 +1,228 @@
+/*
+ * session/access/authors.c: see authors.h.
+ *
+ * Lowering changes the top frame instead of pushing one, because it means nothing for snapshots, memory or the
+ * transaction, which a lowered procedure may end.
+ */
+#include "session/access/authors.h"
+
+#include "catalog/rights/role_rights.h"
+#include "session/routine/routine_int.h"
+
+/* They decide what the text of a later statement means. */
+static const SettingId CONFINED_SETTINGS[] = {SETTING_search_path, SETTING_standard_conforming_strings,
+                                              SETTING_backslash_quote};
+
+Status authors_is_protected(Session *s, Oid role, bool *out_is)
+{
+    U64Map *known = &s->own->routines.is_protected;
+    RoleStanding standing;
+    uint64_t found = 0;
+    routines_forget_if_stale(s);
+    if (u64map_get(known, role, &found)) {
+        *out_is = found != 0;
+        return ST_OK;
+    }
+    TRY(catalog_role_standing(&s->cx, &s->view, role, &standing));
+    *out_is = standing.is_protected;
+    return u64map_put(known, role, standing.is_protected) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
+}
+
+/* ---- what restricted and lowered code may do ---- */
+
+static Status refuse(Session *s, Oid author, const char *what, const char *name)
+{
+    CatObject role;
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, author, &role));
+    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s", what, name);
+    err_detail(&s->error, "Role \"%s\" can write the code that asks for it, and role \"%s\" is protected.", role.name,
+               s->own->role_name);
+    err_hint(&s->error, "Make \"%s\" a member of \"%s\", so that the code runs as its author.", s->own->role_name,
+             role.name);
+    return st;
+}
+
+static bool begins_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/*
+ * A function cannot ask for the rights of two roles. So only those run that report on the server or change the session,
+ * and those of sequences, for which routine/marked.c asks the author.
+ */
+static bool may_run_restricted(const FnRow *fn)
+{
+    static const char *const allowed[] = {"currval",    "lastval", "nextval", "pg_stat_get_",
+                                          "set_config", "setseed", "setval"};
+    for (size_t i = 0; i < ARRAY_LEN(allowed); i++) {
+        if (begins_with(fn->name, allowed[i])) {
+            return true;
+        }
+    }
+    return fn->volatility != 'v' && !begins_with(fn->name, "rustdb_") && !begins_with(fn->name, "has_");
+}
+
+static bool is_command_for_restricted(const AstNode *tree)
+{
+    switch (tree->tag) {
+    case AST_CALL_STMT:
+    case AST_CLOSE_PORTAL_STMT:
+    case AST_CONSTRAINTS_SET_STMT:
+    case AST_DECLARE_CURSOR_STMT:
+    case AST_DO_STMT:
+    case AST_FETCH_STMT:
+    case AST_LOCK_STMT:
+    case AST_NOTIFY_STMT:
+    case AST_VARIABLE_SET_STMT:
+    case AST_VARIABLE_SHOW_STMT: return true;
+    default: return false;
+    }
+}
+
+Status authors_admit(Session *s, const AstNode *tree, bool is_planned)
+{
+    const Frame *f = s->own->frame;
+    if (LIKELY(!f->is_lowered)) {
+        return ST_OK;
+    }
+    if (tree->tag == AST_PREPARE_STMT || tree->tag == AST_DEALLOCATE_STMT || tree->tag == AST_DISCARD_STMT ||
+        (tree->tag == AST_VARIABLE_SET_STMT && ((const AstVariableSetStmt *)tree)->kind == AST_SET_RESET_ALL)) {
+        return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                       "cannot execute %s in code that a protected role runs for another role", tree_command(s, tree));
+    }
+    return f->author == 0 || is_planned || is_command_for_restricted(tree)
+               ? ST_OK
+               : refuse(s, f->author, "command", tree_command(s, tree));
+}
+
+bool authors_confine_setting(const Session *s, SettingId id)
+{
+    for (size_t i = 0; s->own->frame->is_lowered && i < ARRAY_LEN(CONFINED_SETTINGS); i++) {
+        if (CONFINED_SETTINGS[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- lowering ---- */
+
+/* What lowering changes, and what tells how much there is to put back. */
+typedef struct Before {
+    Oid user, author, starter;
+    bool is_lowered;
+    Oid role;
+    bool superuser, names_were_old, had_own_path;
+    CatView view;
+    uint64_t rights_serial, transactions;
+    size_t settings_mark;
+} Before;
+
+static void end_settings(Session *s, const Before *before)
+{
+    const size_t mark = s->own->block.n_ended == before->transactions ? before->settings_mark : 0;
+    if (settings_mark(s->settings) <= mark) {
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(CONFINED_SETTINGS); i++) {
+        setting_end_local(s->settings, str_from(setting_defs[CONFINED_SETTINGS[i]].name), mark);
+    }
+    facts_from_settings(s);
+}
+
+/* Most built-in functions run no statement, and then role and path have not been looked up for the author. */
+static Status restore_names(Session *s, const Before *before, uint64_t settings, Status st)
+{
+    SessionPrivate *own = s->own;
+    const bool are_same = own->rights_serial == before->rights_serial && settings_serial(s->settings) == settings;
+    own->names_are_old = !are_same || before->names_were_old;
+    if (st == ST_OK && !are_same) {
+        return routine_restore_names(s, &before->view, before->had_own_path);
+    }
+    s->view.role = before->view.role;
+    return st;
+}
+
+static Status run_lowered(Session *s, Oid author, bool becomes_author, Status (*work)(void *arg), void *arg)
+{
+    SessionPrivate *own = s->own;
+    Frame *f = own->frame;
+    const uint64_t settings = settings_serial(s->settings);
+    const Before before = {.user = f->user,
+                           .author = f->author,
+                           .starter = f->starter,
+                           .is_lowered = f->is_lowered,
+                           .role = s->role,
+                           .superuser = s->superuser,
+                           .names_were_old = own->names_are_old,
+                           .had_own_path = s->view.path == own->path.v,
+                           .view = s->view,
+                           .rights_serial = own->rights_serial,
+                           .transactions = own->block.n_ended,
+                           .settings_mark = settings_mark(s->settings)};
+    f->user = becomes_author ? author : s->role;
+    f->author = becomes_author ? 0 : author;
+    f->starter = f->starter != 0 ? f->starter : s->role;
+    f->is_lowered = true;
+    if (becomes_author) {
+        s->view.role =
+            s->view.role == s->role ? author : s->view.role; /* else the lower owner of a foreign key's table */
+        s->role = s->sys.role = author;
+        s->superuser = false;
+        own->names_are_old = true;
+    }
+    const Status st = work(arg);
+    f->user = before.user;
+    f->author = before.author;
+    f->starter = before.starter;
+    f->is_lowered = before.is_lowered;
+    s->role = s->sys.role = before.role;
+    s->superuser = before.superuser;
+    end_settings(s, &before);
+    return restore_names(s, &before, settings, st);
+}
+
+static Status may_become(Session *s, Oid author, bool *out_may)
+{
+    *out_may = s->superuser;
+    TRY(*out_may ? ST_OK : catalog_is_member(&s->cx, &s->view, s->role, author, CAT_MEMBER, out_may));
+    return *out_may ? ST_OK : catalog_acts_for(&s->cx, &s->view, s->role, author, out_may);
+}
+
+static Status run_for_lower(Session *s, const AuthoredCode *code, Oid author, Status (*work)(void *arg), void *arg)
+{
+    const Oid restricted_by = s->own->frame->author;
+    bool lends = false, becomes_author = code->is_cursor;
+    TRY(authors_is_protected(s, s->role, &lends));
+    if (!lends) {
+        return work(arg);
+    }
+    /* Restricted code stays so. It would gain the rights of another author by calling that one's code. */
+    TRY(becomes_author || restricted_by != 0 ? ST_OK : may_become(s, author, &becomes_author));
+    author = becomes_author || restricted_by == 0 ? author : restricted_by;
+    if (!becomes_author && code->built_in != NULL && !may_run_restricted(code->built_in)) {
+        return refuse(s, author, "function", code->built_in->name);
+    }
+    return run_lowered(s, author, becomes_author, work, arg);
+}
+
+Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *arg), void *arg)
+{
+    const Oid lender = s->view.role; /* the action of a foreign key has the rights of the table's owner */
+    bool is_protected = false;
+    if (LIKELY(code->author == 0 || (code->author == s->role && lender == s->role && code->built_in == NULL))) {
+        return work(arg);
+    }
+    TRY(authors_is_protected(s, code->author, &is_protected));
+    if (is_protected && code->built_in == NULL) {
+        return work(arg);
+    }
+    const Oid author = is_protected ? ROLE_ADMINISTRATOR : code->author;
+    bool lender_is_protected = false;
+    TRY(lender != s->role ? authors_is_protected(s, lender, &lender_is_protected) : ST_OK);
+    s->view.role = lender_is_protected ? s->role : lender;
+    const Status st = run_for_lower(s, code, author, work, arg);
+    s->view.role = lender_is_protected ? lender : s->view.role;
+    return st;
+}

@@ -1,0 +1,47 @@
+/*
+ * session/access/authors.h: code that a lower role can write or choose never runs with a protected role's rights.
+ *
+ * Terms
+ *   lower role  One that is not protected (catalog/rights/role_rights.h).
+ *   author      The role that answers for a piece of code: the owner of a routine, of the table that a trigger is on, or of
+ *               the object in whose stored text a call stands (bind/routine/authors.h). An administrator can put calls
+ *               of built-in functions into a protected role's table, so their author is pg_administrator.
+ *   starter     The current role, when the code is about to run.
+ *
+ * Key idea: nothing that starts code knows the rule. Every routine, every marked built-in function and every cursor of
+ * another role runs through authors_run, which gives it no right that its author or its starter lacks:
+ *
+ *   the starter is lower, or the author protected   as the starter, as in PostgreSQL
+ *   the starter may become the author               as the author
+ *   otherwise                                       restricted: as the starter, and only what the author may do as well
+ *
+ * Invariants
+ *  A1  Frame.author is set only while the current role is protected. Every statement of such a frame is bound as the
+ *      author's text (BindEnv.author), and no command runs that could use more than that asks for (authors_admit).
+ *  A2  Code that is lowered in either way leaves nothing that decides what the starter runs next: no role, no search path
+ *      and no prepared statement.
+ */
+#ifndef RDB_SESSION_ACCESS_AUTHORS_H
+#define RDB_SESSION_ACCESS_AUTHORS_H
+
+#include "session/services.h"
+#include "settings/settings.h"
+
+typedef struct AuthoredCode {
+    Oid author;            /* 0 = nobody but the starter */
+    const FnRow *built_in; /* the function, if it has no body */
+    bool is_cursor;        /* the author has opened it, and so lends its own rights to whoever fetches */
+} AuthoredCode;
+
+/* Calls `work` with the rights that the code gets, and returns its status. The work may end the transaction. */
+STATUS authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *arg), void *arg);
+
+/* Is the role protected? The answer is kept until the next definition. */
+STATUS authors_is_protected(Session *s, Oid role, bool *out_is);
+
+/* 42501 for a statement that the code of the top frame may not run (A1, A2). */
+STATUS authors_admit(Session *s, const AstNode *tree, bool is_planned);
+/* Does a change of the setting by the code of the top frame end with that code (A2)? */
+bool authors_confine_setting(const Session *s, SettingId id);
+
+#endif

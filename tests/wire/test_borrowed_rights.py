@@ -1,0 +1,365 @@
+"""Code that a lower role can write or choose never runs with a protected role's rights: every starter with every kind of code.
+
+    tests/wire/test_borrowed_rights.py PROGRAM
+
+Each kind of code exists twice. In the schema `bad` it does what only a superuser may, and in `good` what its author may.
+It does so only while test.armed is on, so that its author can put it in place.
+"""
+import pathlib
+import subprocess
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from protocols import sqlstate  # noqa: E402
+from server import Server  # noqa: E402
+from shards import Shards  # noqa: E402
+
+ROLES = """
+create user boss superuser; create user ann in role pg_administrator; create user dev in role pg_developer;
+create user reader bypassrls in role pg_read_all_data, pg_write_all_data; create user keeper createrole in role pg_regular;
+"""
+ARMED = "current_setting('test.armed', true) = 'on'"
+FORMS = {"bad": {"catalog": "pg_authid", "role": "'boss'", "setting": "'dynamic_library_path'",
+                 "rows": "pg_hba_file_rules()"},
+         "good": {"catalog": "pg_roles", "role": "'{author}'", "setting": "'test.other'", "rows": "pg_lock_status()"}}
+READS = f"begin if {ARMED} then perform from {{catalog}}; raise log 'ran {{s}}'; end if; return $1; end"
+TOKEN = f"case when {ARMED} then 0 * length(rustdb_create_token({{role}}, '1 h')) else 0 end"
+
+OF_SUPERUSER = f"""
+create schema {{s}}; grant all on schema {{s}} to public;
+create function {{s}}.protected(int) returns int immutable language plpgsql as $${READS}$$;
+create function {{s}}.protected(int, int) returns int immutable language plpgsql as $${READS}$$;
+"""
+OF_AUTHOR = f"""
+create function {{s}}.routine(int) returns int immutable language plpgsql as $${READS}$$;
+create function {{s}}.inlined(int) returns int language sql as $$select $1 + {TOKEN}$$;
+create function {{s}}.nested(int) returns int immutable return {{s}}.protected($1);
+create function {{s}}.defaulted(a int, b int default {TOKEN}) returns int immutable return a + b;
+create function {{s}}.rows(int) returns setof int stable language sql as 'select $1 from {{catalog}} limit 1';
+create operator {{s}}.! (rightarg = int, function = {{s}}.protected);
+create operator {{s}}.# (leftarg = name, rightarg = interval, function = rustdb_create_token);
+create aggregate {{s}}.folded(int) (stype = int, sfunc = {{s}}.protected, initcond = '1');
+create domain {{s}}.checked as int check ({TOKEN} = 0);
+create domain {{s}}.routed as int check ({{s}}.protected(value) = value);
+create type {{s}}.mood as enum ('ok');
+create function {{s}}.mood(int) returns {{s}}.mood immutable return case {{s}}.routine($1) when 1 then 'ok'::{{s}}.mood end;
+create cast (int as {{s}}.mood) with function {{s}}.mood;
+create view {{s}}.invoker with (security_invoker) as select 0 as zero from {{catalog}};
+grant select on {{s}}.invoker to public;
+"""
+
+IMMUTABLE, VOLATILE, QUERY = range(3)  # each place takes the kinds up to one of these
+# An expression that gives back the integer {x}, and the least that its place must allow.
+KINDS = {
+    "routine": (IMMUTABLE, "{s}.routine({x})"),
+    "protected routine": (IMMUTABLE, "{s}.protected({x})"),
+    "protected routine in an inlined one": (IMMUTABLE, "{s}.nested({x})"),
+    "operator": (IMMUTABLE, "(operator({s}.!) {x})"),
+    "cast": (IMMUTABLE, "case when {x}::{s}.mood is null then {x} else {x} + 0 end"),
+    "domain with a routine": (IMMUTABLE, "({x}::{s}.routed + 0)"),
+    "domain": (VOLATILE, "({x}::{s}.checked + 0)"),
+    "inlined function": (VOLATILE, "{s}.inlined({x})"),
+    "default of a parameter": (VOLATILE, "{s}.defaulted({x})"),
+    "token function": (VOLATILE, f"({{x}} + {TOKEN})"),
+    "set_config": (VOLATILE, f"case when {ARMED} then length(set_config({{setting}}, 'x', true)) else {{x}} end"),
+    "operator over a built-in function": (
+        VOLATILE, f"case when {ARMED} then sign(length({{role}} operator({{s}}.#) '1 h'))::int else {{x}} end"),
+    "aggregate": (QUERY, "(select {s}.folded(n) from (values ({x})) v(n))"),
+    "inlined set": (QUERY, "(select n from {s}.rows({x}) n)"),
+    "built-in set": (QUERY, "(select {x} + 0 * count(*)::int from {rows})"),
+    "security_invoker view": (QUERY, "(select {x} + min(zero) from {s}.invoker)"),
+}
+
+TABLE = "create table t (id int, other int)"
+FILLED = TABLE + "; insert into t values (1, 1)"
+INSERT = "insert into t (other) values (1)"
+TRIGGER = "create function fire() returns trigger language plpgsql as $b$begin perform {one}; return new; end$b$;"
+INDEX = "create index i on t (({id}))"
+VIEW = "create or replace view v as select {one} as id"
+PLAIN_VIEW = "create view v as select 1 as id; alter view v owner to {author}"
+CHECK = "alter table t add constraint c check ({one} = 1) not valid"
+# What the owner makes, what the author adds, and what the superuser runs.
+PLACES = {
+    "default": (VOLATILE, TABLE, "alter table t alter id set default {one}", INSERT),
+    "default of a view": (VOLATILE, TABLE + "; create view v as table t", "alter view v alter id set default {one}",
+                          "insert into v (other) values (1)"),
+    "check": (VOLATILE, TABLE, CHECK, INSERT),
+    "validation": (VOLATILE, FILLED, CHECK, "alter table t validate constraint c"),
+    "check of a partition": (VOLATILE, "create table p (id int, other int) partition by list (other);"
+                             "create table t partition of p default", CHECK, "insert into p values (1, 1)"),
+    "generated column": (IMMUTABLE, TABLE, "alter table t add g int generated always as ({id}) stored",
+                         "insert into t values (1, 1)"),
+    "domain's check": (VOLATILE, "create domain d as int", "alter domain d add check ({one} = 1)", "select 1::d"),
+    "domain's validation": (VOLATILE, "create domain d as int; create table t (id d); insert into t values (1)",
+                            "alter domain d add constraint c check ({one} = 1) not valid",
+                            "alter domain d validate constraint c"),
+    "domain's default": (VOLATILE, "create domain d as int; " + FILLED, "alter domain d set default {one}",
+                         "alter table t add c d"),
+    "trigger": (QUERY, TABLE, TRIGGER + "create trigger g before insert on t for each row execute function fire()", INSERT),
+    "deferred trigger": (QUERY, TABLE, TRIGGER + "create constraint trigger g after insert on t initially deferred "
+                         "for each row execute function fire()", INSERT + "; set constraints all immediate"),
+    "trigger's condition": (VOLATILE, FILLED, "create trigger g before update on t for each row when ({one} = 1) "
+                            "execute function suppress_redundant_updates_trigger()", "update t set other = 2"),
+    "foreign key's action": (VOLATILE, "create table p (id int primary key); insert into p values (1);"
+                             "create table t (id int references p on update cascade); insert into t values (1)",
+                             CHECK, "update p set id = 2"),
+    "index": (IMMUTABLE, TABLE, INDEX, "insert into t values (1, 1)"),
+    "index's predicate": (IMMUTABLE, TABLE, "create index on t (id) where {id} = 1", "insert into t values (1, 1)"),
+    "REINDEX": (IMMUTABLE, FILLED, INDEX, "reindex table t"),
+    "rewrite": (IMMUTABLE, FILLED, INDEX, "alter table t alter other type bigint"),
+    "view": (QUERY, PLAIN_VIEW, VIEW, "table v"),
+    "view's condition": (QUERY, FILLED + "; create view v as table t; alter view v owner to {author}",
+                         "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),
+    "cursor": (QUERY, "", "declare c cursor for select {one} from generate_series(1, 2)", "fetch c"),
+    "procedure": (QUERY, "", "create procedure p() language sql as $b$select {one}$b$", "call p()"),
+    "event trigger": (QUERY, "", "create function e() returns event_trigger language plpgsql as $b$begin perform {one}; end$b$",
+                      "create event trigger e on ddl_command_start execute function e(); create table made ()"),
+}
+
+
+def rows(connection, sql):
+    return [[v and v.decode() for v in row] for row in connection.query(sql)[-1].rows]
+
+
+def words(form, author):
+    return {"s": f"{form}_{author}", "author": author, **{k: v.format(author=author) for k, v in FORMS[form].items()}}
+
+
+def filled(text, kind, form, author):
+    w = words(form, author)
+    code = KINDS[kind][1]
+    return text.format(one=code.format(x="1", **w), id=code.format(x="id", **w), **w)
+
+
+def outcome(author, made, planted, started, maker=None):
+    """The SQLSTATE of the first step that fails. The administrator works on the superuser's objects."""
+    maker = maker or ("postgres" if author == "ann" else author)
+    root.query(f"begin; set local session authorization {maker}; {made}; set local session authorization {author}")
+    state = sqlstate(root, planted) or sqlstate(root, f"reset session authorization; set local test.armed = on; {started}")
+    root.query("rollback")
+    return state
+
+
+def is_refused_to_plant(kind, author, planted):
+    """The one legitimate form that is refused: a protected role's routine, put into a protected role's table."""
+    return author == "ann" and kind in ("protected routine", "operator") and not planted.startswith(
+        ("create or replace view", "create function", "create procedure", "declare"))
+
+
+def try_kinds(level, made, planted, started, kinds=KINDS, maker=None):
+    wrong = []
+    for kind in kinds:
+        for author in ("ann", "dev") if KINDS[kind][0] <= level else ():
+            for form in FORMS:
+                state = outcome(author, *(filled(t, kind, form, author) for t in (made, planted, started)), maker=maker)
+                if state != ("42501" if form == "bad" or is_refused_to_plant(kind, author, planted) else ""):
+                    wrong.append((kind, author, form, state))
+    assert not wrong, wrong
+
+
+WITHOUT_SET_CONFIG = [k for k in KINDS if k != "set_config"]  # which the engine's own statements refuse to everybody
+
+
+def place(name):
+    def check():
+        by_engine = name in ("validation", "domain's validation", "domain's default", "foreign key's action")
+        try_kinds(*PLACES[name], WITHOUT_SET_CONFIG if by_engine else KINDS)
+    check.__name__ = "superuser_starts_" + "".join(c if c.isalnum() else "_" for c in name.replace("'", ""))
+    return check
+
+
+def a_definer_function_lends_nothing():
+    lent = "create function lent() returns void security definer language sql as $l${}$l$; " \
+           "set local session authorization {{author}}; select lent()"
+    for name in ("default", "check", "trigger", "index", "view"):
+        level, made, planted, started = PLACES[name]
+        try_kinds(level, made, planted, lent.format(started))
+
+
+def refresh_lends_nothing():
+    made = PLAIN_VIEW + "; create materialized view m as table v"
+    try_kinds(QUERY, made, VIEW, "refresh materialized view m", WITHOUT_SET_CONFIG, "postgres")
+
+
+READING = ["routine", "protected routine", "protected routine in an inlined one", "operator", "cast", "aggregate",
+           "inlined set", "security_invoker view"]
+
+
+def a_protected_role_that_is_no_member_lends_nothing():
+    for name in ("default", "check", "trigger", "index", "view"):
+        level, made, planted, started = PLACES[name]
+        try_kinds(level, made, planted, "set local session authorization reader; " + started, READING)
+
+
+def a_policy_lends_nothing():
+    root.query("alter role reader nobypassrls")
+    try_kinds(QUERY, FILLED + "; alter table t enable row level security", "create policy p on t using ({one} = 1)",
+              "set local session authorization reader; table t", READING)
+    root.query("alter role reader bypassrls")
+
+
+def restricted_code_has_the_rights_that_both_roles_have():
+    root.query("create user watcher replication; create table mine (id serial, who name default current_user)")
+    dev, watcher, keeper = (server.connect(user) for user in ("dev", "watcher", "keeper"))
+    dev.query("create table hers (id serial); create function run(text) returns name language plpgsql "
+              "as 'begin execute $1; return current_user; end'")
+    assert sqlstate(watcher, "select run('table hers')") == "42501"
+    assert rows(keeper, "select run('insert into hers default values; insert into mine default values')") == [["keeper"]]
+    assert rows(root, "select who from mine") == [["keeper"]]
+    keeper.query("create temporary sequence guarded")
+    keeper.query("select run('select setval(pg_get_serial_sequence($$hers$$, $$id$$), nextval($$hers_id_seq$$::text))')")
+    for sql in ("select nextval($$guarded$$)", "select setval($$guarded$$, 1)", "create role made", "alter role keeper password $$x$$", "set role keeper", "prepare p as select",
+                "select rustdb_create_token(current_user, $$1 h$$)"):
+        assert sqlstate(keeper, f"select run('{sql}')") == "42501", sql
+    root.query("alter table mine enable row level security")
+    assert sqlstate(server.connect("reader"), "select run('table mine')") == "42501"
+    root.query("grant dev to keeper")
+    assert rows(keeper, "select run('create table made (); drop table made'), current_user") == [["dev", "keeper"]]
+    root.query("revoke dev from keeper; drop table mine, hers; drop function run")
+
+
+def lowered_code_leaves_nothing_behind():
+    server.connect("dev").query("""
+        create function run(text) returns name language plpgsql as 'begin execute $1; return current_user; end';
+        create table steps (who name);
+        create procedure work() language plpgsql as $$begin
+            insert into steps values (current_user); commit; set search_path = pg_catalog;
+            insert into public.steps values (current_user); end$$""")
+    c = server.connect()
+    c.query("prepare p as select 1")
+    for sql in ("set role postgres", "reset session authorization", "deallocate p", "prepare q as select", "reset all"):
+        assert sqlstate(c, f"select run('{sql}')") == "42501", sql
+    assert rows(c, "select run('set search_path = bad_dev; set test.kept = 1'), current_user") == [["dev", "postgres"]]
+    c.query("call work()")
+    assert rows(c, "select who, current_user, current_schema, current_setting('test.kept') from steps") == [
+        ["dev", "postgres", "public", "1"]] * 2
+    root.query("drop routine run, work; drop table steps")
+
+
+def a_plan_follows_who_is_protected():
+    root.query("create user late; create user former superuser; grant create on schema public to former")
+    server.connect("former").query("create view token as select rustdb_create_token('boss', '1 h'); grant select on token to late")
+    c, late = server.connect(), server.connect("late")
+    c.query("prepare p as table token; execute p")
+    root.query("alter role former nosuperuser")
+    assert sqlstate(c, "execute p") == "42501"
+    late.query("prepare p as table token")
+    root.query("alter role late superuser")
+    assert sqlstate(late, "execute p") == "42501"
+    root.query("drop view token")
+
+
+def a_view_over_statistics_shows_what_its_owner_may_read():
+    root.query("create user plain; create schema plain authorization plain; create table salary as select 7 as amount "
+               "from generate_series(1, 9); analyze salary")
+    server.connect("plain").query("create view plain.v as select most_common_vals::text from pg_stats where tablename = 'salary'")
+    assert rows(root, "table plain.v") == []
+    assert sqlstate(server.connect("reader"), "table plain.v") == "42501"
+    root.query("grant select on salary to plain")
+    assert rows(root, "table plain.v") == [["{7}"]]
+
+
+def other_groups_and_moves_lend_nothing():
+    with Shards(sys.argv[1]) as shards:
+        c = shards.connect()
+        c.query(ROLES)
+        for form in FORMS:
+            c.query(OF_SUPERUSER.format(**words(form, "ann")))
+            shards.connect("ann").query(OF_AUTHOR.format(**words(form, "ann")))
+        c.query("create table t (id int, other int) with (distributed_by = 'other'); set test.armed = on")
+        insert = "insert into t select 1, generate_series(1, 20)"
+        for name in ("check", "trigger", "index"):
+            for form in FORMS:
+                c.query("begin; set local role ann; " + filled(PLACES[name][2], "routine", form, "ann") + "; reset role")
+                assert sqlstate(c, insert) == ("42501" if form == "bad" else ""), (name, form)
+                c.query("rollback")
+        shards.connect("ann").query(f"""{insert}; create function noted(int) returns int immutable language plpgsql
+            as $$begin raise log 'index runs as %', current_user; return $1; end$$; create index on t (noted(id))""")
+        logged = len(shards.log())
+        for group in (2, 3):
+            c.query(f"select rustdb_move_shard(rustdb_shard_of('t', 1), {group}) from rustdb_shards "
+                    f"where shard = rustdb_shard_of('t', 1) and group_id <> {group} limit 1")
+            c.query("select rustdb_cluster_wait()")
+        log = shards.log()[logged:]
+        assert "index runs as ann" in log and "index runs as postgres" not in log
+
+
+def execute_is_asked_whenever_a_function_runs():
+    root.query("""create role team; create user member in role team; create table words (w text);
+        create function inlined(text) returns int immutable return length($1);
+        create function alias(text) returns int immutable strict language internal as 'textlen';
+        create index on words (alias(w)); grant insert on words to member;
+        revoke execute on function inlined, alias from public; grant execute on function inlined, alias to team""")
+    c = server.connect("member")
+    statements = ["select inlined('a')", "select alias(user::text)", "insert into words values ('a')"]
+    for i, sql in enumerate(statements):
+        c.query(f"prepare p{i} as {sql}; execute p{i}")
+    root.query("revoke team from member")
+    assert [sqlstate(c, f"execute p{i}") for i in range(3)] == ["42501"] * 3
+
+
+def wait_until(sql):
+    deadline = time.monotonic() + 120
+    while rows(root, sql) != [["t"]]:
+        assert time.monotonic() < deadline, sql
+        time.sleep(0.05)
+
+
+def workers_and_maintenance_lend_nothing_and_are_audited():
+    ann = server.connect("ann")
+    logged = len(server.log())
+    root.query("alter system set audit = 'write, denied'")
+    root.query("select pg_reload_conf(); alter role postgres set test.armed = on")
+    for form in FORMS:
+        root.query(f"create table {form} (id int primary key); create materialized view {form}_copy as table {form}")
+        ann.query(f"create index on {form}_copy ({form}_ann.routine(id)); create index on {form} ({form}_ann.routine(id));"
+                  f"alter materialized view {form}_copy set (incremental)")
+        ann.query(f"insert into {form} select generate_series(1, 60)")
+    ann.close()  # only then does automatic ANALYZE hear of the rows
+    wait_until("select count(*) = 60 from good_copy")
+    wait_until("select error like 'permission denied%' from rustdb_projections where name = 'bad_copy'")
+    wait_until("select reltuples > 0 from pg_class where relname = 'good'")  # automatic ANALYZE
+    armed = server.connect()
+    for sql in ("analyze bad", "cluster bad using bad_pkey", "delete from bad where id > 1", "vacuum bad", "vacuum full bad"):
+        assert sqlstate(armed, sql) in ("", "42501"), sql
+    log = server.log()[logged:]
+    assert "ran good_ann" in log and "ran bad_ann" not in log
+    records = rows(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
+    assert ["postgres", "write", "public.good_copy"] in records and ["ann", "denied"] in [r[:2] for r in records], records
+    root.query("alter role postgres reset all; drop table good, bad cascade")
+    root.query("alter system reset audit")
+
+
+def a_dump_with_the_code_of_other_roles_restores():
+    def tool(name, database, *arguments, **more):
+        return subprocess.run([f"/usr/lib/postgresql/15/bin/{name}", "-h", server.folder, "-p", str(server.port), "-U",
+                               "postgres", "-d", database, *arguments], check=True, capture_output=True, text=True, **more).stdout
+    for name in ("original", "restored"):
+        root.query(f"create database {name}")
+    server.connect("postgres", "original").query("""
+        create user app; create schema app authorization app; set role app;
+        create function app.twice(int) returns int immutable language plpgsql as 'begin return 2 * $1; end';
+        create domain app.small as int check (app.twice(value) < 100);
+        create table app.t (id serial, n app.small check (app.twice(n) > 0), g int generated always as (app.twice(n)) stored);
+        create index on app.t (app.twice(n)); reset role; insert into app.t (n) values (1), (2);
+        create materialized view m as select id, g, app.twice(g) from app.t""")
+    tool("psql", "restored", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "original"))
+    assert rows(server.connect("postgres", "restored"), "table m") == [["1", "2", "4"], ["2", "4", "8"]]
+
+
+with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
+    root = server.connect()
+    root.query(ROLES)
+    for name in ("ann", "dev"):
+        for form in FORMS:
+            root.query(OF_SUPERUSER.format(**words(form, name)))
+            server.connect(name).query(OF_AUTHOR.format(**words(form, name)))
+    tap.run(*map(place, PLACES), a_definer_function_lends_nothing, refresh_lends_nothing,
+            a_protected_role_that_is_no_member_lends_nothing, a_policy_lends_nothing,
+            restricted_code_has_the_rights_that_both_roles_have, lowered_code_leaves_nothing_behind,
+            a_plan_follows_who_is_protected, a_view_over_statistics_shows_what_its_owner_may_read,
+            other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
+            workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores)

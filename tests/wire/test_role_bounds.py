@@ -1,0 +1,130 @@
+"""What a role cannot reach by way of tokens, rustdb_undo, settings for many, the search path, or the time of a refusal.
+
+    tests/wire/test_role_bounds.py PROGRAM
+"""
+import base64
+import concurrent.futures
+import os
+import pathlib
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+import web  # noqa: E402
+from protocols import sqlstate  # noqa: E402
+from server import Server  # noqa: E402
+
+PROGRAM = sys.argv[1]
+CATALOG_PATH = "/* search_path: pg_catalog */ "
+
+
+def rows(connection, sql):
+    return [[v and v.decode() for v in row] for row in connection.query(sql)[-1].rows]
+
+
+def a_borrowed_role_gives_no_token():
+    root.query("""create user team; create user member in role team;
+                  create function token() returns text security definer return rustdb_create_token('team', '1 h');
+                  alter function token owner to team""")
+    as_team = "begin; set local role team; select rustdb_create_token('team', '1 h'); rollback"
+    for sql in (as_team, "select token()"):
+        assert sqlstate(server.connect("member"), sql) == "42501", sql
+        assert sqlstate(root, sql) == "", sql
+    assert sqlstate(server.connect("team"), "select token()") == ""
+
+
+def a_role_has_a_limited_number_of_tokens():
+    root.query("create user greedy")
+    c = server.connect("greedy")
+    one = "select rustdb_create_token('greedy', '1 h')"
+    c.query(one + " from generate_series(1, 1000)")
+    assert sqlstate(c, one) == "54000"
+    assert web.request(server, "POST", "/login", user="greedy").status == 200
+    c.query("select rustdb_revoke_token(id) from (select id from rustdb_tokens limit 2) t")
+    assert sqlstate(c, one) == ""
+
+
+def only_an_owner_undoes_past_triggers():
+    root.query("""create user app in role pg_regular;
+                  create table ledger (id int primary key) partition by range (id);
+                  create table part partition of ledger default with (history = '1 h');
+                  create function refuse() returns trigger language plpgsql as $$begin raise 'only grows'; end$$""")
+    app = server.connect("app")
+    for table, level in (("ledger", "row"), ("ledger", "statement"), ("part", "row")):
+        root.query(f"create trigger refuse before delete on {table} for each {level} execute function refuse()")
+        [[xid]] = rows(root, "insert into ledger values (1) returning pg_current_xact_id()")
+        assert sqlstate(app, f"select from rustdb_undo({xid})") == "42501", (table, level)
+        assert rows(app, f"select op from rustdb_undo({xid}, true)") == [["delete"]]
+        assert rows(server.connect("ann"), f"select op from rustdb_undo({xid})") == [["delete"]]
+        root.query(f"drop trigger refuse on {table}")
+    [[xid]] = rows(root, "insert into ledger values (1) returning pg_current_xact_id()")
+    assert rows(app, f"select op from rustdb_undo({xid})") == [["delete"]]
+
+
+def limits_for_many_roles_spare_superusers():
+    limits = "select count(*) from rustdb_resources where name like 'role%'"
+    for where in ("database postgres", "system"):
+        with Server(PROGRAM) as own:
+            own.connect().query("create user ann in role pg_administrator")
+            ann = own.connect("ann")
+            for setting in ("statement_firewall = enforce", "role_max_statements = 1", "role_memory_limit = '8MB'"):
+                ann.query(f"alter {where} set {setting}")
+            ann.close()
+            own.stop()
+            c = own.start().connect()
+            assert rows(c, limits) == [["0"]]
+            assert sqlstate(own.connect("ann"), "select 1") == "42501"
+            c.query("alter role postgres set role_max_statements = 1")
+            assert rows(own.connect(), limits) == [["1"]]
+
+
+def own_queries_call_nothing_on_the_search_path():
+    root.query("create database planted")
+    ann = server.connect("ann", "planted")
+    ann.query("""create table t (id int primary key, at text default 'x'); create sequence q owned by t.id;
+                 create function shout() returns text language plpgsql as $$begin raise 'planted'; end$$""")
+    for name, types in (("quote_ident", "name"), ("concat", "text, text"), ("joined", "name, text"), ("joined", "text, name")):
+        ann.query(f"create function {name}({types}) returns text return shout()")
+    ann.query("""create function same(oid, int) returns bool return shout() = '';
+                 create operator = (leftarg = oid, rightarg = int, function = same);
+                 create operator || (leftarg = name, rightarg = text, function = joined);
+                 create operator || (leftarg = text, rightarg = name, function = joined);
+                 create function counted() returns bigint language sql as 'select count(*) from t'""")
+    query = "select quote_ident(relname), oid::regclass, pg_table_is_visible(oid), public.counted() from pg_class where relname = 't'"
+    for _ in range(3):  # a text that comes again keeps its plan, whatever its comments say
+        assert sqlstate(ann, "/* other */ " + query) == "P0001"
+        assert rows(ann, CATALOG_PATH + query) == [["t", "t", "t", "0"]]
+    commands = [word for command in ("\\d+ t", "\\d t_pkey", "\\d q", "\\dt+", "\\dp", "\\dT+", "\\df+", "\\du") for word in ("-c", command)]
+    done = subprocess.run([PROGRAM, "shell", *commands, f"postgresql://ann@127.0.0.1:{server.port}/planted"],
+                          capture_output=True, text=True, timeout=120)
+    assert done.stderr == "" and '"t_pkey" PRIMARY KEY' in done.stdout, done
+
+
+def a_role_that_does_not_exist_waits_with_the_others():
+    def text(n):
+        return base64.b64encode(bytes(n)).decode()
+
+    def guess(user):
+        return web.query(own, "select 1", user=user, password="wrong").status
+
+    def has_waited():
+        with concurrent.futures.ThreadPoolExecutor(4 * width) as pool:
+            guesses = [pool.submit(guess, "slow") for _ in range(4 * width)]
+            concurrent.futures.wait(guesses, return_when=concurrent.futures.FIRST_COMPLETED)
+            assert guess("nobody") == 401
+            return sum(g.done() for g in guesses) > width  # a hash of the second round has ended
+    width = min(len(os.sched_getaffinity(0)), 4)
+    with Server(PROGRAM, "--set", "login_failure_limit=0") as own:
+        own.connect().query(f"create user slow password 'SCRAM-SHA-256$1000000:{text(16)}${text(32)}:{text(32)}';"
+                            "alter role postgres password 'x'")
+        assert any(has_waited() for _ in range(5))  # the queue is not strictly in order
+
+
+with Server(PROGRAM) as server:
+    root = server.connect()
+    root.query("create user ann in role pg_administrator")
+    tap.run(a_borrowed_role_gives_no_token, a_role_has_a_limited_number_of_tokens, only_an_owner_undoes_past_triggers,
+            limits_for_many_roles_spare_superusers, own_queries_call_nothing_on_the_search_path,
+            a_role_that_does_not_exist_waits_with_the_others)
