@@ -526,6 +526,7 @@ typedef struct HeapBatch {
     uint8_t *generations; /* out, may be NULL */
     uint32_t *stamps;     /* out, may be NULL */
     uint32_t n_rows;
+    uint32_t n_rejected; /* out, of txn_scan_page: visible rows that have failed its predicates */
 } HeapBatch;
 STATUS heap_copy(const HeapPage *p, const HeapSelection *sel, HeapColumnOut *columns, unsigned n_columns, Error *err,
                  HeapBatch *out);

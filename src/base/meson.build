@@ -12,6 +12,7 @@ base_sources = files(
   'mem.c',
   'metrics.c',
   'metrics_text.c',
+  'relation_tally.c',
   'rng.c',
   'scrub.c',
   'sort.c',

@@ -12,6 +12,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
 #include "lock/lock_holders.h"
+#include "session/engine/table_counts.h"
 
 typedef struct Job {
     Ddl *d;
@@ -220,6 +221,7 @@ static Status drop(Ddl *d, Oid oid)
 {
     const CatRelation *index = NULL;
     TRY(ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &index));
+    table_changes_dropped(d->s, index);
     return catalog_drop_index(d->cx, d->v, oid);
 }
 

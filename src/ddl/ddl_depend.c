@@ -413,8 +413,8 @@ static Status drop_relation(Ddl *d, const Doomed *x)
     }
     if (rel->kind == 'r' || rel->kind == 'm') {
         TRY(capture_dropping(d->s, rel));
-        table_changes_dropped(d->s, rel->oid);
     }
+    table_changes_dropped(d->s, rel);
     switch (rel->kind) {
     case 'i': return catalog_drop_index(d->cx, d->v, rel->oid);
     case 'S': return catalog_drop_sequence(d->cx, d->v, rel->oid);

@@ -5,6 +5,7 @@
 #include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "session/engine/table_counts.h"
 #include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
@@ -378,6 +379,7 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
                                (q->restart_identity ? FEED_RESTART_IDENTITY : 0u)));
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
+        table_changes_emptied(d->s, e->v[i]);
         TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);
     }
     session_check_plans_again(d->s); /* those of the BEFORE triggers read the old storage */

@@ -12,6 +12,7 @@
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
+#include "session/engine/table_counts.h"
 #include "session/in_use.h"
 
 /* ---- progress ---- */
@@ -64,6 +65,7 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
 {
     ddl_begin_progress(d, SYS_CREATE_INDEX, table, 0);
     TRY(catalog_create_index(d->cx, d->v, table, x, out_oid));
+    table_counts_index_made(d->s, *out_oid);
     TRY(ddl_set_options(d, *out_oid, 'i', options, false));
     TRY(x->unique ? ddl_check_placement(d, table) : ST_OK);
     return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;

@@ -16,6 +16,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
 #include "incremental/projection/projection.h"
+#include "session/engine/table_counts.h"
 
 /* ---- filling ---- */
 
@@ -293,6 +294,7 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
         return refresh_concurrently(d, rel);
     }
     TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
+    table_changes_emptied(d->s, rel);
     TRY(catalog_truncate(d->cx, d->v, rel->oid));
     return q->skip_data ? leave_empty(d, rel->oid) : fill_view(d, rel->oid, true, &rows);
 }

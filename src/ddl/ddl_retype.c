@@ -13,6 +13,7 @@
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
+#include "session/engine/table_counts.h"
 #include "session/in_use.h"
 
 typedef struct Change {
@@ -347,7 +348,9 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     const GivenRelations over = {given, ARRAY_LEN(given)};
     const InUseFilling outer = in_use_set_filling(d->s, (InUseFilling){.table = old->oid, .rows = true});
+    table_changes_ignore(d->s, old->oid);
     Status st = frame_query(d->s, &(FrameOptions){.over = &over}, sql, NULL, NULL, NULL);
+    table_changes_ignore(d->s, 0);
     (void)in_use_set_filling(d->s, outer);
     TRY(st == ST_NOT_NULL_VIOLATION ? contains_nulls(d, now) : st);
     for (uint16_t i = 0; i < now->n_indexes; i++) {

@@ -486,6 +486,10 @@ Status exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *roo
     budget_init(&e->budget, "execution", cx->budget, 0, BUDGET_QUANTUM);
     arena_init(&e->arena, &e->budget, ARENA_BYTES);
     e->pinned = pins;
+    e->tally = env->tally;
+    if (e->tally != NULL) {
+        e->tally->users++;
+    }
     Status st = GUARDED(cx, start(e, env, root));
     if (st != ST_OK) {
         exec_free(e);
@@ -579,6 +583,9 @@ void exec_free(Exec *e)
     do {
         (void)GUARDED(e->cx, end_operators(e, &left));
     } while (left > 0);
+    if (e->tally != NULL) {
+        e->tally->users--;
+    }
     arena_done(&e->arena);
     budget_done(&e->budget);
     plan_release(e->plan);
@@ -664,6 +671,8 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     to->runtime_filters = stats->runtime_filters > to->runtime_filters ? stats->runtime_filters : to->runtime_filters;
     to->spilled_bytes += stats->spilled_bytes;
     to->rows_removed += stats->rows_removed;
+    to->rows_rejected += stats->rows_rejected;
+    to->rows_failed_recheck += stats->rows_failed_recheck;
     to->startup_us += stats->startup_us;
     to->total_us += stats->total_us;
     add_pages(&to->pages, stats->pages, &(ExecPages){0});

@@ -79,9 +79,7 @@ typedef struct ExecEnv {
     const struct ExecTriggers *triggers; /* write/row_hooks.h; NULL: none fire */
     const struct ExecCapture *capture;   /* write/capture_hooks.h; NULL: no change is recorded */
     uint64_t capture_serial;             /* differs when other tables may be captured; read after they were locked */
-    /* Told of each INSERT, UPDATE and DELETE how many rows it has changed, when it is over; NULL = nobody counts. */
-    void (*changed)(void *arg, const CatRelation *rel, LogicalModifyKind kind, uint64_t rows);
-    void *changed_arg;
+    struct RelationTally *tally;         /* base/relation_tally.h; NULL = nobody counts */
     /*
      * WHERE CURRENT OF: the address of the row of `rel` that the cursor stands on, as it was read. Asked whenever a scan by it begins. NULL: there
      * are no cursors.
@@ -147,7 +145,10 @@ ExecPages exec_pages(const Ctx *cx);
 
 /* EXPLAIN (ANALYZE): per node of the plan, with those below it; times and pages are only taken when asked for before the first exec_next. */
 typedef struct ExecNodeStats {
-    uint64_t rows, loops, spilled_bytes, rows_removed;
+    uint64_t rows, loops, spilled_bytes;
+    uint64_t rows_removed;               /* by a filter, or by a join's condition beside its keys */
+    uint64_t rows_rejected;              /* by the predicates that a scan tests on its pages */
+    uint64_t rows_failed_recheck;        /* of a scan, whose index or page has left them undecided */
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
     uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */

@@ -17,6 +17,7 @@
 #ifndef RDB_EXEC_EXEC_INT_H
 #define RDB_EXEC_EXEC_INT_H
 
+#include "base/relation_tally.h"
 #include "exec/exec.h"
 #include "txn/serial/serial.h"
 
@@ -103,6 +104,7 @@ struct Exec {
     const ExecEnv *env; /* own_env */
     ExecEnv own_env;
     Ctx *cx;
+    RelationTally *tally; /* env->tally, of which it is a user */
     PhysicalPlan *plan;
     Budget budget; /* of everything below, under cx->budget */
     Arena arena;

@@ -25,9 +25,10 @@ static void log_disconnection(const Connection *c)
     }
 }
 
-static void close_session(Connection *c)
+static void close_session(Connection *c, SessionEnd how)
 {
     if (pg(c)->session != NULL) {
+        session_note_end(pg(c)->session, how);
         query_abandon(c);
         worker_statement_begin(c->worker);
         replication_close(pg(c)->replication);
@@ -49,7 +50,7 @@ static void fail_connection(Connection *c, const Error *problem)
     err_clear(&err);
     order_event(&pg(c)->order, ORDER_CLOSE);
     connection_sent(c, convert_problem(c, LSN_NONE, REPLY_FATAL, problem, &err));
-    close_session(c);
+    close_session(c, session_end_by(problem->status));
 }
 
 static Str refusal(Status why)
@@ -62,7 +63,7 @@ static Str refusal(Status why)
 
 static void close_connection(Connection *c)
 {
-    close_session(c);
+    close_session(c, SESSION_END_ABANDONED);
     relay_free(c);
     wire_in_done(&pg(c)->in);
 }
@@ -228,7 +229,7 @@ static void take_message(Connection *c, const WireFrame *frame)
         break;
     case ORDER_PASS_OVER: break;
     case ORDER_END: /* the answers to what came before it may still be queued */
-        close_session(c);
+        close_session(c, SESSION_END_ASKED);
         connection_finish(c);
         break;
     case ORDER_WAIT:

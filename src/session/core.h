@@ -738,6 +738,7 @@ typedef struct SessionPrivate {
     InUseFilling filling;
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
+    struct Trial *trial; /* advice/trial.h; NULL unless it plans with supposed indexes */
     struct BackupSource *backup_source; /* shard/backup; NULL unless it gives its group's files to a backup */
     struct Mover *mover; /* shard/move; NULL unless it takes part in a move */
     SessionCapture capture;
@@ -766,6 +767,7 @@ typedef struct SessionPrivate {
         bool is_cut;     /* the text is longer than `query` */
         char block;      /* session_status */
         int64_t backend_start_us, xact_start_us, query_start_us, state_change_us;
+        int64_t active_us, idle_in_transaction_us; /* in all, up to state_change_us */
         Oid role;
         char application[CAT_NAME_MAX + 1];
         SysIndexProgress index_progress;

@@ -69,6 +69,7 @@ void session_undo_failed(Session *s)
     s->own->undo_is_due = false;
     ctx_note_wait(&s->cx, WAIT_NONE);
     if (session_ends_with(s->error.status)) {
+        session_note_end(s, session_end_by(s->error.status));
         frames_abandon(s);
         block_failed_whole(s);
     } else {
@@ -95,10 +96,21 @@ static void begin_running(Session *s)
     interrupts_statement_begins(s);
 }
 
+static inline void change_state(struct Activity *a, bool active, int64_t now_us)
+{
+    if (a->active) {
+        a->active_us += now_us - a->state_change_us;
+    } else if (a->xact_start_us != 0) {
+        a->idle_in_transaction_us += now_us - a->state_change_us;
+    }
+    a->active = active;
+    a->state_change_us = now_us;
+}
+
 static void note_active(const Session *s, struct Activity *a)
 {
-    a->active = true;
-    a->query_start_us = a->state_change_us = s->facts.statement_us;
+    change_state(a, true, s->facts.statement_us);
+    a->query_start_us = s->facts.statement_us;
     a->xact_start_us = s->own->block.begun ? s->facts.transaction_us : s->facts.statement_us;
 }
 
@@ -162,8 +174,7 @@ void session_busy(Session *s)
     struct Activity *a = &s->own->activity;
     spin_lock(&s->own->activity_lock);
     if (!a->active) {
-        a->active = true;
-        a->state_change_us = os_wall_us() - EPOCH_2000_US;
+        change_state(a, true, os_wall_us() - EPOCH_2000_US);
     }
     spin_unlock(&s->own->activity_lock);
 }
@@ -176,8 +187,7 @@ void session_idle(Session *s)
     timer_disarm(&own->timers, TIMER_STATEMENT);
     int64_t now_us = os_wall_us() - EPOCH_2000_US;
     spin_lock(&own->activity_lock);
-    own->activity.active = false;
-    own->activity.state_change_us = now_us;
+    change_state(&own->activity, false, now_us);
     own->activity.block = session_status(s);
     own->activity.role = own->login_role; /* whatever SET ROLE says, as in PostgreSQL */
     own->activity.xact_start_us = own->block.begun ? s->facts.transaction_us : 0;
@@ -391,6 +401,7 @@ void session_close(Session *s)
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);
     stats_session_rest(s);
+    table_changes_rest(s);
     u64map_done(&own->firewall.allowed);
     sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
     drop_text(s);
@@ -405,8 +416,8 @@ void session_close(Session *s)
     u64map_done(&s->sys.sequences.values);
     u64map_done(&own->known_roles.map);
     references_done(s);
-    table_changes_done(s);
     capture_done(s);
+    table_changes_rest(s);
     notices_done(s);
     converter_done(&own->client.converter);
     if (s->view.catalog != NULL) {
@@ -488,6 +499,7 @@ void session_rest(Session *s)
     }
     plans_forget_rested(s);
     stats_session_rest(s);
+    table_changes_rest(s);
     txn_rest_home(&own->last_txn);
     free_pools(s);
     arena_done(&own->scratch);

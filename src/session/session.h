@@ -78,6 +78,20 @@ static inline bool session_ends_with(Status st)
 bool session_undo_is_due(const Session *s);
 void session_undo_failed(Session *s);
 
+/* Why a session ends, for pg_stat_database. The first reason that is noted holds. */
+typedef enum SessionEnd {
+    SESSION_END_UNTOLD,
+    SESSION_END_ASKED, /* by its client */
+    SESSION_END_ABANDONED,
+    SESSION_END_FATAL,
+    SESSION_END_KILLED,
+} SessionEnd;
+void session_note_end(Session *s, SessionEnd how);
+static inline SessionEnd session_end_by(Status error)
+{
+    return error == ST_ADMIN_SHUTDOWN ? SESSION_END_KILLED : SESSION_END_FATAL;
+}
+
 /* 'I' idle, 'T' in a transaction block, 'E' in a failed one. */
 char session_status(const Session *s);
 /* Is it in a block that has no lock, no snapshot and no time limit yet? */

@@ -6,8 +6,9 @@
 #include "base/scrub.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
-#include "settings/file_report.h"
 #include "session/notify_queue.h"
+#include "session/stats/counts.h"
+#include "settings/file_report.h"
 #include "settings/value.h"
 
 static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
@@ -306,27 +307,6 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
     return st == ST_OK ? distribution(s)->each_sender(s->engine, fn, fn_arg) : st;
 }
 
-static void sys_counts(void *arg, Oid database, uint64_t *out_sessions, uint64_t out_counts[COUNT_KINDS])
-{
-    DatabaseCounts counts;
-    sessions_counts(((Session *)arg)->engine, database, &counts);
-    *out_sessions = counts.sessions;
-    memcpy(out_counts, counts.counts, sizeof counts.counts);
-}
-
-static void sys_table(void *arg, Oid relation, SysTableCounts *out)
-{
-    Session *s = arg;
-    table_changes_tell(s); /* who looks wants to see what he has done */
-    TableCounts c = table_counts_of(s->engine, s->view.database, relation);
-    *out = (SysTableCounts){.inserted = c.inserted,
-                            .updated = c.updated,
-                            .deleted = c.deleted,
-                            .changed_since_analyze = c.changed,
-                            .analyzed = {c.analyzed[0], c.analyzed[1]},
-                            .analyzed_us = {c.analyzed_us[0], c.analyzed_us[1]}};
-}
-
 /* ---- signals ---- */
 
 static Status sys_signal(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done)
@@ -423,8 +403,7 @@ void sys_init(Session *s)
                           .settings = sys_settings,
                           .file_settings = file_settings,
                           .activity = sys_activity,
-                          .counts = sys_counts,
-                          .table = sys_table,
+                          .counts = &SESSION_COUNTS,
                           .notify = sys_notify,
                           .channels = sys_channels,
                           .notify_usage = sys_notify_usage,

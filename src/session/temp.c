@@ -90,7 +90,11 @@ static Status empty(Session *s, const CatRelation *rel)
     const BindGiven given[] = {{.name = "t", .rel = rel}};
     TRY(frame_query(s, &(FrameOptions){.over = &(GivenRelations){given, 1}}, "SELECT 1 FROM t LIMIT 1", note_row, &any,
                     NULL));
-    return any ? catalog_truncate(&s->cx, &s->view, rel->oid) : ST_OK;
+    if (!any) {
+        return ST_OK;
+    }
+    table_changes_emptied(s, rel);
+    return catalog_truncate(&s->cx, &s->view, rel->oid);
 }
 
 /* Rows that go must not leave others that reference them. */

@@ -118,12 +118,20 @@ void session_types_changed(Session *s)
     s->own->path_serial++;
 }
 
+static void note_innermost(Session *s)
+{
+    const Block *b = &s->own->block;
+    relation_tally_set_savepoint(&s->own->changes.tally,
+                                 b->savepoints.n > 0 ? b->savepoints.v[b->savepoints.n - 1].number : 0);
+}
+
 static void forget_savepoints(Session *s, size_t keep)
 {
     Block *b = &s->own->block;
     while (b->savepoints.n > keep) {
         char *name = b->savepoints.v[--b->savepoints.n].name;
         mem_free(&s->budget, name, strlen(name) + 1);
+        note_innermost(s);
     }
 }
 
@@ -178,9 +186,9 @@ static void roll_back(Session *s)
         audit_rolled_back(s, 0, "ROLLBACK");
         (void)catalog_abort(&s->cx, &s->view);
         ctx_count(&s->cx, COUNT_ROLLBACKS, s->own->stats.is_logged_in); /* a login ends its lookups so too */
-        table_changes_end(s, false);
         err_copy(&s->error, &kept);
         s->txn = NULL;
+        table_changes_end(s, false);
         atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
     }
     settings_back_to(s, 0);
@@ -298,7 +306,7 @@ static Status undo_since(Session *s, const Savepoint *point)
     }
     const Status st = txn_rollback_to(&s->cx, s->txn, &point->txn);
     catalog_rolled_back(&s->view);
-    table_changes_back(s);
+    relation_tally_roll_back_to(&s->own->changes.tally, point->number);
     capture_back_to(s, &point->capture);
     large_objects_back_to(&s->view, point->number);
     references_back_to(s, point->deferred);
@@ -543,6 +551,7 @@ static Status savepoint(Session *s, Str name)
         sp.deferred = deferred_mark(s);
         sp.audit_seq = s->own->audit.last_seq;
         st = VEC_PUSH(&b->savepoints, sp) ? ST_OK : ctx_nomem(&s->cx, sizeof sp);
+        note_innermost(s);
     }
     if (st != ST_OK) {
         mem_free(&s->budget, sp.name, name.len + 1);

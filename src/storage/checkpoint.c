@@ -221,6 +221,7 @@ Status checkpoint_run(Ctx *cx, Store *s)
     uint64_t segment = atomic_load_explicit(&s->wal->segment, memory_order_acquire);
     uint64_t last = atomic_load_explicit(&s->last_checkpoint_lsn, memory_order_relaxed);
     int64_t start_us = os_monotonic_us();
+    const uint64_t synced_us = count_read(&s->data_sync_us);
     bool asked = wanted > atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed) || due_by_space(s) ||
                  begin - last >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal->space_wanted, false, memory_order_release);
@@ -229,7 +230,9 @@ Status checkpoint_run(Ctx *cx, Store *s)
     Status st = follows ? restartpoint_locked(cx, s) : checkpoint_locked(cx, s);
     begin = follows ? lsn_max((Lsn){last}, (Lsn){s->control.begin_lsn}).v : begin;
     count_own(asked ? &s->checkpoints_asked : &s->checkpoints_timed, 1);
-    count_own(&s->checkpoint_us, (uint64_t)(os_monotonic_us() - start_us));
+    const uint64_t took_us = (uint64_t)(os_monotonic_us() - start_us), sync_us = count_read(&s->data_sync_us) - synced_us;
+    count_own(&s->checkpoint_us, took_us);
+    count_own(&s->checkpoint_sync_us, sync_us < took_us ? sync_us : took_us);
     if (st == ST_OK) {
         atomic_store_explicit(&s->last_checkpoint_segment, segment, memory_order_relaxed);
         atomic_store_explicit(&s->last_checkpoint_lsn, begin, memory_order_relaxed);
@@ -298,6 +301,9 @@ void store_stats(Store *s, StoreStats *out)
         .checkpoints_asked = count_read(&s->checkpoints_asked),
         .checkpoint_pages = count_read(&s->checkpoint_pages),
         .checkpoint_us = (int64_t)count_read(&s->checkpoint_us),
+        .checkpoint_sync_us = (int64_t)count_read(&s->checkpoint_sync_us),
+        .session_pages = count_read(&s->session_pages),
+        .session_syncs = count_read(&s->session_syncs),
     };
     for (unsigned i = 0; i < WAL_SLOTS; i++) {
         out->log_records += count_read(&w->slots[i].records);

@@ -256,7 +256,8 @@ typedef struct StoreStats {
     uint64_t log_records, log_bytes, log_writes, log_syncs;
     uint64_t checkpoints_timed, checkpoints_asked; /* the latter also for want of log space */
     uint64_t checkpoint_pages;
-    int64_t checkpoint_us;
+    int64_t checkpoint_us, checkpoint_sync_us; /* the second is a part of the first */
+    uint64_t session_pages, session_syncs;     /* that sessions have written and synced themselves */
 } StoreStats;
 void store_stats(Store *s, StoreStats *out);
 

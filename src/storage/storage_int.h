@@ -418,7 +418,9 @@ struct Store {
     _Atomic uint64_t last_checkpoint_segment; /* where the log was at its begin */
     _Atomic int64_t last_checkpoint_us;
     /* Change under checkpoint_mutex: */
-    _Atomic uint64_t checkpoints_timed, checkpoints_asked, checkpoint_pages, checkpoint_us;
+    _Atomic uint64_t checkpoints_timed, checkpoints_asked, checkpoint_pages, checkpoint_us, checkpoint_sync_us;
+    /* Change under writer.mutex: */
+    _Atomic uint64_t data_sync_us, session_pages, session_syncs;
     OsThread *writer_thread;
     Budget job_budget;
 };

@@ -129,7 +129,14 @@ static Status write_in_place(Ctx *cx, Store *s)
         }
     }
     SYNC_POINT("writer.before_sync");
-    return st == ST_OK ? file_sync(s->data, cx->err) : st;
+    const int64_t began_us = os_monotonic_us();
+    st = st == ST_OK ? file_sync(s->data, cx->err) : st;
+    count_own(&s->data_sync_us, (uint64_t)(os_monotonic_us() - began_us));
+    if (st == ST_OK && cx->tally != NULL) {
+        count_own(&s->session_pages, wr->n);
+        count_own(&s->session_syncs, 1);
+    }
+    return st;
 }
 
 static Status write_batch(Ctx *cx, Store *s, Lsn newest)

@@ -1,32 +1,13 @@
 /*
- * sysinfo/archiver.c: pg_stat_archiver and pg_switch_wal.
+ * sysinfo/archiver.c: pg_switch_wal.
  */
 #include "storage/archive/archiver.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
-#define EPOCH_2000_US INT64_C(946684800000000)
-
 static Store *store_of(const SysRow *r)
 {
     return txn_store(catalog_txns(r->view->catalog));
-}
-
-static Status archiver_row(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    SysRow r;
-    ArchiverStats n;
-    (void)values;
-    TRY(sys_begin(fx, &r));
-    archiver_stats(store_archiver(store_of(&r)), &n);
-    const StrView archived = strview_make(n.last_archived, (uint32_t)strlen(n.last_archived));
-    const StrView failed = strview_make(n.last_failed, (uint32_t)strlen(n.last_failed));
-    const int64_t archived_us = n.last_archived_us - EPOCH_2000_US, failed_us = n.last_failed_us - EPOCH_2000_US;
-    return srf_add(fx, state,
-                   (const void *[]){&n.archived, n.archived > 0 ? &archived : NULL,
-                                    n.archived > 0 ? &archived_us : NULL, &n.failed,
-                                    n.last_failed[0] != '\0' ? &failed : NULL, n.failed > 0 ? &failed_us : NULL,
-                                    &r.session->engine_start_us});
 }
 
 /* The archive takes blocks, so no segment has to be ended for it. */
@@ -53,5 +34,4 @@ SYS_FN(switch_wal)
 }
 
 static const KernelDef kernels[] = {SYS("pg_switch_wal", switch_wal)};
-static const SrfDef srfs[] = {{.fn = 3195, .rows = archiver_row}};
-const SysList sys_archiver_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};
+const SysList sys_archiver_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

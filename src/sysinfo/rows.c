@@ -466,25 +466,6 @@ static Status nothing(FnCtx *fx, SrfState *state, const void *const *values)
     return ST_OK;
 }
 
-/* pg_stat_wal. There are no page images in the log, writing and syncing are not timed, and nobody writes the log for want of room but its flusher. */
-static Status log_counts(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    static const int64_t none = 0;
-    static const double no_time = 0;
-    SysRow r;
-    StoreStats stats;
-    Num n;
-    StrView bytes;
-    (void)values;
-    TRY(sys_begin(fx, &r));
-    store_stats(txn_store(catalog_txns(r.view->catalog)), &stats);
-    TRY(num_from_i128(fx->cx, fx->cx->arena, (Int128)stats.log_bytes, 0, &n));
-    TRY(num_to_view(fx->cx, fx->cx->arena, &n, &bytes));
-    return srf_add(fx, state,
-                   (const void *[]){&stats.log_records, &none, &bytes, &none, &stats.log_writes, &stats.log_syncs,
-                                    &no_time, &no_time, &r.session->engine_start_us});
-}
-
 static Status one_row_of_nulls(FnCtx *fx, SrfState *state, const void *const *values)
 {
     static const void *const nulls[SRF_COLUMNS_MAX];
@@ -510,7 +491,6 @@ static const SrfDef srfs[] = {
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
-    {.fn = 1136, .rows = log_counts},                                       /* pg_stat_get_wal */
     {.fn = 3317, .rows = one_row_of_nulls},                                 /* pg_stat_get_wal_receiver */
     {.fn = 6231, .rows = one_row_of_nulls},                                 /* pg_stat_get_subscription_stats */
 };

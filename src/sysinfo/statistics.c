@@ -1,31 +1,142 @@
 /*
- * sysinfo/statistics.c: the scalar functions under pg_stat_* views.
+ * sysinfo/statistics.c: the functions under the pg_stat_* views, and those that reset them.
  *
- * Databases, changes of tables, log, buffers and checkpoints are counted, since the engine was opened; reading of relations and functions not yet. PostgreSQL answers 0 (times:
- * NULL) for what has no counters so far, and so does not_counted.
+ * A figure is counted, or is 0 because the event cannot happen here or its timing is off, or is NULL because it has no meaning here.
  */
+#include "storage/archive/archiver.h"
+#include "storage/health.h"
+#include "sysinfo/counts.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/numeric/numeric.h"
 
-SYS_FN(not_counted)
+#define EPOCH_2000_US INT64_C(946684800000000)
+
+SYS_FN(zero)
 {
-    Oid result = r->fx->call->result.oid;
-    return result == OID_TIMESTAMPTZ || result == OID_TEXT ? sys_null(r) : ST_OK;
+    r->value.i64 = 0; /* as a bigint and as a double precision */
+    return ST_OK;
 }
 
-/* pg_stat_user_functions lists what was called while track_functions was on. */
-SYS_FN(function_not_called)
+SYS_FN(null)
 {
     return sys_null(r);
 }
 
-/* What ANALYZE found last. */
+static Status put_time(SysRow *r, int64_t us)
+{
+    r->value.i64 = us;
+    return us != 0 ? ST_OK : sys_null(r);
+}
+
+#define COUNT_FN(name, expression)                                                                                     \
+    SYS_FN(name)                                                                                                       \
+    {                                                                                                                  \
+        r->value.i64 = (int64_t)(expression);                                                                          \
+        return ST_OK;                                                                                                  \
+    }
+#define MILLISECONDS_FN(name, us)                                                                                      \
+    SYS_FN(name)                                                                                                       \
+    {                                                                                                                  \
+        r->value.f64 = (double)(int64_t)(us) / 1000;                                                                   \
+        return ST_OK;                                                                                                  \
+    }
+#define TIME_FN(name, us)                                                                                              \
+    SYS_FN(name)                                                                                                       \
+    {                                                                                                                  \
+        return put_time(r, us);                                                                                        \
+    }
+
+/* ---- tables and indexes ---- */
+
+static TableCounts table(const SysRow *r)
+{
+    return r->session->counts->table(r->session->arg, sys_oid(r, 0));
+}
+
+static uint64_t in_transaction(const SysRow *r, RelationCount kind)
+{
+    return r->session->counts->in_transaction(r->session->arg, sys_oid(r, 0), kind);
+}
+
 SYS_FN(live_tuples)
 {
-    CatRow row;
-    TRY(sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
-    float rows = row.values != NULL ? row.values[pg_class_reltuples].f32 : 0;
-    r->value.i64 = rows > 0 ? (int64_t)rows : 0;
+    const TableCounts c = table(r);
+    CatRow row = {0};
+    TRY(c.knows_live ? ST_OK : sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
+    const float analyzed = row.values != NULL ? row.values[pg_class_reltuples].f32 : 0;
+    const int64_t live = (analyzed > 0 ? (int64_t)analyzed : 0) + (int64_t)c.n[RELATION_LIVE];
+    r->value.i64 = live > 0 ? live : 0;
     return ST_OK;
+}
+
+/* A sequence has no pages. */
+static Status put_pages(SysRow *r, uint64_t pages)
+{
+    CatRow row = {0};
+    TRY(pages > 0 ? ST_OK : sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
+    r->value.i64 = (int64_t)pages;
+    return row.values != NULL && row.values[pg_class_relkind].u8 == 'S' ? sys_null(r) : ST_OK;
+}
+
+/* All that were asked for: the views subtract those that were there. */
+SYS_FN(table_pages)
+{
+    const TableCounts c = table(r);
+    return put_pages(r, c.n[RELATION_PAGES_HIT] + c.n[RELATION_PAGES_READ]);
+}
+
+SYS_FN(table_pages_hit)
+{
+    return put_pages(r, table(r).n[RELATION_PAGES_HIT]);
+}
+
+SYS_FN(inserted_since_vacuum)
+{
+    const TableCounts c = table(r);
+    r->value.i64 = (int64_t)(c.n[RELATION_INSERTED] - c.inserted_before_vacuum);
+    return ST_OK;
+}
+
+COUNT_FN(table_scans, table(r).n[RELATION_SCANS])
+COUNT_FN(table_rows_read, table(r).n[RELATION_ROWS_READ])
+COUNT_FN(table_rows_fetched, table(r).n[RELATION_ROWS_FETCHED])
+COUNT_FN(table_inserted, table(r).n[RELATION_INSERTED])
+COUNT_FN(table_updated, table(r).n[RELATION_UPDATED])
+COUNT_FN(table_updated_in_place, table(r).n[RELATION_UPDATED_IN_PLACE])
+COUNT_FN(table_deleted, table(r).n[RELATION_DELETED])
+COUNT_FN(table_changed, table(r).n[RELATION_CHANGED])
+COUNT_FN(table_analyzed, table(r).analyzed[0])
+COUNT_FN(table_autoanalyzed, table(r).analyzed[1])
+COUNT_FN(table_vacuumed, table(r).vacuumed)
+TIME_FN(last_analyze, table(r).analyzed_us[0])
+TIME_FN(last_autoanalyze, table(r).analyzed_us[1])
+TIME_FN(last_vacuum, table(r).vacuumed_us)
+COUNT_FN(xact_scans, in_transaction(r, RELATION_SCANS))
+COUNT_FN(xact_rows_read, in_transaction(r, RELATION_ROWS_READ))
+COUNT_FN(xact_rows_fetched, in_transaction(r, RELATION_ROWS_FETCHED))
+COUNT_FN(xact_pages, in_transaction(r, RELATION_PAGES_HIT) + in_transaction(r, RELATION_PAGES_READ))
+COUNT_FN(xact_pages_hit, in_transaction(r, RELATION_PAGES_HIT))
+COUNT_FN(xact_inserted, in_transaction(r, RELATION_INSERTED))
+COUNT_FN(xact_updated, in_transaction(r, RELATION_UPDATED))
+COUNT_FN(xact_updated_in_place, in_transaction(r, RELATION_UPDATED_IN_PLACE))
+COUNT_FN(xact_deleted, in_transaction(r, RELATION_DELETED))
+
+/* ---- databases ---- */
+
+static Store *store_of(const SysRow *r)
+{
+    return txn_store(catalog_txns(r->view->catalog));
+}
+
+static DatabaseCounts database(const SysRow *r)
+{
+    return r->session->counts->database(r->session->arg, sys_oid(r, 0));
+}
+
+static uint64_t sum_of(const SysRow *r, CountKind a, CountKind b)
+{
+    const DatabaseCounts c = database(r);
+    return c.counts[a] + c.counts[b];
 }
 
 typedef struct CountSessions {
@@ -48,131 +159,184 @@ SYS_FN(sessions_of_database)
     return ST_OK;
 }
 
-/* ---- tables ---- */
-
-static SysTableCounts table_counts(const SysRow *r)
+/* All databases share one file, so its failures stand in the row of what is shared. */
+SYS_FN(checksum_failures)
 {
-    SysTableCounts c;
-    r->session->table(r->session->arg, sys_oid(r, 0), &c);
-    return c;
+    r->value.i64 = (int64_t)store_health(store_of(r)).damaged_reads;
+    return sys_oid(r, 0) == 0 ? ST_OK : sys_null(r);
 }
 
-static Status table_time(SysRow *r, int64_t us)
+COUNT_FN(db_commits, database(r).counts[COUNT_COMMITS])
+COUNT_FN(db_rollbacks, database(r).counts[COUNT_ROLLBACKS])
+COUNT_FN(db_pages, sum_of(r, COUNT_PAGES_HIT, COUNT_PAGES_READ))
+COUNT_FN(db_pages_hit, database(r).counts[COUNT_PAGES_HIT])
+COUNT_FN(db_rows_returned, sum_of(r, COUNT_ROWS_SCANNED, COUNT_ROWS_FETCHED))
+COUNT_FN(db_rows_fetched, database(r).counts[COUNT_ROWS_FETCHED])
+COUNT_FN(db_rows_inserted, database(r).counts[COUNT_ROWS_INSERTED])
+COUNT_FN(db_rows_updated, database(r).counts[COUNT_ROWS_UPDATED])
+COUNT_FN(db_rows_deleted, database(r).counts[COUNT_ROWS_DELETED])
+COUNT_FN(db_deadlocks, database(r).counts[COUNT_DEADLOCKS])
+COUNT_FN(db_temp_files, database(r).counts[COUNT_TEMP_FILES])
+COUNT_FN(db_temp_bytes, database(r).counts[COUNT_TEMP_BYTES])
+COUNT_FN(db_conflicts, database(r).counts[DATABASE_CONFLICTS])
+COUNT_FN(db_sessions, database(r).counts[DATABASE_SESSIONS])
+COUNT_FN(db_abandoned, database(r).counts[DATABASE_ABANDONED])
+COUNT_FN(db_fatal, database(r).counts[DATABASE_FATAL])
+COUNT_FN(db_killed, database(r).counts[DATABASE_KILLED])
+MILLISECONDS_FN(db_session_time, database(r).counts[DATABASE_SESSION_US])
+MILLISECONDS_FN(db_active_time, database(r).counts[DATABASE_ACTIVE_US])
+MILLISECONDS_FN(db_idle_in_transaction_time, database(r).counts[DATABASE_IDLE_IN_TRANSACTION_US])
+TIME_FN(db_since, database(r).since_us)
+
+/* ---- checkpoints, the log and the archive ---- */
+
+/* Places in SharedCounts.n. */
+enum { TIMED, REQUESTED, WRITE_US, SYNC_US, BY_CHECKPOINTS, WRITTEN, BY_SESSIONS, SESSION_SYNCS, ALLOCATED };
+enum { WAL_RECORDS, WAL_BYTES, WAL_WRITES, WAL_SYNCS };
+enum { ARCHIVED, FAILED };
+
+static SharedCounts since_start(const SysRow *r, SharedView view)
 {
-    r->value.i64 = us;
-    return us != 0 ? ST_OK : sys_null(r);
-}
-
-SYS_FN(last_analyze)
-{
-    return table_time(r, table_counts(r).analyzed_us[0]);
-}
-
-SYS_FN(last_autoanalyze)
-{
-    return table_time(r, table_counts(r).analyzed_us[1]);
-}
-
-/* ---- databases ---- */
-
-static uint64_t database_count(SysRow *r, CountKind kind)
-{
-    uint64_t sessions, counts[COUNT_KINDS];
-    r->session->counts(r->session->arg, sys_oid(r, 0), &sessions, counts);
-    return counts[kind];
-}
-
-#define COUNT_FN(name, expression)                                                                                     \
-    SYS_FN(name)                                                                                                       \
-    {                                                                                                                  \
-        r->value.i64 = (int64_t)(expression);                                                                          \
-        return ST_OK;                                                                                                  \
+    StoreStats s;
+    BufStats buffers;
+    ArchiverStats archive;
+    store_stats(store_of(r), &s);
+    if (view == SHARED_WAL) {
+        return (SharedCounts){.n = {s.log_records, s.log_bytes, s.log_writes, s.log_syncs}};
     }
-COUNT_FN(table_inserted, table_counts(r).inserted)
-COUNT_FN(table_updated, table_counts(r).updated)
-COUNT_FN(table_deleted, table_counts(r).deleted)
-COUNT_FN(table_changed, table_counts(r).changed_since_analyze)
-COUNT_FN(table_analyzed, table_counts(r).analyzed[0])
-COUNT_FN(table_autoanalyzed, table_counts(r).analyzed[1])
-COUNT_FN(db_commits, database_count(r, COUNT_COMMITS))
-COUNT_FN(db_rollbacks, database_count(r, COUNT_ROLLBACKS))
-/* All that were asked for: the view subtracts those that were there. */
-COUNT_FN(db_pages, database_count(r, COUNT_PAGES_HIT) + database_count(r, COUNT_PAGES_READ))
-COUNT_FN(db_pages_hit, database_count(r, COUNT_PAGES_HIT))
-COUNT_FN(db_rows_returned, database_count(r, COUNT_ROWS_SCANNED) + database_count(r, COUNT_ROWS_FETCHED))
-COUNT_FN(db_rows_fetched, database_count(r, COUNT_ROWS_FETCHED))
-COUNT_FN(db_rows_inserted, database_count(r, COUNT_ROWS_INSERTED))
-COUNT_FN(db_rows_updated, database_count(r, COUNT_ROWS_UPDATED))
-COUNT_FN(db_rows_deleted, database_count(r, COUNT_ROWS_DELETED))
-COUNT_FN(db_deadlocks, database_count(r, COUNT_DEADLOCKS))
-COUNT_FN(db_temp_files, database_count(r, COUNT_TEMP_FILES))
-COUNT_FN(db_temp_bytes, database_count(r, COUNT_TEMP_BYTES))
-
-SYS_FN(db_sessions)
-{
-    uint64_t sessions, counts[COUNT_KINDS];
-    r->session->counts(r->session->arg, sys_oid(r, 0), &sessions, counts);
-    r->value.i64 = (int64_t)sessions;
-    return ST_OK;
+    if (view == SHARED_ARCHIVER) {
+        archiver_stats(store_archiver(store_of(r)), &archive);
+        return (SharedCounts){.n = {archive.archived, archive.failed}};
+    }
+    buf_stats(store_of(r), &buffers);
+    return (SharedCounts){.n = {s.checkpoints_timed, s.checkpoints_asked, (uint64_t)(s.checkpoint_us - s.checkpoint_sync_us),
+                                (uint64_t)s.checkpoint_sync_us, s.checkpoint_pages, buffers.writes, s.session_pages,
+                                s.session_syncs, buffers.misses}};
 }
 
-/* ---- checkpoints and buffers ---- */
-
-static StoreStats store_counts(const SysRow *r)
+static SharedCounts shared(const SysRow *r, SharedView view)
 {
-    StoreStats stats;
-    store_stats(txn_store(catalog_txns(r->view->catalog)), &stats);
-    return stats;
-}
-
-static BufStats buffer_counts(const SysRow *r)
-{
-    BufStats stats;
-    buf_stats(txn_store(catalog_txns(r->view->catalog)), &stats);
-    return stats;
-}
-
-SYS_FN(checkpoints_timed)
-{
-    r->value.i64 = (int64_t)store_counts(r).checkpoints_timed;
-    return ST_OK;
-}
-
-SYS_FN(checkpoints_requested)
-{
-    r->value.i64 = (int64_t)store_counts(r).checkpoints_asked;
-    return ST_OK;
-}
-
-/* In milliseconds; syncing is part of writing here. */
-SYS_FN(checkpoint_write_time)
-{
-    r->value.f64 = (double)store_counts(r).checkpoint_us / 1000;
-    return ST_OK;
-}
-
-SYS_FN(pages_by_checkpoints)
-{
-    r->value.i64 = (int64_t)store_counts(r).checkpoint_pages;
-    return ST_OK;
+    SharedCounts counts = r->session->counts->last_reset(r->session->arg, view);
+    const SharedCounts now = since_start(r, view);
+    for (size_t i = 0; i < ARRAY_LEN(counts.n); i++) {
+        counts.n[i] = now.n[i] - counts.n[i];
+    }
+    return counts;
 }
 
 SYS_FN(pages_by_writer)
 {
-    uint64_t by_checkpoints = store_counts(r).checkpoint_pages, all = buffer_counts(r).writes;
-    r->value.i64 = all > by_checkpoints ? (int64_t)(all - by_checkpoints) : 0;
+    const SharedCounts c = shared(r, SHARED_BGWRITER);
+    const uint64_t by_others = c.n[BY_CHECKPOINTS] + c.n[BY_SESSIONS];
+    r->value.i64 = c.n[WRITTEN] > by_others ? (int64_t)(c.n[WRITTEN] - by_others) : 0;
     return ST_OK;
 }
 
-SYS_FN(buffers_taken)
+COUNT_FN(checkpoints_timed, shared(r, SHARED_BGWRITER).n[TIMED])
+COUNT_FN(checkpoints_requested, shared(r, SHARED_BGWRITER).n[REQUESTED])
+MILLISECONDS_FN(checkpoint_write_time, shared(r, SHARED_BGWRITER).n[WRITE_US])
+MILLISECONDS_FN(checkpoint_sync_time, shared(r, SHARED_BGWRITER).n[SYNC_US])
+COUNT_FN(pages_by_checkpoints, shared(r, SHARED_BGWRITER).n[BY_CHECKPOINTS])
+COUNT_FN(pages_by_sessions, shared(r, SHARED_BGWRITER).n[BY_SESSIONS])
+COUNT_FN(syncs_by_sessions, shared(r, SHARED_BGWRITER).n[SESSION_SYNCS])
+COUNT_FN(buffers_taken, shared(r, SHARED_BGWRITER).n[ALLOCATED])
+TIME_FN(bgwriter_since, shared(r, SHARED_BGWRITER).since_us)
+
+/* pg_stat_wal. There are no page images in the log, writing and syncing are not timed, and nobody writes the log for want of room but its flusher. */
+static Status wal_row(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    r->value.i64 = (int64_t)buffer_counts(r).misses;
+    static const int64_t none = 0;
+    static const double no_time = 0;
+    SysRow r;
+    Num n;
+    StrView bytes;
+    (void)values;
+    TRY(sys_begin(fx, &r));
+    const SharedCounts c = shared(&r, SHARED_WAL);
+    TRY(num_from_i128(fx->cx, fx->cx->arena, (Int128)c.n[WAL_BYTES], 0, &n));
+    TRY(num_to_view(fx->cx, fx->cx->arena, &n, &bytes));
+    return srf_add(fx, state,
+                   (const void *[]){&c.n[WAL_RECORDS], &none, &bytes, &none, &c.n[WAL_WRITES], &c.n[WAL_SYNCS], &no_time,
+                                    &no_time, &c.since_us});
+}
+
+static Status archiver_row(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    ArchiverStats last;
+    (void)values;
+    TRY(sys_begin(fx, &r));
+    const SharedCounts c = shared(&r, SHARED_ARCHIVER);
+    archiver_stats(store_archiver(store_of(&r)), &last);
+    const bool has_archived = c.n[ARCHIVED] > 0, has_failed = c.n[FAILED] > 0;
+    const StrView archived = strview_make(last.last_archived, (uint32_t)strlen(last.last_archived));
+    const StrView failed = strview_make(last.last_failed, (uint32_t)strlen(last.last_failed));
+    const int64_t archived_us = last.last_archived_us - EPOCH_2000_US, failed_us = last.last_failed_us - EPOCH_2000_US;
+    return srf_add(fx, state,
+                   (const void *[]){&c.n[ARCHIVED], has_archived ? &archived : NULL, has_archived ? &archived_us : NULL,
+                                    &c.n[FAILED], has_failed && last.last_failed[0] != '\0' ? &failed : NULL,
+                                    has_failed ? &failed_us : NULL, &c.since_us});
+}
+
+/* ---- resets ---- */
+
+static Status may_reset(SysRow *r)
+{
+    bool may = false;
+    TRY(catalog_is_member(r->cx, r->view, r->view->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, &may));
+    return may ? ST_OK
+               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s",
+                         r->fx->call->fn->name);
+}
+
+SYS_FN(reset_database)
+{
+    TRY(may_reset(r));
+    r->session->counts->reset_database(r->session->arg);
     return ST_OK;
 }
 
-SYS_FN(counting_since)
+SYS_FN(reset_table)
 {
-    r->value.i64 = r->session->engine_start_us;
+    CatRow row = {0};
+    TRY(may_reset(r));
+    TRY(sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
+    if (row.values != NULL) {
+        r->session->counts->reset_table(r->session->arg, sys_oid(r, 0));
+    }
+    return ST_OK;
+}
+
+SYS_FN(reset_shared)
+{
+    static const char *const names[SHARED_VIEWS] = {
+        [SHARED_BGWRITER] = "bgwriter", [SHARED_WAL] = "wal", [SHARED_ARCHIVER] = "archiver"};
+    const Str target = sys_str(r, 0);
+    TRY(may_reset(r));
+    for (SharedView view = 0; view < SHARED_VIEWS; view++) {
+        if (str_eq(target, str_from(names[view]))) {
+            r->session->counts->reset_shared(r->session->arg, view, since_start(r, view));
+            return ST_OK;
+        }
+    }
+    if (str_eq(target, STR_LIT("recovery_prefetch"))) {
+        return ST_OK;
+    }
+    const Status st = err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "unrecognized reset target: \"%.*s\"",
+                              (int)target.len, target.p);
+    err_hint(r->cx->err, "Target must be \"archiver\", \"bgwriter\", \"recovery_prefetch\", or \"wal\".");
+    return st;
+}
+
+/* For the views that have no rows. */
+SYS_FN(reset_nothing)
+{
+    return may_reset(r);
+}
+
+SYS_FN(look_again)
+{
+    r->session->counts->look_again(r->session->arg);
     return ST_OK;
 }
 
@@ -191,45 +355,46 @@ SYS_FN(progress_phase)
 
 static const KernelDef kernels[] = {
     SYS("pg_indexam_progress_phasename", progress_phase),
-    SYS("pg_stat_get_live_tuples", live_tuples),
-    SYS("pg_stat_get_db_numbackends", sessions_of_database),
+    SYS("pg_stat_clear_snapshot", look_again),
+    SYS("pg_stat_force_next_flush", look_again),
     SYS("pg_stat_get_analyze_count", table_analyzed),
     SYS("pg_stat_get_autoanalyze_count", table_autoanalyzed),
-    SYS("pg_stat_get_autovacuum_count", not_counted),
+    SYS("pg_stat_get_autovacuum_count", zero),
     SYS("pg_stat_get_bgwriter_buf_written_checkpoints", pages_by_checkpoints),
     SYS("pg_stat_get_bgwriter_buf_written_clean", pages_by_writer),
-    SYS("pg_stat_get_bgwriter_maxwritten_clean", not_counted),
+    SYS("pg_stat_get_bgwriter_maxwritten_clean", zero),
     SYS("pg_stat_get_bgwriter_requested_checkpoints", checkpoints_requested),
-    SYS("pg_stat_get_bgwriter_stat_reset_time", counting_since),
+    SYS("pg_stat_get_bgwriter_stat_reset_time", bgwriter_since),
     SYS("pg_stat_get_bgwriter_timed_checkpoints", checkpoints_timed),
-    SYS("pg_stat_get_blocks_fetched", not_counted),
-    SYS("pg_stat_get_blocks_hit", not_counted),
+    SYS("pg_stat_get_blocks_fetched", table_pages),
+    SYS("pg_stat_get_blocks_hit", table_pages_hit),
     SYS("pg_stat_get_buf_alloc", buffers_taken),
-    SYS("pg_stat_get_buf_fsync_backend", not_counted),
-    SYS("pg_stat_get_buf_written_backend", not_counted),
-    SYS("pg_stat_get_checkpoint_sync_time", not_counted),
+    SYS("pg_stat_get_buf_fsync_backend", syncs_by_sessions),
+    SYS("pg_stat_get_buf_written_backend", pages_by_sessions),
+    SYS("pg_stat_get_checkpoint_sync_time", checkpoint_sync_time),
     SYS("pg_stat_get_checkpoint_write_time", checkpoint_write_time),
-    SYS("pg_stat_get_db_active_time", not_counted),
-    SYS("pg_stat_get_db_blk_read_time", not_counted),
-    SYS("pg_stat_get_db_blk_write_time", not_counted),
+    SYS("pg_stat_get_db_active_time", db_active_time),
+    SYS("pg_stat_get_db_blk_read_time", zero),
+    SYS("pg_stat_get_db_blk_write_time", zero),
     SYS("pg_stat_get_db_blocks_fetched", db_pages),
     SYS("pg_stat_get_db_blocks_hit", db_pages_hit),
-    SYS("pg_stat_get_db_checksum_failures", not_counted),
-    SYS("pg_stat_get_db_checksum_last_failure", not_counted),
-    SYS("pg_stat_get_db_conflict_all", not_counted),
-    SYS("pg_stat_get_db_conflict_bufferpin", not_counted),
-    SYS("pg_stat_get_db_conflict_lock", not_counted),
-    SYS("pg_stat_get_db_conflict_snapshot", not_counted),
-    SYS("pg_stat_get_db_conflict_startup_deadlock", not_counted),
-    SYS("pg_stat_get_db_conflict_tablespace", not_counted),
+    SYS("pg_stat_get_db_checksum_failures", checksum_failures),
+    SYS("pg_stat_get_db_checksum_last_failure", null),
+    SYS("pg_stat_get_db_conflict_all", db_conflicts),
+    SYS("pg_stat_get_db_conflict_bufferpin", zero),
+    SYS("pg_stat_get_db_conflict_lock", db_conflicts),
+    SYS("pg_stat_get_db_conflict_snapshot", zero),
+    SYS("pg_stat_get_db_conflict_startup_deadlock", zero),
+    SYS("pg_stat_get_db_conflict_tablespace", zero),
     SYS("pg_stat_get_db_deadlocks", db_deadlocks),
-    SYS("pg_stat_get_db_idle_in_transaction_time", not_counted),
-    SYS("pg_stat_get_db_session_time", not_counted),
+    SYS("pg_stat_get_db_idle_in_transaction_time", db_idle_in_transaction_time),
+    SYS("pg_stat_get_db_numbackends", sessions_of_database),
+    SYS("pg_stat_get_db_session_time", db_session_time),
     SYS("pg_stat_get_db_sessions", db_sessions),
-    SYS("pg_stat_get_db_sessions_abandoned", not_counted),
-    SYS("pg_stat_get_db_sessions_fatal", not_counted),
-    SYS("pg_stat_get_db_sessions_killed", not_counted),
-    SYS("pg_stat_get_db_stat_reset_time", counting_since),
+    SYS("pg_stat_get_db_sessions_abandoned", db_abandoned),
+    SYS("pg_stat_get_db_sessions_fatal", db_fatal),
+    SYS("pg_stat_get_db_sessions_killed", db_killed),
+    SYS("pg_stat_get_db_stat_reset_time", db_since),
     SYS("pg_stat_get_db_temp_bytes", db_temp_bytes),
     SYS("pg_stat_get_db_temp_files", db_temp_files),
     SYS("pg_stat_get_db_tuples_deleted", db_rows_deleted),
@@ -239,35 +404,43 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_db_tuples_updated", db_rows_updated),
     SYS("pg_stat_get_db_xact_commit", db_commits),
     SYS("pg_stat_get_db_xact_rollback", db_rollbacks),
-    SYS("pg_stat_get_dead_tuples", not_counted),
-    SYS("pg_stat_get_function_calls", function_not_called),
-    SYS("pg_stat_get_function_self_time", function_not_called),
-    SYS("pg_stat_get_function_total_time", function_not_called),
-    SYS("pg_stat_get_ins_since_vacuum", not_counted),
+    SYS("pg_stat_get_dead_tuples", null),
+    SYS("pg_stat_get_function_calls", null),
+    SYS("pg_stat_get_function_self_time", null),
+    SYS("pg_stat_get_function_total_time", null),
+    SYS("pg_stat_get_ins_since_vacuum", inserted_since_vacuum),
     SYS("pg_stat_get_last_analyze_time", last_analyze),
     SYS("pg_stat_get_last_autoanalyze_time", last_autoanalyze),
-    SYS("pg_stat_get_last_autovacuum_time", not_counted),
-    SYS("pg_stat_get_last_vacuum_time", not_counted),
+    SYS("pg_stat_get_last_autovacuum_time", null),
+    SYS("pg_stat_get_last_vacuum_time", last_vacuum),
+    SYS("pg_stat_get_live_tuples", live_tuples),
     SYS("pg_stat_get_mod_since_analyze", table_changed),
-    SYS("pg_stat_get_numscans", not_counted),
+    SYS("pg_stat_get_numscans", table_scans),
     SYS("pg_stat_get_tuples_deleted", table_deleted),
-    SYS("pg_stat_get_tuples_fetched", not_counted),
-    SYS("pg_stat_get_tuples_hot_updated", not_counted),
+    SYS("pg_stat_get_tuples_fetched", table_rows_fetched),
+    SYS("pg_stat_get_tuples_hot_updated", table_updated_in_place),
     SYS("pg_stat_get_tuples_inserted", table_inserted),
-    SYS("pg_stat_get_tuples_returned", not_counted),
+    SYS("pg_stat_get_tuples_returned", table_rows_read),
     SYS("pg_stat_get_tuples_updated", table_updated),
-    SYS("pg_stat_get_vacuum_count", not_counted),
-    SYS("pg_stat_get_xact_blocks_fetched", not_counted),
-    SYS("pg_stat_get_xact_blocks_hit", not_counted),
-    SYS("pg_stat_get_xact_function_calls", function_not_called),
-    SYS("pg_stat_get_xact_function_self_time", function_not_called),
-    SYS("pg_stat_get_xact_function_total_time", function_not_called),
-    SYS("pg_stat_get_xact_numscans", not_counted),
-    SYS("pg_stat_get_xact_tuples_deleted", not_counted),
-    SYS("pg_stat_get_xact_tuples_fetched", not_counted),
-    SYS("pg_stat_get_xact_tuples_hot_updated", not_counted),
-    SYS("pg_stat_get_xact_tuples_inserted", not_counted),
-    SYS("pg_stat_get_xact_tuples_returned", not_counted),
-    SYS("pg_stat_get_xact_tuples_updated", not_counted),
+    SYS("pg_stat_get_vacuum_count", table_vacuumed),
+    SYS("pg_stat_get_xact_blocks_fetched", xact_pages),
+    SYS("pg_stat_get_xact_blocks_hit", xact_pages_hit),
+    SYS("pg_stat_get_xact_function_calls", null),
+    SYS("pg_stat_get_xact_function_self_time", null),
+    SYS("pg_stat_get_xact_function_total_time", null),
+    SYS("pg_stat_get_xact_numscans", xact_scans),
+    SYS("pg_stat_get_xact_tuples_deleted", xact_deleted),
+    SYS("pg_stat_get_xact_tuples_fetched", xact_rows_fetched),
+    SYS("pg_stat_get_xact_tuples_hot_updated", xact_updated_in_place),
+    SYS("pg_stat_get_xact_tuples_inserted", xact_inserted),
+    SYS("pg_stat_get_xact_tuples_returned", xact_rows_read),
+    SYS("pg_stat_get_xact_tuples_updated", xact_updated),
+    SYS("pg_stat_reset", reset_database),
+    SYS("pg_stat_reset_shared", reset_shared),
+    SYS("pg_stat_reset_single_function_counters", reset_nothing),
+    SYS("pg_stat_reset_single_table_counters", reset_table),
+    SYS("pg_stat_reset_slru", reset_nothing),
+    SYS("pg_stat_reset_subscription_stats", reset_nothing),
 };
-const SysList sys_statistics_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};
+static const SrfDef srfs[] = {{.fn = 1136, .rows = wal_row}, {.fn = 3195, .rows = archiver_row}};
+const SysList sys_statistics_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -83,13 +83,6 @@ typedef struct SysCursor {
     bool holds, scrolls, binary;
 } SysCursor;
 
-/* Of one table; times in microseconds since 2000, 0 = never; [0] when somebody asked for it, [1] automatically. */
-typedef struct SysTableCounts {
-    uint64_t inserted, updated, deleted, changed_since_analyze;
-    uint64_t analyzed[2];
-    int64_t analyzed_us[2];
-} SysTableCounts;
-
 /* One row of rustdb_resources. The name is that of a setting, and static. */
 typedef struct SysResource {
     const char *name;
@@ -138,10 +131,7 @@ typedef struct SysSession {
     /* The lines of the configuration files as they are now (settings/file_report.h). */
     Status (*file_settings)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const struct FileSetting *f), void *fn_arg);
     Status (*activity)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysActivity *a), void *fn_arg);
-    /* What the sessions of a database have done since the engine was opened. */
-    void (*counts)(void *arg, Oid database, uint64_t *out_sessions, uint64_t out_counts[COUNT_KINDS]);
-    /* What has been done to a table of this database since then. */
-    void (*table)(void *arg, Oid relation, SysTableCounts *out);
+    const struct SysCounts *counts; /* counts.h */
     /* Of this session alone. */
     Status (*statements)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysStatement *st), void *fn_arg);
     Status (*cursors)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysCursor *c), void *fn_arg);

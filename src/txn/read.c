@@ -591,7 +591,8 @@ static Status scan_latched(Ctx *cx, PageScan *s)
     }
     undecided.n_words = sel.n_words;
     if (s->n_preds > 0 && !s->p->packed) {
-        (void)heap_filter(s->p, s->preds, s->n_preds, &sel, &undecided);
+        const unsigned visible = heap_selection_count(&sel);
+        s->out->n_rejected = visible - heap_filter(s->p, s->preds, s->n_preds, &sel, &undecided);
     }
     if (s->tids != NULL || s->p->packed) {
         keep_slot_order(s->p, &sel, &old);
@@ -621,7 +622,7 @@ static Status try_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shap
     BufFrame *f;
     HeapPage p;
     ASSERT(t->snapshot != 0);
-    out_batch->n_rows = 0;
+    out_batch->n_rows = out_batch->n_rejected = 0;
     out_batch->strings_used = 0;
     *out_more = ordinal < object_page_count(tb->object);
     if (!*out_more || !object_page_at(tb->object, ordinal, &id)) {
@@ -666,6 +667,6 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
         st = try_scan_page(cx, t, tb, shape, ordinal, preds, n_preds, columns, n_columns, out_batch, out_tids, recheck,
                            out_more);
     } while (reads_again(cx, t, &st));
-    ctx_count(cx, COUNT_ROWS_SCANNED, out_batch->n_rows);
+    ctx_count(cx, COUNT_ROWS_SCANNED, out_batch->n_rows + out_batch->n_rejected);
     return st;
 }

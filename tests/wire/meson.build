@@ -80,6 +80,8 @@ wire_scripts = [
   'test_shard_keys',
   'test_snapshots',
   'test_stat_statements',
+  'test_table_statistics',
+  'test_index_advice',
   'test_statement_firewall',
   'test_storm',
   'test_subscriptions',

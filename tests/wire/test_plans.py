@@ -214,7 +214,7 @@ def parameters_are_planned_for_where_they_matter() -> None:
     assert plan_of("execute point(5)", "set local plan_cache_mode = force_custom_plan")[0]["Index Cond"] == "(id = 5)"
     generic = plan_of("execute optional(17)", "set local plan_cache_mode = force_generic_plan")
     assert generic[0]["Node Type"] == "Seq Scan"
-    assert rows_read(generic) == 2  # the pages test the parameter's value
+    assert generic[0]["Actual Rows"] == 2 and rows_read(generic) == 20000
 
 
 with server.Server(sys.argv[1]) as s:

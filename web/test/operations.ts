@@ -27,6 +27,31 @@ consoleTest('top statements count calls', 'Statements', '', async (page) => {
 });
 
 consoleTest(
+  'index advice leads to an index, and names a duplicate',
+  'Statements',
+  `create table advised as select n as "<img src=n>", repeat('x', 100) as pad from generate_series(1, 5000) n;
+   create index first_pad on advised (pad); create index "<img src=second>" on advised (pad); analyze advised;
+   select * from advised where "<img src=n>" = 7`,
+  async (page) => {
+    const open = () => page.getByRole('navigation').getByLabel('Index advice').click();
+    const surplus = page.getByLabel('Unused and duplicate');
+    const row = page.getByLabel('Missing').getByRole('row', { name: 'public.advised ("<img src=n>")' });
+    await open();
+    await surplus.getByRole('row', { name: /img src=second.*duplicate It has the same keys as first_pad/ }).waitFor();
+    await surplus.getByRole('row', { name: /^first_pad advised unused/ }).waitFor();
+    await button(row, '1 statement').click();
+    assert.match(await page.locator('dialog').innerText(), /times cheaper:\s+select \* from advised where/);
+    await page.keyboard.press('Escape');
+    await button(row, 'Open in the editor').click();
+    await page.locator('.cm-content', { hasText: 'CREATE INDEX' }).press('Control+Enter');
+    await eventually(() => sql("select count(*) from pg_indexes where tablename = 'advised'"), [[3]]);
+    await open();
+    await surplus.getByRole('row', { name: /^first_pad/ }).waitFor();
+    assert.equal(await row.count(), 0);
+  },
+);
+
+consoleTest(
   'a lock wait is shown, and sessions are canceled and terminated',
   'Sessions',
   'create table contested ()',

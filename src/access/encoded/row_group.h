@@ -67,6 +67,8 @@ typedef struct GroupBatch {
     Tid *tids;                /* room for HEAP_SLOTS_MAX; NULL: not wanted */
     Arena *strings;           /* for strings that do not stand in the scan's own memory */
     uint32_t n_pages, n_rows; /* results: pages that are done, and their rows that pass */
+    uint32_t n_covered;       /* all rows of those pages, also where a summary has spoken for them */
+    uint32_t n_rejected;      /* those of them that fail the predicates */
 } GroupBatch;
 
 /*

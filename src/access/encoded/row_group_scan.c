@@ -290,6 +290,14 @@ static void put_extremes(const ScanColumn *c, HeapColumnOut *out)
     out->constant = false;
 }
 
+static void report_rows(const uint32_t *first_row, unsigned n_pages, uint32_t n_passed, GroupBatch *io_batch)
+{
+    io_batch->n_pages = n_pages;
+    io_batch->n_rows = n_passed;
+    io_batch->n_covered = first_row[n_pages] - first_row[0];
+    io_batch->n_rejected = io_batch->n_covered - n_passed;
+}
+
 Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32_t rows_max, GroupBatch *io_batch)
 {
     const uint32_t *first_row = &g->head.first_row[first];
@@ -300,14 +308,13 @@ Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32
         for (unsigned i = 0; i < g->query.n_columns; i++) {
             put_extremes(&g->columns[i], &g->query.columns[i]);
         }
-        io_batch->n_pages = n;
+        report_rows(first_row, n, first_row[n] - first_row[0], io_batch);
         io_batch->n_rows = EXTREME_ROWS;
         return ST_OK;
     }
     if (g->query.wants_count && g->n_tests == 0) {
         ASSERT(g->query.n_columns == 0 && io_batch->tids == NULL);
-        io_batch->n_pages = n;
-        io_batch->n_rows = g->none_pass ? 0 : first_row[n] - first_row[0];
+        report_rows(first_row, n, g->none_pass ? 0 : first_row[n] - first_row[0], io_batch);
         return ST_OK;
     }
     while (n_pages < n && first_row[n_pages + 1] - first_row[0] <= rows_max) {
@@ -324,6 +331,6 @@ Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32
         TRY(io_batch->tids != NULL ? name_rows(cx, g, &r, first, io_batch) : ST_OK);
         TRY(decode(cx, g, &r, io_batch->strings));
     }
-    io_batch->n_rows = r.n_passed;
+    report_rows(first_row, n_pages, r.n_passed, io_batch);
     return ST_OK;
 }

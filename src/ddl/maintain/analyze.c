@@ -395,8 +395,8 @@ Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
     double rows;
     Status st = describe_table(d, rel, columns, &scratch, &rows);
     arena_done(&scratch);
-    if (st == ST_OK && columns->count == 0) {
-        table_counts_analyzed(d->s->engine, d->v->database, rel->oid, rows, session_is_automatic(d->s));
+    if (st == ST_OK) {
+        table_counts_analyzed(d->s, rel->oid, rows, columns->count == 0);
     }
     return st;
 }

@@ -8,6 +8,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "session/engine/table_counts.h"
 #include "txn/freeze/freeze.h"
 
 /* ---- options ---- */
@@ -178,6 +179,9 @@ static Status maintain_table(const Maintenance *m, const CatRelation *rel, const
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(maintain_elsewhere(m, rel, columns));
     TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
+    if (m->vacuum) {
+        table_counts_vacuumed(m->d->s, rel->oid);
+    }
     TRY(m->analyze ? analyze_table(m->d, rel, columns) : ST_OK);
     return m->freeze && cat_is_table(rel) ? txn_freeze_table(m->d->cx, rel->table) : ST_OK;
 }
@@ -201,7 +205,11 @@ static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel,
         }
         rows += leaf->partitioning == NULL && leaf->stat_rows > 0 ? leaf->stat_rows : 0;
     }
-    return m->analyze ? catalog_set_statistics(d->cx, d->v, rel->oid, 0, rows) : ST_OK;
+    if (!m->analyze) {
+        return ST_OK;
+    }
+    table_counts_analyzed(d->s, rel->oid, rows, columns->count == 0);
+    return catalog_set_statistics(d->cx, d->v, rel->oid, 0, rows);
 }
 
 /* Tables may be dropped while we come to them. */

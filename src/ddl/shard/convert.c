@@ -14,6 +14,7 @@
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
 #include "distributed/move/rows.h"
+#include "session/engine/table_counts.h"
 
 typedef struct Converted {
     const CatRelation *table; /* as it was before */
@@ -65,6 +66,7 @@ Status step_empty(Ddl *d, const CatRelation *table, const uint32_t *args, uint32
 {
     (void)args;
     (void)n_args;
+    table_changes_emptied(d->s, table);
     return catalog_truncate(d->cx, d->v, table->oid);
 }
 

@@ -46,7 +46,6 @@ static Status flush(Inserter *in)
     uint32_t n_done = 0;
     if (in->n > 0) {
         TRY(write_insert(&in->writer, in->rows, in->n, NULL, &n_done));
-        table_changes_note(in->session, in->writer.rel, LOGICAL_INSERT, in->n);
     }
     in->n = 0;
     write_rest(&in->writer);

@@ -182,7 +182,7 @@ Status images_delete(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set
     }
     TRY(txn != s->txn ? ST_OK : move_malformed(&s->cx)); /* only strays are deleted so */
     const ShardSet foreign = shards_of_group(&rel->placement->colocation, session_group(s), false);
-    table_changes_note(s, rel, LOGICAL_DELETE, search.n_left);
+    relation_count_change(table_changes_of(s, rel->oid), RELATION_DELETED, search.n_left);
     strbuf_init(&search.key, &s->budget);
     strbuf_init(&search.image, &s->budget);
     const Status st = search_all(&search, txn, rel, &foreign);

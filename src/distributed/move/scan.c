@@ -173,7 +173,7 @@ static Status delete_pages(Session *s, ShardScan *scan, uint64_t pages_max, uint
         }
     }
     if (rows > 0) {
-        table_changes_note(s, scan->rel, LOGICAL_DELETE, rows);
+        relation_count_change(table_changes_of(s, scan->rel->oid), RELATION_DELETED, rows);
     }
     *out_rows = rows;
     return ST_OK;

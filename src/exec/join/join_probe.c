@@ -321,7 +321,9 @@ static STATUS test_pairs(JoinState *s, uint32_t *io_n, bool in_place)
     if (s->condition.state == NULL) {
         return ST_OK;
     }
-    Status st = expr_filter(s->condition.state, &s->pairs, s->pairs.sel, *io_n, s->sel, io_n);
+    const uint32_t tested = *io_n;
+    Status st = expr_filter(s->condition.state, &s->pairs, s->pairs.sel, tested, s->sel, io_n);
+    s->op->stats.rows_removed += st == ST_OK ? tested - *io_n : 0;
     s->pairs.sel = s->sel;
     s->pairs.sel_count = *io_n;
     return st;

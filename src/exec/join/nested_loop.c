@@ -12,6 +12,7 @@
  *
  * State: left row `row` of chunk `left`; its right side is `open`; of the last right chunk, matches at..n_matches are still to be put out.
  */
+#include "base/try.h"
 #include "exec/join/merge.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
@@ -175,7 +176,9 @@ static Status find_matches(Op *op, NestedLoop *s)
         vec_ref(&s->pair->columns[n_left + i], &r->columns[i]);
     }
     s->pair->count = r->count;
-    return expr_filter(s->condition.state, s->pair, r->sel, n, s->matches, &s->n_matches);
+    TRY(expr_filter(s->condition.state, s->pair, r->sel, n, s->matches, &s->n_matches));
+    op->stats.rows_removed += n - s->n_matches;
+    return ST_OK;
 }
 
 /* The output looks at the left row and the right chunk. */

@@ -197,6 +197,7 @@ static ExecEnv worker_env(Team *t, Worker *w)
                      .spill_always = env->spill_always,
                      .vfs = env->vfs,
                      .temp_quota = &w->quota,
+                     .tally = &w->relations,
                      .shared_pipeline = t->top};
 }
 
@@ -235,6 +236,7 @@ static Status add_worker(Team *t, uint32_t number, const Physical *consumer)
     }
     *w = (Worker){.team = t, .number = number, .quota.limit_bytes = -1};
     arena_init(&w->scratch, &leader->budget, ARENA_BYTES);
+    relation_tally_init(&w->relations, &leader->budget);
     ctx_init(&w->cx, leader->cx->err, &leader->budget, &w->scratch);
     w->cx.intr = leader->cx->intr;
     attach_to_leader(w);
@@ -411,8 +413,10 @@ void team_free(Team *t, bool counts)
         Worker *w = t->workers[i];
         if (counts) {
             add_figures(t, w);
+            relation_tally_add(t->leader->tally, &w->relations);
         }
         exec_free(w->exec);
+        relation_tally_clear(&w->relations);
         txn_reader_free(budget, w->reader);
         arena_done(&w->scratch);
         mem_free(budget, w, sizeof *w);

@@ -28,6 +28,7 @@ typedef struct Worker {
     Ctx cx;
     Error err;
     Tally tally;
+    RelationTally relations;
     GuardOwner guard;
     TempQuota quota;
     Arena scratch;
@@ -61,7 +62,7 @@ struct Team {
  * the operators above it too, up to `consumer`, unless that is NULL. *out_team is NULL if the table is too small to share or memory is short.
  */
 STATUS team_new(Op *top, Op *source, const Physical *consumer, Team **out_team);
-/* Adds the workers' figures to those of EXPLAIN ANALYZE if `counts`. NULL is allowed. */
+/* Adds the workers' figures to those of EXPLAIN ANALYZE and of the relations if `counts`. NULL is allowed. */
 void team_free(Team *t, bool counts);
 
 typedef Status TeamTask(void *arg, Worker *w);

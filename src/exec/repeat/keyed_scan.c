@@ -207,6 +207,7 @@ static Status keep_rows(Op *op, KeyedScan *s)
     source->skips_filter = false;
     source->stats.rows = before.rows; /* EXPLAIN counts the runs that were asked for */
     source->stats.loops = before.loops;
+    source->stats.rows_rejected = before.rows_rejected;
     TRY(st);
     s->phase = answer == EXEC_DONE ? LOOKS_UP : TOO_LARGE;
     if (s->phase == TOO_LARGE) {

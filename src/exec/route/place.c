@@ -141,7 +141,9 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     if (*out_result != TXN_ROW_OK || b->skipped) {
         return ST_OK;
     }
+    const PageMark pages = page_mark(&w->cx);
     TRY(txn_delete_moved(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid));
+    write_count(w, RELATION_DELETED, *out_result == TXN_ROW_OK, pages);
     if (*out_result != TXN_ROW_OK) {
         return ST_OK;
     }

@@ -31,6 +31,7 @@ typedef struct BitmapScan {
     uint64_t fetched;                 /* rows since the start */
     uint32_t given, n;                /* rows of op->out: those that were given, all */
     bool started;
+    bool by_index; /* the TIDs are not given, as by `ctid =` */
     bool exact;    /* the set's TIDs need no recheck */
     Arena strings; /* of this chunk */
 } BitmapScan;
@@ -74,6 +75,8 @@ static Status start(Op *op, BitmapScan *s)
     s->page_at = s->n_page_tids = 0;
     s->fetched = 0;
     s->exact = scan->source->exact && pinned == NULL;
+    s->by_index = scan->source->kind != TID_SOURCE_CTID && pinned == NULL;
+    relation_use(s->map.counts);
     if (pinned != NULL) {
         return tid_set_add(&s->set, &pinned->tid, pinned->tid.v != 0);
     }
@@ -91,8 +94,10 @@ static void prefetch_pages(const Op *op, BitmapScan *s)
         n += n == 0 || !page_eq(pages[n - 1], pages[n]);
     }
     StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    const PageMark mark = page_mark(op->exec->cx);
     buf_prefetch(object_store(table), pages, n);
     object_read_together(op->exec->cx, table, &s->reads, pages, n);
+    relation_count_pages(s->map.counts, op->exec->cx, mark);
 }
 
 static Status list_page(Op *op, BitmapScan *s, PageId page)
@@ -166,6 +171,7 @@ static Status fetch_rows(Op *op, BitmapScan *s)
     }
     out->count = s->n;
     s->fetched += s->n;
+    relation_count(s->map.counts, RELATION_ROWS_FETCHED, s->by_index ? s->n : 0);
     return ST_OK;
 }
 

@@ -44,7 +44,7 @@ static Status read_run(Op *op, FrozenScan *f, uint32_t ordinal, uint32_t end, Gr
     const uint32_t run = run_of(f, f->frozen, ordinal, end);
     if (run > 0) {
         TRY(group_scan_next(op->exec->cx, f->group, ordinal - f->start, run, HEAP_SLOTS_MAX, io_batch));
-        ctx_count(op->exec->cx, COUNT_ROWS_SCANNED, io_batch->n_rows);
+        ctx_count(op->exec->cx, COUNT_ROWS_SCANNED, io_batch->n_covered);
     }
     return ST_OK;
 }
@@ -54,7 +54,7 @@ Status frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t
 {
     Exec *e = op->exec;
     Status st = ST_OK;
-    io_batch->n_pages = io_batch->n_rows = 0;
+    io_batch->n_pages = io_batch->n_rows = io_batch->n_covered = io_batch->n_rejected = 0;
     TRY(f->group == NULL ? group_scan_new(e->cx, &e->budget, &f->group) : ST_OK);
     if (!f->is_entered) {
         f->is_entered = true;
@@ -64,7 +64,7 @@ Status frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t
     st = st == ST_OK ? read_run(op, f, ordinal, end, io_batch) : st;
     if (st == ST_RETRY || st == ST_CORRUPTED) {
         err_clear(e->cx->err);
-        io_batch->n_pages = io_batch->n_rows = 0;
+        io_batch->n_pages = io_batch->n_rows = io_batch->n_covered = io_batch->n_rejected = 0;
         f->frozen = 0;
         return ST_OK;
     }

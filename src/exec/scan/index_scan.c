@@ -22,6 +22,7 @@ enum { SHORT_RANGE_ROWS = 256 }; /* of a chunk: full vectors, here and above, wo
 
 typedef struct IndexScan {
     ScanMap map;
+    RelationCounts *counts; /* of the index */
     ReadTogether reads;
     ScanFilter filter;
     IndexRanges ranges;
@@ -45,6 +46,7 @@ static Status index_open(Op *op)
     const PhysicalScan *scan = &op->node->u.scan;
     const CatIndex *index = &scan->relation->indexes[scan->index];
     arena_init(&s->strings, &e->budget, STRINGS_CHUNK_BYTES);
+    s->counts = relation_tally_find(e->tally, index->oid);
     if (index->unique && scan->n_equal == index->n_keys && scan->lists == 0) {
         op->capacity = 1; /* or several chunks, when NULLs are looked for */
     } else if (op->node->cost.rows < VECTOR_SIZE && op->capacity > SHORT_RANGE_ROWS) {
@@ -86,7 +88,9 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
 {
     BTreeRange range;
     bool more = true;
-    s->next_range++;
+    if (s->next_range++ > 0) { /* as in PostgreSQL, each value of a list is a scan */
+        relation_count_scan(s->counts);
+    }
     current_range(s, &range);
     if (s->ranges.whole_keys) {
         Status st = btree_lookup(op->exec->cx, s->ranges.index->tree, range.lower.key, io_batch, &more);
@@ -107,8 +111,10 @@ static void prefetch_pages(const Op *op, IndexScan *s)
         pages[i] = tid_page(s->tids[i]);
     }
     StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    const PageMark mark = page_mark(op->exec->cx);
     buf_prefetch(object_store(table), pages, s->n_tids);
     object_read_together(op->exec->cx, table, &s->reads, pages, s->n_tids);
+    relation_count_pages(s->map.counts, op->exec->cx, mark);
 }
 
 static Status skip_dead(Op *op, IndexScan *s)
@@ -129,6 +135,10 @@ static Status more_tids(Op *op, IndexScan *s)
     while (s->n_tids == 0 && st == ST_OK) {
         const uint64_t batch = s->rows > s->addresses ? s->rows : s->addresses; /* many may lead to no row */
         BTreeBatch b = {.tids = s->tids, .max = batch < TIDS ? (uint32_t)batch : TIDS};
+        if (s->cursor == NULL && s->next_range == s->ranges.n) {
+            return ST_OK;
+        }
+        const PageMark pages = page_mark(op->exec->cx);
         if (s->cursor != NULL) {
             st = s->misses >= DEAD_SKIP_AFTER ? skip_dead(op, s) : ST_OK;
             st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
@@ -139,8 +149,6 @@ static Status more_tids(Op *op, IndexScan *s)
                 btree_cursor_close(s->cursor);
                 s->cursor = NULL;
             }
-        } else if (s->next_range == s->ranges.n) {
-            return ST_OK;
         } else {
             b.max = TIDS;
             st = begin_range(op, s, &b);
@@ -148,6 +156,8 @@ static Status more_tids(Op *op, IndexScan *s)
         st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
         s->addresses += s->n_tids;
+        relation_count(s->counts, RELATION_ROWS_READ, s->n_tids);
+        relation_count_pages(s->counts, op->exec->cx, pages);
     }
     if (s->n_tids > 1) {
         prefetch_pages(op, s);
@@ -165,6 +175,10 @@ static Status start(Op *op, IndexScan *s)
     s->at = s->n_tids = s->next_range = s->misses = 0;
     s->fetched = s->addresses = 0;
     s->pinned = pinned != NULL;
+    relation_use(s->map.counts);
+    if (!s->pinned) {
+        relation_count_scan(s->counts);
+    }
     ASSERT(s->ranges.index->valid_from.v <= txn_snapshot_ts(op->exec->env->txn).v); /* P4 of physical.h */
     if (st == ST_OK && s->pinned && s->ranges.n > 0 && pinned->tid.v != 0) {
         s->tids[s->n_tids++] = pinned->tid;
@@ -199,6 +213,9 @@ static Status fetch_rows(Op *op, IndexScan *s)
     }
     s->n = n;
     s->fetched += n;
+    if (n > 0 && !s->pinned) {
+        relation_count(s->counts, RELATION_ROWS_FETCHED, n);
+    }
     out->count = n;
     return st;
 }

@@ -28,6 +28,7 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
         .physical = ARENA_ARRAY(arena, uint16_t, n),
         .column = ARENA_ARRAY(arena, uint16_t, n),
         .values = ARENA_ARRAY(arena, HeapValue, n),
+        .counts = relation_tally_find(op->exec->tally, scan->relation->oid),
     };
     if (m.physical == NULL || m.column == NULL || m.values == NULL) {
         return ctx_nomem(op->exec->cx, n * sizeof *m.values);
@@ -150,6 +151,7 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
                   bool *out_found)
 {
     Ctx *cx = op->exec->cx;
+    const PageMark pages = page_mark(cx);
     Arena *outer = cx->arena;
     uint32_t stamp;
     cx->arena = strings;
@@ -161,6 +163,7 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
         hide_ctid(scan_pinned(op, scan), scan, out, row);
     }
     cx->arena = outer;
+    relation_count_pages(m->counts, cx, pages);
     return st;
 }
 
@@ -170,6 +173,7 @@ static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid 
 {
     Exec *e = op->exec;
     FetchedRun run;
+    const PageMark pages = page_mark(e->cx);
     const Status st =
         txn_fetch_run(e->cx, e->env->txn, scan->relation->table, &scan->relation->shape, tids, n_tids, m->physical, m->n, &run);
     if (UNLIKELY(st == ST_CORRUPTED)) {
@@ -186,6 +190,7 @@ static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid 
         TRY(put_row(op, scan, m, run.tids[i], run.stamps[i], &run.values[(size_t)i * m->n], out, *io_rows));
         ++*io_rows;
     }
+    relation_count_pages(m->counts, e->cx, pages);
     return ST_OK;
 }
 
@@ -283,14 +288,12 @@ void scan_select_rest(Chunk *c, uint32_t given, uint32_t n)
 
 Status scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *c)
 {
-    uint32_t before = chunk_rows(c);
     if (marks != NULL && f->recheck.state != NULL) {
-        Status st = recheck(f, marks, first, c);
-        if (st != ST_OK) {
-            return st;
-        }
+        const uint32_t before = chunk_rows(c);
+        TRY(recheck(f, marks, first, c));
+        op->stats.rows_failed_recheck += before - chunk_rows(c);
     }
-    uint32_t n = chunk_rows(c);
+    const uint32_t n = chunk_rows(c);
     if (f->filter.state != NULL && n > 0 && !op->skips_filter) {
         const uint16_t *sel = c->sel;
         if (sel != NULL) {
@@ -305,11 +308,10 @@ Status scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first,
         }
         if (done < n) {
             c->count = sel_row(sel, done);
-            before -= n - done;
         }
         c->sel = c->sel_words;
         c->sel_count = passed;
+        op->stats.rows_removed += done - passed;
     }
-    op->stats.rows_removed += before - chunk_rows(c);
     return ST_OK;
 }

@@ -16,6 +16,7 @@ typedef struct ScanMap {
     HeapValue *values;  /* room for one row of them */
     bool system;        /* there are system columns, too; */
     bool stamps;        /* xmin is among them */
+    RelationCounts *counts; /* of the table */
     TxnColumns read;    /* the columns whose change the scan would notice */
 } ScanMap;
 STATUS scan_map(Op *op, const PhysicalScan *scan, ScanMap *out);

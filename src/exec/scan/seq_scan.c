@@ -66,6 +66,7 @@ typedef struct SeqScan {
     uint32_t fill_pages; /* most pages of the next fill: few at first, somebody may want one row only */
     bool overflow;       /* it has some */
     bool started;
+    bool is_counted; /* in seq_scan, or known not to count */
     Chunk *view; /* looks at the buffers */
     Chunk *one;  /* pinned, or WHERE CURRENT OF: the only row */
 } SeqScan;
@@ -217,6 +218,12 @@ static void aim_columns(const Op *op, SeqScan *s)
     }
 }
 
+static void count_rows(Op *op, const SeqScan *s, uint32_t covered, uint32_t rejected)
+{
+    relation_count(s->map.counts, RELATION_ROWS_READ, covered);
+    op->stats.rows_rejected += rejected;
+}
+
 static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_rows)
 {
     Exec *e = op->exec;
@@ -238,6 +245,7 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
         *out_rows = 0;
         return scan_pass_damage(op, st);
     }
+    count_rows(op, s, batch.n_rows + batch.n_rejected, batch.n_rejected);
     *out_rows = batch.n_rows;
     *io_strings += batch.strings_used;
     for (uint32_t i = 0; i < s->map.n; i++) {
@@ -261,6 +269,7 @@ static Status read_frozen(Op *op, SeqScan *s, uint32_t *out_pages, uint32_t *out
     aim_columns(op, s);
     memset(s->page_marks, 0, sizeof s->page_marks);
     TRY(frozen_scan_read(op, &s->frozen, &query, s->page, s->n_pages, &batch));
+    count_rows(op, s, batch.n_covered, batch.n_rejected);
     *out_pages = batch.n_pages;
     *out_rows = s->wants_count ? 0 : batch.n_rows;
     s->counted += s->wants_count ? batch.n_rows : 0;
@@ -390,7 +399,9 @@ static Status fetch_overflow(Op *op, SeqScan *s, uint32_t *io_n)
             StrView *view = (StrView *)s->data[i] + row;
             HeapValue v = {.state = HEAP_OVERFLOW};
             memcpy(&v.view, view, sizeof v.view);
+            const PageMark pages = page_mark(e->cx);
             Status st = txn_fetch_overflow(e->cx, e->env->txn, op->node->u.scan.relation->table, &v, &s->slice_heap);
+            relation_count_pages(s->map.counts, e->cx, pages);
             if (st != ST_OK) {
                 return st;
             }
@@ -511,6 +522,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     if (!s->started) {
         s->started = true;
+        s->is_counted = false;
         s->page = 0;
         s->ahead = (ReadAhead){0};
         frozen_scan_restart(&s->frozen);
@@ -538,8 +550,15 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->ahead.pages = op->range.end_page - op->range.first_page; /* all are wanted, so start with long reads */
         s->ahead.pages = s->ahead.pages < PAGE_ROWS ? s->ahead.pages / 2 : 0;
     }
+    if (!s->is_counted) { /* of the parts of a parallel scan, only the one with the first page counts as a scan */
+        s->is_counted = true;
+        relation_use(s->map.counts);
+        relation_count(s->map.counts, RELATION_SCANS, s->page == 0);
+    }
     if (s->at == s->n_rows) {
+        const PageMark pages = page_mark(op->exec->cx);
         Status st = refill(op, s);
+        relation_count_pages(s->map.counts, op->exec->cx, pages);
         if (st != ST_OK) {
             return st;
         }

@@ -182,6 +182,9 @@ Status tid_run_open(Op *op, const TidSource *source, TidRun *out_run)
     }
     e->ops[source->id] = counters;
     *out_run = (TidRun){.source = source, .state = state, .stats = &counters->stats};
+    if (tid_source_reads_index(source)) {
+        out_run->counts = relation_tally_find(e->tally, source->scan.relation->indexes[source->scan.index].oid);
+    }
     return class->open(op, source, state);
 }
 
@@ -197,7 +200,13 @@ Status tid_run_collect(Op *op, TidRun *run, TidSet *io_set)
     }
     ASSERT(!tid_source_reads_index(source) || /* P4 of physical.h */
            source->scan.relation->indexes[source->scan.index].valid_from.v <= txn_snapshot_ts(e->env->txn).v);
+    const PageMark pages = page_mark(e->cx);
     TRY(classes[source->kind]->collect(op, source, run->state, io_set));
+    relation_count_lookup(run->counts, e->cx, pages, io_set->added - added, 0);
+    if (source->kind == TID_SOURCE_RANGES) { /* as in PostgreSQL, each value of a list is a scan */
+        const uint32_t n_ranges = ((const IndexRanges *)run->state)->n;
+        relation_count(run->counts, RELATION_SCANS, n_ranges > 1 ? n_ranges - 1 : 0);
+    }
     run->stats->loops++;
     run->stats->rows += io_set->added - added;
     if (e->take_times) {

@@ -22,6 +22,7 @@ typedef struct TidRun {
     const TidSource *source; /* NULL: not opened */
     void *state;
     ExecNodeStats *stats;
+    RelationCounts *counts; /* of its index; NULL: it reads none */
 } TidRun;
 
 /* `op` is the bitmap scan. */

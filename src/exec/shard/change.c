@@ -98,8 +98,12 @@ STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed)
         return placement_refuse(op->exec->cx, "Compute the values in a WITH query marked MATERIALIZED, and join it.",
                                 "a statement that changes several rows in other groups cannot use rustdb_seal there");
     }
-    if (root->kind == LOGICAL_MODIFY && changed.elsewhere > 0 && env->changed != NULL) {
-        env->changed(env->changed_arg, root->u.modify.relation, counted_kind(&root->u.modify), changed.elsewhere);
+    if (root->kind == LOGICAL_MODIFY && changed.elsewhere > 0) {
+        static const RelationCount counts[] = {[LOGICAL_INSERT] = RELATION_INSERTED,
+                                               [LOGICAL_UPDATE] = RELATION_UPDATED,
+                                               [LOGICAL_DELETE] = RELATION_DELETED};
+        relation_count_remote_change(relation_tally_find(env->tally, root->u.modify.relation->oid),
+                                     counts[counted_kind(&root->u.modify)], changed.elsewhere);
     }
     return call_all_hooks(op, fragment, false);
 }

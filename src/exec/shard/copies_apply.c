@@ -33,7 +33,6 @@ typedef struct Series {
     StrBuf bytes;
     HeapValue *old_row, *new_row, *set_values;
     uint16_t *set_columns;
-    uint64_t counts[LOGICAL_DELETE + 1];
 } Series;
 
 /* ---- reading ---- */
@@ -264,7 +263,7 @@ static STATUS change_row(Series *s, Change *c)
     TRY(c->index != 0 ? find_by_key(s, c) : ST_OK);
     TRY(write_fetch(w, c->tid, &newest, &s->row, s->old_row, &found));
     TRY(found ? ST_OK : missing(s));
-    s->counts[c->new_row.len > 0 ? LOGICAL_UPDATE : LOGICAL_DELETE]++;
+    relation_count_change(w->counts, c->new_row.len > 0 ? RELATION_UPDATED : RELATION_DELETED, 1);
     if (c->new_row.len > 0) {
         memcpy(s->new_row, s->old_row, w->n_physical * sizeof *s->new_row);
         TRY(take_row(s, c->new_row, s->new_row));
@@ -290,7 +289,6 @@ static STATUS insert_rows(Series *s, size_t *io_at)
         TRY(take_row(s, first[i].new_row, write_row(w, rows, i)));
     }
     *io_at += n;
-    s->counts[LOGICAL_INSERT] += n;
     return write_insert(w, rows, n, NULL, &done);
 }
 
@@ -307,11 +305,6 @@ static STATUS apply_changes(Series *s)
         arena_reset(&s->row);
         arena_reset(&w->scratch);
         TRY(ctx_poll(s->env->cx));
-    }
-    for (LogicalModifyKind kind = LOGICAL_INSERT; kind <= LOGICAL_DELETE && s->env->changed != NULL; kind++) {
-        if (s->counts[kind] > 0) {
-            s->env->changed(s->env->changed_arg, w->rel, kind, s->counts[kind]);
-        }
     }
     return ST_OK;
 }

@@ -470,10 +470,12 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
 {
     Writer *w = b->writer;
     const CatRelation *r = w->rel;
+    const PageMark pages = page_mark(&w->cx);
     Status st = write_fill(w, true, &w->scratch, row);
     if (st == ST_OK) {
         st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
     }
+    write_count(w, RELATION_UPDATED, st == ST_OK && *out_result == TXN_ROW_OK, pages);
     return st == ST_OK && *out_result == TXN_ROW_OK ? write_entries(w, row, *out_tid) : st;
 }
 
@@ -491,9 +493,11 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old) : ST_OK);
     if (!s->keyed || !key_changes(b, w->keyed, old)) {
         bool no_room;
+        const PageMark pages = page_mark(&w->cx);
         Status st = txn_update(&w->cx, w->env->txn, r->table, &r->shape, tid, s->physical, b->new_values, s->n, b->seen,
                                out_result, out_tid, &no_room);
         if (st != ST_OK || !no_room) {
+            write_count(w, RELATION_UPDATED_IN_PLACE, st == ST_OK && *out_result == TXN_ROW_OK, pages);
             return st;
         }
     }
@@ -512,6 +516,15 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     }
     TxnRowLock strength = s->unique && key_changes(b, w->unique, old) ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
     return move(b, tid, b->new_row, strength, out_result, out_tid);
+}
+
+static STATUS delete_row(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    const PageMark pages = page_mark(&w->cx);
+    TRY(txn_delete(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid));
+    write_count(w, RELATION_DELETED, *out_result == TXN_ROW_OK, pages);
+    return ST_OK;
 }
 
 /* Whoever is told needs the old row, so batch_open has seen to it that it was read. */
@@ -581,9 +594,8 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
         return refuse_if_changed_since(b, *out_result);
     }
     ArenaMark mark = arena_mark(&w->scratch);
-    Status st = b->kind == LOGICAL_DELETE
-                    ? txn_delete(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid)
-                    : update(b, i, tid, out_result, out_tid);
+    Status st =
+        b->kind == LOGICAL_DELETE ? delete_row(b, tid, out_result, out_tid) : update(b, i, tid, out_result, out_tid);
     if (st == ST_OK && *out_result != TXN_ROW_OK) {
         st = refuse_if_changed_since(b, *out_result);
     } else if (st == ST_OK) {

@@ -226,6 +226,6 @@ void build_parts_end(Build *b)
             arena_done(&part->keys);
         }
     }
-    team_free(all->team, false);
+    team_free(all->team, true);
     b->parts = NULL;
 }

@@ -101,7 +101,9 @@ static STATUS find(Modify *m, Tid *out_tid, bool *out_own)
         }
         st = m->arbiters[x] ? write_key(w, x, m->new_row, &key, &kind) : ST_OK;
         if (st == ST_OK && kind == CAT_KEY_ALONE) {
+            const PageMark pages = page_mark(&w->cx);
             st = txn_index_find(&w->cx, w->env->txn, w->rel->indexes[x].tree, w->rel->table, key, out_tid, out_own);
+            relation_count_lookup(w->index_counts[x], &w->cx, pages, out_tid->v != 0, out_tid->v != 0);
         }
     }
     return st;
@@ -133,12 +135,15 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
     TxnSavepoint before;
     Tid tid;
     txn_savepoint(w->env->txn, &before);
+    const PageMark pages = page_mark(&w->cx);
     Status st = txn_insert(&w->cx, w->env->txn, w->rel->table, &w->rel->shape, m->new_row, &tid);
+    write_count(w, RELATION_INSERTED, 0, pages); /* the row counts if it stays */
     if (st == ST_OK) {
         st = insert_entries(m, tid, out_met);
     }
     if (st == ST_OK && !*out_met) {
         *out_tid = tid;
+        relation_count_change(w->counts, RELATION_INSERTED, 1);
         st = write_capture(w, NULL, m->new_row);
         return st == ST_OK ? write_tell(w, NULL, m->new_row) : st;
     }

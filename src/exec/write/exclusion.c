@@ -107,12 +107,14 @@ static Status find_candidates(Check *c)
 {
     Writer *w = c->w;
     const TidSink sink = {add_candidates, c};
+    const PageMark pages = page_mark(&w->cx);
     KeySearch search;
     c->candidates.n = 0;
     arena_reset(&w->search);
     key_search_begin(&search, &w->cx, &w->search, w->env->facts, c->index);
     const Status st = c->index->sections != NULL ? search_classes(c, &search, &sink) : search_key(c, &search, &sink);
     key_search_end(&search);
+    relation_count_lookup(w->index_counts[c->number], &w->cx, pages, c->candidates.n, 0);
     return st;
 }
 

@@ -118,12 +118,6 @@ static void recheck_end(MergeInto *m)
 static void merge_into_end(Op *op)
 {
     MergeInto *m = op->state;
-    const ExecEnv *env = op->exec->env;
-    for (LogicalModifyKind kind = LOGICAL_INSERT; kind <= LOGICAL_DELETE && env->changed != NULL; kind++) {
-        if (op->stats.merged[kind] > 0 && (op->target == NULL || kind != LOGICAL_INSERT)) { /* those are routed */
-            env->changed(env->changed_arg, m->plan->relation, kind, op->stats.merged[kind]);
-        }
-    }
     recheck_end(m);
     whens_end(&m->whens);
     write_done(&m->writer);

@@ -69,19 +69,9 @@ static Status modify_open(Op *op)
     return st == ST_OK && plan->conflict != NULL ? conflict_open(m) : st;
 }
 
-static void tell_changed(Modify *m)
-{
-    const ExecEnv *env = m->op != NULL ? m->op->exec->env : NULL;
-    if (m->changed > 0 && env->changed != NULL) {
-        env->changed(env->changed_arg, m->op->node->u.modify.relation, m->op->node->u.modify.kind, m->changed);
-    }
-    m->changed = 0;
-}
-
 static void modify_end(Op *op)
 {
     Modify *m = op->state;
-    tell_changed(m);
     conflict_end(m);
     exec_look_end(op);
     batch_end(&m->one);
@@ -348,7 +338,7 @@ static bool modify_renew(Op *op)
     }
     m->in = NULL;
     m->begun = false;
-    tell_changed(m);
+    m->changed = 0;
     batch_renew(&m->main);
     write_rest(&m->writer);
     return true;

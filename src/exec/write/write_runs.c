@@ -126,6 +126,7 @@ STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint
     Status st = ST_OK;
     *out_done = true;
     for (uint16_t x = 0; x < w->rel->n_indexes && st == ST_OK; x++) {
+        const PageMark pages = page_mark(&w->cx);
         if (write_by_runs(&w->rel->indexes[x]) && w->rel->indexes[x].sections != NULL) {
             st = write_keys_of_rows(w, x, rows, tids, n);
         } else if (write_by_runs(&w->rel->indexes[x])) {
@@ -135,6 +136,7 @@ STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint
                                                      : ctx_nomem(w->env->cx, n * sizeof(BTreeEntry));
             arena_rewind(&w->scratch, mark);
         }
+        write_count_index(w, x, pages);
     }
     if (st == ST_UNIQUE_VIOLATION || st == ST_RETRY || st == ST_PROGRAM_LIMIT_EXCEEDED) {
         err_clear(w->env->cx->err);

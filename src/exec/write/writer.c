@@ -40,6 +40,20 @@ void write_set_target(Writer *w, const CatRelation *target)
     }
 }
 
+static STATUS find_counts(Writer *w, Arena *arena)
+{
+    const CatRelation *rel = w->rel;
+    w->counts = rel->table != NULL ? relation_tally_find(w->env->tally, rel->oid) : NULL;
+    w->index_counts = ARENA_ARRAY(arena, RelationCounts *, rel->n_indexes + 1u);
+    if (w->index_counts == NULL) {
+        return ctx_nomem(w->env->cx, rel->n_indexes * sizeof *w->index_counts);
+    }
+    for (uint16_t x = 0; x < rel->n_indexes; x++) {
+        w->index_counts[x] = relation_tally_find(w->env->tally, rel->indexes[x].oid);
+    }
+    return ST_OK;
+}
+
 STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel)
 {
     *w = (Writer){.env = env, .rel = rel, .cx = *env->cx, .n_physical = rel->n_columns};
@@ -73,6 +87,7 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
         }
     }
     w->cx.arena = &w->scratch;
+    TRY(find_counts(w, arena));
     if (env->capture != NULL && rel->table != NULL && rel->persistence != 't') {
         w->wrote_uncaptured = env->capture->wrote_uncaptured;
         TRY(env->capture->wants(env->capture->arg, rel, &w->records));
@@ -364,7 +379,9 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
     if (!x->ready) {
         return ST_OK;
     }
+    const PageMark pages = page_mark(&w->cx);
     TRY(x->sections != NULL ? write_keys_of_rows(w, index, &row, &tid, 1) : add_btree_entry(w, index, row, tid));
+    write_count_index(w, index, pages);
     return x->exclusion != NULL ? check_exclusion(w, index, row, tid) : ST_OK;
 }
 
@@ -402,7 +419,9 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
     for (uint32_t i = 0; i < n; i++) {
         list[i] = write_row(w, rows, i);
     }
+    const PageMark pages = page_mark(&w->cx);
     Status st = txn_insert_many_at(&w->cx, w->env->txn, r->table, &r->shape, list, n, tids, lsns);
+    write_count(w, RELATION_INSERTED, st == ST_OK ? n : 0, pages);
     bool others = false;
     if (st == ST_OK && n > 1) {
         st = write_runs(w, list, tids, n, &others);

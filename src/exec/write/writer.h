@@ -39,6 +39,7 @@ typedef struct Writer {
     bool copies;            /* or for the other copies of a reference table */
     bool *wrote_uncaptured; /* set unless it `records`; NULL: nobody cares */
     uint32_t here;          /* of a distributed table: the group whose shards its rows must stay in; otherwise 0 */
+    RelationCounts *counts, **index_counts;
     CatKeys keys;
     StrBuf key;
     CatEntries entries;
@@ -52,6 +53,19 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
 void write_set_target(Writer *w, const CatRelation *target);
 void write_rest(Writer *w); /* gives back what the next run gets anew */
 void write_done(Writer *w); /* also of a zeroed one */
+
+/* Counts rows that the table has got, changed or lost since the mark, and the pages used for that. */
+static inline void write_count(Writer *w, RelationCount kind, uint32_t rows, PageMark since)
+{
+    relation_count_change(w->counts, kind, rows);
+    relation_count_pages(w->counts, &w->cx, since);
+}
+/* Counts the pages used since the mark for entries of rel->indexes[index]. */
+static inline void write_count_index(Writer *w, unsigned index, PageMark since)
+{
+    relation_use(w->index_counts[index]);
+    relation_count_pages(w->index_counts[index], &w->cx, since);
+}
 
 /* Room for n physical rows of NULLs on `arena`. */
 STATUS write_rows(Writer *w, Arena *arena, uint32_t n, HeapValue **out_rows);

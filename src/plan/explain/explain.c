@@ -108,9 +108,9 @@ static void put_wal(Explain *x, const ExplainPages *p)
     }
 }
 
-static void put_removed(Explain *x, const char *label, const ExplainActual *a)
+static void put_removed(Explain *x, const char *label, double rows, double loops)
 {
-    double removed = a->loops > 0 ? a->rows_removed / a->loops : 0;
+    const double removed = loops > 0 ? rows / loops : 0;
     if (!is_text(x)) {
         explain_number(x, label, removed, 0);
     } else if (removed > 0) {
@@ -278,6 +278,15 @@ static Status put_grouping_sets(Explain *x, const PhysicalAggregate *a)
     return ST_OK;
 }
 
+static void put_rechecked(Explain *x, const Physical *bitmap_scan)
+{
+    ExplainActual a;
+    if (x->o->actual != NULL && !is_tid_scan(bitmap_scan)) {
+        own_actual(x, bitmap_scan, &a);
+        put_removed(x, "Rows Removed by Index Recheck", a.rows_failed_recheck, a.loops);
+    }
+}
+
 static Status node_details(Explain *x, const Shown *s)
 {
     const Physical *n = s->node;
@@ -287,6 +296,7 @@ static Status node_details(Explain *x, const Shown *s)
         return explain_condition(x, "Filter", n->u.scan.condition);
     case PHYSICAL_BITMAP_SCAN:
         TRY(explain_condition(x, is_tid_scan(n) ? "TID Cond" : "Recheck Cond", n->u.scan.index_condition));
+        put_rechecked(x, n);
         return explain_condition(x, "Filter", n->u.scan.condition);
     case PHYSICAL_MEMBER_SCAN:
         return explain_keys(x, "Sort Key", &(PhysicalExprs){.exprs = n->u.members->keys, .n = n->u.members->n_keys},
@@ -345,17 +355,27 @@ static void put_methods(Explain *x, const Shown *s)
     put_count(x, "Runtime Filters", a.runtime_filters);
 }
 
+/* What a sequential scan rechecks is a part of its filter. */
+static void put_own_removed(Explain *x, const Physical *n)
+{
+    const bool is_join =
+        n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
+    ExplainActual a;
+    own_actual(x, n, &a);
+    if (physical_is_scan(n) && n->u.scan.condition != NULL) {
+        const double rechecked = n->kind == PHYSICAL_SEQ_SCAN ? a.rows_failed_recheck : 0;
+        put_removed(x, "Rows Removed by Filter", a.rows_removed + rechecked, a.loops);
+    } else if (is_join && n->u.join.condition.n > 0) {
+        put_removed(x, "Rows Removed by Join Filter", a.rows_removed, a.loops);
+    }
+}
+
 static Status put_conditions(Explain *x, const Shown *s)
 {
     ExplainActual a;
     TRY(node_details(x, s));
-    const bool scan = physical_is_scan(s->node);
-    if (x->o->actual != NULL && scan && s->node->u.scan.condition != NULL) {
-        own_actual(x, s->node, &a);
-        put_removed(x, "Rows Removed by Filter", &a);
-    } else if (x->o->actual != NULL && s->node->kind == PHYSICAL_BITMAP_SCAN && !is_tid_scan(s->node)) {
-        own_actual(x, s->node, &a);
-        put_removed(x, "Rows Removed by Index Recheck", &a);
+    if (x->o->actual != NULL) {
+        put_own_removed(x, s->node);
     }
     if (s->filter == NULL) {
         return ST_OK;
@@ -365,7 +385,7 @@ static Status put_conditions(Explain *x, const Shown *s)
     x->own = NULL;
     if (st == ST_OK && x->o->actual != NULL) {
         own_actual(x, s->filter, &a);
-        put_removed(x, "Rows Removed by Filter", &a);
+        put_removed(x, "Rows Removed by Filter", a.rows_removed, a.loops);
     }
     return st;
 }

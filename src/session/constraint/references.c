@@ -278,6 +278,14 @@ static Status violation(Session *s, const CatRelation *child, const CatRelation 
 
 /* ---- when a row is written: the referencing side ---- */
 
+static Status lock_key(Session *s, const CatRelation *parent, const CatIndex *x, BTreeBytes key, bool *out_found)
+{
+    const PageMark pages = page_mark(&s->cx);
+    TRY(txn_lock_key(&s->cx, s->txn, x->tree, parent->table, key, out_found));
+    relation_count_lookup(table_changes_of(s, x->oid), &s->cx, pages, *out_found, *out_found);
+    return ST_OK;
+}
+
 /* Locks the referenced row by way of its index. *out_found false: it takes a query to tell. */
 static Status find_parent(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *key,
                           bool *out_found)
@@ -294,7 +302,7 @@ static Status find_parent(Session *s, const CatRelation *child, const CatConstra
         if (x->oid == c->index) {
             st = index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable);
             BTreeBytes k = {(const uint8_t *)bytes.p, (uint32_t)bytes.len};
-            st = st == ST_OK && usable ? txn_lock_key(&s->cx, s->txn, x->tree, parent->table, k, out_found) : st;
+            st = st == ST_OK && usable ? lock_key(s, parent, x, k, out_found) : st;
         }
     }
     strbuf_done(&bytes);
@@ -378,7 +386,9 @@ static Status may_have_children(Session *s, const CatRelation *parent, const Cat
         const CatIndex *x = &child->indexes[i];
         st = index_key(s, x, c->keys, c->n_keys, parent, c->ref_keys, key, &bytes, &usable);
         if (st == ST_OK && usable) {
+            const PageMark pages = page_mark(&s->cx);
             st = has_entry(s, x, c->n_keys, &bytes, out_may);
+            relation_count_lookup(table_changes_of(s, x->oid), &s->cx, pages, *out_may, 0);
             break;
         }
     }

@@ -28,7 +28,7 @@ static bool is_due(const Engine *e, const TableCounts *c, const Table *t)
         t->threshold >= 0 ? t->threshold : (double)server_setting(e->settings, SETTING_autovacuum_analyze_threshold).i;
     double scale =
         t->scale_factor >= 0 ? t->scale_factor : server_setting(e->settings, SETTING_autovacuum_analyze_scale_factor).r;
-    return (double)c->changed > threshold + scale * t->rows;
+    return (double)c->n[RELATION_CHANGED] > threshold + scale * t->rows;
 }
 
 /* Schema, table, rows, storage parameters. */
@@ -133,8 +133,17 @@ static Status open_session(Engine *e, Oid database, Error *err, Session **out)
     return st;
 }
 
-/* The tables of one database, which stand together. */
-static void analyse_database(Engine *e, const TableCounts *v, size_t n)
+static void analyse_tables(Engine *e, Session *s, const TableCounts *v, size_t n)
+{
+    for (size_t i = 0; i < n && !atomic_load_explicit(&e->analyze_stop, memory_order_seq_cst); i++) {
+        analyse(e, s, &v[i]);
+    }
+}
+
+/* Gets the tables of the session's database. */
+typedef void DatabaseWork(Engine *e, Session *s, const TableCounts *v, size_t n);
+
+static void in_database(Engine *e, const TableCounts *v, size_t n, DatabaseWork *work)
 {
     Error err;
     Session *s;
@@ -143,9 +152,7 @@ static void analyse_database(Engine *e, const TableCounts *v, size_t n)
         atomic_store_explicit(&e->analyze_pid, 0, memory_order_seq_cst);
         return;
     }
-    for (size_t i = 0; i < n && !atomic_load_explicit(&e->analyze_stop, memory_order_seq_cst); i++) {
-        analyse(e, s, &v[i]);
-    }
+    work(e, s, v, n);
     atomic_store_explicit(&e->analyze_pid, 0, memory_order_seq_cst);
     session_close(s);
 }
@@ -155,6 +162,17 @@ static int by_database(const void *a, const void *b)
     Oid x = ((const TableCounts *)a)->database;
     Oid y = ((const TableCounts *)b)->database;
     return (x > y) - (x < y);
+}
+
+static void each_database(Engine *e, TableCounts *v, size_t n, DatabaseWork *work)
+{
+    qsort(v, n, sizeof *v, by_database);
+    for (size_t from = 0, to; from < n; from = to) {
+        for (to = from; to < n && v[to].database == v[from].database;) {
+            to++;
+        }
+        in_database(e, v + from, to - from, work);
+    }
 }
 
 static void pass(Engine *e)
@@ -168,15 +186,57 @@ static void pass(Engine *e)
             Table usual = {.rows = busy.v[i].rows, .threshold = -1, .scale_factor = -1};
             due += is_due(e, &busy.v[i], &usual);
         }
-        qsort(busy.v, due, sizeof *busy.v, by_database);
-        for (size_t from = 0, to; from < due; from = to) {
-            for (to = from; to < due && busy.v[to].database == busy.v[from].database;) {
-                to++;
-            }
-            analyse_database(e, busy.v + from, to - from);
-        }
+        each_database(e, busy.v, due, analyse_tables);
     }
     VEC_DONE(&busy);
+}
+
+/* ---- counts that no commit has removed: of relations whose creation was rolled back, or that replay has dropped ---- */
+
+static Status forget_if_gone(Session *s, const TableCounts *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        const HeapValue key = cat_oid(v[i].relation);
+        CatRow row = {0};
+        TRY(ctx_poll(&s->cx));
+        TRY(cat_find_one(&s->cx, &s->view, pg_class_oid_index, &key, 1, &row));
+        if (row.values == NULL) {
+            table_counts_forget(s->engine, v[i].database, v[i].relation);
+        }
+        arena_rewind(s->cx.arena, mark);
+    }
+    return ST_OK;
+}
+
+static void sweep_tables(Engine *e, Session *s, const TableCounts *v, size_t n)
+{
+    session_enter(s);
+    Status st = session_prepare(s);
+    st = session_leave(s, st != ST_OK ? st : SESSION_GUARDED(s, forget_if_gone(s, v, n)));
+    if (session_end_of_batch(s) != ST_OK || st != ST_OK) {
+        log_line(e->log, LOG_DEBUG, "sweeping the counts of database %u: %s", v->database, session_error(s)->message);
+    }
+}
+
+static size_t count_tables(Engine *e)
+{
+    mutex_lock(&e->tables_mutex);
+    const size_t n = e->tables.count;
+    mutex_unlock(&e->tables_mutex);
+    return n;
+}
+
+/* Looks only when their number has doubled since it left *io_kept. */
+static void sweep(Engine *e, size_t *io_kept)
+{
+    enum { TABLES_MIN = 1024 };
+    TableCountsVec all = {.budget = &e->budget};
+    if (count_tables(e) > 2 * *io_kept + TABLES_MIN && table_counts_busy(e, 0, &all)) {
+        each_database(e, all.v, all.n, sweep_tables);
+        *io_kept = count_tables(e);
+    }
+    VEC_DONE(&all);
 }
 
 /* ---- the thread ---- */
@@ -184,9 +244,11 @@ static void pass(Engine *e)
 static void analyze_main(void *arg)
 {
     Engine *e = arg;
+    size_t kept = 0;
     while (!atomic_load_explicit(&e->analyze_stop, memory_order_seq_cst)) {
         os_park(&e->analyze_state, WAITING, engine_setting(e, "autovacuum_naptime"));
         last_logins_save(e);
+        sweep(e, &kept);
         if (!atomic_load_explicit(&e->analyze_stop, memory_order_seq_cst) &&
             server_setting(e->settings, SETTING_autovacuum).i != 0) {
             pass(e);

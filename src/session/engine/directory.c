@@ -20,7 +20,7 @@
 
 static const char lock_name[] = "rustdb.lock", version_name[] = "rustdb.version", conf_name[] = "rustdb.conf";
 
-Status directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err)
+Status directory_read_up_to(Vfs *vfs, const char *name, size_t bytes_max, StrBuf *out, Error *err)
 {
     File *f;
     uint64_t size = 0;
@@ -29,7 +29,7 @@ Status directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err)
         return st;
     }
     st = file_size(f, err, &size);
-    if (st == ST_OK && size > DIRECTORY_FILE_BYTES_MAX) {
+    if (st == ST_OK && size > bytes_max) {
         st = err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" is too large", name);
     }
     if (st == ST_OK && !strbuf_reserve(out, size)) {
@@ -44,6 +44,11 @@ Status directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err)
     }
     file_close(f);
     return st;
+}
+
+Status directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err)
+{
+    return directory_read_up_to(vfs, name, DIRECTORY_FILE_BYTES_MAX, out, err);
 }
 
 Status directory_read_auto_conf(Vfs *vfs, StrBuf *out, Error *err)

@@ -9,6 +9,7 @@
 
 #include "backup/record.h"
 #include "base/text_file.h"
+#include "session/advice/advice.h"
 #include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
 #include "session/core.h"
@@ -517,6 +518,7 @@ static Status register_functions(Ctx *cx, Engine *e)
     TRY(sysinfo_register(&e->registry, cx->err));
     feed_functions_register(&e->registry);
     undo_register(&e->registry);
+    advice_register(&e->registry);
     encryption_view_register(&e->registry);
     TRY(routines_register(&e->registry, cx->err));
     TRY(replica_functions_register(&e->registry, cx->err));

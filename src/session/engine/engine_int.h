@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "bind/bind.h"
 #include "catalog/catalog.h"
+#include "exec/exec.h"
 #include "os/thread.h"
 #include "session/auth/credentials_int.h"
 #include "session/access/firewall.h"
@@ -29,11 +30,6 @@
 #include "types/datetime/timezone.h"
 
 enum { ENGINE_SECRET_BYTES = 32 };
-
-typedef struct DatabaseCounts {
-    uint64_t sessions;
-    uint64_t counts[COUNT_KINDS];
-} DatabaseCounts;
 
 /* What the notification queues of all databases share (notify_queue.c). */
 typedef struct NotifyHub {
@@ -172,6 +168,7 @@ void directory_close(Engine *e);
 enum { DIRECTORY_FILE_BYTES_MAX = 1 << 20 };
 /* The whole file, or ST_FILE_NOT_FOUND. `out` is initialised by the caller. */
 STATUS directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err);
+STATUS directory_read_up_to(Vfs *vfs, const char *name, size_t bytes_max, StrBuf *out, Error *err);
 /* The text of rustdb.auto.conf, which is empty if there is no such file. */
 STATUS directory_read_auto_conf(Vfs *vfs, StrBuf *out, Error *err);
 /* Appends the texts of the node's rustdb.conf and rustdb.auto.conf (engine.c). */
@@ -193,11 +190,6 @@ void sessions_remove(Engine *e, Session *s); /* returns when nobody has it pinne
 bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
 /* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */
 void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
-
-/* Of all sessions of a database since the engine was opened. */
-void sessions_counts(Engine *e, Oid database, DatabaseCounts *out);
-/* The same over all databases. It never falls. */
-void sessions_total_counts(Engine *e, DatabaseCounts *out);
 
 /* ---- tables analysed by themselves (auto_analyze.c) ---- */
 

@@ -4,6 +4,7 @@
 #include "session/core.h"
 #include "session/replica/engine_cluster.h"
 #include "session/replica/reads.h"
+#include "session/stats/counts.h"
 
 void sessions_init(Engine *e)
 {
@@ -127,74 +128,6 @@ Status sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *e
     return st;
 }
 
-/* ---- what sessions have done, by database ---- */
-
-static void add_tally(DatabaseCounts *to, const Session *s)
-{
-    to->sessions++;
-    for (unsigned i = 0; i < COUNT_KINDS; i++) {
-        to->counts[i] += count_read(&s->own->tally.counts[i]);
-    }
-}
-
-static DatabaseCounts *ended_of(Engine *e, Oid database)
-{
-    uint64_t at;
-    return u64map_get(&e->ended, database, &at) ? (DatabaseCounts *)(uintptr_t)at : NULL;
-}
-
-/* Without memory its counts are lost, and nothing else. Caller holds sessions_mutex. */
-static void keep_counts(Engine *e, const Session *s)
-{
-    DatabaseCounts *kept = ended_of(e, s->view.database);
-    if (kept == NULL) {
-        kept = mem_alloc0(&e->budget, sizeof *kept);
-        if (kept == NULL || !u64map_put(&e->ended, s->view.database, (uintptr_t)kept)) {
-            mem_free(&e->budget, kept, kept != NULL ? sizeof *kept : 0);
-            return;
-        }
-    }
-    add_tally(kept, s);
-}
-
-void sessions_counts(Engine *e, Oid database, DatabaseCounts *out)
-{
-    size_t cursor = 0;
-    uint64_t pid, session;
-    mutex_lock(&e->sessions_mutex);
-    const DatabaseCounts *kept = ended_of(e, database);
-    *out = kept != NULL ? *kept : (DatabaseCounts){0};
-    while (u64map_next(&e->sessions, &cursor, &pid, &session)) {
-        const Session *s = (const Session *)(uintptr_t)session;
-        if (s->view.database == database) {
-            add_tally(out, s);
-        }
-    }
-    mutex_unlock(&e->sessions_mutex);
-}
-
-void sessions_total_counts(Engine *e, DatabaseCounts *out)
-{
-    size_t cursor = 0;
-    uint64_t pid, session;
-    mutex_lock(&e->sessions_mutex);
-    *out = e->all_ended;
-    while (u64map_next(&e->sessions, &cursor, &pid, &session)) {
-        add_tally(out, (const Session *)(uintptr_t)session);
-    }
-    mutex_unlock(&e->sessions_mutex);
-}
-
-void sessions_forget_counts(Engine *e, Oid database)
-{
-    uint64_t at;
-    mutex_lock(&e->sessions_mutex);
-    if (u64map_remove(&e->ended, database, &at)) {
-        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)at, sizeof(DatabaseCounts));
-    }
-    mutex_unlock(&e->sessions_mutex);
-}
-
 /* ---- the end of a session ---- */
 
 void sessions_remove(Engine *e, Session *s)
@@ -204,8 +137,7 @@ void sessions_remove(Engine *e, Session *s)
     }
     mutex_lock(&e->sessions_mutex);
     (void)u64map_remove(&e->sessions, (uint64_t)s->pid, NULL);
-    keep_counts(e, s);
-    add_tally(&e->all_ended, s);
+    database_counts_keep_locked(s);
     if (is_counted(s)) {
         count_one_less(&e->role_counts, s->own->login_role);
         count_one_less(&e->database_counts, s->view.database);

@@ -3,118 +3,14 @@
  */
 #include "session/core.h"
 
-enum { TELL_EVERY_US = 1000 * 1000, TELL_ROWS = 10000 };
+enum { TALLY_RELATIONS_MAX = 512 }; /* that a session keeps from one transaction to the next */
 
-/* ---- a session's ---- */
-
-void table_changes_init(Session *s)
+static int64_t now_us(void)
 {
-    TableChanges *c = &s->own->changes;
-    c->v.budget = &s->budget;
-    u64map_init(&c->by_relation, &s->budget);
+    return os_wall_us() - EPOCH_2000_US;
 }
 
-void table_changes_done(Session *s)
-{
-    TableChanges *c = &s->own->changes;
-    if (c->v.budget != NULL) {
-        table_changes_tell(s);
-        VEC_DONE(&c->v);
-        u64map_done(&c->by_relation);
-    }
-}
-
-static TableChange *change_of(TableChanges *c, Oid relation)
-{
-    uint64_t at;
-    if (u64map_get(&c->by_relation, relation, &at)) {
-        return &c->v.v[at];
-    }
-    if (!u64map_put(&c->by_relation, relation, c->v.n)) {
-        return NULL;
-    }
-    if (!VEC_PUSH(&c->v, (TableChange){.relation = relation})) {
-        (void)u64map_remove(&c->by_relation, relation, NULL);
-        return NULL;
-    }
-    return &c->v.v[c->v.n - 1];
-}
-
-void table_changes_note(void *arg, const CatRelation *rel, LogicalModifyKind kind, uint64_t rows)
-{
-    static const uint8_t places[] = {[LOGICAL_INSERT] = 0, [LOGICAL_UPDATE] = 1, [LOGICAL_DELETE] = 2};
-    TableChanges *all = &((Session *)arg)->own->changes;
-    TableChange *c = change_of(all, rel->oid);
-    if (c != NULL) {
-        c->rows[places[kind]] += rows;
-        c->open += rows;
-        all->rows += rows;
-    }
-}
-
-void table_changes_dropped(Session *s, Oid relation)
-{
-    TableChange *c = change_of(&s->own->changes, relation);
-    if (c != NULL) {
-        c->dropped = true;
-    }
-}
-
-void table_changes_back(Session *s)
-{
-    TableChanges *c = &s->own->changes;
-    for (size_t i = 0; i < c->v.n; i++) {
-        c->v.v[i].dropped = false;
-    }
-}
-
-void table_changes_end(Session *s, bool committed)
-{
-    TableChanges *c = &s->own->changes;
-    for (size_t i = 0; i < c->v.n; i++) {
-        TableChange *t = &c->v.v[i];
-        t->changed += committed ? t->open : 0;
-        t->open = 0;
-        if (t->dropped && committed) {
-            table_counts_forget(s->engine, s->view.database, t->relation);
-            t->gone = true;
-        }
-        t->dropped = false;
-    }
-    if (c->v.n > 0 && (c->rows >= TELL_ROWS || s->facts.statement_us - c->told_us >= TELL_EVERY_US)) {
-        table_changes_tell(s);
-    }
-}
-
-enum { SAVED_BYTES = 16 }; /* u32 relation, u32 dropped, u64 rows */
-
-void table_changes_save(const Session *s, StrBuf *out)
-{
-    const TableChanges *all = &s->own->changes;
-    for (size_t i = 0; i < all->v.n; i++) {
-        const TableChange *c = &all->v.v[i];
-        uint8_t entry[SAVED_BYTES];
-        if (c->open > 0 || c->dropped) {
-            store_u32(entry, c->relation);
-            store_u32(entry + 4, c->dropped);
-            store_u64(entry + 8, c->open);
-            strbuf_append(out, entry, sizeof entry);
-        }
-    }
-}
-
-void table_changes_restore(Session *s, Str saved)
-{
-    for (size_t at = 0; at + SAVED_BYTES <= saved.len; at += SAVED_BYTES) {
-        TableChange *c = change_of(&s->own->changes, load_u32(saved.p + at));
-        if (c != NULL) {
-            c->dropped = load_u32(saved.p + at + 4) != 0;
-            c->open = load_u64(saved.p + at + 8);
-        }
-    }
-}
-
-/* ---- the engine's ---- */
+/* ---- the engine's sums ---- */
 
 static uint64_t key_of(Oid database, Oid relation)
 {
@@ -138,14 +34,20 @@ void table_counts_done(Engine *e)
     mutex_done(&e->tables_mutex);
 }
 
+static TableCounts *peek_locked(Engine *e, Oid database, Oid relation)
+{
+    uint64_t found = 0;
+    return u64map_get(&e->tables, key_of(database, relation), &found) ? (TableCounts *)(uintptr_t)found : NULL;
+}
+
 /* Made if need be; NULL: no memory. */
 static TableCounts *counts_locked(Engine *e, Oid database, Oid relation)
 {
-    uint64_t found;
-    if (u64map_get(&e->tables, key_of(database, relation), &found)) {
-        return (TableCounts *)(uintptr_t)found;
+    TableCounts *c = peek_locked(e, database, relation);
+    if (c != NULL) {
+        return c;
     }
-    TableCounts *c = mem_alloc0(&e->budget, sizeof *c);
+    c = mem_alloc0(&e->budget, sizeof *c);
     if (c != NULL && !u64map_put(&e->tables, key_of(database, relation), (uintptr_t)c)) {
         mem_free(&e->budget, c, sizeof *c);
         c = NULL;
@@ -157,82 +59,28 @@ static TableCounts *counts_locked(Engine *e, Oid database, Oid relation)
     return c;
 }
 
-void table_changes_tell(Session *s)
-{
-    Engine *e = s->engine;
-    TableChanges *all = &s->own->changes;
-    mutex_lock(&e->tables_mutex);
-    for (size_t i = 0; i < all->v.n; i++) {
-        const TableChange *from = &all->v.v[i];
-        TableCounts *to = from->gone ? NULL : counts_locked(e, s->view.database, from->relation);
-        if (to != NULL) {
-            to->inserted += from->rows[0];
-            to->updated += from->rows[1];
-            to->deleted += from->rows[2];
-            to->changed += from->changed;
-        }
-    }
-    mutex_unlock(&e->tables_mutex);
-    /* Of a transaction that runs on, its changes are still to be committed. */
-    size_t kept = 0;
-    u64map_clear(&all->by_relation);
-    for (size_t i = 0; i < all->v.n; i++) {
-        const TableChange *c = &all->v.v[i];
-        if ((c->open > 0 || c->dropped) && u64map_put(&all->by_relation, c->relation, kept)) {
-            all->v.v[kept++] = (TableChange){.relation = c->relation, .open = c->open, .dropped = c->dropped};
-        }
-    }
-    all->v.n = kept;
-    all->rows = 0;
-    all->told_us = s->facts.statement_us;
-}
-
-TableCounts table_counts_of(Engine *e, Oid database, Oid relation)
+static void forget_locked(Engine *e, Oid database, Oid relation)
 {
     uint64_t found;
-    TableCounts out = {.database = database, .relation = relation};
-    mutex_lock(&e->tables_mutex);
-    if (u64map_get(&e->tables, key_of(database, relation), &found)) {
-        out = *(const TableCounts *)(uintptr_t)found;
+    if (u64map_remove(&e->tables, key_of(database, relation), &found)) {
+        mem_free(&e->budget, (TableCounts *)(uintptr_t)found, sizeof(TableCounts));
     }
-    mutex_unlock(&e->tables_mutex);
-    return out;
 }
 
-void table_counts_analyzed(Engine *e, Oid database, Oid relation, double rows, bool automatic)
+void table_counts_put(Engine *e, const TableCounts *saved)
 {
     mutex_lock(&e->tables_mutex);
-    TableCounts *c = counts_locked(e, database, relation);
+    TableCounts *c = counts_locked(e, saved->database, saved->relation);
     if (c != NULL) {
-        c->changed = 0;
-        c->rows = rows;
-        c->analyzed[automatic]++;
-        c->analyzed_us[automatic] = os_wall_us() - EPOCH_2000_US;
+        *c = *saved;
     }
     mutex_unlock(&e->tables_mutex);
-}
-
-bool table_counts_busy(Engine *e, uint64_t changed, TableCountsVec *out)
-{
-    size_t cursor = 0;
-    uint64_t key, value;
-    bool ok = true;
-    mutex_lock(&e->tables_mutex);
-    while (ok && u64map_next(&e->tables, &cursor, &key, &value)) {
-        const TableCounts *c = (const TableCounts *)(uintptr_t)value;
-        ok = c->changed < changed || VEC_PUSH(out, *c);
-    }
-    mutex_unlock(&e->tables_mutex);
-    return ok;
 }
 
 void table_counts_forget(Engine *e, Oid database, Oid relation)
 {
-    uint64_t found;
     mutex_lock(&e->tables_mutex);
-    if (u64map_remove(&e->tables, key_of(database, relation), &found)) {
-        mem_free(&e->budget, (TableCounts *)(uintptr_t)found, sizeof(TableCounts));
-    }
+    forget_locked(e, database, relation);
     mutex_unlock(&e->tables_mutex);
 }
 
@@ -240,17 +88,343 @@ void table_counts_forget_database(Engine *e, Oid database)
 {
     size_t cursor = 0;
     uint64_t key, value;
-    TableCountsVec of = {.budget = &e->budget};
+    VEC(Oid) of = {.budget = &e->budget};
     mutex_lock(&e->tables_mutex);
     while (u64map_next(&e->tables, &cursor, &key, &value)) {
         const TableCounts *c = (const TableCounts *)(uintptr_t)value;
-        if (c->database == database && !VEC_PUSH(&of, *c)) {
+        if (c->database == database && !VEC_PUSH(&of, c->relation)) {
             break; /* for want of memory some stay */
         }
     }
-    mutex_unlock(&e->tables_mutex);
     for (size_t i = 0; i < of.n; i++) {
-        table_counts_forget(e, database, of.v[i].relation);
+        forget_locked(e, database, of.v[i]);
     }
+    mutex_unlock(&e->tables_mutex);
     VEC_DONE(&of);
+}
+
+/* ---- collecting ---- */
+
+static void collect_one_locked(Session *s, RelationCounts *from)
+{
+    uint64_t added[RELATION_COUNTS];
+    TableCounts *to = relation_collect(from, added) ? counts_locked(s->engine, s->view.database, from->relation) : NULL;
+    for (RelationCount kind = 0; to != NULL && kind < RELATION_COUNTS; kind++) {
+        to->n[kind] += added[kind];
+    }
+}
+
+static void collect_locked(Session *s)
+{
+    for (RelationCounts *c = relation_tally_first(&s->own->changes.tally); c != NULL; c = c->next) {
+        collect_one_locked(s, c);
+    }
+}
+
+static void collect_session(void *arg, Session *s)
+{
+    (void)arg;
+    mutex_lock(&s->engine->tables_mutex);
+    collect_locked(s);
+    mutex_unlock(&s->engine->tables_mutex);
+}
+
+static void collect_all(Engine *e)
+{
+    sessions_each(e, collect_session, NULL);
+}
+
+bool table_counts_busy(Engine *e, uint64_t changed, TableCountsVec *out)
+{
+    size_t cursor = 0;
+    uint64_t key, value;
+    bool ok = true;
+    collect_all(e);
+    mutex_lock(&e->tables_mutex);
+    while (ok && u64map_next(&e->tables, &cursor, &key, &value)) {
+        const TableCounts *c = (const TableCounts *)(uintptr_t)value;
+        ok = c->n[RELATION_CHANGED] < changed || VEC_PUSH(out, *c);
+    }
+    mutex_unlock(&e->tables_mutex);
+    return ok;
+}
+
+/* A view asks many times for each of its rows, so other sessions are asked once in a statement. */
+TableCounts table_counts_of(Session *s, Oid relation)
+{
+    Engine *e = s->engine;
+    TableChanges *changes = &s->own->changes;
+    RelationCounts *own = relation_tally_peek(&changes->tally, relation);
+    if (changes->collected_us != s->facts.statement_us) {
+        changes->collected_us = s->facts.statement_us;
+        collect_all(e);
+    }
+    mutex_lock(&e->tables_mutex);
+    if (own != NULL) {
+        collect_one_locked(s, own);
+    }
+    const TableCounts *found = peek_locked(e, s->view.database, relation);
+    const TableCounts counts = found != NULL ? *found : (TableCounts){.database = s->view.database, .relation = relation};
+    mutex_unlock(&e->tables_mutex);
+    return counts;
+}
+
+/* ---- events that set a count; what sessions have counted before must not be added after them ---- */
+
+void table_counts_analyzed(Session *s, Oid table, double rows, bool is_whole)
+{
+    Engine *e = s->engine;
+    const RelationCounts *own = relation_tally_peek(&s->own->changes.tally, table);
+    const RelationOutcome open = own != NULL ? own->outcome : (RelationOutcome){0};
+    const bool automatic = session_is_automatic(s);
+    collect_all(e);
+    mutex_lock(&e->tables_mutex);
+    TableCounts *c = counts_locked(e, s->view.database, table);
+    if (c != NULL && !open.is_emptied) { /* ANALYZE has seen the rows that the commit is yet to add */
+        c->n[RELATION_LIVE] = (uint64_t)((int64_t)(rows + 0.5) - open.rows);
+        c->knows_live = true;
+    }
+    if (c != NULL) {
+        c->n[RELATION_CHANGED] = is_whole ? 0 : c->n[RELATION_CHANGED];
+        c->rows = rows;
+        c->analyzed[automatic]++;
+        c->analyzed_us[automatic] = now_us();
+    }
+    mutex_unlock(&e->tables_mutex);
+}
+
+void table_counts_vacuumed(Session *s, Oid table)
+{
+    Engine *e = s->engine;
+    collect_all(e);
+    mutex_lock(&e->tables_mutex);
+    TableCounts *c = counts_locked(e, s->view.database, table);
+    if (c != NULL) {
+        c->inserted_before_vacuum = c->n[RELATION_INSERTED];
+        c->vacuumed++;
+        c->vacuumed_us = now_us();
+    }
+    mutex_unlock(&e->tables_mutex);
+}
+
+void table_counts_index_made(Session *s, Oid index)
+{
+    table_counts_put(s->engine, &(TableCounts){.database = s->view.database, .relation = index, .since_us = now_us()});
+}
+
+static void reset_one(TableCounts *c, int64_t since_us)
+{
+    *c = (TableCounts){.database = c->database,
+                       .relation = c->relation,
+                       .n[RELATION_LIVE] = c->n[RELATION_LIVE],
+                       .knows_live = c->knows_live,
+                       .rows = c->rows,
+                       .since_us = since_us};
+}
+
+void table_counts_reset(Session *s, Oid relation)
+{
+    Engine *e = s->engine;
+    size_t cursor = 0;
+    uint64_t key, value;
+    collect_all(e);
+    mutex_lock(&e->tables_mutex);
+    TableCounts *one = relation != 0 ? counts_locked(e, s->view.database, relation) : NULL;
+    if (one != NULL) {
+        reset_one(one, now_us());
+    }
+    while (relation == 0 && u64map_next(&e->tables, &cursor, &key, &value)) {
+        TableCounts *c = (TableCounts *)(uintptr_t)value;
+        if (c->database == s->view.database) {
+            reset_one(c, 0);
+        }
+    }
+    mutex_unlock(&e->tables_mutex);
+}
+
+/* ---- a session's tally ---- */
+
+void table_changes_init(Session *s)
+{
+    relation_tally_init(&s->own->changes.tally, &s->budget);
+}
+
+void table_changes_rest(Session *s)
+{
+    RelationTally *tally = &s->own->changes.tally;
+    if (tally->undo.budget == NULL) { /* the session has failed to open */
+        return;
+    }
+    mutex_lock(&s->engine->tables_mutex);
+    collect_locked(s);
+    if (tally->users == 0 && s->txn == NULL) {
+        relation_tally_clear(tally);
+    }
+    mutex_unlock(&s->engine->tables_mutex);
+}
+
+RelationCounts *table_changes_of(Session *s, Oid relation)
+{
+    return relation_tally_find(&s->own->changes.tally, relation);
+}
+
+void table_changes_ignore(Session *s, Oid table)
+{
+    s->own->changes.tally.ignored = table;
+}
+
+/* NULL: no memory. */
+static RelationOutcome *removal_of(Session *s, Oid relation, bool is_temporary)
+{
+    RelationCounts *c = table_changes_of(s, relation);
+    s->own->changes.removes = true;
+    s->own->changes.removes_shared |= !is_temporary;
+    return c != NULL ? relation_outcome(c) : NULL;
+}
+
+void table_changes_emptied(Session *s, const CatRelation *table)
+{
+    RelationOutcome *outcome = removal_of(s, table->oid, table->persistence == 't');
+    if (outcome != NULL) {
+        outcome->is_emptied = true;
+        outcome->rows = 0;
+    }
+}
+
+static void add_inherited_scans(Session *s, const CatRelation *table, Oid index, uint64_t scans)
+{
+    int first_key = -1;
+    for (uint16_t i = 0; i < table->n_indexes; i++) {
+        first_key = table->indexes[i].oid == index ? table->indexes[i].columns[0].attnum : first_key;
+    }
+    mutex_lock(&s->engine->tables_mutex);
+    for (const CatIndex *x = table->indexes; x < table->indexes + table->n_indexes; x++) {
+        const bool inherits = x->oid != index && x->columns[0].attnum == first_key;
+        TableCounts *heir = inherits ? counts_locked(s->engine, s->view.database, x->oid) : NULL;
+        if (heir != NULL) {
+            heir->inherited_scans += scans;
+        }
+    }
+    mutex_unlock(&s->engine->tables_mutex);
+}
+
+/* So that the index which takes over its work is not called unused. A rollback does not undo this. */
+static void pass_scans_on(Session *s, const CatRelation *index)
+{
+    const TableCounts counts = table_counts_of(s, index->oid);
+    const uint64_t scans = counts.n[RELATION_SCANS] + counts.inherited_scans;
+    CatRelation *table = NULL;
+    if (scans == 0) {
+        return;
+    }
+    if (catalog_relation(&s->cx, &s->view, index->index_of, &table) != ST_OK) {
+        err_clear(s->cx.err); /* counting must not keep an index from being dropped */
+        return;
+    }
+    add_inherited_scans(s, table, index->oid, scans);
+    catalog_release(table);
+}
+
+void table_changes_dropped(Session *s, const CatRelation *rel)
+{
+    if (rel->kind == 'i') {
+        pass_scans_on(s, rel);
+    }
+    for (uint32_t i = 0; i <= rel->n_indexes; i++) {
+        const Oid oid = i < rel->n_indexes ? rel->indexes[i].oid : rel->oid;
+        RelationOutcome *outcome = removal_of(s, oid, rel->persistence == 't');
+        if (outcome != NULL) {
+            outcome->is_dropped = true;
+        }
+    }
+}
+
+/* Before the outcomes are added to the tally. */
+static void commit_removals(Session *s)
+{
+    Engine *e = s->engine;
+    if (s->own->changes.removes_shared) {
+        collect_all(e);
+    }
+    mutex_lock(&e->tables_mutex);
+    for (RelationCounts *c = s->own->changes.tally.pending; c != NULL; c = c->next_pending) {
+        collect_one_locked(s, c);
+        TableCounts *emptied = c->outcome.is_emptied ? counts_locked(e, s->view.database, c->relation) : NULL;
+        if (emptied != NULL) {
+            emptied->n[RELATION_LIVE] = 0;
+            emptied->knows_live = true;
+        }
+        if (c->outcome.is_dropped) {
+            forget_locked(e, s->view.database, c->relation);
+            c->outcome = (RelationOutcome){0};
+        }
+    }
+    mutex_unlock(&e->tables_mutex);
+}
+
+void table_changes_end(Session *s, bool committed)
+{
+    TableChanges *c = &s->own->changes;
+    if (UNLIKELY(c->removes)) {
+        if (committed) {
+            commit_removals(s);
+        }
+        c->removes = c->removes_shared = false;
+    }
+    relation_tally_end(&c->tally, committed);
+    if (UNLIKELY(c->tally.by_relation.count > TALLY_RELATIONS_MAX)) {
+        plans_forget_rested(s);
+        table_changes_rest(s);
+    }
+}
+
+/* ---- prepared transactions ---- */
+
+/*
+ * An entry is u32 relation, u32 kind, u64 number. Each relation has an entry of its added rows, then one of its changed rows. Format 3
+ * knows only the second, and lets a later entry replace an earlier one, so its programs read this too.
+ */
+enum { SAVED_BYTES = 16 };
+enum { SAVED_CHANGED, SAVED_CHANGED_AND_DROPPED, SAVED_ADDED, SAVED_EMPTIED_AND_ADDED };
+
+static void save_entry(Oid relation, uint32_t kind, uint64_t number, StrBuf *out)
+{
+    uint8_t entry[SAVED_BYTES];
+    store_u32(entry, relation);
+    store_u32(entry + 4, kind);
+    store_u64(entry + 8, number);
+    strbuf_append(out, entry, sizeof entry);
+}
+
+void table_changes_save(const Session *s, StrBuf *out)
+{
+    for (const RelationCounts *c = s->own->changes.tally.pending; c != NULL; c = c->next_pending) {
+        const RelationOutcome *o = &c->outcome;
+        save_entry(c->relation, o->is_emptied ? SAVED_EMPTIED_AND_ADDED : SAVED_ADDED, (uint64_t)o->rows, out);
+        save_entry(c->relation, o->is_dropped ? SAVED_CHANGED_AND_DROPPED : SAVED_CHANGED, o->changed, out);
+    }
+}
+
+static void restore_entry(Session *s, Oid relation, uint32_t kind, uint64_t number)
+{
+    RelationCounts *c = table_changes_of(s, relation);
+    if (c == NULL) {
+        return;
+    }
+    const bool removes = kind == SAVED_CHANGED_AND_DROPPED || kind == SAVED_EMPTIED_AND_ADDED;
+    RelationOutcome *outcome = removes ? removal_of(s, relation, false) : relation_outcome(c);
+    if (kind >= SAVED_ADDED) {
+        outcome->rows = (int64_t)number;
+        outcome->is_emptied = removes;
+    } else {
+        outcome->changed = number;
+        outcome->is_dropped = removes;
+    }
+}
+
+void table_changes_restore(Session *s, Str saved)
+{
+    for (size_t at = 0; at + SAVED_BYTES <= saved.len; at += SAVED_BYTES) {
+        restore_entry(s, load_u32(saved.p + at), load_u32(saved.p + at + 4), load_u64(saved.p + at + 8));
+    }
 }

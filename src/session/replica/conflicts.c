@@ -63,6 +63,7 @@ static Status conflict_error(Session *s, bool ends, bool for_promotion)
         err_hint(&s->error, "In a moment you should be able to reconnect to the database and repeat your command.");
     }
     counter_add(s->engine->replica->conflicts, 1);
+    count_own(&s->own->stats.conflicts, 1);
     return st;
 }
 
@@ -211,6 +212,7 @@ Status conflicts_empty_database(Ctx *cx, Replica *r, Oid database)
         TRY(ctx_interrupted(cx));
     }
     sessions_forget_counts(e, database);
+    table_counts_forget_database(e, database);
     return ST_OK;
 }
 

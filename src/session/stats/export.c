@@ -8,6 +8,7 @@
 #include "os/usage.h"
 #include "session/engine/part.h"
 #include "session/core.h"
+#include "session/stats/counts.h"
 #include "session/engine/archiving.h"
 #include "session/engine/stale_indexes.h"
 #include "session/feed/engine_feed.h"
@@ -44,9 +45,8 @@ static void write_events(const EngineStats *stats, StrBuf *out)
 
 static void write_tallies(Engine *e, StrBuf *out)
 {
-    DatabaseCounts total;
+    const DatabaseCounts total = database_counts_total(e);
     double n[COUNT_KINDS];
-    sessions_total_counts(e, &total);
     for (unsigned i = 0; i < COUNT_KINDS; i++) {
         n[i] = (double)total.counts[i];
     }

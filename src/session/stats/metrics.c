@@ -2,6 +2,7 @@
  * session/stats/metrics.c: the life of an engine's statistics, and the events that it counts itself.
  */
 #include "session/core.h"
+#include "session/stats/counts.h"
 #include "storage/seal/encryption.h"
 
 static const char STATEMENTS_FILE[] = "rustdb.statements";
@@ -88,6 +89,8 @@ Status stats_open(Engine *e, Error *err)
     if (e->stats.durations == NULL || e->stats.past_scans == NULL || e->stats.undos == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
+    e->stats.counted_since_us = e->start_us;
+    counts_load(e);
     load_statements(e);
     const Status removed = vfs_unlink(e->vfs, "rustdb.statements.new", NULL);
     (void)removed; /* only a stop that was cut short leaves it */
@@ -98,6 +101,9 @@ void stats_done(Engine *e, bool is_clean_stop)
 {
     if (is_clean_stop && e->stats.durations != NULL && saves_statements(e)) {
         save_statements(e);
+    }
+    if (is_clean_stop && e->stats.durations != NULL) {
+        counts_save(e);
     }
     statement_table_done(&e->stats.statements);
     metrics_done(&e->stats.registry);

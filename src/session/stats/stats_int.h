@@ -8,6 +8,7 @@
 #include "session/session.h"
 #include "session/stats/metrics.h"
 #include "session/stats/statement_table.h"
+#include "sysinfo/counts.h"
 
 /* ---- of an engine (metrics.c) ---- */
 
@@ -20,6 +21,8 @@ typedef struct EngineStats {
     _Atomic uint64_t logins[CLIENT_PROTOCOLS][LOGIN_OUTCOMES];
     _Atomic uint64_t errors[ERROR_CLASSES];
     StatementTable statements;
+    int64_t counted_since_us;          /* of the databases that were never reset */
+    SharedCounts resets[SHARED_VIEWS]; /* under Engine.tables_mutex */
 } EngineStats;
 
 void stats_init(Engine *e);               /* allocates nothing */
@@ -50,9 +53,11 @@ typedef struct SessionStats {
     bool is_logged_in;
     StatsTrack track;
     bool tracks_utility, tracks_planning, shows_query_id;
-    bool is_due;               /* a request has begun, and no statement has been counted for it */
-    StatsMark mark;            /* what was used before it has been counted, or is not to be */
-    _Atomic uint64_t query_id; /* for pg_stat_activity; 0 = none */
+    bool is_due;                /* a request has begun, and no statement has been counted for it */
+    StatsMark mark;             /* what was used before it has been counted, or is not to be */
+    _Atomic uint64_t query_id;  /* for pg_stat_activity; 0 = none */
+    _Atomic uint64_t conflicts; /* its transactions that replay has ended */
+    SessionEnd end;
     StatementBuffer buffer;
     KnownText known_texts[KNOWN_TEXTS];
 } SessionStats;

@@ -52,7 +52,7 @@ interface Size {
 }
 
 const SIZES = `
-  select c.oid, coalesce(nullif(s.n_live_tup, 0), nullif(c.reltuples, -1)) as rows,
+  select c.oid, case when s.n_live_tup + s.n_tup_del > 0 or c.reltuples >= 0 then s.n_live_tup end as rows,
          pg_table_size(c.oid) as table, pg_indexes_size(c.oid) as indexes
   from pg_class c join pg_stat_user_tables s on s.relid = c.oid`;
 

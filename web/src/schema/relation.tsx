@@ -24,7 +24,7 @@ interface Summary {
 
 const SUMMARY = `
   select pg_get_userbyid(c.relowner) as owner, obj_description(c.oid, 'pg_class') as comment,
-         pg_total_relation_size(c.oid) as size, coalesce(nullif(s.n_live_tup, 0), nullif(c.reltuples, -1)) as rows,
+         pg_total_relation_size(c.oid) as size, case when s.n_live_tup + s.n_tup_del > 0 or c.reltuples >= 0 then s.n_live_tup end as rows,
          case when c.relkind <> 'r' then pg_get_viewdef(c.oid) end as definition
   from pg_class c left join pg_stat_user_tables s on s.relid = c.oid where c.oid = $1`;
 

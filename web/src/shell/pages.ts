@@ -7,6 +7,7 @@ import { ConsumersPage } from '../changes/page';
 import { ClusterPage } from '../cluster/page';
 import { EditorPage } from '../editor/page';
 import { ImportPage } from '../import/page';
+import { IndexesPage } from '../monitor/indexes';
 import { OverviewPage } from '../monitor/overview';
 import { SessionsPage } from '../monitor/sessions';
 import { StatementsPage } from '../monitor/statements';
@@ -29,6 +30,7 @@ export const PAGES: [PageEntry, ...PageEntry[]] = [
   { path: 'import', title: 'Import', group: 'Data', icon: 'upload', component: ImportPage },
   { path: 'overview', title: 'Overview', group: 'Monitor', icon: 'pulse', component: OverviewPage },
   { path: 'statements', title: 'Statements', group: 'Monitor', icon: 'bars', component: StatementsPage },
+  { path: 'indexes', title: 'Index advice', group: 'Monitor', icon: 'search', component: IndexesPage },
   { path: 'sessions', title: 'Sessions', group: 'Monitor', icon: 'plug', component: SessionsPage },
   { path: 'roles', title: 'Roles and tokens', group: 'Access', icon: 'users', component: AccessPage },
   { path: 'audit', title: 'Audit log', group: 'Access', icon: 'audit', component: AuditPage },

@@ -1,0 +1,209 @@
+/*
+ * session/stats/database_counts.c: what the sessions of each database have done, and the counts as SQL's functions get
+ * them (counts.h).
+ */
+#include "session/core.h"
+#include "session/stats/counts.h"
+
+static int64_t now_us(void)
+{
+    return os_wall_us() - EPOCH_2000_US;
+}
+
+/* ---- by database ---- */
+
+static void add_session(DatabaseCounts *to, Session *s, int64_t until_us)
+{
+    SessionPrivate *own = s->own;
+    for (unsigned i = 0; i < COUNT_KINDS; i++) {
+        to->counts[i] += count_read(&own->tally.counts[i]);
+    }
+    to->counts[DATABASE_SESSIONS]++;
+    to->counts[DATABASE_CONFLICTS] += count_read(&own->stats.conflicts);
+    spin_lock(&own->activity_lock);
+    to->counts[DATABASE_SESSION_US] += (uint64_t)(until_us - own->activity.backend_start_us);
+    to->counts[DATABASE_ACTIVE_US] += (uint64_t)own->activity.active_us;
+    to->counts[DATABASE_IDLE_IN_TRANSACTION_US] += (uint64_t)own->activity.idle_in_transaction_us;
+    spin_unlock(&own->activity_lock);
+}
+
+static void add_running_locked(Engine *e, Oid database, DatabaseCounts *to)
+{
+    const int64_t until_us = now_us();
+    size_t cursor = 0;
+    uint64_t pid = 0, value = 0;
+    while (u64map_next(&e->sessions, &cursor, &pid, &value)) {
+        Session *s = (Session *)(uintptr_t)value;
+        if (s->view.database == database) {
+            add_session(to, s, until_us);
+        }
+    }
+}
+
+static DatabaseCounts *peek_locked(Engine *e, Oid database)
+{
+    uint64_t found = 0;
+    return u64map_get(&e->ended, database, &found) ? (DatabaseCounts *)(uintptr_t)found : NULL;
+}
+
+/* Made if need be; NULL: no memory. */
+static DatabaseCounts *kept_locked(Engine *e, Oid database)
+{
+    DatabaseCounts *kept = peek_locked(e, database);
+    if (kept != NULL) {
+        return kept;
+    }
+    kept = mem_alloc0(&e->budget, sizeof *kept);
+    if (kept == NULL || !u64map_put(&e->ended, database, (uintptr_t)kept)) {
+        mem_free(&e->budget, kept, kept != NULL ? sizeof *kept : 0);
+        return NULL;
+    }
+    kept->since_us = e->stats.counted_since_us;
+    return kept;
+}
+
+void session_note_end(Session *s, SessionEnd how)
+{
+    s->own->stats.end = s->own->stats.end == SESSION_END_UNTOLD ? how : s->own->stats.end;
+}
+
+static void count_end(DatabaseCounts *to, SessionEnd end)
+{
+    to->counts[DATABASE_ABANDONED] += end == SESSION_END_ABANDONED;
+    to->counts[DATABASE_FATAL] += end == SESSION_END_FATAL;
+    to->counts[DATABASE_KILLED] += end == SESSION_END_KILLED;
+}
+
+void database_counts_keep_locked(Session *s)
+{
+    DatabaseCounts *kept = kept_locked(s->engine, s->view.database);
+    const int64_t end_us = now_us();
+    if (kept != NULL) {
+        add_session(kept, s, end_us);
+        count_end(kept, s->own->stats.end);
+    }
+    add_session(&s->engine->all_ended, s, end_us);
+}
+
+DatabaseCounts database_counts_of(Engine *e, Oid database)
+{
+    mutex_lock(&e->sessions_mutex);
+    const DatabaseCounts *kept = peek_locked(e, database);
+    DatabaseCounts counts = kept != NULL ? *kept : (DatabaseCounts){.since_us = e->stats.counted_since_us};
+    add_running_locked(e, database, &counts);
+    mutex_unlock(&e->sessions_mutex);
+    return counts;
+}
+
+DatabaseCounts database_counts_total(Engine *e)
+{
+    const int64_t until_us = now_us();
+    size_t cursor = 0;
+    uint64_t pid = 0, session = 0;
+    mutex_lock(&e->sessions_mutex);
+    DatabaseCounts counts = e->all_ended;
+    while (u64map_next(&e->sessions, &cursor, &pid, &session)) {
+        add_session(&counts, (Session *)(uintptr_t)session, until_us);
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return counts;
+}
+
+void database_counts_put(Engine *e, Oid database, const DatabaseCounts *saved)
+{
+    mutex_lock(&e->sessions_mutex);
+    DatabaseCounts *kept = kept_locked(e, database);
+    if (kept != NULL) {
+        *kept = *saved;
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+void sessions_forget_counts(Engine *e, Oid database)
+{
+    uint64_t found = 0;
+    mutex_lock(&e->sessions_mutex);
+    if (u64map_remove(&e->ended, database, &found)) {
+        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)found, sizeof(DatabaseCounts));
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+/* ---- for the functions of SQL ---- */
+
+static Engine *engine_of(void *session)
+{
+    return ((Session *)session)->engine;
+}
+
+static DatabaseCounts read_database(void *arg, Oid database)
+{
+    return database_counts_of(engine_of(arg), database);
+}
+
+static TableCounts read_table(void *arg, Oid relation)
+{
+    return table_counts_of(arg, relation);
+}
+
+static void look_again(void *arg)
+{
+    ((Session *)arg)->own->changes.collected_us = 0;
+}
+
+static uint64_t in_transaction(void *arg, Oid relation, RelationCount kind)
+{
+    return relation_count_in_transaction(relation_tally_peek(&((Session *)arg)->own->changes.tally, relation), kind);
+}
+
+/* Running sessions keep their counts, so the kept ones become their negative. */
+static void reset_database(void *arg)
+{
+    Session *s = arg;
+    Engine *e = s->engine;
+    DatabaseCounts running = {0};
+    table_counts_reset(s, 0);
+    mutex_lock(&e->sessions_mutex);
+    DatabaseCounts *kept = kept_locked(e, s->view.database);
+    add_running_locked(e, s->view.database, &running);
+    if (kept != NULL) {
+        for (unsigned i = 0; i < DATABASE_COUNTS; i++) {
+            kept->counts[i] = 0 - running.counts[i];
+        }
+        kept->since_us = now_us();
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+static void reset_table(void *arg, Oid relation)
+{
+    table_counts_reset(arg, relation);
+}
+
+static SharedCounts last_reset(void *arg, SharedView view)
+{
+    Engine *e = engine_of(arg);
+    mutex_lock(&e->tables_mutex);
+    SharedCounts counts = e->stats.resets[view];
+    mutex_unlock(&e->tables_mutex);
+    counts.since_us = counts.since_us != 0 ? counts.since_us : e->start_us;
+    return counts;
+}
+
+static void reset_shared(void *arg, SharedView view, SharedCounts now)
+{
+    Engine *e = engine_of(arg);
+    now.since_us = now_us();
+    mutex_lock(&e->tables_mutex);
+    e->stats.resets[view] = now;
+    mutex_unlock(&e->tables_mutex);
+}
+
+const SysCounts SESSION_COUNTS = {.database = read_database,
+                                  .table = read_table,
+                                  .look_again = look_again,
+                                  .in_transaction = in_transaction,
+                                  .reset_database = reset_database,
+                                  .reset_table = reset_table,
+                                  .last_reset = last_reset,
+                                  .reset_shared = reset_shared};

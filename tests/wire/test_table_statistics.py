@@ -1,0 +1,302 @@
+"""The counts of tables, indexes and databases, and the rows that EXPLAIN ANALYZE shows as removed.
+
+    tests/wire/test_table_statistics.py PROGRAM
+"""
+import json
+import pathlib
+import socket
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from server import Server  # noqa: E402
+from shards import Shards  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+READS = "seq_scan, seq_tup_read, idx_scan, idx_tup_fetch"
+WRITES = "n_tup_ins, n_tup_upd, n_tup_hot_upd, n_tup_del, n_live_tup"
+
+
+def numbers(sql, connection=None):
+    return tuple(v and int(v) for v in (connection or admin).query(sql)[-1].rows[0])
+
+
+def table(name, columns=READS, view="pg_stat_user_tables", connection=None):
+    return numbers(f"select {columns} from {view} where relid = '{name}'::regclass", connection)
+
+
+def index(name, columns="idx_scan, idx_tup_read, idx_tup_fetch", view="pg_stat_user_indexes"):
+    return numbers(f"select {columns} from {view} where indexrelname = '{name}'")
+
+
+def count(*statements):
+    """Runs them after a reset, in a session that then stays idle."""
+    admin.query("select pg_stat_reset()")
+    for sql in statements:
+        worker.query(sql)
+
+
+def sqlstate(connection, sql):
+    try:
+        connection.query(sql)
+    except PgError as e:
+        return e.sqlstate
+    return ""
+
+
+def removed(sql):
+    def walk(node):
+        yield from ((key[len("Rows Removed by "):], n) for key, n in node.items() if key.startswith("Rows Removed"))
+        for child in node.get("Plans", []):
+            yield from walk(child)
+    settings, _, query = sql.rpartition(";")
+    plan = admin.query(f"begin; {settings}; explain (analyze, format json) {query}")[-1].rows[0][0]
+    admin.query("rollback")
+    return list(walk(json.loads(plan)[0]["Plan"]))
+
+
+def wait_for(read, expected):
+    deadline = time.monotonic() + 60
+    while (found := read()) != expected:
+        assert time.monotonic() < deadline, found
+        time.sleep(0.02)
+
+
+def scans_and_lookups_are_counted():
+    count("select * from item where b = 7", "select * from item where id = 7", "select * from item where id = -1",
+          "select * from item where id in (1, 2, 3)", "select * from item where ctid = '(0,1)'")
+    assert table("item") == (1, 5000, 5, 4) and index("item_pkey") == (5, 4, 4) and index("item_a") == (0, 0, 0)
+    count("select * from item where id = 7 or a = 8")
+    assert table("item") == (0, 0, 2, 2) and index("item_pkey") == index("item_a") == (1, 1, 0)
+
+
+def each_run_of_a_prepared_statement_counts():
+    worker.query("prepare find(int) as select * from item where id = $1")
+    count(*(f"execute find({n})" for n in range(1, 21)), *(f"select b from item where a = {n}" for n in range(1, 21)))
+    assert index("item_pkey") == index("item_a") == (20, 20, 20)
+
+
+def every_index_method_counts():
+    admin.query("create table kinds (n int, tags int[], spot point, word text); "
+                "insert into kinds select i, array[i], point(i, i), i from generate_series(1, 300) i")
+    for method, column, condition in (("hash", "n", "n = 5"), ("brin", "n", "n = 5"), ("gin", "tags", "tags @> '{5}'"),
+                                      ("gist", "spot", "spot <@ box '(4.5,4.5),(5.5,5.5)'"),
+                                      ("spgist", "word", "word = '5'")):
+        admin.query(f"create index by_{method} on kinds using {method} ({column})")
+        count(f"set enable_seqscan = off; select * from kinds where {condition}; reset enable_seqscan")
+        scans, entries, _ = index(f"by_{method}")
+        assert scans == 1 and entries >= 1 and table("kinds") == (0, 0, 1, entries), method
+        assert index(f"by_{method}", "idx_blks_hit", "pg_statio_user_indexes") > (0,)
+        admin.query(f"drop index by_{method}")
+
+
+def frozen_rows_and_parallel_workers_count_as_others():
+    admin.query("create table cold as select i as n, repeat('x', 200) as pad from generate_series(1, 30000) i")
+    admin.query("vacuum freeze cold")
+    for mode in "off", "on":
+        for sql in ("select count(*) from cold", "select min(n), max(n) from cold", "select * from cold where n = 20000",
+                    "select sum(n) from cold where n % 2 = 0"):
+            count(f"set force_parallel_mode = {mode}", sql, "reset force_parallel_mode")
+            assert table("cold") == (1, 30000, None, None), (mode, sql, table("cold"))
+        assert removed(f"set force_parallel_mode = {mode}; select * from cold where n = 20000") == [("Filter", 29999)]
+
+
+def partitions_count_their_own():
+    admin.query("create table whole (k int primary key, v int) partition by range (k); "
+                "create table low partition of whole for values from (0) to (1000); "
+                "create table high partition of whole for values from (1000) to (2000)")
+    count("insert into whole select i, i from generate_series(0, 1999) i", "update whole set k = 1999 where k = -1",
+          "delete from whole where k = 1999", "update whole set k = 1999 where k = 5")
+    assert table("low", WRITES) == (1000, 0, 0, 1, 999) and table("high", WRITES) == (1001, 0, 0, 1, 1000)
+    assert table("whole", WRITES) == (0, 0, 0, 0, 0)
+    for mode in "off", "on":
+        count(f"set force_parallel_mode = {mode}", "select sum(v) from whole", "select * from whole where k = 7",
+              "reset force_parallel_mode")
+        assert table("low") == (1, 999, 1, 1) and table("high") == (1, 1000, 0, 0), mode
+
+
+def constraints_use_indexes():
+    admin.query("create table child (parent int references item, n int unique, during int4range, "
+                "constraint apart exclude using gist (during with &&)); create index child_parent on child (parent)")
+    count("insert into child values (1, 1, '[1,2)'), (2, 2, '[2,3)')")
+    assert index("item_pkey") == (2, 2, 2) and index("child_n_key")[0] == 0 and index("apart")[0] == 2
+    count("insert into child values (1, 1) on conflict (n) do nothing",
+          "begin; delete from item where id = 9; rollback")
+    assert index("child_n_key")[0] == 1 and index("child_parent")[0] == 1
+    admin.query("drop table child")
+
+
+def live_rows_follow_commits():
+    def live():
+        return table("live", "n_live_tup")[0]
+    admin.query("create table live (k int primary key, v int)")
+    count("insert into live select i, 0 from generate_series(1, 10) i", "update live set v = 1 where k <= 3",
+          "update live set k = 11 where k = 10", "delete from live where k = 9",
+          "insert into live values (1, 0), (12, 0) on conflict (k) do update set v = 2",
+          "merge into live using (values (2), (13)) s(k) on live.k = s.k "
+          "when matched then delete when not matched then insert values (s.k)")
+    assert table("live", WRITES) == (12, 5, 4, 2, 10)
+    worker.query("begin; insert into live values (20); savepoint a; delete from live; savepoint b; truncate live; "
+                 "release b; rollback to a; savepoint c; insert into live values (21); release c")
+    assert live() == 10
+    worker.query("commit; begin; delete from live; rollback")
+    assert live() == 12
+    worker.query("do $$ begin for i in 30..39 loop begin insert into live values (i); perform 1 / (i % 2); "
+                 "exception when division_by_zero then null; end; end loop; end $$")
+    assert live() == 17
+    worker.query("begin; insert into live values (40); analyze live; commit")
+    inserted = table("live", "n_tup_ins")
+    worker.query("alter table live alter v type bigint")
+    assert live() == 18 and table("live", "n_tup_ins") == inserted
+    worker.query("insert into live values (41)")
+    admin.query("begin; truncate live; insert into live values (1), (2); prepare transaction 'p'")
+    admin.query("commit prepared 'p'")
+    assert live() == 2
+    admin.query("vacuum live")
+    admin.query("insert into live values (3); select pg_stat_reset_single_table_counters('item'::regclass)")
+    assert table("live", "vacuum_count, n_ins_since_vacuum, (last_vacuum <= now())::int, n_dead_tup") == (1, 1, 1, None)
+
+
+def a_transaction_sees_its_own_counts():
+    def own():
+        return table("item", READS + ", n_tup_upd", "pg_stat_xact_user_tables", worker)
+    worker.query("select * from item where id = 1")
+    worker.query("begin")
+    assert own() == (0, 0, 0, 0, 0)
+    admin.query("select count(*) from item")
+    worker.query("select count(*) from item; update item set b = b where id = 2")
+    assert own() == (1, 5000, 1, 1, 1)
+    worker.query("commit")
+    assert own() == (0, 0, 0, 0, 0)
+
+
+def many_tables_in_one_session_lose_nothing():
+    worker.query("".join(f"create temp table many{n} ();" for n in range(600)))
+    count("select * from item where id = 1", "".join(f"table many{n};" for n in range(600)),
+          "select * from item where id = 1")
+    assert index("item_pkey")[0] == 2
+    assert numbers("select sum(seq_scan) from pg_stat_user_tables where relname ~ '^many'") == (600,)
+    worker.query("discard temp")
+
+
+def explain_shows_removed_rows():
+    assert removed("select * from item where b = 7") == [("Filter", 4999)]
+    assert removed("select * from item where b < 100 and b % 2 = 0") == [("Filter", 4951)]
+    assert removed("select * from item where id <= 10 and b > 3") == [("Filter", 3)]
+    assert removed("update item set b = 7 where id = 1; update item set b = 0 where id = 7; "
+                   "select * from item where b = 7") == [("Filter", 4999)]
+    pairs = "select * from generate_series(1, 10) x join generate_series(1, 10) y on "
+    assert removed(pairs + "x < y") == [("Join Filter", 55)]
+    for off in "nestloop = off; set enable_mergejoin", "nestloop = off; set enable_hashjoin":
+        assert removed(f"set enable_{off} = off; {pairs} x % 2 = y % 2 and x < y") == [("Join Filter", 30)]
+    assert removed("create extension pg_trgm; create table words as select unnest('{abcd,bcd abc,abcde}'::text[]) w; "
+                   "create index on words using gin (w gin_trgm_ops); set enable_seqscan = off; "
+                   "select * from words where w like '%abcd%' and length(w) = 4") == [
+                       ("Index Recheck", 1), ("Filter", 1)]
+
+
+def resets_are_for_administrators():
+    admin.query("create role plain login")
+    plain = server.connect("plain")
+    for call in "()", "_shared('wal')", "_single_table_counters(1)", "_slru(null)":
+        assert sqlstate(plain, f"select pg_stat_reset{call}") == "42501"
+    assert sqlstate(admin, "select pg_stat_reset_shared('nothing')") == "22023"
+    count("select * from item where id = 1 and b = 1", "select count(*) from item")
+    admin.query("select pg_stat_reset_single_table_counters('item_pkey'::regclass)")
+    assert table("item") == (1, 5000, 0, 0) and table("item", "n_live_tup") == (5000,)
+    admin.query("checkpoint; select pg_stat_reset_shared('bgwriter'), pg_stat_reset_shared('wal'), pg_stat_reset()")
+    assert numbers("select checkpoints_req, (stats_reset > pg_postmaster_start_time())::int from pg_stat_bgwriter") == (0, 1)
+    assert numbers("select tup_inserted, (stats_reset > pg_postmaster_start_time())::int from pg_stat_database "
+                   "where datname = 'postgres'") == (0, 1)
+
+
+def sessions_are_timed_and_their_ends_counted():
+    def figures(columns):
+        return numbers(f"select {columns} from pg_stat_database where datname = 'timed'")
+    admin.query("create database timed")
+    lost, killed, idle = (server.connect(database="timed") for _ in range(3))
+    lost.query("begin; select pg_sleep(0.05)")
+    time.sleep(0.05)
+    lost.query("commit")
+    assert min(figures("session_time::int, active_time::int, idle_in_transaction_time::int")) >= 50
+    lost.sock.shutdown(socket.SHUT_RDWR)
+    admin.query(f"select pg_terminate_backend({numbers('select pg_backend_pid()', killed)[0]})")
+    idle.query("set idle_session_timeout = 1")
+    wait_for(lambda: figures("sessions_abandoned, sessions_killed, sessions_fatal"), (1, 1, 1))
+
+
+def a_clean_stop_keeps_the_counts():
+    def figures(c):
+        return table("t", "seq_scan, idx_scan, n_live_tup", connection=c)
+    since = "select stats_reset from pg_stat_database where datname = 'postgres'"
+    with Server(sys.argv[1], "--set", "autovacuum=off") as s:
+        c = s.connect()
+        c.query("create table t (k int primary key); insert into t select generate_series(1, 5000); analyze t; "
+                "select pg_stat_reset(); insert into t values (0); select * from t where k = 1")
+        began = c.query(since)[0].rows
+        s.stop()
+        saved = pathlib.Path(s.data, "rustdb.counts").read_bytes()
+        c = s.start().connect()
+        assert figures(c) == (0, 1, 5001) and c.query(since)[0].rows == began
+        c.query("select pg_stat_reset(); select * from t where k = 1; select * from t where k = 1")
+        pages = table("t", "heap_blks_read, heap_blks_hit, idx_blks_read, idx_blks_hit", "pg_statio_user_tables", c)
+        assert pages[:2] == (1, 1) and pages[2] > 0 and sum(pages[2:]) == 4, pages
+        s.kill()
+        assert figures(s.start().connect()) == (0, 0, 5000)
+        s.stop()
+        pathlib.Path(s.data, "rustdb.counts").write_bytes(saved[:-9] + b"x" + saved[-8:])
+        assert figures(s.start().connect()) == (0, 0, 5000) and "ignoring invalid data" in s.log()
+
+
+def a_follower_counts_its_own_reads():
+    with Cluster(sys.argv[1], "--set", "autovacuum=off", size=2) as cluster:
+        leader, follower = cluster.leader().local(), cluster.followers()[0].local()
+        leader.query("create table t as select i as k, i as v from generate_series(1, 9000) i; create index on t (k); "
+                     "analyze t; select pg_stat_reset()")
+        wait_for(lambda: numbers("select count(*) from pg_indexes where tablename = 't'", follower), (1,))
+        follower.query("select * from t where k = 1; select * from t where v = 1")
+        assert table("t", READS + ", n_live_tup", connection=follower) == (1, 9000, 1, 1, 9000)
+        assert table("t", connection=leader) == (0, 0, 0, 0)
+        advice = "select kind from rustdb_index_advice"
+        assert follower.query(advice)[0].rows == [[b"missing"]] and leader.query(advice)[0].rows == [[b"unused"]]
+        follower.query("select pg_stat_reset()")
+        assert table("t", connection=follower) == (0, 0, 0, 0)
+
+
+def a_group_counts_its_own_rows():
+    with Shards(sys.argv[1], "--set", "autovacuum=off") as shards:
+        c = shards.connect()
+        c.query("create table t (k int, v int, w int) with (distributed_by = 'k'); create index on t (w)")
+        c.query("insert into t select i, i, i from generate_series(1, 40000) i")
+        inserted, live = table("t", "n_tup_ins, n_live_tup", connection=c)
+        c.query("analyze t; select pg_stat_reset(), pg_stat_statements_reset()")
+        c.query("select * from t where v = 1")
+        assert inserted == 40000 and 0 < live < inserted
+        assert table("t", "seq_scan, seq_tup_read, n_live_tup", connection=c) == (1, live, live)
+        assert c.query("select command from rustdb_index_advice")[0].rows == [[b"CREATE INDEX ON public.t (v)"]]
+
+
+with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_transactions=2") as server:
+    admin, worker = server.connect(), server.connect()
+    admin.query("create table item (id int primary key, a int, b int); create index item_a on item (a); "
+                "insert into item select i, i, i from generate_series(1, 5000) i; analyze item")
+    tap.run(
+        scans_and_lookups_are_counted,
+        each_run_of_a_prepared_statement_counts,
+        every_index_method_counts,
+        frozen_rows_and_parallel_workers_count_as_others,
+        partitions_count_their_own,
+        constraints_use_indexes,
+        live_rows_follow_commits,
+        a_transaction_sees_its_own_counts,
+        many_tables_in_one_session_lose_nothing,
+        explain_shows_removed_rows,
+        resets_are_for_administrators,
+        sessions_are_timed_and_their_ends_counted,
+        a_clean_stop_keeps_the_counts,
+        a_follower_counts_its_own_reads,
+        a_group_counts_its_own_rows,
+    )
