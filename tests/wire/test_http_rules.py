@@ -65,7 +65,8 @@ def only_chunked_is_a_transfer_coding():
 def a_target_has_several_forms():
     for target in ("http://127.0.0.1/health", "HTTPS://db:1/%68ealth?a=b", "/%68%65alth"):
         assert status(f"GET {target} HTTP/1.1\r\n{FIELDS}\r\n") == 200, target
-    assert status(f"GET /%2Fhealth HTTP/1.1\r\n{FIELDS}\r\n") == status(f"GET /%2568ealth HTTP/1.1\r\n{FIELDS}\r\n") == 404
+    for target in ("/%2Fhealth", "/%2568ealth"):
+        assert status(f"GET {target} HTTP/1.1\r\n{FIELDS}\r\n") == 404, target
     assert status(post("http://localhost/%71uery?database=%70ostgres")) == 200
     assert status(post("http://example.com/query")) == 401  # the authority replaces Host, and is not trusted
     assert status(post("http://localhost/query", FIELDS.replace("localhost", "example.com"))) == 200
@@ -82,8 +83,8 @@ def the_lines_of_a_list_are_joined():
 def http2_asks_for_the_body():
     client = h2.connection.H2Connection()
     client.initiate_connection()
-    client.send_headers(1, [(":method", "POST"), (":scheme", "http"), (":authority", "localhost"), (":path", "/%71uery"),
-                            ("authorization", BASIC), ("expect", "100-continue")])
+    client.send_headers(1, [(":method", "POST"), (":scheme", "http"), (":authority", "localhost"),
+                            (":path", "/%71uery"), ("authorization", BASIC), ("expect", "100-continue")])
     statuses = []
     with socket.create_connection((server.host, server.port), 60) as sock:
         while len(statuses) < 2:
@@ -107,7 +108,8 @@ def basic_is_offered_except_to_browsers():
 
 
 def a_json_row_keeps_every_column():
-    sql, row = "select 1 a, 2 a, 3 a_2, 4 a, 5, 6", {"a": 1, "a_2": 2, "a_2_2": 3, "a_3": 4, "?column?": 5, "?column?_2": 6}
+    sql = "select 1 a, 2 a, 3 a_2, 4 a, 5, 6"
+    row = {"a": 1, "a_2": 2, "a_2_2": 3, "a_3": 4, "?column?": 5, "?column?_2": 6}
     assert web.query(server, sql, headers={"Accept": "application/x-ndjson"}).json() == row
     shell = subprocess.run([server.program, "shell", "-h", server.host, "-p", str(server.port), "-U", "postgres"],
                            input=f"\\pset format json\n{sql};\n", capture_output=True, check=True, text=True)
@@ -181,7 +183,8 @@ def the_nginx_block_of_the_manual_works():
             events = c.getresponse()
             assert any(events.readline() == b"event: snapshot\n" for _ in range(5))
         with contextlib.closing(web.connect(proxy, context)) as c:
-            c.request("GET", "/v2", headers={"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13",
+            c.request("GET", "/v2", headers={"Upgrade": "websocket", "Connection": "Upgrade",
+                                             "Sec-WebSocket-Version": "13",
                                              "Sec-WebSocket-Key": base64.b64encode(bytes(16)).decode()})
             assert c.getresponse().status == http.client.SWITCHING_PROTOCOLS
 

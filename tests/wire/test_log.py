@@ -1,4 +1,4 @@
-"""The server log: slow statements and their parameters, plans, temporary files, lock waits, and the secrets that stay out.
+"""The server log: slow statements and their parameters, plans, temporary files, lock waits, and secrets.
 
     tests/wire/test_log.py PROGRAM
 """
@@ -122,7 +122,8 @@ def slow_plans_are_logged():
     c.query("set auto_explain.log_min_duration = '50ms'")
     (plan,) = plans(logged(lambda: c.query("select pg_sleep(0.06) from t where id = 3")))
     assert plan.startswith("Query Text: select pg_sleep(0.06)") and "t_pkey" in plan and "actual" not in plan, plan
-    c.query("set auto_explain.log_min_duration = 0; set auto_explain.log_analyze = on; set auto_explain.log_timing = off")
+    c.query("set auto_explain.log_min_duration = 0; set auto_explain.log_analyze = on")
+    c.query("set auto_explain.log_timing = off")
     for n in range(1, 5):  # the plan is kept from the second time on
         (plan,) = plans(logged(lambda: c.query(f"select * from t where id <= {n}")))
         assert f"id <= {n}\n" in plan and f"(actual rows={n} loops=1)" in plan, plan
@@ -185,7 +186,8 @@ def a_lock_wait_names_the_holder():
         raise AssertionError(server.log()[-500:])
 
     holder.query("begin; lock account")
-    waits(first, "begin; lock account; commit", rf"process {a} still .* Process holding the lock: {h}. Wait queue: {a}\.")
+    waits(first, "begin; lock account; commit",
+          rf"process {a} still .* Process holding the lock: {h}. Wait queue: {a}\.")
     waits(second, "table account", rf"process {b} still .* holding the lock: {h}. Wait queue: {a}, {b}\.")
     holder.query("commit")
     first.read_results()
