@@ -9,6 +9,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "storage/damage.h"
 #include "txn/snapshot.h"
+#include "types/array/array.h"
 
 /* ---- definitions ---- */
 
@@ -149,6 +150,17 @@ static STATUS view_table(Ctx *cx, CatView *v, CatTableNo no, CatTable **out_tabl
 
 /* ---- keys ---- */
 
+/* Stored keys of this type include its bounds, which do not count in comparisons. So no scan seeks by it (scan_bound.c). */
+static void put_oidvector_key(const void *value, StrBuf *out)
+{
+    ArrayView vector;
+    array_view(value, &vector);
+    for (int shift = 24; shift >= 0; shift -= 8) {
+        strbuf_putc(out, (char)(vector.n >> shift));
+    }
+    type_key(&(ValueType){.oid = OID_OID_ARRAY, .typmod = -1, .phys = P_STR}, value, out);
+}
+
 void cat_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out)
 {
     if (value->state == HEAP_NULL) {
@@ -160,7 +172,11 @@ void cat_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out)
     size_t from = out->len;
     uint64_t aligned[2] VALUE_ALIGNED; /* as types expects of every value; a HeapValue is aligned to 8 bytes only */
     memcpy(aligned, value->bytes, sizeof aligned);
-    type_key(&c->type, aligned, out);
+    if (UNLIKELY(c->type.oid == OID_OIDVECTOR)) {
+        put_oidvector_key(aligned, out);
+    } else {
+        type_key(&c->type, aligned, out);
+    }
     for (size_t i = from; c->desc && !out->failed && i < out->len; i++) {
         out->p[i] = (char)~out->p[i];
     }

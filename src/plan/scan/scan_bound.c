@@ -28,6 +28,9 @@ static bool same_keys(Oid from, Oid column)
  */
 static bool as_key(const ValueType *column, ExprBound *io)
 {
+    if (column->oid == OID_OIDVECTOR) {
+        return false; /* Equal values may have different keys (cat_key_append). */
+    }
     const Expr *v = io->value;
     bool is_list = io->kind == EXPR_BOUND_IN;
     if (v == NULL) {
