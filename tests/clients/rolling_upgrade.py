@@ -173,13 +173,14 @@ def an_encrypted_cluster_is_upgraded():
                     sessions = [stack.enter_context(contextlib.closing(node.local())) for node in (first, second)]
                     for session in sessions:
                         for view in NEW_VIEWS:
-                            assert session.query(f"SELECT to_regclass('{view}')")[0].rows == [(None,)]
+                            assert session.query(f"SELECT to_regclass('{view}')")[0].rows[0][0] is None
                     restart(third, NEW, load)
                     has_new_format(cluster)
                     for session in sessions:  # they go on, and see the new objects
                         for view in NEW_VIEWS:
                             session.query(f"TABLE {view} LIMIT 0")
-                        assert session.query("SELECT max(format) FROM rustdb_upgrades")[0].rows[0][0] == b"%d" % NEW_FORMAT
+                        (newest,), = session.query("SELECT max(format) FROM rustdb_upgrades")[0].rows
+                        assert int(newest) == NEW_FORMAT
                 load.goes_on()
             sums = [value(first, f"SELECT sum({column}) FROM pgbench_{table}") for table, column in (
                 ("accounts", "abalance"), ("tellers", "tbalance"), ("branches", "bbalance"), ("history", "delta"))]
@@ -205,7 +206,7 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
             restart(fourth, OLD, load)
             restart(fourth, NEW, load)
             make_leader(cluster, second)
-            wait_until(lambda: second.rows("CREATE INDEX IF NOT EXISTS mixed ON transfer (amount); SELECT 1"), "an index")
+            value(second, "CREATE INDEX IF NOT EXISTS mixed ON transfer (amount); SELECT 1")
             restart(first, NEW, load)
             keeps_old_format(cluster)
             restart(third, NEW, load)

@@ -106,7 +106,8 @@ def its_dump_loads(server, target=None):
     with contextlib.nullcontext(target) if target else Server(PROGRAM) as restored:
         run(*load, *at(restored), text=script)
         assert_same(lines_of(dump), lines_of(run("pg_dumpall", *at(restored)).stdout))
-    again = run(ROOT / "tools/oracle.sh", "sh", "-c", " ".join(load) + " && pg_dumpall", text=OWN_FEATURES.sub("", script))
+    portable = OWN_FEATURES.sub("", script)
+    again = run(ROOT / "tools/oracle.sh", "sh", "-c", " ".join(load) + " && pg_dumpall", text=portable)
     assert_same(data_of(dump), data_of(again.stdout))
 
 
@@ -116,7 +117,7 @@ def format_2(name):
             run("tar", "--zstd", "--no-same-owner", "-xf", FORMAT_2 / f"{name}.tar.zst", "-C", folder)
             with Server(PROGRAM, data=folder) as server:
                 log = server.log()
-                assert "upgrading data directory" in log and "step to format 3" in log and "step to format 4" in log, log
+                assert all(line in log for line in ("upgrading data", "step to format 3", "step to format 4")), log
                 assert "stay as they were" not in log, log
                 has_what_a_new_directory_has(server, 2)
                 answers_as_before(server, FORMAT_2 / f"{name}.expected")
@@ -164,7 +165,8 @@ def format_3(name, *options):
 
 def format_3_backup_is_dumped():
     with unpacked("backup", "archive") as folder:
-        run(PROGRAM, "restore", "--backup", folder / "backup", "--archive", folder / "archive", "--data", folder / "data")
+        run(PROGRAM, "restore", "--backup", folder / "backup", "--archive", folder / "archive",
+            "--data", folder / "data")
         upgraded_dump_loads(folder, "--set", "archive_directory=")
 
 
@@ -175,8 +177,8 @@ def format_3_cluster_is_dumped():
             nodes.append(Server(PROGRAM, "--cluster", address, "--set", "cluster_election_timeout=3s", locale=None))
             (folder / f"cluster/node{number}").rename(nodes[-1].data)
             stack.push(nodes[-1]).launch()
-        wait_until(lambda: rows(nodes[0].connect(), "SELECT rustdb_cluster_wait(), rustdb_format_version()")[0][1] != "3"
-                   and rows(nodes[0].connect(), "SELECT count(*) FROM purchase"), "the upgrade")
+        for query in "SELECT 1 WHERE rustdb_format_version() > 3", "SELECT rustdb_cluster_wait()", "TABLE purchase":
+            wait_until(lambda: rows(nodes[0].connect(), query), query)
         has_what_a_new_directory_has(nodes[0], 3)
         with Cluster(PROGRAM, size=1) as target:
             its_dump_loads(nodes[0], target.leader())
@@ -184,7 +186,8 @@ def format_3_cluster_is_dumped():
 
 def format_3_passes_its_own_check():
     with stored_ports():
-        done = subprocess.run([sys.executable, FORMAT_3 / "check.py", PROGRAM], capture_output=True, text=True, check=False)
+        done = subprocess.run([sys.executable, FORMAT_3 / "check.py", PROGRAM], capture_output=True, text=True,
+                              check=False)
     print("#", done.stdout.splitlines()[-1])
     assert done.returncode == 0, "\n".join(line for line in done.stdout.splitlines() if not line.startswith("ok"))
 
