@@ -29,11 +29,20 @@ Status feed_capture_new(const CaptureEnv *env, FeedCapture **out_capture)
     return ST_OK;
 }
 
+static void end_messages(FeedCapture *c)
+{
+    if (UNLIKELY(c->message_bytes > 0)) {
+        atomic_fetch_add(&c->env.feed->ended_message_bytes, c->message_bytes);
+        c->message_bytes = 0;
+    }
+}
+
 void feed_capture_free(FeedCapture *c)
 {
     if (c == NULL) {
         return;
     }
+    end_messages(c);
     captured_tables_release(c, true);
     u64map_done(&c->tables);
     arena_done(&c->scratch);
@@ -310,6 +319,9 @@ Status feed_capture_message(FeedCapture *c, bool transactional, Str prefix, Str 
         *out_lsn = lone.lsn;
         return ST_OK;
     }
+    const uint64_t bytes = prefix.len + content.len + BATCH_HEAD_BYTES + BATCH_OVERHEAD_BYTES + COMMIT_ENTRY_BYTES;
+    c->message_bytes += bytes;
+    atomic_fetch_add(&c->env.feed->new_message_bytes, bytes);
     if (transactional) {
         TRY(append_message(c, 0, prefix, content));
         *out_lsn = c->lsn;
@@ -439,6 +451,7 @@ void feed_capture_end(FeedCapture *c)
 {
     feed_capture_back_to(c, &(FeedMark){0});
     c->lsn = LSN_NONE;
+    end_messages(c);
     if (UNLIKELY(c->batch.cap + c->text.cap > BATCH_BYTES_KEPT)) {
         strbuf_done(&c->batch);
         strbuf_done(&c->text);

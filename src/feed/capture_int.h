@@ -49,7 +49,8 @@ struct FeedCapture {
     StrBuf text;
     CommitNote note;
     Oid role;
-    Lsn lsn; /* of its last change */
+    Lsn lsn;                /* of its last change */
+    uint64_t message_bytes; /* its part of Feed.new_message_bytes */
     bool said_uncaptured;
     VEC(Unsettled) unsettled;
     VEC(Rewrite) rewrites; /* oldest first */

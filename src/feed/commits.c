@@ -5,6 +5,7 @@
  * (F2). Commits leave the queue only after their row has committed, so whoever asks the queue first misses none.
  */
 #include "feed/feed_int.h"
+#include "storage/damage.h"
 #include "txn/distributed.h"
 
 enum { ROW_HEAD_BYTES = 16 };
@@ -87,6 +88,40 @@ Status commits_row(Ctx *cx, CatView *v, Lsn after, KeyedRow *out_row, Commits *o
     return seek_row(cx, v, rdb_commit_position_index, heap_i64((int64_t)after.v + 1), out_row, out);
 }
 
+static Status is_readable(Ctx *cx, CatView *v, uint64_t after, Commits *out, bool *out_is)
+{
+    KeyedRow row;
+    const Status st = commits_row(cx, v, (Lsn){after}, &row, out);
+    *out_is = st == ST_OK;
+    if (status_is_damage(st)) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    return st;
+}
+
+/* The key of a damaged row cannot be read, so its end is searched for: by doubling steps, and then by bisection. */
+Status commits_row_past_damage(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out)
+{
+    const uint64_t end = wal_end(feed_store(f)).v;
+    uint64_t low = after.v, high = after.v;
+    bool is_past = false;
+    KeyedRow row;
+    for (uint64_t step = 1; !is_past && high < end; step *= 2) {
+        low = high;
+        high = low + step < end ? low + step : end;
+        TRY(is_readable(cx, v, high, out, &is_past));
+    }
+    while (is_past && low + 1 < high) {
+        const uint64_t middle = low + (high - low) / 2;
+        bool is_middle_past = false;
+        TRY(is_readable(cx, v, middle, out, &is_middle_past));
+        *(is_middle_past ? &high : &low) = middle;
+    }
+    TRY(commits_row(cx, v, (Lsn){high}, &row, out));
+    return row.found ? ST_OK : commits_row(cx, v, after, &row, out);
+}
+
 /* ---- reading ---- */
 
 Status commits_after(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out)
@@ -125,6 +160,17 @@ Status commits_at(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *
     }
     *out_known = newest.ts.v <= ts.v;
     *out_position = newest.position;
+    return ST_OK;
+}
+
+Status commits_at_unless_damaged(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known)
+{
+    const Status st = commits_at(cx, f, v, ts, out_position, out_known);
+    if (!status_is_damage(st)) {
+        return st;
+    }
+    err_clear(cx->err);
+    *out_known = false;
     return ST_OK;
 }
 
@@ -177,10 +223,9 @@ typedef struct Storing {
 } Storing;
 
 /* Replay knows only a commit's transaction. */
-static Status recover_note(Ctx *cx, CatView *v, QueuedCommit *c)
+static Status recover_note(Ctx *cx, Feed *f, CatView *v, QueuedCommit *c)
 {
     KeyedRow row = {.found = true};
-    c->note.tables = UINT64_MAX;
     while (row.found) {
         const ArenaMark mark = arena_mark(cx->arena);
         const bool is_first = c->note.n_batches == 0;
@@ -193,6 +238,7 @@ static Status recover_note(Ctx *cx, CatView *v, QueuedCommit *c)
         }
         arena_rewind(cx->arena, mark);
     }
+    c->note.tables = commit_table_bits(cx, f, v, c);
     return ST_OK;
 }
 
@@ -207,7 +253,7 @@ static Status take_queued(Ctx *cx, CatView *v, Storing *s, Commits *commits)
     commits->n = 0;
     while (commits->n < n && bytes < ROW_EVENT_BYTES && lsn_le(commits->v[commits->n].at.position, s->durable)) {
         QueuedCommit *c = &commits->v[commits->n++];
-        TRY(c->note.n_batches == 0 ? recover_note(cx, v, c) : ST_OK);
+        TRY(c->note.n_batches == 0 ? recover_note(cx, s->feed, v, c) : ST_OK);
         bytes += COMMIT_ENTRY_BYTES + c->note.bytes + (uint64_t)c->note.n_batches * BATCH_OVERHEAD_BYTES;
         s->last = c->at;
     }

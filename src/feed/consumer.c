@@ -2,13 +2,13 @@
  * feed/consumer.c: the list of consumers in memory, and the rows of the durable ones.
  *
  * A consumer has no mark for being lost in its row: it is lost when its position is below Feed.held. Capture stops only
- * after the transaction that has raised `held`, or deleted the row, has committed. So a commit without events is never
+ * after the transaction that has brought that about, or deleted the row, has committed. So a commit without events is never
  * earlier in the log than the reason for it (F5).
  */
 #include <stdlib.h>
 
 #include "base/rng.h"
-#include "feed/feed_int.h"
+#include "feed/retention.h"
 #include "feed/writers.h"
 #include "txn/outcome.h"
 
@@ -447,36 +447,69 @@ static Lsn hold_of(FeedConsumer *c)
     return hold.v == 0 || feed_consumer_is_lost(c) ? LSN_MAX : hold;
 }
 
-Lsn consumers_hold_locked(Feed *f)
+static Holder holder_of(FeedConsumer *c)
 {
-    Lsn hold = LSN_MAX;
-    uint64_t id = 0, value = 0;
-    mutex_lock(&f->mutex);
-    for (size_t cursor = 0; u64map_next(&f->consumers, &cursor, &id, &value);) {
-        hold = lsn_min(hold, hold_of((FeedConsumer *)(uintptr_t)value));
+    const Lsn hold = hold_of(c);
+    Holder h = {
+        .consumer = c->id, .database = c->def.database, .needs_all = c->def.n_tables == 0, .was = hold, .now = hold};
+    for (uint32_t i = 0; i < c->def.n_tables; i++) {
+        h.tables |= table_bit(c->def.tables[i]);
     }
-    mutex_unlock(&f->mutex);
-    return hold;
+    return h;
 }
 
-void consumers_lose_locked(Feed *f)
+Status consumers_list_locked(Ctx *cx, Feed *f, Holders *io_holders)
 {
-    uint64_t id = 0, value = 0, n_lost = 0;
+    uint64_t id = 0, value = 0;
     mutex_lock(&f->mutex);
-    for (size_t cursor = 0; u64map_next(&f->consumers, &cursor, &id, &value);) {
-        FeedConsumer *c = (FeedConsumer *)(uintptr_t)value;
-        if (lsn_lt(hold_of(c), f->held)) {
-            log_line(f->log, LOG_WARNING, "%s \"%s\" has lost its place: its changes exceeded max_event_store_size",
-                     kind_name(c->def.kind), c->def.name);
-            lose_locked(c);
-            n_lost++;
-        }
+    const bool has_room = VEC_RESERVE(io_holders, f->consumers.count + 1);
+    for (size_t cursor = 0; has_room && u64map_next(&f->consumers, &cursor, &id, &value);) {
+        io_holders->v[io_holders->n] = holder_of((FeedConsumer *)(uintptr_t)value);
+        io_holders->n += io_holders->v[io_holders->n].now.v != LSN_MAX.v;
     }
     mutex_unlock(&f->mutex);
-    if (n_lost > 0) {
-        atomic_fetch_add(&f->consumers_lost, n_lost);
-        watches_wake_all(f);
+    return has_room ? ST_OK : ctx_nomem(cx, sizeof(Holder));
+}
+
+/* A reference to the consumer, or NULL if it has ended. */
+static FeedConsumer *hold_by_id(Feed *f, uint64_t id)
+{
+    uint64_t value = 0;
+    mutex_lock(&f->mutex);
+    FeedConsumer *c = u64map_get(&f->consumers, id, &value) ? (FeedConsumer *)(uintptr_t)value : NULL;
+    if (c != NULL) {
+        c->references++;
     }
+    mutex_unlock(&f->mutex);
+    return c;
+}
+
+Status consumer_write_lost_locked(Ctx *cx, CatView *v, Feed *f, uint64_t id, Lsn held)
+{
+    FeedConsumer *c = hold_by_id(f, id);
+    ASSERT(held.v > 1);
+    const bool moves = c != NULL && c->saved.v != 0 && lsn_le(held, c->saved);
+    const Status st = moves ? write_row(&(RowWrite){c, {held.v - 1}}, cx, v) : ST_OK;
+    feed_consumer_release(c);
+    return st;
+}
+
+void consumer_lose_locked(Feed *f, uint64_t id, uint64_t bytes)
+{
+    FeedConsumer *c = hold_by_id(f, id);
+    if (c == NULL) {
+        return;
+    }
+    log_line(f->log, LOG_WARNING,
+             "%s \"%s\" has lost its place: the event store has reached max_event_store_size, and it kept the most "
+             "(%llu kB)",
+             kind_name(c->def.kind), c->def.name, (unsigned long long)(bytes >> 10));
+    mutex_lock(&f->mutex);
+    lose_locked(c);
+    mutex_unlock(&f->mutex);
+    feed_consumer_release(c);
+    atomic_fetch_add(&f->consumers_lost, 1);
+    watches_wake_all(f);
 }
 
 typedef struct Orphan {

@@ -6,8 +6,8 @@
  *     take a snapshot, copy or compute; P = the greater of feed_snapshot_position and feed_consumer_position
  *     read after P; feed_consumer_advance as the work is done
  *
- * Key idea: a consumer is a position. The store keeps all events above the lowest one, until it reaches
- * max_event_store_size: then the oldest consumers are lost. A lost consumer holds nothing and captures nothing, for good.
+ * Key idea: a consumer is a position. The store keeps the events of its tables above it. At max_event_store_size the
+ * one that keeps the most is lost. A lost consumer holds nothing and captures nothing, for good.
  *
  * The store writes durable consumers in short transactions of its own, so none of this is undone by the caller's
  * rollback. They are back, capturing, before the first session after a restart. Consumers go with their database.

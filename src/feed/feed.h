@@ -156,8 +156,8 @@ STATUS feed_position_at(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn *out_
 typedef struct FeedHistory {
     int64_t window_us; /* the longest `history` of the table and its ancestors; 0 = none, and the rest is 0 */
     /*
-     * Its events are whole after this position, but for FEED_REWRITTEN. It trails the window by a few seconds, or by
-     * as much as a consumer holds, and lies inside the window if max_event_store_size was reached.
+     * Its events are whole after this position, but for FEED_REWRITTEN. It trails the window by a few seconds, and
+     * lies inside the window if that has given way at max_event_store_size.
      */
     Lsn whole_after;
 } FeedHistory;

@@ -19,7 +19,15 @@
 enum { TS_COUNTER_BITS = 12 };
 
 /* The rows of rdb_horizon that belong to no table, by their `relid`. */
-typedef enum HorizonKey { HORIZON_KEPT = 1, HORIZON_KEPT_TS, HORIZON_HELD, HORIZON_BYTES } HorizonKey;
+typedef enum HorizonKey {
+    HORIZON_KEPT = 1,
+    HORIZON_KEPT_TS,
+    HORIZON_HELD,
+    HORIZON_BYTES,
+    HORIZON_CUT /* the highest position to which the size limit or a repair has moved a window */
+} HorizonKey;
+
+typedef struct Retention Retention;
 
 /* A stored description that writers use. */
 typedef struct Description {
@@ -54,13 +62,14 @@ struct Feed {
     FeedDescriber *describe;
     _Atomic uint64_t capture_serial; /* 0: nothing has been captured since the store was opened */
     _Atomic uint64_t max_bytes, bytes;
-    _Atomic uint64_t commits, written_bytes, consumers_lost;
+    _Atomic uint64_t commits, written_bytes, consumers_lost, history_cuts;
+    /* Logical messages: those that no round has seen yet, the part of them whose transactions have ended, and the ledger's. */
+    _Atomic uint64_t new_message_bytes, ended_message_bytes, stored_message_bytes;
 
-    /* One round of keeper.c at a time; guards the next three. */
+    /* One round of keeper.c at a time; guards the next two. */
     Mutex round_mutex;
     unsigned rounds;
-    bool has_warned;
-    Lsn unswept_to; /* commits up to here may have been captured for consumers alone */
+    Retention *retention;
 
     /* RANK_SESSION: the transactions that write rdb_consumer and rdb_horizon. */
     Mutex write_mutex;
@@ -68,7 +77,7 @@ struct Feed {
     /* RANK_ENGINE: all below. */
     Mutex mutex;
     CommitPoint kept;            /* commits up to here are gone, or going */
-    Lsn held;                    /* consumers' events are whole after it */
+    Lsn held;                    /* a consumer below it is lost */
     uint64_t next_id;            /* of descriptions and consumers */
     U64Map descriptions;         /* id -> Description; owns them */
     U64Map descriptions_by_hash; /* those whose row is committed */
@@ -144,13 +153,22 @@ typedef struct Commits {
 STATUS commits_after(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out);
 /* The first row of rdb_commit that reaches beyond `after`, whole. out_row->found is false if there is none. */
 STATUS commits_row(Ctx *cx, CatView *v, Lsn after, KeyedRow *out_row, Commits *out);
+/* The first readable row beyond a damaged one at `after`. Fails with the damage if none follows. */
+STATUS commits_row_past_damage(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out);
 /* The newest commit up to this timestamp. *out_known is false if that is no longer known. */
 STATUS commits_at(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known);
+/* The same, but a moment in a damaged row is not known either. */
+STATUS commits_at_unless_damaged(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known);
 /* Moves the queue's durable commits into rdb_commit. The caller holds round_mutex. */
 STATUS commits_store(Ctx *cx, Feed *f);
 /* The commit that was stored last. */
 CommitPoint commits_stored(Feed *f);
 STATUS batch_get(Ctx *cx, CatView *v, TxnId xid, uint32_t number, KeyedRead how, KeyedRow *out_row);
+
+/* ---- reader.c ---- */
+
+/* CommitNote.tables of a transaction, from its changes. All bits are set if those cannot be read. */
+uint64_t commit_table_bits(Ctx *cx, Feed *f, CatView *v, const QueuedCommit *c);
 
 /* ---- describe.c ---- */
 
@@ -184,10 +202,6 @@ bool consumers_want(Feed *f, Oid database, Oid table); /* table 0: the whole dat
 STATUS consumers_load(Ctx *cx, Feed *f, CatView *v);
 /* Saves the positions that have passed a stored commit; with `all`, every one that has moved. */
 STATUS consumers_save(Ctx *cx, Feed *f, bool all);
-/* The lowest position that a consumer would have after a restart; LSN_MAX if there is none. The caller holds write_mutex. */
-Lsn consumers_hold_locked(Feed *f);
-/* Those below Feed.held are lost. The caller holds write_mutex. */
-void consumers_lose_locked(Feed *f);
 /* Drops those whose database or relation is gone. */
 STATUS consumers_tidy(Ctx *cx, Feed *f);
 void consumers_done(Feed *f);
@@ -199,6 +213,8 @@ void watches_wake_all(Feed *f);
 
 /* Removes what nobody needs, and what is beyond the limit. *out_more: it has stopped early. The caller holds round_mutex. */
 STATUS retention_run(Ctx *cx, Feed *f, bool *out_more);
+Retention *retention_new(Budget *budget); /* NULL: no memory */
+void retention_free(Retention *state, Budget *budget);
 
 void keeper_main(void *arg);
 /* feed_tidy or, at a clean stop, only the saving. A failure goes to the log. */

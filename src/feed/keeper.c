@@ -12,10 +12,15 @@ static Status round_locked(Ctx *cx, Feed *f, bool housekeeping, bool *out_more)
         *out_more = false;
         return feed_catch_up(cx, f);
     }
+    const uint64_t message_bytes = atomic_load(&f->ended_message_bytes);
     TRY(commits_store(cx, f));
     TRY(consumers_save(cx, f, false));
     TRY(housekeeping ? consumers_tidy(cx, f) : ST_OK);
     TRY(retention_run(cx, f, out_more));
+    if (!*out_more) {
+        atomic_fetch_sub(&f->ended_message_bytes, message_bytes);
+        atomic_fetch_sub(&f->new_message_bytes, message_bytes);
+    }
     return housekeeping ? descriptions_tidy(cx, f) : ST_OK;
 }
 

@@ -294,6 +294,8 @@ static Status read_commits(Ctx *cx, CatView *v, FeedReader *r)
     TRY(check_consumer(cx, r));
     while (commits->n > 0 && lsn_lt(limit, commits->v[commits->n - 1].at.position)) {
         commits->n--;
+        /* Never into a commit record: a replication stream that resumes there would skip the transaction. */
+        limit = lsn_min(limit, commit_record_start(commits->v[commits->n].at.position));
     }
     r->commits_to = commits->n > 0 ? commits->v[commits->n - 1].at.position : lsn_max(limit, r->position);
     return ctx_poll(cx);
@@ -499,4 +501,36 @@ Status feed_reader_of(Ctx *cx, Feed *f, CatView *v, TxnId xid, FeedTransaction *
         *out_reader = r;
     }
     return st;
+}
+
+static Status add_table_bits(Ctx *cx, CatView *v, FeedReader *r, uint64_t *io_bits)
+{
+    for (;;) {
+        const FeedChange *change = NULL;
+        TRY(feed_next_change(cx, v, r, &change));
+        if (change == NULL) {
+            return ST_OK;
+        }
+        const FeedTable *table = change->table;
+        for (uint32_t i = 0; table != NULL && i <= table->n_ancestors; i++) {
+            *io_bits |= table_bit(i == 0 ? table->oid : table->ancestors[i - 1]);
+        }
+    }
+}
+
+uint64_t commit_table_bits(Ctx *cx, Feed *f, CatView *v, const QueuedCommit *c)
+{
+    FeedReader *r = reader_alloc(cx, f, v);
+    uint64_t bits = 0;
+    if (r == NULL) {
+        return UINT64_MAX;
+    }
+    r->takes_all = r->query.truncated_rows = true;
+    enter(r, c);
+    if (add_table_bits(cx, v, r, &bits) != ST_OK) {
+        err_clear(cx->err);
+        bits = UINT64_MAX;
+    }
+    feed_reader_free(r);
+    return bits;
 }

@@ -1,91 +1,79 @@
 /*
- * feed/retention.c: removes the events that no window and no consumer needs, and the oldest beyond the size limit.
+ * feed/retention.c: a round of removing events: those that no holder needs, and those beyond the size limit.
  *
- * Key idea: everything that needs events is a position: `held` for the consumers, a horizon for each table with
- * history, and `kept`, the lowest of them. A round first commits higher positions, and then deletes. Up to `kept` whole
- * rows of rdb_commit go, with their batches. Above it, only the batches of those transactions go that a position has just
- * passed and that touch no table with a lower horizon. A crash in between leaves garbage, which goes when `kept` passes.
+ * Key idea: a round first commits higher positions, and then deletes (F5). The positions are a horizon for each window,
+ * `held` for the consumers, and `kept`, the lowest of them. At the limit the holder that keeps the most gives way, and
+ * no other (F9): a window by as much as the store is too large, a consumer for good.
  */
-#include <stdlib.h>
+#include "feed/retention.h"
 
-#include "feed/feed_int.h"
+#include "catalog/other_database.h"
 
-enum { DELETES_PER_TRANSACTION = 1024 };
-/* After so long a round returns, so that the commit queue is stored in between. */
-enum { SWEEP_US = 500 * 1000 };
-
-typedef struct Window {
-    Oid database, table;
-    int64_t window_us;
-    Lsn was, now; /* its events are whole after these, before the round and after it */
-} Window;
-
-typedef struct Round {
-    Ctx *cx;
-    Feed *feed;
-    Commits *commits;
-    VEC(Window) windows; /* by the length of the window */
-    Lsn forced;          /* the size limit takes all up to here */
-    Lsn held_was, held;
-    CommitPoint kept;
-    /* Deleting: */
-    uint32_t commit, batch; /* the next ones, in `commits` */
-    uint64_t freed_bytes;
-    bool is_done;
-} Round;
+enum { ROUND_WORK_US = 500 * 1000 };
+/* A history that fills the store is cut in every round. */
+#define CUT_LOG_INTERVAL_US INT64_C(600000000)
 
 /* ---- new positions ---- */
 
-static int by_length(const void *a, const void *b)
+typedef struct Moving {
+    Round *round;
+    const Holder *victim; /* NULL, or a copy of the one that gives way, with a window's new position */
+    Lsn held_was, held;
+} Moving;
+
+static bool is_victim(const Moving *m, const Holder *h)
 {
-    const int64_t x = ((const Window *)a)->window_us, y = ((const Window *)b)->window_us;
-    return (x > y) - (x < y);
+    const Holder *victim = m->victim;
+    return victim != NULL && victim->consumer == h->consumer && victim->database == h->database &&
+           victim->table == h->table;
 }
 
-static Status load_windows(Round *r, CatView *v)
+/* Moves each window's horizon up to its beginning in time. */
+static Status move_windows(const Moving *m, CatView *v)
 {
-    CatRowSet rows;
-    TRY(cat_find(r->cx, v, rdb_history_relation_index, NULL, 0, &rows));
-    r->windows.n = 0;
-    for (uint32_t i = 0; i < rows.n; i++) {
-        const HeapValue *values = rows.rows[i].values;
-        Window w = {.database = cat_get_oid(&values[rdb_history_dbid]),
-                    .table = cat_get_oid(&values[rdb_history_relid]),
-                    .window_us = values[rdb_history_window_us].i64};
-        TRY(horizon_get(r->cx, v, w.database, w.table, &w.was.v));
-        w.now = w.was = lsn_max(lsn_max(w.was, r->kept.position), (Lsn){values[rdb_history_since].u64});
-        TRY(VEC_PUSH(&r->windows, w) ? ST_OK : ctx_nomem(r->cx, sizeof w));
-    }
-    if (r->windows.n > 1) {
-        qsort(r->windows.v, r->windows.n, sizeof *r->windows.v, by_length);
-    }
-    return ST_OK;
-}
-
-/* Moves each window's horizon up to its beginning in time. *io_lowest falls to the lowest of them. */
-static Status move_windows(Round *r, CatView *v, Lsn *io_lowest)
-{
+    Round *r = m->round;
     const int64_t now_us = os_wall_us() - TS_EPOCH_US;
     Lsn target = LSN_NONE;
-    for (Window *w = r->windows.v; w < r->windows.v + r->windows.n; w++) {
-        bool known = true;
-        if (w == r->windows.v || w->window_us != w[-1].window_us) {
-            TRY(commits_at(r->cx, r->feed, v, ts_of_time(now_us - w->window_us), &target, &known));
-            target = lsn_max(known ? lsn_min(target, r->held) : LSN_NONE, r->forced);
+    for (size_t i = 0; i < r->n_windows; i++) {
+        Holder *w = &r->holders.v[i];
+        if (i == 0 || w->window_us != w[-1].window_us) {
+            const Ts begin = ts_of_time(now_us - w->window_us);
+            bool known = false;
+            TRY(commits_at_unless_damaged(r->cx, r->feed, v, begin, &target, &known));
+            target = known ? lsn_min(target, r->stored) : LSN_NONE;
         }
-        w->now = lsn_max(w->was, target);
-        *io_lowest = lsn_min(*io_lowest, w->now);
+        w->now = lsn_max(lsn_max(w->was, target), is_victim(m, w) ? m->victim->now : LSN_NONE);
     }
     return ST_OK;
 }
 
-/* `kept` is the end of a row of rdb_commit: the last one that lies wholly at or below `lowest`. */
-static Status move_kept(Round *r, CatView *v, Lsn lowest)
+/* Takes the victim off the list. The others' lowest position is `held`. */
+static void move_consumers(Moving *m)
 {
-    KeyedRow row;
-    TRY(commits_row(r->cx, v, lowest, &row, r->commits));
-    const CommitPoint kept = row.found ? r->commits->before : commits_stored(r->feed);
-    if (lsn_le(kept.position, r->kept.position)) {
+    Round *r = m->round;
+    Lsn lowest = r->stored;
+    size_t n = r->n_windows;
+    for (size_t i = n; i < r->holders.n; i++) {
+        if (!is_victim(m, &r->holders.v[i])) {
+            lowest = lsn_min(lowest, r->holders.v[i].now);
+            r->holders.v[n++] = r->holders.v[i];
+        }
+    }
+    r->holders.n = n;
+    m->held = lsn_max(m->held_was, lowest);
+}
+
+/* `kept` is the end of a row of rdb_commit: the last one that lies wholly at or below all holders. */
+static Status move_kept(const Moving *m, CatView *v)
+{
+    Round *r = m->round;
+    Lsn lowest = m->held;
+    for (size_t i = 0; i < r->n_windows; i++) {
+        lowest = lsn_min(lowest, r->holders.v[i].now);
+    }
+    TRY(removal_read_row(r, v, lowest));
+    const CommitPoint kept = r->commits->n > 0 ? r->commits->before : commits_stored(r->feed);
+    if (lsn_le(kept.position, r->kept.position) || lsn_lt(lowest, kept.position)) {
         return ST_OK;
     }
     r->kept = kept;
@@ -104,7 +92,8 @@ static Status save_windows(Round *r, CatView *v)
             TRY(cat_delete(r->cx, v, CAT_rdb_horizon, row));
         }
     }
-    for (const Window *w = r->windows.v; w < r->windows.v + r->windows.n; w++) {
+    for (size_t i = 0; i < r->n_windows; i++) {
+        const Holder *w = &r->holders.v[i];
         if (lsn_lt(lsn_max(w->was, r->kept.position), w->now)) {
             TRY(horizon_set(r->cx, v, w->database, w->table, w->now.v));
         }
@@ -112,237 +101,222 @@ static Status save_windows(Round *r, CatView *v)
     return ST_OK;
 }
 
+static Status save_loss(const Moving *m, CatView *v)
+{
+    const Round *r = m->round;
+    Lsn cut = LSN_NONE;
+    if (m->victim->consumer != 0) {
+        return consumer_write_lost_locked(r->cx, v, r->feed, m->victim->consumer, m->held);
+    }
+    TRY(horizon_get(r->cx, v, 0, HORIZON_CUT, &cut.v));
+    return horizon_set(r->cx, v, 0, HORIZON_CUT, lsn_max(cut, m->victim->now).v);
+}
+
 static Status write_positions(void *arg, Ctx *cx, CatView *v)
 {
-    Round *r = arg;
-    Lsn lowest = r->held;
-    TRY(load_windows(r, v));
-    TRY(move_windows(r, v, &lowest));
-    TRY(move_kept(r, v, lowest));
-    TRY(save_windows(r, v));
-    return lsn_lt(r->held_was, r->held) ? horizon_set(cx, v, 0, HORIZON_HELD, r->held.v) : ST_OK;
+    Moving *m = arg;
+    TRY(holders_load_locked(m->round, v));
+    TRY(move_windows(m, v));
+    move_consumers(m);
+    TRY(move_kept(m, v));
+    TRY(save_windows(m->round, v));
+    TRY(m->victim != NULL ? save_loss(m, v) : ST_OK);
+    return lsn_lt(m->held_was, m->held) ? horizon_set(cx, v, 0, HORIZON_HELD, m->held.v) : ST_OK;
 }
 
 /* No position passes the last stored commit, so every table that has a commit below one of them is in rdb_history. */
-static Status move_positions(Round *r)
+static Status move_positions(Round *r, const Holder *victim)
 {
     Feed *f = r->feed;
-    const Lsn stored = commits_stored(f).position;
     mutex_lock(&f->write_mutex);
-    const Lsn hold = consumers_hold_locked(f);
-    f->unswept_to = hold.v != LSN_MAX.v ? feed_last_position(f) : f->unswept_to;
+    Moving m = {.round = r, .victim = victim, .held_was = f->held};
     r->kept = f->kept;
-    r->held_was = f->held;
-    r->held = lsn_max(lsn_max(lsn_min(hold, stored), r->forced), f->held);
-    const Status st = feed_transact(r->cx, f, write_positions, r);
+    const Status st = feed_transact(r->cx, f, write_positions, &m);
     if (st == ST_OK) {
         mutex_lock(&f->mutex);
         f->kept = r->kept;
-        f->held = r->held;
+        f->held = m.held;
         mutex_unlock(&f->mutex);
-        consumers_lose_locked(f);
+    }
+    if (st == ST_OK && victim != NULL && victim->consumer != 0) {
+        consumer_lose_locked(f, victim->consumer, victim->bytes);
     }
     mutex_unlock(&f->write_mutex);
-    return st;
+    return st == ST_OK ? holders_settle(r) : st;
 }
 
-/* ---- deleting ---- */
+/* ---- the size limit ---- */
 
-/* The transaction lowers the store's size by r->freed_bytes. */
-static Status save_size(Round *r, CatView *v)
-{
-    const uint64_t bytes = atomic_load(&r->feed->bytes);
-    r->freed_bytes = r->freed_bytes < bytes ? r->freed_bytes : bytes;
-    return horizon_set(r->cx, v, 0, HORIZON_BYTES, bytes - r->freed_bytes);
-}
-
-static Status transact_deleting(Round *r, FeedWork *work)
-{
-    r->freed_bytes = 0;
-    TRY(feed_transact(r->cx, r->feed, work, r));
-    atomic_fetch_sub(&r->feed->bytes, r->freed_bytes);
-    return ST_OK;
-}
-
-/* Deletes the next batches of r->commits. */
-static Status delete_some(void *arg, Ctx *cx, CatView *v)
-{
-    Round *r = arg;
-    for (unsigned n = 0; n < DELETES_PER_TRANSACTION && r->commit < r->commits->n; n++) {
-        const QueuedCommit *c = &r->commits->v[r->commit];
-        const ArenaMark mark = arena_mark(cx->arena);
-        KeyedRow row;
-        TRY(batch_get(cx, v, c->xid, r->batch, KEYED_SHORT, &row));
-        TRY(row.found ? keyed_delete(cx, v, CAT_rdb_event, &row) : ST_OK);
-        r->freed_bytes += row.found ? row.values[rdb_event_data].view.len + BATCH_OVERHEAD_BYTES : 0;
-        arena_rewind(cx->arena, mark);
-        if (++r->batch >= c->note.n_batches) {
-            r->commit++;
-            r->batch = 0;
-        }
-    }
-    return save_size(r, v);
-}
-
-static bool is_stopping(const Round *r)
-{
-    return atomic_load(&r->feed->stop) != 0;
-}
-
-static Status delete_batches(Round *r)
-{
-    r->commit = r->batch = 0;
-    while (r->commit < r->commits->n && !is_stopping(r)) {
-        TRY(transact_deleting(r, delete_some));
-    }
-    return ST_OK;
-}
-
-typedef struct RowRead {
+typedef struct Cut {
     Round *round;
-    Lsn after;
-} RowRead;
+    Holder victim;
+    bool is_oldest; /* so the list of commits shrinks with it */
+    uint64_t excess_bytes;
+} Cut;
 
-static Status read_row(void *arg, Ctx *cx, CatView *v)
+/* Moves the window row by row, until it has passed the excess. */
+static Status find_cut(void *arg, Ctx *cx, CatView *v)
 {
-    const RowRead *read = arg;
-    KeyedRow row;
-    return commits_row(cx, v, read->after, &row, read->round->commits);
-}
-
-static Status delete_first_row(void *arg, Ctx *cx, CatView *v)
-{
-    Round *r = arg;
-    KeyedRow row;
-    TRY(commits_row(cx, v, LSN_NONE, &row, r->commits));
-    TRY(keyed_delete(cx, v, CAT_rdb_commit, &row));
-    r->freed_bytes = (uint64_t)r->commits->n * COMMIT_ENTRY_BYTES;
-    return save_size(r, v);
-}
-
-/* The last position in the row that r->commits has; LSN_MAX if there was no row. */
-static Lsn row_end(const Round *r)
-{
-    return r->commits->n > 0 ? r->commits->v[r->commits->n - 1].at.position : LSN_MAX;
-}
-
-/* Deletes the rows up to `kept`, oldest first. r->is_done: none is left, and r->commits has the first that stays. */
-static Status sweep(Round *r, int64_t until_us)
-{
-    r->is_done = false;
-    while (os_monotonic_us() < until_us && !is_stopping(r)) {
-        TRY(feed_transact(r->cx, r->feed, read_row, &(RowRead){.round = r}));
-        if (lsn_lt(r->kept.position, row_end(r))) {
-            r->is_done = true;
-            return ST_OK;
+    Cut *cut = arg;
+    Round *r = cut->round;
+    Holder *w = &cut->victim;
+    uint64_t passed_bytes = 0;
+    (void)cx;
+    do {
+        TRY(removal_read_row(r, v, w->now));
+        for (const QueuedCommit *c = r->commits->v; c < r->commits->v + r->commits->n; c++) {
+            uint64_t bytes = 0;
+            TRY(holder_needs(w, c) ? commit_bytes(r, v, c, &bytes) : ST_OK);
+            passed_bytes += bytes + (cut->is_oldest ? COMMIT_ENTRY_BYTES : 0);
         }
-        TRY(delete_batches(r));
-        TRY(is_stopping(r) ? ST_OK : transact_deleting(r, delete_first_row));
-    }
+        w->now = lsn_min(round_row_end(r), r->stored);
+    } while (passed_bytes < cut->excess_bytes && lsn_lt(w->now, r->stored) && !round_is_over(r));
     return ST_OK;
 }
 
-/* For each database the bits of the tables whose events are needed somewhere in (.., to]. */
-static Status needed_tables(const Round *r, Lsn to, U64Map *out)
+static Status log_cut_in_database(void *arg, Ctx *cx, CatView *v)
 {
-    for (const Window *w = r->windows.v; w < r->windows.v + r->windows.n; w++) {
-        uint64_t bits = 0;
-        (void)u64map_get(out, w->database, &bits);
-        if (lsn_lt(w->now, to) && !u64map_put(out, w->database, bits | table_bit(w->table))) {
-            return ctx_nomem(r->cx, sizeof bits);
-        }
+    const Cut *cut = arg;
+    const Holder *w = &cut->victim;
+    CatRelation *rel = NULL;
+    CatObject database, schema;
+    TRY(catalog_object(cx, v, CAT_DATABASE, w->database, &database));
+    TRY(catalog_relation(cx, v, w->table, &rel));
+    const Status st = catalog_object(cx, v, CAT_SCHEMA, rel->schema, &schema);
+    if (st == ST_OK) {
+        log_line(cut->round->feed->log, LOG_WARNING,
+                 "the history of table \"%s.%s\" in database \"%s\" is cut short at %X/%X: the event store has reached "
+                 "max_event_store_size, and this history kept the most (%llu kB)",
+                 schema.name, rel->name, database.name, (unsigned)(w->now.v >> 32), (unsigned)w->now.v,
+                 (unsigned long long)(w->bytes >> 10));
     }
-    return ST_OK;
-}
-
-static void leave_unneeded(Commits *commits, Lsn from, Lsn to, const U64Map *needed)
-{
-    uint32_t n = 0;
-    for (const QueuedCommit *c = commits->v; c < commits->v + commits->n; c++) {
-        uint64_t bits = 0;
-        (void)u64map_get(needed, c->note.database, &bits);
-        if (lsn_lt(from, c->at.position) && lsn_le(c->at.position, to) && (c->note.tables & bits) == 0) {
-            commits->v[n++] = *c;
-        }
-    }
-    commits->n = n;
-}
-
-/* Deletes the batches of the transactions in (from, to] that no window needs. */
-static Status thin(Round *r, Lsn from, Lsn to)
-{
-    U64Map needed;
-    from = lsn_max(from, r->kept.position);
-    to = lsn_min(to, r->held);
-    u64map_init(&needed, r->cx->budget);
-    Status st = lsn_lt(from, to) ? needed_tables(r, to, &needed) : ST_OK;
-    while (st == ST_OK && lsn_lt(from, to) && !is_stopping(r)) {
-        st = feed_transact(r->cx, r->feed, read_row, &(RowRead){.round = r, .after = from});
-        if (st == ST_OK) {
-            const Lsn end = row_end(r);
-            leave_unneeded(r->commits, from, to, &needed);
-            st = delete_batches(r);
-            from = end;
-        }
-    }
-    u64map_done(&needed);
+    catalog_release(rel);
     return st;
 }
 
-/* What the consumers have passed, and then what each length of window has. */
-static Status thin_all(Round *r)
+static Status log_cut(void *arg, Ctx *cx, CatView *v)
 {
-    TRY(lsn_lt(r->held_was, r->feed->unswept_to) ? thin(r, r->held_was, r->held) : ST_OK);
-    for (size_t i = 0, end = 0; i < r->windows.n; i = end) {
-        Lsn from = LSN_MAX, to = LSN_NONE;
-        for (; end < r->windows.n && r->windows.v[end].window_us == r->windows.v[i].window_us; end++) {
-            const Window *w = &r->windows.v[end];
-            from = lsn_lt(w->was, w->now) ? lsn_min(from, w->was) : from;
-            to = lsn_lt(w->was, w->now) ? lsn_max(to, w->now) : to;
-        }
-        TRY(thin(r, from, to));
+    return catalog_in_database(cx, v, ((const Cut *)arg)->victim.database, log_cut_in_database, arg);
+}
+
+static void report_cut(Cut *cut)
+{
+    Round *r = cut->round;
+    const uint64_t key = table_key(cut->victim.database, cut->victim.table), now_us = (uint64_t)os_monotonic_us();
+    uint64_t logged_us = 0;
+    atomic_fetch_add(&r->feed->history_cuts, 1);
+    if (u64map_get(&r->state->cuts_logged, key, &logged_us) && now_us < logged_us + CUT_LOG_INTERVAL_US) {
+        return;
+    }
+    if (feed_transact(r->cx, r->feed, log_cut, cut) != ST_OK || !u64map_put(&r->state->cuts_logged, key, now_us)) {
+        err_clear(r->cx->err); /* the table has just been dropped, or the next cut tries again */
+    }
+}
+
+static Status make_room(Round *r, uint64_t excess_bytes, bool *out_has_victim)
+{
+    const Holder *oldest = NULL, *heaviest = ledger_heaviest(r, &oldest);
+    *out_has_victim = heaviest != NULL;
+    if (heaviest == NULL) {
+        return ST_OK;
+    }
+    Cut cut = {.round = r, .victim = *heaviest, .is_oldest = heaviest == oldest, .excess_bytes = excess_bytes};
+    const bool is_window = heaviest->consumer == 0;
+    TRY(is_window ? feed_transact(r->cx, r->feed, find_cut, &cut) : ST_OK);
+    TRY(move_positions(r, &cut.victim));
+    if (is_window) {
+        report_cut(&cut);
     }
     return ST_OK;
 }
 
 /* ---- a round ---- */
 
-static void warn_of_size(Feed *f, bool was_forced)
+/* The ledger is ready before the limit is reached. */
+static void watch_size(Round *r, uint64_t max_bytes)
 {
-    const uint64_t bytes = atomic_load(&f->bytes), max_bytes = atomic_load(&f->max_bytes);
-    if ((bytes > max_bytes / 2 || was_forced) && !f->has_warned) {
-        log_line(f->log, LOG_WARNING,
-                 "the event store has taken more than half of the %llu MB that it may; at the limit its oldest changes "
-                 "are removed, though a consumer or a history needs them (see rustdb_event_holders)",
+    if (atomic_load(&r->feed->bytes) <= max_bytes / 2) {
+        return;
+    }
+    if (!r->state->has_warned) {
+        log_line(r->feed->log, LOG_WARNING,
+                 "the event store has taken more than half of the %llu MB that it may; at the limit the consumer or "
+                 "history that keeps the most loses changes (see rustdb_event_holders)",
                  (unsigned long long)(max_bytes >> 20));
     }
-    f->has_warned = bytes > max_bytes / 2 || was_forced || (f->has_warned && bytes > max_bytes / 4);
+    r->state->has_warned = r->state->ledger.is_active = true;
 }
 
-static Status run(Round *r)
+static Status remove_unneeded(Round *r, uint64_t max_bytes, bool *out_done)
+{
+    TRY(removal_sweep(r, out_done));
+    TRY(*out_done ? removal_thin(r, out_done) : ST_OK);
+    if (!*out_done) {
+        return ST_OK;
+    }
+    watch_size(r, max_bytes);
+    TRY(ledger_weigh(r, out_done));
+    return *out_done ? removal_thin(r, out_done) : ST_OK;
+}
+
+static Status run(Round *r, bool *out_done)
 {
     Feed *f = r->feed;
-    const int64_t until_us = os_monotonic_us() + SWEEP_US;
-    TRY(move_positions(r));
-    TRY(thin_all(r));
-    TRY(sweep(r, until_us));
-    while (r->is_done && r->commits->n > 0 && atomic_load(&f->bytes) > atomic_load(&f->max_bytes)) {
-        r->forced = row_end(r);
-        TRY(move_positions(r));
-        TRY(thin_all(r));
-        TRY(sweep(r, until_us));
+    const uint64_t max_bytes = atomic_load(&f->max_bytes);
+    TRY(move_positions(r, NULL));
+    TRY(remove_unneeded(r, max_bytes, out_done));
+    for (bool has_victim = true; *out_done && has_victim && atomic_load(&f->bytes) > max_bytes;) {
+        TRY(make_room(r, atomic_load(&f->bytes) - max_bytes, &has_victim));
+        TRY(remove_unneeded(r, max_bytes, out_done));
+    }
+    if (*out_done && atomic_load(&f->bytes) <= max_bytes / 4) {
+        r->state->has_warned = false;
+        ledger_reset(&r->state->ledger, false);
+    }
+    if (*out_done) {
+        atomic_store(&f->stored_message_bytes, ledger_message_bytes(&r->state->ledger));
     }
     return ST_OK;
 }
 
 Status retention_run(Ctx *cx, Feed *f, bool *out_more)
 {
-    Round r = {.cx = cx, .feed = f, .windows = {.budget = cx->budget}};
+    Round r = {.cx = cx,
+               .feed = f,
+               .state = f->retention,
+               .until_us = os_monotonic_us() + ROUND_WORK_US,
+               .stored = commits_stored(f).position,
+               .holders = {.budget = cx->budget}};
+    bool is_done = false;
+    u64map_init(&r.oldest, cx->budget);
     r.commits = mem_alloc(cx->budget, sizeof *r.commits);
-    const Status st = r.commits != NULL ? run(&r) : ctx_nomem(cx, sizeof *r.commits);
-    warn_of_size(f, r.forced.v != 0);
-    *out_more = !r.is_done && !is_stopping(&r);
+    const Status st = r.commits != NULL ? run(&r, &is_done) : ctx_nomem(cx, sizeof *r.commits);
+    *out_more = !is_done && atomic_load(&f->stop) == 0;
     mem_free(cx->budget, r.commits, r.commits != NULL ? sizeof *r.commits : 0);
-    VEC_DONE(&r.windows);
+    u64map_done(&r.oldest);
+    VEC_DONE(&r.holders);
     return st;
+}
+
+Retention *retention_new(Budget *budget)
+{
+    Retention *state = mem_alloc0(budget, sizeof *state);
+    if (state != NULL) {
+        state->released.budget = budget;
+        u64map_init(&state->needed_after, budget);
+        u64map_init(&state->cuts_logged, budget);
+        ledger_init(&state->ledger, budget);
+    }
+    return state;
+}
+
+void retention_free(Retention *state, Budget *budget)
+{
+    if (state != NULL) {
+        VEC_DONE(&state->released);
+        u64map_done(&state->needed_after);
+        u64map_done(&state->cuts_logged);
+        ledger_done(&state->ledger);
+        mem_free(budget, state, sizeof *state);
+    }
 }

@@ -35,7 +35,7 @@ static Status settle_table(FeedCapture *c, const Unsettled *u, const CatRelation
 {
     const CapturedTable *t = NULL;
     TRY(captured_table(c, rel, u->before != NULL, &t));
-    if (t->description == NULL || (u->flags == 0 && is_same(u->before, t->description))) {
+    if (t->description == NULL || ((u->flags & ~(unsigned)CAPTURE_SILENT) == 0 && is_same(u->before, t->description))) {
         return ST_OK;
     }
     TRY(capture_event(c, t, FEED_SCHEMA, u->flags & STORED_FLAGS));

@@ -2,7 +2,8 @@
  * feed/store.c: the life of the event store, and its own short transactions.
  */
 #include "base/guard.h"
-#include "feed/feed_int.h"
+#include "feed/retention.h"
+#include "storage/damage.h"
 
 enum { TRANSACTION_ARENA_BYTES = 64 * 1024 };
 enum { QUEUE_WITHOUT_THREAD = 256 };
@@ -171,9 +172,13 @@ static Status find_last_stored(Ctx *cx, Feed *f, CatView *v)
         const uint64_t middle = low + (high - low) / 2;
         const ArenaMark mark = arena_mark(cx->arena);
         KeyedRow row;
-        TRY(commits_row(cx, v, (Lsn){middle}, &row, commits));
+        const Status st = commits_row(cx, v, (Lsn){middle}, &row, commits);
+        if (status_is_damage(st)) {
+            err_clear(cx->err);
+        }
+        TRY(status_is_damage(st) ? commits_row_past_damage(cx, f, v, (Lsn){middle}, commits) : st);
         arena_rewind(cx->arena, mark);
-        if (row.found) {
+        if (commits->n > 0) {
             stored = commits->v[commits->n - 1].at;
             low = stored.position.v;
         } else {
@@ -232,7 +237,6 @@ static Status begin_leading(Ctx *cx, Feed *f)
 {
     Opening o = {.feed = f};
     TRY(feed_transact(cx, f, load, &o));
-    f->unswept_to = feed_last_position(f);
     atomic_store(&f->follows, false);
     return o.is_in_use ? feed_activate(cx, f) : ST_OK;
 }
@@ -258,7 +262,9 @@ Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
     u64map_init(&f->consumers, f->budget);
     u64map_init(&f->consumers_by_name, f->budget);
     u64map_init(&f->wanted, f->budget);
+    f->retention = retention_new(f->budget);
     *out_feed = f;
+    TRY(f->retention != NULL ? ST_OK : ctx_nomem(cx, sizeof *f));
     if (!config->follows) {
         return begin_leading(cx, f);
     }
@@ -285,12 +291,26 @@ Status feed_lead(Ctx *cx, Feed *f)
     return begin_leading(cx, f);
 }
 
+/* A consumer lies above `held` if its row is newer than a log that was cut. */
+static Status lose_consumers(Ctx *cx, Feed *f, CatView *v, Lsn held)
+{
+    Holders consumers = {.budget = cx->budget};
+    Status st = consumers_list_locked(cx, f, &consumers);
+    for (size_t i = 0; st == ST_OK && i < consumers.n; i++) {
+        st = consumer_write_lost_locked(cx, v, f, consumers.v[i].consumer, held);
+    }
+    VEC_DONE(&consumers);
+    return st;
+}
+
 static Status write_new_start(void *arg, Ctx *cx, CatView *v)
 {
     Feed *f = arg;
     TRY(horizon_set(cx, v, 0, HORIZON_KEPT_TS, txn_snapshot_ts(v->txn).v));
     const Lsn end = {wal_end(feed_store(f)).v + 1}; /* above every consumer, and below this transaction's commit */
     TRY(horizon_set(cx, v, 0, HORIZON_KEPT, end.v));
+    TRY(lose_consumers(cx, f, v, end));
+    TRY(horizon_set(cx, v, 0, HORIZON_CUT, end.v));
     return horizon_set(cx, v, 0, HORIZON_HELD, end.v);
 }
 
@@ -302,7 +322,10 @@ Status feed_start_over(Ctx *cx, Feed *f, bool *out_was_in_use)
         return ST_OK;
     }
     TRY(commits_store(cx, f));
-    return feed_transact(cx, f, write_new_start, f);
+    mutex_lock(&f->write_mutex);
+    const Status st = feed_transact(cx, f, write_new_start, f);
+    mutex_unlock(&f->write_mutex);
+    return st;
 }
 
 void feed_stop(Feed *f, bool clean)
@@ -323,6 +346,7 @@ void feed_free(Feed *f)
     }
     consumers_done(f);
     descriptions_done(f);
+    retention_free(f->retention, f->budget);
     mutex_done(&f->round_mutex);
     mutex_done(&f->write_mutex);
     mutex_done(&f->mutex);

@@ -37,7 +37,7 @@ STATUS feed_activate(Ctx *cx, Feed *f);
 /* To be called after the commit of a transaction with events, with no lock held. */
 void feed_committed(Feed *f);
 /*
- * For a repair, which changes rows without events: gives up all events so far, so that every consumer is lost and every
+ * For a repair that has changed rows without events: gives up all events so far, so that every consumer is lost and every
  * earlier position is refused. It writes nothing if the store is not in use. Afterwards the Feed can only be freed.
  */
 STATUS feed_start_over(Ctx *cx, Feed *f, bool *out_was_in_use);

@@ -6,6 +6,7 @@
 #include "session/feed/feeds.h"
 #include "logical/plugin.h"
 #include "settings/value.h"
+#include "txn/commit_queue.h"
 
 enum { ARENA_BYTES = 2048, RIGHTS_MAX = 4096 };
 
@@ -139,6 +140,13 @@ Status decoder_option_bool(Decoder *d, const DecoderOption *option, bool *out_va
 
 /* ---- the life of a decoder ---- */
 
+/* The highest position of a transaction whose commit record begins below `lsn`. */
+static Lsn last_position_begun_below(Lsn lsn)
+{
+    const uint64_t record_bytes = LSN_MAX.v - commit_record_start(LSN_MAX).v;
+    return (Lsn){lsn.v + record_bytes - 1};
+}
+
 static Status start(Decoder *d, const DecoderRequest *request)
 {
     Session *s = d->session;
@@ -150,7 +158,8 @@ static Status start(Decoder *d, const DecoderRequest *request)
     }
     TRY(d->plugin->start(d, request->options, request->n_options));
     d->position = lsn_max(request->after, feed_consumer_position(consumer));
-    const Lsn until = request->until.v != 0 ? lsn_max(request->until, d->position) : LSN_NONE;
+    d->until = request->until.v != 0 ? lsn_max(request->until, d->position) : LSN_MAX;
+    const Lsn until = request->until.v != 0 ? last_position_begun_below(d->until) : LSN_NONE;
     const FeedQuery query = {.after = d->position, .until = until, .consumer = consumer};
     TRY(feed_reader_new(d->cx, engine_feed(s->engine), &s->view, &query, &d->reader));
     return wal_wait(d->cx, engine_store(s->engine), d->position);
@@ -209,9 +218,14 @@ void decoder_free(Decoder *d)
 static Status next_transaction(Decoder *d)
 {
     TRY(feed_next_commit(d->cx, &d->session->view, d->reader, &d->commit));
+    if (d->commit != NULL &&
+        lsn_lt(d->commit->record, d->position)) { /* the start lies inside its commit record (G6) */
+        d->position = d->commit->position;
+        TRY(feed_next_commit(d->cx, &d->session->view, d->reader, &d->commit));
+    }
     d->first_lsn = LSN_NONE;
     if (d->commit == NULL) {
-        d->position = lsn_max(d->position, feed_reader_position(d->reader));
+        d->position = lsn_max(d->position, lsn_min(feed_reader_position(d->reader), d->until));
         return slot_check_readable(d->session, d->slot);
     }
     return slots_may_use(d->session, &d->superuser);

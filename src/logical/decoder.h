@@ -24,6 +24,7 @@ typedef struct DecodedMessage {
 } DecodedMessage;
 
 typedef struct DecoderRequest {
+    /* The transactions whose commit records begin from `after` on, and below `until` (G6). */
     Lsn after; /* the slot's position counts if it is greater */
     Lsn until; /* LSN_NONE: no end */
     const DecoderOption *options;

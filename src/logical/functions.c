@@ -6,6 +6,7 @@
 #include "logical/functions.h"
 
 #include "base/try.h"
+#include "feed/limit.h"
 #include "session/audit/audit.h"
 #include "session/feed/feeds.h"
 #include "logical/decoder.h"
@@ -242,12 +243,31 @@ static Status drop_one(FnCtx *fx, const Vector *const *args, uint32_t row, void 
     return slot_drop(s, slot);
 }
 
+/* Any role may emit messages, so only those that could drop a slot may bring it to its loss by them. */
+static Status admit_message(Session *s, size_t bytes)
+{
+    bool superuser = false;
+    if (feed_has_room_for_message(engine_feed(s->engine), s->view.database, bytes)) {
+        return ST_OK;
+    }
+    const Status st = slots_may_use(s, &superuser);
+    if (st != ST_INSUFFICIENT_PRIVILEGE) {
+        return st;
+    }
+    err_clear(&s->error);
+    (void)err_set(&s->error, ST_CONFIGURATION_LIMIT,
+                  "logical messages would take more than a quarter of max_event_store_size");
+    err_hint(&s->error, "Let the replication slots catch up, or drop those that are not read.");
+    return ST_CONFIGURATION_LIMIT;
+}
+
 static Status emit_one(FnCtx *fx, const Vector *const *args, uint32_t row, void *out_value)
 {
+    const Str prefix = strview_str(vec_at(args[1], row)), content = strview_str(vec_at(args[2], row));
     Session *s = NULL;
     TRY(logical_caller(fx, &s));
-    return session_emit_message(s, bool_at(vec_at(args[0], row)), strview_str(vec_at(args[1], row)),
-                                strview_str(vec_at(args[2], row)), out_value);
+    TRY(admit_message(s, prefix.len + content.len));
+    return session_emit_message(s, bool_at(vec_at(args[0], row)), prefix, content, out_value);
 }
 
 static Status reset_one(FnCtx *fx, const Vector *const *args, uint32_t row, void *out_value)

@@ -38,6 +38,7 @@ struct Decoder {
     Slot *slot;
     FeedReader *reader;
     Lsn position, change_lsn;
+    Lsn until; /* of the request; LSN_MAX: no end */
     Status (*emit)(void *arg, const DecodedMessage *message);
     void *arg;
     bool superuser;

@@ -14,6 +14,7 @@
 #include "logical/plugin.h"
 #include "logical/published.h"
 #include "storage/archive/history.h"
+#include "storage/archive/history_fork.h"
 
 enum { HISTORY_BYTES = 8 };
 
@@ -125,7 +126,9 @@ static Status adopt(void *arg, FeedConsumer *consumer)
     }
     const OutputPlugin *plugin =
         data.len > HISTORY_BYTES ? output_plugin_named((Str){data.p + HISTORY_BYTES, data.len - HISTORY_BYTES}) : NULL;
-    if (plugin == NULL || load_u64(data.p) != store_history(engine_store(e)).v) {
+    /* The history that a repair begins has no parent. The repair has marked the slots as lost if it changed rows. */
+    if (plugin == NULL ||
+        (load_u64(data.p) != store_history(engine_store(e)).v && store_history_is_fork(engine_store(e)))) {
         log_line(e->log, LOG_WARNING, "replication slot \"%s\" is dropped: it belongs to another history", def->name);
         return feed_consumer_drop(o->cx, consumer);
     }
@@ -446,7 +449,8 @@ Status slot_check_readable(Session *s, const Slot *slot)
     }
     (void)err_set(&s->error, ST_SNAPSHOT_TOO_OLD, "cannot read from logical replication slot \"%s\"", slot->info.name);
     err_detail(&s->error,
-               "The slot is lost: its changes were removed when the event store reached max_event_store_size.");
+               "The slot is lost: its changes were removed when the event store reached max_event_store_size, or by a "
+               "repair.");
     err_hint(&s->error, "Drop the slot, create it again and copy the tables anew.");
     return ST_SNAPSHOT_TOO_OLD;
 }

@@ -19,6 +19,7 @@ void salvage_report(const Salvage *salvage, Finding finding, const char *fmt, ..
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    *salvage->has_changed_rows |= finding == FINDING_LOSS;
     salvage->found(salvage->arg, finding, text);
 }
 

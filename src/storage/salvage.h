@@ -20,16 +20,22 @@
 #include "storage/storage.h"
 
 typedef enum Finding {
-    FINDING_MENDED, /* damage that is repaired without any loss */
-    FINDING_LOSS,   /* data are lost, or may be wrong afterwards */
+    FINDING_MENDED,     /* damage that is repaired without any loss */
+    FINDING_LOSS,       /* data are lost, or may be wrong afterwards */
+    FINDING_OTHER_LOSS, /* something is lost, but all committed rows and their definitions are as they were */
 } Finding;
 
 /* Where a repair reports to. `text` is one or more sentences. */
 struct Salvage {
     void (*found)(void *arg, Finding finding, const char *text);
     void *arg;
+    bool *has_changed_rows; /* salvage_report sets it at a FINDING_LOSS */
 };
 void salvage_report(const Salvage *salvage, Finding finding, const char *fmt, ...) PRINTF_LIKE(3, 4);
+static inline bool salvage_has_changed_rows(const Salvage *salvage)
+{
+    return *salvage->has_changed_rows;
+}
 const Salvage *store_salvage(const Store *s);
 
 typedef enum SalvagedLog {

@@ -97,10 +97,13 @@ SYS_FN(export_snapshot)
     return ST_OK;
 }
 
+/* The client learns the position only when it is durable, so no commit after a crash lies below it. */
 SYS_FN(current_lsn)
 {
     TRY(sys_refuse_in_recovery(r));
-    r->value.i64 = (int64_t)wal_end(txn_store(catalog_txns(r->view->catalog))).v;
+    const Lsn end = wal_end(txn_store(catalog_txns(r->view->catalog)));
+    txn_raise_gate(r->view->txn, end);
+    r->value.i64 = (int64_t)end.v;
     return ST_OK;
 }
 

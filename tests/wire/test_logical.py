@@ -470,12 +470,51 @@ def a_slot_that_nobody_reads_is_lost_and_says_so() -> None:
         c.query("select pg_drop_replication_slot('s')")
 
 
+def a_position_inside_a_commit_record_is_past_its_transaction() -> None:
+    def commits(after: int, confirms: int = 0) -> list[int]:
+        r = replication()
+        stream = Stream(r, "s", PGOUTPUT, after)
+        found = [int.from_bytes(m.data[2:10], "big") for m in stream.until(now(c)) if m.data and m.data[:1] == b"C"]
+        stream.acknowledge(confirms)
+        stream.end()
+        r.close()
+        return found
+
+    c = fresh()
+    create(c, plugin="pgoutput")
+    create(c, "text")
+    for i in range(3):
+        c.query(f"insert into t values ({i})")
+    first, second, third = commits(0)
+    assert commits(first) == [first, second, third] and commits(first + 1, confirms=second + 1) == [second, third]
+    assert commits(0) == [third]
+
+    def ids(verb: str, upto: str) -> str:
+        return str(value(c, "select string_agg(substring(data from 'integer.:(.)'), '') "
+                            f"from pg_logical_slot_{verb}_changes('text', {upto}, null)"))
+
+    assert ids("get", f"'{lsn_text(first)}'") == "None" and ids("get", f"'{lsn_text(first + 1)}'") == "0"
+    assert ids("peek", "null") == "12"
+    c.query(f"select pg_replication_slot_advance('text', '{lsn_text(second + 1)}')")
+    assert ids("get", "null") == "2"
+
+
+def a_position_is_durable_when_the_client_has_it() -> None:
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query("create table t (i int); begin; insert into t select generate_series(1, 100)")
+        position = lsn(value(c, "select pg_current_wal_insert_lsn()"))
+        s.kill()
+        assert lsn(value(s.start().connect(), "select pg_current_wal_flush_lsn()")) >= position
+
+
 def the_manual_works() -> None:
     manual.run("LOGICAL_REPLICATION.md", shared)
 
 
 with server.Server(PROGRAM) as shared:
     tap.run(the_manual_works, functions_peek_get_and_advance, bad_requests_name_their_cause,
+            a_position_inside_a_commit_record_is_past_its_transaction, a_position_is_durable_when_the_client_has_it,
             slots_are_limited_and_temporary_ones_end,
             a_snapshot_and_its_stream_have_each_row_once, creation_waits_for_writers_and_can_be_cancelled,
             each_change_has_its_own_position_and_a_stream_resumes_at_any,

@@ -122,6 +122,13 @@ static const char *consequence(CatTableNo no)
     }
 }
 
+static Finding loss_of(CatTableNo no)
+{
+    const bool is_remark = no == CAT_pg_statistic || no == CAT_pg_statistic_ext_data || no == CAT_pg_description ||
+                           no == CAT_pg_shdescription;
+    return is_remark ? FINDING_OTHER_LOSS : FINDING_LOSS;
+}
+
 /* How many rows an undamaged index says that the table had. */
 typedef struct FormerRows {
     bool known;
@@ -156,12 +163,12 @@ static void report_lost_map(const Copy *copy, const char *name, const char *wher
 {
     const Salvage *report = copy->salvage->report;
     if (!former.known) {
-        salvage_report(report, FINDING_LOSS,
+        salvage_report(report, loss_of(copy->no),
                        "Catalog table \"%s\" of %s has lost its page map. "
                        "%llu rows were found, and no index tells whether that is all.",
                        name, where, (unsigned long long)copy->rows);
     } else if (former.n > copy->rows) {
-        salvage_report(report, FINDING_LOSS,
+        salvage_report(report, loss_of(copy->no),
                        "Catalog table \"%s\" of %s has lost its page map. %llu of about %llu rows were found. %s", name,
                        where, (unsigned long long)copy->rows, (unsigned long long)former.n, consequence(copy->no));
     } else {
@@ -182,8 +189,8 @@ static Status report_table(Ctx *cx, const Copy *copy, const RowReader *r, Former
                        "Definitions of that time may be incomplete.",
                        name, where);
     } else if (d.lost > 0 || r->unreadable > 0) {
-        salvage_report(s->report, FINDING_LOSS, "Catalog table \"%s\" of %s has lost the rows of %llu pages. %s", name,
-                       where, (unsigned long long)(d.lost > 0 ? d.lost : 1), consequence(copy->no));
+        salvage_report(s->report, loss_of(copy->no), "Catalog table \"%s\" of %s has lost the rows of %llu pages. %s",
+                       name, where, (unsigned long long)(d.lost > 0 ? d.lost : 1), consequence(copy->no));
     } else if (d.map) {
         report_lost_map(copy, name, where, former);
     }

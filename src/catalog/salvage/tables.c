@@ -148,7 +148,7 @@ static Status mend_sequence(Ctx *cx, Table *t)
     TRY(storage_find(cx, &t->view, t->view.database, t->rel->oid, &stored));
     TRY(salvage_judge(cx, t->salvage->store, stored.storage.object, &d));
     if (d.map) {
-        salvage_report(t->salvage->report, FINDING_LOSS,
+        salvage_report(t->salvage->report, FINDING_OTHER_LOSS,
                        "Sequence %s has lost its position. It is left at its end; set it with setval().", t->name);
     } else if (d.newer > 0) {
         TRY(catalog_sequence_state(cx, &t->view, t->rel, &last, &called));

@@ -39,6 +39,7 @@ const Command repair_command = {
 typedef struct Repair {
     Workspace workspace;
     Salvage salvage;
+    bool has_changed_rows;
     StrBuf mended, lost; /* the findings, a line each */
     ConfChanges conf_changes;
 } Repair;
@@ -46,7 +47,7 @@ typedef struct Repair {
 static void note_finding(void *arg, Finding finding, const char *text)
 {
     Repair *r = arg;
-    strbuf_printf(finding == FINDING_LOSS ? &r->lost : &r->mended, "  %s\n", text);
+    strbuf_printf(finding == FINDING_MENDED ? &r->mended : &r->lost, "  %s\n", text);
 }
 
 static void say_step(const char *text)
@@ -223,7 +224,7 @@ int repair_main(int argc, char **argv)
 {
     Error err;
     Budget budget;
-    Repair r = {.salvage = {note_finding, &r}};
+    Repair r = {.salvage = {note_finding, &r, &r.has_changed_rows}};
     OptionsResult parsed = options_parse(&repair_command, argc, argv);
     if (parsed != OPTIONS_OK) {
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;

@@ -133,7 +133,7 @@ static Status copy_content(Copying *c, const char *name, File *from, File *to)
         TRY(zeros ? ST_OK : file_write(to, c->chunk, len, offset, c->err));
     }
     if (unreadable > 0) {
-        salvage_report(c->salvage, FINDING_LOSS,
+        salvage_report(c->salvage, FINDING_OTHER_LOSS,
                        "The disk cannot read %llu blocks of file \"%s\". They count as damaged.",
                        (unsigned long long)unreadable, name);
     }

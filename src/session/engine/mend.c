@@ -92,8 +92,8 @@ static Status comment_out_refused(Mending *m, const char *name, StrBuf *out)
         if (accepted) {
             strbuf_append(out, line.p, line.len);
         } else {
-            salvage_report(m->salvage, FINDING_LOSS, "Line %u of \"%s\" is not a valid setting. It is commented out.",
-                           number, name);
+            salvage_report(m->salvage, FINDING_OTHER_LOSS,
+                           "Line %u of \"%s\" is not a valid setting. It is commented out.", number, name);
             comment_out(line, out);
         }
         strbuf_putc(out, '\n');
@@ -113,7 +113,8 @@ static Status mend_conf(Mending *m, const char *name, bool *out_changed)
                                     : accepts(m, name, strbuf_str(&m->content), &accepted));
     accepted &= decoded == ST_OK;
     if (decoded != ST_OK) {
-        salvage_report(m->salvage, FINDING_LOSS, "File \"%s\" is not all text. Settings may be missing from it.", name);
+        salvage_report(m->salvage, FINDING_OTHER_LOSS, "File \"%s\" is not all text. Settings may be missing from it.",
+                       name);
     }
     *out_changed = !accepted;
     strbuf_init(&mended, m->budget);

@@ -4,6 +4,7 @@
 #include "session/feed/engine_feed.h"
 
 #include "base/metrics_text.h"
+#include "feed/limit.h"
 #include "os/usage.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
@@ -40,12 +41,15 @@ Status engine_feed_mend(void *arg, Ctx *cx)
     const FeedConfig config = {.budget = &e->budget, .log = e->log, .catalog = e->catalog, .max_bytes = UINT64_MAX};
     Feed *f = NULL;
     bool had_events = false;
+    if (!salvage_has_changed_rows(store_salvage(engine_store(e)))) {
+        return ST_OK;
+    }
     Status st = feed_open(cx, &config, &f);
     st = st == ST_OK ? feed_start_over(cx, f, &had_events) : st;
     feed_free(f);
     if (had_events) {
         salvage_report(store_salvage(engine_store(e)), FINDING_LOSS,
-                       "A repair may change rows without events. So the history of all tables begins anew, replication "
+                       "Rows have changed without events. So the history of all tables begins anew, replication "
                        "slots are lost, and projections are rebuilt.");
     }
     return st;
@@ -69,6 +73,8 @@ void engine_feed_metrics(Engine *e, StrBuf *out)
                         (double)n.consumers);
     metrics_write_counter(out, "rustdb_event_consumers_lost_total",
                           "Consumers that lost their place to the size limit.", (double)n.consumers_lost);
+    metrics_write_counter(out, "rustdb_event_history_cuts_total", "Times that the size limit has cut a history short.",
+                          (double)feed_history_cuts(e->feed));
 }
 
 /* ---- reading in an idle session ---- */

@@ -2,6 +2,7 @@
  * session/feed/functions.c: rustdb_changes, and the rows of rustdb_event_store and rustdb_event_holders.
  */
 #include "feed/format.h"
+#include "feed/limit.h"
 #include "feed/reader.h"
 #include "session/core.h"
 #include "session/feed/engine_feed.h"
@@ -249,13 +250,14 @@ static Status add_window(const Holders *h, const HeapValue *row)
     const Oid table = cat_get_oid(&row[rdb_history_relid]);
     FeedHistory history = {0};
     StrBuf name;
-    bool found = false;
+    bool found = false, is_cut = false;
     strbuf_init(&name, cx->budget);
     Status st = catalog_relation_text(cx, v, table, &name, &found);
     st = st == ST_OK && found ? feed_history(cx, h->session->engine->feed, v, table, &history) : st;
+    st = st == ST_OK && found ? feed_history_is_cut(cx, h->session->engine->feed, v, table, &is_cut) : st;
     st = st == ST_OK && name.failed ? ctx_nomem(cx, name.len) : st;
     if (st == ST_OK && found) {
-        st = add_holder(h, "history", name.p, row[rdb_history_window_us].i64, history.whole_after, false);
+        st = add_holder(h, "history", name.p, row[rdb_history_window_us].i64, history.whole_after, is_cut);
     }
     strbuf_done(&name);
     return st;

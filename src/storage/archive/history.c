@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
+#include "storage/archive/history_fork.h"
 #include "storage/archive/text.h"
 
 #define LINEAGE_MAGIC UINT64_C(0x3154534948424452) /* "RDBHIST1" */
@@ -221,4 +222,9 @@ Status history_check_position(Store *s, HistoryId id, Lsn position, Error *err)
                    position_text(shared).text);
     }
     return st;
+}
+
+bool store_history_is_fork(const Store *s)
+{
+    return s->retention->lineage.entries.n > 1;
 }

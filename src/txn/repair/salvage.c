@@ -47,7 +47,7 @@ static Status abort_if_in_the_way(void *arg, const PreparedInfo *info)
         prepared_unclaim(t);
         return st;
     }
-    salvage_report(store_salvage(a->ts->store), FINDING_LOSS,
+    salvage_report(store_salvage(a->ts->store), FINDING_OTHER_LOSS,
                    "Prepared transaction \"%s\" is rolled back, because it has changed a table that is rebuilt.",
                    info->gid);
     return txn_abort(a->cx, t);

@@ -1,0 +1,141 @@
+/*
+ * feed/retention.h: what the files share that remove events. Private.
+ *
+ * Terms
+ *   holder   a table's window, or a consumer that is not lost. It needs the commits of its tables above its position.
+ *   source   a database and one table bit, or the database as a whole
+ *   class    the commits of one database that have the same table bits
+ *
+ *   holders.c    who the holders are, and which of them is the oldest for a commit
+ *   removal.c    deleting what no holder needs
+ *   ledger.c     the size of each class, and so of each holder
+ *   retention.c  a round: new positions, and the size limit
+ */
+#ifndef RDB_FEED_RETENTION_H
+#define RDB_FEED_RETENTION_H
+
+#include "feed/feed_int.h"
+
+typedef struct Holder {
+    uint64_t consumer; /* its id; 0: a window */
+    Oid database;
+    bool needs_all; /* all commits of the database, whatever `tables` says */
+    uint64_t tables;
+    Lsn was, now; /* its position before the round and after it */
+    /* Of a window: */
+    Oid table;
+    int64_t window_us;
+    uint64_t bytes; /* set by ledger_heaviest */
+} Holder;
+typedef VEC(Holder) Holders;
+
+/* The commits in (from, to]. */
+typedef struct CommitRange {
+    Lsn from, to;
+} CommitRange;
+
+typedef struct Ledger {
+    bool is_active;
+    Lsn weighed_to; /* it has the stored commits up to here */
+    U64Map classes; /* hash of database and table bits -> index in `sizes` */
+    VEC(struct ClassSize) sizes;
+    uint64_t batch_bytes, entry_bytes;
+} Ledger;
+
+typedef struct ClassSize {
+    Oid database;
+    uint64_t tables, bytes;
+} ClassSize;
+
+/* What lasts from one round to the next. Guarded by Feed.round_mutex. */
+struct Retention {
+    U64Map needed_after;       /* source -> the position of its oldest holder in the last round */
+    VEC(CommitRange) released; /* may have batches that no holder needs */
+    Lsn swept_to;              /* the rows of rdb_commit up to here are gone, or cannot be read */
+    Ledger ledger;
+    U64Map cuts_logged; /* database and table -> when the log last said that its history is cut short */
+    bool has_warned, has_met_damage;
+};
+
+typedef struct Round {
+    Ctx *cx;
+    Feed *feed;
+    Retention *state;
+    int64_t until_us; /* then the round returns, so that the commit queue is stored in between */
+    Lsn stored;       /* the last stored commit */
+    CommitPoint kept;
+    Holders holders; /* the windows come first, by their length */
+    size_t n_windows;
+    U64Map oldest;    /* source -> index of its oldest holder */
+    Commits *commits; /* the row at hand */
+} Round;
+
+static inline bool round_is_over(const Round *r)
+{
+    return os_monotonic_us() >= r->until_us || atomic_load(&r->feed->stop) != 0;
+}
+
+/* The last position in r->commits; LSN_MAX if there was no row. */
+static inline Lsn round_row_end(const Round *r)
+{
+    return r->commits->n > 0 ? r->commits->v[r->commits->n - 1].at.position : LSN_MAX;
+}
+
+static inline uint64_t batch_stored_bytes(const KeyedRow *row)
+{
+    return row->found ? row->values[rdb_event_data].view.len + BATCH_OVERHEAD_BYTES : 0;
+}
+
+/* ---- holders.c ---- */
+
+/* Lists the holders at their stored positions. The caller holds Feed.write_mutex. */
+STATUS holders_load_locked(Round *r, CatView *v);
+/* After the new positions are committed: fills r->oldest, and notes the commits that have been released since the last time. */
+STATUS holders_settle(Round *r);
+/* The oldest holder of commits with these table bits; NULL if there is none. */
+Holder *holders_oldest(const Round *r, Oid database, uint64_t tables);
+bool holders_need(const Round *r, const QueuedCommit *c);
+bool holder_needs(const Holder *h, const QueuedCommit *c);
+
+/* ---- consumer.c; the caller holds Feed.write_mutex ---- */
+
+/* Appends the consumers at the positions that they would have after a restart. */
+STATUS consumers_list_locked(Ctx *cx, Feed *f, Holders *io_holders);
+/* Gives a durable consumer's row a position below `held`, which marks it as lost. */
+STATUS consumer_write_lost_locked(Ctx *cx, CatView *v, Feed *f, uint64_t id, Lsn held);
+/* After that has committed: stops its capture, and logs the loss. */
+void consumer_lose_locked(Feed *f, uint64_t id, uint64_t bytes);
+
+/* ---- removal.c ---- */
+
+/* Reads the first readable row of rdb_commit above `after` into r->commits, which is empty if there is none. */
+STATUS removal_read_row(Round *r, CatView *v, Lsn after);
+/* As batch_get, but a batch that is damaged is not found. */
+STATUS removal_find_batch(Round *r, CatView *v, const QueuedCommit *c, uint32_t number, KeyedRow *out_row);
+STATUS removal_release(Round *r, Lsn from, Lsn to);
+/* Deletes the rows of rdb_commit up to r->kept, with their batches. */
+STATUS removal_sweep(Round *r, bool *out_done);
+/* Deletes the batches of released commits that no holder needs. */
+STATUS removal_thin(Round *r, bool *out_done);
+
+/* ---- ledger.c ---- */
+
+void ledger_init(Ledger *l, Budget *budget);
+void ledger_done(Ledger *l);
+/* Forgets all sizes. An active ledger weighs the store again. */
+void ledger_reset(Ledger *l, bool is_active);
+/* Adds the stored commits that it lacks, and releases those that no holder needs. At the end it corrects the store's size. */
+STATUS ledger_weigh(Round *r, bool *out_done);
+void ledger_remove_batch(Ledger *l, const QueuedCommit *c, uint64_t bytes);
+void ledger_remove_entries(Ledger *l, const Commits *row);
+/* The size of a commit's batches. */
+STATUS commit_bytes(Round *r, CatView *v, const QueuedCommit *c, uint64_t *out_bytes);
+/* Of the transactions that have only logical messages. */
+uint64_t ledger_message_bytes(const Ledger *l);
+/*
+ * The holder that keeps the most; NULL if none keeps anything. A class counts for its oldest holder, and the list of commits
+ * for the oldest of all, which is *out_oldest.
+ */
+Holder *ledger_heaviest(Round *r, const Holder **out_oldest);
+
+#endif
