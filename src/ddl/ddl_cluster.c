@@ -55,30 +55,33 @@ static Status put_order(Ddl *d, const CatRelation *table, const CatIndex *x, Str
     return ST_OK;
 }
 
-static void put_columns(const CatRelation *table, StrBuf *sb)
+STATUS ddl_column_list(Ddl *d, const CatRelation *table, const char **out_list)
 {
-    const char *comma = "";
+    StrBuf list;
+    strbuf_init(&list, d->cx->budget);
     for (uint16_t i = 0; i < table->n_columns; i++) {
         if (!table->columns[i].dropped) {
-            strbuf_puts(sb, comma);
-            catalog_quote(str_from(table->columns[i].name), sb);
-            comma = ", ";
+            strbuf_puts(&list, list.len > 0 ? ", " : "");
+            catalog_quote(str_from(table->columns[i].name), &list);
         }
     }
+    *out_list = list.failed ? NULL : arena_strndup(d->cx->arena, list.len > 0 ? list.p : "", list.len);
+    const Status st = *out_list != NULL ? ST_OK : ctx_nomem(d->cx, list.len);
+    strbuf_done(&list);
+    return st;
 }
 
 static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
 {
-    StrBuf columns, order;
+    StrBuf order;
+    const char *columns = NULL;
     TRY(ddl_not_in_use(d, table, "CLUSTER"));
     TRY(catalog_flag_index(d->cx, d->v, table, pg_index_indisclustered, x->oid));
-    strbuf_init(&columns, d->cx->budget);
+    TRY(ddl_column_list(d, table, &columns));
     strbuf_init(&order, d->cx->budget);
-    put_columns(table, &columns);
     Status st = put_order(d, table, x, &order);
-    st = st == ST_OK && (columns.failed || order.failed) ? ctx_nomem(d->cx, columns.len + order.len) : st;
-    st = st == ST_OK ? ddl_rewrite_rows(d, table, columns.p, order.p) : st;
-    strbuf_done(&columns);
+    st = st == ST_OK && order.failed ? ctx_nomem(d->cx, order.len) : st;
+    st = st == ST_OK ? ddl_rewrite_rows(d, table, columns, order.p) : st;
     strbuf_done(&order);
     return st == ST_OK ? ddl_send_step(d, STEP_CLUSTER, table, &x->oid, 1) : st;
 }

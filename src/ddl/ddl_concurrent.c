@@ -42,14 +42,14 @@ STATUS ddl_commit(Ddl *d)
 }
 
 /* READ COMMITTED whatever the session's default is, and without a snapshot: a step that waits does not hold up purge. */
-static Status begin_step(Ddl *d)
+STATUS ddl_begin_step(Ddl *d)
 {
     TRY(session_begin_read_committed(d->s));
     d->exec = session_exec_env(d->s);
     return ST_OK;
 }
 
-static Status commit_step(Ddl *d)
+STATUS ddl_commit_step(Ddl *d)
 {
     session_note_definitions(d->s);
     return session_commit(d->s);
@@ -57,9 +57,9 @@ static Status commit_step(Ddl *d)
 
 static Status next_step(Ddl *d)
 {
-    TRY(commit_step(d));
+    TRY(ddl_commit_step(d));
     SYNC_POINT("index.step_committed");
-    TRY(begin_step(d));
+    TRY(ddl_begin_step(d));
     return ctx_interrupted(d->cx);
 }
 
@@ -175,8 +175,9 @@ static void abandon(const Job *j)
     block_begin(d->s);
     /* Relaxed, both: only this thread reads it. */
     uint32_t masked = atomic_exchange_explicit(&d->cx->intr_masked, UINT32_MAX, memory_order_relaxed);
-    if (begin_step(d) == ST_OK && set_states(j, CAT_INDEX_LIVE) == ST_OK) {
-        (void)commit_step(d);
+    if (ddl_begin_step(d) == ST_OK && set_states(j, CAT_INDEX_LIVE) == ST_OK) {
+        const Status st = ddl_commit_step(d);
+        (void)st; /* `cause` is what the client hears */
     }
     atomic_store_explicit(&d->cx->intr_masked, masked, memory_order_relaxed);
     err_copy(d->cx->err, &cause);

@@ -214,6 +214,9 @@ STATUS ddl_rebuild_concurrently(Ddl *d, Oid table, const Oid *indexes, uint32_t 
 STATUS ddl_drop_concurrently(Ddl *d, Oid table, Oid index);
 /* Commits what the statement has defined so far, and goes on in a new transaction. */
 STATUS ddl_commit(Ddl *d);
+/* The same in two halves. The new transaction is READ COMMITTED, and has no snapshot yet. */
+STATUS ddl_commit_step(Ddl *d);
+STATUS ddl_begin_step(Ddl *d);
 
 /* ddl_reindex.c */
 STATUS ddl_reindex(Ddl *d, const AstReindexStmt *stmt);
@@ -267,8 +270,11 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
  * list, one value for each column that is there now; `order`: " ORDER BY ..." or "".
  */
 STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order);
+/* The same after the caller has given the table its new storage, `now`. */
+STATUS ddl_copy_rows(Ddl *d, const CatRelation *old, const CatRelation *now, const char *values, const char *order);
 
 /* ddl_cluster.c */
+STATUS ddl_column_list(Ddl *d, const CatRelation *table, const char **out_list); /* quoted, with commas */
 STATUS ddl_cluster(Ddl *d, const AstClusterStmt *stmt);
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out); /* 42704, 42809 */
 STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out);

@@ -335,13 +335,9 @@ static Status contains_nulls(Ddl *d, const CatRelation *rel)
     return st;
 }
 
-STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order)
+STATUS ddl_copy_rows(Ddl *d, const CatRelation *old, const CatRelation *now, const char *values, const char *order)
 {
-    const CatRelation *now = NULL;
     CatRelation bare;
-    TRY(capture_alter(d->s, old, FEED_REWRITTEN | CAPTURE_SILENT));
-    TRY(catalog_renew_storage(d->cx, d->v, old->oid));
-    TRY(ddl_again(d, old->oid, &now));
     TRY(bare_table(d, now, &bare));
     const BindGiven given[] = {{.name = "new", .rel = &bare}, {.name = "old", .rel = old}};
     const char *sql = ddl_text(d, "INSERT INTO \"new\" SELECT %s FROM ONLY \"old\"%s", values, order);
@@ -357,6 +353,15 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
         TRY(ddl_fill_index(d, now->oid, now->indexes[i].oid));
     }
     return ST_OK;
+}
+
+STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order)
+{
+    const CatRelation *now = NULL;
+    TRY(capture_alter(d->s, old, FEED_REWRITTEN | CAPTURE_SILENT));
+    TRY(catalog_renew_storage(d->cx, d->v, old->oid));
+    TRY(ddl_again(d, old->oid, &now));
+    return ddl_copy_rows(d, old, now, values, order);
 }
 
 static Status rewrite(Retype *r)

@@ -36,6 +36,7 @@ ddl_sources = files(
   'maintain/analyze.c',
   'maintain/analyze_column.c',
   'maintain/analyze_joint.c',
+  'maintain/compact.c',
   'maintain/maintain.c',
   'maintain/statistics_define.c',
   'large_object.c',

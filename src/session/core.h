@@ -600,8 +600,6 @@ STATUS block_set_mode(Session *s, Str name, Str value);
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
 /* SET TRANSACTION SNAPSHOT. */
 STATUS block_import_snapshot(Session *s, Str name);
-/* Is the transaction read-only, as_of set, or the engine a follower? */
-bool block_is_read_only(const Session *s);
 /* 25006 in a read-only transaction. */
 STATUS block_may_write(Session *s, const char *command);
 /* The settings note what changes from now on at the block's level. */

@@ -94,6 +94,8 @@ void session_note_revocation(Session *s);
 /* Both end the transaction and keep the portal of the running statement. */
 STATUS session_commit(Session *s);
 void session_abort(Session *s);
+/* Is the transaction read-only, as_of set, or the engine a follower? */
+bool block_is_read_only(const Session *s);
 /* 25006 in a read-only transaction, unless the statement changes and locks rows of temporary tables alone. */
 STATUS block_may_change(Session *s, const LogicalStatement *l, const char *command);
 

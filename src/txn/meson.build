@@ -33,6 +33,7 @@ txn_sources = files(
   'snapshot_export.c',
   'purge/sweep.c',
   'system.c',
+  'table_versions.c',
   'txn.c',
   'undo/undo.c',
   'undo/undo_walk.c',

@@ -20,6 +20,7 @@ wire_scripts = [
   'test_descriptors',
   'test_encodings',
   'test_encryption',
+  'test_event_limit',
   'test_grpc',
   'test_http',
   'test_http_rules',
@@ -90,6 +91,7 @@ wire_scripts = [
   'test_transcripts',
   'test_undo',
   'test_upgrade',
+  'test_vacuum_full',
   'test_wide_rows',
 ]
 foreach name : wire_scripts

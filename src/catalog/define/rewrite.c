@@ -4,6 +4,8 @@
  * Key idea: old and new storage are different objects, and rdb_storage says in the transaction which one it is. So a rollback, or a crash, leaves
  * the old one as it was, and the commit frees it. Who holds a CatRelation from before still reads the old rows.
  */
+#include "catalog/define/rewrite.h"
+
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
 #include "catalog/statistics/joint_statistics.h"
@@ -26,7 +28,7 @@ static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
     return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
 }
 
-static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x)
+static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x, bool renumbers)
 {
     StorageRow old;
     BTreeRef ref;
@@ -38,14 +40,14 @@ static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x)
         CatStorage s = {ref.object, ref.root};
         st = storage_replace(cx, v, &old, &s, TS_NONE, NULL);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && renumbers) {
         st = new_filenode(cx, v, x->oid);
     }
     return st == ST_OK ? txn_drop_object(cx, v->txn, old.storage.object) : st;
 }
 
-/* `shape` NULL: as it was. */
-static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shape *shape)
+/* `shape` NULL: as it was. `renumbers`: the table and its indexes get new file numbers. */
+static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shape *shape, bool renumbers)
 {
     StorageRow old;
     CatStorage s = {.root = PAGE_NONE};
@@ -59,14 +61,14 @@ static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shap
     if (st == ST_OK) {
         st = storage_replace(cx, v, &old, &s, TS_NONE, shape != NULL ? shape : &old.shape);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && renumbers) {
         st = new_filenode(cx, v, rel->oid);
     }
     if (st == ST_OK) {
         st = txn_drop_object(cx, v->txn, old.storage.object);
     }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
-        st = swap_index(cx, v, &rel->indexes[i]);
+        st = swap_index(cx, v, &rel->indexes[i], renumbers);
     }
     return st;
 }
@@ -76,7 +78,7 @@ STATUS catalog_truncate(Ctx *cx, CatView *v, Oid oid)
     CatRelation *rel;
     Status st = catalog_relation(cx, v, oid, &rel);
     if (st == ST_OK) {
-        st = swap_table(cx, v, rel, NULL);
+        st = swap_table(cx, v, rel, NULL, true);
         for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
             const CatIndex *x = &rel->indexes[i];
             /* No index of an empty table lacks a row; but as in PostgreSQL, uniqueness is not switched on in passing. */
@@ -84,6 +86,16 @@ STATUS catalog_truncate(Ctx *cx, CatView *v, Oid oid)
         }
         catalog_release(rel);
     }
+    return st;
+}
+
+Status catalog_renew_objects(Ctx *cx, CatView *v, Oid table)
+{
+    CatRelation *rel = NULL;
+    Status st = catalog_relation(cx, v, table, &rel);
+    /* Only home draws OIDs, and it has sent none. */
+    st = st == ST_OK ? swap_table(cx, v, rel, NULL, !tape_replays(v)) : st;
+    catalog_release(rel);
     return st;
 }
 
@@ -107,7 +119,7 @@ STATUS catalog_renew_storage(Ctx *cx, CatView *v, Oid oid)
                                          .width = c->dropped ? HEAP_W1 : (uint8_t)width_of_phys(c->value_type.phys),
                                          .fill = heap_null()};
     }
-    st = shape.columns != NULL ? swap_table(cx, v, rel, &shape) : ctx_nomem(cx, rel->n_columns * sizeof(ShapeColumn));
+    st = shape.columns != NULL ? swap_table(cx, v, rel, &shape, true) : ctx_nomem(cx, rel->n_columns * sizeof(ShapeColumn));
     catalog_release(rel);
     return st;
 }

@@ -2,10 +2,11 @@
  * ddl/maintain/maintain.c: VACUUM and ANALYZE.
  *
  * Deleted rows and old versions go by themselves; VACUUM makes one such pass now, and finds free space that a crash has made a table forget.
- * FREEZE and FULL encode the table's rows without waiting for them to become cold. The other options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
+ * FULL first copies the tables (compact.c). FREEZE and FULL encode the table's rows without waiting for them to become cold. The other options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
  * only checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
 #include "ddl/ddl_int.h"
+#include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/engine/table_counts.h"
@@ -152,8 +153,6 @@ static Status try_lock_named(const Maintenance *m, const AstRangeVar *rv, bool *
     return st == ST_OK ? try_lock(m, oid, rel->name, LOCK_SHARE_UPDATE_EXCLUSIVE, out_skips) : st;
 }
 
-enum { DOES_VACUUM = 1, DOES_ANALYZE = 2, SKIPS_LOCKED = 4, DOES_FREEZE = 8 }; /* of STEP_MAINTAIN */
-
 /* Each group analyses its tables by itself, so the automatic ANALYZE stays where it is. */
 static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
@@ -253,12 +252,12 @@ STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), vo
 /* ---- the statement ---- */
 
 /* A snapshot of our own would hold up what is to go. */
-static Status purge(Ddl *d, bool freezes)
+Status maintain_purge(Ddl *d, bool to_the_end)
 {
     uint64_t left;
     txn_statement_end(d->v->txn);
     Store *store = txn_store(catalog_txns(d->v->catalog));
-    Status st = freezes ? wal_wait(d->cx, store, wal_end(store)) : ST_OK; /* versions stay until their commit is durable */
+    Status st = to_the_end ? wal_wait(d->cx, store, wal_end(store)) : ST_OK; /* versions stay until their commit is durable */
     st = st == ST_OK ? txn_purge(d->cx, catalog_txns(d->v->catalog), &left) : st;
     txn_statement(d->v->txn);
     return st;
@@ -299,12 +298,15 @@ Status step_maintain(Ddl *d, const CatRelation *table, const uint32_t *args, uin
                            (args[0] & SKIPS_LOCKED) != 0, (args[0] & DOES_FREEZE) != 0};
     const AstNames columns = {ARENA_ARRAY(d->cx->arena, Str, n_args), n_args - 1};
     bool skips = false;
+    if ((args[0] & DOES_COMPACT) != 0) {
+        return compact_here(d, table->oid, m.skip_locked);
+    }
     TRY(columns.items != NULL ? ST_OK : ctx_nomem(d->cx, n_args * sizeof(Str)));
     for (uint32_t i = 1; i < n_args; i++) {
         TRY(args[i] >= 1 && args[i] <= table->n_columns ? ST_OK : tape_diverged(d->cx));
         columns.items[i - 1] = str_from(table->columns[args[i] - 1].name);
     }
-    TRY(m.vacuum ? purge(d, m.freeze) : ST_OK);
+    TRY(m.vacuum ? maintain_purge(d, m.freeze) : ST_OK);
     TRY(m.analyze ? try_lock(&m, table->oid, table->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips) : ST_OK);
     TRY(m.analyze && !skips ? ddl_open_oid(d, table->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &table) : ST_OK);
     return skips ? ST_OK : maintain_table(&m, table, &columns);
@@ -320,7 +322,8 @@ Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
         TRY(read_vacuum_option(d, AST_CAST(q->options.items[i], DefElem, DEF_ELEM), q->is_vacuum, &o));
     }
     if (q->is_vacuum) {
-        TRY(purge(d, o.freeze || o.full));
+        TRY(o.full ? compact_tables(d, q, o.skip_locked) : ST_OK);
+        TRY(maintain_purge(d, o.freeze || o.full));
     }
     Maintenance m = {d, q->is_vacuum, o.analyze, o.skip_locked, o.freeze || o.full};
     return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
