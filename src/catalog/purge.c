@@ -194,11 +194,13 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
     }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
-        bool computed = x->computed != NULL || x->sections != NULL, optional = may_lack_row(x, row);
+        const bool computed = x->computed != NULL || x->sections != NULL, optional = may_lack_row(x, row);
+        /* Purge may have removed the entries of a row of the last run already. */
+        const bool must_be_found = !optional && (computed || row->deleted_at.v != TS_NONE.v);
         st = catalog_index_entries(cx, &c->purge_keys, i, values, keys);
         if (st == ST_OK) {
             for (size_t k = 0; st == ST_OK && k < keys->sorted.n; k++) {
-                st = entry(entry_arg, cx, x->tree, keys->sorted.v[k], computed && !optional);
+                st = entry(entry_arg, cx, x->tree, keys->sorted.v[k], must_be_found);
             }
         } else {
             bool never_had_key = optional && is_about_the_row(st);

@@ -5,14 +5,15 @@
  * hashes, so one pass over each with a few words of memory decides, whatever their size. Only where the sums differ is
  * it looked for which rows and entries are to blame. An invalid index may lack rows, so each of its entries is checked against its row.
  *
- * What prepared transactions have inserted or created is left out of the comparisons; its pages are checked like all others.
+ * The rows that prepared transactions have inserted are compared too. What they have created, and their rows in a table that they have
+ * altered, is left out of the comparisons; its pages are checked like all others.
  */
 #include <stdio.h>
 
 #include "base/rng.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
-#include "txn/prepared/prepared.h"
+#include "txn/prepared/prepared_rows.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
 
@@ -48,6 +49,7 @@ typedef struct TableUnderCheck {
     CatKeys keys;           /* of rel */
     CatEntries entries; /* of one row in one index */
     IndexUnderCheck *index; /* the one whose entries are being read */
+    bool has_prepared_rows; /* that are compared */
     bool blame;
     unsigned blamed;
 } TableUnderCheck;
@@ -90,7 +92,9 @@ static void sum_add(Sum *s, BTreeBytes key, Tid tid)
 /* Reads the row's indexed columns into t->row; false: it is not there. */
 static Status read_row(TableUnderCheck *t, Ctx *cx, Tid tid, bool *out_found)
 {
-    Status st = txn_fetch(cx, t->txn, t->heap, t->shape, tid, t->read, t->n_read, t->fetched, out_found);
+    Status st = t->has_prepared_rows && footprint_has_row(t->in_doubt, tid)
+                    ? footprint_fetch(cx, t->heap, t->shape, tid, t->read, t->n_read, t->fetched, out_found)
+                    : txn_fetch(cx, t->txn, t->heap, t->shape, tid, t->read, t->n_read, t->fetched, out_found);
     for (unsigned i = 0; st == ST_OK && *out_found && i < t->n_read; i++) {
         if (t->fetched[i].state == HEAP_OVERFLOW) {
             st = txn_fetch_overflow(cx, t->txn, t->heap, &t->fetched[i], cx->arena);
@@ -170,6 +174,17 @@ static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
     return st;
 }
 
+static Status take_rows(TableUnderCheck *t, Ctx *cx, const Tid *tids, uint32_t n)
+{
+    Status st = ST_OK;
+    for (uint32_t i = 0; st == ST_OK && t->n_indexes > 0 && i < n; i++) {
+        const ArenaMark mark = arena_mark(cx->arena);
+        st = take_row(t, cx, tids[i]);
+        arena_rewind(cx->arena, mark);
+    }
+    return st;
+}
+
 static Status scan_rows(TableUnderCheck *t, Ctx *cx, uint64_t *out_rows)
 {
     bool more = true;
@@ -183,10 +198,11 @@ static Status scan_rows(TableUnderCheck *t, Ctx *cx, uint64_t *out_rows)
         uint64_t recheck[HEAP_WORDS_MAX] = {0};
         st = txn_scan_page(cx, t->txn, t->heap, t->shape, ordinal, NULL, 0, NULL, 0, &b, tids, recheck, &more);
         *out_rows += st == ST_OK ? b.n_rows : 0;
-        for (uint32_t i = 0; st == ST_OK && t->n_indexes > 0 && i < b.n_rows; i++) {
-            ArenaMark mark = arena_mark(cx->arena);
-            st = take_row(t, cx, tids[i]);
-            arena_rewind(cx->arena, mark);
+        st = st == ST_OK ? take_rows(t, cx, tids, b.n_rows) : st;
+        if (st == ST_OK && t->has_prepared_rows) {
+            uint32_t n = 0;
+            st = footprint_page_rows(cx, t->in_doubt, t->heap, ordinal, tids, &n);
+            st = st == ST_OK ? take_rows(t, cx, tids, n) : st;
         }
         st = st == ST_OK ? ctx_poll(cx) : st;
     }
@@ -220,7 +236,14 @@ static Status take_entry(void *arg, Ctx *cx, const BTreeEntry *e)
 {
     TableUnderCheck *t = arg;
     if (footprint_has_row(t->in_doubt, e->tid)) {
-        return ST_OK;
+        const ArenaMark mark = arena_mark(cx->arena);
+        bool is_compared = false;
+        const Status st =
+            t->has_prepared_rows ? footprint_fetch(cx, t->heap, t->shape, e->tid, NULL, 0, NULL, &is_compared) : ST_OK;
+        arena_rewind(cx->arena, mark);
+        if (st != ST_OK || !is_compared) {
+            return st;
+        }
     }
     if (t->blame) {
         return blame_entry(t, cx, e);
@@ -287,7 +310,20 @@ static Status plan_reads(TableUnderCheck *t, Ctx *cx)
     return ST_OK;
 }
 
-static Status check_table(TableUnderCheck *t, Ctx *cx)
+/* A prepared transaction that has altered the table holds its lock, and has written rows by another definition. */
+static Status find_prepared_rows(TableUnderCheck *t, Ctx *cx, Oid database)
+{
+    t->has_prepared_rows = footprint_has_rows_in(t->in_doubt, t->heap);
+    if (!t->has_prepared_rows || t->rel == NULL) {
+        return ST_OK;
+    }
+    const LockTag tag = lock_tag_table(database, t->rel->oid);
+    const Status st = lock_acquire(cx, txn_lock_owner(t->txn), &tag, LOCK_ACCESS_SHARE, LOCK_TRY, -1);
+    t->has_prepared_rows = st == ST_OK;
+    return st == ST_WOULD_BLOCK ? ST_OK : st;
+}
+
+static Status check_table(TableUnderCheck *t, Ctx *cx, Oid database)
 {
     CatalogCheck *check = t->check;
     HeapCheck hc = {.arg = t, .report = pass_on};
@@ -297,6 +333,7 @@ static Status check_table(TableUnderCheck *t, Ctx *cx)
     }
     cat_entries_init(&t->entries, cx->budget);
     Status st = plan_reads(t, cx);
+    st = st == ST_OK ? find_prepared_rows(t, cx, database) : st;
     if (st == ST_OK) {
         st = heap_check(cx, txn_table_object(t->heap), t->shape, &hc);
         footprint_discount(t->in_doubt, t->heap, &hc);
@@ -338,7 +375,7 @@ static Status check_catalog_table(Ctx *cx, Catalog *c, CatDatabase *db, CatTable
         indexes[x] = (IndexUnderCheck){
             .name = d->name, .tree = tab->index[x], .columns = c->shapes[no].keys[x], .n_keys = d->n_keys};
     }
-    return check_table(t, cx);
+    return check_table(t, cx, db->oid);
 }
 
 static Status check_user_table(Ctx *cx, CatView *v, Oid relid, TableUnderCheck *t)
@@ -369,7 +406,7 @@ static Status check_user_table(Ctx *cx, CatView *v, Oid relid, TableUnderCheck *
     t->rel = rel;
     st = st == ST_OK ? catalog_keys_open(cx, rel, &t->keys) : st;
     if (st == ST_OK) {
-        st = check_table(t, cx);
+        st = check_table(t, cx, v->database);
         catalog_keys_close(&t->keys);
     }
     catalog_release(rel);

@@ -1,12 +1,16 @@
 /*
  * cli/check.c: `rustdb check DIR`: the verifier over a data directory that nobody has open.
  */
+#include <string.h>
+
+#include "base/try.h"
 #include "boot/boot.h"
 #include "catalog/catalog.h"
 #include "cli/cli_int.h"
 #include "cli/key_option.h"
 #include "cluster/node.h"
 #include "os/thread.h"
+#include "storage/archive/backup_label.h"
 
 static const char *dir, *verbose, *key_file;
 static const Option options[] = {
@@ -35,15 +39,112 @@ static void progress(void *arg, const char *database, const char *table)
     printf("checking %s.%s\n", database, table);
 }
 
-static int check(Engine *engine)
-{
+/* ---- a single server ---- */
+
+/* The settings that name the master keys. Further groups have none of their own. */
+static const char *const KEY_SETTINGS[] = {"encryption_key_file", "encryption_key_command"};
+enum { OWN_SETTINGS = 2 }; /* of check_main, before that of the key file */
+
+typedef struct Server {
+    EngineOptions options;
+    CatalogCheck check;
     Error err;
-    CatalogCheck c = {.report = report, .progress = verbose != NULL ? progress : NULL};
-    int64_t begin_us = os_monotonic_us();
-    err_clear(&err);
-    if (engine_check(engine, &c, &err) != ST_OK) {
-        return say_failed("check", &err);
+    Vfs *vfs;
+    StrBuf keys[ARRAY_LEN(KEY_SETTINGS)];
+} Server;
+
+static Status check_home(Server *s)
+{
+    Engine *engine = NULL;
+    TRY(engine_open(&s->options, &s->err, &engine));
+    Status st = engine_check(engine, &s->check, &s->err);
+    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(KEY_SETTINGS); i++) {
+        st = engine_setting_text(engine, KEY_SETTINGS[i], &s->keys[i]);
     }
+    engine_close(engine, true);
+    return st;
+}
+
+static void report_of_group(void *name, const char *text)
+{
+    printf("group %s: %s\n", (const char *)name, text);
+}
+
+static Status check_group_directory(Server *s, const char *path)
+{
+    const char *settings[2 * (OWN_SETTINGS + ARRAY_LEN(KEY_SETTINGS))];
+    EngineOptions o = s->options;
+    Engine *engine = NULL;
+    memcpy(settings, o.settings, sizeof *settings * 2 * OWN_SETTINGS);
+    for (size_t i = 0; i < ARRAY_LEN(KEY_SETTINGS); i++) {
+        settings[2 * (OWN_SETTINGS + i)] = KEY_SETTINGS[i];
+        settings[2 * (OWN_SETTINGS + i) + 1] = s->keys[i].len > 0 ? s->keys[i].p : "";
+    }
+    o.dir = path;
+    o.key_home = dir;
+    o.settings = settings;
+    o.n_settings = ARRAY_LEN(settings) / 2;
+    TRY(engine_open(&o, &s->err, &engine));
+    const Status st = engine_check(engine, &s->check, &s->err);
+    engine_close(engine, true);
+    return st;
+}
+
+/* Opening a group of an unfinished restore would end its recovery without the archive. */
+static Status check_group(void *arg, const char *name)
+{
+    Server *s = arg;
+    char path[PATH_MAX], group[NAME_MAX + 1];
+    bool is_backup = false;
+    if (name[strspn(name, "0123456789")] != '\0') {
+        return ST_OK;
+    }
+    (void)snprintf(group, sizeof group, "%s", name);
+    (void)snprintf(path, sizeof path, "groups/%s/%s", name, BACKUP_LABEL_FILE);
+    TRY(vfs_exists(s->vfs, path, &s->err, &is_backup));
+    (void)snprintf(path, sizeof path, "%s/groups/%s", dir, name);
+    s->check.report = report_of_group;
+    s->check.arg = group;
+    const Status st = is_backup ? err_set(&s->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "its restore is not finished")
+                                : check_group_directory(s, path);
+    s->check.arg = NULL;
+    if (st != ST_OK) {
+        printf("group %s cannot be checked: %s\n", name, s->err.message != NULL ? s->err.message : status_text(st));
+        s->check.problems++;
+        err_clear(&s->err);
+    }
+    return ST_OK;
+}
+
+static Status check_groups(Server *s, Budget *budget)
+{
+    bool has_groups = false;
+    TRY(vfs_open_dir(budget, dir, false, &s->err, &s->vfs));
+    TRY(vfs_exists(s->vfs, "groups", &s->err, &has_groups));
+    return has_groups ? vfs_list(s->vfs, "groups", check_group, s, &s->err) : ST_OK;
+}
+
+static int check_server(const EngineOptions *o)
+{
+    Server s = {.options = *o, .check = {.report = report, .progress = verbose != NULL ? progress : NULL}};
+    const int64_t begin_us = os_monotonic_us();
+    Budget budget;
+    err_clear(&s.err);
+    budget_init(&budget, "check", NULL, 0, 0);
+    for (size_t i = 0; i < ARRAY_LEN(s.keys); i++) {
+        strbuf_init(&s.keys[i], &budget);
+    }
+    Status st = check_home(&s);
+    st = st == ST_OK ? check_groups(&s, &budget) : st;
+    vfs_free(s.vfs);
+    for (size_t i = 0; i < ARRAY_LEN(s.keys); i++) {
+        strbuf_done(&s.keys[i]);
+    }
+    budget_done(&budget);
+    if (st != ST_OK) {
+        return say_failed("check", &s.err);
+    }
+    const CatalogCheck c = s.check;
     printf("%llu tables with %llu rows, %llu indexes with %llu entries checked in %.1f s: ",
            (unsigned long long)c.tables, (unsigned long long)c.rows, (unsigned long long)c.indexes,
            (unsigned long long)c.entries, (double)(os_monotonic_us() - begin_us) / 1e6);
@@ -56,6 +157,8 @@ static int check(Engine *engine)
     printf("all is well\n");
     return EXIT_WELL;
 }
+
+/* ---- a node, and the command ---- */
 
 static int check_node(const EngineOptions *o)
 {
@@ -78,27 +181,16 @@ static int check_node(const EngineOptions *o)
 
 int check_main(int argc, char **argv)
 {
-    Error err;
     ProgramLog log;
-    Engine *engine;
     char key_path[PATH_MAX];
     OptionsResult r = options_parse(&check_command, argc, argv);
     if (r != OPTIONS_OK) {
         return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
-    err_clear(&err);
     program_log_init(&log, LOG_WARNING);
     /* No old audit records are removed, and no key is made. */
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
-    EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = key_file != NULL ? 3 : 2, .must_exist = true};
+    EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = OWN_SETTINGS + (key_file != NULL), .must_exist = true};
     o.leaves_archive = true;
-    if (is_node_directory(dir)) {
-        return check_node(&o);
-    }
-    if (engine_open(&o, &err, &engine) != ST_OK) {
-        return say_failed("check", &err);
-    }
-    int status = check(engine);
-    engine_close(engine, true);
-    return status;
+    return is_node_directory(dir) ? check_node(&o) : check_server(&o);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -63,4 +64,11 @@ OsDiskSpace os_disk_space(const char *path)
         return (OsDiskSpace){-1, -1};
     }
     return (OsDiskSpace){(int64_t)(fs.f_blocks * fs.f_frsize), (int64_t)(fs.f_bavail * fs.f_frsize)};
+}
+
+int64_t os_allocated_bytes(const char *path)
+{
+    enum { STAT_BLOCK_BYTES = 512 };
+    struct stat status;
+    return stat(path, &status) == 0 ? (int64_t)status.st_blocks * STAT_BLOCK_BYTES : -1;
 }

@@ -20,4 +20,7 @@ typedef struct OsDiskSpace {
 } OsDiskSpace;
 OsDiskSpace os_disk_space(const char *path);
 
+/* The disk blocks of a file; -1 if it cannot be asked. */
+int64_t os_allocated_bytes(const char *path);
+
 #endif

@@ -8,6 +8,7 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/blocks.h"
 #include "storage/damage.h"
 #include "storage/entries/entry_int.h"
 #include "storage/frozen/frozen_int.h"
@@ -399,6 +400,7 @@ static Status open_all(Ctx *cx, Store *s, bool create)
         s->wal->incarnation = (uint32_t)s->control.sequence;
     }
     st = st == ST_OK ? restore_finish(cx, s) : st;
+    st = st == ST_OK && !is_new && !store_is_salvaged(s) ? blocks_allocate_missing(cx, s) : st;
     /* Counted from the last one's begin: what was just replayed need not be replayed again and again. */
     atomic_store_explicit(&s->last_checkpoint_lsn, s->control.begin_lsn, memory_order_relaxed);
     atomic_store_explicit(&s->last_checkpoint_segment, segment_of_redo(s), memory_order_relaxed);

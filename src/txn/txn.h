@@ -63,7 +63,7 @@ typedef struct TxnPurgeRow {
     Ts deleted_at; /* TS_NONE: not known, after a crash */
 } TxnPurgeRow;
 /*
- * `computed`: the key was computed from the row, not copied; if there is no such entry it may have another key by now. key.p NULL: it cannot be
+ * `computed`: the row must have an entry; if none has this key, it was computed otherwise or is damaged. key.p NULL: it cannot be
  * computed any more. In both cases purge looks for the row's address in the whole index before it frees the slot.
  */
 typedef Status TxnPurgeEntry(void *entry_arg, Ctx *cx, BTree *index, BTreeBytes key, bool computed);

@@ -21,7 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import manual  # noqa: E402
 import tap  # noqa: E402
-from damage import PAGE, Directory  # noqa: E402
+from damage import OBJECT_HEADER, PAGE, TABLE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -399,6 +399,26 @@ def a_damaged_page_fails_the_backup() -> None:
         succeeds(*backup_words(origin, copy.data, "--no-verify-checksums"))
 
 
+def a_zeroed_page_fails_the_backup() -> None:
+    with Directory(PROGRAM, "--set", "freeze_after=-1") as source:
+        fill(source.start(), "t", 3000)
+        source.stop()
+        rows = [page for page in source.pages() if page.kind == TABLE and b" " * 400 in page.content]
+        header = next(p for p in source.pages() if p.kind == OBJECT_HEADER and p.object == rows[-1].object)
+        rows = sorted((page for page in rows if page.object == header.object), key=lambda page: page.ordinal)
+        source.start()
+        for is_in_pool in False, True:
+            for page in rows[0], rows[-1], header:
+                source.overwrite("data", page.offset, bytes(PAGE))
+                with Directory(PROGRAM) as copy:
+                    output = fails(*backup_words(source, copy.data))
+                    assert f"page 0:{page.offset // PAGE} " in output and "all zeros" in output, (is_in_pool, output)
+                source.overwrite("data", page.offset, page.content)
+            assert source.value("select count(*) from t") == "3000"
+        with Directory(PROGRAM) as copy:
+            succeeds(*backup_words(source, copy.data))
+
+
 def keys_may_change_meanwhile() -> None:
     with Directory(PROGRAM) as sealed, Directory(PROGRAM, "--set", "encryption_key_file=../keys") as copy:
         keys, old, new = sealed.path("master.key"), "5a" * 32, "c3" * 32
@@ -450,4 +470,5 @@ with Directory(PROGRAM) as origin:
             a_backup_rests_for_writers_unless_it_has_a_rate, pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,
-            a_damaged_page_fails_the_backup, keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)
+            a_damaged_page_fails_the_backup, a_zeroed_page_fails_the_backup,
+            keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)

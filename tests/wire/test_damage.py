@@ -8,6 +8,7 @@ import os
 import pathlib
 import shutil
 import sys
+import time
 import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
@@ -71,6 +72,95 @@ def a_repair_begins_the_history_anew(d):
         raise AssertionError("a position from before the repair is accepted")
     except PgError as error:
         assert error.sqlstate == "72000", error
+
+
+def a_repair_that_changes_no_row_keeps_histories_and_slots(d):
+    d.start().run("CREATE TABLE small (k text PRIMARY KEY)", "INSERT INTO small VALUES ('an indexed key')",
+                  "ALTER TABLE item SET (history = '1 day')",
+                  "SELECT pg_create_logical_replication_slot('s', 'test_decoding')",
+                  "INSERT INTO item (item_label) VALUES ('one')")
+    d.stop()
+    d.break_pages(lambda page: page.kind == INDEX and b"an indexed key" in page.content)
+    d.start().run("INSERT INTO item (item_label) VALUES ('two')")
+    d.kill()
+    d.path("catalog.root").unlink()
+    assert "Nothing is lost" in d.repair()
+    d.run("DELETE FROM item WHERE id = 1")
+    assert d.value("SELECT string_agg(op, ' ') FROM rustdb_changes('{item}')") == "schema insert insert delete"
+    assert d.value("SELECT count(*) FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ '^table'") == "3"
+    d.stop()
+    break_row(d)
+    assert "history of all tables begins anew" in d.repair()
+    assert d.run("SELECT kind, lost FROM rustdb_event_holders ORDER BY 1") == [("history", "t"), ("slot", "t")]
+
+
+def lose_a_write_of_the_index(d, *statements):
+    """Runs the statements on a table whose index has one page, and then puts that page back as it was."""
+    d.start().run("CREATE TABLE small (k text PRIMARY KEY)", "INSERT INTO small VALUES ('the first key')")
+    d.stop()
+    leaf, = (page for page in d.pages() if page.kind == INDEX and b"the first key" in page.content)
+    d.start().run(*statements)
+    d.stop()
+    assert d.command("check")[0] == 0
+    d.overwrite("data", leaf.offset, leaf.content)
+    return d.command("check")
+
+
+def rows_of_prepared_transactions_are_checked(d):
+    d.options += ("--set", "max_prepared_transactions=2")
+    status, output = lose_a_write_of_the_index(
+        d, "BEGIN; ALTER TABLE item DROP CONSTRAINT item_pkey, ADD more int; INSERT INTO item (more) VALUES (1)",
+        "PREPARE TRANSACTION 'altered'", "BEGIN; INSERT INTO small VALUES ('a'), ('b'), ('c')",
+        "UPDATE small SET k = 'd' WHERE k = 'a'; DELETE FROM small WHERE k = 'b'", "PREPARE TRANSACTION 'plain'")
+    assert status == 1 and output.count('has no entry in index "small_pkey"') == 2, output
+
+
+def purge_removes_an_entry_that_has_another_key(d):
+    assert lose_a_write_of_the_index(d, "DELETE FROM small", "VACUUM FREEZE small", "VACUUM FREEZE small",
+                                     "INSERT INTO small VALUES ('the second key')")[0] == 1
+    d.start().run("DELETE FROM small", "VACUUM FREEZE small")
+    d.stop()
+    status, output = d.command("check")
+    assert status == 0, output
+
+
+def a_copy_with_holes_gets_its_blocks_back(d):
+    before = d.path("data").stat().st_blocks * 512
+    extents = {page.offset >> 20 for page in d.pages() if page.kind == TABLE}
+    d.start().stop()
+    assert d.path("data").stat().st_blocks * 512 >= max(before + 1, len(extents) << 20)
+
+
+def all_groups_of_a_single_server_are_checked(d):
+    with Directory(d.program, "--set", "debug_groups=2") as whole, Directory(d.program) as member:
+        whole.start().run("CREATE TABLE t (k int PRIMARY KEY, v text) WITH (distributed_by = 'k')",
+                          "INSERT INTO t SELECT i, 'spread' || 'value' FROM generate_series(1, 100) i")
+        whole.stop()
+        assert "all is well" in whole.command("check")[1]
+        member.data = str(whole.path("groups/2"))
+        member.break_pages(lambda page: page.kind == TABLE and b"spreadvalue" in page.content)
+        status, output = whole.command("check")
+        assert status == 1 and "group 2: " in output and "all is well" not in output, output
+
+
+def a_keyring_that_may_be_half_replaced_is_written_again(d):
+    keys, old, new = pathlib.Path(d.folder, "keys"), "5a" * 32, "c3" * 32
+    keys.touch(0o600)
+    keys.write_text(f"{old}\n")
+    d.options += ("--set", f"encryption_key_file={keys}")
+    d.start().run("SELECT rustdb_encrypt('aes-256-gcm')")
+    while d.value("SELECT state FROM rustdb_encryption") != "on":
+        time.sleep(0.05)
+    d.path("keyring.new").mkdir()
+    keys.write_text(f"{new}\n{old}\n")
+    d.run("SELECT pg_reload_conf()")
+    assert "keep both until a reload succeeds" in d.log()
+    d.path("keyring.new").rmdir()
+    d.path("keyring").write_bytes(b"what the failed write may have left")
+    keys.write_text(f"{old}\n")
+    d.run("SELECT pg_reload_conf()")
+    d.kill()
+    assert int(d.start().value(COUNT)) == ROWS
 
 
 def pages_newer_than_a_cut_log_are_reported(d):
@@ -291,6 +381,12 @@ def repair_asks_keeps_the_originals_and_can_be_resumed(d):
 TESTS = [
     damaged_log_stops_the_start_until_it_is_cut,
     a_repair_begins_the_history_anew,
+    a_repair_that_changes_no_row_keeps_histories_and_slots,
+    rows_of_prepared_transactions_are_checked,
+    purge_removes_an_entry_that_has_another_key,
+    a_copy_with_holes_gets_its_blocks_back,
+    all_groups_of_a_single_server_are_checked,
+    a_keyring_that_may_be_half_replaced_is_written_again,
     pages_newer_than_a_cut_log_are_reported,
     missing_newest_segment_stops_the_start,
     either_copy_of_the_control_file_will_do,

@@ -25,8 +25,9 @@ def settle(d):
     """Waits until all commits so far are stored, and the store is within its limit."""
     d.run(f"create table if not exists tick (i int) {HISTORY}", "alter table tick set (history = '1 ms')")
     before = d.value("insert into tick values (1)", "select last_lsn from rustdb_event_store")
-    wait_until(lambda: d.value(f"select kept_after >= '{before}' and (select bytes <= max_bytes from rustdb_event_store) "
-                               "from rustdb_event_holders where name = 'tick'") == "t", "the store is within its limit")
+    is_settled = (f"select h.kept_after >= '{before}' and bytes <= max_bytes "
+                  "from rustdb_event_holders h, rustdb_event_store where name = 'tick'")
+    wait_until(lambda: d.value(is_settled) == "t", "the store is within its limit")
 
 
 def lost(d, database="postgres"):

@@ -9,6 +9,7 @@ import threading
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from damage import Directory  # noqa: E402
 from streams import refusal, rows, value, wait_until  # noqa: E402
 
@@ -46,12 +47,12 @@ def shrinks(d, c, table, sql):
 
 def rows_indexes_and_long_values_are_copied():
     c = server.connect()
-    c.query("create table t (k int primary key, v text, gone int, long text, twice int generated always as (2 * k) stored,"
-            "n int generated always as identity); alter table t alter long set storage external")
+    c.query("create table t (k int primary key, v text, gone int, long text, n int generated always as identity,"
+            "twice int generated always as (2 * k) stored); alter table t alter long set storage external")
     c.query(f"insert into t (k, v) {ROWS}; update t set long = repeat(v, 20) where k % 50 = 0")
     c.query("alter table t drop gone, add later int default 7; create index on t (left(v, 8)) where k > 5;"
-            "create table child (k int references t); insert into child values (100); create table heir () inherits (t);"
-            "insert into heir (k, n) values (-1, 0)")
+            "create table child (k int references t); insert into child values (100);"
+            "create table heir () inherits (t); insert into heir (k, n) values (-1, 0)")
     c.query("create function fail() returns trigger language plpgsql as 'begin raise exception ''fired''; end';"
             "create trigger fail before insert on t for each row execute function fail()")
     c.query("vacuum freeze t")
@@ -157,8 +158,21 @@ def each_group_compacts_its_shards():
         c.query("create table later (k int) with (distributed_by = 'k'); alter table t add x int; truncate t, home")
 
 
+def followers_keep_their_snapshots():
+    with Cluster(PROGRAM) as cluster:
+        c, old = cluster.leader().connect(), cluster.followers()[0].local()
+        c.query(f"create table t (k int primary key, v text); insert into t {ROWS}; delete from t where k % 10 <> 0")
+        expected, file = digest(c, "t"), file_of(c, "t")
+        wait_until(lambda: digest(old, "t") == expected, "the follower has the rows")
+        old.query("begin isolation level repeatable read; select 1")
+        wait_until(lambda: warnings(c, "vacuum full t") == "", "the table is copied")
+        fresh = cluster.followers()[0].local()
+        wait_until(lambda: file_of(fresh, "t") != file, "the follower has the copy")
+        assert digest(old, "t") == digest(fresh, "t") == expected
+
+
 with Directory(PROGRAM, "--set", "freeze_after=-1") as server:
     server.start()
     tap.run(rows_indexes_and_long_values_are_copied, partitions_and_all_tables_of_the_owner,
             histories_slots_and_projections_go_on, older_snapshots_see_their_rows, writers_wait_and_lose_nothing,
-            the_directory_is_whole_after_a_crash, each_group_compacts_its_shards)
+            the_directory_is_whole_after_a_crash, each_group_compacts_its_shards, followers_keep_their_snapshots)

@@ -214,9 +214,14 @@ void engine_encryption_reload(Engine *e)
         return;
     }
     Status st = read_master_keys(&cx, e, &keys);
-    st = st == ST_OK ? keyring_set_masters(&cx, store_keyring(engine_store(e)), keys, &rotated) : st;
+    const bool has_keys = st == ST_OK;
+    st = has_keys ? keyring_set_masters(&cx, store_keyring(engine_store(e)), keys, &rotated) : st;
     atomic_store_explicit(&e->encryption.keys_fail, st != ST_OK, memory_order_relaxed); /* relaxed: it is only shown */
-    if (st != ST_OK) {
+    if (st != ST_OK && has_keys && st != ST_CONFIG_FILE_ERROR) {
+        log_error(
+            e->log, LOG_ERROR, &err,
+            "sealing the keyring; it may need the old or the new master key, so keep both until a reload succeeds");
+    } else if (st != ST_OK) {
         log_error(e->log, LOG_ERROR, &err, "reading the master keys again; the master key stays as it was");
     } else if (rotated) {
         log_line(e->log, LOG_INFO, "the keyring is now sealed with the first key of %s", master_keys_source(keys));

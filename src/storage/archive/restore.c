@@ -13,8 +13,8 @@
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
+#include "storage/blocks.h"
 #include "storage/entries/entry_int.h"
-#include "storage/frozen/frozen_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000 };
 
@@ -273,29 +273,6 @@ static Status close_cut(Ctx *cx, Store *s)
     return wal_wait(cx, s, end);
 }
 
-/* A bit for each page of the extent that may be written without being allocated first. */
-static uint64_t writable_pages(Store *s, uint32_t extent)
-{
-    const FrozenExtent frozen = frozen_get(s, extent);
-    return space_is_free(s, extent) || frozen.is_unknown ? 0 : ~frozen.frozen;
-}
-
-static Status allocate_pages_in_use(Ctx *cx, Store *s)
-{
-    uint64_t page = 0, run_begin = 0;
-    for (uint32_t extent = 0; extent <= s->space.n_extents; extent++) {
-        const uint64_t writable = extent < s->space.n_extents ? writable_pages(s, extent) : 0; /* ends the last run */
-        for (unsigned i = 0; i < EXTENT_PAGES; i++, page++) {
-            if ((writable >> i & 1) == 0) {
-                const uint64_t bytes = (page - run_begin) * PAGE_BYTES;
-                TRY(bytes > 0 ? file_allocate(s->data, run_begin * PAGE_BYTES, bytes, cx->err) : ST_OK);
-                run_begin = page + 1;
-            }
-        }
-    }
-    return file_sync(s->data, cx->err);
-}
-
 Status restore_finish(Ctx *cx, Store *s)
 {
     char parent[HISTORY_TEXT_BYTES], own[HISTORY_TEXT_BYTES];
@@ -303,7 +280,7 @@ Status restore_finish(Ctx *cx, Store *s)
     if (!s->retention->is_backup && !was_node) {
         return ST_OK;
     }
-    TRY(s->retention->is_backup ? allocate_pages_in_use(cx, s) : ST_OK); /* B5 */
+    TRY(s->retention->is_backup ? blocks_allocate(cx, s) : ST_OK); /* B5 */
     const Lineage *lineage = &s->retention->lineage;
     const Lsn fork = wal_end(s);
     const WalPlace place = wal_place(s->wal);

@@ -18,6 +18,13 @@ typedef struct SuspectPage {
     uint64_t batches; /* Writer.batches after that read */
 } SuspectPage;
 
+/* A bit for each page of an extent. */
+typedef struct ExtentNotes {
+    uint64_t zero, headers; /* what the copy has read */
+    uint64_t unclaimed;     /* zero, and not known to need no content */
+    Lsn map_changed;        /* of its extent map, when `unclaimed` was last narrowed */
+} ExtentNotes;
+
 struct StoreCopy {
     Store *store;
     bool verifies;
@@ -34,6 +41,10 @@ struct StoreCopy {
     IoQueue *io;
     IoReq ahead; /* the read of the next piece, into a second buffer */
 
+    /* zero_pages.c */
+    ExtentNotes *notes; /* by extent; none unless it verifies */
+    uint32_t n_notes;
+
     /* log.c */
     WalPlace end; /* behind the last block of the copy; zero before store_copy_stop */
     uint64_t next_segment;
@@ -45,5 +56,8 @@ struct StoreCopy {
 
 /* A read beyond the end of the file is an I/O error. */
 STATUS store_copy_read(Ctx *cx, File *file, void *out_bytes, size_t len, uint64_t offset);
+
+void zero_pages_note(StoreCopy *copy, const uint8_t *page, PageId id); /* each page, as it is given out */
+STATUS zero_pages_check(Ctx *cx, StoreCopy *copy);                     /* after the last; XX001 */
 
 #endif

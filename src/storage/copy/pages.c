@@ -55,6 +55,14 @@ static Status read_control(Ctx *cx, StoreCopy *copy, Lsn held)
     return err_set(cx->err, ST_CORRUPTED, "the control file is corrupted: it does not name the last checkpoint");
 }
 
+static Status make_notes(Ctx *cx, StoreCopy *copy)
+{
+    const size_t n = copy->data_bytes / ((uint64_t)EXTENT_PAGES * PAGE_BYTES) + 1;
+    copy->notes = mem_alloc0(copy->store->budget, n * sizeof *copy->notes);
+    copy->n_notes = copy->notes != NULL ? (uint32_t)n : 0;
+    return copy->notes != NULL ? ST_OK : ctx_nomem(cx, n * sizeof *copy->notes);
+}
+
 Status store_copy_open(Ctx *cx, Store *s, bool verifies, StoreCopy **out_copy)
 {
     StoreCopy *copy = mem_alloc0(s->budget, sizeof *copy);
@@ -70,6 +78,7 @@ Status store_copy_open(Ctx *cx, Store *s, bool verifies, StoreCopy **out_copy)
     Status st = copy->ahead.buf != NULL ? read_control(cx, copy, held) : ctx_nomem(cx, COPY_PIECE_BYTES);
     st = st == ST_OK ? ioq_new(s->vfs, 1, cx->err, &copy->io) : st;
     st = st == ST_OK ? file_size(s->data, cx->err, &copy->data_bytes) : st; /* Y3 */
+    st = st == ST_OK && verifies ? make_notes(cx, copy) : st;
     if (st != ST_OK) {
         store_copy_close(copy);
         return st;
@@ -94,6 +103,7 @@ void store_copy_close(StoreCopy *copy)
     if (copy->piece != NULL) {
         vmem_free(budget, copy->piece, COPY_PIECE_BYTES);
     }
+    mem_free(budget, copy->notes, copy->n_notes * sizeof *copy->notes);
     mem_free(budget, copy, sizeof *copy);
 }
 
@@ -235,7 +245,9 @@ Status store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece)
         uint8_t *page = copy->piece + copy->checked_bytes;
         const PageId id = page_id(SPACE_MAIN, (copy->data_at + copy->checked_bytes) / PAGE_BYTES);
         TRY(is_sound(page, id) ? ST_OK : settle_page(cx, copy, page, id));
+        zero_pages_note(copy, page, id);
     }
+    TRY(len > 0 && copy->data_at + len == copy->data_bytes ? zero_pages_check(cx, copy) : ST_OK);
     copy->data_at += len;
     copy->read_bytes = copy->checked_bytes = 0;
     *out_piece = (Str){(const char *)copy->piece, len};

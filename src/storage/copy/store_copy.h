@@ -33,7 +33,7 @@ uint64_t store_copy_data_bytes(const StoreCopy *copy);
 
 /*
  * The next piece of the file "data"; empty at its end. ST_WOULD_BLOCK, without an error: a page is being written, ask again in
- * a moment. XX001 for a damaged page that is in use.
+ * a moment. XX001 for a damaged page that is in use; for one that is all zeros, in place of the last piece.
  */
 STATUS store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece);
 

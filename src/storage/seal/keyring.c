@@ -23,6 +23,7 @@ struct Keyring {
     Budget *budget;
     Vfs *vfs;                 /* NULL: it cannot be changed */
     Mutex change_mutex;       /* RANK_TASK: one change at a time */
+    bool file_is_unsure;      /* guarded by change_mutex: a write has failed, perhaps after its rename */
     SpinLock lock;            /* RANK_LEAF */
     KeyringContent content;   /* changes under both locks; either one allows reading it */
     _Atomic uint32_t current; /* as in `content`, for paths that every page takes */
@@ -252,6 +253,7 @@ static Status write_file(Ctx *cx, Keyring *ring, const KeyringContent *c)
     Status st = keyring_encode(cx, c, &bytes);
     if (st == ST_OK) {
         st = seal_replace_file(cx, ring->vfs, "", KEYRING_FILE, strbuf_str(&bytes));
+        ring->file_is_unsure = st != ST_OK;
     }
     strbuf_done(&bytes);
     return st;
@@ -383,7 +385,7 @@ Status keyring_set_masters(Ctx *cx, Keyring *ring, const MasterKeys *masters, bo
         c.label.generation += has_file;
         c.facts.wrapping = 0; /* whoever knew the old master key may know that one */
     }
-    TRY(change_end(cx, ring, &c, changed, st));
+    TRY(change_end(cx, ring, &c, changed || ring->file_is_unsure, st));
     *out_rotated = index > 0;
     return ST_OK;
 }

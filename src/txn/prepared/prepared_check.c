@@ -2,8 +2,11 @@
  * txn/prepared/prepared_check.c: what prepared transactions have put into the pages. The verifier proves that the pages hold what is committed and
  * nothing else; with this it can do so exactly while transactions are in doubt.
  */
+#include "access/heap_packed.h"
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/prepared/prepared_rows.h"
+#include "txn/undo/versions_spill.h"
 
 static uint64_t value_of(const U64Map *map, uint64_t key)
 {
@@ -105,4 +108,57 @@ void footprint_discount(const PreparedFootprint *f, const TxnTable *table, HeapC
 {
     io_check->rows -= value_of(&f->rows, table->ref.id.v);
     io_check->chain_pages += value_of(&f->chain_pages, table->ref.id.v);
+}
+
+/* ---- inserted rows ---- */
+
+bool footprint_has_rows_in(const PreparedFootprint *f, const TxnTable *table)
+{
+    return value_of(&f->rows, table->ref.id.v) > 0;
+}
+
+Status footprint_page_rows(Ctx *cx, const PreparedFootprint *f, TxnTable *table, uint32_t ordinal, Tid *out_tids,
+                           uint32_t *out_n)
+{
+    BufFrame *frame = NULL;
+    HeapPage p;
+    PageId id;
+    uint64_t any = 0;
+    const bool is_used = object_page_at(table->object, ordinal, &id);
+    *out_n = 0;
+    for (unsigned word = 0; is_used && word < HEAP_WORDS_MAX; word++) {
+        any |= value_of(&f->inserted, group_of(id, word * 64));
+    }
+    if (any == 0) {
+        return ST_OK;
+    }
+    TRY(table_page_fix(cx, table->ts, id, table->ref.id, LATCH_SHARED, &frame));
+    const Status st = heap_open(buf_page(frame), NULL, cx->err, &p);
+    for (unsigned slot = 0; st == ST_OK && slot < p.n_slots; slot++) {
+        const HeapRow row = heap_row(&p, slot);
+        if (row.used && !row.deleted && footprint_has_row(f, heap_tid(&p, slot))) {
+            out_tids[(*out_n)++] = heap_tid(&p, slot);
+        }
+    }
+    buf_unfix(frame);
+    return st;
+}
+
+Status footprint_fetch(Ctx *cx, TxnTable *table, const HeapShape *shape, Tid tid, const uint16_t *columns, unsigned n,
+                       HeapValue *out_values, bool *out_found)
+{
+    BufFrame *frame = NULL;
+    HeapPage p;
+    unsigned slot = 0;
+    char *strings = arena_alloc(cx->arena, PAGE_BYTES);
+    TRY(strings != NULL ? ST_OK : ctx_nomem(cx, PAGE_BYTES));
+    TRY(table_page_fix(cx, table->ts, tid_page(tid), table->ref.id, LATCH_SHARED, &frame));
+    Status st = heap_open(buf_page(frame), shape, cx->err, &p);
+    *out_found = st == ST_OK && heap_find(&p, tid, &slot) && !heap_row(&p, slot).deleted;
+    if (*out_found && n > 0) {
+        st = p.packed ? heap_packed_read(cx, table->ts->store, &p, slot, columns, n, out_values)
+                      : heap_read(&p, slot, columns, n, strings, cx->err, out_values);
+    }
+    buf_unfix(frame);
+    return st;
 }

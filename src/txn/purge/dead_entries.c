@@ -4,7 +4,7 @@
  * Key idea: there are two ways, and both change each leaf once. When few rows are dead, their keys are made again and sorted. When many
  * are, every index is read through for their addresses, which needs neither rows nor keys.
  *
- * G3  Where a computed key is not found or cannot be made any more, the row is unsure, and is looked for by its address too.
+ * G3  Where a key that must be there is not found or cannot be made any more, the row is unsure, and is looked for by its address too.
  */
 #include "access/btree_remove.h"
 #include "base/try.h"
@@ -89,7 +89,7 @@ static Status remove_unsure(Ctx *cx, const DeadTable *d)
 
 typedef struct IndexKeys {
     BTree *tree;
-    EntryList list; /* marked: the key was computed */
+    EntryList list; /* marked: the entry must be found */
 } IndexKeys;
 
 typedef struct Keys {
@@ -118,10 +118,10 @@ static DeadRow *row_at(const DeadTable *d, Tid tid)
     return &d->rows[low];
 }
 
-static void note_missing(const DeadTable *d, Tid tid, bool computed)
+static void note_missing(const DeadTable *d, Tid tid, bool must_be_found)
 {
     atomic_fetch_add_explicit(&d->pg->ts->missing_entries, 1, memory_order_relaxed);
-    if (computed) {
+    if (must_be_found) {
         row_at(d, tid)->state |= DEAD_UNSURE;
     }
 }
@@ -171,17 +171,17 @@ static EntryList *list_for(Keys *k, BTree *tree)
     return &x->list;
 }
 
-static Status list_key(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool computed)
+static Status list_key(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool must_be_found)
 {
     Keys *k = arg;
     if (key.p == NULL || key.len > BTREE_ENTRY_MAX) {
-        note_missing(k->d, k->row->tid, computed);
+        note_missing(k->d, k->row->tid, must_be_found);
         return ST_OK;
     }
     EntryList *list = list_for(k, index);
-    if (list == NULL || !entry_list_add(list, key, k->row->tid, computed)) {
+    if (list == NULL || !entry_list_add(list, key, k->row->tid, must_be_found)) {
         TRY(remove_listed(cx, k)); /* that gives memory back */
-        if (list == NULL || !entry_list_add(list, key, k->row->tid, computed)) {
+        if (list == NULL || !entry_list_add(list, key, k->row->tid, must_be_found)) {
             return ctx_nomem(cx, entry_list_cost(key));
         }
     }
