@@ -363,6 +363,8 @@ STATUS bind_composite_of(Binder *b, const ValueType *type, const Expr *const *fi
                          uint32_t n, int32_t location, const Expr **out);
 /* The type of the value or of a field in it that has no equality; 0: all have. */
 STATUS bind_incomparable(Binder *b, const Expr *e, Oid *out);
+/* 42883 for what min, max, GREATEST and LEAST could not compare. A definition may be stored and shown all the same. */
+STATUS bind_check_comparable(Binder *b, const Expr *e);
 /* A value of a composite type becomes an EXPR_ROW of its fields, whose names are known; others stay. */
 STATUS bind_open_record(Binder *b, const Expr **io);
 /* Appends the name of a field of a composite value, for text that is stored or shown. */

@@ -679,6 +679,7 @@ static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)
     case AST_MIN_MAX_EXPR: {
         const AstMinMaxExpr *m = (const AstMinMaxExpr *)node;
         TRY(unified(b, s, &m->args, m->op == AST_LEAST ? "LEAST" : "GREATEST", &v));
+        TRY(bind_check_comparable(b, v[0]));
         return expr_min_max(&b->c.b, m->op == AST_LEAST, v, m->args.count, node->location, out);
     }
     case AST_ROW_EXPR: return row(b, s, (AstRowExpr *)node, out);

@@ -431,6 +431,7 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
                                       : "%s is not an ordered-set aggregate, so it cannot have WITHIN GROUP",
                           o->fn->name);
     }
+    TRY(row != NULL && row->sort_operator != 0 ? bind_check_comparable(b, args[0]) : ST_OK); /* min and max */
     ExprAggregate agg = {.fn = o->fn,
                          .agg = row,
                          .nargs = n,

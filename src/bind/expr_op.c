@@ -223,6 +223,9 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
     if (n_free > 1 && type == 0) {
         err_clear(b->cx->err); /* no common type: each operator says what is wrong */
     }
+    for (uint32_t i = 0; as_array && i <= n_free; i++) {
+        as_array = coerce_possible(v[i]->type.oid, type, COERCE_IMPLICIT); /* citext and name meet only in text */
+    }
     if (as_array) {
         TRY(coerce_all(&b->c, v + 1, n_free, type, "IN"));
         for (uint32_t i = 0; i < n_free; i += EXPR_ARRAY_MAX) {

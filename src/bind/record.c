@@ -403,3 +403,12 @@ Status bind_incomparable(Binder *b, const Expr *e, Oid *out)
     }
     return ST_OK;
 }
+
+Status bind_check_comparable(Binder *b, const Expr *e)
+{
+    Oid type = 0;
+    TRY(b->notes == NULL ? bind_incomparable(b, e, &type) : ST_OK);
+    return type == 0 ? ST_OK
+                     : bind_error(b, -1, ST_UNDEFINED_FUNCTION, "could not identify a comparison function for type %s",
+                                  type_text(type).s);
+}

@@ -362,8 +362,9 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
         hash_keys(&g->tuples, s->n_keys, s->row + 1, sel, n, s->hashes);
         hashes = s->hashes;
     }
-    Status st = hashes != NULL ? groups_find(g, s->row + 1, hashes, sel, n, s->group)
-                               : groups_find_keys(g, s->row + 1, sel, n, s->hashes, s->group);
+    Status st = s->node->sorted  ? groups_find_sorted(g, s->row + 1, sel, n, s->group)
+                : hashes != NULL ? groups_find(g, s->row + 1, hashes, sel, n, s->group)
+                                 : groups_find_keys(g, s->row + 1, sel, n, s->hashes, s->group);
     if (st != ST_OK) {
         return st;
     }

@@ -201,7 +201,7 @@ STATUS changes_mark(KeyChanges *c, const Vector *const *keys, const uint16_t *se
 typedef struct GroupCache GroupCache;
 
 /*
- * A hash table of different keys, numbered in the order they came: tuples' rows, with room for the owner's states behind them.
+ * A hash table of different keys, numbered in the order they came, except where tags collide: tuples' rows, with room for the owner's states behind them.
  * Open addressing: a slot holds a *tag*, 32 bits made of the hash, above number + 1; 0 = empty. The upper bits of the tag say where the
  * search for a slot begins, so slots lie nearly in the order of their tags. Rows have no heads. Nothing is ever removed.
  */
@@ -228,6 +228,11 @@ void groups_clear(Groups *g);
  */
 STATUS groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes, const uint16_t *sel, uint32_t n,
                    uint32_t *out_groups);
+/*
+ * groups_find for rows whose equal keys come one after the other. It hashes nothing, and numbers the groups in their exact order.
+ * Until groups_clear, no other function may look keys up.
+ */
+STATUS groups_find_sorted(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint32_t *out_groups);
 /*
  * For parallel workers. After groups_prepare_lending, and while the lender does not change, groups_find on `g` looks keys up in
  * the lender's table and writes nothing to it. `g` owns nothing outside the arena of op's execution, and is not cleared.

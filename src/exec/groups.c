@@ -221,16 +221,16 @@ static void put_in_order(const Groups *g, uint16_t *rows, uint32_t n)
     }
 }
 
-Status groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes, const uint16_t *sel, uint32_t n,
-                   uint32_t *groups)
+/* Of n rows of the selection, from `first` on. */
+static STATUS find_in_rounds(Groups *g, const Vector *const *keys, const uint64_t *hashes, const uint16_t *sel,
+                             uint32_t first, uint32_t n, uint32_t *groups)
 {
-    memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
     Status st = make_room(g, n);
     if (st != ST_OK) {
         return st;
     }
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = sel_row(sel, i);
+        uint32_t row = sel_row(sel, first + i);
         g->todo[i] = (uint16_t)row;
         g->place[row] = groups_home(tag_of(hashes[row]), g->n_slots);
     }
@@ -257,6 +257,59 @@ Status groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes,
         }
     }
     return ST_OK;
+}
+
+Status groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes, const uint16_t *sel, uint32_t n,
+                   uint32_t *groups)
+{
+    memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
+    uint32_t at = 0;
+    do { /* No more rows at a time than there is room for: a later key must not take the last place from an earlier one. */
+        const uint32_t room = g->max > g->tuples.count ? g->max - g->tuples.count : 0;
+        const uint32_t some = room > 0 && room < n - at ? room : n - at;
+        TRY(find_in_rounds(g, keys, hashes, sel, at, some, groups));
+        at += some;
+    } while (at < n);
+    return ST_OK;
+}
+
+static bool is_of_last_group(const Groups *g, const Vector *const *keys, uint16_t row, uint32_t *groups)
+{
+    uint32_t n = g->tuples.count > 0, n_misses = 0;
+    uint16_t miss;
+    groups[row] = g->tuples.count - 1;
+    for (uint32_t k = 0; k < g->tuples.n_columns && n > 0; k++) {
+        n = tuples_match(&g->tuples, k, keys[k], groups, true, &row, n, &miss, &n_misses);
+    }
+    return n > 0;
+}
+
+static bool have_equal_keys(const Groups *g, const Vector *const *keys, uint32_t a, uint32_t b)
+{
+    for (uint32_t k = 0; k < g->tuples.n_columns; k++) {
+        if (!tuple_values_equal(&g->tuples.columns[k], keys[k], a, keys[k], b)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+Status groups_find_sorted(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint32_t *groups)
+{
+    uint32_t count = g->tuples.count, group = count - 1, n_made = 0;
+    ASSERT(g->n_slots == 0);
+    memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
+    for (uint32_t i = 0; i < n; i++) {
+        const uint16_t row = (uint16_t)sel_row(sel, i);
+        if (!(i == 0 ? is_of_last_group(g, keys, row, groups) : have_equal_keys(g, keys, row, sel_row(sel, i - 1)))) {
+            group = count < g->max ? count++ : GROUP_NONE;
+            g->made[n_made] = row;
+            n_made += group != GROUP_NONE;
+            g->fresh[row / 64] |= (uint64_t)(group != GROUP_NONE) << (row % 64);
+        }
+        groups[row] = group;
+    }
+    return n_made > 0 ? tuples_add(&g->tuples, keys, g->made, n_made) : ST_OK;
 }
 
 uint32_t groups_fresh(const Groups *g, const uint16_t *sel, uint32_t n, uint16_t *out)

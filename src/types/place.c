@@ -45,6 +45,11 @@ bool type_place_is_loose(Oid from, Oid to)
     return from == OID_TIMESTAMPTZ && (to == OID_DATE || to == OID_TIMESTAMP);
 }
 
+bool type_place_needs_zone(Oid from, Oid to)
+{
+    return type_has_place(from, to) && (from == OID_TIMESTAMPTZ || to == OID_TIMESTAMPTZ);
+}
+
 static Int128 floor_to(Int128 v, Int128 unit)
 {
     return v / unit - (v % unit < 0);

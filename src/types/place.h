@@ -22,6 +22,8 @@ bool type_has_place(Oid from, Oid to);
  * times, so *out is some days off to the side asked for, and the comparison has to be repeated. SIDE_BOTH: about there, for estimates.
  */
 bool type_place_is_loose(Oid from, Oid to);
+/* Of a pair that has places: do they depend on the session's time zone, which a plan does not know? */
+bool type_place_needs_zone(Oid from, Oid to);
 /* *out becomes the least value of `to` that is not less than v, if there is one. `tz` NULL: UTC. */
 TypePlace type_place(const TimeZone *tz, const ValueType *from, const void *v, Oid to, TypeSide side, void *out);
 

@@ -69,6 +69,12 @@ static bool is_loose(const Search *s, const PruneTerm *t)
     return type_place_is_loose(s->x->m->values.exprs[t->value]->type.oid, key_type(s, t)->oid);
 }
 
+static bool needs_zone(const Search *s, const PruneTerm *t)
+{
+    const Oid type = s->x->m->values.exprs[t->value]->type.oid;
+    return type_place_needs_zone(t->kind == EXPR_BOUND_IN ? type_element(type) : type, key_type(s, t)->oid);
+}
+
 static bool is_null_test(const PruneTerm *t)
 {
     return t->kind == EXPR_BOUND_NULL || t->kind == EXPR_BOUND_NOT_NULL;
@@ -76,7 +82,7 @@ static bool is_null_test(const PruneTerm *t)
 
 static bool is_usable(const Search *s, const PruneTerm *t)
 {
-    return is_null_test(t) || (s->x->values[t->value].known && (s->x->facts != NULL || !is_loose(s, t)));
+    return is_null_test(t) || (s->x->values[t->value].known && (s->x->facts != NULL || !needs_zone(s, t)));
 }
 
 static Placed place(const Search *s, const PruneTerm *t, const ValueType *from, const ExprValue *value, TypeSide side)

@@ -24,11 +24,16 @@ static bool is_text(Oid type)
     return type == OID_TEXT || type == OID_VARCHAR || type == OID_NAME;
 }
 
+static Oid compared_type(const ExprBound *b)
+{
+    return b->kind == EXPR_BOUND_IN ? type_element(b->value->type.oid) : b->value->type.oid;
+}
+
 /* Are keys and hashes of the value comparable with those of the column, as they are or once it is placed? */
 static bool fits_key(const ValueType *column, const ExprBound *b)
 {
     const bool is_list = b->kind == EXPR_BOUND_IN;
-    const Oid from = is_list ? type_element(b->value->type.oid) : b->value->type.oid;
+    const Oid from = compared_type(b);
     if (from == column->oid || (is_text(from) && (is_text(column->oid) || column->oid == OID_BPCHAR))) {
         return true;
     }
@@ -54,7 +59,7 @@ static Status add_term(Reading *r, uint32_t k, const ExprBound *b, Terms *io)
     PruneTerm term = {.key = k, .kind = b->kind};
     const bool loose = b->value != NULL && type_place_is_loose(b->value->type.oid, r->key->columns[k].type.oid);
     TRY(b->value != NULL ? add_value(r, b->value, &term.value) : ST_OK);
-    r->varies |= loose; /* with the time zone */
+    r->varies |= b->value != NULL && type_place_needs_zone(compared_type(b), r->key->columns[k].type.oid);
     if (loose && b->kind == EXPR_BOUND_EQ) {
         term.kind = EXPR_BOUND_GE;
         TRY(PUSH(r->p, io, term));
