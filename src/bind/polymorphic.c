@@ -206,7 +206,8 @@ bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declar
         }
     }
     any.needs_nonarray |= declared_result == OID_ANYNONARRAY;
-    any.needs_enum |= declared_result == OID_ANYENUM;
+    /* The input functions of enums have no argument that would tell the type. */
+    any.needs_enum |= declared_result == OID_ANYENUM && (any.element != 0 || any.array != 0 || any.range != 0);
     compatible.needs_nonarray |= declared_result == OID_ANYCOMPATIBLENONARRAY;
     *out_result = declared_result;
     if (!some) {

@@ -36,7 +36,8 @@ Status tz_of_abbreviation(TzCache *cache, const TzAbbreviation *a, Error *err, T
 {
     const TimeZone *zone = NULL;
     *out_zone = NULL;
-    if (a->zone != NULL && cache == NULL) { /* today's offset would be a guess; a plan leaves the call to its execution */
+    /* Today's offset would be a guess. A plan, which has no cache, leaves the call to its execution. */
+    if (a->zone != NULL && cache == NULL) {
         return err_set(err, ST_INVALID_PARAMETER_VALUE, "time zone \"%s\" not recognized", a->name);
     }
     Status st = a->zone != NULL ? tz_find(cache, str_from(a->zone), err, room, &zone) : ST_OK;
