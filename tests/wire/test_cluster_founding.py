@@ -34,7 +34,7 @@ def a_first_node_without_its_directory_founds_no_second_cluster():
         assert not pathlib.Path(first.data, "rustdb.founder").exists()
         first.kill()
         shutil.rmtree(first.data)
-        assert is_refused(first, REFUSAL)
+        assert is_refused(first, REFUSAL) and "--join on an empty directory" in first.log()
 
         shutil.rmtree(first.data)
         second.pause()  # now nobody calls in time

@@ -26,11 +26,9 @@ static Status refuse(const ClusterNode *node, bool has_data, Error *err)
     const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                               "a cluster already has a node at %s, so this node does not %s", node->options.address,
                               has_data ? "go on as a cluster of its own" : "found another one");
-    err_detail(err,
-               "Nodes of that cluster call this address. This is probably one of them that has lost its directory.");
     err_hint(err,
-             "To return to that cluster, call rustdb_remove_node and rustdb_add_node there, and start this node with "
-             "--join on an empty directory. To have a new cluster, stop those nodes%s.",
+             "Its other nodes call this address. To return to it, call rustdb_remove_node and rustdb_add_node there, "
+             "and start this node with --join on an empty directory. To have a new cluster, stop those nodes%s.",
              has_data ? " and remove the file \"" FOUNDER_FILE "\"" : "");
     return st;
 }
