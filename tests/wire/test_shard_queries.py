@@ -339,6 +339,19 @@ def a_row_that_was_waited_for_is_looked_at_again():
     other.query("ROLLBACK")
 
 
+def a_row_without_a_key_is_locked_after_a_wait():
+    other, watcher = db.connect(), db.connect()
+    db.spread.query("BEGIN; UPDATE n SET v = v WHERE v = 2")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        locked = pool.submit(rows, other, "SELECT v FROM n WHERE v < 9 ORDER BY v LIMIT 3 FOR UPDATE")
+        active = "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE '%v < 9 ORDER%'"
+        while not locked.done() and rows(watcher, active) != [("2",)]:
+            time.sleep(0.01)
+        time.sleep(0.3)  # for it to reach the row
+        db.spread.query("COMMIT")
+        assert locked.result() == [("1",), ("2",), ("3",)], locked.result()
+
+
 def explain_shows_groups_in_all_formats():
     sql = "SELECT g, count(*) FROM a JOIN h ON h.id = a.r WHERE k IN (1, 2, 3, 4, 5, 6, 7, 8, 9) OR g > 0 GROUP BY g"
     text = "\n".join(line for line, in rows(db.spread, f"EXPLAIN (ANALYZE, VERBOSE, COSTS OFF) {sql}"))
@@ -364,4 +377,4 @@ with Shards(sys.argv[1]) as server:
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
             a_change_has_one_transaction_id, what_cannot_be_right_is_refused,
             no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
-            a_row_that_was_waited_for_is_looked_at_again)
+            a_row_that_was_waited_for_is_looked_at_again, a_row_without_a_key_is_locked_after_a_wait)

@@ -2,6 +2,7 @@
  * exec/scan/scan.c: what the table scans share (see scan.h).
  */
 #include "base/try.h"
+#include "catalog/shard/placement.h"
 #include "exec/scan/scan.h"
 #include "txn/fetch_run.h"
 
@@ -137,8 +138,13 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m,
     return ST_OK;
 }
 
-static void hide_ctid(ExecPinned *pin, const PhysicalScan *scan, Chunk *out, uint32_t row)
+/* A query that locks a distributed table's rows in an order finds them by their ctid, and must not lose one (cut_lock.c). */
+static void hide_ctid(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t row)
 {
+    ExecPinned *pin = scan_pinned(op, scan);
+    if (cat_is_distributed(scan->relation) && !op->exec->plan->statement->changes) {
+        return;
+    }
     for (uint32_t i = 0; pin != NULL && pin->hides_ctid && i < out->ncolumns; i++) {
         if (scan->attributes[i] == ATTRIBUTE_CTID) {
             ((int64_t *)out->columns[i].data)[row] |= UINT16_MAX;
@@ -160,7 +166,7 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
         st = put_row(op, scan, m, tid, stamp, m->values, out, row);
     }
     if (UNLIKELY(op->exec->pinned != NULL) && st == ST_OK && *out_found) {
-        hide_ctid(scan_pinned(op, scan), scan, out, row);
+        hide_ctid(op, scan, out, row);
     }
     cx->arena = outer;
     relation_count_pages(m->counts, cx, pages);
