@@ -161,6 +161,13 @@ def secrets_stay_out():
         bound(c, "select $1::text", secret)
     c.query("select 1 as \"postgres://anna:hunter2@db\"; comment on table t is 'postgres://anna:hunter2@db'")
     bound(c, "select 1 from account where password_hash = $1", "hunter2")
+    bound(c, "select 1 from t where id = 0 and encode(rustdb_unseal(note::bytea), 'escape') = $1", "hunter2")
+    quiet = session("auto_explain.log_min_duration = 0", "log_parameter_max_length = 0",
+                    "plan_cache_mode = force_custom_plan")
+    assert "note = '***'" in logged(lambda: bound(quiet, "select 1 from t where note = $1", "hunter2"))
+    c.query("set plan_cache_mode = force_custom_plan")
+    for secret in strings + [token]:
+        bound(c, "select 1 from t where note = $1", secret)
     bound(c, "select crypt($1, gen_salt('md5')), 1 / $2::int", "hunter2", "1")
     c.query("select 1 from account where password_hash = 'x'")
     assert "parameters: $1 = ***, $2 = ***" in server.log() and "postgres://anna:***@db/shop" in server.log()

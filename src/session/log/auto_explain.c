@@ -71,6 +71,26 @@ static void unwrap_json(StrBuf *text, size_t from)
     text->len = from + (size_t)(close + 1 - open);
 }
 
+/* A plan that was made for the values of its parameters has them as constants. */
+static bool must_hide_constants(const Session *s, const Portal *p)
+{
+    return portal_names_secret(p) || text_has_password(p->statement->text) ||
+           (p->n_params > 0 && !statement_log_shows_parameters(s));
+}
+
+/* A parameter or a view may bring a token or a URI into the plan. Hiding those alone could spoil its JSON. */
+static Status put_plan(Session *s, const Portal *p, ExplainOptions *show, StrBuf *out)
+{
+    const size_t from = out->len;
+    TRY(plan_explain(&s->cx, p->plan->physical, show, out));
+    if (show->hides_constants || !text_has_password((Str){out->p + from, out->len - from})) {
+        return ST_OK;
+    }
+    out->len = from;
+    show->hides_constants = true;
+    return plan_explain(&s->cx, p->plan->physical, show, out);
+}
+
 static Status write_message(Session *s, void *arg)
 {
     Message *m = arg;
@@ -82,7 +102,7 @@ static Status write_message(Session *s, void *arg)
         .facts = &s->facts,
         .format = (ExplainFormat)setting_i64(v, SETTING_auto_explain_log_format), /* the words are in its order */
         .query_text = m->query.p,
-        .hides_constants = portal_names_secret(p) || text_has_password(p->statement->text),
+        .hides_constants = must_hide_constants(s, p),
         .costs = true,
         .verbose = setting_on(v, SETTING_auto_explain_log_verbose),
         .timing = a->analyzes && a->times,
@@ -94,7 +114,7 @@ static Status write_message(Session *s, void *arg)
     TRY(setting_on(v, SETTING_auto_explain_log_settings) ? explain_list_settings(s, p, &show) : ST_OK);
     strbuf_printf(&m->text, "duration: %.3f ms  plan:\n", (double)a->run_us / 1000);
     const size_t from = m->text.len;
-    TRY(plan_explain(&s->cx, p->plan->physical, &show, &m->text));
+    TRY(put_plan(s, p, &show, &m->text));
     if (show.format == EXPLAIN_JSON) {
         unwrap_json(&m->text, from);
     }

@@ -72,8 +72,8 @@ static bool contains(Str text, Str word)
 
 bool portal_names_secret(const Portal *p)
 {
-    static const char *const words[] = {"passw",   "passphrase", "pwd",   "secret", "token",      "credential",
-                                        "api_key", "apikey",     "crypt", "hmac",   "rustdb_seal"};
+    static const char *const words[] = {"passw",   "passphrase", "pwd",   "secret", "token",       "credential",
+                                        "api_key", "apikey",     "crypt", "hmac",   "rustdb_seal", "rustdb_unseal"};
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         if (contains(p->statement->text, str_from(words[i]))) {
             return true;

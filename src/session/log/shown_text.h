@@ -13,6 +13,8 @@ void put_portal_text(const Session *s, const Portal *p, StrBuf *out);
 
 /* Does the portal's statement name a password, a token, a secret or a function of cryptography? */
 bool portal_names_secret(const Portal *p);
+/* False with log_parameter_max_length = 0, and with log_error_verbosity = terse. */
+bool statement_log_shows_parameters(const Session *s);
 /*
  * Appends `label` and "$1 = '5', $2 = NULL", or nothing if the client has bound no parameter. `value_bytes_max` is as
  * log_parameter_max_length has it. With portal_names_secret no value is shown.

@@ -21,6 +21,11 @@ static bool is_terse(const Session *s)
     return setting_i64(s->settings, SETTING_log_error_verbosity) == VERBOSITY_TERSE;
 }
 
+bool statement_log_shows_parameters(const Session *s)
+{
+    return !is_terse(s) && setting_i64(s->settings, SETTING_log_parameter_max_length) != 0;
+}
+
 /* ---- temporary files ---- */
 
 /* A parallel worker calls it too, so the statement is read under its lock. */
@@ -83,7 +88,7 @@ static void log_with_statement(Session *s, const Portal *p, const char *prefix)
     strbuf_init(&line, &s->budget);
     strbuf_printf(&line, "%sstatement: ", prefix);
     put_running_text(s, p, &line);
-    if (!is_terse(s)) {
+    if (statement_log_shows_parameters(s)) {
         put_parameters(s, p, " DETAIL: parameters: ", setting_i64(s->settings, SETTING_log_parameter_max_length),
                        &line);
     }
