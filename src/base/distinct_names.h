@@ -7,7 +7,10 @@
 #include "base/mem.h"
 #include "base/str.h"
 
-/* Appends "_2", "_3", ... to each name that an earlier one has. New names live in `arena`. False: no memory. */
+/*
+ * Appends "_2", "_3", ... to each name that an earlier one has, passing over the names of later columns too. New names live
+ * in `arena`. False: no memory.
+ */
 MUST_CHECK bool names_make_distinct(Str *names, uint32_t n, Arena *arena, Budget *budget);
 
 #endif

@@ -109,7 +109,7 @@ def basic_is_offered_except_to_browsers():
 
 def a_json_row_keeps_every_column():
     sql = "select 1 a, 2 a, 3 a_2, 4 a, 5, 6"
-    row = {"a": 1, "a_2": 2, "a_2_2": 3, "a_3": 4, "?column?": 5, "?column?_2": 6}
+    row = {"a": 1, "a_3": 2, "a_2": 3, "a_4": 4, "?column?": 5, "?column?_2": 6}
     assert web.query(server, sql, headers={"Accept": "application/x-ndjson"}).json() == row
     shell = subprocess.run([server.program, "shell", "-h", server.host, "-p", str(server.port), "-U", "postgres"],
                            input=f"\\pset format json\n{sql};\n", capture_output=True, check=True, text=True)

@@ -13,8 +13,10 @@ export function delimited(cells: Cell[], separator: string): string {
 
 /** Appends a number to each name that an earlier one has. */
 function distinctNames(names: string[]): string[] {
-  const taken = new Set<string>();
+  const taken = new Set(names);
+  const unused = new Set(names);
   return names.map((name) => {
+    if (unused.delete(name)) return name;
     let free = name;
     for (let n = 2; taken.has(free); n++) free = `${name}_${n}`;
     taken.add(free);
