@@ -196,9 +196,11 @@ static bool shows_mark(const Import *im, Traits t, Traits file, bool thousands)
     if (proven_mark(t) == 0) {
         return has_commas_between(im) && !(t & HAS(EITHER_COMMA)) && !(file & HAS(DECIMAL_COMMA));
     }
-    /* One value with another decimal mark may be a slip. It must not multiply the others against other signs. */
-    return !thousands || (t & (HAS(COMMA_GROUPS) | HAS(POINT_GROUPS))) ||
-           !((t & HAS(UNGROUPED)) || (im->shape.dialect.separator == ',' && proven_mark(t) == ','));
+    if (!thousands || (t & (HAS(COMMA_GROUPS) | HAS(POINT_GROUPS)))) {
+        return true;
+    }
+    /* A value with the other decimal mark may be a slip, so it does not multiply 52.520. Between commas "1,234" is no decimal. */
+    return has_commas_between(im) && proven_mark(t) == '.' && (t & HAS(SURE_GROUPS)) && !(t & HAS(UNGROUPED));
 }
 
 static Status choose_mark(Import *im, Column *c, Traits file)

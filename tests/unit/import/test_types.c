@@ -67,7 +67,12 @@ static void an_ambiguous_mark_needs_its_own_column_or_an_option(void **state)
     REFUSES("a,b\n1.234,\"2,5\"\n", "column a", "--decimal", NO_OPTIONS);
     REFUSES("k,v\nx,1.234\ny,\"2,5\"\nz,\"2,05\"\n", "line 2", "--decimal", NO_OPTIONS);
     REFUSES(COLUMN("1.234", "5678,5"), "line 2", "--decimal", NO_OPTIONS);
-    LOADS(COLUMN("1.234", "2,5"), AS("numeric", "1234", "2.5"), "thousands", NO_OPTIONS);
+    REFUSES(COLUMN("52.520", "13,4"), "line 2", "--decimal", NO_OPTIONS);
+    REFUSES(COLUMN("1,234", "0.5"), "line 2", "--decimal", NO_OPTIONS);
+    REFUSES("k,v\nx,\"101,102\"\ny,5.5\n", "line 2", "--decimal", NO_OPTIONS);
+    LOADS("k,v\nx,\"1,234\"\ny,5.5\n", AS("numeric", "1234", "5.5"), "thousands", NO_OPTIONS);
+    LOADS(COLUMN("1.234", "2.345,5"), AS("numeric", "1234", "2345.5"), "thousands", NO_OPTIONS);
+    LOADS(COLUMN("1.234", "2,5"), AS("numeric", "1234", "2.5"), "thousands", .options.decimal = ',');
     LOADS(COLUMN("7", "1.234"), AS("bigint", "7", "1234"), "", .options.decimal = ',');
     LOADS(COLUMN("7", "1.234"), AS("numeric", "7", "1.234"), "", .options.decimal = '.');
 }
