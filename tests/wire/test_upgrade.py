@@ -154,6 +154,20 @@ def upgraded_dump_loads(folder, *options):
         its_dump_loads(server)
 
 
+def format_3_routines_without_arguments_keep_their_index_entries():
+    with unpacked("clean") as folder:
+        (folder / "clean").rename(folder / "data")
+        with Server(PROGRAM, data=folder, locale=None) as server:
+            connection = server.connect()
+            connection.query("CREATE FUNCTION other() RETURNS int RETURN 1")
+            done = subprocess.run(["psql", "-X", *at(server), "-U", "postgres", "-c",
+                                   "ALTER FUNCTION other RENAME TO stamp"], capture_output=True, text=True, check=False)
+            assert "already exists" in done.stderr, done
+            connection.close()
+            assert server.stop() == 0, server.log()
+            run(PROGRAM, "check", server.data)
+
+
 def format_3(name, *options):
     def is_dumped():
         with unpacked(name) as folder:
@@ -199,4 +213,5 @@ with Server(PROGRAM) as fresh:
     NEW_BUILTINS = builtins(fresh.connect())
 tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("killed"),
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
-        format_3_cluster_is_dumped, format_3_passes_its_own_check)
+        format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
+        format_3_passes_its_own_check)
