@@ -591,6 +591,7 @@ static void show_matching(Shell *s, const char *pattern, bool more)
 
 /* %1$s stands for the name as a literal. */
 #define NAME "%1$s"
+/* A name is cast from text when the query runs, and so means what the user's search path says (parse/catalog_path.h). */
 static const char VIEW_SOURCE[] =
     "SELECT pg_catalog.concat('CREATE OR REPLACE VIEW ', pg_catalog.quote_ident(n.nspname), '.',"
     " pg_catalog.quote_ident(c.relname), E'\n WITH (' || (SELECT pg_catalog.string_agg(pg_catalog.quote_ident(name) || "
@@ -603,11 +604,11 @@ static const char VIEW_SOURCE[] =
     " CASE WHEN 'check_option=local' = ANY (c.reloptions) THEN E'\n WITH LOCAL CHECK OPTION'"
     " WHEN 'check_option=cascaded' = ANY (c.reloptions) THEN E'\n WITH CASCADED CHECK OPTION' END, E'\n')"
     " FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace"
-    " WHERE c.relkind = 'v' AND c.oid = " NAME "::pg_catalog.regclass";
+    " WHERE c.relkind = 'v' AND c.oid = " NAME "::pg_catalog.text::pg_catalog.regclass";
 static const char FUNCTION_SOURCE[] =
-    "SELECT pg_catalog.pg_get_functiondef(" NAME "::pg_catalog.regproc::pg_catalog.oid)";
+    "SELECT pg_catalog.pg_get_functiondef(" NAME "::pg_catalog.text::pg_catalog.regproc::pg_catalog.oid)";
 static const char OVERLOADED_SOURCE[] =
-    "SELECT pg_catalog.pg_get_functiondef(" NAME "::pg_catalog.regprocedure::pg_catalog.oid)";
+    "SELECT pg_catalog.pg_get_functiondef(" NAME "::pg_catalog.text::pg_catalog.regprocedure::pg_catalog.oid)";
 
 static void show_source(Shell *s, bool view, const char *name)
 {

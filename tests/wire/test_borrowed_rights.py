@@ -1,9 +1,9 @@
-"""Code that a lower role can write or choose never runs with a protected role's rights: every starter with every kind of code.
+"""Code that a lower role can write or choose never runs with a protected role's rights, whatever starts it.
 
     tests/wire/test_borrowed_rights.py PROGRAM
 
-Each kind of code exists twice. In the schema `bad` it does what only a superuser may, and in `good` what its author may.
-It does so only while test.armed is on, so that its author can put it in place.
+Every starter is tried with every kind of code, which exists twice. In the schema `bad` it does what only a superuser
+may, and in `good` what its author may. It does so only while test.armed is on, so that its author can plant it.
 """
 import pathlib
 import subprocess
@@ -19,7 +19,8 @@ from shards import Shards  # noqa: E402
 
 ROLES = """
 create user boss superuser; create user ann in role pg_administrator; create user dev in role pg_developer;
-create user reader bypassrls in role pg_read_all_data, pg_write_all_data; create user keeper createrole in role pg_regular;
+create user reader bypassrls in role pg_read_all_data, pg_write_all_data;
+create user keeper createrole in role pg_regular;
 """
 ARMED = "current_setting('test.armed', true) = 'on'"
 FORMS = {"bad": {"catalog": "pg_authid", "role": "'boss'", "setting": "'dynamic_library_path'",
@@ -45,7 +46,8 @@ create aggregate {{s}}.folded(int) (stype = int, sfunc = {{s}}.protected, initco
 create domain {{s}}.checked as int check ({TOKEN} = 0);
 create domain {{s}}.routed as int check ({{s}}.protected(value) = value);
 create type {{s}}.mood as enum ('ok');
-create function {{s}}.mood(int) returns {{s}}.mood immutable return case {{s}}.routine($1) when 1 then 'ok'::{{s}}.mood end;
+create function {{s}}.mood(int) returns {{s}}.mood immutable
+    return case {{s}}.routine($1) when 1 then 'ok'::{{s}}.mood end;
 create cast (int as {{s}}.mood) with function {{s}}.mood;
 create view {{s}}.invoker with (security_invoker) as select 0 as zero from {{catalog}};
 grant select on {{s}}.invoker to public;
@@ -98,7 +100,8 @@ PLACES = {
                             "alter domain d validate constraint c"),
     "domain's default": (VOLATILE, "create domain d as int; " + FILLED, "alter domain d set default {one}",
                          "alter table t add c d"),
-    "trigger": (QUERY, TABLE, TRIGGER + "create trigger g before insert on t for each row execute function fire()", INSERT),
+    "trigger": (QUERY, TABLE, TRIGGER + "create trigger g before insert on t for each row execute function fire()",
+                INSERT),
     "deferred trigger": (QUERY, TABLE, TRIGGER + "create constraint trigger g after insert on t initially deferred "
                          "for each row execute function fire()", INSERT + "; set constraints all immediate"),
     "trigger's condition": (VOLATILE, FILLED, "create trigger g before update on t for each row when ({one} = 1) "
@@ -115,7 +118,8 @@ PLACES = {
                          "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),
     "cursor": (QUERY, "", "declare c cursor for select {one} from generate_series(1, 2)", "fetch c"),
     "procedure": (QUERY, "", "create procedure p() language sql as $b$select {one}$b$", "call p()"),
-    "event trigger": (QUERY, "", "create function e() returns event_trigger language plpgsql as $b$begin perform {one}; end$b$",
+    "event trigger": (QUERY, "", "create function e() returns event_trigger language plpgsql "
+                      "as $b$begin perform {one}; end$b$",
                       "create event trigger e on ddl_command_start execute function e(); create table made ()"),
 }
 
@@ -138,7 +142,8 @@ def outcome(author, made, planted, started, maker=None):
     """The SQLSTATE of the first step that fails. The administrator works on the superuser's objects."""
     maker = maker or ("postgres" if author == "ann" else author)
     root.query(f"begin; set local session authorization {maker}; {made}; set local session authorization {author}")
-    state = sqlstate(root, planted) or sqlstate(root, f"reset session authorization; set local test.armed = on; {started}")
+    started = f"reset session authorization; set local test.armed = on; {started}"
+    state = sqlstate(root, planted) or sqlstate(root, started)
     root.query("rollback")
     return state
 
@@ -207,11 +212,13 @@ def restricted_code_has_the_rights_that_both_roles_have():
     dev.query("create table hers (id serial); create function run(text) returns name language plpgsql "
               "as 'begin execute $1; return current_user; end'")
     assert sqlstate(watcher, "select run('table hers')") == "42501"
-    assert rows(keeper, "select run('insert into hers default values; insert into mine default values')") == [["keeper"]]
+    both = "insert into hers default values; insert into mine default values"
+    assert rows(keeper, f"select run('{both}')") == [["keeper"]]
     assert rows(root, "select who from mine") == [["keeper"]]
     keeper.query("create temporary sequence guarded")
-    keeper.query("select run('select setval(pg_get_serial_sequence($$hers$$, $$id$$), nextval($$hers_id_seq$$::text))')")
-    for sql in ("select nextval($$guarded$$)", "select setval($$guarded$$, 1)", "create role made", "alter role keeper password $$x$$", "set role keeper", "prepare p as select",
+    keeper.query("select run('select setval($$hers_id_seq$$, nextval($$hers_id_seq$$::text))')")
+    for sql in ("select nextval($$guarded$$)", "select setval($$guarded$$, 1)", "create role made",
+                "alter role keeper password $$x$$", "set role keeper", "prepare p as select",
                 "select rustdb_create_token(current_user, $$1 h$$)"):
         assert sqlstate(keeper, f"select run('{sql}')") == "42501", sql
     root.query("alter table mine enable row level security")
@@ -241,7 +248,8 @@ def lowered_code_leaves_nothing_behind():
 
 def a_plan_follows_who_is_protected():
     root.query("create user late; create user former superuser; grant create on schema public to former")
-    server.connect("former").query("create view token as select rustdb_create_token('boss', '1 h'); grant select on token to late")
+    server.connect("former").query("create view token as select rustdb_create_token('boss', '1 h');"
+                                   "grant select on token to late")
     c, late = server.connect(), server.connect("late")
     c.query("prepare p as table token; execute p")
     root.query("alter role former nosuperuser")
@@ -255,7 +263,8 @@ def a_plan_follows_who_is_protected():
 def a_view_over_statistics_shows_what_its_owner_may_read():
     root.query("create user plain; create schema plain authorization plain; create table salary as select 7 as amount "
                "from generate_series(1, 9); analyze salary")
-    server.connect("plain").query("create view plain.v as select most_common_vals::text from pg_stats where tablename = 'salary'")
+    server.connect("plain").query("create view plain.v as select most_common_vals::text from pg_stats "
+                                  "where tablename = 'salary'")
     assert rows(root, "table plain.v") == []
     assert sqlstate(server.connect("reader"), "table plain.v") == "42501"
     root.query("grant select on salary to plain")
@@ -273,7 +282,8 @@ def other_groups_and_moves_lend_nothing():
         insert = "insert into t select 1, generate_series(1, 20)"
         for name in ("check", "trigger", "index"):
             for form in FORMS:
-                c.query("begin; set local role ann; " + filled(PLACES[name][2], "routine", form, "ann") + "; reset role")
+                planted = filled(PLACES[name][2], "routine", form, "ann")
+                c.query(f"begin; set local role ann; {planted}; reset role")
                 assert sqlstate(c, insert) == ("42501" if form == "bad" else ""), (name, form)
                 c.query("rollback")
         shards.connect("ann").query(f"""{insert}; create function noted(int) returns int immutable language plpgsql
@@ -315,7 +325,8 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
     root.query("select pg_reload_conf(); alter role postgres set test.armed = on")
     for form in FORMS:
         root.query(f"create table {form} (id int primary key); create materialized view {form}_copy as table {form}")
-        ann.query(f"create index on {form}_copy ({form}_ann.routine(id)); create index on {form} ({form}_ann.routine(id));"
+        ann.query(f"create index on {form}_copy ({form}_ann.routine(id));"
+                  f"create index on {form} ({form}_ann.routine(id));"
                   f"alter materialized view {form}_copy set (incremental)")
         ann.query(f"insert into {form} select generate_series(1, 60)")
     ann.close()  # only then does automatic ANALYZE hear of the rows
@@ -323,12 +334,14 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
     wait_until("select error like 'permission denied%' from rustdb_projections where name = 'bad_copy'")
     wait_until("select reltuples > 0 from pg_class where relname = 'good'")  # automatic ANALYZE
     armed = server.connect()
-    for sql in ("analyze bad", "cluster bad using bad_pkey", "delete from bad where id > 1", "vacuum bad", "vacuum full bad"):
+    for sql in ("analyze bad", "cluster bad using bad_pkey", "delete from bad where id > 1", "vacuum bad",
+                "vacuum full bad"):
         assert sqlstate(armed, sql) in ("", "42501"), sql
     log = server.log()[logged:]
     assert "ran good_ann" in log and "ran bad_ann" not in log
     records = rows(root, "select distinct role, class, object from rustdb_audit where protocol = 'worker'")
-    assert ["postgres", "write", "public.good_copy"] in records and ["ann", "denied"] in [r[:2] for r in records], records
+    assert ["postgres", "write", "public.good_copy"] in records, records
+    assert ["ann", "denied"] in [r[:2] for r in records], records
     root.query("alter role postgres reset all; drop table good, bad cascade")
     root.query("alter system reset audit")
 
@@ -336,14 +349,16 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
 def a_dump_with_the_code_of_other_roles_restores():
     def tool(name, database, *arguments, **more):
         return subprocess.run([f"/usr/lib/postgresql/15/bin/{name}", "-h", server.folder, "-p", str(server.port), "-U",
-                               "postgres", "-d", database, *arguments], check=True, capture_output=True, text=True, **more).stdout
+                               "postgres", "-d", database, *arguments],
+                              check=True, capture_output=True, text=True, **more).stdout
     for name in ("original", "restored"):
         root.query(f"create database {name}")
     server.connect("postgres", "original").query("""
         create user app; create schema app authorization app; set role app;
         create function app.twice(int) returns int immutable language plpgsql as 'begin return 2 * $1; end';
         create domain app.small as int check (app.twice(value) < 100);
-        create table app.t (id serial, n app.small check (app.twice(n) > 0), g int generated always as (app.twice(n)) stored);
+        create table app.t (id serial, n app.small check (app.twice(n) > 0),
+                            g int generated always as (app.twice(n)) stored);
         create index on app.t (app.twice(n)); reset role; insert into app.t (n) values (1), (2);
         create materialized view m as select id, g, app.twice(g) from app.t""")
     tool("psql", "restored", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "original"))

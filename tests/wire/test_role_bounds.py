@@ -85,21 +85,24 @@ def own_queries_call_nothing_on_the_search_path():
     ann = server.connect("ann", "planted")
     ann.query("""create table t (id int primary key, at text default 'x'); create sequence q owned by t.id;
                  create function shout() returns text language plpgsql as $$begin raise 'planted'; end$$""")
-    for name, types in (("quote_ident", "name"), ("concat", "text, text"), ("joined", "name, text"), ("joined", "text, name")):
+    for name, types in (("quote_ident", "name"), ("concat", "text, text"),
+                        ("joined", "name, text"), ("joined", "text, name")):
         ann.query(f"create function {name}({types}) returns text return shout()")
     ann.query("""create function same(oid, int) returns bool return shout() = '';
                  create operator = (leftarg = oid, rightarg = int, function = same);
                  create operator || (leftarg = name, rightarg = text, function = joined);
                  create operator || (leftarg = text, rightarg = name, function = joined);
                  create function counted() returns bigint language sql as 'select count(*) from t'""")
-    query = "select quote_ident(relname), oid::regclass, pg_table_is_visible(oid), public.counted() from pg_class where relname = 't'"
+    query = "select quote_ident(relname), oid::regclass, pg_table_is_visible(oid), public.counted() " \
+            "from pg_class where relname = 't'"
     for _ in range(3):  # a text that comes again keeps its plan, whatever its comments say
         assert sqlstate(ann, "/* other */ " + query) == "P0001"
         assert rows(ann, CATALOG_PATH + query) == [["t", "t", "t", "0"]]
-    commands = [word for command in ("\\d+ t", "\\d t_pkey", "\\d q", "\\dt+", "\\dp", "\\dT+", "\\df+", "\\du") for word in ("-c", command)]
+    commands = [word for command in ("d+ t", "d t_pkey", "d q", "dt+", "dp", "dT+", "df+", "du", "sf shout")
+                for word in ("-c", "\\" + command)]
     done = subprocess.run([PROGRAM, "shell", *commands, f"postgresql://ann@127.0.0.1:{server.port}/planted"],
                           capture_output=True, text=True, timeout=120)
-    assert done.stderr == "" and '"t_pkey" PRIMARY KEY' in done.stdout, done
+    assert done.stderr == "" and '"t_pkey" PRIMARY KEY' in done.stdout and "public.shout()" in done.stdout, done
 
 
 def a_role_that_does_not_exist_waits_with_the_others():

@@ -119,3 +119,13 @@ consoleTest('the keyboard reaches pages and databases', 'Tables', 'create databa
   await page.keyboard.press('Enter');
   await eventually(() => page.title(), 'Import · postgres · RustDB');
 });
+
+const PLANTED = `
+  create table planted (id int);
+  create function quote_ident(name) returns text language plpgsql as $$begin raise 'planted'; end$$`;
+
+consoleTest('a function on the search path does not replace a built-in one', 'Tables', PLANTED, async (page) => {
+  await page.reload();
+  await page.getByLabel('Relations').getByText('planted', { exact: true }).waitFor();
+  await sql('drop table planted; drop function public.quote_ident(name)');
+});

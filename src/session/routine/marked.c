@@ -86,6 +86,7 @@ Status marked_call(KernelCall *c)
 typedef struct MarkedSet {
     FnCtx *fx; /* of the step that is being made */
     const FnCall *call;
+    const SrfDef *def; /* the function's own */
     Arena *arena;
     const void *const *arguments;
     SrfState *own;
@@ -97,10 +98,7 @@ typedef struct MarkedSet {
 static Status start_own(void *arg)
 {
     MarkedSet *set = arg;
-    const SrfDef *def = srf_of_kernel(&set->fx->cx->session->engine->registry, set->call->fn);
-    return def != NULL ? srf_start(set->fx, set->call, def, set->arguments, set->arena, &set->own)
-                       : err_set(set->fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s is not supported",
-                                 set->call->fn->name);
+    return srf_start(set->fx, set->call, set->def, set->arguments, set->arena, &set->own);
 }
 
 void marked_set_end(SrfState *state)
@@ -118,12 +116,17 @@ Status marked_set_start(FnCtx *fx, SrfState *state, const void *const *values)
     ValueType types[SRF_COLUMNS_MAX];
     Str names[SRF_COLUMNS_MAX];
     const uint32_t n = srf_columns(fx->call, types, names, SRF_COLUMNS_MAX);
+    const SrfDef *def = srf_of_kernel(&fx->cx->session->engine->registry, fx->call->fn);
+    if (def == NULL) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s is not supported", fx->call->fn->name);
+    }
     MarkedSet *set = ARENA_NEW(srf_arena(state), MarkedSet);
     if (set == NULL || !chunk_init(&set->row, types, n, 1, srf_arena(state))) {
         return ctx_nomem(fx->cx, sizeof *set);
     }
     set->fx = fx;
     set->call = fx->call;
+    set->def = def;
     set->arena = srf_arena(state);
     set->arguments = values;
     for (uint32_t i = 0; i < n; i++) {
