@@ -53,8 +53,9 @@ static bool begins_with(const char *name, const char *prefix)
  */
 static bool may_run_restricted(const FnRow *fn)
 {
-    static const char *const allowed[] = {"currval",    "lastval", "nextval", "pg_stat_get_",
-                                          "set_config", "setseed", "setval"};
+    static const char *const allowed[] = {"currval",          "lastval",           "nextval",        "pg_blocking_pids",
+                                          "pg_database_size", "pg_is_in_recovery", "pg_lock_status", "pg_prepared_xact",
+                                          "pg_stat_get_",     "set_config",        "setseed",        "setval"};
     for (size_t i = 0; i < ARRAY_LEN(allowed); i++) {
         if (begins_with(fn->name, allowed[i])) {
             return true;
