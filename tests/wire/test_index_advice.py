@@ -83,7 +83,8 @@ def missing_indexes_are_found_by_planning():
     for sql, index in (
             ("select * from orders where customer = 7", "orders (customer)"),
             ("select * from orders where region = 3 and kind = 4", "orders (kind, region)|orders (region, kind)"),
-            ("select * from orders where region = 3 order by made desc limit 10", "orders (region, made)|orders (made)"),
+            ("select * from orders where region = 3 order by made desc limit 10",
+             "orders (region, made)|orders (made)"),
             ("select count(1) from orders where made between date '2020-01-05' and date '2020-01-05' + interval '1h'",
              "orders (made)"),
             ("update orders set note = 'a' where customer in (1, 2)", "orders (customer)"),

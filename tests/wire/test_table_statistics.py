@@ -97,8 +97,8 @@ def frozen_rows_and_parallel_workers_count_as_others():
     admin.query("create table cold as select i as n, repeat('x', 200) as pad from generate_series(1, 30000) i")
     admin.query("vacuum freeze cold")
     for mode in "off", "on":
-        for sql in ("select count(*) from cold", "select min(n), max(n) from cold", "select * from cold where n = 20000",
-                    "select sum(n) from cold where n % 2 = 0"):
+        for sql in ("select count(*) from cold", "select min(n), max(n) from cold",
+                    "select * from cold where n = 20000", "select sum(n) from cold where n % 2 = 0"):
             count(f"set force_parallel_mode = {mode}", sql, "reset force_parallel_mode")
             assert table("cold") == (1, 30000, None, None), (mode, sql, table("cold"))
         assert removed(f"set force_parallel_mode = {mode}; select * from cold where n = 20000") == [("Filter", 29999)]
@@ -208,9 +208,9 @@ def resets_are_for_administrators():
     admin.query("select pg_stat_reset_single_table_counters('item_pkey'::regclass)")
     assert table("item") == (1, 5000, 0, 0) and table("item", "n_live_tup") == (5000,)
     admin.query("checkpoint; select pg_stat_reset_shared('bgwriter'), pg_stat_reset_shared('wal'), pg_stat_reset()")
-    assert numbers("select checkpoints_req, (stats_reset > pg_postmaster_start_time())::int from pg_stat_bgwriter") == (0, 1)
-    assert numbers("select tup_inserted, (stats_reset > pg_postmaster_start_time())::int from pg_stat_database "
-                   "where datname = 'postgres'") == (0, 1)
+    is_reset = "(stats_reset > pg_postmaster_start_time())::int"
+    assert numbers(f"select checkpoints_req, {is_reset} from pg_stat_bgwriter") == (0, 1)
+    assert numbers(f"select tup_inserted, {is_reset} from pg_stat_database where datname = 'postgres'") == (0, 1)
 
 
 def sessions_are_timed_and_their_ends_counted():
@@ -249,6 +249,20 @@ def a_clean_stop_keeps_the_counts():
         s.stop()
         pathlib.Path(s.data, "rustdb.counts").write_bytes(saved[:-9] + b"x" + saved[-8:])
         assert figures(s.start().connect()) == (0, 0, 5000) and "ignoring invalid data" in s.log()
+
+
+def counts_of_tables_that_never_were_are_swept():
+    with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "autovacuum_naptime=1") as s:
+        c = s.connect()
+        c.query("create table kept (); table kept")
+        never, = numbers("begin; create table never (); table never; select 'never'::regclass::oid", c)
+        c.query("rollback")
+        assert numbers(f"select pg_stat_get_numscans({never})", c) == (1,)
+        for n in range(4):  # over a thousand relations with counts
+            c.query(f"create database d{n}")
+            s.connect(database=f"d{n}").query("select pg_stat_reset_single_table_counters(oid) from pg_class")
+        wait_for(lambda: numbers(f"select pg_stat_get_numscans({never})", c), (0,))
+        assert table("kept", "seq_scan", connection=c) == (1,)
 
 
 def a_follower_counts_its_own_reads():
@@ -297,6 +311,7 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         resets_are_for_administrators,
         sessions_are_timed_and_their_ends_counted,
         a_clean_stop_keeps_the_counts,
+        counts_of_tables_that_never_were_are_swept,
         a_follower_counts_its_own_reads,
         a_group_counts_its_own_rows,
     )

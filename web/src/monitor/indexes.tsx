@@ -36,11 +36,7 @@ const statementsOf = (advice: Advice) => JSON.parse(advice.statements) as [strin
 const EDIT: TableColumn<Advice> = {
   title: '',
   kind: 'actions',
-  show: (a) => (
-    <Button icon="editor" onClick={() => openTab(a.command ?? '')}>
-      Open in the editor
-    </Button>
-  ),
+  show: (a) => <Button icon="editor" title="Open in the editor" onClick={() => openTab(a.command ?? '')} />,
 };
 
 const SURPLUS: TableColumn<Advice>[] = [
