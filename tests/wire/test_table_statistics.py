@@ -291,6 +291,11 @@ def a_group_counts_its_own_rows():
         assert inserted == 40000 and 0 < live < inserted
         assert table("t", "seq_scan, seq_tup_read, n_live_tup", connection=c) == (1, live, live)
         assert c.query("select command from rustdb_index_advice")[0].rows == [[b"CREATE INDEX ON public.t (v)"]]
+        c.query("create table later as select k from t where k <= 300")
+        c.query("select rustdb_distribute('later', 'k')")
+        before = table("later", "n_live_tup", connection=c)
+        c.query("analyze later")
+        assert (0,) < before == table("later", "n_live_tup", connection=c) < (300,)
 
 
 with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_transactions=2") as server:
