@@ -96,7 +96,9 @@ def read_functions(connection: Connection) -> list[Function]:
 
 
 def is_callable(function: Function) -> bool:
-    """SQL has no values of these types, in PostgreSQL either."""
+    """SQL has no values of these types, in PostgreSQL either. And only an argument can resolve a polymorphic result."""
+    if function.result in POLYMORPHIC and not POLYMORPHIC.keys() & function.arguments:
+        return False
     return not any(name in ("internal", "trigger", "event_trigger", "void") or name.endswith("_handler")
                    for name in function.arguments + ([] if function.result == "void" else [function.result]))
 
