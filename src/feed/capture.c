@@ -419,6 +419,7 @@ Status feed_capture_truncate(FeedCapture *c, const CatRelation *const *tables, s
 Status feed_capture_mark(FeedCapture *c, FeedMark *out_mark)
 {
     TRY(c->batch.len > 0 ? write_batch(c) : ST_OK);
+    ASSERT(c->batch.len == 0); /* F1 */
     *out_mark = (FeedMark){c->note, c->unsettled.n, c->said_uncaptured};
     return ST_OK;
 }

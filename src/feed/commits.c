@@ -255,6 +255,7 @@ static Status take_queued(Ctx *cx, CatView *v, Storing *s, Commits *commits)
         QueuedCommit *c = &commits->v[commits->n++];
         TRY(c->note.n_batches == 0 ? recover_note(cx, s->feed, v, c) : ST_OK);
         bytes += COMMIT_ENTRY_BYTES + c->note.bytes + (uint64_t)c->note.n_batches * BATCH_OVERHEAD_BYTES;
+        ASSERT(lsn_le(s->last.position, c->at.position)); /* F2 */
         s->last = c->at;
     }
     s->bytes += bytes;

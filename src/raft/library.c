@@ -147,6 +147,8 @@ static bool store_vote(RaftGroup *g, const RaftReady *ready)
     if (ready->term == g->vote.term && ready->vote == g->vote.vote) {
         return true;
     }
+    /* G1: the term never falls, and a replica votes once in it. */
+    ASSERT(ready->term > g->vote.term || (ready->term == g->vote.term && g->vote.vote == 0));
     g->vote = (EntryVote){ready->term, ready->vote};
     Status status = entry_log_set_vote(&g->cx, g->log, g->vote);
     if (status != ST_OK) {
@@ -171,6 +173,7 @@ static void find_data(RaftGroup *g, const RaftReady *ready, uint32_t received_co
         }
     }
     if (g->proposal.len != 0) {
+        ASSERT(g->role == RAFT_LEADER); /* G6 */
         ASSERT(ready->entry_count == 1 && ready->entries[0].size > 0);
         g->entries[0].data = g->proposal;
     }
@@ -228,6 +231,7 @@ static bool sync_log(RaftGroup *g)
 /* Returns false if the library has been closed. */
 static bool store_and_send(RaftGroup *g, const RaftReady *ready, uint32_t received_count)
 {
+    ASSERT(g->lead.term == 0 || g->lead.term == ready->term); /* G4 */
     /* G2. A lone voter commits its entry before the sync, and a learner must not hear of that while a crash can undo it. */
     bool sends_first = g->role == RAFT_LEADER && ready->commit <= g->last_index;
     bool has_entries = ready->entry_count > 0;
@@ -264,6 +268,7 @@ static void apply(RaftGroup *g, const RaftReady *ready)
     if (group_has_ended(g->condition)) {
         return;
     }
+    ASSERT(ready->applied >= g->commit && ready->applied <= g->last_index); /* G3 */
     g->commit = ready->applied;
     entry_log_commit(g->log, g->gates_on_local_sync && g->role == RAFT_LEADER ? g->last_index : g->commit);
     if (g->role != RAFT_LEADER) {

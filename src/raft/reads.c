@@ -82,6 +82,7 @@ void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
     if (context != g->lead.confirming) {
         return;
     }
+    ASSERT(g->lead.established); /* G7 */
     g->lead.confirming = 0;
     end_holding(g, false);
     EntryPosition position;

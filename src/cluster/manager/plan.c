@@ -309,5 +309,7 @@ Step plan_next(const Situation *s)
     for (size_t i = 0; step.kind == STEP_NONE && i < ARRAY_LEN(rules); i++) {
         step = rules[i](s);
     }
+    ASSERT(step.kind != STEP_REMOVE || roster_node(s->roster, step.node)->state == ROSTER_LEAVING); /* M2 */
+    ASSERT(step.kind != STEP_DEMOTE || has_majority_without(s, step.node));                         /* M4 */
     return step;
 }

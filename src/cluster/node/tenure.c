@@ -101,6 +101,7 @@ static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
     TRY(node_is_further(node) ? ST_OK : manager_new(node, &node->table, err, &node->manager));
     TRY(router_new(node, &node->table, err, &node->router));
     node->table.route = node_is_further(node) ? NULL : node->table.route; /* Only its leader serves reads. */
+    ASSERT(node->engine == NULL); /* N1 */
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);
@@ -178,6 +179,7 @@ static Status promote(Tenure *t, const RaftState *state, Error *err)
 {
     ClusterNode *node = t->node;
     Ctx cx;
+    ASSERT(t->term == 0 && state->established); /* N2 */
     node_context(node, err, &cx);
     node_set_phase(node, NODE_PROMOTING);
     const Status st = engine_wait_replayed(&cx, node->engine, state->committed, NODE_REPORT_EVERY_US);

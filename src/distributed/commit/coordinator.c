@@ -28,6 +28,7 @@ static void unmask_interrupts(Session *s, uint32_t masked)
 static Status outcome_unknown(Session *s)
 {
     Error cause;
+    ASSERT_SLOW(atomic_load(&s->cx.intr_masked) == UINT32_MAX); /* C4 */
     err_copy(&cause, &s->error);
     err_clear(&s->error);
     const Status st =
@@ -105,6 +106,7 @@ static Status prepare(Commit *c)
 {
     Session *s = c->s;
     const DecisionKey key = c->row.key;
+    ASSERT_SLOW(decision_is_running(c->decisions, key)); /* C2 */
     TRY(txn_mark(&s->cx, s->txn, &(TxnMarking){.least = TS_NONE}, &c->row.shared));
     TRY(fault_at(&s->cx, c->decisions, "marked"));
     const Str request = WORDS(key.coordinator, key.term, key.number, c->row.shared.v);
@@ -127,6 +129,7 @@ static Status raise_all(Commit *c)
 static Status decide(Commit *c, Lsn *out_gate)
 {
     Session *s = c->s;
+    ASSERT_SLOW(decision_is_running(c->decisions, c->row.key)); /* C2 */
     TRY(txn_commit_at(&s->cx, s->txn, c->row.shared));
     TRY(decision_insert(&s->cx, &s->view, &c->row));
     txn_set_async_commit(s->txn, false);
@@ -180,6 +183,7 @@ static Status run_phases(Commit *c, Lsn *out_gate)
         *out_gate = gate;
         return outcome_unknown(s);
     }
+    ASSERT_SLOW(lsn_le(gate, wal_durable(engine_store(s->engine)))); /* C1 */
     /* Catalogs and their caches know no marks: the client's next session is to find its definitions everywhere. */
     tell(c, c->row.shared.v, c->defines);
     return ST_OK;

@@ -376,6 +376,7 @@ Status link_ready(Request *r, int64_t patience_us)
     if (link->is_lost) {
         return refuse_lost(r);
     }
+    ASSERT_SLOW(link->conduit != NULL || !link->is_used); /* K4 */
     return link->conduit == NULL ? dial(r, patience_us) : ST_OK;
 }
 
