@@ -136,9 +136,9 @@ struct Catalog {
     _Atomic bool follows;
     CatCommitHook *commit_hook;
     void *commit_arg;
-    /* shard/turnstile.h */
-    _Atomic uint32_t n_turnstiles;
-    Status (*_Atomic turnstile)(Ctx *cx, CatView *v, Oid table);
+    /* shard/barrier.h */
+    _Atomic uint32_t n_barriers;
+    Status (*_Atomic barrier)(Ctx *cx, CatView *v, Oid table);
     FarTempTest *_Atomic far_temp;
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */

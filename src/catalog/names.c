@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
-#include "catalog/shard/turnstile.h"
+#include "catalog/shard/barrier.h"
 
 /* ---- relations by name ---- */
 
@@ -69,23 +69,23 @@ static LockTag relation_tag(const CatView *v, Oid oid)
     return lock_tag_table(shared ? 0 : v->database, oid);
 }
 
-void catalog_add_turnstile(Catalog *c, CatTurnstile *pass)
+void catalog_add_barrier(Catalog *c, CatBarrier *pass)
 {
-    atomic_store(&c->turnstile, pass);
-    atomic_fetch_add(&c->n_turnstiles, 1);
+    atomic_store(&c->barrier, pass);
+    atomic_fetch_add(&c->n_barriers, 1);
 }
 
-void catalog_remove_turnstile(Catalog *c)
+void catalog_remove_barrier(Catalog *c)
 {
-    atomic_fetch_sub(&c->n_turnstiles, 1);
+    atomic_fetch_sub(&c->n_barriers, 1);
 }
 
 static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait)
 {
     const LockTag tag = relation_tag(v, oid);
     Status st = ST_OK;
-    if (UNLIKELY(atomic_load(&v->catalog->n_turnstiles) != 0) && wait == LOCK_WAIT) {
-        CatTurnstile *pass = atomic_load(&v->catalog->turnstile);
+    if (UNLIKELY(atomic_load(&v->catalog->n_barriers) != 0) && wait == LOCK_WAIT) {
+        CatBarrier *pass = atomic_load(&v->catalog->barrier);
         st = pass(cx, v, oid);
     }
     return st == ST_OK ? lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1) : st;

@@ -124,23 +124,23 @@ static void keep_deadline(void *arg)
 }
 
 /* NULL: there is no time limit. */
-static OsThread *start_keeper(Stop *stop)
+static OsThread *start_watchdog(Stop *stop)
 {
-    OsThread *keeper = NULL;
+    OsThread *watchdog = NULL;
     Error err;
     err_clear(&err);
-    if (os_thread_start("stop", keep_deadline, stop, &err, &keeper) != ST_OK) {
+    if (os_thread_start("stop", keep_deadline, stop, &err, &watchdog) != ST_OK) {
         log_error(stop->log, LOG_WARNING, &err, "stopping without a time limit");
     }
-    return keeper;
+    return watchdog;
 }
 
-static void end_keeper(Stop *stop, OsThread *keeper)
+static void end_watchdog(Stop *stop, OsThread *watchdog)
 {
-    if (keeper != NULL) {
+    if (watchdog != NULL) {
         atomic_store(&stop->closed, true);
         os_signal_raise();
-        os_thread_join(keeper);
+        os_thread_join(watchdog);
     }
 }
 
@@ -151,10 +151,10 @@ Status stop_server(Engine *engine, Server *server, Log *log, Error *err)
     log_line(log, LOG_NOTICE, "told to stop: waiting for running statements");
     end_connections(&stop, engine, server);
     const Status state = engine_state(engine, err);
-    OsThread *keeper = state == ST_OK ? start_keeper(&stop) : NULL;
+    OsThread *watchdog = state == ST_OK ? start_watchdog(&stop) : NULL;
     server_free(server);
     engine_close(engine, state == ST_OK);
-    end_keeper(&stop, keeper);
+    end_watchdog(&stop, watchdog);
     return state;
 }
 
@@ -162,7 +162,7 @@ void stop_within(Log *log, int64_t timeout_us, void (*stop_node)(void *arg), voi
 {
     Stop stop = {.log = log, .last_step = "the node's work"};
     plan(&stop, timeout_us);
-    OsThread *keeper = start_keeper(&stop);
+    OsThread *watchdog = start_watchdog(&stop);
     stop_node(arg);
-    end_keeper(&stop, keeper);
+    end_watchdog(&stop, watchdog);
 }

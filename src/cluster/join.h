@@ -1,7 +1,7 @@
 /*
  * cluster/join.h: how a node becomes a member: it trades a token for a certificate, and then copies the data.
  *
- *     leader:    rustdb_add_node --> join_token_make           JoinDesk, redeem            CopySource
+ *     leader:    rustdb_add_node --> join_token_make           JoinService, redeem            CopySource
  *                                          |                         ^                         |
  *     new node:                          token  ------------->  join_cluster --> peers_open --> base_copy_fetch --> base_copy_install
  *
@@ -57,11 +57,11 @@ typedef struct JoinRequest {
  */
 typedef Status JoinRedeem(void *arg, Ctx *cx, const JoinRequest *request, NodeId *out_node);
 
-typedef struct JoinDesk JoinDesk;
-/* Takes requests until it is closed; one desk at a time for a Peers. Only a leader needs one. */
-STATUS join_desk_open(Budget *budget, Log *log, Peers *peers, JoinRedeem *redeem, void *arg, Error *err,
-                      JoinDesk **out_desk);
-void join_desk_close(JoinDesk *desk); /* interrupts `redeem` and waits for it; NULL is allowed */
+typedef struct JoinService JoinService;
+/* Takes requests until it is closed; one service at a time for a Peers. Only a leader needs one. */
+STATUS join_service_open(Budget *budget, Log *log, Peers *peers, JoinRedeem *redeem, void *arg, Error *err,
+                         JoinService **out_joins);
+void join_service_close(JoinService *joins); /* interrupts `redeem` and waits for it; NULL is allowed */
 
 /* ---- the new node's side ---- */
 

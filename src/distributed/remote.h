@@ -3,12 +3,12 @@
  *
  * Terms
  *   coordinator   the session of the client
- *   participant   a session in another group that imitates it: database, roles, settings, clock, isolation level, savepoints
+ *   participant   a session in another group that takes over its state: database, roles, settings, clock, isolation level, savepoints
  *   call          a request of some kind, and its answer
  *
  * A participant joins the coordinator's transaction with its first call or fragment. An answer leaves it only after its gate, as
  * a client's reply would. Its errors and notices become the coordinator's, and a cancel request reaches it. A participant that
- * loses its conduit rolls back, unless it is prepared; the coordinator's transaction then cannot go on. A participant itself
+ * loses its channel rolls back, unless it is prepared; the coordinator's transaction then cannot go on. A participant itself
  * reaches no other group (0A000), except by remote_ask.
  */
 #ifndef RDB_DISTRIBUTED_REMOTE_H
@@ -38,7 +38,7 @@ typedef enum CallKind {
 
 /*
  * Runs in the participant, within its guard, and appends the answer. A failure has the effect of a failed statement. Request and
- * answer may be longer than a piece of a conduit.
+ * answer may be longer than a piece of a channel.
  */
 typedef Status CallHandler(Session *s, Str request, StrBuf *answer);
 
@@ -59,7 +59,7 @@ enum {
  */
 STATUS remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned flags, Str request, CallAnswer *take,
                    void *arg);
-/* The same without waiting. The next use of each conduit takes the answer, and drops it. A failure only closes the conduit. */
+/* The same without waiting. The next use of each channel takes the answer, and drops it. A failure only closes the channel. */
 void remote_tell(Session *s, const GroupList *groups, CallKind kind, Str request);
 /* frame_query in a group, which may be the own one, over the rows that are there, strays included. */
 STATUS remote_query(Session *s, GroupId group, unsigned flags, const char *sql, FrameRow *row, void *arg);
@@ -88,7 +88,7 @@ void participants_leave(Engine *e, Oid database);
 /* ---- calls of the engine ---- */
 
 /*
- * One call with CALL_OUTSIDE, by a superuser's session in a database (0: any), on a conduit that the engine keeps for such calls.
+ * One call with CALL_OUTSIDE, by a superuser's session in a database (0: any), on a channel that the engine keeps for such calls.
  * Any thread. `timeout_us` bounds the wait for a leader.
  */
 STATUS remote_ask(Ctx *cx, Engine *e, GroupId group, Oid database, CallKind kind, Str request, int64_t timeout_us,

@@ -2,7 +2,7 @@
  * distributed/seed.c: the calls by which home seeds a group (see seed.h).
  *
  * One session holds the lock on the members from the first call to the commit that makes the group ACTIVE. The catalogs are
- * written by calls outside of its transaction, because no participant can imitate it before the group has its role and database.
+ * written by calls outside of its transaction, because no participant can take over its state before the group has its role and database.
  */
 #include "distributed/seed.h"
 

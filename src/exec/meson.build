@@ -41,7 +41,7 @@ exec_sources = files(
   'parallel/shared_tasks.c',
   'parallel/sifted_groups.c',
   'parallel/team.c',
-  'parallel/twins.c',
+  'parallel/duplicates.c',
   'sort/partition_top.c',
   'scan/past_scan.c',
   'repeat/answers.c',

@@ -66,7 +66,7 @@ struct Feed {
     /* Logical messages: those that no round has seen yet, the part of them whose transactions have ended, and the ledger's. */
     _Atomic uint64_t new_message_bytes, ended_message_bytes, stored_message_bytes;
 
-    /* One round of keeper.c at a time; guards the next two. */
+    /* One round of maintenance.c at a time; guards the next two. */
     Mutex round_mutex;
     unsigned rounds;
     Retention *retention;
@@ -206,7 +206,7 @@ STATUS consumers_save(Ctx *cx, Feed *f, bool all);
 STATUS consumers_tidy(Ctx *cx, Feed *f);
 void consumers_done(Feed *f);
 
-/* ---- watch.c, retention.c, keeper.c ---- */
+/* ---- watch.c, retention.c, maintenance.c ---- */
 
 void watches_poke(Feed *f);
 void watches_wake_all(Feed *f);
@@ -216,8 +216,8 @@ STATUS retention_run(Ctx *cx, Feed *f, bool *out_more);
 Retention *retention_new(Budget *budget); /* NULL: no memory */
 void retention_free(Retention *state, Budget *budget);
 
-void keeper_main(void *arg);
+void maintenance_main(void *arg);
 /* feed_tidy or, at a clean stop, only the saving. A failure goes to the log. */
-void keeper_round_alone(Feed *f, bool is_last);
+void maintenance_round_alone(Feed *f, bool is_last);
 
 #endif

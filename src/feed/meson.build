@@ -8,7 +8,7 @@ feed_sources = files(
   'format.c',
   'history.c',
   'holders.c',
-  'keeper.c',
+  'maintenance.c',
   'ledger.c',
   'limit.c',
   'reader.c',

@@ -117,11 +117,11 @@ void feed_wanted_changed(Feed *f)
     atomic_fetch_add(&f->capture_serial, 1);
 }
 
-static Status start_keeper(Ctx *cx, Feed *f)
+static Status start_maintenance(Ctx *cx, Feed *f)
 {
     mutex_lock(&f->mutex);
     const bool starts = f->background && f->thread == NULL;
-    const Status st = starts ? os_thread_start("events", keeper_main, f, cx->err, &f->thread) : ST_OK;
+    const Status st = starts ? os_thread_start("events", maintenance_main, f, cx->err, &f->thread) : ST_OK;
     mutex_unlock(&f->mutex);
     return st;
 }
@@ -131,7 +131,7 @@ Status feed_activate(Ctx *cx, Feed *f)
     if (atomic_load(&f->follows)) {
         return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot capture changes during recovery");
     }
-    TRY(start_keeper(cx, f));
+    TRY(start_maintenance(cx, f));
     feed_wanted_changed(f);
     return ST_OK;
 }
@@ -149,7 +149,7 @@ void feed_committed(Feed *f)
         watches_poke(f);
     }
     if (!f->background && commit_queue_length(f->txns) >= QUEUE_WITHOUT_THREAD) {
-        keeper_round_alone(f, false);
+        maintenance_round_alone(f, false);
     }
 }
 
@@ -270,10 +270,10 @@ Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
     }
     atomic_store(&f->follows, true);
     TRY(feed_transact(cx, f, load_positions, f));
-    return start_keeper(cx, f);
+    return start_maintenance(cx, f);
 }
 
-static void stop_keeper(Feed *f)
+static void stop_maintenance(Feed *f)
 {
     atomic_store(&f->stop, 1);
     if (f->thread != NULL) {
@@ -286,7 +286,7 @@ static void stop_keeper(Feed *f)
 Status feed_lead(Ctx *cx, Feed *f)
 {
     ASSERT(atomic_load(&f->follows));
-    stop_keeper(f);
+    stop_maintenance(f);
     atomic_store(&f->stop, 0);
     return begin_leading(cx, f);
 }
@@ -333,9 +333,9 @@ void feed_stop(Feed *f, bool clean)
     if (f == NULL) {
         return;
     }
-    stop_keeper(f);
+    stop_maintenance(f);
     if (clean && atomic_load(&f->capture_serial) != 0) {
-        keeper_round_alone(f, true);
+        maintenance_round_alone(f, true);
     }
 }
 

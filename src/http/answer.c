@@ -128,7 +128,7 @@ bool answer_hand_over(HttpExchange *x, bool last)
     m->ended = last;
     m->task_waits |= !handed;
     mutex_unlock(&m->mutex);
-    atomic_store(&x->has_news, true);
+    atomic_store(&x->has_updates, true);
     return handed;
 }
 

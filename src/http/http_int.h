@@ -136,9 +136,9 @@ struct HttpExchange {
     uint32_t first_field[FIELD_BUCKETS]; /* by the hash of a name: 1 + the offset in `head` of the first; 0 = none */
 
     _Atomic uint32_t owners;
-    _Atomic bool abandoned; /* by the connection */
-    _Atomic bool has_news;  /* in the mailbox, for the connection */
-    _Atomic bool is_read;   /* the client has taken a part of a long piece, since the task last looked */
+    _Atomic bool abandoned;   /* by the connection */
+    _Atomic bool has_updates; /* in the mailbox, for the connection */
+    _Atomic bool is_read;     /* the client has taken a part of a long piece, since the task last looked */
     Mailbox mailbox;
     Link link;
     HttpExchange *older_anonymous, *newer_anonymous;
@@ -198,7 +198,7 @@ bool link_has_room(HttpExchange *x); /* for more of the body */
 void link_start(HttpExchange *x, Connection *c);
 /* Instead of link_start: answers http_error without a route. */
 void link_answer_error(HttpExchange *x);
-bool link_collect(HttpExchange *x, Connection *c); /* false: there is no news */
+bool link_collect(HttpExchange *x, Connection *c); /* false: there is not worth a log line */
 /* Up to `max` bytes of the answer's body, valid until the next call. */
 Str link_next_output(HttpExchange *x, size_t max);
 static inline bool link_is_drained(const HttpExchange *x)

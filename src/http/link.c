@@ -130,13 +130,13 @@ static bool collect(HttpExchange *x)
 
 bool link_collect(HttpExchange *x, Connection *c)
 {
-    if (!atomic_load(&x->has_news) || !atomic_exchange(&x->has_news, false)) {
+    if (!atomic_load(&x->has_updates) || !atomic_exchange(&x->has_updates, false)) {
         return false;
     }
     if (collect(x)) {
         return true;
     }
-    atomic_store(&x->has_news, true);
+    atomic_store(&x->has_updates, true);
     const int64_t wake_us = atomic_load(&c->wake_us); /* for another stream, after which this one asks again */
     if (wake_us == 0 || x->not_before_us < wake_us) {
         task_wake_at(c, x->not_before_us);

@@ -30,8 +30,8 @@ struct HttpSession {
     _Atomic ConnectionKey waking; /* the same for other threads */
     /* While it is idle: */
     int64_t idle_since_us;
-    HttpSession *older, *newer;           /* in the pool */
-    HttpSession *older_twin, *newer_twin; /* with the same hash */
+    HttpSession *older, *newer;                   /* in the pool */
+    HttpSession *older_in_chain, *newer_in_chain; /* with the same hash */
 };
 
 /* ---- hooks: a session moves from task to task ---- */
@@ -103,16 +103,16 @@ static void remove_locked(Pool *pool, HttpSession *hs)
     *(hs->older != NULL ? &hs->older->newer : &pool->oldest) = hs->newer;
     *(hs->newer != NULL ? &hs->newer->older : &pool->newest) = hs->older;
     pool->n_idle--;
-    if (hs->older_twin != NULL) {
-        hs->older_twin->newer_twin = hs->newer_twin;
+    if (hs->older_in_chain != NULL) {
+        hs->older_in_chain->newer_in_chain = hs->newer_in_chain;
     }
-    if (hs->newer_twin != NULL) {
-        hs->newer_twin->older_twin = hs->older_twin;
+    if (hs->newer_in_chain != NULL) {
+        hs->newer_in_chain->older_in_chain = hs->older_in_chain;
         return;
     }
     (void)u64map_remove(&pool->by_key, hs->hash, NULL);
-    if (hs->older_twin != NULL) {
-        const bool put = u64map_put(&pool->by_key, hs->hash, (uintptr_t)hs->older_twin);
+    if (hs->older_in_chain != NULL) {
+        const bool put = u64map_put(&pool->by_key, hs->hash, (uintptr_t)hs->older_in_chain);
         ASSERT(put); /* into the room that the removal has left */
     }
 }
@@ -121,17 +121,17 @@ static bool add_idle(Pool *pool, HttpSession *hs)
 {
     hs->idle_since_us = os_monotonic_us();
     mutex_lock(&pool->mutex);
-    HttpSession *twin = newest_with_locked(pool, hs->hash);
+    HttpSession *same_hash = newest_with_locked(pool, hs->hash);
     const bool added = pool->n_idle < IDLE_SESSIONS_MAX && u64map_put(&pool->by_key, hs->hash, (uintptr_t)hs);
     if (added) {
-        hs->newer = hs->newer_twin = NULL;
+        hs->newer = hs->newer_in_chain = NULL;
         hs->older = pool->newest;
-        hs->older_twin = twin;
+        hs->older_in_chain = same_hash;
         *(hs->older != NULL ? &hs->older->newer : &pool->oldest) = hs;
         pool->newest = hs;
         pool->n_idle++;
-        if (twin != NULL) {
-            twin->newer_twin = hs;
+        if (same_hash != NULL) {
+            same_hash->newer_in_chain = hs;
         }
     }
     mutex_unlock(&pool->mutex);
@@ -143,7 +143,7 @@ static HttpSession *take_idle(Pool *pool, const PoolKey *key, uint64_t hash)
     mutex_lock(&pool->mutex);
     HttpSession *hs = newest_with_locked(pool, hash);
     while (hs != NULL && memcmp(&hs->key, key, sizeof *key) != 0) { /* NOLINT(bugprone-suspicious-memory-comparison) */
-        hs = hs->older_twin;
+        hs = hs->older_in_chain;
     }
     if (hs != NULL) {
         remove_locked(pool, hs);

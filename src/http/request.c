@@ -257,7 +257,7 @@ static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
     m->task_waits |= !ended && (listens || x->piece.len == 0);
     mutex_unlock(&m->mutex);
     if (tells) {
-        atomic_store(&x->has_news, true);
+        atomic_store(&x->has_updates, true);
         connection_wake(x->server, x->connection, SIGNAL_WAKE);
     }
     *out_ended = ended;

@@ -41,7 +41,7 @@ enum {
     SIGNAL_DROP = 1u << 9,       /* end at once; a protocol never sees it */
     SIGNAL_INTERRUPT = 1u << 10, /* a session was cancelled or has timed out, and may be parked */
     SIGNAL_NOTIFY = 1u << 11,    /* a session has notifications */
-    SIGNAL_WAKE = 1u << 12,      /* a task or connection has news for this one (task.h) */
+    SIGNAL_WAKE = 1u << 12,      /* a task or connection has updates for this one (task.h) */
     SIGNAL_UPLINK = 1u << 13,    /* its uplink can be read or written (cluster/uplink.h) */
     SIGNAL_UNLINK = 1u << 14,    /* the node at the other end of its uplink, or the one that relays it, is gone */
     SIGNAL_EVICT = 1u << 15,     /* if it is surplus still, it gives way to a newer one; a protocol never sees it */

@@ -162,7 +162,7 @@ static Status admit(Ctx *cx, Caller *c)
     return st;
 }
 
-/* A connection that only ends, as that of a port check does, is no news. Nor is a service that is not offered just now. */
+/* A connection that only ends, as that of a port check does, is not worth a log line. Nor is a service that is not offered just now. */
 static void note_refusal(const Caller *c, Status st, const Error *err)
 {
     Peers *p = c->worker->peers;

@@ -49,7 +49,7 @@ static void lose_channel(Peers *p, Node *node, Channel *c)
 {
     close_channel(p, c);
     if (c == &node->outgoing) {
-        node->has_lost_news = true;
+        node->has_unreported_loss = true;
         node->redial_us = os_monotonic_us() + node->backoff_us;
         node->backoff_us = node->backoff_us * 2 + BACKOFF_US_MIN;
         node->backoff_us = node->backoff_us < BACKOFF_US_MAX ? node->backoff_us : BACKOFF_US_MAX;
@@ -226,9 +226,9 @@ static void tend_channel(Peers *p, Node *node, Channel *c, const PeerReceiver *r
     }
 }
 
-/* ---- news from other threads ---- */
+/* ---- updates from other threads ---- */
 
-static void take_news_of(Peers *p, Node *node)
+static void take_updates_of(Peers *p, Node *node)
 {
     mutex_lock(&p->mutex);
     const bool has_dialed = node->has_dial_ended;
@@ -261,14 +261,14 @@ static void forget(Peers *p, unsigned index)
     peers_free_node(p, node);
 }
 
-static bool take_news(Peers *p)
+static bool take_updates(Peers *p)
 {
-    if (!atomic_load(&p->has_news) || !atomic_exchange(&p->has_news, false)) {
+    if (!atomic_load(&p->has_updates) || !atomic_exchange(&p->has_updates, false)) {
         return false;
     }
     peers_flush(p); /* a node that was just removed gets the last messages, which may tell it so */
     for (unsigned i = 0; i < node_count(p);) {
-        take_news_of(p, p->nodes[i]);
+        take_updates_of(p, p->nodes[i]);
         if (p->nodes[i]->is_gone && !p->nodes[i]->is_dialing) {
             forget(p, i);
         } else {
@@ -291,11 +291,11 @@ static bool has_work(Peers *p)
 {
     for (unsigned i = 0, n = node_count(p); i < n; i++) {
         const Link *in = p->nodes[i]->incoming.link, *out = p->nodes[i]->outgoing.link;
-        if (p->nodes[i]->has_lost_news || (in != NULL && in->may_read) || (out != NULL && out->may_read)) {
+        if (p->nodes[i]->has_unreported_loss || (in != NULL && in->may_read) || (out != NULL && out->may_read)) {
             return true;
         }
     }
-    return atomic_load(&p->has_news);
+    return atomic_load(&p->has_updates);
 }
 
 static void await(Peers *p, int64_t timeout_us)
@@ -316,15 +316,15 @@ void peers_poll(Peers *p, int64_t timeout_us, const PeerReceiver *receiver)
     const int64_t polled_us = os_monotonic_us();
     peers_flush(p);
     await(p, timeout_us);
-    if (take_news(p)) {
+    if (take_updates(p)) {
         peers_flush(p);
     }
     for (unsigned i = 0, n = node_count(p); i < n; i++) {
         Node *node = p->nodes[i];
         tend_channel(p, node, &node->incoming, receiver, polled_us);
         tend_channel(p, node, &node->outgoing, receiver, polled_us);
-        const bool is_lost = node->has_lost_news;
-        node->has_lost_news = false;
+        const bool is_lost = node->has_unreported_loss;
+        node->has_unreported_loss = false;
         if (is_lost && receiver->unreachable != NULL) {
             receiver->unreachable(receiver->arg, node->id);
         }

@@ -39,9 +39,9 @@ typedef struct Node {
     /* The poller's own. */
     Channel outgoing, incoming;
     bool is_dialing;
-    bool is_gone;       /* is_removed, as the poller has seen it */
-    bool has_lost_news; /* `unreachable` is yet to be called */
-    int64_t redial_us;  /* no new attempt before */
+    bool is_gone;             /* is_removed, as the poller has seen it */
+    bool has_unreported_loss; /* `unreachable` is yet to be called */
+    int64_t redial_us;        /* no new attempt before */
     int64_t backoff_us;
 } Node;
 
@@ -101,7 +101,7 @@ struct Peers {
     Node *nodes[PEER_NODES_MAX];
     _Atomic unsigned node_count;
 
-    _Atomic bool has_news; /* a Node has something for the poller */
+    _Atomic bool has_updates; /* a Node has something for the poller */
     _Atomic int poller_state;
     _Atomic uint64_t sent_bytes, received_bytes, dropped_messages, connects, refused, distrusted, foreign_members;
 };

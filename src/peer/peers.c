@@ -105,7 +105,7 @@ unsigned peers_list(Peers *p, PeerContact *out_contacts, unsigned max)
 
 void peers_tell_poller(Peers *p)
 {
-    atomic_store(&p->has_news, true);
+    atomic_store(&p->has_updates, true);
     peers_wake(p);
 }
 

@@ -69,7 +69,7 @@ void peers_import_removed(Peers *p, Str ids)
     }
 }
 
-/* The list is a second lock on the door: Raft ignores a node that is no member. So a damaged file does not stop the node. */
+/* The list is a second safeguard: Raft ignores a node that is no member. So a damaged file does not stop the node. */
 Status peers_load_removed(Peers *p, Error *err)
 {
     const size_t room = REMOVED_MAX * sizeof(NodeId);

@@ -3,7 +3,7 @@
  *
  *     replication_open --> replication_submit --> replication_step ... --> REPL_DONE or an error --> replication_submit ...
  *
- * A command never waits for its client or for news. It returns from its step, and the protocol calls it again when there is
+ * A command never waits for its client or for events. It returns from its step, and the protocol calls it again when there is
  * room to write, when the client has sent something, when it was woken, or when its time has come.
  */
 #ifndef RDB_REPLICATION_REPLICATION_H

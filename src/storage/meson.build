@@ -31,7 +31,7 @@ storage_sources = files(
   'entries/cut.c',
   'entries/found.c',
   'entries/index.c',
-  'entries/keeper.c',
+  'entries/recycler.c',
   'entries/lend.c',
   'entries/open.c',
   'entries/read.c',

@@ -51,13 +51,13 @@ static Status admit_anybody(void *arg, Ctx *cx, const JoinRequest *request, Node
 
 static void as_request(Rig *r)
 {
-    JoinDesk *desk = NULL;
+    JoinService *joins = NULL;
     StrBuf answer;
     strbuf_init(&answer, &r->budget);
-    OK(join_desk_open(&r->budget, NULL, r->member, admit_anybody, NULL, &r->err, &desk));
+    OK(join_service_open(&r->budget, NULL, r->member, admit_anybody, NULL, &r->err, &joins));
     const Status st = peers_call(&r->cx, r->newcomer, 1, JOIN_SERVICE, r->bytes, TIMEOUT_US, &answer);
     ASSERT(st == ST_OK || st == ST_PROTOCOL_VIOLATION);
-    join_desk_close(desk);
+    join_service_close(joins);
     strbuf_done(&answer);
 }
 

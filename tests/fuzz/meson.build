@@ -5,7 +5,7 @@ fuzzers = files(
   'bind_fuzz_ship.c',
   'btree_fuzz_redo.c',
   'cluster_fuzz_join.c',
-  'cluster_fuzz_news.c',
+  'cluster_fuzz_node_status.c',
   'cluster_fuzz_relay.c',
   'cluster_fuzz_report.c',
   'column_fuzz_read.c',

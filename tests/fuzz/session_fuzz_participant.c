@@ -12,7 +12,7 @@
 
 #include "bind/ship/ship.h"
 #include "boot/boot.h"
-#include "distributed/link/imitation.h"
+#include "distributed/link/session_state.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,7 +22,7 @@ static const char *const FRAGMENTS[] = {"SELECT * FROM t", "SELECT v FROM t WHER
                                         "UPDATE t SET v = $1 WHERE k < 9 RETURNING k", "SELECT 1 / (k - 30) FROM t"};
 
 typedef struct Replay {
-    Conduit conduit;
+    Channel channel;
     StrBuf piece;
     Str first, rest;
 } Replay;
@@ -38,7 +38,7 @@ static void check(bool ok)
     }
 }
 
-static Status take_answer(Ctx *cx, Conduit *c, const Str *parts, unsigned n_parts)
+static Status take_answer(Ctx *cx, Channel *c, const Str *parts, unsigned n_parts)
 {
     (void)cx;
     (void)c;
@@ -47,7 +47,7 @@ static Status take_answer(Ctx *cx, Conduit *c, const Str *parts, unsigned n_part
     return ST_OK;
 }
 
-static Status give_message(Ctx *cx, Conduit *c, Str *out_piece)
+static Status give_message(Ctx *cx, Channel *c, Str *out_piece)
 {
     Replay *r = (Replay *)c;
     strbuf_reset(&r->piece);
@@ -68,7 +68,7 @@ static Status give_message(Ctx *cx, Conduit *c, Str *out_piece)
     return ST_OK;
 }
 
-static bool is_broken(Conduit *c)
+static bool is_broken(Channel *c)
 {
     (void)c;
     return false;
@@ -115,7 +115,7 @@ static void make_greeting(Session *s)
     for (unsigned slot = 1; slot <= ARRAY_LEN(FRAGMENTS); slot++) {
         put_fragment(s, slot);
     }
-    imitation_put_context(s, &greeting);
+    session_state_put_context(s, &greeting);
     wire_put_u8(&greeting, STEP_BEGIN);
     wire_put_u8(&greeting, 0);
     wire_put_u8(&greeting, 1);
@@ -155,7 +155,7 @@ static void open_engine(Ctx *cx)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const ConduitOps ops = {.send = take_answer, .receive = give_message, .is_broken = is_broken};
+    static const ChannelOps ops = {.send = take_answer, .receive = give_message, .is_broken = is_broken};
     static Error err;
     Ctx cx;
     err_clear(&err);
@@ -170,9 +170,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     greeting.p[greeting.len - 2] = (char)(data[0] % (ISOLATION_READ_COMMITTED + 1));
-    Replay replay = {.conduit = {&ops}, .first = strbuf_str(&greeting), .rest = {(const char *)data + 1, size - 1}};
+    Replay replay = {.channel = {&ops}, .first = strbuf_str(&greeting), .rest = {(const char *)data + 1, size - 1}};
     strbuf_init(&replay.piece, &budget);
-    check(participant_serve(&cx, engine, &replay.conduit) != ST_ASSERTION_FAILED);
+    check(participant_serve(&cx, engine, &replay.channel) != ST_ASSERTION_FAILED);
     check(engine_session_count(engine) == 0);
     strbuf_done(&replay.piece);
     return 0;

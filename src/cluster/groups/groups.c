@@ -43,7 +43,7 @@ static void seat_init(Seat *seat, Groups *g, GroupId group)
     seat->groups = g;
     seat->group = group;
     seat->links =
-        (ShardLinks){.arg = seat, .here = group, .dial = conduit_dial, .confirm_lead = confirm_lead, .term = term_of};
+        (ShardLinks){.arg = seat, .here = group, .dial = channel_dial, .confirm_lead = confirm_lead, .term = term_of};
     steer_fill_links(&seat->links);
 }
 
@@ -71,7 +71,7 @@ static void on_ended(void *arg)
 {
     Seat *seat = arg;
     atomic_store(&seat->has_ended, true);
-    keeper_wake(seat->groups);
+    supervisor_wake(seat->groups);
 }
 
 Seat *seat_new(Groups *g, GroupId group)
@@ -87,9 +87,9 @@ Seat *seat_new(Groups *g, GroupId group)
                                   .address = g->options->address,
                                   .host = g->options->host,
                                   .hooks = {.arg = seat,
-                                            .promoted = door_open,
-                                            .reloaded = door_reload,
-                                            .closing = door_close,
+                                            .promoted = group_server_open,
+                                            .reloaded = group_server_reload,
+                                            .closing = group_server_close,
                                             .ended = on_ended},
                                   .seat = seat};
     EngineOptions *engine = &seat->options.engine;
@@ -140,9 +140,10 @@ uint64_t seat_draw_id(const Seat *seat)
 bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index)
 {
     Groups *g = seat->groups;
-    const ReplicaNews *leader = NULL;
+    const ReplicaStatus *leader = NULL;
     mutex_lock(&g->mutex);
-    const bool is_admitted = groups_leader_locked(g, seat->group, &leader) != NULL && news_member(leader, id) != NULL;
+    const bool is_admitted =
+        groups_leader_locked(g, seat->group, &leader) != NULL && node_status_member(leader, id) != NULL;
     if (is_admitted) {
         memset(io_identity->contacts, 0, sizeof io_identity->contacts);
         io_identity->contact_count = 0;
@@ -153,7 +154,7 @@ bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64
         if (n != NULL && n != g->neighbours) {
             PeerContact *contact = &io_identity->contacts[io_identity->contact_count++];
             contact->node = leader->members[i].id;
-            memcpy(contact->address, n->news->address, sizeof contact->address);
+            memcpy(contact->address, n->status->address, sizeof contact->address);
         }
     }
     mutex_unlock(&g->mutex);
@@ -207,14 +208,14 @@ void seat_set_term(Seat *seat, uint64_t term)
     atomic_store(&seat->term, term);
 }
 
-ReplicaNews *groups_own_news_locked(Groups *g, GroupId group)
+ReplicaStatus *groups_own_status_locked(Groups *g, GroupId group)
 {
-    NodeNews *own = g->neighbours[0].news;
-    const ReplicaNews *found = news_replica(own, group);
+    NodeStatus *own = g->neighbours[0].status;
+    const ReplicaStatus *found = node_status_replica(own, group);
     return found != NULL ? &own->at[found - own->at] : NULL;
 }
 
-static bool is_urgent(const ReplicaNews *a, const ReplicaNews *b)
+static bool is_urgent(const ReplicaStatus *a, const ReplicaStatus *b)
 {
     bool differs = a->id != b->id || a->phase != b->phase || a->leads != b->leads || a->flags != b->flags ||
                    a->key_id != b->key_id || a->members_index != b->members_index;
@@ -224,20 +225,20 @@ static bool is_urgent(const ReplicaNews *a, const ReplicaNews *b)
     return differs;
 }
 
-void seat_tell(Seat *seat, const ReplicaNews *news)
+void seat_tell(Seat *seat, const ReplicaStatus *status)
 {
     Groups *g = seat->groups;
     if (seat->group == GROUP_HOME) {
-        atomic_store(&g->is_drained, (news->flags & NODE_IS_STOPPING) != 0);
+        atomic_store(&g->is_drained, (status->flags & NODE_IS_STOPPING) != 0);
     }
     mutex_lock(&g->mutex);
-    ReplicaNews *own = groups_own_news_locked(g, seat->group);
+    ReplicaStatus *own = groups_own_status_locked(g, seat->group);
     if (own != NULL) {
-        const bool hurries = is_urgent(own, news);
-        *own = *news;
+        const bool hurries = is_urgent(own, status);
+        *own = *status;
         own->group = seat->group;
         if (hurries) {
-            teller_hurry_locked(g);
+            status_sender_hurry_locked(g);
         }
     }
     mutex_unlock(&g->mutex);
@@ -265,7 +266,7 @@ static Status prepare(Groups *g, Error *err)
     for (uint32_t i = 0; i < 2 * g->n_settings; i++) {
         g->settings[i] = i < 2 * o->n_settings ? o->settings[i] : OWN_SETTINGS[i - 2 * o->n_settings];
     }
-    self->news->at[self->news->count++] = (ReplicaNews){.group = GROUP_HOME, .phase = NODE_WAITING};
+    self->status->at[self->status->count++] = (ReplicaStatus){.group = GROUP_HOME, .phase = NODE_WAITING};
     return peer_hub_new(g->budget, err, &g->hub);
 }
 
@@ -284,7 +285,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     atomic_init(&g->engine_count, 1);
     atomic_init(&g->active_format, CATALOG_FORMAT_OLDEST_ACTIVE);
     mutex_init(&g->mutex, RANK_ENGINE);
-    mutex_init(&g->doors_mutex, RANK_NONE);
+    mutex_init(&g->servers_mutex, RANK_NONE);
     seat_init(&g->home_seat, g, GROUP_HOME);
     const Status st = prepare(g, err);
     if (st != ST_OK) {
@@ -295,11 +296,11 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     return ST_OK;
 }
 
-/* The keeper takes stock first: a node that told of no replica would have its replicas removed. */
+/* The supervisor takes stock first: a node that told of no replica would have its replicas removed. */
 Status groups_start(Groups *g, Error *err)
 {
-    TRY(keeper_start(g, err));
-    return teller_start(g, err);
+    TRY(supervisor_start(g, err));
+    return status_sender_start(g, err);
 }
 
 void groups_begin_stop(Groups *g, bool orderly)
@@ -307,11 +308,11 @@ void groups_begin_stop(Groups *g, bool orderly)
     if (g != NULL) {
         atomic_store(&g->is_orderly, orderly);
         atomic_store(&g->is_stopping, true);
-        atomic_store(&g->keeper_intr, INTR_TERMINATE);
+        atomic_store(&g->supervisor_intr, INTR_TERMINATE);
         if (!orderly) {
-            atomic_store(&g->ends_keeper, true);
+            atomic_store(&g->ends_supervisor, true);
         }
-        keeper_wake(g);
+        supervisor_wake(g);
     }
 }
 
@@ -320,16 +321,16 @@ void groups_free(Groups *g)
     if (g == NULL) {
         return;
     }
-    keeper_stop(g);
-    teller_stop(g);
+    supervisor_stop(g);
+    status_sender_stop(g);
     peer_hub_free(g->hub);
     for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
-        mem_free(g->budget, n->news, n->news != NULL ? sizeof *n->news : 0);
+        mem_free(g->budget, n->status, n->status != NULL ? sizeof *n->status : 0);
     }
     mem_free(g->budget, g->arriving, g->arriving != NULL ? sizeof *g->arriving : 0);
     mem_free(g->budget, (void *)g->settings, g->settings != NULL ? settings_bytes(g) : 0);
     VEC_DONE(&g->rows);
-    mutex_done(&g->doors_mutex);
+    mutex_done(&g->servers_mutex);
     mutex_done(&g->mutex);
     mem_free(g->budget, g, sizeof *g);
 }
@@ -338,7 +339,7 @@ void groups_reload(Groups *g)
 {
     if (g != NULL) {
         atomic_store(&g->wants_reload, true);
-        keeper_wake(g);
+        supervisor_wake(g);
     }
 }
 

@@ -34,10 +34,10 @@ void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 void groups_note_format(Groups *g, int format); /* that is active in home */
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
-GroupId groups_choose_door(Groups *g, Engine *home);
+GroupId groups_choose_server(Groups *g, Engine *home);
 struct Connection;
 /* server_visit for the servers of all further groups. */
-void groups_visit_doors(Groups *g, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *arg);
+void groups_visit_servers(Groups *g, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *arg);
 
 /* ---- for any replica, on its thread ---- */
 
@@ -46,12 +46,12 @@ PeerHub *seat_hub(const Seat *seat);
 uint32_t seat_tenant(const Seat *seat); /* PeersConfig.tenant */
 const ShardLinks *seat_links(const Seat *seat);
 void seat_fill_table(Seat *seat, EngineCluster *io_table);
-void seat_tell(Seat *seat, const ReplicaNews *news);
+void seat_tell(Seat *seat, const ReplicaStatus *status);
 /* The term in which the engine writes, from just before its promotion; 0 once it has closed. */
 void seat_set_term(Seat *seat, uint64_t term);
-/* Takes conduits for a promoted engine. Closing breaks them and waits for their threads, and needs no opening. */
-void seat_open_conduits(Seat *seat, Peers *peers, Engine *engine);
-void seat_close_conduits(Peers *peers);
+/* Takes channels for a promoted engine. Closing breaks them and waits for their threads, and needs no opening. */
+void seat_open_channels(Seat *seat, Peers *peers, Engine *engine);
+void seat_close_channels(Peers *peers);
 
 /* ---- for a replica of a further group ---- */
 

@@ -15,9 +15,9 @@ typedef struct Host {
 
 typedef struct Group {
     const CatGroup *row;
-    Host *leader;             /* NULL = none is known */
-    const ReplicaNews *state; /* the leader's, or else the newest list of members; NULL = it has no replica */
-    bool is_going;            /* it will be retired, so only what is lost is replaced */
+    Host *leader;               /* NULL = none is known */
+    const ReplicaStatus *state; /* the leader's, or else the newest list of members; NULL = it has no replica */
+    bool is_going;              /* it will be retired, so only what is lost is replaced */
 } Group;
 
 typedef struct Planner {
@@ -26,14 +26,14 @@ typedef struct Planner {
     uint32_t host_count, group_count;
     Host hosts[ROSTER_NODES_MAX];
     Group groups[GROUPS_MAX];
-    bool has_ordered_join; /* Until the new replica shows in the news, the same choice is made again. */
+    bool has_ordered_join; /* Until the new replica shows in the status, the same choice is made again. */
 } Planner;
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the first argument is declared. */
 #define EACH_HOST(h, p) for (Host *h = (p)->hosts; h < (p)->hosts + (p)->host_count; h++)
 #define EACH_GROUP(g, p) for (Group *g = (p)->groups; g < (p)->groups + (p)->group_count; g++)
 #define EACH_MEMBER(m, g)                                                                                              \
-    for (const NewsMember *m = (g)->state->members; m < (g)->state->members + (g)->state->member_count; m++)
+    for (const StatusMember *m = (g)->state->members; m < (g)->state->members + (g)->state->member_count; m++)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 /* ---- nodes and members ---- */
@@ -59,12 +59,12 @@ static bool takes_work(const Host *h)
 }
 
 /* What a node that is up says of its replica; NULL = it has none, or is down. */
-static const ReplicaNews *replica_on(const Host *h, const Group *g)
+static const ReplicaStatus *replica_on(const Host *h, const Group *g)
 {
-    return h != NULL && h->node->is_up ? news_replica(h->node->news, g->row->id) : NULL;
+    return h != NULL && h->node->is_up ? node_status_replica(h->node->status, g->row->id) : NULL;
 }
 
-static const NewsMember *member_on(const Host *h, const Group *g)
+static const StatusMember *member_on(const Host *h, const Group *g)
 {
     if (g->state != NULL) {
         EACH_MEMBER (m, g) {
@@ -76,16 +76,16 @@ static const NewsMember *member_on(const Host *h, const Group *g)
     return NULL;
 }
 
-static bool is_waiting(const ReplicaNews *r, const Group *g)
+static bool is_waiting(const ReplicaStatus *r, const Group *g)
 {
-    return r != NULL && r->phase == NODE_JOINING && r->id != 0 && news_member(g->state, r->id) == NULL;
+    return r != NULL && r->phase == NODE_JOINING && r->id != 0 && node_status_member(g->state, r->id) == NULL;
 }
 
 /* Its node is up, and no longer has that replica. */
-static bool is_lost(Planner *p, const Group *g, const NewsMember *m)
+static bool is_lost(Planner *p, const Group *g, const StatusMember *m)
 {
     const Host *h = host_at(p, m->node);
-    const ReplicaNews *r = replica_on(h, g);
+    const ReplicaStatus *r = replica_on(h, g);
     return h != NULL && h->node->is_up && (r == NULL || (r->id != m->id && (r->id != 0 || r->phase == NODE_ENDED)));
 }
 
@@ -101,14 +101,14 @@ static bool may_keep(const Group *g, const Host *h)
     return stays(h) || is_pinned(g, h) || (g->is_going && h != NULL && h->node->is_up);
 }
 
-static bool is_ready(Planner *p, const Group *g, const NewsMember *m)
+static bool is_ready(Planner *p, const Group *g, const StatusMember *m)
 {
-    const ReplicaNews *r = replica_on(host_at(p, m->node), g);
+    const ReplicaStatus *r = replica_on(host_at(p, m->node), g);
     return r != NULL && r->id == m->id && m->is_caught_up && (r->phase == NODE_FOLLOWING || r->leads) &&
            (r->flags & (NODE_CANNOT_WRITE | NODE_IS_DAMAGED)) == 0;
 }
 
-static bool may_lead(Planner *p, const Group *g, const NewsMember *m)
+static bool may_lead(Planner *p, const Group *g, const StatusMember *m)
 {
     const Host *h = host_at(p, m->node);
     return m->is_voter && h != g->leader && takes_work(h) && is_ready(p, g, m) &&
@@ -153,7 +153,7 @@ static bool may_join(const Group *g, const Host *h)
 static void find_state(Planner *p, Group *g)
 {
     EACH_HOST (h, p) {
-        const ReplicaNews *r = news_replica(h->node->news, g->row->id);
+        const ReplicaStatus *r = node_status_replica(h->node->status, g->row->id);
         if (r != NULL && r->leads && h->node->is_up && (g->leader == NULL || r->term > g->state->term)) {
             g->leader = h;
             g->state = r;
@@ -241,8 +241,8 @@ static bool is_retired(const Layout *l, GroupId group)
 static void delete_retired(Planner *p)
 {
     EACH_HOST (h, p) {
-        for (uint32_t i = 0; h->node->is_up && i < h->node->news->count; i++) {
-            const GroupId group = h->node->news->at[i].group;
+        for (uint32_t i = 0; h->node->is_up && i < h->node->status->count; i++) {
+            const GroupId group = h->node->status->at[i].group;
             if (group != GROUP_HOME && is_retired(p->layout, group)) {
                 (void)give(p, ORDER_RETIRE, group, h, 0, 0);
             }
@@ -251,9 +251,9 @@ static void delete_retired(Planner *p)
 }
 
 /* G3: a replica that may have voted goes only when a list of members that is newer than its own lacks it. */
-static bool is_stray(const Group *g, const Host *h, const ReplicaNews *r)
+static bool is_stray(const Group *g, const Host *h, const ReplicaStatus *r)
 {
-    if (news_member(g->state, r->id) != NULL) {
+    if (node_status_member(g->state, r->id) != NULL) {
         return false;
     }
     if (r->phase == NODE_JOINING) {
@@ -268,7 +268,7 @@ static bool is_stray(const Group *g, const Host *h, const ReplicaNews *r)
 static void delete_strays(Planner *p, const Group *g)
 {
     EACH_HOST (h, p) {
-        const ReplicaNews *r = replica_on(h, g);
+        const ReplicaStatus *r = replica_on(h, g);
         if (r != NULL && is_stray(g, h, r)) {
             (void)give(p, ORDER_DROP, g->row->id, h, r->id, g->state->members_index);
         }
@@ -283,7 +283,7 @@ typedef struct Census {
     Host *free_host;         /* the best one for a further replica; NULL = none */
 } Census;
 
-static bool is_drained_voter(Planner *p, const NewsMember *m)
+static bool is_drained_voter(Planner *p, const StatusMember *m)
 {
     const Host *h = host_at(p, m->node);
     return m->is_voter && h != NULL && h->node->stance == STANCE_DRAINS && h->node->is_up;
@@ -315,7 +315,7 @@ static bool add_or_promote(Planner *p, const Group *g)
         }
     }
     EACH_HOST (h, p) {
-        const ReplicaNews *r = replica_on(h, g);
+        const ReplicaStatus *r = replica_on(h, g);
         if (is_waiting(r, g) && may_keep(g, h) && g->state->member_count < RAFT_MEMBERS_MAX) {
             GroupOrder *order = change(p, g, ORDER_ADD, r->id);
             (void)snprintf(order->address, sizeof order->address, "%s", h->node->address);
@@ -331,9 +331,9 @@ static bool add_or_promote(Planner *p, const Group *g)
 }
 
 /* The voter whose node leads the fewest groups; NULL = none can lead. */
-static const NewsMember *best_successor(Planner *p, const Group *g)
+static const StatusMember *best_successor(Planner *p, const Group *g)
 {
-    const NewsMember *best = NULL;
+    const StatusMember *best = NULL;
     EACH_MEMBER (m, g) {
         if (may_lead(p, g, m) && (best == NULL || host_at(p, m->node)->leads < host_at(p, best->node)->leads)) {
             best = m;
@@ -343,7 +343,7 @@ static const NewsMember *best_successor(Planner *p, const Group *g)
 }
 
 /* G4. A voter that is up, or may return, waits for its successor. Only one that leaves for good goes without. */
-static bool may_remove(Planner *p, const NewsMember *m, const Census *c)
+static bool may_remove(Planner *p, const StatusMember *m, const Census *c)
 {
     const Host *h = host_at(p, m->node);
     const bool leaves = h == NULL || h->node->stance == STANCE_LEAVES, is_up = h != NULL && h->node->is_up;
@@ -352,9 +352,9 @@ static bool may_remove(Planner *p, const NewsMember *m, const Census *c)
 }
 
 /* Those that are down go first, then those whose nodes have the most replicas. */
-static const NewsMember *surplus_voter(Planner *p, const Group *g)
+static const StatusMember *surplus_voter(Planner *p, const Group *g)
 {
-    const NewsMember *chosen = NULL;
+    const StatusMember *chosen = NULL;
     uint32_t chosen_rank = 0;
     EACH_MEMBER (m, g) {
         const Host *h = host_at(p, m->node);
@@ -369,7 +369,7 @@ static const NewsMember *surplus_voter(Planner *p, const Group *g)
 
 static bool hand_over_or_remove(Planner *p, const Group *g, const Census *c)
 {
-    const NewsMember *successor = best_successor(p, g);
+    const StatusMember *successor = best_successor(p, g);
     const bool has_surplus = c->voters > p->layout->voters_wanted && c->coming == 0;
     /* A voter may have been added in order to lead, and must not count as the surplus. */
     if (successor != NULL &&
@@ -381,7 +381,7 @@ static bool hand_over_or_remove(Planner *p, const Group *g, const Census *c)
             return change(p, g, ORDER_REMOVE, m->id) != NULL;
         }
     }
-    const NewsMember *surplus = has_surplus ? surplus_voter(p, g) : NULL;
+    const StatusMember *surplus = has_surplus ? surplus_voter(p, g) : NULL;
     return surplus != NULL && change(p, g, ORDER_REMOVE, surplus->id) != NULL;
 }
 
@@ -400,7 +400,7 @@ static bool is_in_motion(Planner *p, const Group *g)
     bool moves = !may_keep(g, g->leader);
     EACH_MEMBER (m, g) {
         const Host *h = host_at(p, m->node);
-        const ReplicaNews *r = replica_on(h, g);
+        const ReplicaStatus *r = replica_on(h, g);
         moves |= r != NULL && r->phase != NODE_ENDED && (r->flags & NODE_CANNOT_WRITE) == 0 && !is_ready(p, g, m);
     }
     return moves;
@@ -477,7 +477,7 @@ static void even_out_replicas(Planner *p)
     const Host *target = NULL;
     uint32_t best_gain = 1;
     EACH_GROUP (g, p) {
-        const NewsMember *surplus = surplus_voter(p, g);
+        const StatusMember *surplus = surplus_voter(p, g);
         const uint32_t most = surplus != NULL ? host_at(p, surplus->node)->replicas : 0;
         EACH_HOST (h, p) {
             const uint32_t gain = h->leads == 0 && g->leader->leads > 1 ? GROUPS_MAX

@@ -1,11 +1,11 @@
 /*
- * cluster/groups/layout.h: where replicas and leaders should be, as a function of the roster, rdb_group and the news. It reads no
+ * cluster/groups/layout.h: where replicas and leaders should be, as a function of the roster, rdb_group and the status. It reads no
  * clock, waits for nothing and remembers nothing. README.md has the invariants.
  */
 #ifndef RDB_CLUSTER_GROUPS_LAYOUT_H
 #define RDB_CLUSTER_GROUPS_LAYOUT_H
 
-#include "cluster/groups/news.h"
+#include "cluster/groups/node_status.h"
 #include "distributed/roster/roster.h"
 #include "session/cluster/links.h"
 
@@ -17,10 +17,10 @@ typedef struct LayoutNode {
     NodeKey key;
     const char *address;
     NodeStance stance;
-    bool serves;          /* its replica of home is up, and can write */
-    bool is_up;           /* its news is fresh */
-    bool is_given_up;     /* it has been silent for cluster_replace_after */
-    const NodeNews *news; /* the last; NULL = none */
+    bool serves;              /* its replica of home is up, and can write */
+    bool is_up;               /* its status is fresh */
+    bool is_given_up;         /* it has been silent for cluster_replace_after */
+    const NodeStatus *status; /* the last; NULL = none */
 } LayoutNode;
 
 typedef struct Layout {

@@ -1,13 +1,13 @@
 /*
- * cluster/groups/show.c: the news as the views and the metrics show it.
+ * cluster/groups/show.c: the status as the views and the metrics show it.
  */
 #include "cluster/groups/groups_int.h"
 
-static const ReplicaNews *newest_list_locked(Groups *g, GroupId group)
+static const ReplicaStatus *newest_list_locked(Groups *g, GroupId group)
 {
-    const ReplicaNews *newest = NULL;
+    const ReplicaStatus *newest = NULL;
     for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
-        const ReplicaNews *r = news_replica(n->news, group);
+        const ReplicaStatus *r = node_status_replica(n->status, group);
         if (r != NULL && r->member_count > 0 && (newest == NULL || r->members_index > newest->members_index)) {
             newest = r;
         }
@@ -15,10 +15,10 @@ static const ReplicaNews *newest_list_locked(Groups *g, GroupId group)
     return newest;
 }
 
-static GroupReplica describe_locked(Groups *g, GroupId group, const NewsMember *m, const Neighbour *leader)
+static GroupReplica describe_locked(Groups *g, GroupId group, const StatusMember *m, const Neighbour *leader)
 {
     const Neighbour *n = neighbour_find(g, m->node);
-    const ReplicaNews *r = n != NULL ? news_replica(n->news, group) : NULL;
+    const ReplicaStatus *r = n != NULL ? node_status_replica(n->status, group) : NULL;
     GroupReplica out = {.node = n != NULL ? n->id : 0, .is_voter = m->is_voter};
     if (r != NULL && r->id == m->id) {
         out.leads = n == leader;
@@ -34,7 +34,7 @@ static GroupReplica describe_locked(Groups *g, GroupId group, const NewsMember *
 static void survey(void *groups, GroupId group, GroupSurvey *out_survey)
 {
     Groups *g = groups;
-    const ReplicaNews *list = NULL;
+    const ReplicaStatus *list = NULL;
     mutex_lock(&g->mutex);
     const Neighbour *leader = groups_leader_locked(g, group, &list);
     list = leader != NULL ? list : newest_list_locked(g, group);
@@ -56,8 +56,8 @@ static bool is_converting(void *groups, uint32_t key_id)
     Groups *g = groups;
     bool converts = false;
     mutex_lock(&g->mutex);
-    const NodeNews *own = g->neighbours[0].news;
-    for (const ReplicaNews *r = own->at; r < own->at + own->count; r++) {
+    const NodeStatus *own = g->neighbours[0].status;
+    for (const ReplicaStatus *r = own->at; r < own->at + own->count; r++) {
         converts |= r->group != GROUP_HOME && r->phase != NODE_JOINING && (r->is_converting || r->key_id < key_id);
     }
     mutex_unlock(&g->mutex);
@@ -70,9 +70,9 @@ static bool is_upgrading(void *groups)
     bool upgrades = false;
     mutex_lock(&g->mutex);
     for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
-        const bool is_up = n->news != NULL && neighbour_is_up_locked(g, n, os_monotonic_us());
-        for (uint32_t i = 0; is_up && i < n->news->count; i++) {
-            upgrades |= (n->news->at[i].flags & NODE_IS_UPGRADING) != 0;
+        const bool is_up = n->status != NULL && neighbour_is_up_locked(g, n, os_monotonic_us());
+        for (uint32_t i = 0; is_up && i < n->status->count; i++) {
+            upgrades |= (n->status->at[i].flags & NODE_IS_UPGRADING) != 0;
         }
     }
     mutex_unlock(&g->mutex);

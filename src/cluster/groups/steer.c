@@ -79,7 +79,7 @@ static LayoutNode describe_locked(Groups *g, const RosterNode *node, const Clust
     const Neighbour *n = neighbour_find(g, out.key);
     if (n != NULL && g->is_active) {
         const int64_t silent_us = now_us - (n->heard_us != 0 ? n->heard_us : n->known_us);
-        out.news = n->news;
+        out.status = n->status;
         out.is_up = neighbour_is_up_locked(g, n, now_us);
         out.is_given_up = !out.is_up && survey->replace_after_us > 0 && silent_us >= survey->replace_after_us;
     }
@@ -95,7 +95,7 @@ const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSur
                      .group_count = (uint32_t)g->rows.n};
     mutex_lock(&g->mutex);
     if (g->rows.n > 0) {
-        teller_activate_locked(g);
+        status_sender_activate_locked(g);
     }
     layout.key_id = groups_home_key_locked(g)->key_id;
     for (const RosterNode *node = roster->nodes; node < roster->nodes + roster->node_count; node++) {

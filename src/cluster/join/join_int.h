@@ -34,7 +34,7 @@ typedef struct Token {
 } Token;
 STATUS token_parse(Str text, Error *err, Token *out_token);
 
-/* ---- desk.c ---- */
+/* ---- service.c ---- */
 
 typedef enum JoinWay { JOIN_BY_TOKEN = 1, JOIN_AGAIN } JoinWay;
 

@@ -267,7 +267,7 @@ Status manager_start(Manager *m, Engine *engine, Error *err)
     }
     TRY(follow(&cx, m, engine));
     TRY(os_thread_start("manager", run, m, err, &m->thread));
-    return join_desk_open(m->budget, m->log, m->peers, manager_redeem, m, err, &m->desk);
+    return join_service_open(m->budget, m->log, m->peers, manager_redeem, m, err, &m->joins);
 }
 
 void manager_stop(Manager *m)
@@ -278,8 +278,8 @@ void manager_stop(Manager *m)
     atomic_store(&m->interrupts, INTR_TERMINATE);
     manager_wake(m);
     manager_keys_stop(m);
-    join_desk_close(m->desk);
-    m->desk = NULL;
+    join_service_close(m->joins);
+    m->joins = NULL;
     if (m->thread != NULL) {
         os_thread_join(m->thread);
         m->thread = NULL;
@@ -292,7 +292,7 @@ void manager_stop(Manager *m)
 void manager_free(Manager *m)
 {
     if (m != NULL) {
-        ASSERT(m->thread == NULL && m->desk == NULL);
+        ASSERT(m->thread == NULL && m->joins == NULL);
         manager_keys_done(m);
         mutex_done(&m->marks_mutex);
         mem_free(m->budget, m, sizeof *m);

@@ -8,7 +8,7 @@
  *
  *     manager_new --> engine_open --> manager_start --> ready hook ... closing hook --> manager_stop --> engine_close --> manager_free
  *
- * It needs no notice of a promotion. It keeps the JoinDesk (cluster/join.h), and so admits new nodes and gives a damaged node its
+ * It needs no notice of a promotion. It keeps the JoinService (cluster/join.h), and so admits new nodes and gives a damaged node its
  * new id. When it has admitted a node, that node is a learner already. It runs under the deterministic scheduler.
  */
 #ifndef RDB_CLUSTER_MANAGER_MANAGER_H
@@ -24,9 +24,9 @@ typedef struct Manager Manager;
  * and peers must stay as they are until manager_free. Fails with 53200 (out_of_memory).
  */
 STATUS manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manager **out_manager);
-/* The engine is open and has no client yet. Starts the thread and opens the JoinDesk. After a failure, call manager_stop. */
+/* The engine is open and has no client yet. Starts the thread and opens the JoinService. After a failure, call manager_stop. */
 STATUS manager_start(Manager *m, Engine *engine, Error *err);
-/* Interrupts the thread and the desk, and waits for them, but for no commit. Allowed without manager_start, twice, and for NULL. */
+/* Interrupts the thread and the service, and waits for them, but for no commit. Allowed without manager_start, twice, and for NULL. */
 void manager_stop(Manager *m);
 void manager_free(Manager *m); /* NULL is allowed */
 

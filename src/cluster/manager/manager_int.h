@@ -36,7 +36,7 @@ struct Manager {
     Budget *budget;
     Log *log;
     Engine *_Atomic engine; /* NULL before manager_start */
-    JoinDesk *desk;
+    JoinService *joins;
     OsThread *thread;
 
     _Atomic uint32_t interrupts; /* of the thread */

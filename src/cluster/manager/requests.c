@@ -159,7 +159,7 @@ static Status order_op(void *arg, Ctx *cx, JobKind kind, uint32_t node, int64_t 
 
 const ClusterManagerOps manager_ops = {.survey = survey_op, .invite = invite_op, .order = order_op};
 
-/* ---- from the JoinDesk ---- */
+/* ---- from the JoinService ---- */
 
 typedef struct Admission {
     const JoinRequest *request;

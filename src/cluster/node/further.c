@@ -11,37 +11,37 @@ enum { DRAW_AGAIN_US = 10 * 1000 * 1000, LOOK_EVERY_US = 20 * 1000 };
 
 void node_tell_seat(ClusterNode *node, const RaftStatus *status)
 {
-    ReplicaNews *news = &node->news;
+    ReplicaStatus *own = &node->status;
     if (node->seat == NULL) {
         return;
     }
-    if (news->id != cluster_node_id(node)) {
-        *news = (ReplicaNews){.id = cluster_node_id(node)};
+    if (own->id != cluster_node_id(node)) {
+        *own = (ReplicaStatus){.id = cluster_node_id(node)};
     }
-    news->phase = cluster_node_phase(node);
-    news->is_new = node->mark.id != news->id;
-    news->leads = status != NULL && news->phase == NODE_LEADING && status->state.role == RAFT_LEADER;
-    news->replayed = status != NULL ? node->watch.report.replayed : LSN_NONE;
+    own->phase = cluster_node_phase(node);
+    own->is_new = node->mark.id != own->id;
+    own->leads = status != NULL && own->phase == NODE_LEADING && status->state.role == RAFT_LEADER;
+    own->replayed = status != NULL ? node->watch.report.replayed : LSN_NONE;
     if (status != NULL) {
         const KeyringStatus keys = keyring_status(entry_log_keyring(node->entry_log));
         const bool has_same_members =
-            news->member_count == status->count && news->members_index == status->state.members_index;
-        news->flags = node->watch.report.flags;
-        news->term = status->state.term;
-        news->flushed = status->state.flushed;
-        news->key_id = keys.key_id;
-        news->cipher = keys.cipher;
-        news->is_converting = keys.state == ENCRYPTION_CONVERTING;
-        news->members_index = status->state.members_index;
-        news->member_count = status->count;
+            own->member_count == status->count && own->members_index == status->state.members_index;
+        own->flags = node->watch.report.flags;
+        own->term = status->state.term;
+        own->flushed = status->state.flushed;
+        own->key_id = keys.key_id;
+        own->cipher = keys.cipher;
+        own->is_converting = keys.state == ENCRYPTION_CONVERTING;
+        own->members_index = status->state.members_index;
+        own->member_count = status->count;
         for (uint32_t i = 0; i < status->count; i++) {
             const RaftMember *m = &status->at[i].member;
             const NodeKey key =
-                has_same_members && news->members[i].id == m->id ? news->members[i].node : node_key(m->address);
-            news->members[i] = (NewsMember){m->id, key, m->voter, m->id == news->id || status->at[i].caught_up};
+                has_same_members && own->members[i].id == m->id ? own->members[i].node : node_key(m->address);
+            own->members[i] = (StatusMember){m->id, key, m->voter, m->id == own->id || status->at[i].caught_up};
         }
     }
-    seat_tell(node->seat, news);
+    seat_tell(node->seat, own);
 }
 
 void node_fill_table(ClusterNode *node)
@@ -75,7 +75,7 @@ Status node_await_admission(Ctx *cx, ClusterNode *node)
     }
     TRY(identity_file_save(&node->identity_file, &next, cx->err));
     node->identity = next;
-    node->news.members_index = members_index;
+    node->status.members_index = members_index;
     log_line(node->log, LOG_NOTICE, "added to the group as node %" PRIu64, next.node);
     return ST_OK;
 }

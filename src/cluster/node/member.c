@@ -262,7 +262,7 @@ void node_run(ClusterNode *node)
         err_clear(&err);
         node_context(node, &err, &cx);
     } while (run_member(&cx, node) == STEP_REJOIN);
-    if (!atomic_load(&node->is_removed) || node_is_further(node)) { /* The keeper deletes such a replica. */
+    if (!atomic_load(&node->is_removed) || node_is_further(node)) { /* The supervisor deletes such a replica. */
         return;
     }
     err_clear(&err);

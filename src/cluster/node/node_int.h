@@ -5,7 +5,7 @@
  *
  *     member.c    one round for each id         identity, Peers, base copies
  *     replica.c   one round for each log        EntryLog, CopySource, RaftGroup
- *     tenure.c    one round for each engine     Engine, Manager, Router
+ *     engine_run.c one round for each engine     Engine, Manager, Router
  */
 #ifndef RDB_CLUSTER_NODE_NODE_INT_H
 #define RDB_CLUSTER_NODE_NODE_INT_H
@@ -72,7 +72,7 @@ struct ClusterNode {
     OsThread *thread;
     Groups *groups; /* NULL on a simulated disk, and for a further group */
     Seat *seat;     /* in its own Groups, or in those of the node that it is a part of */
-    ReplicaNews news;
+    ReplicaStatus status;
 
     _Atomic uint32_t events; /* rises when the thread should look around */
     _Atomic uint32_t intr;   /* of the thread's long calls: set by a stop and by the node's removal */

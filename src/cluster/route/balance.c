@@ -98,7 +98,7 @@ bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *
 {
     Router *r = router;
     Groups *groups = cluster_node_groups(r->node);
-    const GroupId own = route == CLUSTER_ROUTE_ANY && groups != NULL ? groups_choose_door(groups, r->engine) : 0;
+    const GroupId own = route == CLUSTER_ROUTE_ANY && groups != NULL ? groups_choose_server(groups, r->engine) : 0;
     if (own != 0) {
         *out_node = CLUSTER_OWN_GROUP + own;
         return true;

@@ -105,7 +105,7 @@ static Status serve_query(void *router, Ctx *cx, PeerStream *stream)
 {
     const Router *r = router;
     Job job = {.cx = cx, .stream = stream};
-    OsThread *keeper = NULL;
+    OsThread *keepalive = NULL;
     Str request = {0};
     Error err;
     TRY(peer_stream_receive(cx, stream, &request));
@@ -113,10 +113,10 @@ static Status serve_query(void *router, Ctx *cx, PeerStream *stream)
     err_clear(&err);
     mutex_init(&job.mutex, RANK_NONE);
     cond_init(&job.ended);
-    Status st = os_thread_start("offload alive", keep_alive, &job, &err, &keeper);
+    Status st = os_thread_start("offload alive", keep_alive, &job, &err, &keepalive);
     if (st == ST_OK) {
         st = compute(&job, &err);
-        os_thread_join(keeper);
+        os_thread_join(keepalive);
     }
     if (err.status != ST_OK) {
         err_copy(cx->err, &err);

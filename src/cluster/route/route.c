@@ -144,7 +144,7 @@ static void visit_groups(void *router, int32_t pid, void (*fn)(void *arg, const 
 {
     Groups *groups = cluster_node_groups(((Router *)router)->node);
     if (groups != NULL) {
-        groups_visit_doors(groups, pid, fn, arg);
+        groups_visit_servers(groups, pid, fn, arg);
     }
 }
 

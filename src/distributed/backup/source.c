@@ -3,7 +3,7 @@
  *
  *     OPEN --> PAGES --> PAGES_READ --STOP--> LOG --> SMALL_FILES
  *
- * All of it belongs to the participant. So when home's session or its conduit ends, the commits and the log are released.
+ * All of it belongs to the participant. So when home's session or its channel ends, the commits and the log are released.
  */
 #include "distributed/backup/backup_int.h"
 #include "storage/archive/backup_label.h"

@@ -40,7 +40,7 @@ static Status outcome_unknown(Session *s)
 
 /* ---- one other group ---- */
 
-/* Could a conduit, or the wait for the log, have given this error after the commit? */
+/* Could a channel, or the wait for the log, have given this error after the commit? */
 static bool may_follow_commit(Status st)
 {
     static const char classes[][3] = {"08", "25", "53", "57", "58", "XX"};

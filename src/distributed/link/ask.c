@@ -1,12 +1,12 @@
 /*
- * distributed/link/ask.c: calls of the engine itself, and the idle conduits that it keeps for them and for new sessions.
+ * distributed/link/ask.c: calls of the engine itself, and the idle channels that it keeps for them and for new sessions.
  */
 #include "distributed/link/link_int.h"
 #include "distributed/link/participant_int.h"
 
 enum { CANCEL_PATIENCE_US = 1000 * 1000 };
 
-/* In place of a database: the conduit has no participant. */
+/* In place of a database: the channel has no participant. */
 #define SPARE UINT32_MAX
 
 typedef struct Question {
@@ -17,15 +17,15 @@ typedef struct Question {
     bool may_repeat;
 } Question;
 
-/* ---- idle conduits ---- */
+/* ---- idle channels ---- */
 
-static Conduit *take_idle(Participants *all, const Question *q)
+static Channel *take_idle(Participants *all, const Question *q)
 {
-    Conduit *found = NULL;
+    Channel *found = NULL;
     mutex_lock(&all->idle_mutex);
     for (uint32_t i = all->n_idle; i-- > 0 && found == NULL;) {
         if (all->idle[i].group == q->group && all->idle[i].database == q->database) {
-            found = all->idle[i].conduit;
+            found = all->idle[i].channel;
             all->n_idle--;
             memmove(&all->idle[i], &all->idle[i + 1], (all->n_idle - i) * sizeof all->idle[0]);
         }
@@ -35,31 +35,31 @@ static Conduit *take_idle(Participants *all, const Question *q)
 }
 
 /* The one that has been idle for the longest time makes room. */
-static void keep_idle(Participants *all, const Question *q, Conduit *c)
+static void keep_idle(Participants *all, const Question *q, Channel *c)
 {
-    Conduit *oldest = NULL;
+    Channel *oldest = NULL;
     mutex_lock(&all->idle_mutex);
-    if (all->n_idle == IDLE_CONDUITS_MAX) {
-        oldest = all->idle[0].conduit;
+    if (all->n_idle == IDLE_CHANNELS_MAX) {
+        oldest = all->idle[0].channel;
         all->n_idle--;
         memmove(&all->idle[0], &all->idle[1], all->n_idle * sizeof all->idle[0]);
     }
-    all->idle[all->n_idle++] = (IdleConduit){q->group, q->database, c};
+    all->idle[all->n_idle++] = (IdleChannel){q->group, q->database, c};
     mutex_unlock(&all->idle_mutex);
     if (oldest != NULL) {
         oldest->ops->close(oldest);
     }
 }
 
-/* ---- spare conduits, which save a new session the handshake of TLS ---- */
+/* ---- spare channels, which save a new session the handshake of TLS ---- */
 
-static Status send_step(Ctx *cx, Engine *e, Conduit *c, Step step)
+static Status send_step(Ctx *cx, Engine *e, Channel *c, Step step)
 {
     const char byte = (char)step;
     return wire_send(cx, e, c, &(Str){&byte, 1}, 1);
 }
 
-void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Conduit *c)
+void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Channel *c)
 {
     if (send_step(cx, e, c, STEP_BYE) == ST_OK) {
         keep_idle(e->participants, &(Question){.group = group, .database = SPARE}, c);
@@ -69,7 +69,7 @@ void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Conduit *c)
 }
 
 /* A request that may commit cannot be repeated, so it must not be the one to find that the other end has gone. */
-static Status ping(Ctx *cx, Engine *e, Conduit *c)
+static Status ping(Ctx *cx, Engine *e, Channel *c)
 {
     StrBuf answer;
     TRY(send_step(cx, e, c, STEP_PING));
@@ -80,26 +80,26 @@ static Status ping(Ctx *cx, Engine *e, Conduit *c)
     return st;
 }
 
-Status link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit)
+Status link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel)
 {
     const Question spare = {.group = group, .database = SPARE};
-    for (Conduit *c; e->participants != NULL && (c = take_idle(e->participants, &spare)) != NULL;) {
+    for (Channel *c; e->participants != NULL && (c = take_idle(e->participants, &spare)) != NULL;) {
         const Status st = c->ops->is_broken(c) ? ST_CONNECTION_FAILURE : ping(cx, e, c);
         if (st == ST_OK) {
-            *out_conduit = c;
+            *out_channel = c;
             return ST_OK;
         }
         c->ops->close(c);
         TRY(wire_was_interrupted(cx, st) ? st : ST_OK);
         err_clear(cx->err);
     }
-    return link_dial(cx, e, group, patience_us, out_conduit);
+    return link_dial(cx, e, group, patience_us, out_channel);
 }
 
 /* ---- one question ---- */
 
 /* *out_is_sent: the participant may have got the question. */
-static Status exchange(Ctx *cx, Engine *e, Conduit *c, bool is_new, const Question *q, StrBuf *message,
+static Status exchange(Ctx *cx, Engine *e, Channel *c, bool is_new, const Question *q, StrBuf *message,
                        bool *out_is_sent)
 {
     strbuf_reset(message);
@@ -115,7 +115,7 @@ static Status exchange(Ctx *cx, Engine *e, Conduit *c, bool is_new, const Questi
     return wire_receive(cx, c, message);
 }
 
-static Status ask_on(Ctx *cx, Engine *e, Conduit *c, bool is_new, const Question *q, StrBuf *message, bool *out_is_sent)
+static Status ask_on(Ctx *cx, Engine *e, Channel *c, bool is_new, const Question *q, StrBuf *message, bool *out_is_sent)
 {
     const Status st = exchange(cx, e, c, is_new, q, message, out_is_sent);
     if (st == ST_OK && message->len > 0 && ((uint8_t)message->p[0] & ANSWER_FATAL) == 0) {
@@ -128,7 +128,7 @@ static Status ask_on(Ctx *cx, Engine *e, Conduit *c, bool is_new, const Question
 
 static Status get_answer(Ctx *cx, Engine *e, const Question *q, StrBuf *message)
 {
-    Conduit *c = NULL;
+    Channel *c = NULL;
     bool is_sent = false;
     while (e->participants != NULL && (c = take_idle(e->participants, q)) != NULL && c->ops->is_broken(c)) {
         c->ops->close(c);

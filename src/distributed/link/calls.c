@@ -30,7 +30,7 @@ static Status send_one(const Broadcast *b, Request *r)
     const int64_t patience_us = is_needed(b, link->group)        ? DIAL_PATIENCE_US
                                 : group_was_down(e, link->group) ? 0
                                                                  : SNAPSHOT_PATIENCE_US;
-    const bool dials = link->conduit == NULL;
+    const bool dials = link->channel == NULL;
     const Status st = link_ready(r, patience_us);
     if (dials || st != ST_OK) {
         group_note_down(e, link->group, st == ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION);
@@ -46,7 +46,7 @@ static Status take_one(const Broadcast *b, Request *r)
 {
     Str answer = {0};
     TRY(link_await(r));
-    if (r->state == REQUEST_UNDELIVERED) { /* a new conduit is never taken for a stale one */
+    if (r->state == REQUEST_UNDELIVERED) { /* a new channel is never taken for a stale one */
         TRY(send_one(b, r));
         TRY(link_await(r));
     }
@@ -155,7 +155,7 @@ void remote_tell(Session *s, const GroupList *groups, CallKind kind, Str request
     quiet_begin(s, &quiet);
     for (size_t i = 0; co != NULL && i < co->links.n; i++) {
         Link *link = co->links.v[i];
-        if (group_list_has(groups, link->group) && link_drain(link) == ST_OK && link->conduit != NULL) {
+        if (group_list_has(groups, link->group) && link_drain(link) == ST_OK && link->channel != NULL) {
             Request r;
             request_init(&r, link);
             link_send(&r, SEND_ONCE | SEND_TELLS, parts, ARRAY_LEN(parts));

@@ -17,7 +17,7 @@ STATUS local_groups_found(Ctx *cx, Engine *e);
 STATUS local_groups_open(Ctx *cx, Engine *e);
 void local_groups_close(Engine *e, bool checkpoint); /* before the engine stops serving */
 uint64_t local_groups_log_bytes(Engine *e);          /* the sum of the ends of the logs of those that run */
-void links_done(Engine *e);                          /* when none of its threads can use a conduit any more */
+void links_done(Engine *e);                          /* when none of its threads can use a channel any more */
 
 /* ---- transactions ---- */
 

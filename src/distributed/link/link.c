@@ -1,8 +1,8 @@
 /*
- * distributed/link/link.c: a session's conduit to one group: dialing, sending a request, and taking its answer.
+ * distributed/link/link.c: a session's channel to one group: dialing, sending a request, and taking its answer.
  *
  * Key idea: a link has at most one request underway (K1). Whoever needs the link first takes that answer and hands it to its
- * owner, so runs, cursors and calls share a conduit without knowing of each other.
+ * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
@@ -87,10 +87,10 @@ void link_left(Link *link)
 /* The participant rolls back. */
 static void hang_up(Link *link)
 {
-    if (link->conduit != NULL) {
-        link->conduit->ops->close(link->conduit);
+    if (link->channel != NULL) {
+        link->channel->ops->close(link->channel);
     }
-    link->conduit = NULL;
+    link->channel = NULL;
     link->n_requests = link->settings_serial = link->temporaries_digest = link->shown = 0;
     link->slots = (FragmentSlots){0};
     strbuf_reset(&link->steps);
@@ -111,9 +111,9 @@ void link_free(Link *link)
 {
     Session *s = link->session;
     Budget *budget = &s->budget;
-    if (link->conduit != NULL && link->n_requests > 0 && !link->awaits_answer) {
-        link_keep_spare(&s->cx, s->engine, link->group, link->conduit);
-        link->conduit = NULL;
+    if (link->channel != NULL && link->n_requests > 0 && !link->awaits_answer) {
+        link_keep_spare(&s->cx, s->engine, link->group, link->channel);
+        link->channel = NULL;
     }
     hang_up(link);
     strbuf_done(&link->steps);
@@ -231,7 +231,7 @@ void link_cancel(Link *link)
     bool found = false;
     ASSERT(link->awaits_answer);
     quiet_begin(s, &quiet);
-    if (link->conduit->ops->is_broken(link->conduit) ||
+    if (link->channel->ops->is_broken(link->channel) ||
         ask_cancel(&s->cx, s->engine, link->group, link->id, link->n_requests, &found) != ST_OK || !found) {
         hang_up(link);
     }
@@ -251,7 +251,7 @@ Status link_drain(Link *link)
     Error cause, *outer = cx->err;
     err_clear(&cause);
     cx->err = &cause;
-    const Status st = wire_receive(cx, link->conduit, &link->inbox);
+    const Status st = wire_receive(cx, link->channel, &link->inbox);
     cx->err = outer;
     if (st == ST_OK) {
         deliver(link);
@@ -339,9 +339,9 @@ void link_put_hello(StrBuf *out, uint64_t id, GroupId here, int32_t pid, Oid dat
     wire_put_u32(out, database);
 }
 
-Status link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit)
+Status link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel)
 {
-    return e->links != NULL ? e->links->dial(e->links->arg, cx, group, patience_us, out_conduit)
+    return e->links != NULL ? e->links->dial(e->links->arg, cx, group, patience_us, out_channel)
                             : err_set(cx->err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION,
                                       "this server runs outside of its cluster");
 }
@@ -351,7 +351,7 @@ static Status dial(Request *r, int64_t patience_us)
     Link *link = r->link;
     Session *s = link->session;
     Error *err = s->cx.err;
-    const Status st = link_dial_or_reuse(&s->cx, s->engine, link->group, patience_us, &link->conduit);
+    const Status st = link_dial_or_reuse(&s->cx, s->engine, link->group, patience_us, &link->channel);
     if (st != ST_OK && memcmp(status_sqlstate(st), "08", 2) == 0) {
         Error cause;
         err_copy(&cause, err);
@@ -370,17 +370,17 @@ Status link_ready(Request *r, int64_t patience_us)
     Link *link = r->link;
     ASSERT(r->state != REQUEST_UNDERWAY);
     TRY(link_drain(link));
-    if (link->conduit != NULL && !link->is_used && link->conduit->ops->is_broken(link->conduit)) {
+    if (link->channel != NULL && !link->is_used && link->channel->ops->is_broken(link->channel)) {
         hang_up(link);
     }
     if (link->is_lost) {
         return refuse_lost(r);
     }
-    ASSERT_SLOW(link->conduit != NULL || !link->is_used); /* K4 */
-    return link->conduit == NULL ? dial(r, patience_us) : ST_OK;
+    ASSERT_SLOW(link->channel != NULL || !link->is_used); /* K4 */
+    return link->channel == NULL ? dial(r, patience_us) : ST_OK;
 }
 
-/* The participant reads whenever no answer is due, so this wait is short. An interrupt in it would cost the conduit. */
+/* The participant reads whenever no answer is due, so this wait is short. An interrupt in it would cost the channel. */
 static void transmit(Link *link, const Str *parts, unsigned n_parts)
 {
     Session *s = link->session;
@@ -391,7 +391,7 @@ static void transmit(Link *link, const Str *parts, unsigned n_parts)
         all[i + 1] = parts[i];
     }
     quiet_begin(s, &quiet);
-    const bool is_sent = !link->steps.failed && wire_send(&s->cx, s->engine, link->conduit, all, n_parts + 1) == ST_OK;
+    const bool is_sent = !link->steps.failed && wire_send(&s->cx, s->engine, link->channel, all, n_parts + 1) == ST_OK;
     quiet_end(s, &quiet);
     strbuf_reset(&link->steps);
     if (!is_sent) {
@@ -408,26 +408,26 @@ static void put_request(Link *link, Request *r)
     link->is_told = r == NULL;
 }
 
-static void put_imitation(Link *link)
+static void put_session_state(Link *link)
 {
     Session *s = link->session;
     const SessionPrivate *own = s->own;
-    imitation_put_settings(s, &own->coordinator->settings, &link->settings_serial, &link->steps);
+    session_state_put_settings(s, &own->coordinator->settings, &link->settings_serial, &link->steps);
     temporaries_put(&own->coordinator->temporaries, &link->temporaries_digest, &link->steps);
     if (link->shown != own->shown) { /* only this thread writes the text */
         wire_put_u8(&link->steps, STEP_TEXT);
         wire_put_field(&link->steps, (Str){own->activity.query, own->activity.query_len});
         link->shown = own->shown;
     }
-    imitation_put_context(s, &link->steps);
+    session_state_put_context(s, &link->steps);
 }
 
 void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts)
 {
     Link *link = r->link;
-    ASSERT(link->conduit != NULL && !link->awaits_answer); /* K1 */
+    ASSERT(link->channel != NULL && !link->awaits_answer); /* K1 */
     link->may_repeat = link->n_requests > 0 && !link->is_used && (how & SEND_ONCE) == 0;
-    put_imitation(link);
+    put_session_state(link);
     if ((how & SEND_JOINS) != 0) {
         link_join(link, (how & SEND_USES) != 0);
     }
@@ -440,7 +440,7 @@ void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts)
 
 void link_flush(Link *link, bool is_answered)
 {
-    ASSERT(link->conduit != NULL && !link->awaits_answer); /* K1 */
+    ASSERT(link->channel != NULL && !link->awaits_answer); /* K1 */
     link->may_repeat = false;
     if (is_answered) {
         put_request(link, NULL);

@@ -6,7 +6,7 @@
 
 #include "distributed/link/fragment_run.h"
 #include "distributed/link/hooks.h"
-#include "distributed/link/imitation.h"
+#include "distributed/link/session_state.h"
 #include "distributed/link/temporaries.h"
 
 enum { DIAL_PATIENCE_US = 10 * 1000 * 1000 };
@@ -18,7 +18,7 @@ typedef struct Link Link;
 /*
  *           link_send            link_await, or the next use of the link
  *     IDLE -----------> UNDERWAY ------+----> ANSWERED ---- link_read ----> IDLE
- *                                      +----> UNDELIVERED: the conduit was stale, and the request may be sent again
+ *                                      +----> UNDELIVERED: the channel was stale, and the request may be sent again
  *                                      `----> LOST
  */
 typedef enum RequestState {
@@ -46,13 +46,13 @@ typedef enum LinkSnapshot {
     SNAPSHOT_TAKEN,
 } LinkSnapshot;
 
-/* A session's way to one other group. It outlives its conduits. */
+/* A session's way to one other group. It outlives its channels. */
 struct Link {
     Session *session;
     GroupId group;
 
-    /* Of the conduit: */
-    Conduit *conduit;    /* NULL = none */
+    /* Of the channel: */
+    Channel *channel;    /* NULL = none */
     uint64_t id;         /* by which a cancel request finds the participant */
     uint64_t n_requests; /* 0: the participant has not been greeted */
     uint64_t settings_serial, temporaries_digest, shown;
@@ -64,7 +64,7 @@ struct Link {
     bool awaits_answer;
     Request *request; /* NULL: the answer is dropped, */
     bool is_told;     /* and unless this is set the request is cancelled first */
-    bool may_repeat;  /* if the conduit turns out to be stale */
+    bool may_repeat;  /* if the channel turns out to be stale */
     bool is_undoing;  /* it is a rollback that frees row locks */
 
     /* Of the transaction: */
@@ -128,14 +128,14 @@ void request_done(Request *r);
 
 /* Takes the answer that is underway, if any. It fails only for an interrupt. */
 STATUS link_drain(Link *link);
-/* The same, and has a conduit afterwards. The caller may then add to link->steps, and must call link_send. */
+/* The same, and has a channel afterwards. The caller may then add to link->steps, and must call link_send. */
 STATUS link_ready(Request *r, int64_t patience_us);
 
 enum {
     SEND_JOINS = 1u << 0,     /* it needs the transaction there */
     SEND_USES = 1u << 1,      /* and reads or writes in it */
     SEND_MAY_WRITE = 1u << 2, /* before its answer tells */
-    SEND_ONCE = 1u << 3,      /* it may have an effect that the loss of the conduit does not undo */
+    SEND_ONCE = 1u << 3,      /* it may have an effect that the loss of the channel does not undo */
     SEND_TELLS = 1u << 4,     /* its answer is dropped */
 };
 /* Sends at most WIRE_PARTS_MAX - 1 parts, which are the steps of the request. A failure shows in its state. */
@@ -144,7 +144,7 @@ void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts);
 void link_flush(Link *link, bool is_answered);
 /* Waits until the request is ANSWERED or UNDELIVERED. After an interrupt it is still underway. */
 STATUS link_await(Request *r);
-/* Asks the participant to end the request that is underway. Its answer still comes, unless the conduit has to be closed. */
+/* Asks the participant to end the request that is underway. Its answer still comes, unless the channel has to be closed. */
 void link_cancel(Link *link);
 /* Of an ANSWERED request: passes its notices and notifications on, and gives its other items. They point into r->answer. */
 STATUS link_read(Request *r, WireReader *out_items);
@@ -178,11 +178,11 @@ STATUS link_broadcast(Session *s, const Broadcast *b);
 
 void link_put_hello(StrBuf *out, uint64_t id, GroupId here, int32_t pid, Oid database);
 /* links->dial, also for an engine without links. */
-STATUS link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit);
-/* The same, but first tries the conduits that sessions have left. The result is as good as a new one. */
-STATUS link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit);
-/* Ends the participant, which owes no answer, and takes the conduit over. */
-void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Conduit *c);
+STATUS link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel);
+/* The same, but first tries the channels that sessions have left. The result is as good as a new one. */
+STATUS link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel);
+/* Ends the participant, which owes no answer, and takes the channel over. */
+void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Channel *c);
 /* Cancels request number `request` of the participant with this id. *out_found false: there is no such participant. */
 STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t request, bool *out_found);
 

@@ -10,7 +10,7 @@
 
 #include "os/tree.h"
 #include "distributed/backup/backup.h"
-#include "distributed/link/memory_conduit.h"
+#include "distributed/link/memory_channel.h"
 #include "distributed/link/participant_int.h"
 #include "storage/seal/keyring.h"
 
@@ -24,7 +24,7 @@ typedef struct LocalGroups LocalGroups;
 typedef struct Server {
     struct Server *next;
     struct LocalGroup *group;
-    Conduit *conduit;
+    Channel *channel;
     OsThread *thread;
     _Atomic bool is_done;
 } Server;
@@ -40,14 +40,14 @@ typedef struct LocalGroup {
 } LocalGroup;
 
 struct LocalGroups {
-    Budget budget; /* of conduits, which engines of both ends may outlive */
+    Budget budget; /* of channels, which engines of both ends may outlive */
     Arena arena;   /* of `options` */
     EngineOptions options;
     const SessionModules *modules;
     uint32_t n_nodes;
-    OsThread *keeper; /* opens and closes groups, after local_groups_open */
+    OsThread *supervisor; /* opens and closes groups, after local_groups_open */
 
-    Mutex mutex; /* RANK_SERVER: the rest. Only the keeper changes which groups there are */
+    Mutex mutex; /* RANK_SERVER: the rest. Only the supervisor changes which groups there are */
     Cond changed;
     LocalGroup groups[GROUPS_MAX]; /* the first is home */
     bool must_look, stops;
@@ -68,7 +68,7 @@ static LocalGroup *find_group(LocalGroups *all, GroupId id)
     return NULL;
 }
 
-/* ---- conduits ---- */
+/* ---- channels ---- */
 
 static void serve(void *server)
 {
@@ -79,10 +79,10 @@ static void serve(void *server)
     err_clear(&err);
     ctx_init(&cx, &err, &e->budget, NULL);
     cx.intr = &s->group->intr;
-    if (participant_serve(&cx, e, s->conduit) != ST_OK) {
+    if (participant_serve(&cx, e, s->channel) != ST_OK) {
         log_error(e->log, LOG_DEBUG, &err, "serving another group");
     }
-    s->conduit->ops->close(s->conduit);
+    s->channel->ops->close(s->channel);
     atomic_store(&s->is_done, true);
 }
 
@@ -105,38 +105,38 @@ static void reap_locked(LocalGroup *g)
     }
 }
 
-static Status connect_locked(LocalGroup *g, Error *err, Conduit **out_conduit)
+static Status connect_locked(LocalGroup *g, Error *err, Channel **out_channel)
 {
     LocalGroups *all = g->all;
-    Conduit *near = NULL;
+    Channel *near = NULL;
     reap_locked(g);
     Server *s = mem_alloc0(&all->budget, sizeof *s);
     if (s == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     s->group = g;
-    Status st = memory_conduit_new(&all->budget, err, &near, &s->conduit);
+    Status st = memory_channel_new(&all->budget, err, &near, &s->channel);
     st = st == ST_OK ? os_thread_start("participant", serve, s, err, &s->thread) : st;
     if (st != ST_OK) {
         if (near != NULL) {
             near->ops->close(near);
-            s->conduit->ops->close(s->conduit);
+            s->channel->ops->close(s->channel);
         }
         mem_free(&all->budget, s, sizeof *s);
         return st;
     }
     s->next = g->servers;
     g->servers = s;
-    *out_conduit = near;
+    *out_channel = near;
     return ST_OK;
 }
 
-static Status dial_locked(LocalGroups *all, Ctx *cx, GroupId group, int64_t until_us, Conduit **out_conduit)
+static Status dial_locked(LocalGroups *all, Ctx *cx, GroupId group, int64_t until_us, Channel **out_channel)
 {
     for (;;) {
         LocalGroup *g = find_group(all, group);
         if (g != NULL && g->serves) {
-            return connect_locked(g, cx->err, out_conduit);
+            return connect_locked(g, cx->err, out_channel);
         }
         if (all->stops || (g != NULL && g->is_missing) || os_monotonic_us() >= until_us) {
             return err_set(cx->err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "group %u does not run", group);
@@ -146,14 +146,14 @@ static Status dial_locked(LocalGroups *all, Ctx *cx, GroupId group, int64_t unti
     }
 }
 
-static Status dial(void *groups, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit)
+static Status dial(void *groups, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel)
 {
     LocalGroups *all = groups;
     ASSERT(group != 0);
     ctx_wait_begin(cx, WAIT_GROUP);
     mutex_lock(&all->mutex);
     const Status st =
-        dial_locked(all, cx, group, timeout_us < 0 ? INT64_MAX : os_monotonic_us() + timeout_us, out_conduit);
+        dial_locked(all, cx, group, timeout_us < 0 ? INT64_MAX : os_monotonic_us() + timeout_us, out_channel);
     mutex_unlock(&all->mutex);
     ctx_wait_end(cx);
     return st;
@@ -542,7 +542,7 @@ Status local_groups_open(Ctx *cx, Engine *e)
     }
     TRY(open_group(all, GROUP_HOME, true, cx->err));
     TRY(follow_rows(all, cx->err));
-    return os_thread_start("groups", keep_groups, all, cx->err, &all->keeper);
+    return os_thread_start("groups", keep_groups, all, cx->err, &all->supervisor);
 }
 
 uint64_t local_groups_log_bytes(Engine *e)
@@ -567,8 +567,8 @@ void local_groups_close(Engine *e, bool checkpoint)
     all->stops = true;
     cond_broadcast(&all->changed);
     mutex_unlock(&all->mutex);
-    if (all->keeper != NULL) {
-        os_thread_join(all->keeper);
+    if (all->supervisor != NULL) {
+        os_thread_join(all->supervisor);
     }
     for (LocalGroup *g = all->groups; g < all->groups + GROUPS_MAX; g++) {
         if (g->engine != NULL) {

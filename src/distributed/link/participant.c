@@ -48,12 +48,12 @@ static Status serve_begin(Participant *p, WireReader *r)
     Block *b = &s->own->block;
     const unsigned isolation = wire_take_u8(r);
     const bool validates = wire_take_u8(r) != 0;
-    TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->imitates));
+    TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->takes_state));
     TRY(p->is_joined ? leave(p) : ST_OK);
     session_enter(s);
     block_begin(s);
     b->isolation = (Isolation)isolation;
-    b->read_only = p->imitated.is_read_only;
+    b->read_only = p->applied.is_read_only;
     b->state = BLOCK_OPEN;
     TRY(block_need(s));
     if (b->isolation == ISOLATION_SERIALIZABLE && !validates) {
@@ -180,7 +180,7 @@ static Status serve_settings(Participant *p, WireReader *r)
 {
     Session *s = p->session;
     const bool was_in_step = p->settings_serial == settings_serial(s->settings);
-    TRY(imitation_take_settings(s, r));
+    TRY(session_state_take_settings(s, r));
     p->settings_serial = was_in_step ? settings_serial(s->settings) : 0;
     return ST_OK;
 }
@@ -196,9 +196,9 @@ static Status serve_text(Participant *p, WireReader *r)
 
 static Status serve_context(Participant *p, WireReader *r)
 {
-    TRY(imitation_take_context(p->session, r, &p->imitated));
-    atomic_store_explicit(&p->origin_transaction_us, p->imitated.transaction_us, memory_order_relaxed);
-    p->imitates = true;
+    TRY(session_state_take_context(p->session, r, &p->applied));
+    atomic_store_explicit(&p->origin_transaction_us, p->applied.transaction_us, memory_order_relaxed);
+    p->takes_state = true;
     return ST_OK;
 }
 
@@ -263,8 +263,8 @@ static Status serve_request(Participant *p, WireReader *r)
     session_enter(s);
     interrupts_statement_begins(s);
     session_busy(s);
-    if (p->imitates) {
-        imitation_apply(s, &p->imitated);
+    if (p->takes_state) {
+        session_state_apply(s, &p->applied);
     } else {
         s->facts.statement_us = os_wall_us() - EPOCH_2000_US;
     }
@@ -359,7 +359,7 @@ static Status answer(Participant *p, Ctx *cx, Status st, Lsn log_end, StrBuf *he
     put_head(p, st != ST_OK, head);
     const Str parts[] = {strbuf_str(head), strbuf_str(&p->items)};
     TRY(head->failed || p->items.failed ? ctx_nomem(cx, head->len) : ST_OK);
-    return wire_send(cx, p->engine, p->conduit, parts, ARRAY_LEN(parts));
+    return wire_send(cx, p->engine, p->channel, parts, ARRAY_LEN(parts));
 }
 
 /* The coordinator takes the participant's end for the loss of its group. */
@@ -449,7 +449,7 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     u64map_init(&p->runs, &s->budget);
     u64map_init(&p->temporaries.hashes, &s->budget);
     strbuf_init(&p->items, &s->budget);
-    const Status st = imitation_begin(s);
+    const Status st = session_state_begin(s);
     if (st != ST_OK) {
         err_copy(cx->err, &s->error);
         return st;
@@ -466,7 +466,7 @@ static Status refuse_hello(Participant *p, Ctx *cx, Status st, StrBuf *out)
     wire_put_u8(out, ITEM_ERROR);
     wire_put_error(out, cx->err);
     if (!out->failed && !ends_participant(p, st)) {
-        (void)!wire_send(cx, p->engine, p->conduit, &(Str){out->p, out->len}, 1);
+        (void)!wire_send(cx, p->engine, p->channel, &(Str){out->p, out->len}, 1);
     }
     return st;
 }
@@ -480,11 +480,11 @@ static void set_idle(Participant *p, bool is_idle)
 
 static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
 {
-    TRY(wire_receive(cx, p->conduit, inbox));
+    TRY(wire_receive(cx, p->channel, inbox));
     while (wire_is_step(strbuf_str(inbox), STEP_PING)) {
-        TRY(wire_send(cx, p->engine, p->conduit, &(Str){inbox->p, inbox->len}, 1));
+        TRY(wire_send(cx, p->engine, p->channel, &(Str){inbox->p, inbox->len}, 1));
         strbuf_reset(inbox);
-        TRY(wire_receive(cx, p->conduit, inbox));
+        TRY(wire_receive(cx, p->channel, inbox));
     }
     WireReader r = {.left = strbuf_str(inbox)};
     const Status st = serve_hello(p, cx, &r);
@@ -500,7 +500,7 @@ static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
             wire_shrink(&p->items);
         }
         set_idle(p, !p->is_joined);
-        TRY(wire_receive(cx, p->conduit, inbox));
+        TRY(wire_receive(cx, p->channel, inbox));
         set_idle(p, false);
         TRY(ctx_interrupted(cx));
         r = (WireReader){.left = strbuf_str(inbox)};
@@ -524,15 +524,15 @@ static void close_session(Participant *p)
     session_close(s);
 }
 
-/* ST_OK: the conduit is spare. */
-static Status serve_one(Ctx *cx, Engine *e, Conduit *c)
+/* ST_OK: the channel is spare. */
+static Status serve_one(Ctx *cx, Engine *e, Channel *c)
 {
     Participant *p = mem_alloc0(&e->budget, sizeof *p);
     if (p == NULL) {
         return ctx_nomem(cx, sizeof *p);
     }
     p->engine = e;
-    p->conduit = c;
+    p->channel = c;
     p->stop = cx->intr;
     spin_init(&p->lock, RANK_LEAF);
     Ctx own;
@@ -554,14 +554,14 @@ static Status serve_one(Ctx *cx, Engine *e, Conduit *c)
     return st;
 }
 
-Status participant_serve(Ctx *cx, Engine *e, Conduit *c)
+Status participant_serve(Ctx *cx, Engine *e, Channel *c)
 {
     Status st = ST_OK;
     ASSERT(e->participants != NULL);
     while ((st = serve_one(cx, e, c)) == ST_OK) {
         err_clear(cx->err);
     }
-    if (st == ST_CONNECTION_FAILURE) { /* as every conduit ends */
+    if (st == ST_CONNECTION_FAILURE) { /* as every channel ends */
         err_clear(cx->err);
         return ST_OK;
     }

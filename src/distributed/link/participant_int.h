@@ -6,12 +6,12 @@
 
 #include "distributed/link/fragment_run.h"
 #include "distributed/link/hooks.h"
-#include "distributed/link/imitation.h"
+#include "distributed/link/session_state.h"
 #include "distributed/link/temporaries.h"
 
 typedef struct Participant {
     Engine *engine;
-    Conduit *conduit;
+    Channel *channel;
     const _Atomic uint32_t *stop; /* the interrupts of participant_serve's caller; may be NULL */
     _Atomic uint32_t intr;        /* ends its wait for a message */
 
@@ -30,11 +30,11 @@ typedef struct Participant {
     char export_name[TXN_SNAPSHOT_NAME_BYTES]; /* which is written before that */
 
     /* The rest is its own thread's. */
-    Imitated imitated;
+    AppliedState applied;
     uint64_t settings_serial; /* after the last settings that it was sent */
     FarTemporaries temporaries;
     FragmentPlans plans;
-    bool imitates; /* false for remote_ask */
+    bool takes_state; /* false for remote_ask */
 
     /* Of the coordinator's transaction: */
     bool is_joined, has_been_called;
@@ -92,13 +92,13 @@ CallHandler serve_sql;
 
 /* ---- participants.c ---- */
 
-typedef struct IdleConduit {
+typedef struct IdleChannel {
     GroupId group;
     Oid database;
-    Conduit *conduit;
-} IdleConduit;
+    Channel *channel;
+} IdleChannel;
 
-enum { IDLE_CONDUITS_MAX = 2 * GROUPS_MAX };
+enum { IDLE_CHANNELS_MAX = 2 * GROUPS_MAX };
 
 typedef struct Participants {
     Engine *engine;
@@ -112,7 +112,7 @@ typedef struct Participants {
     Cond changed;
 
     Mutex idle_mutex;                    /* RANK_LEAF: the rest */
-    IdleConduit idle[IDLE_CONDUITS_MAX]; /* of remote_ask, and spare ones; the oldest first */
+    IdleChannel idle[IDLE_CHANNELS_MAX]; /* of remote_ask, and spare ones; the oldest first */
     uint32_t n_idle;
     GroupList down; /* the last attempt to dial these has failed */
 } Participants;

@@ -347,8 +347,8 @@ static Status work_in_frame(Participant *p, ParticipantRun *r, const Start *star
     TRY(start != NULL ? txn_await_definitions(&s->cx, s->engine->txns) : ST_OK);
     TRY(txn_check_commands(&s->cx, s->txn));
     TRY(session_prepare(s));
-    TRY(frame_push(s, &p->imitated.frame, &frame));
-    if (p->imitated.is_confined) {
+    TRY(frame_push(s, &p->applied.frame, &frame));
+    if (p->applied.is_confined) {
         frame_confine(frame);
     }
     return frame_pop(frame, work(p, r, start, wanted));

@@ -1,8 +1,8 @@
 /*
  * distributed/link/participants.c: an engine's table of participants, and the thread that watches them.
  *
- * Key idea: a participant that works or waits for a lock does not read its conduit. So a cancel request comes on another conduit and
- * finds it here, and the watcher ends it when its conduit breaks.
+ * Key idea: a participant that works or waits for a lock does not read its channel. So a cancel request comes on another channel and
+ * finds it here, and the watcher ends it when its channel breaks.
  */
 #include "distributed/link/participant_int.h"
 #include "session/stats/metrics.h"
@@ -44,7 +44,7 @@ void participants_free(Engine *e)
         os_thread_join(all->watcher);
     }
     for (uint32_t i = 0; i < all->n_idle; i++) {
-        all->idle[i].conduit->ops->close(all->idle[i].conduit);
+        all->idle[i].channel->ops->close(all->idle[i].channel);
     }
     u64map_done(&all->all);
     u64map_done(&all->by_id);
@@ -68,7 +68,7 @@ static bool must_end(Participant *p)
     spin_lock(&p->lock);
     const bool is_running = p->running != 0;
     spin_unlock(&p->lock);
-    return (p->stop != NULL && atomic_load(p->stop) != 0) || (is_running && p->conduit->ops->is_broken(p->conduit));
+    return (p->stop != NULL && atomic_load(p->stop) != 0) || (is_running && p->channel->ops->is_broken(p->channel));
 }
 
 static void watch(void *participants)

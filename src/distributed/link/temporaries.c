@@ -10,7 +10,7 @@
 /* The map reserves the largest key. */
 static uint64_t hash_name(FarKind kind, Str name)
 {
-    return imitation_hash(mix64(kind + 1u), name) >> 1;
+    return session_state_hash(mix64(kind + 1u), name) >> 1;
 }
 
 /* ---- the coordinator's side ---- */

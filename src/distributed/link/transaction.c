@@ -298,7 +298,7 @@ void remote_rest(Session *s)
     }
 }
 
-/* A participant that is told to commit must not take the end of its conduit for a reason to stop. */
+/* A participant that is told to commit must not take the end of its channel for a reason to stop. */
 void remote_done(Session *s)
 {
     Coordinator *co = s->own->coordinator;

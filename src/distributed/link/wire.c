@@ -6,7 +6,7 @@
 #include "distributed/link/participant_int.h"
 
 enum { PIECE_BYTES = 1 << 20, KEPT_BUFFER_BYTES = 32 * 1024, ERROR_TEXTS = 10 };
-STATIC_ASSERT(PIECE_BYTES + 1 <= CONDUIT_PIECE_BYTES_MAX, "a piece fits a conduit");
+STATIC_ASSERT(PIECE_BYTES + 1 <= CHANNEL_PIECE_BYTES_MAX, "a piece fits a channel");
 
 /* ---- writing ---- */
 
@@ -164,7 +164,7 @@ Status wire_check(Ctx *cx, const WireReader *r, bool is_valid)
 
 /* ---- messages ---- */
 
-Status wire_send(Ctx *cx, Engine *e, Conduit *c, const Str *parts, unsigned n_parts)
+Status wire_send(Ctx *cx, Engine *e, Channel *c, const Str *parts, unsigned n_parts)
 {
     ASSERT(n_parts <= WIRE_PARTS_MAX);
     size_t left = 0, at = 0;
@@ -196,7 +196,7 @@ Status wire_send(Ctx *cx, Engine *e, Conduit *c, const Str *parts, unsigned n_pa
     return ST_OK;
 }
 
-Status wire_receive(Ctx *cx, Conduit *c, StrBuf *io_message)
+Status wire_receive(Ctx *cx, Channel *c, StrBuf *io_message)
 {
     for (bool more = true; more;) {
         WireReader piece = {0};

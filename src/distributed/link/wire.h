@@ -28,8 +28,8 @@ typedef enum Step {
     STEP_DROP_VIEW = 12,
     STEP_TEMPORARIES = 13,
     /* Each of these is a message of its own. */
-    STEP_BYE = 14,  /* ends the participant, and leaves its conduit spare */
-    STEP_PING = 15, /* comes back on a spare conduit */
+    STEP_BYE = 14,  /* ends the participant, and leaves its channel spare */
+    STEP_PING = 15, /* comes back on a spare channel */
     /* The steps behind this one have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,
@@ -124,9 +124,9 @@ STATUS wire_check(Ctx *cx, const WireReader *r, bool is_valid);
 
 /* Sends the parts as one message, and counts it in the engine's metrics. */
 enum { WIRE_PARTS_MAX = 6 };
-STATUS wire_send(Ctx *cx, Engine *e, Conduit *c, const Str *parts, unsigned n_parts);
+STATUS wire_send(Ctx *cx, Engine *e, Channel *c, const Str *parts, unsigned n_parts);
 /* Appends a message. After an interrupt, another call goes on with it. */
-STATUS wire_receive(Ctx *cx, Conduit *c, StrBuf *io_message);
+STATUS wire_receive(Ctx *cx, Channel *c, StrBuf *io_message);
 /* Has a wait failed with `st` because `cx` was interrupted? */
 bool wire_was_interrupted(Ctx *cx, Status st);
 

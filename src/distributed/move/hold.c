@@ -2,14 +2,14 @@
  * distributed/move/hold.c: getting ACCESS EXCLUSIVE on the tables of a colocation in one group, without holding others up for long.
  *
  * Transactions lock tables in any order. So under load, whoever locks them one by one soon waits for a transaction that waits for him.
- * The *turnstile* avoids that: while it is closed, a transaction waits before its first lock on any of the tables, and those that
+ * The *barrier* avoids that: while it is closed, a transaction waits before its first lock on any of the tables, and those that
  * have one run to their end. It only makes the locks easy to get; nothing else rests on it.
  */
-#include "catalog/shard/turnstile.h"
+#include "catalog/shard/barrier.h"
 #include "distributed/move/move_int.h"
 
 enum {
-    TURNSTILE_CLASS = 9754, /* rdb_placement */
+    BARRIER_CLASS = 9754, /* rdb_placement */
     POLL_US = 2000,
     WAIT_US_MAX = 10 * 1000 * 1000,
 };
@@ -31,11 +31,11 @@ static Status take_hold(Session *s, MoveMessage *request, Hold *out)
     return catalog_colocated_tables(&s->cx, &s->view, out->colocation, &out->tables, &out->n_tables);
 }
 
-/* ---- the turnstile ---- */
+/* ---- the barrier ---- */
 
-static LockTag turnstile_tag(const CatView *v, uint32_t colocation)
+static LockTag barrier_tag(const CatView *v, uint32_t colocation)
 {
-    return lock_tag_object(v->database, TURNSTILE_CLASS, colocation);
+    return lock_tag_object(v->database, BARRIER_CLASS, colocation);
 }
 
 /* 0 if the table is not distributed. */
@@ -61,8 +61,8 @@ static Status holds_any(Ctx *cx, CatView *v, uint32_t colocation, bool *out_hold
     return ST_OK;
 }
 
-/* A participant's transaction has passed the turnstile of its coordinator's group. */
-static Status pass_turnstile(Ctx *cx, CatView *v, Oid table)
+/* A participant's transaction has passed the barrier of its coordinator's group. */
+static Status pass_barrier(Ctx *cx, CatView *v, Oid table)
 {
     uint32_t colocation = 0;
     bool is_inside = false;
@@ -72,7 +72,7 @@ static Status pass_turnstile(Ctx *cx, CatView *v, Oid table)
     TRY(find_colocation(cx, v, table, &colocation));
     TRY(colocation != 0 ? holds_any(cx, v, colocation, &is_inside) : ST_OK);
     if (colocation != 0 && !is_inside) {
-        const LockTag tag = turnstile_tag(v, colocation);
+        const LockTag tag = barrier_tag(v, colocation);
         TRY(lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_SHARE, LOCK_WAIT, -1));
         (void)lock_release(txn_lock_owner(v->txn), &tag, LOCK_SHARE);
     }
@@ -92,30 +92,30 @@ static Status try_lock(Session *s, const LockTag *tag, LockMode mode, int64_t de
     return st;
 }
 
-static Status close_turnstile(Session *s, const Hold *hold, bool *out_is_closed)
+static Status close_barrier(Session *s, const Hold *hold, bool *out_is_closed)
 {
-    const LockTag tag = turnstile_tag(&s->view, hold->colocation);
+    const LockTag tag = barrier_tag(&s->view, hold->colocation);
     Mover *mover = NULL;
     TRY(mover_of(s, &mover));
-    if (!mover->has_turnstile) {
-        catalog_add_turnstile(s->engine->catalog, pass_turnstile);
-        mover->has_turnstile = true;
+    if (!mover->has_barrier) {
+        catalog_add_barrier(s->engine->catalog, pass_barrier);
+        mover->has_barrier = true;
     }
     return try_lock(s, &tag, LOCK_EXCLUSIVE, hold->deadline_us, out_is_closed);
 }
 
-void turnstile_remove(Session *s)
+void barrier_remove(Session *s)
 {
-    if (s->own->mover != NULL && s->own->mover->has_turnstile) {
-        catalog_remove_turnstile(s->engine->catalog);
-        s->own->mover->has_turnstile = false;
+    if (s->own->mover != NULL && s->own->mover->has_barrier) {
+        catalog_remove_barrier(s->engine->catalog);
+        s->own->mover->has_barrier = false;
     }
 }
 
-static void open_turnstile(Session *s, const Hold *hold)
+static void open_barrier(Session *s, const Hold *hold)
 {
-    const LockTag tag = turnstile_tag(&s->view, hold->colocation);
-    turnstile_remove(s);
+    const LockTag tag = barrier_tag(&s->view, hold->colocation);
+    barrier_remove(s);
     (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE);
 }
 
@@ -191,7 +191,7 @@ Status move_op_drain(Session *s, MoveMessage *request, StrBuf *answer)
     Hold hold = {0};
     bool is_closed = false, have_ended = false;
     TRY(take_hold(s, request, &hold));
-    TRY(close_turnstile(s, &hold, &is_closed));
+    TRY(close_barrier(s, &hold, &is_closed));
     TRY(is_closed ? outwait(s, &hold, &have_ended) : ST_OK);
     move_put(answer, have_ended);
     return ST_OK;
@@ -206,7 +206,7 @@ Status move_op_lock(Session *s, MoveMessage *request, StrBuf *answer)
         const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
         TRY(try_lock(s, &tag, LOCK_ACCESS_EXCLUSIVE, hold.deadline_us, &has_all));
     }
-    turnstile_remove(s); /* those who wait there stay until the transaction ends */
+    barrier_remove(s); /* those who wait there stay until the transaction ends */
     move_put(answer, has_all);
     return ST_OK;
 }
@@ -220,6 +220,6 @@ Status move_op_release(Session *s, MoveMessage *request, StrBuf *answer)
         const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
         (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_ACCESS_EXCLUSIVE);
     }
-    open_turnstile(s, &hold);
+    open_barrier(s, &hold);
     return ST_OK;
 }

@@ -27,7 +27,7 @@ typedef enum MoveOp {
     OP_SWEEP = 9, /* table, storage, page -> storage, page, whether there are more */
     /* Holding the tables of a colocation: */
     OP_OUTWAIT = 10, /* colocation, microseconds -> whether their present users have ended */
-    OP_DRAIN = 11,   /* the same behind a closed turnstile */
+    OP_DRAIN = 11,   /* the same behind a closed barrier */
     OP_LOCK = 12,    /* colocation, microseconds -> whether they are locked */
     OP_RELEASE = 13, /* colocation -> */
     /* Questions: */
@@ -71,12 +71,12 @@ typedef struct Mover {
     MoveSource *source; /* NULL unless shards leave this group */
     Txn *batch;         /* between strays_begin and strays_end */
     U64Map last_pages;  /* table -> where the last search without an index has ended */
-    bool has_turnstile;
+    bool has_barrier;
 } Mover;
 
 STATUS mover_of(Session *s, Mover **out_mover);
 void move_source_free(Session *s, MoveSource *source); /* NULL is allowed */
-void turnstile_remove(Session *s);
+void barrier_remove(Session *s);
 
 /* ---- tables (scan.c) ---- */
 

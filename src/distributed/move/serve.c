@@ -73,7 +73,7 @@ void move_session_ends(Session *s)
     if (mover->batch != NULL) { /* a failed assertion has jumped over its end */
         (void)txn_abort(&s->cx, mover->batch);
     }
-    turnstile_remove(s);
+    barrier_remove(s);
     move_source_free(s, mover->source);
     u64map_done(&mover->last_pages);
     mem_free(&s->budget, mover, sizeof *mover);

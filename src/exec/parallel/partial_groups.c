@@ -4,7 +4,7 @@
  * Each worker makes groups of its morsels; of DISTINCT calls it only notes the values. If that is little, the leader copies it
  * into its own table. Otherwise everything stays where it is, and the workers go on together:
  *
- *     1  of the values that several have noted for a group, all but one are dropped (twins.h)
+ *     1  of the values that several have noted for a group, all but one are dropped (duplicates.h)
  *     2  each feeds the values that it still has to its own DISTINCT calls
  *     3  of the groups that several have, one gets the states of the others, which are dropped
  *
@@ -12,7 +12,7 @@
  * leader then collects all input alone, and spills as usual.
  *
  * *Late rows*, the unmatched ones of a right join, come when the workers have ended. The leader makes groups of its own of them,
- * which absorb their twins among the workers'. That cannot undo step 2, so with DISTINCT calls the leader merges alone.
+ * which absorb their duplicates among the workers'. That cannot undo step 2, so with DISTINCT calls the leader merges alone.
  *
  * Invariant
  *  A1  After step 3 a state may point into the memory of any worker, so none is freed before all groups are given out.
@@ -24,7 +24,7 @@
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/parallel/sifted_groups.h"
-#include "exec/parallel/twins.h"
+#include "exec/parallel/duplicates.h"
 
 enum { MANY_ROWS = 8192, FORCED_MANY_ROWS = 4, ARENA_BYTES = 4096, GROUP_OVERHEAD_BYTES = 16 };
 
@@ -180,7 +180,7 @@ static Status merge_by_leader(const Team *t, Op *op)
 
 typedef struct Feed {
     uint32_t call;
-    const TwinTable *tables;
+    const DuplicateTable *tables;
 } Feed;
 
 static Status feed_values(void *arg, Worker *w)
@@ -199,27 +199,28 @@ static Status feed_values(void *arg, Worker *w)
 }
 
 /* Steps 1 and 2 */
-static Status merge_values(Team *t, Arena *arena, uint32_t call, TwinTable *tables, bool *out_complete)
+static Status merge_values(Team *t, Arena *arena, uint32_t call, DuplicateTable *tables, bool *out_complete)
 {
     for (uint32_t w = 0; w < t->n_workers; w++) {
         const AggregateState *s = state_of(t, w);
         const Groups *values = &s->calls[call].seen;
-        tables[w] = (TwinTable){values, s->plain ? NULL : &s->groups.tuples, arena_alloc0(arena, values->tuples.count)};
+        tables[w] =
+            (DuplicateTable){values, s->plain ? NULL : &s->groups.tuples, arena_alloc0(arena, values->tuples.count)};
         if (tables[w].dropped == NULL) {
             return ctx_nomem(t->leader->cx, values->tuples.count);
         }
     }
-    TRY(twins_drop(t, tables, NULL, out_complete));
+    TRY(duplicates_drop(t, tables, NULL, out_complete));
     return *out_complete ? team_run(t, feed_values, &(Feed){call, tables}, out_complete) : ST_OK;
 }
 
-static Status combine_twins(Worker *w, char *kept, const char *dropped)
+static Status combine_duplicates(Worker *w, char *kept, const char *dropped)
 {
     return aggregate_combine(w->consumer, kept, dropped);
 }
 
 /* Step 3 */
-static Status merge_groups(Team *t, TwinTable *tables, bool *out_complete)
+static Status merge_groups(Team *t, DuplicateTable *tables, bool *out_complete)
 {
     for (uint32_t w = 0; w < t->n_workers; w++) {
         AggregateState *s = state_of(t, w);
@@ -227,9 +228,9 @@ static Status merge_groups(Team *t, TwinTable *tables, bool *out_complete)
         if (s->dropped == NULL) {
             return ctx_nomem(t->leader->cx, s->groups.tuples.count);
         }
-        tables[w] = (TwinTable){.rows = &s->groups, .dropped = s->dropped};
+        tables[w] = (DuplicateTable){.rows = &s->groups, .dropped = s->dropped};
     }
-    return twins_drop(t, tables, combine_twins, out_complete);
+    return duplicates_drop(t, tables, combine_duplicates, out_complete);
 }
 
 static Status combine_states(const Team *t, Op *op)
@@ -248,7 +249,7 @@ static Status merge_by_workers(Team *t, Op *op, bool *out_complete)
     const AggregateState *s = op->state;
     Arena arena;
     arena_init(&arena, &op->exec->budget, ARENA_BYTES);
-    TwinTable *tables = ARENA_ARRAY(&arena, TwinTable, t->n_workers);
+    DuplicateTable *tables = ARENA_ARRAY(&arena, DuplicateTable, t->n_workers);
     Status st = tables != NULL ? ST_OK : ctx_nomem(op->exec->cx, t->n_workers * sizeof *tables);
     for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK && *out_complete; i++) {
         st = s->calls[i].hashed ? merge_values(t, &arena, i, tables, out_complete) : ST_OK;
@@ -262,17 +263,17 @@ static Status merge_by_workers(Team *t, Op *op, bool *out_complete)
 
 /* ---- late rows ---- */
 
-static Status absorb_twins(Op *op, Op *copy, const KeyReader *r)
+static Status absorb_duplicates(Op *op, Op *copy, const KeyReader *r)
 {
     const AggregateState *s = op->state;
     AggregateState *from = copy->state;
     from->groups.max = from->groups.tuples.count;
     TRY(groups_find(&from->groups, r->columns, s->hashes, NULL, r->n, s->group));
     for (uint32_t i = 0; i < r->n; i++) {
-        const uint32_t twin = s->group[i];
-        if (twin != GROUP_NONE && !from->dropped[twin]) {
-            from->dropped[twin] = true;
-            TRY(aggregate_combine(op, tuple_at(r->rows, r->numbers[i]), tuple_at(&from->groups.tuples, twin)));
+        const uint32_t duplicate = s->group[i];
+        if (duplicate != GROUP_NONE && !from->dropped[duplicate]) {
+            from->dropped[duplicate] = true;
+            TRY(aggregate_combine(op, tuple_at(r->rows, r->numbers[i]), tuple_at(&from->groups.tuples, duplicate)));
         }
     }
     return ST_OK;
@@ -287,7 +288,7 @@ static Status absorb_all(Op *op, Arena *arena)
         TRY(ctx_poll(op->exec->cx));
         hash_keys(&s->groups.tuples, s->n_keys, r.columns, NULL, r.n, s->hashes);
         for (uint32_t w = 0; w < s->team->n_workers; w++) {
-            TRY(absorb_twins(op, s->team->workers[w]->consumer, &r));
+            TRY(absorb_duplicates(op, s->team->workers[w]->consumer, &r));
         }
     }
     return ST_OK;

@@ -32,7 +32,7 @@ static SubscriptionCounts *counts_of(const Subscription *sub)
 void subscription_wake(void *arg)
 {
     Subscription *sub = arg;
-    atomic_store(&sub->has_news, true);
+    atomic_store(&sub->has_updates, true);
     connection_wake(sub->server, sub->task, SIGNAL_WAKE);
 }
 
@@ -131,8 +131,8 @@ static Status check_may_go_on(Subscription *sub)
 static bool wants_round(Subscription *sub)
 {
     const int64_t now_us = os_monotonic_us();
-    const bool has_news = atomic_exchange(&sub->has_news, false);
-    return has_news || !sub->is_caught_up || now_us >= sub->keepalive_us ||
+    const bool has_updates = atomic_exchange(&sub->has_updates, false);
+    return has_updates || !sub->is_caught_up || now_us >= sub->keepalive_us ||
            (sub->round_us != 0 && now_us >= sub->round_us);
 }
 

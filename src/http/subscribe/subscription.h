@@ -40,7 +40,7 @@ typedef struct Subscription {
     /* For subscription_wake, from any thread. */
     Server *server;
     ConnectionKey task;
-    _Atomic bool has_news;
+    _Atomic bool has_updates;
 
     Session *session; /* NULL until the source is opened */
     void *source_state;
@@ -48,7 +48,7 @@ typedef struct Subscription {
     bool is_primed; /* it has had a round, so the head of the answer may leave */
     bool is_caught_up;
     uint64_t definitions; /* engine_definitions before the last check of the login */
-    int64_t round_us;     /* the source wants a round then, even without news; 0 = never */
+    int64_t round_us;     /* the source wants a round then, even without changes; 0 = never */
     int64_t keepalive_us; /* a position is to be sent then */
     int64_t rest_us;      /* the session gives memory back then; 0 = it has */
     uint64_t n_rows;      /* changes or rows that are written, and not yet counted in the metrics */

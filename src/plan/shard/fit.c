@@ -26,7 +26,7 @@ static bool has_call(const Expr *e)
            e->kind == EXPR_SET;
 }
 
-/* Kernels of the modules above `types` ask the session or the catalog; participants imitate all that the others depend on. */
+/* Kernels of the modules above `types` ask the session or the catalog; participants take over all that the others depend on. */
 static bool function_travels(const Cutter *c, const FnRow *fn)
 {
     if (fn == NULL || fn->volatility == 'i' || fn == expr_require_call()->fn) {

@@ -8,22 +8,22 @@
 #include "catalog/shard/groups.h"
 #include "session/engine/engine.h"
 
-enum { CONDUIT_PIECE_BYTES_MAX = 4 << 20 };
+enum { CHANNEL_PIECE_BYTES_MAX = 4 << 20 };
 
 /*
  * A connection to the engine that leads a group, which carries pieces in order. One thread uses an end at a time, and its waits heed
  * `cx`. They have no time limit, but fail with 08006 within a few election timeouts if the other engine has closed or its node
- * has fallen silent. After an interrupted receive the conduit is still good; after any other failure it can only be closed.
+ * has fallen silent. After an interrupted receive the channel is still good; after any other failure it can only be closed.
  */
-typedef struct Conduit Conduit;
-typedef struct ConduitOps {
-    Status (*send)(Ctx *cx, Conduit *c, const Str *parts, unsigned n_parts);
-    Status (*receive)(Ctx *cx, Conduit *c, Str *out_piece); /* valid until the next receive */
-    bool (*is_broken)(Conduit *c);                          /* as far as is known without waiting; any thread */
-    void (*close)(Conduit *c);
-} ConduitOps;
-struct Conduit {
-    const ConduitOps *ops;
+typedef struct Channel Channel;
+typedef struct ChannelOps {
+    Status (*send)(Ctx *cx, Channel *c, const Str *parts, unsigned n_parts);
+    Status (*receive)(Ctx *cx, Channel *c, Str *out_piece); /* valid until the next receive */
+    bool (*is_broken)(Channel *c);                          /* as far as is known without waiting; any thread */
+    void (*close)(Channel *c);
+} ChannelOps;
+struct Channel {
+    const ChannelOps *ops;
 };
 
 /* What the partition manager must know of the nodes. */
@@ -37,7 +37,7 @@ typedef struct ShardLinks {
     void *arg;
     GroupId here;
     /* Waits at most timeout_us for the group to have a leader; 08001 then. participant_serve runs at the other end. */
-    Status (*dial)(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit);
+    Status (*dial)(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel);
     /*
      * Returns when a majority has confirmed that this engine still leads its group, in a round that began at most `staleness_us` before
      * the call; 57P03 otherwise. An answer that waits for no commit of its own needs it. NULL: the group has no other replicas.
@@ -56,9 +56,9 @@ typedef struct ShardLinks {
 } ShardLinks;
 
 /*
- * Serves one conduit on the caller's thread, until it ends or `cx` is interrupted. The engine leads its group, and stays open
- * until this returns. The caller closes the conduit.
+ * Serves one channel on the caller's thread, until it ends or `cx` is interrupted. The engine leads its group, and stays open
+ * until this returns. The caller closes the channel.
  */
-STATUS participant_serve(Ctx *cx, Engine *e, Conduit *c);
+STATUS participant_serve(Ctx *cx, Engine *e, Channel *c);
 
 #endif

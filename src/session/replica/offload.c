@@ -43,7 +43,7 @@ static bool travels(const ValueType *type)
 }
 
 /*
- * It begins its transaction, in a session that a follower can imitate. Before a Sync more statements may join that transaction, and
+ * It begins its transaction, in a session that a follower can reproduce. Before a Sync more statements may join that transaction, and
  * above READ COMMITTED they would have to share its snapshot.
  */
 static bool stands_alone(const Session *s, const Portal *p)

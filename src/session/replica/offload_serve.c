@@ -1,5 +1,5 @@
 /*
- * session/replica/offload_serve.c: a follower's side of offload.h: a session that imitates the client's for one statement.
+ * session/replica/offload_serve.c: a follower's side of offload.h: a session with the state of the client's for one statement.
  */
 #include "bind/functions_used.h"
 #include "session/core.h"

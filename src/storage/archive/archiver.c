@@ -197,7 +197,7 @@ static void take_turn(Ctx *cx, Archiver *a, bool asked)
     const bool failing = atomic_load(&a->store->retention->archive_fails);
     const bool due = asked || os_monotonic_us() >= a->due_us;
     const bool archives = a->settings.directory.len > 0;
-    if (store_failed(a->store) || !(due || (archives && !failing && shipper_has_news(&a->shipper)))) {
+    if (store_failed(a->store) || !(due || (archives && !failing && shipper_has_work(&a->shipper)))) {
         return;
     }
     const int64_t begin_us = os_monotonic_us();

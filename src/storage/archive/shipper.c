@@ -358,7 +358,7 @@ Status shipper_round(Ctx *cx, Shipper *sh, Vfs *archive, uint64_t directory)
     return st;
 }
 
-bool shipper_has_news(const Shipper *sh)
+bool shipper_has_work(const Shipper *sh)
 {
     Store *s = sh->store;
     return atomic_load(&s->wal->segment) != sh->seen_segment ||

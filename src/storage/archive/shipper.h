@@ -33,7 +33,7 @@ typedef struct Shipper {
 } Shipper;
 
 /* Has a segment been filled since the last round, or the keyring changed? */
-bool shipper_has_news(const Shipper *sh);
+bool shipper_has_work(const Shipper *sh);
 /*
  * Afterwards the archive has all commits that were made before the call, and says so. `directory` tells archives apart,
  * and is not 0. The store has a state (archive_state_begin).

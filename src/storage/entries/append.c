@@ -105,7 +105,7 @@ static void note_full_disk(EntryLog *log)
     atomic_store_explicit(&log->wal->space_wanted, true, memory_order_release); /* a leader's store then checkpoints */
     mutex_lock(&log->mutex);
     log->disk_was_full = true;
-    cond_signal(&log->keeper_cond);
+    cond_signal(&log->recycler_cond);
     mutex_unlock(&log->mutex);
 }
 
@@ -242,7 +242,7 @@ static void show(const Append *a)
         }
     }
     if (written.segment != log->written.segment) {
-        cond_signal(&log->keeper_cond); /* it prepares the next but one */
+        cond_signal(&log->recycler_cond); /* it prepares the next but one */
     }
     log->written = written;
     mutex_unlock(&log->mutex);

@@ -131,7 +131,7 @@ struct EntryLog {
     EntryState state;
 
     Mutex mutex; /* RANK_WAL_SEGMENT: all below. No I/O is done under it. */
-    Cond readable_cond, keeper_cond, visit_cond;
+    Cond readable_cond, recycler_cond, visit_cond;
     EntryIndex index;
     uint64_t synced, commit;
     WalPlace written; /* behind the last block */
@@ -156,9 +156,9 @@ struct EntryLog {
     Lsn archive_keeps;      /* the log from here on is not archived; LSN_MAX without an archive */
     uint64_t retention_bytes;
     bool disk_was_full;
-    bool stop_keeper;
-    OsThread *keeper;
-    int64_t mark_synced_us; /* the keeper's own */
+    bool stop_recycler;
+    OsThread *recycler;
+    int64_t mark_synced_us; /* the recycler's own */
 };
 
 static inline uint64_t readable_locked(const EntryLog *log)
@@ -211,10 +211,10 @@ STATUS entry_log_scan_records(Ctx *cx, EntryLog *log, Lsn from, WalScanFn fn, vo
 /* The next bytes of the record stream, at least one and at most `most`. They need not be whole records. Statuses as of entry_reader_next. */
 STATUS entry_reader_bytes(Ctx *cx, EntryReader *r, size_t most, Str *out_bytes);
 
-/* keeper.c */
+/* recycler.c */
 void entry_log_keep_for_archive(EntryLog *log, Lsn from); /* entry_log_locate heeds it */
-STATUS entry_log_start_keeper(Ctx *cx, EntryLog *log);
-void entry_log_stop_keeper(EntryLog *log);
+STATUS entry_log_start_recycler(Ctx *cx, EntryLog *log);
+void entry_log_stop_recycler(EntryLog *log);
 /* wal_recycle for a borrowed log: the store needs nothing before `keep`. */
 STATUS entry_log_release(Ctx *cx, EntryLog *log, Lsn keep);
 

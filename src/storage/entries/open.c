@@ -59,7 +59,7 @@ static void init(EntryLog *log, Vfs *vfs, Budget *budget, Log *sink)
     mutex_init(&log->state_mutex, RANK_WAL_PREPARE);
     mutex_init(&log->mutex, RANK_WAL_SEGMENT);
     cond_init(&log->readable_cond);
-    cond_init(&log->keeper_cond);
+    cond_init(&log->recycler_cond);
     cond_init(&log->visit_cond);
 }
 
@@ -128,7 +128,7 @@ void entry_log_close(EntryLog *log)
         return;
     }
     ASSERT(!log->has_store);
-    entry_log_stop_keeper(log);
+    entry_log_stop_recycler(log);
     entry_window_done(log, &log->window);
     state_file_close(&log->state_file);
     wal_free(log->wal);
@@ -148,7 +148,7 @@ void entry_log_close(EntryLog *log)
     mutex_done(&log->state_mutex);
     mutex_done(&log->mutex);
     cond_done(&log->readable_cond);
-    cond_done(&log->keeper_cond);
+    cond_done(&log->recycler_cond);
     cond_done(&log->visit_cond);
     mem_free(log->budget, log, sizeof *log);
 }
@@ -235,7 +235,7 @@ static Status start(Ctx *cx, EntryLog *log, const EntryLogConfig *config, const 
     log->wal->entries = log;
     atomic_store(&log->wal->has_flusher, true);   /* the Raft thread */
     atomic_store(&log->wal->flusher_rests, true); /* it keeps no time for what is only wanted soon */
-    return config->background ? entry_log_start_keeper(cx, log) : ST_OK;
+    return config->background ? entry_log_start_recycler(cx, log) : ST_OK;
 }
 
 Status entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const EntryLogConfig *config, EntryLog **out_log)

@@ -15,7 +15,7 @@ typedef struct Pair {
     SimNet *net;
     PeerIdentity founder;
     Peers *peers;
-    JoinDesk *desk;
+    JoinService *joins;
     JoinOptions options;
     StrBuf token;
     PeerDigest secret, key;
@@ -69,7 +69,7 @@ static int setup_pair(void **state)
     OK(f, simnet_new(&f->disk_budget, 1, &f->err, &p->net));
     OK(f, peer_identity_found(1, &f->err, &p->founder));
     p->peers = open_peers(p, &p->founder, "a", "a:1");
-    OK(f, join_desk_open(&f->root, &p->log, p->peers, redeem, p, &f->err, &p->desk));
+    OK(f, join_service_open(&f->root, &p->log, p->peers, redeem, p, &f->err, &p->joins));
     strbuf_init(&p->token, &f->root);
     OK(f, join_token_make(p->peers, &f->err, &p->token, &p->secret));
     p->options = (JoinOptions){.vfs = p->b->vfs, .address = "b:1", .host = simnet_host(p->net, "b")};
@@ -81,7 +81,7 @@ static int teardown_pair(void **state)
 {
     Pair *p = *state;
     strbuf_done(&p->token);
-    join_desk_close(p->desk);
+    join_service_close(p->joins);
     peers_close(p->peers);
     simnet_free(p->net);
     return teardown((void **)&p->b) | teardown((void **)&p->a);
@@ -148,7 +148,7 @@ static void a_token_admits_one_node(void **state)
     assert_int_equal(p->refusals_logged, 1);
 }
 
-/* J1: the desk never sees the secret. */
+/* J1: the service never sees the secret. */
 static void the_token_of_another_cluster_is_not_shown(void **state)
 {
     Pair *p = *state;

@@ -16,7 +16,7 @@ typedef struct Model {
     Rng rng;
     Layout layout;
     LayoutPlan plan;
-    NodeNews news[NODES_MAX];
+    NodeStatus status[NODES_MAX];
     CatGroup rows[IDS_MAX];
     unsigned foundings[IDS_MAX], joins;
     uint64_t last_replica;
@@ -35,21 +35,21 @@ static LayoutNode *node_at(Model *m, NodeKey key)
     return NULL;
 }
 
-static NodeNews *news_of(Model *m, const LayoutNode *node)
+static NodeStatus *status_of(Model *m, const LayoutNode *node)
 {
-    return &m->news[node->news - m->news];
+    return &m->status[node->status - m->status];
 }
 
-static ReplicaNews *replica_of(Model *m, const LayoutNode *node, GroupId group)
+static ReplicaStatus *replica_of(Model *m, const LayoutNode *node, GroupId group)
 {
-    const ReplicaNews *r = node != NULL ? news_replica(node->news, group) : NULL;
-    return r != NULL ? &news_of(m, node)->at[r - node->news->at] : NULL;
+    const ReplicaStatus *r = node != NULL ? node_status_replica(node->status, group) : NULL;
+    return r != NULL ? &status_of(m, node)->at[r - node->status->at] : NULL;
 }
 
-static ReplicaNews *leader_of(Model *m, GroupId group, LayoutNode **out_node)
+static ReplicaStatus *leader_of(Model *m, GroupId group, LayoutNode **out_node)
 {
     for (uint32_t i = 0; i < m->layout.node_count; i++) {
-        ReplicaNews *r = replica_of(m, &m->layout.nodes[i], group);
+        ReplicaStatus *r = replica_of(m, &m->layout.nodes[i], group);
         if (r != NULL && r->leads) {
             *out_node = &m->layout.nodes[i];
             return r;
@@ -60,13 +60,13 @@ static ReplicaNews *leader_of(Model *m, GroupId group, LayoutNode **out_node)
 
 static void add_node(Model *m)
 {
-    for (NodeNews *news = m->news; news < m->news + NODES_MAX; news++) {
-        if (news->address[0] == '\0') {
+    for (NodeStatus *status = m->status; status < m->status + NODES_MAX; status++) {
+        if (status->address[0] == '\0') {
             const uint32_t id = ++m->last_node;
-            news->count = 0;
-            (void)snprintf(news->address, sizeof news->address, "n%u:1", id);
+            status->count = 0;
+            (void)snprintf(status->address, sizeof status->address, "n%u:1", id);
             m->layout.nodes[m->layout.node_count++] =
-                (LayoutNode){id, node_key(news->address), news->address, STANCE_STAYS, true, true, false, news};
+                (LayoutNode){id, node_key(status->address), status->address, STANCE_STAYS, true, true, false, status};
             return;
         }
     }
@@ -74,33 +74,33 @@ static void add_node(Model *m)
 
 static void delete_replica(Model *m, const LayoutNode *node, GroupId group)
 {
-    NodeNews *news = news_of(m, node);
-    ReplicaNews *r = replica_of(m, node, group);
-    *r = news->at[--news->count];
+    NodeStatus *status = status_of(m, node);
+    ReplicaStatus *r = replica_of(m, node, group);
+    *r = status->at[--status->count];
 }
 
-static bool is_alive(Model *m, GroupId group, const NewsMember *member)
+static bool is_alive(Model *m, GroupId group, const StatusMember *member)
 {
     const LayoutNode *node = node_at(m, member->node);
-    const ReplicaNews *r = replica_of(m, node, group);
+    const ReplicaStatus *r = replica_of(m, node, group);
     return r != NULL && node->is_up && r->id == member->id;
 }
 
-static uint32_t live_voters(Model *m, const ReplicaNews *list, uint32_t *out_voters)
+static uint32_t live_voters(Model *m, const ReplicaStatus *list, uint32_t *out_voters)
 {
     uint32_t live = 0;
     *out_voters = 0;
-    for (const NewsMember *member = list->members; member < list->members + list->member_count; member++) {
+    for (const StatusMember *member = list->members; member < list->members + list->member_count; member++) {
         *out_voters += member->is_voter;
         live += member->is_voter && is_alive(m, list->group, member);
     }
     return live;
 }
 
-static void take_lead(Model *m, ReplicaNews *from, const NewsMember *to)
+static void take_lead(Model *m, ReplicaStatus *from, const StatusMember *to)
 {
-    ReplicaNews *next = replica_of(m, node_at(m, to->node), from->group);
-    const ReplicaNews list = *from;
+    ReplicaStatus *next = replica_of(m, node_at(m, to->node), from->group);
+    const ReplicaStatus list = *from;
     from->leads = false;
     from->phase = NODE_FOLLOWING;
     *next = list;
@@ -109,12 +109,12 @@ static void take_lead(Model *m, ReplicaNews *from, const NewsMember *to)
 }
 
 /* Members that are up learn the leader's list, and some catch up. */
-static void replicate(Model *m, ReplicaNews *leader)
+static void replicate(Model *m, ReplicaStatus *leader)
 {
-    for (NewsMember *member = leader->members; member < leader->members + leader->member_count; member++) {
+    for (StatusMember *member = leader->members; member < leader->members + leader->member_count; member++) {
         const bool lives = is_alive(m, leader->group, member);
         member->is_caught_up = lives && (member->is_caught_up || rng_below(&m->rng, 3) == 0);
-        ReplicaNews *r = replica_of(m, node_at(m, member->node), leader->group);
+        ReplicaStatus *r = replica_of(m, node_at(m, member->node), leader->group);
         if (lives && r != leader) {
             *r = *leader;
             r->id = member->id;
@@ -127,7 +127,7 @@ static void replicate(Model *m, ReplicaNews *leader)
 static void elect(Model *m, GroupId group)
 {
     LayoutNode *node = NULL;
-    ReplicaNews *leader = leader_of(m, group, &node);
+    ReplicaStatus *leader = leader_of(m, group, &node);
     for (uint32_t i = 0; leader != NULL && !node->is_up && i < leader->member_count; i++) {
         if (leader->members[i].is_voter && is_alive(m, group, &leader->members[i])) {
             take_lead(m, leader, &leader->members[i]);
@@ -139,14 +139,15 @@ static void elect(Model *m, GroupId group)
     }
 }
 
-static void change_members(Model *m, ReplicaNews *leader, const GroupOrder *order)
+static void change_members(Model *m, ReplicaStatus *leader, const GroupOrder *order)
 {
-    const NewsMember *found = news_member(leader, order->replica);
+    const StatusMember *found = node_status_member(leader, order->replica);
     uint32_t voters = 0;
     assert_true(leader->leads && leader->members_index == order->as_of && order->replica != leader->id);
     assert_true((found == NULL) == (order->kind == ORDER_ADD));
     if (found == NULL) {
-        leader->members[leader->member_count++] = (NewsMember){order->replica, node_key(order->address), false, false};
+        leader->members[leader->member_count++] =
+            (StatusMember){order->replica, node_key(order->address), false, false};
     } else if (order->kind == ORDER_PROMOTE) {
         leader->members[found - leader->members].is_voter = true;
     } else {
@@ -165,23 +166,23 @@ static void change_members(Model *m, ReplicaNews *leader, const GroupOrder *orde
 static void obey(Model *m, const GroupOrder *order)
 {
     LayoutNode *node = node_at(m, order->to), *leading = NULL;
-    NodeNews *news = news_of(m, node);
-    ReplicaNews *r = replica_of(m, node, order->group);
+    NodeStatus *status = status_of(m, node);
+    ReplicaStatus *r = replica_of(m, node, order->group);
     assert_true(node->is_up);
     assert_true((r == NULL) == (order->kind == ORDER_FOUND || order->kind == ORDER_JOIN));
     if (r == NULL) {
-        r = &news->at[news->count++];
-        *r = (ReplicaNews){.group = order->group, .id = ++m->last_replica, .phase = NODE_JOINING, .is_new = true};
+        r = &status->at[status->count++];
+        *r = (ReplicaStatus){.group = order->group, .id = ++m->last_replica, .phase = NODE_JOINING, .is_new = true};
     }
     switch (order->kind) {
     case ORDER_FOUND:
         assert_int_equal(m->foundings[order->group]++, 0); /* G2 */
-        *r = (ReplicaNews){.group = r->group, .id = r->id, .phase = NODE_LEADING, .leads = true, .members_index = 1};
-        r->members[r->member_count++] = (NewsMember){r->id, node->key, true, true};
+        *r = (ReplicaStatus){.group = r->group, .id = r->id, .phase = NODE_LEADING, .leads = true, .members_index = 1};
+        r->members[r->member_count++] = (StatusMember){r->id, node->key, true, true};
         break;
     case ORDER_JOIN: m->joins++; break;
     case ORDER_DROP:
-        assert_null(news_member(leader_of(m, order->group, &leading), r->id)); /* G3 */
+        assert_null(node_status_member(leader_of(m, order->group, &leading), r->id)); /* G3 */
         delete_replica(m, node, order->group);
         break;
     case ORDER_RETIRE:
@@ -189,8 +190,8 @@ static void obey(Model *m, const GroupOrder *order)
         delete_replica(m, node, order->group);
         break;
     case ORDER_HAND_OVER:
-        assert_true(r->leads && r->term == order->as_of && news_member(r, order->replica)->is_voter);
-        take_lead(m, r, news_member(r, order->replica));
+        assert_true(r->leads && r->term == order->as_of && node_status_member(r, order->replica)->is_voter);
+        take_lead(m, r, node_status_member(r, order->replica));
         break;
     default: change_members(m, r, order); break;
     }
@@ -232,7 +233,7 @@ static bool manage_nodes(Model *m)
             return true;
         }
         if (node->stance == STANCE_LEAVES && node_hold(&m->plan.holds, node->id) == NULL) {
-            news_of(m, node)->address[0] = '\0';
+            status_of(m, node)->address[0] = '\0';
             *node = l->nodes[--l->node_count];
             return true;
         }
@@ -272,16 +273,16 @@ static void check_even(Model *m)
     uint32_t fewest = UINT32_MAX, most = 0;
     for (const LayoutNode *node = l->nodes; node < l->nodes + l->node_count; node++) {
         uint32_t leads = node->key == l->home_leader, voters = 0;
-        for (const ReplicaNews *r = node->news->at; r < node->news->at + node->news->count; r++) {
+        for (const ReplicaStatus *r = node->status->at; r < node->status->at + node->status->count; r++) {
             leads += r->leads;
             assert_int_equal(m->rows[r->group - 2].state, GROUP_ACTIVE);
             assert_in_range(live_voters(m, r, &voters), wanted, l->voters_wanted);
             assert_int_equal(voters, r->member_count);
         }
         assert_int_equal(leads, node->stance == STANCE_STAYS);
-        assert_true(node->stance == STANCE_STAYS || staying < l->voters_wanted || node->news->count == 0);
-        fewest = node->stance == STANCE_STAYS && node->news->count < fewest ? node->news->count : fewest;
-        most = node->stance == STANCE_STAYS && node->news->count > most ? node->news->count : most;
+        assert_true(node->stance == STANCE_STAYS || staying < l->voters_wanted || node->status->count == 0);
+        fewest = node->stance == STANCE_STAYS && node->status->count < fewest ? node->status->count : fewest;
+        most = node->stance == STANCE_STAYS && node->status->count > most ? node->status->count : most;
     }
     assert_in_range(most - fewest, 0, 1);
 }
@@ -323,13 +324,13 @@ static void fail_node(Model *m, LayoutNode *node)
 
 static void damage_replica(Model *m, const LayoutNode *node)
 {
-    ReplicaNews *r = &news_of(m, node)->at[rng_below(&m->rng, node->news->count)];
+    ReplicaStatus *r = &status_of(m, node)->at[rng_below(&m->rng, node->status->count)];
     if (!r->leads) {
         const bool has_identity = rng_below(&m->rng, 2) == 0;
-        *r = (ReplicaNews){.group = r->group,
-                           .id = has_identity ? ++m->last_replica : 0,
-                           .phase = has_identity ? NODE_JOINING : NODE_ENDED,
-                           .is_new = has_identity};
+        *r = (ReplicaStatus){.group = r->group,
+                             .id = has_identity ? ++m->last_replica : 0,
+                             .phase = has_identity ? NODE_JOINING : NODE_ENDED,
+                             .is_new = has_identity};
     }
 }
 
@@ -347,7 +348,7 @@ static void happen(Model *m)
         }
         break;
     case 4:
-        if (has_spare_voter && node->news->count > 0) {
+        if (has_spare_voter && node->status->count > 0) {
             damage_replica(m, node);
         }
         break;
@@ -411,7 +412,7 @@ static void test_a_voter_of_a_group_without_a_leader_is_not_locked_out(void **st
     free(m);
 }
 
-static void test_news_survives_the_wire(void **state)
+static void test_status_survives_the_wire(void **state)
 {
     Model *m = model_new(1, 3, 3);
     Budget budget;
@@ -420,12 +421,12 @@ static void test_news_survives_the_wire(void **state)
     budget_init(&budget, "test", NULL, 0, 0);
     strbuf_init(&bytes, &budget);
     strbuf_init(&again, &budget);
-    news_write(&m->news[1], &bytes);
+    node_status_write(&m->status[1], &bytes);
     for (size_t len = 0; len <= bytes.len; len++) {
-        assert_int_equal(news_read((Str){bytes.p, len}, &m->news[0]), len == bytes.len);
+        assert_int_equal(node_status_read((Str){bytes.p, len}, &m->status[0]), len == bytes.len);
     }
-    news_write(&m->news[0], &again);
-    assert_true(m->news[0].count == 2 && str_eq(strbuf_str(&bytes), strbuf_str(&again)));
+    node_status_write(&m->status[0], &again);
+    assert_true(m->status[0].count == 2 && str_eq(strbuf_str(&bytes), strbuf_str(&again)));
     strbuf_done(&bytes);
     strbuf_done(&again);
     budget_done(&budget);
@@ -439,7 +440,7 @@ int main(void)
         cmocka_unit_test(test_a_new_leader_of_home_moves_no_data),
         cmocka_unit_test(test_a_group_gets_no_data_before_the_key_of_home),
         cmocka_unit_test(test_a_voter_of_a_group_without_a_leader_is_not_locked_out),
-        cmocka_unit_test(test_news_survives_the_wire),
+        cmocka_unit_test(test_status_survives_the_wire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,11 @@
 /*
- * cluster/groups/news.h: what nodes tell each other about their replicas, and what home's leader tells them to do.
+ * cluster/groups/node_status.h: what nodes tell each other about their replicas, and what home's leader tells them to do.
  *
- * Both travel as messages that may be lost, late or repeated. News is sent again and again. An order names the state that it was
+ * Both travel as messages that may be lost, late or repeated. The status is sent again and again. An order names the state that it was
  * meant for, and is given again as long as that state lasts. The fields travel in their order here, as in peer/wire.h.
  */
-#ifndef RDB_CLUSTER_GROUPS_NEWS_H
-#define RDB_CLUSTER_GROUPS_NEWS_H
+#ifndef RDB_CLUSTER_GROUPS_NODE_STATUS_H
+#define RDB_CLUSTER_GROUPS_NODE_STATUS_H
 
 #include "catalog/shard/groups.h"
 #include "cluster/node.h"
@@ -15,18 +15,18 @@
 typedef uint64_t NodeKey;
 NodeKey node_key(const char *address);
 
-typedef struct NewsMember {
+typedef struct StatusMember {
     uint64_t id;
     NodeKey node;
     bool is_voter, is_caught_up;
-} NewsMember;
+} StatusMember;
 
-typedef struct ReplicaNews {
+typedef struct ReplicaStatus {
     GroupId group;
     uint64_t id; /* among the members of its group; 0 = not known yet, or with NODE_ENDED lost to damage */
     NodePhase phase;
     uint32_t flags; /* as in NodeReport */
-    bool leads;     /* and takes conduits */
+    bool leads;     /* and takes channels */
     bool is_new;    /* Raft has never run under this id */
     uint64_t term;
     Lsn flushed, replayed;
@@ -34,22 +34,22 @@ typedef struct ReplicaNews {
     bool is_converting;
     uint64_t members_index; /* of the last committed list of members that it knows; 0 = none, or the founder's */
     uint32_t member_count;
-    NewsMember members[RAFT_MEMBERS_MAX];
-} ReplicaNews;
+    StatusMember members[RAFT_MEMBERS_MAX];
+} ReplicaStatus;
 
-typedef struct NodeNews {
+typedef struct NodeStatus {
     char address[RAFT_ADDRESS_BYTES];
     uint32_t count;
-    ReplicaNews at[GROUPS_MAX]; /* all that it has, home too */
-} NodeNews;
+    ReplicaStatus at[GROUPS_MAX]; /* all that it has, home too */
+} NodeStatus;
 
-/* NULL = none. `news` may be NULL. */
-const ReplicaNews *news_replica(const NodeNews *news, GroupId group);
-const NewsMember *news_member(const ReplicaNews *replica, uint64_t id);
+/* NULL = none. `status` may be NULL. */
+const ReplicaStatus *node_status_replica(const NodeStatus *status, GroupId group);
+const StatusMember *node_status_member(const ReplicaStatus *replica, uint64_t id);
 
-void news_write(const NodeNews *news, StrBuf *out);
-/* False if the bytes are malformed; *out_news is then arbitrary. */
-MUST_CHECK bool news_read(Str bytes, NodeNews *out_news);
+void node_status_write(const NodeStatus *status, StrBuf *out);
+/* False if the bytes are malformed; *out_status is then arbitrary. */
+MUST_CHECK bool node_status_read(Str bytes, NodeStatus *out_status);
 
 /* The numbers are sent. */
 typedef enum GroupOrderKind {

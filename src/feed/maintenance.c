@@ -1,5 +1,5 @@
 /*
- * feed/keeper.c: the background thread, which stores commits, saves consumers and removes events. It exists only in an
+ * feed/maintenance.c: the background thread, which stores commits, saves consumers and removes events. It exists only in an
  * engine that uses the event store, and in a follower. No writer and no reader ever waits for it.
  */
 #include "feed/feed_int.h"
@@ -71,7 +71,7 @@ static void round_ended(Worker *w, Feed *f, Status st)
     arena_reset(&w->arena);
 }
 
-void keeper_round_alone(Feed *f, bool is_last)
+void maintenance_round_alone(Feed *f, bool is_last)
 {
     Worker w;
     worker_init(&w, f);
@@ -79,7 +79,7 @@ void keeper_round_alone(Feed *f, bool is_last)
     arena_done(&w.arena);
 }
 
-void keeper_main(void *arg)
+void maintenance_main(void *arg)
 {
     Feed *f = arg;
     Worker w;

@@ -1,5 +1,5 @@
 /*
- * storage/entries/keeper.c: preparing segments ahead of the Raft thread, recycling those that nobody needs, and syncing the
+ * storage/entries/recycler.c: preparing segments ahead of the Raft thread, recycling those that nobody needs, and syncing the
  * mark. The log has a thread of its own for that, because it grows while no store is open.
  *
  * L6  The state file names the new base before a segment goes, and the first entry after the base is readable. So a start
@@ -138,7 +138,7 @@ Status entry_log_tick(Ctx *cx, EntryLog *log)
     return prepare(cx, log);
 }
 
-static void keeper_main(void *arg)
+static void recycler_main(void *arg)
 {
     EntryLog *log = arg;
     Error err;
@@ -147,7 +147,7 @@ static void keeper_main(void *arg)
     err_clear(&err);
     ctx_init(&cx, &err, log->budget, NULL);
     mutex_lock(&log->mutex);
-    while (!log->stop_keeper && !log->failed) {
+    while (!log->stop_recycler && !log->failed) {
         const uint64_t segment = log->written.segment;
         mutex_unlock(&log->mutex);
         if (entry_log_tick(&cx, log) != ST_OK && os_monotonic_us() >= quiet_until_us) {
@@ -156,27 +156,27 @@ static void keeper_main(void *arg)
         }
         err_clear(&err);
         mutex_lock(&log->mutex);
-        if (!log->stop_keeper && log->written.segment == segment) {
-            (void)cond_wait_for(&log->keeper_cond, &log->mutex, IDLE_US);
+        if (!log->stop_recycler && log->written.segment == segment) {
+            (void)cond_wait_for(&log->recycler_cond, &log->mutex, IDLE_US);
         }
     }
     mutex_unlock(&log->mutex);
 }
 
-Status entry_log_start_keeper(Ctx *cx, EntryLog *log)
+Status entry_log_start_recycler(Ctx *cx, EntryLog *log)
 {
-    return os_thread_start("log-keeper", keeper_main, log, cx->err, &log->keeper);
+    return os_thread_start("log-recycler", recycler_main, log, cx->err, &log->recycler);
 }
 
-void entry_log_stop_keeper(EntryLog *log)
+void entry_log_stop_recycler(EntryLog *log)
 {
-    if (log->keeper == NULL) {
+    if (log->recycler == NULL) {
         return;
     }
     mutex_lock(&log->mutex);
-    log->stop_keeper = true;
-    cond_signal(&log->keeper_cond);
+    log->stop_recycler = true;
+    cond_signal(&log->recycler_cond);
     mutex_unlock(&log->mutex);
-    os_thread_join(log->keeper);
-    log->keeper = NULL;
+    os_thread_join(log->recycler);
+    log->recycler = NULL;
 }

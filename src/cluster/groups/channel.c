@@ -1,8 +1,8 @@
 /*
- * cluster/groups/conduit.c: conduits as streams to the service "conduit", which a replica offers while its engine leads.
+ * cluster/groups/channel.c: channels as streams to the service "conduit", which a replica offers while its engine leads.
  *
- * The dialer's first piece is its NodeKey, and all further ones are the user's. A conduit sends no keepalives, since there may be
- * thousands: each end asks the news whether the two nodes still hear each other.
+ * The dialer's first piece is its NodeKey, and all further ones are the user's. A channel sends no keepalives, since there may be
+ * thousands: each end asks the status whether the two nodes still hear each other.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
 
-#define CONDUIT_SERVICE "conduit"
+#define CHANNEL_SERVICE "conduit"
 
 enum {
     SILENT_AFTER_TIMEOUTS = 4,
@@ -21,8 +21,8 @@ enum {
     SERVED_MAX = 7000, /* by one node, which leaves threads for Raft's connections and for clients */
 };
 
-typedef struct PeerConduit {
-    Conduit base;
+typedef struct PeerChannel {
+    Channel base;
     Groups *groups;
     PeerStream *stream;
     bool is_dialed; /* and so owns the stream */
@@ -30,7 +30,7 @@ typedef struct PeerConduit {
     const Neighbour *_Atomic neighbour; /* where `other` was last found */
     int64_t opened_us, silence_us;
     _Atomic bool has_failed;
-} PeerConduit;
+} PeerChannel;
 
 static int64_t silence_us(const Groups *g)
 {
@@ -42,7 +42,7 @@ static int64_t silence_us(const Groups *g)
 
 static bool is_silent(void *arg)
 {
-    PeerConduit *c = arg;
+    PeerChannel *c = arg;
     const Neighbour *n = atomic_load(&c->neighbour);
     if (n == NULL || atomic_load(&n->key) != c->other) {
         n = neighbour_find(c->groups, c->other);
@@ -53,9 +53,9 @@ static bool is_silent(void *arg)
            os_monotonic_us() - (mutual_us > c->opened_us ? mutual_us : c->opened_us) > c->silence_us;
 }
 
-static Status send_piece(Ctx *cx, Conduit *conduit, const Str *parts, unsigned n_parts)
+static Status send_piece(Ctx *cx, Channel *channel, const Str *parts, unsigned n_parts)
 {
-    PeerConduit *c = (PeerConduit *)conduit;
+    PeerChannel *c = (PeerChannel *)channel;
     const Status st = peer_stream_send(cx, c->stream, parts, n_parts);
     if (st != ST_OK) {
         atomic_store(&c->has_failed, true);
@@ -63,12 +63,12 @@ static Status send_piece(Ctx *cx, Conduit *conduit, const Str *parts, unsigned n
     return st;
 }
 
-static Status receive_piece(Ctx *cx, Conduit *conduit, Str *out_piece)
+static Status receive_piece(Ctx *cx, Channel *channel, Str *out_piece)
 {
-    PeerConduit *c = (PeerConduit *)conduit;
+    PeerChannel *c = (PeerChannel *)channel;
     Str piece = STR_LIT("");
     Status st = peer_stream_receive(cx, c->stream, &piece);
-    if (st == ST_OK && piece.len > CONDUIT_PIECE_BYTES_MAX) {
+    if (st == ST_OK && piece.len > CHANNEL_PIECE_BYTES_MAX) {
         st = err_set(cx->err, ST_PROTOCOL_VIOLATION, "another group has sent a piece of %zu bytes", piece.len);
     }
     if (st == ST_OK) {
@@ -79,25 +79,25 @@ static Status receive_piece(Ctx *cx, Conduit *conduit, Str *out_piece)
     return st;
 }
 
-static bool is_broken(Conduit *conduit)
+static bool is_broken(Channel *channel)
 {
-    PeerConduit *c = (PeerConduit *)conduit;
+    PeerChannel *c = (PeerChannel *)channel;
     return atomic_load(&c->has_failed) || is_silent(c) || peer_stream_has_ended(c->stream);
 }
 
-static void close_conduit(Conduit *conduit)
+static void close_channel(Channel *channel)
 {
-    PeerConduit *c = (PeerConduit *)conduit;
+    PeerChannel *c = (PeerChannel *)channel;
     if (c->is_dialed) {
         peer_stream_close(c->stream);
         mem_free(c->groups->budget, c, sizeof *c);
     }
 }
 
-static void conduit_init(PeerConduit *c, Groups *g, PeerStream *stream, NodeKey other, bool is_dialed)
+static void channel_init(PeerChannel *c, Groups *g, PeerStream *stream, NodeKey other, bool is_dialed)
 {
-    static const ConduitOps ops = {send_piece, receive_piece, is_broken, close_conduit};
-    *c = (PeerConduit){.base = {&ops},
+    static const ChannelOps ops = {send_piece, receive_piece, is_broken, close_channel};
+    *c = (PeerChannel){.base = {&ops},
                        .groups = g,
                        .stream = stream,
                        .is_dialed = is_dialed,
@@ -115,12 +115,12 @@ static void conduit_init(PeerConduit *c, Groups *g, PeerStream *stream, NodeKey 
 static Status serve(void *arg, Ctx *cx, PeerStream *stream)
 {
     const Seat *seat = arg;
-    PeerConduit c;
+    PeerChannel c;
     Str key = STR_LIT("");
     if (peer_stream_receive(cx, stream, &key) != ST_OK || key.len < sizeof(NodeKey)) {
         return ST_OK;
     }
-    conduit_init(&c, seat->groups, stream, load_u64(key.p), false);
+    channel_init(&c, seat->groups, stream, load_u64(key.p), false);
     const bool has_room = atomic_fetch_add(&seat->groups->served_count, 1) < SERVED_MAX;
     if (has_room && participant_serve(cx, seat->engine, &c.base) != ST_OK) {
         log_error(engine_log(seat->engine), LOG_DEBUG, cx->err, "serving another group");
@@ -132,46 +132,46 @@ static Status serve(void *arg, Ctx *cx, PeerStream *stream)
                          "the leader of group %" PRIu32 " has too many connections from other groups", seat->group);
 }
 
-void seat_open_conduits(Seat *seat, Peers *peers, Engine *engine)
+void seat_open_channels(Seat *seat, Peers *peers, Engine *engine)
 {
     seat->engine = engine;
-    peers_serve(peers, &(PeerService){.name = CONDUIT_SERVICE, .handler = serve, .arg = seat});
+    peers_serve(peers, &(PeerService){.name = CHANNEL_SERVICE, .handler = serve, .arg = seat});
 }
 
-void seat_close_conduits(Peers *peers)
+void seat_close_channels(Peers *peers)
 {
-    peers_withdraw(peers, CONDUIT_SERVICE);
+    peers_withdraw(peers, CHANNEL_SERVICE);
 }
 
 /* ---- the dialer ---- */
 
 /* ST_WOULD_BLOCK: no leader is known. */
-static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Conduit **out_conduit)
+static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Channel **out_channel)
 {
     char address[RAFT_ADDRESS_BYTES], own_key[sizeof(NodeKey)];
-    const ReplicaNews *replica = NULL;
+    const ReplicaStatus *replica = NULL;
     PeerStream *stream = NULL;
     mutex_lock(&g->mutex);
-    teller_activate_locked(g);
+    status_sender_activate_locked(g);
     const Neighbour *leader = groups_leader_locked(g, group, &replica);
     if (leader != NULL) {
-        memcpy(address, leader->news->address, sizeof address);
+        memcpy(address, leader->status->address, sizeof address);
     }
     mutex_unlock(&g->mutex);
     if (leader == NULL) {
         return ST_WOULD_BLOCK;
     }
     store_u64(own_key, atomic_load(&g->neighbours[0].key));
-    TRY(peer_hub_open_stream(cx, g->hub, address, group != GROUP_HOME ? group : 0, CONDUIT_SERVICE, silence_us(g),
+    TRY(peer_hub_open_stream(cx, g->hub, address, group != GROUP_HOME ? group : 0, CHANNEL_SERVICE, silence_us(g),
                              &stream));
     Status st = peer_stream_send(cx, stream, &(Str){own_key, sizeof own_key}, 1);
-    PeerConduit *c = st == ST_OK ? mem_alloc(g->budget, sizeof *c) : NULL;
+    PeerChannel *c = st == ST_OK ? mem_alloc(g->budget, sizeof *c) : NULL;
     if (c == NULL) {
         peer_stream_close(stream);
         return st == ST_OK ? ctx_nomem(cx, sizeof *c) : st;
     }
-    conduit_init(c, g, stream, node_key(address), true);
-    *out_conduit = &c->base;
+    channel_init(c, g, stream, node_key(address), true);
+    *out_channel = &c->base;
     return ST_OK;
 }
 
@@ -200,7 +200,7 @@ static Status give_up(GroupId group, Status cause, Error *err)
     return st;
 }
 
-Status conduit_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit)
+Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel)
 {
     const Seat *seat = arg;
     Groups *g = seat->groups;
@@ -209,20 +209,20 @@ Status conduit_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Condu
         return refuse_follower(cx->err);
     }
     for (;;) {
-        const uint32_t seen = atomic_load(&g->news_count);
+        const uint32_t seen = atomic_load(&g->status_count);
         TRY(ctx_poll(cx));
-        const Status st = dial_leader(cx, g, group, out_conduit);
+        const Status st = dial_leader(cx, g, group, out_channel);
         if (st == ST_OK || !may_pass(st)) {
             return st;
         }
         /* An engine that closes waits for its dialers. */
-        const bool closes = atomic_load(&g->ends_keeper) || cluster_node_phase(seat->node) < NODE_FOLLOWING;
+        const bool closes = atomic_load(&g->ends_supervisor) || cluster_node_phase(seat->node) < NODE_FOLLOWING;
         if (closes || (timeout_us >= 0 && os_monotonic_us() - begin_us >= timeout_us)) {
             return give_up(group, st, cx->err);
         }
         err_clear(cx->err);
         ctx_wait_begin(cx, WAIT_GROUP);
-        os_park(&g->news_count, seen, REDIAL_US);
+        os_park(&g->status_count, seen, REDIAL_US);
         ctx_wait_end(cx);
     }
 }

@@ -1,11 +1,11 @@
 /*
- * distributed/link/imitation.c: see imitation.h.
+ * distributed/link/session_state.c: see session_state.h.
  *
  * Key idea: a participant logs in as the administrator, and is then told who it is. Its settings are plain copies that no rollback
  * touches, because the coordinator sends those again that its own rollback has changed. What a trigger sets stands above the
  * copy, until the coordinator sends that setting again or the transaction ends.
  */
-#include "distributed/link/imitation.h"
+#include "distributed/link/session_state.h"
 
 #include "base/rng.h"
 #include "settings/copies.h"
@@ -42,7 +42,7 @@ static bool travels(SettingId id)
 
 /* ---- the coordinator's side ---- */
 
-uint64_t imitation_hash(uint64_t seed, Str text)
+uint64_t session_state_hash(uint64_t seed, Str text)
 {
     uint64_t hash = seed;
     for (size_t i = 0; i < text.len; i++) {
@@ -63,7 +63,7 @@ static void look_at_settings(const SessionSettings *v, SettingsHistory *history)
     history->serial = settings_serial(v);
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
         const double real = setting_defs[id].type == SETTING_REAL ? setting_real(v, id) : 0;
-        const uint64_t hash = setting_defs[id].type == SETTING_STRING ? imitation_hash(0, setting_str(v, id))
+        const uint64_t hash = setting_defs[id].type == SETTING_STRING ? session_state_hash(0, setting_str(v, id))
                               : setting_defs[id].type == SETTING_REAL ? load_u64(&real)
                                                                       : (uint64_t)setting_i64(v, id);
         note(&history->settings[id], hash, history->serial);
@@ -82,7 +82,7 @@ static void write_value(const SessionSettings *v, SettingId id, StrBuf *out)
     }
 }
 
-void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_serial, StrBuf *out)
+void session_state_put_settings(Session *s, SettingsHistory *history, uint64_t *io_serial, StrBuf *out)
 {
     const SessionSettings *v = s->settings;
     if (LIKELY(*io_serial == settings_serial(v))) {
@@ -109,7 +109,7 @@ void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_s
     *io_serial = history->serial;
 }
 
-void imitation_put_context(const Session *s, StrBuf *out)
+void session_state_put_context(const Session *s, StrBuf *out)
 {
     const Frame *f = s->own->frame;
     const unsigned flags = (block_is_read_only(s) ? CONTEXT_READ_ONLY : 0u) | (f->confined ? CONTEXT_CONFINED : 0u) |
@@ -129,7 +129,7 @@ void imitation_put_context(const Session *s, StrBuf *out)
 
 /* ---- the participant's side ---- */
 
-Status imitation_begin(Session *s)
+Status session_state_begin(Session *s)
 {
     role_limits_leave(s);
     for (size_t i = 0; i < ARRAY_LEN(OWN_SETTINGS); i++) {
@@ -159,7 +159,7 @@ static Status take_setting(Session *s, Str name, Str value, StrBuf *scratch)
                : setting_put(s->settings, id, value, &s->error);
 }
 
-Status imitation_take_settings(Session *s, WireReader *r)
+Status session_state_take_settings(Session *s, WireReader *r)
 {
     Status st = ST_OK;
     StrBuf scratch;
@@ -172,14 +172,14 @@ Status imitation_take_settings(Session *s, WireReader *r)
     return st == ST_OK ? wire_check(&s->cx, r, true) : st;
 }
 
-Status imitation_take_context(Session *s, WireReader *r, Imitated *out_imitated)
+Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied)
 {
     const unsigned flags = wire_take_u8(r);
-    Imitated i = {.is_read_only = (flags & CONTEXT_READ_ONLY) != 0,
-                  .is_confined = (flags & CONTEXT_CONFINED) != 0,
-                  .frame = {.catalog_path = (flags & CONTEXT_CATALOG_PATH) != 0,
-                            .defines = (flags & CONTEXT_DEFINES) != 0,
-                            .without_triggers = (flags & CONTEXT_WITHOUT_TRIGGERS) != 0}};
+    AppliedState i = {.is_read_only = (flags & CONTEXT_READ_ONLY) != 0,
+                      .is_confined = (flags & CONTEXT_CONFINED) != 0,
+                      .frame = {.catalog_path = (flags & CONTEXT_CATALOG_PATH) != 0,
+                                .defines = (flags & CONTEXT_DEFINES) != 0,
+                                .without_triggers = (flags & CONTEXT_WITHOUT_TRIGGERS) != 0}};
     i.session_role = wire_take_u32(r);
     i.role = wire_take_u32(r);
     const Oid privileged = wire_take_u32(r);
@@ -189,7 +189,7 @@ Status imitation_take_context(Session *s, WireReader *r, Imitated *out_imitated)
     i.lock_timeout_us = (int64_t)wire_take_u32(r) * 1000;
     i.last_command = wire_take_u32(r);
     TRY(wire_check(&s->cx, r, i.session_role != 0 && i.role != 0 && i.transaction_us >= 0 && i.statement_us >= 0));
-    *out_imitated = i;
+    *out_applied = i;
     return ST_OK;
 }
 
@@ -203,17 +203,17 @@ static void become(Session *s, Oid session_role, Oid role)
     own->names_are_old = true;
 }
 
-void imitation_apply(Session *s, const Imitated *imitated)
+void session_state_apply(Session *s, const AppliedState *applied)
 {
     SessionPrivate *own = s->own;
-    if (own->login_role != imitated->session_role || own->root_frame.user != imitated->role) {
-        become(s, imitated->session_role, imitated->role);
+    if (own->login_role != applied->session_role || own->root_frame.user != applied->role) {
+        become(s, applied->session_role, applied->role);
     }
-    s->facts.transaction_us = imitated->transaction_us;
-    s->facts.statement_us = imitated->statement_us;
-    own->lock_timeout_us = imitated->lock_timeout_us;
+    s->facts.transaction_us = applied->transaction_us;
+    s->facts.statement_us = applied->statement_us;
+    own->lock_timeout_us = applied->lock_timeout_us;
     if (s->txn != NULL) {
-        own->block.read_only = imitated->is_read_only;
-        txn_raise_command(s->txn, imitated->last_command);
+        own->block.read_only = applied->is_read_only;
+        txn_raise_command(s->txn, applied->last_command);
     }
 }

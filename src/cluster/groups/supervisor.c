@@ -1,5 +1,5 @@
 /*
- * cluster/groups/keeper.c: the thread that starts, stops and deletes the replicas of further groups, and carries out orders.
+ * cluster/groups/supervisor.c: the thread that starts, stops and deletes the replicas of further groups, and carries out orders.
  */
 #include <inttypes.h>
 
@@ -17,10 +17,10 @@ enum {
     HAND_OVER_RETRY_US = 5 * 1000 * 1000, /* each attempt holds transactions back */
 };
 
-void keeper_wake(Groups *g)
+void supervisor_wake(Groups *g)
 {
-    atomic_fetch_add(&g->keeper_events, 1);
-    os_unpark(&g->keeper_events, 1);
+    atomic_fetch_add(&g->supervisor_events, 1);
+    os_unpark(&g->supervisor_events, 1);
 }
 
 /* ---- seats ---- */
@@ -49,10 +49,10 @@ static Status add_seat(Groups *g, GroupId group, bool founds, Error *err)
     (*place)->options.founds = founds;
     atomic_fetch_add(&g->engine_count, 1);
     mutex_lock(&g->mutex);
-    NodeNews *own = g->neighbours[0].news;
-    own->at[own->count++] = (ReplicaNews){.group = group, .phase = NODE_WAITING};
-    teller_activate_locked(g);
-    teller_hurry_locked(g);
+    NodeStatus *own = g->neighbours[0].status;
+    own->at[own->count++] = (ReplicaStatus){.group = group, .phase = NODE_WAITING};
+    status_sender_activate_locked(g);
+    status_sender_hurry_locked(g);
     mutex_unlock(&g->mutex);
     return ST_OK;
 }
@@ -60,23 +60,23 @@ static Status add_seat(Groups *g, GroupId group, bool founds, Error *err)
 static void remove_seat(Groups *g, Seat *seat)
 {
     mutex_lock(&g->mutex);
-    NodeNews *own = g->neighbours[0].news;
-    ReplicaNews *news = groups_own_news_locked(g, seat->group);
-    *news = own->at[--own->count];
-    teller_hurry_locked(g);
+    NodeStatus *own = g->neighbours[0].status;
+    ReplicaStatus *status = groups_own_status_locked(g, seat->group);
+    *status = own->at[--own->count];
+    status_sender_hurry_locked(g);
     mutex_unlock(&g->mutex);
     atomic_fetch_sub(&g->engine_count, 1);
     *place_of(g, seat->group) = NULL;
     seat_free(seat);
 }
 
-static ReplicaNews own_news(const Seat *seat)
+static ReplicaStatus own_status(const Seat *seat)
 {
     Groups *g = seat->groups;
     mutex_lock(&g->mutex);
-    const ReplicaNews news = *groups_own_news_locked(g, seat->group);
+    const ReplicaStatus status = *groups_own_status_locked(g, seat->group);
     mutex_unlock(&g->mutex);
-    return news;
+    return status;
 }
 
 /* ---- replicas ---- */
@@ -99,7 +99,7 @@ static void start_replica(Seat *seat)
         put_off(seat, &err, "starting the replica");
     }
     if (status_is_damage(st)) {
-        seat_tell(seat, &(ReplicaNews){.phase = NODE_ENDED, .flags = NODE_IS_DAMAGED});
+        seat_tell(seat, &(ReplicaStatus){.phase = NODE_ENDED, .flags = NODE_IS_DAMAGED});
     }
 }
 
@@ -139,7 +139,7 @@ static void tend_ended(Seat *seat)
 
 static Status make_key(void *arg, Ctx *cx, Engine *engine)
 {
-    const ReplicaNews *home = arg;
+    const ReplicaStatus *home = arg;
     Store *store = engine_store(engine);
     for (uint32_t key_id = store_encryption(store).keys.key_id; key_id < home->key_id;) {
         TRY(ctx_poll(cx));
@@ -150,18 +150,18 @@ static Status make_key(void *arg, Ctx *cx, Engine *engine)
 
 static void note_outcome(Seat *seat, Status st, const Error *err, const char *doing, int64_t retry_us)
 {
-    if (st != ST_OK && atomic_load(&seat->groups->keeper_intr) == 0) {
+    if (st != ST_OK && atomic_load(&seat->groups->supervisor_intr) == 0) {
         const bool is_refused = st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE && retry_us == RETRY_US;
         log_error(seat->options.engine.log, is_refused ? LOG_DEBUG : LOG_WARNING, err, doing);
         seat->quiet_until_us = os_monotonic_us() + retry_us;
     }
 }
 
-static void keeper_context(Groups *g, Error *err, Ctx *out_cx)
+static void supervisor_context(Groups *g, Error *err, Ctx *out_cx)
 {
     err_clear(err);
     ctx_init(out_cx, err, g->budget, NULL);
-    out_cx->intr = &g->keeper_intr;
+    out_cx->intr = &g->supervisor_intr;
 }
 
 /* G5. Ids of keys only rise, so a group has followed each change in home when it has reached home's id. No clock is needed. */
@@ -169,15 +169,15 @@ static void follow_home_key(Seat *seat)
 {
     Groups *g = seat->groups;
     mutex_lock(&g->mutex);
-    const ReplicaNews *own = groups_own_news_locked(g, seat->group);
-    ReplicaNews home = *groups_home_key_locked(g);
+    const ReplicaStatus *own = groups_own_status_locked(g, seat->group);
+    ReplicaStatus home = *groups_home_key_locked(g);
     const bool is_due = own->leads && own->key_id < home.key_id;
     mutex_unlock(&g->mutex);
     const bool is_known = home.cipher == SEAL_AES_256_GCM || home.cipher == SEAL_CHACHA20_POLY1305;
     if (is_due && is_known && os_monotonic_us() >= seat->quiet_until_us) {
         Error err;
         Ctx cx;
-        keeper_context(g, &err, &cx);
+        supervisor_context(g, &err, &cx);
         note_outcome(seat, cluster_node_as_leader(&cx, seat->node, make_key, &home), &err, "making a data key",
                      HAND_OVER_RETRY_US);
     }
@@ -207,7 +207,7 @@ static void obey_as_leader(Seat *seat, const GroupOrder *order)
 {
     Error err;
     Ctx cx;
-    keeper_context(seat->groups, &err, &cx);
+    supervisor_context(seat->groups, &err, &cx);
     if (seat->node == NULL || cluster_node_phase(seat->node) != NODE_LEADING ||
         os_monotonic_us() < seat->quiet_until_us) {
         return;
@@ -240,7 +240,7 @@ static void make_replica(Groups *g, const GroupOrder *order)
 /* G3, with what the replica knows by now. */
 static bool is_still_stray(const Seat *seat, const GroupOrder *order)
 {
-    const ReplicaNews own = own_news(seat);
+    const ReplicaStatus own = own_status(seat);
     return own.id == order->replica && own.members_index < order->as_of + (own.is_new || own.id == 0) &&
            (own.id != 0 || own.phase == NODE_ENDED);
 }
@@ -313,8 +313,8 @@ static void stop_all(Groups *g)
 static void run(void *arg)
 {
     Groups *g = arg;
-    for (uint32_t seen = atomic_load(&g->keeper_events); !atomic_load(&g->ends_keeper);
-         seen = atomic_load(&g->keeper_events)) {
+    for (uint32_t seen = atomic_load(&g->supervisor_events); !atomic_load(&g->ends_supervisor);
+         seen = atomic_load(&g->supervisor_events)) {
         GroupOrder order;
         const bool reloads = atomic_exchange(&g->wants_reload, false);
         const bool has_order = !atomic_load(&g->is_stopping) && next_order(g, &order);
@@ -327,13 +327,13 @@ static void run(void *arg)
             }
         }
         if (!has_order) {
-            os_park(&g->keeper_events, seen, atomic_load(&g->engine_count) > 1 ? LOOK_EVERY_US : -1);
+            os_park(&g->supervisor_events, seen, atomic_load(&g->engine_count) > 1 ? LOOK_EVERY_US : -1);
         }
     }
     stop_all(g);
 }
 
-Status keeper_start(Groups *g, Error *err)
+Status supervisor_start(Groups *g, Error *err)
 {
     GroupList groups;
     TRY(directories_list(g, true, err, &groups));
@@ -342,16 +342,16 @@ Status keeper_start(Groups *g, Error *err)
         TRY(directory_founds(g, groups.v[i], err, &founds));
         TRY(add_seat(g, groups.v[i], founds, err));
     }
-    return os_thread_start("groups", run, g, err, &g->keeper);
+    return os_thread_start("groups", run, g, err, &g->supervisor);
 }
 
-/* The seats go, but the news stays: a node that stops still has its replicas. */
-void keeper_stop(Groups *g)
+/* The seats go, but the status stays: a node that stops still has its replicas. */
+void supervisor_stop(Groups *g)
 {
-    if (g->keeper != NULL) {
-        atomic_store(&g->ends_keeper, true);
-        keeper_wake(g);
-        os_thread_join(g->keeper);
+    if (g->supervisor != NULL) {
+        atomic_store(&g->ends_supervisor, true);
+        supervisor_wake(g);
+        os_thread_join(g->supervisor);
     }
     for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
         seat_free(g->seats[i]);

@@ -1,5 +1,5 @@
 /*
- * cluster/node/tenure.c: the life of one engine: recovery, following, promotion, leading, and closing.
+ * cluster/node/engine_run.c: the life of one engine: recovery, following, promotion, leading, and closing.
  */
 #include <inttypes.h>
 
@@ -14,7 +14,7 @@ enum {
     STABLE_US = 60 * 1000 * 1000, /* after an engine has lasted so long, earlier failures no longer lengthen pauses */
 };
 
-typedef struct Tenure {
+typedef struct EngineRun {
     ClusterNode *node;
     uint64_t term;        /* in which the engine may write; 0 = it never could */
     uint64_t depositions; /* RaftState, at that time */
@@ -22,7 +22,7 @@ typedef struct Tenure {
     int64_t next_hand_over_us;
     bool is_served;  /* the hook `ready` has succeeded */
     bool has_failed; /* for another reason than the loss of the lead */
-} Tenure;
+} EngineRun;
 
 static NodeStep check_node(ClusterNode *node)
 {
@@ -85,7 +85,7 @@ static NodeStep pause_after_failure(ClusterNode *node)
 
 /* ---- opening and closing ---- */
 
-static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
+static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
 {
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
@@ -101,7 +101,7 @@ static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
     TRY(node_is_further(node) ? ST_OK : manager_new(node, &node->table, err, &node->manager));
     TRY(router_new(node, &node->table, err, &node->router));
     node->table.route = node_is_further(node) ? NULL : node->table.route; /* Only its leader serves reads. */
-    ASSERT(node->engine == NULL); /* N1 */
+    ASSERT(node->engine == NULL);                                         /* N1 */
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);
@@ -122,7 +122,7 @@ static void await_switchover(ClusterNode *node)
 }
 
 /* Also of one that is half open. */
-static void close_engine(Tenure *t, NodeClosing how)
+static void close_engine(EngineRun *t, NodeClosing how)
 {
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
@@ -139,7 +139,7 @@ static void close_engine(Tenure *t, NodeClosing how)
         hooks->closing(hooks->arg, engine, how);
     }
     node_stop_upgrading(node);
-    seat_close_conduits(node->peers);
+    seat_close_channels(node->peers);
     manager_stop(node->manager);
     if (node->router != NULL) {
         router_stop(node->router);
@@ -162,12 +162,12 @@ static void close_engine(Tenure *t, NodeClosing how)
 
 /* ---- following ---- */
 
-static bool is_deposed(const Tenure *t)
+static bool is_deposed(const EngineRun *t)
 {
     return t->term != 0 && raft_state(t->node->group).depositions != t->depositions;
 }
 
-static bool follower_has_failed(Tenure *t)
+static bool follower_has_failed(EngineRun *t)
 {
     Engine *engine = t->node->engine;
     t->has_failed = engine_state(engine, NULL) != ST_OK || store_health(engine_store(engine)).is_read_only;
@@ -175,7 +175,7 @@ static bool follower_has_failed(Tenure *t)
 }
 
 /* Leaves t->term 0 if the node is not to lead yet, or no longer. */
-static Status promote(Tenure *t, const RaftState *state, Error *err)
+static Status promote(EngineRun *t, const RaftState *state, Error *err)
 {
     ClusterNode *node = t->node;
     Ctx cx;
@@ -199,7 +199,7 @@ static Status promote(Tenure *t, const RaftState *state, Error *err)
     return engine_promote(node->engine, state->committed, err);
 }
 
-static void name_leader(Tenure *t, const RaftState *state)
+static void name_leader(EngineRun *t, const RaftState *state)
 {
     if (state->leader != t->leader && state->leader != 0 && state->role != RAFT_LEADER) {
         log_line(t->node->log, LOG_NOTICE, "following node %" PRIu64 " in term %" PRIu64, state->leader, state->term);
@@ -208,7 +208,7 @@ static void name_leader(Tenure *t, const RaftState *state)
 }
 
 /* STEP_GO_ON: the engine is promoted. */
-static NodeStep follow(Tenure *t)
+static NodeStep follow(EngineRun *t)
 {
     ClusterNode *node = t->node;
     Error err;
@@ -236,7 +236,7 @@ static NodeStep follow(Tenure *t)
 /* ---- leading ---- */
 
 /* A stop does not interrupt it: the stop may be its reason. */
-static void try_hand_over(Tenure *t, const char *reason)
+static void try_hand_over(EngineRun *t, const char *reason)
 {
     ClusterNode *node = t->node;
     Error err;
@@ -254,13 +254,13 @@ static void try_hand_over(Tenure *t, const char *reason)
     t->next_hand_over_us = os_monotonic_us() + NODE_RETRY_US;
 }
 
-static NodeStep lead(Tenure *t)
+static NodeStep lead(EngineRun *t)
 {
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
     const int64_t begin_us = os_monotonic_us();
     if (node->seat != NULL) {
-        seat_open_conduits(node->seat, node->peers, node->engine);
+        seat_open_channels(node->seat, node->peers, node->engine);
     }
     node_set_phase(node, NODE_LEADING);
     log_line(node->log, LOG_NOTICE, "leading in term %" PRIu64, t->term);
@@ -329,7 +329,7 @@ static NodeStep after_failed_open(ClusterNode *node, Status st, const Error *err
     return st == ST_LOG_LOST ? STEP_REJOIN : STEP_NEXT_ENGINE;
 }
 
-static NodeStep serve(Tenure *t)
+static NodeStep serve(EngineRun *t)
 {
     const int64_t begin_us = os_monotonic_us();
     NodeStep step = follow(t);
@@ -342,7 +342,7 @@ static NodeStep serve(Tenure *t)
 
 NodeStep node_run_engine(ClusterNode *node)
 {
-    Tenure t = {.node = node};
+    EngineRun t = {.node = node};
     Error err;
     Lsn recover_to = LSN_NONE;
     node_set_phase(node, NODE_WAITING);

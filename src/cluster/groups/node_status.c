@@ -1,7 +1,7 @@
 /*
- * cluster/groups/news.c: see news.h. Each replica is a text of its own, so a later version may append fields to it.
+ * cluster/groups/node_status.c: see node_status.h. Each replica is a text of its own, so a later version may append fields to it.
  */
-#include "cluster/groups/news.h"
+#include "cluster/groups/node_status.h"
 
 #include "peer/peer.h"
 #include "peer/wire.h"
@@ -15,17 +15,17 @@ NodeKey node_key(const char *address)
     return load_u64(digest.bytes) >> 1 | 1;
 }
 
-const ReplicaNews *news_replica(const NodeNews *news, GroupId group)
+const ReplicaStatus *node_status_replica(const NodeStatus *status, GroupId group)
 {
-    for (uint32_t i = 0; news != NULL && i < news->count; i++) {
-        if (news->at[i].group == group) {
-            return &news->at[i];
+    for (uint32_t i = 0; status != NULL && i < status->count; i++) {
+        if (status->at[i].group == group) {
+            return &status->at[i];
         }
     }
     return NULL;
 }
 
-const NewsMember *news_member(const ReplicaNews *replica, uint64_t id)
+const StatusMember *node_status_member(const ReplicaStatus *replica, uint64_t id)
 {
     for (uint32_t i = 0; i < replica->member_count; i++) {
         if (replica->members[i].id == id) {
@@ -35,9 +35,9 @@ const NewsMember *news_member(const ReplicaNews *replica, uint64_t id)
     return NULL;
 }
 
-/* ---- news ---- */
+/* ---- status ---- */
 
-static void write_replica(const ReplicaNews *r, StrBuf *out)
+static void write_replica(const ReplicaStatus *r, StrBuf *out)
 {
     wire_put_u32(out, r->group);
     wire_put_u64(out, r->id);
@@ -51,21 +51,21 @@ static void write_replica(const ReplicaNews *r, StrBuf *out)
     wire_put_u32(out, r->cipher);
     wire_put_u64(out, r->members_index);
     wire_put_u32(out, r->member_count);
-    for (const NewsMember *m = r->members; m < r->members + r->member_count; m++) {
+    for (const StatusMember *m = r->members; m < r->members + r->member_count; m++) {
         wire_put_u64(out, m->id);
         wire_put_u64(out, m->node);
         wire_put_u32(out, (m->is_voter ? IS_VOTER : 0u) | (m->is_caught_up ? IS_CAUGHT_UP : 0u));
     }
 }
 
-void news_write(const NodeNews *news, StrBuf *out)
+void node_status_write(const NodeStatus *status, StrBuf *out)
 {
-    wire_put_text(out, str_from(news->address));
-    wire_put_u32(out, news->count);
-    for (uint32_t i = 0; i < news->count; i++) {
+    wire_put_text(out, str_from(status->address));
+    wire_put_u32(out, status->count);
+    for (uint32_t i = 0; i < status->count; i++) {
         wire_put_u32(out, 0);
         const size_t begin = out->len;
-        write_replica(&news->at[i], out);
+        write_replica(&status->at[i], out);
         if (!out->failed) {
             store_u32(out->p + begin - sizeof(uint32_t), (uint32_t)(out->len - begin));
         }
@@ -77,7 +77,7 @@ static bool is_id(uint64_t id)
     return id != 0 && id != UINT64_MAX;
 }
 
-static bool read_replica(Str bytes, ReplicaNews *out)
+static bool read_replica(Str bytes, ReplicaStatus *out)
 {
     WireReader r = {.rest = bytes};
     out->group = wire_u32(&r);
@@ -99,7 +99,7 @@ static bool read_replica(Str bytes, ReplicaNews *out)
     r.failed |= out->group == 0 || out->group > INT32_MAX || out->id == UINT64_MAX;
     r.failed |= out->member_count > RAFT_MEMBERS_MAX;
     for (uint32_t i = 0; !r.failed && i < out->member_count; i++) {
-        NewsMember *m = &out->members[i];
+        StatusMember *m = &out->members[i];
         m->id = wire_u64(&r);
         m->node = wire_u64(&r);
         const uint32_t own = wire_u32(&r);
@@ -110,14 +110,14 @@ static bool read_replica(Str bytes, ReplicaNews *out)
     return !r.failed;
 }
 
-bool news_read(Str bytes, NodeNews *out_news)
+bool node_status_read(Str bytes, NodeStatus *out_status)
 {
     WireReader r = {.rest = bytes};
-    wire_name(&r, out_news->address, sizeof out_news->address);
-    out_news->count = wire_u32(&r);
-    r.failed = r.failed || out_news->count > GROUPS_MAX || peer_address_check(out_news->address, NULL) != ST_OK;
-    for (uint32_t i = 0; !r.failed && i < out_news->count; i++) {
-        const bool is_read = read_replica(wire_text(&r), &out_news->at[i]);
+    wire_name(&r, out_status->address, sizeof out_status->address);
+    out_status->count = wire_u32(&r);
+    r.failed = r.failed || out_status->count > GROUPS_MAX || peer_address_check(out_status->address, NULL) != ST_OK;
+    for (uint32_t i = 0; !r.failed && i < out_status->count; i++) {
+        const bool is_read = read_replica(wire_text(&r), &out_status->at[i]);
         r.failed |= !is_read;
     }
     return !r.failed;

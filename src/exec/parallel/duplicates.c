@@ -1,14 +1,14 @@
 /*
- * exec/parallel/twins.c: see twins.h.
+ * exec/parallel/duplicates.c: see duplicates.h.
  *
  * Key idea: slots lie in the order of their tags (collect.h), so a range of tags, a *piece*, is a run of slots in each table.
  * A worker takes a piece of a few thousand slots at a time and chains them by tag, within its cache. It looks at rows only
  * where two tables have the same tag. No row moves, and no table grows.
  *
  * Invariant
- *  D1  Twins have equal tags, so all of them belong to one piece and to one worker.
+ *  D1  Duplicates have equal tags, so all of them belong to one piece and to one worker.
  */
-#include "exec/parallel/twins.h"
+#include "exec/parallel/duplicates.h"
 
 #include "base/cache.h"
 #include "base/try.h"
@@ -18,16 +18,16 @@ enum { PIECE_ROWS = 4096, FORCED_PIECE_ROWS = 16, PIECE_BITS_MAX = 24, CHAIN_BIT
 #define NO_ENTRY UINT32_MAX
 
 typedef struct Search {
-    const TwinTable *tables;
+    const DuplicateTable *tables;
     uint32_t n_tables;
-    TwinMeet *meet;
+    DuplicateMeet *meet;
     uint32_t piece_bits; /* the upper bits of a tag that number its piece */
     _Atomic uint32_t next_piece;
 } Search;
 
 typedef struct Entry {
     uint32_t tag, row, table;
-    uint32_t next; /* in its chain; while it waits to be compared, the entry that may be its twin */
+    uint32_t next; /* in its chain; while it waits to be compared, the entry that may be its duplicate */
 } Entry;
 
 typedef struct Piece {
@@ -90,7 +90,7 @@ static uint32_t *chain_of(const Piece *p, const Entry *e)
     return &p->chains[e->tag << p->search->piece_bits >> (32 - p->chain_bits)];
 }
 
-/* The first entry from `at` on in a chain that may be a twin of e. */
+/* The first entry from `at` on in a chain that may be a duplicate of e. */
 static uint32_t next_candidate(const Piece *p, const Entry *e, uint32_t at)
 {
     while (at != NO_ENTRY && (p->entries[at].tag != e->tag || p->entries[at].table == e->table)) {
@@ -128,13 +128,13 @@ static char *row_of(const Piece *p, const Entry *e)
 
 static const char *group_of(const Piece *p, const Entry *e)
 {
-    const TwinTable *table = &p->search->tables[e->table];
+    const DuplicateTable *table = &p->search->tables[e->table];
     return tuple_at(table->groups, load_u32(row_of(p, e) + table->rows->tuples.columns[0].at));
 }
 
-static bool are_twins(const Piece *p, const Entry *a, const Entry *b)
+static bool are_duplicates(const Piece *p, const Entry *a, const Entry *b)
 {
-    const TwinTable *table = &p->search->tables[a->table];
+    const DuplicateTable *table = &p->search->tables[a->table];
     return tuples_rows_equal(&table->rows->tuples, row_of(p, a), row_of(p, b), table->groups != NULL) &&
            (table->groups == NULL || tuples_rows_equal(table->groups, group_of(p, a), group_of(p, b), 0));
 }
@@ -142,7 +142,7 @@ static bool are_twins(const Piece *p, const Entry *a, const Entry *b)
 /* First a row, and when that has come what it points to. */
 static void prefetch(const Piece *p, const Entry *e, bool has_come)
 {
-    const TwinTable *table = &p->search->tables[e->table];
+    const DuplicateTable *table = &p->search->tables[e->table];
     const Tuples *t = &table->rows->tuples;
     const char *row = row_of(p, e);
     if (!has_come) {
@@ -176,17 +176,18 @@ static Status compare_waiting(Piece *p)
         prefetch_pair(p, i + 2 * AHEAD, false);
         prefetch_pair(p, i + AHEAD, true);
         const Entry *e = &p->entries[p->waiting[i]];
-        uint32_t twin = e->next;
-        for (uint32_t from = *chain_of(p, e); twin != NO_ENTRY && !are_twins(p, e, &p->entries[twin]);) {
-            twin = next_candidate(p, e, from); /* equal tags of other keys: the whole chain is searched */
-            from = twin != NO_ENTRY ? p->entries[twin].next : NO_ENTRY;
+        uint32_t duplicate = e->next;
+        for (uint32_t from = *chain_of(p, e); duplicate != NO_ENTRY && !are_duplicates(p, e, &p->entries[duplicate]);) {
+            duplicate = next_candidate(p, e, from); /* equal tags of other keys: the whole chain is searched */
+            from = duplicate != NO_ENTRY ? p->entries[duplicate].next : NO_ENTRY;
         }
-        if (twin == NO_ENTRY) {
+        if (duplicate == NO_ENTRY) {
             keep(p, p->waiting[i]);
             continue;
         }
         p->search->tables[e->table].dropped[e->row] = true;
-        TRY(p->search->meet != NULL ? p->search->meet(p->worker, row_of(p, &p->entries[twin]), row_of(p, e)) : ST_OK);
+        TRY(p->search->meet != NULL ? p->search->meet(p->worker, row_of(p, &p->entries[duplicate]), row_of(p, e))
+                                    : ST_OK);
     }
     return ST_OK;
 }
@@ -205,7 +206,7 @@ static Status search_pieces(Search *s, Worker *w)
             return ST_OK;
         }
         p.n_entries = 0;
-        for (uint32_t i = 0; i < s->n_tables; i++) { /* twins stay in the first table, so the tables take turns */
+        for (uint32_t i = 0; i < s->n_tables; i++) { /* duplicates stay in the first table, so the tables take turns */
             TRY(add_slots(&p, (piece + i) % s->n_tables, piece));
         }
         chain_entries(&p);
@@ -222,7 +223,7 @@ static Status search_task(void *arg, Worker *w)
     return st;
 }
 
-Status twins_drop(Team *t, const TwinTable *tables, TwinMeet *meet, bool *out_complete)
+Status duplicates_drop(Team *t, const DuplicateTable *tables, DuplicateMeet *meet, bool *out_complete)
 {
     Search s = {.tables = tables, .n_tables = t->n_workers, .meet = meet};
     const uint64_t piece_rows = t->leader->env->parallel.forced ? FORCED_PIECE_ROWS : PIECE_ROWS;

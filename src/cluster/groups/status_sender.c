@@ -1,5 +1,5 @@
 /*
- * cluster/groups/teller.c: the thread that sends this node's news to all others, and takes theirs. It also carries orders.
+ * cluster/groups/status_sender.c: the thread that sends this node's status to all others, and takes theirs. It also carries orders.
  *
  * It has connections of its own, because home's Raft does not run while the node copies home's data, and the other groups go on
  * meanwhile. It waits for nothing but the network.
@@ -10,9 +10,9 @@
 #include "cluster/groups/groups_int.h"
 
 enum { TELL_EVERY_US = 200 * 1000, DOWN_AFTER_TIMEOUTS = 2, DOWN_AFTER_US_MIN = 1500 * 1000 };
-/* The kind of a message of news says whether the sender hears the receiver. */
-enum { MESSAGE_NEWS_UNHEARD = 1, MESSAGE_NEWS_HEARD = 2, MESSAGE_ORDER = 3 };
-#define TELLER_TENANT UINT32_MAX
+/* The kind of a status message says whether the sender hears the receiver. */
+enum { MESSAGE_STATUS_UNHEARD = 1, MESSAGE_STATUS_HEARD = 2, MESSAGE_ORDER = 3 };
+#define STATUS_SENDER_TENANT UINT32_MAX
 
 /* ---- neighbours ---- */
 
@@ -46,11 +46,11 @@ Neighbour *neighbour_add_locked(Groups *g, const char *address)
     if (n != NULL || (n = spare_place_locked(g)) == NULL) {
         return n;
     }
-    if (n->news == NULL && (n->news = mem_alloc0(g->budget, sizeof *n->news)) == NULL) {
+    if (n->status == NULL && (n->status = mem_alloc0(g->budget, sizeof *n->status)) == NULL) {
         return NULL;
     }
-    n->news->count = 0;
-    (void)snprintf(n->news->address, sizeof n->news->address, "%s", address);
+    n->status->count = 0;
+    (void)snprintf(n->status->address, sizeof n->status->address, "%s", address);
     n->known_us = os_monotonic_us();
     n->heard_us = 0;
     n->id = 0;
@@ -80,16 +80,16 @@ void groups_know_nodes(Groups *g, const PeerIdentity *identity)
         }
     }
     g->neighbours[0].id = (uint32_t)identity->node;
-    teller_hurry_locked(g);
+    status_sender_hurry_locked(g);
     mutex_unlock(&g->mutex);
 }
 
-const Neighbour *groups_leader_locked(Groups *g, GroupId group, const ReplicaNews **out_replica)
+const Neighbour *groups_leader_locked(Groups *g, GroupId group, const ReplicaStatus **out_replica)
 {
     const int64_t now_us = os_monotonic_us();
     const Neighbour *leader = NULL;
     for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
-        const ReplicaNews *r = news_replica(n->news, group);
+        const ReplicaStatus *r = node_status_replica(n->status, group);
         if (r != NULL && r->leads && (leader == NULL || r->term > (*out_replica)->term) &&
             neighbour_is_up_locked(g, n, now_us)) {
             leader = n;
@@ -99,11 +99,11 @@ const Neighbour *groups_leader_locked(Groups *g, GroupId group, const ReplicaNew
     return leader;
 }
 
-const ReplicaNews *groups_home_key_locked(Groups *g)
+const ReplicaStatus *groups_home_key_locked(Groups *g)
 {
-    const ReplicaNews *newest = NULL;
+    const ReplicaStatus *newest = NULL;
     for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
-        const ReplicaNews *r = news_replica(n->news, GROUP_HOME);
+        const ReplicaStatus *r = node_status_replica(n->status, GROUP_HOME);
         newest = r != NULL && (newest == NULL || r->key_id > newest->key_id) ? r : newest;
     }
     return newest;
@@ -113,27 +113,27 @@ const ReplicaNews *groups_home_key_locked(Groups *g)
 
 static void wake_dialers(Groups *g)
 {
-    atomic_fetch_add(&g->news_count, 1);
-    os_unpark(&g->news_count, UINT_MAX);
+    atomic_fetch_add(&g->status_count, 1);
+    os_unpark(&g->status_count, UINT_MAX);
 }
 
-void teller_hurry_locked(Groups *g)
+void status_sender_hurry_locked(Groups *g)
 {
-    g->has_news = true;
+    g->has_status = true;
     if (g->is_active && g->peers != NULL) {
         peers_wake(g->peers);
         wake_dialers(g);
     }
 }
 
-void teller_activate_locked(Groups *g)
+void status_sender_activate_locked(Groups *g)
 {
     if (!g->is_active) {
         g->is_active = true;
         for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
             n->known_us = os_monotonic_us();
         }
-        teller_hurry_locked(g);
+        status_sender_hurry_locked(g);
     }
 }
 
@@ -153,10 +153,10 @@ void order_queue_put(OrderQueue *queue, const GroupOrder *order)
 
 /* ---- receiving ---- */
 
-static bool names_other_leaders(const NodeNews *old, const NodeNews *news)
+static bool names_other_leaders(const NodeStatus *old, const NodeStatus *status)
 {
-    for (const ReplicaNews *r = news->at; r < news->at + news->count; r++) {
-        const ReplicaNews *before = news_replica(old, r->group);
+    for (const ReplicaStatus *r = status->at; r < status->at + status->count; r++) {
+        const ReplicaStatus *before = node_status_replica(old, r->group);
         if (r->leads && (before == NULL || !before->leads || before->term != r->term)) {
             return true;
         }
@@ -164,20 +164,20 @@ static bool names_other_leaders(const NodeNews *old, const NodeNews *news)
     return false;
 }
 
-static void take_news(Groups *g, bool is_heard)
+static void take_status(Groups *g, bool is_heard)
 {
     const int64_t now_us = os_monotonic_us();
     mutex_lock(&g->mutex);
-    teller_activate_locked(g);
+    status_sender_activate_locked(g);
     Neighbour *n = neighbour_add_locked(g, g->arriving->address);
     if (n != NULL && n != g->neighbours) {
-        NodeNews *old = n->news;
+        NodeStatus *old = n->status;
         const bool is_back = !neighbour_is_up_locked(g, n, now_us);
-        g->has_news |= is_back;
+        g->has_status |= is_back;
         if (is_back || names_other_leaders(old, g->arriving)) {
             wake_dialers(g);
         }
-        n->news = g->arriving;
+        n->status = g->arriving;
         n->heard_us = now_us;
         g->arriving = old;
         if (is_heard) {
@@ -192,16 +192,16 @@ static void take_order(Groups *g, const GroupOrder *order)
     mutex_lock(&g->mutex);
     order_queue_put(&g->inbox, order);
     mutex_unlock(&g->mutex);
-    keeper_wake(g);
+    supervisor_wake(g);
 }
 
 static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
 {
     Groups *g = arg;
     GroupOrder order;
-    if (kind == MESSAGE_NEWS_UNHEARD || kind == MESSAGE_NEWS_HEARD) {
-        if (news_read(payload, g->arriving) && node_key(g->arriving->address) == from) {
-            take_news(g, kind == MESSAGE_NEWS_HEARD);
+    if (kind == MESSAGE_STATUS_UNHEARD || kind == MESSAGE_STATUS_HEARD) {
+        if (node_status_read(payload, g->arriving) && node_key(g->arriving->address) == from) {
+            take_status(g, kind == MESSAGE_STATUS_HEARD);
         }
     } else if (kind == MESSAGE_ORDER && group_order_read(payload, &order) && order.to == peers_self(g->peers)) {
         take_order(g, &order);
@@ -213,22 +213,22 @@ static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
 static void send_locked(Groups *g, const Neighbour *to, uint8_t kind, const StrBuf *message)
 {
     const NodeKey key = atomic_load(&to->key);
-    /* Behind a queue, news would only grow old. */
+    /* Behind a queue, the status would only grow old. */
     if (!message->failed && peers_queued_bytes(g->peers, key) < PEER_FRAME_BYTES_MAX / 64 &&
-        peers_set_address(g->peers, key, to->news->address, NULL) == ST_OK) {
+        peers_set_address(g->peers, key, to->status->address, NULL) == ST_OK) {
         (void)peers_send(g->peers, key, kind, (const Str[]){strbuf_str(message)}, 1);
     }
 }
 
-static void send_news_locked(Groups *g, int64_t now_us)
+static void send_status_locked(Groups *g, int64_t now_us)
 {
     StrBuf message;
     strbuf_init(&message, g->budget);
-    news_write(g->neighbours[0].news, &message);
+    node_status_write(g->neighbours[0].status, &message);
     for (const Neighbour *n = g->neighbours + 1; n < g->neighbours + NEIGHBOURS_MAX; n++) {
         const bool is_up = neighbour_is_up_locked(g, n, now_us);
         if (n->id != 0 || is_up) {
-            send_locked(g, n, is_up ? MESSAGE_NEWS_HEARD : MESSAGE_NEWS_UNHEARD, &message);
+            send_locked(g, n, is_up ? MESSAGE_STATUS_HEARD : MESSAGE_STATUS_UNHEARD, &message);
         }
     }
     strbuf_done(&message);
@@ -240,7 +240,7 @@ static void send_orders_locked(Groups *g)
         const Neighbour *to = neighbour_find(g, order->to);
         if (to == g->neighbours) {
             order_queue_put(&g->inbox, order);
-            keeper_wake(g);
+            supervisor_wake(g);
         } else if (to != NULL) {
             StrBuf message;
             strbuf_init(&message, g->budget);
@@ -256,13 +256,13 @@ static void run(void *arg)
 {
     Groups *g = arg;
     const PeerReceiver receiver = {.message = on_message, .arg = g};
-    for (int64_t due_us = 0; !atomic_load(&g->ends_teller);) {
+    for (int64_t due_us = 0; !atomic_load(&g->ends_status_sender);) {
         const int64_t now_us = os_monotonic_us();
         mutex_lock(&g->mutex);
         const bool is_active = g->is_active;
-        if (is_active && (g->has_news || now_us >= due_us)) {
-            send_news_locked(g, now_us);
-            g->has_news = false;
+        if (is_active && (g->has_status || now_us >= due_us)) {
+            send_status_locked(g, now_us);
+            g->has_status = false;
             due_us = now_us + TELL_EVERY_US;
         }
         send_orders_locked(g);
@@ -271,7 +271,7 @@ static void run(void *arg)
     }
 }
 
-Status teller_start(Groups *g, Error *err)
+Status status_sender_start(Groups *g, Error *err)
 {
     const PeerIdentity identity = {.node = node_key(g->options->address)};
     const PeersConfig config = {.budget = g->budget,
@@ -279,21 +279,21 @@ Status teller_start(Groups *g, Error *err)
                                 .address = g->options->address,
                                 .host = g->options->host,
                                 .hub = g->hub,
-                                .tenant = TELLER_TENANT};
+                                .tenant = STATUS_SENDER_TENANT};
     Peers *peers = NULL;
     TRY(peers_open(&config, err, &peers));
     mutex_lock(&g->mutex);
     g->peers = peers;
     mutex_unlock(&g->mutex);
-    return os_thread_start("groups-news", run, g, err, &g->teller);
+    return os_thread_start("groups-status", run, g, err, &g->status_sender);
 }
 
-void teller_stop(Groups *g)
+void status_sender_stop(Groups *g)
 {
-    if (g->teller != NULL) {
-        atomic_store(&g->ends_teller, true);
+    if (g->status_sender != NULL) {
+        atomic_store(&g->ends_status_sender, true);
         peers_wake(g->peers);
-        os_thread_join(g->teller);
+        os_thread_join(g->status_sender);
     }
     peers_close(g->peers);
 }

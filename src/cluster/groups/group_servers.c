@@ -1,7 +1,7 @@
 /*
- * cluster/groups/doors.c: `cluster_route = any`. A leading engine of a further group has a server without sockets, its *door*.
+ * cluster/groups/group_servers.c: `cluster_route = any`. A leading engine of a further group has a server without sockets, its *group server*.
  *
- * Home's server takes every client, and relays such a one to a door as it would to another node. So the group's server does the
+ * Home's server takes every client, and relays such a one to a group server as it would to another node. So the group's server does the
  * login, and fences its reads by the group's own router.
  */
 #include "cluster/groups/groups_int.h"
@@ -15,7 +15,7 @@ static void on_engine_failed(void *node)
     cluster_node_engine_failed(node);
 }
 
-void door_open(void *arg, Engine *engine, uint64_t term)
+void group_server_open(void *arg, Engine *engine, uint64_t term)
 {
     Seat *seat = arg;
     Groups *g = seat->groups;
@@ -32,45 +32,45 @@ void door_open(void *arg, Engine *engine, uint64_t term)
     if (options.protocols == NULL) {
         return;
     }
-    if (server_start(&options, &err, &seat->door) != ST_OK) {
+    if (server_start(&options, &err, &seat->server) != ST_OK) {
         log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients; home's leader serves them instead");
         return;
     }
-    mutex_lock(&g->doors_mutex);
-    seat->next_door = g->doors;
-    g->doors = seat;
-    mutex_unlock(&g->doors_mutex);
+    mutex_lock(&g->servers_mutex);
+    seat->next_server = g->servers;
+    g->servers = seat;
+    mutex_unlock(&g->servers_mutex);
 }
 
-void door_reload(void *arg, Engine *engine)
+void group_server_reload(void *arg, Engine *engine)
 {
     const Seat *seat = arg;
     (void)engine;
-    if (seat->door != NULL) {
-        server_reload(seat->door);
+    if (seat->server != NULL) {
+        server_reload(seat->server);
     }
 }
 
 /* At an orderly stop home's server has let the statements end already. */
-void door_close(void *arg, Engine *engine, NodeClosing how)
+void group_server_close(void *arg, Engine *engine, NodeClosing how)
 {
     Seat *seat = arg;
     Groups *g = seat->groups;
     (void)engine;
     (void)how;
-    if (seat->door == NULL) {
+    if (seat->server == NULL) {
         return;
     }
-    mutex_lock(&g->doors_mutex);
-    Seat **at = &g->doors;
+    mutex_lock(&g->servers_mutex);
+    Seat **at = &g->servers;
     while (*at != seat) {
-        at = &(*at)->next_door;
+        at = &(*at)->next_server;
     }
-    *at = seat->next_door;
-    mutex_unlock(&g->doors_mutex);
-    server_depose(seat->door);
-    server_free(seat->door);
-    seat->door = NULL;
+    *at = seat->next_server;
+    mutex_unlock(&g->servers_mutex);
+    server_depose(seat->server);
+    server_free(seat->server);
+    seat->server = NULL;
 }
 
 /* ---- for home's router ---- */
@@ -90,30 +90,30 @@ static Status choose_active(void *arg, Ctx *cx, const CatGroup *rows, uint32_t c
     return ST_OK;
 }
 
-GroupId groups_choose_door(Groups *g, Engine *home)
+GroupId groups_choose_server(Groups *g, Engine *home)
 {
     Choice choice = {0};
     Error err;
     Ctx cx;
     Lsn gate;
-    mutex_lock(&g->doors_mutex);
-    for (const Seat *seat = g->doors; seat != NULL; seat = seat->next_door) {
-        if (!server_is_deposed(seat->door)) {
+    mutex_lock(&g->servers_mutex);
+    for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
+        if (!server_is_deposed(seat->server)) {
             group_list_add(&choice.open, seat->group);
         }
     }
-    mutex_unlock(&g->doors_mutex);
+    mutex_unlock(&g->servers_mutex);
     err_clear(&err);
     ctx_init(&cx, &err, g->budget, NULL);
     return choice.open.n > 0 && cluster_read_groups(&cx, home, choose_active, &choice, &gate) == ST_OK ? choice.chosen
                                                                                                        : 0;
 }
 
-void groups_visit_doors(Groups *g, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+void groups_visit_servers(Groups *g, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
 {
-    mutex_lock(&g->doors_mutex);
-    for (const Seat *seat = g->doors; seat != NULL; seat = seat->next_door) {
-        server_visit(seat->door, pid, fn, arg);
+    mutex_lock(&g->servers_mutex);
+    for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
+        server_visit(seat->server, pid, fn, arg);
     }
-    mutex_unlock(&g->doors_mutex);
+    mutex_unlock(&g->servers_mutex);
 }

@@ -1,5 +1,5 @@
 /*
- * cluster/join/desk.c: the members' side of joining: from a request to a certificate.
+ * cluster/join/service.c: the members' side of joining: from a request to a certificate.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 enum { REQUEST_TIMEOUT_US = 10 * 1000 * 1000 };
 
-struct JoinDesk {
+struct JoinService {
     Budget *budget;
     Log *log;
     Peers *peers;
@@ -52,14 +52,15 @@ static Status send_answer(Ctx *cx, PeerStream *stream, StrBuf *answer)
     return st;
 }
 
-static Status send_identity(Ctx *cx, const JoinDesk *desk, PeerStream *stream, NodeId node, const PeerPublicKey *key)
+static Status send_identity(Ctx *cx, const JoinService *joins, PeerStream *stream, NodeId node,
+                            const PeerPublicKey *key)
 {
-    const PeerIdentity *issuer = peers_identity(desk->peers);
+    const PeerIdentity *issuer = peers_identity(joins->peers);
     PeerCertificate certificate;
     Contacts contacts;
     StrBuf answer;
     TRY(peer_certify(issuer, node, key, cx->err, &certificate));
-    contacts_of(desk->peers, &contacts);
+    contacts_of(joins->peers, &contacts);
     strbuf_init(&answer, cx->budget);
     wire_put_u64(&answer, node);
     strbuf_append(&answer, issuer->cluster, sizeof issuer->cluster);
@@ -71,39 +72,39 @@ static Status send_identity(Ctx *cx, const JoinDesk *desk, PeerStream *stream, N
 
 static Status serve_applicant(void *arg, Ctx *cx, PeerStream *stream)
 {
-    const JoinDesk *desk = arg;
+    const JoinService *joins = arg;
     Applicant a;
     NodeId node = 0;
     TRY(read_request(cx, stream, &a));
-    const Status st = desk->redeem(desk->arg, cx, &a.request, &node);
+    const Status st = joins->redeem(joins->arg, cx, &a.request, &node);
     if (st == ST_INVALID_AUTHORIZATION_SPECIFICATION) {
         char doing[PEER_ADDRESS_BYTES + 64];
         (void)snprintf(doing, sizeof doing, "refused a node that wants to join as %s", a.address);
-        log_error(desk->log, LOG_WARNING, cx->err, doing);
+        log_error(joins->log, LOG_WARNING, cx->err, doing);
     }
     TRY(st);
-    log_line(desk->log, LOG_NOTICE, "admitting the node at %s as node %" PRIu64, a.address, node);
-    return send_identity(cx, desk, stream, node, &a.key);
+    log_line(joins->log, LOG_NOTICE, "admitting the node at %s as node %" PRIu64, a.address, node);
+    return send_identity(cx, joins, stream, node, &a.key);
 }
 
-Status join_desk_open(Budget *budget, Log *log, Peers *peers, JoinRedeem *redeem, void *arg, Error *err,
-                      JoinDesk **out_desk)
+Status join_service_open(Budget *budget, Log *log, Peers *peers, JoinRedeem *redeem, void *arg, Error *err,
+                         JoinService **out_joins)
 {
-    JoinDesk *desk = mem_alloc(budget, sizeof *desk);
-    if (desk == NULL) {
+    JoinService *joins = mem_alloc(budget, sizeof *joins);
+    if (joins == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    *desk = (JoinDesk){budget, log, peers, redeem, arg};
-    peers_serve(peers, &(PeerService){JOIN_SERVICE, serve_applicant, desk, .admits_outsiders = true});
-    *out_desk = desk;
+    *joins = (JoinService){budget, log, peers, redeem, arg};
+    peers_serve(peers, &(PeerService){JOIN_SERVICE, serve_applicant, joins, .admits_outsiders = true});
+    *out_joins = joins;
     return ST_OK;
 }
 
-void join_desk_close(JoinDesk *desk)
+void join_service_close(JoinService *joins)
 {
-    if (desk != NULL) {
-        peers_withdraw(desk->peers, JOIN_SERVICE);
-        mem_free(desk->budget, desk, sizeof *desk);
+    if (joins != NULL) {
+        peers_withdraw(joins->peers, JOIN_SERVICE);
+        mem_free(joins->budget, joins, sizeof *joins);
     }
 }
 

@@ -1,5 +1,5 @@
 /*
- * tests/fuzz/cluster_fuzz_news.c: any bytes as an order, and as the news of a node, from which the next steps are planned.
+ * tests/fuzz/cluster_fuzz_node_status.c: any bytes as an order, and as the status of a node, from which the next steps are planned.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -8,13 +8,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void plan_with(const NodeNews *news, LayoutPlan *plan)
+static void plan_with(const NodeStatus *status, LayoutPlan *plan)
 {
     static const CatGroup rows[] = {{2, GROUP_ACTIVE, 1}, {3, GROUP_FORMING, 1}, {4, GROUP_RETIRED, 2}};
     Layout layout = {.voters_wanted = 3, .groups = rows, .group_count = ARRAY_LEN(rows)};
     for (uint32_t id = 1; id <= 3; id++) {
         layout.nodes[layout.node_count++] =
-            (LayoutNode){id, id, news->address, (NodeStance)(id - 1), true, true, false, news};
+            (LayoutNode){id, id, status->address, (NodeStance)(id - 1), true, true, false, status};
     }
     layout_plan(&layout, plan);
     for (uint32_t i = 0; i < plan->order_count; i++) {
@@ -25,15 +25,15 @@ static void plan_with(const NodeNews *news, LayoutPlan *plan)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const Str bytes = {(const char *)data, size};
-    NodeNews *news = malloc(sizeof *news);
+    NodeStatus *status = malloc(sizeof *status);
     LayoutPlan *plan = malloc(sizeof *plan);
     GroupOrder order;
-    ASSERT(news != NULL && plan != NULL);
+    ASSERT(status != NULL && plan != NULL);
     ASSERT(!group_order_read(bytes, &order) || order.group > GROUP_HOME);
-    if (news_read(bytes, news)) {
-        plan_with(news, plan);
+    if (node_status_read(bytes, status)) {
+        plan_with(status, plan);
     }
     free(plan);
-    free(news);
+    free(status);
     return 0;
 }

@@ -1,7 +1,7 @@
 /*
- * distributed/link/memory_conduit.c: see memory_conduit.h.
+ * distributed/link/memory_channel.c: see memory_channel.h.
  */
-#include "distributed/link/memory_conduit.h"
+#include "distributed/link/memory_channel.h"
 
 #include "base/try.h"
 #include "os/thread.h"
@@ -16,7 +16,7 @@ typedef struct Piece {
 } Piece;
 
 typedef struct End {
-    Conduit conduit;
+    Channel channel;
     struct Pair *pair;
     struct End *other;
     Piece *first, *last; /* for this end to read */
@@ -74,14 +74,14 @@ static Status refuse_closed(Ctx *cx)
     return err_set(cx->err, ST_CONNECTION_FAILURE, "the other group has closed the connection");
 }
 
-static Status end_send(Ctx *cx, Conduit *c, const Str *parts, unsigned n_parts)
+static Status end_send(Ctx *cx, Channel *c, const Str *parts, unsigned n_parts)
 {
     End *end = (End *)c, *to = end->other;
     size_t len = 0;
     for (unsigned i = 0; i < n_parts; i++) {
         len += parts[i].len;
     }
-    ASSERT(len <= CONDUIT_PIECE_BYTES_MAX);
+    ASSERT(len <= CHANNEL_PIECE_BYTES_MAX);
     Piece *piece = mem_alloc(end->pair->budget, sizeof *piece + len);
     if (piece == NULL) {
         return ctx_nomem(cx, len);
@@ -109,7 +109,7 @@ static Status end_send(Ctx *cx, Conduit *c, const Str *parts, unsigned n_parts)
     return st;
 }
 
-static Status end_receive(Ctx *cx, Conduit *c, Str *out_piece)
+static Status end_receive(Ctx *cx, Channel *c, Str *out_piece)
 {
     End *end = (End *)c;
     free_piece(end->pair, end->current);
@@ -132,7 +132,7 @@ static Status end_receive(Ctx *cx, Conduit *c, Str *out_piece)
     return ST_OK;
 }
 
-static bool end_is_broken(Conduit *c)
+static bool end_is_broken(Channel *c)
 {
     End *end = (End *)c;
     mutex_lock(&end->pair->mutex);
@@ -155,7 +155,7 @@ static void free_pair(Pair *pair)
     mem_free(pair->budget, pair, sizeof *pair);
 }
 
-static void end_close(Conduit *c)
+static void end_close(Channel *c)
 {
     End *end = (End *)c;
     Pair *pair = end->pair;
@@ -169,9 +169,9 @@ static void end_close(Conduit *c)
     }
 }
 
-Status memory_conduit_new(Budget *budget, Error *err, Conduit **out_one, Conduit **out_other)
+Status memory_channel_new(Budget *budget, Error *err, Channel **out_one, Channel **out_other)
 {
-    static const ConduitOps ops = {end_send, end_receive, end_is_broken, end_close};
+    static const ChannelOps ops = {end_send, end_receive, end_is_broken, end_close};
     Pair *pair = mem_alloc0(budget, sizeof *pair);
     if (pair == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -179,10 +179,10 @@ Status memory_conduit_new(Budget *budget, Error *err, Conduit **out_one, Conduit
     pair->budget = budget;
     mutex_init(&pair->mutex, RANK_LEAF);
     for (unsigned i = 0; i < ARRAY_LEN(pair->ends); i++) {
-        pair->ends[i] = (End){.conduit = {&ops}, .pair = pair, .other = &pair->ends[1 - i]};
+        pair->ends[i] = (End){.channel = {&ops}, .pair = pair, .other = &pair->ends[1 - i]};
         cond_init(&pair->ends[i].changed);
     }
-    *out_one = &pair->ends[0].conduit;
-    *out_other = &pair->ends[1].conduit;
+    *out_one = &pair->ends[0].channel;
+    *out_other = &pair->ends[1].channel;
     return ST_OK;
 }
