@@ -129,7 +129,9 @@ clang: deps-test $(WITH_CONSOLE) ### build with clang, which warns about other t
 	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(FAST_LINK) $(CONSOLE_SETUP)
 	$(NINJA) -C $(BUILD)-clang
 
-clients: all deps-test ## client libraries and applications from Debian and npm against the server
+clients: plugin deps-test ## real client libraries and applications against the server, and a rolling upgrade from the last release
+	JOBS=$(JOBS) tools/build_release.sh 2bcce3b2 $(BUILD)-previous
+	tests/clients/rolling_upgrade.py $(BUILD)-previous/rustdb $(BUILD)/rustdb
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
@@ -151,6 +153,6 @@ docs: ## build the manual as a web site: build-docs/site/index.html
 	tools/manual/build_site.py $(BUILD)-docs
 
 clean: ## remove the build directories
-	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
+	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(BUILD)-previous $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
 
 include tests/long.mk bench/bench.mk

@@ -260,7 +260,7 @@ def a_live_query_resumes_only_if_its_rows_read_the_same() -> None:
         with live(server, "http/1.1", then or query, after=cursor, user="eve") as again:
             return str(again.news()["event"])
 
-    assert after_change("table t", "create type other as enum ()") == "delta"
+    assert after_change("table t", "create type unrelated as enum ()") == "delta"
     assert after_change("table t", "alter role eve set timezone = 'Asia/Tokyo'") == "snapshot"
     assert after_change("table t", "alter type mood rename value 'sad' to 'glad'") == "snapshot"
     assert after_change("table t", "alter type pair rename attribute a to z") == "snapshot"
