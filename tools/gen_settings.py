@@ -163,7 +163,7 @@ OWN = [
     ('read_set_memory', 'integer', 'postmaster', 'kB', MEMORY,
      'Sets how much a serializable transaction records of its reads before it joins neighbouring keys into ranges.', '1024', 16, 2**20, None),
     ('max_event_store_size', 'integer', 'sighup', 'MB', WRITE,
-     'Sets how much the stored changes of rows may take, up to a quarter of the disk. Beyond it the oldest are removed.', '10240', 1, 2**30, None),
+     'Sets how much the stored changes of rows may take, up to a quarter of the disk. Beyond it the largest holder loses some.', '10240', 1, 2**30, None),
     ('undo_file_limit', 'integer', 'postmaster', 'MB', WRITE, 'Sets how much of the undo file old snapshots may take before the oldest is cancelled.', '65536', 1, 2**30, None),
     ('run_tokens', 'integer', 'sighup', '', 'Resource Usage / Asynchronous Behavior',
      'Sets how many statements compute at the same time; 0 is one for each processor.', '0', 0, 1024, None),
