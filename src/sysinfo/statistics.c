@@ -63,7 +63,8 @@ SYS_FN(live_tuples)
     const TableCounts c = table(r);
     CatRow row = {0};
     TRY(c.knows_live ? ST_OK : sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
-    const float analyzed = row.values != NULL ? row.values[pg_class_reltuples].f32 : 0;
+    const bool has_own_rows = row.values != NULL && row.values[pg_class_relkind].u8 != 'p';
+    const float analyzed = has_own_rows ? row.values[pg_class_reltuples].f32 : 0;
     const int64_t live = (analyzed > 0 ? (int64_t)analyzed : 0) + (int64_t)c.n[RELATION_LIVE];
     r->value.i64 = live > 0 ? live : 0;
     return ST_OK;

@@ -112,6 +112,8 @@ def partitions_count_their_own():
           "delete from whole where k = 1999", "update whole set k = 1999 where k = 5")
     assert table("low", WRITES) == (1000, 0, 0, 1, 999) and table("high", WRITES) == (1001, 0, 0, 1, 1000)
     assert table("whole", WRITES) == (0, 0, 0, 0, 0)
+    admin.query("analyze whole")
+    assert table("whole", "n_live_tup, analyze_count") == (0, 1)
     for mode in "off", "on":
         count(f"set force_parallel_mode = {mode}", "select sum(v) from whole", "select * from whole where k = 7",
               "reset force_parallel_mode")
@@ -244,8 +246,11 @@ def a_clean_stop_keeps_the_counts():
         c.query("select pg_stat_reset(); select * from t where k = 1; select * from t where k = 1")
         pages = table("t", "heap_blks_read, heap_blks_hit, idx_blks_read, idx_blks_hit", "pg_statio_user_tables", c)
         assert pages[:2] == (1, 1) and pages[2] > 0 and sum(pages[2:]) == 4, pages
+        c.query("create table p (k int) partition by list (k); create table p1 partition of p default; "
+                "insert into p values (1); analyze p")
         s.kill()
-        assert figures(s.start().connect()) == (0, 0, 5000)
+        c = s.start().connect()
+        assert figures(c) == (0, 0, 5000) and table("p", "n_live_tup", connection=c) == (0,)
         s.stop()
         pathlib.Path(s.data, "rustdb.counts").write_bytes(saved[:-9] + b"x" + saved[-8:])
         assert figures(s.start().connect()) == (0, 0, 5000) and "ignoring invalid data" in s.log()

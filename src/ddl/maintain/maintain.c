@@ -207,7 +207,7 @@ static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel,
     if (!m->analyze) {
         return ST_OK;
     }
-    table_counts_analyzed(d->s, rel->oid, rows, columns->count == 0);
+    table_counts_analyzed(d->s, rel->oid, 0, columns->count == 0); /* its rows are live in its partitions */
     return catalog_set_statistics(d->cx, d->v, rel->oid, 0, rows);
 }
 
