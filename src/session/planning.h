@@ -14,6 +14,8 @@
 STATUS session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan);
 /* The same for a fragment, whose scans read the rows that this group owns. */
 STATUS session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan);
+/* As session_plan_fragment, but the estimates do not depend on which values the tables hold, only on how many. */
+STATUS session_plan_without_values(Session *s, const LogicalStatement *l, PhysicalPlan **out_plan);
 
 /* Makes a bound statement in s->cx.arena, as bind_statement does. */
 typedef Status PlanBinder(void *arg, Session *s, LogicalStatement **out);

@@ -123,6 +123,21 @@ def statements_are_shown_to_those_who_may_see_them():
     assert missing(ann) == {} and "permission denied" in unchecked(ann)[0], unchecked(ann)
 
 
+def a_monitor_learns_no_values_of_a_table():
+    def gain(condition):
+        monitor.query(f"create or replace temp view orders with (security_invoker) as "
+                      f"select is_paid as customer from secret where {condition}; grant select on orders to public")
+        return rows("select command, speedups from rustdb_index_advice where kind in ('missing', 'unchecked')", monitor)
+    admin.query("create role app login; create role monitor login in role pg_monitor; create table secret as "
+                "select id, least(id, 100) as pay, is_paid, note from orders; "
+                "create statistics joint on id, pay from secret; analyze secret; grant select on orders, secret to app")
+    monitor = server.connect("monitor")
+    run("select * from orders where customer = 7", connection=server.connect("app"))
+    assert gain("pay = 100") == gain("pay = 101") != []
+    assert gain("pay = 100 and id = 5") == gain("pay = 101 and id = 5")
+    assert gain("id < 50") == gain("id < 19000")
+
+
 def no_code_of_a_user_runs():
     admin.query("create role author login; create schema authors authorization author; "
                 "grant select on orders to author")
@@ -167,6 +182,7 @@ with Server(sys.argv[1], "--set", "autovacuum=off") as server:
         missing_indexes_are_found_by_planning,
         one_index_serves_several_statements_and_is_then_used,
         statements_are_shown_to_those_who_may_see_them,
+        a_monitor_learns_no_values_of_a_table,
         no_code_of_a_user_runs,
         what_cannot_be_planned_is_said_and_nothing_waits,
     )

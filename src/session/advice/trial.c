@@ -1,5 +1,5 @@
 /*
- * session/advice/trial.c: see trial.h, and A1 to A4 in README.md.
+ * session/advice/trial.c: see trial.h, and A1 to A4 and A6 in README.md.
  */
 #include "session/advice/trial.h"
 
@@ -296,6 +296,7 @@ Status trial_begin(Trial *t, Session *s, const StatementRow *row)
     *t = (Trial){.s = s, .role = row->key.role};
     arena_init(&t->arena, &s->budget, ARENA_BYTES);
     u64map_init(&t->tables, &s->budget);
+    TRY(catalog_is_member(&s->cx, &s->view, s->role, t->role, CAT_PRIVILEGED, &t->is_viewers_role));
     r.types = ARENA_ARRAY(&t->arena, Oid, r.n_params + 1);
     if (r.types == NULL) {
         return ctx_nomem(&s->cx, r.n_params * sizeof *r.types);
@@ -437,7 +438,8 @@ static Status plan_and_note(Trial *t, void *arg)
 {
     TrialPlan *out = arg;
     PhysicalPlan *plan = NULL;
-    const Status st = session_plan_fragment(t->s, t->statement, NULL, &plan);
+    const Status st = t->is_viewers_role ? session_plan_fragment(t->s, t->statement, NULL, &plan)
+                                         : session_plan_without_values(t->s, t->statement, &plan); /* A6 */
     if (st == ST_OK) {
         *out = (TrialPlan){0};
         note_tree(t, plan->root, out);

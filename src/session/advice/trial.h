@@ -28,6 +28,7 @@ static inline bool candidate_equals(const Candidate *a, const Candidate *b)
 typedef struct Trial {
     Session *s;
     Oid role;
+    bool is_viewers_role; /* the viewer has its privileges */
     Arena arena;
     LogicalStatement *statement; /* NULL: it is not a query or a change of rows */
     U64Map tables;               /* OID -> TableCopy */

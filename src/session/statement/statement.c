@@ -379,6 +379,7 @@ typedef struct Asked {
     Session *s;
     Arena arena; /* the answers, while a plan is made */
     Status failed;
+    bool hides_values;
 } Asked;
 
 static const CatStatistics *column_statistics(void *arg, const CatRelation *r, int16_t attnum)
@@ -395,6 +396,9 @@ static const CatStatistics *column_statistics(void *arg, const CatRelation *r, i
     a->failed = out != NULL ? catalog_column_statistics(cx, &a->s->view, r->oid, attnum, out, &found)
                             : ctx_nomem(cx, sizeof *out);
     cx->arena = outer;
+    if (found && a->hides_values) {
+        out->common = out->common_fractions = out->histogram = (StrView){0};
+    }
     return found ? out : NULL;
 }
 
@@ -403,6 +407,9 @@ static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *
     Asked *a = arg;
     Ctx *cx = &a->s->cx;
     const CatJointStatistics *found = NULL;
+    if (a->hides_values) {
+        return NULL;
+    }
     Arena *outer = cx->arena;
     cx->arena = &a->arena;
     a->failed = a->failed == ST_OK ? catalog_joint_statistics(cx, &a->s->view, r->oid, &found) : a->failed;
@@ -421,17 +428,17 @@ static uint64_t pages_of(const LogicalStatement *l)
 }
 
 static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const ExprParam *params,
-                        PhysicalPlan **out_plan)
+                        bool hides_values, PhysicalPlan **out_plan)
 {
     const SplitOptions split = {&s->view, session_group(s), rows, s->engine->links != NULL};
-    Asked asked = {.s = s};
+    Asked asked = {.s = s, .hides_values = hides_values};
     const PlanStatistics statistics = {
         .arg = &asked,
         .relation = relation_size,
         .rebuilt_share = rebuilt_share,
         .column = column_statistics,
         .joint = joint_statistics,
-        .facts = &s->facts,
+        .facts = hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
         .snapshot = txn_snapshot_ts(s->txn),
         .params = params,
     };
@@ -456,12 +463,17 @@ static SplitRows rows_meant(const Frame *f)
 
 Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, rows_meant(s->own->frame), params, out_plan);
+    return plan_rows(s, l, rows_meant(s->own->frame), params, false, out_plan);
 }
 
 Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, SPLIT_OWNED, params, out_plan);
+    return plan_rows(s, l, SPLIT_OWNED, params, false, out_plan);
+}
+
+Status session_plan_without_values(Session *s, const LogicalStatement *l, PhysicalPlan **out_plan)
+{
+    return plan_rows(s, l, SPLIT_OWNED, NULL, true, out_plan);
 }
 
 /* What a plan is made for, beside its statement. */
