@@ -85,10 +85,21 @@ static bool same_value(const ValueType *t, const ExprValue *a, const ExprValue *
     return t->phys == P_STR ? strview_eq(&a->str, &b->str) : memcmp(a, b, phys_bytes((PhysType)t->phys)) == 0;
 }
 
+static bool is_in_index(const FnRow *fn)
+{
+    return user_fn(fn) != NULL && user_fn(fn)->in_index;
+}
+
+/* A user's function in an index is called through the session, so its kernel differs from that of the same call in a query. */
+static bool same_function(const FnCall *a, const FnCall *b)
+{
+    return fn_is_same(a->fn, b->fn) && (a->kernel == b->kernel || is_in_index(a->fn) || is_in_index(b->fn)) &&
+           a->aux[0] == b->aux[0] && a->aux[1] == b->aux[1];
+}
+
 static bool same_call(const ExprCall *a, const ExprCall *b)
 {
-    return fn_is_same(a->call.fn, b->call.fn) && a->call.kernel == b->call.kernel && a->call.aux[0] == b->call.aux[0] &&
-           a->call.aux[1] == b->call.aux[1] && a->oper == b->oper;
+    return same_function(&a->call, &b->call) && a->oper == b->oper;
 }
 
 static bool same_aggregate(const ExprAggregate *a, const ExprAggregate *b)
@@ -123,8 +134,7 @@ static bool same_payload(const Expr *a, const Expr *b)
     case EXPR_CALL: {
         const ExprCall *x = a->u.call;
         const ExprCall *y = b->u.call;
-        return fn_is_same(x->call.fn, y->call.fn) && x->call.kernel == y->call.kernel && x->call.aux[0] == y->call.aux[0] &&
-               x->call.aux[1] == y->call.aux[1] && /* written as an operator or not: the same function */
+        return same_function(&x->call, &y->call) && /* written as an operator or not: the same function */
                x->call.variadic == y->call.variadic &&
                type_declared(&x->call.args[0]) == type_declared(&y->call.args[0]); /* pg_typeof */
     }

@@ -87,7 +87,7 @@ static bool has_other_effect(const FnRow *fn)
 {
     static const char *const prefixes[] = {"set_config",  "setseed",         "pg_notify", "pg_logical_emit_message",
                                            "pg_advisory", "pg_try_advisory", "lo"};
-    if (fn->volatility != 'v' || user_fn(fn) != NULL) {
+    if (fn->volatility != 'v' || fn->oid >= OID_FIRST_NORMAL) {
         return fn->volatility == 'v' && user_fn_has_body(user_fn(fn));
     }
     for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {

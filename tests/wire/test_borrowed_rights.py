@@ -311,6 +311,36 @@ def execute_is_asked_whenever_a_function_runs():
     assert [sqlstate(c, f"execute p{i}") for i in range(3)] == ["42501"] * 3
 
 
+def queries_match_an_index_on_a_function_of_an_extension():
+    root.query("create extension pgcrypto; create extension hstore")
+    dev = server.connect("dev")
+    dev.query("""create table hashed (w text, h hstore); insert into hashed values ('a', 'k=>1');
+        create unique index by_digest on hashed (digest(w, 'sha1'));
+        create unique index with_key on hashed (w) where exist(h, 'k')""")
+    for c in (dev, server.connect()):
+        c.query("set enable_seqscan = off")
+        for index, condition in ("by_digest", "digest(w, 'sha1') = 'x'"), ("with_key", "w = 'a' and exist(h, 'k')"):
+            assert index in str(rows(c, f"explain select * from hashed where {condition}"))
+        for target in "(digest(w, 'sha1'))", "(w) where exist(h, 'k')":
+            assert rows(c, f"insert into hashed values ('a', 'k=>2') on conflict {target} do nothing returning w") == []
+
+
+def a_protected_role_that_is_no_member_draws_uuids():
+    root.query('create extension "uuid-ossp"; grant create on schema public to keeper')
+    keeper = server.connect("keeper")
+    for owner in (keeper, server.connect("dev")):
+        owner.query("create table keyed (id uuid default uuid_generate_v4(), query text default current_query())")
+        insert = "insert into keyed default values returning id is not null, query"
+        assert rows(keeper, insert) == [["t", insert]]
+        owner.query("drop table keyed")
+
+
+def a_marked_function_has_its_effect_row_by_row():
+    server.connect("dev").query("create view counted as select set_config('test.n', n::text, true), "
+                                "current_setting('test.n') from generate_series(1, 2) n")
+    assert rows(root, "table counted") == [["1", "1"], ["2", "2"]]
+
+
 def wait_until(sql):
     deadline = time.monotonic() + 120
     while rows(root, sql) != [["t"]]:
@@ -377,4 +407,6 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             restricted_code_has_the_rights_that_both_roles_have, lowered_code_leaves_nothing_behind,
             a_plan_follows_who_is_protected, a_view_over_statistics_shows_what_its_owner_may_read,
             other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
+            queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,
+            a_marked_function_has_its_effect_row_by_row,
             workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores)

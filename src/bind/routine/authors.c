@@ -115,6 +115,7 @@ static bool uses_rights(const Registry *registry, const FnRow *fn)
 {
     static const char *const same_for_all[] = {"col_description",
                                                "current_database",
+                                               "current_query",
                                                "current_schema",
                                                "current_user",
                                                "format_type",
@@ -161,7 +162,8 @@ static bool uses_rights(const Registry *registry, const FnRow *fn)
     const KernelDef *kernel = registry_kernel(registry, fn);
     const bool knows_session =
         fn_gives_rows(fn) ? srf_is_added(registry, fn) : kernel != NULL && registry_kernel_is_added(registry, kernel);
-    return knows_session && !begins_with_one_of(fn->name, same_for_all, ARRAY_LEN(same_for_all));
+    const char *name = fn->oid < OID_FIRST_NORMAL ? fn->name : fn->src; /* as uuid_generate_v4 is gen_random_uuid */
+    return knows_session && !begins_with_one_of(name, same_for_all, ARRAY_LEN(same_for_all));
 }
 
 void author_mark(Binder *b, UserFn *io)
