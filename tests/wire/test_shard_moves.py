@@ -240,6 +240,23 @@ def writes_in_each_stage_arrive() -> None:
         expect(c, SPREAD, "2 1 3")
 
 
+def vacuum_full_waits_for_a_move() -> None:
+    """Its copy would lack the rows that the target has received and does not own yet."""
+    with database("compact") as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        c.query("insert into keyed select g, 0, 0, '' from generate_series(1, 60) g")
+        c.query(f"select pg_advisory_lock({COPIED}); select rustdb_move_shard(2, 3)")
+        await_stage(c, COPIED)
+        c.query("vacuum (full, skip_locked) keyed")
+        vacuum = pool.submit(SERVER.connect(database="compact").query, "vacuum full keyed")
+        waiting = "select from pg_stat_activity where query = 'vacuum full keyed' and wait_event_type = 'Lock'"
+        wait_until(lambda: vacuum.done() or bool(rows(c, waiting)), "VACUUM to wait")
+        c.query(f"select pg_advisory_unlock({COPIED})")
+        vacuum.result()
+        settle(c)
+        expect(c, SPREAD, "2 1 3")
+        expect(c, "select count(*), sum(k) from keyed", "60|1830")
+
+
 def a_move_that_fails_leaves_nothing_and_is_repeated() -> None:
     with database("failure") as c:
         writer = Writer(0)
@@ -367,7 +384,7 @@ if IS_LONG:
     CASES.append(groups_come_and_go_with_the_nodes)
 if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, a_move_that_fails_leaves_nothing_and_is_repeated,
-              a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]
+              vacuum_full_waits_for_a_move, a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]
 CASES.append(a_database_is_dropped_during_a_move)  # last, as it leaves a job that has failed
 with groups() as SERVER:
     tap.run(*(case for case in CASES if IS_LONG or "".join(sys.argv[2:]) in case.__name__))

@@ -157,6 +157,12 @@ def each_group_compacts_its_shards():
         wait_until(lambda: member.stat().st_blocks < full - 2048, "the other group gives blocks back")
         c.query("create table later (k int) with (distributed_by = 'k'); alter table t add x int; truncate t, home")
 
+        old = d.connect()
+        c.query("insert into later select generate_series(1, 20)")
+        old.query("begin isolation level repeatable read; select 1")
+        c.query("delete from later; select rustdb_undistribute('later')")
+        assert warnings(c, "vacuum full later") == "" and "40001" in refusal(old.query, "table later")
+
 
 def followers_keep_their_snapshots():
     with Cluster(PROGRAM) as cluster:

@@ -6,6 +6,7 @@
  */
 #include "catalog/define/rewrite.h"
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
 #include "catalog/statistics/joint_statistics.h"
@@ -92,11 +93,18 @@ STATUS catalog_truncate(Ctx *cx, CatView *v, Oid oid)
 Status catalog_renew_objects(Ctx *cx, CatView *v, Oid table)
 {
     CatRelation *rel = NULL;
-    Status st = catalog_relation(cx, v, table, &rel);
+    StorageRow was, now;
+    TRY(storage_find(cx, v, v->database, table, &was));
+    TRY(catalog_relation(cx, v, table, &rel));
     /* Only home draws OIDs, and it has sent none. */
-    st = st == ST_OK ? swap_table(cx, v, rel, NULL, !tape_replays(v)) : st;
+    const Status st = swap_table(cx, v, rel, NULL, !tape_replays(v));
     catalog_release(rel);
-    return st;
+    if (st != ST_OK || was.valid_from.v == TS_NONE.v) {
+        return st;
+    }
+    /* The snapshots that the table's mark refuses would miss the same rows in a copy. */
+    TRY(storage_find(cx, v, v->database, table, &now));
+    return storage_replace(cx, v, &now, &now.storage, was.valid_from, &now.shape);
 }
 
 /* One layout, of the columns as they are now: nothing is filled in, and a dropped column takes a byte of NULL. */

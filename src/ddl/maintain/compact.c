@@ -9,6 +9,7 @@
 
 #include "catalog/define/rewrite.h"
 #include "catalog/objects/projection.h"
+#include "catalog/shard/rules.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/feed/capture.h"
@@ -55,20 +56,37 @@ static Status skip(Ddl *d, const CatRelation *rel, const char *reason)
     return ST_OK;
 }
 
-/* *out_rel NULL: the table is locked by another, or gone. */
+/* A copy would lack the rows that a group has received and does not own yet. Home's lock stands for all groups. */
+static Status await_move(Ddl *d, const CatRelation *rel, bool skips_locked)
+{
+    if (!cat_is_distributed(rel) || session_group(d->s) != GROUP_HOME) {
+        return ST_OK;
+    }
+    const LockTag tag = catalog_colocation_tag(d->v, rel->placement->colocation.id);
+    TRY(skips_locked ? lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, LOCK_SHARE, LOCK_TRY, -1) : ST_OK);
+    return placement_await_move(d->cx, d->v, rel->oid);
+}
+
+/* *out_rel NULL: the table is locked by another, has an unfinished move, or is gone. */
 static Status lock_table(Ddl *d, Oid table, bool skips_locked, const CatRelation **out_rel)
 {
     const LockTag tag = lock_tag_table(d->v->database, table);
     const CatRelation *rel = NULL;
     Status st = ddl_again(d, table, &rel);
+    st = st == ST_OK ? await_move(d, rel, skips_locked) : st;
     if (st == ST_OK && skips_locked) {
         st = lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_TRY, -1);
     }
     st = st == ST_OK ? ddl_open_oid(d, table, LOCK_ACCESS_EXCLUSIVE, &rel) : st;
+    st = st == ST_OK ? await_move(d, rel, skips_locked) : st; /* it may have been distributed meanwhile */
     *out_rel = st == ST_OK ? rel : NULL;
     if (st == ST_UNDEFINED_TABLE) {
         err_clear(d->cx->err);
         return ST_OK;
+    }
+    if (st == ST_OBJECT_IN_USE) {
+        err_clear(d->cx->err);
+        return skip(d, rel, "a move of its shards has not been finished");
     }
     return st == ST_WOULD_BLOCK ? skip(d, rel, "lock not available") : st;
 }
@@ -106,6 +124,9 @@ static Status compact_everywhere(Ddl *d, Oid table, bool skips_locked)
     bool owns = false;
     TRY(lock_table(d, table, skips_locked, &rel));
     TRY(rel != NULL ? ddl_owns(d, rel->oid, rel->owner, &owns) : ST_OK);
+    if (owns && session_group(d->s) != GROUP_HOME) { /* only home can keep moves away, and draw OIDs */
+        return skip(d, rel, "the session is outside the home group");
+    }
     TRY(owns ? compact_locked(d, rel) : ST_OK);
     return owns ? definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, ARRAY_LEN(args)) : ST_OK;
 }
