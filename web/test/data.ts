@@ -129,3 +129,17 @@ consoleTest('a function on the search path does not replace a built-in one', 'Ta
   await page.getByLabel('Relations').getByText('planted', { exact: true }).waitFor();
   await sql('drop table planted; drop function public.quote_ident(name)');
 });
+
+const PATHS = `
+  create schema paths; create extension ltree schema paths;
+  create table tree (path paths.ltree primary key); insert into tree values ('a.b'), ('a.c')`;
+
+consoleTest('a row is found by a key whose type is of an extension', 'Tables', PATHS, async (page) => {
+  await page.reload();
+  await page.getByLabel('Relations').getByText('tree', { exact: true }).click();
+  await page.getByRole('gridcell', { name: 'a.b' }).click();
+  await button(page, 'Delete row').click();
+  await button(page, 'Delete').click();
+  await eventually(() => sql('select path::text from tree'), [['a.c']]);
+  await sql('drop schema paths cascade; drop table tree');
+});

@@ -11,6 +11,8 @@ export interface Attribute {
   notNull: boolean;
   default: string | null;
   isKey: boolean;
+  /** The operator that compares values of a key column. That of an extension's type is not in pg_catalog. */
+  equals: string | null;
   /** The server computes it, and no statement may set it. */
   isGenerated: boolean;
   comment: string | null;
@@ -20,6 +22,9 @@ export const ATTRIBUTES = `
   select a.attname as name, format_type(a.atttypid, a.atttypmod) as type, a.attnotnull as "notNull",
          case when a.attidentity <> '' then 'identity' else pg_get_expr(d.adbin, d.adrelid) end as default,
          coalesce(a.attnum = any (k.conkey), false) as "isKey",
+         (select format('operator(%s.=)', c.opcnamespace::regnamespace) from pg_index i
+          join pg_opclass c on c.oid = i.indclass[array_position(k.conkey, a.attnum) - 1]
+          where i.indexrelid = k.conindid) as equals,
          a.attgenerated <> '' or a.attidentity = 'a' as "isGenerated", col_description(a.attrelid, a.attnum) as comment
   from pg_attribute a
   left join pg_attrdef d on d.adrelid = a.attrelid and d.adnum = a.attnum
@@ -66,7 +71,9 @@ const edited = (attributes: Attribute[], edits: Edits) =>
   attributes.flatMap(({ name }, i) => (edits[i] === undefined ? [] : { column: ident(name), value: edits[i], i }));
 
 const keyConditions = (attributes: Attribute[], row: Cell[], param: (value: Cell) => string) =>
-  attributes.flatMap(({ name, isKey }, i) => (isKey ? `${ident(name)} = ${param(row[i] ?? null)}` : []));
+  attributes.flatMap(({ name, isKey, equals }, i) =>
+    isKey ? `${ident(name)} ${equals ?? '='} ${param(row[i] ?? null)}` : [],
+  );
 
 export function insertRow(table: string, attributes: Attribute[], edits: Edits): Statement {
   const given = edited(attributes, edits);
