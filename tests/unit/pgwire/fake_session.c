@@ -943,6 +943,11 @@ Status portal_copy_next(Portal *p, Str *out)
     return ST_OK;
 }
 
+void session_note_end(Session *s, SessionEnd how)
+{
+    (void)s, (void)how;
+}
+
 /* ---- no test here opens a replication connection ---- */
 
 Replication *replication_open(Session *s, const ReplOutput *output, void *owner)
