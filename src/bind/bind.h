@@ -86,6 +86,7 @@ typedef struct BindEnv {
     Oid author;               /* the statement is stored text of this role's object (routine/authors.h); 0 = it is not */
     bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
     bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
+    bool restores;            /* a lower role's code runs for a restore, which has granted nothing yet (routine/restore.h) */
 } BindEnv;
 
 /*

@@ -6,6 +6,7 @@
  */
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
+#include "bind/routine/restore.h"
 #include "catalog/upgrade/upgrade.h"
 #include "types/srf.h"
 
@@ -656,7 +657,7 @@ static Status find_named_type(Binder *b, const AstFuncCall *e, const char *name,
         type_by_name(str_from(name)) != NULL) {
         return ST_OK;
     }
-    TRY(c->type(c->arg, b->cx, schema, e->name.items[e->name.count - 1], &oid));
+    TRY(restore_type_named(b, schema, e->name.items[e->name.count - 1], &oid));
     TRY(oid != 0 ? catalog_object(b->cx, b->c.view, CAT_TYPE, oid, &type) : ST_OK);
     if (type.oid == 0 || type.relation != 0 || (schema.p == NULL && type.schema == b->c.view->temp)) {
         return ST_OK;

@@ -50,6 +50,7 @@ bind_sources = files(
   'routine/call.c',
   'routine/expand.c',
   'routine/lookup.c',
+  'routine/restore.c',
   'routine/result.c',
   'ship/chunk.c',
   'ship/codec.c',

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "bind/bind_int.h"
+#include "bind/routine/restore.h"
 #include "types/enum.h"
 #include "types/extensions/extension.h"
 
@@ -45,7 +46,7 @@ static Status find_type(Binder *b, const AstTypeName *t, Oid *out)
         *out = row != NULL ? row->oid : 0;
     }
     if (*out == 0 && c->type != NULL) {
-        TRY(c->type(c->arg, b->cx, schema, name, out));
+        TRY(restore_type_named(b, schema, name, out));
     }
     if (*out == 0) {
         name_text(n, text);

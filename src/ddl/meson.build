@@ -49,6 +49,7 @@ ddl_sources = files(
   'partition/index.c',
   'partition/inherit.c',
   'partition/key.c',
+  'partition/owner.c',
   'partition/recurse.c',
   'partition/tree.c',
   'role/default_acl.c',

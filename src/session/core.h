@@ -64,6 +64,7 @@ struct Frame {
     bool is_lowered; /* it, or one below it, runs a lower role's code for a protected role */
     Oid author;      /* that code is restricted to what this role may do as well; 0 = it is not */
     Oid starter;     /* the current role before the code that this very frame has lowered; 0 = none */
+    bool restores;   /* the client's statement is part of a superuser's restore (bind/routine/restore.h) */
     bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */
     bool read_only;  /* its statements read by outer_view */
     bool keeps_view; /* it, or one below it, gives the transaction its view back (R5) */

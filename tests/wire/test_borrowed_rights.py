@@ -189,6 +189,49 @@ def refresh_lends_nothing():
     try_kinds(QUERY, made, VIEW, "refresh materialized view m", WITHOUT_SET_CONFIG, "postgres")
 
 
+def a_child_of_a_lower_roles_table_lends_nothing():
+    parted = TABLE + " partition by list (other)"
+    made = "create table kid partition of t default; insert into t values (1, 1)"
+    attached = "create table kid (id int, other int) partition by list (id); create table low partition of kid " \
+               "default; alter table t attach partition kid default; insert into t values (1, 1)"
+    check = CHECK.removesuffix(" not valid")
+    cases = [(VOLATILE, parted, check, made), (IMMUTABLE, parted, INDEX, made), (IMMUTABLE, parted, INDEX, attached),
+             (VOLATILE, TABLE, check, "create table kid () inherits (t); insert into kid values (1, 1)"),
+             (VOLATILE, TABLE, PLACES["default"][2], "create table kid () inherits (t); insert into kid default values")]
+    for case in cases:
+        for kind in ("protected routine", "token function")[:case[0] + 1]:
+            states = [outcome("dev", *(filled(t, kind, form, "dev") for t in case[1:])) for form in FORMS]
+            assert states == ["42501", ""], (kind, case, states)
+    root.query("create function peek() returns trigger language plpgsql "
+               "as 'begin perform from pg_authid; return new; end'")
+    trigger = "create trigger g before insert on t for each row execute function peek()"
+    for started in (made, attached):
+        assert outcome("dev", parted, trigger, started) == "42501"
+    for planted in (trigger, "create index on t (bad_dev.protected(id))"):  # after the superuser's partition
+        early = f"{parted}; reset session authorization; create table kid partition of t default"
+        assert outcome("dev", early, planted, "insert into t values (1, 1)") == "42501"
+    root.query("""begin; set local role dev; create table plain (n int); create table coded (n int check (n > 0));
+        reset role; create table kid1 () inherits (plain); create table kid2 (s serial) inherits (coded)""")
+    assert rows(root, "select relname, relowner::regrole from pg_class where relname like 'kid%' order by 1") == [
+        ["kid1", "postgres"], ["kid2", "dev"], ["kid2_s_seq", "dev"]]
+    root.query("rollback; drop function peek")
+
+
+def a_cast_lends_nothing():
+    made = "create type e as enum ('ok'); reset session authorization; create function e(int) returns e " \
+           "language plpgsql {} as $$begin perform from {}; return 'ok'; end$$"
+    cast = "create cast (int as e) with function e"
+    assert outcome("dev", made.format("", "pg_authid"), cast, "select 1::e") == "42501"
+    assert outcome("dev", made.format("", "pg_roles"), cast, "select 1::e") == ""
+    assert outcome("ann", made.format("", "pg_roles"), cast, "select") == "42501"  # the type is the superuser's
+    assert outcome("ann", made.format("security definer", "pg_authid"), cast, "select 1::e") == ""
+    assert outcome("ann", made.format("", "pg_authid") + ";" + cast, "select", "select 1::e") == ""
+    own = "create type mine as enum ('dev'); create function mine(bad_ann.mood) returns mine language plpgsql " \
+          "as 'begin return current_user; end'"  # it does not run as the owner of the other type
+    assert outcome("dev", own, "create cast (bad_ann.mood as mine) with function mine",
+                   "select 'ok'::bad_ann.mood::mine") == ""
+
+
 READING = ["routine", "protected routine", "protected routine in an inlined one", "operator", "cast", "aggregate",
            "inlined set", "security_invoker view"]
 
@@ -390,9 +433,48 @@ def a_dump_with_the_code_of_other_roles_restores():
         create table app.t (id serial, n app.small check (app.twice(n) > 0),
                             g int generated always as (app.twice(n)) stored);
         create index on app.t (app.twice(n)); reset role; insert into app.t (n) values (1), (2);
-        create materialized view m as select id, g, app.twice(g) from app.t""")
+        create materialized view m as select id, g, app.twice(g) from app.t;
+        create schema ext; grant usage on schema ext to app; create extension hstore schema ext;
+        create function ext.half(int) returns int immutable return $1 / 2;
+        set role app;
+        create function app.mixed(n int) returns int immutable language plpgsql as $$
+            declare h ext.hstore := ext.hstore('k', n::text);
+            begin return ext.half((h operator(ext.->) 'k')::int); end$$;
+        create function app.plain(int) returns int immutable language sql as 'select ext.half($1)';
+        create table app.u (n int check (app.mixed(n) > 0 and ext.half(n) > 0),
+                            g int generated always as (app.plain(n)) stored);
+        create index on app.u (app.mixed(n)); create index on app.u (app.plain(n)); insert into app.u values (8);
+        reset role; create table app.heir () inherits (app.u); alter table app.heir owner to postgres;
+        insert into app.heir values (6)""")
     tool("psql", "restored", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "original"))
     assert rows(server.connect("postgres", "restored"), "table m") == [["1", "2", "4"], ["2", "4", "8"]]
+    restored = server.connect("postgres", "restored")
+    assert rows(restored, "table app.u") == [["8", "4"], ["6", "3"]]
+    assert rows(restored, "select tableowner from pg_tables where tablename = 'heir'") == [["postgres"]]
+
+
+def a_restore_opens_no_more_of_a_schema_than_plain_functions():
+    root.query("""create user guest; create schema guest authorization guest; create schema closed;
+        create table closed.t (n int); grant select on closed.t to public;
+        create function closed.plain() returns int return 1;
+        create function closed.revoked() returns int return 1; revoke all on function closed.revoked from public;
+        create function closed.definer() returns int security definer return 1;
+        create function closed.to_definer() returns int return closed.definer();
+        create function closed.to_table() returns int return (select n from closed.t)""")
+    run = "create function run(text) returns void language plpgsql as 'begin execute $1; end'"
+    server.connect("guest").query(run)
+    c, plain = server.connect(), "select guest.run('select closed.plain()')"
+    assert sqlstate(c, plain) == "42501"
+    off = "set check_function_bodies = off"
+    assert sqlstate(c, f"select guest.run('{off}; select closed.plain()')") == "42501"
+    c.query(f"select guest.run('{off}')")
+    assert sqlstate(c, plain) == "42501"
+    assert sqlstate(server.connect("guest"), f"{off}; {plain}") == "42501"
+    c.query(off)
+    assert sqlstate(c, plain) == ""
+    for closed in ("t", "revoked()", "definer()", "to_definer()", "to_table()"):
+        assert sqlstate(c, f"select guest.run('select from closed.{closed}')") == "42501", closed
+    assert sqlstate(c, f"set role guest; {plain}") == "42501"
 
 
 with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
@@ -403,10 +485,12 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             root.query(OF_SUPERUSER.format(**words(form, name)))
             server.connect(name).query(OF_AUTHOR.format(**words(form, name)))
     tap.run(*map(place, PLACES), a_definer_function_lends_nothing, refresh_lends_nothing,
+            a_child_of_a_lower_roles_table_lends_nothing, a_cast_lends_nothing,
             a_protected_role_that_is_no_member_lends_nothing, a_policy_lends_nothing,
             restricted_code_has_the_rights_that_both_roles_have, lowered_code_leaves_nothing_behind,
             a_plan_follows_who_is_protected, a_view_over_statistics_shows_what_its_owner_may_read,
             other_groups_and_moves_lend_nothing, execute_is_asked_whenever_a_function_runs,
             queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,
             a_marked_function_has_its_effect_row_by_row,
-            workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores)
+            workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores,
+            a_restore_opens_no_more_of_a_schema_than_plain_functions)

@@ -84,6 +84,20 @@ Status author_enter_operator(Binder *b, Oid oper)
     return author_enter(b, row.values != NULL ? cat_get_oid(&row.values[pg_operator_oprowner]) : 0, WRITTEN_BY_OWNER);
 }
 
+Status author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn)
+{
+    const Oid types[] = {cast->source, cast->target};
+    const UserFn *u = user_fn(fn);
+    bool is_chosen = true; /* a lower role's routine has an author already, and must not get the rights of another */
+    TRY(u != NULL && user_fn_has_body(u) ? is_protected(b, u->owner, &is_chosen) : ST_OK);
+    for (size_t i = 0; is_chosen && i < ARRAY_LEN(types); i++) {
+        CatObject type = {0};
+        TRY(types[i] >= OID_FIRST_NORMAL ? catalog_object(b->cx, b->c.view, CAT_TYPE, types[i], &type) : ST_OK);
+        TRY(author_enter(b, type.owner, WRITTEN_BY_ADMINISTRATORS));
+    }
+    return ST_OK;
+}
+
 Status author_enter_statement(Binder *b)
 {
     return author_enter(b, b->env->author, WRITTEN_BY_ADMINISTRATORS);

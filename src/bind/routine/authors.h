@@ -23,6 +23,8 @@ STATUS author_enter(Binder *b, Oid owner, Writers writers);
 /* The same for the checks of a domain or of arrays of one, with those of the domains that it is over. */
 STATUS author_enter_domain(Binder *b, Oid type);
 STATUS author_enter_operator(Binder *b, Oid oper);
+/* The same for the call of `fn` by a cast, which the owner of either type can have made. */
+STATUS author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn);
 /* Begins a statement, which may be stored text itself (BindEnv.author). */
 STATUS author_enter_statement(Binder *b);
 

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #include "bind/routine/routine_int.h"
+#include "bind/routine/authors.h"
+#include "bind/routine/restore.h"
 
 static bool is_stored(const Coercer *c)
 {
@@ -90,8 +92,8 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
     if (c->view == NULL || (schema.p == NULL && (stored || b->stored > 0))) {
         return ST_OK;
     }
-    TRY(schema.p != NULL && !in_catalog ? catalog_schema(b->cx, c->view, schema, &in) : ST_OK);
     TRY(catalog_routines_named(b->cx, c->view, last, &all));
+    TRY(schema.p != NULL && !in_catalog ? restore_schema_of_call(b, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }
 
@@ -113,7 +115,6 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
     if (schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"))) {
         in = OID_PG_CATALOG;
     } else if (schema.p != NULL) {
-        TRY(catalog_schema(c->b.cx, c->view, schema, &in));
         out->built_in_place = PLACE_NOWHERE;
     } else if (is_stored(c)) {
         const bool of_users = (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) ||
@@ -124,6 +125,7 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
         in = ANY_SCHEMA;
     }
     TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
+    TRY(schema.p != NULL && in == 0 ? restore_schema_of_call(c->param_arg, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }
 
@@ -177,7 +179,11 @@ static Status cast_by_function(Binder *b, const CastRow *cast, const Expr *e, bo
     }
     TRY(expr_const(&b->c.b, &int4, &no_modifier, -1, &args[1]));
     TRY(expr_const_bool(&b->c.b, is_explicit, &args[2]));
-    return routine_plain_call(b, fn, args, fn->nargs, location, out);
+    const Author author = b->author;
+    TRY(author_enter_cast(b, cast, fn));
+    TRY(routine_plain_call(b, fn, args, fn->nargs, location, out));
+    b->author = author;
+    return ST_OK;
 }
 
 Status coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e, const ValueType *to,

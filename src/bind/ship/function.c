@@ -108,6 +108,19 @@ static void user_aggregate(Ship *s, UserAggregate *a)
     }
 }
 
+/*
+ * A node of format 3 takes this field for the owner of an index, and runs the call as that role and read-only. So the owner of
+ * a routine is not named: every later node runs a routine as its owner's code anyway.
+ */
+static void author(Ship *s, UserFn *u)
+{
+    const bool is_implied = user_fn_has_body(u) && u->author == u->owner && !u->in_index;
+    const Oid role = (Oid)ship_number(s, is_implied ? 0 : u->author, UINT32_MAX);
+    if (s->is_taking) {
+        u->author = role;
+    }
+}
+
 static void user_function(Ship *s, UserFn *u)
 {
     function_row(s, &u->row);
@@ -128,7 +141,7 @@ static void user_function(Ship *s, UserFn *u)
                 u->quantified == NULL || (user_fn(u->quantified) != NULL && user_fn(u->quantified)->quantified == NULL),
                 "operator");
     ship_bool(s, &u->is_for_all);
-    ship_u32(s, &u->author);
+    author(s, u);
     ship_bool(s, &u->in_policy);
     UserAggregate *aggregate = SHIP_OPTIONAL(s, u->aggregate);
     if (aggregate != NULL) {

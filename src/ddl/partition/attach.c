@@ -84,6 +84,9 @@ STATUS ddl_attach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
     TRY(ddl_check_partition_rows(d, parent, &bound, &tables));
     TRY(ddl_check_default_rows(d, parent, &bound));
     TRY(ddl_note_reparenting(d, parent, child));
+    for (uint32_t i = 0; i < tables.n; i++) {
+        TRY(ddl_keep_author(d, parent, tables.v[i]->oid, false));
+    }
     return ddl_link_partition(d, parent, child->oid, &bound);
 }
 

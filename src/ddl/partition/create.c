@@ -273,6 +273,7 @@ STATUS ddl_join_parents(Ddl *d, const AstCreateStmt *q, const DdlTables *parents
     PartitionBound bound;
     TRY(q->partition_spec != NULL ? ddl_partition_by(d, table, q->partition_spec) : ST_OK);
     for (uint32_t i = 0; i < parents->n; i++) {
+        TRY(ddl_keep_author(d, parents->v[i], table, true));
         TRY(inherit_checks(d, parents->v[i], table));
         TRY(q->partition_bound == NULL ? catalog_add_parent(d->cx, d->v, table, parents->v[i]->oid) : ST_OK);
     }

@@ -67,6 +67,11 @@ STATUS ddl_join_parents(Ddl *d, const AstCreateStmt *q, const DdlTables *parents
 /* The definition that a child gets of a column of its parent. */
 STATUS ddl_inherited_column(Ddl *d, const CatColumn *c, DdlColumn *out);
 
+/* ---- owner.c ---- */
+
+/* Gives a protected role's table to the lower role that owns `parent`, if it is about to get code from there. */
+STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new);
+
 /* ---- inherit.c: tables that exist ---- */
 
 /* Checks that the child has the parent's columns and CHECK constraints, and counts them as inherited. */

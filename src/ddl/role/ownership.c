@@ -43,9 +43,34 @@ static Status oid_in_row(Ddl *d, CatIndexNo by_oid, Oid oid, unsigned column, Oi
     return ST_OK;
 }
 
-/* Of the table or domain that the object is, or is a part of; 0 for other objects. */
+static Status is_protected(Ddl *d, Oid role, bool *out_is)
+{
+    RoleStanding standing = {0};
+    TRY(role != 0 ? catalog_role_standing(d->cx, d->v, role, &standing) : ST_OK);
+    *out_is = standing.is_protected;
+    return ST_OK;
+}
+
+/* The owner of its source type if that is a lower role, otherwise of its target type (author_enter_cast). */
+static Status author_of_cast(Ddl *d, Oid cast, Oid *out_author)
+{
+    static const uint8_t columns[] = {pg_cast_castsource, pg_cast_casttarget};
+    bool of_protected = true;
+    for (size_t i = 0; of_protected && i < ARRAY_LEN(columns); i++) {
+        Oid type = 0;
+        TRY(oid_in_row(d, pg_cast_oid_index, cast, columns[i], &type));
+        TRY(oid_in_row(d, pg_type_oid_index, type, pg_type_typowner, out_author));
+        TRY(is_protected(d, *out_author, &of_protected));
+    }
+    return ST_OK;
+}
+
+/* Of the table, domain or cast that the object is, or is a part of; 0 for other objects. */
 static Status owner_of_holder(Ddl *d, CatAddress object, Oid *out_owner)
 {
+    if (object.class_id == CLASS_CAST) {
+        return author_of_cast(d, object.oid, out_owner);
+    }
     static const struct {
         Oid class_id;
         CatIndexNo by_oid;
@@ -66,14 +91,6 @@ static Status owner_of_holder(Ddl *d, CatAddress object, Oid *out_owner)
     }
     return relation != 0 ? oid_in_row(d, pg_class_oid_index, relation, pg_class_relowner, out_owner)
                          : oid_in_row(d, pg_type_oid_index, type, pg_type_typowner, out_owner);
-}
-
-static Status is_protected(Ddl *d, Oid role, bool *out_is)
-{
-    RoleStanding standing = {0};
-    TRY(role != 0 ? catalog_role_standing(d->cx, d->v, role, &standing) : ST_OK);
-    *out_is = standing.is_protected;
-    return ST_OK;
 }
 
 /*

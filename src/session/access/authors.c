@@ -9,9 +9,9 @@
 #include "catalog/rights/role_rights.h"
 #include "session/routine/routine_int.h"
 
-/* They decide what the text of a later statement means. */
+/* They decide what the text of a later statement means, or that it is part of a restore. */
 static const SettingId CONFINED_SETTINGS[] = {SETTING_search_path, SETTING_standard_conforming_strings,
-                                              SETTING_backslash_quote};
+                                              SETTING_backslash_quote, SETTING_check_function_bodies};
 
 Status authors_is_protected(Session *s, Oid role, bool *out_is)
 {
@@ -105,6 +105,12 @@ bool authors_confine_setting(const Session *s, SettingId id)
         }
     }
     return false;
+}
+
+bool authors_run_for_restore(const Session *s)
+{
+    const Frame *f = s->own->frame;
+    return f->restores && (f->is_lowered || f->confined);
 }
 
 /* ---- lowering ---- */

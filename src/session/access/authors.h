@@ -43,5 +43,7 @@ STATUS authors_is_protected(Session *s, Oid role, bool *out_is);
 STATUS authors_admit(Session *s, const AstNode *tree, bool is_planned);
 /* Does a change of the setting by the code of the top frame end with that code (A2)? */
 bool authors_confine_setting(const Session *s, SettingId id);
+/* Does the top frame run another role's code for a superuser's restore (BindEnv.restores)? */
+bool authors_run_for_restore(const Session *s);
 
 #endif

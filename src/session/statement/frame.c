@@ -183,12 +183,21 @@ const Portal *frames_portal(const Session *s)
     return f->portal != NULL ? f->portal : s->own->running;
 }
 
+/* Every dump begins with this SET. A default does not count, because the owner of the database can set one. */
+static bool client_restores(const Session *s)
+{
+    bool waits = false;
+    return s->own->user_superuser && !setting_on(s->settings, SETTING_check_function_bodies) &&
+           strcmp(setting_source(s->settings, SETTING_check_function_bodies, &waits), "session") == 0;
+}
+
 static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
     f->is_lowered = parent->is_lowered;
     f->author = parent->author;
+    f->restores = parent->parent != NULL ? parent->restores : client_restores(f->session);
     f->confined = parent->confined;
     f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;
     if (o->refreshed != 0) {

@@ -343,8 +343,12 @@ Status frame_names(Session *s, FrameNames *out_names)
 BindEnv frame_bind_env(Session *s, BindCatalog *catalog, Str text)
 {
     *catalog = bind_catalog(&s->view);
-    return (BindEnv){
-        .catalog = catalog, .registry = &s->engine->registry, .facts = &s->facts, .text = text.p, .text_len = text.len};
+    return (BindEnv){.catalog = catalog,
+                     .registry = &s->engine->registry,
+                     .facts = &s->facts,
+                     .text = text.p,
+                     .text_len = text.len,
+                     .restores = authors_run_for_restore(s)};
 }
 
 /* ---- transactions of procedures ---- */

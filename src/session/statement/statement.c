@@ -2,6 +2,7 @@
  * session/statement/statement.c: texts, their statements, and plans.
  */
 #include "session/core.h"
+#include "session/access/authors.h"
 #include "session/in_use.h"
 #include "session/planning.h"
 #include "settings/value.h"
@@ -546,6 +547,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .is_cursor = use->cursor && !p->reads_past,
                          .reads_past = p->reads_past,
                          .catalog_path = text_asks_for_catalog_path(text),
+                         .restores = authors_run_for_restore(s),
                          .variables = p->has_variables ? &frame->variables->names : NULL};
     TRY(bind_tree(s, &env, tree, &p->logical));
     p->narrow_reads = txn_records_reads(s->txn);

@@ -1,0 +1,20 @@
+/*
+ * bind/routine/restore.h: the names that a lower role's code may use while a superuser restores a dump (BindEnv.restores).
+ *
+ * A dump grants USAGE on schemas after it has loaded the rows, so the functions of checks, generated columns and indexes run
+ * without it. They may still name the types, functions and operators of such a schema, since those run with the rights of
+ * the caller and EXECUTE is asked as always. Relations stay closed, and so does whatever leads to a relation or to a
+ * SECURITY DEFINER routine without naming it again.
+ */
+#ifndef RDB_BIND_ROUTINE_RESTORE_H
+#define RDB_BIND_ROUTINE_RESTORE_H
+
+#include "bind/bind_int.h"
+#include "catalog/objects/routine.h"
+
+/* catalog_schema for a qualified call of one of the candidates. */
+STATUS restore_schema_of_call(Binder *b, Str schema, const CatCandidates *candidates, Oid *out_oid);
+/* BindCatalog.type */
+STATUS restore_type_named(Binder *b, Str schema, Str name, Oid *out_oid);
+
+#endif
