@@ -197,7 +197,8 @@ def a_child_of_a_lower_roles_table_lends_nothing():
     check = CHECK.removesuffix(" not valid")
     cases = [(VOLATILE, parted, check, made), (IMMUTABLE, parted, INDEX, made), (IMMUTABLE, parted, INDEX, attached),
              (VOLATILE, TABLE, check, "create table kid () inherits (t); insert into kid values (1, 1)"),
-             (VOLATILE, TABLE, PLACES["default"][2], "create table kid () inherits (t); insert into kid default values")]
+             (VOLATILE, TABLE, PLACES["default"][2],
+              "create table kid () inherits (t); insert into kid default values")]
     for case in cases:
         for kind in ("protected routine", "token function")[:case[0] + 1]:
             states = [outcome("dev", *(filled(t, kind, form, "dev") for t in case[1:])) for form in FORMS]

@@ -79,6 +79,10 @@ static Status define(Binder *b, AstNode *query, BindView *out)
         Oid oid = b->relations.v[i]->oid;
         TRY(PUSH(b, &used.oids, oid));
     }
+    for (uint32_t i = 0; i < rows.n; i++) { /* a name may be a relation's, which is released before the caller reads it */
+        rows.columns[i].name = arena_strdup(b->c.b.arena, rows.columns[i].name);
+        TRY(rows.columns[i].name != NULL ? ST_OK : ctx_nomem(b->cx, CAT_NAME_MAX));
+    }
     strbuf_init(&sb, b->cx->budget);
     Status st = query_text(b, query, &form, &sb);
     char *text = st == ST_OK ? arena_strndup(b->c.b.arena, sb.p, sb.len) : NULL;
