@@ -419,6 +419,17 @@ def a_zeroed_page_fails_the_backup() -> None:
             succeeds(*backup_words(source, copy.data))
 
 
+def a_zeroed_page_that_has_changed_is_taken_from_the_pool() -> None:
+    with Directory(PROGRAM, "--set", "freeze_after=-1") as source, Directory(PROGRAM) as copy:
+        source.start().run("create table t as select 1 as n, 'planted' || 'marker' as v")
+        source.stop()
+        page = next(p for p in source.pages() if p.kind == TABLE and b"plantedmarker" in p.content)
+        source.start().run("update t set n = 2")
+        source.overwrite("data", page.offset, bytes(PAGE))
+        succeeds(*backup_words(source, copy.data, "--checkpoint", "last"))
+        assert copy.start().run("table t") == [("2", "plantedmarker")]
+
+
 def keys_may_change_meanwhile() -> None:
     with Directory(PROGRAM) as sealed, Directory(PROGRAM, "--set", "encryption_key_file=../keys") as copy:
         keys, old, new = sealed.path("master.key"), "5a" * 32, "c3" * 32
@@ -471,4 +482,5 @@ with Directory(PROGRAM) as origin:
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,
             a_damaged_page_fails_the_backup, a_zeroed_page_fails_the_backup,
-            keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)
+            a_zeroed_page_that_has_changed_is_taken_from_the_pool, keys_may_change_meanwhile,
+            a_directory_of_an_earlier_release_is_backed_up)

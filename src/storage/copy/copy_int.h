@@ -57,6 +57,8 @@ struct StoreCopy {
 /* A read beyond the end of the file is an I/O error. */
 STATUS store_copy_read(Ctx *cx, File *file, void *out_bytes, size_t len, uint64_t offset);
 
+uint32_t store_copy_extents_now(Store *s); /* how many extents the extent maps describe */
+
 void zero_pages_note(StoreCopy *copy, const uint8_t *page, PageId id); /* each page, as it is given out */
 STATUS zero_pages_check(Ctx *cx, StoreCopy *copy);                     /* after the last; XX001 */
 

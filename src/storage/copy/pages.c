@@ -7,6 +7,8 @@
 #include "base/try.h"
 #include "storage/copy/copy_int.h"
 #include "storage/damage.h"
+#include "storage/frozen/frozen_int.h"
+#include "storage/seal/encryption_int.h"
 
 enum { CONTROL_READS_MAX = 100 };
 
@@ -203,6 +205,44 @@ static Status settle_page(Ctx *cx, StoreCopy *copy, uint8_t *page, PageId id)
     return is_final ? take_damaged(cx, copy, page, id) : ST_WOULD_BLOCK;
 }
 
+/* Gives the page as the page writer would write it now, if it has changed since the checkpoint. */
+static Status take_from_pool(Ctx *cx, const StoreCopy *copy, uint8_t *page, PageId id)
+{
+    BufFrame *f = NULL;
+    const Status st = buf_fix(cx, copy->store, id, OBJ_NONE, LATCH_SHARED, &f);
+    if (status_is_damage(st)) { /* it has just left the pool; zero_pages_check judges it */
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    const bool has_changed = !buf_is_frozen(f) && lsn_lt(copy->start, buf_page_lsn(f));
+    if (has_changed) {
+        memcpy(page, buf_page(f), PAGE_BYTES);
+    }
+    buf_unfix(f);
+    if (has_changed) {
+        pages_seal(copy->store->keyring, page, 1);
+    }
+    return ST_OK;
+}
+
+/*
+ * Nothing tells a page that was first written after the checkpoint from one that the disk has zeroed and that has changed since.
+ * So the copy takes the newer content of both: from the pool, or from the file if the page was written after it was read.
+ */
+static Status fill_zero_page(Ctx *cx, const StoreCopy *copy, uint8_t *page, PageId id)
+{
+    Store *s = copy->store;
+    bool in_use = false;
+    const bool has_no_header = page_header_const(page)->type == 0 && page_number(id) != PAGE_OF_MARK;
+    TRY(has_no_header && extent_of(id) < store_copy_extents_now(s) ? is_in_use(cx, s, id, &in_use) : ST_OK);
+    if (!in_use || !page_all_zero(page)) {
+        return ST_OK;
+    }
+    return buf_resident(s, id) ? take_from_pool(cx, copy, page, id)
+                               : store_copy_read(cx, s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES);
+}
+
 static size_t piece_bytes(const StoreCopy *copy, uint64_t at)
 {
     return copy->data_bytes - at < COPY_PIECE_BYTES ? (size_t)(copy->data_bytes - at) : COPY_PIECE_BYTES;
@@ -244,6 +284,7 @@ Status store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece)
     for (; copy->checked_bytes < len; copy->checked_bytes += PAGE_BYTES) {
         uint8_t *page = copy->piece + copy->checked_bytes;
         const PageId id = page_id(SPACE_MAIN, (copy->data_at + copy->checked_bytes) / PAGE_BYTES);
+        TRY(copy->verifies ? fill_zero_page(cx, copy, page, id) : ST_OK);
         TRY(is_sound(page, id) ? ST_OK : settle_page(cx, copy, page, id));
         zero_pages_note(copy, page, id);
     }

@@ -170,7 +170,7 @@ static Status narrow_unclaimed(Ctx *cx, StoreCopy *copy, uint32_t extent)
     return ST_OK;
 }
 
-static uint32_t extents_now(Store *s)
+uint32_t store_copy_extents_now(Store *s)
 {
     spin_lock(&s->space.lock);
     const uint32_t n = s->space.n_extents;
@@ -181,7 +181,7 @@ static uint32_t extents_now(Store *s)
 /* The copy has not seen the headers of objects that were made since its checkpoint. */
 static Status read_all_headers(Ctx *cx, StoreCopy *copy)
 {
-    for (uint32_t extent = 0, n = extents_now(copy->store); extent < n; extent++) {
+    for (uint32_t extent = 0, n = store_copy_extents_now(copy->store); extent < n; extent++) {
         ExtentEntry e;
         ObjectRef ref;
         Lsn changed;
@@ -206,7 +206,7 @@ static Status refuse_unclaimed(Ctx *cx, StoreCopy *copy, uint32_t extent)
 
 Status zero_pages_check(Ctx *cx, StoreCopy *copy)
 {
-    const uint32_t known = extents_now(copy->store), n = copy->n_notes < known ? copy->n_notes : known;
+    const uint32_t known = store_copy_extents_now(copy->store), n = copy->n_notes < known ? copy->n_notes : known;
     bool has_unclaimed = false;
     for (uint32_t extent = 0; extent < n; extent++) {
         copy->notes[extent].unclaimed = copy->notes[extent].zero;
