@@ -79,9 +79,11 @@ def followers_miss_no_commit_and_a_draining_group_serves_nobody():
         with home.steps.doing("fail", ("finish", HOME), ("resolve", HOME)):
             writer.query("UPDATE t SET n = 50; UPDATE plain SET n = 50")
             assert hasty.query("TABLE plain")[0].rows == [[b"19"]]
-            assert sqlstate(node.rows, "TABLE plain", cluster_route="local") == "57P03"
+            hasty.query("SET cluster_max_staleness = '1s'")
+            assert sqlstate(node.rows, "TABLE plain", cluster_route="local") == "57P03"  # which takes longer than 1 s
+            hasty.send_query("TABLE plain")
             reader.send_query("TABLE plain")
-        assert reader.read_results()[0].rows == [[b"50"]]
+        assert reader.read_results()[0].rows == hasty.read_results()[0].rows == [[b"50"]]
 
         with contextlib.closing(home.connect()) as report:  # which keeps the shards in the group
             report.query("BEGIN; TABLE t")

@@ -112,12 +112,12 @@ static bool holds_parts(Connection *c, Lsn lsn, bool may_wait)
     Engine *engine = c->server->engine;
     Error ignored; /* as above */
     Ctx cx;
-    if (!engine_is_follower(engine) || c->fence.staleness_us > 0) {
+    if (!engine_is_follower(engine)) {
         return true;
     }
     err_clear(&ignored);
     login_ctx(c, &ignored, &cx);
-    return engine_wait_parts(&cx, engine, lsn, may_wait ? REPLAY_WAIT_US : 0) == ST_OK;
+    return engine_wait_parts(&cx, engine, lsn, c->fence.staleness_us, may_wait ? REPLAY_WAIT_US : 0) == ST_OK;
 }
 
 static Status refuse(Connection *c, Error *err)

@@ -73,7 +73,7 @@ static Status open_session(Ctx *cx, Engine *e, Offload *o)
     }
     TRY(r->is_broken ? refuse(cx->err) : ST_OK);
     Status st = engine_is_follower(e) ? engine_wait_replayed(cx, e, lsn, REPLAY_WAIT_US) : ST_WOULD_BLOCK;
-    st = st == ST_OK ? txn_wait_parts(cx, e->txns, lsn, PARTS_WAIT_US) : st;
+    st = st == ST_OK ? txn_wait_parts(cx, e->txns, lsn, 0, PARTS_WAIT_US) : st;
     TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not follow the leader closely")
                              : st);
     options.settings = settings;

@@ -21,9 +21,9 @@ SessionReadState session_read_state(const Session *s)
     };
 }
 
-Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
+Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t staleness_us, int64_t timeout_us)
 {
-    return txn_wait_parts(cx, e->txns, lsn, timeout_us);
+    return txn_wait_parts(cx, e->txns, lsn, staleness_us, timeout_us);
 }
 
 typedef struct RoutingSearch {

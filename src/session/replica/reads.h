@@ -19,7 +19,7 @@ typedef struct SessionReadState {
 SessionReadState session_read_state(const Session *s);
 
 /* On a follower: waits for the end of the parts of distributed transactions that were prepared up to `lsn` (txn/shared/follow.h). */
-STATUS engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us);
+STATUS engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t staleness_us, int64_t timeout_us);
 
 /* The settings that matter to a node before a login, in their own units. */
 typedef struct LoginRouting {

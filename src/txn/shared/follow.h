@@ -8,8 +8,9 @@
 
 /*
  * On a follower that has replayed up to `lsn`: waits until each part of a distributed transaction has ended that was prepared by
- * then. Returns at once on a leader. Statuses: those of txn_wait_replayed, so ST_WOULD_BLOCK after `timeout_us`, which may be 0.
+ * then. With `staleness_us` above 0, parts younger than that do not count: their commit cannot be older.
+ * Returns at once on a leader. Statuses: those of txn_wait_replayed, so ST_WOULD_BLOCK after `timeout_us`, which may be 0.
  */
-STATUS txn_wait_parts(Ctx *cx, TxnSystem *ts, Lsn lsn, int64_t timeout_us);
+STATUS txn_wait_parts(Ctx *cx, TxnSystem *ts, Lsn lsn, int64_t staleness_us, int64_t timeout_us);
 
 #endif

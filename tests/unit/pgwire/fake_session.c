@@ -340,9 +340,9 @@ uint32_t engine_session_count(Engine *e)
 
 /* The server of these tests is no cluster's node, so it calls none of the next eight. */
 
-Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
+Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t staleness_us, int64_t timeout_us)
 {
-    (void)cx, (void)e, (void)lsn, (void)timeout_us;
+    (void)cx, (void)e, (void)lsn, (void)staleness_us, (void)timeout_us;
     abort();
 }
 
