@@ -65,6 +65,41 @@ void regex_free(void *self)
     mem_free(re->budget, re, sizeof *re);
 }
 
+/* ---- back references ---- */
+
+enum { CALLOUT_AT_END = 1, CALLOUT_GO_ON = 0, CALLOUT_GO_BACK = 1 };
+
+/* The number of a reference that no group has is an octal code. Could the text be that character, in either case of ASCII? */
+static bool may_be_octal(const char *number, Str text)
+{
+    char digits[4] = {0};
+    memcpy(digits, number, strnlen(number, sizeof digits - 1));
+    const unsigned long code = strtoul(digits, NULL, 8);
+    const char bytes[2] = {(char)(0xc0 | code >> 6), (char)(0x80 | (code & 0x3f))};
+    return code < 0x80 ? text.len > 0 && (uint8_t)text.p[0] < 0x80 : text.len >= 2 && memcmp(text.p, bytes, 2) == 0;
+}
+
+/*
+ * PCRE2 compares a back reference by the cases of Unicode. In the locale C a callout with the group's number stands before it, and
+ * lets only text pass that differs from the group in the case of ASCII letters.
+ */
+static int on_reference(pcre2_callout_block *block, void *arg)
+{
+    const Regex *re = arg;
+    const char *subject = (const char *)block->subject, *number = (const char *)block->callout_string;
+    const Str rest = {subject + block->current_position, block->subject_length - block->current_position};
+    const unsigned long group = strtoul(number, NULL, 10);
+    if (group >= pcre2_get_ovector_count(re->data)) {
+        return may_be_octal(number, rest) ? CALLOUT_GO_ON : CALLOUT_GO_BACK;
+    }
+    if (group >= block->capture_top || block->offset_vector[2 * group] == PCRE2_UNSET) {
+        return CALLOUT_GO_ON; /* the reference itself fails */
+    }
+    const PCRE2_SIZE from = block->offset_vector[2 * group], len = block->offset_vector[2 * group + 1] - from;
+    const bool is_same = len <= rest.len && str_eq_ascii_nocase((Str){subject + from, len}, (Str){rest.p, len});
+    return is_same ? CALLOUT_GO_ON : CALLOUT_GO_BACK;
+}
+
 /* ---- compiling ---- */
 
 static Status compile_error(FnCtx *fx, int code)
@@ -121,6 +156,7 @@ static Regex *regex_new(Budget *budget, Str pattern, RegexFlags flags)
     pcre2_set_depth_limit(re->limits, DEPTH_LIMIT);
     pcre2_set_heap_limit(re->limits, HEAP_LIMIT_KB);
     pcre2_set_match_limit(re->short_limits, SHORT_MATCH_LIMIT);
+    (void)pcre2_set_callout(re->short_limits, on_reference, re);
     return re;
 }
 
@@ -170,7 +206,10 @@ static int on_callout(pcre2_callout_block *block, void *arg)
     PCRE2_SIZE at = block->current_position;
     PCRE2_SIZE moved = at > re->at_last ? at - re->at_last : re->at_last - at;
     re->at_last = at;
-    return ctx_work(re->cx, moved + 8) == ST_OK ? 0 : PCRE2_ERROR_CALLOUT;
+    if (ctx_work(re->cx, moved + 8) != ST_OK) {
+        return PCRE2_ERROR_CALLOUT;
+    }
+    return block->callout_string != NULL ? on_reference(block, re) : CALLOUT_GO_ON;
 }
 
 /* Makes re->watched ready for a match. */
@@ -298,6 +337,7 @@ static Status match_dfa(FnCtx *fx, Regex *re, Str s, size_t start, uint32_t opti
     int workspace[DFA_WORKSPACE];
     bool brief = (options & PCRE2_ANCHORED) != 0 && s.len - start <= SHORT_SUBJECT;
     Status st = brief ? ST_OK : watch(fx, re);
+    re->cx = fx->cx; /* for the callouts of references, which a brief match has too */
     if (st == ST_OK) {
         *out_rc = pcre2_dfa_match(brief ? re->code : re->watched, (PCRE2_SPTR)s.p, s.len, start,
                                   options | PCRE2_NO_UTF_CHECK, data, re->limits, workspace, DFA_WORKSPACE);
@@ -330,8 +370,6 @@ Status regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out)
 }
 
 /* ---- the extent of a match ---- */
-
-enum { CALLOUT_AT_END = 1, CALLOUT_GO_ON = 0, CALLOUT_GO_BACK = 1 };
 
 static int on_ending(pcre2_callout_block *block, void *arg)
 {

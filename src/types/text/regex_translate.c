@@ -195,6 +195,9 @@ static void put_reference(Translator *t, const char *number, int len)
 {
     begin_atom(t);
     strbuf_puts(t->out, t->flags->nocase ? "(?i:" : "(?:");
+    if (t->flags->nocase && t->flags->casing == CASING_ASCII) {
+        strbuf_printf(t->out, "(?C{%.*s})", len, number); /* on_reference in regex.c */
+    }
     strbuf_printf(t->out, len == 1 ? "\\g{%.*s})" : "\\%.*s)", len, number);
 }
 
