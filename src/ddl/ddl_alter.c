@@ -789,6 +789,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
                         rel->name);
     }
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
+    TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
     TRY(bodies_admit_column(d, rel, q->new_name));
     TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));

@@ -7,6 +7,7 @@
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
+#include "ddl/routine/named.h"
 
 /* Columns of tables with values of the type, directly or within others; their tables are locked against writers. */
 typedef struct Users {
@@ -283,6 +284,7 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q)
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", q->new_name.p,
                         rel->name);
     }
+    TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     return touch_users(d, &users);
 }

@@ -3,6 +3,9 @@
  */
 #include "ddl/routine/named.h"
 
+#include <ctype.h>
+
+#include "base/map.h"
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "parse/deparse.h"
@@ -57,6 +60,34 @@ static Status find_bare_reference(void *search, AstNode *node)
                                          : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
 }
 
+static bool is_word_byte(char c)
+{
+    return isalnum((uint8_t)c) || c == '_';
+}
+
+/* A label may also stand inside the literal of an array, a row or a range. */
+static bool has_word(Str text, Str word)
+{
+    for (size_t at = 0, end = word.len; end <= text.len; at++, end++) {
+        if ((at == 0 || !is_word_byte(text.p[at - 1])) && (end == text.len || !is_word_byte(text.p[end])) &&
+            str_eq((Str){text.p + at, word.len}, word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status find_in_literal(void *search, AstNode *node)
+{
+    const Search *s = search;
+    const AstConst *literal = node->tag == AST_CONST ? (const AstConst *)node : NULL;
+    if (literal != NULL && literal->kind == AST_CONST_STRING && has_word(literal->text, s->name)) {
+        return ST_END;
+    }
+    return os_stack_ok(OS_STACK_RESERVE) ? ast_each_child(node, find_in_literal, search)
+                                         : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+}
+
 /* ---- in the routines ---- */
 
 static Status refuse(const Search *s, Str routine)
@@ -103,6 +134,54 @@ static Status search_dependents(Search *s, CatAddress object)
                                                       : ST_OK);
     }
     return ST_OK;
+}
+
+/* Searches the routines that values of a type can reach: through other types, columns of relations, and functions. */
+static Status search_users(Search *s, CatAddress object, U64Map *io_seen)
+{
+    Ddl *d = s->d;
+    const Oid class_id = object.class_id;
+    const uint64_t key = (uint64_t)class_id << 32 | object.oid;
+    const HeapValue oid = cat_oid(object.oid);
+    uint64_t unused = 0;
+    CatDependency *by = NULL;
+    CatRow relation = {0};
+    uint32_t n = 0;
+    if (object.oid == 0 || (class_id != CLASS_TYPE && class_id != CLASS_RELATION && class_id != CLASS_FUNCTION) ||
+        u64map_get(io_seen, key, &unused)) {
+        return ST_OK;
+    }
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_poll(d->cx) : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    TRY(u64map_put(io_seen, key, 0) ? ST_OK : ctx_nomem(d->cx, sizeof key));
+    TRY(class_id == CLASS_FUNCTION ? search_routine(s, object.oid) : ST_OK);
+    TRY(class_id == CLASS_RELATION ? cat_find_one(d->cx, d->v, pg_class_oid_index, &oid, 1, &relation) : ST_OK);
+    if (relation.values != NULL) { /* a composite type does not depend on its relation */
+        TRY(search_users(s, (CatAddress){CLASS_TYPE, cat_get_oid(&relation.values[pg_class_reltype]), 0}, io_seen));
+    }
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){class_id, object.oid, 0}, &by, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(search_users(s, by[i].object, io_seen));
+    }
+    return ST_OK;
+}
+
+static Status search_users_of_type(Search *s, Oid type)
+{
+    U64Map seen;
+    u64map_init(&seen, s->d->cx->budget);
+    const Status st = search_users(s, (CatAddress){CLASS_TYPE, type, 0}, &seen);
+    u64map_done(&seen);
+    return st;
+}
+
+Status bodies_release_attribute(Ddl *d, Oid type, Str name)
+{
+    return search_users_of_type(&(Search){d, name, find_identifier}, type);
+}
+
+Status bodies_release_label(Ddl *d, Oid type, Str label)
+{
+    return search_users_of_type(&(Search){d, label, find_in_literal}, type);
 }
 
 Status bodies_release_name(Ddl *d, CatAddress object, Str name)

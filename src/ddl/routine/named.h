@@ -13,6 +13,9 @@
 STATUS bodies_release_name(Ddl *d, CatAddress object, Str name);
 /* The same for a relation and its row type. */
 STATUS bodies_release_relation(Ddl *d, const CatRelation *rel);
+/* Before an attribute of a composite or row type, or a label of an enum, is renamed. */
+STATUS bodies_release_attribute(Ddl *d, Oid type, Str name);
+STATUS bodies_release_label(Ddl *d, Oid type, Str label);
 /* Before the relation gets a column of this name, which would hide a parameter or a column of another relation. */
 STATUS bodies_admit_column(Ddl *d, const CatRelation *rel, Str name);
 
