@@ -229,6 +229,24 @@ def writers_of_a_reference_table_take_turns() -> None:
         t.same_copies("loose")
 
 
+def a_ctid_does_not_name_the_new_version_of_a_row() -> None:
+    with twins("places") as t, contextlib.closing(t.another()) as locker:
+        t.run("""create table keyed (k int primary key, n int) with (distributed_by = 'k');
+                 insert into keyed select g, 0 from generate_series(1, 6) g""")
+
+        def behind_an_update(k: int, sql: str) -> Any:
+            locker.query(f"begin; declare c cursor for {sql}")
+            t.spread.query(f"update keyed set n = n + 1 where k = {k}")
+            return locker.query("fetch all c; commit")[0].rows
+        at_home = t.spread.query("select k, ctid from keyed where rustdb_shard_of('keyed', k) in (select shard from "
+                                 "rustdb_shards where group_id = 1 and table_name = 'keyed'::regclass)")[0].rows
+        assert at_home
+        for k, place in at_home:
+            where = f"k = {int(k)} and ctid = '{place.decode()}'"
+            assert behind_an_update(int(k), f"select n from keyed where {where} for update") == []
+            assert [k, place] in behind_an_update(int(k), "select k, ctid from keyed order by k for update")
+
+
 FAMILY = """create table kinds (id int primary key) with (reference);
     create table sorts (id int primary key, kind int references kinds on delete cascade on update cascade) with
                      (reference);
@@ -342,4 +360,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             policies_judge_rows_in_the_groups,
             the_key_cannot_change, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
+            a_ctid_does_not_name_the_new_version_of_a_row,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

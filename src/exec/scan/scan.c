@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "catalog/shard/placement.h"
 #include "exec/scan/scan.h"
+#include "plan/shard/row_identity.h"
 #include "txn/fetch_run.h"
 
 static void sort_by_physical(ScanMap *m)
@@ -138,11 +139,16 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m,
     return ST_OK;
 }
 
-/* A query that locks a distributed table's rows in an order finds them by their ctid, and must not lose one (cut_lock.c). */
+/* A query that locks a distributed table's rows in an order may find them by their ctid, and must not lose one. */
+static bool may_be_found_by_ctid(const CatRelation *rel)
+{
+    return cat_is_distributed(rel) && (rel->n_parents > 0 || lock_identifying_index(rel) == NULL);
+}
+
 static void hide_ctid(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t row)
 {
     ExecPinned *pin = scan_pinned(op, scan);
-    if (cat_is_distributed(scan->relation) && !op->exec->plan->statement->changes) {
+    if (!op->exec->plan->statement->changes && may_be_found_by_ctid(scan->relation)) {
         return;
     }
     for (uint32_t i = 0; pin != NULL && pin->hides_ctid && i < out->ncolumns; i++) {

@@ -5,6 +5,7 @@
  * name their candidates, which locks nothing; the coordinator merges them and runs the locking query for one candidate after the other.
  */
 #include "plan/shard/cutter.h"
+#include "plan/shard/row_identity.h"
 
 Status lock_refuse_spread(Cutter *c)
 {
@@ -127,7 +128,7 @@ static Status carry(Cutter *c, Logical **io, ColumnId row, int16_t attribute, co
 }
 
 /* A key stays with a row that another transaction moves; its ctid does not. */
-static const CatIndex *identifying_index(const CatRelation *rel)
+const CatIndex *lock_identifying_index(const CatRelation *rel)
 {
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
@@ -145,7 +146,7 @@ static const CatIndex *identifying_index(const CatRelation *rel)
 
 static Status add_identity(Cutter *c, Logical **io, const CatRelation *rel, ColumnId row, Exprs *to)
 {
-    const CatIndex *x = identifying_index(rel);
+    const CatIndex *x = lock_identifying_index(rel);
     for (uint32_t k = 0; k < (x != NULL ? x->n_keys : 1u); k++) {
         const Expr *column;
         TRY(carry(c, io, row, x != NULL ? x->columns[k].attnum : (int16_t)ATTRIBUTE_CTID, &column));
