@@ -229,6 +229,27 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
         assert late.process.wait(90) != 0 and "disagree on the version of the catalog format" in late.log()
 
 
+def an_old_node_does_not_take_an_author_for_the_owner_of_an_index():
+    """It would run the call as the author, and read-only."""
+    with Cluster(OLD, *OPTIONS) as cluster:
+        first, second, third = cluster.nodes
+        first.rows("CREATE ROLE dev IN ROLE pg_developer")
+        first.rows("""SET ROLE dev;
+            CREATE FUNCTION noted(int) RETURNS bool LANGUAGE plpgsql
+                AS $$BEGIN RAISE LOG 'noted by %', current_user; RETURN true; END$$;
+            CREATE TABLE t (id int CHECK (noted(id))) WITH (distributed_by = 'id', shards = 8)""")
+        cluster.settle()
+        assert second.stop() == 0
+        second.program = NEW
+        second.start()
+        make_leader(cluster, second)
+        cluster.settle()
+        second.rows("INSERT INTO t SELECT generate_series(1, 40)")
+        new, old = (re.findall(r"noted by (\w+)", log) for log in (second.log(), first.log() + third.log()))
+        print(f"# {len(old)} of the calls ran on old nodes")
+        assert set(new) <= {"dev"} and set(old) <= {"postgres"} and len(new + old) >= 40, (new, old)
+
+
 def describe(program):
     with Server(program) as server:
         def rows(sql):
@@ -244,4 +265,5 @@ NEW_FUNCTIONS = [row for row in new_functions if row[0] not in {oid for oid, _, 
 NEW_VIEWS = sorted(new_views - old_views)
 assert NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
-tap.run(an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows)
+tap.run(an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
+        an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
