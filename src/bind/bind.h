@@ -84,6 +84,7 @@ typedef struct BindEnv {
     Oid user;                 /* current_user, for row-level security; 0 = what is bound may run for any role */
     Oid starter;              /* the current role, where a foreign key's action has made another one `user` */
     Oid author;               /* the statement is stored text of this role's object (routine/authors.h); 0 = it is not */
+    bool is_validation;       /* the engine has put that text into a query of the table that it validates */
     bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
     bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
     bool restores;            /* a lower role's code runs for a restore, which has granted nothing yet (routine/restore.h) */

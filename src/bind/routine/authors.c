@@ -290,6 +290,9 @@ Status author_names_relation(Binder *b)
     if (b->reader != 0 || !b->author.is_stored || b->env->user == 0) {
         return ST_OK;
     }
+    if (b->env->is_validation && b->relations.n == 1) { /* the engine has named that table, not the author */
+        return ST_OK;
+    }
     b->depends_on_role = true;
     return b->author.role != 0 ? PUSH(b, &b->authored, named) : ST_OK;
 }

@@ -106,11 +106,30 @@ static void values(Ship *s, Logical *l)
     ship_exprs(s, &l->u.values.rows, (size_t)l->u.values.n_rows * l->columns.n);
 }
 
+static bool has_volatile_call(const LogicalExprs *calls)
+{
+    for (uint32_t i = 0; i < calls->n; i++) {
+        if (calls->v[i]->kind == EXPR_SET && calls->v[i]->u.call->call.fn->volatility == 'v') {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void functions(Ship *s, LogicalFunctions *f)
 {
     ship_expr_list(s, &f->calls);
     ship_u32s(s, &f->widths, f->calls.n);
-    ship_bool(s, &f->ordinality);
+    /* No released format has the second bit, so calls that need it do not travel. */
+    const bool acts_for_each_row = !s->is_taking && f->of_select_list && has_volatile_call(&f->calls);
+    if (acts_for_each_row) {
+        ship_own_only(s, "a volatile function that returns records in a select list");
+    }
+    const uint64_t flags = ship_number(s, (f->ordinality ? 1U : 0U) | (acts_for_each_row ? 2U : 0U), 3);
+    if (s->is_taking) {
+        f->ordinality = (flags & 1) != 0;
+        f->of_select_list = (flags & 2) != 0;
+    }
     ship_text(s, &f->alias);
 }
 

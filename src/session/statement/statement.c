@@ -542,6 +542,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .user = frame->options.role != 0 ? frame->options.role : s->role,
                          .starter = s->role,
                          .author = p->author,
+                         .is_validation = frame->options.internal && frame->options.author != 0,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor && !p->reads_past,
