@@ -155,6 +155,8 @@ def a_keyring_that_may_be_half_replaced_is_written_again(d):
     keys.write_text(f"{new}\n{old}\n")
     d.run("SELECT pg_reload_conf()")
     assert "keep both until a reload succeeds" in d.log()
+    while "host rules were read again" not in d.log():  # the server's own reload follows, and reads the keys too
+        time.sleep(0.05)
     d.path("keyring.new").rmdir()
     d.path("keyring").write_bytes(b"what the failed write may have left")
     keys.write_text(f"{old}\n")

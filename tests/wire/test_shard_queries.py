@@ -352,6 +352,18 @@ def a_row_without_a_key_is_locked_after_a_wait():
         assert locked.result() == [("1",), ("2",), ("3",)], locked.result()
 
 
+def a_cursor_of_one_group_keeps_the_snapshot_of_its_declare():
+    other = db.connect()
+    for k in range(1, 9):
+        before = rows(other, f"SELECT v FROM c WHERE k = {k}")
+        db.spread.query(f"BEGIN; DECLARE cur CURSOR FOR SELECT v FROM c WHERE k = {k}")
+        other.query(f"UPDATE c SET v = v + 100 WHERE k = {k}")
+        fetched = rows(db.spread, "FETCH cur")
+        db.spread.query("COMMIT")
+        other.query(f"UPDATE c SET v = v - 100 WHERE k = {k}")
+        assert fetched == before, (k, fetched)
+
+
 def explain_shows_groups_in_all_formats():
     sql = "SELECT g, count(*) FROM a JOIN h ON h.id = a.r WHERE k IN (1, 2, 3, 4, 5, 6, 7, 8, 9) OR g > 0 GROUP BY g"
     text = "\n".join(line for line, in rows(db.spread, f"EXPLAIN (ANALYZE, VERBOSE, COSTS OFF) {sql}"))
@@ -377,4 +389,5 @@ with Shards(sys.argv[1]) as server:
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
             a_change_has_one_transaction_id, what_cannot_be_right_is_refused,
             no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
-            a_row_that_was_waited_for_is_looked_at_again, a_row_without_a_key_is_locked_after_a_wait)
+            a_row_that_was_waited_for_is_looked_at_again, a_row_without_a_key_is_locked_after_a_wait,
+            a_cursor_of_one_group_keeps_the_snapshot_of_its_declare)

@@ -400,6 +400,14 @@ static Status hold_view(Session *s, const void *owner, RemoteView *v)
     return ST_OK;
 }
 
+/* A lone group takes its snapshot when the fragment arrives. For a cursor that is the first FETCH, which is too late. */
+static bool reads_remotely_later(const Session *s, const void *owner, const RemoteReach *reach)
+{
+    const Portal *portal = s->own->live;
+    return portal == owner && (portal->statement->is_cursor || s->own->frame->opens_cursor) && reach->reads.n == 1 &&
+           reach->reads.v[0] != session_group(s);
+}
+
 Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {
     GroupList others;
@@ -415,7 +423,8 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     }
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
     const bool is_single = s->own->coordinator != NULL && s->own->coordinator->sharing == SHARING_SINGLE;
-    const bool needs_round = takes_snapshot && !is_single && (reach.is_open || reach.reads.n > 1);
+    const bool needs_round =
+        takes_snapshot && !is_single && (reach.is_open || reach.reads.n > 1 || reads_remotely_later(s, owner, &reach));
     const SplitStatement *split = p->physical->statement->split;
     if ((split == NULL || !split->is_cut) && !needs_round) {
         return ST_OK;

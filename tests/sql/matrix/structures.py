@@ -59,6 +59,11 @@ def compare(judge, path, statements, settings="", shows=(), **how):
     judge.compare(path, statements, [sql.replace("kept", "small") for sql in statements], settings, shows, **how)
 
 
+def is_sought(kind):
+    """Equal values of oidvector may have different keys, so no scan seeks by one."""
+    return kind.name != "oidvector"
+
+
 def btree(judge, kind, partners, draw):
     listed = ", ".join(kind.literal(v) for v in kind.modest[::2])
     has_order = bool(judge.first_equal)
@@ -75,7 +80,7 @@ def btree(judge, kind, partners, draw):
         if other is not kind:
             statements += [found_by("kept", op, other) for op in draw.some(COMPARISONS, 2)]
         compare(judge, "btree joins", statements, BY_INDEX + NESTED_LOOP, ["Index Scan"],
-                must_show=has_order and other is kind)
+                must_show=has_order and other is kind and is_sought(kind))
     judge.ask(f"create table once (v {kind.name} unique); insert into once select v from small on conflict do nothing")
     judge.compare("unique index", ["select count(v) from once"], ["select count(distinct v) from small"])
     judge.ask("drop table once")
@@ -91,8 +96,8 @@ def index(judge, kind, method, name, by_name):
     operators = judge.ask_oracle(OPERATORS.format(method=method, name=name))
     statements = [found_by("kept", op, by_name[other] if other else kind) for op, other in operators
                   if other in (None, *by_name)]
-    compare(judge, f"{method} index", statements, BY_INDEX, ["Index Scan"], must_show=bool(judge.first_equal) or
-            method != "hash")
+    compare(judge, f"{method} index", statements, BY_INDEX, ["Index Scan"],
+            must_show=is_sought(kind) and (bool(judge.first_equal) or method != "hash"))
     return True
 
 
