@@ -69,15 +69,20 @@ static Span uri_password(Str t, size_t authority, size_t *out_looked)
 
 /* ---- keyword=value ---- */
 
-static bool is_password_key(Str t, size_t equals)
+static bool ends_with_password_key(Str t, size_t end)
+{
+    return ends_with(t, end, STR_LIT("password")) || ends_with(t, end, STR_LIT("passwd")) ||
+           ends_with(t, end, STR_LIT("pwd"));
+}
+
+/* Every statement comes here for each '=', and many columns end in "id". So two letters are looked at first. */
+static inline bool is_password_key(Str t, size_t equals)
 {
     while (equals > 0 && t.p[equals - 1] == ' ') {
         equals--;
     }
-    /* Every new statement comes here for each '=', so one letter is looked at first. */
-    return equals > 0 && (t.p[equals - 1] | 0x20) == 'd' &&
-           (ends_with(t, equals, STR_LIT("password")) || ends_with(t, equals, STR_LIT("passwd")) ||
-            ends_with(t, equals, STR_LIT("pwd")));
+    return equals > 1 && (t.p[equals - 1] | 0x20) == 'd' &&
+           ((t.p[equals - 2] | 0x20) == 'r' || (t.p[equals - 2] | 0x20) == 'w') && ends_with_password_key(t, equals);
 }
 
 /* Where a quoted value ends depends on how often it is nested in SQL, so it takes the rest of the text. */
