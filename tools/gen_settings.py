@@ -47,7 +47,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'log_file_mode': '0600', 'unix_socket_permissions': '0777',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
-SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
+SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'extension_directory', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 OWN_INERT = {'auto_explain.log_triggers'}
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
@@ -57,7 +57,7 @@ MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Sett
                               'Client Connection Defaults / Statement Behavior')
 CONNECTION, SECURITY, AUDIT = ('Connections and Authentication / Connection Settings',
                                'Connections and Authentication / Authentication', 'Reporting and Logging / What to Log')
-STATISTICS, CLUSTER = 'Statistics / Monitoring', 'Replication / Cluster'
+STATISTICS, CLUSTER, JOBS = 'Statistics / Monitoring', 'Replication / Cluster', 'Scheduled Jobs'
 OWN = [
     ('protocols', 'string', 'sighup', '', CONNECTION, 'Lists the protocols that are served.', 'postgres,http,websocket,grpc', 0, 0, None),
     ('connection_queue_timeout', 'integer', 'sighup', 'ms', CONNECTION,
@@ -135,6 +135,15 @@ OWN = [
      'log', 0, 0, 'debug5,debug4,debug3,debug2,debug1,debug,info,notice,warning,log'),
     ('auto_explain.log_nested_statements', 'bool', 'suset', '', AUDIT, 'Also logs the plans of statements within routines.', 'off', 0, 0, None),
     ('auto_explain.sample_rate', 'real', 'suset', '', AUDIT, 'Sets the fraction of statements whose plans may be logged.', '1', 0, 1, None),
+
+    ('postgres_version', 'enum', 'user', '', 'Version and Platform Compatibility / Other Platforms and Clients',
+     'Selects the version of PostgreSQL that the server reports, and whose catalogs it shows.', '15', 0, 0, '15,16,17'),
+    ('extension_directory', 'string', 'sighup', '', 'File Locations',
+     'Sets the directory with the control files and scripts of further extensions; empty is none.', '', 0, 0, None),
+    ('cron.launch_active_jobs', 'bool', 'sighup', '', JOBS, 'Starts the jobs of pg_cron when they are due.', 'on', 0, 0, None),
+    ('cron.log_run', 'bool', 'sighup', '', JOBS, 'Records each run of a job in cron.job_run_details.', 'on', 0, 0, None),
+    ('cron.max_running_jobs', 'integer', 'sighup', '', JOBS, 'Sets how many jobs run at the same time.', '32', 1, 1000, None),
+    ('cron.timezone', 'string', 'sighup', '', JOBS, 'Sets the time zone of the schedules of jobs.', 'GMT', 0, 0, None),
 
     ('pg_trgm.similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operator %.', '0.3', 0, 1, None),
     ('pg_trgm.word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <% and %>.', '0.6', 0, 1, None),

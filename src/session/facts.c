@@ -111,6 +111,9 @@ void facts_from_settings(Session *s)
     f->trigram_thresholds[TRIGRAM_WORD] = setting_real(v, SETTING_pg_trgm_word_similarity_threshold);
     f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
+    f->postgres_version = (uint8_t)setting_postgres_version(v);
+    /* The version decides what the names of catalogs mean, so plans depend on it as they do on the search path. */
+    own->path_serial += mix64(f->postgres_version) - mix64(before.postgres_version);
     own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
     own->lock_timeout_us = ms(s, SETTING_lock_timeout);
     own->transaction_timeout_us = own->automatic ? 0 : ms(s, SETTING_transaction_timeout);

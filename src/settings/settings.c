@@ -460,13 +460,33 @@ static uint32_t custom_find(const SessionSettings *s, Str name)
     return (uint32_t)at;
 }
 
+int setting_postgres_version(const SessionSettings *s)
+{
+    return POSTGRES_VERSION_OLDEST + (int)setting_i64(s, SETTING_postgres_version);
+}
+
+/* The value that clients see: server_version and server_version_num follow from postgres_version. */
+static SettingValue shown_value(const SessionSettings *s, SettingId id, const SettingValue *v)
+{
+    static const struct {
+        const char *text;
+        int64_t number;
+    } releases[] = {{"15.18", 150018}, {"16.14", 160014}, {"17.10", 170010}};
+    SettingValue shown = *v;
+    if (id == SETTING_server_version || id == SETTING_server_version_num) {
+        const int64_t at = setting_i64(s, SETTING_postgres_version);
+        ASSERT(at >= 0 && (size_t)at < ARRAY_LEN(releases));
+        shown = (SettingValue){.i = releases[at].number, .s = str_from(releases[at].text)};
+    } else if (v->i == SETTING_AUTO && setting_takes_auto(id)) { /* programs read a number */
+        shown.i = server_setting_auto(s->server, id);
+    }
+    return shown;
+}
+
 /* A value from rustdb.conf or the command line, such as a path, can hold any bytes, but SQL text must be UTF-8. */
 static void write_for_sql(const SessionSettings *s, SettingId id, const SettingValue *v, bool units, StrBuf *out)
 {
-    SettingValue shown = *v;
-    if (v->i == SETTING_AUTO && setting_takes_auto(id)) { /* programs read a number */
-        shown.i = server_setting_auto(s->server, id);
-    }
+    const SettingValue shown = shown_value(s, id, v);
     size_t start = out->len;
     setting_write(&setting_defs[id], &shown, units, out);
     if (out->len > start) {
@@ -847,7 +867,8 @@ bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out
             continue;
         }
         size_t before = out_value->len;
-        setting_write(d, value_of(s, (SettingId)s->report_at), true, out_value);
+        const SettingValue shown = shown_value(s, (SettingId)s->report_at, value_of(s, (SettingId)s->report_at));
+        setting_write(d, &shown, true, out_value);
         Str text = {out_value->p + before, out_value->len - before};
         if (!is_told(s, (SettingId)s->report_at, text_hash(text, false))) {
             *out_name = d->name;

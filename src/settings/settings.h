@@ -115,6 +115,9 @@ static inline bool setting_on(const SessionSettings *s, SettingId id)
 }
 double setting_real(const SessionSettings *s, SettingId id);
 Str setting_str(const SessionSettings *s, SettingId id); /* valid until the next change */
+/* The major version that postgres_version selects. */
+enum { POSTGRES_VERSION_OLDEST = 15 };
+int setting_postgres_version(const SessionSettings *s);
 /* Is it what it would be had nobody said anything? */
 bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch);
 /* Appends what RESET would go back to, as pg_settings shows it. */

@@ -11,7 +11,7 @@
 #include "types/user_fn.h"
 
 const SessionFacts session_facts_default = {
-    .date_style = DATESTYLE_ISO, .date_order = DATEORDER_MDY, .extra_float_digits = 1};
+    .date_style = DATESTYLE_ISO, .date_order = DATEORDER_MDY, .extra_float_digits = 1, .postgres_version = 15};
 
 /* ---- resolution ---- */
 
