@@ -95,7 +95,8 @@ typedef struct rdb_options {
 
 /*
  * Opens a data directory, after a crash recovering it first. A new one has the role and the database `postgres`.
- * `options` and `error` may be NULL. Close it by rdb_close.
+ * With `directory` NULL the engine is new and temporary: it syncs nothing, and its files in $TMPDIR have no names, so nothing is left
+ * however the process ends. `options` and `error` may be NULL. Close it by rdb_close.
  */
 RDB_API rdb_engine *rdb_open(const char *directory, const rdb_options *options, rdb_error *error);
 /*

@@ -1,6 +1,9 @@
 /*
  * cli/serve.c: `rustdb serve`: an engine, a server, and the signals that end them.
  */
+#include <errno.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -28,13 +31,17 @@ enum {
 };
 
 static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
-static const char *key_file;
+static const char *key_file, *temporary, *until_eof;
 static OptionValues sets;
 static NodeArguments node;
 static const Option options[] = {
-    {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, true},
+    {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, false},
+    {"temporary", 0, NULL, "instead of --data: starts empty, syncs nothing and leaves\nnothing behind", &temporary, NULL,
+     false},
+    {"until-eof", 0, NULL, "also stops when standard input ends, such as a pipe from\na parent that was killed",
+     &until_eof, NULL, false},
     {"listen", 0, "ADDR", "addresses to listen on, separated by commas; * = all\n(127.0.0.1)", &listen_to, NULL, false},
-    {"port", 0, "N", "TCP port, and number of the Unix socket (5432)", &port, NULL, false},
+    {"port", 0, "N", "TCP port, and number of the Unix socket (5432);\n0 takes a free one, which the log names", &port, NULL, false},
     {"socket", 0, "DIR", "directories for Unix sockets, separated by commas (none)", &socket_dir, NULL, false},
     {"tls", 0, NULL, "encrypts connections that ask for it (ssl = on); makes a\ncertificate when there is none", &tls,
      NULL, false},
@@ -81,6 +88,25 @@ static void add_pair(Pairs *p, const char *name, const char *value)
     }
 }
 
+/* The setting `port` has no such value: it gets the port that the system has chosen. */
+static bool takes_free_port(void)
+{
+    return port != NULL && strcmp(port, "0") == 0;
+}
+
+/* Returns what is wrong with the options that say where the data is, or NULL. */
+static const char *check_place(void)
+{
+    if (temporary == NULL) {
+        return data == NULL ? "required: --data or --temporary" : NULL;
+    }
+    if (data != NULL || node.address != NULL || key_file != NULL || run_as != NULL) {
+        return "--temporary cannot be combined with --data, --cluster, --run-as or a key file";
+    }
+    data = VFS_TEMPORARY_ROOT;
+    return NULL;
+}
+
 static bool collect_settings(Pairs *out)
 {
     static char key_path[PATH_MAX];
@@ -96,7 +122,7 @@ static bool collect_settings(Pairs *out)
         add_pair(out, copy, equals + 1);
     }
     add_pair(out, "listen_addresses", listen_to);
-    add_pair(out, "port", port);
+    add_pair(out, "port", takes_free_port() ? NULL : port);
     add_pair(out, "encryption_key_file", key_file_setting(key_file, key_path));
     add_pair(out, "unix_socket_directories", socket_dir);
     add_pair(out, "ssl", tls != NULL ? "on" : NULL);
@@ -134,6 +160,27 @@ static void on_failure(void *arg)
 {
     (void)arg;
     os_signal_raise();
+}
+
+static void *stop_at_end_of_input(void *unused)
+{
+    char ignored[256];
+    ssize_t n = 0;
+    do {
+        n = read(STDIN_FILENO, ignored, sizeof ignored);
+    } while (n > 0 || (n < 0 && errno == EINTR));
+    (void)kill(getpid(), SIGTERM);
+    return unused;
+}
+
+/* The thread is not the engine's, and ends with the process: nothing can wake it. */
+static Status watch_input(Error *err)
+{
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, stop_at_end_of_input, NULL) != 0 || pthread_detach(thread) != 0) {
+        return err_set(err, ST_INSUFFICIENT_RESOURCES, "could not start the thread for --until-eof");
+    }
+    return ST_OK;
 }
 
 /* Until it is told to stop; false: the engine has failed. */
@@ -176,6 +223,9 @@ static Status have_certificate(Engine *e, Error *err)
     strbuf_init(&key, engine_budget(e));
     if (!path_of(e, SETTING_ssl_cert_file, &cert) || !path_of(e, SETTING_ssl_key_file, &key)) {
         st = err_set(err, ST_OUT_OF_MEMORY, NULL);
+    } else if (temporary != NULL && strncmp(cert.p, data, strlen(data)) == 0) {
+        st = err_set(err, ST_CONFIG_FILE_ERROR, "a temporary server has no directory for a certificate");
+        err_hint(err, "Set ssl_cert_file and ssl_key_file to absolute paths.");
     } else if (access(cert.p, F_OK) != 0 && access(key.p, F_OK) != 0) {
         st = tls_make_certificate(cert.p, key.p, err);
         if (st == ST_OK) {
@@ -372,7 +422,7 @@ static Status add_listeners(Listeners *l, const ServerOptions *o, const RunAs *w
  * Root opens a port below 1024. It opens a socket in a directory that the user cannot write only if root has named the
  * directory: the user can write rustdb.conf.
  */
-static Status open_sockets(const ServerOptions *o, const RunAs *who, Error *err, WaitingRoom **out_waiting)
+static Status open_sockets(const ServerOptions *o, const RunAs *who, Pairs *pairs, Error *err, WaitingRoom **out_waiting)
 {
     if (o->socket_dir != NULL && strstr(o->socket_dir, data) != NULL) { /* It may lie in a new data directory. */
         TRY(vfs_create_root(who->data, err));
@@ -389,12 +439,17 @@ static Status open_sockets(const ServerOptions *o, const RunAs *who, Error *err,
         listeners_close(&l);
         return st;
     }
+    if (takes_free_port()) {
+        static char chosen[8];
+        (void)snprintf(chosen, sizeof chosen, "%u", l.port);
+        add_pair(pairs, "port", chosen);
+    }
     const ServerOptions room = {.settings = o->settings, .listeners = &l, .holds_clients = node.address != NULL};
     return waiting_open(&room, err, out_waiting);
 }
 
 /* The user, the log, and our port: he who starts a second server learns it at once, not after a recovery. */
-static Status prepare(const Pairs *pairs, RunAs *who, ProgramLog *log, Error *err, WaitingRoom **out_waiting)
+static Status prepare(Pairs *pairs, RunAs *who, ProgramLog *log, Error *err, WaitingRoom **out_waiting)
 {
     Budget budget;
     ServerSettings *s = NULL;
@@ -417,10 +472,10 @@ static Status prepare(const Pairs *pairs, RunAs *who, ProgramLog *log, Error *er
         append_setting(s, SETTING_unix_socket_directories, &dirs);
         ServerOptions o = {.settings = s,
                            .listen = addresses.p,
-                           .port = (uint16_t)server_setting(s, SETTING_port).i,
+                           .port = takes_free_port() ? 0 : (uint16_t)server_setting(s, SETTING_port).i,
                            .socket_dir = dirs.p};
         st = addresses.failed || dirs.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL)
-                                             : open_sockets(&o, who, err, out_waiting);
+                                             : open_sockets(&o, who, pairs, err, out_waiting);
     }
     if (st == ST_OK) {
         st = run_as_finish(who, err);
@@ -443,6 +498,11 @@ int serve_main(int argc, char **argv)
     if (r != OPTIONS_OK) {
         return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
+    const char *wrong = check_place();
+    if (wrong != NULL) {
+        fprintf(stderr, "rustdb serve: %s; see rustdb serve --help\n", wrong);
+        return EXIT_USAGE;
+    }
     if (!collect_settings(&pairs)) {
         return EXIT_USAGE;
     }
@@ -462,11 +522,11 @@ int serve_main(int argc, char **argv)
     program_log_init(&log, LOG_INFO);
     WaitingRoom *waiting = NULL;
     os_raise_descriptor_limit();
-    if (prepare(&pairs, &who, &log, &err, &waiting) != ST_OK) {
+    if (prepare(&pairs, &who, &log, &err, &waiting) != ST_OK || (until_eof != NULL && watch_input(&err) != ST_OK)) {
         waiting_close(waiting);
         return say_failed("serve", &err);
     }
-    EngineOptions o = {.dir = who.data,
+    EngineOptions o = {.dir = temporary != NULL ? NULL : who.data,
                        .log = &log.log,
                        .serves = true,
                        .admin = user,

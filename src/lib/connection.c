@@ -98,6 +98,9 @@ static Status open_engine(rdb_engine *e, const char *directory, const rdb_option
     if (n % 2 != 0) {
         return err_set(err, ST_INVALID_PARAMETER_VALUE, "setting \"%s\" has no value", o->settings[n - 1]);
     }
+    if (directory == NULL && o->must_exist) {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "must_exist needs a directory: a temporary engine is always new");
+    }
     const EngineOptions options = {.dir = directory,
                                    .log = engine_log_to(e, o),
                                    .settings = o->settings,

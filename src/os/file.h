@@ -50,6 +50,13 @@ STATUS vfs_create_root(const char *root, Error *err);
  * (os/process.h). What root creates in a directory of another user belongs to that user.
  */
 STATUS vfs_open_data_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs);
+/*
+ * An empty Vfs whose files take space in $TMPDIR or /tmp, but have no name there. They are never synced, and are gone when the
+ * Vfs is freed or the process ends in any way. Its root is VFS_TEMPORARY_ROOT, which is no directory.
+ */
+STATUS vfs_open_temporary(Budget *budget, Error *err, Vfs **out_vfs);
+#define VFS_TEMPORARY_ROOT "/(temporary)"
+bool vfs_is_temporary(const Vfs *v);
 /* Sets the mode of a root that is more open than 0750 to 0700, and logs that or why it failed. Real files only. */
 void vfs_make_private(Vfs *v, Log *log);
 /* Keeps queues that are made from now on from using io_uring. */

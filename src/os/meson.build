@@ -32,5 +32,6 @@ os_sources = files(
   'tree.c',
   'usage.c',
   'vfs.c',
+  'vfs_temporary.c',
   'vmem.c',
 )

@@ -22,8 +22,7 @@
 #include "base/check.h"
 #include "base/try.h"
 #include "os/os_int.h"
-#include "os/process.h"
-#include "os/vfs_int.h"
+#include "os/posix_int.h"
 
 typedef struct PosixVfs {
     Vfs head;
@@ -32,12 +31,11 @@ typedef struct PosixVfs {
     bool gives_away;   /* root works in a directory of this user and group: */
     uid_t owner;
     gid_t group;
-    uint64_t size_limit_bytes; /* RLIMIT_FSIZE when the Vfs was opened */
 } PosixVfs;
 
 enum { SECTOR = 512, ZEROS_BYTES = 64 * 1024, OPEN_RETRIES_MAX = 2000, OPEN_RETRY_US = 1000 };
 
-static int root_fd(const Vfs *v)
+int posix_root_fd(const Vfs *v)
 {
     return ((const PosixVfs *)v)->root_fd;
 }
@@ -92,14 +90,14 @@ static uint64_t file_size_limit(void)
 /* A write beyond RLIMIT_FSIZE raises SIGXFSZ, which ends a host program that does not ignore it, so none is tried. */
 static bool is_beyond_size_limit(const File *f, uint64_t end)
 {
-    return end > ((const PosixVfs *)f->vfs)->size_limit_bytes && end > file_size_limit();
+    return end > f->vfs->size_limit_bytes && end > file_size_limit();
 }
 
 /*
- * Waits a bounded time for a descriptor that this use may keep. The highest numbers are only ever held briefly, by
- * other statements. openat fails for want of a descriptor before it creates the file.
+ * The highest numbers are only ever held briefly, by other statements. openat fails for want of a descriptor before it
+ * creates the file.
  */
-static int open_for(int dir, const char *path, int flags, DescriptorUse use)
+int posix_open_for(int dir, const char *path, int flags, DescriptorUse use)
 {
     for (unsigned retries = 0;; retries++) {
         int fd = os_descriptor_above_standard(openat(dir, path, flags | O_CLOEXEC, 0600));
@@ -118,7 +116,7 @@ static int open_for(int dir, const char *path, int flags, DescriptorUse use)
 
 static int open_at(const Vfs *v, const char *path, int flags)
 {
-    return open_for(root_fd(v), path, flags, ((const PosixVfs *)v)->use);
+    return posix_open_for(posix_root_fd(v), path, flags, ((const PosixVfs *)v)->use);
 }
 
 /*
@@ -208,7 +206,7 @@ static Status posix_open(Vfs *v, const char *path, uint32_t flags, Error *err, F
     int open_flags = (flags & FILE_READONLY ? O_RDONLY : O_RDWR) | (flags & FILE_CREATE ? O_CREAT : 0) |
                      (flags & FILE_EXCL ? O_EXCL : 0);
     f->is_readonly = (flags & FILE_READONLY) != 0;
-    f->fd = flags & FILE_OF_STATEMENT ? open_for(root_fd(v), path, open_flags, DESCRIPTOR_STATEMENT)
+    f->fd = flags & FILE_OF_STATEMENT ? posix_open_for(posix_root_fd(v), path, open_flags, DESCRIPTOR_STATEMENT)
             : flags & FILE_DIRECT     ? open_direct(v, path, open_flags, &f->alignment)
                                       : open_at(v, path, open_flags);
     if (f->fd < 0) {
@@ -227,19 +225,19 @@ static Status posix_open(Vfs *v, const char *path, uint32_t flags, Error *err, F
 static Status posix_mkdir(Vfs *v, const char *path, Error *err)
 {
     io_point("mkdir");
-    if (mkdirat(root_fd(v), path, 0700) == 0) {
+    if (mkdirat(posix_root_fd(v), path, 0700) == 0) {
         give_to_owner(v, path);
         return ST_OK;
     }
     int os_errno = errno;
     struct stat sb;
-    if (os_errno == EEXIST && fstatat(root_fd(v), path, &sb, 0) == 0 && S_ISDIR(sb.st_mode)) {
+    if (os_errno == EEXIST && fstatat(posix_root_fd(v), path, &sb, 0) == 0 && S_ISDIR(sb.st_mode)) {
         return ST_OK;
     }
     return io_failed(err, v, path, "create directory", os_errno);
 }
 
-static Status missing_or_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno)
+Status posix_missing_or_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno)
 {
     if (os_errno == ENOENT) {
         return err_set(err, ST_FILE_NOT_FOUND, "could not %s \"%s/%s\": No such file or directory", doing, v->root,
@@ -251,8 +249,8 @@ static Status missing_or_failed(Error *err, const Vfs *v, const char *path, cons
 static Status posix_rename(Vfs *v, const char *from, const char *to, Error *err)
 {
     io_point("rename");
-    if (renameat(root_fd(v), from, root_fd(v), to) != 0) {
-        return missing_or_failed(err, v, from, "rename file", errno);
+    if (renameat(posix_root_fd(v), from, posix_root_fd(v), to) != 0) {
+        return posix_missing_or_failed(err, v, from, "rename file", errno);
     }
     return ST_OK;
 }
@@ -260,8 +258,8 @@ static Status posix_rename(Vfs *v, const char *from, const char *to, Error *err)
 static Status posix_unlink(Vfs *v, const char *path, Error *err)
 {
     io_point("unlink");
-    if (unlinkat(root_fd(v), path, 0) != 0) {
-        return missing_or_failed(err, v, path, "remove file", errno);
+    if (unlinkat(posix_root_fd(v), path, 0) != 0) {
+        return posix_missing_or_failed(err, v, path, "remove file", errno);
     }
     return ST_OK;
 }
@@ -269,7 +267,7 @@ static Status posix_unlink(Vfs *v, const char *path, Error *err)
 static Status posix_exists(Vfs *v, const char *path, Error *err, bool *out_exists)
 {
     struct stat sb;
-    if (fstatat(root_fd(v), path[0] == 0 ? "." : path, &sb, 0) == 0) {
+    if (fstatat(posix_root_fd(v), path[0] == 0 ? "." : path, &sb, 0) == 0) {
         *out_exists = true;
         return ST_OK;
     }
@@ -290,7 +288,7 @@ static Status posix_sync_dir(Vfs *v, const char *path, Error *err)
     io_point("sync directory");
     int fd = open_directory(v, path);
     if (fd < 0) {
-        return missing_or_failed(err, v, path, "open directory", errno);
+        return posix_missing_or_failed(err, v, path, "open directory", errno);
     }
     /* EINVAL: the file system has nothing to sync for directories. */
     Status st = fsync(fd) == 0 || errno == EINVAL ? ST_OK : io_failed(err, v, path, "sync directory", errno);
@@ -302,7 +300,7 @@ static Status posix_list(Vfs *v, const char *path, Status (*fn)(void *arg, const
 {
     int fd = open_directory(v, path);
     if (fd < 0) {
-        return missing_or_failed(err, v, path, "open directory", errno);
+        return posix_missing_or_failed(err, v, path, "open directory", errno);
     }
     DIR *dir = fdopendir(fd);
     if (dir == NULL) {
@@ -327,7 +325,7 @@ static Status posix_list(Vfs *v, const char *path, Status (*fn)(void *arg, const
 static Status posix_free_bytes(Vfs *v, Error *err, uint64_t *out_bytes)
 {
     struct statvfs sb;
-    if (fstatvfs(root_fd(v), &sb) != 0) {
+    if (fstatvfs(posix_root_fd(v), &sb) != 0) {
         return io_failed(err, v, "", "query the file system of", errno);
     }
     *out_bytes = (uint64_t)sb.f_bavail * sb.f_frsize;
@@ -466,6 +464,9 @@ static Status posix_sync(File *f, Error *err, int *out_errno)
 static Status posix_truncate(File *f, uint64_t bytes, Error *err)
 {
     io_point("truncate");
+    if (is_beyond_size_limit(f, bytes)) {
+        return io_failed(err, f->vfs, f->path, "truncate file", EFBIG);
+    }
     int rc;
     do {
         rc = ftruncate(f->fd, (off_t)bytes);
@@ -530,9 +531,9 @@ static Status posix_allocate(File *f, uint64_t offset, uint64_t len, Error *err)
         rc = fallocate(f->fd, 0, (off_t)offset, (off_t)len) == 0 ? 0 : errno;
     } while (rc == EINTR);
     if (rc == EOPNOTSUPP || rc == ENOSYS) {
-        int fd = open_at(f->vfs, f->path, O_RDWR); /* buffered: the range need not be aligned */
+        int fd = f->is_direct ? open_at(f->vfs, f->path, O_RDWR) : f->fd; /* buffered: the range need not be aligned */
         rc = fd < 0 ? errno : io_fill_by_writing(fd, offset, offset + len);
-        if (fd >= 0) {
+        if (fd >= 0 && fd != f->fd) {
             close(fd);
         }
     }
@@ -618,7 +619,7 @@ Status vfs_create_root(const char *root, Error *err)
 Status vfs_open_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs)
 {
     TRY(create ? vfs_create_root(root, err) : ST_OK);
-    int fd = open_for(AT_FDCWD, root, O_RDONLY | O_DIRECTORY, DESCRIPTOR_STATEMENT);
+    int fd = posix_open_for(AT_FDCWD, root, O_RDONLY | O_DIRECTORY, DESCRIPTOR_STATEMENT);
     if (fd < 0) {
         return root_failed(root, errno, err);
     }
@@ -633,7 +634,7 @@ Status vfs_open_dir(Budget *budget, const char *root, bool create, Error *err, V
     }
     p->root_fd = fd;
     p->use = DESCRIPTOR_STATEMENT;
-    p->size_limit_bytes = file_size_limit();
+    p->head.size_limit_bytes = file_size_limit();
     p->head.has_fds = true;
     p->head.has_uring = true;
     *out_vfs = &p->head;
@@ -658,7 +659,7 @@ void vfs_make_private(Vfs *v, Log *log)
 {
     struct stat sb;
     char text[128];
-    if (v->ops != &POSIX_OPS || fstat(root_fd(v), &sb) != 0 || (sb.st_mode & (S_IWGRP | S_IRWXO)) == 0) {
+    if (v->ops != &POSIX_OPS || fstat(posix_root_fd(v), &sb) != 0 || (sb.st_mode & (S_IWGRP | S_IRWXO)) == 0) {
         return;
     }
     unsigned mode = sb.st_mode & ACCESSPERMS;
@@ -667,7 +668,7 @@ void vfs_make_private(Vfs *v, Log *log)
     if (closed == mode) {
         return;
     }
-    if (fchmod(root_fd(v), (sb.st_mode & S_ISGID) | closed) != 0) {
+    if (fchmod(posix_root_fd(v), (sb.st_mode & S_ISGID) | closed) != 0) {
         log_line(log, LOG_WARNING,
                  "data directory \"%s\" is open to other users (mode %04o) and could not be closed: %s", v->root, mode,
                  strerror_r(errno, text, sizeof text));

@@ -114,6 +114,11 @@ const char *vfs_root(const Vfs *v)
     return v->root;
 }
 
+bool vfs_is_temporary(const Vfs *v)
+{
+    return v->is_temporary;
+}
+
 void vfs_avoid_uring(Vfs *v)
 {
     v->has_uring = false;

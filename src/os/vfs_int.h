@@ -1,6 +1,6 @@
 /*
- * os/vfs_int.h: the table behind a Vfs and a File, implemented by the real files (posix.c) and the simulated disk
- * (simdisk.c). Callers have checked the arguments: vfs.c.
+ * os/vfs_int.h: the table behind a Vfs and a File, implemented by the real files (posix.c), the temporary ones
+ * (vfs_temporary.c) and the simulated disk (simdisk.c). Callers have checked the arguments: vfs.c.
  */
 #ifndef RDB_OS_VFS_INT_H
 #define RDB_OS_VFS_INT_H
@@ -35,13 +35,15 @@ typedef struct VfsOps {
     Status (*punch)(File *f, uint64_t offset, uint64_t len, Error *err);
 } VfsOps;
 
-/* The head of both implementations' structs. */
+/* The head of all implementations' structs. */
 struct Vfs {
     const VfsOps *ops;
     Budget *budget;
     char *root; /* for messages; owned */
     size_t root_bytes;
     _Atomic uint32_t open_files;
+    uint64_t size_limit_bytes; /* RLIMIT_FSIZE when the Vfs was opened */
+    bool is_temporary;
     bool has_fds;    /* files have descriptors: batches may run aside */
     bool has_uring;  /* queues may try io_uring */
     Mutex pool_lock; /* guards pool */

@@ -502,6 +502,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     bool running = atomic_load_explicit(&s->status, memory_order_acquire) == STORE_RUNNING;
     store_stop_threads(s);
     EntryLog *borrowed = s->wal != NULL ? s->wal->entries : NULL;
+    checkpoint = checkpoint && !vfs_is_temporary(s->vfs); /* nobody will open it again */
     if (checkpoint && running && !store_failed(s) && (borrowed == NULL || entry_log_term_of_store(borrowed) != 0)) {
         clean_stop(cx, s);
     }

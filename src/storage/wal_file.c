@@ -84,7 +84,7 @@ static Status prepare_one(Ctx *cx, Wal *w)
     }
     SYNC_POINT("wal.preparing");
     st = file_allocate(f, 0, w->files.segment_bytes, cx->err);
-    if (st == ST_OK) {
+    if (st == ST_OK && !vfs_is_temporary(w->files.vfs)) {
         st = fill_segment(w, f, cx->err);
     }
     if (st == ST_OK) {

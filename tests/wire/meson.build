@@ -86,6 +86,7 @@ wire_scripts = [
   'test_statement_firewall',
   'test_storm',
   'test_subscriptions',
+  'test_temporary',
   'test_tls',
   'test_tokens',
   'test_transcripts',

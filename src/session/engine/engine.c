@@ -622,8 +622,8 @@ static Status open_vfs(Engine *e, const EngineOptions *o, Error *err)
         e->vfs = o->vfs;
         return ST_OK;
     }
-    ASSERT(o->dir != NULL);
-    Status st = vfs_open_data_dir(&e->budget, o->dir, !o->must_exist, err, &e->vfs);
+    Status st = o->dir != NULL ? vfs_open_data_dir(&e->budget, o->dir, !o->must_exist, err, &e->vfs)
+                               : vfs_open_temporary(&e->budget, err, &e->vfs);
     e->owns_vfs = st == ST_OK;
     return st;
 }

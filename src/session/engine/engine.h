@@ -16,7 +16,7 @@
 typedef struct Engine Engine;
 
 typedef struct EngineOptions {
-    const char *dir;             /* data directory; made and initialised when missing or empty */
+    const char *dir;             /* data directory; made and initialised when missing or empty; NULL = a temporary one */
     Vfs *vfs;                    /* instead of dir, for tests: a simulated disk */
     Log *log;                    /* NULL = nothing is logged */
     const char *admin;           /* when initialising: name of the superuser; NULL = "postgres" */
