@@ -57,6 +57,7 @@ void err_clear(Error *err)
     err->schema_name = err->table_name = err->column_name = NULL;
     err->datatype_name = err->constraint_name = err->routine = NULL;
     err->used = 0;
+    err->whole_id = 0;
     err->later_ignored = false;
 }
 
@@ -74,6 +75,7 @@ void err_copy(Error *to, const Error *from)
     memcpy(to->sqlstate, from->sqlstate, sizeof to->sqlstate);
     to->position = from->position;
     to->used = from->used;
+    to->whole_id = from->whole_id;
     to->later_ignored = from->later_ignored;
     memcpy(to->text, from->text, from->used);
     to->message = rebase(from, from->message, to);

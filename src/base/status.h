@@ -47,6 +47,7 @@ typedef struct Error {
     const char *datatype_name;
     const char *constraint_name;
     const char *routine; /* the R field; pgjdbc reads "RevalidateCachedQuery" there */
+    uint64_t whole_id;   /* under which its session keeps the texts that were cut (session/whole_error.h); 0 = none */
     uint32_t used;       /* bytes of text used */
     bool later_ignored;  /* a later err_set was not recorded: the detail and hint that follow are not this error's */
     char text[ERROR_TEXT_BYTES];

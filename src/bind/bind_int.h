@@ -285,6 +285,7 @@ typedef struct Binder {
     bool knows_user, user_is_protected;
     bool depends_on_role; /* see LogicalStatement */
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
+    struct RuleRows *rule_rows;       /* of the rule whose action is being bound (modify/rule.c); NULL = none */
 } Binder;
 
 /* The result of a query: an operator and the first `n` of its columns. */

@@ -223,6 +223,7 @@ typedef struct CatComputed {
     const ExprProgram *key_program, *predicate_program; /* NULL = there is nothing to compute */
     uint16_t *inputs;                                   /* attributes that they read, from 0, ascending */
     uint16_t n_inputs;
+    const struct TsLookup *search; /* the objects of text search that they name; NULL = none of users */
 } CatComputed;
 
 /* ---- relations ---- */
@@ -357,6 +358,8 @@ typedef struct CatRelation {
     uint16_t n_triggers;
     const struct CatTrigger *triggers; /* of users, by name (trigger.h) */
     CatTriggerEvents fires;
+    uint32_t n_rules;
+    const struct CatRule *rules; /* for INSERT, UPDATE and DELETE, by name (objects/rule.h) */
     bool row_security, force_row_security;
     uint16_t n_policies;
     const struct CatPolicy *policies; /* by name (policy.h); loaded only with row_security */

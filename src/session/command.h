@@ -71,6 +71,8 @@ typedef struct DdlOps {
     /* These two run as definitions (distributed/define/definition.h). */
     Status (*convert_table)(Session *s, const TableConversion *conversion);
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
+    /* Carries out the change of a row of a catalog as a definition. `old` is NULL for INSERT, and `now` for DELETE. */
+    Status (*write_catalog)(Session *s, CatTableNo table, const HeapValue *old, const HeapValue *now);
 } DdlOps;
 
 typedef struct SessionModules {

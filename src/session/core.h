@@ -130,6 +130,10 @@ struct Plan {
     bool narrow_reads; /* of PlanSettings */
     bool reads_past;   /* of BindEnv */
     bool has_variables; /* its parameters are the variables of a routine */
+    bool has_rules;     /* a target has rules, which apply or not by `is_replica` */
+    bool is_replica;
+    bool is_rewritten;  /* it cannot run by itself: see statement/rewritten.h */
+    Oid written_catalog; /* BindRewrite.catalog */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
     uint64_t definitions;  /* for LogicalStatement.depends_on_role */
@@ -387,6 +391,8 @@ struct Portal {
     bool held;         /* which has happened: it outlives transactions */
     uint64_t held_by;  /* Block.n_ended when the commit began that held it */
     uint64_t position; /* rows before the next one */
+    ExecKept *passed; /* copies of all rows that it has given, for going back; NULL = it cannot */
+    bool keeps_passed;
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
@@ -751,6 +757,7 @@ typedef struct SessionPrivate {
 
     Notice *notices, **last_notice, *told; /* `told`: the one given out last */
     uint32_t n_notices;
+    struct WholeErrors *whole_errors; /* whole_error.h; NULL until an error is too long */
     StrBuf report;
 
     SessionStats stats;

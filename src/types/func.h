@@ -85,6 +85,7 @@ typedef struct SessionFacts {
     int64_t transaction_us;    /* now(): microseconds since 2000-01-01 UTC */
     int64_t statement_us;
     const NameHooks *names;
+    const struct TsLookup *search;      /* users' objects of text search (search/config.h); NULL = there are none */
     struct Converter *client_converter; /* for the texts of type_recv and type_send; NULL = the client uses UTF-8 */
     void *session;                      /* for functions of modules above (sysinfo/sysinfo.h); NULL = none */
 } SessionFacts;
