@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "cli/cli.h"
 #include "cli/options.h"
+#include "client/password_file.h"
 #include "session/engine/engine.h"
 #include "settings/settings.h"
 
@@ -36,9 +37,6 @@ int say_failed(const char *command, const Error *err);
 
 bool is_node_directory(const char *data); /* Has it joined or founded a cluster, or begun to join one? */
 bool is_replica_directory(const char *data); /* Is it groups/ID of such a node? */
-
-/* Reads the first line of a file into a buffer of `bytes`, zero-terminated. Fails if the line is empty or too long. */
-STATUS password_file_read(const char *path, char *out_password, size_t bytes, Error *err);
 
 /* ---- the log of a program: standard error or a file ---- */
 

@@ -185,8 +185,14 @@ Status connect_shell(Shell *s, Error *err)
         st = link_open_local(s->data, s->key_file, s->user, s->database, &s->budget, err, &new);
         st = st == ST_OK ? use_local_encoding(s, new, err) : st;
     } else {
-        const WireTarget target = {
-            s->host, s->port, s->user, s->database, ask_password, &s->info, shell_wanted_encoding(s), s->replicates};
+        const ClientTarget target = {.host = s->host,
+                                     .port = s->port,
+                                     .user = s->user,
+                                     .database = s->database,
+                                     .ask_password = ask_password,
+                                     .info = &s->info,
+                                     .encoding = shell_wanted_encoding(s),
+                                     .replication = s->replicates ? "true" : NULL};
         st = link_open_wire(&target, &s->budget, err, &new);
     }
     if (st != ST_OK) {

@@ -14,7 +14,7 @@
 #include "base/mem.h"
 #include "base/status.h"
 #include "base/str.h"
-#include "cli/conninfo.h"
+#include "client/client.h"
 #include "os/net/socket.h"
 #include "types/value.h"
 
@@ -61,16 +61,7 @@ STATUS link_open_local(const char *dir, const char *key_file, const char *user, 
 STATUS link_local_again(Link *l, const char *user, const char *database, Error *err);
 /* The client_encoding of the sessions that link_local_again opens; the name must outlive the link. */
 void link_local_want_encoding(Link *l, const char *name);
-typedef struct WireTarget {
-    const char *host; /* a name or address, or a directory with a Unix socket */
-    uint16_t port;
-    const char *user, *database;
-    const char *(*password)(void); /* asked for when the server wants one; NULL = none */
-    const ConnInfo *info;          /* everything else; outlives the link */
-    const char *encoding;          /* client_encoding; NULL = UTF8 */
-    bool replicates;               /* a physical replication connection */
-} WireTarget;
-STATUS link_open_wire(const WireTarget *target, Budget *budget, Error *err, Link **out_link);
+STATUS link_open_wire(const ClientTarget *target, Budget *budget, Error *err, Link **out_link);
 
 /* ---- table.c, layout.c: results on paper ---- */
 

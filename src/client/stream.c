@@ -1,23 +1,44 @@
 /*
- * cli/stream.c: see stream.h. Modes and files mean what they mean to PostgreSQL's clients (manual, section "SSL Support").
+ * client/stream.c: see stream.h. Modes and files mean what they mean to PostgreSQL's clients (manual, section "SSL Support").
  */
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/stream.h"
+#include "client/stream.h"
 #include "os/net/socket.h"
 
-enum { SSL_REQUEST = 1234 << 16 | 5679 };
+enum { SSL_REQUEST = 1234 << 16 | 5679, POLL_MS = 20 };
 
 static Status lost(Error *err)
 {
     return err_set(err, ST_CONNECTION_FAILURE, "the server closed the connection");
 }
 
+/* Waits in slices if the stream can be interrupted. */
+static Status wait_within(const Stream *s, bool writing, int wait_ms, Error *err)
+{
+    if (s->cx == NULL || wait_ms == 0) {
+        return net_wait(s->fd, writing, wait_ms, err);
+    }
+    Status st = ST_WOULD_BLOCK;
+    for (int64_t waited = 0; st == ST_WOULD_BLOCK && (wait_ms < 0 || waited < wait_ms); waited += POLL_MS) {
+        ctx_wait_begin(s->cx, WAIT_NONE);
+        st = net_wait(s->fd, writing, POLL_MS, err);
+        ctx_wait_end(s->cx);
+        const Status interrupt = ctx_poll(s->cx);
+        st = interrupt != ST_OK ? err_set(err, interrupt, NULL) : st;
+    }
+    return st;
+}
+
+static Status timed_out(Status st, Error *err)
+{
+    return st == ST_WOULD_BLOCK ? err_set(err, ST_CONNECTION_FAILURE, "timeout expired") : st;
+}
+
 static Status wait_for(const Stream *s, bool writing, Error *err)
 {
-    Status st = net_wait(s->fd, writing, s->wait_ms, err);
-    return st == ST_WOULD_BLOCK ? err_set(err, ST_CONNECTION_FAILURE, "timeout expired") : st;
+    return timed_out(wait_within(s, writing, s->wait_ms, err), err);
 }
 
 /* ---- bytes ---- */
@@ -42,13 +63,18 @@ Status stream_send(Stream *s, const char *p, size_t bytes, Error *err)
 
 Status stream_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes)
 {
+    return timed_out(stream_read_within(s, p, room, s->wait_ms, err, out_bytes), err);
+}
+
+Status stream_read_within(Stream *s, char *p, size_t room, int wait_ms, Error *err, size_t *out_bytes)
+{
     for (;;) {
         Status st =
             s->tls != NULL ? tls_read(s->tls, p, room, err, out_bytes) : net_read(s->fd, p, room, err, out_bytes);
         if (st != ST_WOULD_BLOCK) {
             return st == ST_END ? lost(err) : st;
         }
-        st = wait_for(s, s->tls != NULL && tls_wants_write(s->tls), err);
+        st = wait_within(s, s->tls != NULL && tls_wants_write(s->tls), wait_ms, err);
         if (st != ST_OK) {
             return st;
         }
@@ -113,7 +139,7 @@ static Status shake_hands(Stream *s, Tls *t, Error *err)
     return st;
 }
 
-static Status begin_tls(Stream *s, const WireTarget *target, Budget *budget, Error *err)
+static Status begin_tls(Stream *s, const ClientTarget *target, Budget *budget, Error *err)
 {
     TlsContext *context = NULL;
     Tls *t = NULL;
@@ -137,7 +163,7 @@ static Status begin_tls(Stream *s, const WireTarget *target, Budget *budget, Err
     return ST_OK;
 }
 
-static Status negotiate(Stream *s, const WireTarget *target, Budget *budget, Error *err, bool *out_refused)
+static Status negotiate(Stream *s, const ClientTarget *target, Budget *budget, Error *err, bool *out_refused)
 {
     char answer = 'S';
     Status st = target->info->direct ? ST_OK : ask(s, err, &answer);
@@ -156,14 +182,17 @@ static Status negotiate(Stream *s, const WireTarget *target, Budget *budget, Err
 
 /* ---- begin and end ---- */
 
-Status stream_open(const WireTarget *target, bool encrypted, Budget *budget, Error *err, bool *out_refused,
+Status stream_open(const ClientTarget *target, bool encrypted, Budget *budget, Error *err, bool *out_refused,
                    Stream *out_stream)
 {
     bool local = target->host[0] == '/';
-    Stream s = {.fd = -1, .wait_ms = STREAM_WAIT_MS};
+    Stream s = {.fd = -1, .wait_ms = target->info->timeout_ms, .cx = target->cx};
     *out_refused = false;
     Status st = local ? net_connect_unix(target->host, target->port, err, &s.fd)
-                      : net_connect_tcp(target->host, target->port, STREAM_WAIT_MS, err, &s.fd);
+                      : net_connect_tcp(target->host, target->port, s.wait_ms, err, &s.fd);
+    if (st == ST_OK && !local) { /* so that a server which has vanished is noticed */
+        st = net_set_keepalive(s.fd, &(NetKeepalive){.idle_s = 30, .interval_s = 10, .count = 6}, err);
+    }
     if (st == ST_OK && encrypted && !local) {
         st = negotiate(&s, target, budget, err, out_refused);
     }

@@ -1,12 +1,13 @@
 /*
- * cli/conninfo.h: where the shell connects to and how, as PostgreSQL's clients take it: options, a connection string or URI, the environment.
+ * client/conninfo.h: where a client connects to and how, as PostgreSQL's clients take it: options, a connection string or URI, the environment.
  */
-#ifndef RDB_CLI_CONNINFO_H
-#define RDB_CLI_CONNINFO_H
+#ifndef RDB_CLIENT_CONNINFO_H
+#define RDB_CLIENT_CONNINFO_H
 
 #include <stdbool.h>
 
 #include "base/status.h"
+#include "base/str.h"
 
 typedef enum ConnParam {
     CONN_HOST,
@@ -24,6 +25,7 @@ typedef enum ConnParam {
     CONN_SSLKEY,
     CONN_SSLCRL,
     CONN_BINDING,
+    CONN_TIMEOUT,
     CONN_PARAMS
 } ConnParam;
 
@@ -33,9 +35,10 @@ typedef enum ChannelBinding { BINDING_DISABLE, BINDING_PREFER, BINDING_REQUIRE }
 
 typedef struct ConnInfo {
     char *v[CONN_PARAMS]; /* malloc; NULL = not given; none after conninfo_complete */
-    SslMode sslmode;      /* these three by conninfo_complete */
+    SslMode sslmode;      /* these four by conninfo_complete */
     ChannelBinding binding;
-    bool direct; /* TLS without asking first */
+    bool direct;    /* TLS without asking first */
+    int timeout_ms; /* for each step of connecting */
 } ConnInfo;
 
 /* Is the "name of a database" a connection string or URI? */
@@ -45,6 +48,9 @@ STATUS conninfo_parse(ConnInfo *c, const char *text, Error *err);
 STATUS conninfo_set(ConnInfo *c, ConnParam what, const char *value, Error *err);
 /* The environment ($PGHOST, ...) for what was not given, if asked, then what is usual; checks words. */
 STATUS conninfo_complete(ConnInfo *c, bool environment, Error *err);
+/* Appends " name='value'". */
+void conninfo_write(ConnParam what, const char *value, StrBuf *out);
+const char *conninfo_variable(ConnParam what); /* "PGHOST" */
 void conninfo_done(ConnInfo *c);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * cli/conninfo.c: see conninfo.h (PostgreSQL's manual, sections "Connection Strings" and "Parameter Key Words").
+ * client/conninfo.c: see conninfo.h (PostgreSQL's manual, sections "Connection Strings" and "Parameter Key Words").
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/str.h"
-#include "cli/conninfo.h"
+#include "client/conninfo.h"
 
 typedef struct Param {
     const char *name, *variable, *usual;
@@ -28,6 +28,7 @@ static const Param params[CONN_PARAMS] = {
     [CONN_SSLKEY] = {"sslkey", "PGSSLKEY", "~/.postgresql/postgresql.key"},
     [CONN_SSLCRL] = {"sslcrl", "PGSSLCRL", "~/.postgresql/root.crl"},
     [CONN_BINDING] = {"channel_binding", "PGCHANNELBINDING", "prefer"},
+    [CONN_TIMEOUT] = {"connect_timeout", "PGCONNECT_TIMEOUT", "10"},
 };
 
 static Status no_memory(Error *err)
@@ -312,6 +313,15 @@ static Status refuse_weak(const ConnInfo *c, Error *err)
                : ST_OK;
 }
 
+/* 0 or less means no limit, which is an hour here. */
+static Status read_timeout(ConnInfo *c, Error *err)
+{
+    char *end = NULL;
+    const long seconds = strtol(c->v[CONN_TIMEOUT], &end, 10);
+    c->timeout_ms = (seconds > 0 && seconds < 3600 ? (int)seconds : 3600) * 1000;
+    return *end == '\0' ? ST_OK : wrong(err, "invalid connect_timeout value:", str_from(c->v[CONN_TIMEOUT]));
+}
+
 Status conninfo_complete(ConnInfo *c, bool environment, Error *err)
 {
     static const char *const modes[] = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"};
@@ -331,10 +341,28 @@ Status conninfo_complete(ConnInfo *c, bool environment, Error *err)
     if (st == ST_OK) {
         st = choose_word(c, CONN_SSLNEGOTIATION, negotiations, ARRAY_LEN(negotiations), &direct, err);
     }
+    if (st == ST_OK) {
+        st = read_timeout(c, err);
+    }
     c->sslmode = (SslMode)mode;
     c->binding = (ChannelBinding)binding;
     c->direct = direct != 0;
     return st == ST_OK ? refuse_weak(c, err) : st;
+}
+
+void conninfo_write(ConnParam what, const char *value, StrBuf *out)
+{
+    strbuf_printf(out, " %s='", params[what].name);
+    for (const char *p = value; *p != '\0'; p++) {
+        strbuf_puts(out, *p == '\'' || *p == '\\' ? "\\" : "");
+        strbuf_putc(out, *p);
+    }
+    strbuf_putc(out, '\'');
+}
+
+const char *conninfo_variable(ConnParam what)
+{
+    return params[what].variable;
 }
 
 void conninfo_done(ConnInfo *c)

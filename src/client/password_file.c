@@ -1,9 +1,12 @@
 /*
- * cli/password_file.c: the password in the first line of a file.
+ * client/password_file.c: the password in the first line of a file.
  */
+#include "client/password_file.h"
+
+#include <stdio.h>
+
 #include "auth/password.h"
 #include "base/text_file.h"
-#include "cli/cli_int.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 

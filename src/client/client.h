@@ -1,0 +1,87 @@
+/*
+ * client/client.h: a connection to a server that speaks PostgreSQL's protocol: logging in, and messages.
+ *
+ * The server is not trusted: lengths are checked, and a field beyond the end of a message reads as empty or 0.
+ * A Client belongs to one thread at a time, but for client_cancel.
+ */
+#ifndef RDB_CLIENT_CLIENT_H
+#define RDB_CLIENT_CLIENT_H
+
+#include "client/stream.h"
+
+typedef struct Client {
+    ClientTarget target;
+    Budget *budget;
+    Stream stream;
+    char state;  /* of the last ReadyForQuery: 'I', 'T', 'E' */
+    int version; /* the major number of server_version */
+
+    /* Private. */
+    bool encrypted; /* TLS was tried last */
+    StrBuf in, out;
+    size_t at;      /* bytes of `in` that have been taken */
+    uint8_t key[8]; /* pid and secret, as they came */
+} Client;
+
+/* The target that a completed ConnInfo describes. Fails if its port is no number. */
+STATUS client_target(const ConnInfo *info, Error *err, ClientTarget *out_target);
+/* Connects and logs in. The target is copied, but not what it points to. */
+STATUS client_open(const ClientTarget *target, Budget *budget, Error *err, Client **out_client);
+void client_close(Client *c); /* NULL is allowed */
+/* Asks the server, on a connection of its own, to cancel the running statement. From any thread. */
+void client_cancel(const Client *c);
+
+/* Sends one message; type 0 is a start-up packet. */
+STATUS client_send(Client *c, char type, const void *body, size_t bytes, Error *err);
+STATUS client_send_query(Client *c, Str text, Error *err);
+
+typedef struct ClientMessage {
+    char type;
+    Str body; /* valid until the next message is received */
+} ClientMessage;
+/* Waits for the next message. It notes ParameterStatus and ReadyForQuery, and returns those too. */
+STATUS client_receive(Client *c, Error *err, ClientMessage *out_message);
+/* The same, but ST_WOULD_BLOCK if no byte comes for wait_ms. A message that has begun to arrive is not lost. */
+STATUS client_receive_within(Client *c, int wait_ms, Error *err, ClientMessage *out_message);
+
+/* ---- fields; each is taken off the front of *io ---- */
+
+static inline Str message_bytes(Str *io, size_t n)
+{
+    const Str s = {io->p, n < io->len ? n : io->len};
+    *io = (Str){io->p + s.len, io->len - s.len};
+    return s;
+}
+
+static inline char message_byte(Str *io)
+{
+    const Str s = message_bytes(io, 1);
+    return (char)(s.len == 1 ? s.p[0] : 0);
+}
+
+static inline uint32_t message_u16(Str *io)
+{
+    const Str s = message_bytes(io, 2);
+    return s.len == 2 ? load_be16(s.p) : 0;
+}
+
+static inline uint32_t message_u32(Str *io)
+{
+    const Str s = message_bytes(io, 4);
+    return s.len == 4 ? load_be32(s.p) : 0;
+}
+
+static inline uint64_t message_u64(Str *io)
+{
+    const Str s = message_bytes(io, 8);
+    return s.len == 8 ? load_be64(s.p) : 0;
+}
+
+Str message_string(Str *io); /* without its zero byte */
+void message_put_u32(StrBuf *b, uint32_t v);
+
+enum { SEVERITY_BYTES = 16 };
+/* Replaces *out by an ErrorResponse or NoticeResponse. Its status is ST_INTERNAL, and its SQLSTATE the server's. */
+void message_problem(Str body, Error *out, char severity[SEVERITY_BYTES]);
+
+#endif

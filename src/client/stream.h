@@ -1,0 +1,44 @@
+/*
+ * client/stream.h: a connection to a server as bytes: connecting, TLS, waiting.
+ */
+#ifndef RDB_CLIENT_STREAM_H
+#define RDB_CLIENT_STREAM_H
+
+#include "base/ctx.h"
+#include "client/conninfo.h"
+#include "tls/tls.h"
+
+typedef struct ClientTarget {
+    const char *host; /* a name or address, or a directory with a Unix socket */
+    uint16_t port;
+    const char *user, *database;
+    const char *(*ask_password)(void); /* called when the server wants one; NULL: that of `info` is used */
+    const ConnInfo *info;              /* everything else; outlives the connection */
+    const char *encoding;              /* client_encoding; NULL = UTF8 */
+    const char *replication;           /* "true" (physical), "database" (logical); NULL = an ordinary connection */
+    Ctx *cx;                           /* its interrupts end every wait but that for TCP's handshake; may be NULL */
+    void (*report)(void *arg, Str name, Str value); /* a setting that the server tells of; may be NULL */
+    void *report_arg;
+} ClientTarget;
+
+typedef struct Stream {
+    int fd;      /* -1 = closed */
+    Tls *tls;    /* NULL: in clear */
+    int wait_ms; /* how long the server may keep us waiting at a time; -1: for ever */
+    Ctx *cx;     /* ClientTarget.cx */
+} Stream;
+
+/*
+ * Connects; with `encrypted` it asks the server for TLS. A server that has none is an error from SSL_REQUIRE on; below, the stream is in clear.
+ * Until it stands the server must answer within connect_timeout, then it has all the time it wants.
+ * *out_refused: it was reached and came to nothing: the other way may work.
+ */
+STATUS stream_open(const ClientTarget *target, bool encrypted, Budget *budget, Error *err, bool *out_refused,
+                   Stream *out_stream);
+void stream_close(Stream *s);
+STATUS stream_send(Stream *s, const char *p, size_t bytes, Error *err);             /* all of it */
+STATUS stream_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes); /* waits for some */
+/* The same, but ST_WOULD_BLOCK if nothing comes within wait_ms. */
+STATUS stream_read_within(Stream *s, char *p, size_t room, int wait_ms, Error *err, size_t *out_bytes);
+
+#endif
