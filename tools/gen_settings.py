@@ -140,6 +140,7 @@ OWN = [
      'Selects the version of PostgreSQL that the server reports, and whose catalogs it shows.', '15', 0, 0, '15,16,17'),
     ('extension_directory', 'string', 'sighup', '', 'File Locations',
      'Sets the directory with the control files and scripts of further extensions; empty is none.', '', 0, 0, None),
+    ('cron.database_name', 'string', 'sighup', '', JOBS, 'Names the only database whose jobs run; empty is all.', '', 0, 0, None),
     ('cron.launch_active_jobs', 'bool', 'sighup', '', JOBS, 'Starts the jobs of pg_cron when they are due.', 'on', 0, 0, None),
     ('cron.log_run', 'bool', 'sighup', '', JOBS, 'Records each run of a job in cron.job_run_details.', 'on', 0, 0, None),
     ('cron.max_running_jobs', 'integer', 'sighup', '', JOBS, 'Sets how many jobs run at the same time.', '32', 1, 1000, None),

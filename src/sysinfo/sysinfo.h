@@ -151,6 +151,8 @@ typedef struct SysSession {
     unsigned (*resources)(void *arg, SysResource out[SYS_RESOURCES_MAX]); /* returns how many */
     /* A timestamp, or NULL if the role has never logged in. */
     Status (*last_login)(void *arg, Ctx *cx, Oid role, HeapValue *out_time);
+    /* The setting extension_directory as an absolute path in cx->arena; *out_path NULL: it is empty. */
+    Status (*extension_directory)(void *arg, Ctx *cx, const char **out_path);
     /* The transaction has changed what sessions cache: session_note_definitions. */
     void (*defined)(void *arg);
 } SysSession;

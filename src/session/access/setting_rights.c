@@ -30,6 +30,7 @@ static bool is_reserved(SettingId id)
     }
     switch (id) {
     case SETTING_cluster_name:
+    case SETTING_cron_database_name:
     case SETTING_cron_timezone:
     case SETTING_firewall_allow:
     case SETTING_firewall_deny:
