@@ -9,6 +9,8 @@ shift
 meson=/usr/bin/meson # Debian's own first: others may shadow it in PATH
 [ -x "$meson" ] || meson=meson
 
+"$(dirname "$0")/pg_query/fetch.sh"
+
 wanted=$(echo "$*" && find src tests -name meson.build | LC_ALL=C sort)
 stamp=$build/configured
 if [ ! -f "$build/build.ninja" ]; then

@@ -13,7 +13,7 @@ set -eu
 
 build_packages='
 gcc binutils make meson ninja-build pkg-config python3
-libpg-query-dev libstemmer-dev postgresql-15 postgresql-server-dev-15
+libstemmer-dev postgresql-15
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev liblzma-dev libxml2-dev
 libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev liburing-dev libxxhash-dev libyajl-dev zlib1g-dev
 libzstd-dev libnghttp2-dev libwslay-dev node-llhttp

@@ -77,6 +77,12 @@ tools/gen_stop_words.py /usr/share/postgresql/15/tsearch_data "$generated/types/
 tools/gen_unaccent.py /usr/share/postgresql/15/tsearch_data/unaccent.rules "$generated/types/unaccent_rules.h"
 c_flags+=(-isystem "$generated")
 
+# The parse module includes PostgreSQL's headers, which Meson unpacks.
+if ! compgen -G 'subprojects/libpg_query-*' >/dev/null; then
+    tools/pg_query/fetch.sh && meson subprojects download >/dev/null
+fi
+c_flags+=(-isystem subprojects/libpg_query-*/src/postgres/include)
+
 # Headers are checked as sources of their own, which also shows that each includes what it uses.
 # shellcheck disable=SC2317 # called through each
 tidy() {

@@ -5,6 +5,7 @@
 #include "bind/bind_int.h"
 #include "bind/collation.h"
 #include "types/extensions/extension.h"
+#include "bind/json/json.h"
 #include "bind/xml.h"
 #include "types/geometry/geometry.h"
 
@@ -657,6 +658,22 @@ static Status session_value(Binder *b, const AstSqlValueFunction *e, const Expr 
     return expr_session(&b->c.b, kinds[e->op].op, e->typmod, body, e->node.location, out);
 }
 
+/* SQL/JSON and MERGE_ACTION(); any other node is refused. */
+static Status keyword_call(Binder *b, Scope *s, AstNode *node, const Expr **out)
+{
+    AstFuncCall *call = NULL;
+    TRY(bind_keyword_as_call(b, node, &call));
+    if (call != NULL) {
+        return bind_func_call(b, s, call, out);
+    }
+    if (node->tag == AST_JSON_PARSE && !((const AstJsonParse *)node)->unique) {
+        const ValueType json = value_type_of(OID_JSON);
+        TRY(bind_expr(b, s, ((const AstJsonParse *)node)->arg->expr, out));
+        return coerce_cast(&b->c, *out, &json, node->location, out);
+    }
+    return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
+}
+
 static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)
 {
     const Expr **v;
@@ -696,7 +713,7 @@ static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)
     case AST_GROUPING_FUNC: return bind_grouping_call(b, s, (AstGroupingFunc *)node, out);
     case AST_CURRENT_OF: return bind_unsupported(b, node->location, "WHERE CURRENT OF");
     case AST_UNSUPPORTED: return bind_unsupported(b, node->location, ((AstUnsupported *)node)->feature.p);
-    default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
+    default: return keyword_call(b, s, node, out);
     }
 }
 

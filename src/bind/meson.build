@@ -17,6 +17,7 @@ bind_sources = files(
   'hierarchy.c',
   'hypothetical.c',
   'inline.c',
+  'json/keyword_call.c',
   'json_record.c',
   'modify/instead.c',
   'nullable.c',

@@ -1,6 +1,7 @@
 /*
  * bind/target.c: select lists: expressions, output names (FigureColname), stars, and the project that computes them.
  */
+#include "bind/json/json.h"
 #include "bind/routine/routine_int.h"
 #include "bind/xml.h"
 
@@ -100,7 +101,7 @@ static int figure(const AstNode *node, const char **out)
     case AST_COALESCE_EXPR: return named("coalesce", out);
     case AST_MIN_MAX_EXPR: return named(((const AstMinMaxExpr *)node)->op == AST_LEAST ? "least" : "greatest", out);
     case AST_SQL_VALUE_FUNCTION: return named(session[((const AstSqlValueFunction *)node)->op], out);
-    default: return 0;
+    default: return bind_keyword_name(node) != NULL ? named(bind_keyword_name(node), out) : 0;
     }
 }
 

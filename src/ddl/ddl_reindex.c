@@ -255,7 +255,7 @@ static Status reindex_database(Reindex *r, Str name)
     CatObject o;
     TRY(session_prevent_block(d->s, "REINDEX DATABASE"));
     TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &o));
-    if (!str_eq(str_from(o.name), name)) {
+    if (name.p != NULL && !str_eq(str_from(o.name), name)) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "can only reindex the currently open database");
     }
     TRY(ddl_must_own(d, o.oid, o.owner, "database", o.name));

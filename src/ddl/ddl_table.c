@@ -207,6 +207,9 @@ STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def,
 {
     NullWords seen = {0};
     *out = (DdlColumn){.as_new = {.name = def->name}};
+    if (def->storage.p != NULL) {
+        return ddl_unsupported(d, def->node.location, "STORAGE");
+    }
     if (def->compression.p != NULL) {
         return ddl_unsupported(d, def->node.location, "COMPRESSION");
     }

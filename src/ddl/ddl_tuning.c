@@ -10,7 +10,7 @@ enum { TARGET_MAX = 10000 };
 
 static Status set_statistics(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstNode *def)
 {
-    int32_t target = AST_CAST(def, Const, CONST)->ival;
+    int32_t target = def != NULL ? AST_CAST(def, Const, CONST)->ival : -1;
     if (target < -1) {
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "statistics target %d is too low", target);
     }
@@ -32,7 +32,7 @@ static Status set_storage(Ddl *d, const CatRelation *rel, const CatColumn *c, St
 {
     static const char *const words[] = {"plain", "external", "extended", "main"};
     static const char letters[] = "pexm";
-    char found = '\0';
+    char found = str_eq_ascii_nocase(word, STR_LIT("default")) ? type_by_oid(c->value_type.oid)->storage : '\0';
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         found = str_eq_ascii_nocase(word, str_from(words[i])) ? letters[i] : found;
     }

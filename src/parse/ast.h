@@ -183,6 +183,38 @@ typedef enum AstCommand {
     AST_CMD_NOTHING
 } AstCommand;
 
+typedef enum AstMergeMatch { AST_MERGE_MATCHED, AST_MERGE_NO_SOURCE, AST_MERGE_NO_TARGET } AstMergeMatch;
+
+typedef enum AstJsonEncoding { AST_JSON_NO_ENCODING, AST_JSON_UTF8, AST_JSON_UTF16, AST_JSON_UTF32 } AstJsonEncoding;
+typedef enum AstJsonFormatKind { AST_JSON_NO_FORMAT, AST_JSON_FORMAT_JSON } AstJsonFormatKind;
+typedef enum AstJsonItemType { AST_IS_JSON, AST_IS_JSON_OBJECT, AST_IS_JSON_ARRAY, AST_IS_JSON_SCALAR } AstJsonItemType;
+typedef enum AstJsonQueryOp { AST_JSON_EXISTS, AST_JSON_QUERY, AST_JSON_VALUE } AstJsonQueryOp;
+typedef enum AstJsonWrapper {
+    AST_WRAPPER_UNSPECIFIED,
+    AST_WRAPPER_NONE,
+    AST_WRAPPER_CONDITIONAL,
+    AST_WRAPPER_UNCONDITIONAL
+} AstJsonWrapper;
+typedef enum AstJsonQuotes { AST_QUOTES_UNSPECIFIED, AST_QUOTES_KEEP, AST_QUOTES_OMIT } AstJsonQuotes;
+typedef enum AstJsonBehaviorKind {
+    AST_BEHAVIOR_NULL,
+    AST_BEHAVIOR_ERROR,
+    AST_BEHAVIOR_EMPTY,
+    AST_BEHAVIOR_TRUE,
+    AST_BEHAVIOR_FALSE,
+    AST_BEHAVIOR_UNKNOWN,
+    AST_BEHAVIOR_EMPTY_ARRAY,
+    AST_BEHAVIOR_EMPTY_OBJECT,
+    AST_BEHAVIOR_DEFAULT
+} AstJsonBehaviorKind;
+typedef enum AstJsonColumnKind {
+    AST_JSON_COLUMN_ORDINALITY,
+    AST_JSON_COLUMN_REGULAR,
+    AST_JSON_COLUMN_EXISTS,
+    AST_JSON_COLUMN_FORMATTED,
+    AST_JSON_COLUMN_NESTED
+} AstJsonColumnKind;
+
 typedef enum AstRoleKind {
     AST_ROLE_NAME,
     AST_ROLE_CURRENT_ROLE,

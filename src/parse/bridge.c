@@ -1,33 +1,17 @@
 /*
- * parse/bridge.c: calls libpg_query's raw_parser. Only this file, convert.c, which turns its tree into ours, and
- * convert_enums.c see PostgreSQL.
+ * parse/bridge.c: calls libpg_query's raw_parser. Only this file, tokens.c, which feeds it, and convert.c and
+ * convert_enums.c, which turn its tree into ours, see PostgreSQL.
  *
  * The parser reports errors by siglongjmp. The jump stays inside run_parser: it ends the library's frames only, and
  * nothing of ours is owned across it.
- *
- * The archive makes four of the headers' plain globals thread-local: they get shadow names while the headers are read.
- * The headers' inline MemoryContextSwitchTo would write the shadow and is not used.
  */
-#define CurrentMemoryContext shadow_CurrentMemoryContext
-#define TopMemoryContext shadow_TopMemoryContext
-#define PG_exception_stack shadow_PG_exception_stack
-#define error_context_stack shadow_error_context_stack
 #include <postgres.h>
 
+#include <mb/pg_wchar.h>
 #include <nodes/parsenodes.h>
 #include <nodes/pg_list.h>
 #include <parser/parser.h>
 #include <utils/memutils.h>
-#undef CurrentMemoryContext
-#undef TopMemoryContext
-#undef PG_exception_stack
-#undef error_context_stack
-
-extern __thread MemoryContext CurrentMemoryContext;
-extern __thread MemoryContext TopMemoryContext;
-extern __thread sigjmp_buf *PG_exception_stack;
-extern __thread ErrorContextCallback *error_context_stack;
-extern void SetDatabaseEncoding(int encoding);
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -38,8 +22,7 @@ extern void SetDatabaseEncoding(int encoding);
 #include "parse/convert_int.h"
 #include "parse/parse_int.h"
 #include "parse/scan.h"
-
-enum { ENCODING_UTF8 = 6 };
+#include "parse/tokens.h"
 
 /* The thread's parser. */
 
@@ -98,7 +81,7 @@ STATUS parse_thread_init(Error *err)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     MemoryContextInit();
-    SetDatabaseEncoding(ENCODING_UTF8);
+    SetDatabaseEncoding(PG_UTF8);
     /* Between parses the list holds exactly one context: parse_thread_done counts on it. */
     MemoryContext first = new_context();
     if (first == NULL) {
@@ -139,6 +122,7 @@ typedef struct ParserCall {
     const char *text; /* what the parser reads */
     size_t len;
     const ShortText *shortened; /* NULL: that is the original text */
+    TokenFilter filter;
     MemoryContext context;
     sigjmp_buf jump;
 } ParserCall;
@@ -162,13 +146,10 @@ static void unpack_sqlstate(int packed, char out[6])
     out[5] = '\0';
 }
 
-/*
- * "1abc", "$1é": the archive's scanner stops in the identifier's first byte and quotes that much; later releases of
- * PostgreSQL 15 quote the whole of it, and so do we (half a character would not be UTF-8).
- */
+/* "$1abc": the library's scanner has read only the parameter, and quotes that much. PostgreSQL quotes the whole token. */
 static bool junk_token(const ParserCall *call, const ErrorData *e, Str *out)
 {
-    if (e->message == NULL || e->cursorpos <= 0 || strncmp(e->message, "trailing junk after ", 20) != 0) {
+    if (e->message == NULL || e->cursorpos <= 0 || strstr(e->message, "trailing junk after parameter") != e->message) {
         return false;
     }
     Scanner s = scan_begin(call->text, call->len);
@@ -199,8 +180,7 @@ static Status copy_error(const ParserCall *call, const ErrorData *e, Error *err)
         short_text_clean_message(e->message);
     }
     if (junk_token(call, e, &junk)) {
-        const char *kind = strstr(e->message, "parameter") != NULL ? "parameter" : "numeric literal";
-        (void)err_set(err, st, "trailing junk after %s at or near \"%.*s\"", kind, (int)junk.len, junk.p);
+        (void)err_set(err, st, "trailing junk after parameter at or near \"%.*s\"", (int)junk.len, junk.p);
     } else {
         (void)err_set(err, st, "%s", e->message != NULL ? e->message : "syntax error");
     }
@@ -274,6 +254,7 @@ static Status run_parser(ParserCall *call, BridgeMode mode, Error *err, List **o
     ErrorContextCallback reports = {.previous = NULL, .callback = on_report, .arg = call};
     CurrentMemoryContext = call->context;
     error_context_stack = &reports;
+    tokens_set_filter(&call->filter);
     Status st = ST_OK;
     if (sigsetjmp(call->jump, 0) == 0) {
         PG_exception_stack = &call->jump;
@@ -284,6 +265,24 @@ static Status run_parser(ParserCall *call, BridgeMode mode, Error *err, List **o
     }
     PG_exception_stack = NULL;
     error_context_stack = NULL;
+    tokens_set_filter(NULL);
+    return st;
+}
+
+/* After a syntax error: the newer keywords may be meant as names. If that fails too, the attempt that got further tells why. */
+static Status run_with_names(ParserCall *call, BridgeMode mode, Error *err, List **out_tree)
+{
+    Error second;
+    err_clear(&second);
+    delete_context(call->context);
+    call->context = new_context();
+    ASSERT(call->context != NULL); /* P4 */
+    call->filter.as_names = true;
+    const Status st = run_parser(call, mode, &second, out_tree);
+    if (st != ST_OK && second.position <= err->position) {
+        return ST_SYNTAX_ERROR;
+    }
+    err_copy(err, &second);
     return st;
 }
 
@@ -302,9 +301,13 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
     if (call.context == NULL) {
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
     }
+    call.filter.text = read.p;
     List *tree = NULL;
     guard_hold(); /* the library's frames lie below on_report */
     st = run_parser(&call, mode, cx->err, &tree);
+    if (UNLIKELY(st == ST_SYNTAX_ERROR) && call.filter.met_new_keyword) {
+        st = run_with_names(&call, mode, cx->err, &tree);
+    }
     guard_release();
     if (st == ST_OK) {
         st = GUARDED(cx, convert_statements(cx, tree, text, len, shortened, env != NULL && env->stored, out_stmts));

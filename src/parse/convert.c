@@ -2,18 +2,21 @@
  * parse/convert.c: PostgreSQL's raw parse tree into ours.
  *
  * Key idea: the conversion functions are made from the node table (ast_nodes.def), one per node, each a straight run of
- * field conversions; by hand are the few nodes whose shape differs (ast_own.def). That enumerations agree is checked in
- * convert_enums.c.
+ * field conversions; by hand are the few nodes whose shape differs (ast_own.def).
  *
- * Headers (15.x) and archive (15.1) differ in LimitOption (constants of our own below) and in CreateStatsStmt.owner (not
- * read); parse_self_test watches for the day they differ in more.
+ * Nothing that the grammar says can be overlooked: a node, a field or a value of an enumeration that the tables do not name
+ * is an error (A4).
  */
 #include <postgres.h>
 
 #include <nodes/parsenodes.h>
 #include <nodes/pg_list.h>
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+
+#undef snprintf /* PostgreSQL's own is hidden in the library */
 
 #include "base/try.h"
 #include "os/thread.h"
@@ -173,41 +176,73 @@ static Status check_func_call(Conv *cv, const FuncCall *s)
     return extract ? reject_param(cv, s->args->elements[0].ptr_value) : ST_OK;
 }
 
-/* The values of the archive's LimitOption; the headers' differ. */
-static AstLimitKind map_limit_option(LimitOption option)
+/* The grammar qualifies json_object(a, b), which would hide a user's function of that name. */
+static void unqualify_json_object(const Conv *cv, AstFuncCall *d)
 {
-    enum { ARCHIVE_DEFAULT = 0, ARCHIVE_COUNT = 1, ARCHIVE_WITH_TIES = 2 };
-    switch ((int)option) {
-    case ARCHIVE_DEFAULT: return AST_LIMIT_NONE;
-    case ARCHIVE_COUNT: return AST_LIMIT_COUNT;
-    case ARCHIVE_WITH_TIES: return AST_LIMIT_WITH_TIES;
-    default: UNREACHABLE();
+    const Str word = STR_LIT("json_object");
+    const size_t at = (size_t)d->node.location;
+    if (d->name.count == 2 && d->node.location >= 0 && str_eq(d->name.items[1], word) &&
+        str_eq(d->name.items[0], STR_LIT("pg_catalog")) && (cv->text[at] | 0x20) == 'j') {
+        d->name = (AstNames){d->name.items + 1, 1};
     }
 }
 
-static AstObjectKind map_object_type(ObjectType type)
+/* Enumerations: our value for PostgreSQL's, or -1. */
+
+#define VALUE(ours, theirs)                                                                                            \
+    case theirs: return ours;
+#define ENUM(E, values)                                                                                                \
+    static int map_##E(int value)                                                                                      \
+    {                                                                                                                  \
+        switch (value) {                                                                                               \
+        default: return -1; values                                                                                     \
+        }                                                                                                              \
+    }
+#include "parse/ast_enums.def"
+
+static int map_object_type(int type)
 {
     switch (type) {
-#define OBJECT(K, name)                                                                                                \
-    case OBJECT_##K:                                                                                                   \
-        return AST_OBJECT_##K;
+#define OBJECT(K, name) VALUE(AST_OBJECT_##K, OBJECT_##K)
 #include "parse/ast_objects.def"
 #undef OBJECT
+    default: return -1;
     }
-    UNREACHABLE();
 }
 
-static AstAlterKind map_alter_type(AlterTableType type)
+static int map_alter_type(int type)
 {
     switch (type) {
-#define ALTER(K, theirs)                                                                                               \
-    case theirs:                                                                                                       \
-        return AST_ALTER_##K;
+#define ALTER(K, theirs) VALUE(AST_ALTER_##K, theirs)
 #include "parse/ast_alter.def"
 #undef ALTER
-    default: UNREACHABLE(); /* the executor's own */
+    default: return -1;
     }
 }
+
+static Status refuse_unknown(const Conv *cv, const char *node, const char *part)
+{
+    Status st = err_set(cv->cx->err, ST_FEATURE_NOT_SUPPORTED, "this form of the statement is not supported");
+    err_detail(cv->cx->err, "The parser's node %s has an unknown value in %s.", node, part);
+    return st;
+}
+
+/* `rest` is a copy of a node, in which the fields that were converted are cleared. The parser makes its nodes of zeros. */
+static inline Status check_rest(const Conv *cv, const char *node, const void *rest, size_t bytes)
+{
+    static const char zeros[256];
+    ASSERT(bytes <= sizeof zeros);
+    return LIKELY(memcmp(rest, zeros, bytes) == 0) ? ST_OK : refuse_unknown(cv, node, "a field");
+}
+
+/* Begins and ends the conversion of `s`, a node of type P; between them TAKE(field) reads a field. */
+#define BEGIN_TAKING(P)                                                                                                \
+    const char *const node_name = #P;                                                                                  \
+    P rest;                                                                                                            \
+    memcpy(&rest, s, sizeof rest);                                                                                     \
+    memset(&rest, 0, sizeof(NodeTag));
+#define TAKE(field) (rest.field = 0, s->field)
+#define END_TAKING() TRY(check_rest(cv, node_name, &rest, sizeof rest));
 
 /* The tags by struct name, for F_PTR's assertion. */
 enum {
@@ -221,36 +256,43 @@ enum {
     static Status conv_##P(Conv *cv, const P *s, AstNode **out)                                                        \
     {                                                                                                                  \
         void *fresh;                                                                                                   \
-        (void)s;                                                                                                       \
+        BEGIN_TAKING(P) \
         TRY(new_node(cv, sizeof(Ast##N), AST_##T, location, &fresh));                                                  \
         Ast##N *d = fresh;                                                                                             \
         (void)d;
 #define NODE(N, P, T) NODE_BEGIN(N, P, T, -1)
-#define NODE_AT(N, P, T) NODE_BEGIN(N, P, T, s->location)
-#define F_NODE(ours, theirs) TRY(conv_node(cv, (const Node *)s->theirs, &d->ours));
-#define F_SHARED(ours, theirs) TRY(conv_shared(cv, s, &d->ours));
+#define NODE_AT(N, P, T) NODE_BEGIN(N, P, T, TAKE(location))
+#define F_NODE(ours, theirs) TRY(conv_node(cv, (const Node *)TAKE(theirs), &d->ours));
+#define F_SHARED(ours, theirs) (void)TAKE(theirs); TRY(conv_shared(cv, s, &d->ours));
 #define F_PTR(N, ours, theirs)                                                                                         \
     {                                                                                                                  \
         AstNode *child;                                                                                                \
-        TRY(conv_node(cv, (const Node *)s->theirs, &child));                                                           \
+        TRY(conv_node(cv, (const Node *)TAKE(theirs), &child));                                                           \
         ASSERT(child == NULL || child->tag == TAG_OF_##N); /* A1 */                                                    \
         d->ours = (Ast##N *)child;                                                                                     \
     }
-#define F_LIST(ours, theirs) TRY(conv_list(cv, s->theirs, &d->ours));
-#define F_NAMES(ours, theirs) TRY(conv_names(cv, s->theirs, &d->ours));
-#define F_OBJECT(ours, theirs) TRY(conv_object(cv, s->theirs, &d->ours));
-#define F_OBJECTS(ours, theirs) TRY(conv_list_with(cv, s->theirs, conv_object, &d->ours));
-#define F_STR(ours, theirs) TRY(conv_str(cv, s->theirs, &d->ours));
-#define F_BOOL(ours, theirs) d->ours = s->theirs;
-#define F_CHAR(ours, theirs) d->ours = (char)s->theirs;
-#define F_INT(ours, theirs) d->ours = (int32_t)s->theirs;
-#define F_INT64(ours, theirs) d->ours = s->theirs;
-#define F_ENUM(E, ours, theirs) d->ours = (E)s->theirs;
-#define F_MAP(E, ours, theirs, fn) d->ours = fn(s->theirs);
+#define F_LIST(ours, theirs) TRY(conv_list(cv, TAKE(theirs), &d->ours));
+#define F_NAMES(ours, theirs) TRY(conv_names(cv, TAKE(theirs), &d->ours));
+#define F_OBJECT(ours, theirs) TRY(conv_object(cv, TAKE(theirs), &d->ours));
+#define F_OBJECTS(ours, theirs) TRY(conv_list_with(cv, TAKE(theirs), conv_object, &d->ours));
+#define F_STR(ours, theirs) TRY(conv_str(cv, TAKE(theirs), &d->ours));
+#define F_BOOL(ours, theirs) d->ours = TAKE(theirs);
+#define F_CHAR(ours, theirs) d->ours = (char)TAKE(theirs);
+#define F_INT(ours, theirs) d->ours = (int32_t)TAKE(theirs);
+#define F_INT64(ours, theirs) d->ours = TAKE(theirs);
+#define F_ENUM(E, ours, theirs) F_MAP(E, ours, theirs, map_##E)
+#define F_MAP(E, ours, theirs, fn) \
+    { \
+        const int value = fn((int)TAKE(theirs)); \
+        TRY(value >= 0 ? ST_OK : refuse_unknown(cv, node_name, #theirs)); \
+        d->ours = (E)value; \
+    }
 #define F_STORED(ours) d->ours = cv->stored;
-#define F_LATER(ours) d->ours = false;
+#define F_UNUSED(theirs) (void)TAKE(theirs);
+#define F_ADJUST(fn) fn(cv, d);
 #define F_CHECK(fn) TRY(fn(cv, s));
 #define END(N)                                                                                                         \
+    END_TAKING() \
     *out = (AstNode *)d;                                                                                               \
     return ST_OK;                                                                                                      \
     }
@@ -274,11 +316,44 @@ enum {
 #undef F_ENUM
 #undef F_MAP
 #undef F_STORED
-#undef F_LATER
+#undef F_UNUSED
+#undef F_ADJUST
 #undef F_CHECK
 #undef END
 
-/* The nodes of ast_own.def, by hand. */
+/* The nodes of ast_own.def, by hand. All their fields are read, as long as they have no more than these. */
+
+STATIC_ASSERT(sizeof(A_Const) == 32 && sizeof(ColumnRef) == 24 && sizeof(TypeCast) == 32 && sizeof(RawStmt) == 24,
+              "a node that is converted by hand has changed");
+
+/*
+ * A number without its underscores, and in decimal if it has at most 64 bits: so 0xFFFFFFFF is a bigint to all who read the tree.
+ * Larger ones keep their prefix, which the input of numeric knows.
+ */
+static Status plain_number(Conv *cv, const char *written, Str *out)
+{
+    enum { DIGITS_MAX = 24 };
+    void *fresh;
+    TRY(conv_alloc(cv, strlen(written) + DIGITS_MAX, &fresh));
+    char *text = fresh;
+    size_t len = 0;
+    for (const char *p = written; *p != '\0'; p++) {
+        text[len] = *p;
+        len += *p != '_';
+    }
+    text[len] = '\0';
+    char *digits = text + (text[0] == '-');
+    const int letter = digits[0] == '0' ? digits[1] | 0x20 : 0;
+    if (letter == 'x' || letter == 'o' || letter == 'b') {
+        errno = 0;
+        const unsigned long long value = strtoull(digits + 2, NULL, letter == 'x' ? 16 : letter == 'o' ? 8 : 2);
+        if (errno == 0) {
+            len = (size_t)(digits - text) + (size_t)snprintf(digits, DIGITS_MAX, "%llu", value);
+        }
+    }
+    *out = (Str){text, len};
+    return ST_OK;
+}
 
 static Status new_const(Conv *cv, AstConstKind kind, int location, AstConst **out)
 {
@@ -306,7 +381,7 @@ static Status conv_value(Conv *cv, const Node *value, int location, AstNode **ou
         break;
     case T_Float:
         TRY(new_const(cv, AST_CONST_FLOAT, location, &d));
-        TRY(conv_str(cv, ((const Float *)value)->fval, &d->text));
+        TRY(plain_number(cv, ((const Float *)value)->fval, &d->text));
         break;
     case T_String:
         TRY(new_const(cv, AST_CONST_STRING, location, &d));
@@ -427,7 +502,6 @@ static Status conv_List(Conv *cv, const List *s, AstNode **out)
 static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
-    case T_RangeTableFunc: return "XMLTABLE";
     case T_CreateTableSpaceStmt: return "CREATE TABLESPACE";
     case T_DropTableSpaceStmt: return "DROP TABLESPACE";
     case T_AlterTableSpaceOptionsStmt: return "ALTER TABLESPACE";
@@ -461,22 +535,14 @@ static const char *unsupported_feature(const Node *node)
     }
 }
 
-static int unsupported_location(const Node *node)
-{
-    switch (nodeTag(node)) {
-    case T_RangeTableFunc: return ((const RangeTableFunc *)node)->location;
-    default: return -1;
-    }
-}
-
 static Status conv_unsupported(Conv *cv, const Node *node, AstNode **out)
 {
     const char *feature = unsupported_feature(node);
     if (feature == NULL) {
-        return err_set(cv->cx->err, ST_INTERNAL, "unrecognized parse node type: %d", (int)nodeTag(node));
+        return refuse_unknown(cv, "Node", "type");
     }
     void *fresh;
-    TRY(new_node(cv, sizeof(AstUnsupported), AST_UNSUPPORTED, unsupported_location(node), &fresh));
+    TRY(new_node(cv, sizeof(AstUnsupported), AST_UNSUPPORTED, -1, &fresh));
     AstUnsupported *d = fresh;
     d->text = (Str){NULL, 0};
     TRY(conv_str(cv, feature, &d->feature));

@@ -303,7 +303,10 @@ static void put_sql_syntax(Printer *p, const AstFuncCall *f)
     static const char *const placing[] = {" PLACING ", " FROM ", " FOR "};
     static const char *const from[] = {" FROM "};
     const AstNode *node = &f->node;
-    if (is_system_call(node, "timezone")) {
+    if (is_system_call(node, "timezone") && f->args.count == 1) {
+        put_operand(p, f->args.items[0]);
+        put(p, " AT LOCAL");
+    } else if (is_system_call(node, "timezone")) {
         put_reversed(p, f, " AT TIME ZONE ");
     } else if (is_system_call(node, "overlaps") && f->args.count == 4) {
         AstList rows[2] = {{f->args.items, 2}, {f->args.items + 2, 2}};
@@ -389,17 +392,22 @@ static void put_func_call(Printer *p, const AstFuncCall *f)
         put_order_by(p, "", &f->order_by);
         put(p, ")");
     }
-    if (f->filter != NULL) {
+    put_filter_and_window(p, f->filter, f->over);
+}
+
+void put_filter_and_window(Printer *p, const AstNode *filter, const AstWindowDef *over)
+{
+    if (filter != NULL) {
         put(p, " FILTER (WHERE ");
-        put_expr(p, f->filter);
+        put_expr(p, filter);
         put(p, ")");
     }
-    if (f->over != NULL) {
+    if (over != NULL) {
         put(p, " OVER ");
-        if (f->over->name.p != NULL) {
-            put_ident(p, f->over->name);
+        if (over->name.p != NULL) {
+            put_ident(p, over->name);
         } else {
-            put_window_spec(p, f->over);
+            put_window_spec(p, over);
         }
     }
 }
@@ -505,6 +513,7 @@ static bool is_primary(const AstNode *node)
     case AST_NULL_TEST:
     case AST_BOOLEAN_TEST:
     case AST_COLLATE_CLAUSE:
+    case AST_JSON_PREDICATE:
     case AST_SET_TO_DEFAULT: return false;
     default: return true;
     }
@@ -611,6 +620,7 @@ void put_expr(Printer *p, const AstNode *node)
     case AST_GROUPING_SET: put_grouping_set(p, (const AstGroupingSet *)node); break;
     case AST_SET_TO_DEFAULT: put(p, "DEFAULT"); break;
     case AST_CURRENT_OF: put_current_of(p, (const AstCurrentOf *)node); break;
-    default: put_unsupported(p, node);
+    case AST_MERGE_ACTION: put(p, "MERGE_ACTION()"); break;
+    default: put_json_expr(p, node);
     }
 }

@@ -40,6 +40,11 @@ void put_order_by(Printer *p, const char *before, const AstList *list); /* nothi
 void put_window_spec(Printer *p, const AstWindowDef *w);                /* "(...)" */
 void put_path(Printer *p, const AstList *path);                         /* .field[subscript].* */
 void put_sort_order(Printer *p, AstSortDir dir, AstSortNulls nulls);
+void put_filter_and_window(Printer *p, const AstNode *filter, const AstWindowDef *over); /* either may be NULL */
+
+/* SQL/JSON. */
+void put_json_expr(Printer *p, const AstNode *node);        /* any other node is refused */
+void put_json_table(Printer *p, const AstJsonTable *table); /* without its alias */
 
 /* Queries. */
 void put_query(Printer *p, const AstNode *node); /* any statement that may stand in WITH */

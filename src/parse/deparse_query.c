@@ -22,6 +22,7 @@ bool put_is_from_item(const AstNode *node)
     case AST_RANGE_SUBSELECT:
     case AST_RANGE_FUNCTION:
     case AST_TABLE_SAMPLE:
+    case AST_JSON_TABLE:
     case AST_JOIN_EXPR: return true;
     default: return false;
     }
@@ -184,6 +185,10 @@ void put_from_item(Printer *p, const AstNode *node)
     case AST_RANGE_SUBSELECT: put_range_subselect(p, (const AstRangeSubselect *)node); break;
     case AST_RANGE_FUNCTION: put_range_function(p, (const AstRangeFunction *)node); break;
     case AST_TABLE_SAMPLE: put_table_sample(p, (const AstTableSample *)node); break;
+    case AST_JSON_TABLE:
+        put_json_table(p, (const AstJsonTable *)node);
+        put_alias(p, ((const AstJsonTable *)node)->alias);
+        break;
     case AST_JOIN_EXPR: put_join(p, (const AstJoinExpr *)node); break;
     default: put_unsupported(p, node);
     }
@@ -513,7 +518,8 @@ static void put_merge_action(Printer *p, const AstMergeWhen *w)
 static void put_merge_when(Printer *p, const AstNode *node)
 {
     const AstMergeWhen *w = AST_CAST(node, MergeWhen, MERGE_WHEN);
-    put(p, w->matched ? " WHEN MATCHED" : " WHEN NOT MATCHED");
+    put(p, w->match == AST_MERGE_MATCHED ? " WHEN MATCHED" : " WHEN NOT MATCHED");
+    put(p, w->match == AST_MERGE_NO_SOURCE ? " BY SOURCE" : "");
     put_clause(p, " AND ", w->condition);
     put(p, " THEN ");
     put_merge_action(p, w);
@@ -528,6 +534,7 @@ static void put_merge(Printer *p, const AstMergeStmt *s)
     put_from_item(p, s->source);
     put_clause(p, " ON ", s->on);
     put_list(p, &s->whens, "", put_merge_when);
+    put_list_clause(p, " RETURNING ", &s->returning, put_target);
 }
 
 void put_query(Printer *p, const AstNode *node)

@@ -6,6 +6,7 @@
  * gives the same tree but for the constant, with the same type, and if its end does not depend on what follows.
  * Therefore never: a string of several parts (its end depends), E'' U&'' N'' B'' X'' (their meaning depends on more than
  * the value), a string behind UESCAPE (it is no constant), an integer in another class than it has behind a minus.
+ * Nor 1_000 and 0x1F: the readers of gaps know plain digits only.
  */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -42,8 +43,8 @@ static bool gap_class(const char *text, const ScanToken *t, bool after_uescape, 
 {
     switch (t->kind) {
     case SCAN_COMMENT: *out = SCAN_GAP_COMMENT; return true;
-    case SCAN_INTEGER: *out = integer_class(text + t->begin, t->len); return true;
-    case SCAN_DECIMAL: *out = SCAN_GAP_NUMERIC; return true;
+    case SCAN_INTEGER: *out = integer_class(text + t->begin, t->len); return !t->formatted;
+    case SCAN_DECIMAL: *out = SCAN_GAP_NUMERIC; return !t->formatted;
     case SCAN_STRING:
     case SCAN_DOLLAR_STRING: *out = SCAN_GAP_STRING; return !t->continued && !after_uescape;
     default: return false;

@@ -48,6 +48,23 @@ const Keyword *keyword_find(const char *word, size_t len)
     return NULL;
 }
 
+/*
+ * Keywords since PostgreSQL 16 or 17, where they cannot name a function. So are json and json_object, but a type and a
+ * function of these names are PostgreSQL's own.
+ */
+static bool is_newer_keyword(Str ident)
+{
+    static const char *const words[] = {"json_array", "json_arrayagg", "json_exists",    "json_objectagg",
+                                        "json_query", "json_scalar",   "json_serialize", "json_table",
+                                        "json_value", "merge_action",  "system_user"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (ident.p[0] == words[i][0] && str_eq(ident, str_from(words[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool ident_needs_quotes(Str ident)
 {
     for (size_t i = 0; i < ident.len; i++) {
@@ -58,7 +75,7 @@ bool ident_needs_quotes(Str ident)
         }
     }
     const Keyword *keyword = keyword_find(ident.p, ident.len);
-    return ident.len == 0 || (keyword != NULL && keyword->category != KEYWORD_UNRESERVED);
+    return ident.len == 0 || (keyword != NULL && keyword->category != KEYWORD_UNRESERVED) || is_newer_keyword(ident);
 }
 
 void strbuf_put_ident(StrBuf *b, Str ident)

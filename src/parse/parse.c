@@ -219,19 +219,18 @@ static Status run_measured(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str te
     return st;
 }
 
-/* After a syntax error: the text may have options of role memberships, which the grammar does not know. */
-static Status run_with_memberships(const ParseEnv *env, Ctx *cx, Str text, const TextMeasure *m, AstStmtList **out)
+static Status explain_syntax_error(Ctx *cx, const char *text, size_t len)
 {
-    char *blanked = NULL;
-    Status st = membership_blank(cx, text.p, text.len, &blanked);
-    if (st != ST_OK || blanked == NULL) {
+    const int32_t position = cx->err->position;
+    const char *feature =
+        position > 0 ? later_syntax_at(text, len, utf8_prefix_bytes(text, len, (size_t)position - 1)) : NULL;
+    if (feature == NULL) {
         return ST_SYNTAX_ERROR;
     }
     err_clear(cx->err);
-    st = run_measured(env, cx, BRIDGE_STATEMENTS, (Str){blanked, text.len}, m, out);
-    if (st == ST_OK) {
-        membership_apply(text.p, text.len, *out);
-    }
+    const Status st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "%s is not supported", feature);
+    err_detail(cx->err, "This is syntax of PostgreSQL 18.");
+    err_position(cx->err, position);
     return st;
 }
 
@@ -247,7 +246,7 @@ static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *tex
     }
     st = run_measured(env, cx, mode, (Str){text, len}, &m, out);
     if (UNLIKELY(st == ST_SYNTAX_ERROR) && mode == BRIDGE_STATEMENTS) {
-        st = run_with_memberships(env, cx, (Str){text, len}, &m, out);
+        st = explain_syntax_error(cx, text, len);
     }
     if (env != NULL && env->notice != NULL && may_have_long_ident(text, len)) {
         Status reported = report_truncated(env, cx, text, len, notices_until(cx, st, text, len));

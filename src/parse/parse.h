@@ -1,5 +1,5 @@
 /*
- * parse/parse.h: SQL text to syntax tree, through PostgreSQL 15's own grammar.
+ * parse/parse.h: SQL text to syntax tree, through PostgreSQL 17's own grammar.
  *
  * Key idea: the grammar is libpg_query's raw_parser, called in one file (bridge.c); its nodes become ours
  * (convert.c) and its errors our error object; what it accepts beyond PostgreSQL is refused there as PostgreSQL would.
@@ -70,11 +70,5 @@ size_t parse_charge_bytes(const char *text, size_t len);
  */
 STATUS parse_thread_init(Error *err);
 void parse_thread_done(void);
-
-/*
- * Parses one statement of each kind and compares the trees' tags with what they must be: the library's headers and
- * its archive come from different packages. To be called once at start. Statuses: ST_INTERNAL, naming the statement.
- */
-STATUS parse_self_test(Ctx *cx);
 
 #endif

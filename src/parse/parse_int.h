@@ -17,12 +17,7 @@ typedef enum BridgeMode { BRIDGE_STATEMENTS, BRIDGE_EXPR, BRIDGE_TYPE_NAME } Bri
 STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
                     const ShortText *shortened, AstStmtList **out_stmts, size_t *out_parser_bytes);
 
-/*
- * membership.c: GRANT and REVOKE of roles in the syntax of PostgreSQL 16. membership_blank makes a copy of the text in
- * the arena with spaces for what the grammar lacks; *out_blanked stays untouched if there is nothing of the kind.
- * membership_apply puts what the original text says there into the statements parsed from the copy.
- */
-STATUS membership_blank(Ctx *cx, const char *text, size_t len, char **out_blanked);
-void membership_apply(const char *text, size_t len, AstStmtList *io_stmts);
+/* The feature of PostgreSQL 18 that a syntax error at this byte (at most `len`) is due to, or NULL. */
+const char *later_syntax_at(const char *text, size_t len, size_t offset);
 
 #endif

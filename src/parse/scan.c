@@ -1,5 +1,5 @@
 /*
- * parse/scan.c: the lexer, after PostgreSQL 15's src/backend/parser/scan.l; the names of its rules are in the comments.
+ * parse/scan.c: the lexer, after PostgreSQL 17's src/backend/parser/scan.l; the names of its rules are in the comments.
  */
 #include "parse/scan.h"
 
@@ -7,7 +7,7 @@
 
 /* Classes of characters, a bit set each. */
 enum {
-    C_SPACE = 1,       /* blank, tab, newline, carriage return, form feed */
+    C_SPACE = 1,       /* blank, tab, newline, carriage return, form feed, vertical tab */
     C_IDENT_START = 2, /* letters, underscore, all bytes above ASCII */
     C_IDENT = 4,       /* and digits, dollar */
     C_DIGIT = 8,
@@ -24,6 +24,7 @@ static const uint8_t char_class[256] = {
     ['\n'] = C_SPACE,
     ['\r'] = C_SPACE,
     ['\f'] = C_SPACE,
+    ['\v'] = C_SPACE,
     ['a' ... 'z'] = LETTER,
     ['A' ... 'Z'] = LETTER,
     ['_'] = LETTER,
@@ -297,27 +298,62 @@ static bool prefixed(Scanner *s, ScanToken *out)
 
 /* Numbers and operators. */
 
-/* integer, decimal, real. "1..2" is 1, .., 2 (decimalfail). */
+static bool is_digit_of(char c, int base)
+{
+    return (c >= '0' && c <= '9' && c - '0' < base) || (base == 16 && (c | 0x20) >= 'a' && (c | 0x20) <= 'f');
+}
+
+/* Digits, each of which may follow one underscore. Returns whether there was an underscore. */
+static bool skip_digits(Scanner *s, int base)
+{
+    bool underscore = false;
+    for (;;) {
+        if (is_digit_of(peek(s, 0), base)) {
+            s->pos++;
+        } else if (peek(s, 0) == '_' && is_digit_of(peek(s, 1), base)) {
+            underscore = true;
+            s->pos += 2;
+        } else {
+            return underscore;
+        }
+    }
+}
+
+/* hexinteger, octinteger, bininteger: the base that the position announces with a digit to follow, else 10. */
+static int number_base(const Scanner *s)
+{
+    if (peek(s, 0) != '0') {
+        return 10;
+    }
+    const int letter = peek(s, 1) | 0x20;
+    const int base = letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 10;
+    return is_digit_of(peek(s, 2 + (peek(s, 2) == '_')), base) ? base : 10;
+}
+
+/* decinteger, numeric, real. "1..2" is 1, .., 2 (numericfail). */
 static ScanToken number(Scanner *s)
 {
-    size_t begin = s->pos;
+    const size_t begin = s->pos;
+    const int base = number_base(s);
     ScanKind kind = SCAN_INTEGER;
-    skip_class(s, C_DIGIT);
-    if (peek(s, 0) == '.' && !(s->pos > begin && peek(s, 1) == '.')) {
+    s->pos += base != 10 ? 2 : 0;
+    bool formatted = skip_digits(s, base) || base != 10;
+    if (base == 10 && peek(s, 0) == '.' && !(s->pos > begin && peek(s, 1) == '.')) {
         kind = SCAN_DECIMAL;
         s->pos++;
-        skip_class(s, C_DIGIT);
+        formatted |= is_class(peek(s, 0), C_DIGIT) && skip_digits(s, 10);
     }
-    char c = peek(s, 0);
-    if (c == 'e' || c == 'E') {
+    if (base == 10 && (peek(s, 0) | 0x20) == 'e') {
         size_t sign = peek(s, 1) == '+' || peek(s, 1) == '-';
         if (is_class(peek(s, 1 + sign), C_DIGIT)) {
             kind = SCAN_DECIMAL;
             s->pos += 1 + sign;
-            skip_class(s, C_DIGIT);
+            formatted |= skip_digits(s, 10);
         }
     }
-    return before_junk(s, kind, begin);
+    ScanToken t = before_junk(s, kind, begin);
+    t.formatted = formatted;
+    return t;
 }
 
 /*

@@ -1,7 +1,7 @@
 /*
  * parse/scan.h: SQL text into tokens, without the grammar: for the statement cache, the shell and small questions.
  *
- * Key idea: one lexer that follows PostgreSQL 15's scan.l (standard_conforming_strings on), over it three uses:
+ * Key idea: one lexer that follows PostgreSQL 17's scan.l (standard_conforming_strings on), over it three uses:
  *
  *   scan_next           token by token; reads nothing twice, allocates nothing
  *   scan_fingerprint    the text as fixed pieces and gaps (literals, comments), with a hash over the pieces
@@ -63,6 +63,7 @@ typedef struct ScanToken {
     ScanKind kind;
     ScanOpen open;  /* SCAN_ERROR: what is not closed; NOTHING: malformed */
     bool continued; /* SCAN_STRING: of several parts, 'a' newline 'b' */
+    bool formatted; /* a number with underscores, or in another base: 1_000, 0x1F */
     size_t begin;
     size_t len; /* with prefix, quotes and the delimiters of a dollar quote */
 } ScanToken;

@@ -271,7 +271,7 @@ static Status parse_foreach(PlParser *p, PlStmt *st)
     TRY(pl_take_targets(p, &st->targets));
     if (pl_accept(p, "slice")) {
         const Str digits = pl_token_text(&p->at);
-        TRY(p->at.token.kind == SCAN_INTEGER && digits.len < 10 ? ST_OK : pl_syntax_error(p));
+        TRY(p->at.token.kind == SCAN_INTEGER && !p->at.token.formatted && digits.len < 10 ? ST_OK : pl_syntax_error(p));
         for (size_t i = 0; i < digits.len; i++) {
             st->u.slice = st->u.slice * 10 + (digits.p[i] - '0');
         }

@@ -1,32 +1,32 @@
-# PostgreSQL's parser out of libpg_query, as one object file that shows only the names below. The archive's other
-# plain names (palloc, errmsg, XXH3_*, protobuf_c_*) would otherwise leak into our program or capture our own.
+# PostgreSQL's parser out of libpg_query, as one object file that shows only the names below. The library's other
+# plain names (palloc, errmsg, list_copy) would otherwise leak into our program or capture our own.
 #
-# pg_query_dep: the object and the PostgreSQL server headers, for the parse module's bridge file alone.
+# pg_query_dep: the object and its headers, for the parse module alone.
 
 pg_query_symbols = [
-  'raw_parser',
+  'raw_parser', 'core_yylex', 'scanner_yyerror', 'pstrdup',
   'MemoryContextInit', 'SetDatabaseEncoding', 'AllocSetContextCreateInternal', 'MemoryContextDelete',
-  'CopyErrorData', 'FlushErrorState', 'pg_re_throw',
+  'CopyErrorData', 'FlushErrorState',
   'CurrentMemoryContext', 'TopMemoryContext', 'PG_exception_stack', 'error_context_stack',
 ]
 
-pg_query_archive = run_command(cc.cmd_array(), '-print-file-name=libpg_query.a', check: true).stdout().strip()
-if not fs.is_absolute(pg_query_archive)
-  error('libpg_query.a not found: run tools/install-deps.sh')
-endif
+libpg_query = subproject('libpg_query')
+postgres_headers = libpg_query.get_variable('postgres_headers')
 
-# The headers must be of the parser's version. Debian's plain pg_config answers for the newest version installed.
-pg_config = find_program('/usr/lib/postgresql/15/bin/pg_config', 'pg_config')
-postgres_headers = run_command(pg_config, '--includedir-server', check: true).stdout().strip()
-if not fs.is_file(postgres_headers / 'nodes/parsenodes.h')
-  error('PostgreSQL server headers not found in ' + postgres_headers + ': run tools/install-deps.sh')
-endif
-if not fs.read(postgres_headers / 'pg_config.h').contains('#define PG_MAJORVERSION "15"')
-  error('the headers in ' + postgres_headers + ' are not those of PostgreSQL 15: run tools/install-deps.sh')
-endif
+# The first two are what PostgreSQL's code counts on. Warnings and sanitizers are for our own code.
+pg_query_args = ['-fno-strict-aliasing', '-fwrapv', '-w', '-fno-sanitize=all']
+pg_query_rest = static_library('pg_query_rest', libpg_query.get_variable('other_sources'),
+  c_args: pg_query_args,
+  include_directories: postgres_headers,
+)
+# The grammar gets its tokens from the scanner through src/parse/tokens.c.
+pg_query_entry = static_library('pg_query_entry', libpg_query.get_variable('entry_source'),
+  c_args: pg_query_args + ['-Dcore_yylex=tokens_next'],
+  include_directories: postgres_headers,
+)
 
 pg_query_all = custom_target('pg_query_all',
-  input: pg_query_archive,
+  input: [pg_query_entry, pg_query_rest],
   output: 'pg_query_all.o',
   command: [find_program('ld'), '-r', '--whole-archive', '@INPUT@', '-o', '@OUTPUT@'],
 )
@@ -41,7 +41,4 @@ pg_query_object = custom_target('pg_query',
   command: [find_program('objcopy'), keep_symbols, '@INPUT@', '@OUTPUT@'],
 )
 
-pg_query_dep = declare_dependency(
-  sources: pg_query_object,
-  include_directories: include_directories(postgres_headers, is_system: true),
-)
+pg_query_dep = declare_dependency(sources: pg_query_object, include_directories: postgres_headers)

@@ -16,17 +16,20 @@ static const AstMergeWhen *when_at(const AstMergeStmt *q, uint32_t i)
 
 static Status check_form(Binder *b, const AstMergeStmt *q)
 {
-    bool ended[2] = {false, false}; /* by `matched` */
+    bool ended[3] = {false}; /* by `match` */
     if (q->with != NULL && q->with->recursive) {
         return bind_error(b, -1, ST_SYNTAX_ERROR, "WITH RECURSIVE is not supported for MERGE statement");
     }
     for (uint32_t i = 0; i < q->whens.count; i++) {
         const AstMergeWhen *w = when_at(q, i);
-        if (ended[w->matched]) {
+        if (w->match == AST_MERGE_NO_SOURCE || q->returning.count > 0) {
+            return bind_unsupported(b, -1, "MERGE with RETURNING or NOT MATCHED BY SOURCE");
+        }
+        if (ended[w->match]) {
             return bind_error(b, -1, ST_SYNTAX_ERROR,
                               "unreachable WHEN clause specified after unconditional WHEN clause");
         }
-        ended[w->matched] = w->condition == NULL;
+        ended[w->match] = w->condition == NULL;
     }
     return ST_OK;
 }
@@ -109,8 +112,8 @@ static Status bind_whens(Modify *m, const AstMergeStmt *q, LogicalWhen *out)
     TRY(modify_members(m));
     for (uint32_t i = 0; i < q->whens.count; i++) {
         const AstMergeWhen *w = when_at(q, i);
-        m->s->names.n = w->matched ? n_names : n_names - 1;
-        out[i].matched = w->matched;
+        m->s->names.n = w->match == AST_MERGE_MATCHED ? n_names : n_names - 1;
+        out[i].matched = w->match == AST_MERGE_MATCHED;
         TRY(bind_condition(m->b, m->s, w->condition, PLACE_MERGE_WHEN, "WHEN", &out[i].condition));
         TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out[i].action) : ST_OK);
         if (w->command == AST_CMD_UPDATE || w->command == AST_CMD_DELETE) {

@@ -185,13 +185,33 @@ static Status open_table(Ddl *d, const AstList *relations, const CatRelation **o
     return ddl_own_relation(d, *out);
 }
 
+/* The object lies in the table's schema, and is called after the table and its columns. */
+static Status add_unnamed(Ddl *d, const CatRelation *rel, const AstCreateStatsStmt *q)
+{
+    CatJointDefinition definition;
+    const char *names[JOINT_COLUMNS_MAX];
+    char joined[DDL_JOINED_BYTES];
+    Str name;
+    TRY(read_definition(d, q, rel, &definition));
+    for (uint32_t i = 0; i < q->elements.count; i++) {
+        const Str column = AST_CAST(q->elements.items[i], StatsElem, STATS_ELEM)->name;
+        names[i] = column.p != NULL ? column.p : "expr";
+    }
+    ddl_join_names(names, q->elements.count, joined);
+    TRY(ddl_choose_name(d, rel->schema, rel->name, joined, "stat", DDL_NAME_STATISTICS, &name));
+    return add_object(d, rel->schema, name, &definition);
+}
+
 Status ddl_create_statistics(Ddl *d, const AstCreateStatsStmt *q)
 {
-    const Str name = q->name.items[q->name.count - 1];
     const CatRelation *rel = NULL;
     CatJointDefinition definition;
     Oid schema = 0, other = 0;
     TRY(open_table(d, &q->relations, &rel));
+    if (q->name.count == 0) {
+        return add_unnamed(d, rel, q);
+    }
+    const Str name = q->name.items[q->name.count - 1];
     TRY(ddl_type_schema(d, &q->name, &schema));
     TRY(find_in(d, schema, name, &other));
     if (other != 0 && q->if_not_exists) {
@@ -242,15 +262,16 @@ Status ddl_copy_statistics(Ddl *d, const DdlLike *like)
 Status ddl_alter_statistics(Ddl *d, const AstAlterStatsStmt *q)
 {
     const AstName name = {.node = {AST_NAME, -1}, .names = q->name};
+    const int32_t target = q->target != NULL ? q->target->ival : -1;
     CatRow row;
-    if (q->target < -1) {
-        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "statistics target %d is too low", q->target);
+    if (target < -1) {
+        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "statistics target %d is too low", target);
     }
-    if (q->target > TARGET_MAX) {
+    if (target > TARGET_MAX) {
         session_notice(d->s, "WARNING", ST_INVALID_PARAMETER_VALUE, NULL, "lowering statistics target to %d",
                        TARGET_MAX);
     }
     TRY(object_open_owned(d, AST_OBJECT_STATISTIC_EXT, &name.node, q->missing_ok, LOCK_SHARE_UPDATE_EXCLUSIVE, &row));
-    const CatSet set = {pg_statistic_ext_stxstattarget, cat_int4(q->target < TARGET_MAX ? q->target : TARGET_MAX)};
+    const CatSet set = {pg_statistic_ext_stxstattarget, cat_int4(target < TARGET_MAX ? target : TARGET_MAX)};
     return row.values != NULL ? object_set(d, &STATISTICS_CLASS, &row, &set, 1) : ST_OK;
 }

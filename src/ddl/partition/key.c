@@ -143,20 +143,13 @@ static Status choose_class(Key *k, const AstPartitionElem *e, CatKeyColumn *io)
 
 static Status read_strategy(Ddl *d, const AstPartitionSpec *spec, char *out)
 {
-    *out = str_eq_ascii_nocase(spec->strategy, STR_LIT("range"))  ? PARTITION_RANGE
-           : str_eq_ascii_nocase(spec->strategy, STR_LIT("list")) ? PARTITION_LIST
-           : str_eq_ascii_nocase(spec->strategy, STR_LIT("hash")) ? PARTITION_HASH
-                                                                  : '\0';
+    *out = spec->strategy;
     if (spec->params.count > PARTITION_KEYS_MAX) {
         return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot partition using more than %d columns", PARTITION_KEYS_MAX);
     }
     if (*out == PARTITION_HASH && spec->params.count > HASH_KEYS_MAX) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                         "a hash partition key of more than %d columns is not supported", HASH_KEYS_MAX);
-    }
-    if (*out == '\0') {
-        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized partitioning strategy \"%s\"",
-                        spec->strategy.p);
     }
     return *out == PARTITION_LIST && spec->params.count != 1
                ? ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,

@@ -114,17 +114,43 @@ static Status may_grant(Ddl *d, const CatObject *role)
                    : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must have admin option on role \"%s\"", role->name);
 }
 
+/* WITH ADMIN, INHERIT or SET, each TRUE or FALSE. REVOKE ... OPTION FOR says FALSE. */
+typedef struct MemberOptions {
+    bool admin, no_admin, inherit, no_inherit, no_set;
+} MemberOptions;
+
+static Status read_options(Ddl *d, const AstList *options, MemberOptions *out)
+{
+    *out = (MemberOptions){0};
+    for (uint32_t i = 0; i < options->count; i++) {
+        const AstDefElem *option = AST_CAST(options->items[i], DefElem, DEF_ELEM);
+        const bool value = AST_CAST(option->arg, Const, CONST)->ival != 0;
+        if (str_eq(option->name, STR_LIT("admin"))) {
+            out->admin = value;
+            out->no_admin = !value;
+        } else if (str_eq(option->name, STR_LIT("inherit"))) {
+            out->inherit = value;
+            out->no_inherit = !value;
+        } else if (str_eq(option->name, STR_LIT("set"))) {
+            out->no_set = !value;
+        } else {
+            return ddl_fail(d, option->node.location, ST_SYNTAX_ERROR, "unrecognized role option \"%s\"", option->name.p);
+        }
+    }
+    return ST_OK;
+}
+
 /* PostgreSQL 16 keeps INHERIT and SET for each membership. Here the member's INHERIT attribute holds for all of them. */
-static Status check_options(Ddl *d, const AstGrantRoleStmt *q, Oid member)
+static Status check_options(Ddl *d, const MemberOptions *o, Oid member)
 {
     CatObject m;
-    if (q->no_set) {
+    if (o->no_set) {
         Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "a membership without the SET option is not supported");
         err_detail(d->cx->err, "Every member of a role may SET ROLE to it.");
         return st;
     }
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, member, &m));
-    if (m.inherit ? q->no_inherit : q->inherit) {
+    if (m.inherit ? o->no_inherit : o->inherit) {
         Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                              "a membership with INHERIT %s is not supported for role \"%s\", which is %s",
                              m.inherit ? "FALSE" : "TRUE", m.name, m.inherit ? "INHERIT" : "NOINHERIT");
@@ -137,11 +163,14 @@ static Status check_options(Ddl *d, const AstGrantRoleStmt *q, Oid member)
 
 static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid member, Oid grantor)
 {
-    TRY(check_options(d, q, member));
+    MemberOptions options;
+    const MemberOptions *o = &options;
+    TRY(read_options(d, &q->options, &options));
+    TRY(check_options(d, o, member));
     if (!q->is_grant) {
-        return q->no_inherit ? ST_OK : role_drop_member(d, role, member, q->admin_option);
+        return o->no_inherit ? ST_OK : role_drop_member(d, role, member, o->no_admin);
     }
-    if (q->no_admin) {
+    if (o->no_admin) {
         CatRow old;
         HeapValue key[2] = {cat_oid(role), cat_oid(member)};
         TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
@@ -149,7 +178,7 @@ static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid
             return role_drop_member(d, role, member, true);
         }
     }
-    return role_add_member(d, role, member, q->admin_option, grantor);
+    return role_add_member(d, role, member, o->admin, grantor);
 }
 
 Status role_grant(Ddl *d, const AstGrantRoleStmt *q)

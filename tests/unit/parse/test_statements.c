@@ -23,15 +23,6 @@ static void assert_str(Str s, const char *expected)
     assert_int_equal(s.len, strlen(expected));
 }
 
-/* One of each kind is in the module's own start-up test. */
-static void every_kind_of_statement_has_its_tag(void **state)
-{
-    Fixture *f = *state;
-    if (parse_self_test(&f->cx) != ST_OK) {
-        fail_msg("%s", f->err.message);
-    }
-}
-
 static void a_text_is_a_list_of_statements(void **state)
 {
     Fixture *f = *state;
@@ -308,7 +299,6 @@ static void trees_are_walked_copied_and_compared(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(every_kind_of_statement_has_its_tag),
         TEST(a_text_is_a_list_of_statements),
         TEST(locations_are_byte_offsets),
         TEST(constants),

@@ -1,14 +1,7 @@
 /*
- * parse/selftest.c: one statement of each kind, parsed at start, its tag compared with what it must be.
- *
- * Headers and archive of PostgreSQL's parser come from two packages; should an update move a node tag or a field in one
- * of them, this says so before the first statement is served. Expressions are checked as text: what is written back
- * must be what is expected here.
+ * One statement of each kind and each clause once; the syntax of PostgreSQL 16 and 17; their keywords as names; what is left of 18.
  */
-#include <string.h>
-
-#include "parse/deparse.h"
-#include "parse/parse.h"
+#include "parse_fixture.h"
 
 typedef struct Sample {
     const char *sql;
@@ -111,44 +104,90 @@ static const char *const queries[] = {
     "(2)",
     "INSERT INTO t (a, b[1]) OVERRIDING SYSTEM VALUE SELECT 1 ON CONFLICT (a) WHERE b DO UPDATE SET (a, b) = ROW(1, 2) "
     "RETURNING *",
+    "MERGE INTO t USING s ON a WHEN NOT MATCHED BY SOURCE THEN DELETE RETURNING MERGE_ACTION(), a AT LOCAL",
+    "SELECT JSON_OBJECT('a' : b FORMAT JSON ENCODING UTF8 ABSENT ON NULL WITH UNIQUE KEYS RETURNING text FORMAT JSON), "
+    "JSON_ARRAY(1, 2 NULL ON NULL), JSON_ARRAY(SELECT 1 RETURNING jsonb), JSON(a WITH UNIQUE KEYS), JSON_SCALAR(1), "
+    "JSON_SERIALIZE(a RETURNING bytea), a IS JSON OBJECT WITH UNIQUE KEYS FROM (SELECT 1)",
+    "SELECT JSON_OBJECTAGG(a : b ABSENT ON NULL) FILTER (WHERE c), JSON_ARRAYAGG(a ORDER BY b NULL ON NULL) OVER w",
+    "SELECT JSON_QUERY(a, '$' PASSING 1 AS x RETURNING text WITH CONDITIONAL WRAPPER KEEP QUOTES EMPTY ARRAY ON EMPTY "
+    "DEFAULT 1 ON ERROR), JSON_EXISTS(a, b UNKNOWN ON ERROR), JSON_VALUE(a, b)",
+    "SELECT 1 FROM JSON_TABLE(a, '$' AS p COLUMNS (n FOR ORDINALITY, e boolean EXISTS PATH '$.e', NESTED PATH '$.a' "
+    "COLUMNS (v text FORMAT JSON PATH '$' NULL ON EMPTY)) ERROR ON ERROR) AS j",
 };
 
-static Status check_tag(Ctx *cx, const Sample *sample)
+static void every_kind_of_statement_has_its_tag(void **state)
 {
-    AstStmtList *list;
-    Status st = parse_sql(NULL, cx, sample->sql, strlen(sample->sql), &list);
-    if (st == ST_OK && (list->count != 1 || list->items[0].stmt->tag != sample->tag)) {
-        st = err_set(cx->err, ST_INTERNAL, "the parser library does not fit its headers: \"%s\"", sample->sql);
+    for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
+        assert_int_equal(must_parse_one(*state, samples[i].sql)->tag, samples[i].tag);
     }
-    return st;
 }
 
-static Status check_text(Ctx *cx, const char *sql)
+static void every_clause_is_written_back(void **state)
 {
-    AstStmtList *list;
-    Status st = parse_sql(NULL, cx, sql, strlen(sql), &list);
-    if (st != ST_OK) {
-        return st;
+    for (size_t i = 0; i < ARRAY_LEN(queries); i++) {
+        assert_string_equal(text_of(*state, must_parse_one(*state, queries[i])), queries[i]);
     }
-    StrBuf text;
-    strbuf_init(&text, cx->budget);
-    st = ast_deparse(list->items[0].stmt, cx->err, &text);
-    if (st == ST_OK && !str_eq(strbuf_str(&text), str_from(sql))) {
-        st = err_set(cx->err, ST_INTERNAL, "the parser library does not fit its headers: \"%s\" became \"%s\"", sql,
-                     text.p);
-    }
-    strbuf_done(&text);
-    return st;
 }
 
-STATUS parse_self_test(Ctx *cx)
+static void expect_text(Fixture *f, const char *sql, const char *text)
 {
-    Status st = ST_OK;
-    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(samples); i++) {
-        st = check_tag(cx, &samples[i]);
+    assert_string_equal(text_of(f, must_parse_one(f, sql)), text);
+}
+
+static void newer_keywords_are_still_names(void **state)
+{
+    Fixture *f = *state;
+    expect_text(f, "select system_user, format json from system_user",
+                "SELECT \"system_user\", format AS json FROM \"system_user\"");
+    expect_text(f, "select json_value(a), merge_action(1) from json_table(1)",
+                "SELECT \"json_value\"(a), \"merge_action\"(1) FROM \"json_table\"(1)");
+    expect_text(f, "select json_object(a, b)", "SELECT json_object(a, b)");
+    must_parse(f, "create function json_exists(json, text) returns json_scalar return 1; create role system_user");
+    expect_error(f, "select json_value(a) from from", "42601", 27, "syntax error at or near \"from\"", NULL);
+    expect_error(f, "select json_value(a, b returning int) from from", "42601", 44, "syntax error at or near \"from\"",
+                 NULL);
+}
+
+static void numbers_are_made_plain(void **state)
+{
+    expect_text(*state,
+                "select 1_000, 0x_FF, 0o17, 0b101, 0xFFFFFFFF, -0x8000000000000000, 1_0.2_5e1_0, 0x1_0000000000000000",
+                "SELECT 1000, 255, 15, 5, 4294967295, -9223372036854775808, 10.25e10, 0x10000000000000000");
+}
+
+static void comments_do_not_part_words(void **state)
+{
+    expect_text(*state, "select a not /* x */ in (1) order by 1 nulls -- y\n first",
+                "SELECT a NOT IN (1) ORDER BY 1 NULLS FIRST");
+}
+
+static void syntax_of_18_is_named(void **state)
+{
+    static const char *const cases[][2] = {
+        {"create table t (a int, b int generated always as ((a) + 1) virtual)", "a virtual generated column"},
+        {"create table t (a int, b int generated always as (a))", "a virtual generated column"},
+        {"create table t (a int check (a > 0) not enforced)", "NOT ENFORCED"},
+        {"alter table t add foreign key (a) references u not enforced", "NOT ENFORCED"},
+        {"create table t (a int, primary key (a, b without overlaps))", "WITHOUT OVERLAPS"},
+        {"create table t (a int, foreign key (a, period b) references u)", "PERIOD"},
+        {"alter table t add constraint c not null a not valid", "NOT NULL as a table constraint"},
+        {"delete from t returning with (old as o) o.a", "RETURNING WITH"},
+        {"vacuum only t", "ONLY in VACUUM"},
+    };
+    Fixture *f = *state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AstStmtList *list;
+        assert_int_equal(try_parse(f, cases[i][0], &list), ST_FEATURE_NOT_SUPPORTED);
+        assert_non_null(strstr(f->err.message, cases[i][1]));
     }
-    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(queries); i++) {
-        st = check_text(cx, queries[i]);
-    }
-    return st;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(every_kind_of_statement_has_its_tag), TEST(every_clause_is_written_back),
+        TEST(newer_keywords_are_still_names),      TEST(numbers_are_made_plain),
+        TEST(comments_do_not_part_words),          TEST(syntax_of_18_is_named),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

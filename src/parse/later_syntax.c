@@ -1,0 +1,77 @@
+/*
+ * parse/later_syntax.c: recognizes the syntax of PostgreSQL 18 by the tokens around a syntax error, so that the error can name
+ * the feature.
+ */
+#include "parse/parse_int.h"
+#include "parse/scan.h"
+
+/* The tokens around the one that the grammar refused, which is at AT. */
+enum { BEFORE = 3, AT = BEFORE, WINDOW = BEFORE + 3 };
+
+/* Words in lower case; NULL matches anything, and "?" any name. */
+typedef struct Pattern {
+    const char *feature;
+    const char *words[WINDOW];
+} Pattern;
+
+static const Pattern patterns[] = {
+    {"NOT ENFORCED", {[AT] = "not", "enforced"}},
+    {"NOT ENFORCED", {[AT - 1] = "not", "enforced"}},
+    {"ENFORCED", {[AT] = "enforced"}},
+    {"WITHOUT OVERLAPS", {[AT] = "without", "overlaps"}},
+    {"PERIOD in a foreign key", {[AT - 2] = ",", "period", "?", ")"}},
+    {"NOT NULL as a table constraint", {[AT - 1] = ",", "not", "null", "?"}},
+    {"NOT NULL as a table constraint", {[AT - 1] = "add", "not", "null", "?"}},
+    {"NOT NULL as a table constraint", {[AT - 2] = "constraint", "?", "not", "null", "?"}},
+    {"ALTER CONSTRAINT ... INHERIT", {[AT - 3] = "alter", "constraint", "?", "inherit"}},
+    {"RETURNING WITH", {[AT - 1] = "returning", "with", "("}},
+    {"ONLY in VACUUM", {[AT - 1] = "vacuum", "only"}},
+    {"ONLY in ANALYZE", {[AT - 1] = "analyze", "only"}},
+    {"ALTER DEFAULT PRIVILEGES ... ON LARGE OBJECTS", {[AT - 1] = "on", "large", "objects"}},
+};
+
+static bool is_word(const char *text, const ScanToken *t, const char *word)
+{
+    if (word[0] == '?') {
+        return t->kind == SCAN_IDENT || t->kind == SCAN_QUOTED_IDENT;
+    }
+    return str_eq_ascii_nocase((Str){text + t->begin, t->len}, str_from(word));
+}
+
+static bool matches(const char *text, const ScanToken window[WINDOW], const Pattern *pattern)
+{
+    for (int i = 0; i < WINDOW; i++) {
+        if (pattern->words[i] != NULL && !is_word(text, &window[i], pattern->words[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *later_syntax_at(const char *text, size_t len, size_t offset)
+{
+    static const Pattern generated = {NULL, {[AT - 3] = "generated", "always", "as", "("}};
+    ScanToken window[WINDOW] = {0};
+    Scanner s = scan_begin(text, len);
+    size_t depth = 0; /* of parentheses, from that of GENERATED ALWAYS AS ( */
+    bool after_generated;
+    do {
+        after_generated = false;
+        if (depth > 0 || matches(text, window, &generated)) {
+            depth += is_word(text, &window[AT], "(");
+            depth -= is_word(text, &window[AT], ")");
+            after_generated = depth == 0;
+        }
+        memmove(window, window + 1, sizeof window - sizeof *window);
+        window[WINDOW - 1] = scan_next(&s);
+    } while (window[AT].begin < offset);
+    if (after_generated) {
+        return "a virtual generated column";
+    }
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
+        if (matches(text, window, &patterns[i])) {
+            return patterns[i].feature;
+        }
+    }
+    return NULL;
+}
