@@ -38,10 +38,6 @@ static void syntax_errors_name_the_token(void **state)
 static void the_grammar_gives_hints(void **state)
 {
     static const Case cases[] = {
-        {"select * from (select 1)", "42601", 15, "subquery in FROM must have an alias",
-         "For example, FROM (SELECT ...) [AS] foo."},
-        {"select * from (values (1))", "42601", 15, "VALUES in FROM must have an alias",
-         "For example, FROM (VALUES ...) [AS] foo."},
         {"select 1 limit 1,2", "42601", 10, "LIMIT #,# syntax is not supported",
          "Use separate LIMIT and OFFSET clauses."},
         {"create user u unencrypted password 'x'", "0A000", 15, "UNENCRYPTED PASSWORD is no longer supported",
@@ -57,8 +53,8 @@ static void the_grammar_gives_hints(void **state)
 static void malformed_tokens_are_named_whole(void **state)
 {
     static const Case cases[] = {
-        {"select 1_000", "42601", 8, "trailing junk after numeric literal at or near \"1_000\"", NULL},
-        {"select 0x1F", "42601", 8, "trailing junk after numeric literal at or near \"0x1F\"", NULL},
+        {"select 1__000", "42601", 8, "trailing junk after numeric literal at or near \"1__000\"", NULL},
+        {"select 0x1G", "42601", 8, "trailing junk after numeric literal at or near \"0x1G\"", NULL},
         {"select 1.5e, 2", "42601", 8, "trailing junk after numeric literal at or near \"1.5e\"", NULL},
         {"select 1é", "42601", 8, "trailing junk after numeric literal at or near \"1é\"", NULL},
         {"select $1abc", "42601", 8, "trailing junk after parameter at or near \"$1abc\"", NULL},

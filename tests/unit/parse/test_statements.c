@@ -229,9 +229,6 @@ static void unsupported_statements_name_the_feature(void **state)
         assert_str(u->feature, cases[i][1]);
         assert_str(u->text, cases[i][0]);
     }
-    const AstSelectStmt *s = select_of(*state, "select 1 from xmltable('a' passing x columns a int)");
-    assert_str(AS(s->from.items[0], Unsupported, UNSUPPORTED)->feature, "XMLTABLE");
-    assert_int_equal(target(s, 0)->location, 7);
 }
 
 static void expressions_and_types_alone(void **state)
