@@ -176,15 +176,22 @@ struct Router *cluster_node_router(ClusterNode *node); /* of the present engine:
  */
 bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report, int64_t *out_age_us);
 
+/* What becomes of the transactions that are running. */
+typedef enum SwitchoverKind {
+    SWITCHOVER_URGENT,   /* They get a moment, because this node cannot go on. */
+    SWITCHOVER_PLANNED,  /* They get cluster_drain_timeout, and are rolled back afterwards. */
+    SWITCHOVER_OPTIONAL, /* They get the same time. If one needs more, the lead stays (55P03). */
+} SwitchoverKind;
+
 /*
  * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for the target to catch up, holds back new
- * transactions, gives running ones a moment to end, and transfers. Returns ST_OK once this node has lost the lead, and its
+ * transactions, lets running ones end, and transfers. Returns ST_OK once this node has lost the lead, and its
  * engine then closes with all its sessions; also at once if `target` is this node. Fails with 55000 if this node does not
  * lead or the target cannot, 55006 (object_in_use) during another switchover, and 57014 if the target did not take over in
- * time; the node then leads on. Waits for a few seconds at most, and heeds the interrupts of `cx`. For the manager's thread:
- * a session that called it would be closed before its reply.
+ * time; the node then leads on. It heeds the interrupts of `cx`. For the manager's thread: a session that called it would be
+ * closed before its reply.
  */
-STATUS cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target);
+STATUS cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target, SwitchoverKind kind);
 
 /* Calls `work` while the leading engine and the group stay open. Fails like a switchover, with which it takes turns. */
 typedef Status LeaderWork(void *arg, Ctx *cx, Engine *engine);

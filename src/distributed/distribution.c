@@ -3,10 +3,12 @@
  */
 #include "distributed/distributed.h"
 
+#include "distributed/activity.h"
 #include "distributed/backup/backup.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
 #include "distributed/link/hooks.h"
+#include "distributed/link/shard_locks.h"
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/sizes.h"
 #include "distributed/write/write.h"
@@ -41,8 +43,11 @@ const Distribution DISTRIBUTION = {
     .first_snapshot = remote_first_snapshot,
     .import_snapshot = remote_import_snapshot,
     .view_begin = remote_view_begin,
+    .lock_shards = shards_lock_statement,
+    .lock_shards_of = shards_lock_all,
     .admit_client = shard_admit_client,
     .end_by_hand = shard_end_by_hand,
+    .signal_elsewhere = activity_signal,
     .sys_groups = &shard_sys_groups,
     .define = define,
     .lock_table = definition_lock_table,

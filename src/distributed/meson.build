@@ -31,6 +31,7 @@ distributed_sources = files(
   'link/participant_views.c',
   'link/participants.c',
   'link/runs.c',
+  'link/shard_locks.c',
   'link/temporaries.c',
   'link/transaction.c',
   'link/views.c',
@@ -62,5 +63,6 @@ distributed_sources = files(
   'seed.c',
   'sequences.c',
   'sizes.c',
+  'activity.c',
   'write/write.c',
 )

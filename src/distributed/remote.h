@@ -33,6 +33,7 @@ typedef enum CallKind {
     CALL_MOVE = 12,     /* rows of shards that move */
     CALL_BACKUP = 13,
     CALL_STATISTICS = 14, /* samples, sizes and counts of a table */
+    CALL_ACTIVITY = 15,   /* sessions, locks and signals; from format 4 on */
     CALL_KINDS
 } CallKind;
 

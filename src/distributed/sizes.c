@@ -8,6 +8,7 @@
 
 #include "catalog/shard/placement.h"
 #include "session/core.h"
+#include "distributed/activity.h"
 #include "distributed/backup/backup.h"
 #include "distributed/sequences.h"
 
@@ -95,4 +96,7 @@ const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
                                     .is_participant = is_participant,
                                     .relation_sizes = relation_sizes,
                                     .database_sizes = database_sizes,
-                                    .flush_archives = group_archives_flush};
+                                    .flush_archives = group_archives_flush,
+                                    .activity = activity_sessions,
+                                    .locks = activity_locks,
+                                    .blockers = activity_blockers};

@@ -349,7 +349,7 @@ Status feed_consumer_start(Ctx *cx, CatView *v, FeedConsumer *c)
 {
     Feed *f = c->feed;
     ASSERT(feed_consumer_position(c).v == 0 && v->database == c->def.database);
-    TRY(wait_for_writers(cx, v, c->def.tables, c->def.n_tables));
+    TRY(c->def.kind != FEED_MOVE ? wait_for_writers(cx, v, c->def.tables, c->def.n_tables) : ST_OK);
     mutex_lock(&f->write_mutex);
     const Lsn position = wal_end(feed_store(f));
     Status st = feed_consumer_is_lost(c) ? err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,

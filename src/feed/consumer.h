@@ -48,6 +48,8 @@ STATUS feed_consumer_new(Ctx *cx, Feed *f, const FeedConsumerDef *def, FeedConsu
  * answers to cancel and finds deadlocks. The consumer's position is then the end of the log: its events are whole after
  * that, and every snapshot taken afterwards sees all up to there. A durable consumer is durable on return.
  *
+ * A consumer of FEED_MOVE waits for nobody: its owner keeps out the writers of the rows that it wants.
+ *
  * What v->txn itself wrote before feed_consumer_new may have no events, and what it writes afterwards has: an owner
  * that has seen some of those skips the changes of that xid whose FeedChange.lsn is below the log's end of that moment.
  */

@@ -196,7 +196,10 @@ void lock_release_since_but_weak(LockOwner *owner, LockMark mark)
     LockHold *hold = owner->holds[LOCK_SCOPE_TXN].newest;
     while (hold != NULL && hold->acquired > mark.acquired) {
         LockHold *older = hold->scope[LOCK_SCOPE_TXN].prev;
-        if (hold->tag.kind != LOCK_KIND_TABLE || hold->mode > LOCK_ROW_EXCLUSIVE) {
+        const bool is_weak = hold->tag.kind == LOCK_KIND_TABLE
+                                 ? hold->mode <= LOCK_ROW_EXCLUSIVE
+                                 : hold->tag.kind == LOCK_KIND_OBJECT && hold->mode == LOCK_ROW_SHARE; /* of shards */
+        if (!is_weak) {
             give_up(owner, hold, LOCK_SCOPE_TXN, hold->counts[LOCK_SCOPE_TXN]);
         }
         hold = older;

@@ -24,6 +24,11 @@ int64_t os_monotonic_us(void)
     return sched_on() ? sched_now_us() : read_clock(CLOCK_MONOTONIC);
 }
 
+int64_t os_boot_us(void)
+{
+    return sched_on() ? sched_now_us() : read_clock(CLOCK_BOOTTIME);
+}
+
 int64_t os_wall_us(void)
 {
     return sched_on() ? VIRTUAL_WALL_BASE_US + sched_now_us() + sched_wall_shift_us() : read_clock(CLOCK_REALTIME);

@@ -54,6 +54,7 @@ bool os_stack_ok(size_t reserve);
 /* ---- clocks and entropy ---- */
 
 int64_t os_monotonic_us(void);             /* virtual under the deterministic scheduler */
+int64_t os_boot_us(void);                  /* the same, but it also counts the time that the machine was suspended */
 int64_t os_wall_us(void);                  /* microseconds since 1970; virtual under the deterministic scheduler */
 void os_random_bytes(void *p, size_t len); /* from the kernel; seeded under the deterministic scheduler */
 

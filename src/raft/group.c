@@ -206,6 +206,7 @@ static void init(RaftGroup *g, const RaftOptions *options)
     strbuf_init(&g->inbox, g->budget);
     strbuf_init(&g->outgoing, g->budget);
     g->now_us = g->tick_due_us = g->led_us = os_monotonic_us();
+    raft_lease_promise(g); /* It may have made a promise before it was restarted. */
     g->vote = entry_log_vote(g->log);
     g->shared.state.term = g->vote.term;
     g->shared.committed_lately[0] = g->shared.committed_lately[1] = entry_log_bounds(g->log).readable.end;

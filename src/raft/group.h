@@ -204,6 +204,14 @@ void raft_read_listen(RaftGroup *group, void (*ended)(void *arg, RaftRead read),
  */
 STATUS raft_read_index(Ctx *cx, RaftGroup *group, int64_t timeout_us, RaftRead *out_read);
 
+/* Lets this replica take leases while it leads. All members must run a program that keeps promises (lease.c). Any thread. */
+void raft_allow_leases(RaftGroup *group, bool allows);
+/*
+ * True: this replica has a lease, so it leads at this moment, and nobody else has acknowledged a commit beyond *out_lsn. Later commits
+ * are those of its own engine. Rounds win and renew leases; this call asks for one in time. It takes no lock.
+ */
+bool raft_read_leased(RaftGroup *group, Lsn *out_lsn);
+
 /* ---- status and reports ---- */
 
 /* Replaces this replica's report. All members get it soon, and again with each heartbeat. */

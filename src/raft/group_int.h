@@ -56,6 +56,8 @@ typedef struct Lead {
     uint32_t helpers;          /* other voters that have answered it */
     bool spares_heartbeats;    /* the library is making its heartbeats, and those who helped last time are a majority */
     int64_t heartbeats_due_us; /* 0 = none is held */
+    int64_t lease_asked_us;    /* os_boot_us before its heartbeats left, if they ask for promises */
+    bool has_named_heir;       /* MESSAGE_TIMEOUT_NOW may arrive at any time, so the term has no more leases */
     /* A transfer first drains the ring, then waits for the commit, and then is the library's. */
     enum { TRANSFER_NONE, TRANSFER_DRAINING, TRANSFER_COMMITTING, TRANSFER_RUNNING } transfer;
     uint64_t transferee;
@@ -113,7 +115,10 @@ struct RaftGroup {
     _Atomic bool has_requests;  /* in `shared` */
     _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
     _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
-    RoundWaiters waiters[2]; /* of even and of odd tickets: the open round's, and the next one's */
+    _Atomic bool allows_leases;
+    _Atomic int64_t lease_until_us; /* by os_boot_us; 0 = no lease */
+    _Atomic uint64_t lease_lsn;     /* committed when the lease was won; stored before it */
+    RoundWaiters waiters[2];        /* of even and of odd tickets: the open round's, and the next one's */
 
     Mutex mutex;
     Cond cond; /* state, members or `change` have changed */
@@ -131,10 +136,11 @@ struct RaftGroup {
     unsigned changes; /* to be announced */
     int64_t now_us, tick_due_us;
     uint64_t ticks, turns;
-    int64_t silent_until_us; /* after a full disk */
-    int64_t led_us;          /* when a leader was known last */
-    uint64_t gone_leader;    /* the connection to this leader has broken, and it has not been heard since; 0 = none */
-    int64_t leaves_us;       /* when a leader that has committed its own removal ends; 0 = never */
+    int64_t silent_until_us;   /* after a full disk */
+    int64_t led_us;            /* when a leader was known last */
+    uint64_t gone_leader;      /* the connection to this leader has broken, and it has not been heard since; 0 = none */
+    int64_t leaves_us;         /* when a leader that has committed its own removal ends; 0 = never */
+    int64_t promised_until_us; /* it helps nobody to be elected before then */
     uint64_t depositions;
     RaftCounts counts;
 
@@ -230,6 +236,16 @@ void raft_lead_end(RaftGroup *g);
 void raft_lead_abdicate(RaftGroup *g);
 /* Proposes what is due, and drives a transfer. Returns when it wants to be called again; INT64_MAX = after an event. */
 int64_t raft_lead_work(RaftGroup *g);
+
+/* ---- lease.c ---- */
+
+void raft_lease_promise(RaftGroup *g);
+/* Takes note of a message that has arrived. False: stepping it could break a promise. */
+bool raft_lease_admits(RaftGroup *g, const RaftMessage *message);
+/* The context for a confirmation that begins now, which asks for promises if leases are allowed. */
+uint64_t raft_lease_ask(RaftGroup *g, uint64_t context);
+void raft_lease_confirmed(RaftGroup *g, uint64_t context, Lsn committed);
+void raft_lease_end(RaftGroup *g);
 
 /* ---- members.c ---- */
 

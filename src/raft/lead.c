@@ -31,6 +31,7 @@ void raft_lead_end(RaftGroup *g)
     if (g->lead.term == 0) {
         return;
     }
+    raft_lease_end(g);
     entry_log_end_term(g->log, g->lead.term); /* G4 */
     g->lead = (Lead){0};
     forget_links(g);

@@ -196,7 +196,8 @@ void raft_members_apply(RaftGroup *g, uint64_t index)
         /* The others may not know of a leader's last commit, and then need its vote and its log once more. */
         g->leaves_us = g->now_us + 1 + (g->role == RAFT_LEADER ? FAREWELL_TIMEOUTS * group_timeout_us(g) : 0);
     }
-    raft_announce(g); /* a caller that waits for its own change must first learn of a lost lead */
+    raft_lease_end(g); /* Those who have promised may be no majority of later members. */
+    raft_announce(g);  /* a caller that waits for its own change must first learn of a lost lead */
     raft_send_notices(g);
     tell_library(g);
     adopt(g);

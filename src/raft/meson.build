@@ -3,6 +3,7 @@ raft_sources = files(
   'batch.c',
   'group.c',
   'lead.c',
+  'lease.c',
   'library.c',
   'members.c',
   'plugin.c',

@@ -59,7 +59,7 @@ static void begin_confirmation(RaftGroup *g)
         has_any |= link->round_confirming != 0;
     }
     if (has_any) {
-        g->lead.confirming = ++g->read_contexts;
+        g->lead.confirming = raft_lease_ask(g, ++g->read_contexts);
         g->lead.spares_heartbeats = g->lead.helpers >= helpers_needed(g);
         g->lead.helpers = 0;
         g->lead.heartbeats_due_us = g->now_us + SPARE_DELAY_US;
@@ -89,6 +89,7 @@ void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
     if (!entry_log_position(g->log, index, &position)) {
         position = entry_log_bounds(g->log).readable; /* the entry was recycled, and any later commit will do */
     }
+    raft_lease_confirmed(g, context, position.end);
     for (uint32_t i = 0; i < g->members.count; i++) {
         Link *link = &g->links[i];
         WireRead answer = {link->round_confirming, g->lead.term, position.index, position.end};

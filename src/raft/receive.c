@@ -96,6 +96,9 @@ static void receive_message(RaftGroup *g, uint64_t from, Str bytes)
         return;
     }
     message.peer = from;
+    if (!raft_lease_admits(g, &message)) {
+        return;
+    }
     switch (message.type) {
     case MESSAGE_APPEND: receive_append(g, &message); break;
     case MESSAGE_APPEND_ANSWER: receive_append_answer(g, &message); break;

@@ -53,6 +53,10 @@ static bool send_entries(RaftGroup *g, const RaftMessage *message, Str header)
 bool raft_send_message(RaftGroup *g, const RaftMessage *message)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
+    if (message->type == MESSAGE_TIMEOUT_NOW) { /* The heir's election waits for no promise. */
+        g->lead.has_named_heir = g->lead.term != 0;
+        raft_lease_end(g);
+    }
     wire_put_message(message, bytes);
     Str header = {(const char *)bytes, sizeof bytes};
     return message->entry_count == 0 ? raft_send_bytes(g, message->peer, WIRE_MESSAGE, &header, 1)

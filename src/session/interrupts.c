@@ -9,6 +9,7 @@
 
 #include "session/core.h"
 #include "session/replica/replica_int.h"
+#include "session/cluster/distribution.h"
 
 enum { ENDS_SESSION = INTR_TERMINATE | INTR_SHUTDOWN | INTR_TRANSACTION_TIMEOUT };
 enum { LOOK_FOR_END_US = 5 * 1000 };
@@ -108,6 +109,20 @@ static Status may_signal(Session *s, Oid other, bool terminate)
                          terminate ? "process" : "query", terminate ? "terminated" : "canceled");
 }
 
+/* As Distribution.signal_elsewhere, in any group. */
+static Status signal_session(Session *s, int32_t pid, uint32_t bits, Oid *io_role)
+{
+    if (sessions_login_role(s->engine, pid, io_role)) {
+        *io_role = bits == 0 || engine_interrupt(s->engine, pid, bits) ? *io_role : 0;
+        return ST_OK;
+    }
+    if (s->engine->links != NULL) {
+        return distribution(s)->signal_elsewhere(s, pid, bits, io_role);
+    }
+    *io_role = 0;
+    return ST_OK;
+}
+
 /* A session leaves the table of sessions after its rollback: its locks are free by then. */
 static Status await_end(Session *s, int32_t pid, int64_t wait_ms, bool *out_ended)
 {
@@ -116,10 +131,11 @@ static Status await_end(Session *s, int32_t pid, int64_t wait_ms, bool *out_ende
     bool exists = true;
     ctx_wait_begin(&s->cx, WAIT_SESSION_END);
     do {
-        Oid role;
+        Oid role = 0;
         os_sleep_us(LOOK_FOR_END_US);
-        exists = sessions_login_role(s->engine, pid, &role);
-        st = ctx_interrupted(&s->cx);
+        st = signal_session(s, pid, 0, &role);
+        exists = role != 0;
+        st = st == ST_OK ? ctx_interrupted(&s->cx) : st;
     } while (st == ST_OK && exists && os_monotonic_us() < until_us);
     ctx_wait_end(&s->cx);
     TRY(st);
@@ -134,8 +150,9 @@ static Status await_end(Session *s, int32_t pid, int64_t wait_ms, bool *out_ende
 
 Status interrupts_signal(Session *s, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done)
 {
-    Oid role;
-    if (!sessions_login_role(s->engine, pid, &role)) {
+    Oid role = 0;
+    TRY(signal_session(s, pid, 0, &role));
+    if (role == 0) {
         session_notice(s, "WARNING", ST_WARNING, NULL, "PID %d is not a PostgreSQL backend process", pid);
         *out_done = false;
         return ST_OK;
@@ -144,7 +161,8 @@ Status interrupts_signal(Session *s, int32_t pid, bool terminate, int64_t wait_m
     char object[32];
     (void)snprintf(object, sizeof object, "session %d", pid);
     TRY(session_audit_action(s, AUDIT_ADMIN, str_from(object)));
-    bool sent = engine_interrupt(s->engine, pid, terminate ? INTR_TERMINATE : INTR_CANCEL);
+    TRY(signal_session(s, pid, terminate ? INTR_TERMINATE : INTR_CANCEL, &role));
+    const bool sent = role != 0;
     if (sent && wait_ms > 0) {
         return await_end(s, pid, wait_ms, out_done);
     }

@@ -1,10 +1,12 @@
 /*
- * sysinfo/groups.h: what the functions for sequences, sizes and the archive ask of the other groups of a cluster.
+ * sysinfo/groups.h: what the functions for sequences, sizes, sessions, locks and the archive ask of the other groups of a cluster.
  */
 #ifndef RDB_SYSINFO_GROUPS_H
 #define RDB_SYSINFO_GROUPS_H
 
 #include "catalog/catalog.h"
+#include "lock/lock.h"
+#include "sysinfo/sysinfo.h"
 
 /* In bytes. Of an index, `table` is the index. */
 typedef struct SysSizes {
@@ -24,6 +26,10 @@ typedef struct SysGroups {
     Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);
     /* Has the other groups archive their commits, and warns of each that does not. */
     Status (*flush_archives)(void *arg);
+    /* As SysSession.activity, lock_each and lock_blockers, over all groups. */
+    Status (*activity)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysActivity *a), void *fn_arg);
+    Status (*locks)(void *arg, Ctx *cx, void (*fn)(void *fn_arg, const LockInfo *info), void *fn_arg);
+    Status (*blockers)(void *arg, Ctx *cx, int32_t pid, void (*fn)(void *fn_arg, int32_t blocker_pid), void *fn_arg);
 } SysGroups;
 
 /* The sizes in the view's group; zeros if there is no such relation. */

@@ -11,6 +11,7 @@
 #include "types/datetime/datetime.h"
 #include "types/numeric/numeric.h"
 #include "types/datetime/timezone.h"
+#include "sysinfo/groups.h"
 
 static StrView view_of_text(const char *s)
 {
@@ -172,7 +173,8 @@ static Status all_activity(FnCtx *fx, SrfState *state, const void *const *values
 {
     Rows rows = {.state = state, .only_pid = values[0] != NULL ? *(const int32_t *)values[0] : 0};
     TRY(sys_begin(fx, &rows.r));
-    return rows.r.session->activity(rows.r.session->arg, fx->cx, add_activity, &rows);
+    const SysSession *s = rows.r.session;
+    return (s->groups != NULL ? s->groups->activity : s->activity)(s->arg, fx->cx, add_activity, &rows);
 }
 
 /* ---- pg_stat_progress_create_index ---- */
@@ -354,7 +356,9 @@ static Status all_locks(FnCtx *fx, SrfState *state, const void *const *values)
     (void)values;
     TRY(sys_begin(fx, &locks.rows.r));
     TxnSystem *ts = catalog_txns(locks.rows.r.view->catalog);
-    TRY(lock_each(fx->cx, txn_locks(ts), add_lock, &locks));
+    const SysSession *s = locks.rows.r.session;
+    TRY(s->groups != NULL ? s->groups->locks(s->arg, fx->cx, add_lock, &locks)
+                          : lock_each(fx->cx, txn_locks(ts), add_lock, &locks));
     return locks.failed;
 }
 

@@ -7,6 +7,7 @@
 #include "txn/snapshot.h"
 #include "types/numeric/numeric.h"
 #include "types/snapshot.h"
+#include "sysinfo/groups.h"
 
 bool sys_follows(const SysRow *r)
 {
@@ -140,7 +141,9 @@ SYS_FN(blocking_pids)
 {
     Pids p = {.failed = false};
     array_builder_init(&p.b, r->cx->arena, OID_INT4);
-    TRY(lock_blockers(r->cx, txn_locks(catalog_txns(r->view->catalog)), sys_i32(r, 0), add_pid, &p));
+    const SysGroups *groups = r->session->groups;
+    TRY(groups != NULL ? groups->blockers(r->session->arg, r->cx, sys_i32(r, 0), add_pid, &p)
+                       : lock_blockers(r->cx, txn_locks(catalog_txns(r->view->catalog)), sys_i32(r, 0), add_pid, &p));
     return p.failed ? ctx_nomem(r->cx, sizeof(int32_t)) : sys_set_array(r, &p.b);
 }
 

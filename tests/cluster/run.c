@@ -76,6 +76,7 @@ void world_init(World *w, uint64_t seed, const char *key_file)
     set(w, "undo_memory", "4MB");
     set(w, "direct_io", "off");
     set(w, "cluster_election_timeout", "400ms");
+    set(w, "cluster_drain_timeout", "200ms");
     set(w, "cluster_log_retention", draw(w, 3) == 0 ? "64MB" : "0");
     set(w, "cluster_replicas", draw(w, 4) == 0 ? "5" : "3");
     if (key_file != NULL) {

@@ -7,6 +7,7 @@ wire_scripts = [
   'test_backup',
   'test_bounds',
   'test_changes',
+  'test_cluster_busy',
   'test_cluster_failover',
   'test_cluster_founding',
   'test_cluster_groups',

@@ -193,6 +193,83 @@ def a_long_reader_holds_up_the_move_and_nobody_else() -> None:
         expect(c, SPREAD, "1 2 3")
 
 
+def key_in(c: Connection, shard: int) -> str:
+    return one(c, f"select min(k) from generate_series(1, 99) k where rustdb_shard_of('keyed', k) = {shard}")
+
+
+def owner(c: Connection, shard: int) -> str:
+    return one(c, f"select distinct group_id from rustdb_shards where shard = {shard}")
+
+
+def a_move_waits_only_for_the_users_of_its_shards() -> None:
+    """Transactions in the source and in the target stay open through a whole move, and then use the new map."""
+    with database("others") as c, contextlib.closing(SERVER.connect(database="others")) as writer, \
+            contextlib.closing(SERVER.connect(database="others")) as reader:
+        c.query("insert into keyed select g, 0, 0, '' from generate_series(1, 99) g")
+        for source, target in ((1, 2), (2, 3), (3, 1)):
+            moving, stays = rows(c, f"select distinct shard from rustdb_shards where group_id = {source} order by 1")[:2]
+            there = one(c, f"select min(shard) from rustdb_shards where group_id = {target}")
+            moved, others = key_in(c, int(moving)), [key_in(c, int(stays)), key_in(c, int(there))]
+            reader.query("begin isolation level repeatable read; select 1")
+            c.query(f"update keyed set v = 2 where k = {moved}")
+            writer.query("begin; " + "; ".join(f"update keyed set v = 3 where k = {k}" for k in others))
+            writer.query(f"insert into loose values ({others[0]}, 1)")
+            expect(reader, f"select v from keyed where k = {others[0]}", "0")
+            c.query(f"select rustdb_move_shard({moving}, {target})")
+            settle(c)
+            for k in others:
+                expect(reader, f"select v from keyed where k = {k}", "0")
+            fails(reader, f"select v from keyed where k = {moved}", "40001")
+            reader.query("rollback")
+            expect(writer, f"update keyed set v = v + 1 where k = {moved} returning v", "3")
+            expect(writer, "select count(*), sum(v) from keyed", "99|9")
+            writer.query("update keyed set v = 0; commit")
+
+
+def a_write_during_a_move(c: Connection, writer: Connection) -> list[str]:
+    """What is left of a row that a transaction inserts before its shard is to move, and commits when the move ends or waits."""
+    k, target = key_in(c, 2), 1 + int(owner(c, 2)) % 3
+    writer.query(f"begin; insert into keyed values ({k}, 0, 0, '')")
+    job = one(c, f"select rustdb_move_shard(2, {target})")
+    await_rows(c, f"rustdb_cluster_jobs where id = {job} and (state = 'done' or detail like '%long transactions%')")
+    writer.query("commit")
+    settle(c)
+    return rows(c, f"select id from keyed where k = {k}")
+
+
+def a_move_waits_for_a_writer_of_its_shard() -> None:
+    with database("writer") as c, contextlib.closing(SERVER.connect(database="writer")) as writer:
+        assert a_write_during_a_move(c, writer) == ["0"]
+
+
+def the_planted_move_that_misses_a_writer_is_found() -> None:
+    with groups("move_misses_writer") as s, contextlib.closing(s.connect()) as c:
+        c.query(SCHEMA)
+        assert a_write_during_a_move(c, s.connect()) == []
+
+
+def a_move_ends_among_overlapping_transactions() -> None:
+    with database("overlap") as c, concurrent.futures.ThreadPoolExecutor(3) as pool:
+        k, is_over = key_in(c, 2), threading.Event()
+
+        def add_rows(seconds: float) -> int:
+            with contextlib.closing(SERVER.connect(database="overlap")) as client:
+                n = 0
+                while not is_over.is_set():
+                    client.query(f"insert into loose values ({k}, 1); select pg_sleep({seconds})")
+                    n += 1
+                return n
+        loads = [pool.submit(add_rows, seconds) for seconds in (0.8, 0.9, 1.0)]
+        try:
+            await_rows(c, "loose")
+            c.query(f"select rustdb_move_shard(2, {1 + int(owner(c, 2)) % 3})")
+            settle(c)
+        finally:
+            is_over.set()
+        total = sum(load.result() for load in loads)
+        expect(c, "select count(*) from loose", str(total))
+
+
 def rows_arrive_as_they_are() -> None:
     """No trigger fires, no check is made again, and no default is computed."""
     with database("exact") as c:
@@ -379,12 +456,14 @@ def the_planted_stale_map_is_found() -> None:
 
 
 CASES = [orders_are_checked_shown_and_audited, a_long_reader_holds_up_the_move_and_nobody_else, rows_arrive_as_they_are,
-         shards_move_under_load, an_old_snapshot_is_refused]
+         a_move_waits_only_for_the_users_of_its_shards, a_move_waits_for_a_writer_of_its_shard,
+         a_move_ends_among_overlapping_transactions, shards_move_under_load, an_old_snapshot_is_refused]
 if IS_LONG:
     CASES.append(groups_come_and_go_with_the_nodes)
 if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, a_move_that_fails_leaves_nothing_and_is_repeated,
-              vacuum_full_waits_for_a_move, a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]
+              vacuum_full_waits_for_a_move, a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found,
+              the_planted_move_that_misses_a_writer_is_found]
 CASES.append(a_database_is_dropped_during_a_move)  # last, as it leaves a job that has failed
 with groups() as SERVER:
     tap.run(*(case for case in CASES if IS_LONG or "".join(sys.argv[2:]) in case.__name__))

@@ -9,6 +9,7 @@
 #include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
+#include "catalog/shard/shard_use.h"
 #include "catalog/shard/rules.h"
 #include "txn/shared/birth.h"
 
@@ -53,6 +54,18 @@ static Status find_colocation(Ctx *cx, CatView *v, uint32_t id, CatRow *out_row)
 {
     const HeapValue key = cat_int4((int32_t)id);
     return cat_find_one(cx, v, rdb_colocation_id_index, &key, 1, out_row);
+}
+
+Status catalog_owner_at_snapshot(Ctx *cx, CatView *v, uint32_t colocation, uint32_t number, GroupId *out_group)
+{
+    CatColocation c = {0};
+    CatRow row;
+    v->fresh++; /* so that the search takes no snapshot of its own */
+    const Status st = find_colocation(cx, v, colocation, &row);
+    v->fresh--;
+    TRY(st == ST_OK && row.values != NULL ? read_colocation(cx, cx->arena, row.values, &c) : st);
+    *out_group = colocation_has_shard(&c, number) ? c.owners[number - c.first_shard] : 0;
+    return ST_OK;
 }
 
 Status catalog_colocations(Ctx *cx, CatView *v, CatColocation **out_colocations, uint32_t *out_n)

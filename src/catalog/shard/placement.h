@@ -8,8 +8,8 @@
  *   colocation          the distributed tables of a database with one key type and shard count; they share their shards
  *   stray               a row in a group that does not own its shard, on its way in or left behind by a move
  *
- * A group keeps the rows of all its shards in the table itself. A change of a colocation holds ACCESS EXCLUSIVE on its tables
- * in all members and changes their versions, so any table lock keeps a CatPlacement true.
+ * A group keeps the rows of all its shards in the table itself. A change of a colocation changes the versions of its tables. A
+ * table lock keeps a CatPlacement true but for the map, which the locks of shards protect (distributed/link/shard_locks.h).
  */
 #ifndef RDB_CATALOG_SHARD_PLACEMENT_H
 #define RDB_CATALOG_SHARD_PLACEMENT_H

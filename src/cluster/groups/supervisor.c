@@ -217,7 +217,9 @@ static void obey_as_leader(Seat *seat, const GroupOrder *order)
         note_outcome(seat, cluster_node_as_leader(&cx, seat->node, change_members, &change), &err,
                      "changing the members", RETRY_US);
     } else if (atomic_load(&seat->term) == order->as_of) {
-        const Status st = cluster_node_switchover(&cx, seat->node, order->replica);
+        /* Unless the operator drains or removes this node, the order only serves to spread the leads evenly. */
+        const SwitchoverKind kind = seat_shuns_lead(seat) ? SWITCHOVER_PLANNED : SWITCHOVER_OPTIONAL;
+        const Status st = cluster_node_switchover(&cx, seat->node, order->replica, kind);
         note_outcome(seat, st, &err, "handing the lead over",
                      st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE ? RETRY_US : HAND_OVER_RETRY_US);
     }

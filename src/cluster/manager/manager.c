@@ -77,7 +77,7 @@ static Status await_reply(Ctx *cx, Manager *m)
 static Status hand_over(Ctx *cx, Manager *m, const Step *step)
 {
     TRY(await_reply(cx, m));
-    const Status st = cluster_node_switchover(cx, m->node, step->node);
+    const Status st = cluster_node_switchover(cx, m->node, step->node, SWITCHOVER_PLANNED);
     if (st == ST_OK || atomic_load(&m->interrupts) != 0) {
         return st;
     }

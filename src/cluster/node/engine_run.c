@@ -236,7 +236,7 @@ static NodeStep follow(EngineRun *t)
 /* ---- leading ---- */
 
 /* A stop does not interrupt it: the stop may be its reason. */
-static void try_hand_over(EngineRun *t, const char *reason)
+static void try_hand_over(EngineRun *t, SwitchoverKind kind, const char *reason)
 {
     ClusterNode *node = t->node;
     Error err;
@@ -248,7 +248,7 @@ static void try_hand_over(EngineRun *t, const char *reason)
     err_clear(&err);
     ctx_init(&cx, &err, &node->budget, NULL);
     node_report(node);
-    if (cluster_node_switchover(&cx, node, 0) != ST_OK) {
+    if (cluster_node_switchover(&cx, node, 0, kind) != ST_OK) {
         log_error(node->log, LOG_WARNING, &err, "handing the lead over");
     }
     t->next_hand_over_us = os_monotonic_us() + NODE_RETRY_US;
@@ -272,9 +272,9 @@ static NodeStep lead(EngineRun *t)
         const NodeStep step = check_node(node);
         if (step == STEP_END && atomic_load(&node->stop) == STOP_ORDERLY) {
             await_switchover(node);
-            try_hand_over(t, "this node stops");
+            try_hand_over(t, SWITCHOVER_PLANNED, "this node stops");
         } else if (step == STEP_REJOIN && raft_state(node->group).established) {
-            try_hand_over(t, "its data are damaged");
+            try_hand_over(t, SWITCHOVER_URGENT, "its data are damaged");
         }
         if (step != STEP_GO_ON) {
             return step;
@@ -285,7 +285,7 @@ static NodeStep lead(EngineRun *t)
             return STEP_NEXT_ENGINE;
         }
         if (os_monotonic_us() >= t->next_hand_over_us && (node->watch.report.flags & NODE_CANNOT_WRITE) != 0) {
-            try_hand_over(t, "this node cannot write");
+            try_hand_over(t, SWITCHOVER_URGENT, "this node cannot write");
         }
         node_attend(node, seen);
     }

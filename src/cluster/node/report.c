@@ -15,7 +15,8 @@
 enum {
     MEASURE_EVERY_US = 1000 * 1000,
     CANNOT_WRITE_FOR_US = 30 * 1000 * 1000, /* after the last write that failed */
-    ALIVE_TIMEOUTS = 3, /* a follower that is silent for so many election timeouts is not waited for */
+    ALIVE_TIMEOUTS = 3,   /* a follower that is silent for so many election timeouts is not waited for */
+    FORMAT_OF_LEASES = 4, /* a node stores it only when all members run programs that keep promises */
     SHOULD_NOT_LEAD = NODE_CANNOT_WRITE | NODE_IS_STOPPING | NODE_IS_DAMAGED,
 };
 
@@ -213,6 +214,8 @@ void node_report(ClusterNode *node)
     /* A node that would have to recover first leaves the election to one that need not. */
     raft_set_eligible(node->group,
                       (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));
+    raft_allow_leases(node->group, server_setting(node->settings, SETTING_cluster_read_leases).i != 0 &&
+                                       node->format.stored >= FORMAT_OF_LEASES);
     w->published_us = now_us;
     node_tell_seat(node, &status);
 }

@@ -2,7 +2,7 @@
  * cluster/node/switchover.c: handing the lead to another node on purpose.
  *
  * Writes pause from the moment that transactions are held until the target is promoted. So the target first catches up with
- * replay while writes go on, and running transactions get only a moment. One that takes longer is rolled back.
+ * replay while writes go on, and the pause ends as soon as the running transactions have.
  */
 #include <inttypes.h>
 
@@ -13,7 +13,8 @@ enum {
     CATCH_UP_US_MAX = 5 * 1000 * 1000,
     CLOSE_ENOUGH_US = 3 * NODE_REPORT_EVERY_US, /* lag of replay, as far as reports show it */
     LOOK_EVERY_US = 2 * 1000,
-    DRAIN_US = 200 * 1000,
+    URGENT_DRAIN_US = 200 * 1000,
+    DRAIN_SLICE_US = 50 * 1000, /* between two looks at interrupts */
 };
 
 static Status not_leading(ClusterNode *node, Error *err)
@@ -66,32 +67,74 @@ static Status await_catch_up(Ctx *cx, ClusterNode *node, uint64_t target)
     }
 }
 
-/* The replies to the last commits should leave before the engine is deposed, or their clients are told 08007. */
-static void drain(Engine *engine)
+typedef struct Switchover {
+    ClusterNode *node;
+    uint64_t target;
+    SwitchoverKind kind;
+} Switchover;
+
+static int64_t drain_deadline_us(const Switchover *s)
 {
-    const int64_t deadline_us = os_monotonic_us() + DRAIN_US;
-    Store *store = engine_store(engine);
-    if (!engine_wait_drained(engine, DRAIN_US)) {
-        return;
-    }
-    const Lsn end = wal_end(store);
-    wal_request(store, end);
-    for (bool is_durable = false; !is_durable && os_monotonic_us() < deadline_us; os_sleep_us(LOOK_EVERY_US)) {
-        is_durable = lsn_le(end, wal_durable(store));
-    }
+    return os_monotonic_us() +
+           (s->kind == SWITCHOVER_URGENT ? URGENT_DRAIN_US : node_setting(s->node, SETTING_cluster_drain_timeout));
 }
 
-static Status hand_over(Ctx *cx, ClusterNode *node, uint64_t target)
+static Status may_wait(Ctx *cx, const Switchover *s)
 {
-    target = target != 0 ? target : node_best_successor(node);
+    return engine_state(s->node->engine, NULL) == ST_OK ? ctx_poll(cx) : not_leading(s->node, cx->err);
+}
+
+static Status refuse_long_transaction(Ctx *cx)
+{
+    return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "a transaction is open for longer than cluster_drain_timeout");
+}
+
+/* Nobody is held back for an optional switchover unless the transactions that are open now end in time. */
+static Status outwait(Ctx *cx, const Switchover *s)
+{
+    const int64_t deadline_us = drain_deadline_us(s);
+    engine_watch_transactions(s->node->engine);
+    while (engine_has_watched_transactions(s->node->engine)) {
+        TRY(os_monotonic_us() < deadline_us ? may_wait(cx, s) : refuse_long_transaction(cx));
+        os_sleep_us(DRAIN_SLICE_US);
+    }
+    return ST_OK;
+}
+
+/* The replies to the last commits should leave before the engine is deposed, or their clients are told 08007. */
+static Status drain(Ctx *cx, const Switchover *s)
+{
+    const int64_t deadline_us = drain_deadline_us(s);
+    while (!engine_wait_drained(s->node->engine, DRAIN_SLICE_US)) {
+        TRY(may_wait(cx, s));
+        if (os_monotonic_us() >= deadline_us) {
+            return s->kind == SWITCHOVER_OPTIONAL ? refuse_long_transaction(cx) : ST_OK;
+        }
+    }
+    os_sleep_us(LOOK_EVERY_US);
+    return ST_OK;
+}
+
+static Status drain_and_transfer(Ctx *cx, const Switchover *s, uint64_t target)
+{
+    Lsn replayed;
+    TRY(drain(cx, s));
+    TRY(target_position(s->node, target, cx->err, &replayed)); /* It may have failed meanwhile. */
+    return raft_transfer(cx, s->node->group, target);
+}
+
+static Status hand_over(Ctx *cx, const Switchover *s)
+{
+    ClusterNode *node = s->node;
+    const uint64_t target = s->target != 0 ? s->target : node_best_successor(node);
     if (target == 0) {
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "no other node can take the lead");
     }
+    TRY(s->kind == SWITCHOVER_OPTIONAL ? outwait(cx, s) : ST_OK);
     TRY(await_catch_up(cx, node, target));
     log_line(node->log, LOG_NOTICE, "handing the lead to node %" PRIu64, target);
     engine_hold_transactions(node->engine);
-    drain(node->engine);
-    const Status st = raft_transfer(cx, node->group, target);
+    const Status st = drain_and_transfer(cx, s, target);
     if (st != ST_OK) {
         engine_resume_transactions(node->engine);
     }
@@ -118,19 +161,14 @@ Status cluster_node_as_leader(Ctx *cx, ClusterNode *node, LeaderWork *work, void
     return st;
 }
 
-typedef struct Switchover {
-    ClusterNode *node;
-    uint64_t target;
-} Switchover;
-
 static Status switch_over(void *arg, Ctx *cx, Engine *engine)
 {
     const Switchover *s = arg;
     (void)engine;
-    return s->target == cluster_node_id(s->node) ? ST_OK : hand_over(cx, s->node, s->target);
+    return s->target == cluster_node_id(s->node) ? ST_OK : hand_over(cx, s);
 }
 
-Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target)
+Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target, SwitchoverKind kind)
 {
-    return cluster_node_as_leader(cx, node, switch_over, &(Switchover){node, target});
+    return cluster_node_as_leader(cx, node, switch_over, &(Switchover){node, target, kind});
 }

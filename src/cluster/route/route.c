@@ -22,10 +22,16 @@ static const char RELAY_SERVICE[] = "relay";
 
 /* ---- reads ---- */
 
+/* A lease says nothing about how far a follower has replayed. */
+static bool has_lease(const Router *r, Lsn *out_lsn)
+{
+    return !engine_is_follower(r->engine) && raft_read_leased(r->group, out_lsn);
+}
+
 static bool confirm(void *router, int64_t staleness_us, ClusterRead *read)
 {
     const Router *r = router;
-    if (PLANTED("no_read_index")) {
+    if (PLANTED("no_read_index") || (read->ticket == 0 && has_lease(r, &read->lsn))) {
         read->has_lsn = true;
         return true;
     }
@@ -49,7 +55,8 @@ Status router_confirm_read(Ctx *cx, Router *r, int64_t staleness_us, int64_t tim
     if (PLANTED("no_read_index")) {
         return ST_OK;
     }
-    if (staleness_us == 0 || read.ticket == 0 || now_us - read.begun_us > staleness_us) {
+    const bool is_recent = staleness_us > 0 && read.ticket != 0 && now_us - read.begun_us <= staleness_us;
+    if (!is_recent && !has_lease(r, &read.lsn)) {
         TRY(raft_read_index(cx, r->group, timeout_us, &read));
     }
     if (!engine_is_follower(r->engine)) { /* a deposed engine never gets as far as its successor's first entry */

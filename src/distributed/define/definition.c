@@ -8,6 +8,7 @@
 #include "catalog/shard/placement.h"
 #include "session/core.h"
 #include "distributed/define/request.h"
+#include "distributed/link/shard_locks.h"
 
 /* ---- requests ---- */
 
@@ -209,6 +210,7 @@ Status definition_lock_table(Session *s, const CatRelation *rel, LockMode mode, 
 {
     const DefineLock lock = {rel->oid, mode, wait == LOCK_NOWAIT};
     GroupList groups = {0};
+    TRY(cat_is_distributed(rel) ? shards_lock_all(s, rel) : ST_OK); /* A dump relies on that. */
     if (s->engine->links == NULL || mode <= LOCK_ROW_EXCLUSIVE || rel->oid < OID_FIRST_NORMAL ||
         rel->persistence == 't' || (rel->placement == NULL && session_group(s) == GROUP_HOME)) {
         return ST_OK;

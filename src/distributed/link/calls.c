@@ -46,7 +46,7 @@ static Status take_one(const Broadcast *b, Request *r)
 {
     Str answer = {0};
     TRY(link_await(r));
-    if (r->state == REQUEST_UNDELIVERED) { /* a new channel is never taken for a stale one */
+    while (r->state == REQUEST_UNDELIVERED) { /* once for a stale channel, and once for each switchover */
         TRY(send_one(b, r));
         TRY(link_await(r));
     }

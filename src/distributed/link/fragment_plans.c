@@ -55,11 +55,14 @@ static Status take_statement(void *stored, Session *s, LogicalStatement **out)
     return ship_take_statement(&s->cx, &env, (Str){f->bytes, f->len}, out);
 }
 
-Status fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, Plan **out_plan)
+Status fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const ShardUse *shards, Plan **out_plan)
 {
     struct StoredFragment *f = &plans->v[slot];
     ASSERT(slot < FRAGMENT_SLOTS && f->bytes != NULL);
-    TRY(plan_refresh_bound(s, take_statement, f, &f->plan));
+    for (bool is_current = false; !is_current;) { /* once more for each change of a map */
+        TRY(plan_refresh_bound(s, take_statement, f, &f->plan));
+        TRY(shards_lock(s, f->plan->logical, shards, &is_current));
+    }
     *out_plan = plan_keep(f->plan);
     if (slot == 0) {
         forget(s, f);

@@ -5,6 +5,7 @@
 #ifndef RDB_DISTRIBUTED_LINK_FRAGMENT_RUN_H
 #define RDB_DISTRIBUTED_LINK_FRAGMENT_RUN_H
 
+#include "distributed/link/shard_locks.h"
 #include "exec/shard/remote.h"
 #include "session/core.h"
 
@@ -32,8 +33,8 @@ typedef struct FragmentPlans {
     } v[FRAGMENT_SLOTS];
 } FragmentPlans;
 STATUS fragment_store(Session *s, FragmentPlans *plans, uint32_t slot, Str bytes);
-/* A plan that is good now, with its relations locked. The caller releases it with plan_drop. */
-STATUS fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, Plan **out_plan);
+/* A plan that is good now, with its relations and `shards` locked. The caller releases it with plan_drop. */
+STATUS fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const ShardUse *shards, Plan **out_plan);
 void fragment_plans_done(Session *s, FragmentPlans *plans);
 
 /* When the shard map of a statement's tables changed last. */

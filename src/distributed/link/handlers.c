@@ -1,6 +1,7 @@
 /*
  * distributed/link/handlers.c: who serves each kind of call.
  */
+#include "distributed/activity.h"
 #include "distributed/backup/backup.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
@@ -27,6 +28,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_MOVE] = move_serve,
     [CALL_BACKUP] = backup_serve,
     [CALL_STATISTICS] = sizes_serve,
+    [CALL_ACTIVITY] = activity_serve,
 };
 
 CallHandler *call_handler(unsigned kind)
@@ -36,5 +38,6 @@ CallHandler *call_handler(unsigned kind)
 
 bool call_needs_lead(unsigned kind)
 {
-    return kind != CALL_RAISE && kind != CALL_COMMIT && kind != CALL_RESOLVE && kind != CALL_WAITS;
+    return kind != CALL_RAISE && kind != CALL_COMMIT && kind != CALL_RESOLVE && kind != CALL_WAITS &&
+           kind != CALL_ACTIVITY;
 }

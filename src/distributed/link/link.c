@@ -100,7 +100,7 @@ static void hang_up(Link *link)
         link->request->state = repeats ? REQUEST_UNDELIVERED : REQUEST_LOST;
     }
     link->request = NULL;
-    link->awaits_answer = false;
+    link->awaits_answer = link->is_held = false;
     link->is_lost |= link->is_used && !repeats;
     const bool has_lost_writes = link->is_lost && link->may_have_written;
     link_left(link);
@@ -231,11 +231,23 @@ void link_cancel(Link *link)
     bool found = false;
     ASSERT(link->awaits_answer);
     quiet_begin(s, &quiet);
-    if (link->channel->ops->is_broken(link->channel) ||
+    if (link->is_held || link->channel->ops->is_broken(link->channel) ||
         ask_cancel(&s->cx, s->engine, link->group, link->id, link->n_requests, &found) != ST_OK || !found) {
         hang_up(link);
     }
     quiet_end(s, &quiet);
+}
+
+/* A request that was held has had no effect, so it goes to whichever engine leads the group after the switchover. */
+static Status receive_answer(Ctx *cx, Link *link)
+{
+    TRY(wire_receive(cx, link->channel, &link->inbox));
+    if (!wire_is_step(strbuf_str(&link->inbox), STEP_HELD)) {
+        return ST_OK;
+    }
+    link->is_held = link->may_repeat = true;
+    strbuf_reset(&link->inbox);
+    return wire_receive(cx, link->channel, &link->inbox);
 }
 
 Status link_drain(Link *link)
@@ -251,7 +263,7 @@ Status link_drain(Link *link)
     Error cause, *outer = cx->err;
     err_clear(&cause);
     cx->err = &cause;
-    const Status st = wire_receive(cx, link->channel, &link->inbox);
+    const Status st = receive_answer(cx, link);
     cx->err = outer;
     if (st == ST_OK) {
         deliver(link);

@@ -65,6 +65,7 @@ struct Link {
     Request *request; /* NULL: the answer is dropped, */
     bool is_told;     /* and unless this is set the request is cancelled first */
     bool may_repeat;  /* if the channel turns out to be stale */
+    bool is_held;     /* by a switchover; the participant hangs up when that is over */
     bool is_undoing;  /* it is a rollback that frees row locks */
 
     /* Of the transaction: */
@@ -206,6 +207,7 @@ struct RemoteView {
     bool is_open;       /* all members were asked, for the functions that the statement calls */
     bool has_one_run;   /* in each group */
     bool may_commit;    /* its only run may commit the transaction */
+    ShardUse shards;    /* which the statement has locked here */
     uint32_t n_kept;
     struct ViewKept {
         Link *link;

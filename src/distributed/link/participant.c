@@ -4,7 +4,9 @@
  * Key idea: a participant undoes nothing by itself. After a failed request it waits for the coordinator to name the savepoint, or to
  * end the transaction. So an error in rows that were computed ahead, and are never read, has no effect.
  */
+#include "catalog/upgrade/upgrade.h"
 #include "distributed/link/participant_int.h"
+#include "session/replica/replica.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
 
@@ -50,6 +52,8 @@ static Status serve_begin(Participant *p, WireReader *r)
     const bool validates = wire_take_u8(r) != 0;
     TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->takes_state));
     TRY(p->is_joined ? leave(p) : ST_OK);
+    p->is_held = session_is_held(s) && catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+    TRY(p->is_held ? err_set(&s->error, ST_CANNOT_CONNECT_NOW, "the lead of the group is being handed over") : ST_OK);
     session_enter(s);
     block_begin(s);
     b->isolation = (Isolation)isolation;
@@ -368,6 +372,16 @@ static bool ends_participant(Participant *p, Status st)
     return session_ends_with(st) || (st != ST_OK && engine_state(p->engine, NULL) != ST_OK);
 }
 
+/* A request that merely waited here would be lost with the lead, and its coordinator could not know that it had no effect. */
+static Status sit_out_switchover(Participant *p, Ctx *cx)
+{
+    const char step = STEP_HELD;
+    err_clear(&p->session->error);
+    TRY(wire_send(cx, p->engine, p->channel, &(Str){&step, 1}, 1));
+    (void)!session_await_admission(p->session); /* However the wait ends, the participant ends too. */
+    return ST_CONNECTION_FAILURE;
+}
+
 /* A failure ends the participant. */
 static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head)
 {
@@ -377,6 +391,9 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
     p->has_read = p->has_read_alone = p->has_work = false;
     strbuf_reset(&p->items);
     Status st = SESSION_GUARDED(s, serve_steps(p, r, false));
+    if (p->is_held) {
+        return sit_out_switchover(p, cx);
+    }
     if (st != ST_OK) {
         p->flags = ANSWER_FATAL;
     } else if (r->left.len > 0) {

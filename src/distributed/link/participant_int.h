@@ -47,6 +47,7 @@ typedef struct Participant {
     unsigned flags;
     bool has_read;       /* its answer rests on this engine being the leader */
     bool has_read_alone; /* the same, under a snapshot that no other group shares, which may therefore be stale */
+    bool is_held;        /* a switchover has kept it from beginning its transaction */
     bool has_work;       /* it has steps, so its answer passes the gate */
 } Participant;
 
@@ -103,6 +104,7 @@ enum { IDLE_CHANNELS_MAX = 2 * GROUPS_MAX };
 typedef struct Participants {
     Engine *engine;
     Counter *messages, *bytes;
+    _Atomic uint32_t n_barriers; /* moves that may have closed barriers of shards */
 
     Mutex mutex;  /* RANK_SERVER: the next five */
     U64Map all;   /* the participants that have a session, by their addresses */

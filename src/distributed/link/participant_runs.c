@@ -29,6 +29,7 @@ typedef struct Start {
     ViewWanted view;
     Ts valid_from;
     Str params;
+    ShardUse shards;
 } Start;
 
 /* ---- life ---- */
@@ -212,18 +213,22 @@ static Status take_params(ParticipantRun *r, Str bytes)
 }
 
 /* A coordinator that has been deposed holds no lock that keeps the map as it knows it. */
-static Status check_map(Session *s, const ParticipantRun *r, Ts coordinators)
+static Status check_map(Session *s, const ParticipantRun *r, const Start *start)
 {
-    const Ts valid_from = fragment_valid_from(r->run.logical);
-    return (valid_from.v <= coordinators.v && valid_from.v <= r->view.snapshot) || PLANTED("stale_map")
-               ? ST_OK
-               : fragment_refuse_moved(s);
+    const LogicalStatement *l = r->run.logical;
+    const Ts valid_from = fragment_valid_from(l);
+    const bool is_owner = start->shards.is_keyed
+                              ? shards_in_group(l, &start->shards, session_group(s)).n == start->shards.n
+                              : valid_from.v <= start->valid_from.v;
+    bool sees_rows = valid_from.v <= r->view.snapshot;
+    TRY(is_owner && !sees_rows ? shards_have_stayed(s, l, &start->shards, &sees_rows) : ST_OK);
+    return (is_owner && sees_rows) || PLANTED("stale_map") ? ST_OK : fragment_refuse_moved(s);
 }
 
 static Status lock_and_plan(Participant *p, ParticipantRun *r, const Start *start)
 {
     Plan *plan = NULL;
-    TRY(fragment_plan(p->session, &p->plans, start->slot, &plan));
+    TRY(fragment_plan(p->session, &p->plans, start->slot, &start->shards, &plan));
     return fragment_run_prepare(&r->run, plan, plan->logical);
 }
 
@@ -245,7 +250,7 @@ static Status keep_view(Participant *p, ParticipantRun *r, const Start *start)
 static Status begin_under_view(Participant *p, ParticipantRun *r, const Start *start, bool is_planned)
 {
     TRY(is_planned ? ST_OK : lock_and_plan(p, r, start));
-    TRY(check_map(p->session, r, start->valid_from));
+    TRY(check_map(p->session, r, start));
     TRY(take_params(r, start->params));
     return fragment_run_begin(&r->run);
 }
@@ -408,6 +413,15 @@ static Status serve_piece(Participant *p, ParticipantRun *r, const Start *start,
     return ST_OK;
 }
 
+static ShardUse take_shards(WireReader *r)
+{
+    ShardUse shards = {.is_keyed = true};
+    for (unsigned n = wire_take_u8(r); n > 0; n--) {
+        shard_use_add(&shards, wire_take_u32(r));
+    }
+    return shards;
+}
+
 Status serve_start(Participant *p, WireReader *r)
 {
     Start start;
@@ -422,6 +436,7 @@ Status serve_start(Participant *p, WireReader *r)
     start.wanted = wire_take_u32(r);
     start.params = wire_take_field(r);
     const Ts least = {(flags & START_COMMITS) != 0 ? wire_take_u64(r) : 0};
+    start.shards = (flags & START_KEYED) != 0 ? take_shards(r) : (ShardUse){0};
     const bool has_fragment = start.slot < FRAGMENT_SLOTS && p->plans.v[start.slot].bytes != NULL;
     TRY(wire_check(&p->session->cx, r,
                    run != NULL && !run->is_started && has_fragment && newer <= TXN_NEWER_REFUSED &&

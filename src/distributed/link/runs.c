@@ -6,6 +6,7 @@
  */
 #include "bind/functions_used.h"
 #include "bind/ship/ship.h"
+#include "catalog/upgrade/upgrade.h"
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
 
@@ -88,7 +89,7 @@ static Status plan_here(RemoteRun *run, Plan **out_plan)
     if (is_new || co->own_plans.v[slot].bytes == NULL) {
         TRY(fragment_store(s, &co->own_plans, slot, run->fragment->bytes));
     }
-    return fragment_plan(s, &co->own_plans, slot, out_plan);
+    return fragment_plan(s, &co->own_plans, slot, &run->view->shards, out_plan);
 }
 
 static Status start_here(RemoteRun *run, const RemoteStart *how)
@@ -221,6 +222,11 @@ static void put_start(const RemoteRun *run, uint32_t slot, unsigned flags, Ts sn
     if ((flags & START_COMMITS) != 0) { /* the commits of one coordinator stay in order, whatever the clocks say */
         wire_put_u64(out, txn_published(v->session->engine->txns).v);
     }
+    if ((flags & START_KEYED) != 0) {
+        const ShardUse there = shards_in_group(run->fragment->statement, &v->shards, run->far.request.link->group);
+        wire_put_u8(out, there.n);
+        strbuf_append(out, there.numbers, there.n * sizeof *there.numbers);
+    }
 }
 
 /* An interrupt is passed on, and the answer tells whether it came in time. */
@@ -264,7 +270,10 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     TRY(get_ready(run));
     TRY(view_admit(run->view, &far->request, &snapshot));
     const size_t open_len = far->steps.len;
-    const unsigned flags = (far->more_follow ? START_MORE_FOLLOW : 0u) | (does_commit ? START_COMMITS : 0u) |
+    const bool is_keyed =
+        run->view->shards.is_keyed && catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+    const unsigned flags = (is_keyed ? START_KEYED : 0u) | (far->more_follow ? START_MORE_FOLLOW : 0u) |
+                           (does_commit ? START_COMMITS : 0u) |
                            (run->view->has_one_run && !far->more_follow ? START_ENDS_VIEW : 0u);
     bool is_new = false;
     const uint32_t slot = fragment_slot(&link->slots, run->fragment, &is_new);
@@ -308,7 +317,7 @@ static Status send_fed(RemoteRun *run)
         const Str parts[] = {strbuf_str(&far->steps), strbuf_str(&far->fed)};
         send_steps(run, 0, parts, ARRAY_LEN(parts));
         TRY(link_await(&far->request));
-    } while (far->request.state == REQUEST_UNDELIVERED); /* at most once */
+    } while (far->request.state == REQUEST_UNDELIVERED); /* once for a stale channel, and once for each switchover */
     strbuf_reset(&far->fed);
     return link_read_bytes(&far->request, &answer);
 }
@@ -327,7 +336,7 @@ static Status next_piece(RemoteRun *run, uint32_t wanted)
             TRY(send_fetch(run, asked));
         }
         TRY(link_await(r));
-    } while (r->state == REQUEST_UNDELIVERED); /* at most once */
+    } while (r->state == REQUEST_UNDELIVERED); /* once for a stale channel, and once for each switchover */
     far->is_starting = false;
     strbuf_reset(&far->start);
     TRY(link_read(r, &far->items));
@@ -423,6 +432,19 @@ static void run_close(RemoteRun *run)
     view_release(v);
 }
 
+/* A key that depends on a setting can change while the statement runs, and then names a shard that was not foreseen. */
+static Status lock_unforeseen(RemoteView *v, const Fragment *fragment, const CatRelation *rel, uint32_t shard)
+{
+    bool is_current = true;
+    if (v->shards.is_keyed && shard != UINT32_MAX && rel != NULL && cat_is_distributed(rel) &&
+        !shard_use_has(&v->shards, rel->placement->colocation.first_shard + shard)) {
+        v->shards.is_keyed = false;
+        TRY(shards_lock_statement(v->session, fragment->statement, &is_current));
+        is_current &= v->local.snapshot >= fragment_valid_from(fragment->statement).v;
+    }
+    return is_current ? ST_OK : fragment_refuse_moved(v->session);
+}
+
 static Status run_open(void *view, const Fragment *fragment, GroupId group, const CatRelation *rel, uint32_t shard,
                        RemoteRun **out_run)
 {
@@ -430,6 +452,7 @@ static Status run_open(void *view, const Fragment *fragment, GroupId group, cons
     Session *s = v->session;
     const LogicalColumns *output = &fragment->statement->query->output;
     Link *link = NULL;
+    TRY(lock_unforeseen(v, fragment, rel, shard));
     TRY(group != v->ops.here ? link_get(s, group, &link) : ST_OK);
     if (link != NULL && fragment->bytes.p == NULL) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this statement cannot run in group %u", group);

@@ -362,19 +362,23 @@ static bool may_commit_with_run(const Session *s, const Plan *p, const void *own
 }
 
 /* At READ COMMITTED a statement can have taken its snapshot before it waited for the move, as COPY does. */
-static Status check_map(Session *s, const LogicalStatement *l)
+static Status check_map(Session *s, const LogicalStatement *l, const ShardUse *shards)
 {
-    Ts valid_from = fragment_valid_from(l);
+    Ts converted_at = {0};
     for (uint32_t i = 0; i < l->n_relations; i++) {
         const CatPlacement *placement = l->relations[i]->placement;
-        valid_from =
-            placement != NULL && placement->converted_at.v > valid_from.v ? placement->converted_at : valid_from;
+        converted_at =
+            placement != NULL && placement->converted_at.v > converted_at.v ? placement->converted_at : converted_at;
     }
-    if (txn_snapshot_ts(s->txn).v >= valid_from.v || PLANTED("stale_map")) {
+    const Ts moved_at = fragment_valid_from(l), valid_from = moved_at.v > converted_at.v ? moved_at : converted_at;
+    const Ts snapshot = txn_snapshot_ts(s->txn);
+    if (snapshot.v >= valid_from.v || PLANTED("stale_map")) {
         return ST_OK;
     }
     if (txn_isolation(s->txn) != TXN_READ_COMMITTED || s->own->frame->read_only || engine_follows(s->engine)) {
-        return fragment_refuse_moved(s);
+        bool have_stayed = false;
+        TRY(snapshot.v >= converted_at.v ? shards_have_stayed(s, l, shards, &have_stayed) : ST_OK);
+        return have_stayed ? ST_OK : fragment_refuse_moved(s);
     }
     const Ts published = txn_hold_floor(s->txn);
     const Status st = txn_read_at(&s->cx, s->txn, published.v > valid_from.v ? published : valid_from);
@@ -408,19 +412,40 @@ static bool reads_remotely_later(const Session *s, const void *owner, const Remo
            reach->reads.v[0] != session_group(s);
 }
 
+/* A participant and a follower learn only the shards: all else in `out_reach` is about talking to other groups. */
+static Status find_reach(Session *s, const Plan *p, const ExecEnv *env, bool reaches_others, RemoteReach *out_reach)
+{
+    const SplitStatement *split = p->physical->statement->split;
+    const ExecRemote here = {.here = session_group(s)};
+    ExecEnv asking = *env;
+    RemoteReach reach = {0};
+    asking.remote = &here;
+    TRY(reaches_others || (split != NULL && split->is_cut) ? exec_remote_reach(&asking, p->physical, &reach) : ST_OK);
+    *out_reach = reaches_others ? reach : (RemoteReach){.shards = reach.shards};
+    return reaches_others ? admit_reach(s, out_reach) : ST_OK;
+}
+
+/* A statement without `split` means the rows of one group, and its maker has locked their shards. */
+static Status lock_shards(Session *s, const Plan *p, const void *owner, const ShardUse *shards)
+{
+    const Portal *portal = s->own->live;
+    bool is_current = true;
+    TRY(p->physical->statement->split != NULL ? shards_lock(s, p->logical, shards, &is_current) : ST_OK);
+    if (!is_current) {
+        return portal == owner && portal->kind == PORTAL_PLANNED ? ST_RETRY : fragment_refuse_moved(s);
+    }
+    return check_map(s, p->logical, shards);
+}
+
 Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {
     GroupList others;
-    RemoteReach reach = {0};
-    TRY(check_map(s, p->logical));
+    RemoteReach reach;
     TRY(find_reachable(s, &others));
-    if (others.n > 0) {
-        const ExecRemote here = {.here = session_group(s)};
-        ExecEnv asking = *env;
-        asking.remote = &here;
-        TRY(exec_remote_reach(&asking, p->physical, &reach));
-        TRY(admit_reach(s, &reach));
-    }
+    TRY(find_reach(s, p, env, others.n > 0, &reach));
+    RemoteView *v = find_callers_view(s, &reach);
+    reach.shards.is_keyed &= v == NULL; /* The view tells participants of no shards. */
+    TRY(lock_shards(s, p, owner, &reach.shards));
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
     const bool is_single = s->own->coordinator != NULL && s->own->coordinator->sharing == SHARING_SINGLE;
     const bool needs_round =
@@ -429,12 +454,12 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     if ((split == NULL || !split->is_cut) && !needs_round) {
         return ST_OK;
     }
-    RemoteView *v = find_callers_view(s, &reach);
     if (v != NULL) {
         TRY(hold_view(s, owner, v));
     } else {
         TRY(hold_new_view(s, owner, newer, &v));
         TRY(needs_round ? share(s, v, &reach, &others) : ST_OK);
+        v->shards = reach.shards;
         v->has_one_run = !reach.is_open && has_one_run(p->physical);
         v->may_commit = v->has_one_run && may_commit_with_run(s, p, owner, &reach);
     }

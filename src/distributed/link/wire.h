@@ -10,6 +10,8 @@
 #include "session/cluster/links.h"
 
 enum { LINK_FORMAT = 1 };
+/* The active format that has introduced STEP_HELD, START_KEYED, CALL_ACTIVITY and the locks of shards. */
+enum { FORMAT_OF_SHARD_LOCKS = 4 };
 
 /* A coordinator's message is a list of steps. The numbers are sent. */
 typedef enum Step {
@@ -30,6 +32,7 @@ typedef enum Step {
     /* Each of these is a message of its own. */
     STEP_BYE = 14,  /* ends the participant, and leaves its channel spare */
     STEP_PING = 15, /* comes back on a spare channel */
+    STEP_HELD = 16, /* from a participant, in place of an answer: it has not begun the request, and will hang up */
     /* The steps behind this one have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,
@@ -73,6 +76,7 @@ enum {
     START_MORE_FOLLOW = 1u << 0,
     START_ENDS_VIEW = 1u << 1, /* no other run of the statement will come to this group */
     START_COMMITS = 1u << 2,   /* it is all that the transaction does */
+    START_KEYED = 1u << 3,     /* it uses only the shards that the step lists */
 };
 
 enum { VIEW_OF_TRANSACTION = 0 };

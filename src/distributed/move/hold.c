@@ -1,17 +1,18 @@
 /*
- * distributed/move/hold.c: getting ACCESS EXCLUSIVE on the tables of a colocation in one group, without holding others up for long.
+ * distributed/move/hold.c: getting the locks of moving shards in one group, without holding others up for longer than need be.
  *
- * Transactions lock tables in any order. So under load, whoever locks them one by one soon waits for a transaction that waits for him.
- * The *barrier* avoids that: while it is closed, a transaction waits before its first lock on any of the tables, and those that
- * have one run to their end. It only makes the locks easy to get; nothing else rests on it.
+ * link/shard_locks.h describes the locks and their barriers. Programs of format 3 know neither. So while that format is active, a hold
+ * is ACCESS EXCLUSIVE on all tables of the colocation, behind one barrier at which a transaction waits before its first lock on any.
  */
 #include "catalog/shard/barrier.h"
+#include "distributed/link/shard_locks.h"
 #include "distributed/move/move_int.h"
 
 enum {
     BARRIER_CLASS = 9754, /* rdb_placement */
     POLL_US = 2000,
-    WAIT_US_MAX = 10 * 1000 * 1000,
+    POLL_US_MAX = 20 * 1000,
+    WAIT_US_MAX = 600 * 1000 * 1000,
 };
 
 typedef struct Hold {
@@ -19,16 +20,56 @@ typedef struct Hold {
     Oid *tables;
     uint32_t n_tables;
     int64_t deadline_us;
+    bool is_of_shards;
+    uint32_t first_shard;
+    ShardSet shards;
+    LockTag *locks;
+    uint32_t n_locks;
+    LockMode mode;
 } Hold;
+
+static Status list_locks(Session *s, Hold *hold)
+{
+    const uint32_t n_max = hold->is_of_shards ? hold->shards.n_shards + 1 : hold->n_tables + 1;
+    hold->locks = ARENA_ARRAY(s->cx.arena, LockTag, n_max);
+    if (hold->locks == NULL) {
+        return ctx_nomem(&s->cx, n_max * sizeof *hold->locks);
+    }
+    hold->mode = hold->is_of_shards ? LOCK_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE;
+    for (uint32_t i = 0; !hold->is_of_shards && i < hold->n_tables; i++) {
+        hold->locks[hold->n_locks++] = lock_tag_table(s->view.database, hold->tables[i]);
+    }
+    for (uint32_t i = 0; i < hold->shards.n_shards; i++) {
+        if (shard_set_has(&hold->shards, i)) {
+            hold->locks[hold->n_locks++] = shard_tag(s, hold->first_shard + i);
+        }
+    }
+    if (hold->is_of_shards) { /* last, for holds_shards */
+        hold->locks[hold->n_locks++] = all_shards_tag(s, hold->colocation);
+    }
+    return ST_OK;
+}
 
 static Status take_hold(Session *s, MoveMessage *request, Hold *out)
 {
     out->colocation = move_take32(request);
     const uint64_t wait_us = move_take(request);
     request->failed |= wait_us > WAIT_US_MAX;
+    out->is_of_shards = request->rest.len > 0;
+    if (out->is_of_shards) {
+        out->first_shard = move_take32(request);
+        move_take_shards(request, &out->shards);
+    }
     TRY(move_took_all(&s->cx, request));
     out->deadline_us = os_monotonic_us() + (int64_t)wait_us;
-    return catalog_colocated_tables(&s->cx, &s->view, out->colocation, &out->tables, &out->n_tables);
+    TRY(catalog_colocated_tables(&s->cx, &s->view, out->colocation, &out->tables, &out->n_tables));
+    return list_locks(s, out);
+}
+
+bool holds_shards(const Session *s, uint32_t colocation)
+{
+    const LockTag tag = all_shards_tag(s, colocation);
+    return lock_held(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE);
 }
 
 /* ---- the barrier ---- */
@@ -92,36 +133,64 @@ static Status try_lock(Session *s, const LockTag *tag, LockMode mode, int64_t de
     return st;
 }
 
-static Status close_barrier(Session *s, const Hold *hold, bool *out_is_closed)
+static uint32_t n_barriers(const Hold *hold)
 {
-    const LockTag tag = barrier_tag(&s->view, hold->colocation);
+    return hold->is_of_shards ? hold->n_locks : 1;
+}
+
+static LockTag barrier_of(const Session *s, const Hold *hold, uint32_t i)
+{
+    return hold->is_of_shards ? shard_barrier_tag(&hold->locks[i]) : barrier_tag(&s->view, hold->colocation);
+}
+
+/* They may be closed already. */
+static Status close_barriers(Session *s, const Hold *hold, bool *out_are_closed)
+{
     Mover *mover = NULL;
     TRY(mover_of(s, &mover));
-    if (!mover->has_barrier) {
+    if (hold->is_of_shards && !mover->has_shard_barriers) {
+        shard_barriers_begin(s->engine);
+        mover->has_shard_barriers = true;
+    } else if (!hold->is_of_shards && !mover->has_barrier) {
         catalog_add_barrier(s->engine->catalog, pass_barrier);
         mover->has_barrier = true;
     }
-    return try_lock(s, &tag, LOCK_EXCLUSIVE, hold->deadline_us, out_is_closed);
+    *out_are_closed = true;
+    for (uint32_t i = 0; i < n_barriers(hold) && *out_are_closed; i++) {
+        const LockTag tag = barrier_of(s, hold, i);
+        if (!lock_held(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE)) {
+            TRY(try_lock(s, &tag, LOCK_EXCLUSIVE, hold->deadline_us, out_are_closed));
+        }
+    }
+    return ST_OK;
 }
 
 void barrier_remove(Session *s)
 {
-    if (s->own->mover != NULL && s->own->mover->has_barrier) {
+    Mover *mover = s->own->mover;
+    if (mover != NULL && mover->has_barrier) {
         catalog_remove_barrier(s->engine->catalog);
-        s->own->mover->has_barrier = false;
+        mover->has_barrier = false;
+    }
+    if (mover != NULL && mover->has_shard_barriers) {
+        shard_barriers_end(s->engine);
+        mover->has_shard_barriers = false;
     }
 }
 
-static void open_barrier(Session *s, const Hold *hold)
+static void open_barriers(Session *s, const Hold *hold)
 {
-    const LockTag tag = barrier_tag(&s->view, hold->colocation);
     barrier_remove(s);
-    (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE);
+    for (uint32_t i = 0; i < n_barriers(hold); i++) {
+        const LockTag tag = barrier_of(s, hold, i);
+        (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE);
+    }
 }
 
 /* ---- waiting for the present users, in no queue ---- */
 
 typedef struct Users {
+    const Hold *hold;
     Oid database;
     uint64_t own_serial;
     U64Map tables;
@@ -130,12 +199,31 @@ typedef struct Users {
     uint32_t n_left;
 } Users;
 
+/* A transaction that a program of format 3 has prepared has locked only its tables. */
+static bool is_in_the_way(const Users *users, const LockInfo *info)
+{
+    const Hold *hold = users->hold;
+    const uint64_t *field = info->tag.field;
+    uint64_t unused = 0;
+    if (field[0] != users->database || info->owner_serial == users->own_serial) {
+        return false;
+    }
+    if (info->tag.kind == LOCK_KIND_TABLE) {
+        return (!hold->is_of_shards || info->pid <= 0) && u64map_get(&users->tables, field[1], &unused);
+    }
+    if (info->tag.kind != LOCK_KIND_OBJECT || !hold->is_of_shards) {
+        return false;
+    }
+    const uint64_t shard = field[2] - hold->first_shard;
+    return field[1] == LOCK_CLASS_SHARD ? shard < hold->shards.n_shards && shard_set_has(&hold->shards, (uint32_t)shard)
+                                        : field[1] == LOCK_CLASS_ALL_SHARDS && field[2] == hold->colocation;
+}
+
 static void note_user(void *arg, const LockInfo *info)
 {
     Users *users = arg;
     uint64_t value = 0;
-    if (info->tag.kind != LOCK_KIND_TABLE || info->tag.field[0] != users->database ||
-        info->owner_serial == users->own_serial || !u64map_get(&users->tables, info->tag.field[1], &value)) {
+    if (!is_in_the_way(users, info)) {
         return;
     }
     if (users->is_first_look) {
@@ -149,6 +237,7 @@ static Status watch_users(Session *s, const Hold *hold, Users *users)
     for (uint32_t i = 0; i < hold->n_tables; i++) {
         users->failed |= !u64map_put(&users->tables, hold->tables[i], 0);
     }
+    int64_t poll_us = POLL_US;
     for (users->is_first_look = true;; users->is_first_look = false) {
         users->n_left = 0;
         TRY(lock_each(&s->cx, txn_locks(s->engine->txns), note_user, users));
@@ -157,14 +246,15 @@ static Status watch_users(Session *s, const Hold *hold, Users *users)
             return ST_OK;
         }
         ctx_wait_begin(&s->cx, WAIT_SLEEP);
-        os_sleep_us(POLL_US);
+        os_sleep_us(poll_us);
+        poll_us += poll_us < POLL_US_MAX ? poll_us / 8 : 0;
         ctx_wait_end(&s->cx);
     }
 }
 
 static Status outwait(Session *s, const Hold *hold, bool *out_have_ended)
 {
-    Users users = {.database = s->view.database, .own_serial = txn_lock_owner(s->txn)->serial};
+    Users users = {.hold = hold, .database = s->view.database, .own_serial = txn_lock_owner(s->txn)->serial};
     u64map_init(&users.tables, &s->budget);
     u64map_init(&users.transactions, &s->budget);
     const Status st = watch_users(s, hold, &users);
@@ -191,7 +281,7 @@ Status move_op_drain(Session *s, MoveMessage *request, StrBuf *answer)
     Hold hold = {0};
     bool is_closed = false, have_ended = false;
     TRY(take_hold(s, request, &hold));
-    TRY(close_barrier(s, &hold, &is_closed));
+    TRY(close_barriers(s, &hold, &is_closed));
     TRY(is_closed ? outwait(s, &hold, &have_ended) : ST_OK);
     move_put(answer, have_ended);
     return ST_OK;
@@ -202,9 +292,13 @@ Status move_op_lock(Session *s, MoveMessage *request, StrBuf *answer)
     Hold hold = {0};
     bool has_all = true;
     TRY(take_hold(s, request, &hold));
-    for (uint32_t i = 0; i < hold.n_tables && has_all; i++) {
+    /* The last changes must not wait for the holder of a table lock who in turn waits for the shards. */
+    for (uint32_t i = 0; hold.is_of_shards && i < hold.n_tables && has_all; i++) {
         const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
-        TRY(try_lock(s, &tag, LOCK_ACCESS_EXCLUSIVE, hold.deadline_us, &has_all));
+        TRY(try_lock(s, &tag, LOCK_ROW_EXCLUSIVE, hold.deadline_us, &has_all));
+    }
+    for (uint32_t i = 0; i < hold.n_locks && has_all; i++) {
+        TRY(try_lock(s, &hold.locks[i], hold.mode, hold.deadline_us, &has_all));
     }
     barrier_remove(s); /* those who wait there stay until the transaction ends */
     move_put(answer, has_all);
@@ -216,10 +310,13 @@ Status move_op_release(Session *s, MoveMessage *request, StrBuf *answer)
     Hold hold = {0};
     (void)answer;
     TRY(take_hold(s, request, &hold));
-    for (uint32_t i = 0; i < hold.n_tables; i++) {
-        const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
-        (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_ACCESS_EXCLUSIVE);
+    for (uint32_t i = 0; i < hold.n_locks; i++) {
+        (void)lock_release(txn_lock_owner(s->txn), &hold.locks[i], hold.mode);
     }
-    open_barrier(s, &hold);
+    for (uint32_t i = 0; hold.is_of_shards && i < hold.n_tables; i++) {
+        const LockTag tag = lock_tag_table(s->view.database, hold.tables[i]);
+        (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_ROW_EXCLUSIVE);
+    }
+    open_barriers(s, &hold);
     return ST_OK;
 }

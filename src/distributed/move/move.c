@@ -1,23 +1,27 @@
 /*
  * distributed/move/move.c: the steps of one move, in three distributed transactions. README.md tells why each may be cut short.
  *
- *     mark     hold the tables; both groups have strays from now on; the source takes its snapshot
- *     carry    copy; apply changes until few are left; hold the tables; apply the rest; change the owners
- *     tidy     delete the strays; hold the tables; no group has strays any more
+ *     mark     hold the shards; both groups have strays from now on; the source takes its snapshot
+ *     carry    copy; apply changes until few are left; hold the shards; apply the rest; change the owners
+ *     tidy     delete the strays; hold off statements without a key; no group has strays any more
  */
 #include <stdio.h>
 
 #include "base/planted.h"
+#include "catalog/upgrade/upgrade.h"
+#include "distributed/link/wire.h"
 #include "distributed/move/partitioner_int.h"
 #include "distributed/move/place.h"
 
 enum {
     /* How long transactions get to end while new ones wait. It doubles with each attempt that fails. */
     PATIENCE_US_MIN = 80 * 1000,
-    PATIENCE_US_MAX = 640 * 1000,
-    LOCK_US = 50 * 1000,      /* beyond that, for the locks themselves */
-    REST_US_MAX = 200 * 1000, /* for the last changes, under the locks */
-    CAUGHT_UP_US = 50 * 1000, /* a round of changes that takes no longer leaves few */
+    TABLES_PATIENCE_US_MAX =
+        640 * 1000,            /* in place of cluster_drain_timeout, where a hold stops all users of the tables */
+    PAUSE_US_MAX = 640 * 1000, /* between two attempts */
+    LOCK_US = 50 * 1000,       /* beyond that, for the locks themselves */
+    REST_US_MAX = 200 * 1000,  /* for the last changes, under the locks */
+    CAUGHT_UP_US = 50 * 1000,  /* a round of changes that takes no longer leaves few */
     CATCH_UP_ROUNDS = 16,
     ATTEMPTS_BEFORE_GIVING_WAY = 5,
     DEFINITION_US = 1000 * 1000, /* for which it queues behind a definition, and others behind it */
@@ -45,6 +49,9 @@ typedef struct Move {
     GroupId owners[SHARDS_MAX]; /* of `map` */
     const Oid *tables;
     uint32_t n_tables;
+    bool locks_shards;     /* and not the tables; it does not change between the steps */
+    ShardSet held;         /* the shards of the next hold */
+    int64_t watch_us;      /* for which an attempt watches the users; later holds begin with what earlier ones needed */
     int64_t held_since_us; /* 0 = nobody waits for it */
     char what[sizeof "1024 shards from group 4294967295 to group 4294967295"];
 } Move;
@@ -158,7 +165,18 @@ static Status sweep(Move *m, GroupId group)
     return ST_OK;
 }
 
-/* ---- holding the tables ---- */
+/* ---- holding the shards ---- */
+
+static void begin_hold_call(Move *m, MoveOp op, int64_t wait_us)
+{
+    StrBuf *request = move_call_begin(&m->call, op);
+    move_put(request, m->map.id);
+    move_put(request, (uint64_t)wait_us);
+    if (m->locks_shards) {
+        move_put(request, m->map.first_shard);
+        move_put_shards(request, &m->held);
+    }
+}
 
 /* Asks the own group, which has most coordinators, and if it says yes the other members. */
 static Status ask_members(Move *m, MoveOp op, int64_t deadline_us, bool *io_all_agree)
@@ -167,8 +185,7 @@ static Status ask_members(Move *m, MoveOp op, int64_t deadline_us, bool *io_all_
     group_list_remove(&lists[1], session_group(m->session));
     for (size_t i = 0; i < ARRAY_LEN(lists) && *io_all_agree; i++) {
         const int64_t left_us = deadline_us - os_monotonic_us();
-        move_put(move_call_begin(&m->call, op), m->map.id);
-        move_put(&m->call.request, (uint64_t)(left_us > LOCK_US ? left_us : LOCK_US));
+        begin_hold_call(m, op, left_us > LOCK_US ? left_us : LOCK_US);
         TRY(move_call_groups(&m->call, &lists[i], 0));
         for (uint32_t k = 0; k < lists[i].n; k++) {
             uint64_t agrees = false;
@@ -190,25 +207,51 @@ static void count_hold(Move *m)
     mutex_unlock(&p->mutex);
 }
 
-/* Nobody is held up unless the transactions that use the tables now all end in time. */
-static Status try_to_hold(Move *m, bool has_changes, int64_t patience_us, bool *out_holds)
+static int64_t longer(const Move *m, int64_t patience_us)
+{
+    const SettingId id = SETTING_cluster_drain_timeout;
+    const int64_t most_us = m->locks_shards
+                                ? setting_scaled(id, server_setting(engine_settings(m->session->engine), id).i)
+                                : TABLES_PATIENCE_US_MAX;
+    return 2 * patience_us < most_us ? 2 * patience_us : most_us;
+}
+
+/* All barriers close before the wait, so that the transactions of all groups end in the same time. */
+static Status drain_and_lock(Move *m, int64_t patience_us, bool *io_holds)
+{
+    m->held_since_us = os_monotonic_us();
+    if (m->locks_shards) {
+        begin_hold_call(m, OP_DRAIN, 0);
+        TRY(move_call_groups(&m->call, &m->members, 0));
+    }
+    TRY(ask_members(m, OP_DRAIN, m->held_since_us + patience_us, io_holds));
+    return ask_members(m, OP_LOCK, 0, io_holds);
+}
+
+/*
+ * Nobody is held up unless the transactions that use the shards now all end in time. How long they take tells how long their
+ * successors will need behind the barriers.
+ */
+static Status try_to_hold(Move *m, bool has_changes, int64_t *io_patience_us, bool *out_holds)
 {
     *out_holds = true;
     TRY(has_changes ? catch_up(m) : ST_OK);
-    TRY(ask_members(m, OP_OUTWAIT, os_monotonic_us() + patience_us, out_holds));
+    const int64_t begin_us = os_monotonic_us();
+    TRY(ask_members(m, OP_OUTWAIT, begin_us + m->watch_us, out_holds));
     if (!*out_holds) {
+        m->watch_us = longer(m, m->watch_us);
         return ST_OK;
     }
+    const int64_t expected_us = longer(m, os_monotonic_us() - begin_us);
+    *io_patience_us = expected_us > *io_patience_us ? expected_us : *io_patience_us;
     TRY(has_changes ? catch_up(m) : ST_OK);
-    m->held_since_us = os_monotonic_us();
-    TRY(ask_members(m, OP_DRAIN, m->held_since_us + patience_us, out_holds));
-    TRY(ask_members(m, OP_LOCK, 0, out_holds));
+    TRY(drain_and_lock(m, *io_patience_us, out_holds));
     TRY(*out_holds && has_changes ? apply_changes(m, os_monotonic_us() + REST_US_MAX, out_holds) : ST_OK);
     if (!*out_holds) {
-        move_put(move_call_begin(&m->call, OP_RELEASE), m->map.id);
-        move_put(&m->call.request, 0);
+        begin_hold_call(m, OP_RELEASE, 0);
         TRY(move_call_groups(&m->call, &m->members, 0));
         count_hold(m);
+        *io_patience_us = longer(m, *io_patience_us);
     }
     return ST_OK;
 }
@@ -235,13 +278,13 @@ static Status give_way(Move *m)
                              : ST_OK;
 }
 
-/* Returns with ACCESS EXCLUSIVE on the tables in all members, and with `has_changes` all changes applied. */
+/* Returns with the locks of m->held and of all shards in all members, and with `has_changes` all changes applied. */
 static Status hold(Move *m, bool has_changes)
 {
     int64_t patience_us = PATIENCE_US_MIN;
     for (unsigned attempt = 1;; attempt++) {
         bool holds = false;
-        TRY(try_to_hold(m, has_changes, patience_us, &holds));
+        TRY(try_to_hold(m, has_changes, &patience_us, &holds));
         if (holds) {
             partitioner_set_stalled(m->partitioner, false);
             return ST_OK;
@@ -249,8 +292,7 @@ static Status hold(Move *m, bool has_changes)
         TRY(attempt >= ATTEMPTS_BEFORE_GIVING_WAY ? give_way(m) : ST_OK);
         partitioner_set_stalled(m->partitioner, true);
         jobs_report(m->partitioner, "waiting for long transactions on the tables of colocation %u to end", m->map.id);
-        TRY(partitioner_pause(&m->session->cx, patience_us));
-        patience_us = patience_us < PATIENCE_US_MAX ? 2 * patience_us : patience_us;
+        TRY(partitioner_pause(&m->session->cx, patience_us < PAUSE_US_MAX ? patience_us : PAUSE_US_MAX));
     }
 }
 
@@ -278,6 +320,7 @@ static Status commit(Move *m)
 
 static Status mark(Move *m)
 {
+    m->held = m->task->shards;
     TRY(hold(m, false));
     group_list_add(&m->map.with_strays, m->task->from);
     group_list_add(&m->map.with_strays, m->task->to);
@@ -313,6 +356,7 @@ static Status tidy(Move *m)
         jobs_report(m->partitioner, "deleting the rows that have left group %u", m->map.with_strays.v[i]);
         TRY(sweep(m, m->map.with_strays.v[i]));
     }
+    m->held = (ShardSet){0}; /* A statement with keys finds no strays, with or without the marks. */
     TRY(hold(m, false));
     TRY(renew_valid_from(m));
     m->map.with_strays = (GroupList){0};
@@ -394,7 +438,11 @@ static Status run(Move *m)
 
 Status partitioner_move_shards(Partitioner *p, Session *s, const PartitionTask *task)
 {
-    Move m = {.partitioner = p, .session = s, .task = task};
+    Move m = {.partitioner = p,
+              .session = s,
+              .task = task,
+              .locks_shards = catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS,
+              .watch_us = PATIENCE_US_MIN};
     (void)snprintf(m.what, sizeof m.what, "%u shard%s from group %u to group %u", task->n_shards,
                    task->n_shards == 1 ? "" : "s", task->from, task->to);
     move_call_init(&m.call, s);

@@ -25,7 +25,7 @@ typedef enum MoveOp {
     OP_FENCE = 7, /* colocation -> */
     OP_APPLY = 8, /* batch -> */
     OP_SWEEP = 9, /* table, storage, page -> storage, page, whether there are more */
-    /* Holding the tables of a colocation: */
+    /* Holding shards. The number of the colocation's first shard and a set follow the arguments; without them, its tables: */
     OP_OUTWAIT = 10, /* colocation, microseconds -> whether their present users have ended */
     OP_DRAIN = 11,   /* the same behind a closed barrier */
     OP_LOCK = 12,    /* colocation, microseconds -> whether they are locked */
@@ -71,12 +71,14 @@ typedef struct Mover {
     MoveSource *source; /* NULL unless shards leave this group */
     Txn *batch;         /* between strays_begin and strays_end */
     U64Map last_pages;  /* table -> where the last search without an index has ended */
-    bool has_barrier;
+    bool has_barrier, has_shard_barriers;
 } Mover;
 
 STATUS mover_of(Session *s, Mover **out_mover);
 void move_source_free(Session *s, MoveSource *source); /* NULL is allowed */
 void barrier_remove(Session *s);
+/* Has OP_LOCK locked shards of the colocation, and not its tables? */
+bool holds_shards(const Session *s, uint32_t colocation);
 
 /* ---- tables (scan.c) ---- */
 

@@ -39,7 +39,7 @@ static Status put_colocation(Session *s, MoveMessage *m)
     take_groups(m, move_take32(m), NULL, &c.with_strays);
     TRY(move_took_all(&s->cx, m));
     TRY(catalog_colocated_tables(&s->cx, &s->view, c.id, &tables, &n_tables));
-    for (uint32_t i = 0; i < n_tables; i++) {
+    for (uint32_t i = 0; i < n_tables && !holds_shards(s, c.id); i++) {
         const LockTag tag = lock_tag_table(s->view.database, tables[i]);
         TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT, -1));
     }

@@ -1,7 +1,7 @@
 /*
  * distributed/move/source.c: the group that shards leave: their rows at a snapshot, and then their changes.
  *
- * Key idea: the snapshot is taken and capture begins while the tables are locked against all others. So each writer is either in the
+ * Key idea: the snapshot is taken and capture begins while the shards are held. So each of their writers is either in the
  * snapshot or in the feed, whatever timestamp a distributed commit gives it.
  *
  * The consumer is not durable, and ends with the session. So a move that dies leaves none behind.
@@ -64,11 +64,12 @@ static Status refuse_redefined(Session *s, const char *table)
 
 /* ---- opening ---- */
 
-static Status note_table(Session *s, MoveSource *source, uint32_t i)
+static Status note_table(Session *s, MoveSource *source, uint32_t colocation, uint32_t i)
 {
     const LockTag tag = lock_tag_table(s->view.database, source->tables[i]);
     CatRelation *rel = NULL;
-    TRY(lock_held(txn_lock_owner(s->txn), &tag, LOCK_SHARE) ? ST_OK : move_malformed(&s->cx));
+    const bool is_held = holds_shards(s, colocation) || lock_held(txn_lock_owner(s->txn), &tag, LOCK_SHARE);
+    TRY(is_held ? ST_OK : move_malformed(&s->cx));
     TRY(move_open_table(s, source->tables[i], LOCK_ACCESS_SHARE, &rel));
     const bool fits = cat_is_distributed(rel) && rel->placement->colocation.n_shards == source->shards.n_shards;
     source->storages[i] = rel->object.id;
@@ -87,7 +88,7 @@ static Status list_tables(Session *s, MoveSource *source, uint32_t colocation)
         return ctx_nomem(&s->cx, source->n_tables * sizeof(ObjId));
     }
     for (uint32_t i = 0; i < source->n_tables; i++) {
-        TRY(note_table(s, source, i));
+        TRY(note_table(s, source, colocation, i));
     }
     return ST_OK;
 }

@@ -400,6 +400,7 @@ static Status refuse_own_locks(Ctx *cx, Session *s)
 static Status wait_for_jobs(Ctx *cx, Session *s)
 {
     Watch watch = {0};
+    session_forgo_drain(s);
     for (bool has_checked_locks = false;; has_checked_locks |= watch.concerns_shards) {
         TRY(ctx_poll(cx));
         TRY(look_at_work(cx, s, &watch));

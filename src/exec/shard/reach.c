@@ -39,7 +39,19 @@ static void add_all(GroupList *to, const GroupList *groups)
     }
 }
 
-static Status computed_groups(const ExecEnv *env, const PhysicalRemote *remote, Arena *arena, GroupList *io_groups)
+static void add_key(const PhysicalRemote *remote, uint32_t number, const ExprParam *value, GroupList *io_groups,
+                    ShardUse *io_shards)
+{
+    const uint32_t shard = remote_key_groups(remote, number, value, io_groups);
+    if (shard == UINT32_MAX) {
+        io_shards->is_keyed = false;
+    } else {
+        shard_use_add(io_shards, remote->logical->keys[number].relation->placement->colocation.first_shard + shard);
+    }
+}
+
+static Status computed_groups(const ExecEnv *env, const PhysicalRemote *remote, Arena *arena, GroupList *io_groups,
+                              ShardUse *io_shards)
 {
     const ExprEnv values = {.facts = env->facts, .params = env->params, .nparams = env->n_params};
     const Vector **keys = ARENA_ARRAY(arena, const Vector *, remote->early_keys.n);
@@ -50,13 +62,13 @@ static Status computed_groups(const ExecEnv *env, const PhysicalRemote *remote, 
     for (uint32_t i = 0; i < remote->early_keys.n && st == ST_OK; i++) {
         ExprParam value;
         param_of_vector(keys[i], &value);
-        (void)remote_key_groups(remote, i, &value, io_groups);
+        add_key(remote, i, &value, io_groups, io_shards);
     }
     expr_state_free(state);
     return st;
 }
 
-static Status groups_of(const ExecEnv *env, const PhysicalRemote *remote, GroupList *io_groups)
+static Status groups_of(const ExecEnv *env, const PhysicalRemote *remote, GroupList *io_groups, ShardUse *io_shards)
 {
     enum { ARENA_BYTES = 2048 };
     const LogicalRemote *l = remote->logical;
@@ -66,13 +78,13 @@ static Status groups_of(const ExecEnv *env, const PhysicalRemote *remote, GroupL
         return ST_OK;
     }
     if (key != NULL && key->kind == EXPR_PARAM) {
-        (void)remote_key_groups(remote, 0, &env->params[key->u.number - 1], io_groups);
+        add_key(remote, 0, &env->params[key->u.number - 1], io_groups, io_shards);
         return ST_OK;
     }
     if (remote->early_keys.n > 0) {
         Arena arena;
         arena_init(&arena, env->cx->budget, ARENA_BYTES);
-        const Status st = computed_groups(env, remote, &arena, io_groups);
+        const Status st = computed_groups(env, remote, &arena, io_groups, io_shards);
         arena_done(&arena);
         const char *class = st != ST_OK ? status_sqlstate(st) : "";
         if (strncmp(class, "22", 2) != 0 && strncmp(class, "42", 2) != 0) {
@@ -80,6 +92,7 @@ static Status groups_of(const ExecEnv *env, const PhysicalRemote *remote, GroupL
         }
         err_clear(env->cx->err); /* it is the statement's error only if the plan comes to the key */
     }
+    io_shards->is_keyed = false;
     add_all(io_groups, &l->relation->placement->colocation.groups);
     return ST_OK;
 }
@@ -89,6 +102,7 @@ Status exec_remote_reach(const ExecEnv *env, const PhysicalPlan *plan, RemoteRea
     const SplitStatement uncut = {.reads_here = true, .writes_here = !plan->statement->read_only};
     const SplitStatement *split = plan->statement->split != NULL ? plan->statement->split : &uncut;
     RemoteReach reach = {.is_open = split->is_open, .valid_from = split->valid_from};
+    reach.shards.is_keyed = split->is_cut && !split->rests_on_map && !split->is_open;
     if (split->reads_here) {
         group_list_add(&reach.reads, env->remote->here);
     }
@@ -102,7 +116,7 @@ Status exec_remote_reach(const ExecEnv *env, const PhysicalPlan *plan, RemoteRea
             TRY(route_reach(env, node, &reach));
             continue;
         }
-        TRY(groups_of(env, node->u.remote, &groups));
+        TRY(groups_of(env, node->u.remote, &groups, &reach.shards));
         add_all(&reach.reads, &groups);
         if (!node->u.remote->call.fragment->statement->read_only) {
             add_all(&reach.writes, &groups);

@@ -13,6 +13,7 @@
 #ifndef RDB_EXEC_SHARD_REMOTE_H
 #define RDB_EXEC_SHARD_REMOTE_H
 
+#include "catalog/shard/shard_use.h"
 #include "exec/exec.h"
 #include "plan/shard/fragment.h"
 
@@ -58,6 +59,7 @@ typedef struct RemoteReach {
     GroupList writes; /* where it may change or lock rows */
     bool is_open;     /* it calls routines that may read any table under its snapshot */
     Ts valid_from;    /* the newest of its colocations */
+    ShardUse shards;
 } RemoteReach;
 STATUS exec_remote_reach(const ExecEnv *env, const PhysicalPlan *plan, RemoteReach *out_reach);
 

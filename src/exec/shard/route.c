@@ -436,8 +436,10 @@ uint64_t exec_route_failed_row(const Exec *e)
 
 /* ---- before it runs ---- */
 
-static STATUS add_owners(const ExecEnv *env, const PhysicalRoute *plan, Arena *arena, GroupList *io_groups)
+static STATUS add_owners(const ExecEnv *env, const PhysicalRoute *plan, Arena *arena, GroupList *io_groups,
+                         ShardUse *io_shards)
 {
+    const CatRelation *rel = plan->logical->relation;
     const ExprEnv params = {.facts = env->facts, .params = env->params, .nparams = env->n_params};
     const Vector **keys = ARENA_ARRAY(arena, const Vector *, plan->keys.n);
     ExprState *state = NULL;
@@ -446,7 +448,10 @@ static STATUS add_owners(const ExecEnv *env, const PhysicalRoute *plan, Arena *a
     const Status st = expr_project(state, NULL, NULL, 1, keys);
     for (uint32_t i = 0, shard; st == ST_OK && i < plan->keys.n; i++) {
         const void *key = vec_is_null(keys[i], 0) ? NULL : vec_at(keys[i], 0);
-        group_list_add(io_groups, owner_of(plan->logical->relation, key, &shard));
+        group_list_add(io_groups, owner_of(rel, key, &shard));
+        if (cat_is_distributed(rel)) {
+            shard_use_add(io_shards, rel->placement->colocation.first_shard + shard);
+        }
     }
     expr_state_free(state);
     return st;
@@ -460,7 +465,8 @@ STATUS route_reach(const ExecEnv *env, const Physical *node, RemoteReach *io_rea
     GroupList groups = plan->keys.n > 0 ? (GroupList){0} : groups_of(rel);
     Arena arena;
     arena_init(&arena, env->cx->budget, ARENA_BYTES);
-    const Status st = plan->keys.n > 0 ? add_owners(env, plan, &arena, &groups) : ST_OK;
+    const Status st = plan->keys.n > 0 ? add_owners(env, plan, &arena, &groups, &io_reach->shards) : ST_OK;
+    io_reach->shards.is_keyed &= plan->keys.n > 0 || !cat_is_distributed(rel);
     arena_done(&arena);
     for (uint32_t i = 0; i < groups.n; i++) {
         group_list_add(&io_reach->writes, groups.v[i]);

@@ -81,6 +81,7 @@ static Status survey(Cutter *c)
     const LogicalStatement *s = c->statement;
     for (uint32_t i = 0; i < s->n_relations; i++) {
         const CatPlacement *placement = s->relations[i]->placement;
+        c->split->rests_on_map |= cat_is_distributed(s->relations[i]) && placement->colocation.groups.n == 1;
         if (placement != NULL && placement->colocation.valid_from.v > c->split->valid_from.v) {
             c->split->valid_from = placement->colocation.valid_from;
         }

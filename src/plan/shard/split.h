@@ -27,9 +27,10 @@ typedef struct SplitOptions {
 typedef struct SplitStatement {
     GroupId here;
     bool is_cut;
-    bool reads_here;  /* the coordinator reads a table that is neither a reference table, temporary nor a catalog */
-    bool writes_here; /* it changes or locks rows */
-    bool is_open;     /* see RemoteReach */
+    bool reads_here;   /* the coordinator reads a table that is neither a reference table, temporary nor a catalog */
+    bool writes_here;  /* it changes or locks rows */
+    bool is_open;      /* see RemoteReach */
+    bool rests_on_map; /* its form is right only while certain shards share a group, whatever its keys are */
     Ts valid_from;
     const Physical *const *remotes; /* the plan's PHYSICAL_REMOTE and PHYSICAL_ROUTE nodes */
     uint32_t n_remotes;

@@ -274,10 +274,14 @@ Status spread_learn(Cutter *c, Part *part, const Expr *cond)
 
 /* ---- two spreads ---- */
 
-static GroupId group_of_constant(const Spread *s, const Expr *e)
+static bool constants_share_group(Cutter *c, const Spread *s, const Expr *a, const Expr *b)
 {
     const CatColocation *colocation = colocation_of(s->relation);
-    return colocation->owners[shard_of_key(&e->type, e->u.value, colocation->n_shards)];
+    const uint32_t of_a = shard_of_key(&a->type, a->u.value, colocation->n_shards);
+    const uint32_t of_b = shard_of_key(&b->type, b->u.value, colocation->n_shards);
+    const bool share = colocation->owners[of_a] == colocation->owners[of_b];
+    c->split->rests_on_map |= share && of_a != of_b;
+    return share;
 }
 
 Status spread_common_pin(Cutter *c, const Spread *a, const Spread *b, const Expr **out)
@@ -285,8 +289,8 @@ Status spread_common_pin(Cutter *c, const Spread *a, const Spread *b, const Expr
     *out = NULL;
     for (const Pin *x = spread_same_shards(a, b) ? a->pins : NULL; x != NULL; x = x->next) {
         for (const Pin *y = b->pins; y != NULL; y = y->next) {
-            bool same = expr_is_const(x->value) && expr_is_const(y->value) &&
-                        group_of_constant(a, x->value) == group_of_constant(b, y->value);
+            bool same =
+                expr_is_const(x->value) && expr_is_const(y->value) && constants_share_group(c, a, x->value, y->value);
             TRY(same ? ST_OK : expr_equal(x->value, y->value, c->p.cx->err, &same));
             if (same) {
                 *out = x->value;

@@ -56,9 +56,17 @@ typedef struct Distribution {
     Status (*first_snapshot)(Session *s);
     Status (*import_snapshot)(Session *s);
     Status (*view_begin)(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);
+    /* Keep all shards of the tables where they are until the transaction ends. Not current: they have moved since it was bound. */
+    Status (*lock_shards)(Session *s, const LogicalStatement *l, bool *out_is_current);
+    Status (*lock_shards_of)(Session *s, const CatRelation *rel);
     Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
     /* COMMIT PREPARED or ROLLBACK PREPARED of a part of a distributed transaction. *out_is_found false: no part has that name. */
     Status (*end_by_hand)(Session *s, Str name, bool commits, bool *out_is_found);
+    /*
+     * Sets *io_role to the login role of the session that has this pid in another group, or to 0 if there is none. With `bits` it
+     * interrupts that session, but only if *io_role has named its role already.
+     */
+    Status (*signal_elsewhere)(Session *s, int32_t pid, uint32_t bits, Oid *io_role);
     const SysGroups *sys_groups;
 
     /* ---- all engines ---- */
@@ -88,11 +96,20 @@ static inline bool session_wrote_remotely(const Session *s)
 /*
  * The statement has taken its snapshot and is about to start its plan with `env`, whose parameters are set. Agrees on the snapshot
  * with the groups that it reads, and sets env->remote. That lasts until remote_plan_ends for the same owner, a portal or a frame.
+ * It locks the shards that the parameters name. If they have moved since the plan was made, it fails with 40001; but for a portal
+ * of PORTAL_PLANNED it gives ST_RETRY, with no error recorded.
  */
 static inline Status remote_plan_begins(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {
     const bool is_alone = s->engine->links == NULL && p->physical->statement->split == NULL;
     return LIKELY(is_alone) ? ST_OK : distribution(s)->view_begin(s, p, owner, newer, env);
+}
+
+/* For a plan that its maker cannot replace when it is about to run. Not current: it has to be made or checked again now. */
+static inline Status plan_lock_shards(Session *s, const Plan *p, bool *out_is_current)
+{
+    *out_is_current = true;
+    return LIKELY(s->engine->links == NULL) ? ST_OK : distribution(s)->lock_shards(s, p->logical, out_is_current);
 }
 
 static inline void remote_plan_ends(Session *s, const void *owner)

@@ -448,6 +448,7 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     }
     const char action = new_row != NULL ? c->on_update : c->on_delete;
     TRY(UNLIKELY(cat_is_distributed(child)) ? admit_distributed_child(s, child, action, new_row == NULL) : ST_OK);
+    TRY(UNLIKELY(cat_is_distributed(child)) && !cat_is_distributed(rel) ? distribution(s)->lock_shards_of(s, child) : ST_OK);
     /* An action also applies to references that this UPDATE has yet to write. */
     const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
     /* An action fires the child's statement triggers even if it finds no row. */

@@ -5,6 +5,7 @@
 #include "session/replica/engine_cluster.h"
 #include "session/replica/reads.h"
 #include "session/stats/counts.h"
+#include "session/cluster/links.h"
 
 void sessions_init(Engine *e)
 {
@@ -33,11 +34,15 @@ void sessions_done(Engine *e)
     mutex_done(&e->sessions_mutex);
 }
 
+/* A node's pids are shared out: the lower half to home, and the upper half in 16 ranges to the further groups, by their ids. */
 int32_t engine_new_pid(Engine *e)
 {
+    enum { HOME_PIDS = 1 << (PID_SERIAL_BITS - 1), GROUP_RANGES = 16, GROUP_PIDS = HOME_PIDS / GROUP_RANGES };
     uint64_t taken;
-    const int32_t base = e->cluster != NULL ? pid_base_of_node(e->cluster->node_id) : 0;
-    const int32_t last = e->cluster != NULL ? base + ((1 << PID_SERIAL_BITS) - 1) : INT32_MAX;
+    const GroupId group = e->links != NULL ? e->links->here : GROUP_HOME;
+    const int32_t base = (e->cluster != NULL ? pid_base_of_node(e->cluster->node_id) : 0) +
+                         (group != GROUP_HOME ? HOME_PIDS + (int32_t)(group % GROUP_RANGES) * GROUP_PIDS : 0);
+    const int32_t last = group != GROUP_HOME ? base + (GROUP_PIDS - 1) : e->cluster != NULL ? base + (HOME_PIDS - 1) : INT32_MAX;
     mutex_lock(&e->sessions_mutex);
     do {
         e->last_pid = e->last_pid < base || e->last_pid >= last ? base + 1 : e->last_pid + 1;

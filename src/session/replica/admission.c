@@ -32,12 +32,12 @@ static Status wait_while(Session *s, _Atomic uint32_t *word, uint32_t value)
     return st;
 }
 
+/* The engine's own workers take up their work again at the next leader. */
 static ReplicaUse use_of(const Session *s)
 {
-    const Block *b = &s->own->block;
-    return engine_follows(s->engine)                 ? USE_AS_FOLLOWER
-           : b->state == BLOCK_OPEN && !b->read_only ? USE_MAY_WRITE
-                                                     : USE_NONE;
+    return engine_follows(s->engine)                                ? USE_AS_FOLLOWER
+           : !s->own->options.internal || session_is_participant(s) ? USE_AS_LEADER
+                                                                    : USE_NONE;
 }
 
 /* A session that is ending drops its temporary tables whatever is held, since nothing can interrupt it. */
@@ -91,9 +91,55 @@ void engine_resume_transactions(Engine *e)
     replica_set_admission(e->replica, ADMISSION_OPEN);
 }
 
+bool session_is_held(const Session *s)
+{
+    return s->engine->replica != NULL && atomic_load(&s->engine->replica->admission) != ADMISSION_OPEN;
+}
+
+Status session_await_admission(Session *s)
+{
+    return wait_while(s, &s->engine->replica->admission, ADMISSION_HELD);
+}
+
+static void change_use(Session *s, ReplicaUse from, ReplicaUse to)
+{
+    uint32_t expected = from;
+    (void)atomic_compare_exchange_strong(&s->own->replica_use, &expected, to);
+}
+
+void session_forgo_drain(Session *s)
+{
+    change_use(s, USE_AS_LEADER, USE_NONE);
+    change_use(s, USE_WATCHED, USE_NONE);
+}
+
+static void watch(void *arg, Session *s)
+{
+    (void)arg;
+    change_use(s, USE_AS_LEADER, USE_WATCHED);
+}
+
+void engine_watch_transactions(Engine *e)
+{
+    sessions_each(e, watch, NULL);
+}
+
+static void note_watched(void *arg, Session *s)
+{
+    *(bool *)arg |= atomic_load(&s->own->replica_use) == USE_WATCHED;
+}
+
+bool engine_has_watched_transactions(Engine *e)
+{
+    bool any = false;
+    sessions_each(e, note_watched, &any);
+    return any;
+}
+
 static void note_block(void *arg, Session *s)
 {
-    *(bool *)arg |= atomic_load(&s->own->replica_use) == USE_MAY_WRITE;
+    const uint32_t use = atomic_load(&s->own->replica_use);
+    *(bool *)arg |= use == USE_AS_LEADER || use == USE_WATCHED;
 }
 
 /* Neither a prepared transaction nor one of the engine's own has a session. */
@@ -102,7 +148,7 @@ static void note_writer(void *arg, const TxnInfo *info)
     *(bool *)arg |= info->id.v != 0 && info->pid > 0;
 }
 
-static bool has_writers(Engine *e)
+static bool has_transactions(Engine *e)
 {
     Ctx cx;
     Error err;
@@ -119,7 +165,7 @@ bool engine_wait_drained(Engine *e, int64_t timeout_us)
     Store *store = engine_store(e);
     Lsn end = LSN_NONE;
     for (;;) {
-        if (end.v == LSN_NONE.v && !has_writers(e)) {
+        if (end.v == LSN_NONE.v && !has_transactions(e)) {
             end = wal_end(store);
             wal_request(store, end);
         }

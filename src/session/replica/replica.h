@@ -91,11 +91,21 @@ STATUS engine_promote(Engine *e, Lsn log_end, Error *err);
  */
 void engine_hold_transactions(Engine *e);
 /*
- * After engine_hold_transactions: waits until no transaction that has written is still open. Prepared transactions do not count, as they
- * survive. False: some were still open after timeout_us.
+ * After engine_hold_transactions: waits until no transaction of a client or a participant, and none that has written, is still open, and
+ * until their commits are durable. Prepared transactions do not count, as they survive. False: some were still open after timeout_us.
  */
 bool engine_wait_drained(Engine *e, int64_t timeout_us);
 void engine_resume_transactions(Engine *e); /* the switchover is given up; it does nothing if none was begun */
+/* The first takes note of the transactions that are open, and holds nobody back. The second tells whether any of them still is. */
+void engine_watch_transactions(Engine *e);
+bool engine_has_watched_transactions(Engine *e);
+
+struct Session;
+/* Would a new transaction wait, or fail because the engine is deposed? If so, the second waits as that transaction would. */
+bool session_is_held(const struct Session *s);
+STATUS session_await_admission(struct Session *s);
+/* No switchover waits for the session's transaction, unless it has written. For a transaction that itself waits for one. */
+void session_forgo_drain(struct Session *s);
 
 /* ---- demotion ---- */
 

@@ -26,8 +26,9 @@ typedef enum Admission { ADMISSION_OPEN, ADMISSION_HELD, ADMISSION_ENDED } Admis
 typedef enum ReplicaUse {
     USE_NONE,
     USE_AS_FOLLOWER,
-    USE_MAY_WRITE,
-    USE_YIELDED, /* session_yield_to_replay has rolled it back, and the client has yet to hear of that */
+    USE_AS_LEADER, /* a switchover waits for it */
+    USE_WATCHED,   /* the same, and it has been open since engine_watch_transactions */
+    USE_YIELDED,   /* session_yield_to_replay has rolled it back, and the client has yet to hear of that */
 } ReplicaUse;
 
 /* The thread that changes the role owns what is not atomic, but for `locks`, which is the replay thread's while that runs. */

@@ -326,6 +326,20 @@ static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_pl
     return ST_OK;
 }
 
+/* The query of a foreign key looks at rows of shards that the change behind it has locked. */
+static Status plan_kept(Frame *f, Statement *st, Plan **out_plan)
+{
+    for (bool is_current = f->session->engine->links == NULL || (f->options.internal && f->options.leaves_events);
+         !is_current;) {
+        Plan *p = NULL;
+        TRY(plan_get(f->session, st, &p));
+        const Status status = plan_lock_shards(f->session, p, &is_current);
+        plan_drop(f->session, p);
+        TRY(status);
+    }
+    return plan_get(f->session, st, out_plan);
+}
+
 Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
 {
     Session *s = f->session;
@@ -342,7 +356,7 @@ Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
     /* A materialized view reads what its owner may read, also through views that ask for their reader's rights. */
     const Oid checked_role = o->refreshed != 0 ? running.role : s->view.role;
     const bool reusable = o->over == NULL && o->refreshed == 0;
-    Status status = reusable ? plan_get(s, st, out_plan) : plan_once(f, st, checked_role, out_plan);
+    Status status = reusable ? plan_kept(f, st, out_plan) : plan_once(f, st, checked_role, out_plan);
     s->view.role = running.role;
     set_path(s, running.path, running.n_path);
     return status;

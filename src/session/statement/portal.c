@@ -481,7 +481,8 @@ void portals_unhold(Session *s)
 
 /* ---- running ---- */
 
-static Status begin_planned(Session *s, Portal *p)
+/* ST_RETRY: shards have moved since the plan was made. */
+static Status try_begin_planned(Session *s, Portal *p)
 {
     TRY(session_prepare(s));
     if (p->plan->locked_serial != s->own->block.serial) { /* there was a definition since Bind */
@@ -506,6 +507,17 @@ static Status begin_planned(Session *s, Portal *p)
     TRY(remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env));
     return UNLIKELY(s->own->statement_log.explains) ? auto_explain_start(s, p)
                                                     : plan_start(s, p->plan, &p->env, &p->exec);
+}
+
+static Status begin_planned(Session *s, Portal *p)
+{
+    Status st = try_begin_planned(s, p);
+    while (UNLIKELY(st == ST_RETRY) && s->engine->links != NULL && s->error.status == ST_OK) { /* once for each change of a map */
+        s->own->live = NULL;
+        TRY(ctx_poll(&s->cx));
+        st = try_begin_planned(s, p);
+    }
+    return st;
 }
 
 static Status begin_copy(Session *s, Portal *p)

@@ -604,13 +604,24 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
 
 Status plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, Plan **out_plan)
 {
-    return new_plan(s, tree, text, given, n_given, &(PlanFor){0}, out_plan);
+    return plan_new_over(s, tree, text, given, n_given, NULL, out_plan);
 }
 
 Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                      const GivenRelations *over, Plan **out_plan)
 {
-    return new_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, out_plan);
+    for (;;) { /* Once the shards are locked they stay, so the second plan is current. */
+        Plan *p = NULL;
+        bool is_current = true;
+        TRY(new_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, &p));
+        const Status st = plan_lock_shards(s, p, &is_current);
+        if (st == ST_OK && is_current) {
+            *out_plan = p;
+            return ST_OK;
+        }
+        plan_drop(s, p);
+        TRY(st);
+    }
 }
 
 Status plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan)

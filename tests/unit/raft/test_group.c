@@ -5,9 +5,11 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
+#include "base/planted.h"
 #include "helper_group.h"
 
 static RaftCounts counts_of(const Replica *r)
@@ -118,6 +120,7 @@ static void a_dead_leader_is_replaced(Rig *rig)
 
 static void a_killed_leader_is_replaced_within_a_timeout(Rig *rig)
 {
+    os_sleep_us(2 * TIMEOUT_US); /* Replicas that have just started elect nobody (lease.c). */
     rig_check_all(rig);
     replica_stop(rig_leader(rig));
     const int64_t begun_us = os_monotonic_us();
@@ -330,6 +333,127 @@ static void a_leader_can_inherit_its_removal(Rig *rig)
     rig_check_all(rig);
 }
 
+/* The one voter that remains is a majority, so the library would confirm the removed leader's reads without asking it. */
+static void a_leader_that_has_removed_itself_confirms_no_old_read(Rig *rig)
+{
+    const Replica *removed = &rig->at[2];
+    raft_allow_leases(removed->group, true);
+    rig_check_all(rig);
+    simnet_block(rig->at[1].host, rig->at[3].host, true);
+    simnet_block(removed->host, rig->at[1].host, true);
+    ASSERT(raft_change_members(&rig->cx, rig->at[1].group, RAFT_REMOVE, 2, NULL, TIMEOUT_US / 4) ==
+           ST_TRANSACTION_RESOLUTION_UNKNOWN);
+    replica_crash(&rig->at[1], false);
+    WAIT_UNTIL(raft_state(removed->group).depositions > 0);
+    simnet_heal(rig->net);
+    simnet_block(removed->host, rig->at[1].host, true);
+    simnet_block(removed->host, rig->at[3].host, true);
+    Lsn lsn;
+    ASSERT(raft_state(removed->group).condition == RAFT_RUNNING && !raft_read_leased(removed->group, &lsn));
+    ASSERT(read_at(rig, removed, 2 * TIMEOUT_US) == ST_CANNOT_CONNECT_NOW);
+    replica_stop(&rig->at[2]);
+    replica_start(&rig->at[1]);
+    rig_write(rig, 3);
+    rig_check_all(rig);
+}
+
+/* ---- leases ---- */
+
+static bool has_lease(const Replica *r)
+{
+    Lsn lsn;
+    return raft_read_leased(r->group, &lsn);
+}
+
+static Replica *leader_with_lease(Rig *rig)
+{
+    Replica *leader = rig_leader(rig);
+    raft_allow_leases(leader->group, true);
+    WAIT_UNTIL(read_at(rig, leader, PATIENCE_US) == ST_OK && has_lease(leader));
+    return leader;
+}
+
+/* Watches until another replica leads. Returns whether the old leader had a lease at that moment. */
+static bool lease_overlaps_successor(Rig *rig, const Replica *old)
+{
+    const int64_t deadline_us = os_monotonic_us() + PATIENCE_US;
+    for (;; os_sleep_us(TIMEOUT_US / 200)) {
+        ASSERT(os_monotonic_us() < deadline_us);
+        for (const Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+            if (r != old && r->group != NULL && raft_state(r->group).role == RAFT_LEADER) {
+                return has_lease(old);
+            }
+        }
+    }
+}
+
+static void a_lease_is_renewed_while_it_is_used(Rig *rig)
+{
+    ASSERT(read_at(rig, rig_leader(rig), PATIENCE_US) == ST_OK && !has_lease(rig_leader(rig)));
+    const Replica *leader = leader_with_lease(rig);
+    const uint64_t rounds = raft_read_confirmed(leader->group);
+    for (int i = 0; i < 1000; i++) {
+        ASSERT(has_lease(leader) && !has_lease(rig_follower(rig)));
+        os_sleep_us(1000);
+    }
+    ASSERT(raft_read_confirmed(leader->group) - rounds <= 12);
+    os_sleep_us(2 * TIMEOUT_US);
+    ASSERT(!has_lease(leader));
+}
+
+/* The followers are far more impatient than their leader, which does not notice that it is cut off. One may also be restarted. */
+static bool lease_of_isolated_leader_overlaps(Rig *rig, bool restarts)
+{
+    Replica *old = leader_with_lease(rig);
+    raft_configure(old->group, 10 * TIMEOUT_US, rig->retention_bytes);
+    for (Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+        if (r != old) {
+            simnet_block(old->host, r->host, true);
+            simnet_block(r->host, old->host, true);
+            if (restarts) {
+                replica_stop(r);
+                replica_start(r);
+            }
+            raft_configure(r->group, TIMEOUT_US / 8, rig->retention_bytes);
+        }
+    }
+    const bool overlaps = lease_overlaps_successor(rig, old);
+    for (const Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+        raft_configure(r->group, TIMEOUT_US, rig->retention_bytes);
+    }
+    simnet_heal(rig->net);
+    WAIT_UNTIL(raft_state(old->group).depositions > 0);
+    return overlaps;
+}
+
+static void nobody_is_elected_during_a_lease(Rig *rig)
+{
+    ASSERT(!lease_of_isolated_leader_overlaps(rig, false));
+}
+
+static void planted_faults_of_leases_are_found(Rig *rig)
+{
+    static const char *const plants[] = {"broken_promise", "lease_outlives_pause"};
+    for (size_t i = 0; i < ARRAY_LEN(plants); i++) {
+        ASSERT(setenv("RDB_PLANT", plants[i], 1) == 0);
+        ASSERT(!PLANTED(plants[i]) || lease_of_isolated_leader_overlaps(rig, false));
+        ASSERT(unsetenv("RDB_PLANT") == 0);
+    }
+}
+
+static void a_restart_breaks_no_promise(Rig *rig)
+{
+    ASSERT(!lease_of_isolated_leader_overlaps(rig, true));
+}
+
+static void a_lease_ends_before_the_heir_is_named(Rig *rig)
+{
+    const Replica *old = leader_with_lease(rig), *heir = rig_follower(rig);
+    const int64_t begun_us = os_monotonic_us();
+    OK(rig, raft_transfer(&rig->cx, old->group, heir->id));
+    ASSERT(!lease_overlaps_successor(rig, old) && os_monotonic_us() - begun_us < TIMEOUT_US / 2);
+}
+
 /* ---- handing over ---- */
 
 static void the_lead_is_handed_over_under_load(Rig *rig)
@@ -491,6 +615,12 @@ int main(void)
         STORY(members_change_one_at_a_time, 3),
         STORY(a_change_without_a_majority_has_an_open_outcome, 3),
         STORY(a_leader_can_inherit_its_removal, 3),
+        STORY(a_leader_that_has_removed_itself_confirms_no_old_read, 3),
+        STORY(a_lease_is_renewed_while_it_is_used, 3),
+        STORY(nobody_is_elected_during_a_lease, 3),
+        STORY(planted_faults_of_leases_are_found, 3),
+        STORY(a_restart_breaks_no_promise, 3),
+        STORY(a_lease_ends_before_the_heir_is_named, 3),
         STORY(the_lead_is_handed_over_under_load, 3),
         STORY(a_leader_resigns_without_an_election_timeout, 3),
         STORY(an_ineligible_replica_leads_only_if_it_must, 3),

@@ -1,0 +1,25 @@
+/*
+ * distributed/activity.h: the sessions and locks of all groups, for pg_stat_activity, pg_locks, pg_blocking_pids and signals.
+ *
+ * A participant is shown as its coordinator: it has no row of its own, and its locks and waits have the coordinator's pid. Pids are
+ * unique across groups (engine_new_pid). A session on a follower, a participant, and any session while format 3 is active see only
+ * their own engine. A group that does not answer is left out.
+ */
+#ifndef RDB_DISTRIBUTED_ACTIVITY_H
+#define RDB_DISTRIBUTED_ACTIVITY_H
+
+#include "distributed/remote.h"
+#include "sysinfo/groups.h"
+
+/* The handler of CALL_ACTIVITY. */
+CallHandler activity_serve;
+
+/* For SysGroups. */
+STATUS activity_sessions(void *session, Ctx *cx, Status (*fn)(void *arg, const SysActivity *a), void *arg);
+STATUS activity_locks(void *session, Ctx *cx, void (*fn)(void *arg, const LockInfo *info), void *arg);
+STATUS activity_blockers(void *session, Ctx *cx, int32_t pid, void (*fn)(void *arg, int32_t blocker_pid), void *arg);
+
+/* Distribution.signal_elsewhere. */
+STATUS activity_signal(Session *s, int32_t pid, uint32_t bits, Oid *io_role);
+
+#endif
