@@ -506,7 +506,6 @@ static const char *unsupported_feature(const Node *node)
     case T_DropTableSpaceStmt: return "DROP TABLESPACE";
     case T_AlterTableSpaceOptionsStmt: return "ALTER TABLESPACE";
     case T_AlterTableMoveAllStmt: return "ALTER ... ALL IN TABLESPACE";
-    case T_AlterExtensionContentsStmt: return "ALTER EXTENSION ... ADD or DROP";
     case T_CreateFdwStmt: return "CREATE FOREIGN DATA WRAPPER";
     case T_AlterFdwStmt: return "ALTER FOREIGN DATA WRAPPER";
     case T_CreateForeignServerStmt: return "CREATE SERVER";
