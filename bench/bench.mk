@@ -40,6 +40,12 @@ bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minut
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
 
+.PHONY: bench-estimates
+bench-estimates: all deps-test ## the same queries with all estimates 1,000 times too low and too high
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/estimates.py $(BUILD) $(KEPT_DATA) $(BENCH)
+
 bench-large: all deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/LARGE.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data

@@ -72,6 +72,8 @@ void rows_read_again(RowReader *r);
  * `value`.
  */
 void rows_read_from(RowReader *r, int64_t value);
+/* The next page that is read is the one that rows_read gives as number `page`, from 0. */
+void rows_read_page(RowReader *r, uint32_t page);
 /* The next page that is read is the one with this row, numbered from 0; returns the number of the page's first row. */
 uint64_t rows_read_page_of(RowReader *r, uint64_t row);
 

@@ -668,6 +668,9 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     to->rows += stats->rows;
     to->loops += stats->loops;
     to->lookups += stats->lookups;
+    to->hashed += stats->hashed;
+    to->sorted += stats->sorted;
+    to->swapped += stats->swapped;
     to->runtime_filters = stats->runtime_filters > to->runtime_filters ? stats->runtime_filters : to->runtime_filters;
     to->spilled_bytes += stats->spilled_bytes;
     to->rows_removed += stats->rows_removed;

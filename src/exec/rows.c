@@ -449,6 +449,12 @@ void rows_read_again(RowReader *reader)
     reader->at = 0;
 }
 
+void rows_read_page(RowReader *reader, uint32_t page)
+{
+    ASSERT(page < reader->rows->n_pages);
+    reader->at = page;
+}
+
 void rows_read_from(RowReader *reader, int64_t value)
 {
     const RowStore *r = reader->rows;

@@ -15,8 +15,7 @@ typedef struct Fold {
 
 /* ---- evaluation ---- */
 
-/* Statuses that say nothing about the expression. */
-static bool is_external(Status st)
+bool expr_status_is_external(Status st)
 {
     return st == ST_OUT_OF_MEMORY || st == ST_STATEMENT_TOO_COMPLEX || st == ST_QUERY_CANCELED ||
            st == ST_ADMIN_SHUTDOWN || st == ST_CRASH_SHUTDOWN || st == ST_SNAPSHOT_TOO_OLD ||
@@ -82,13 +81,13 @@ Status expr_evaluate(const ExprBuilder *b, const SessionFacts *facts, const Expr
     atomic_init(&cx.intr_masked, atomic_load(&b->cx->intr_masked));
     *out_value = NULL;
     Status st = run(b, &cx, &arena, facts, e, out_value);
-    *out_failed = st != ST_OK && !is_external(st);
-    if (is_external(st)) {
+    *out_failed = st != ST_OK && !expr_status_is_external(st);
+    if (expr_status_is_external(st)) {
         err_copy(b->cx->err, err);
     }
     arena_done(&arena);
     mem_free(b->cx->budget, err, sizeof *err);
-    return is_external(st) ? st : ST_OK;
+    return expr_status_is_external(st) ? st : ST_OK;
 }
 
 Status expr_fold_now(const ExprBuilder *b, const SessionFacts *facts, const Expr *e, const Expr **out)

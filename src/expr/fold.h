@@ -21,6 +21,9 @@ STATUS expr_fold(const ExprBuilder *b, const SessionFacts *facts, const Expr *e,
 /* What depends on no row and no parameter, as a constant: also what is stable, for this moment. Its errors are the statement's. */
 STATUS expr_fold_now(const ExprBuilder *b, const SessionFacts *facts, const Expr *e, const Expr **out);
 
+/* Does this status of an evaluation say nothing about the expression, as an interrupt or a lack of memory does? */
+bool expr_status_is_external(Status st);
+
 /* The logical negation of a boolean, with NOT as far inside as it goes. */
 STATUS expr_negate(const ExprBuilder *b, const Expr *e, const Expr **out);
 

@@ -3,6 +3,7 @@
  */
 #include "plan/build.h"
 
+#include "expr/fold.h"
 #include "plan/cte_conditions.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
@@ -195,6 +196,17 @@ static void stops(void *arg, const Column *c)
     s->yes |= c->producer == s->d->l && (c->index >= s->d->n || (s->d->v[c->index]->facts & never));
 }
 
+/* A column may stand for a constant, such as the label of a union's arm. */
+static Status push_folded(Planner *p, const Expr *e, Exprs *to)
+{
+    TRY(place_aliases(p, e, &e));
+    TRY(expr_fold(&p->b, NULL, e, &e));
+    if (e->kind == EXPR_AND) {
+        return plan_append(p, to, &(Exprs){(const Expr **)(uintptr_t)e->args, e->nargs, e->nargs});
+    }
+    return expr_is_true(e) ? ST_OK : PUSH(p, to, e);
+}
+
 /*
  * Conditions on an operator's columns that say the same of its input, rewritten by the columns' definitions, go to `below`; the rest
  * stays in `conds`. Those with sublinks stay: what a subquery names cannot be rewritten.
@@ -215,7 +227,7 @@ Status build_push_through(Planner *p, const Logical *l, const Expr *const *v, ui
             continue;
         }
         TRY(expr_substitute(&p->b, e, definition, &d, &e));
-        TRY(PUSH(p, below, e));
+        TRY(push_folded(p, e, below));
     }
     *conds = rest;
     return ST_OK;

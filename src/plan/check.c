@@ -89,6 +89,13 @@ static void check_join(const Check *c, const Physical *n)
         ASSERT(rep_same(&j->left_keys.exprs[i]->type, &j->right_keys.exprs[i]->type));
     }
     ASSERT(n->kind != PHYSICAL_NESTED_LOOP || (j->kind != LOGICAL_RIGHT && j->kind != LOGICAL_FULL));
+    for (uint32_t i = 0; j->band != NULL && i < 2; i++) {
+        ASSERT(!j->restarts && rep_same(&j->band->ends.exprs[i]->type, &j->band->bounds.exprs[i]->type));
+    }
+    if (j->fallback != NULL) {
+        ASSERT(j->fallback->left == n->left && j->fallback->u.join.kind == j->kind && !j->with_partner);
+        check_join(c, j->fallback);
+    }
 }
 
 static void check_new_row(const PhysicalModify *m)
@@ -163,6 +170,9 @@ static void check_node(Check *c, const Physical *n)
     }
     if (n->right != NULL) {
         check_node(c, n->right);
+    }
+    if (physical_fallback_scan(n) != NULL) {
+        check_node(c, physical_fallback_scan(n));
     }
     switch (n->kind) {
     case PHYSICAL_RESULT: check_exprs(&n->u.result.computed); break;

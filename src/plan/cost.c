@@ -97,7 +97,7 @@ double cost_groups(const Planner *p, const Expr *const *e, uint32_t keys, double
     if (rows < all) {
         n *= 1 - pow((all - rows) / all, all / n);
     }
-    return fmax(1, ceil(fmin(n, rows)));
+    return fmax(1, ceil(fmin(keys > 0 ? n * p->settings->estimate_scale : n, rows)));
 }
 
 double cost_group_rows(const Planner *p, const Expr *const *keys, uint32_t n)
@@ -212,7 +212,7 @@ void cost_node(const Planner *p, Physical *n)
     case PHYSICAL_WORK_SCAN: *out = (PhysicalCost){0, out->rows * c->cpu_tuple_cost, out->rows, 0}; break;
     case PHYSICAL_FILTER:
         *out = *l;
-        out->rows = fmax(1, l->rows * cost_selectivity(p, n->u.filter.condition.exprs[0], l->rows));
+        out->rows = fmax(1, l->rows * cost_scaled(p, cost_selectivity(p, n->u.filter.condition.exprs[0], l->rows)));
         out->total += l->rows * operations(&n->u.filter.condition) * c->cpu_operator_cost;
         break;
     case PHYSICAL_PROJECT:

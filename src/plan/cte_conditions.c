@@ -46,6 +46,7 @@ static Status add_reader(Search *s, const Logical *scan, const Above *above)
     for (; s->n < READERS_MAX && above != NULL; above = above->next) {
         const Expr *e;
         TRY(params_put(s->p, above->condition, &e));
+        TRY(expr_fold(&s->p->b, NULL, e, &e)); /* 2020 + 1 is leakproof only as a constant */
         TRY(expr_conjuncts(e, add_conjunct, s, s->p->cx->err));
     }
     if (s->n < READERS_MAX) {

@@ -7,11 +7,13 @@
 #include "plan/facts.h"
 
 #include "expr/fold.h"
+#include "plan/sample.h"
 #include "plan/scan/members.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
 
 static const double distinct_default = 200;
+enum { ELEMENTS_DEFAULT = 10, FUNCTION_ROWS_DEFAULT = 1000 };
 
 /* ---- what is known of a column ---- */
 
@@ -59,8 +61,7 @@ static double distinct_values(const Facts *f, const ValueType *t, double rows)
     return t->oid == OID_BOOL ? 2 : fmin(rows, distinct_default);
 }
 
-/* What has about as many different values as `e`: the argument of a cast that changes no value, or of a change of case. */
-static const Expr *as_varied(const Expr *e)
+const Expr *facts_as_varied(const Expr *e)
 {
     enum { PROC_LOWER = 870, PROC_UPPER = 871 };
     while (e->nargs == 1 && (e->kind == EXPR_CALL || e->kind == EXPR_COLLATE)) {
@@ -74,10 +75,17 @@ static const Expr *as_varied(const Expr *e)
     return e;
 }
 
+/* Of what is no column of a table; 0 = not known. */
+static double computed_distinct(const Planner *p, const Expr *e, double rows)
+{
+    const Sampled *sampled = sample_of(p, e, rows);
+    return sampled != NULL ? sampled->distinct : fmin(rows, facts_derived_distinct(p, e));
+}
+
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
 {
-    if (as_varied(e) != e) {
-        return (Facts){.distinct = facts_of(p, as_varied(e), rows, false).distinct};
+    if (facts_as_varied(e) != e) {
+        return (Facts){.distinct = facts_of(p, facts_as_varied(e), rows, false).distinct};
     }
     Facts f = {0};
     int16_t attribute = 0;
@@ -94,7 +102,8 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
         view(&f.s->common_fractions, &f.fractions);
         view(&f.s->histogram, &f.histogram);
     }
-    f.distinct = fmax(1, distinct_values(&f, &e->type, rows));
+    const double computed = r == NULL ? computed_distinct(p, e, rows) : 0;
+    f.distinct = fmax(1, computed > 0 ? computed : distinct_values(&f, &e->type, rows));
     return f;
 }
 
@@ -112,7 +121,7 @@ double cost_correlation(const Planner *p, ColumnId id)
     return s != NULL && s->has_correlation ? (double)s->correlation : 0;
 }
 
-static double common_fraction(const Facts *f, uint32_t i)
+double facts_common_fraction(const Facts *f, uint32_t i)
 {
     float x;
     array_element(&f->fractions, i, &x);
@@ -123,7 +132,7 @@ static double all_common(const Facts *f)
 {
     double sum = 0;
     for (uint32_t i = 0; i < f->common.n; i++) {
-        sum += common_fraction(f, i);
+        sum += facts_common_fraction(f, i);
     }
     return sum;
 }
@@ -189,14 +198,14 @@ static int compare(const ArrayView *a, uint32_t i, const Known *k)
 static double uncommon(const Facts *f)
 {
     double s = facts_fraction(1 - all_common(f) - f->nulls) / fmax(1, f->distinct - f->common.n);
-    return f->common.n > 0 ? fmin(s, common_fraction(f, f->common.n - 1)) : s;
+    return f->common.n > 0 ? fmin(s, facts_common_fraction(f, f->common.n - 1)) : s;
 }
 
 static double equal_to_known(const Facts *f, const Known *k)
 {
     for (uint32_t i = 0; i < f->common.n; i++) {
         if (compare(&f->common, i, k) == 0) {
-            return common_fraction(f, i);
+            return facts_common_fraction(f, i);
         }
     }
     return uncommon(f);
@@ -205,7 +214,7 @@ static double equal_to_known(const Facts *f, const Known *k)
 static double equal_to_something(const Facts *f)
 {
     double s = (1 - f->nulls) / f->distinct;
-    return f->common.n > 0 ? fmin(s, common_fraction(f, 0)) : s;
+    return f->common.n > 0 ? fmin(s, facts_common_fraction(f, 0)) : s;
 }
 
 double facts_equality(const Planner *p, const Facts *f, const Expr *column, const Expr *value)
@@ -224,14 +233,27 @@ uint32_t facts_elements(const Expr *array, ArrayView *out)
         array_view(&array->u.value->str, out);
         return out->n;
     }
-    return array->kind == EXPR_ARRAY ? array->nargs : 10;
+    return array->kind == EXPR_ARRAY ? array->nargs : ELEMENTS_DEFAULT;
+}
+
+/* The rows of a function are a guess of the catalog, which is far too high for a list of keys. */
+static double list_rows(const Physical *root)
+{
+    const Physical *n = root;
+    while (n->left != NULL && n->right == NULL && n->kind != PHYSICAL_SET_PROJECT) {
+        n = n->left;
+    }
+    const bool is_function = n->kind == PHYSICAL_FUNCTION_SCAN || n->kind == PHYSICAL_SET_PROJECT;
+    const FnRow *fn = is_function && n->u.functions.n > 0 ? n->u.functions.v[0].fn.fn : NULL;
+    const bool is_guess = fn != NULL && (fn->flags & FN_USER) && fn->rows == FUNCTION_ROWS_DEFAULT;
+    return is_guess ? root->cost.rows * ELEMENTS_DEFAULT / FUNCTION_ROWS_DEFAULT : root->cost.rows;
 }
 
 double facts_length(const Planner *p, const Expr *array)
 {
     const PhysicalSubplan *s = array->kind == EXPR_SUBPLAN ? &p->subplans.v[array->u.number] : NULL;
     ArrayView a;
-    return fmax(1, s != NULL && s->kind == EXPR_SUBLINK_ARRAY ? s->root->cost.rows : facts_elements(array, &a));
+    return fmax(1, s != NULL && s->kind == EXPR_SUBLINK_ARRAY ? list_rows(s->root) : facts_elements(array, &a));
 }
 
 /* = ANY (array): the elements are taken to be different. Of a long array the first ones speak for all. */
@@ -323,7 +345,7 @@ static JoinSide side_of(const Facts *f)
 {
     JoinSide s = {.distinct = f->distinct, .n = f->common.n < JOIN_COMMON ? f->common.n : JOIN_COMMON};
     for (uint32_t i = 0; i < s.n; i++) {
-        s.unmatched += common_fraction(f, i);
+        s.unmatched += facts_common_fraction(f, i);
     }
     s.others = facts_fraction(1 - f->nulls - s.unmatched);
     return s;
@@ -359,9 +381,9 @@ static double join_common(const Planner *p, const Facts *left, const Facts *righ
         }
         if (k < b.n) {
             taken[k] = true;
-            both += common_fraction(left, i) * common_fraction(right, k);
-            a.unmatched -= common_fraction(left, i);
-            b.unmatched -= common_fraction(right, k);
+            both += facts_common_fraction(left, i) * facts_common_fraction(right, k);
+            a.unmatched -= facts_common_fraction(left, i);
+            b.unmatched -= facts_common_fraction(right, k);
             matches++;
         }
     }
@@ -519,7 +541,7 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
     }
     for (uint32_t i = 0; i < f->common.n; i++) {
         int c = compare(&f->common, i, &k);
-        sum += (greater ? c > 0 : c < 0) || (c == 0 && equal) ? common_fraction(f, i) : 0;
+        sum += (greater ? c > 0 : c < 0) || (c == 0 && equal) ? facts_common_fraction(f, i) : 0;
     }
     double part = f->histogram.n < 2 ? 0.5 : histogram_below(p, f, &k, greater != equal);
     return facts_fraction(sum + facts_fraction(1 - f->nulls - all_common(f)) *
@@ -624,7 +646,7 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern)
     for (uint32_t i = 0; i < f->common.n; i++) {
         StrView v;
         array_element(&f->common, i, &v);
-        sum += heap_like_match(&like, strview_ptr(&v), v.len) ? common_fraction(f, i) : 0;
+        sum += heap_like_match(&like, strview_ptr(&v), v.len) ? facts_common_fraction(f, i) : 0;
     }
     for (uint32_t i = 1; i + 1 < n; i++) { /* the ends are special */
         StrView v;

@@ -26,6 +26,12 @@ typedef struct Facts {
 /* `rows`: of what is not a table's column. `values`: not only how many there are; of a key that is known without looking. */
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values);
 
+/* What has about as many different values as `e`: the argument of a cast that changes no value, or of a change of case. */
+const Expr *facts_as_varied(const Expr *e);
+/* derived.c: the different values of a constant, or of a column that is no table's; 0 = not known. */
+double facts_derived_distinct(const Planner *p, const Expr *e);
+double facts_common_fraction(const Facts *f, uint32_t i); /* of the rows, that have common value i */
+
 /* All parts are of all rows, NULLs included. */
 double facts_equality(const Planner *p, const Facts *f, const Expr *column, const Expr *value);
 double facts_membership(const Planner *p, const Facts *f, const Expr *column, const Expr *array); /* = ANY (array) */

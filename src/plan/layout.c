@@ -563,6 +563,49 @@ static Status lay_set_project(Planner *p, Physical *n)
     return compile(p, &f->output, &both);
 }
 
+static Status use_join_exprs(Planner *p, const PhysicalJoin *j)
+{
+    TRY(use_exprs(p, &j->condition));
+    TRY(use_exprs(p, &j->left_keys));
+    return use_exprs(p, &j->right_keys);
+}
+
+/* *out_both: the columns of the left side, and then those of the right one. */
+static Status compile_join(Planner *p, Physical *n, ExprLayout *out_both)
+{
+    PhysicalJoin *j = &n->u.join;
+    const ExprLayout left = layout_of(n->left), right = layout_of(n->right);
+    TRY(join_layouts(p, &left, &right, out_both));
+    TRY(compile(p, &j->left_keys, &left));
+    TRY(compile(p, &j->right_keys, &right));
+    TRY(j->band != NULL ? compile(p, &j->band->ends, &right) : ST_OK);
+    TRY(j->band != NULL ? compile(p, &j->band->bounds, &left) : ST_OK);
+    return compile(p, &j->condition, out_both);
+}
+
+/* It delivers the columns of the loop, which is laid out. */
+static Status lay_fallback(Planner *p, const Physical *loop)
+{
+    Physical *n = loop->u.join.fallback;
+    uint32_t *output = ARENA_ARRAY(p->b.arena, uint32_t, loop->n_columns);
+    ExprLayout both;
+    if (output == NULL) {
+        return plan_nomem(p);
+    }
+    n->left = loop->left;
+    n->right = loop->u.join.restarts ? n->right : loop->right;
+    TRY(use_join_exprs(p, &n->u.join));
+    TRY(loop->u.join.restarts ? layout(p, &n->right, (Wanted){0}) : ST_OK);
+    TRY(compile_join(p, n, &both));
+    for (uint32_t i = 0; i < loop->n_columns; i++) {
+        const uint32_t at = loop->u.join.output[i], n_left = n->left->n_columns;
+        output[i] = at < n_left ? at : n_left + position(n->right, loop->ids[i]);
+    }
+    n->u.join.output = output;
+    same_columns(n, loop);
+    return ST_OK;
+}
+
 static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
 {
     PhysicalJoin *j = &n->u.join;
@@ -570,27 +613,24 @@ static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
     bool left_only = physical_gives_one_side(j) && !j->right_only;
     uint32_t *from;
     ExprLayout both;
-    TRY(use_exprs(p, &j->condition));
-    TRY(use_exprs(p, &j->left_keys));
-    TRY(use_exprs(p, &j->right_keys));
+    TRY(use_join_exprs(p, j));
     for (uint32_t i = 0; i < j->n_params; i++) {
         TRY(use(p, params[i].column));
     }
+    const uint32_t own = p->used.n;
+    TRY(j->fallback != NULL ? use_join_exprs(p, &j->fallback->u.join) : ST_OK);
     TRY(layout(p, &n->left, (Wanted){0}));
+    forget(p, own); /* a look-up need not deliver the fallback's keys */
     TRY(layout(p, &n->right, (Wanted){0}));
     for (uint32_t i = 0; i < j->n_params; i++) {
         params[i].column = position(n->left, params[i].column);
     }
-    ExprLayout left = layout_of(n->left);
-    ExprLayout right = layout_of(n->right);
-    TRY(join_layouts(p, &left, &right, &both));
-    TRY(compile(p, &j->left_keys, &left));
-    TRY(compile(p, &j->right_keys, &right));
-    TRY(compile(p, &j->condition, &both));
+    TRY(compile_join(p, n, &both));
     forget(p, mark); /* the join's own uses */
+    const ExprLayout left = layout_of(n->left);
     TRY(keep_used(p, n, left_only ? &left : &both, w, &from));
     j->output = from;
-    return ST_OK;
+    return j->fallback != NULL ? lay_fallback(p, n) : ST_OK;
 }
 
 /* The side of a join that alone matters, because each of its rows stays, once, and nobody names a column of the other; NULL: both do. */
@@ -942,6 +982,7 @@ static void number(Planner *p, Physical *n)
         }
         number(p, n->left);
         number(p, n->right);
+        number(p, physical_fallback_scan(n));
     }
 }
 

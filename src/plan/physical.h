@@ -145,6 +145,16 @@ typedef struct PhysicalParam {
     uint32_t column;
 } PhysicalParam;
 
+/*
+ * What a nested loop's condition implies of the right rows that can match a left row: first <= high and last >= low. A band join has one
+ * expression as `first` and `last`, a join with intervals their two ends. Each pair is of one type and representation.
+ */
+typedef struct PhysicalBand {
+    PhysicalExprs ends;   /* over the right chunk: first, last */
+    PhysicalExprs bounds; /* over the left chunk: high, low */
+    bool has_high, has_low; /* one that is missing repeats the expressions of the other */
+} PhysicalBand;
+
 /* Column i of a join's output is column output[i] of [left columns, right columns]. */
 typedef struct PhysicalJoin {
     LogicalJoinKind kind; /* NESTED_LOOP: INNER, LEFT, SEMI, ANTI; HASH_JOIN, MERGE_JOIN: all */
@@ -160,6 +170,13 @@ typedef struct PhysicalJoin {
     const PhysicalParam *params;
     uint32_t n_params;
     bool restarts; /* the right side runs for each left row, as it must with parameters; otherwise it is read once and kept */
+    PhysicalBand *band; /* of a right side that is kept; NULL = none */
+    /*
+     * A HASH_JOIN with the same output, which takes over if far more left rows come than `left_rows`; NULL = none. It has no number, and the
+     * loop's own left child. Its right child is the loop's if that is kept, and otherwise a scan of all rows that are looked up.
+     */
+    struct Physical *fallback;
+    double left_rows;
     /* HASH_JOIN, MERGE_JOIN: pairwise of one type and representation; NULL equals nothing unless null_equal says so. */
     PhysicalExprs left_keys;  /* over the left chunk */
     PhysicalExprs right_keys; /* over the right chunk */
@@ -421,6 +438,13 @@ static inline const struct Hierarchy *physical_written_hierarchy(const Physical 
                                             : NULL;
 }
 
+/* What the fallback of a loop reads in the place of its look-ups; NULL = nothing. */
+static inline Physical *physical_fallback_scan(const Physical *n)
+{
+    const bool has = n->kind == PHYSICAL_NESTED_LOOP && n->u.join.restarts && n->u.join.fallback != NULL;
+    return has ? n->u.join.fallback->right : NULL;
+}
+
 static inline bool physical_is_scan(const Physical *n)
 {
     return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN || n->kind == PHYSICAL_BITMAP_SCAN;
@@ -479,6 +503,7 @@ typedef struct PhysicalPlan {
 
 typedef struct PlanSettings {
     double seq_page_cost, random_page_cost, cpu_tuple_cost, cpu_index_tuple_cost, cpu_operator_cost;
+    double estimate_scale; /* debug_estimate_scale */
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
@@ -495,6 +520,8 @@ typedef struct PlanStatistics {
     void (*relation)(void *arg, const CatRelation *r, double *out_pages, double *out_rows);
     /* The share of its pages that a look-up must rebuild from their encoded form. NULL = none. */
     double (*rebuilt_share)(void *arg, const CatRelation *r);
+    /* The share of its pages that a scan reads in their encoded form. NULL = none. */
+    double (*frozen_share)(void *arg, const CatRelation *r);
     /* What ANALYZE found about a column, valid until the plan is made. NULL = nothing, or no such function. */
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
     /* The same about its columns together (CREATE STATISTICS). */

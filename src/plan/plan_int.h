@@ -136,6 +136,8 @@ typedef struct Planner {
     PlanOrder *order; /* for the next build_rel only */
     uint32_t n_trials; /* so far */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
+    bool in_join;     /* the rows of what is planned decide an order of joins */
+    struct Samples *samples; /* sample.h */
     PlanOrder given;  /* that the last window planned leaves its rows in */
     double loops;     /* how often what is planned will be run */
     double calls;     /* for how many rows, roughly, the expressions being placed are evaluated in one run */
@@ -281,6 +283,8 @@ STATUS params_decide(Planner *p);
 /* Of `rows` rows the part for which the condition is true. */
 double cost_selectivity(const Planner *p, const Expr *cond, double rows);
 double cost_conditions(const Planner *p, const Exprs *conds, double rows); /* all of them */
+/* A part of some rows, as debug_estimate_scale has it. */
+double cost_scaled(const Planner *p, double part);
 /* Of all pairs of rows those with equal values. */
 double cost_join_equality(const Planner *p, const Expr *left, double left_rows, const Expr *right, double right_rows);
 double cost_distinct(const Planner *p, const Expr *e, double rows); /* different values */

@@ -8,6 +8,7 @@
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
+#include "plan/sample.h"
 
 const PlanSettings plan_settings_default = {
     .seq_page_cost = 1.0,
@@ -15,6 +16,7 @@ const PlanSettings plan_settings_default = {
     .cpu_tuple_cost = 0.01,
     .cpu_index_tuple_cost = 0.005,
     .cpu_operator_cost = 0.0025,
+    .estimate_scale = 1,
     .work_mem_bytes = (size_t)4 << 20,
     .enable_seqscan = true,
     .enable_indexscan = true,
@@ -158,7 +160,9 @@ Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSett
                  const PlanStatistics *statistics, PhysicalPlan *plan)
 {
     Status failed = ST_OK;
+    Samples samples = {.n = 0};
     Planner p = {
+        .samples = &samples,
         .cx = b->cx,
         .failed = &failed,
         .b = *b,

@@ -367,6 +367,43 @@ static Status make_filter(Planner *p, const Logical *l, Rel *left, Rel **out)
     return ST_OK;
 }
 
+/* ---- LATERAL ---- */
+
+/* Is it a table, perhaps behind a view's or a policy's conditions, which names no column from outside? */
+static Status is_closed_table(const Planner *p, const Rel *r, bool *out)
+{
+    Inside in = {r, true};
+    for (; r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier); r = r->left) {
+        for (uint32_t i = 0; i < r->conds.n; i++) {
+            TRY(rel_columns(p, r->conds.v[i], is_inside, &in));
+            in.yes &= !(r->conds.v[i]->facts & EXPR_HAS_VOLATILE);
+        }
+    }
+    *out = in.yes && r->kind == LOGICAL_SCAN;
+    return ST_OK;
+}
+
+/* A LATERAL subquery that only filters a table is an ordinary side of the join, with the conditions that name outer columns in ON. */
+static Status merge_lateral(Planner *p, Rel *join)
+{
+    if (!join->lateral || join->right->kind != LOGICAL_FILTER ||
+        (join->join != LOGICAL_INNER && join->join != LOGICAL_LEFT)) {
+        return ST_OK;
+    }
+    Rel rest = *join->right;
+    Exprs lifted = {0};
+    bool is_closed;
+    TRY(rel_lift_conditions(p, &rest, &lifted));
+    TRY(is_closed_table(p, &rest, &is_closed));
+    if (is_closed) {
+        TRY(plan_append(p, &lifted, &join->conds));
+        *join->right = rest;
+        join->conds = lifted;
+        join->lateral = false;
+    }
+    return ST_OK;
+}
+
 /* ---- everything ---- */
 
 static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
@@ -457,6 +494,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         r->join = l->u.join.kind;
         r->lateral = l->u.join.lateral;
         TRY(take_apart(p, l->u.join.condition, &r->conds));
+        TRY(merge_lateral(p, r));
         break;
     case LOGICAL_LIMIT:
         TRY(fold_optional(p, l->u.limit.count, &r->count));

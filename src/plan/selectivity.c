@@ -4,8 +4,10 @@
  * Key idea: expr_index_bound says what a condition tells about a column, whatever way it was written; what ANALYZE found about the
  * column (facts.c) answers how many rows are like that. Where nobody has looked, PostgreSQL's guesses do.
  */
+#include "expr/fold.h"
 #include "os/thread.h"
 #include "plan/joint.h"
+#include "plan/sample.h"
 
 static const double range_default = 0.005;
 static const double unknown_default = 0.005; /* IS NULL */
@@ -59,6 +61,20 @@ static double bound_selectivity(const Planner *p, const Expr *e, const ExprBound
     return 0.5;
 }
 
+/* LIKE or ILIKE with nothing but %, as an empty search box makes it. */
+static bool matches_everything(const OperRow *op, const Expr *e)
+{
+    if (strstr(op->restrict_fn, "likesel") == NULL || !expr_is_const(e->args[1]) || e->args[1]->u.value == NULL) {
+        return false;
+    }
+    const Str pattern = strview_str(&e->args[1]->u.value->str);
+    size_t n = 0;
+    while (n < pattern.len && pattern.p[n] == '%') {
+        n++;
+    }
+    return n > 0 && n == pattern.len;
+}
+
 /* NOT of a condition on a column leaves out NULLs as the condition does. */
 static double call_selectivity(const Planner *p, const Expr *e, double rows)
 {
@@ -85,6 +101,9 @@ static double call_selectivity(const Planner *p, const Expr *e, double rows)
         return SELECTIVITY_INEQUALITY;
     }
     const bool negated = op->name[0] == '!';
+    if (matches_everything(op, e)) {
+        return negated ? 0 : 1 - facts_of(p, column != NULL ? column : e->args[0], rows, false).nulls;
+    }
     const bool like = strcmp(op->restrict_fn, negated ? "nlikesel" : "likesel") == 0;
     if (like && column != NULL && expr_is_const(e->args[1]) && e->args[1]->u.value != NULL) {
         Facts f = facts_of(p, column, rows, false);
@@ -137,6 +156,61 @@ static double truth(const Planner *p, const Expr *column, double rows)
     return f.s != NULL ? facts_equality(p, &f, column, &is_true) : 0.5;
 }
 
+/* A condition that is no bound of a column. */
+static double guess_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    switch (e->kind) {
+    case EXPR_CALL: return call_selectivity(p, e, rows);
+    case EXPR_FIELDS_TEST:
+    case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
+    case EXPR_SUBPLAN: return subplan_selectivity(p, e, rows);
+    case EXPR_ROW_COMPARE: return row_selectivity(p, e, rows);
+    case EXPR_ANY_ALL: return list_selectivity(p, e, rows);
+    case EXPR_DISTINCT: {
+        const double s = 1 / fmax(cost_distinct(p, e->args[0], rows), cost_distinct(p, e->args[1], rows));
+        return e->op ? s : 1 - s;
+    }
+    default: return 0.5;
+    }
+}
+
+/* Comparisons of a plain column and LIKE have formulas that know more than a sample. */
+static bool has_formula(const Planner *p, const Expr *e)
+{
+    static const char *const known[] = {"eqsel", "neqsel", "likesel", "nlikesel"};
+    const bool is_operator = (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL) && e->nargs == 2;
+    const OperRow *op = is_operator && table_column(p, e->args[0]) != NULL ? oper_by_oid(e->u.call->oper) : NULL;
+    for (size_t i = 0; op != NULL && i < ARRAY_LEN(known); i++) {
+        if (strcmp(op->restrict_fn, known[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static double computed_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    const Sampled *sampled = has_formula(p, e) ? NULL : sample_of(p, e, rows);
+    const double guess = guess_selectivity(p, e, rows);
+    return sampled != NULL ? facts_fraction(sampled->holds + fmin(sampled->unseen, guess)) : guess;
+}
+
+/* A column of a subquery may have turned out to be a constant. */
+static const Expr *folded_if_constant(const Planner *p, const Expr *e)
+{
+    const Expr *folded = e;
+    if (e->nargs > 0 && (e->facts & ~(unsigned)EXPR_HAS_LEAK) == 0) {
+        const Status st = expr_fold(&p->b, NULL, e, &folded);
+        *p->failed = st != ST_OK ? st : *p->failed;
+    }
+    return folded;
+}
+
+double cost_scaled(const Planner *p, double part)
+{
+    return fmin(1, part * p->settings->estimate_scale);
+}
+
 double cost_selectivity(const Planner *p, const Expr *e, double rows)
 {
     double s;
@@ -144,6 +218,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return 0.5;
     }
+    e = folded_if_constant(p, e);
     switch (e->kind) {
     case EXPR_CONST: return expr_is_true(e) ? 1 : 0;
     case EXPR_COLUMN: return truth(p, e, rows);
@@ -165,21 +240,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
         return e->op == EXPR_IS_TRUE || e->op == EXPR_IS_NOT_FALSE || e->op == EXPR_IS_NOT_UNKNOWN ? s : 1 - s;
     default: break;
     }
-    if (cost_find_bound(p, e, &b)) {
-        return bound_selectivity(p, e, &b, rows);
-    }
-    switch (e->kind) {
-    case EXPR_CALL: return call_selectivity(p, e, rows);
-    case EXPR_FIELDS_TEST:
-    case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
-    case EXPR_SUBPLAN: return subplan_selectivity(p, e, rows);
-    case EXPR_ROW_COMPARE: return row_selectivity(p, e, rows);
-    case EXPR_ANY_ALL: return list_selectivity(p, e, rows);
-    case EXPR_DISTINCT:
-        s = 1 / fmax(cost_distinct(p, e->args[0], rows), cost_distinct(p, e->args[1], rows));
-        return e->op ? s : 1 - s;
-    default: return 0.5;
-    }
+    return cost_find_bound(p, e, &b) ? bound_selectivity(p, e, &b, rows) : computed_selectivity(p, e, rows);
 }
 
 /* ---- several conditions ---- */

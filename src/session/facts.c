@@ -56,6 +56,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->cpu_tuple_cost = setting_real(v, SETTING_cpu_tuple_cost);
     out->cpu_index_tuple_cost = setting_real(v, SETTING_cpu_index_tuple_cost);
     out->cpu_operator_cost = setting_real(v, SETTING_cpu_operator_cost);
+    out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
     out->work_mem_bytes = s->own->work_mem_is_auto
                               ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
                               : s->own->work_mem_bytes;

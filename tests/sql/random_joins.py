@@ -18,8 +18,9 @@ sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools")]
 import server  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
-SETTINGS = ["", "set enable_hashjoin = off", "set enable_nestloop = off", "set enable_hashjoin = off; set enable_nestloop = off", "set work_mem = '64kB'"]
-RESET = "reset enable_hashjoin; reset enable_nestloop; reset work_mem"
+SETTINGS = ["", "set enable_hashjoin = off", "set enable_nestloop = off", "set enable_hashjoin = off; set enable_nestloop = off", "set work_mem = '64kB'",
+            "set debug_estimate_scale = 0.001", "set debug_estimate_scale = 1000"]
+RESET = "reset enable_hashjoin; reset enable_nestloop; reset work_mem; reset debug_estimate_scale"
 
 
 class Joins:

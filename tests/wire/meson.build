@@ -52,6 +52,7 @@ wire_scripts = [
   'test_parallel_load',
   'test_past_histories',
   'test_plans',
+  'test_wrong_estimates',
   'test_process',
   'test_program',
   'test_projections',

@@ -7,7 +7,8 @@
  * side at a time, and the left side is read once for each slice, `marks` telling which of its rows have been matched.
  *
  *   phase       what it does                                      then
- *   BUILD       right child to the table, or to files             PROBE
+ *   BUILD       right child to the table, or to files             PROBE, or SWAPPED if the left side ends first
+ *   SWAPPED     a stand-in does the rest (swap.c)                 end
  *   PROBE       left child: joined, or to files                   REST, or the next part
  *   PART        left side of a part against a slice               REST
  *   REST        right rows of the table without a partner         next slice, next part, or end
@@ -18,7 +19,7 @@
 #include "exec/parallel/shared_build.h"
 #include "exec/parallel/shared_tasks.h"
 
-enum { BUILD, PROBE, PART, REST, END };
+enum { BUILD, PROBE, PART, REST, SWAPPED, END };
 enum { HOSTILE_ROWS = 10, DEPTH_MAX = 8, ROW_OVERHEAD = 2 * sizeof(TupleHead) };
 enum { SPILLED_GROWTH = 8, FILTER_MEMORY_PARTS = 4 };
 enum { SHARED_INDEX_TUPLES_MIN = 1 << 15 };
@@ -153,7 +154,9 @@ static Status join_open(Op *op)
     }
     st = st != ST_OK ? st : op_exprs_open(op, &s->node->left_keys, op->child[0]->capacity, &s->left_keys);
     const Op *lender = exec_lender(op->exec, p);
-    st = st != ST_OK || lender != NULL ? st : op_exprs_open(op, &s->node->right_keys, op->child[1]->capacity, &s->right_keys);
+    if (st == ST_OK && lender == NULL) {
+        st = op_exprs_open(op, &s->node->right_keys, s->is_stand_in ? n : op->child[1]->capacity, &s->right_keys);
+    }
     st = st != ST_OK ? st : op_exprs_open(op, &s->node->condition, n, &s->condition);
     st = st != ST_OK ? st : find_needs(s);
     st = st != ST_OK ? st : plan_rows(s);
@@ -216,39 +219,41 @@ static STATUS spill_right(JoinState *s, const uint16_t *sel, uint32_t n)
     return spread_add(&s->spread, 1, s->right_row, s->hashes, sel, n);
 }
 
+Status join_read_table(JoinState *s, uint32_t first)
+{
+    const uint32_t n_columns = s->table.n_columns, left = s->table.count - first;
+    TRY(s->moved != NULL ? ST_OK : op_new_chunk(s->op, s->spread.types[1] + 1, n_columns, &s->moved));
+    const uint32_t n = s->moved->count = left < s->moved->capacity ? left : s->moved->capacity;
+    for (uint32_t i = 0; i < n; i++) {
+        s->pair_tuples[i] = first + i;
+        s->hashes[i] = tuple_head(&s->table, first + i)->hash;
+    }
+    s->right_row[0] = &s->hash_column;
+    for (uint32_t i = 0; i < n_columns; i++) {
+        vec_reset(&s->moved->columns[i]);
+        tuples_get(&s->table, i, s->pair_tuples, n, NULL, &s->moved->columns[i]);
+        s->right_row[1 + i] = &s->moved->columns[i];
+    }
+    return ST_OK;
+}
+
 /* What the table holds goes to files. */
 static STATUS move_table(JoinState *s)
 {
-    Op *op = s->op;
-    uint32_t n_columns = s->table.n_columns;
-    Status st = s->moved != NULL ? ST_OK : op_new_chunk(op, s->spread.types[1] + 1, n_columns, &s->moved);
-    uint32_t size = st == ST_OK ? s->moved->capacity : 0;
     begin_filters(s);
-    for (uint32_t at = 0; at < s->table.count && st == ST_OK; at += size) {
-        uint32_t n = s->table.count - at < size ? s->table.count - at : size;
-        for (uint32_t i = 0; i < n; i++) {
-            s->pair_tuples[i] = at + i;
-            s->hashes[i] = tuple_head(&s->table, at + i)->hash;
-        }
-        s->right_row[0] = &s->hash_column;
-        for (uint32_t i = 0; i < n_columns; i++) {
-            vec_reset(&s->moved->columns[i]);
-            tuples_get(&s->table, i, s->pair_tuples, n, NULL, &s->moved->columns[i]);
-            s->right_row[1 + i] = &s->moved->columns[i];
-        }
-        st = spill_right(s, NULL, n);
+    for (uint32_t at = 0; at < s->table.count; at += s->moved->count) {
+        TRY(join_read_table(s, at));
+        TRY(spill_right(s, NULL, s->moved->count));
     }
     join_table_clear(s);
     s->spilled = true;
-    return st;
+    return ST_OK;
 }
 
-Status join_intake(const JoinState *s, const Chunk *in, JoinIntake *io)
+static void take_rows(const JoinState *s, const Chunk *in, const Vector *const *keys, JoinIntake *io)
 {
     io->sel = in->sel;
     io->n = chunk_rows(in);
-    TRY(op_exprs_eval(io->keys, in, io->sel, io->n));
-    const Vector *const *keys = io->keys->values;
     if (!join_keeps_right(s)) {
         io->n = join_without_nulls(s, keys, io->sel, io->n, io->sel_room);
         io->sel = io->sel_room;
@@ -262,47 +267,54 @@ Status join_intake(const JoinState *s, const Chunk *in, JoinIntake *io)
             io->row[1 + s->right_at[i]] = &in->columns[i];
         }
     }
+}
+
+Status join_intake(const JoinState *s, const Chunk *in, JoinIntake *io)
+{
+    TRY(op_exprs_eval(io->keys, in, in->sel, chunk_rows(in)));
+    take_rows(s, in, io->keys->values, io);
     return ST_OK;
 }
 
-static STATUS add_right(JoinState *s, const Chunk *in)
+Status join_add_right(JoinState *s, const Chunk *in, const Vector *const *keys)
 {
-    JoinIntake rows = {.keys = &s->right_keys, .row = s->right_row, .hashes = s->hashes, .sel_room = s->sel};
+    JoinIntake rows = {.row = s->right_row, .hashes = s->hashes, .sel_room = s->sel};
     TRY(!s->spilled && is_full(s) ? move_table(s) : ST_OK);
-    TRY(join_intake(s, in, &rows));
+    take_rows(s, in, keys, &rows);
     s->right_row[0] = &s->hash_column;
     return s->spilled ? spill_right(s, rows.sel, rows.n) : join_add_tuples(s, &rows, &s->table, s->ranges);
 }
 
 /* ---- the left side ---- */
 
-static STATUS add_left(JoinState *s, const Chunk *in)
+void join_set_left_row(JoinState *s, const Chunk *in, const Vector *const *keys)
+{
+    s->left_row[0] = &s->hash_column;
+    for (uint32_t i = 0; i < s->n_left; i++) {
+        if (s->needed[i]) {
+            s->left_row[s->left_at[i]] = &in->columns[i];
+        }
+    }
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        s->left_row[s->n_left_row - s->n_keys + i] = keys[i];
+    }
+}
+
+Status join_add_left(JoinState *s, const Chunk *in, const Vector *const *keys)
 {
     JoinBatch *b = &s->batch;
     uint32_t n = chunk_rows(in);
-    Status st = op_exprs_eval(&s->left_keys, in, in->sel, n);
-    if (st != ST_OK) {
-        return st;
-    }
     if (s->direct.first == NULL) {
-        hash_keys(&s->table, s->n_keys, s->left_keys.values, in->sel, n, s->hashes);
+        hash_keys(&s->table, s->n_keys, keys, in->sel, n, s->hashes);
     }
     if (s->spilled) {
-        s->left_row[0] = &s->hash_column;
-        for (uint32_t i = 0; i < s->n_left; i++) {
-            if (s->needed[i]) {
-                s->left_row[s->left_at[i]] = &in->columns[i];
-            }
-        }
-        for (uint32_t i = 0; i < s->n_keys; i++) {
-            s->left_row[s->n_left_row - s->n_keys + i] = s->left_keys.values[i];
-        }
+        join_set_left_row(s, in, keys);
         return spread_add(&s->spread, 0, s->left_row, s->hashes, in->sel, n);
     }
     for (uint32_t i = 0; i < s->n_left; i++) {
         b->columns[i] = &in->columns[i];
     }
-    b->keys = s->left_keys.values;
+    b->keys = keys;
     b->hashes = s->hashes;
     b->sel = in->sel;
     b->n = n;
@@ -554,12 +566,45 @@ static STATUS end_build(JoinState *s)
 
 static STATUS take_input(JoinState *s, const Chunk *in)
 {
-    return s->phase == BUILD ? add_right(s, in) : add_left(s, in);
+    const bool is_right = s->op->wants == 1;
+    if (s->phase == BUILD && !is_right) {
+        return join_keep_ahead(s, in);
+    }
+    OpExprs *keys = is_right ? &s->right_keys : &s->left_keys;
+    TRY(op_exprs_eval(keys, in, in->sel, chunk_rows(in)));
+    return (is_right ? join_add_right : join_add_left)(s, in, keys->values);
+}
+
+/* Left rows that were read ahead come first. */
+static STATUS take_rows_ahead(JoinState *s, bool *out_found)
+{
+    const Chunk *rows;
+    const Vector *const *keys = NULL;
+    TRY(join_next_ahead(s, &rows, &keys));
+    *out_found = rows != NULL;
+    return rows != NULL ? join_add_left(s, rows, keys) : ST_OK;
+}
+
+static STATUS ask_for_input(JoinState *s, ExecAnswer *out_answer)
+{
+    Op *op = s->op;
+    op->wants = s->phase == BUILD && !join_reads_ahead(s, is_full(s));
+    TRY(op->wants == 1 ? shared_build(s) : ST_OK);
+    op->child[0]->wanted = s->spilled ? UINT32_MAX : op_wanted_of_child(op);
+    *out_answer = EXEC_INPUT;
+    return ST_OK;
 }
 
 static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     JoinState *s = op->state;
+    if (s->phase == BUILD && op->ended[0]) {
+        s->phase = SWAPPED;
+        TRY(join_swap(s));
+    }
+    if (s->phase == SWAPPED) {
+        return join_swapped_step(s, in, out_answer);
+    }
     Status st = in != NULL ? take_input(s, in) : ST_OK;
     while (st == ST_OK) {
         uint32_t n = 0;
@@ -576,13 +621,13 @@ static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         switch (s->phase) {
         case BUILD:
         case PROBE:
-            op->wants = s->phase == BUILD;
             s->batch.count = 0;
-            if (!op->ended[op->wants]) {
-                TRY(s->phase == BUILD ? shared_build(s) : ST_OK);
-                op->child[0]->wanted = s->spilled ? UINT32_MAX : op_wanted_of_child(op);
-                *out_answer = EXEC_INPUT;
-                return ST_OK;
+            TRY(s->phase == PROBE ? take_rows_ahead(s, &found) : ST_OK);
+            if (found) {
+                break;
+            }
+            if (!op->ended[s->phase == BUILD]) {
+                return ask_for_input(s, out_answer);
             }
             if (s->phase == BUILD) {
                 st = end_build(s);
@@ -633,7 +678,7 @@ static bool may_keep_table(const JoinState *s)
         const unsigned varies = EXPR_HAS_EXEC_PARAM | EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
         keys_are_fixed &= (s->node->right_keys.exprs[i]->facts & varies) == 0;
     }
-    return keys_are_fixed && !s->borrows && !join_keeps_right(s) && !s->node->right_only && op->exec->pinned == NULL &&
+    return keys_are_fixed && !s->borrows && !s->is_turned && !join_keeps_right(s) && !s->node->right_only && op->exec->pinned == NULL &&
            pipeline_is_repeatable(op->exec, op->node->right);
 }
 
@@ -656,7 +701,7 @@ static Status join_restart(Op *op)
     op_exprs_restart(&s->left_keys);
     op_exprs_restart(&s->right_keys);
     op_exprs_restart(&s->condition);
-    return ST_OK;
+    return join_swap_restart(s);
 }
 
 static void join_end(Op *op)
@@ -665,6 +710,7 @@ static void join_end(Op *op)
     if (s->op == NULL) { /* not opened */
         return;
     }
+    join_swap_end(s);
     forget_rows(s);
     for (int i = 0; i < 2; i++) {
         Chunk *c = i == 0 ? s->moved : s->own;

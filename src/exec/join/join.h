@@ -7,6 +7,8 @@
  *   join_probe.c  a batch against the table: pairs, the condition on them, what has been matched
  *   join_direct.c an array in the place of the slots, for dense integer keys
  *   hash_join.c   where batches and tables come from: the children, or files when the right side is too large
+ *   swap.c        the sides change places when the left one turns out to be the smaller
+ *   stand_in.c    a hash join that works for another operator: a nested loop, or a hash join that has swapped
  */
 #ifndef RDB_EXEC_JOIN_H
 #define RDB_EXEC_JOIN_H
@@ -18,7 +20,7 @@ enum { JOIN_MATCHED = 1 }; /* TupleHead.flags */
 /* The left rows that are being joined. */
 typedef struct JoinBatch {
     const Vector **columns; /* [n_left]; NULL: nobody needs it */
-    const Vector **keys;
+    const Vector *const *keys;
     const uint64_t *hashes; /* by row */
     const uint16_t *sel;
     uint32_t n;
@@ -45,6 +47,8 @@ typedef struct JoinIntake {
     const uint16_t *sel; /* the rows that are kept */
     uint32_t n;
 } JoinIntake;
+
+typedef struct JoinSwap JoinSwap;
 
 typedef struct JoinState {
     Op *op;
@@ -110,6 +114,11 @@ typedef struct JoinState {
     const Vector **part_keys;
     uint16_t *part_sel;
     uint32_t rest_at; /* tuples seen, when those without partner are given out */
+
+    JoinSwap *swap;    /* NULL: no left row was ever read ahead */
+    bool is_stand_in;  /* its input may be rows that were kept, in chunks of any size */
+    bool is_turned;    /* it stands in for a join that has swapped */
+    bool doubts_sides; /* nobody has chosen its right side for being the smaller one */
 } JoinState;
 
 /* hash_join.c. Of `s` these read only what does not change after `open`. */
@@ -117,6 +126,32 @@ typedef struct JoinState {
 STATUS join_intake(const JoinState *s, const Chunk *in, JoinIntake *io);
 /* Adds those rows to tuples that are laid out as the table's, and widens ranges[n_keys] to their keys. */
 STATUS join_add_tuples(const JoinState *s, const JoinIntake *rows, Tuples *to, KeyRange *ranges);
+
+/* hash_join.c, for swap.c. Of `in` only the needed columns are read; `keys` have been computed for its rows. */
+STATUS join_add_right(JoinState *s, const Chunk *in, const Vector *const *keys);
+STATUS join_add_left(JoinState *s, const Chunk *in, const Vector *const *keys);
+void join_set_left_row(JoinState *s, const Chunk *in, const Vector *const *keys);
+/* A chunk of the table's rows from number `first` on goes to s->moved, s->right_row and s->hashes. */
+STATUS join_read_table(JoinState *s, uint32_t first);
+
+/* swap.c */
+/* While the table is built: is the next chunk to be one of the left side? `is_full`: the table is about to go to files. */
+bool join_reads_ahead(JoinState *s, bool is_full);
+STATUS join_keep_ahead(JoinState *s, const Chunk *in);
+/* The next of those rows, valid until the next call; *out_rows NULL: no more. */
+STATUS join_next_ahead(JoinState *s, const Chunk **out_rows, const Vector *const **out_keys);
+/* The left side has ended before the right one. From here on the join's steps are join_swapped_step. */
+STATUS join_swap(JoinState *s);
+STATUS join_swapped_step(JoinState *s, const Chunk *in, ExecAnswer *out_answer);
+STATUS join_swap_restart(JoinState *s);
+void join_swap_end(JoinState *s);
+
+/* stand_in.c. The owner sets `ended` of the stand-in, and gives it what `wants` asks for. */
+/* `left` and `right` stay the children of whose they are. *out is for join_stand_in_end, also after a failure. */
+STATUS join_stand_in_open(Op *owner, const Physical *node, Op *left, Op *right, Op **out);
+STATUS join_stand_in_step(Op *owner, Op *op, const Chunk *in, ExecAnswer *out_answer);
+STATUS join_stand_in_restart(Op *op);
+void join_stand_in_end(Op *op); /* NULL is allowed */
 
 /* join_probe.c */
 STATUS join_probe_open(JoinState *s);

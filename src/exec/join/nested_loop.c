@@ -10,12 +10,28 @@
  *
  * SEMI and ANTI copy nothing: their output is a selection of the left chunk. A SEMI `with_partner` is an inner join that ends at the first match.
  *
+ * The loop counts its work. Once that equals what a better method takes to prepare, it changes to that method between two left rows: a hash
+ * join (fallback.h), or a search in its sorted rows (band.h). So it never takes much more than twice the time of the better one.
+ *
  * State: left row `row` of chunk `left`; its right side is `open`; of the last right chunk, matches at..n_matches are still to be put out.
  */
+#include <math.h>
+
 #include "base/try.h"
+#include "exec/join/band.h"
+#include "exec/join/fallback.h"
 #include "exec/join/merge.h"
+#include "exec/parallel/pipeline.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
+
+/* Work in the planner's unit, in which a scan takes about 0.02 for a row. */
+static const double LOOKUP_WORK = 2, FETCH_WORK = 0.25;   /* for a left row, and for a row that it finds */
+static const double TURN_WORK = 0.3, PAIR_WORK = 0.008;   /* the same among kept rows */
+static const double HASH_WORK = 0.1, SORT_WORK = 0.4;     /* for a right row */
+static const double CHANGE_WORK = 500;                    /* making the operators */
+static const double FAR_MORE = 4;                         /* than planned */
+static const double MATCH_PAIRS = 8; /* where one pair of so many matches, no other method is faster */
 
 typedef struct NestedLoop {
     OpExprs condition;
@@ -34,6 +50,12 @@ typedef struct NestedLoop {
     RowReader reader;
     bool read, empty; /* `empty`: it was read, and has no rows */
     Merge *merge;     /* NULL: no merge join */
+
+    double work, work_max; /* since the method was last changed; and when that is considered next */
+    double runs;           /* in that time, less one */
+    Fallback fallback;
+    Band *band; /* NULL: it was never needed */
+    bool is_sorted;
 } NestedLoop;
 
 static bool left_only(const Op *op)
@@ -55,6 +77,12 @@ static Status pair_open(Op *op, NestedLoop *s)
     return op_new_view(op, types, l->n_columns + r->n_columns, &s->pair);
 }
 
+static double first_work_max(const Op *op)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    return j->fallback != NULL || j->band != NULL ? CHANGE_WORK : HUGE_VAL;
+}
+
 static Status loop_open(Op *op)
 {
     NestedLoop *s = op->state;
@@ -65,6 +93,7 @@ static Status loop_open(Op *op)
     if (s->matches == NULL || s->left_rows == NULL) {
         return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->matches);
     }
+    s->work_max = first_work_max(op);
     Status st = pair_open(op, s);
     if (st == ST_OK) {
         st = op_exprs_open(op, &p->u.join.condition, e->env->vector_size, &s->condition);
@@ -112,6 +141,11 @@ static Status open_right(Op *op, NestedLoop *s)
     if (s->merge != NULL) {
         return merge_find(s->merge, sel_row(s->left->sel, s->row));
     }
+    if (s->is_sorted) {
+        band_find(s->band, sel_row(s->left->sel, s->row));
+        return ST_OK;
+    }
+    s->work += j->restarts ? LOOKUP_WORK : TURN_WORK;
     if (!j->restarts) {
         return keep_right(op, s);
     }
@@ -134,14 +168,17 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
         return merge_next(s->merge, out);
     }
     if (!op->node->u.join.restarts) {
-        return rows_read(&s->reader, out);
+        return s->is_sorted ? band_next(s->band, out) : rows_read(&s->reader, out);
     }
     /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */
     const bool one = left_only(op) || op->node->u.join.with_partner;
     op->child[1]->wanted = one ? 1 : op->wanted == UINT32_MAX ? UINT32_MAX : op->wanted - s->out->count;
-    Status st = op_next(op->child[1], out, &answer);
+    const ExecNodeStats *seen = &op->child[1]->stats;
+    const uint64_t before = seen->rows + seen->rows_removed;
+    TRY(op_next(op->child[1], out, &answer));
+    s->work += (double)(seen->rows + seen->rows_removed - before) * FETCH_WORK;
     *out = answer == EXEC_OUTPUT ? *out : NULL;
-    return st;
+    return ST_OK;
 }
 
 /* ---- matches ---- */
@@ -178,6 +215,7 @@ static Status find_matches(Op *op, NestedLoop *s)
     s->pair->count = r->count;
     TRY(expr_filter(s->condition.state, s->pair, r->sel, n, s->matches, &s->n_matches));
     op->stats.rows_removed += n - s->n_matches;
+    s->work += left_only(op) ? n * PAIR_WORK : fmax(0, n - s->n_matches * MATCH_PAIRS) * PAIR_WORK;
     return ST_OK;
 }
 
@@ -251,6 +289,63 @@ static void finish_gathered(Op *op, NestedLoop *s)
     op->out = s->out;
 }
 
+/* ---- changing the method ---- */
+
+static bool is_due(const NestedLoop *s)
+{
+    return s->work >= s->work_max && !s->open;
+}
+
+/* A parallel worker starts its pipeline over for each morsel. */
+static bool runs_by_morsels(const Op *op)
+{
+    const Op *shared = op->exec->env->shared_pipeline;
+    while (shared != NULL && shared->node != op->node) {
+        shared = shared->child[0];
+    }
+    return shared != NULL;
+}
+
+/* The work at which the other method pays. Look-ups also go on as long as they are about as many as planned. */
+static double work_of_change(const Op *op, const NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    if (!j->restarts) {
+        const double rows = (double)rows_count(s->kept);
+        return j->fallback != NULL ? rows * HASH_WORK : rows > 2 * BAND_PAGE_ROWS ? rows * SORT_WORK : HUGE_VAL;
+    }
+    const Physical *whole = j->fallback->right;
+    const double planned = j->left_rows * (LOOKUP_WORK + op->node->right->cost.rows * FETCH_WORK);
+    if (op->exec->env->shared_pipeline != NULL && !pipeline_is_pure(op->exec, whole)) {
+        return HUGE_VAL;
+    }
+    return fmax(whole->cost.total + whole->cost.rows * HASH_WORK / 2,
+                FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
+}
+
+static Status sort_kept_rows(Op *op, NestedLoop *s)
+{
+    TRY(s->band == NULL ? band_open(op, &s->band) : ST_OK);
+    TRY(band_sort(s->band, &s->reader, &s->is_sorted));
+    op->stats.sorted += s->is_sorted;
+    return s->is_sorted ? band_left(s->band, s->left) : ST_OK;
+}
+
+static Status consider_change(Op *op, NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    TRY(j->restarts ? ST_OK : keep_right(op, s));
+    s->work_max = work_of_change(op, s);
+    if (s->work < s->work_max) {
+        return ST_OK;
+    }
+    const bool repeats = s->runs > 0 || runs_by_morsels(op);
+    s->work = s->runs = 0;
+    s->work_max = HUGE_VAL;
+    return j->fallback != NULL ? fallback_begin(op, &s->fallback, s->left, s->row, &s->reader, repeats)
+                               : sort_kept_rows(op, s);
+}
+
 /* ---- the loop ---- */
 
 /* Puts out what was found for the current left row, or goes on to look. *out_ready: op->out is to be given out before more is done. */
@@ -299,7 +394,7 @@ static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     const uint32_t most = op->wanted < s->out->capacity ? op->wanted : s->out->capacity;
     chunk_reset(s->out);
     *out_answer = EXEC_OUTPUT;
-    while (s->row < chunk_rows(s->left)) {
+    while (s->row < chunk_rows(s->left) && !is_due(s)) {
         bool ready;
         Status st = advance(op, s, &ready);
         if (st != ST_OK || ready) {
@@ -310,7 +405,7 @@ static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
             return ST_OK;
         }
     }
-    if (s->out->count > 0) {
+    if (s->out->count > 0 || s->row < chunk_rows(s->left)) {
         finish_gathered(op, s);
         return ST_OK;
     }
@@ -324,7 +419,7 @@ static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     const Physical *p = op->node;
     bool wanted = p->u.join.kind == LOGICAL_SEMI;
     uint32_t n = 0;
-    for (; s->row < chunk_rows(s->left); s->row++) {
+    for (; s->row < chunk_rows(s->left) && !is_due(s); s->row++) {
         Chunk *right;
         Status st = open_right(op, s);
         while (st == ST_OK && s->n_matches == 0 && (st = next_right(op, s, &right)) == ST_OK && right != NULL) {
@@ -334,6 +429,7 @@ static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
         if (st != ST_OK) {
             return st;
         }
+        s->open = false;
         if ((s->n_matches > 0) == wanted) {
             s->left_rows[n++] = (uint16_t)sel_row(s->left->sel, s->row);
         }
@@ -346,7 +442,7 @@ static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     s->view->sel = s->left_rows;
     s->view->sel_count = n;
     op->out = s->view;
-    *out_answer = n > 0 ? EXEC_OUTPUT : EXEC_INPUT;
+    *out_answer = n > 0 || s->row < chunk_rows(s->left) ? EXEC_OUTPUT : EXEC_INPUT;
     return ST_OK;
 }
 
@@ -390,11 +486,11 @@ static bool is_over(const Op *op, const NestedLoop *s)
 static Status loop_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     NestedLoop *s = op->state;
+    if (s->fallback.is_active) {
+        return fallback_step(op, &s->fallback, in, out_answer);
+    }
     if (in != NULL) {
-        Status st = s->merge != NULL ? merge_left(s->merge, in) : ST_OK;
-        if (st != ST_OK) {
-            return st;
-        }
+        TRY(s->merge != NULL ? merge_left(s->merge, in) : s->is_sorted ? band_left(s->band, in) : ST_OK);
         s->left = in;
         s->row = 0;
         s->open = false;
@@ -407,6 +503,10 @@ static Status loop_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (s->left == NULL || op->ended[0] || is_over(op, s)) {
         *out_answer = op->ended[0] || is_over(op, s) ? EXEC_DONE : EXEC_INPUT;
         return ST_OK;
+    }
+    TRY(is_due(s) && s->row < chunk_rows(s->left) ? consider_change(op, s) : ST_OK);
+    if (s->fallback.is_active) {
+        return fallback_step(op, &s->fallback, NULL, out_answer);
     }
     return left_only(op) ? semi_step(op, s, out_answer) : inner_step(op, s, out_answer);
 }
@@ -428,7 +528,22 @@ static Status loop_restart(Op *op)
     }
     s->left = NULL;
     op_exprs_restart(&s->condition);
-    return ST_OK;
+    band_restart(s->band);
+    s->is_sorted = false;
+    /* Kept rows are read anew, and what was compared with the last ones does not count. */
+    s->work = op->node->u.join.restarts ? s->work : 0;
+    s->work_max = s->work > 0 ? s->work_max : first_work_max(op);
+    s->runs++;
+    return fallback_restart(&s->fallback);
+}
+
+static bool loop_renew(Op *op)
+{
+    NestedLoop *s = op->state;
+    s->work = 0;
+    const bool is_plain = s->fallback.join == NULL && s->band == NULL && op_renew_by_restart(op);
+    s->runs = 0;
+    return is_plain;
 }
 
 static void loop_end(Op *op)
@@ -436,6 +551,8 @@ static void loop_end(Op *op)
     NestedLoop *s = op->state;
     forget_right(s);
     merge_end(s->merge);
+    fallback_end(&s->fallback);
+    band_end(s->band);
     op_exprs_end(&s->condition);
     if (s->out != NULL) {
         chunk_done(s->out);
@@ -447,6 +564,6 @@ const OpClass op_nested_loop = {
     .open = loop_open,
     .step = loop_step,
     .restart = loop_restart,
-    .renew = op_renew_by_restart,
+    .renew = loop_renew,
     .end = loop_end,
 };

@@ -29,7 +29,8 @@ typedef struct Trial {
 typedef struct ScanTrials {
     Trial v[FILTERS_MAX];
     uint32_t n;
-    HeapPredicate tests[]; /* the fixed ones and the filters' */
+    const RuntimeLink *newest; /* of the scan's links that have been considered */
+    HeapPredicate tests[];     /* the fixed ones and the filters' */
 } ScanTrials;
 
 static size_t trials_bytes(const Op *scan)
@@ -38,17 +39,14 @@ static size_t trials_bytes(const Op *scan)
            (scan->node->u.scan.n_page + PARAMETER_TESTS_MAX + FILTERS_MAX * TESTS_PER_FILTER) * sizeof(HeapPredicate);
 }
 
-/* NULL if memory is short: the scan does without. */
-static ScanTrials *trials_new(Op *scan)
+/* A join that changes its method links its filters while the scan runs. */
+static void add_trials(const Op *scan, ScanTrials *trials)
 {
-    ScanTrials *trials = mem_alloc0(&scan->exec->budget, trials_bytes(scan));
-    if (trials == NULL) {
-        return NULL;
-    }
-    for (const RuntimeLink *link = scan->runtime_links; link != NULL && trials->n < FILTERS_MAX; link = link->next) {
+    for (const RuntimeLink *link = scan->runtime_links; link != trials->newest && trials->n < FILTERS_MAX;
+         link = link->next) {
         trials->v[trials->n++].link = link;
     }
-    return trials;
+    trials->newest = scan->runtime_links;
 }
 
 void scan_tests_end(Op *scan, ScanTests *t)
@@ -124,11 +122,15 @@ void scan_tests_refresh(Op *scan, ScanTests *t)
 {
     t->v = t->fixed;
     t->n = t->n_fixed;
-    if (scan->runtime_links == NULL || (t->trials == NULL && (t->trials = trials_new(scan)) == NULL)) {
+    if (scan->runtime_links != NULL && t->trials == NULL) {
+        t->trials = mem_alloc0(&scan->exec->budget, trials_bytes(scan));
+    }
+    if (t->trials == NULL) { /* also if memory is short: the scan does without */
         return;
     }
     ScanTrials *trials = t->trials;
     uint32_t n_on = 0;
+    add_trials(scan, trials);
     put_best_first(trials);
     t->n = copy_fixed(t, false, trials->tests);
     for (Trial *trial = trials->v; trial < trials->v + trials->n; trial++) {

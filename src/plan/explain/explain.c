@@ -348,6 +348,9 @@ static void put_methods(Explain *x, const Shown *s)
     }
     own_actual(x, s->node, &a);
     put_count(x, "Workers Launched", a.workers);
+    put_count(x, "Changes to Hash Join", a.hashed);
+    put_count(x, "Changes to Sorted Search", a.sorted);
+    put_count(x, "Swaps of Sides", a.swapped);
     if (s->node->kind == PHYSICAL_CTE_SCAN && s->filter != NULL) {
         own_actual(x, s->filter, &a);
     }
@@ -665,6 +668,16 @@ static Status put_fragment(Explain *x, const PhysicalPlan *plan)
     return ST_OK;
 }
 
+/* Shown only when it has run. */
+static Status put_fallback_scan(Explain *x, const Physical *n)
+{
+    ExplainActual a = {0};
+    if (x->o->actual != NULL && physical_fallback_scan(n) != NULL) {
+        own_actual(x, n, &a);
+    }
+    return a.hashed > 0 ? put_node(x, physical_fallback_scan(n), "Fallback", "Fallback") : ST_OK;
+}
+
 static Status put_children(Explain *x, const Physical *n)
 {
     if (n->kind == PHYSICAL_ROUTE) {
@@ -691,7 +704,7 @@ static Status put_children(Explain *x, const Physical *n)
     if (n->right != NULL) {
         TRY(n->kind == PHYSICAL_HASH_JOIN ? put_hash(x, n->right) : put_node(x, n->right, "Inner", NULL));
     }
-    return ST_OK;
+    return put_fallback_scan(x, n);
 }
 
 /* What the node gives, by names or, where it computes it, as expressions. */

@@ -222,6 +222,9 @@ static Status add_edge(Group *g, const Expr *e, uint64_t leaves, uint32_t owner)
             (edge.sides[0] & edge.sides[1]) != 0) {
             edge.sides[0] = edge.sides[1] = 0;
         }
+    } else if (join_comparison(e) != 0) {
+        TRY(join_leaves_of(g, e->args[0], &edge.ends[0]));
+        TRY(join_leaves_of(g, e->args[1], &edge.ends[1]));
     }
     return PUSH(g->p, &g->edges, edge);
 }
@@ -370,10 +373,13 @@ Status build_join(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
         return plan_nomem(p);
     }
     arena_init(&scratch, p->cx->budget, SCRATCH_BYTES);
+    const bool in_join = p->in_join;
+    p->in_join = true;
     Status st = add_conds(p, conds, &g.conds);
     if (st == ST_OK) {
         st = reduced(p, r, &g.conds) == LOGICAL_FULL ? join_full(&g, r, out) : join_group(&g, r, order, out);
     }
+    p->in_join = in_join;
     arena_done(&scratch);
     return st;
 }

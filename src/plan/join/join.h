@@ -7,6 +7,7 @@
  *   join_first.c   another order, when only the first rows are wanted
  *   join_price.c   those estimates
  *   join_method.c  making the nodes
+ *   join_adapt.c   what a nested loop may change to while it runs
  *   join_unique.c  left joins that may be dropped
  *   join_merge.c   merge joins: inputs in order
  *
@@ -59,6 +60,7 @@ typedef struct Edge {
     const Expr *cond;
     uint64_t leaves;
     uint64_t sides[2];  /* of an equality that can be hashed: the leaves of both operands; 0, 0: it is something else */
+    uint64_t ends[2];   /* likewise, of a comparison by < <= >= > */
     uint32_t owner;     /* number of the leaf whose outer, semi or anti join it belongs to, + 1; 0: inner */
     uint32_t equal;     /* class of equal columns: one such condition joins two sides, all others follow; 0: none */
     uint32_t skip;      /* number of the first condition behind those of the class that follow here; 0: none do */
@@ -96,6 +98,7 @@ struct JoinTree {
     JoinMethod method;
     const JoinTree *left, *right;
     PhysicalCost cost;
+    double saved; /* the part of the cost that scans of frozen pages are spared; it counts for the choice only */
 };
 
 /* ---- join.c ---- */
@@ -113,6 +116,12 @@ static inline bool join_is_lone(uint64_t leaves)
 static inline uint32_t join_first(uint64_t leaves)
 {
     return (uint32_t)__builtin_ctzll(leaves);
+}
+/* Is one of the two operands, which name these leaves, of the left side, and the other one of the right side? */
+static inline bool join_is_between(const uint64_t operands[2], uint64_t left, uint64_t right)
+{
+    const uint64_t a = operands[0], b = operands[1];
+    return a != 0 && b != 0 && (((a & ~left) == 0 && (b & ~right) == 0) || ((b & ~left) == 0 && (a & ~right) == 0));
 }
 /* Is it a leaf that joins on its own, as the right side? (J1) */
 static inline const Leaf *join_needy(const Group *g, uint64_t leaves)
@@ -155,6 +164,8 @@ static inline bool join_is_above(const Edge *e, bool outer)
 
 /* `=` of a type whose values can be hashed. */
 bool join_is_equality(const Expr *e);
+/* The argument of a cast that leaves equality as it is, as that of varchar to text does; otherwise `e`. */
+const Expr *join_without_relabel(const Expr *e);
 bool join_may_be_key(const Expr *e); /* its operands can be computed apart, and hashed or sorted */
 /* Conditions that the written ones imply: a = 1 and a = b give b = 1; a = b and b = c give a = c. */
 STATUS join_imply(Group *g);
@@ -206,11 +217,20 @@ STATUS join_make_merge(Group *g, const JoinTree *t, LogicalJoinKind kind, const 
 STATUS join_conditions(const Group *g, uint64_t left, uint64_t right, Exprs *conds, Exprs *above);
 /* Takes the conditions apart: equalities of something on the left and something on the right, and the rest. Placed on the way. */
 STATUS join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out);
+STATUS join_make_hash(Planner *p, LogicalJoinKind kind, Physical *left, Physical *right, const JoinKeys *k,
+                      Physical **out);
 /* Where in the order conditions with subqueries are tested. */
 void join_place_late(Group *g, const JoinTree *root);
 /* Makes the nodes. */
 STATUS join_make(Group *g, const JoinTree *t, Physical **out);
 /* A full join, whose sides stay where they are; `conds` are its own. */
 STATUS join_make_full(Group *g, const Exprs *conds, Physical **out);
+
+/* ---- join_adapt.c: for the NESTED_LOOP that `t` has become, whose conditions are `conds` ---- */
+
+/* The B+tree strategy, 1 for < to 5 for >, of a comparison by its type's own order; 0: it is something else. */
+int join_comparison(const Expr *e);
+STATUS join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Exprs *placed, Physical *loop);
+STATUS join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop);
 
 #endif

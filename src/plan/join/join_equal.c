@@ -14,10 +14,23 @@ bool join_is_equality(const Expr *e)
     return op != NULL && op->can_hash && strcmp(op->name, "=") == 0;
 }
 
+const Expr *join_without_relabel(const Expr *e)
+{
+    return e->kind == EXPR_CALL && e->u.call->relabel && opclass_type(e->args[0]->type.oid) == e->type.oid ? e->args[0]
+                                                                                                           : e;
+}
+
+/* The column that an operand of an equality is; NO_COLUMN: it is computed. */
+static ColumnId column_of(const Expr *operand)
+{
+    const Expr *e = join_without_relabel(operand);
+    return e->kind == EXPR_COLUMN && e->type.collator == operand->type.collator ? e->u.column : NO_COLUMN;
+}
+
 /* Two columns of one type. */
 static bool ties_columns(const Expr *e)
 {
-    return join_is_equality(e) && e->args[0]->kind == EXPR_COLUMN && e->args[1]->kind == EXPR_COLUMN &&
+    return join_is_equality(e) && column_of(e->args[0]) != NO_COLUMN && column_of(e->args[1]) != NO_COLUMN &&
            e->args[0]->type.oid == e->args[1]->type.oid;
 }
 
@@ -27,8 +40,7 @@ static bool ties_columns(const Expr *e)
 static const Expr *value_of(const Expr *cond, const Expr *a, Oid oper)
 {
     for (uint32_t i = 0; i < 2 && join_is_equality(cond) && cond->u.call->oper == oper; i++) {
-        if (cond->args[i]->kind == EXPR_COLUMN && cond->args[i]->u.column == a->u.column &&
-            expr_is_row_free(cond->args[1 - i])) {
+        if (column_of(cond->args[i]) == column_of(a) && expr_is_row_free(cond->args[1 - i])) {
             return cond->args[1 - i];
         }
     }
@@ -42,10 +54,10 @@ static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
     if (g->v[from].kind != LOGICAL_INNER || (g->v[to].kind != LOGICAL_INNER && edge->owner != to + 1)) {
         return ST_OK; /* its rows may be there without the value, or must be kept without it */
     }
-    uint32_t first = rel_has(g->v[from].rel, plan_column(g->p, e->args[0]->u.column)->place) ? 0 : 1;
+    uint32_t first = rel_has(g->v[from].rel, plan_column(g->p, column_of(e->args[0]))->place) ? 0 : 1;
     const Expr *a = e->args[first];
     const Expr *b = e->args[1 - first];
-    if (!rel_has(g->v[to].rel, plan_column(g->p, b->u.column)->place)) {
+    if (!rel_has(g->v[to].rel, plan_column(g->p, column_of(b))->place)) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < g->v[from].conds.n && !edge->done; i++) {
@@ -104,7 +116,7 @@ static Status member(Group *g, Members *m, const Expr *column, Oid oper, uint32_
 {
     uint64_t leaf;
     for (uint32_t i = 0; i < m->n; i++) {
-        if (m->v[i].column->u.column == column->u.column && m->v[i].oper == oper) {
+        if (column_of(m->v[i].column) == column_of(column) && m->v[i].oper == oper) {
             *out = i;
             return ST_OK;
         }
@@ -127,8 +139,8 @@ static Edge *find_edge(const Group *g, ColumnId a, ColumnId b, Oid oper)
     for (uint32_t i = 0; i < g->edges.n; i++) {
         Edge *e = &g->edges.v[i];
         if (is_inner(g, e) && ties_columns(e->cond) && e->cond->u.call->oper == oper &&
-            ((e->cond->args[0]->u.column == a && e->cond->args[1]->u.column == b) ||
-             (e->cond->args[0]->u.column == b && e->cond->args[1]->u.column == a))) {
+            ((column_of(e->cond->args[0]) == a && column_of(e->cond->args[1]) == b) ||
+             (column_of(e->cond->args[0]) == b && column_of(e->cond->args[1]) == a))) {
             return e;
         }
     }
@@ -138,7 +150,7 @@ static Edge *find_edge(const Group *g, ColumnId a, ColumnId b, Oid oper)
 /* The two are equal: a condition of their leaf, or an edge of this class. */
 static Status tie(Group *g, const Member *a, const Member *b, uint32_t class)
 {
-    Edge *known = find_edge(g, a->column->u.column, b->column->u.column, a->oper);
+    Edge *known = find_edge(g, column_of(a->column), column_of(b->column), a->oper);
     const Expr *e;
     if (known != NULL) {
         known->equal = class;

@@ -21,6 +21,7 @@ typedef struct Lead {
     PlanOrder order; /* for the leaf */
     const JoinTree *tree;
     double price;
+    double first_part; /* of the rows, that will be read */
 } Lead;
 
 /* How many of the leading keys are of this leaf alone? */
@@ -49,6 +50,7 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
         return ST_OK;
     }
     g->first_part = fmin(1, CAUTION * o->limit / all->cost.rows);
+    out->first_part = g->first_part;
     out->order.limit = fmax(1, g->first_part * cost.rows);
     if (o->n > 0) {
         if (!trial_is_allowed(g->p) || !trial_is_repeatable(l->rel)) {
@@ -86,13 +88,15 @@ Status join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io)
     if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop || all->cost.total < WORTH_COST) {
         return ST_OK;
     }
-    Lead best = {.price = cost_in_order(g->p, o, 0, &all->cost)};
+    Lead best = {.price = cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};
     g->keeps_order = o->n > 0;
     for (uint32_t i = 0; i < g->n && (o->n > 0 || i < LEADERS_MAX); i++) {
         Lead lead;
         TRY(try_lead(g, o, all, i, &lead));
         best = lead.tree != NULL && lead.price < best.price ? lead : best;
     }
+    g->first_part = best.first_part;
+    g->keeps_order &= best.tree != NULL;
     *io = best.tree != NULL ? best.tree : all;
     return best.tree != NULL ? take_lead(g, o, &best) : ST_OK;
 }

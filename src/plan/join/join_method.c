@@ -62,7 +62,7 @@ Status join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, Jo
     return ST_OK;
 }
 
-static Status hash_join(Planner *p, LogicalJoinKind kind, Physical *left, Physical *right, const JoinKeys *k,
+Status join_make_hash(Planner *p, LogicalJoinKind kind, Physical *left, Physical *right, const JoinKeys *k,
                         Physical **out)
 {
     PhysicalExprs a = {.exprs = k->left.v, .n = k->left.n};
@@ -80,7 +80,7 @@ static Status hash_join_turned(Planner *p, LogicalJoinKind kind, Physical *left,
     JoinKeys turned = *k;
     turned.left = k->right;
     turned.right = k->left;
-    TRY(hash_join(p, kind == LOGICAL_LEFT ? LOGICAL_RIGHT : kind, right, left, &turned, out));
+    TRY(join_make_hash(p, kind == LOGICAL_LEFT ? LOGICAL_RIGHT : kind, right, left, &turned, out));
     (*out)->u.join.right_only = kind == LOGICAL_SEMI || kind == LOGICAL_ANTI;
     return ST_OK;
 }
@@ -171,9 +171,11 @@ static Status make_by_keys(Group *g, const JoinTree *t, LogicalJoinKind kind, co
     ASSERT(keys.left.n > 0); /* add_edge has asked the same */
     switch (t->method) {
     case JOIN_MERGE: return join_make_merge(g, t, kind, &keys, left, right, out);
-    case JOIN_HASH: return hash_join(g->p, kind, left, right, &keys, out);
+    case JOIN_HASH: return join_make_hash(g->p, kind, left, right, &keys, out);
     case JOIN_HASH_TURNED: return hash_join_turned(g->p, kind, left, right, &keys, out);
-    default: return values_loop(g, &g->v[join_first(t->left->leaves)], right, &keys, conds, out);
+    default:
+        TRY(values_loop(g, &g->v[join_first(t->left->leaves)], right, &keys, conds, out));
+        return join_add_fallback(g, t, conds, *out);
     }
 }
 
@@ -191,7 +193,8 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
         TRY(join_make(g, t->right, &right));
     }
     if (t->method == JOIN_LOOKUP) {
-        return index_loop(p, kind, left, leaf, conds, out);
+        TRY(index_loop(p, kind, left, leaf, conds, out));
+        return join_add_fallback(g, t, conds, *out);
     }
     if (t->method != JOIN_LOOP) {
         return make_by_keys(g, t, kind, conds, left, right, out);
@@ -200,7 +203,8 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
     const bool restarts = leaf != NULL && join_leaf_restarts(leaf);
     TRY(nested_loop(p, kind, left, right, restarts ? &leaf->outer : NULL, &placed, out));
     (*out)->u.join.restarts = restarts;
-    return ST_OK;
+    TRY(restarts ? ST_OK : join_add_band(g, t, conds, &placed, *out));
+    return join_add_fallback(g, t, conds, *out);
 }
 
 /* The sides that are read row by row have no place of their own for them. */
@@ -284,7 +288,7 @@ Status join_make_full(Group *g, const Exprs *conds, Physical **out)
         return join_make_merge(g, NULL, LOGICAL_FULL, &keys, left, right, out);
     }
     bool turned = l->rows < r->rows; /* the smaller side is built */
-    TRY((turned ? hash_join_turned : hash_join)(g->p, LOGICAL_FULL, left, right, &keys, out));
+    TRY((turned ? hash_join_turned : join_make_hash)(g->p, LOGICAL_FULL, left, right, &keys, out));
     (*out)->cost = join_hash_cost(g->p, turned ? r : l, turned ? l : r, keys.left.n);
     (*out)->cost.rows = rows;
     (*out)->cost.total += rows * g->p->settings->cpu_tuple_cost;

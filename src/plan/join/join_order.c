@@ -49,12 +49,18 @@ static uint32_t smallest(const Group *g, uint64_t leaves)
 static void connect(Group *g)
 {
     for (uint32_t i = 0; i < g->edges.n; i++) {
-        tie_leaves(g, g->edges.v[i].leaves);
+        const uint64_t leaves = g->edges.v[i].leaves;
+        tie_leaves(g, join_is_lone(leaves & (leaves - 1)) || g->edges.v[i].sides[0] != 0 ? leaves : 0);
     }
     for (uint32_t i = 0; i < g->n; i++) {
         if (g->v[i].needs != 0) {
             tie_leaves(g, g->v[i].needs | join_bit(i));
         }
+    }
+    /* Another condition on three leaves joins no two of them: it would only invite their cross product. */
+    for (uint32_t i = 0; i < g->edges.n; i++) {
+        const uint64_t leaves = g->edges.v[i].leaves;
+        tie_leaves(g, leaves != 0 && (leaves & ~reach(g, join_first(leaves))) != 0 ? leaves : 0);
     }
     const uint64_t all = g->n == LEAVES_MAX ? UINT64_MAX : join_bit(g->n) - 1;
     uint64_t known = reach(g, 0);

@@ -77,13 +77,6 @@ static double edge_selectivity(const Group *g, Edge *e)
     return e->selectivity;
 }
 
-/* Is it an equality of something on one side and something on the other? */
-static bool is_key(const Edge *e, uint64_t left, uint64_t right)
-{
-    return e->sides[0] != 0 && (((e->sides[0] & ~left) == 0 && (e->sides[1] & ~right) == 0) ||
-                                ((e->sides[1] & ~left) == 0 && (e->sides[0] & ~right) == 0));
-}
-
 /* ---- keys that are unique ---- */
 
 enum { BOUND_MAX = 16 };
@@ -170,6 +163,8 @@ static double two_tables_selectivity(const Planner *p, const Bound *b, uint32_t 
 typedef struct Tie {
     LogicalJoinKind kind;
     uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
+    uint32_t n_ranges;         /* those of the others that compare the sides by < or > */
+    bool has_integer_key;
     double selectivity;        /* of them */
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
     bool wants_unmatched;      /* one of those is: a column of the right side IS NULL */
@@ -182,6 +177,11 @@ static uint64_t name_of(uint64_t number)
     uint64_t x = (number + 1) * UINT64_C(0x9e3779b97f4a7c15);
     x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
     return x ^ x >> 31;
+}
+
+static bool is_integer(const Expr *e)
+{
+    return e->kind == EXPR_COLUMN && (e->type.phys == P_I16 || e->type.phys == P_I32 || e->type.phys == P_I64);
 }
 
 static Tie tie(Group *g, uint64_t left, uint64_t right)
@@ -203,17 +203,20 @@ static Tie tie(Group *g, uint64_t left, uint64_t right)
         }
         t.selectivity *= edge_selectivity(g, e);
         t.conds += name_of(e->equal != 0 ? e->equal : next + CLASSES_MAX + 1);
-        if (is_key(e, left, right)) {
+        if (join_is_between(e->sides, left, right)) {
             t.n_keys++;
+            t.has_integer_key |= is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]);
             note_bound(&bound, e->cond);
         } else {
             t.n_others++;
+            t.n_ranges += join_is_between(e->ends, left, right);
         }
     }
     if (t.n_keys > 1) {
         t.selectivity = fmax(t.selectivity, unique_selectivity(g->p, &bound));
         t.selectivity = fmax(t.selectivity, two_tables_selectivity(g->p, &bound, t.n_keys));
     }
+    t.selectivity = t.n_keys + t.n_others > 0 ? cost_scaled(g->p, t.selectivity) : 1;
     return t;
 }
 
@@ -436,23 +439,49 @@ static Status lookup(const Choice *c, Leaf *leaf, double loops, bool in_order, c
 /* ---- the choice ---- */
 
 /* What the rows cost that will be read. */
-static double price(const Group *g, const PhysicalCost *cost)
+static double price(const Group *g, const PhysicalCost *cost, double saved)
 {
-    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total;
+    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total - saved;
 }
 
-static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
+static void consider_saving(const Choice *c, JoinMethod method, PhysicalCost cost, double saved)
 {
+    saved += c->left->saved + c->right->saved;
     cost.rows = c->rows;
     cost.total += c->rows * c->g->p->settings->cpu_tuple_cost;
-    if (c->io->leaves == 0 || price(c->g, &cost) < price(c->g, &c->io->cost)) {
+    if (c->io->leaves == 0 || price(c->g, &cost, saved) < price(c->g, &c->io->cost, c->io->saved)) {
         *c->io = (JoinTree){.leaves = c->left->leaves | c->right->leaves,
                             .near = c->left->near | c->right->near,
                             .method = method,
                             .left = c->left,
                             .right = c->right,
-                            .cost = cost};
+                            .cost = cost,
+                            .saved = saved};
     }
+}
+
+static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
+{
+    consider_saving(c, method, cost, 0);
+}
+
+/*
+ * A scan of frozen pages tests a hash join's integer keys on their encoded form, and decodes only the rows that pass. That takes a small part
+ * of what plain pages cost, and of a look-up for each of those rows. Few look-ups stay cheaper than the least such scan.
+ */
+static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
+{
+    enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
+    const Planner *p = c->g->p;
+    const Physical *scan = probe->method == JOIN_LEAF ? c->g->v[join_first(probe->leaves)].plan : NULL;
+    if (scan == NULL || scan->kind != PHYSICAL_SEQ_SCAN || !c->tie.has_integer_key || c->rows < ROWS_MIN ||
+        p->statistics == NULL || p->statistics->frozen_share == NULL) {
+        return 0;
+    }
+    const double skipped = p->statistics->frozen_share(p->statistics->arg, scan->u.scan.relation) *
+                           facts_fraction(1 - c->rows / scan->cost.rows);
+    const double probing = scan->cost.rows * c->tie.n_keys * p->settings->cpu_operator_cost;
+    return skipped * (scan->cost.total * (1 - 1.0 / ENCODED_SPEEDUP) + probing);
 }
 
 static void consider_hash(const Choice *c)
@@ -465,11 +494,12 @@ static void consider_hash(const Choice *c)
     }
     PhysicalCost cost = join_hash_cost(p, &c->left->cost, &c->right->cost, n);
     cost.total += off;
-    consider(c, JOIN_HASH, cost);
+    const bool filters_left = c->tie.kind == LOGICAL_INNER || c->tie.kind == LOGICAL_SEMI;
+    consider_saving(c, JOIN_HASH, cost, filters_left ? saved_by_key_filter(c, c->left) : 0);
     if (c->tie.kind != LOGICAL_INNER) { /* which has its turned pair, too */
         cost = join_hash_cost(p, &c->right->cost, &c->left->cost, n);
         cost.total += off;
-        consider(c, JOIN_HASH_TURNED, cost);
+        consider_saving(c, JOIN_HASH_TURNED, cost, saved_by_key_filter(c, c->right));
     }
 }
 
@@ -537,6 +567,27 @@ static Status consider_lookups(const Choice *c)
     return ST_OK;
 }
 
+/* The loop sorts its kept rows, and a left row then sees those of its range and a page more (exec/join/band.h). */
+static double band_total(const Choice *c)
+{
+    enum { PAGE_ROWS = 128, RANGES_IN_ALL = 200 };
+    const PhysicalCost *left = &c->left->cost;
+    PhysicalCost near = join_sorted_cost(c->g->p, &c->right->cost);
+    near.rows = PAGE_ROWS + near.rows / RANGES_IN_ALL;
+    return join_loop_cost(c->g->p, left, &near, false, c->tie.n_keys + c->tie.n_others).total;
+}
+
+/*
+ * Sides of one row each make a loop without an equality look free, but it takes quadratic time if both estimates are wrong. The price of
+ * that risk has equalities joined first where there is a choice.
+ */
+static double risk_of_all_pairs(const Choice *c)
+{
+    enum { PAIRS = 1000 };
+    const bool has_choice = c->g->n > 2 && c->tie.kind == LOGICAL_INNER;
+    return has_choice && c->tie.n_keys == 0 && c->tie.n_others > 0 ? PAIRS * c->g->p->settings->cpu_tuple_cost : 0;
+}
+
 Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
 {
     const Planner *p = g->p;
@@ -553,6 +604,8 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     }
     TRY(!again && p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
     PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
+    loop.total = !again && c.tie.n_ranges > 1 ? fmin(loop.total, band_total(&c)) : loop.total;
+    loop.total += again ? 0 : risk_of_all_pairs(&c);
     loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;
     consider(&c, JOIN_LOOP, loop);
     return ST_OK;

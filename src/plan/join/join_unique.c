@@ -7,19 +7,13 @@
 #include "plan/order.h"
 #include "plan/scan/scan.h"
 
-static const Expr *without_relabel(const Expr *e)
-{
-    return e->kind == EXPR_CALL && e->u.call->relabel && opclass_type(e->args[0]->type.oid) == e->type.oid ? e->args[0]
-                                                                                                           : e;
-}
-
 /* Sets *io_bound if one of the conditions compares the column, by its own equality, with something that is not of the leaf. */
 static Status find_bound(const Group *g, uint64_t leaf, const Exprs *conds, ColumnId id, bool *io_bound)
 {
     for (uint32_t i = 0; i < conds->n && !*io_bound; i++) {
         const Expr *e = conds->v[i];
         for (uint32_t side = 0; side < 2 && join_is_equality(e) && !*io_bound; side++) {
-            const Expr *column = without_relabel(e->args[side]), *other = e->args[1 - side];
+            const Expr *column = join_without_relabel(e->args[side]), *other = e->args[1 - side];
             uint64_t leaves;
             TRY(join_leaves_of(g, other, &leaves));
             *io_bound = column->kind == EXPR_COLUMN && column->u.column == id && !(leaves & leaf) &&

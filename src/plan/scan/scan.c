@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "plan/order.h"
+#include "plan/sample.h"
 #include "plan/subplan/subplan.h"
 
 /* ---- costs ---- */
@@ -29,6 +30,9 @@ static double price(const Scan *s, const Match *m)
     PhysicalCost cost = m->cost;
     cost.rows = s->rows_out;
     cost.width = s->width;
+    if (s->common != NULL) {
+        return cost_in_order(s->p, &(PlanOrder){.limit = CAUTION * s->first_rows}, 0, &cost);
+    }
     if (s->order == NULL) {
         return cost.total;
     }
@@ -114,19 +118,55 @@ static Status choose_bitmap(Scan *s, const Exprs *written, double best, Match *i
     return ST_OK;
 }
 
+static void estimate_rows(Scan *s)
+{
+    const double part = s->conds->n > 0 ? cost_scaled(s->p, cost_conditions(s->p, s->conds, s->rows)) : 1;
+    s->rows_out = fmax(1, s->rows * part);
+}
+
+static Status choose_access(Scan *s, const Exprs *written, Match *out)
+{
+    *out = (Match){0};
+    s->n_bounded = 0;
+    cost_pages(s, out);
+    double best = price(s, out) + (s->p->settings->enable_seqscan ? 0 : COST_DISABLED);
+    TRY(choose_index(s, out, &best));
+    return best > 0 ? choose_bitmap(s, written, best, out) : ST_OK;
+}
+
+static Status choose_by_guesses(Scan *s, const Exprs *written, Match *out)
+{
+    estimate_rows(s);
+    TRY(scan_count_keys(s));
+    return choose_access(s, written, out);
+}
+
+/* A sample takes about as long as reading a few thousand rows. It is of no use to a scan on its own that an index bounds anyway. */
+static bool is_worth_sampling(const Scan *s, const Match *m)
+{
+    enum { WORTH_COST = 50 };
+    const bool is_bounded = m->source != NULL || m->n_used > 0;
+    return m->cost.total > WORTH_COST && s->rare == NULL && s->common == NULL && (s->p->in_join || !is_bounded);
+}
+
 static Status choose(Scan *s, const Exprs *written, Match *out)
 {
     const PlanSettings *c = s->p->settings;
+    Samples *samples = s->p->samples;
     *out = (Match){.one_row = s->r->l->u.scan.cursor != NULL};
     if (out->one_row) { /* its place is known */
         out->cost = (PhysicalCost){.total = c->random_page_cost + c->cpu_tuple_cost, .rows = 1, .width = s->width};
         return ST_OK;
     }
-    TRY(scan_find_rare(s));
-    cost_pages(s, out);
-    double best = price(s, out) + (c->enable_seqscan ? 0 : COST_DISABLED);
-    TRY(choose_index(s, out, &best));
-    TRY(best > 0 ? choose_bitmap(s, written, best, out) : ST_OK);
+    samples->are_put_off = true;
+    samples->were_missed = false;
+    const Status st = choose_by_guesses(s, written, out);
+    samples->are_put_off = false;
+    TRY(st);
+    if (samples->were_missed && is_worth_sampling(s, out)) {
+        estimate_rows(s);
+        TRY(choose_access(s, written, out));
+    }
     s->p->plan->wants_params |= s->wants_params && !out->one_row && s->p->statistics != NULL;
     return ST_OK;
 }
@@ -347,6 +387,7 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
 {
     *out = (Scan){.p = p, .r = r, .relation = r->l->u.scan.relation, .conds = placed};
     out->order = order != NULL && order->n > 0 ? order : NULL;
+    out->first_rows = order != NULL && order->n == 0 ? order->limit : -1;
     plan_table_size(p, out->relation, &out->pages, &out->rows);
     /* The pages of rows that are changed are rebuilt, however they were found. */
     if (p->statistics != NULL && p->statistics->rebuilt_share != NULL && !is_changed(r->l)) {
@@ -356,7 +397,6 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
     for (uint32_t i = 0; i < conds->n; i++) {
         TRY(place_condition(p, r, conds->v[i], placed, out_never));
     }
-    out->rows_out = fmax(1, out->rows * cost_conditions(p, placed, out->rows));
     for (uint32_t i = 0; i < r->l->columns.n; i++) {
         out->width += cost_type_width(&r->l->columns.v[i].type);
     }

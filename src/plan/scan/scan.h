@@ -28,6 +28,9 @@ typedef struct Scan {
     uint32_t n_bounded; /* B+tree indexes whose keys the conditions bound */
     const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
     double rare_rows;
+    double first_rows;    /* only so many rows are wanted, in any order; < 0: that is not so */
+    const Expr *common;   /* then: one of the conditions; a good part of the rows satisfies it, */
+    double common_factor; /* which is so many times its selectivity */
     bool wants_params;
 } Scan;
 
@@ -96,9 +99,9 @@ double scan_unbounded_cost(const Scan *s);
  */
 typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found);
 
-/* scan_method.c: the offer of other methods than btree, and a look into their indexes that may lower s->rows_out. */
+/* scan_method.c: the offer of other methods than btree, and a look into their indexes that may correct s->rows_out. */
 TidOffer scan_offer_method;
-STATUS scan_find_rare(Scan *s);
+STATUS scan_count_keys(Scan *s);
 
 /* The cheapest bitmap scan; out->source NULL: there is none. */
 STATUS scan_bitmap(Scan *s, Match *out);

@@ -310,7 +310,7 @@ static void cost_index(const Scan *s, Match *m)
         used[n++] = m->predicate;
     }
     Exprs bound = {used, n, n};
-    m->part = m->one_row ? 1 / s->rows : cost_conditions(s->p, &bound, s->rows);
+    m->part = m->one_row ? 1 / s->rows : n > 0 ? cost_scaled(s->p, cost_conditions(s->p, &bound, s->rows)) : 1;
     const double rows = fmax(1, s->rows * m->part);
     m->cost = scan_tree_cost(s, rows);
     m->cost.total += cost_rows_pages(s, m, rows, fmax(1, s->p->loops)) +

@@ -10,6 +10,7 @@
 
 #include "catalog/method/method.h"
 #include "expr/fold.h"
+#include "plan/sample.h"
 #include "plan/scan/scan.h"
 
 typedef struct Found {
@@ -123,7 +124,7 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
     Planner *p = s->p;
     PLAN_VEC(MethodCondition) conditions = {0};
     Exprs used = {0}, values = {0};
-    double rows_max = s->rows;
+    double rows_max = s->rows, factor = 1;
     Match m;
     TRY(scan_match_computed(s, number, &m, out_found));
     out->exact = true;
@@ -136,6 +137,7 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
             TRY(PUSH(p, &used, s->conds->v[i]));
             out_covered[i] = true;
             rows_max = s->conds->v[i] == s->rare ? s->rare_rows : rows_max;
+            factor = s->conds->v[i] == s->common ? s->common_factor : factor;
             out->exact = out->exact && found.whole;
         }
     }
@@ -148,11 +150,12 @@ Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_cov
     out->scan.bounds = (PhysicalExprs){.exprs = values.v, .n = values.n};
     TRY(expr_and(&p->b, used.v, used.n, &out->condition));
     TRY(m.predicate != NULL ? PUSH(p, &used, m.predicate) : ST_OK);
-    out->cost = scan_tree_cost(s, fmax(1, fmin(rows_max, s->rows * cost_conditions(p, &used, s->rows))));
+    const double part = cost_scaled(p, factor * cost_conditions(p, &used, s->rows));
+    out->cost = scan_tree_cost(s, fmax(1, fmin(rows_max, s->rows * part)));
     return ST_OK;
 }
 
-/* ---- rare keys ---- */
+/* ---- rare and common keys ---- */
 
 enum { PROBE_TABLE_ROWS_MIN = 10000, PROBE_ENTRIES_MAX = 1024, PROBE_STEPS_MAX = 32 };
 
@@ -178,12 +181,17 @@ static Status count_entries(Probe *probe, const KeyTest *test, uint32_t *io_coun
     const bool range = test->kind == KEY_BETWEEN;
     const BTreeRange keys = {.lower = probe_bound(probe, test->low.bytes, range, low),
                              .upper = probe_bound(probe, range ? test->high.bytes : test->low.bytes, range, high)};
-    BTreeBatch batch = {.tids = probe->tids, .max = *io_count};
+    BTreeBatch batch = {.tids = probe->tids, .n = 1};
     BTreeCursor *cursor = NULL;
-    TRY(btree_cursor_open(probe->cx, probe->tree, &keys, &cursor));
-    const Status st = btree_cursor_next(probe->cx, cursor, &batch);
+    uint32_t count = 0;
+    Status st = btree_cursor_open(probe->cx, probe->tree, &keys, &cursor);
+    while (st == ST_OK && batch.n > 0 && count < *io_count) {
+        batch.max = *io_count - count < PROBE_ENTRIES_MAX ? *io_count - count : PROBE_ENTRIES_MAX;
+        st = btree_cursor_next(probe->cx, cursor, &batch);
+        count += batch.n;
+    }
     btree_cursor_close(cursor);
-    *io_count = batch.n;
+    *io_count = count;
     return st;
 }
 
@@ -207,6 +215,31 @@ static Status count_rows(Probe *probe, const KeyTest *test, uint32_t *io_count)
         sum += count;
     }
     *io_count = test->kind == KEY_OR || test->kind == KEY_NONE ? sum : *io_count;
+    return ST_OK;
+}
+
+/*
+ * For a condition with many entries. Its first rows are soonest found on the pages if a good part of all rows satisfy it. A sample tells that;
+ * without one, the entries are counted on up to that part.
+ */
+static Status find_common(Scan *s, Probe *probe, const KeyTest *test, const Expr *cond)
+{
+    enum { ROWS_FOR_A_MATCH_MAX = 50 };
+    const uint32_t enough = (uint32_t)fmin(fmax(PROBE_ENTRIES_MAX, s->rows / ROWS_FOR_A_MATCH_MAX), INT32_MAX);
+    uint32_t count = enough;
+    const bool are_put_off = s->p->samples->are_put_off;
+    s->p->samples->are_put_off = false;
+    const Sampled *sampled = sample_of(s->p, cond, s->rows);
+    s->p->samples->are_put_off = are_put_off;
+    probe->steps_left = PROBE_STEPS_MAX;
+    TRY(sampled == NULL ? count_rows(probe, test, &count) : ST_OK);
+    if (sampled != NULL ? sampled->holds * ROWS_FOR_A_MATCH_MAX >= 1 : count == enough && probe->steps_left > 0) {
+        const double estimate = s->rows * cost_selectivity(s->p, cond, s->rows);
+        s->common = cond;
+        s->common_factor = fmax(1, enough / fmax(1, estimate));
+        s->rows_out = s->rows * cost_scaled(s->p, s->common_factor * cost_conditions(s->p, s->conds, s->rows));
+        s->rows_out = fmax(1, s->rows_out);
+    }
     return ST_OK;
 }
 
@@ -242,22 +275,24 @@ static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Foun
     uint32_t count = limit;
     TRY(count_rows(&probe, test, &count));
     if (count < limit) {
+        s->common = NULL;
         s->rare = cond;
         s->rare_rows = count;
         s->rows_out = fmax(1, fmin(s->rows_out, count));
     }
-    return ST_OK;
+    return s->first_rows >= 0 && s->rare == NULL && s->common == NULL ? find_common(s, &probe, test, cond) : ST_OK;
 }
 
 /*
  * No statistics tell a rare word from a frequent one. Under ORDER BY with LIMIT the guess would have the table read in
- * order until enough rows match, which for a rare word is all of it. So the entries are counted, up to a small number.
+ * order until enough rows match, which for a rare word is all of it. Under LIMIT alone it would have all entries of a
+ * frequent word collected for a few rows. So the entries are counted, up to a small number.
  */
-Status scan_find_rare(Scan *s)
+Status scan_count_keys(Scan *s)
 {
     const PlanStatistics *known = s->p->statistics;
-    if (s->order == NULL || s->order->limit < 0 || s->rows < PROBE_TABLE_ROWS_MIN || known == NULL ||
-        known->facts == NULL) {
+    const bool is_limited = s->first_rows >= 0 || (s->order != NULL && s->order->limit >= 0);
+    if (!is_limited || s->rows < PROBE_TABLE_ROWS_MIN || known == NULL || known->facts == NULL) {
         return ST_OK;
     }
     for (uint32_t number = 0; number < s->relation->n_indexes; number++) {

@@ -143,14 +143,14 @@ static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical *
 
 Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out)
 {
-    enum { WORTH_COST = 20, CALLS_MIN = 8 };
+    enum { WORTH_COST = 160, CALLS_MIN = 8 };
     const LogicalQuery *q = query_of(link);
     const double calls = p->calls * p->loops;
     Exprs lifted = {0};
     Pairs pairs = {0};
     Rel *r;
     *out = NULL;
-    if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || each->total < WORTH_COST ||
+    if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || calls * each->total < WORTH_COST ||
         calls < CALLS_MIN || !subplan_may_plan_again(p, link)) {
         return ST_OK;
     }

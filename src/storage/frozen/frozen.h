@@ -41,6 +41,7 @@ FrozenCounts object_frozen_counts(StoreObject *o); /* takes time in proportion t
 uint32_t object_plain_pages(StoreObject *o);
 /* How many of the pages that are fixed at random must be rebuilt, if the object has the pool to itself: 0 to 1. As cheap. */
 double object_rebuilt_share(StoreObject *o);
+double object_frozen_share(StoreObject *o); /* of object_plain_pages: 0 to 1. As cheap. */
 
 /* ---- reading a row group ---- */
 

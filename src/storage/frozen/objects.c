@@ -85,17 +85,20 @@ uint32_t object_plain_pages(StoreObject *o)
     return pages > others ? pages - others : 0;
 }
 
+double object_frozen_share(StoreObject *o)
+{
+    const double pages = object_plain_pages(o);
+    spin_lock(&o->lock);
+    const double frozen = recent_counts_locked(o).frozen_pages;
+    spin_unlock(&o->lock);
+    return frozen == 0 ? 0 : frozen < pages ? frozen / pages : 1;
+}
+
 double object_rebuilt_share(StoreObject *o)
 {
     const double pages = object_plain_pages(o);
     const double frames = pool_frames(&o->store->pool);
-    if (pages <= frames) {
-        return 0;
-    }
-    spin_lock(&o->lock);
-    const FrozenCounts counts = recent_counts_locked(o);
-    spin_unlock(&o->lock);
-    return counts.frozen_pages / pages * (1 - frames / pages);
+    return pages <= frames ? 0 : object_frozen_share(o) * (1 - frames / pages);
 }
 
 /* ---- which objects ---- */

@@ -1,0 +1,90 @@
+/*
+ * exec/join/fallback.c: see fallback.h. The operators are made when they are first needed, like those of a subplan.
+ */
+#include "exec/join/fallback.h"
+
+#include "base/try.h"
+#include "exec/join/join.h"
+
+static Status make_join(Op *loop, Fallback *f, bool repeats)
+{
+    Exec *e = loop->exec;
+    const Physical *node = loop->node->u.join.fallback;
+    f->rest_sel = SCRATCH(&e->arena, uint16_t, e->env->vector_size);
+    if (f->rest_sel == NULL) {
+        return ctx_nomem(e->cx, e->env->vector_size * sizeof *f->rest_sel);
+    }
+    TRY(loop->node->u.join.restarts ? op_tree(e, node->right, &f->scan) : ST_OK);
+    TRY(join_stand_in_open(loop, node, loop->child[0], f->scan != NULL ? f->scan : loop->child[1], &f->join));
+    if (f->scan != NULL) {
+        f->scan->parent = f->join;
+        ((JoinState *)f->join->state)->doubts_sides = true;
+    }
+    /* A hash join keeps its table once it has been restarted. */
+    return repeats ? join_stand_in_restart(f->join) : ST_OK;
+}
+
+Status fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, RowReader *kept, bool repeats)
+{
+    ASSERT(!f->is_active && first < chunk_rows(left));
+    TRY(f->join == NULL ? make_join(loop, f, repeats) : ST_OK);
+    f->rest = *left;
+    f->rest.sel = f->rest_sel;
+    f->rest.sel_count = chunk_rows(left) - first;
+    for (uint32_t i = 0; i < f->rest.sel_count; i++) {
+        f->rest_sel[i] = (uint16_t)sel_row(left->sel, first + i);
+    }
+    f->kept = kept;
+    if (f->scan == NULL) {
+        rows_read_again(kept);
+    }
+    f->is_active = f->has_rest = true;
+    loop->stats.hashed++;
+    return ST_OK;
+}
+
+static Status next_right(const Fallback *f, const Chunk **out)
+{
+    Chunk *rows = NULL;
+    ExecAnswer answer = EXEC_DONE;
+    TRY(f->scan != NULL ? op_next(f->scan, &rows, &answer) : rows_read(f->kept, &rows));
+    ASSERT(answer != EXEC_BLOCKED);
+    f->join->ended[1] = rows == NULL;
+    *out = rows;
+    return ST_OK;
+}
+
+Status fallback_step(Op *loop, Fallback *f, const Chunk *in, ExecAnswer *out_answer)
+{
+    f->join->ended[0] = loop->ended[0];
+    for (;;) {
+        TRY(join_stand_in_step(loop, f->join, in, out_answer));
+        if (*out_answer != EXEC_INPUT || (f->join->wants == 0 && !f->has_rest)) {
+            return ST_OK;
+        }
+        if (f->join->wants == 1) {
+            TRY(next_right(f, &in));
+        } else {
+            in = &f->rest;
+            f->has_rest = false;
+        }
+    }
+}
+
+Status fallback_restart(Fallback *f)
+{
+    if (f->join == NULL) {
+        return ST_OK;
+    }
+    TRY(f->scan != NULL ? op_restart(f->scan) : ST_OK);
+    TRY(join_stand_in_restart(f->join));
+    f->is_active = ((const JoinState *)f->join->state)->has_kept_table;
+    f->has_rest = false;
+    return ST_OK;
+}
+
+void fallback_end(Fallback *f)
+{
+    join_stand_in_end(f->join);
+    f->join = NULL;
+}

@@ -1,0 +1,176 @@
+/*
+ * plan/join/join_adapt.c: what a nested loop may change to when it meets more rows than were planned (exec/join/README.md).
+ *
+ * A *fallback* is a hash join with the same output. A *band* says by what the kept rows can be sorted, so that a left row finds its
+ * partners without seeing the others. The band keeps the order of the left side; the fallback does not.
+ */
+#include "plan/join/join.h"
+
+enum { STRATEGY_LESS = 1, STRATEGY_EQUAL = 3, STRATEGY_GREATER = 5 };
+
+static unsigned facts_of_all(const Exprs *conds)
+{
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        facts |= conds->v[i]->facts;
+    }
+    return facts;
+}
+
+/* ---- bands ---- */
+
+int join_comparison(const Expr *e)
+{
+    const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
+    if (op == NULL || (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) ||
+        place_common_type(e->args[0]->type.oid, e->args[1]->type.oid) == 0) {
+        return 0;
+    }
+    const OpclassRow *order = opclass_default(opclass_type(e->args[0]->type.oid), METHOD_BTREE);
+    for (int strategy = STRATEGY_LESS; order != NULL && strategy <= STRATEGY_GREATER; strategy++) {
+        if (amop_operator(order->family, op->left, op->right, strategy) == op->oid) {
+            return strategy;
+        }
+    }
+    return 0;
+}
+
+/* A comparison of something of the right side with something of the left one. */
+typedef struct Limit {
+    const Expr *end, *bound;
+    bool is_high, is_low; /* end <= bound; end >= bound */
+} Limit;
+
+/* `placed` is `cond` as the loop evaluates it. *out stays empty unless the comparison follows the order in which values are sorted. */
+static Status limit_of(Group *g, const JoinTree *t, const Expr *cond, const Expr *placed, Limit *out)
+{
+    const int strategy = placed->kind == cond->kind && join_comparison(cond) != 0 ? join_comparison(placed) : 0;
+    uint64_t sides[2];
+    bool ok;
+    *out = (Limit){0};
+    if (strategy == 0) {
+        return ST_OK;
+    }
+    TRY(join_leaves_of(g, cond->args[0], &sides[0]));
+    TRY(join_leaves_of(g, cond->args[1], &sides[1]));
+    if (!join_is_between(sides, t->left->leaves, t->right->leaves)) {
+        return ST_OK;
+    }
+    const bool turned = (sides[0] & t->left->leaves) != 0;
+    const Expr *end = placed->args[turned], *bound = placed->args[!turned];
+    TRY(place_one_type(g->p, &end, &bound, &ok));
+    if (ok && type_compare(&end->type) != NULL && type_is_hashable(end->type.oid) &&
+        end->type.collator == placed->u.call->call.args[0].collator) {
+        const bool less = strategy <= STRATEGY_EQUAL, greater = strategy >= STRATEGY_EQUAL;
+        *out = (Limit){end, bound, .is_high = turned ? greater : less, .is_low = turned ? less : greater};
+    }
+    return ST_OK;
+}
+
+static Status make_band(Planner *p, const Limit *high, const Limit *low, PhysicalBand **out)
+{
+    PhysicalBand *band = ARENA_NEW(p->b.arena, PhysicalBand);
+    const Expr **v = ARENA_ARRAY(p->b.arena, const Expr *, 4);
+    if (band == NULL || v == NULL) {
+        return plan_nomem(p);
+    }
+    const Limit *limits[2] = {high->is_high ? high : low, low->is_low ? low : high};
+    for (uint32_t i = 0; i < 2; i++) {
+        v[i] = limits[i]->end;
+        v[2 + i] = limits[i]->bound;
+    }
+    *band = (PhysicalBand){.ends = {.exprs = v, .n = 2},
+                           .bounds = {.exprs = v + 2, .n = 2},
+                           .has_high = high->is_high,
+                           .has_low = low->is_low};
+    *out = band;
+    return ST_OK;
+}
+
+/* Two limits that have an operand in common belong together, as those of BETWEEN do. */
+static bool is_pair(const Limit *high, const Limit *low)
+{
+    return high->is_high && low->is_low && (high->end->hash == low->end->hash || high->bound->hash == low->bound->hash);
+}
+
+Status join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Exprs *placed, Physical *loop)
+{
+    Limit high = {0}, low = {0};
+    if (facts_of_all(conds) & EXPR_HAS_VOLATILE) {
+        return ST_OK; /* it is evaluated for every pair */
+    }
+    for (uint32_t i = 0; i < conds->n && !is_pair(&high, &low); i++) {
+        Limit limit;
+        TRY(limit_of(g, t, conds->v[i], placed->v[i], &limit));
+        const bool is_equality = limit.is_high && limit.is_low;
+        const bool takes_high = limit.is_high && (is_equality || !high.is_high || is_pair(&limit, &low));
+        const bool takes_low = limit.is_low && (is_equality || !low.is_low || is_pair(&high, &limit));
+        high = takes_high ? limit : high;
+        low = takes_low ? limit : low;
+    }
+    return high.is_high || low.is_low ? make_band(g->p, &high, &low, &loop->u.join.band) : ST_OK;
+}
+
+/* ---- fallbacks ---- */
+
+/* Does a unique index see to it that there is one row at most, whatever the estimates say? */
+static bool is_single_row(const Physical *n)
+{
+    for (; n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_FILTER; n = n->left) {
+        if (n->right != NULL && (n->right->kind == PHYSICAL_NESTED_LOOP || !is_single_row(n->right))) {
+            return false;
+        }
+    }
+    const CatIndex *x = n->kind == PHYSICAL_INDEX_SCAN ? &n->u.scan.relation->indexes[n->u.scan.index] : NULL;
+    return x != NULL && x->unique && n->u.scan.n_equal == x->n_keys && n->u.scan.lists == 0;
+}
+
+/* Is the leaf a table with plain conditions, whose own plan can stand in for its look-ups? */
+static bool may_be_read_whole(const Planner *p, const Leaf *leaf)
+{
+    const Rel *r = leaf->rel;
+    unsigned facts = facts_of_all(&leaf->conds);
+    for (; r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier); r = r->left) {
+        facts |= facts_of_all(&r->conds);
+    }
+    return r->kind == LOGICAL_SCAN && !r->l->u.scan.past && !(facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) &&
+           !join_leaf_restarts(leaf) && p->settings->enable_seqscan && !p->settings->narrow_reads;
+}
+
+/* A hash join computes its keys first. The loop may have kept one that can fail behind another condition. */
+static bool keys_need_no_guard(const JoinKeys *k)
+{
+    bool is_safe = true;
+    for (uint32_t i = 0; i < k->left.n; i++) {
+        is_safe &= expr_leaks_no_column(k->left.v[i]) && expr_leaks_no_column(k->right.v[i]);
+    }
+    return is_safe || k->left.n + k->rest.n == 1;
+}
+
+/* A statement that locks rows must meet them as planned, and needs to know each row's partners (partners.c). */
+static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *loop)
+{
+    const Planner *p = g->p;
+    return !g->keeps_order && !p->in_trial && p->plan->statement->read_only && p->settings->enable_hashjoin &&
+           !(facts_of_all(conds) & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) && !is_single_row(loop->left);
+}
+
+Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop)
+{
+    const bool turned = t->method == JOIN_VALUES;
+    const uint64_t left = (turned ? t->right : t->left)->leaves, right = (turned ? t->left : t->right)->leaves;
+    const Leaf *looked_up = t->method != JOIN_LOOP ? &g->v[join_first(right)] : NULL;
+    PhysicalJoin *j = &loop->u.join;
+    JoinKeys keys = {0};
+    if (j->restarts != (looked_up != NULL) || !may_fall_back(g, conds, loop) ||
+        (looked_up != NULL && !may_be_read_whole(g->p, looked_up))) {
+        return ST_OK;
+    }
+    TRY(join_keys(g, conds, left, right, &keys));
+    if (keys.left.n == 0 || !keys_need_no_guard(&keys)) {
+        return ST_OK;
+    }
+    j->left_rows = loop->left->cost.rows * g->first_part;
+    return join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
+                          &j->fallback);
+}

@@ -1,0 +1,218 @@
+"""Estimates that are near the truth, and joins that do bounded work when they are not (src/exec/join/README.md).
+
+    tests/wire/test_wrong_estimates.py PROGRAM
+"""
+import json
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+
+SCHEMA = """
+set max_parallel_workers_per_gather = 0;
+create table sale (id int primary key, item int, shop int, amount numeric(8, 2), day date, note text);
+insert into sale select i, nullif(i * 7 % 4100, 5), i % 40, i % 997 / 4.0, date '2020-01-01' + i % 1461, 'note number ' || i
+  from generate_series(1, 40000) i;
+create index on sale (item);
+create table item (id int primary key, kind int, code varchar(12), body jsonb);
+insert into item select i, i % 10, 'c' || i, jsonb_build_object('live', i % 10 > 0, 'ref', 'r' || i) from generate_series(0, 3999) i;
+create table span (id int, since int, till int, name text);
+insert into span select i, nullif(i * 13 % 3000, 26), nullif(i * 13 % 3000 + i % 7 + (i % 400 = 0)::int * 2000, 40), 'span number ' || i * 13 % 3000
+  from generate_series(1, 1200) i;
+create table event (id int primary key, body jsonb);
+insert into event select i, jsonb_build_object('live', true, 'word', 'common', 'ref', 'r' || i) from generate_series(1, 12000) i;
+create index on event using gin (body); create index on event using gin (to_tsvector('simple', body));
+create index on event ((body ->> 'ref'));
+create table parts (id int, shop int) partition by hash (id); create index on parts (id);
+create table part0 partition of parts for values with (modulus 2, remainder 0);
+create table part1 partition of parts for values with (modulus 2, remainder 1);
+insert into parts select id, shop from sale where id <= 6000;
+analyze"""
+LOW, HIGH = "set local debug_estimate_scale = 0.001", "set local debug_estimate_scale = 1000"
+NO_LOOPS = "set local enable_nestloop = off"
+PARALLEL = "set local max_parallel_workers_per_gather = 2; set local force_parallel_mode = on"
+FILES = "set local work_mem = '64kB'"
+HASHED, SORTED, SWAPPED = "Changes to Hash Join", "Changes to Sorted Search", "Swaps of Sides"
+
+
+def rows_of(sql, settings=""):
+    try:
+        return c.query(f"begin; {settings}; {sql}")[-1].rows
+    finally:
+        c.query("rollback")
+
+
+def nodes_of(node):
+    yield node
+    for child in node.get("Plans", []):
+        yield from nodes_of(child)
+
+
+def plan_of(sql, settings=""):
+    return list(nodes_of(json.loads(rows_of(f"explain (analyze, timing off, format json) {sql}", settings)[0][0])[0]["Plan"]))
+
+
+def work_of(nodes):
+    """Rows that were given or removed; starting a node counts as 20 of them, and a pair that a loop only compares as a quarter."""
+    return sum((20 + n["Actual Rows"] + n.get("Rows Removed by Filter", 0) + n.get("Rows Removed by Join Filter", 0) / 4) *
+               n["Actual Loops"] for n in nodes)
+
+
+def digest(sql):
+    return f"select count(*), sum(hashtext(q::text)) from ({sql}) q"
+
+
+def changes(how, sql, settings, reference=None, reference_settings=NO_LOOPS):
+    """The join changes its method in that way, and gives the rows of a plan that need not."""
+    nodes = plan_of(digest(sql), settings)
+    assert any(how in n for n in nodes), f"{sql}: no {how} in {[n['Node Type'] for n in nodes]}"
+    got, wanted = rows_of(digest(sql), settings), rows_of(digest(reference or sql), reference_settings)
+    assert got == wanted and got[0][0] != b"0", f"{sql}: {got}, not {wanted}"
+    return nodes
+
+
+def estimates(sql, factor=2):
+    top = plan_of(sql)[0]
+    assert top["Actual Rows"] / factor <= top["Plan Rows"] <= top["Actual Rows"] * factor, f"{sql}: {top['Plan Rows']} for {top['Actual Rows']}"
+
+
+def expressions_are_estimated_by_a_sample():
+    estimates("select from item where body ->> 'live' = 'true'")
+    estimates("""select from item where body @> '{"live": true}'""")
+    estimates("select from item where body ->> 'ref' = 'r77'")
+    estimates("select from sale where extract(year from day) = 2021")
+    estimates("select from sale where note ilike '%%'")
+    estimates("select from sale where note ~ 'number [1-3]'")
+    estimates("select from sale where amount * 2 > 100")
+    estimates("select extract(month from day) from sale group by 1")
+    assert rows_of("select count(*) from sale where id > 40000 and note::int = 1") == [[b"0"]]
+
+
+def estimates_pass_through_with_queries_and_unions():
+    estimates("select from (select id, 'a' as k from item union all select id, 'b' from item) u where k in ('a', 'b')")
+    estimates("select from (select id, 'a' as k from item) u where k in ('a', 'b')")
+    total = ("with total as materialized (select id, shop, 'a' as k from sale where id < 9000 group by 1, 2 union all select id, shop, 'b' from sale where id < 9000) ")
+    estimates(total + "select from total where k = 'a' and shop = 3")
+    nodes = plan_of("with s as (select shop, id from sale group by 1, 2) select from s a, s b where a.shop = 1 + 1 and b.shop = 3 and a.id = b.id")
+    assert max(n["Actual Rows"] for n in nodes) <= 2000, nodes
+
+
+def first_rows_take_the_right_index():
+    assert work_of(plan_of("""select id from event where body @> '{"live": true}' limit 10""")) < 3000
+    assert work_of(plan_of("select id from event where to_tsvector('simple', body) @@ 'common' limit 10")) < 3000
+    assert work_of(plan_of("""select id from event where body @> '{"ref": "r11990"}' limit 10""")) < 200
+    assert work_of(plan_of("select id from event where body ->> 'ref' = 'r11990' order by id limit 1")) < 200
+
+
+def subqueries_become_joins():
+    lateral = "select s.id, i.code from sale s {} join lateral (select * from item where id = s.item and code = 'c7') i on true"
+    assert max(n["Actual Loops"] for n in plan_of(lateral.format(""))) == 1
+    for kind in ("", "left"):
+        assert rows_of(digest(lateral.format(kind))) == rows_of(digest(f"select s.id, i.code from sale s {kind} join item i on i.id = s.item and code = 'c7'"))
+    each_row = "select count(distinct r) from span s, lateral (select random() as r from item where id = s.id % 2) i"
+    assert rows_of(each_row) == [[b"1200"]]
+    either = "select id from item i where exists (select from sale where item = i.id and id < 50) or code = 'c9'"
+    assert max(n["Actual Loops"] for n in plan_of(either)) == 1
+    assert len(rows_of(either)) == 50
+    nodes = plan_of("select from item a join item b on a.code = b.code where a.code = 'c5'")
+    assert [n["Actual Rows"] for n in nodes if n["Node Type"] == "Seq Scan"] == [1, 1], nodes
+
+
+def look_ups_become_a_hash_join():
+    for sql in ("select s.id, note, code from sale s join item i on i.id = s.item and i.kind < s.shop where shop < 9",
+                "select s.id, note, code from sale s left join item i on i.id = s.item and i.kind < 5 and shop > 2 where shop < 9",
+                "select id, note from sale s where shop < 9 and exists (select from item i where i.id = s.item and kind <> shop)",
+                "select id, note from sale s where shop < 9 and not exists (select from item i where i.id = s.item and kind <> shop)",
+                "select i.id, s.id from item i left join sale s on s.item = i.id where kind < 9",
+                "select s.id, p.shop from sale s left join parts p on p.id = s.id where s.shop < 9"):
+        nodes = changes(HASHED, sql, LOW)
+        assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and max(n["Actual Loops"] for n in nodes) < 1500, nodes
+        assert not any(HASHED in n for n in plan_of(digest(sql))), sql
+        changes(HASHED, sql, f"{LOW}; {FILES}")
+        assert rows_of(digest(sql), f"{LOW}; {PARALLEL}") == rows_of(digest(sql), NO_LOOPS), sql
+    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < 7 where shop < k) from generate_series(3, 6) k", LOW)
+    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < k where shop < 5) from generate_series(3, 6) k", LOW)
+
+
+def order_locks_and_effects_stay_as_planned():
+    ordered = "select s.id, i.id from sale s left join item i on i.id = s.item where shop < 9 order by s.id limit 3000"
+    assert rows_of(ordered, LOW) == rows_of(ordered, NO_LOOPS)
+    joined = "select s.id from sale s join item i on i.id = s.item where shop < 5"
+    for sql, settings in ((joined + " for share of s", LOW), (joined + " and i.kind + s.shop + random() >= 0", LOW + "; set local enable_hashjoin = off"),
+                          (joined, "set transaction isolation level serializable; " + LOW)):
+        assert not any(HASHED in n or SWAPPED in n for n in plan_of(sql, settings)), sql
+    counted = ("create sequence n; select count(*) from span a join span b on a.since <= b.id and a.till >= b.id and nextval('n') > 0 "
+               "where a.id < 300 and b.id < 300; select currval('n')")
+    assert rows_of(counted, LOW) == rows_of(counted)
+
+
+def kept_rows_are_hashed_or_sorted():
+    both = "with a as materialized (select * from span where id > 300), b as materialized (select * from span where id > 250) "
+    for join in ("join", "left join"):
+        changes(HASHED, both + f"select a.id, b.name from a {join} b on a.since = b.since and a.name = b.name and a.till = b.till and a.id <= b.id", LOW)
+    changes(SORTED, "select a.id, b.id from span a join span b on a.name = b.name", "set local enable_hashjoin = off; set local enable_mergejoin = off")
+
+
+def ranges_are_joined_by_sorting():
+    for sql, on in (("select i.id, name from item i left join span s on {}", "i.id >= since and i.id < till"),
+                    ("select i.id, name from span s left join item i on {}", "i.id + 0::bigint between since and till"),
+                    ("select a.id, b.id from span a join span b on {}", "a.since <= b.till and b.since <= a.till"),
+                    ("select a.id, b.id from span a join span b on {}", "a.name > b.name and a.name < b.name || '5'"),
+                    ("select a.id from span a where not exists (select from span b where {})", "b.till > a.since + 3000"),
+                    ("select a.id from span a where exists (select from span b where {})", "b.since / 2.0 between a.till and a.till + 0.4"),
+                    ("select a.id, b.id from span a left join span b on {}", "a.id <> 700 and b.since between 9000 / (a.id - 700) and 9000 / (a.id - 700) + 1")):
+        for settings in ("", FILES):
+            nodes = changes(SORTED, sql.format(on), settings, sql.format(f"coalesce({on}, false)"), "")
+        loop = next(n for n in nodes if SORTED in n)
+        pairs = loop["Plans"][0]["Actual Rows"] * loop["Plans"][1]["Actual Rows"]
+        assert "9000" in on or loop["Rows Removed by Join Filter"] < pairs / 2, loop
+    update = "with u as (update item i set kind = -1 from span where {} returning i.id) select count(*), sum(id) from u"
+    on = "i.id + 0 between since and since + 1"
+    assert rows_of(update.format(on)) == rows_of(update.format(f"coalesce({on}, false)"))
+
+
+def the_sides_of_a_hash_join_swap():
+    # The first side is taken for a million rows, and has 300.
+    few = "(select nullif(g * 3, 30) as k, 'a long name ' || g as name from generate_series(1, 1000000) g limit (select 300)) f"
+    on = "f.k = s.item and s.shop <> f.k % 7"
+    for sql in (f"select k, name, note from {few} join sale s on {on}", f"select k, name, note from {few} left join sale s on {on}",
+                f"select k, name, note from {few} right join sale s on {on}", f"select k, name, note from {few} full join sale s on {on}",
+                f"select k, name, note from {few} join sale s on f.k is not distinct from s.item",
+                f"select k, name from {few} where exists (select from sale s where {on})",
+                f"select k, name from {few} where not exists (select from sale s where {on})",
+                f"select id, note from sale s where exists (select from {few} where {on})",
+                f"select id, note from sale s where not exists (select from {few} where {on})"):
+        by_sorting = f"{NO_LOOPS}; set local enable_hashjoin = off"
+        plain = f"{NO_LOOPS}; set local enable_mergejoin = off"
+        for settings in (plain, f"{plain}; {FILES}; {PARALLEL}"):
+            changes(SWAPPED, sql, settings, reference_settings=by_sorting)
+    again = f"select n, (select count(*) from {few.replace('300', 'n')} join sale s on {on} and s.id > n) from (values (50), (9000), (70)) v (n)"
+    changes(SWAPPED, again, plain, reference_settings=by_sorting)
+
+
+def scaled_estimates_bound_the_work():
+    assert plan_of("select from sale where shop = 1", LOW)[0]["Plan Rows"] == 1
+    assert plan_of("select from sale where shop = 1", HIGH)[0]["Plan Rows"] == 40000
+    for sql in ("select kind, sum(amount) from sale s join item i on i.id = s.item where day < '2023-01-01' group by 1",
+                "select kind, count(*) from sale s, item i, span p where i.id = s.item and p.since = i.id and p.id < 900 and shop < 30 group by 1",
+                "select a.shop, count(*) from sale a join sale b on a.item = b.item and a.day < b.day where a.shop < 10 and b.shop < 20 group by 1",
+                "select id from item i where kind < 8 and not exists (select from sale where item = i.id and amount > 200)",
+                "with t as (select item, extract(year from day) as year, sum(amount) as total from sale group by 1, 2) "
+                "select a.item from t a, t b, t c where a.item = b.item and b.item = c.item and a.year = 2020 and b.year = 2021 and c.year = 2022 "
+                "and a.total + b.total > c.total and a.total < b.total"):
+        rows, work = rows_of(digest(sql)), work_of(plan_of(sql))
+        for settings in (LOW, HIGH):
+            assert rows_of(digest(sql), settings) == rows, sql
+            assert work_of(plan_of(sql, settings)) <= 5 * work, f"{sql}: {work_of(plan_of(sql, settings))} for {work} with {settings}"
+
+
+with server.Server(sys.argv[1]) as s:
+    c = s.connect()
+    c.query(SCHEMA)
+    tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions, first_rows_take_the_right_index,
+            subqueries_become_joins, look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
+            kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
+            scaled_estimates_bound_the_work)
