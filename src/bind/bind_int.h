@@ -84,6 +84,8 @@ typedef struct RangeItem {
     bool nullable; /* an outer join may find no row of it */
     bool scalar;   /* a function with one column: the row is the value */
     bool is_join;
+    uint8_t version;                  /* of PostgreSQL, whose shape the catalog has (version_shape.h); 0 = as stored */
+    const char *const *version_names; /* of the columns in that shape */
     bool aliased;                   /* of a table: its alias was written, */
     int16_t written;                /* and names for its columns up to this attribute */
     const char *const *merged;      /* of a join: what USING or NATURAL names */

@@ -13,6 +13,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
+#include "bind/version_shape.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)
@@ -80,7 +81,7 @@ static Status name_table(Binder *b, const AstRangeVar *rv, RangeItem *item)
     }
     uint32_t n = rv->alias != NULL ? rv->alias->columns.count : 0;
     item->aliased = rv->alias != NULL;
-    item->written = n > 0 && n <= item->n_columns ? item->columns[n - 1].attribute : 0;
+    item->written = n > 0 && n <= item->n_columns ? item_column_number(item, n - 1) : 0;
     return bind_alias(b, item, rv->alias, -1);
 }
 
@@ -148,6 +149,7 @@ Status bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelat
     (*out_item)->rel = rel;
     (*out_item)->schema = rv->schema.p;
     (*out_item)->rows = rows.root;
+    TRY(bind_version_shape(b, s, rv, *out_item));
     TRY(name_table(b, rv, *out_item));
     *out = rows.root;
     return scope_add(b, s, *out_item);
@@ -215,6 +217,7 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     item->scan = is_view ? NULL : l;
     item->range = b->next_range++;
     l->columns = (LogicalColumns){columns, n};
+    TRY(mode == LOCK_ACCESS_SHARE ? bind_version_shape(b, s, rv, item) : ST_OK);
     TRY(name_table(b, rv, item));
     l->u.scan = (LogicalScan){
         .relation = rel, .held = held, .alias = item->name, .attributes = attributes, .range = item->range};

@@ -37,6 +37,7 @@ bind_sources = files(
   'transition.c',
   'typename.c',
   'variable.c',
+  'version_shape.c',
   'walk.c',
   'window.c',
   'modify/assign.c',

@@ -5,6 +5,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/scope_error.h"
 #include "bind/stored/query_text.h"
+#include "bind/version_shape.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
 {
@@ -240,7 +241,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         const RangeColumn *c = &item->columns[i];
         fields[i] = c->expr;
         names[i] = c->name;
-        carried[i] = item->rel != NULL ? item->rel->columns[c->attribute - 1].name
+        carried[i] = item->rel != NULL ? item_column_own_name(item, i)
                      : b->stored > 0   ? query_text_column_name(item, c->name)
                                        : c->name;
         TRY(bind_reads(b, c->table, c->attribute));

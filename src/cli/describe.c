@@ -23,6 +23,11 @@ typedef struct Listing {
     bool symbols;       /* things are called +, ||, ... */
 } Listing;
 
+/* The column has another name when postgres_version is 17. */
+#define ICU_LOCALE(row, prefix)                                                                                        \
+    " coalesce(pg_catalog.to_jsonb(" row ") ->> '" prefix "iculocale', pg_catalog.to_jsonb(" row ") ->> '" prefix      \
+    "locale') AS \"ICU Locale\","
+
 static const Listing LISTINGS[] = {
     {.name = "l",
      .title = "List of databases",
@@ -30,7 +35,7 @@ static const Listing LISTINGS[] = {
          "d.datname AS \"Name\", pg_catalog.pg_get_userbyid(d.datdba) AS \"Owner\","
          " pg_catalog.pg_encoding_to_char(d.encoding) AS \"Encoding\", d.datcollate AS \"Collate\", d.datctype AS "
          "\"Ctype\","
-         " d.daticulocale AS \"ICU Locale\","
+         ICU_LOCALE("d", "dat")
          " CASE d.datlocprovider WHEN 'c' THEN 'libc' WHEN 'i' THEN 'icu' END AS \"Locale Provider\"," PRIVILEGES(
              "d.datacl"),
      .more = ", CASE WHEN pg_catalog.has_database_privilege(d.datname, 'CONNECT')"
@@ -194,7 +199,7 @@ static const Listing LISTINGS[] = {
      .title = "List of collations",
      .columns =
          "n.nspname AS \"Schema\", c.collname AS \"Name\", c.collcollate AS \"Collate\", c.collctype AS \"Ctype\","
-         " c.colliculocale AS \"ICU Locale\","
+         ICU_LOCALE("c", "coll")
          " CASE c.collprovider WHEN 'd' THEN 'default' WHEN 'c' THEN 'libc' WHEN 'i' THEN 'icu' END AS \"Provider\","
          " CASE WHEN c.collisdeterministic THEN 'yes' ELSE 'no' END AS \"Deterministic?\"",
      .more = ", pg_catalog.obj_description(c.oid, 'pg_collation') AS \"Description\"",
@@ -521,7 +526,7 @@ static void append_columns(StrBuf *sql, const char *oid, char kind, bool more)
                      : "");
         strbuf_puts(sql,
                     kind != 'v'
-                        ? ", CASE WHEN a.attstattarget = -1 THEN '' ELSE a.attstattarget::text END AS \"Stats target\""
+                        ? ", CASE WHEN a.attstattarget >= 0 THEN a.attstattarget::text ELSE '' END AS \"Stats target\""
                         : "");
         strbuf_puts(sql, !index ? ", coalesce(pg_catalog.col_description(a.attrelid, a.attnum), '') AS \"Description\""
                                 : "");

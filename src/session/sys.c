@@ -6,6 +6,7 @@
 #include "base/scrub.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "sysinfo/wait_events.h"
 #include "session/notify_queue.h"
 #include "session/stats/counts.h"
 #include "settings/file_report.h"
@@ -180,31 +181,6 @@ static Status sys_cursors(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const S
 
 /* ---- pg_stat_activity ---- */
 
-static const struct {
-    const char *type, *event;
-} wait_names[WAIT_EVENTS] = {
-    [WAIT_CLIENT] = {"Client", "ClientRead"},
-    [WAIT_LOCK_TABLE] = {"Lock", "relation"},
-    [WAIT_LOCK_ROW] = {"Lock", "tuple"},
-    [WAIT_LOCK_TRANSACTION] = {"Lock", "transactionid"},
-    [WAIT_LOCK_OBJECT] = {"Lock", "object"},
-    [WAIT_LOCK_ADVISORY] = {"Lock", "advisory"},
-    [WAIT_ROOM] = {"IPC", "WriteAdmission"},
-    [WAIT_LOG] = {"IO", "WALSync"},
-    [WAIT_CHECKPOINT] = {"IPC", "CheckpointDone"},
-    [WAIT_PAGE_READ] = {"IO", "DataFileRead"},
-    [WAIT_PAGE_WRITE] = {"IO", "DataFileWrite"},
-    [WAIT_UNDO_READ] = {"IO", "UndoFileRead"},
-    [WAIT_SPILL_READ] = {"IO", "BufFileRead"},
-    [WAIT_SPILL_WRITE] = {"IO", "BufFileWrite"},
-    [WAIT_SLEEP] = {"Timeout", "PgSleep"},
-    [WAIT_CLIENT_WRITE] = {"Client", "ClientWrite"},
-    [WAIT_ROLE_QUEUE] = {"IPC", "RoleStatementQueue"},
-    [WAIT_GROUP] = {"IPC", "RemoteGroup"},
-    [WAIT_DECISION] = {"IPC", "CommitDecision"},
-    [WAIT_SESSION_END] = {"IPC", "BackendTermination"},
-};
-
 void session_show_progress(Session *s, const SysIndexProgress *progress)
 {
     spin_lock(&s->own->activity_lock);
@@ -285,8 +261,8 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
                      : a->block == 'T' ? "idle in transaction"
                      : a->block == 'E' ? "idle in transaction (aborted)"
                                        : "idle",
-            .wait_event_type = wait_names[seen->waits_for].type,
-            .wait_event = wait_names[seen->waits_for].event,
+            .wait_event_type = SYS_WAIT_EVENTS[seen->waits_for].type,
+            .wait_event = SYS_WAIT_EVENTS[seen->waits_for].event,
             .client_address = str_from(seen->address),
             .client_port = seen->client_port,
             .is_walsender = seen->is_walsender,

@@ -40,4 +40,5 @@ sysinfo_sources = files(
   'resources.c',
   'upgrade.c',
   'visible.c',
+  'wait_events.c',
 )

@@ -18,6 +18,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_notify_list,      &sys_trigger_list,   &sys_upgrade_list,  &sys_credentials_list,    &sys_statements_list,
         &sys_extensions_list,  &sys_resources_list, &sys_roles_list,    &sys_index_property_list, &sys_index_upkeep_list,
         &sys_page_statistics_list,
+        &sys_wait_events_list,
         &sys_collation_list,   &sys_large_object_list,
     };
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {

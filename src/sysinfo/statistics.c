@@ -312,7 +312,10 @@ SYS_FN(reset_shared)
 {
     static const char *const names[SHARED_VIEWS] = {
         [SHARED_BGWRITER] = "bgwriter", [SHARED_WAL] = "wal", [SHARED_ARCHIVER] = "archiver"};
-    const Str target = sys_str(r, 0);
+    const Str given = sys_str(r, 0);
+    /* pg_stat_checkpointer and pg_stat_io show the counts of pg_stat_bgwriter. */
+    const bool is_alias = str_eq(given, STR_LIT("checkpointer")) || str_eq(given, STR_LIT("io"));
+    const Str target = is_alias ? str_from(names[SHARED_BGWRITER]) : given;
     TRY(may_reset(r));
     for (SharedView view = 0; view < SHARED_VIEWS; view++) {
         if (str_eq(target, str_from(names[view]))) {

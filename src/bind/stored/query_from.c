@@ -32,6 +32,11 @@ static void put_stored_relation(Text *t, const RangeItem *item)
     if (item->aliased) {
         strbuf_printf(t->out, "%d", item->written);
     }
+    if (item->version != 0) {
+        strbuf_printf(t->out, "\".\"%u%c%u\"", rel->oid, VERSION_MARK, item->version);
+        put_alias(t, item, true);
+        return;
+    }
     strbuf_printf(t->out, "\".\"%u\" ", rel->oid);
     text_ident(t, item->text->name);
     for (uint32_t i = 0; i < rel->n_columns; i++) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "bind/stored/query_text_int.h"
+#include "bind/version_shape.h"
 
 /* ---- stored names of relations ---- */
 
@@ -21,12 +22,25 @@ static bool read_number(Str s, size_t from, uint32_t *out)
     return n <= UINT32_MAX;
 }
 
+/* The length of the OID in the name "1262" or "1262@17". */
+static size_t oid_length(Str name)
+{
+    const char *mark = memchr(name.p, VERSION_MARK, name.len);
+    return mark != NULL ? (size_t)(mark - name.p) : name.len;
+}
+
 Oid query_text_relation(const AstRangeVar *rv)
 {
     uint32_t oid, written;
     bool is = rv->schema.len > 0 && rv->schema.p[0] == STORED_MARK && rv->alias != NULL &&
-              read_number(rv->schema, 1, &written) && read_number(rv->name, 0, &oid);
+              read_number(rv->schema, 1, &written) && read_number((Str){rv->name.p, oid_length(rv->name)}, 0, &oid);
     return is ? oid : 0;
+}
+
+unsigned query_text_version(const AstRangeVar *rv)
+{
+    uint32_t version = 0;
+    return query_text_relation(rv) != 0 && read_number(rv->name, oid_length(rv->name) + 1, &version) ? version : 0;
 }
 
 void query_text_names(const AstRangeVar *rv, RangeItem *item)
@@ -34,8 +48,8 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
     uint32_t written = 0, n = 0;
     const AstNames *names = &rv->alias->columns;
     (void)read_number(rv->schema, 1, &written);
-    for (; n < item->n_columns && (uint32_t)item->columns[n].attribute <= names->count; n++) {
-        item->columns[n].name = names->items[item->columns[n].attribute - 1].p;
+    for (; n < item->n_columns && (uint32_t)item_column_number(item, n) <= names->count; n++) {
+        item->columns[n].name = names->items[item_column_number(item, n) - 1].p;
     }
     item->n_later = item->n_columns - n;
     item->n_columns = n;
@@ -174,10 +188,10 @@ static Status name_using_alias(Text *t, const RangeItem *item)
 /* ---- items ---- */
 
 /* What a column of a table is called now; a name that was written stays. */
-static const char *own_name(const Text *t, const RangeItem *item, const RangeColumn *c)
+static const char *own_name(const Text *t, const RangeItem *item, uint32_t i)
 {
-    bool table = item->rel != NULL && !t->form->stored && c->attribute > item->written;
-    return table ? item->rel->columns[c->attribute - 1].name : query_text_column_name(item, c->name);
+    bool table = item->rel != NULL && !t->form->stored && item_column_number(item, i) > item->written;
+    return table ? item_column_own_name(item, i) : query_text_column_name(item, item->columns[i].name);
 }
 
 /* Names by which USING joins first: the others have to give way. */
@@ -191,7 +205,7 @@ static Status name_columns(const Text *t, const Using *u, const RangeItem *item,
         for (uint32_t i = 0; i < item->n_columns; i++) {
             const ColumnOwner *o = owner_of(t, item->columns[i].expr);
             const char *merged = o != NULL && o->item == item ? o->merged : NULL;
-            const char *own = own_name(t, item, &item->columns[i]);
+            const char *own = own_name(t, item, i);
             if ((merged != NULL) != (pass == 0)) {
                 continue;
             }
@@ -207,7 +221,8 @@ static Status name_columns(const Text *t, const Using *u, const RangeItem *item,
 static Status name_newer(const Text *t, const RangeItem *item, U64Map *taken, const char **names, uint32_t *io_n)
 {
     int16_t last = item->n_columns > 0 ? item->columns[item->n_columns - 1].attribute : 0;
-    for (uint32_t i = (uint32_t)last; item->rel != NULL && !t->form->stored && i < item->rel->n_columns; i++) {
+    const bool lists = item->rel != NULL && !t->form->stored && item->version == 0;
+    for (uint32_t i = (uint32_t)last; lists && i < item->rel->n_columns; i++) {
         if (!item->rel->columns[i].dropped) {
             TRY(text_take_name(t, taken, item->rel->columns[i].name, &names[(*io_n)++]));
         }

@@ -8,6 +8,7 @@
  * In a stored query a relation of FROM is called "#"."OID", with an alias for itself and for each of its columns by attribute number: names
  * below it are those of the day it was stored, whatever is renamed, dropped or added since. "#n" instead of "#" tells that the alias was
  * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
+ * "OID@17" is a catalog in the shape of that version (version_shape.h), whose columns are listed by position.
  * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
  * The text to be shown is made by binding the stored one and writing it with the names of now.
  */
@@ -73,6 +74,8 @@ STATUS query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf
 
 /* The OID when the name is that of a stored relation, else 0. */
 Oid query_text_relation(const AstRangeVar *rv);
+/* The version of PostgreSQL that the name of a stored catalog tells, else 0. */
+unsigned query_text_version(const AstRangeVar *rv);
 /* Gives an item of a table the names of the stored query; hides the columns that are newer. */
 void query_text_names(const AstRangeVar *rv, RangeItem *item);
 /* A stored query calls the second column "i" of a subquery or join "i##1". Returns the name that it has in the whole row. */

@@ -7,6 +7,7 @@
 #include "bind/stored/query_text.h"
 #include "expr/deparse.h"
 
+enum { VERSION_MARK = '@' }; /* it parts the OID of a stored catalog from its version */
 enum { STORED_MARK = '#' }; /* the schema of a stored relation begins with it */
 
 /* Columns by which PostgreSQL moves a query's clauses, and in them joins and items of lists. */
