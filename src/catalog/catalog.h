@@ -98,7 +98,7 @@ struct CatView {
     struct LargeObjects *large_objects; /* private: the descriptors that this transaction has opened */
     uint64_t regclass_reads; /* counts the names that were read as values of regclass */
     CatObserver *observer;   /* NULL = none */
-    Oid creating_extension;  /* whose script runs: new objects become its members (objects/members.h); 0 = none */
+    Oid creating_extension;  /* whose script runs: new objects become its members (extension/members.h); 0 = none */
     struct OidTape *oid_tape; /* records or replays the OIDs of a definition (shard/oid_tape.h); NULL = neither */
 };
 

@@ -4,6 +4,7 @@
  * Everything reads by a snapshot of now (txn_fresh_begin), so that a lookup never finds an index entry whose row has moved
  * away meanwhile: both are judged at the same moment.
  */
+#include "catalog/extension/members.h"
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/oid_tape.h"
@@ -495,7 +496,7 @@ STATUS cat_insert(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
         txn_next_command(v->txn);
         txn_fresh_end(v->txn, fresh);
     }
-    return st;
+    return st == ST_OK && v->creating_extension != 0 ? members_note_insert(cx, v, no, values) : st;
 }
 
 static STATUS row_result(Ctx *cx, TxnRowResult r)
@@ -577,7 +578,7 @@ STATUS cat_update(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const H
         txn_next_command(v->txn);
         txn_fresh_end(v->txn, fresh);
     }
-    return st;
+    return st == ST_OK && v->creating_extension != 0 ? members_note_update(cx, v, no, row->values, values) : st;
 }
 
 STATUS cat_set(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const CatSet *sets, unsigned n)

@@ -89,6 +89,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
     X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
+    X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_EVENT_TRIGGER_STMT, AlterEventTriggerStmt, ddl_alter_event_trigger, "ALTER EVENT TRIGGER", NULL, 0) \

@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/extension/members.h"
 #include "os/thread.h"
 #include "ddl/object_class.h"
 #include "ddl/history.h"
@@ -189,6 +190,13 @@ static Status refuse_part(Drop *p, CatAddress part, CatAddress whole)
     return st;
 }
 
+/* An extension's own script may drop members. So may the walk from one member to another, once the extension goes. */
+static bool lets_member_go(const Drop *p, CatAddress extension)
+{
+    uint64_t at;
+    return extension.oid == p->d->v->creating_extension || u64map_get(&p->places, place_key(extension), &at);
+}
+
 /*
  * A part goes only with its whole. *out_whole: it is to be collected instead, because a dependency leads here; an object that was named and
  * is a part is an error, unless the whole was named too.
@@ -204,7 +212,8 @@ static Status find_whole(Drop *p, CatAddress a, unsigned reason, CatAddress beca
         if (on[i].type == 'P' && reason == FOR_ITSELF && !was_asked(p, on[i].object)) { /* of a partitioned index */
             return refuse_part(p, a, on[i].object);
         }
-        if ((on[i].type != 'i' && on[i].type != 'e') || same || (a.sub == 0 && same_object(on[i].object, a))) {
+        const bool is_whole = on[i].type == 'i' || (on[i].type == 'e' && !lets_member_go(p, on[i].object));
+        if (!is_whole || same || (a.sub == 0 && same_object(on[i].object, a))) {
             continue;
         }
         if (reason == FOR_ITSELF && !was_asked(p, on[i].object)) {
@@ -461,6 +470,7 @@ static Status drop_one(Ddl *d, const Doomed *x)
     if (goes_with_its_whole(x)) {
         return ST_OK;
     }
+    TRY(catalog_forget_initial_privileges(d->cx, d->v, x->object));
     const ObjectClass *c = object_class_of_id(x->object.class_id);
     if (c != NULL) {
         return object_remove(d, c, x->object.oid);

@@ -288,7 +288,8 @@ STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const
 STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd, bool recurse);
 STATUS ddl_replica_identity(Ddl *d, const CatRelation *rel, const AstReplicaIdentity *q);
 
-/* ddl_extension.c */
+/* extension/ */
+STATUS ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt *q);
 STATUS ddl_create_extension(Ddl *d, const AstCreateExtensionStmt *q);
 STATUS ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q);
 STATUS ddl_move_extension(Ddl *d, const AstAlterSchemaStmt *q);
@@ -305,6 +306,7 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q);
 STATUS ddl_persistence_once(Ddl *d, const AstList *commands);                 /* 0A000 when ALTER TABLE says it twice */
 STATUS ddl_set_persistence(Ddl *d, const CatRelation *rel, char persistence); /* 'p' logged, 'u' unlogged */
 STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *stmt);
+STATUS ddl_move_relation(Ddl *d, const CatRelation *rel, Oid schema); /* locked and permitted; to another schema */
 
 /* ddl_depend.c */
 /* "table t", "column a of table t": as messages name an object. */
@@ -419,6 +421,8 @@ STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *stmt);
 /* ddl_schema.c */
 STATUS ddl_create_schema(Ddl *d, const AstCreateSchemaStmt *stmt);
 STATUS ddl_comment(Ddl *d, const AstCommentStmt *stmt);
+/* Finds an object of any kind that the current role owns, named as COMMENT names it, and keeps it from being dropped. */
+STATUS ddl_open_object(Ddl *d, AstObjectKind kind, AstNode *name, CatAddress *out);
 /* The comment of an object goes with it: for those that the catalog does not drop itself. */
 STATUS ddl_drop_comment(Ddl *d, Oid class_id, Oid oid);
 STATUS ddl_comment_of(Ddl *d, CatAddress a, Str *out); /* empty: there is none; in cx->arena */

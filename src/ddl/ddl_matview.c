@@ -11,6 +11,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/extension/members.h"
 #include "catalog/objects/projection.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
@@ -84,6 +85,7 @@ static Status check_new(Ddl *d, const AstCreateTableAsStmt *q, Oid schema, bool 
         return ddl_fail(d, -1, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", name.p);
     }
     if (oid != 0) {
+        TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_RELATION, oid, 0}, "relation", name));
         session_notice(d->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", name.p);
     }
     return ST_OK;

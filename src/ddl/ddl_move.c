@@ -75,9 +75,11 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
     TRY(may_move(d, q, rel));
     TRY(ddl_creation_schema(
         d, &(AstRangeVar){.node = {AST_RANGE_VAR, -1}, .schema = q->new_schema, .name = str_from(rel->name)}, &schema));
-    if (schema == rel->schema) {
-        return ST_OK;
-    }
+    return schema != rel->schema ? ddl_move_relation(d, rel, schema) : ST_OK;
+}
+
+STATUS ddl_move_relation(Ddl *d, const CatRelation *rel, Oid schema)
+{
     if (schema == d->v->temp || rel->persistence == 't') {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot move objects into or out of temporary schemas");
     }

@@ -1,7 +1,8 @@
 /*
  * ddl/ddl_schema.c: CREATE SCHEMA; COMMENT ON.
  */
-#include "ddl/ddl_int.h"
+#include "catalog/extension/members.h"
+#include "ddl/object_class.h"
 
 /* The relation with the new schema, where none is written; another is refused. */
 static Status place(Ddl *d, const AstRangeVar *rv, Str schema, AstRangeVar **out)
@@ -78,6 +79,7 @@ STATUS ddl_create_schema(Ddl *d, const AstCreateSchemaStmt *q)
     }
     TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, name, &o));
     if (o.oid != 0 && q->if_not_exists) {
+        TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_NAMESPACE, o.oid, 0}, "schema", name));
         session_notice(d->s, "NOTICE", ST_DUPLICATE_SCHEMA, NULL, "schema \"%s\" already exists, skipping", name.p);
         return ST_OK;
     }
@@ -257,13 +259,35 @@ static Status type_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
     return ddl_must_own(d, o.oid, o.owner, "type", o.name);
 }
 
-STATUS ddl_comment(Ddl *d, const AstCommentStmt *q)
+static Status find_commented(Ddl *d, const AstCommentStmt *q, Commented *out)
 {
-    Commented c = {0};
     bool relation = q->kind == AST_OBJECT_TABLE || q->kind == AST_OBJECT_INDEX || q->kind == AST_OBJECT_COLUMN ||
                     q->kind == AST_OBJECT_SEQUENCE || q->kind == AST_OBJECT_TABCONSTRAINT ||
                     q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW;
     bool type = q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_DOMAIN;
-    TRY(relation ? relation_comment(d, q, &c) : type ? type_comment(d, q, &c) : object_comment(d, q, &c));
+    return relation ? relation_comment(d, q, out) : type ? type_comment(d, q, out) : object_comment(d, q, out);
+}
+
+STATUS ddl_comment(Ddl *d, const AstCommentStmt *q)
+{
+    Commented c = {0};
+    TRY(find_commented(d, q, &c));
     return put_comment(d, &c, q->comment);
+}
+
+STATUS ddl_open_object(Ddl *d, AstObjectKind kind, AstNode *name, CatAddress *out)
+{
+    const ObjectClass *class = object_class_of_kind(kind);
+    Commented c = {0};
+    CatRow row;
+    if (class != NULL) {
+        TRY(object_open_owned(d, kind, name, false, LOCK_SHARE_UPDATE_EXCLUSIVE, &row));
+        *out = (CatAddress){class->class_id, cat_get_oid(&row.values[0]), 0};
+        return ST_OK;
+    }
+    TRY(find_commented(d, &(AstCommentStmt){.kind = kind, .object = name}, &c));
+    *out = (CatAddress){c.class_id, c.oid, c.sub};
+    return c.class_id == CLASS_TYPE || c.class_id == CLASS_NAMESPACE
+               ? ddl_lock_object(d, c.class_id == CLASS_TYPE ? CAT_TYPE : CAT_SCHEMA, c.oid, LOCK_SHARE_UPDATE_EXCLUSIVE)
+               : ST_OK;
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "catalog/extension/members.h"
 #include "ddl/ddl_int.h"
 
 /* ---- options ---- */
@@ -268,6 +269,7 @@ STATUS ddl_create_sequence(Ddl *d, const AstCreateSeqStmt *q)
     if (q->if_not_exists) {
         TRY(catalog_relation_oid(d->cx, d->v, schema, q->sequence->name, &oid));
         if (oid != 0) {
+            TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_RELATION, oid, 0}, "relation", q->sequence->name));
             session_notice(d->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping",
                            q->sequence->name.p);
             return ST_OK;

@@ -4,6 +4,7 @@
  * The table is made first, then its DEFAULT and CHECK expressions are bound to it, then come the indexes: so each step works on
  * what the catalog says, as ALTER TABLE does, and the two share their code.
  */
+#include "catalog/extension/members.h"
 #include "ddl/collation.h"
 #include "ddl/history.h"
 #include "ddl/ddl_int.h"
@@ -518,6 +519,7 @@ static Status exists_already(Ddl *d, const AstCreateStmt *q, Oid schema, bool *o
     TRY(catalog_relation_oid(d->cx, d->v, schema, q->relation->name, &other));
     *out = other != 0;
     if (*out && q->if_not_exists) {
+        TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_RELATION, other, 0}, "relation", q->relation->name));
         session_notice(d->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping",
                        q->relation->name.p);
         return ST_OK;

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/extension/members.h"
 #include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
@@ -266,6 +267,7 @@ static Status create(Ddl *d, const AstViewStmt *q, const BindView *def, const Ca
     TRY(schema_of(d, q, def, &schema));
     TRY(catalog_relation_oid(d->cx, d->v, schema, q->view->name, out_oid));
     if (*out_oid != 0 && q->replace) {
+        TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_RELATION, *out_oid, 0}, "view", q->view->name));
         return replace(d, *out_oid, view);
     }
     TRY(catalog_create_view(d->cx, d->v, schema, q->view->name, view, out_oid));

@@ -96,6 +96,7 @@ session_sources = files(
   'statement/param_rows.c',
   'statement/portal.c',
   'statement/prepare.c',
+  'statement/script.c',
   'statement/statement.c',
   'statement/text_cache.c',
   'stats/counts_file.c',

@@ -6,6 +6,7 @@
 #include "base/scrub.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "session/statement/script.h"
 #include "sysinfo/wait_events.h"
 #include "session/notify_queue.h"
 #include "session/stats/counts.h"
@@ -27,6 +28,11 @@ static Status sys_set(void *arg, Ctx *cx, Str name, Str value, bool is_local)
                        "cannot set parameter \"%.*s\" within security-restricted operation", (int)name.len, name.p);
     }
     return session_set(arg, name, value, is_local);
+}
+
+static Status sys_extension_directory(void *arg, Ctx *cx, const char **out_path)
+{
+    return script_directory(arg, cx, out_path);
 }
 
 /* ---- pg_settings ---- */
@@ -374,6 +380,7 @@ void sys_init(Session *s)
                           .warn = sys_warn,
                           .last_login = sys_last_login,
                           .defined = sys_defined,
+                          .extension_directory = sys_extension_directory,
                           .setting = sys_setting,
                           .set = sys_set,
                           .settings = sys_settings,

@@ -97,10 +97,10 @@ static Status identify_object(FnCtx *fx, SrfState *state, const void *const *val
 
 static Status ddl_commands(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    static const uint8_t in_extension = false;
     SysRow r;
     (void)values;
     TRY(sys_begin(fx, &r));
+    const uint8_t in_extension = r.view->creating_extension != 0;
     const DdlEvent *e = r.session->ddl_event;
     if (e == NULL) {
         return sys_fail(&r, ST_EVENT_TRIGGER_PROTOCOL_VIOLATED,

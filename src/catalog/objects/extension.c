@@ -266,6 +266,48 @@ Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
     return x->dictionary != NULL ? add_dictionary(&m, x->dictionary) : ST_OK;
 }
 
+/* ---- configuration tables ---- */
+
+static ArrayView array_of(const HeapValue *value)
+{
+    ArrayView a = {.n = 0};
+    if (value->state == HEAP_PRESENT) {
+        array_view((const StrView *)(const void *)&value->view, &a); /* HeapView may alias */
+    }
+    return a;
+}
+
+Status catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid table, Str condition)
+{
+    const HeapValue key = cat_oid(extension);
+    CatSet sets[] = {{pg_extension_extconfig, heap_null()}, {pg_extension_extcondition, heap_null()}};
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_extension_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return err_set(cx->err, ST_UNDEFINED_OBJECT, "extension with OID %u does not exist", extension);
+    }
+    const ArrayView old_tables = array_of(&row.values[pg_extension_extconfig]);
+    const ArrayView old_conditions = array_of(&row.values[pg_extension_extcondition]);
+    Oid *tables = ARENA_ARRAY(cx->arena, Oid, old_tables.n + 1U);
+    StrView *conditions = ARENA_ARRAY(cx->arena, StrView, old_tables.n + 1U);
+    uint32_t n = 0, at = UINT32_MAX;
+    TRY(tables != NULL && conditions != NULL ? ST_OK : ctx_nomem(cx, old_tables.n * sizeof *conditions));
+    for (uint32_t i = 0; i < old_tables.n; i++) {
+        array_element(&old_tables, i, &tables[n]);
+        array_element(&old_conditions, i, &conditions[n]);
+        at = tables[n] == table ? n : at;
+        n += tables[n] != table || condition.p != NULL;
+    }
+    if (condition.p != NULL) {
+        at = at != UINT32_MAX ? at : n++;
+        tables[at] = table;
+        conditions[at] = strview_make(condition.p, (uint32_t)condition.len);
+    }
+    TRY(n > 0 ? cat_vector(cx, OID_OID, 1, tables, sizeof *tables, n, &sets[0].value) : ST_OK);
+    TRY(n > 0 ? cat_vector(cx, OID_TEXT, 1, conditions, sizeof *conditions, n, &sets[1].value) : ST_OK);
+    return cat_set(cx, v, CAT_pg_extension, &row, sets, ARRAY_LEN(sets));
+}
+
 Status catalog_dictionary_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid)
 {
     CatRow row = {0};

@@ -13,6 +13,12 @@
  */
 STATUS catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema);
 
+/*
+ * Lists the table among those of the extension whose rows pg_dump saves, with the WHERE clause that picks them.
+ * condition.p NULL takes it off the list.
+ */
+STATUS catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid table, Str condition);
+
 /* The row of pg_ts_dict with this name; 0 = none. Schema 0: along the search path. */
 STATUS catalog_dictionary_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid);
 

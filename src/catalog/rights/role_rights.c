@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "catalog/extension/members.h"
 #include "base/try.h"
 
 /* ---- roles ---- */
@@ -172,18 +173,23 @@ static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *ou
 {
     const HeapValue key = cat_oid(object);
     CatObject schema;
-    CatRow relation, routine;
+    CatRow relation, routine = {0};
+    bool is_guarded = false;
     if (object < OID_FIRST_NORMAL) {
         *out_is = object == OID_PUBLIC || object == OID_POSTGRES_DB;
         return ST_OK;
     }
     TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &relation));
-    if (relation.values != NULL) {
-        return is_user_relation(cx, v, role, &relation, out_is);
+    TRY(relation.values == NULL ? cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &routine) : ST_OK);
+    const CatTableNo table = relation.values != NULL ? CAT_pg_class : routine.values != NULL ? CAT_pg_proc : CAT_pg_namespace;
+    TRY(catalog_is_guarded(cx, v, (CatAddress){cat_table_defs[table].oid, object, 0}, &is_guarded));
+    if (is_guarded) {
+        *out_is = false;
+        return ST_OK;
     }
-    TRY(cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &routine));
-    if (routine.values != NULL) {
-        return is_user_routine(cx, v, &routine, out_is);
+    if (table != CAT_pg_namespace) {
+        return table == CAT_pg_class ? is_user_relation(cx, v, role, &relation, out_is)
+                                     : is_user_routine(cx, v, &routine, out_is);
     }
     TRY(catalog_object(cx, v, CAT_SCHEMA, object, &schema));
     *out_is = schema.oid == 0 || strncmp(schema.name, "pg_", 3) != 0;

@@ -96,14 +96,6 @@ static Status check_pseudo_types(Ddl *d, const RoutineNew *r, Oid language)
 
 /* ---- the body ---- */
 
-/* The extension that a library's name stands for, with or without "$libdir/"; NULL = none. */
-static const Extension *extension_of_library(Str name)
-{
-    const Str folder = STR_LIT("$libdir/");
-    const size_t skipped = name.len > folder.len && memcmp(name.p, folder.p, folder.len) == 0 ? folder.len : 0;
-    return extension_named((Str){name.p + skipped, name.len - skipped});
-}
-
 /* No library is loaded: LANGUAGE C declares a kernel of a built-in extension once more, such as unaccent as IMMUTABLE. */
 static Status read_library(Ddl *d, const AstNames *parts, RoutineNew *io)
 {

@@ -4,6 +4,7 @@
 #include "ddl/shard/steps.h"
 
 #include "catalog/index_state.h"
+#include "ddl/extension/extension.h"
 
 enum { STEP_ARGS_MAX = 3 }; /* of those that ddl_send_step sends, with the table */
 
@@ -43,6 +44,9 @@ Status ddl_send_step(Ddl *d, DdlStepKind step, const CatRelation *table, const u
 static Status run_step(Ddl *d, uint32_t step, const uint32_t *args, uint32_t n_args)
 {
     const CatRelation *table = NULL;
+    if (step == STEP_EXTENSION_ROW) {
+        return step_extension_row(d);
+    }
     if (step >= DDL_STEPS || STEPS[step].run == NULL || n_args <= STEPS[step].n_args || args[0] < OID_FIRST_NORMAL) {
         return ddl_fail(d, -1, ST_PROTOCOL_VIOLATION, "malformed step %u of a definition", step);
     }

@@ -29,6 +29,8 @@ typedef enum DdlStepKind {
     STEP_PLACE = 11,   /* key or 0, shards */
     STEP_UNPLACE = 12, /* nothing */
     STEP_EMPTY = 13,   /* nothing */
+    /* It has no table, and takes everything from the tape: */
+    STEP_EXTENSION_ROW = 14,
     DDL_STEPS
 } DdlStepKind;
 

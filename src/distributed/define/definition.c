@@ -85,7 +85,8 @@ Status definition_send_text(Session *s, Str text)
         return ST_OK;
     }
     TRY(definition->others.n > 0 && is_mixture(definition) ? refuse_mixture(s) : ST_OK);
-    const Status st = send(definition, (DefineHeader){.kind = DEFINE_TEXT}, text.p != NULL ? text : definition->text);
+    const DefineHeader header = {.kind = DEFINE_TEXT, .extension = s->view.creating_extension};
+    const Status st = send(definition, header, text.p != NULL ? text : definition->text);
     if (!is_missing_object(st) || s->view.temp == 0) {
         return st;
     }

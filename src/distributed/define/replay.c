@@ -34,7 +34,9 @@ static Status run_text(Session *s, void *arg)
     const Replay *replay = arg;
     Source *source = NULL;
     Status st = source_new(s, replay->body, &source);
+    s->view.creating_extension = replay->header.extension;
     st = st == ST_OK ? run_statement(s, source_only_statement(source)) : st;
+    s->view.creating_extension = 0;
     source_release(s, source);
     return st;
 }

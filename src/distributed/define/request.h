@@ -15,7 +15,10 @@ typedef enum DefineKind {
 
 typedef struct DefineHeader {
     uint32_t kind;
-    uint32_t step;
+    union {
+        uint32_t step; /* of DEFINE_STEP */
+        Oid extension; /* of DEFINE_TEXT: CatView.creating_extension */
+    };
     Oid role; /* the current one, which in a SECURITY DEFINER function no setting tells */
     uint32_t body_bytes;
     uint64_t digest; /* OidTape.digest */

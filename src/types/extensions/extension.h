@@ -83,6 +83,12 @@ typedef struct Extension {
     bool is_trusted;                       /* CREATE on the database is enough to create it */
     bool is_resident;                      /* its objects are always there, in pg_catalog; its lists are empty */
     bool is_restricted;                    /* PUBLIC may not call its functions */
+    bool is_guarded;                       /* the four built-in roles have no rights on its objects */
+    bool has_routines;                     /* its library has functions that the language c runs (src/contrib) */
+    uint8_t format;                        /* of the data directory, from which on it exists; 0 = any */
+    const char *schema;                    /* its default one, from which it cannot be moved; NULL = relocatable */
+    const char *requires;                  /* as in a control file; NULL = nothing */
+    const char *script;                    /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
     const ExtensionDictionary *dictionary; /* NULL = none */
     Oid method;                            /* an index method of the same name; 0 = none */
     const TypeRow *types;
@@ -102,7 +108,8 @@ extern const Extension *const extensions[EXTENSION_COUNT];
 const Extension *extension_named(Str name); /* NULL = there is none */
 /* The extension in whose block the OID lies. For any other OID: one whose lists are empty. */
 const Extension *extension_of(Oid oid);
-Oid extension_first_oid(const Extension *x);    /* of its block */
+/* The extension that a library's name stands for, with or without "$libdir/"; NULL = none. */
+const Extension *extension_of_library(Str name);
 Oid extension_function_named(const char *name); /* the first of any extension; 0 = none */
 /* For the OID of an extension's type; NULL for that of its arrays. */
 const TypeOps *extension_type_ops(Oid type);

@@ -51,13 +51,11 @@ const Extension *extension_of(Oid oid)
     return block < EXTENSION_COUNT ? extensions[block] : &none;
 }
 
-Oid extension_first_oid(const Extension *x)
+const Extension *extension_of_library(Str name)
 {
-    Oid block = 0;
-    while (extensions[block] != x) {
-        block++;
-    }
-    return EXTENSION_OID(block, 0);
+    const Str folder = STR_LIT("$libdir/");
+    const size_t skipped = name.len > folder.len && memcmp(name.p, folder.p, folder.len) == 0 ? folder.len : 0;
+    return extension_named((Str){name.p + skipped, name.len - skipped});
 }
 
 Oid extension_function_named(const char *name)
