@@ -16,7 +16,7 @@ project('rustdb', 'c',
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
-  'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'import', 'boot', 'lib',
+  'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'boot', 'lib',
   'arrow', 'replication', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 

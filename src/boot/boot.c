@@ -3,6 +3,7 @@
  */
 #include "boot/boot.h"
 
+#include "contrib/contrib.h"
 #include "copy/copy.h"
 #include "ddl/ddl.h"
 #include "distributed/distributed.h"
@@ -13,8 +14,8 @@
 Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 {
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
-    static const Language *const languages[] = {&PLPGSQL_LANGUAGE, NULL};
-    static const EnginePart *const parts[] = {&LOGICAL_PART, &INCREMENTAL_PART, &DISTRIBUTED_PART};
+    static const Language *const languages[] = {&PLPGSQL_LANGUAGE, &C_LANGUAGE, NULL};
+    static const EnginePart *const parts[] = {&LOGICAL_PART, &INCREMENTAL_PART, &DISTRIBUTED_PART, &CRON_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,

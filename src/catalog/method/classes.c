@@ -17,13 +17,17 @@ typedef struct NamedClass {
 /* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, bloom, btree_gin and btree_gist. */
 static const NamedClass classes[] = {
     {"gin", "array_ops", &INDEX_CLASS_ARRAY},
+    {"gin", "gin__int_ops", &INDEX_CLASS_INTARRAY},
     {"gin", "gin_hstore_ops", &INDEX_CLASS_JSONB},
     {"gin", "gin_trgm_ops", &INDEX_CLASS_TRIGRAM},
     {"gin", "jsonb_ops", &INDEX_CLASS_JSONB},
     {"gin", "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
     {"gin", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
     {"gist", "box_ops", &INDEX_CLASS_BOX},
+    {"gist", "gist__int_ops", &INDEX_CLASS_INTARRAY},
+    {"gist", "gist__intbig_ops", &INDEX_CLASS_INTARRAY},
     {"gist", "gist__ltree_ops", &INDEX_CLASS_LTREE_ARRAY},
+    {"gist", "gist_cube_ops", &INDEX_CLASS_CUBE},
     {"gist", "gist_hstore_ops", &INDEX_CLASS_JSONB},
     {"gist", "gist_ltree_ops", &INDEX_CLASS_LTREE},
     {"gist", "gist_trgm_ops", &INDEX_CLASS_TRIGRAM},

@@ -10,6 +10,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/rights/role_rights.h"
 #include "types/array/array.h"
+#include "types/extensions/extension.h"
 
 /* ---- values of columns ---- */
 
@@ -136,6 +137,14 @@ static uint8_t flags_of(const HeapValue *row)
                      (row[pg_proc_proleakproof].u8 != 0 ? FN_LEAKPROOF : 0));
 }
 
+Oid catalog_routine_language(const HeapValue *row)
+{
+    const Oid language = cat_get_oid(&row[pg_proc_prolang]);
+    const bool has_library = language == OID_LANGUAGE_C && row[pg_proc_probin].state == HEAP_PRESENT;
+    const Extension *x = has_library ? extension_of_library(cat_get_str(&row[pg_proc_probin])) : NULL;
+    return x != NULL && x->has_routines ? OID_LANGUAGE_NATIVE : language;
+}
+
 Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const UserFn **out_fn)
 {
     const bool has_defaults = row[pg_proc_proargdefaults].state == HEAP_PRESENT;
@@ -146,7 +155,7 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
     }
     u->schema = cat_get_oid(&row[pg_proc_pronamespace]);
     u->owner = cat_get_oid(&row[pg_proc_proowner]);
-    u->language = cat_get_oid(&row[pg_proc_prolang]);
+    u->language = catalog_routine_language(row);
     u->switches_context = row[pg_proc_prosecdef].u8 != 0 || row[pg_proc_proconfig].state == HEAP_PRESENT;
     TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_prorettype]), &u->result));
     if (cat_get_oid(&row[pg_proc_provariadic]) != 0) {

@@ -44,4 +44,9 @@ STATUS catalog_array_value(Ctx *cx, Oid element, int32_t lower, const void *item
 /* The elements of a text[] column, which may be NULL, with zero bytes behind them; in cx->arena. */
 STATUS catalog_text_array(Ctx *cx, const HeapValue *value, const char ***out_texts, uint32_t *out_n);
 
+/* UserFn.language of a function of language C that is no kernel: the session runs it as it runs a body (src/contrib). */
+enum { OID_LANGUAGE_NATIVE = 15 };
+/* prolang of a row of pg_proc, or OID_LANGUAGE_NATIVE. */
+Oid catalog_routine_language(const HeapValue *row);
+
 #endif

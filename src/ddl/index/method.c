@@ -97,7 +97,8 @@ static char options_of_class(const CatOpclass *opclass)
         const char *method, *ending;
         char kind;
     } kinds[] = {{"gist", "tsvector_ops", 'S'}, {"gist", "_trgm_ops", 'S'},  {"gist", "_hstore_ops", 'S'},
-                 {"gist", "_ltree_ops", 'S'},   {"brin", "_bloom_ops", 'L'}, {"brin", "_minmax_multi_ops", 'M'}};
+                 {"gist", "_ltree_ops", 'S'},   {"brin", "_bloom_ops", 'L'}, {"brin", "_minmax_multi_ops", 'M'},
+                 {"gist", "_intbig_ops", 'S'}};
     const size_t len = strlen(opclass->name);
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         const size_t ending = strlen(kinds[i].ending);

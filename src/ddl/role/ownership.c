@@ -113,7 +113,7 @@ Status ddl_may_choose(Ddl *d, CatAddress object, CatAddress routine)
     const HeapValue key = cat_oid(function);
     TRY(cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row));
     if (row.values == NULL || function < OID_FIRST_NORMAL ||
-        cat_get_oid(&row.values[pg_proc_prolang]) <= OID_LANGUAGE_C) {
+        catalog_routine_language(row.values) <= OID_LANGUAGE_C) {
         return ST_OK;
     }
     TRY(is_protected(d, cat_get_oid(&row.values[pg_proc_proowner]), &of_protected));

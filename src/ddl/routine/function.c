@@ -2,6 +2,7 @@
  * ddl/routine/function.c: CREATE and ALTER of functions and procedures.
  */
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/upgrade.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
 #include "session/routine.h"
@@ -99,9 +100,11 @@ static Status check_pseudo_types(Ddl *d, const RoutineNew *r, Oid language)
 /* No library is loaded: LANGUAGE C declares a kernel of a built-in extension once more, such as unaccent as IMMUTABLE. */
 static Status read_library(Ddl *d, const AstNames *parts, RoutineNew *io)
 {
-    if (extension_of_library(parts->items[0]) == NULL) {
+    const Extension *x = extension_of_library(parts->items[0]);
+    if (x == NULL) {
         return ddl_unsupported(d, -1, "LANGUAGE C");
     }
+    TRY(catalog_require_format(d->v->catalog, x->format, "extension", x->name, d->cx->err));
     io->row[pg_proc_probin] = cat_str(parts->items[0]);
     io->row[pg_proc_prosrc] = parts->count > 1 ? cat_str(parts->items[1]) : io->row[pg_proc_proname];
     return ST_OK;
@@ -195,10 +198,12 @@ static void move_position(Ddl *d, Str body)
 static Status validate(Ddl *d, const RoutineNew *r, Oid oid)
 {
     const bool has_sql_body = r->row[pg_proc_prosqlbody].state == HEAP_PRESENT;
-    if (is_kernel_language(cat_get_oid(&r->row[pg_proc_prolang]))) {
+    const Oid language = catalog_routine_language(r->row);
+    if (is_kernel_language(language)) {
         return check_internal(d, r->row);
     }
-    if (tape_replays(d->v) || (!has_sql_body && !setting_on(d->s->settings, SETTING_check_function_bodies))) {
+    const bool has_text = !has_sql_body && language != OID_LANGUAGE_NATIVE;
+    if (tape_replays(d->v) || (has_text && !setting_on(d->s->settings, SETTING_check_function_bodies))) {
         return ST_OK;
     }
     const Status st = routine_validate(d->s, oid);
@@ -254,7 +259,7 @@ Status ddl_alter_function(Ddl *d, const AstAlterFunctionStmt *q)
     TRY(routine_may_redefine(d, row.values));
     memcpy(now, row.values, (pg_proc_proacl + 1) * sizeof *now);
     TRY(routine_read_options(d, &q->actions, now, NULL));
-    TRY(is_kernel_language(cat_get_oid(&now[pg_proc_prolang])) ? check_internal(d, now) : ST_OK);
+    TRY(is_kernel_language(catalog_routine_language(now)) ? check_internal(d, now) : ST_OK);
     session_types_changed(d->s);
     TRY(cat_update(d->cx, d->v, CAT_pg_proc, &row, now));
     return routine_touch_indexes(d, oid);

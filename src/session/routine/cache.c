@@ -222,7 +222,7 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     TRY(take_signature(s, to));
     r->is_definer = row.values[pg_proc_prosecdef].u8 != 0 && !to->is_validation;
     TRY(catalog_text_array(&s->cx, &row.values[pg_proc_proconfig], &r->settings, &r->n_settings));
-    TRY(find_language(s, declared->language, &r->language));
+    TRY(find_language(s, cat_get_oid(&row.values[pg_proc_prolang]), &r->language));
     return routine_in_context(s, r, compile, to);
 }
 

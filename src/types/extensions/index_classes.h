@@ -7,6 +7,17 @@
 
 #include "types/opclass/opclass.h"
 
-extern const IndexClass INDEX_CLASS_TRIGRAM, INDEX_CLASS_LTREE, INDEX_CLASS_LTREE_ARRAY;
+extern const IndexClass INDEX_CLASS_TRIGRAM, INDEX_CLASS_LTREE, INDEX_CLASS_LTREE_ARRAY, INDEX_CLASS_CUBE, INDEX_CLASS_INTARRAY;
+
+/* For a class that passes a search on to another: that one's strategy for `column function query`, which it must have. */
+static inline int index_class_strategy(const IndexClass *class, const char *function)
+{
+    const IndexOperator *op = class->operators;
+    while (strcmp(op->src, function) != 0 || op->column_arg != 0) {
+        op++;
+        ASSERT(op < class->operators + class->n_operators);
+    }
+    return op->strategy;
+}
 
 #endif

@@ -22,6 +22,7 @@ typedef struct RowCall {
         int32_t i32;
         int64_t i64;
         float f32;
+        double f64;
         Uuid uuid;
     } value;
     StrBuf text;
@@ -48,6 +49,11 @@ static inline Str row_str(const RowCall *r, unsigned i)
 static inline int32_t row_i32(const RowCall *r, unsigned i)
 {
     return *(const int32_t *)r->args[i];
+}
+
+static inline double row_f64(const RowCall *r, unsigned i)
+{
+    return *(const double *)r->args[i];
 }
 
 static inline ArrayView row_array(const RowCall *r, unsigned i)

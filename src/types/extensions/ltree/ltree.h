@@ -54,6 +54,13 @@ bool ltree_word_matches(Str word, Str label);
 STATUS ltree_too_many_levels(Ctx *cx, const char *what, size_t levels); /* 54000 */
 TypeOutFn ltree_stored_out;                                             /* the stored text */
 
+/* Words joined by &, | and !, as ltxtquery and intarray's query_int have them. A WordScan appends one word. */
+typedef Status WordScan(LtreeScanner *s, StrBuf *out);
+typedef Status WordTest(Ctx *cx, Str word, const void *arg, bool *out);
+STATUS word_query_in(FnCtx *fx, const char *type, WordScan *scan, Str text, Arena *heap, void *out);
+TypeOutFn word_query_out;
+STATUS word_query_holds(Ctx *cx, Str query, WordTest *test, const void *arg, bool *out);
+
 STATUS lquery_matches(RowCall *r, Str query, Str path, bool *out);
 STATUS ltxtquery_matches(RowCall *r, Str query, Str path, bool *out);
 

@@ -18,6 +18,7 @@ static Status check_depth(Ctx *cx, unsigned depth)
 
 typedef struct Parser {
     LtreeScanner s;
+    WordScan *scan;
     StrBuf out;
     unsigned nesting;
 } Parser;
@@ -43,7 +44,7 @@ static Status parse_operand(Parser *p, unsigned *out_height)
         TRY(parse_chain(p, '|', out_height));
         TRY(accept(p, ')') ? ST_OK : ltree_syntax_error(&p->s));
     } else {
-        TRY(ltree_scan_word(&p->s, &p->out));
+        TRY(p->scan(&p->s, &p->out));
         strbuf_putc(&p->out, ' ');
         *out_height = 0;
     }
@@ -77,10 +78,9 @@ static Status parse_chain(Parser *p, char op, unsigned *out_height)
     return ctx_work(p->s.cx, len);
 }
 
-static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
+Status word_query_in(FnCtx *fx, const char *type, WordScan *scan, Str text, Arena *heap, void *out)
 {
-    (void)t;
-    Parser p = {.s = {fx->cx, "ltxtquery", text, text}};
+    Parser p = {.s = {fx->cx, type, text, text}, .scan = scan};
     unsigned height = 0;
     TRY(check_utf8(fx->cx->err, text));
     strbuf_init(&p.out, fx->cx->budget);
@@ -91,6 +91,12 @@ static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *
     }
     strbuf_done(&p.out);
     return st;
+}
+
+static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
+{
+    (void)t;
+    return word_query_in(fx, "ltxtquery", ltree_scan_word, text, heap, out);
 }
 
 static bool is_operator(char c)
@@ -120,37 +126,48 @@ static Status put_operand(Ctx *cx, Str *io, bool stands_alone, StrBuf *out)
     return ST_OK;
 }
 
-static Status output(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+Status word_query_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
 {
     (void)t;
     Str rest = strview_str(value);
     return put_operand(fx->cx, &rest, true, sb);
 }
 
-const TypeOps LTXTQUERY_OPS = {.in = input, .recv = versioned_text_recv, .out = output, .send = versioned_text_send};
+const TypeOps LTXTQUERY_OPS = {.in = input, .recv = versioned_text_recv, .out = word_query_out, .send = versioned_text_send};
 
 /* ---- matching ---- */
 
-static Status evaluate(Ctx *cx, Str *io, Str path, bool *out)
+static Status evaluate(Ctx *cx, Str *io, WordTest *test, const void *arg, bool *out)
 {
     const Str token = ltree_take(io, ' ');
     bool left = false, right = false;
     if (!is_operator(token.p[0])) {
-        for (*out = false; !*out && path.len > 0;) {
-            const Str label = ltree_take(&path, '.');
-            *out = ltree_word_matches(token, label);
-            TRY(ctx_work(cx, token.len + label.len));
-        }
-        return ST_OK;
+        return test(cx, token, arg, out);
     }
     TRY(check_depth(cx, 0));
-    TRY(evaluate(cx, io, path, &left));
-    TRY(token.p[0] != '!' ? evaluate(cx, io, path, &right) : ST_OK);
+    TRY(evaluate(cx, io, test, arg, &left));
+    TRY(token.p[0] != '!' ? evaluate(cx, io, test, arg, &right) : ST_OK);
     *out = token.p[0] == '!' ? !left : token.p[0] == '&' ? left && right : left || right;
+    return ST_OK;
+}
+
+Status word_query_holds(Ctx *cx, Str query, WordTest *test, const void *arg, bool *out)
+{
+    return evaluate(cx, &query, test, arg, out);
+}
+
+static Status has_label(Ctx *cx, Str word, const void *path, bool *out)
+{
+    *out = false;
+    for (Str rest = *(const Str *)path; !*out && rest.len > 0;) {
+        const Str label = ltree_take(&rest, '.');
+        *out = ltree_word_matches(word, label);
+        TRY(ctx_work(cx, word.len + label.len));
+    }
     return ST_OK;
 }
 
 Status ltxtquery_matches(RowCall *r, Str query, Str path, bool *out)
 {
-    return evaluate(r->cx, &query, path, out);
+    return word_query_holds(r->cx, query, has_label, &path, out);
 }

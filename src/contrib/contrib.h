@@ -1,0 +1,14 @@
+/*
+ * contrib/contrib.h: the parts of built-in extensions that need a session: their functions of language C, and the
+ * scheduler of pg_cron.
+ */
+#ifndef RDB_CONTRIB_CONTRIB_H
+#define RDB_CONTRIB_CONTRIB_H
+
+#include "session/engine/part.h"
+#include "session/routine.h"
+
+extern const Language C_LANGUAGE;
+extern const EnginePart CRON_PART;
+
+#endif

@@ -1,0 +1,39 @@
+/*
+ * contrib/contrib_int.h: what the functions of language C share. Private.
+ */
+#ifndef RDB_CONTRIB_CONTRIB_INT_H
+#define RDB_CONTRIB_CONTRIB_INT_H
+
+#include "base/try.h"
+#include "session/routine.h"
+#include "session/statement/frame_statement.h"
+
+/* Its arguments have the types that language.c lists, and none is NULL. It runs in `f`, whose arena is cx->arena. */
+typedef Status NativeFunction(Session *s, Frame *f, RoutineCall *call);
+NativeFunction crosstab, crosstab_hash, connectby, connectby_ordered, moddatetime, cron_job_changes;
+
+static inline Str native_text(const RoutineCall *call, uint32_t i)
+{
+    return strview_str(&call->args[i].value.str);
+}
+
+/* ---- text_rows.c: tablefunc passes values as texts, so that a column may have any type. p NULL is NULL. ---- */
+
+typedef struct TextRows {
+    /* Called before the first row, if there is one. */
+    Status (*begin)(void *arg, const LogicalColumns *columns);
+    /* The texts are valid during the call. It must run no statements. */
+    Status (*take)(void *arg, const Str *values, uint32_t n);
+    void *arg;
+} TextRows;
+
+/* Runs a text that is one query; 42601 otherwise. */
+STATUS text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows);
+/* Adds a row to the call's result; there is a text for each of its columns. */
+STATUS text_rows_return(Session *s, RoutineCall *call, const Str *values);
+/* Replaces the text by a copy in the arena. */
+STATUS text_keep(Session *s, Arena *arena, Str *io_text);
+/* 42804 "invalid return type", with this detail. */
+Status text_rows_mismatch(Session *s, const char *detail);
+
+#endif

@@ -1,0 +1,60 @@
+/*
+ * contrib/cron/cron.h: the scheduler of pg_cron. Private.
+ *
+ * Key idea: one thread knows the schedules of the active jobs of all databases, and starts a thread for each run. The
+ * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. Only a server that leads the
+ * home group has a scheduler, and only once a database has the extension.
+ *
+ * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
+ * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
+ * C3  A job has at most one run at a time.
+ */
+#ifndef RDB_CONTRIB_CRON_CRON_H
+#define RDB_CONTRIB_CRON_CRON_H
+
+#include "base/try.h"
+#include "contrib/cron/schedule.h"
+#include "os/thread.h"
+#include "session/session.h"
+
+/* A thread that opens sessions, one at a time. */
+typedef struct CronWorker {
+    Engine *engine;
+    OsThread *thread;
+    _Atomic int32_t pid; /* of its session; 0 = it has none */
+    _Atomic bool is_stopping, is_done;
+} CronWorker;
+
+typedef struct JobKey {
+    Oid database; /* that has its row */
+    int64_t id;
+} JobKey;
+
+/* ---- scheduler.c ---- */
+
+/* Starts the scheduler unless it runs, or this engine runs no jobs. */
+STATUS cron_start(Engine *e, Error *err);
+
+/* ---- job_table.c ---- */
+
+enum { CRON_VALUES_MAX = 6 };
+/* Takes the values of a row as texts, which end with a zero byte; NULL is "". */
+typedef Status CronRow(void *arg, const Str *values);
+
+/* A session of the first superuser. ST_END: the database is gone or takes no connections. */
+STATUS cron_connect(CronWorker *w, Oid database, Error *err, Session **out);
+/* Runs a statement of the engine's own as a transaction. Its parameters are texts, up to one that is NULL. */
+STATUS cron_query(Session *s, const char *sql, const char *const *params, CronRow *row, void *arg);
+/* Keeps the session's error in `err` if `st` is a failure, closes the session and returns `st`. */
+STATUS cron_disconnect(CronWorker *w, Session *s, Status st, Error *err);
+
+/* ---- run.c ---- */
+
+typedef struct CronRun {
+    CronWorker worker;
+    JobKey job;
+} CronRun;
+
+void cron_run_main(void *run);
+
+#endif

@@ -1,0 +1,163 @@
+/*
+ * contrib/cron/job_table.c: the trigger that guards cron.job, and the sessions in which the engine reads and writes the
+ * tables of pg_cron.
+ */
+#include "contrib/contrib_int.h"
+#include "contrib/cron/cron.h"
+#include "session/engine/engine_int.h"
+#include "session/trigger/trigger_call.h"
+
+enum { ARENA_BYTES = 4096 };
+
+/* ---- the trigger ---- */
+
+static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, const char *column, Str *out)
+{
+    for (const CatColumn *c = t->relation->columns; c < t->relation->columns + t->relation->n_columns; c++) {
+        if (!c->dropped && c->type == OID_TEXT && strcmp(c->name, column) == 0) {
+            *out = row[c->attnum - 1].is_null ? STR_LIT("") : strview_str(&row[c->attnum - 1].value.str);
+            return ST_OK;
+        }
+    }
+    return err_set(&s->error, ST_TRIGGER_PROTOCOL_VIOLATED, "\"%s\" is not a table of jobs", t->relation->name);
+}
+
+/* C2. Code that runs restricted has its caller's name, but must not borrow that role's rights for later. */
+static Status check_owner(Session *s, const TriggerCall *t, const ExprParam *row)
+{
+    FrameNames names;
+    CatObject role;
+    Str owner = {0};
+    TRY(frame_names(s, &names));
+    TRY(text_of(s, t, row, "username", &owner));
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
+    return names.author == 0 && (s->superuser || str_eq(owner, str_from(role.name)))
+               ? ST_OK
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be superuser to change a job of another role");
+}
+
+static Status check_schedule(Session *s, const TriggerCall *t)
+{
+    Schedule schedule;
+    Str text = {0};
+    TRY(text_of(s, t, t->new_row, "schedule", &text));
+    if (schedule_parse(text, &schedule)) {
+        return ST_OK;
+    }
+    const Status st = err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid schedule: %.*s", (int)text.len, text.p);
+    err_hint(&s->error, "Use cron's five fields, such as '5 4 * * *', or '1 second' to '59 seconds'.");
+    return st;
+}
+
+/* A change counts as a definition, so that the scheduler hears of its commit. */
+Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
+{
+    (void)f;
+    TriggerCall *t = call->trigger;
+    TRY(t->old_row != NULL ? check_owner(s, t, t->old_row) : ST_OK);
+    TRY(t->new_row != NULL ? check_owner(s, t, t->new_row) : ST_OK);
+    TRY(t->new_row != NULL ? check_schedule(s, t) : ST_OK);
+    t->result = t->new_row != NULL ? t->new_row : t->old_row;
+    session_note_definitions(s);
+    return cron_start(s->engine, &s->error);
+}
+
+/* ---- the engine's sessions ---- */
+
+/* The owner of a database can store settings for it, which must not change what these sessions see or do. */
+static Status open_session(Ctx *cx, CronWorker *w, Oid database, Session **out)
+{
+    /* clang-format off */
+    static const char *const settings[] = {
+        "application_name", "pg_cron scheduler", "search_path", "pg_catalog", "role", "none", "as_of", "",
+        "lock_timeout", "1s", "statement_timeout", "0", "transaction_timeout", "0", "DateStyle", "ISO",
+        "default_transaction_read_only", "off", "default_transaction_isolation", "read committed",
+        "client_encoding", "UTF8"};
+    /* clang-format on */
+    EngineNames names;
+    TRY(engine_names(cx, w->engine, database, &names));
+    const SessionOptions options = {.user = names.admin,
+                                    .database = names.database,
+                                    .pid = engine_new_pid(w->engine),
+                                    .internal = true,
+                                    .settings = settings,
+                                    .n_settings = ARRAY_LEN(settings) / 2,
+                                    .client_address = ""};
+    atomic_store(&w->pid, options.pid);
+    return names.database[0] != '\0' && !atomic_load(&w->is_stopping) ? session_open(cx, w->engine, &options, out) : ST_END;
+}
+
+Status cron_connect(CronWorker *w, Oid database, Error *err, Session **out)
+{
+    Arena arena;
+    Ctx cx;
+    arena_init(&arena, &w->engine->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &w->engine->budget, &arena);
+    const Status st = open_session(&cx, w, database, out);
+    arena_done(&arena);
+    return st;
+}
+
+Status cron_disconnect(CronWorker *w, Session *s, Status st, Error *err)
+{
+    if (st != ST_OK && session_error(s)->status != ST_OK) {
+        err_copy(err, session_error(s));
+    }
+    atomic_store(&w->pid, 0);
+    session_close(s);
+    return st;
+}
+
+static Status give_row(Session *s, const LogicalColumns *columns, const Chunk *chunk, uint32_t at, StrBuf *text,
+                       Str *out_values)
+{
+    size_t starts[CRON_VALUES_MAX + 1] = {0};
+    ASSERT(columns->n <= CRON_VALUES_MAX);
+    strbuf_reset(text);
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const Vector *column = &chunk->columns[i];
+        TRY(vec_is_null(column, at) ? ST_OK : session_write_value(s, &columns->v[i].type, vec_at(column, at), false, text));
+        strbuf_putc(text, '\0');
+        starts[i + 1] = text->len;
+    }
+    for (uint32_t i = 0; !text->failed && i < columns->n; i++) {
+        out_values[i] = (Str){text->p + starts[i], starts[i + 1] - starts[i] - 1};
+    }
+    return text->failed ? ctx_nomem(&s->cx, text->len) : ST_OK;
+}
+
+static Status give_rows(Session *s, CronRow *row, void *arg, StrBuf *text)
+{
+    Portal *p = NULL;
+    TRY(session_next_statement(s, &p));
+    for (;;) {
+        Chunk *chunk = NULL;
+        PortalState state;
+        TRY(portal_next(p, 0, &chunk, &state));
+        if (chunk == NULL) {
+            return ST_OK;
+        }
+        for (uint32_t i = 0; row != NULL && i < chunk_rows(chunk); i++) {
+            Str values[CRON_VALUES_MAX];
+            TRY(give_row(s, portal_columns(p), chunk, sel_row(chunk->sel, i), text, values));
+            TRY(row(arg, values));
+        }
+    }
+}
+
+Status cron_query(Session *s, const char *sql, const char *const *params, CronRow *row, void *arg)
+{
+    SessionValue values[CRON_VALUES_MAX];
+    uint32_t n = 0;
+    StrBuf text;
+    for (; params != NULL && params[n] != NULL; n++) {
+        ASSERT(n < CRON_VALUES_MAX);
+        values[n] = (SessionValue){.p = params[n], .len = (uint32_t)strlen(params[n])};
+    }
+    strbuf_init(&text, &s->budget);
+    Status st = session_submit_with(s, sql, strlen(sql), values, n);
+    st = st == ST_OK ? give_rows(s, row, arg, &text) : st;
+    strbuf_done(&text);
+    const Status ended = session_end_of_batch(s);
+    return st != ST_OK ? st : ended;
+}

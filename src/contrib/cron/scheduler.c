@@ -1,0 +1,435 @@
+/*
+ * contrib/cron/scheduler.c: the thread that knows the schedules and starts the runs (see cron.h).
+ *
+ * It looks at the clock several times a second. After a definition has committed it reads the jobs again, at most once a
+ * second. Only this thread touches `jobs` and `runs`.
+ */
+#include <stdlib.h>
+
+#include "catalog/other_database.h"
+#include "contrib/contrib.h"
+#include "contrib/cron/cron.h"
+#include "session/cluster/links.h"
+#include "session/engine/engine_int.h"
+#include "session/services.h"
+
+enum { SECOND_US = 1000000, MINUTE_US = 60 * SECOND_US, TICK_US = 100000, STOP_POLL_US = 10000, ARENA_BYTES = 4096 };
+/* A clock that jumps further has been set. The minutes between are then neither made up for nor waited out. */
+enum { JUMP_MINUTES_MAX = 180 };
+
+typedef struct Job {
+    JobKey key;
+    Schedule schedule;
+    int64_t next_us; /* of one with an interval; by the monotonic clock */
+    bool is_due, is_running;
+} Job;
+typedef VEC(Job) Jobs;
+typedef VEC(Oid) Databases;
+
+typedef enum CronState { CRON_IDLE, CRON_STARTING, CRON_RUNNING, CRON_STOPPED } CronState;
+
+typedef struct Cron {
+    CronWorker worker;
+    _Atomic uint32_t state; /* CronState */
+    _Atomic bool is_stale;  /* the jobs are to be read again */
+    bool is_resuming;       /* the server has just started or come to lead, and the jobs have not been read since */
+    Jobs jobs;              /* sorted by key */
+    VEC(CronRun *) runs;
+    size_t next_to_start;             /* so that all get their turn under cron.max_running_jobs */
+    int64_t utc_minute, local_minute; /* the last that have been dealt with */
+} Cron;
+
+static int by_key(const void *a, const void *b)
+{
+    const JobKey *x = &((const Job *)a)->key, *y = &((const Job *)b)->key;
+    return x->database != y->database ? (x->database > y->database) - (x->database < y->database)
+                                      : (x->id > y->id) - (x->id < y->id);
+}
+
+static Job *find_job(const Cron *c, JobKey key)
+{
+    return c->jobs.n > 0 ? bsearch(&(Job){.key = key}, c->jobs.v, c->jobs.n, sizeof(Job), by_key) : NULL;
+}
+
+/* ---- the databases that have the extension ---- */
+
+static Status note_if_installed(void *databases, Ctx *cx, CatView *v)
+{
+    const HeapValue name = cat_text("pg_cron");
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &row));
+    return row.values == NULL || VEC_PUSH((Databases *)databases, v->database) ? ST_OK : ctx_nomem(cx, sizeof(Oid));
+}
+
+typedef struct Search {
+    Str only; /* cron.database_name */
+    Databases found;
+} Search;
+
+/* A database that is damaged, or has just been dropped, does not keep the jobs of the others from running. */
+static Status search_databases(void *arg, Ctx *cx, CatView *v)
+{
+    Search *search = arg;
+    CatRowSet all;
+    TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &all));
+    for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
+        if (row->values[pg_database_datistemplate].u8 == 0 &&
+            (search->only.len == 0 || str_eq(search->only, cat_get_str(&row->values[pg_database_datname])))) {
+            const Status st = catalog_in_database(cx, v, cat_get_oid(&row->values[0]), note_if_installed, &search->found);
+            TRY(st == ST_OUT_OF_MEMORY ? st : ST_OK);
+            err_clear(cx->err);
+        }
+    }
+    return ST_OK;
+}
+
+/* The caller ends *out with VEC_DONE, also after a failure. */
+static Status find_databases(Engine *e, Str only, Error *err, Databases *out)
+{
+    Search search = {only, {.budget = &e->budget}};
+    Lsn gate = LSN_NONE;
+    Arena arena;
+    Ctx cx;
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    const Status st = engine_transact(&cx, e, search_databases, &search, &gate);
+    arena_done(&arena);
+    *out = search.found;
+    return st;
+}
+
+/* ---- reading the jobs ---- */
+
+typedef struct Loading {
+    Cron *cron;
+    Oid database;
+    Jobs jobs;
+    Error err;
+} Loading;
+
+static Status add_job(Loading *l, Job job)
+{
+    return VEC_PUSH(&l->jobs, job) ? ST_OK : err_set(&l->err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static Status take_job(void *arg, const Str *values)
+{
+    Loading *l = arg;
+    Job job = {.key = {l->database, strtoll(values[0].p, NULL, 10)}};
+    if (!schedule_parse(values[1], &job.schedule)) {
+        return ST_OK; /* a superuser has written it past the trigger */
+    }
+    const Job *known = find_job(l->cron, job.key);
+    const bool keeps_interval = known != NULL && known->schedule.interval_s == job.schedule.interval_s;
+    job.next_us = keeps_interval ? known->next_us : os_monotonic_us() + (int64_t)job.schedule.interval_s * SECOND_US;
+    job.is_due = known != NULL ? known->is_due : job.schedule.at_start && l->cron->is_resuming;
+    return add_job(l, job);
+}
+
+/* A previous leader whose clock was ahead has dealt with minutes that have yet to come here. */
+static Status take_last_minute(void *arg, const Str *values)
+{
+    Cron *c = arg;
+    const int64_t ahead = strtoll(values[0].p, NULL, 10) - c->utc_minute;
+    if (ahead > 0 && ahead <= JUMP_MINUTES_MAX) {
+        c->utc_minute += ahead;
+        c->local_minute += ahead;
+    }
+    return ST_OK;
+}
+
+static Status read_jobs(Loading *l, Session *s)
+{
+    if (l->cron->is_resuming) {
+        TRY(cron_query(s,
+                       "UPDATE cron.job_run_details SET status = 'failed', return_message = 'server restarted'"
+                       " WHERE status = 'running'",
+                       NULL, NULL, NULL));
+        TRY(cron_query(s, "SELECT floor(extract(epoch FROM max(start_time)) / 60) FROM cron.job_run_details", NULL,
+                       take_last_minute, l->cron));
+    }
+    return cron_query(s, "SELECT jobid, schedule FROM ONLY cron.job WHERE active ORDER BY jobid", NULL, take_job, l);
+}
+
+/* A database that cannot be read now keeps the jobs that are known, and is read again. */
+static Status load_database(Loading *l)
+{
+    Cron *c = l->cron;
+    const size_t before = l->jobs.n;
+    Session *s = NULL;
+    Status st = cron_connect(&c->worker, l->database, &l->err, &s);
+    st = st == ST_OK ? cron_disconnect(&c->worker, s, read_jobs(l, s), &l->err) : st;
+    if (st == ST_OK || st == ST_END) {
+        return ST_OK;
+    }
+    log_line(c->worker.engine->log, LOG_DEBUG, "reading the jobs of database %u: %s", l->database, l->err.message);
+    err_clear(&l->err);
+    atomic_store(&c->is_stale, true);
+    l->jobs.n = before;
+    for (size_t i = 0; i < c->jobs.n; i++) {
+        TRY(c->jobs.v[i].key.database == l->database ? add_job(l, c->jobs.v[i]) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static void load(Cron *c, Str only)
+{
+    Engine *e = c->worker.engine;
+    Loading l = {.cron = c, .jobs.budget = &e->budget};
+    Databases databases;
+    err_clear(&l.err);
+    Status st = find_databases(e, only, &l.err, &databases);
+    for (size_t i = 0; st == ST_OK && i < databases.n; i++) {
+        l.database = databases.v[i];
+        st = load_database(&l);
+    }
+    VEC_DONE(&databases);
+    if (st != ST_OK) {
+        VEC_DONE(&l.jobs);
+        atomic_store(&c->is_stale, true);
+        return;
+    }
+    VEC_DONE(&c->jobs);
+    c->jobs = l.jobs;
+    c->is_resuming = false;
+}
+
+/* ---- the clock ---- */
+
+static int64_t offset_minutes(Engine *e, int64_t utc_minute)
+{
+    const TimeZone *zone = NULL;
+    const char *abbreviation = NULL;
+    bool is_dst = false;
+    TimeZone room;
+    Error ignored;
+    err_clear(&ignored);
+    const Status st = tz_find(e->zones, server_setting(e->settings, SETTING_cron_timezone).s, &ignored, &room, &zone);
+    if (st != ST_OK) {
+        log_line(e->log, LOG_WARNING, "cron.timezone names no time zone, so schedules are in UTC");
+    }
+    return st == ST_OK && zone != NULL ? tz_offset_at(zone, utc_minute * 60, &is_dst, &abbreviation) / 60 : 0;
+}
+
+/* Is one of the minutes behind `after`, up to `last`, in the schedule? */
+static bool has_any(const Schedule *schedule, int64_t after, int64_t last)
+{
+    while (after < last && !schedule_has(schedule, after + 1)) {
+        after++;
+    }
+    return after < last;
+}
+
+/* A fixed time that the local clock skips is made up for, and one that it repeats counts once. */
+static void note_minutes(Cron *c)
+{
+    const int64_t utc = os_wall_us() / MINUTE_US;
+    if (utc <= c->utc_minute && c->utc_minute - utc <= JUMP_MINUTES_MAX) {
+        return;
+    }
+    const int64_t local = utc + offset_minutes(c->worker.engine, utc);
+    const int64_t passed = llabs(utc - c->utc_minute) <= JUMP_MINUTES_MAX ? utc - c->utc_minute : 1;
+    c->local_minute = llabs(local - c->local_minute) <= JUMP_MINUTES_MAX ? c->local_minute : local - 1;
+    for (size_t i = 0; i < c->jobs.n; i++) {
+        Job *job = &c->jobs.v[i];
+        job->is_due |= has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->local_minute : local - passed, local);
+    }
+    c->utc_minute = utc;
+    c->local_minute = local > c->local_minute ? local : c->local_minute;
+}
+
+static void note_intervals(Cron *c)
+{
+    const int64_t now_us = os_monotonic_us();
+    for (size_t i = 0; i < c->jobs.n; i++) {
+        Job *job = &c->jobs.v[i];
+        const int64_t interval_us = (int64_t)job->schedule.interval_s * SECOND_US;
+        if (interval_us > 0 && job->next_us <= now_us) {
+            job->is_due = true;
+            job->next_us += ((now_us - job->next_us) / interval_us + 1) * interval_us;
+        }
+    }
+}
+
+/* ---- runs ---- */
+
+/* Its session may not be listed yet, so it is interrupted until it has ended. */
+static void end_worker(CronWorker *w)
+{
+    atomic_store(&w->is_stopping, true);
+    while (!atomic_load(&w->is_done)) {
+        const int32_t pid = atomic_load(&w->pid);
+        (void)(pid != 0 && engine_interrupt(w->engine, pid, INTR_TERMINATE));
+        os_sleep_us(STOP_POLL_US);
+    }
+    os_thread_join(w->thread);
+}
+
+/* Frees the runs that have ended, or with `all` ends the others too. The jobs of those that stay are marked (C3). */
+static void reap(Cron *c, bool all)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < c->runs.n; i++) {
+        CronRun *run = c->runs.v[i];
+        Job *job = find_job(c, run->job);
+        const bool stays = !all && !atomic_load(&run->worker.is_done);
+        if (job != NULL) {
+            job->is_running = stays;
+        }
+        if (stays) {
+            c->runs.v[kept++] = run;
+        } else {
+            end_worker(&run->worker);
+            mem_free(&c->worker.engine->budget, run, sizeof *run);
+        }
+    }
+    c->runs.n = kept;
+}
+
+/* Without memory or threads the job stays due. */
+static void start_run(Cron *c, Job *job)
+{
+    Engine *e = c->worker.engine;
+    CronRun *run = VEC_RESERVE(&c->runs, 1) ? mem_alloc0(&e->budget, sizeof *run) : NULL;
+    Error ignored;
+    if (run == NULL) {
+        return;
+    }
+    err_clear(&ignored);
+    run->worker.engine = e;
+    run->job = job->key;
+    if (os_thread_start("cron job", cron_run_main, run, &ignored, &run->worker.thread) != ST_OK) {
+        mem_free(&e->budget, run, sizeof *run);
+        return;
+    }
+    c->runs.v[c->runs.n++] = run;
+    job->is_due = false;
+    job->is_running = true;
+}
+
+static void start_runs(Cron *c)
+{
+    ServerSettings *settings = c->worker.engine->settings;
+    const size_t runs_max = (size_t)server_setting(settings, SETTING_cron_max_running_jobs).i;
+    const bool launches = server_setting(settings, SETTING_cron_launch_active_jobs).i != 0;
+    for (size_t i = 0; i < c->jobs.n && c->runs.n < runs_max; i++) {
+        Job *job = &c->jobs.v[c->next_to_start++ % c->jobs.n];
+        job->is_due &= launches;
+        if (job->is_due && !job->is_running) {
+            start_run(c, job);
+        }
+    }
+}
+
+static void scheduler_main(void *arg)
+{
+    Cron *c = arg;
+    Engine *e = c->worker.engine;
+    Str only = STR_LIT("");
+    c->utc_minute = os_wall_us() / MINUTE_US;
+    c->local_minute = c->utc_minute + offset_minutes(e, c->utc_minute);
+    for (int64_t load_us = 0; !atomic_load(&c->worker.is_stopping); os_park(&c->state, CRON_RUNNING, TICK_US)) {
+        const Str named = server_setting(e->settings, SETTING_cron_database_name).s;
+        if (os_monotonic_us() >= load_us && (atomic_exchange(&c->is_stale, false) || !str_eq(named, only))) {
+            only = named;
+            load(c, only);
+            load_us = os_monotonic_us() + SECOND_US;
+        }
+        note_minutes(c);
+        note_intervals(c);
+        reap(c, false);
+        start_runs(c);
+    }
+    reap(c, true);
+    atomic_store(&c->worker.is_done, true);
+}
+
+/* ---- start and stop ---- */
+
+static Status start(Cron *c, bool is_resuming, Error *err)
+{
+    uint32_t idle = CRON_IDLE;
+    if (c == NULL || !atomic_compare_exchange_strong(&c->state, &idle, CRON_STARTING)) {
+        return ST_OK;
+    }
+    c->is_resuming = is_resuming;
+    atomic_store(&c->is_stale, true);
+    const Status st = os_thread_start("cron", scheduler_main, c, err, &c->worker.thread);
+    atomic_store(&c->state, st == ST_OK ? CRON_RUNNING : CRON_IDLE);
+    return st;
+}
+
+Status cron_start(Engine *e, Error *err)
+{
+    return start(e->cron, false, err);
+}
+
+static Status start_if_installed(Ctx *cx, Engine *e)
+{
+    Databases databases;
+    if (e->cron == NULL) {
+        return ST_OK;
+    }
+    Status st = find_databases(e, STR_LIT(""), cx->err, &databases);
+    st = st == ST_OK && databases.n > 0 ? start(e->cron, true, cx->err) : st;
+    VEC_DONE(&databases);
+    if (st != ST_OK) { /* the server is of use without its jobs */
+        log_error(e->log, LOG_WARNING, cx->err, "starting the jobs of pg_cron");
+        err_clear(cx->err);
+    }
+    return ST_OK;
+}
+
+static Status prepare(Ctx *cx, Engine *e)
+{
+    if (!e->serves || !e->has_threads || (e->links != NULL && e->links->here != GROUP_HOME)) {
+        return ST_OK;
+    }
+    Cron *c = mem_alloc0(&e->budget, sizeof *c);
+    TRY(c != NULL ? ST_OK : ctx_nomem(cx, sizeof *c));
+    c->worker.engine = e;
+    c->jobs.budget = c->runs.budget = &e->budget;
+    e->cron = c;
+    return ST_OK;
+}
+
+static void look_again(Engine *e)
+{
+    if (e->cron != NULL) {
+        atomic_store(&e->cron->is_stale, true);
+    }
+}
+
+static void stop(Engine *e)
+{
+    Cron *c = e->cron;
+    uint32_t state = CRON_STARTING;
+    while (c != NULL && (state == CRON_STARTING || !atomic_compare_exchange_strong(&c->state, &state, CRON_STOPPED))) {
+        os_yield();
+        state = atomic_load(&c->state);
+    }
+    if (c != NULL && state == CRON_RUNNING) {
+        atomic_store(&c->worker.is_stopping, true);
+        os_unpark(&c->state, 1);
+        end_worker(&c->worker);
+    }
+}
+
+static void release(Engine *e)
+{
+    if (e->cron != NULL) {
+        VEC_DONE(&e->cron->jobs);
+        VEC_DONE(&e->cron->runs);
+        mem_free(&e->budget, e->cron, sizeof *e->cron);
+        e->cron = NULL;
+    }
+}
+
+const EnginePart CRON_PART = {
+    .steps[STEP_START] = prepare,
+    .steps[STEP_SERVE] = start_if_installed,
+    .steps[STEP_SETTLED] = start_if_installed,
+    .stop = stop,
+    .release = release,
+    .definitions_changed = look_again,
+};

@@ -1,0 +1,82 @@
+/*
+ * contrib/language.c: the language C. No library is loaded: a declaration names a row of the table here.
+ *
+ * So such a function has all that a routine has: privileges, SET clauses, a column definition list, and a set that
+ * spills to disk. A superuser may declare it again with another row type, as users of crosstab do.
+ */
+#include "contrib/contrib.h"
+#include "contrib/contrib_int.h"
+
+typedef struct Native {
+    const char *symbol;
+    const char *args; /* t for text, i for integer */
+    bool is_trigger;  /* otherwise it returns a set of rows */
+    NativeFunction *run;
+} Native;
+
+static const Native NATIVES[] = {
+    {"connectby_text", "tttti", false, connectby},
+    {"connectby_text", "ttttit", false, connectby},
+    {"connectby_text_serial", "ttttti", false, connectby_ordered},
+    {"connectby_text_serial", "tttttit", false, connectby_ordered},
+    {"cron_job_changes", "", true, cron_job_changes},
+    {"crosstab", "t", false, crosstab},
+    {"crosstab", "ti", false, crosstab},
+    {"crosstab_hash", "tt", false, crosstab_hash},
+    {"moddatetime", "", true, moddatetime},
+};
+
+static bool fits(const Native *native, const Routine *r)
+{
+    const char *letter = native->args;
+    for (const RoutineParam *p = r->params; p < r->params + r->n_params; p++) {
+        if (routine_mode_is_input(p->mode) && (*letter == '\0' || p->type.oid != (*letter++ == 't' ? OID_TEXT : OID_INT4))) {
+            return false;
+        }
+    }
+    return *letter == '\0' && r->kind == 'f' && r->is_trigger == native->is_trigger && !r->is_event_trigger &&
+           r->returns_set != native->is_trigger && r->result.oid == OID_RECORD;
+}
+
+static Status compile(Session *s, Routine *r)
+{
+    bool is_known = false;
+    for (const Native *native = NATIVES; native < NATIVES + ARRAY_LEN(NATIVES); native++) {
+        const bool has_symbol = str_eq(r->source, str_from(native->symbol));
+        if (has_symbol && fits(native, r)) {
+            r->compiled = (void *)(uintptr_t)native;
+            return ST_OK;
+        }
+        is_known |= has_symbol;
+    }
+    return is_known ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this declaration of \"%s\" is not supported", r->source.p)
+                    : err_set(&s->error, ST_UNDEFINED_FUNCTION, "there is no built-in function named \"%s\"", r->source.p);
+}
+
+static Status call_native(Session *s, RoutineCall *call)
+{
+    const Routine *r = call->routine;
+    const Native *native = r->compiled;
+    Frame *f = NULL;
+    if (r->is_trigger && call->trigger == NULL) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "trigger functions can only be called as triggers");
+    }
+    for (uint32_t i = 0; i < r->n_inputs; i++) {
+        if (call->args[i].is_null) {
+            return ST_OK;
+        }
+    }
+    if (!r->is_trigger && r->n_columns == 0) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "function returning record called in context that cannot accept type record");
+    }
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY}, &f));
+    return frame_pop(f, native->run(s, f, call));
+}
+
+static void free_nothing(Session *s, Routine *r)
+{
+    (void)s, (void)r;
+}
+
+const Language C_LANGUAGE = {.name = "c", .compile = compile, .call = call_native, .free = free_nothing};

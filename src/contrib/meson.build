@@ -1,0 +1,11 @@
+contrib_sources = files(
+  'connectby.c',
+  'cron/job_table.c',
+  'cron/run.c',
+  'cron/schedule.c',
+  'cron/scheduler.c',
+  'crosstab.c',
+  'language.c',
+  'moddatetime.c',
+  'text_rows.c',
+)

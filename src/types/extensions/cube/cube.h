@@ -1,0 +1,38 @@
+/*
+ * types/extensions/cube/cube.h: the values of cube: points and boxes of up to 100 dimensions.
+ *
+ * A value is a P_STR (little-endian, no alignment), laid out as its binary form is:
+ *     offset 0   u32     the number of dimensions, with CUBE_POINT if both corners are the same
+ *     offset 4   double  the coordinates of the first corner, then, unless it is a point, those of the second
+ * The corners stay in the order in which they were given. In a dimension that it lacks, a cube lies at 0.
+ */
+#ifndef RDB_TYPES_EXTENSIONS_CUBE_H
+#define RDB_TYPES_EXTENSIONS_CUBE_H
+
+#include "types/extensions/row.h"
+#include "types/ops.h"
+
+enum { CUBE_DIMENSIONS_MAX = 100 };
+
+typedef struct Cube {
+    unsigned n;
+    double first[CUBE_DIMENSIONS_MAX], second[CUBE_DIMENSIONS_MAX];
+} Cube;
+
+extern const TypeOps CUBE_OPS;
+
+void cube_load(const StrView *value, Cube *out);
+void cube_append(const Cube *c, StrBuf *out); /* the stored form */
+bool cube_is_point(const Cube *c);
+
+static inline double cube_low(const Cube *c, unsigned i)
+{
+    return i >= c->n ? 0 : c->first[i] < c->second[i] ? c->first[i] : c->second[i];
+}
+
+static inline double cube_high(const Cube *c, unsigned i)
+{
+    return i >= c->n ? 0 : c->first[i] > c->second[i] ? c->first[i] : c->second[i];
+}
+
+#endif
