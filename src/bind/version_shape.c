@@ -17,13 +17,28 @@ typedef struct ColumnChange {
     const char *value;  /* SQL over the stored columns. It is NULL in a row that an outer join makes up. */
 } ColumnChange;
 
-#define REMOVE(version, relation, column) {version, relation, column, NULL, NULL, NULL}
-#define UNKNOWN(version, relation, column, after, type) {version, relation, column, after, NULL, "NULL::" type}
+#define REMOVE(version, relation, column)                                                                              \
+    {                                                                                                                  \
+        version, relation, column, NULL, NULL, NULL                                                                    \
+    }
+#define UNKNOWN(version, relation, column, after, type)                                                                \
+    {                                                                                                                  \
+        version, relation, column, after, NULL, "NULL::" type                                                          \
+    }
 /* `witness` is a stored column that is never NULL. */
 #define CONSTANT(version, relation, column, after, witness, value)                                                     \
-    {version, relation, column, after, NULL, "CASE WHEN " witness " IS NOT NULL THEN " value " END"}
-#define RENAME(version, relation, from, to, after) REMOVE(version, relation, from), {version, relation, to, after, from, from}
-#define RETYPE(version, relation, column, after, value) {version, relation, column, after, column, value}
+    {                                                                                                                  \
+        version, relation, column, after, NULL, "CASE WHEN " witness " IS NOT NULL THEN " value " END"                 \
+    }
+#define RENAME(version, relation, from, to, after)                                                                     \
+    REMOVE(version, relation, from),                                                                                   \
+    {                                                                                                                  \
+        version, relation, to, after, from, from                                                                       \
+    }
+#define RETYPE(version, relation, column, after, value)                                                                \
+    {                                                                                                                  \
+        version, relation, column, after, column, value                                                                \
+    }
 
 /* The time of a scan is not recorded. An update never moves a row to another page. */
 #define TABLE_STATISTICS(relation)                                                                                     \
@@ -44,7 +59,7 @@ static const ColumnChange CHANGES[] = {
            "CASE WHEN attnum > 0 AND NOT attisdropped AND attstattarget >= 0 THEN attstattarget::int2 END"),
 
     /* From 16 on a grantor must have the admin option or be the first superuser, and pg_dumpall insists on it. */
-    {16, "pg_auth_members", "oid", "", NULL, "hashint8(roleid::int8 << 32 | member::int8)::oid"},
+    {16, "pg_auth_members", "oid", "", NULL, "((roleid::int8 * 65599 + member::int8) % 4294967296)::oid"},
     RETYPE(16, "pg_auth_members", "grantor", "member", "CASE WHEN grantor IS NOT NULL THEN 10::oid END"),
     {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "pg_has_role(member, roleid, 'USAGE')"},
     CONSTANT(16, "pg_auth_members", "set_option", "inherit_option", "roleid", "true"),

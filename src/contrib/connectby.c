@@ -40,10 +40,11 @@ static Status check_result(const Walk *w)
     const Routine *r = w->call->routine;
     const ValueType *types = r->column_types;
     const uint32_t n = LEVEL + 1U + (w->delimiter.p != NULL) + (w->order.p != NULL);
-    const char *wrong = r->n_columns != n                       ? "Query-specified return tuple has wrong number of columns."
-                        : types[KEY].oid != types[PARENT].oid   ? "First two columns must be the same type."
-                        : types[LEVEL].oid != OID_INT4          ? "Third column must be type integer."
-                        : w->delimiter.p != NULL && types[LEVEL + 1].oid != OID_TEXT ? "Fourth column must be type text."
+    const char *wrong = r->n_columns != n ? "Query-specified return tuple has wrong number of columns."
+                        : types[KEY].oid != types[PARENT].oid ? "First two columns must be the same type."
+                        : types[LEVEL].oid != OID_INT4        ? "Third column must be type integer."
+                        : w->delimiter.p != NULL && types[LEVEL + 1].oid != OID_TEXT
+                            ? "Fourth column must be type text."
                         : w->order.p != NULL && types[n - 1].oid != OID_INT4 ? "The last column must be type integer."
                                                                              : NULL;
     return wrong != NULL ? text_rows_mismatch(w->s, wrong) : ST_OK;
@@ -83,7 +84,8 @@ static Status find_children(Walk *w, Str key, Children *out)
         strbuf_append(sql, &key.p[i], key.p[i] == '\'' || key.p[i] == '\\');
         strbuf_putc(sql, key.p[i]);
     }
-    strbuf_printf(sql, "' AND %.*s IS NOT NULL AND %.*s <> %.*s", TEXT_ARG(w->key), TEXT_ARG(w->key), TEXT_ARG(w->parent));
+    strbuf_printf(sql, "' AND %.*s IS NOT NULL AND %.*s <> %.*s", TEXT_ARG(w->key), TEXT_ARG(w->key),
+                  TEXT_ARG(w->parent));
     if (w->order.p != NULL) {
         strbuf_printf(sql, " ORDER BY %.*s", TEXT_ARG(w->order));
     }

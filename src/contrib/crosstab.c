@@ -163,7 +163,8 @@ static Status read_and_return(Pivot *p, Frame *f)
 
 static Status pivot(Session *s, Frame *f, RoutineCall *call, bool has_categories)
 {
-    Pivot p = {.s = s, .call = call, .arena = s->cx.arena, .has_categories = has_categories, .categories.budget = &s->budget};
+    Pivot p = {
+        .s = s, .call = call, .arena = s->cx.arena, .has_categories = has_categories, .categories.budget = &s->budget};
     arena_init(&p.texts, &s->budget, GROUP_ARENA_BYTES);
     p.no_texts = arena_mark(&p.texts);
     const Status st = read_and_return(&p, f);

@@ -30,7 +30,8 @@ static bool fits(const Native *native, const Routine *r)
 {
     const char *letter = native->args;
     for (const RoutineParam *p = r->params; p < r->params + r->n_params; p++) {
-        if (routine_mode_is_input(p->mode) && (*letter == '\0' || p->type.oid != (*letter++ == 't' ? OID_TEXT : OID_INT4))) {
+        if (routine_mode_is_input(p->mode) &&
+            (*letter == '\0' || p->type.oid != (*letter++ == 't' ? OID_TEXT : OID_INT4))) {
             return false;
         }
     }
@@ -49,8 +50,10 @@ static Status compile(Session *s, Routine *r)
         }
         is_known |= has_symbol;
     }
-    return is_known ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this declaration of \"%s\" is not supported", r->source.p)
-                    : err_set(&s->error, ST_UNDEFINED_FUNCTION, "there is no built-in function named \"%s\"", r->source.p);
+    return is_known
+               ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this declaration of \"%s\" is not supported",
+                         r->source.p)
+               : err_set(&s->error, ST_UNDEFINED_FUNCTION, "there is no built-in function named \"%s\"", r->source.p);
 }
 
 static Status call_native(Session *s, RoutineCall *call)

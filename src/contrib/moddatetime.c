@@ -27,7 +27,8 @@ Status moddatetime(Session *s, Frame *f, RoutineCall *call)
         c++;
     }
     if (c == end) {
-        return err_set(&s->error, ST_TRIGGERED_ACTION_EXCEPTION, "\"%s\" has no attribute \"%s\"", rel->name, t->args[0]);
+        return err_set(&s->error, ST_TRIGGERED_ACTION_EXCEPTION, "\"%s\" has no attribute \"%s\"", rel->name,
+                       t->args[0]);
     }
     if (c->type != OID_TIMESTAMP && c->type != OID_TIMESTAMPTZ) {
         return err_set(&s->error, ST_TRIGGERED_ACTION_EXCEPTION,

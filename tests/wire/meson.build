@@ -70,6 +70,7 @@ wire_scripts = [
   'test_setting_classes',
   'test_system',
   'test_settings',
+  'test_extension_files',
   'test_shard_moves',
   'test_shard_backup',
   'test_shard_definitions',

@@ -37,7 +37,8 @@ STATUS extension_check_name(Error *err, const char *what, Str name);
 /* out->name is NULL if there is no such extension. 42601 or 22023, with file and line, for a wrong control file. */
 STATUS extension_control(Ctx *cx, const char *directory, Str name, ExtensionControl *out);
 /* `primary`, changed by the secondary control file of the version if there is one. */
-STATUS extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version, ExtensionControl *out);
+STATUS extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version,
+                                    ExtensionControl *out);
 /* The names of all, the built-in ones first. */
 STATUS extension_names(Ctx *cx, const char *directory, NameList *out);
 /* The names of a directory's files that begin with `prefix` and end with `suffix`, without these, sorted. */

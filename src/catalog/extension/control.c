@@ -25,16 +25,17 @@ static bool contains(Str text, const char *part)
 
 Status extension_check_name(Error *err, const char *what, Str name)
 {
-    const char *rule = name.len == 0                                      ? "be empty"
-                       : contains(name, "--")                             ? "contain \"--\""
-                       : name.p[0] == '-' || name.p[name.len - 1] == '-'  ? "begin or end with \"-\""
-                       : contains(name, "/") || contains(name, "\\")      ? "contain directory separator characters"
-                       : contains(name, "..")                             ? "contain \"..\""
-                                                                          : NULL;
+    const char *rule = name.len == 0                                     ? "be empty"
+                       : contains(name, "--")                            ? "contain \"--\""
+                       : name.p[0] == '-' || name.p[name.len - 1] == '-' ? "begin or end with \"-\""
+                       : contains(name, "/") || contains(name, "\\")     ? "contain directory separator characters"
+                       : contains(name, "..")                            ? "contain \"..\""
+                                                                         : NULL;
     if (rule == NULL) {
         return ST_OK;
     }
-    const Status st = err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid %s name: \"%.*s\"", what, (int)name.len, name.p);
+    const Status st =
+        err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid %s name: \"%.*s\"", what, (int)name.len, name.p);
     err_detail(err, "%s names must not %s.", strcmp(what, "extension") == 0 ? "Extension" : "Version", rule);
     return st;
 }
@@ -226,7 +227,8 @@ static Status read_parameters(Ctx *cx, ConfReader *reader, StrBuf *value, bool i
     }
     TRY(st == ST_END ? ST_OK : st);
     return io->is_relocatable && io->schema != NULL
-               ? err_set(cx->err, ST_SYNTAX_ERROR, "parameter \"schema\" cannot be specified when \"relocatable\" is true")
+               ? err_set(cx->err, ST_SYNTAX_ERROR,
+                         "parameter \"schema\" cannot be specified when \"relocatable\" is true")
                : ST_OK;
 }
 
@@ -276,7 +278,8 @@ Status extension_control(Ctx *cx, const char *directory, Str name, ExtensionCont
     return parse_control(cx, file, text, false, out);
 }
 
-Status extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version, ExtensionControl *out)
+Status extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version,
+                                    ExtensionControl *out)
 {
     const char *file = arena_printf(cx->arena, "%s--%s.control", primary->name, version);
     Str text = {0};
@@ -320,8 +323,7 @@ Status extension_script(Ctx *cx, const ExtensionControl *control, const char *fr
         return ST_OK;
     }
     TRY(read_file(cx, control->scripts, out->file, &out->text));
-    return out->text.p != NULL
-               ? convert_script(cx, control->encoding, &out->text)
-               : err_set(cx->err, ST_FILE_NOT_FOUND, "script \"%s\" of extension \"%s\" does not exist", out->file,
-                         control->name);
+    return out->text.p != NULL ? convert_script(cx, control->encoding, &out->text)
+                               : err_set(cx->err, ST_FILE_NOT_FOUND, "script \"%s\" of extension \"%s\" does not exist",
+                                         out->file, control->name);
 }

@@ -86,8 +86,9 @@ Status catalog_script_may_reuse(Ctx *cx, CatView *v, CatAddress object, const ch
         return ST_OK;
     }
     TRY(catalog_extension_name(cx, v, v->creating_extension, &extension_name));
-    const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                              "%s %.*s is not a member of extension \"%s\"", kind, (int)name.len, name.p, extension_name);
+    const Status st =
+        err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s %.*s is not a member of extension \"%s\"", kind,
+                (int)name.len, name.p, extension_name);
     err_detail(cx->err, "An extension may replace, or skip with IF NOT EXISTS, only an object that it owns.");
     return st;
 }
@@ -133,8 +134,10 @@ Status catalog_forget_initial_privileges(Ctx *cx, CatView *v, CatAddress object)
 static Status set_initial_privileges(Ctx *cx, CatView *v, CatAddress object, const HeapValue *acl)
 {
     const HeapValue row[] = {
-        [pg_init_privs_objoid] = cat_oid(object.oid),    [pg_init_privs_classoid] = cat_oid(object.class_id),
-        [pg_init_privs_objsubid] = cat_int4(object.sub), [pg_init_privs_privtype] = cat_char('e'),
+        [pg_init_privs_objoid] = cat_oid(object.oid),
+        [pg_init_privs_classoid] = cat_oid(object.class_id),
+        [pg_init_privs_objsubid] = cat_int4(object.sub),
+        [pg_init_privs_privtype] = cat_char('e'),
         [pg_init_privs_initprivs] = *acl,
     };
     TRY(delete_where(cx, v, pg_init_privs_o_c_o_index, row, 3));

@@ -84,7 +84,8 @@ static Status open_session(Ctx *cx, CronWorker *w, Oid database, Session **out)
                                     .n_settings = ARRAY_LEN(settings) / 2,
                                     .client_address = ""};
     atomic_store(&w->pid, options.pid);
-    return names.database[0] != '\0' && !atomic_load(&w->is_stopping) ? session_open(cx, w->engine, &options, out) : ST_END;
+    return names.database[0] != '\0' && !atomic_load(&w->is_stopping) ? session_open(cx, w->engine, &options, out)
+                                                                      : ST_END;
 }
 
 Status cron_connect(CronWorker *w, Oid database, Error *err, Session **out)
@@ -116,7 +117,8 @@ static Status give_row(Session *s, const LogicalColumns *columns, const Chunk *c
     strbuf_reset(text);
     for (uint32_t i = 0; i < columns->n; i++) {
         const Vector *column = &chunk->columns[i];
-        TRY(vec_is_null(column, at) ? ST_OK : session_write_value(s, &columns->v[i].type, vec_at(column, at), false, text));
+        TRY(vec_is_null(column, at) ? ST_OK
+                                    : session_write_value(s, &columns->v[i].type, vec_at(column, at), false, text));
         strbuf_putc(text, '\0');
         starts[i + 1] = text->len;
     }

@@ -46,17 +46,19 @@ static Status read_and_record(Run *r, Session *s)
     char job_id[NUMBER_BYTES], pid[NUMBER_BYTES];
     (void)snprintf(job_id, sizeof job_id, "%" PRId64, r->key.id);
     (void)snprintf(pid, sizeof pid, "%d", r->pid);
-    TRY(cron_query(s,
-                   "SELECT command, database, username, (SELECT rolcanlogin FROM pg_roles WHERE rolname::text = username)"
-                   " FROM ONLY cron.job WHERE jobid = $1 AND active",
-                   (const char *[]){job_id, NULL}, take_job, r));
+    TRY(cron_query(
+        s,
+        "SELECT command, database, username, (SELECT rolcanlogin FROM pg_roles WHERE rolname::text = username)"
+        " FROM ONLY cron.job WHERE jobid = $1 AND active",
+        (const char *[]){job_id, NULL}, take_job, r));
     if (r->job[COMMAND] == NULL || server_setting(r->worker->engine->settings, SETTING_cron_log_run).i == 0) {
         return ST_OK;
     }
-    return cron_query(s,
-                      "INSERT INTO cron.job_run_details (jobid, job_pid, database, username, command, status, start_time)"
-                      " VALUES ($1, $2, $3, $4, $5, 'running', now()) RETURNING runid",
-                      (const char *[]){job_id, pid, r->job[DATABASE], r->job[USER], r->job[COMMAND], NULL}, take_id, r);
+    return cron_query(
+        s,
+        "INSERT INTO cron.job_run_details (jobid, job_pid, database, username, command, status, start_time)"
+        " VALUES ($1, $2, $3, $4, $5, 'running', now()) RETURNING runid",
+        (const char *[]){job_id, pid, r->job[DATABASE], r->job[USER], r->job[COMMAND], NULL}, take_id, r);
 }
 
 /* ---- the command ---- */
@@ -73,7 +75,8 @@ static Status run_statement(Run *r, Session *s, Portal *p)
     for (SessionNotice unwanted; session_next_notice(s, &unwanted);) {
     }
     if (state != PORTAL_DONE) {
-        const Status st = err_set(&r->err, ST_FEATURE_NOT_SUPPORTED, "COPY from or to the client is not supported in a job");
+        const Status st =
+            err_set(&r->err, ST_FEATURE_NOT_SUPPORTED, "COPY from or to the client is not supported in a job");
         session_fail(s, &r->err);
         return st;
     }
@@ -94,9 +97,9 @@ static Status run_statements(Run *r, Session *s)
     }
     const Status ended = session_end_of_batch(s);
     TRY(st != ST_END ? st : ended);
-    return session_status(s) == 'I' ? ST_OK
-                                    : err_set(&r->err, ST_ACTIVE_SQL_TRANSACTION,
-                                              "the job left a transaction open, which was rolled back");
+    return session_status(s) == 'I'
+               ? ST_OK
+               : err_set(&r->err, ST_ACTIVE_SQL_TRANSACTION, "the job left a transaction open, which was rolled back");
 }
 
 /* C1 */
@@ -133,9 +136,9 @@ static Status record_outcome(Run *r, Status outcome)
     }
     const char *const params[] = {outcome == ST_OK ? "succeeded" : "failed", r->message, r->id, NULL};
     TRY(cron_connect(r->worker, r->key.database, &r->err, &s));
-    const Status st =
-        cron_query(s, "UPDATE cron.job_run_details SET status = $1, return_message = $2, end_time = now() WHERE runid = $3",
-                   params, NULL, NULL);
+    const Status st = cron_query(
+        s, "UPDATE cron.job_run_details SET status = $1, return_message = $2, end_time = now() WHERE runid = $3",
+        params, NULL, NULL);
     return cron_disconnect(r->worker, s, st, &r->err);
 }
 
@@ -159,7 +162,8 @@ void cron_run_main(void *run)
     err_clear(&r.err);
     const Status st = run_job(&r);
     if (st != ST_OK && st != ST_END && !atomic_load(&started->worker.is_stopping)) {
-        log_line(e->log, LOG_WARNING, "cron job %" PRId64 " could not be read or recorded: %s", r.key.id, r.err.message);
+        log_line(e->log, LOG_WARNING, "cron job %" PRId64 " could not be read or recorded: %s", r.key.id,
+                 r.err.message);
     }
     arena_done(&arena);
     atomic_store(&started->worker.is_done, true);

@@ -12,8 +12,11 @@ enum { LAST_DAY = 0, SUNDAY_AGAIN = 7, SECONDS_OF_DAY = 86400 };
 static const struct {
     int low, high;
     const char *names; /* of three letters each, from `low` on */
-} FIELDS[SCHEDULE_FIELDS] = {
-    {0, 59, ""}, {0, 23, ""}, {1, 31, ""}, {1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"}, {0, 7, "sunmontuewedthufrisat"}};
+} FIELDS[SCHEDULE_FIELDS] = {{0, 59, ""},
+                             {0, 23, ""},
+                             {1, 31, ""},
+                             {1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
+                             {0, 7, "sunmontuewedthufrisat"}};
 
 static void skip(Str *io, size_t len)
 {
@@ -106,8 +109,8 @@ bool schedule_parse(Str text, Schedule *out)
 {
     static const struct {
         const char *word, *fields; /* NULL: at the start */
-    } words[] = {{"@reboot", NULL},          {"@restart", NULL},        {"@yearly", "0 0 1 1 *"},
-                 {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"}, {"@weekly", "0 0 * * 0"},
+    } words[] = {{"@reboot", NULL},          {"@restart", NULL},         {"@yearly", "0 0 1 1 *"},
+                 {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},  {"@weekly", "0 0 * * 0"},
                  {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"}, {"@hourly", "0 * * * *"}};
     int seconds = 0;
     text = str_trim(text);
@@ -138,7 +141,8 @@ bool schedule_has(const Schedule *schedule, int64_t local_minute)
     if (gmtime_r(&seconds, &now) == NULL || gmtime_r(&a_day_later, &tomorrow) == NULL) {
         return false;
     }
-    const bool day = has(schedule, FIELD_DAY, now.tm_mday) || (tomorrow.tm_mday == 1 && has(schedule, FIELD_DAY, LAST_DAY));
+    const bool day =
+        has(schedule, FIELD_DAY, now.tm_mday) || (tomorrow.tm_mday == 1 && has(schedule, FIELD_DAY, LAST_DAY));
     const bool weekday = has(schedule, FIELD_WEEKDAY, now.tm_wday);
     const bool needs_both = schedule->has_star[FIELD_DAY] || schedule->has_star[FIELD_WEEKDAY];
     return has(schedule, FIELD_MINUTE, now.tm_min) && has(schedule, FIELD_HOUR, now.tm_hour) &&

@@ -6,7 +6,14 @@
 
 #include "base/str.h"
 
-typedef enum ScheduleField { FIELD_MINUTE, FIELD_HOUR, FIELD_DAY, FIELD_MONTH, FIELD_WEEKDAY, SCHEDULE_FIELDS } ScheduleField;
+typedef enum ScheduleField {
+    FIELD_MINUTE,
+    FIELD_HOUR,
+    FIELD_DAY,
+    FIELD_MONTH,
+    FIELD_WEEKDAY,
+    SCHEDULE_FIELDS
+} ScheduleField;
 
 typedef struct Schedule {
     uint64_t values[SCHEDULE_FIELDS]; /* a bit for each; bit 0 of the day stands for the last of the month */

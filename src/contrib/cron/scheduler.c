@@ -75,7 +75,8 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
         if (row->values[pg_database_datistemplate].u8 == 0 &&
             (search->only.len == 0 || str_eq(search->only, cat_get_str(&row->values[pg_database_datname])))) {
-            const Status st = catalog_in_database(cx, v, cat_get_oid(&row->values[0]), note_if_installed, &search->found);
+            const Status st =
+                catalog_in_database(cx, v, cat_get_oid(&row->values[0]), note_if_installed, &search->found);
             TRY(st == ST_OUT_OF_MEMORY ? st : ST_OK);
             err_clear(cx->err);
         }
@@ -232,7 +233,8 @@ static void note_minutes(Cron *c)
     c->local_minute = llabs(local - c->local_minute) <= JUMP_MINUTES_MAX ? c->local_minute : local - 1;
     for (size_t i = 0; i < c->jobs.n; i++) {
         Job *job = &c->jobs.v[i];
-        job->is_due |= has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->local_minute : local - passed, local);
+        job->is_due |=
+            has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->local_minute : local - passed, local);
     }
     c->utc_minute = utc;
     c->local_minute = local > c->local_minute ? local : c->local_minute;

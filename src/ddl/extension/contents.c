@@ -26,7 +26,8 @@ static Status add_member(Ddl *d, const CatRow *extension, CatAddress object, Oid
     const char *name = NULL;
     TRY(catalog_extension_name(d->cx, d->v, owning != 0 ? owning : oid_of(extension), &name));
     if (owning != 0) {
-        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s is already a member of extension \"%s\"", words, name);
+        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s is already a member of extension \"%s\"", words,
+                        name);
     }
     if (is_its_schema) {
         return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -40,7 +41,8 @@ static Status drop_member(Ddl *d, const CatRow *extension, CatAddress object, Oi
     const char *name = NULL;
     TRY(catalog_extension_name(d->cx, d->v, oid_of(extension), &name));
     if (owning != oid_of(extension)) {
-        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s is not a member of extension \"%s\"", words, name);
+        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s is not a member of extension \"%s\"", words,
+                        name);
     }
     if (oid_is_of_extension(object.oid)) { /* its OID would be in the way of the next CREATE EXTENSION */
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "%s is built into extension \"%s\"", words, name);
@@ -58,7 +60,8 @@ Status ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt 
     TRY(catalog_require_format(d->v->catalog, FORMAT_OF_SCRIPTS, "statement", "ALTER EXTENSION", d->cx->err));
     TRY(extension_open(d, q->name, LOCK_EXCLUSIVE, &extension));
     if (oid_of(&extension) < OID_FIRST_NORMAL) {
-        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "changing the built-in extension %s is not supported", q->name.p);
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "changing the built-in extension %s is not supported",
+                        q->name.p);
     }
     TRY(built_in != NULL && built_in->is_guarded
             ? session_must_be_superuser(d->s, "must be superuser to change the members of this extension")
@@ -177,9 +180,9 @@ static Status check_dependent(const Move *m, Oid dependent)
     TRY(extension_find_control(d, str_from(name), &control));
     for (uint32_t i = 0; i < control.no_relocate.n; i++) {
         if (strcmp(control.no_relocate.v[i], m->extension) == 0) {
-            const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                                       "cannot SET SCHEMA of extension \"%s\" because other extensions prevent it",
-                                       m->extension);
+            const Status st =
+                ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                         "cannot SET SCHEMA of extension \"%s\" because other extensions prevent it", m->extension);
             err_detail(d->cx->err, "Extension \"%s\" requests no relocation of extension \"%s\".", name, m->extension);
             return st;
         }

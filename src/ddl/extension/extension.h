@@ -33,7 +33,8 @@ STATUS step_extension_row(Ddl *d);
 /* ---- script.c ---- */
 
 /* Runs the script for `version` (see extension_script) as `role`, with the row's schema and prerequisites. */
-STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role, const char *from);
+STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
+                            const char *from);
 /* CREATE SCHEMA, for the schema that a control file asks for. */
 STATUS extension_create_schema(Ddl *d, const char *name);
 

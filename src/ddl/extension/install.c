@@ -27,7 +27,8 @@ Status extension_find_control(Ddl *d, Str name, ExtensionControl *out)
         const int format = out->built_in != NULL ? out->built_in->format : FORMAT_OF_SCRIPTS;
         return catalog_require_format(d->v->catalog, format, "extension", out->name, d->cx->err);
     }
-    const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "extension \"%.*s\" is not available", (int)name.len, name.p);
+    const Status st =
+        ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "extension \"%.*s\" is not available", (int)name.len, name.p);
     err_hint(d->cx->err, "An extension that is written in SQL can be put into the directory that the setting "
                          "extension_directory names.");
     return st;
@@ -63,7 +64,8 @@ static Status choose_role(Ddl *d, const ExtensionControl *c, const char *verb, O
     if (is_lent || administers) {
         return ST_OK;
     }
-    const Status st = ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to %s extension \"%s\"", verb, c->name);
+    const Status st =
+        ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to %s extension \"%s\"", verb, c->name);
     err_hint(d->cx->err, "%s to %s this extension.",
              c->is_trusted ? "Must have CREATE privilege on current database" : "Must be superuser", verb);
     return st;
@@ -98,8 +100,8 @@ static Status create_prerequisite(const Install *x, const char *name, Oid *out_o
     }
     for (const Install *waiting = x; waiting != NULL; waiting = waiting->dependent) {
         if (strcmp(waiting->control.name, name) == 0) {
-            return ddl_fail(d, -1, ST_INVALID_RECURSION, "cyclic dependency detected between extensions \"%s\" and \"%s\"",
-                            name, x->control.name);
+            return ddl_fail(d, -1, ST_INVALID_RECURSION,
+                            "cyclic dependency detected between extensions \"%s\" and \"%s\"", name, x->control.name);
         }
     }
     TRY(os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
@@ -180,7 +182,8 @@ static Status choose_schema(Install *x, const ExtensionControl *c)
     const bool is_resident = c->built_in != NULL && c->built_in->is_resident;
     CatObject schema;
     if (differs && is_resident) {
-        session_notice(d->s, "NOTICE", ST_OK, NULL, "extension \"%s\" is built in, and stays in schema pg_catalog", c->name);
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "extension \"%s\" is built in, and stays in schema pg_catalog",
+                       c->name);
     }
     if (c->schema == NULL || (differs && c->built_in != NULL && !is_resident)) {
         return ddl_extension_schema(d, x->schema_name, &x->row.schema);
@@ -298,8 +301,8 @@ Status ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q)
     TRY(extension_update_path(d->cx, &versions, installed, version, &path));
     if (path.n == 0) {
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
-                        "extension \"%s\" has no update path from version \"%s\" to version \"%s\"", q->name.p, installed,
-                        version);
+                        "extension \"%s\" has no update path from version \"%s\" to version \"%s\"", q->name.p,
+                        installed, version);
     }
     x.row = (ExtensionRow){.oid = cat_get_oid(&row.values[pg_extension_oid]),
                            .schema = cat_get_oid(&row.values[pg_extension_extnamespace]),

@@ -23,8 +23,8 @@ static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
 {
     uint32_t numbers[] = {io->oid, io->owner, io->schema, io->is_relocatable};
     Str required = {(const char *)io->required, io->n_required * sizeof *io->required};
-    Str *const texts[] = {&io->name,          &io->version, &io->comment, &io_configuration->tables,
-                          &io_configuration->conditions, &required};
+    Str *const texts[] = {
+        &io->name, &io->version, &io->comment, &io_configuration->tables, &io_configuration->conditions, &required};
     TRY(tape_agree(d->cx, d->v, numbers, sizeof numbers));
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         TRY(tape_agree_text(d->cx, d->v, texts[i]));

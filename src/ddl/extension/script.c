@@ -83,8 +83,8 @@ static Status put_value(Ddl *d, const ExtensionRow *x, const Substitution *s, St
     }
     if (strpbrk(s->value, quoting) != NULL) {
         return ddl_fail(d, -1, ST_INVALID_TEXT_REPRESENTATION,
-                        "invalid character in %s of extension \"%s\": must not contain any of \"%s\"", s->word, x->name.p,
-                        quoting);
+                        "invalid character in %s of extension \"%s\": must not contain any of \"%s\"", s->word,
+                        x->name.p, quoting);
     }
     catalog_quote(str_from(s->value), out);
     return ST_OK;
@@ -122,7 +122,8 @@ static Status prepare_and_run(Ddl *d, const ExtensionControl *control, const Ext
     return text->failed || path->failed ? ctx_nomem(d->cx, text->len) : script_run(d->s, script);
 }
 
-Status extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role, const char *from)
+Status extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
+                            const char *from)
 {
     ExtensionScript file;
     StrBuf text, path;

@@ -80,8 +80,9 @@ static Status set_and_run(Frame *f, const Script *script)
 
 Status script_run(Session *s, const Script *script)
 {
-    const FrameOptions options = {
-        .snapshot = FRAME_AS_CLIENT, .role = script->role != s->role ? script->role : 0, .becomes_user = script->role != s->role};
+    const FrameOptions options = {.snapshot = FRAME_AS_CLIENT,
+                                  .role = script->role != s->role ? script->role : 0,
+                                  .becomes_user = script->role != s->role};
     const size_t mark = settings_mark(s->settings);
     struct OidTape *tape = s->view.oid_tape;
     Frame *frame = NULL;

@@ -277,7 +277,10 @@ ROW_FN(subarray)
     Integers all;
     TRY(read_integers(r, 0, &all));
     const int64_t n = all.n, start = row_i32(r, 1), length = r->n_args > 2 ? row_i32(r, 2) : 0;
-    const int64_t first = start > 0 ? start - 1 : start < 0 ? n + start : 0, end = length > 0 ? first + length : n + length;
+    const int64_t first = start > 0   ? start - 1
+                          : start < 0 ? n + start
+                                      : 0,
+                  end = length > 0 ? first + length : n + length;
     const int64_t from = first > 0 ? first : 0, to = end < n ? end : n;
     return give(r, from < to ? (Integers){all.v + from, (uint32_t)(to - from)} : (Integers){all.v, 0}, NULL);
 }
@@ -380,14 +383,16 @@ static Status index_search(IndexSearch *s, KeyTest **out_test)
 }
 
 static const IndexOperator index_operators[] = {
-    {"_int_overlap", 0, OVERLAPS},    {"_int_overlap", 1, OVERLAPS},   {"_int_contains", 0, CONTAINS},
-    {"_int_contains", 1, CONTAINED},  {"_int_contained", 0, CONTAINED}, {"_int_contained", 1, CONTAINS},
-    {"array_eq", 0, EQUALS},          {"array_eq", 1, EQUALS},         {"boolop", 0, MATCHES},
+    {"_int_overlap", 0, OVERLAPS},   {"_int_overlap", 1, OVERLAPS},    {"_int_contains", 0, CONTAINS},
+    {"_int_contains", 1, CONTAINED}, {"_int_contained", 0, CONTAINED}, {"_int_contained", 1, CONTAINS},
+    {"array_eq", 0, EQUALS},         {"array_eq", 1, EQUALS},          {"boolop", 0, MATCHES},
     {"rboolop", 1, MATCHES},
 };
 
-const IndexClass INDEX_CLASS_INTARRAY = {
-    .keys = index_keys, .search = index_search, .operators = index_operators, .n_operators = ARRAY_LEN(index_operators)};
+const IndexClass INDEX_CLASS_INTARRAY = {.keys = index_keys,
+                                         .search = index_search,
+                                         .operators = index_operators,
+                                         .n_operators = ARRAY_LEN(index_operators)};
 
 /* ---- the objects ---- */
 
@@ -433,20 +438,13 @@ static const FnRow functions[] = {
 };
 
 static const OperRow operators[] = {
-    PREDICATE(1, INTS, "@@", OID_QUERY_INT, 4, 2, NONE),
-    PREDICATE(2, OID_QUERY_INT, "~~", INTS, 5, 1, NONE),
-    PREDICATE(3, INTS, "@>", INTS, 6, 4, NONE),
-    PREDICATE(4, INTS, "<@", INTS, 7, 3, NONE),
-    PREDICATE(5, INTS, "&&", INTS, 8, 5, NONE),
-    OPERATOR(6, 0, "#", INTS, OID_INT4, 14, NONE),
-    OPERATOR(7, INTS, "#", OID_INT4, OID_INT4, 20, NONE),
-    OPERATOR(8, INTS, "+", OID_INT4, INTS, 23, NONE),
-    OPERATOR(9, INTS, "+", INTS, INTS, 24, NONE),
-    OPERATOR(10, INTS, "-", OID_INT4, INTS, 25, NONE),
-    OPERATOR(11, INTS, "-", INTS, INTS, 27, NONE),
-    OPERATOR(12, INTS, "|", OID_INT4, INTS, 26, NONE),
-    OPERATOR(13, INTS, "|", INTS, INTS, 11, 13),
-    OPERATOR(14, INTS, "&", INTS, INTS, 12, 14),
+    PREDICATE(1, INTS, "@@", OID_QUERY_INT, 4, 2, NONE),  PREDICATE(2, OID_QUERY_INT, "~~", INTS, 5, 1, NONE),
+    PREDICATE(3, INTS, "@>", INTS, 6, 4, NONE),           PREDICATE(4, INTS, "<@", INTS, 7, 3, NONE),
+    PREDICATE(5, INTS, "&&", INTS, 8, 5, NONE),           OPERATOR(6, 0, "#", INTS, OID_INT4, 14, NONE),
+    OPERATOR(7, INTS, "#", OID_INT4, OID_INT4, 20, NONE), OPERATOR(8, INTS, "+", OID_INT4, INTS, 23, NONE),
+    OPERATOR(9, INTS, "+", INTS, INTS, 24, NONE),         OPERATOR(10, INTS, "-", OID_INT4, INTS, 25, NONE),
+    OPERATOR(11, INTS, "-", INTS, INTS, 27, NONE),        OPERATOR(12, INTS, "|", OID_INT4, INTS, 26, NONE),
+    OPERATOR(13, INTS, "|", INTS, INTS, 11, 13),          OPERATOR(14, INTS, "&", INTS, INTS, 12, 14),
 };
 
 static const OpclassRow classes[] = {

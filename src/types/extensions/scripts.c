@@ -12,7 +12,8 @@ const Extension moddatetime_extension = {
     .script = "CREATE FUNCTION moddatetime() RETURNS trigger LANGUAGE c AS 'MODULE_PATHNAME';\n"};
 
 #define TABLE_FUNCTION(signature, rows, symbol)                                                                        \
-    "CREATE FUNCTION " signature " RETURNS SETOF " rows " LANGUAGE c STABLE STRICT AS 'MODULE_PATHNAME', '" symbol "';\n"
+    "CREATE FUNCTION " signature " RETURNS SETOF " rows " LANGUAGE c STABLE STRICT AS 'MODULE_PATHNAME', '" symbol     \
+    "';\n"
 
 /* clang-format off */
 static const char tablefunc[] =

@@ -72,9 +72,9 @@ static Status search(IndexSearch *s, KeyTest **out_test)
 }
 
 static const IndexOperator operators[] = {
-    {"cube_overlap", 0, OVERLAPS},    {"cube_overlap", 1, OVERLAPS},  {"cube_contains", 0, CONTAINS},
-    {"cube_contains", 1, CONTAINED},  {"cube_contained", 0, CONTAINED}, {"cube_contained", 1, CONTAINS},
-    {"extension_eq", 0, EQUALS},      {"extension_eq", 1, EQUALS},
+    {"cube_overlap", 0, OVERLAPS},   {"cube_overlap", 1, OVERLAPS},    {"cube_contains", 0, CONTAINS},
+    {"cube_contains", 1, CONTAINED}, {"cube_contained", 0, CONTAINED}, {"cube_contained", 1, CONTAINS},
+    {"extension_eq", 0, EQUALS},     {"extension_eq", 1, EQUALS},
 };
 
 const IndexClass INDEX_CLASS_CUBE = {

@@ -67,7 +67,8 @@ static Status refuse(const Reader *r, const char *detail)
     if (detail != NULL) {
         err_detail(r->err, "%s", detail);
     } else if (r->rest.len > 0) {
-        err_detail(r->err, "syntax error at or near \"%.*s\"", (int)utf8_prefix_bytes(r->rest.p, r->rest.len, 1), r->rest.p);
+        err_detail(r->err, "syntax error at or near \"%.*s\"", (int)utf8_prefix_bytes(r->rest.p, r->rest.len, 1),
+                   r->rest.p);
     } else {
         err_detail(r->err, "syntax error at end of input");
     }
