@@ -61,6 +61,12 @@ static bool has_commas_between(const Import *im)
     return im->is_json || im->shape.dialect.separator == ',';
 }
 
+/* Programs separate by semicolons where the comma is the decimal mark. */
+static bool has_semicolons_between(const Import *im)
+{
+    return !im->is_json && im->shape.dialect.separator == ';';
+}
+
 /* ---- types ---- */
 
 static Status keep_as_text(Import *im, Column *c, Traits culprits, const char *why)
@@ -97,7 +103,7 @@ static Status infer_number(Import *im, Column *c, Traits file)
         return keep_as_text(im, c, codes, ", which may be a code or a list; --type makes it a number");
     }
     if ((t & HAS(DECIMAL_COMMA)) && !(t & HAS(SURE_DECIMALS)) && !mark_given &&
-        (has_commas_between(im) || (file & HAS(DECIMAL_POINT)))) {
+        (!has_semicolons_between(im) || (file & HAS(DECIMAL_POINT)))) {
         return keep_as_text(im, c, HAS(DECIMAL_COMMA), ", which may be a list; --decimal comma makes it a number");
     }
     c->type = (t & ~EITHER_MARK & DECIMALS) || (t & HAS(NOT_FINITE)) ? "numeric" : "bigint"; /* see settle_decimal */

@@ -51,7 +51,8 @@ static void lists_and_addresses_stay_text(void **state)
     LOADS("k,v\nx,\"1,2\"\ny,3\n", AS("text", "1,2", "3"), "--decimal comma", NO_OPTIONS);
     LOADS("k,v\nx,\"1,2\"\ny,3\n", AS("numeric", "1.2", "3"), "", .options.decimal = ',');
     LOADS("k,v\nx,\"1,2\"\ny,\"3,05\"\n", AS("numeric", "1.2", "3.05"), "", NO_OPTIONS);
-    LOADS("a\tb\n1,2\t0.5\n", "a text, b numeric: 1,2|0.5/", "a list", NO_OPTIONS);
+    LOADS("a\tb\n1,2\t5\n", "a text, b bigint: 1,2|5/", "a list", NO_OPTIONS);
+    LOADS("a;b\n1,2;0.5\n", "a text, b numeric: 1,2|0.5/", "a list", NO_OPTIONS);
     LOADS("a\tb\n1,2\t0.5\n", "a text, b numeric: 1,2|0.5/", "--decimal", .options.decimal = '.');
 }
 
