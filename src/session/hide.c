@@ -44,9 +44,40 @@ static size_t find_word(Str text, size_t from)
     return text.len;
 }
 
-bool text_has_password(Str text)
+typedef char Bytes __attribute__((vector_size(16)));
+
+/* Every secret has one of these pairs: "sw" or "pw" of a word for passwords, ":/" of a URI, "yJ" of a token. */
+static bool lacks_pairs_of_secrets(Str text)
+{
+    if (text.len <= sizeof(Bytes)) {
+        return false;
+    }
+    const size_t last = text.len - sizeof(Bytes) - 1;
+    Bytes found = {0}, first, second;
+    for (size_t at = 0; at < last + sizeof(Bytes); at += sizeof(Bytes)) {
+        const char *p = text.p + (at < last ? at : last);
+        memcpy(&first, p, sizeof first);
+        memcpy(&second, p + 1, sizeof second);
+        found |= (Bytes)((((first | 0x20) == 's') | ((first | 0x20) == 'p')) & ((second | 0x20) == 'w'));
+        found |= (Bytes)(((first == ':') & (second == '/')) | ((first == 'y') & (second == 'J')));
+    }
+    uint64_t halves[2];
+    memcpy(halves, &found, sizeof halves);
+    return (halves[0] | halves[1]) == 0;
+}
+
+static bool search_for_password(Str text)
 {
     return find_word(text, 0) < text.len || text_has_token(text) || sql_may_have_connection_secret(text);
+}
+
+bool text_has_password(Str text)
+{
+    if (lacks_pairs_of_secrets(text)) { /* as most statements do */
+        ASSERT_SLOW(!search_for_password(text));
+        return false;
+    }
+    return search_for_password(text);
 }
 
 static bool starts_with(Str t, size_t at, const char two[2])
