@@ -50,6 +50,7 @@ bind_sources = files(
   'routine/aggregate.c',
   'routine/authors.c',
   'routine/call.c',
+  'routine/chosen.c',
   'routine/expand.c',
   'routine/lookup.c',
   'routine/restore.c',

@@ -139,9 +139,19 @@ static Status check_given(Modify *m, const CatColumn *c, AstOverriding overridin
     return st;
 }
 
+/* The keys of an oidvector include its lower bound, which comparisons ignore. By way of its text, each begins at 0. */
+static Status normalize_oidvector(Modify *m, const Expr **io)
+{
+    const ExprBuilder *b = &m->b->c.b;
+    const ValueType text = value_type_of(OID_TEXT), vector = (*io)->type;
+    TRY(expr_cast(b, *io, &text, EXPR_FORM_CAST_IMPLICIT, true, -1, io));
+    return expr_cast(b, *io, &vector, EXPR_FORM_CAST_IMPLICIT, true, -1, io);
+}
+
 Status modify_put(Modify *m, const CatColumn *c, const Expr *value)
 {
     TRY(modify_check_column(m, c));
+    TRY(value != NULL && value->type.oid == OID_OIDVECTOR ? normalize_oidvector(m, &value) : ST_OK);
     for (uint32_t i = 0; i < m->set.n; i++) { /* a view may show it twice */
         if (m->set.v[i].attribute == c->attnum) {
             return bind_error(m->b, -1, ST_SYNTAX_ERROR, "multiple assignments to same column \"%s\"",

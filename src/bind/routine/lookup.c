@@ -73,12 +73,18 @@ static Status only_row(const Coercer *c, const FnRow *fn, const OperRow *oper, O
     return out->rows != NULL ? ST_OK : ctx_nomem(c->b.cx, sizeof row);
 }
 
+Oid routine_stored_function(const AstNames *name)
+{
+    const bool in_catalog = name->count > 1 && str_eq(name->items[name->count - 2], STR_LIT("pg_catalog"));
+    return in_catalog ? stored_oid(name->items[name->count - 1]) : 0;
+}
+
 Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out)
 {
     const Coercer *c = &b->c;
     const Str last = name->items[name->count - 1], schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
     const bool in_catalog = schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"));
-    const Oid oid = stored && in_catalog ? stored_oid(last) : 0;
+    const Oid oid = stored ? routine_stored_function(name) : 0;
     CatCandidates all;
     Oid in = in_catalog ? OID_PG_CATALOG : 0;
     /* The one function of information_schema that has a kernel stands among those of pg_catalog. */

@@ -11,6 +11,12 @@
 /* The functions of users that the name of a call may mean. */
 STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
 
+/* The OID that the name of a call in stored text stands for; 0 if it is a plain name. */
+Oid routine_stored_function(const AstNames *name);
+
+/* chosen.c */
+STATUS routine_note_chosen(Binder *b, const AstFuncCall *e, const CallArgs *call, const Overload *o);
+
 /* call.c */
 /* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
 STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);

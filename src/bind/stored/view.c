@@ -1,6 +1,7 @@
 /*
  * bind/stored/view.c: the query of a view: what is stored of it, and how it is shown (query_text.h).
  */
+#include "bind/routine/chosen.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/query_text.h"
 #include "parse/deparse.h"
@@ -165,6 +166,13 @@ static Status show_body_query(Binder *b, const UserFn *u, AstNode *query, int in
     return st == ST_OK ? query_text(b, query, &form, out) : st;
 }
 
+static Status show_body_change(Binder *b, AstNode *change, StrBuf *out)
+{
+    TRY(chosen_unpin(b->cx, b->c.view, change));
+    strbuf_putc(out, ' ');
+    return ast_deparse(change, b->cx->err, out);
+}
+
 /* Turns ` SELECT x AS "#return"`, from `start` on, into `RETURN x`. */
 static void restore_return(StrBuf *sb, size_t start)
 {
@@ -188,15 +196,13 @@ Status bind_body_shown(Ctx *cx, const BindEnv *env, const UserFn *u, Str body, S
     for (const AstRawStmt *s = list->items; s < list->items + list->count; s++) {
         const size_t start = out->len;
         Work w;
-        if (bind_changes_rows(s->stmt)) {
-            strbuf_putc(out, ' ');
-            TRY(ast_deparse(s->stmt, cx->err, out));
-        } else {
-            work_begin(&w, cx, env);
-            const Status st = show_body_query(&w.b, u, s->stmt, is_block ? 1 : 0, out);
-            work_end(&w);
-            cx->err->position = 0; /* in a text that the client has not seen */
-            TRY(st);
+        work_begin(&w, cx, env);
+        const Status st = bind_changes_rows(s->stmt) ? show_body_change(&w.b, s->stmt, out)
+                                                     : show_body_query(&w.b, u, s->stmt, is_block ? 1 : 0, out);
+        work_end(&w);
+        cx->err->position = 0; /* in a text that the client has not seen */
+        TRY(st);
+        if (!bind_changes_rows(s->stmt)) {
             restore_return(out, start);
         }
         strbuf_puts(out, is_block ? ";\n" : "");

@@ -2,8 +2,10 @@
  * ddl/routine/sql_body.c: bodies written as RETURN or BEGIN ATOMIC, which are bound when the routine is created.
  *
  * bind/routine/routine.h tells how they are stored. A query is stored as a view's is. No such form exists of a statement
- * that changes rows, so that is stored as it was written, with the schemas of its names filled in. named.h keeps their meaning.
+ * that changes rows, so that is stored as it was written, with the schemas of its names filled in.
+ * named.h keeps the meaning of those names, and bind/routine/chosen.h that of its calls.
  */
+#include "bind/routine/chosen.h"
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "parse/deparse.h"
@@ -13,6 +15,7 @@
 
 typedef struct Qualifier {
     Ddl *d;
+    const U64Map *chosen;
     AstNode *statement;
     VEC(Oid) relations;
     VEC(Oid) types;
@@ -60,27 +63,11 @@ static Status qualify_type(Qualifier *q, AstTypeName *name)
     return VEC_PUSH(&q->types, oid) ? ST_OK : ctx_nomem(q->d->cx, sizeof oid);
 }
 
-/* A name that no built-in function has is taken to mean the first schema that has it, and all its overloads there. */
 static Status qualify_call(Qualifier *q, AstFuncCall *call)
 {
-    Ddl *d = q->d;
-    const Str name = call->name.items[call->name.count - 1];
-    CatCandidates all;
-    uint32_t first = 0;
-    Oid schema = 0;
-    bool missing = false;
-    TRY(routine_named_schema(d, &call->name, false, &schema, &missing));
-    TRY(catalog_routines_named(d->cx, d->v, name, &all));
-    for (uint32_t i = 0; schema == 0 && fn_by_name(name, &first) == 0 && i < d->v->n_path; i++) {
-        for (uint32_t k = 0; k < all.n; k++) {
-            schema = all.v[k].schema == d->v->path[i] ? d->v->path[i] : schema;
-        }
-    }
-    for (uint32_t k = 0; k < all.n; k++) {
-        const CatAddress routine = {CLASS_FUNCTION, all.v[k].fn->oid, 0};
-        TRY(all.v[k].schema != schema || VEC_PUSH(&q->routines, routine) ? ST_OK : ctx_nomem(d->cx, sizeof routine));
-    }
-    return schema != 0 ? put_schema(d, schema, &call->name) : ST_OK;
+    CatAddress routine = {CLASS_FUNCTION, 0, 0};
+    TRY(chosen_pin(q->d->cx, q->d->v, q->chosen, call, &routine.oid));
+    return routine.oid == 0 || VEC_PUSH(&q->routines, routine) ? ST_OK : ctx_nomem(q->d->cx, sizeof routine);
 }
 
 static Status qualify(void *arg, AstNode *node)
@@ -99,10 +86,10 @@ static Status qualify(void *arg, AstNode *node)
     return ast_each_child(node, qualify, q);
 }
 
-static Status read_change(Ddl *d, AstNode *statement, StrBuf *text, BindView *out)
+static Status write_change(Ddl *d, const U64Map *chosen, AstNode *statement, StrBuf *text, BindView *out)
 {
     Budget *budget = d->cx->budget;
-    Qualifier q = {d, statement, {.budget = budget}, {.budget = budget}, {.budget = budget}};
+    Qualifier q = {d, chosen, statement, {.budget = budget}, {.budget = budget}, {.budget = budget}};
     Status st = qualify(&q, statement);
     st = st == ST_OK ? ast_deparse(statement, d->cx->err, text) : st;
     *out = (BindView){.relations = arena_copy(d->cx->arena, q.relations.v, q.relations.n * sizeof(Oid)),
@@ -120,13 +107,10 @@ static Status read_change(Ddl *d, AstNode *statement, StrBuf *text, BindView *ou
 }
 
 /* The columns that it uses of the relations that it names, which must then stay. */
-static Status find_columns(Ddl *d, const BindEnv *env, AstNode *statement, BindView *io)
+static Status find_columns(Ddl *d, const LogicalStatement *l, BindView *io)
 {
-    LogicalStatement *l = NULL;
-    TRY(bind_statement(d->cx, env, statement, &l));
-    const uint32_t n_max = l->n_uses;
-    CatColumnUse *uses = ARENA_ARRAY(d->cx->arena, CatColumnUse, n_max + 1u);
-    for (uint32_t i = 0; uses != NULL && i < n_max; i++) {
+    CatColumnUse *uses = ARENA_ARRAY(d->cx->arena, CatColumnUse, l->n_uses + 1u);
+    for (uint32_t i = 0; uses != NULL && i < l->n_uses; i++) {
         bool is_named = false;
         for (uint32_t k = 0; k < io->n_relations; k++) {
             is_named |= io->relations[k] == l->uses[i].table;
@@ -134,9 +118,25 @@ static Status find_columns(Ddl *d, const BindEnv *env, AstNode *statement, BindV
         uses[io->n_uses] = l->uses[i];
         io->n_uses += is_named;
     }
-    logical_release(env->catalog, l);
     io->uses = uses;
-    return uses != NULL ? ST_OK : ctx_nomem(d->cx, n_max * sizeof *uses);
+    return uses != NULL ? ST_OK : ctx_nomem(d->cx, l->n_uses * sizeof *uses);
+}
+
+static Status read_change(Ddl *d, const BindEnv *env, AstNode *statement, StrBuf *text, BindView *out)
+{
+    U64Map chosen;
+    BindEnv noting = *env;
+    LogicalStatement *l = NULL;
+    u64map_init(&chosen, d->cx->budget);
+    noting.chosen_calls = &chosen;
+    Status st = bind_statement(d->cx, &noting, statement, &l);
+    if (st == ST_OK) {
+        st = write_change(d, &chosen, statement, text, out);
+        st = st == ST_OK ? find_columns(d, l, out) : st;
+        logical_release(env->catalog, l);
+    }
+    u64map_done(&chosen);
+    return st;
 }
 
 /* ---- the body ---- */
@@ -151,8 +151,7 @@ static Status read_statement(Ddl *d, const BindEnv *env, AstNode *statement, Str
         statement = &query.node;
     }
     if (bind_changes_rows(statement)) {
-        TRY(read_change(d, statement, text, out));
-        return find_columns(d, env, statement, out);
+        return read_change(d, env, statement, text, out);
     }
     if (statement->tag != AST_SELECT_STMT || ((const AstSelectStmt *)statement)->into != NULL) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "%s is not yet supported in unquoted SQL function body",
