@@ -15,7 +15,22 @@ postgres_headers = libpg_query.get_variable('postgres_headers')
 
 # The first two are what PostgreSQL's code counts on. Warnings and sanitizers are for our own code.
 pg_query_args = ['-fno-strict-aliasing', '-fwrapv', '-w', '-fno-sanitize=all']
-pg_query_rest = static_library('pg_query_rest', libpg_query.get_variable('other_sources'),
+
+# E'\v' is the letter v in PostgreSQL 15, and a vertical tab in 17. Stored functions and indexes count on the former.
+pg_query_sources = []
+foreach source : libpg_query.get_variable('other_sources')
+  if import('fs').name(source) == 'src_backend_parser_scan.c'
+    source = custom_target('pg_query_scan',
+      input: source,
+      output: 'scan.c',
+      command: [find_program('sed'), '/case .v.:$/,+1d', '@INPUT@'],
+      capture: true,
+    )
+  endif
+  pg_query_sources += source
+endforeach
+
+pg_query_rest = static_library('pg_query_rest', pg_query_sources,
   c_args: pg_query_args,
   include_directories: postgres_headers,
 )

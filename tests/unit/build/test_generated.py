@@ -5,6 +5,7 @@ The generators run in a copy of the tree, so a failure changes nothing.
 
 import difflib
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,15 @@ import tempfile
 import tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+
+
+def need_same_oracle():
+    """Minor versions of PostgreSQL differ in a few functions and settings."""
+    rows = (ROOT / "src/catalog/gen/rows/sql_implementation_info.def").read_text(encoding="utf-8")
+    wanted = int(re.search(r"DBMS VERSION\|\|15\.(\d+)", rows)[1])
+    found = int(subprocess.check_output(["psql", "-XAtc", "show server_version_num"])) % 10000
+    if found != wanted:
+        raise tap.Skip(f"the files were made from PostgreSQL 15.{wanted}, and this is 15.{found}")
 
 
 def check(generator, output, prints=False, reads=()):
@@ -37,14 +47,17 @@ def check(generator, output, prints=False, reads=()):
 
 
 def catalog():
+    need_same_oracle()
     check("gen_catalog.py", "src/catalog/gen")
 
 
 def types():
+    need_same_oracle()
     check("gen_types.py", "src/types/gen")
 
 
 def settings():
+    need_same_oracle()
     check("gen_settings.py", "src/settings/settings.def")
 
 
