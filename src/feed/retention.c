@@ -133,6 +133,8 @@ static Status move_positions(Round *r, const Holder *victim)
     r->kept = f->kept;
     const Status st = feed_transact(r->cx, f, write_positions, &m);
     if (st == ST_OK) {
+        ASSERT(lsn_le(f->kept.position, r->kept.position));                             /* F5 */
+        ASSERT(lsn_le(f->held, m.held) && lsn_le(m.held, lsn_max(f->held, r->stored))); /* F5 */
         mutex_lock(&f->mutex);
         f->kept = r->kept;
         f->held = m.held;
@@ -288,6 +290,7 @@ Status retention_run(Ctx *cx, Feed *f, bool *out_more)
                .stored = commits_stored(f).position,
                .holders = {.budget = cx->budget}};
     bool is_done = false;
+    ASSERT(!atomic_load(&f->follows)); /* F8 */
     u64map_init(&r.oldest, cx->budget);
     r.commits = mem_alloc(cx->budget, sizeof *r.commits);
     const Status st = r.commits != NULL ? run(&r, &is_done) : ctx_nomem(cx, sizeof *r.commits);

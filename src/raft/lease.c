@@ -11,6 +11,7 @@
 #include "raft/group_int.h"
 
 enum { PROMISE_US = 250 * 1000, LEASE_US = 200 * 1000 };
+STATIC_ASSERT(LEASE_US + LEASE_US / 4 <= PROMISE_US, "G10: a lease ends before the promises do");
 
 /* In the context of a heartbeat. */
 #define CONTEXT_ASKS_PROMISE (UINT64_C(1) << 63)
@@ -49,6 +50,7 @@ uint64_t raft_lease_ask(RaftGroup *g, uint64_t context)
 void raft_lease_confirmed(RaftGroup *g, uint64_t context, Lsn committed)
 {
     if ((context & CONTEXT_ASKS_PROMISE) != 0 && !g->lead.has_named_heir) {
+        ASSERT(g->lead.lease_asked_us != 0); /* G10: this term asked for the promises */
         atomic_store(&g->lease_lsn, committed.v);
         atomic_store(&g->lease_until_us, g->lead.lease_asked_us + LEASE_US);
     }

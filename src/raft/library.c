@@ -238,6 +238,7 @@ static bool store_and_send(RaftGroup *g, const RaftReady *ready, uint32_t receiv
     if (!store_vote(g, ready) || (has_entries && !append(g, ready, received_count))) {
         return false;
     }
+    ASSERT(g->vote.term == ready->term && g->vote.vote == ready->vote); /* G1 */
     if (sends_first) {
         raft_send_ready(g, true);
     }

@@ -177,6 +177,7 @@ static void end_round_if_answered(RaftGroup *g)
     round->phase = ROUND_NONE;
     g->counts.read_rounds++;
     RaftRead read = {atomic_load(&g->ticket_begun), round->answer.lsn, round->answer.term, round->begun_us};
+    ASSERT(read.ticket >= atomic_load(&g->ticket_ended)); /* G7 */
     mutex_lock(&g->mutex);
     g->shared.read = read;
     atomic_store(&g->ticket_ended, read.ticket);

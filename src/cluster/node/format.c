@@ -128,6 +128,7 @@ static void run_upgrader(void *arg)
 static void start_upgrader(ClusterNode *node)
 {
     Error err;
+    ASSERT(node->format.stored == CATALOG_FORMAT && node->format.upgrader == NULL); /* N7 */
     err_clear(&err);
     atomic_store(&node->format.upgrader_intr, 0);
     if (os_thread_start("upgrade", run_upgrader, node, &err, &node->format.upgrader) != ST_OK) {
