@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help help-all deps deps-test run cluster configure-test build-tests check test \
+.PHONY: all console plugin install deb dist distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
         test-all test-rest hostile ci-more asan clang clients format lint lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
@@ -71,6 +71,17 @@ deb: plugin ## build a Debian package: build/rustdb_VERSION_ARCH.deb
 	$(NINJA) -C $(BUILD) installed
 	@tools/package/build-deb.sh $(BUILD) $(BUILD)
 
+DIST := $(BUILD)/dist
+
+dist: plugin ## build an archive that runs on any Linux with glibc 2.36: build/dist/rustdb-VERSION-linux-ARCH.tar.gz
+	@tools/install-deps.sh dist
+	$(NINJA) -C $(BUILD) library
+	@tools/package/dist.py archive $(BUILD) $(DIST)
+
+distros: dist ### as root: the archive, make run and make test in minimal roots of Debian 12 and 13, or of SUITES
+	@tools/install-deps.sh distros
+	JOBS=$(JOBS) tools/distros.sh $(BUILD)-distros "$$(ls -t $(DIST)/*.tar.gz | head -n 1)" $(SUITES)
+
 # `make help` shows the descriptions behind two hashes in this file. Those behind three are left to `make help-all`.
 HASH := \#
 list_targets = sed -n 's/^\([a-z][a-z-]*\):[^$(HASH)]*$(1) \(.*\)/  make \1\t\2/p' $(2) | expand -t 26
@@ -86,6 +97,12 @@ deps:
 
 deps-test:
 	@tools/install-deps.sh test
+
+# PostgreSQL's server, to compare with, and for pgbench. A build and `make test` do without it.
+deps-oracle:
+	@tools/install-deps.sh oracle
+
+test-rest clients kill long-reader shard-tests: deps-oracle
 
 run: all ## build, start the server on data/, open the shell on it
 	@tools/run.sh $(BUILD)/rustdb $(DATA)
@@ -153,6 +170,6 @@ docs: ## build the manual as a web site: build-docs/site/index.html
 	tools/manual/build_site.py $(BUILD)-docs
 
 clean: ## remove the build directories
-	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(BUILD)-previous $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
+	rm -rf --one-file-system $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(BUILD)-previous $(BUILD)-distros $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
 
 include tests/long.mk bench/bench.mk

@@ -16,8 +16,8 @@ project('rustdb', 'c',
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
-  'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'boot', 'lib',
-  'arrow', 'replication', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
+  'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'boot', 'arrow', 'lib',
+  'replication', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
 fs = import('fs')
@@ -148,5 +148,6 @@ summary({
   'slow_checks': slow_checks,
   'arena_malloc': arena_malloc,
   'jemalloc': jemalloc_dep.found(),
+  'io_uring': uring_dep.found(),
   'fuzz': fuzz,
 }, bool_yn: true, list_sep: ' ')

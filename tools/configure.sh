@@ -11,6 +11,9 @@ meson=/usr/bin/meson # Debian's own first: others may shadow it in PATH
 
 "$(dirname "$0")/pg_query/fetch.sh"
 
+# The code is kept free of the warnings of Debian 12's compilers. Those that others add must not stop a build.
+grep -qsx VERSION_CODENAME=bookworm /etc/os-release || set -- -Dwerror=false "$@"
+
 wanted=$(echo "$*" && find src tests -name meson.build | LC_ALL=C sort)
 stamp=$build/configured
 if [ ! -f "$build/build.ninja" ]; then

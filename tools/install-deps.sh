@@ -4,25 +4,57 @@
 #   tools/install-deps.sh console  and what building the web console needs
 #   tools/install-deps.sh plugin   and what building the Raft plug-in needs
 #   tools/install-deps.sh deb      and what building the Debian package needs
+#   tools/install-deps.sh dist     and what the archive of `make dist` needs
 #   tools/install-deps.sh test     and what the tests and development targets need
+#   tools/install-deps.sh oracle   and the PostgreSQL server that the long tests compare with, which only Debian 12 has
 #   tools/install-deps.sh docs     what the site of the manual needs
+#   tools/install-deps.sh distros  what `make distros` needs
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 #   tools/install-deps.sh applications  and what the applications of `make clients` need
-# Without root it names what is missing and the command that installs it.
+# Without root it names what is missing and the command that installs it. On other systems it names what a build lacks.
 set -eu
+
+# shellcheck disable=SC1091
+system=$(. /etc/os-release 2>/dev/null && echo "$ID ${VERSION_ID-}") || true
+case $system in
+'debian 12')
+    release_packages=node-llhttp
+    release_application_packages='libcurl3-gnutls libevent-2.1-7 libopenipmi0 libsnmp40 libssh2-1'
+    oracle_packages=postgresql-15
+    ;;
+debian*)
+    release_packages='libllhttp-dev tzdata-legacy'
+    release_application_packages='libcurl3t64-gnutls libevent-2.1-7t64 libopenipmi0t64 libsnmp40t64 libssh2-1t64'
+    oracle_packages=
+    ;;
+*)
+    case "${1-}" in
+    console) programs='node npm' ;;
+    plugin) programs='go dpkg-deb apt-get' ;;
+    dist) programs='patchelf dpkg-query' ;;
+    *) programs= ;;
+    esac
+    # shellcheck disable=SC2086 # the list is meant to be split
+    exec "$(dirname "$0")/name_missing.sh" $programs
+    ;;
+esac
 
 build_packages='
 gcc binutils make meson ninja-build pkg-config python3
-libstemmer-dev postgresql-15
+libc6-dev libstemmer-dev
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev liblzma-dev libxml2-dev
-libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev liburing-dev libxxhash-dev libyajl-dev zlib1g-dev
-libzstd-dev libnghttp2-dev libwslay-dev node-llhttp
+libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev zlib1g-dev
+libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
 tzdata
 '
+build_packages="$build_packages $release_packages"
+# The build does without these, so only root is asked for them.
+[ "$(id -u)" -ne 0 ] || build_packages="$build_packages liburing-dev"
 test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mold mypy
-openssl postgresql-client-15 python3-psycopg2
+openssl postgresql-client python3-psycopg2
+git procps python3-pytest python3-venv
 curl nginx-light python3-h2
 python3-grpcio python3-protobuf
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
@@ -31,10 +63,12 @@ prometheus prometheus-postgres-exporter
 application_packages='
 default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
 python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
-libcurl3-gnutls libevent-2.1-7 libodbc2 libopenipmi0 libsnmp40 libssh2-1
+libodbc2
 '
+application_packages="$application_packages $release_application_packages"
 plugin_packages='golang-go'
 deb_packages="dpkg-dev $plugin_packages"
+dist_packages="patchelf $plugin_packages"
 # A Node from elsewhere brings its own npm, and Debian's would conflict with it.
 console_packages=$(command -v npm >/dev/null || echo ca-certificates nodejs npm)
 
@@ -43,20 +77,18 @@ case "${1-}" in
 console) wanted="$build_packages $console_packages" ;;
 plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
-test) wanted="$build_packages $deb_packages $test_packages" ;;
+dist) wanted="$build_packages $dist_packages" ;;
+test) wanted="$build_packages $deb_packages $dist_packages $test_packages" ;;
+oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;
-bench) wanted="$build_packages $test_packages $console_packages nghttp2-client python3-matplotlib sysbench" ;;
+distros) wanted='debootstrap git' ;;
+bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | test | docs | bench | applications]" >&2
+    echo "usage: $0 [console | plugin | deb | dist | test | oracle | docs | distros | bench | applications]" >&2
     exit 2
     ;;
 esac
-
-if ! command -v dpkg-query >/dev/null; then
-    echo "$0: no dpkg-query: this is not Debian, the packages are taken as installed" >&2
-    exit 0
-fi
 
 # dpkg-query fails when it knows no such package; those are missing too.
 # shellcheck disable=SC2086 # the lists are meant to be split

@@ -68,13 +68,10 @@ each() {
 c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include
     -isystem /usr/include/libxml2)
 
-# The sources of gRPC, text search and unaccent include headers that the build generates.
+# The sources of gRPC include headers that the build generates.
 generated=$(mktemp -d)
 trap 'rm -rf "$generated"' EXIT
 tools/gen_protos.py proto "$generated/grpc"
-mkdir "$generated/types"
-tools/gen_stop_words.py /usr/share/postgresql/15/tsearch_data "$generated/types/stop_words.h"
-tools/gen_unaccent.py /usr/share/postgresql/15/tsearch_data/unaccent.rules "$generated/types/unaccent_rules.h"
 c_flags+=(-isystem "$generated")
 
 # The parse module includes PostgreSQL's headers, which Meson unpacks.

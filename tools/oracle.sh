@@ -7,7 +7,8 @@
 # runs as the user `postgres` when started by root.
 set -eu
 bin=/usr/lib/postgresql/15/bin
-[ -x "$bin/postgres" ] || { echo "oracle.sh: PostgreSQL 15 is missing: run tools/install-deps.sh test" >&2; exit 1; }
+[ -x "$bin/postgres" ] || "$(dirname "$0")/install-deps.sh" oracle >&2
+[ -x "$bin/postgres" ] || { echo "oracle.sh: PostgreSQL 15 is missing in $bin; Debian 12 has it" >&2; exit 1; }
 dir=$(mktemp -d /tmp/rustdb-oracle-XXXXXX)
 as() { "$@"; }
 if [ "$(id -u)" = 0 ]; then

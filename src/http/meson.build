@@ -44,16 +44,20 @@ http_sources += custom_target(
   command: [python, files('../../tools/embed.py'), 'OPENAPI_JSON', '@INPUT@', '@OUTPUT@'],
 )
 
-# Debian ships llhttp as source. Without strict mode it accepts a bare CR and blanks in field names.
-llhttp_include = include_directories('/usr/share/include', '/usr/share/include/llhttp', is_system: true)
-llhttp = static_library('llhttp',
-  files('/usr/share/llhttp/api.c', '/usr/share/llhttp/http.c', '/usr/share/llhttp/llhttp.c'),
-  include_directories: llhttp_include,
-  c_args: ['-DLLHTTP_STRICT_MODE=1', '-w'],
-  gnu_symbol_visibility: 'hidden',
-)
+# Debian 12 ships llhttp 8 as source. Without strict mode, which 9 always has, it accepts a bare CR and blanks in field names.
+llhttp_dep = dependency('libllhttp', version: '>= 9', required: not fs.exists('/usr/share/llhttp/llhttp.c'))
+if not llhttp_dep.found()
+  llhttp_include = include_directories('/usr/share/include', '/usr/share/include/llhttp', is_system: true)
+  llhttp = static_library('llhttp',
+    files('/usr/share/llhttp/api.c', '/usr/share/llhttp/http.c', '/usr/share/llhttp/llhttp.c'),
+    include_directories: llhttp_include,
+    c_args: ['-DLLHTTP_STRICT_MODE=1', '-w'],
+    gnu_symbol_visibility: 'hidden',
+  )
+  llhttp_dep = declare_dependency(link_with: llhttp, include_directories: llhttp_include)
+endif
 http_deps = [
-  declare_dependency(link_with: llhttp, include_directories: llhttp_include),
+  llhttp_dep,
   dependency('libnghttp2'),
   dependency('libcrypto'),
   cc.find_library('wslay'),

@@ -1,13 +1,15 @@
-os_deps = [dependency('liburing'), dependency('libcrypto')]
+uring_dep = dependency('liburing', required: false)
+os_deps = (uring_dep.found() ? [uring_dep] : []) + [dependency('libcrypto')]
 os_sources = files(
   'net/cidr.c',
   'clock.c',
   'crew.c',
   'epoch.c',
   'fatal.c',
+  'installed.c',
   'ioq.c',
   'ioq_pool.c',
-  'ioq_uring.c',
+  uring_dep.found() ? 'ioq_uring.c' : 'ioq_no_uring.c',
   'lock.c',
   'machine.c',
   'mapped.c',

@@ -143,10 +143,6 @@ if meson.can_run_host_binaries()
   endif
 endif
 types_deps += stemmer_dep
-types_sources += custom_target(
-  output: 'stop_words.h',
-  command: [python, files('../../tools/gen_stop_words.py'), '/usr/share/postgresql/15/tsearch_data', '@OUTPUT@'],
-)
 
 types_sources += files(
   'extensions/bloom.c',
@@ -189,7 +185,3 @@ types_sources += files(
   'extensions/uuid_ossp.c',
 )
 types_deps += [dependency('libcrypt'), dependency('zlib')]
-types_sources += custom_target(
-  output: 'unaccent_rules.h',
-  command: [python, files('../../tools/gen_unaccent.py'), '/usr/share/postgresql/15/tsearch_data/unaccent.rules', '@OUTPUT@'],
-)

@@ -359,6 +359,9 @@ def main():
     p.add_argument("--log", default="kill.log")
     p.add_argument("--tap", action="store_true", help="speak TAP, keep no log")
     options = p.parse_args()
+    if options.tap and subprocess.run("pgbench --version", shell=True, capture_output=True).returncode != 0:
+        print("1..1\nok 1 - a crash loses nothing # SKIP pgbench comes with PostgreSQL's server")
+        return 0
     done = 0 if options.tap else done_rounds(options.log)
     if done >= options.rounds:
         print(f"{done} rounds stand in {options.log}")

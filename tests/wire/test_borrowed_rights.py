@@ -422,7 +422,7 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
 
 def a_dump_with_the_code_of_other_roles_restores():
     def tool(name, database, *arguments, **more):
-        return subprocess.run([f"/usr/lib/postgresql/15/bin/{name}", "-h", server.folder, "-p", str(server.port), "-U",
+        return subprocess.run([name, "-h", server.folder, "-p", str(server.port), "-U",
                                "postgres", "-d", database, *arguments],
                               check=True, capture_output=True, text=True, **more).stdout
     for name in ("original", "restored"):

@@ -319,7 +319,7 @@ def a_role_keeps_its_own_limits():
 
 def a_dump_restores_memberships_and_grants():
     def tool(name, to, *arguments, **more):
-        return subprocess.run([f"/usr/lib/postgresql/15/bin/{name}", "-h", to.folder, "-p", str(to.port), "-U",
+        return subprocess.run([name, "-h", to.folder, "-p", str(to.port), "-U",
                                "postgres", *arguments], check=True, capture_output=True, text=True, **more).stdout
     root.query("grant truncate on s.t to pg_regular; alter sequence s.q owner to pg_developer")
     dump = tool("pg_dumpall", server).replace("CREATE ROLE postgres;", "")

@@ -80,6 +80,7 @@ def check_spread(cluster: Cluster, *wanted: int) -> None:
 
 
 def fill_and_distribute(cluster: Cluster) -> None:
+    tap.need_pgbench()
     done = pgbench(cluster.leader(), "-i", "-I", "dtGp")
     assert done.returncode == 0, done.stderr
     calls = (f"select rustdb_distribute('pgbench_{table}', '{key}')" for table, key in KEYS.items())

@@ -53,9 +53,10 @@ def what_one_protocol_learns_holds_on_all():
 
 def it_holds_for_the_extended_protocol():
     def pgbench(sql, mode):
-        return subprocess.run(["/usr/lib/postgresql/15/bin/pgbench", "-h", server.folder, "-p", str(server.port), "-U",
+        return subprocess.run(["pgbench", "-h", server.folder, "-p", str(server.port), "-U",
                                "bench", "-n", "-t", "3", "-M", mode, "-D", "key=1", "-f", "-", "postgres"],
                               input=sql + ";\n", capture_output=True, text=True, check=False)
+    tap.need_pgbench()
     learner("bench")
     assert pgbench("select v from t where id = :key", "prepared").returncode == 0
     enforced("bench")

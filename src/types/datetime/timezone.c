@@ -5,16 +5,19 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/map.h"
 #include "base/rng.h"
 #include "os/file.h"
+#include "os/installed.h"
 #include "os/thread.h"
 #include "types/datetime/datetime.h"
 
 enum { PATH_PARTS_MAX = 4 }; /* posix/America/Argentina/Salta; links in a circle would give endless names */
 enum { NAME_MAX_BYTES = TZ_NAME_BYTES - 1, FILE_BYTES_MAX = 64 * 1024, TYPES_MAX = 64, ABBR_BYTES = 512 };
 enum { FIRST_YEAR = 1900, LAST_YEAR = 2500 }; /* of transitions by rule in a table */
+#define SYSTEM_ZONES "/usr/share/zoneinfo"
 #define SECS_400_YEARS INT64_C(12622780800)
 
 typedef struct TzType {
@@ -237,10 +240,18 @@ static void zone_shrink(Budget *budget, TzTable *tz)
 
 /* ---- the cache ---- */
 
+/* The system keeps its zones up to date. Some have none, or leave out the old names, which clients still send. */
+static const char *default_directory(char installed[PATH_MAX])
+{
+    const bool is_whole = access(SYSTEM_ZONES "/US/Eastern", R_OK) == 0;
+    return !is_whole && os_installed_path("zoneinfo", installed) ? installed : SYSTEM_ZONES;
+}
+
 Status tz_cache_new(Budget *budget, const char *directory, Error *err, TzCache **out)
 {
+    char installed[PATH_MAX];
     TzCache *c = mem_alloc0(budget, sizeof *c);
-    directory = directory != NULL ? directory : "/usr/share/zoneinfo";
+    directory = directory != NULL ? directory : default_directory(installed);
     if (c == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }

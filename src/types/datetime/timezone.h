@@ -25,7 +25,7 @@ typedef struct TimeZone {
 } TimeZone;
 typedef struct TzCache TzCache;
 
-/* `directory` holds the zone files; NULL = /usr/share/zoneinfo. A missing directory shows at tz_find. */
+/* `directory` holds the zone files; NULL = the system's, or else ours. A missing directory shows at tz_find. */
 STATUS tz_cache_new(Budget *budget, const char *directory, Error *err, TzCache **out_cache);
 void tz_cache_free(TzCache *c); /* no TimeZone of it may be in use */
 /*

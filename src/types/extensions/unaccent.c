@@ -17,7 +17,7 @@ typedef struct Rule {
 } Rule;
 
 static const Rule rules[] = {
-#include "types/unaccent_rules.h"
+#include "types/gen/unaccent_rules.def"
 };
 
 static int by_character(const void *character, const void *rule)

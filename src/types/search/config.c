@@ -11,8 +11,8 @@
 
 #include "types/array/array.h"
 #include "types/extensions/extension.h"
+#include "types/gen/stop_words.def"
 #include "types/search/search.h"
-#include "types/stop_words.h"
 #include "types/text/collator.h"
 
 enum { STEMMED_BYTES_MAX = 1000 };

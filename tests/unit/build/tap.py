@@ -3,12 +3,18 @@
 RDB_CASE in the environment picks the cases whose names contain it."""
 
 import os
+import subprocess
 import sys
 import traceback
 
 
 class Skip(Exception):
     """Raised by a case that cannot run here; the text says why."""
+
+
+def need_pgbench():
+    if subprocess.run("pgbench --version", shell=True, capture_output=True, check=False).returncode != 0:
+        raise Skip("pgbench comes with PostgreSQL's server")
 
 
 def run(*cases):

@@ -56,6 +56,10 @@ def types():
     check("gen_types.py", "src/types/gen")
 
 
+def search_data():
+    check("gen_search_data.py", "src/types/gen")
+
+
 def settings():
     need_same_oracle()
     check("gen_settings.py", "src/settings/settings.def")
@@ -66,4 +70,4 @@ def encoding_exceptions():
           reads=["src/base/encoding_name.c"])
 
 
-tap.run(catalog, types, settings, encoding_exceptions)
+tap.run(catalog, types, search_data, settings, encoding_exceptions)

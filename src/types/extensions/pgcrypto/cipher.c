@@ -6,6 +6,7 @@
 #include <openssl/provider.h>
 #include <stdio.h>
 
+#include "os/installed.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 #include "types/text/text_part.h"
 
@@ -16,6 +17,16 @@ typedef struct Cipher {
     EVP_CIPHER *type;
     EVP_CIPHER_CTX *state;
 } Cipher;
+
+/* An archive that brings its own OpenSSL brings the provider that belongs to it. */
+static OSSL_PROVIDER *load_legacy(OSSL_LIB_CTX *library)
+{
+    char path[PATH_MAX];
+    if (os_installed_path("ossl-modules", path) && OSSL_PROVIDER_set_default_search_path(library, path) != 1) {
+        return NULL;
+    }
+    return OSSL_PROVIDER_load(library, "legacy");
+}
 
 /* Blowfish, CAST5 and DES are in the legacy provider. It gets a library context of its own, so TLS never sees it. */
 static bool cipher_open(Cipher *c, const CipherRun *run)
@@ -28,7 +39,7 @@ static bool cipher_open(Cipher *c, const CipherRun *run)
     if (c->type == NULL) {
         ERR_clear_error();
         c->library = OSSL_LIB_CTX_new();
-        c->legacy = c->library != NULL ? OSSL_PROVIDER_load(c->library, "legacy") : NULL;
+        c->legacy = c->library != NULL ? load_legacy(c->library) : NULL;
         c->type = c->legacy != NULL ? EVP_CIPHER_fetch(c->library, run->name, NULL) : NULL;
     }
     c->state = c->type != NULL ? EVP_CIPHER_CTX_new() : NULL;

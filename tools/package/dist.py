@@ -1,0 +1,159 @@
+#!/usr/bin/python3
+"""Makes what is handed out, and prints its path. Needs no root.
+
+    tools/package/dist.py archive BUILD OUTPUT    OUTPUT/rustdb/, the portable folder, and a .tar.gz of it
+    tools/package/dist.py python FOLDER OUTPUT    a wheel of that folder
+    tools/package/dist.py node FOLDER OUTPUT      a package for npm
+    tools/package/dist.py node-checkout           puts the folder into the checkout, for npm's install from git
+
+It is also the build backend that pyproject.toml names (PEP 517). An install from the source runs `make dist`, unless
+RUSTDB_DIST names a portable folder.
+"""
+import base64
+import hashlib
+import os
+import pathlib
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import zipfile
+
+import portable
+from portable import ROOT
+
+GLIBC_AIMED_AT = (2, 36)
+METADATA = """Metadata-Version: 2.1
+Name: rustdb
+Version: {version}
+Summary: A database with PostgreSQL's SQL, in your process or as a throw-away server
+License: PostgreSQL
+Requires-Python: >=3.9
+Provides-Extra: arrow
+Requires-Dist: pyarrow; extra == "arrow"
+Provides-Extra: sqlalchemy
+Requires-Dist: sqlalchemy>=1.4; extra == "sqlalchemy"
+"""
+ENTRY_POINTS = """[console_scripts]
+rustdb = rustdb.__main__:main
+
+[pytest11]
+rustdb = rustdb.pytest_plugin
+
+[sqlalchemy.dialects]
+rustdb = rustdb.sqlalchemy:Dialect
+"""
+
+Files = dict[str, pathlib.Path]  # by their names in a package
+
+
+def files_in(folder: pathlib.Path, prefix: str) -> Files:
+    return {f"{prefix}/{path.relative_to(folder)}": path for path in sorted(folder.rglob("*"))
+            if path.is_file() and not path.is_symlink() and "__pycache__" not in path.parts}
+
+
+def write_tar(path: pathlib.Path, members: Files) -> pathlib.Path:
+    def for_everybody(member: tarfile.TarInfo) -> tarfile.TarInfo:
+        member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+        member.mode = 0o755 if member.mode & 0o100 else 0o644
+        return member
+
+    with tarfile.open(path, "w:gz", compresslevel=int(os.environ.get("COMPRESSION", "6"))) as tar:
+        for name, source in members.items():
+            tar.add(source, name, filter=for_everybody)
+    return path
+
+
+def archive(build: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
+    folder = output / "rustdb"
+    portable.make_folder(build, folder)
+    glibc = portable.oldest_glibc(folder)
+    if glibc > GLIBC_AIMED_AT:
+        print("This archive needs glibc {}.{}. One that is built on Debian 12 runs on more systems.".format(*glibc),
+              file=sys.stderr)
+    name = f"rustdb-{portable.version_of(folder / 'bin/rustdb')}"
+    return write_tar(output / f"{name}-linux-{platform.machine()}.tar.gz", {name: folder})
+
+
+def wheel(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
+    version = portable.version_of(folder / "bin/rustdb")
+    tag = "py3-none-manylinux_{}_{}_{}".format(*portable.oldest_glibc(folder), platform.machine())
+    info, path = f"rustdb-{version}.dist-info", output / f"rustdb-{version}-{tag}.whl"
+    record: list[str] = []
+
+    def add(name: str, content: bytes, is_program: bool = False) -> None:
+        member = zipfile.ZipInfo(name)
+        member.external_attr = (0o100755 if is_program else 0o100644) << 16
+        package.writestr(member, content, zipfile.ZIP_DEFLATED, int(os.environ.get("COMPRESSION", "6")))
+        digest = base64.urlsafe_b64encode(hashlib.sha256(content).digest()).rstrip(b"=").decode()
+        record.append(f"{name},sha256={digest},{len(content)}\n")
+
+    files = files_in(ROOT / "packages/python/rustdb", "rustdb") | files_in(folder, "rustdb/native")
+    with zipfile.ZipFile(path, "w") as package:
+        for name, source in (files | {f"{info}/LICENSE": ROOT / "LICENSE"}).items():
+            add(name, source.read_bytes(), os.access(source, os.X_OK))
+        add(f"{info}/METADATA", METADATA.format(version=version).encode())
+        add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
+        add(f"{info}/WHEEL", f"Wheel-Version: 1.0\nGenerator: rustdb\nRoot-Is-Purelib: false\nTag: {tag}\n".encode())
+        add(f"{info}/RECORD", "".join([*record, f"{info}/RECORD,,\n"]).encode())
+    return path
+
+
+def for_node(folder: pathlib.Path, prefix: str) -> Files:
+    """Node runs the program only."""
+    return {name: path for name, path in files_in(folder, prefix).items()
+            if not re.search(r"/(librustdb\.so\.0|rustdb\.h|rustdb\.pc)$", name)}
+
+
+def node_package(folder: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
+    members = {f"package/{name}": ROOT / name for name in ("package.json", "LICENSE")}
+    members |= {f"package/packages/node/{path.name}": path for path in sorted((ROOT / "packages/node").glob("*.*"))}
+    members |= for_node(folder, "package/packages/node/native")
+    return write_tar(output / f"rustdb-{portable.version_of(folder / 'bin/rustdb')}.tgz", members)
+
+
+def folder_from_source() -> pathlib.Path:
+    if "RUSTDB_DIST" in os.environ:
+        return pathlib.Path(os.environ["RUSTDB_DIST"])
+    # pip hides the system's Python packages from its builds, and Meson is one of them.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
+    subprocess.run(["make", "-C", ROOT, "dist", "BUILD=build", "CONSOLE=no"], env=environment, stdout=sys.stderr,
+                   check=True)
+    return ROOT / "build/dist/rustdb"
+
+
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    return wheel(folder_from_source(), pathlib.Path(wheel_directory)).name
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    version = re.findall(r"version: '(.*)'", (ROOT / "meson.build").read_text(encoding="utf-8"))[0]
+    name = f"rustdb-{version}"
+    portable.output("git", "-C", ROOT, "archive", f"--prefix={name}/", "--output",
+                    pathlib.Path(sdist_directory, f"{name}.tar.gz").resolve(),
+                    f"--add-virtual-file=\"{name}/PKG-INFO\":{METADATA.format(version=version)}", "HEAD")
+    return f"{name}.tar.gz"
+
+
+def fill_node_checkout() -> None:
+    for name, source in for_node(folder_from_source(), "packages/node/native").items():
+        (ROOT / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, ROOT / name)
+
+
+def main() -> None:
+    makers = {"archive": archive, "python": wheel, "node": node_package}
+    if sys.argv[1:] == ["node-checkout"]:
+        fill_node_checkout()
+    elif len(sys.argv) == 4 and sys.argv[1] in makers:
+        source, output = map(pathlib.Path, sys.argv[2:])
+        output.mkdir(parents=True, exist_ok=True)
+        print(makers[sys.argv[1]](source, output))
+    else:
+        sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    main()
