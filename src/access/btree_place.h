@@ -1,5 +1,6 @@
 /*
- * access/btree_place.h: where a cursor stands, for who moves it past entries that it need not deliver.
+ * access/btree_place.h: where a cursor stands, for a caller that moves the cursor past entries which it need not
+ * deliver.
  */
 #ifndef RDB_ACCESS_BTREE_PLACE_H
 #define RDB_ACCESS_BTREE_PLACE_H
@@ -14,9 +15,12 @@ typedef struct BTreePlace {
 
 int btree_place_cmp(BTreePlace a, BTreePlace b);
 bool btree_cursor_is_backward(const BTreeCursor *c);
-/* The bytes are the cursor's. False: it is at its end, or stands behind all keys that there can be. */
+/* The place's bytes belong to the cursor. False: the cursor is at its end, or stands behind all possible keys. */
 bool btree_cursor_place(const BTreeCursor *c, BTreePlace *out_place);
-/* Goes on from there, also after the end was reached. The place is not before the cursor's start, in its direction. */
+/*
+ * Moves the cursor to the place, even if it had reached its end. In the cursor's direction, the place must not lie
+ * before the cursor's start.
+ */
 void btree_cursor_move(BTreeCursor *c, BTreePlace place);
 
 #endif

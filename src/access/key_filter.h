@@ -2,7 +2,7 @@
  * access/key_filter.h: a set of integers that a scan tests on its pages: the keys of a hash join's table.
  *
  * Keys of a dense range have a bit each, and the answer is exact. Others set three bits in one word of a blocked Bloom filter
- * (Putze et al., WEA 2007), which also says yes to about one in a hundred strangers.
+ * (Putze et al., WEA 2007), which also passes about one in a hundred values that are not in the set.
  */
 #ifndef RDB_ACCESS_KEY_FILTER_H
 #define RDB_ACCESS_KEY_FILTER_H

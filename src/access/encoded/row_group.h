@@ -38,7 +38,7 @@ Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index,
 typedef struct GroupScan GroupScan;
 STATUS group_scan_new(Ctx *cx, Budget *budget, GroupScan **out_scan);
 void group_scan_free(GroupScan *g);
-void group_scan_reset(GroupScan *g); /* it stands in none, and the strings that it gave are gone */
+void group_scan_reset(GroupScan *g); /* leaves its row group; the strings that it returned become invalid */
 
 /* What a scan reads. `columns` are as for heap_copy. */
 typedef struct GroupQuery {
@@ -67,7 +67,7 @@ typedef struct GroupBatch {
     Tid *tids;                /* room for HEAP_SLOTS_MAX; NULL: not wanted */
     Arena *strings;           /* for strings that do not stand in the scan's own memory */
     uint32_t n_pages, n_rows; /* results: pages that are done, and their rows that pass */
-    uint32_t n_covered;       /* all rows of those pages, also where a summary has spoken for them */
+    uint32_t n_covered;       /* all rows of those pages, including rows decided by a summary alone */
     uint32_t n_rejected;      /* those of them that fail the predicates */
 } GroupBatch;
 
