@@ -1,5 +1,5 @@
 /*
- * auth/bans.h: counts failed logins, and bans those who have too many. Any thread may use it.
+ * auth/bans.h: counts failed logins, and bans clients that have too many. Any thread may use it.
  *
  * A client is a key of cidr_client_key. Its failures count once for the role that it has named, and once for the client
  * as a whole, which is the role "". A minute begins with its first failure. Times are microseconds since 1970.

@@ -18,8 +18,8 @@ typedef struct HashGate {
 void hash_gate_init(HashGate *gate, uint32_t width); /* also initializes libsodium */
 void hash_gate_done(HashGate *gate);
 /*
- * From here to hash_gate_leave the context counts as waiting, so a server's worker gives up its seat. Fails with 53300
- * after HASH_GATE_WAIT_US, and when the context is interrupted.
+ * From here to hash_gate_leave the context counts as waiting, so the server can run another worker in place of this
+ * one. Fails with 53300 after HASH_GATE_WAIT_US, and when the context is interrupted.
  */
 STATUS hash_gate_enter(HashGate *gate, Ctx *cx);
 void hash_gate_leave(HashGate *gate, Ctx *cx);
