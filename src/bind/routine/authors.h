@@ -1,10 +1,10 @@
 /*
  * bind/routine/authors.h: who has written the stored text that is being bound.
  *
- * A protected role lends its rights to no code of a lower role (session/access/authors.h enforces that, and has the terms).
- * Stored text becomes a part of the statement that uses it, so the binder keeps track of its author. It marks the calls that
- * the author has chosen (UserFn.author), and asks the author too for the relations that the text reads in the user's name.
- * For a statement of a role that is not protected it does neither.
+ * Code of a lower role never runs with a protected role's rights (session/access/authors.h enforces that, and has the
+ * terms). Stored text becomes a part of the statement that uses it, so the binder keeps track of its author. It marks
+ * the calls that the author has chosen (UserFn.author), and also checks the author's privileges on the relations that
+ * the text reads in the user's name. For a statement of a role that is not protected it does neither.
  */
 #ifndef RDB_BIND_ROUTINE_AUTHORS_H
 #define RDB_BIND_ROUTINE_AUTHORS_H

@@ -1,5 +1,5 @@
 /*
- * bind/ship/ship.h: bound statements and rows as bytes, for another group of the cluster.
+ * bind/ship/ship.h: bound statements and rows as bytes, for another Raft group of the cluster.
  *
  * Key idea: all groups have the same catalog with the same OIDs. So a logical tree travels with OIDs in place of its pointers,
  * and the receiver binds no name again: views, policies, defaults and privileges were settled by the sender. Values travel in
@@ -27,8 +27,9 @@ STATUS ship_put_statement(Ctx *cx, const LogicalStatement *s, StrBuf *out);
 STATUS ship_take_statement(Ctx *cx, const BindEnv *env, Str bytes, LogicalStatement **out);
 
 /*
- * Can another group compute this? Not what ship_put_statement refuses, also in a sublink, nor what names a temporary function,
- * type or collation of the view's session, or a temporary relation by a constant of type regclass.
+ * Can another Raft group compute this expression? Not if it contains, even in a sublink, something that
+ * ship_put_statement refuses. Nor if it names a temporary function, type or collation of the view's session, or a
+ * temporary relation by a constant of type regclass.
  */
 STATUS ship_can_put_expr(Ctx *cx, CatView *v, const Expr *e, bool *out_can);
 STATUS ship_can_put_type(Ctx *cx, CatView *v, const ValueType *type, bool *out_can);
@@ -40,7 +41,10 @@ STATUS ship_can_put_query(Ctx *cx, CatView *v, const LogicalQuery *q, bool *out_
  */
 STATUS ship_round_trip(Ctx *cx, const BindEnv *env, LogicalStatement **io_statement);
 
-/* Takes advance *io_bytes, and fail with 08P01 if they are malformed. Strings may point into the bytes. */
+/*
+ * The ship_take functions advance *io_bytes, and fail with 08P01 if the bytes are malformed. Strings may point into the
+ * bytes.
+ */
 STATUS ship_put_params(Ctx *cx, const ValueType *types, const ExprParam *params, uint32_t n, StrBuf *out);
 STATUS ship_take_params(Ctx *cx, const ValueType *types, uint32_t n, Str *io_bytes, ExprParam *out_params);
 

@@ -54,7 +54,7 @@ bool ship_try(Ship *s, Status st);
 /* If `holds` is false, the bytes are malformed (08P01) or the statement is (XX000). Answers ship_ok. */
 bool ship_expect(Ship *s, bool holds, const char *what);
 Status ship_malformed(Ctx *cx, const char *what);
-/* What only the sender's session knows. It fails a put, unless that stays here. */
+/* Called for something that only the sender's session knows. It makes a put fail, unless `stays_here` is set. */
 void ship_own_only(Ship *s, const char *what);
 /* Checks the stack and polls. Answers ship_ok. */
 bool ship_deeper(Ship *s);
