@@ -28,8 +28,8 @@ STATUS catalog_remove_member(Ctx *cx, CatView *v, CatAddress object, Oid extensi
 STATUS catalog_forget_initial_privileges(Ctx *cx, CatView *v, CatAddress object);
 
 /*
- * For OR REPLACE and IF NOT EXISTS, which have found the object. A script must not take for its own what somebody else
- * has put there, so this fails with 55000 in a script unless the object is a member of its extension.
+ * For OR REPLACE and IF NOT EXISTS, which have found the object. An extension's script must not adopt an object that it
+ * did not create, so this fails with 55000 in a script unless the object is a member of its extension.
  */
 STATUS catalog_script_may_reuse(Ctx *cx, CatView *v, CatAddress object, const char *kind, Str name);
 

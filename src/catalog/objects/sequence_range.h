@@ -1,5 +1,5 @@
 /*
- * catalog/objects/sequence_range.h: numbers of a sequence by the range, for another group of the cluster.
+ * catalog/objects/sequence_range.h: ranges of a sequence's numbers, for another Raft group of the cluster.
  */
 #ifndef RDB_CATALOG_SEQUENCE_RANGE_H
 #define RDB_CATALOG_SEQUENCE_RANGE_H

@@ -1,5 +1,5 @@
 /*
- * catalog/shard/far_temp.h: names of temporary objects that a session has in another group.
+ * catalog/shard/far_temp.h: names of temporary objects that a session has in another Raft group.
  *
  * Only home stores them. A lookup in another group must neither miss such an object, nor find a permanent one that it hides.
  */

@@ -1,5 +1,5 @@
 /*
- * catalog/shard/groups.h: the groups of a cluster. A group is one engine with its replicas.
+ * catalog/shard/groups.h: the Raft groups of a cluster. A group is one engine with its replicas.
  *
  * The shared table rdb_group has a row for each group but home, which always exists. Ids are never given twice.
  *

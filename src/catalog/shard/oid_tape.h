@@ -13,9 +13,12 @@
 /* CatView.oid_tape. */
 typedef struct OidTape {
     bool replays;
-    StrBuf recorded;   /* in home */
-    Str left;          /* in a member: what it has not taken yet */
-    Oid lent_sequence; /* in a member: a new one, of which home has set numbers aside for this group's copy to give */
+    StrBuf recorded; /* in home */
+    Str left;        /* in a member: what it has not taken yet */
+    /*
+     * In a member: a new sequence of which home has reserved numbers, so that this group's own copy may give them out.
+     */
+    Oid lent_sequence;
     bool wrote_permanent; /* the definition has written a catalog row of an object that is not temporary */
     bool made_temporary;  /* it has created a temporary object */
     uint64_t digest;      /* of the OIDs and names of the permanent objects that it has created and dropped */

@@ -1,5 +1,6 @@
 /*
- * catalog/shard/whole.h: guards for what works on one group's storage, and would take a part for the whole.
+ * catalog/shard/whole.h: guards for features that read only one Raft group's storage, and would mistake it for all of
+ * the data.
  *
  * They fail with 0A000 and a hint. `feature` is the subject of the message, such as "a live query".
  */
@@ -14,8 +15,8 @@ void catalog_leave_home(Catalog *c);
 STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
 
 /*
- * Has this group all rows of the table, and all their past? Not for a distributed table once the cluster has had a second
- * member, because shards that have come back did not bring their events.
+ * Fails unless this group has all rows of the table and all their history. A distributed table is refused once the
+ * cluster has had a second member, because shards that moved back did not bring their events along.
  */
 STATUS whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const char *feature, const char *hint);
 /* The same for all tables of the database, while there are several members. Cheap while there is one. */

@@ -15,8 +15,9 @@ enum { CATALOG_FORMAT_OLDEST_ACTIVE = 3 };
 /*
  * The *active format*: the newest one in which this engine may store or send anything. On a single server it is
  * CATALOG_FORMAT. In a cluster it stays that of the previous release until all nodes run this program, and the built-in
- * objects of later formats have no catalog rows so long. Code that writes a form which format N has introduced asks for
- * `catalog_active_format(c) >= N` first; code that reads takes all forms. The number never falls. Any thread; no waiting.
+ * objects of later formats have no catalog rows until then. Code that writes a form which format N has introduced asks
+ * for `catalog_active_format(c) >= N` first; code that reads takes all forms. The number never falls. Any thread; no
+ * waiting.
  */
 int catalog_active_format(const Catalog *c);
 /* Fails with 55000 if `format` is not active. The message calls the thing `kind "name"`. */
