@@ -111,7 +111,10 @@ static void channel_init(PeerChannel *c, Groups *g, PeerStream *stream, NodeKey 
 
 /* ---- the leader ---- */
 
-/* Once it serves, it just hangs up: the dialer would take a failure of this end for the error of its request. */
+/*
+ * Once the channel is being served, a failure only closes the stream. If this end returned the error, the dialer would
+ * mistake it for the error of its request.
+ */
 static Status serve(void *arg, Ctx *cx, PeerStream *stream)
 {
     const Seat *seat = arg;

@@ -296,7 +296,10 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     return ST_OK;
 }
 
-/* The supervisor takes stock first: a node that told of no replica would have its replicas removed. */
+/*
+ * The supervisor lists the node's replicas before any status is sent. If the node reported no replicas, they would be
+ * removed from their groups.
+ */
 Status groups_start(Groups *g, Error *err)
 {
     TRY(supervisor_start(g, err));

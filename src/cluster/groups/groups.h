@@ -1,9 +1,10 @@
 /*
- * cluster/groups/groups.h: the replicas of all groups in one node, as the node and its manager see them.
+ * cluster/groups/groups.h: one node's replicas of all Raft groups, as the node and its manager see them.
  *
- * Key idea: a replica of a further group is a ClusterNode of its own, in groups/ID, without a manager and without a port. The node
- * that the operator has started has home's replica and owns the Groups. Each replica has a *seat* there, through which it tells its
- * state and gets its links.
+ * Key idea: *home* is the first Raft group, and all others are *further groups*. A replica of a further group is a
+ * ClusterNode of its own, in groups/ID, without a manager and without a port. The node that the operator has started
+ * has home's replica and owns the Groups. Each replica has an entry there, its Seat, through which it reports its state
+ * and gets its ShardLinks.
  *
  *     groups_new --> the node's directory is ready --> groups_start ... groups_begin_stop --> home has stopped --> groups_free
  */
@@ -23,15 +24,18 @@ typedef struct Seat Seat;
 STATUS groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error *err, Groups **out_groups);
 /* Starts the replicas that the directory has, without waiting for them. */
 STATUS groups_start(Groups *g, Error *err);
-/* From now on the node wants no lead. Without `orderly` its replicas stop at once. These three take NULL. */
+/*
+ * From now on the node avoids leading any group. Without `orderly` its replicas stop at once. This function and the
+ * next two take NULL.
+ */
 void groups_begin_stop(Groups *g, bool orderly);
 void groups_free(Groups *g); /* stops the replicas; home's has stopped */
 void groups_reload(Groups *g);
 Seat *groups_home_seat(Groups *g);
-/* The node's id, and the other members of home. */
+/* Records the node's id and the other members of home, both from `identity`. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
-void groups_note_format(Groups *g, int format); /* that is active in home */
+void groups_note_format(Groups *g, int format); /* the format that is active in home */
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
 GroupId groups_choose_server(Groups *g, Engine *home);
@@ -49,7 +53,10 @@ void seat_fill_table(Seat *seat, EngineCluster *io_table);
 void seat_tell(Seat *seat, const ReplicaStatus *status);
 /* The term in which the engine writes, from just before its promotion; 0 once it has closed. */
 void seat_set_term(Seat *seat, uint64_t term);
-/* Takes channels for a promoted engine. Closing breaks them and waits for their threads, and needs no opening. */
+/*
+ * seat_open_channels starts to accept channels for a promoted engine. seat_close_channels breaks the channels and waits
+ * for their threads; it is allowed without seat_open_channels.
+ */
 void seat_open_channels(Seat *seat, Peers *peers, Engine *engine);
 void seat_close_channels(Peers *peers);
 
@@ -61,7 +68,10 @@ bool seat_shuns_lead(const Seat *seat);
 int seat_active_format(const Seat *seat);
 /* An id that no member of the group has ever had. */
 uint64_t seat_draw_id(const Seat *seat);
-/* Has the group's leader added that id? Then it sets the contacts of the identity, and gives the index of the list of members. */
+/*
+ * Has the group's leader added `id` as a member? If so, this sets the contacts of *io_identity to the other members,
+ * and returns the Raft index of the list of members.
+ */
 bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index);
 /* Of EngineOptions.settings, those with which a directory is initialised without keys. */
 uint32_t seat_settings_without_keys(const Seat *seat);
@@ -72,11 +82,11 @@ uint32_t seat_settings_without_keys(const Seat *seat);
 void groups_wake_manager(Groups *g, void (*wake)(void *arg), void *arg);
 /* The roster has changed: what the last pass has found is out of date. Takes NULL. */
 void groups_note_change(Groups *g);
-/* Begins a pass: reads rdb_group. The rows count once the log is durable up to *out_gate. */
+/* Begins a pass of the manager: reads rdb_group. The rows may be relied on once the log is durable up to *out_gate. */
 STATUS groups_load(Ctx *cx, Groups *g, Engine *e, Lsn *out_gate);
 /*
- * Plans with those rows and the roster, and with `gives_orders` acts on it, for which the roster must be a committed one. The plan
- * is valid until the next call.
+ * Makes a plan from the rows that groups_load has read and from the roster. With `gives_orders` it also sends the
+ * plan's orders; the roster must then be committed. The plan is valid until the next call.
  */
 const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSurvey *survey, bool gives_orders);
 

@@ -23,7 +23,7 @@ enum {
 typedef struct Neighbour {
     _Atomic NodeKey key;        /* 0 = the place is free */
     _Atomic int64_t mutual_us;  /* when it last said that it hears this node; monotonic */
-    int64_t known_us, heard_us; /* since when this node sends it a status; when its own came last, 0 = never */
+    int64_t known_us, heard_us; /* when this node began to send it a status; when its status came last, 0 = never */
     uint32_t id;                /* 0 = it is no member of home, as far as this node knows */
     NodeStatus *status;         /* at first only the address */
 } Neighbour;
@@ -86,12 +86,16 @@ struct Groups {
 
     Mutex mutex;                          /* RANK_ENGINE; guards the rest */
     bool is_active;                       /* The cluster has or had further groups. Until then no status is sent. */
-    bool has_status;                      /* that should not wait for its time */
+    bool has_status;                      /* this node's status is to be sent now, ahead of its schedule */
     Neighbour neighbours[NEIGHBOURS_MAX]; /* the first is this node */
     OrderQueue inbox, outbox;
     void (*wake_manager)(void *arg);
     void *manager;
-    uint64_t changes, judged_changes; /* of the roster and rdb_group; as of the three below */
+    /*
+     * `changes` counts the changes of the roster and rdb_group. The three fields after these reflect `judged_changes`
+     * of them.
+     */
+    uint64_t changes, judged_changes;
     ShardNodes nodes;
     GroupList replicated;
     bool is_settled;
@@ -114,12 +118,18 @@ void status_sender_hurry_locked(Groups *g); /* this node's status has changed */
 void status_sender_activate_locked(Groups *g);
 void order_queue_put(OrderQueue *queue, const GroupOrder *order);
 Neighbour *neighbour_find(Groups *g, NodeKey key); /* needs no mutex; NULL = none */
-/* Finds it, or gives it the place of one that is gone. NULL = no room or no memory. */
+/*
+ * Finds the neighbour with this address, or adds it, perhaps in the slot of a node that is gone. NULL = no room or no
+ * memory.
+ */
 Neighbour *neighbour_add_locked(Groups *g, const char *address);
 bool neighbour_is_up_locked(const Groups *g, const Neighbour *n, int64_t now_us);
 /* The node that is up and has said that it leads the group, in the highest term; NULL = none. */
 const Neighbour *groups_leader_locked(Groups *g, GroupId group, const ReplicaStatus **out_replica);
-/* The newest data key of home that any node has told of; NULL = none has a replica. */
+/*
+ * Among the replicas of home that nodes have reported, the one with the newest data key; NULL = no node has reported
+ * one.
+ */
 const ReplicaStatus *groups_home_key_locked(Groups *g);
 
 /* ---- directories.c ---- */

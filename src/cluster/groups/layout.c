@@ -2,7 +2,7 @@
  * cluster/groups/layout.c: the next steps from the replicas as they are to the replicas as they should be.
  *
  * Each group is mended by itself, one change at a time. Only when all are in order does one lead or one replica move for the sake of
- * evenness. A replica moves in two halves that know nothing of each other: a further one is made, and a surplus one is removed.
+ * evenness. A replica moves in two independent steps: an additional replica is made, and a surplus one is removed.
  */
 #include "cluster/groups/layout.h"
 
@@ -250,7 +250,10 @@ static void delete_retired(Planner *p)
     }
 }
 
-/* G3: a replica that may have voted goes only when a list of members that is newer than its own lacks it. */
+/*
+ * G3: a replica that may have voted is deleted only if it is missing from a list of members that is newer than the
+ * replica's own list.
+ */
 static bool is_stray(const Group *g, const Host *h, const ReplicaStatus *r)
 {
     if (node_status_member(g->state, r->id) != NULL) {
@@ -342,7 +345,10 @@ static const StatusMember *best_successor(Planner *p, const Group *g)
     return best;
 }
 
-/* G4. A voter that is up, or may return, waits for its successor. Only one that leaves for good goes without. */
+/*
+ * G4. A voter that is up, or may return, is removed only once it has a replacement. Only a voter whose node leaves the
+ * cluster for good may be removed without one.
+ */
 static bool may_remove(Planner *p, const StatusMember *m, const Census *c)
 {
     const Host *h = host_at(p, m->node);
@@ -470,7 +476,10 @@ static bool even_out_leads(Planner *p)
     return false;
 }
 
-/* Gives a node that leads nothing a replica that it can lead, or else the emptiest node one that a full node can give up. */
+/*
+ * Adds one replica. A node that leads no group gets a replica of a group that it could lead. Otherwise the node with
+ * the fewest replicas gets one that a node with more can give up.
+ */
 static void even_out_replicas(Planner *p)
 {
     const Group *chosen = NULL;

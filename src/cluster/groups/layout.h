@@ -36,7 +36,7 @@ typedef struct Layout {
 typedef struct NodeHold {
     uint32_t node;
     const char *why;
-    bool needs_node; /* nor may the node leave home, which would stop it and lock it out */
+    bool needs_node; /* the node must also stay a member of home: removal would stop it and lock it out */
 } NodeHold;
 
 typedef struct NodeHolds {

@@ -213,7 +213,7 @@ static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
 static void send_locked(Groups *g, const Neighbour *to, uint8_t kind, const StrBuf *message)
 {
     const NodeKey key = atomic_load(&to->key);
-    /* Behind a queue, the status would only grow old. */
+    /* Nothing is sent while the connection has a backlog: the status would be stale when it arrived. */
     if (!message->failed && peers_queued_bytes(g->peers, key) < PEER_FRAME_BYTES_MAX / 64 &&
         peers_set_address(g->peers, key, to->status->address, NULL) == ST_OK) {
         (void)peers_send(g->peers, key, kind, (const Str[]){strbuf_str(message)}, 1);

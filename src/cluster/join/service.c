@@ -108,7 +108,10 @@ void join_service_close(JoinService *joins)
     }
 }
 
-/* The leader may have joined after a token was made. The asker shows the authority's public key, which no handshake gives away. */
+/*
+ * Tells a joining node the present members, because the leader may have joined after the node's token was made. The
+ * joining node must send the authority's public key, which no handshake reveals.
+ */
 Status join_tell_members(void *peers, Ctx *cx, PeerStream *stream)
 {
     PeerPublicKey authority;

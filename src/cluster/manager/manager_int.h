@@ -41,8 +41,8 @@ struct Manager {
 
     _Atomic uint32_t interrupts; /* of the thread */
     _Atomic uint32_t wake_count; /* the thread parks on it */
-    _Atomic uint32_t is_editing; /* a lock that waits can be interrupted at: one roster_transact at a time */
-    Lsn gate;                    /* guarded by it: the end of the last change of the roster */
+    _Atomic uint32_t is_editing; /* a lock with an interruptible wait: one roster_transact at a time */
+    Lsn gate;                    /* guarded by `is_editing`: the end of the last change of the roster */
     _Atomic bool is_draining;
     _Atomic int64_t ordered_us; /* monotonic: when the last order was committed */
 
@@ -53,7 +53,7 @@ struct Manager {
     Status last_failure;        /* is logged once */
 
     Mutex marks_mutex;      /* guards the three below */
-    ClusterRequest orderer; /* of the last job */
+    ClusterRequest orderer; /* the client request that ordered the last job */
     uint64_t mark_count;    /* mark i lies at i % COMMIT_MARKS */
     CommitMark marks[COMMIT_MARKS];
 };
@@ -64,8 +64,9 @@ void manager_survey(Manager *m, ClusterSurvey *out_survey);
 /* Notes how far the log is committed now, which turns a member's lag into a time. Once a tick. */
 void manager_mark_commits(Manager *m);
 /*
- * A node that receives a base copy runs no Raft, and is silent. So the thread tries the port of each member that could soon be given
- * up, and manager_apply_probes counts an answer as the end of its silence.
+ * A node that receives a base copy runs no Raft, so Raft never hears from it. The manager's thread therefore tries the
+ * port of each member that could soon be given up as dead, and manager_apply_probes counts an answer as having heard
+ * from that member.
  */
 void manager_probe(Ctx *cx, Manager *m);
 void manager_apply_probes(const Manager *m, ClusterSurvey *io_survey);

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "cluster/manager/plan.h"
 
-/* The time that this takes tells at most a part of a hash, which does not lead to the secret. */
+/* It need not take constant time: its timing reveals at most a part of a hash, which does not lead to the secret. */
 static bool digests_equal(RosterDigest a, RosterDigest b)
 {
     return memcmp(a.bytes, b.bytes, sizeof a.bytes) == 0;

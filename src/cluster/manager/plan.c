@@ -66,7 +66,10 @@ static const SurveyMember *best_ready(const Situation *s, bool voter)
     return best;
 }
 
-/* Is a learner on its way to a free vote? One that is still copying says nothing, and is waited for until it is given up. */
+/*
+ * Is a learner about to fill a vacancy among the voters? A learner that is still copying sends no report; the manager
+ * waits for it until it is given up as dead.
+ */
 static bool expects_successor(const Situation *s)
 {
     for (uint32_t i = 0; has_free_vote(s) && i < s->survey->count; i++) {
@@ -179,7 +182,10 @@ static void follow_switchover(const Situation *s)
     }
 }
 
-/* A dead voter is given up only for a learner that is ready and has no other vote to take. */
+/*
+ * A dead voter is removed only if a learner is ready to replace it, and no other vacancy among the voters needs that
+ * learner.
+ */
 static void replace_dead_voter(const Situation *s)
 {
     for (uint32_t i = 0; i < s->survey->count && !has_free_vote(s) && best_ready(s, false) != NULL; i++) {
@@ -240,7 +246,7 @@ static Step give_up_lead(const Situation *s)
     return step_for(STEP_HAND_OVER, self != NULL && !plan_is_staying(s, self) ? best_ready(s, true) : NULL);
 }
 
-/* What keeps a member that is to leave in the group; NULL = nothing. */
+/* Why a member that is to be removed must stay in the Raft group for now; NULL = it may be removed. */
 static const char *obstacle_to_removal(const Situation *s, const SurveyMember *m)
 {
     if (m->id == s->survey->self) {

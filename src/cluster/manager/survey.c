@@ -119,7 +119,7 @@ void manager_survey(Manager *m, ClusterSurvey *out_survey)
 
 /* ---- probes ---- */
 
-/* No node offers this service, and one that is there says so. */
+/* No node offers the service "probe". A node that is running refuses the stream, and that counts as an answer. */
 static bool answers(Ctx *cx, Manager *m, uint32_t node)
 {
     PeerStream *stream = NULL;

@@ -65,7 +65,7 @@ static NodeStep await_read_index(ClusterNode *node, Lsn *out_end)
     return step;
 }
 
-/* The node goes on voting meanwhile, but it does not keep the lead from one that has an engine. */
+/* The node goes on voting during the pause. If it is elected, it resigns in favour of a node that has an engine. */
 static NodeStep pause_after_failure(ClusterNode *node)
 {
     const int64_t until_us = os_monotonic_us() + node_next_pause_us(node);
@@ -235,7 +235,7 @@ static NodeStep follow(EngineRun *t)
 
 /* ---- leading ---- */
 
-/* A stop does not interrupt it: the stop may be its reason. */
+/* A request to stop the node does not interrupt the hand-over, because the stop may be the reason for it. */
 static void try_hand_over(EngineRun *t, SwitchoverKind kind, const char *reason)
 {
     ClusterNode *node = t->node;

@@ -67,7 +67,7 @@ Status founder_forget(ClusterNode *node, Error *err)
 
 Status founder_check(ClusterNode *node, Error *err)
 {
-    Error ignored; /* The next start comes to the same end. */
+    Error ignored; /* The error is ignored: the next start reaches the same result. */
     err_clear(&ignored);
     if (node->is_lone_founder && node->identity.contact_count > 0) {
         (void)!founder_forget(node, &ignored);

@@ -152,12 +152,17 @@ STATUS node_remove_file(Vfs *vfs, const char *name, Error *err);
 STATUS node_load_identity(ClusterNode *node, Error *err);
 /* Before the first identity is saved in the directory. */
 STATUS node_choose_seal(ClusterNode *node, Error *err);
-/* With an open log: writes the identity again if the keyring or the format asks for another seal. */
+/*
+ * With an open log: writes the identity file again if the keyring or the format requires another master key to seal it.
+ */
 void node_tend_seal(ClusterNode *node);
 
 /* ---- founder.c ---- */
 
-/* Before a cluster is founded, with open peers. Fails with 55000 if the address seems to be a member's of another cluster. */
+/*
+ * Before a cluster is founded, with open peers: listens for calls from other nodes. Fails with 55000 if they suggest
+ * that this node's address belongs to a member of another cluster.
+ */
 STATUS founder_listen(Ctx *cx, ClusterNode *node);
 STATUS founder_resume(ClusterNode *node, Error *err); /* at a start; fails likewise */
 STATUS founder_check(ClusterNode *node, Error *err);  /* while Raft runs; fails likewise */
@@ -197,7 +202,7 @@ STATUS node_await_admission(Ctx *cx, ClusterNode *node);
 void node_report(ClusterNode *node);
 void node_watch_store(ClusterNode *node); /* takes note of the engine's StoreHealth */
 void node_note_damage(ClusterNode *node);
-/* Is this node damaged, and would a sound majority remain without it? */
+/* Is this node damaged, and would a majority of undamaged voters remain without it? */
 bool node_should_leave(ClusterNode *node);
 /* The report of another member that was heard within so many election timeouts, and that takes part in Raft. */
 bool node_recent_report(ClusterNode *node, const RaftPeerStatus *peer, int64_t timeouts, NodeReport *out_report);

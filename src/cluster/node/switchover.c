@@ -89,7 +89,10 @@ static Status refuse_long_transaction(Ctx *cx)
     return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "a transaction is open for longer than cluster_drain_timeout");
 }
 
-/* Nobody is held back for an optional switchover unless the transactions that are open now end in time. */
+/*
+ * An optional switchover first waits for the transactions that are open now. It holds new transactions back only if
+ * these have ended in time.
+ */
 static Status outwait(Ctx *cx, const Switchover *s)
 {
     const int64_t deadline_us = drain_deadline_us(s);

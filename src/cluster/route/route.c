@@ -14,7 +14,8 @@
 #include "session/replica/replica.h"
 
 enum {
-    PROMOTION_WAIT_US = 500 * 1000, /* of a dialer at an elected node, which saves it further handshakes */
+    /* A dialer waits so long for an elected node's promotion, to save further handshakes. */
+    PROMOTION_WAIT_US = 500 * 1000,
     PROMOTION_POLL_US = 2 * 1000,
 };
 
