@@ -10,8 +10,8 @@
 enum { DOES_VACUUM = 1, DOES_ANALYZE = 2, SKIPS_LOCKED = 4, DOES_FREEZE = 8, DOES_COMPACT = 16 };
 
 /*
- * Copies each table that the statement means, and that the role owns, into new storage, in a transaction of its own. What it
- * passes over is left to the caller's warnings. The caller goes on in a new transaction.
+ * Copies each table that the statement means, and that the role owns, into new storage, in a transaction of its own.
+ * The caller warns of the tables that are skipped. The caller goes on in a new transaction.
  */
 STATUS compact_tables(Ddl *d, const AstVacuumStmt *q, bool skips_locked);
 /* This group's rows of one table, in the caller's transaction. */

@@ -69,14 +69,17 @@ STATUS ddl_inherited_column(Ddl *d, const CatColumn *c, DdlColumn *out);
 
 /* ---- owner.c ---- */
 
-/* Gives a protected role's table to the lower role that owns `parent`, if it is about to get code from there. */
+/*
+ * If `table` belongs to a protected role and is about to inherit code from `parent`, which a lower role owns, makes
+ * that lower role the owner of `table`. So the code does not run with the protected role's rights.
+ */
 STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new);
 
 /* ---- inherit.c: tables that exist ---- */
 
 /* Checks that the child has the parent's columns and CHECK constraints, and counts them as inherited. */
 STATUS ddl_adopt_definitions(Ddl *d, const CatRelation *parent, const CatRelation *child);
-/* The opposite, and the end of the link between the two. */
+/* Undoes ddl_adopt_definitions, and removes the link between parent and child. */
 STATUS ddl_release_child(Ddl *d, const CatRelation *parent, const CatRelation *child);
 STATUS ddl_add_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *parent);
 STATUS ddl_drop_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *parent);

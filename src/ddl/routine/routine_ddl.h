@@ -87,7 +87,9 @@ STATUS routine_check_polymorphic(Ddl *d, const RoutineNew *r, Oid type, const ch
 
 /* Inserts the row, or with `replace` puts it in the place of a compatible one, and records its dependencies. */
 STATUS routine_store(Ddl *d, RoutineNew *r, bool replace, Oid *out_oid);
-/* 42501 if changing the routine would lend the current role its owner's rights. */
+/*
+ * 42501 if, by changing the routine, the current role could run code with rights of the routine's owner that it lacks.
+ */
 STATUS routine_may_redefine(Ddl *d, const HeapValue *row);
 /* Tables whose indexes call the routine are loaded again. */
 STATUS routine_touch_indexes(Ddl *d, Oid oid);

@@ -40,7 +40,9 @@ DdlStep step_maintain, step_cluster, step_reindex, step_finish_detach;
 DdlStep step_index_state, step_await_holders, step_merge_index, step_copy_index, step_swap_index, step_drop_index;
 DdlStep step_place, step_unplace, step_empty;
 
-/* In home, after it has done the same. Temporary tables are its own. */
+/*
+ * Called in home, after home has done the step itself. Sends nothing for a temporary table, which exists only in home.
+ */
 STATUS ddl_send_step(Ddl *d, DdlStepKind step, const CatRelation *table, const uint32_t *args, uint32_t n_args);
 /* DdlOps.run_step */
 STATUS ddl_run_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
@@ -52,7 +54,10 @@ static inline bool ddl_replays(const Ddl *d)
     return tape_replays(d->v);
 }
 
-/* For each name in a list of relations: true in a member if the name means a temporary relation in home. */
+/*
+ * To be called for each name in a list of relations. In a member, *out_skips is true if the name means a temporary
+ * relation in home.
+ */
 STATUS ddl_skips_temporary(Ddl *d, Str schema, Str name, bool *out_skips);
 /* CREATE TABLE AS has made its table: the members get a plain CREATE TABLE. */
 STATUS ddl_send_new_table(Ddl *d, const AstCreateStmt *stmt);
