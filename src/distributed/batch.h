@@ -1,5 +1,6 @@
 /*
- * distributed/batch.h: what a protocol knows of the end of a batch, which can save a round trip to another group.
+ * distributed/batch.h: a client protocol announces the last statement of a batch, which can save a round trip to
+ * another Raft group.
  */
 #ifndef RDB_DISTRIBUTED_BATCH_H
 #define RDB_DISTRIBUTED_BATCH_H
@@ -7,8 +8,9 @@
 #include "session/session.h"
 
 /*
- * After each session_execute. `last` is its portal if that runs to its end and session_end_of_batch follows; otherwise NULL. A
- * change in one other group may then commit with its run.
+ * To be called after each session_execute. `last` is the executed portal if it runs to its end and session_end_of_batch
+ * follows; otherwise NULL. A statement that changes only one other Raft group may then commit in the same request that
+ * runs it.
  */
 void session_foresee_batch(Session *s, const Portal *last);
 

@@ -1,15 +1,16 @@
 /*
- * distributed/remote.h: a session's remote sessions, one in each other group that it uses.
+ * distributed/remote.h: a session's remote sessions, one in each other Raft group that it uses.
  *
  * Terms
  *   coordinator   the session of the client
  *   participant   a session in another group that takes over its state: database, roles, settings, clock, isolation level, savepoints
  *   call          a request of some kind, and its answer
  *
- * A participant joins the coordinator's transaction with its first call or fragment. An answer leaves it only after its gate, as
- * a client's reply would. Its errors and notices become the coordinator's, and a cancel request reaches it. A participant that
- * loses its channel rolls back, unless it is prepared; the coordinator's transaction then cannot go on. A participant itself
- * reaches no other group (0A000), except by remote_ask.
+ * A participant joins the coordinator's transaction with its first call or fragment. It sends an answer only when the
+ * log is durable up to its session_gate, as it would a reply to a client. Its errors and notices become the
+ * coordinator's, and a cancel request reaches it. A participant that loses its channel rolls back, unless it is
+ * prepared; the coordinator's transaction then cannot go on. A participant itself reaches no other group (0A000),
+ * except by remote_ask.
  */
 #ifndef RDB_DISTRIBUTED_REMOTE_H
 #define RDB_DISTRIBUTED_REMOTE_H

@@ -47,7 +47,7 @@ static Status serve(void *arg, Ctx *cx, CatView *v)
                                         : ST_OK;
 }
 
-/* A step that a failover has lost must not have been answered, so this waits for the log. */
+/* Waits until the step is durable before it answers, so that a failover cannot lose a step that was answered. */
 static Status serve_alone(Session *s, Served *r)
 {
     Engine *e = s->engine;

@@ -1,6 +1,4 @@
-/*
- * distributed/seed.h: making a group that is forming a member. catalog/shard/seed/README.md tells how.
- */
+/* distributed/seed.h: turns a FORMING Raft group into a member. catalog/shard/seed/README.md tells how. */
 #ifndef RDB_DISTRIBUTED_SEED_H
 #define RDB_DISTRIBUTED_SEED_H
 

@@ -120,7 +120,10 @@ static int64_t after(int64_t value, const CatSequence *q)
     return (int64_t)((uint64_t)value + (uint64_t)q->increment);
 }
 
-/* *out_seen is the entry as it was. If that has a number left, it has been taken. False: no memory. */
+/*
+ * *out_seen is the entry as it was before the call. If it had a number left, the call has taken that number. False: no
+ * memory.
+ */
 static bool take_number(SequenceRanges *all, uint64_t key, const CatRelation *rel, Range *out_seen)
 {
     mutex_lock(&all->mutex);
@@ -227,8 +230,8 @@ static Status refuse_own(Ctx *cx)
 }
 
 /*
- * A definition that holds the lock here goes on to the asking group, where the asker holds it. No wait-for graph has this
- * call, so it gives up by itself.
+ * A deadlock is possible: DDL that holds the sequence's lock in home goes on to the asking group, where the asking
+ * session holds that lock. This call is in no wait-for graph, so its wait has a timeout.
  */
 static Status open_in_home(Ctx *cx, CatView *v, const SequenceCall *call, CatRelation **out_rel)
 {

@@ -1,8 +1,9 @@
 /*
- * distributed/sequences.h: sequences in a cluster with several groups.
+ * distributed/sequences.h: sequences in a cluster with several Raft groups.
  *
  * Key idea: only home's copy of a sequence counts. Another group takes a *range* of numbers from it, and gives them out from
- * memory. To home a range is numbers that were given, so whatever is lost with a leader is a gap and never a repeat.
+ * memory. Home counts the whole range as used. So a range that is lost with a leader leaves a gap, and no number is
+ * repeated.
  */
 #ifndef RDB_DISTRIBUTED_SEQUENCES_H
 #define RDB_DISTRIBUTED_SEQUENCES_H

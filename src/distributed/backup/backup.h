@@ -1,5 +1,6 @@
 /*
- * distributed/backup/backup.h: the further groups in a backup of home. README.md tells why the result is consistent.
+ * distributed/backup/backup.h: the further Raft groups in a backup of home. README.md tells why the result is
+ * consistent.
  *
  *     (group_backup_next: "data" of each group) ... --> group_backup_cut --> (group_backup_next: the other files) ...
  */
@@ -57,18 +58,21 @@ void backup_session_ends(Session *s);
 
 /* Warns of each group whose log is not being archived. */
 STATUS group_archives_check(Session *s);
-/* SysGroups.flush_archives: the same, after each has archived all its commits. */
+/* SysGroups.flush_archives: the same warnings, after each group has archived all its commits. */
 STATUS group_archives_flush(void *session);
 /* Logs that the new member needs a new backup. */
 void group_archives_note_member(Engine *e, GroupId group);
-/* The longest time since one that answers was complete. For a group without an archive that is the age of this engine. */
+/*
+ * The greatest archive lag among the groups that answer: the time since a group's archive was last complete. For a
+ * group without an archive, this engine's uptime counts as the lag.
+ */
 int64_t group_archives_lag_us(Ctx *cx, Engine *e);
 
 /* ---- in a restore ---- */
 
 /*
- * Once home has reached its target: the same moment for the copy of a further group in `directory`, which also gets the archive's
- * keyring. The caller frees out_restore->archive.
+ * To be called once home has reached its recovery target. Prepares the restore of a further group's copy in `directory`
+ * to the same moment, and gives that copy the archive's keyring. The caller frees out_restore->archive.
  */
 STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const char *directory, Restore *out_restore);
 /* 0A000: the group is a member at the target, and the backup lacks it. */

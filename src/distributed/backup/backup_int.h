@@ -12,7 +12,7 @@ typedef enum BackupOp {
     OP_OPEN = 1, /* with a BackupStart, and whether pages are verified */
     OP_NEXT = 2, /* answers the size (u64) and the path of the next file, or nothing */
     OP_READ = 3, /* answers its next bytes */
-    OP_HOLD = 4, /* its commits */
+    OP_HOLD = 4, /* holds back the group's commits */
     OP_STOP = 5, /* answers the size of its log (u64) */
     OP_RELEASE = 6,
     OP_CLOSE = 7,

@@ -185,7 +185,8 @@ static Status stop_all(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
 static Status stop_at_one_moment(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
 {
     TxnSystem *txns = b->session->engine->txns;
-    TRY(call(b, &b->opened, OP_RELEASE)); /* it changes nothing, but no commit is to wait for a group that has gone */
+    /* This call changes nothing. It finds a group that is down before any commit has to wait for that group. */
+    TRY(call(b, &b->opened, OP_RELEASE));
     txn_hold_commits(txns);
     const Status st = stop_all(b, home, out_stop);
     txn_release_commits(txns);

@@ -13,20 +13,23 @@ void decisions_stop(Engine *e);
 void decisions_free(Engine *e);
 
 /*
- * May `group` be retired, as far as this engine is concerned? The group's own answer decides: it has no decision left that a
- * participant may ask for, and makes no more unless it becomes ACTIVE again. It must be DRAINING or FORMING.
+ * May the Raft group `group` be retired, as far as this engine is concerned? The answer of the group's own engine
+ * decides: true means that it keeps no commit decision that a participant may ask for, and makes no more unless it
+ * becomes ACTIVE again. The group must be DRAINING or FORMING.
  */
 STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
 
 /*
- * For a client's session in a further group, after definitions have changed: 57P01 once the group is DRAINING. It hears of no change
- * after its retirement, not even of that.
+ * For a client's session in a further group, after definitions have changed: fails with 57P01 once the group is
+ * DRAINING. The session must end that early, because a retired group is told of no change, not even of its own
+ * retirement.
  */
 STATUS shard_admit_client(Session *s);
 
 /*
- * COMMIT PREPARED and ROLLBACK PREPARED for a name of rustdb_distributed_transactions: ends the parts in all groups that answer.
- * 55000 while the coordinator's group does. *out_is_found false: no part has that name.
+ * COMMIT PREPARED and ROLLBACK PREPARED for a name of rustdb_distributed_transactions: ends the prepared parts in all
+ * Raft groups that answer. Fails with 55000 as long as the coordinator's group answers. *out_is_found false: no part
+ * has that name.
  */
 STATUS shard_end_by_hand(Session *s, Str name, bool commits, bool *out_is_found);
 

@@ -79,7 +79,7 @@ typedef struct Decisions {
     Mutex mutex;                 /* RANK_LEAF: all below */
     uint64_t last_number;
     U64Map running; /* the numbers of the commits that sessions coordinate now */
-    bool is_sealed; /* unless the group is ACTIVE, it coordinates nothing */
+    bool is_sealed; /* the next commit must first check that the group is ACTIVE, or it may not be coordinated here */
     Worker resolver, detector;
     WaitNotice notices[GROUPS_MAX]; /* in home: the groups that have told of long waits */
 } Decisions;

@@ -101,7 +101,10 @@ static Status take_mark(void *arg, GroupId group, Str answer)
     return txn_raise_published(&c->s->cx, c->s->engine->txns, (Ts){word_at(answer, 2)}); /* C7 */
 }
 
-/* The coordinator marks first and the participants above it. So the last of them needs no raise, and often it is the only one. */
+/*
+ * The coordinator marks its transaction with a timestamp first, and each participant chooses a higher mark. So the
+ * participant with the highest mark needs no CALL_RAISE, and often it is the only participant.
+ */
 static Status prepare(Commit *c)
 {
     Session *s = c->s;
@@ -136,7 +139,7 @@ static Status decide(Commit *c, Lsn *out_gate)
     return catalog_commit(&s->cx, &s->view, out_gate);
 }
 
-/* A participant that does not hear it asks, so a failure is nothing to the client. */
+/* A participant that misses this message asks for the outcome later, so a failure is not reported to the client. */
 static void tell(Commit *c, uint64_t outcome, bool waits)
 {
     Session *s = c->s;
@@ -184,7 +187,10 @@ static Status run_phases(Commit *c, Lsn *out_gate)
         return outcome_unknown(s);
     }
     ASSERT_SLOW(lsn_le(gate, wal_durable(engine_store(s->engine)))); /* C1 */
-    /* Catalogs and their caches know no marks: the client's next session is to find its definitions everywhere. */
+    /*
+     * Catalogs and their caches ignore the marks of prepared transactions. So after DDL the coordinator waits for the
+     * participants: the client's next session must find the definitions in every group.
+     */
     tell(c, c->row.shared.v, c->defines);
     return ST_OK;
 }

@@ -256,7 +256,10 @@ static void cancel(Detector *t, const Search *s, size_t from, size_t victim)
     strbuf_done(&request);
 }
 
-/* The path leads back to `node`. Takes the youngest out of the graph, and goes on before it. A cycle in one group is left to that. */
+/*
+ * The search path has led back to `node`. Takes the cycle's youngest transaction out of the graph, and continues the
+ * search before it. A cycle within one Raft group is left to that group's own deadlock detection.
+ */
 static void break_cycle(Detector *t, Search *s, size_t node)
 {
     size_t from = s->depth - 1;
@@ -337,7 +340,10 @@ static int64_t tick_us(const Decisions *d)
     return us < TICK_US_MIN ? TICK_US_MIN : us > TICK_US_MAX ? TICK_US_MAX : us;
 }
 
-/* Only a wait in another group can close a cycle that home does not find by itself, and that group tells of it again and again. */
+/*
+ * Home's own deadlock detection misses only cycles that include a wait in another group. That group reports such a wait
+ * repeatedly, so the detector only has to run when it is notified.
+ */
 static void merge_graphs(Detector *t)
 {
     Decisions *d = t->decisions;

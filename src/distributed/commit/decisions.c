@@ -69,7 +69,7 @@ Status decisions_start(Engine *e, Error *err)
     d->here = e->links->here;
     os_random_bytes(&d->term, sizeof d->term);
     d->term >>= 1;       /* the column is signed */
-    d->is_sealed = true; /* the engine before may have been */
+    d->is_sealed = true; /* the group's previous engine may have been sealed */
     d->resolver.is_due = true;
     mutex_init(&d->mutex, RANK_LEAF);
     cond_init(&d->resolver.wake);
@@ -217,7 +217,7 @@ static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
 {
     Lsn gate;
-    TRY(txn_await_definitions(cx, d->engine->txns)); /* it stays sealed only if it knows that it is DRAINING */
+    TRY(txn_await_definitions(cx, d->engine->txns)); /* the engine stays sealed only if it sees its group as DRAINING */
     mutex_lock(&d->mutex);
     const bool is_idle = d->running.count == 0;
     d->is_sealed = true;

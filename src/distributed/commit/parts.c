@@ -18,7 +18,7 @@ static Status reach(Session *s, Ts least)
     return ST_OK;
 }
 
-/* Committing nothing in place of a transaction that is lost would pass for success. */
+/* Fails if the participant's transaction is gone. Otherwise the commit would do nothing and report success. */
 static Status need_transaction(Session *s)
 {
     return s->txn != NULL && s->own->block.state != BLOCK_FAILED

@@ -23,7 +23,7 @@ typedef struct Answering {
     bool is_final; /* some outcome is */
 } Answering;
 
-/* C2: what does not run any more has its row, or never gets one. */
+/* C2: a commit that is no longer running either has its row of rdb_decision already, or never gets one. */
 static Status put_outcomes(void *arg, Ctx *cx, CatView *v)
 {
     Answering *a = arg;
@@ -75,7 +75,7 @@ static Status read_state(void *arg, Ctx *cx, CatView *v)
     return group_state_of(cx, v, q->group, &q->state);
 }
 
-/* In home. No group comes back from that state, once it is durable. */
+/* Runs in home. Once the state RETIRED is durable, a group never leaves it. */
 static Status is_retired_here(Ctx *cx, Engine *e, GroupId group, bool *out_retired)
 {
     StateQuestion q = {.group = group};
@@ -124,7 +124,10 @@ static Status ask(Resolver *r, GroupId group, Str request)
     return remote_ask(&r->w.cx, r->engine, group, 0, CALL_RESOLVE, request, ASK_TIMEOUT_US, &r->answer);
 }
 
-/* For an answer that ends with the other group's txn_now, which is taken off. What is committed because of it comes later (C7). */
+/*
+ * Asks a group whose answer ends with its txn_now. Removes that word from the answer, and raises this engine's
+ * timestamp to it, so that a commit which follows from the answer gets a later timestamp (C7).
+ */
 static Status ask_in_order(Resolver *r, GroupId group, Str request)
 {
     TRY(ask(r, group, request));
@@ -134,7 +137,10 @@ static Status ask_in_order(Resolver *r, GroupId group, Str request)
     return txn_raise_published(&r->w.cx, r->engine->txns, (Ts){word_at(answer, word_count(answer) - 1)});
 }
 
-/* After `group` has failed to answer. If so that error is cleared, and otherwise it is kept. */
+/*
+ * To be called after `group` has failed to answer. If the group is retired, the error of that failure is cleared;
+ * otherwise it is kept.
+ */
 static bool is_retired(Resolver *r, GroupId group)
 {
     Error cause;
@@ -201,7 +207,10 @@ static void complain(Resolver *r, const char *doing)
     err_clear(&r->w.err);
 }
 
-/* The clock only saves questions: the answer for a young part would be DECISION_OPEN. */
+/*
+ * Keeps only the parts that are old enough to ask about. Correctness does not depend on the clock: the answer for a
+ * young part would be DECISION_OPEN.
+ */
 static void keep_old(Parts *parts, GroupList *out_coordinators)
 {
     const int64_t now_us = os_wall_us();
@@ -274,7 +283,10 @@ static uint64_t hash_of(uint64_t term, uint64_t number)
     return (term + number) & INT64_MAX; /* UINT64_MAX is not a key of U64Map */
 }
 
-/* Strikes the group from the rows of which it has no part. They were committed, and so prepared, before it is asked. */
+/*
+ * Removes `group` from the participants of each decision for which the group has no prepared part left. The decisions
+ * were committed before the group is asked, so their parts had been prepared by then.
+ */
 static Status strike(Resolver *r, Forgetting *f, GroupId group)
 {
     const Status asked = ask_in_order(r, group, WORDS(RESOLVE_UNFINISHED, r->decisions->here));

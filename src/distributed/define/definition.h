@@ -1,5 +1,5 @@
 /*
- * distributed/define/definition.h: a definition in all member groups.
+ * distributed/define/definition.h: runs a definition (DDL) in all Raft groups that are members.
  *
  * Key idea: home runs the statement and records its choices (catalog/shard/oid_tape.h). If it has changed a permanent object, the
  * other members then run the same text with that tape, in the same distributed transaction. A statement that commits by itself, or
@@ -29,9 +29,9 @@ typedef struct Definition {
 /* ---- in home ---- */
 
 /*
- * Around a statement, or with `tree` NULL around a function that sends steps. `name` is for the 0A000 of a session outside home.
- * definition_end follows even if definition_begin fails. It sends the text unless something has been sent, and returns `st` or
- * its own failure.
+ * These enclose a statement, or with `tree` NULL a function that sends steps. `name` goes into the error 0A000 that a
+ * session outside home gets. definition_end must be called even if definition_begin fails. It sends the statement's
+ * text to the other members unless something has been sent already, and returns `st` or its own failure.
  */
 STATUS definition_begin(Session *s, const char *name, const AstNode *tree, Str text, Definition *out_definition);
 STATUS definition_end(Definition *definition, Status st);

@@ -68,7 +68,10 @@ void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Channel *c)
     }
 }
 
-/* A request that may commit cannot be repeated, so it must not be the one to find that the other end has gone. */
+/*
+ * Tests a spare channel before it is used. A request that may commit cannot be repeated, so a broken channel must be
+ * found before such a request is sent.
+ */
 static Status ping(Ctx *cx, Engine *e, Channel *c)
 {
     StrBuf answer;

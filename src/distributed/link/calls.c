@@ -4,7 +4,10 @@
 #include "distributed/link/link_int.h"
 #include "distributed/link/participant_int.h"
 
-/* A snapshot waits so long for a group that its statement may not need, and not at all if that was down at the last attempt. */
+/*
+ * How long taking a snapshot waits for a group that the statement may not need. It does not wait at all for a group
+ * that was down at the last attempt.
+ */
 enum { SNAPSHOT_PATIENCE_US = 3 * 1000 * 1000 };
 
 /* ---- one request to several groups ---- */

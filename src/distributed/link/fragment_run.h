@@ -22,7 +22,9 @@ typedef struct FragmentSlots {
     } v[FRAGMENT_SLOTS];
     uint64_t clock;
 } FragmentSlots;
-/* *out_is_new: the fragment takes the slot from another, and is to be stored there. */
+/*
+ * Returns the fragment's slot. *out_is_new: the fragment was not in that slot yet, and the caller must store it there.
+ */
 uint32_t fragment_slot(FragmentSlots *slots, const Fragment *f, bool *out_is_new);
 
 typedef struct FragmentPlans {

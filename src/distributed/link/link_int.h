@@ -46,7 +46,7 @@ typedef enum LinkSnapshot {
     SNAPSHOT_TAKEN,
 } LinkSnapshot;
 
-/* A session's way to one other group. It outlives its channels. */
+/* A session's connection to one other Raft group. It outlives its channels. */
 struct Link {
     Session *session;
     GroupId group;
@@ -62,10 +62,10 @@ struct Link {
 
     /* Of the request that is underway: */
     bool awaits_answer;
-    Request *request; /* NULL: the answer is dropped, */
-    bool is_told;     /* and unless this is set the request is cancelled first */
-    bool may_repeat;  /* if the channel turns out to be stale */
-    bool is_held;     /* by a switchover; the participant hangs up when that is over */
+    Request *request; /* NULL: the answer is dropped */
+    bool is_told;     /* a request whose answer is dropped is cancelled first, unless this is set */
+    bool may_repeat;  /* it may be sent again if the channel turns out to be stale */
+    bool is_held;     /* a switchover holds it back; the participant closes the channel afterwards */
     bool is_undoing;  /* it is a rollback that frees row locks */
 
     /* Of the transaction: */
@@ -73,11 +73,11 @@ struct Link {
     uint64_t joins; /* rises whenever a participant joins */
     bool is_used;   /* for more than a snapshot */
     bool may_have_written, has_called_to_write, has_deferred, has_reads;
-    bool is_spoiled;        /* K3 */
-    bool is_lost;           /* K4 */
-    const Request *spoiler; /* the last one whose failure has spoiled it; NULL: it is gone */
+    bool is_spoiled;        /* K3: a request has failed, and the link refuses work until a rollback */
+    bool is_lost;           /* K4: the transaction has lost its channel, and cannot use another */
+    const Request *spoiler; /* the last request whose failure set `is_spoiled`; NULL: it is gone */
     LinkSnapshot snapshot;
-    VEC(uint32_t) savepoints; /* for each of the participant's, the number of the coordinator's innermost one then */
+    VEC(uint32_t) savepoints; /* for each savepoint of the participant, the coordinator's innermost one at that time */
 };
 
 /* How the transaction's snapshot came about, above READ COMMITTED. */
@@ -103,8 +103,8 @@ typedef struct Coordinator {
     VEC(ViewHold) holds;
     uint32_t last_command; /* the highest that a participant has used */
     Sharing sharing;
-    Ts snapshot;                 /* TS_NONE under SHARING_SINGLE */
-    GroupList asked;             /* for it; under SHARING_SINGLE the one group, once it is known */
+    Ts snapshot;     /* TS_NONE under SHARING_SINGLE */
+    GroupList asked; /* the groups asked for `snapshot`; under SHARING_SINGLE the one group, once it is known */
     const Portal *last_of_batch; /* session_foresee_batch; only compared */
     bool has_exported;
     bool is_committed; /* by the only participant, together with its run */
@@ -135,7 +135,7 @@ STATUS link_ready(Request *r, int64_t patience_us);
 enum {
     SEND_JOINS = 1u << 0,     /* it needs the transaction there */
     SEND_USES = 1u << 1,      /* and reads or writes in it */
-    SEND_MAY_WRITE = 1u << 2, /* before its answer tells */
+    SEND_MAY_WRITE = 1u << 2, /* count the participant as a writer until its answer tells */
     SEND_ONCE = 1u << 3,      /* it may have an effect that the loss of the channel does not undo */
     SEND_TELLS = 1u << 4,     /* its answer is dropped */
 };
@@ -154,7 +154,10 @@ STATUS link_read_bytes(Request *r, Str *out_bytes);
 /* Records 08006 for a request that cannot be served, with this detail. */
 Status link_refuse(const Request *r, const char *detail);
 
-/* Between the two, the session's error is kept and nothing interrupts it. Errors that arise are dropped. */
+/*
+ * Between quiet_begin and quiet_end, the session's error is saved and interrupts are masked. Errors that arise
+ * meanwhile are dropped.
+ */
 typedef struct Quiet {
     Error err;
     Error *outer;
@@ -167,7 +170,7 @@ void quiet_end(Session *s, const Quiet *q);
 
 typedef struct Broadcast {
     const GroupList *groups; /* the session's own is left out */
-    const GroupList *needed; /* of those, the others are skipped if they are down; NULL = all are needed */
+    const GroupList *needed; /* a group outside this list is skipped if it is down; NULL = all are needed */
     unsigned how;
     Str parts[2];
     bool writes;
@@ -182,7 +185,9 @@ void link_put_hello(StrBuf *out, uint64_t id, GroupId here, int32_t pid, Oid dat
 STATUS link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel);
 /* The same, but first tries the channels that sessions have left. The result is as good as a new one. */
 STATUS link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel **out_channel);
-/* Ends the participant, which owes no answer, and takes the channel over. */
+/*
+ * Ends the channel's participant, which must have no answer outstanding. Takes the channel over, to keep it for reuse.
+ */
 void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Channel *c);
 /* Cancels request number `request` of the participant with this id. *out_found false: there is no such participant. */
 STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t request, bool *out_found);
@@ -191,7 +196,7 @@ STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t reque
 
 /* Adds the steps that bring the participant into the transaction, its snapshot and its innermost savepoint. */
 void link_join(Link *link, bool uses);
-STATUS link_refuse_spoiled(const Link *link); /* K3: with the error that has spoiled it if that is unread, else 25P02 */
+STATUS link_refuse_spoiled(const Link *link); /* K3: reports the failed request's error if it is unread, else 25P02 */
 
 /* ---- views (views.c) and runs (runs.c) ---- */
 
@@ -217,7 +222,10 @@ struct RemoteView {
 
 void view_release(RemoteView *v);
 void views_release_all(Session *s);
-/* Before a run starts in the group of the request: fails if that cannot read under the view. *out_snapshot 0: it takes its own. */
+/*
+ * To be called before a run starts in the request's group. Fails if that group cannot read under the view.
+ * *out_snapshot 0: the participant takes its own snapshot.
+ */
 STATUS view_admit(RemoteView *v, const Request *r, Ts *out_snapshot);
 /* After the start has been sent. */
 void view_note_start(RemoteView *v, Link *link);

@@ -313,8 +313,9 @@ static void put_head(Participant *p, bool has_failed, StrBuf *out)
 }
 
 /*
- * An answer tells of nothing that could be lost. A transaction that has written here shows with its commit that this engine was the
- * leader, and so does a gate that has become durable since the request came.
+ * Waits until all that the answer reveals is durable, and has a majority confirm that this engine still leads. The
+ * confirmation is needless if the transaction has written here, because its commit will prove the leadership. It is
+ * also needless if the gate has become durable since the request arrived.
  */
 static Status pass_gate(Participant *p, Lsn log_end, bool has_failed)
 {
@@ -372,7 +373,10 @@ static bool ends_participant(Participant *p, Status st)
     return session_ends_with(st) || (st != ST_OK && engine_state(p->engine, NULL) != ST_OK);
 }
 
-/* A request that merely waited here would be lost with the lead, and its coordinator could not know that it had no effect. */
+/*
+ * Tells the coordinator that a switchover holds the request back (STEP_HELD). If the request merely waited here, it
+ * would be lost with the leadership, and the coordinator could not know that it had no effect.
+ */
 static Status sit_out_switchover(Participant *p, Ctx *cx)
 {
     const char step = STEP_HELD;

@@ -26,8 +26,8 @@ typedef struct Participant {
     uint64_t running;                          /* the request; 0 = none */
     uint64_t cancelled;                        /* the last one for which a cancel request has come */
     bool is_idle;                              /* it waits for a message, outside of any transaction */
-    Ts exported;                               /* the snapshot that it offers, */
-    char export_name[TXN_SNAPSHOT_NAME_BYTES]; /* which is written before that */
+    Ts exported;                               /* the snapshot that it has exported */
+    char export_name[TXN_SNAPSHOT_NAME_BYTES]; /* written before `exported` */
 
     /* The rest is its own thread's. */
     AppliedState applied;
@@ -45,10 +45,10 @@ typedef struct Participant {
     /* Of the request: */
     StrBuf items;
     unsigned flags;
-    bool has_read;       /* its answer rests on this engine being the leader */
-    bool has_read_alone; /* the same, under a snapshot that no other group shares, which may therefore be stale */
+    bool has_read;       /* the answer is valid only if this engine is still the leader */
+    bool has_read_alone; /* likewise, but no other group shares the snapshot, so the read may be stale */
     bool is_held;        /* a switchover has kept it from beginning its transaction */
-    bool has_work;       /* it has steps, so its answer passes the gate */
+    bool has_work;       /* the request has steps, so the answer waits until session_gate is durable */
 } Participant;
 
 /* Is it still in the transaction, which the handler of a call may have ended? */
@@ -87,7 +87,10 @@ StepHandler serve_temporaries;
 /* ---- handlers.c, calls.c ---- */
 
 CallHandler *call_handler(unsigned kind); /* NULL: there is none */
-/* Must a majority confirm the leader before the answer? Not if it rests on a record of its own, or is harmless when stale. */
+/*
+ * Must a majority confirm the leader before a call of this kind is answered? Not if the answer depends on a log record
+ * that the call itself has written, or if a stale answer is harmless.
+ */
 bool call_needs_lead(unsigned kind);
 CallHandler serve_sql;
 

@@ -212,7 +212,10 @@ static Status take_params(ParticipantRun *r, Str bytes)
     return st;
 }
 
-/* A coordinator that has been deposed holds no lock that keeps the map as it knows it. */
+/*
+ * The participant checks the shard map itself: a coordinator whose engine has been deposed no longer holds the locks
+ * that keep the map unchanged.
+ */
 static Status check_map(Session *s, const ParticipantRun *r, const Start *start)
 {
     const LogicalStatement *l = r->run.logical;

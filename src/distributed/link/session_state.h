@@ -32,7 +32,7 @@ typedef struct AppliedState {
     FrameOptions frame; /* for its fragments */
 } AppliedState;
 
-/* For a new participant: takes away the limits that are its coordinator's business. */
+/* For a new participant: removes the limits that its coordinator enforces. */
 STATUS session_state_begin(Session *s);
 STATUS session_state_take_settings(Session *s, WireReader *r);
 STATUS session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied);

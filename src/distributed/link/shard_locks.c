@@ -40,7 +40,10 @@ static bool holds(const Session *s, const LockTag *lock)
     return lock_held(txn_lock_owner(s->txn), lock, LOCK_ROW_SHARE);
 }
 
-/* A transaction for which a move waits runs to its end. A participant's has passed the barriers of its coordinator's group. */
+/*
+ * A transaction that a move already waits for is not stopped at a barrier, so that it can end. Nor is a participant:
+ * its transaction has passed the barriers in the coordinator's group.
+ */
 static Status await_barrier(Session *s, const CatColocation *c, const LockTag *lock)
 {
     if (LIKELY(atomic_load(&s->engine->participants->n_barriers) == 0) || session_is_participant(s)) {
@@ -90,7 +93,10 @@ static Status lock_table_shards(Session *s, const CatRelation *rel, const ShardU
     return ST_OK;
 }
 
-/* Each change of the map raises valid_from, but for the first of a move, which marks two groups. */
+/*
+ * Each change of the map raises valid_from, except the first change of a move, which only adds two groups to
+ * `with_strays`.
+ */
 static Status compare_map(Session *s, const CatRelation *rel, bool *io_is_current)
 {
     const CatColocation *was = &rel->placement->colocation;

@@ -2,12 +2,14 @@
  * distributed/link/shard_locks.h: the locks that keep shards where they are while a transaction uses them.
  *
  * A statement whose keys name its shards locks those. Any other locks *all shards* of the colocation, which is one lock too. A
- * change of the map takes that lock and those of the moving shards exclusively, in all members. So the lock of a shard keeps its
- * owner true, and the lock of all shards keeps the whole CatColocation true.
+ * change of the map takes that lock and those of the moving shards exclusively, in all members. So a shard's owner
+ * cannot change while its lock is held, and no part of the CatColocation can change while the lock of all shards is
+ * held.
  *
- * Transactions take these locks in any order, so whoever wants several exclusively soon waits for a transaction that waits for him.
- * Therefore each has a *barrier*. While that is closed, a transaction waits before it takes the lock, unless it has another lock of
- * the colocation whose barrier is closed. Barriers only make the locks easy to get; nothing else rests on them.
+ * Transactions take these locks in any order, so a move that wants several of them exclusively would soon deadlock with
+ * a transaction. Therefore each lock has a *barrier*. While the barrier is closed, a transaction waits before it takes
+ * the lock, unless it holds another lock of the colocation whose barrier is closed. Barriers only make the locks easy
+ * to get; correctness does not depend on them.
  */
 #ifndef RDB_DISTRIBUTED_LINK_SHARD_LOCKS_H
 #define RDB_DISTRIBUTED_LINK_SHARD_LOCKS_H
@@ -45,7 +47,10 @@ STATUS shards_lock_statement(Session *s, const LogicalStatement *l, bool *out_is
 
 /* Those of the used shards that `group` owns, by the map of the statement's tables. */
 ShardUse shards_in_group(const LogicalStatement *l, const ShardUse *use, GroupId group);
-/* Is the use keyed, and did each of its shards have its present owner under the snapshot by which the transaction reads now? */
+/*
+ * True if the statement's keys name its shards, and each of those shards already had its present owner in the snapshot
+ * by which the transaction reads now.
+ */
 STATUS shards_have_stayed(Session *s, const LogicalStatement *l, const ShardUse *use, bool *out_have_stayed);
 
 #endif

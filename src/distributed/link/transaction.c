@@ -159,7 +159,10 @@ Status remote_refuse_prepare(Session *s)
 
 /* ---- committing ---- */
 
-/* What was only read stays true when the participant is lost, but cannot be validated any more. */
+/*
+ * A transaction may commit after losing a participant in which it has only read, unless its reads must be validated at
+ * commit.
+ */
 static Status may_commit(Session *s, Link *link)
 {
     TRY(link->is_used ? link_drain(link) : ST_OK);
@@ -298,7 +301,10 @@ void remote_rest(Session *s)
     }
 }
 
-/* A participant that is told to commit must not take the end of its channel for a reason to stop. */
+/*
+ * Waits for outstanding answers before it closes the channels. Otherwise a participant that was told to commit could
+ * see its channel close, and stop.
+ */
 void remote_done(Session *s)
 {
     Coordinator *co = s->own->coordinator;

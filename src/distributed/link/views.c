@@ -321,7 +321,7 @@ static Status share(Session *s, RemoteView *v, const RemoteReach *reach, const G
     return ST_OK;
 }
 
-/* Is it a chain of operators with one that talks to groups? Then nothing starts a fragment twice. */
+/* Is the plan a single chain of operators, exactly one of which calls other groups? Then no fragment starts twice. */
 static bool has_one_run(const PhysicalPlan *plan)
 {
     uint32_t n = 0;
@@ -342,7 +342,7 @@ void session_foresee_batch(Session *s, const Portal *last)
     }
 }
 
-/* Is the statement all of its transaction, and can nothing but its one run change anything or fail? */
+/* Is the statement its whole transaction, and is its one remote run the only thing that can write or fail? */
 static bool may_commit_with_run(const Session *s, const Plan *p, const void *owner, const RemoteReach *reach)
 {
     const SessionPrivate *own = s->own;
@@ -425,7 +425,7 @@ static Status find_reach(Session *s, const Plan *p, const ExecEnv *env, bool rea
     return reaches_others ? admit_reach(s, out_reach) : ST_OK;
 }
 
-/* A statement without `split` means the rows of one group, and its maker has locked their shards. */
+/* A statement without `split` refers to the rows of one group, and the code that made it has locked their shards. */
 static Status lock_shards(Session *s, const Plan *p, const void *owner, const ShardUse *shards)
 {
     const Portal *portal = s->own->live;

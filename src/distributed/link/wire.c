@@ -120,7 +120,7 @@ static Status status_of_name(Str name)
     return ST_INTERNAL;
 }
 
-/* NULL if it is, or does not fit. */
+/* Copies the text into err->text, cut to fit. Returns NULL if the text is NULL or there is no room left. */
 static const char *keep_text(Error *err, Str text)
 {
     if (text.p == NULL || err->used >= sizeof err->text) {

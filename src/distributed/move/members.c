@@ -9,7 +9,7 @@
 #include "distributed/seed.h"
 
 enum {
-    MEMBERS_LOCK_US = 500 * 1000, /* for which it queues behind a definition, and others behind it */
+    MEMBERS_LOCK_US = 500 * 1000, /* how long the manager waits for the lock behind DDL, while others wait behind it */
     SETTLE_POLL_US = 20 * 1000,
     SETTLE_POLLS = 15,
 };
@@ -117,8 +117,8 @@ static Status await_transactions(MoveCall *call, GroupId group)
 }
 
 /*
- * With the members locked, nothing gives the group shards or a part in a transaction. It takes no part in this one either: nobody
- * could tell it the decision.
+ * While the members are locked, the group can get neither shards nor a part in a transaction. The group does not take
+ * part in this transaction either: once it is retired, nobody could tell it the decision.
  */
 static Status retire(Partitioner *p, Session *s, const PartitionTask *task)
 {

@@ -229,8 +229,8 @@ static Status drain_and_lock(Move *m, int64_t patience_us, bool *io_holds)
 }
 
 /*
- * Nobody is held up unless the transactions that use the shards now all end in time. How long they take tells how long their
- * successors will need behind the barriers.
+ * First waits for the transactions that use the shards now, and blocks new ones only if these all end in time. The time
+ * that they take is the estimate of how long later transactions will need once the barriers are closed.
  */
 static Status try_to_hold(Move *m, bool has_changes, int64_t *io_patience_us, bool *out_holds)
 {
@@ -298,7 +298,10 @@ static Status hold(Move *m, bool has_changes)
 
 /* ---- the map ---- */
 
-/* No older snapshot sees what the batches have committed in all groups. The commit that follows raises all members beyond it. */
+/*
+ * Raises valid_from to the greatest timestamp that any member has published: an older snapshot would miss rows that the
+ * batches have committed. The commit that follows raises the timestamps of all members beyond it.
+ */
 static Status renew_valid_from(Move *m)
 {
     (void)move_call_begin(&m->call, OP_PUBLISHED);

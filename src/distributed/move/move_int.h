@@ -1,5 +1,6 @@
 /*
- * distributed/move/move_int.h: what a group does for CALL_MOVE. Private.
+ * distributed/move/move_int.h: what a Raft group does for CALL_MOVE. Private. *Strays* are rows that a group stores for
+ * a shard that it does not own.
  *
  * A request is the number of an operation and its arguments. Each operation has a row in serve.c. "a -> b" below names the
  * arguments and the answer.
@@ -21,11 +22,14 @@ typedef enum MoveOp {
     OP_OPEN = 4,    /* colocation, shards -> */
     OP_COPY = 5,    /* -> batch, rows, whether there are more */
     OP_CHANGES = 6, /* -> batch, rows, whether there are more */
-    /* On strays. These commit by themselves, behind the fence: */
+    /* On strays. These commit in transactions of their own, while the session holds the fence lock (strays.c): */
     OP_FENCE = 7, /* colocation -> */
     OP_APPLY = 8, /* batch -> */
     OP_SWEEP = 9, /* table, storage, page -> storage, page, whether there are more */
-    /* Holding shards. The number of the colocation's first shard and a set follow the arguments; without them, its tables: */
+    /*
+     * Locking shards. The arguments are followed by the number of the colocation's first shard and a set of shards.
+     * Without these two, the operation applies to the colocation's tables:
+     */
     OP_OUTWAIT = 10, /* colocation, microseconds -> whether their present users have ended */
     OP_DRAIN = 11,   /* the same behind a closed barrier */
     OP_LOCK = 12,    /* colocation, microseconds -> whether they are locked */
@@ -118,11 +122,14 @@ STATUS shard_scan_batch(ShardScan *scan, ScanPlace *io_place, StrBuf *out, uint6
 /* ---- strays (strays.c) ---- */
 
 /*
- * Checks that the session is behind the fence of the table's colocation, and that the group is marked as having strays. The caller
- * has locked the table.
+ * Checks that the session holds the fence lock of the table's colocation, and that this group is marked as having
+ * strays. The caller has locked the table.
  */
 STATUS strays_check(Session *s, const CatRelation *rel);
-/* A transaction beside the session's. The end commits it if `st` is ST_OK, and gives up the table locks taken since `locks`. */
+/*
+ * Begin and end a transaction that is separate from the session's. strays_end commits it if `st` is ST_OK, and releases
+ * the table locks taken since `locks`.
+ */
 STATUS strays_begin(Session *s, Txn **out_txn);
 STATUS strays_end(Session *s, LockMark locks, Status st);
 

@@ -240,7 +240,10 @@ static PartitionTask choose_task(Partitioner *p, const ShardLayout *layout, cons
     return task.kind != TASK_NONE ? task : policy_tidy(layout);
 }
 
-/* Strays take room and keep definitions out. So they do not wait for the next attempt, unless the same obstacle would be met again. */
+/*
+ * Strays take disk space and block DDL. So they are deleted right after a failed move, unless deleting them would fail
+ * for the same reason.
+ */
 static void tidy_after_failure(Partitioner *p, const PartitionTask *failed, Status st)
 {
     const PartitionTask tidy = {.kind = TASK_TIDY, .map = failed->map};

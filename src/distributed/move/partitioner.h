@@ -18,9 +18,9 @@ void partitioner_free(Engine *e);
 
 /* Something may be due. */
 void partitioner_wake(Engine *e);
-/* Ends its session if that is in this database, which a statement needs alone. */
+/* Ends the partition manager's session if it is in this database, to which a statement needs exclusive access. */
 void partitioner_leave(Engine *e, Oid database);
-/* Had any database a distributed table when it last looked? */
+/* Did any database have a distributed table when the partition manager last looked? */
 bool partitioner_has_shards(Engine *e);
 
 /* The move that is under way. */

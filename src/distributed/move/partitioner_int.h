@@ -31,7 +31,7 @@ typedef struct Partitioner {
     Ctx cx; /* for what needs no session; its arena ends with each pass */
     Error error;
     Arena arena;
-    uint64_t definitions; /* Engine.definitions and the nodes, when a pass last found nothing to do */
+    uint64_t definitions; /* Engine.definitions when a pass last found nothing to do; likewise `n_nodes` */
     uint32_t n_nodes;
     bool is_rebalancing;   /* the task is one of the rebalancing */
     uint32_t shards_max;   /* of one move */

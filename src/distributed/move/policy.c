@@ -133,7 +133,10 @@ static uint32_t count_owned(const CatColocation *c, GroupId group)
     return n;
 }
 
-/* The group's share if `n_groups` have one: the active ones that have most, and others that are yet to come. */
+/*
+ * How many shards `group` should own if `n_groups` groups share them. Those are the active groups that own the most
+ * shards, and groups that are yet to be founded.
+ */
 static uint32_t quota_of(const CatColocation *c, const GroupList *active, uint32_t n_groups, GroupId group)
 {
     const uint32_t owned = count_owned(c, group);

@@ -45,9 +45,9 @@ typedef struct PartitionTask {
     GroupId from, to;
 } PartitionTask;
 
-/* Are the groups other than `n_nodes` nodes need? Then a rebalancing is due. */
+/* Do the Raft groups differ from those that `n_nodes` nodes need? Then a rebalancing is due. */
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes);
-/* Has a group strays? */
+/* TASK_TIDY for the first map in which a group has strays; otherwise TASK_NONE. */
 PartitionTask policy_tidy(const ShardLayout *layout);
 /* The next task of a rebalancing; TASK_NONE at its end. A move has at most `shards_max` shards. */
 PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *nodes, uint32_t shards_max);

@@ -1,11 +1,12 @@
 /*
  * distributed/move/strays.c: the transactions in which a group inserts and deletes strays.
  *
- * Key idea: they commit beside the mover's transaction, which holds the table lock for them. So the last changes of a move can
- * commit while that transaction holds ACCESS EXCLUSIVE.
+ * Key idea: these transactions commit separately from the mover's transaction, which holds the table lock for them. So
+ * the last changes of a move can commit while that transaction holds ACCESS EXCLUSIVE.
  *
- * Such a commit needs no word from home, so a deposed leader of home could still cause one. The *fence* is a lock in the group that
- * the mover's transaction holds from its sweep to its change of the map: no other mover's batch comes between the two.
+ * Such a commit does not involve home, so a deposed leader of home could still cause one. The *fence* is a lock in the
+ * group that the mover's transaction holds from its sweep to its change of the map: no other mover's batch comes
+ * between the two.
  */
 #include "distributed/move/move_int.h"
 

@@ -190,7 +190,10 @@ static Status order(const Call *call, JobKind kind)
     TRY(begin_order(call, object));
     TRY(call->cluster->manager->order(call->cluster->manager_arg, call->fx->cx, kind, (uint32_t)node,
                                       vec_at(call->out, call->row)));
-    /* With the order's commit for its gate, the reply needs no further round, which a hand-over could cut off. */
+    /*
+     * The order's commit becomes the session's gate. So the reply needs no further Raft round, which a hand-over could
+     * cut off.
+     */
     call->s->own->gate = lsn_max(call->s->own->gate, wal_durable(engine_store(call->s->engine)));
     return ST_OK;
 }
@@ -348,7 +351,10 @@ static bool is_upgrade_due(Engine *e)
     return are_all_able;
 }
 
-/* Work on shards is due before it has a job, and its job runs on after it has ceased to be due. So the jobs are read twice. */
+/*
+ * Work on shards becomes due before its job exists, and the job may still run when the work is no longer due. So the
+ * jobs are read both before and after partitioner_is_due.
+ */
 static Status look_at_work(Ctx *cx, Session *s, Watch *w)
 {
     Roster *r = NULL;

@@ -17,7 +17,10 @@ typedef struct ClusterManagerOps {
     Status (*order)(void *arg, Ctx *cx, JobKind kind, uint32_t node, int64_t *out_job);
 } ClusterManagerOps;
 
-/* A request of a client. A hand-over closes all sessions, so the manager first lets the one that has ordered it be answered. */
+/*
+ * Identifies a client's request. A hand-over of the leadership closes all sessions, so the manager first waits until
+ * the request that ordered the hand-over has been answered.
+ */
 typedef struct ClusterRequest {
     int32_t pid; /* 0 = none */
     int64_t begun_us;

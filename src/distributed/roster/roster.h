@@ -114,7 +114,7 @@ RosterJob *roster_switchover(Roster *r);  /* the one that runs, or NULL */
 RosterJob *roster_rebalancing(Roster *r); /* likewise */
 /* Starts a job, and cancels the one that it takes the place of. Pointers to jobs are invalid afterwards. */
 RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us);
-/* The same for JOB_REBALANCE and JOB_MOVE. It cancels none; the caller keeps to their numbers. */
+/* The same for JOB_REBALANCE and JOB_MOVE. It cancels no job; the caller enforces the limits on how many may run. */
 RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us);
 /* These two take NULL. */
 void roster_note(RosterJob *job, const char *fmt, ...) PRINTF_LIKE(2, 3);

@@ -166,7 +166,10 @@ static Status opens(void *arg, const CatRelation *rel, GroupId *out_here)
     return st;
 }
 
-/* A group that becomes a member before the lock is granted has copied the table without this transaction's rows, and gets them all. */
+/*
+ * A group that becomes a member before the lock is granted has copied the table without this transaction's rows. The
+ * members are read after the lock, so that group is sent all of these rows.
+ */
 static Status lock_members(Session *s, ShardWrites *w)
 {
     TRY(catalog_lock_members(&s->cx, &s->view, false));
