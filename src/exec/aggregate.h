@@ -67,9 +67,9 @@ typedef struct AggregateState {
     bool is_partial;   /* a worker's, while it collects: it spills nothing, and DISTINCT calls only note their values */
     struct Team *team; /* its workers hold the groups, */
     bool gives_alone;  /* and they have failed to make chunks of them */
-    bool gives_teams;  /* the operator's own groups, those of late rows, are out */
+    bool gives_teams;  /* its own groups, from late rows, are out; the team's follow */
     uint32_t n_given;  /* chunks of the team's groups */
-    uint8_t *dropped;  /* a worker's, by group: another gives it out, or it has been sifted out. NULL = none */
+    uint8_t *dropped;  /* a worker's, by group: merged elsewhere or filtered out. NULL = none */
     uint32_t n_sifted; /* a worker's: groups that the operator above would drop */
     Chunk *ready[READY_CHUNKS];   /* a worker's: groups that wait to be given out, */
     uint32_t next_ready, n_ready; /* in these chunks */

@@ -1,5 +1,5 @@
 /*
- * exec/resting.h: for whoever keeps executions between their runs (exec_rest).
+ * exec/resting.h: for callers that keep executions between their runs (exec_rest).
  */
 #ifndef RDB_EXEC_RESTING_H
 #define RDB_EXEC_RESTING_H

@@ -17,7 +17,10 @@ extern const OpClass op_gather;
  * all of them, unless the caller has called team_leave_rest.
  */
 STATUS gather_take_team(Op *gather, const Physical *consumer, Team **out_team);
-/* The caller has dropped what the team that it took has made: the gather is to give all rows, with a new team if that pays. */
+/*
+ * The caller has discarded the results of the team that it took. The gather then gives all rows again, with a new team
+ * if that is worth its cost.
+ */
 void gather_begin_again(Op *gather);
 /* Has the pipeline rows that come after its source has ended, as the unmatched ones of a right join do? */
 bool gather_has_late_rows(const Op *gather);

@@ -8,13 +8,14 @@
 
 /*
  * Before the aggregate `op` first asks for input. If workers can do it, they collect the input, and the child then gives only
- * what they have left. Few groups end up in `op`, and *out_team is NULL. Many stay with the workers, complete and each in
- * one worker's copy of the aggregate, and *out_team is the caller's to give out and free.
+ * what they have left. If the aggregate has few groups, they end up in `op`, and *out_team is NULL. If it has many,
+ * they stay with the workers, each complete and in one worker's copy of the aggregate, and *out_team is the caller's to
+ * give out and free.
  */
 STATUS partial_groups_collect(Op *op, Team **out_team);
 /*
- * `op` has such a team, and has collected groups of the rows that the workers have left. These take over the states of the workers'
- * groups with equal keys, which are dropped.
+ * For an aggregate `op` whose workers still hold their groups, and which has itself grouped the rows that the workers
+ * left over. Each group of `op` takes over the state of the workers' group with equal keys, which is dropped.
  */
 STATUS partial_groups_absorb(Op *op);
 

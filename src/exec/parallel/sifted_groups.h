@@ -1,5 +1,6 @@
 /*
- * exec/parallel/sifted_groups.h: workers drop the groups that the operator above an aggregate would drop. Private.
+ * exec/parallel/sifted_groups.h: workers drop those groups of an aggregate that the operator above it would drop.
+ * Private.
  */
 #ifndef RDB_EXEC_PARALLEL_SIFTED_GROUPS_H
 #define RDB_EXEC_PARALLEL_SIFTED_GROUPS_H

@@ -72,7 +72,7 @@ typedef Status TeamTask(void *arg, Worker *w);
  */
 STATUS team_run(Team *t, TeamTask *task, void *arg, bool *out_complete);
 
-/* For the next team_run: the morsels from the first that nobody has begun, up to `end`. */
+/* Offers the next team_run the morsels from the first one that no worker has begun, up to `end`. */
 void team_offer(Team *t, uint32_t end);
 /* For tasks. Morsels are given out in ascending order. False: there is none left, or the run is to stop. */
 bool worker_begin_morsel(Worker *w, uint32_t *out_morsel);

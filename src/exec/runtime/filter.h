@@ -29,7 +29,8 @@ typedef struct RuntimeLink {
     const struct RuntimeLink *next;
     const RuntimeFilter *filter;
     uint32_t column;
-    bool first_run_only; /* the way leads through a join's right side, whose table may be kept for later runs */
+    /* The filter passes through a join's right side, whose hash table may be kept for later runs. */
+    bool first_run_only;
 } RuntimeLink;
 
 /* ---- link.c ---- */

@@ -1,5 +1,6 @@
 /*
- * exec/shard/change.h: the coordinator's part of an INSERT, UPDATE, DELETE or MERGE that a fragment runs in groups.
+ * exec/shard/change.h: the coordinator's part of an INSERT, UPDATE, DELETE or MERGE that a fragment runs in Raft
+ * groups.
  *
  * A fragment fires no statement triggers: it may run in many groups, and many times in one. These do nothing for a fragment that only reads.
  */
@@ -17,7 +18,10 @@ STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool
 typedef struct ShardChanged {
     uint64_t rows, elsewhere; /* in all groups; in those other than the own */
 } ShardChanged;
-/* After its last row: queues AFTER statement triggers, and counts the rows. 0A000 if several have got one result of rustdb_seal. */
+/*
+ * After its last row: queues AFTER statement triggers, and counts the rows. 0A000 if several rows have got the same
+ * result of one call of rustdb_seal.
+ */
 STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * exec/shard/gather.h: PHYSICAL_REMOTE, which runs a fragment in groups and gives their rows.
+ * exec/shard/gather.h: PHYSICAL_REMOTE, which runs a fragment in Raft groups and gives their rows.
  */
 #ifndef RDB_EXEC_SHARD_GATHER_H
 #define RDB_EXEC_SHARD_GATHER_H

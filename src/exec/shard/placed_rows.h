@@ -11,9 +11,9 @@
 
 /* Sets w->here and w->copies, and marks the distribution key in `keyed`, so that an UPDATE of it reads the old row. */
 STATUS placed_open(Writer *w, bool *keyed);
-/* These three are for a writer with `here`, and answer 0A000. New rows must belong to shards of this group, */
+/* These three are for a writer with `here`, and fail with 0A000. New rows must belong to shards of this Raft group. */
 STATUS placed_check_inserted(const Batch *b);
-/* and neither an UPDATE nor a BEFORE INSERT trigger may change the key. */
+/* Neither an UPDATE nor a BEFORE INSERT trigger may change the distribution key. */
 STATUS placed_check_changed(Writer *w, const HeapValue *old_key, const HeapValue *new_key);
 STATUS placed_check_updated(Batch *b, const HeapValue *old_row);
 

@@ -1,5 +1,5 @@
 /*
- * exec/shard/remote.h: how operators run fragments in groups. The session provides it, as ExecEnv.remote.
+ * exec/shard/remote.h: how operators run fragments in Raft groups. The session provides it, as ExecEnv.remote.
  *
  * A run is one execution of a fragment in one group, in the transaction and under the view of the statement that opens it.
  * The coordinator's own group is served alike, without a message.

@@ -8,9 +8,15 @@
 
 extern const struct OpClass op_deal;
 
-/* Does the plan at the top deal rows out? Then the groups may still be writing a chunk when the next is asked for. */
+/*
+ * Does the top of the plan distribute rows to Raft groups? Then the groups may still be writing one chunk when the plan
+ * asks for the next.
+ */
 bool exec_routes(const Exec *e);
-/* After EXEC_BLOCKED: waits until they have. After a failure of this call, exec_row_fed speaks of that earlier chunk. */
+/*
+ * After EXEC_BLOCKED: waits until the groups have written the previous chunk. If this call fails, exec_row_fed refers
+ * to that chunk.
+ */
 STATUS exec_route_wait(Exec *e);
 uint64_t exec_route_failed_row(const Exec *e); /* exec_row_fed */
 
