@@ -14,7 +14,10 @@
 
 typedef struct FeedCapture FeedCapture;
 
-/* 0 while no table has been captured since the store was opened. It changes when other tables may be captured. */
+/*
+ * A counter that changes whenever the set of captured tables may have changed. It is 0 while no table has been captured
+ * since the store was opened.
+ */
 uint64_t feed_capture_serial(Feed *f);
 
 /* All that it points to outlives the capture. */
@@ -53,9 +56,12 @@ enum {
     CAPTURE_ALWAYS = 0x100, /* an event also if the description stays the same */
     CAPTURE_SILENT = 0x200, /* statements that begin before the event is written record no rows of the table */
 };
-/* To be called before the table is altered. The event waits for feed_capture_settle, and is one for all such calls. */
+/*
+ * To be called before the table is altered. It only notes the table: feed_capture_settle writes the event, one for all
+ * such calls on that table.
+ */
 STATUS feed_capture_alter(FeedCapture *c, const CatRelation *rel, unsigned flags);
-/* Writes the events of the tables that were noted since there were `from` of them. */
+/* Writes the events of the tables that feed_capture_alter has noted since feed_capture_unsettled returned `from`. */
 STATUS feed_capture_settle(FeedCapture *c, size_t from);
 size_t feed_capture_unsettled(const FeedCapture *c);
 /* Writes the event of a table that has just been created, or is about to be dropped. */

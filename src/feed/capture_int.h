@@ -11,18 +11,18 @@ typedef struct CapturedColumn {
     uint16_t physical;
     uint8_t bytes; /* 0: a string */
     bool has_text;
-    bool may_omit; /* a long value that stays or goes is left out */
+    bool may_omit; /* a long value is left out if the change keeps or deletes it */
     ValueType type;
 } CapturedColumn;
 
 /* What a session knows of a table. It lives at least until the transaction ends. */
 typedef struct CapturedTable {
     struct CapturedTable *next_stale;
-    /* It was made under these. */
+    /* The entry is valid while these four counters have the values at which it was made. */
     uint64_t version, serial, definitions, generation;
     Description *description; /* NULL: the table is not captured */
     bool has_history;
-    uint64_t bits; /* its own and its ancestors' */
+    uint64_t bits; /* table_bit of the table and of its ancestors */
     unsigned n_columns;
     CapturedColumn columns[];
 } CapturedTable;
@@ -35,7 +35,7 @@ typedef struct Unsettled {
 
 typedef struct Rewrite {
     Oid table;
-    uint32_t batch; /* that has its event, from 1 */
+    uint32_t batch; /* the number of the batch that has its event, from 1 */
 } Rewrite;
 
 struct FeedCapture {

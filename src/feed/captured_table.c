@@ -132,7 +132,7 @@ static void set_aside(FeedCapture *c, CapturedTable *t)
 
 Status captured_table(FeedCapture *c, const CatRelation *rel, bool always, const CapturedTable **out_table)
 {
-    /* Both are read before what they stand for. */
+    /* Both counters are read before the state that they cover, so a concurrent change invalidates the entry. */
     const uint64_t serial = feed_capture_serial(c->env.feed), definitions = atomic_load(c->env.definitions);
     uint64_t value = 0;
     CapturedTable *old = u64map_get(&c->tables, rel->oid, &value) ? (CapturedTable *)(uintptr_t)value : NULL, *t = NULL;

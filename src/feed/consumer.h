@@ -1,5 +1,5 @@
 /*
- * feed/consumer.h: those for whom tables are captured and events are kept, and how they learn of new commits.
+ * feed/consumer.h: consumers, which keep tables captured and events stored, and how they learn of new commits.
  *
  *     feed_consumer_new      capture is on for statements that begin from now on
  *     feed_consumer_start    waits for the transactions that may have written without it
@@ -7,7 +7,7 @@
  *     read after P; feed_consumer_advance as the work is done
  *
  * Key idea: a consumer is a position. The store keeps the events of its tables above it. At max_event_store_size the
- * one that keeps the most is lost. A lost consumer holds nothing and captures nothing, for good.
+ * consumer that keeps the most is lost. A lost consumer holds nothing and captures nothing, for good.
  *
  * The store writes durable consumers in short transactions of its own, so none of this is undone by the caller's
  * rollback. They are back, capturing, before the first session after a restart. Consumers go with their database.
@@ -50,8 +50,9 @@ STATUS feed_consumer_new(Ctx *cx, Feed *f, const FeedConsumerDef *def, FeedConsu
  *
  * A consumer of FEED_MOVE waits for nobody: its owner keeps out the writers of the rows that it wants.
  *
- * What v->txn itself wrote before feed_consumer_new may have no events, and what it writes afterwards has: an owner
- * that has seen some of those skips the changes of that xid whose FeedChange.lsn is below the log's end of that moment.
+ * Writes of v->txn itself may have no events if they precede feed_consumer_new; later ones do have events. An owner
+ * that has already seen some of those writes notes the end of the log at that moment, and skips the changes of that xid
+ * whose FeedChange.lsn is below it.
  */
 STATUS feed_consumer_start(Ctx *cx, CatView *v, FeedConsumer *c);
 

@@ -2,8 +2,9 @@
  * feed/descriptions.c: the stored descriptions, which changes refer to by number.
  *
  * Key idea: a description is committed by a transaction of its own before its first use, so all writers can share it
- * and no rollback takes it along. Writers hold it until their transaction ends. Once nobody holds it and no transaction
- * is prepared, its row gets the position of the newest commit, and goes when the store has let go of that commit (F4).
+ * and no writer's rollback removes it. Writers hold it until their transaction ends. Once nobody holds it and no
+ * transaction is prepared, its row gets the position of the newest commit, and is deleted when the store no longer
+ * keeps that commit (F4).
  */
 #include "base/rng.h"
 #include "feed/feed_int.h"
@@ -102,7 +103,7 @@ Status descriptions_load(Ctx *cx, Feed *f, CatView *v)
     return cat_scan(cx, v, CAT_rdb_description, note_id, f);
 }
 
-/* Forgets those that nobody has held since the last time. */
+/* Frees the descriptions that no writer has held since the last call. */
 static void forget_idle(Feed *f)
 {
     VEC(Description *) idle = {.budget = f->budget};

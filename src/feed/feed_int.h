@@ -47,7 +47,7 @@ struct FeedConsumer {
     _Atomic bool lost;
     Lsn saved; /* the position in its row; LSN_NONE: it has no row. Guarded by Feed.write_mutex */
     /* Guarded by Feed.mutex. */
-    uint32_t references; /* being durable and listed is one */
+    uint32_t references; /* a durable consumer has one for being listed */
     bool listed;
     FeedConsumer *same_hash;
 };
@@ -63,7 +63,10 @@ struct Feed {
     _Atomic uint64_t capture_serial; /* 0: nothing has been captured since the store was opened */
     _Atomic uint64_t max_bytes, bytes;
     _Atomic uint64_t commits, written_bytes, consumers_lost, history_cuts;
-    /* Logical messages: those that no round has seen yet, the part of them whose transactions have ended, and the ledger's. */
+    /*
+     * Bytes of logical messages: those that no maintenance round has seen yet; the part of these whose transactions
+     * have ended; and the stored ones, as the ledger counts them.
+     */
     _Atomic uint64_t new_message_bytes, ended_message_bytes, stored_message_bytes;
 
     /* One round of maintenance.c at a time; guards the next two. */
@@ -86,7 +89,7 @@ struct Feed {
     U64Map wanted;               /* database and table (0 = all) -> how many consumers */
     FeedWatch *watches;
     _Atomic uint32_t n_watches;
-    _Atomic bool is_armed; /* `waiter` is with the log */
+    _Atomic bool is_armed; /* `waiter` is registered with the WAL */
     WalWaiter waiter;
     OsThread *thread;
     _Atomic uint32_t stop;
@@ -108,7 +111,7 @@ static inline uint64_t table_bit(Oid table)
     return UINT64_C(1) << (table * UINT64_C(0x9e3779b97f4a7c15) >> 58);
 }
 
-/* The newest timestamp of this moment. */
+/* The greatest commit timestamp that falls into this microsecond. */
 Ts ts_of_time(int64_t time_us);
 
 /* ---- store.c ---- */
@@ -119,11 +122,17 @@ STATUS feed_transact(Ctx *cx, Feed *f, FeedWork *work, void *arg);
 void feed_wanted_changed(Feed *f);
 uint64_t feed_new_id(Feed *f);
 CommitPoint feed_kept(Feed *f);
-/* The position of feed_kept, for readers: a follower has it only in rdb_horizon, which changes with the rows that it speaks of. */
+/*
+ * The position of feed_kept, for readers. On a follower it comes from rdb_horizon, whose row changes together with the
+ * event rows that it describes.
+ */
 STATUS feed_kept_for(Ctx *cx, Feed *f, CatView *v, Lsn *out_position);
 /* All commits up to here are durable and have been queued. */
 Lsn feed_durable(Feed *f);
-/* A follower's round: takes out of the queue what the leader has stored. The caller holds round_mutex. */
+/*
+ * The maintenance round of a follower: removes from the commit queue the commits that the leader has stored. The caller
+ * holds round_mutex.
+ */
 STATUS feed_catch_up(Ctx *cx, Feed *f);
 STATUS feed_damaged(Ctx *cx, const char *what);
 /* 72000, for events after `after` that are gone. */

@@ -7,7 +7,7 @@
 #include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
 
-/* Types expect values at an address that a HeapValue does not have. */
+/* An aligned copy of a value. The functions of types need an alignment that HeapValue.bytes does not have. */
 typedef struct Aligned {
     uint64_t words[2] VALUE_ALIGNED;
 } Aligned;
@@ -257,7 +257,10 @@ static bool same_form(const ValueType *old, const ValueType *now)
            old->scale == now->scale;
 }
 
-/* An ancestor's column by its name in `own`, the changed table as it is now; or as it was, if that is gone. */
+/*
+ * Finds the attnum of the ancestor's column `c` in the changed table, by name. It searches `own`, the changed table as
+ * it is now. If that table has been dropped (`own` is NULL), it searches the description `table`.
+ */
 static int16_t attnum_by_name(const FeedTable *table, const CatRelation *own, const CatColumn *c)
 {
     const unsigned n = own != NULL ? own->n_columns : table->n_columns;

@@ -8,13 +8,13 @@
 
 /* Does the table's own window lack changes that the size limit, or a repair, has removed? */
 STATUS feed_history_is_cut(Ctx *cx, Feed *f, CatView *v, Oid table, bool *out_is_cut);
-/* How often a window has given way since the store was opened. */
+/* How often the size limit has shortened a history window since the store was opened. */
 uint64_t feed_history_cuts(Feed *f);
 
 /*
- * False if, with a further one of this size, logical messages would take more than a quarter of the limit. Stored messages
- * count once the store is half full, and not those of transactions that have changed rows. So messages that are refused by
- * this rule never bring the store to its limit.
+ * False if one more logical message of `bytes` would make logical messages take more than a quarter of the limit.
+ * Stored messages are counted only once the store is half full, and not if their transaction has also changed rows. So
+ * the messages that this rule restricts never bring the store to its limit.
  */
 bool feed_has_room_for_message(Feed *f, Oid database, size_t bytes);
 

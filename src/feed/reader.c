@@ -271,7 +271,10 @@ static Status check_consumer(Ctx *cx, const FeedReader *r)
     return r->query.consumer != NULL && feed_consumer_is_lost(r->query.consumer) ? feed_gone(cx, r->position) : ST_OK;
 }
 
-/* Horizons move before events go. So batches that were counted before this check were all there. */
+/*
+ * Retention moves the horizons before it deletes events. So if this check passes, no batch had been deleted when the
+ * reader counted the batches before it.
+ */
 static Status check_whole(Ctx *cx, CatView *v, FeedReader *r)
 {
     TRY(check_consumer(cx, r));

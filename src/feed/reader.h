@@ -29,8 +29,8 @@ typedef struct FeedQuery {
     Lsn after; /* LSN_NONE: all that is whole for every table; with a consumer, from its position */
     Lsn until; /* the last position to deliver; LSN_NONE: no end */
     /*
-     * Vouches that the events after its position are whole; it must outlive the reader. Without one, or before its
-     * position, each table needs `history` (55000) that is whole after `after` (72000).
+     * A consumer guarantees that the events after its position are whole; it must outlive the reader. Without a
+     * consumer, or before its position, each table needs `history` (55000) that is whole after `after` (72000).
      */
     FeedConsumer *consumer;
     /*

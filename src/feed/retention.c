@@ -2,8 +2,8 @@
  * feed/retention.c: a round of removing events: those that no holder needs, and those beyond the size limit.
  *
  * Key idea: a round first commits higher positions, and then deletes (F5). The positions are a horizon for each window,
- * `held` for the consumers, and `kept`, the lowest of them. At the limit the holder that keeps the most gives way, and
- * no other (F9): a window by as much as the store is too large, a consumer for good.
+ * `held` for the consumers, and `kept`, the lowest of them. At the size limit only the holder that keeps the most loses
+ * events (F9): a window is shortened by the store's excess, and a consumer is lost for good.
  */
 #include "feed/retention.h"
 
@@ -17,7 +17,7 @@ enum { ROUND_WORK_US = 500 * 1000 };
 
 typedef struct Moving {
     Round *round;
-    const Holder *victim; /* NULL, or a copy of the one that gives way, with a window's new position */
+    const Holder *victim; /* NULL, or a copy of the holder that loses events; a window has its new position */
     Lsn held_was, held;
 } Moving;
 
@@ -81,7 +81,10 @@ static Status move_kept(const Moving *m, CatView *v)
     return horizon_set(r->cx, v, 0, HORIZON_KEPT_TS, kept.ts.v);
 }
 
-/* A horizon that `kept` has passed says nothing any more. So those of dropped tables go too. */
+/*
+ * Deletes each horizon that `kept` has passed, since it restricts nothing any more. This also removes the horizons of
+ * dropped tables.
+ */
 static Status save_windows(Round *r, CatView *v)
 {
     CatRowSet rows;

@@ -122,19 +122,22 @@ STATUS removal_thin(Round *r, bool *out_done);
 
 void ledger_init(Ledger *l, Budget *budget);
 void ledger_done(Ledger *l);
-/* Forgets all sizes. An active ledger weighs the store again. */
+/* Forgets all sizes. If `is_active`, ledger_weigh measures the store again from its start. */
 void ledger_reset(Ledger *l, bool is_active);
-/* Adds the stored commits that it lacks, and releases those that no holder needs. At the end it corrects the store's size. */
+/*
+ * Adds the sizes of the stored commits that the ledger has not counted yet, and releases the commits that no holder
+ * needs. Once it has counted all of them, it corrects Feed.bytes.
+ */
 STATUS ledger_weigh(Round *r, bool *out_done);
 void ledger_remove_batch(Ledger *l, const QueuedCommit *c, uint64_t bytes);
 void ledger_remove_entries(Ledger *l, const Commits *row);
 /* The size of a commit's batches. */
 STATUS commit_bytes(Round *r, CatView *v, const QueuedCommit *c, uint64_t *out_bytes);
-/* Of the transactions that have only logical messages. */
+/* The size of the transactions that have only logical messages. */
 uint64_t ledger_message_bytes(const Ledger *l);
 /*
- * The holder that keeps the most; NULL if none keeps anything. A class counts for its oldest holder, and the list of commits
- * for the oldest of all, which is *out_oldest.
+ * The holder that keeps the most bytes; NULL if none keeps anything. The bytes of a class are charged to that class's
+ * oldest holder. The bytes of the list of commits are charged to the oldest holder of all, which is *out_oldest.
  */
 Holder *ledger_heaviest(Round *r, const Holder **out_oldest);
 

@@ -160,7 +160,7 @@ typedef struct Opening {
     bool is_in_use;
 } Opening;
 
-/* The queue forgets what replay has brought although it was stored. */
+/* Finds the last stored commit, so that the commit queue can drop the stored commits that replay has queued again. */
 static Status find_last_stored(Ctx *cx, Feed *f, CatView *v)
 {
     CommitPoint stored = commits_stored(f);

@@ -1,9 +1,9 @@
 /*
  * feed/watch.c: waking readers when a commit with events has become durable.
  *
- * Key idea: while anybody watches, one waiter stands in the log's list, at the oldest such commit that is not durable.
- * A committer queues its commit and then looks for watches; a watcher counts itself and then looks at the queue. So one
- * of them sees the other.
+ * Key idea: while anybody watches, one WalWaiter is registered with the log, for the oldest such commit that is not
+ * durable. A committer queues its commit and then looks for watches; a watcher counts itself and then looks at the
+ * queue. So one of them sees the other.
  */
 #include "feed/feed_int.h"
 
