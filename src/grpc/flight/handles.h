@@ -57,7 +57,7 @@ void handle_join_transaction(HttpExchange *x, Handle *statement, const Handle *t
 Str handle_transaction_of(HttpExchange *x, const Handle *statement, char buffer[HANDLE_ID_BYTES]);
 /* The caller has asked to end the transaction, which may be gone. If that has failed, its statements wait for the next. */
 void handles_leave_transaction(HttpExchange *x, Str id, bool has_succeeded);
-/* The statements that have left a transaction on the caller's connection join this new one. */
+/* The prepared statements whose transaction has ended on the caller's connection join this new transaction. */
 void handles_follow_into(HttpExchange *x, const Handle *transaction);
 
 /* Makes the spool of a result. The files of a role's results together stay within the session's temp_file_limit. */
