@@ -127,7 +127,7 @@ static Status read_commit(Delta *d, ScanChange *scans, const DeltaEvents *events
         if (change == NULL) {
             return ST_OK;
         }
-        /* After DDL nobody knows any more what the query meant to the one who resumes. */
+        /* A client that resumes got its rows before this DDL, and what the query meant then is unknown. */
         TRY(changes_rows_unseen(change) || (events->resumes && change->op == FEED_SCHEMA) ? ST_RETRY : ST_OK);
         const bool is_row = change->op == FEED_INSERT || change->op == FEED_UPDATE || change->op == FEED_DELETE;
         TRY(is_row && lsn_le(known_before, change->lsn) ? take_change(d, scans, change) : ST_OK);

@@ -2,7 +2,8 @@
  * incremental/delta/delta.h: runs delta queries (plan/delta/delta.h): one mechanism for projections and live queries.
  *
  * A result is computed once by delta_fill. From then on delta_advance turns the events between its position and that of
- * the transaction's snapshot into the rows that come and go. Groupings keep their state in a DeltaStore meanwhile.
+ * the transaction's snapshot into the rows that come and go. Groupings (GROUP BY, DISTINCT) keep the states of their
+ * groups in a DeltaStore meanwhile.
  *
  * ST_RETRY, with no error set, means that the change cannot be derived or is too large. The store is then undefined,
  * and the caller begins again with delta_fill. It does so after an error in an expression too, since terms that cancel
@@ -16,7 +17,7 @@
 #include "incremental/delta/rows.h"
 #include "session/services.h"
 
-/* The states of groups, by the number of their leaf and their key. */
+/* The states of the groups of GROUP BY and DISTINCT, by the number of their leaf and their key. */
 typedef struct DeltaStore {
     void *arg;
     /* out_state->p NULL: there is none. The bytes may lie in cx->arena, and are valid until the next put. */
@@ -42,7 +43,7 @@ STATUS delta_fill(const DeltaQuery *q, const DeltaSink *sink);
 
 typedef struct DeltaEvents {
     FeedReader *reader; /* up to the position of the snapshot */
-    /* The result already has the changes that this transaction made before that LSN. */
+    /* The result already includes the changes that transaction `known_xid` made before the LSN `known_before`. */
     TxnId known_xid;
     Lsn known_before;
     bool resumes; /* the store is empty: the state before the events is first derived from the tables */

@@ -7,7 +7,10 @@
 #include "base/try.h"
 #include "incremental/delta/delta.h"
 
-/* What terms can read: for each leaf its change and its present rows; the keys of the groups to be recomputed. */
+/*
+ * The inputs that a term can read: for each leaf its change and its present rows; and the keys of the aggregate's
+ * groups that are to be recomputed.
+ */
 enum { INPUT_CHANGE = 0, INPUT_PRESENT = DELTA_LEAVES_MAX, INPUT_KEYS = 2 * DELTA_LEAVES_MAX, INPUTS };
 
 typedef struct Delta {
@@ -33,10 +36,10 @@ STATUS delta_note_change(Delta *d, uint32_t leaf, RowMap *bag);
 /* Gives the sink the rows that a region has now. With a `grouping`: those that match inputs[INPUT_KEYS]. */
 STATUS delta_run_region(Delta *d, const DeltaRegion *region, const DeltaLeaf *grouping, uint64_t null_keys,
                         RowType type, const DeltaSink *sink);
-/* Gives it the first of them in an order (DeltaTerm.first). */
+/* Gives the sink the first of the region's rows in `order` (DeltaTerm.first). */
 STATUS delta_run_first(Delta *d, const DeltaRegion *region, const LogicalSort *order, RowType type,
                        const DeltaSink *sink);
-/* Gives it the rows of all terms of the region's change. Some may cancel each other. */
+/* Gives the sink the rows of all terms of the region's change. Some may cancel each other. */
 STATUS delta_run_change(Delta *d, const DeltaRegion *region, RowType type, const DeltaSink *sink);
 
 /* ---- groups.c ---- */
@@ -82,11 +85,13 @@ typedef struct AccumulatorDef {
 STATUS accumulator_add(const AccumulatorEnv *env, AccumulatorDef def, Accumulator *a, const void *value,
                        int64_t weight);
 /*
- * For the keys of a group, which may be equal and yet differ, as 1.0 and 1.00 do: keeps the first bytes, and counts the
- * rows that have them.
+ * Accumulates the key of an aggregate's group. Keys may be equal and yet differ in their bytes, as 1.0 and 1.00 do. So
+ * it keeps the bytes of the first key, and counts in `ties` the rows that have exactly those bytes.
  */
 STATUS accumulator_witness(const AccumulatorEnv *env, Accumulator *a, Str bytes, int64_t weight);
-/* After all rows of a change. False: the result is unknown, and the group must be recomputed. */
+/*
+ * To be called after all rows of a change. False: the aggregate's result is unknown, and its group must be recomputed.
+ */
 MUST_CHECK bool accumulator_settle(AccumulatorDef def, Accumulator *a);
 /* Is it a sum of floating-point numbers? Taking a row back would leave its rounding error behind. */
 bool accumulator_is_inexact(AccumulatorDef def);

@@ -1,8 +1,9 @@
 /*
  * incremental/delta/groups.c: GROUP BY and DISTINCT over rows with weights (delta_int.h).
  *
- * The groups that a change touches are loaded from the store, updated in memory and written back. Each gives up the row
- * that it had and brings a new one. A group whose result is unknown by then is recomputed from the tables.
+ * The groups that a change touches are loaded from the store, updated in memory and written back. For each of them, the
+ * old result row is removed and a new one is added. A group whose result is unknown by then is recomputed from the
+ * tables.
  */
 #include "incremental/delta/delta_int.h"
 
@@ -235,7 +236,7 @@ Status groups_fill(Delta *d, uint32_t leaf)
     return grouping_close(&g, st == ST_OK ? fill(&g) : st);
 }
 
-/* ---- filling as before a change: the present rows without those that it adds, and those that it removes ---- */
+/* ---- filling as before a change: the present rows, minus the rows that it adds, plus those that it removes ---- */
 
 typedef struct Earlier {
     Grouping *g;
@@ -256,7 +257,10 @@ static Status take_difference(void *arg, RowValues values, int64_t weight)
     return bag_add(e->g->d->cx, &e->change, strbuf_str(&e->g->bytes), weight);
 }
 
-/* Keys that are equal and look different leave it to the order of rows which of them a group shows. */
+/*
+ * ST_RETRY if a group has keys that are equal but differ in their bytes, as 1.0 and 1.00 do. Which of them the group
+ * showed depended on the order of the rows.
+ */
 static Status take_earlier(Grouping *g, RowValues values, int64_t weight)
 {
     Group *group = NULL;
@@ -317,7 +321,10 @@ static Status take_recomputing(void *arg, RowValues values, int64_t weight)
     return is_wanted ? accumulate(g, group_of(entry), values, weight, true) : ST_OK;
 }
 
-/* Recomputes the unknown groups from `first` on: all, or if `restricts` those that have NULL where it has. */
+/*
+ * Recomputes the unknown groups from `first` on: all of them, or with `restricts` only those whose keys are NULL in the
+ * same columns as the key of `first`.
+ */
 static Status recompute(Grouping *g, RowEntry *first, bool restricts)
 {
     const uint64_t null_keys = group_of(first)->null_keys;

@@ -260,7 +260,10 @@ static Status run_again(Live *live, const Plan *plan, bool continues, LiveEvent 
     return live_compare(live, plan, !continues, io_event);
 }
 
-/* REVOKE waits for no reader. So the snapshot may have rows from after one that the opening of the portal preceded. */
+/*
+ * REVOKE does not wait for readers. So one may commit after the portal has checked the privileges, and the snapshot may
+ * include rows that were written after that REVOKE.
+ */
 static Status check_rights_again(Session *s, const LogicalStatement *query)
 {
     for (uint32_t i = 0; i < query->n_relations; i++) {

@@ -15,16 +15,16 @@ struct Live {
     Source *source;
     FeedConsumer *consumer; /* NULL: it reads no table that can be captured */
     FeedWatch watch;
-    Lsn position;    /* of what the consumer of the events has; before the first step, its cursor */
+    Lsn position;    /* of the result that the client has; before the first step, the client's cursor */
     bool has_result; /* a step has been made, and the fields below describe the consumer's rows */
     uint64_t stamp;
     uint64_t wording;     /* of what the consumer has, like `position` */
-    uint64_t definitions; /* Engine.definitions at the last run, */
-    uint64_t checked;     /* and when the role's privileges were last checked */
+    uint64_t definitions; /* Engine.definitions at the last run */
+    uint64_t checked;     /* Engine.definitions when the role's privileges were last checked */
     bool compares;        /* the query has no delta query: it is run again, and `memory` is a bag of its rows as JSON */
-    bool polls;           /* it also reads what no event tells of */
+    bool polls;           /* its result can change without an event, so it is run periodically */
     int64_t last_run_us;  /* monotonic */
-    RowMap memory;        /* unless it compares: the states of its groups */
+    RowMap memory;        /* unless `compares`: the states of its aggregates' groups */
     size_t state_bytes;   /* of those states */
     /* The event: */
     Arena arena;
@@ -43,9 +43,9 @@ STATUS live_wording(const Live *live, const LogicalStatement *query, uint64_t *o
 
 /* Sets `columns` and `names` for the step. */
 STATUS live_set_columns(Live *live, const LogicalColumns *columns);
-/* Forgets the rows of the event, */
+/* Forgets the rows of the event. */
 void live_drop_rows(Live *live);
-/* and what is known of the result. */
+/* Forgets what is known of the result. */
 void live_forget(Live *live);
 
 STATUS live_fill(Live *live, const DeltaShape *shape, LiveEvent *io_event);

@@ -87,7 +87,7 @@ static bool blocks_worker(Session *s, const CatProjection *p)
 
 static Status wait_for(Session *s, const CatRelation *rel, unsigned depth);
 
-/* A projection over projections has a commit only when they have it. */
+/* A projection that reads other projections reflects a commit only after they do, so this waits for them first. */
 static Status wait_for_sources(Session *s, Oid view, unsigned depth)
 {
     FeedConsumer *c = projection_consumer(s->engine, s->view.database, view);
@@ -131,7 +131,10 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
                             rel->name);
 }
 
-/* It takes no lock: behind a REFRESH that waits for it, the worker could never run. */
+/*
+ * The waiting session does not lock the view. If it did, a REFRESH could queue behind the session and the worker behind
+ * the REFRESH, so the worker would never run.
+ */
 static Status wait_one(Session *s, Oid view)
 {
     CatRelation *rel = NULL;

@@ -8,7 +8,7 @@
 #include "session/stats/metrics.h"
 #include "storage/damage.h"
 
-/* Between two passes commits gather, so that a busy table costs one transaction for many of its own. */
+/* Commits accumulate during the pause between two passes, so one pass applies many transactions of a busy table. */
 enum { PASS_PAUSE_US = 5000, RETRY_PAUSE_US = 25000, RETRY_DOUBLINGS_MAX = 9, POLL_US = 20000 };
 
 static uint64_t key_of(Oid database, Oid view)
@@ -335,7 +335,7 @@ typedef struct Starting {
     Engine *engine;
 } Starting;
 
-/* Only its consumer tells of a projection whose transaction is prepared. */
+/* A projection that a prepared transaction has created can be found only through its consumer. */
 static Status note_consumer(void *arg, FeedConsumer *c)
 {
     const Starting *s = arg;

@@ -63,9 +63,15 @@ typedef struct HubJob {
 
 /* Waits for a job, at most `patience_us` unless that is negative. False: the hub stops. */
 bool hub_take(ProjectionHub *hub, int64_t patience_us, HubJob *out_job);
-/* The pass has committed. The next one is due with the first commit after `position`; LSN_NONE: with none. */
+/*
+ * The pass has committed. The next pass is due at the first commit after `position`. With LSN_NONE no commit makes it
+ * due.
+ */
 void hub_finish(const HubJob *job, Lsn position);
-/* The pass is to be tried again. Unless it has only met a lock, the pauses grow. Returns the failures in a row. */
+/*
+ * Schedules the pass again. The pause grows with each failure, unless the pass has only failed to get a lock. Returns
+ * the number of consecutive failures.
+ */
 unsigned hub_retry(const HubJob *job, bool was_locked_out);
 /* Forgets the entry, unless it has become due again. */
 void hub_retire(const HubJob *job);

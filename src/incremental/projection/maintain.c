@@ -85,7 +85,7 @@ static Status renew_consumer(Work *w)
                                  .creator = txn_id(s->txn),
                                  .data = {(const char *)&token, sizeof token}};
     TRY(feed_consumer_new(&s->cx, engine_feed(s->engine), &def, &w->pass->consumer));
-    /* A worker's short lock_timeout would never let it outlast writers that overlap. */
+    /* With its short lock_timeout, a worker would never finish waiting for overlapping writers. */
     const int64_t timeout_us = s->own->lock_timeout_us;
     s->own->lock_timeout_us = s->own->options.internal ? 0 : timeout_us;
     const Status st = feed_consumer_start(&s->cx, &s->view, w->pass->consumer);
@@ -319,7 +319,10 @@ static Status analyse(Work *w, const LogicalStatement *query)
     return delta_tables(&s->cx, query, w->view->oid, &w->tables, &w->n_tables);
 }
 
-/* A restore defines the view before it grants privileges and refreshes sources. So those count only where it is run. */
+/*
+ * A restore defines the view before it grants privileges and refreshes the view's sources. So privileges and
+ * unpopulated sources are checked only if the query is to be run (`is_run`).
+ */
 static Status bind_query(Session *s, Frame *frame, bool is_run, Source **out_source, Plan **out_plan)
 {
     static const char sql[] = "SELECT * FROM projection";
@@ -465,7 +468,10 @@ static Status mark_failed(Work *w, Status cause)
     return drop_consumer(w);
 }
 
-/* A worker logs in as the administrator. Code that goes by session_user must not take the owner for that. */
+/*
+ * A worker logs in as the administrator. It switches session_user to the view's owner, so that code which checks
+ * session_user does not treat the owner as the administrator.
+ */
 static Status become_owner(Work *w)
 {
     Session *s = w->session;

@@ -21,7 +21,7 @@ STATUS projection_fill(Session *s, Oid view, uint64_t *out_rows);
 
 /* The transaction has made a database from a template, whose projections need maintenance there too. */
 STATUS projections_copied(Session *s, Oid template_database, Oid database);
-/* Ends the workers' sessions in a database that a statement needs alone. */
+/* Ends the workers' sessions in a database to which a statement needs exclusive access. */
 void projections_leave(Engine *e, Oid database);
 
 /* ---- the engine ---- */
@@ -32,7 +32,10 @@ STATUS projections_start(Ctx *cx, Engine *e);
 /* Finds the projections of all databases. Threads start only when there is one. */
 STATUS projections_find(Ctx *cx, Engine *e);
 void projections_stop(Engine *e); /* also if they have not been started */
-/* A transaction with definitions has committed: views, policies or privileges under a projection may be other ones. */
+/*
+ * To be called after DDL has committed: the views, policies or privileges that a projection depends on may have
+ * changed.
+ */
 void projections_look_again(Engine *e);
 
 #endif

@@ -45,7 +45,7 @@ STATUS view_rows_clear(ViewRows *rows);
 
 /* A reference to the consumer of a projection, or NULL. */
 FeedConsumer *projection_consumer(Engine *e, Oid database, Oid view);
-/* Is it the one that has held the projection's events since its stored position? */
+/* Is `c` the consumer that has held the projection's events since the projection's stored position? */
 bool projection_is_held_by(const CatProjection *p, FeedConsumer *c);
 /* The first commit after `after`, and up to `until`, that concerns the consumer; all zero if there is none. */
 STATUS projection_next_commit(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedCommit *out_commit);

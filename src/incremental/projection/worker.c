@@ -35,7 +35,10 @@ static void close_session(HubWorker *w)
 /* ST_END: the database takes no connections, or does not exist. */
 static Status open_session(Ctx *cx, HubWorker *w, Oid database)
 {
-    /* Whatever is set for the server, the role or the database. A lost commit of a worker is simply made again. */
+    /*
+     * These override the settings of the server, the role and the database. If a worker's commit is lost, the worker
+     * simply repeats the pass.
+     */
     static const char *const settings[][2] = {{"application_name", "projection worker"},
                                               {"role", "none"},
                                               {"as_of", ""},
@@ -117,7 +120,7 @@ static void conclude(ProjectionHub *hub, const HubJob *job, const Pass *pass, bo
     if (pass->consumer != NULL) {
         feed_consumer_advance(pass->consumer, pass->position);
     }
-    if (pass->n_rows > 0) { /* Those who follow the view itself hear of its events only when they are durable. */
+    if (pass->n_rows > 0) { /* Consumers of the view's own events are woken only when those events are durable. */
         wal_request(engine_store(hub->engine), feed_last_position(engine_feed(hub->engine)));
     }
     hub_finish(job, pass->consumer != NULL ? pass->position : LSN_NONE);
@@ -166,7 +169,7 @@ void worker_main(void *arg)
             close_session(w);
             continue;
         }
-        (void)hub_add_worker(w->hub, NULL); /* Without it the others only wait longer. */
+        (void)hub_add_worker(w->hub, NULL); /* If this fails, other projections only wait longer. */
         err_clear(&err);
         run_job(&cx, w, &job);
         arena_reset(&arena);
