@@ -219,7 +219,10 @@ static Status announce(Decoder *d, const Route *route, const FeedTable *table)
 
 /* ---- rows ---- */
 
-/* That of a user's composite, range or array needs the type as it was, and it may have been altered or dropped. */
+/*
+ * The binary form of a user's composite, range or array needs the type as it was at the change, and the type may have
+ * been altered or dropped since.
+ */
 static bool has_binary_form(const FeedColumn *column)
 {
     const Oid type = column->value_type.oid;
@@ -314,7 +317,9 @@ static Status table_truncated(Decoder *d, const FeedChange *change)
     return (change->flags & FEED_MORE_TABLES) == 0 && p->truncated.n > 0 ? send_truncate(d, change) : ST_OK;
 }
 
-/* One outside of a transaction carries its position, as no Commit follows that the client could acknowledge. */
+/*
+ * A non-transactional message carries its commit position, because no Commit follows that the client could acknowledge.
+ */
 static Status message(Decoder *d, const FeedChange *change)
 {
     const bool transactional = change_is_transactional(change);

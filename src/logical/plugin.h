@@ -46,7 +46,10 @@ struct Decoder {
     SlotCounts counts;
 };
 
-/* Emits Decoder.message, and empties it. LSN_NONE: it only describes what the next one needs. */
+/*
+ * Emits Decoder.message, and empties it. `lsn` is LSN_NONE for a message that only describes something for the next
+ * message, such as a relation.
+ */
 STATUS decoder_emit(Decoder *d, Lsn lsn);
 /*
  * Applies the role's privileges on `table`, which is the changed table or an ancestor, and its policies to *io_change.

@@ -17,7 +17,7 @@ typedef struct PublishedColumn {
     bool in_identity;
 } PublishedColumn;
 
-/* The table whose changes they appear to be. Its columns have the names and types of the changed table's. */
+/* The table under whose name the changes are published. Its columns have the names and types of the changed table's. */
 typedef struct PublishedTable {
     Oid oid;
     const char *schema, *name;

@@ -36,7 +36,10 @@ static bool is_wanted(const Publications *wanted, const char *name)
     return false;
 }
 
-/* A partitioned table has only TRUNCATE of its own, and otherwise its partitions send that. */
+/*
+ * The only change of a partitioned table itself is TRUNCATE. Without publish_via_partition_root, its partitions publish
+ * that instead.
+ */
 static void choose(Building *b, const Publications *wanted)
 {
     const uint32_t all = b->n;

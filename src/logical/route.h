@@ -1,5 +1,5 @@
 /*
- * logical/route.h: what the publications of one stream make of one description of a table. Private to pgoutput.
+ * logical/route.h: how one stream publishes a table, given one description of that table. Private to pgoutput.
  *
  * The publications are combined as in PostgreSQL: their actions add up, the highest ancestor gives the name, and a row
  * passes if it passes the filter of any publication that has the action.
@@ -12,7 +12,7 @@
 
 typedef struct RouteColumn {
     uint16_t source;  /* its place in FeedTable.columns */
-    bool in_identity; /* of the table under whose name it goes */
+    bool in_identity; /* in the replica identity of Route.as */
 } RouteColumn;
 
 typedef struct Route {

@@ -22,7 +22,10 @@ typedef struct Slot Slot;
 STATUS logical_register(Registry *registry, Error *err);
 /* After the event store is open. It drops the slots of another history. */
 STATUS slots_open(Ctx *cx, Engine *e, Slots **out_slots);
-/* Takes over the slots among the store's consumers. slots_open does that, but a follower has none before feed_lead. */
+/*
+ * Builds the list of slots from the event store's consumers. slots_open does this too, but a follower has no consumers
+ * before feed_lead.
+ */
 STATUS slots_adopt(Ctx *cx, Slots *slots);
 void slots_free(Slots *slots); /* NULL is allowed */
 /* Drops the session's temporary slots, and releases what a failed assertion has left acquired. */
