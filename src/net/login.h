@@ -1,5 +1,5 @@
 /*
- * net/login.h: who may come in. Every protocol asks here, so host rules, proof and limits exist once.
+ * net/login.h: decides which clients may log in. Every protocol asks here, so host rules, proof and limits exist once.
  */
 #ifndef RDB_NET_LOGIN_H
 #define RDB_NET_LOGIN_H
@@ -110,7 +110,10 @@ STATUS login_begin(Connection *c, const LoginRequest *request, Error *err, Login
 /* False: the role has none, and the exchange must run to its end and fail. Wipe the verifier after use. */
 MUST_CHECK bool login_scram_verifier(Connection *c, const LoginAttempt *attempt, ScramVerifier *out_verifier);
 STATUS login_prove_clear(Connection *c, LoginAttempt *attempt, Str secret, Error *err); /* a password or a token */
-/* Takes the proof's status. A ban that has begun meanwhile replaces it, so that guesses in parallel learn nothing. */
+/*
+ * Returns the status of the proof, or a refusal if the client has been banned meanwhile. So password guesses that run
+ * in parallel learn nothing once the ban has begun.
+ */
 STATUS login_proved(Connection *c, const LoginAttempt *attempt, Status proof, Error *err);
 /* The name in the certificate, role and database. */
 STATUS login_finish(Connection *c, const LoginAttempt *attempt, Error *err);

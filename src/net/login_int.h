@@ -21,7 +21,7 @@ static inline SettingValue login_setting(const Server *s, SettingId id)
     return server_setting(engine_settings(s->engine), id);
 }
 
-/* A context whose waits give up the worker's seat. */
+/* A context during whose waits the server can run another worker in place of this one. */
 void login_ctx(Connection *c, Error *err, Ctx *out_cx);
 AuditClient login_audit_client(const Client *client, const Principal *who);
 

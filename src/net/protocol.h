@@ -44,7 +44,7 @@ enum {
     SIGNAL_WAKE = 1u << 12,      /* a task or connection has updates for this one (task.h) */
     SIGNAL_UPLINK = 1u << 13,    /* its uplink can be read or written (cluster/uplink.h) */
     SIGNAL_UNLINK = 1u << 14,    /* the node at the other end of its uplink, or the one that relays it, is gone */
-    SIGNAL_EVICT = 1u << 15,     /* if it is surplus still, it gives way to a newer one; a protocol never sees it */
+    SIGNAL_EVICT = 1u << 15,     /* a surplus connection yields to a newer one; no protocol sees this */
 };
 
 /* Why the deadline was set. */
@@ -249,7 +249,10 @@ void worker_statement_end(Worker *w);
 /* Are other connections waiting for this worker? */
 bool worker_is_wanted(const Worker *w);
 
-/* Load control (throttle.h), for a connection with throttle.marked > 0. It has begun a transaction; true: TURN_HELD. */
+/*
+ * Load control (throttle.h), for a connection with throttle.marked > 0 that has begun a transaction. True: the throttle
+ * has taken the connection, and the caller returns TURN_HELD.
+ */
 MUST_CHECK bool connection_hold(Connection *c);
 /* Its admitted transaction has ended. */
 void connection_leave_throttle(Connection *c);

@@ -56,7 +56,7 @@ typedef struct ServerCluster {
     void (*attach)(void *arg, Server *s);
     /*
      * True: read->lsn is known. Otherwise the round read->ticket has been asked for, and server_round_ended will announce
-     * it. A round that has ended, and began at most `staleness_us` ago, does instead of a new one.
+     * it. A round that has ended, and began at most `staleness_us` ago, is used in place of a new one.
      */
     bool (*confirm)(void *arg, int64_t staleness_us, ClusterRead *read);
     /*

@@ -2,8 +2,8 @@
  * net/cluster/uplink.h: the second socket of a connection or task, to the node that serves its client.
  *
  * The server's poller watches it and gives the owner a turn, so a relayed client holds no thread. Only dialing waits on a worker,
- * which leaves its seat meanwhile. An uplink also ends when its node has been silent for CLUSTER_PATIENCE_US, and one to the leader
- * when another node leads. What has arrived by then can still be read.
+ * and the server can run another worker in its place meanwhile. An uplink also ends when its node has been silent for
+ * CLUSTER_PATIENCE_US, and one to the leader when another node leads. What has arrived by then can still be read.
  */
 #ifndef RDB_NET_CLUSTER_UPLINK_H
 #define RDB_NET_CLUSTER_UPLINK_H
@@ -39,7 +39,9 @@ STATUS uplink_find(Connection *c, const UplinkOrder *order, Error *err);
 /* Makes Connection.uplink lead to this node, in one attempt. */
 STATUS uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error *err);
 void uplink_close(Connection *c); /* it may have none */
-/* Instead of uplink_close, for one on which all has been said: the server keeps it for a while. */
+/*
+ * In place of uplink_close, for an uplink with no request or answer outstanding: the server keeps it open for a while.
+ */
 void uplink_keep(Connection *c);
 
 /* Reads up to `room` bytes and returns their number. 0: there are none now, or it has ended. */
