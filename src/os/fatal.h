@@ -1,5 +1,5 @@
 /*
- * os/fatal.h: the last words of a program that SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT ends.
+ * os/fatal.h: what a program logs when SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT ends it.
  *
  * The handler logs the signal, the statement of the thread and its backtrace (base/guard.h). Then the signal takes the
  * effect that it had before: a core dump, or the report of a sanitizer. The library installs no handler, because the
