@@ -40,10 +40,10 @@ void terms_init(Terms *terms, const PeerTerm *given, unsigned count);
 /* Fails with 08004 and names the first term on which the two disagree. */
 STATUS terms_agree(const Terms *own, const Terms *other, Error *err);
 
-/* Whom a connection is for behind the port. All zero: its owner. */
+/* Which of the Peers that share a port a connection is for. All zero: the owner of the port. */
 typedef struct Route {
     uint32_t tenant;
-    NodeId from, to; /* among the tenants; 0 = the caller is none, and whichever is there */
+    NodeId from, to; /* ids among the tenants; from 0 = the caller is no tenant, to 0 = any id */
 } Route;
 
 typedef struct Hello {

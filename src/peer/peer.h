@@ -215,8 +215,8 @@ STATUS peer_stream_detach(PeerStream *s, Error *err, int *out_fd, Tls **out_tls)
 /* ---- several Peers behind one port ---- */
 
 /*
- * The hub outlives the owner of the port. While there is none, the connections of tenants stay, and they can make new ones with the
- * last owner's certificate, but they take none.
+ * The hub outlives the Peers that owns the port. While the port has no owner, the tenants keep their connections and
+ * can open new ones with the last owner's certificate, but they accept none.
  */
 STATUS peer_hub_new(Budget *budget, Error *err, PeerHub **out_hub);
 void peer_hub_free(PeerHub *hub); /* its Peers and streams are closed; NULL is allowed */

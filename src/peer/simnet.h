@@ -45,7 +45,7 @@ void simnet_reset(SimHost *a, SimHost *b);
  * others find their old connections reset.
  */
 void simnet_power(SimHost *host, bool is_on);
-/* Ends all blocks and isolation, and restores the first weather. */
+/* Ends all blocks and isolation, and restores the initial delays, losses and resets. */
 void simnet_heal(SimNet *net);
 
 #endif
