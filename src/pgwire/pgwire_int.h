@@ -80,7 +80,10 @@ void relay_begin(Connection *c, Str packet, bool is_cancel);
 /* Passes a cancel request on to the node that its pid names. False: that is no other node. */
 bool relay_cancel(Connection *c, Str packet, int32_t pid);
 Turn relay_turn(Connection *c);
-/* What the client is told if the relay ends now. False: nothing, because it has been told or could not read it. */
+/*
+ * The error that the client gets if the relay ends now. False: none, because the session has ended already (Terminate,
+ * or a FATAL error), or the client has a part of a message and could not read another.
+ */
 bool relay_last_words(const Connection *c, Error *out_problem);
 void relay_free(Connection *c);
 
