@@ -1,8 +1,10 @@
 /*
- * plan/order.h: wishes for an order and for the first rows only, on their way down to the indexes. Private.
+ * plan/order.h: requests ("wishes") for a sort order and for the first rows only, on their way down to the indexes.
+ * Private.
  *
  * Key idea: LIMIT and ORDER BY hand a PlanOrder to the next build_rel. An operator that keeps the order of its input hands it on, in the
- * terms of that input, and reports back how much of it was served. Whoever asked sorts what is missing. So a wish may always be ignored.
+ * terms of that input, and reports back how much of it was served. The operator that asked adds a sort for the rest. So
+ * a wish may always be ignored.
  */
 #ifndef RDB_PLAN_ORDER_H
 #define RDB_PLAN_ORDER_H

@@ -1,5 +1,6 @@
 /*
- * plan/planner.h: the two steps of plan_statement, for whoever rewrites a statement in the plan's arena first. Private.
+ * plan/planner.h: the two steps of plan_statement, for a caller that rewrites a statement in the plan's arena first.
+ * Private.
  */
 #ifndef RDB_PLAN_PLANNER_H
 #define RDB_PLAN_PLANNER_H

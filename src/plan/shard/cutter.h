@@ -25,7 +25,9 @@ typedef enum Site {
     SITE_SHARDS, /* the groups of a colocation */
 } Site;
 
-/* A column whose value, unless it is NULL, is a key of the group that computes the row. */
+/*
+ * A column whose value, unless it is NULL, is a distribution key that belongs to the Raft group which computes the row.
+ */
 typedef struct Key {
     const struct Key *next;
     ColumnId id;
@@ -33,7 +35,10 @@ typedef struct Key {
     bool not_null;
 } Key;
 
-/* A value whose group alone gives all rows. It names no column of the rows. */
+/*
+ * A value of the distribution key such that the Raft group which owns it has all the rows. The expression names no
+ * column of the rows.
+ */
 typedef struct Pin {
     const struct Pin *next;
     const Expr *value;
@@ -232,7 +237,7 @@ bool is_key_equality(const Expr *e);
 /* Notes what a condition that the part's rows have passed says of keys and groups. */
 STATUS spread_learn(Cutter *c, Part *part, const Expr *cond);
 STATUS spread_common_pin(Cutter *c, const Spread *a, const Spread *b, const Expr **out);
-/* For each row of `host`, can the group that has it compute all of `inner`? */
+/* For each row of `host`, can the Raft group that has the row compute all of `inner` by itself? */
 STATUS spread_is_beside(Cutter *c, const Spread *host, const Spread *inner, bool *out);
 STATUS key_equality(Cutter *c, const Expr *a, const Expr *b, bool null_is_equal,
                     const Expr **out); /* NULL: the types have none */
@@ -279,7 +284,10 @@ STATUS subquery_of(Cutter *c, const Expr *link, Subquery **out);
 STATUS subquery_outside(Cutter *c, const Part *over, const Expr *link, const LogicalQuery **out);
 STATUS subquery_sent(Cutter *c, const Expr *link, uint32_t key, const LogicalQuery **out);
 STATUS subquery_forced(Cutter *c, const Part *host, const Expr *link, const LogicalQuery **out);
-/* The subtree as any group of `host` computes it for a row of its own: what is elsewhere is sent. */
+/*
+ * Rewrites the subtree so that any group of `host` can compute it for one of its own rows. Rows that lie in other
+ * groups are sent to it.
+ */
 STATUS force_tree(Cutter *c, const Part *host, const Logical *l, const Exprs *conds, Logical **out);
 STATUS sublink_with(Cutter *c, const Expr *link, const LogicalQuery *q, const Expr **out);
 
@@ -303,7 +311,10 @@ STATUS part_send(Cutter *c, Part *io, const Spread *to, const Expr *key);
 /* The rows of `l` that pass the conditions, which are not volatile. */
 STATUS cut(Cutter *c, const Logical *l, const Exprs *conds, Part *out);
 STATUS cut_settled(Cutter *c, const Logical *l, const Exprs *conds, Part *out);
-/* Conditions that say the same of the input of `l`, whose first columns are `by`, are rewritten into `below`; the others go to `above`. */
+/*
+ * `by` are the expressions that define the first columns of `l`. Each condition that can be rewritten over the input of
+ * `l` is appended to `below` in that form; the others are appended to `above`.
+ */
 STATUS cut_push(Cutter *c, const Logical *l, const LogicalExprs *by, const Exprs *conds, Exprs *below, Exprs *above);
 STATUS cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e,
                        const Expr **out); /* or NULL */

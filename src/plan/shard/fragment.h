@@ -1,5 +1,5 @@
 /*
- * plan/shard/fragment.h: a part of a statement that runs in groups.
+ * plan/shard/fragment.h: a part of a statement that runs in Raft groups.
  */
 #ifndef RDB_PLAN_SHARD_FRAGMENT_H
 #define RDB_PLAN_SHARD_FRAGMENT_H

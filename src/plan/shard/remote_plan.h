@@ -42,7 +42,7 @@ typedef struct LogicalRemote {
     const RemoteOrder *order; /* each group gives its rows in this order, and they are merged */
     uint32_t n_order;
     LogicalColumns otherwise;
-    double times; /* how many times the own group's rows all groups are taken to give */
+    double times; /* estimate: the rows of all groups, divided by those of the own group */
 } LogicalRemote;
 
 typedef struct PhysicalCall {

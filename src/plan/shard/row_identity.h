@@ -1,5 +1,6 @@
 /*
- * plan/shard/row_identity.h: by what a query that locks a distributed table's rows in an order finds each of them again (cut_lock.c).
+ * plan/shard/row_identity.h: how a query that locks a distributed table's rows in sorted order finds each row again
+ * (cut_lock.c).
  */
 #ifndef RDB_PLAN_SHARD_ROW_IDENTITY_H
 #define RDB_PLAN_SHARD_ROW_IDENTITY_H

@@ -41,7 +41,7 @@ STATUS plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
                             const PlanSettings *settings, const PlanStatistics *statistics, const Registry *registry,
                             PhysicalPlan **out_plan);
 
-/* How many times the rows that this group has of the table the whole cluster is taken to have. */
+/* The estimated number of the table's rows in the whole cluster, divided by the number in this Raft group. */
 double split_table_scale(const CatRelation *rel, GroupId here);
 
 /* ---- what a fragment takes from the coordinator ---- */
