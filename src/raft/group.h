@@ -52,7 +52,7 @@ typedef enum RaftRole { RAFT_FOLLOWER, RAFT_CANDIDATE, RAFT_LEADER } RaftRole; /
 
 typedef enum RaftCondition {
     RAFT_RUNNING,
-    /* The disk is full. The replica gives up the lead, keeps silent but for its reports, and tries again by itself. */
+    /* The disk is full. The replica steps down as leader, sends nothing but its reports, and retries by itself. */
     RAFT_STALLED,
     /* In all further conditions the replica has left the group for good, and the owner frees it. */
     RAFT_NEEDS_BASE_COPY, /* `leader` no longer has the entries that this log lacks; keep term and vote */
@@ -69,8 +69,8 @@ typedef struct RaftState {
     /* This replica leads, and the term's first entry is committed and synced. The log then ends at `committed`. */
     bool established;
     /*
-     * Counts the times that this replica has lost the lead. An engine that was allowed to write at a lower count is deposed,
-     * whatever the role is by now.
+     * Counts the times that this replica has lost the leadership. An engine that was allowed to write when the count
+     * was lower must not write any more, even if the replica leads again by now.
      */
     uint64_t depositions;
     uint64_t transferee;    /* to whom a leader is handing over; 0 = to nobody */
@@ -204,11 +204,15 @@ void raft_read_listen(RaftGroup *group, void (*ended)(void *arg, RaftRead read),
  */
 STATUS raft_read_index(Ctx *cx, RaftGroup *group, int64_t timeout_us, RaftRead *out_read);
 
-/* Lets this replica take leases while it leads. All members must run a program that keeps promises (lease.c). Any thread. */
+/*
+ * Lets this replica take leases while it leads. Every member must run a program version that honours the promises of
+ * lease.c. Any thread.
+ */
 void raft_allow_leases(RaftGroup *group, bool allows);
 /*
- * True: this replica has a lease, so it leads at this moment, and nobody else has acknowledged a commit beyond *out_lsn. Later commits
- * are those of its own engine. Rounds win and renew leases; this call asks for one in time. It takes no lock.
+ * True: this replica holds a lease. So it is the leader at this moment, and no other node has acknowledged a commit
+ * beyond *out_lsn; any later commit comes from this replica's own engine. ReadIndex rounds acquire and renew the lease,
+ * and this call requests a round before the lease expires. It takes no lock.
  */
 bool raft_read_leased(RaftGroup *group, Lsn *out_lsn);
 

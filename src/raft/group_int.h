@@ -28,13 +28,14 @@ typedef struct Link {
     uint64_t commit_sent; /* the highest commit index that an append has carried to it */
     bool has_notice;      /* `notice`, an append that only carries the commit index, is held back */
     RaftMessage notice;
-    uint64_t backlog_after, backlog_last; /* the library has sent these entries, but they have not left; equal = none */
-    uint64_t append_turn;                 /* the last turn in which an append left */
-    int64_t append_us;                    /* when it left */
-    int64_t batch_due_us;                 /* the backlog is a batch that gathers until then; 0 = it is not */
-    int64_t urgent_until_us;              /* before then no batch begins */
+    /* Entries that the library has emitted and send.c has yet to send; equal = none. */
+    uint64_t backlog_after, backlog_last;
+    uint64_t append_turn;                     /* the last turn in which an append left */
+    int64_t append_us;                        /* when it left */
+    int64_t batch_due_us;                     /* the backlog is a batch that gathers until then; 0 = it is not */
+    int64_t urgent_until_us;                  /* before then no batch begins */
     uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
-    uint64_t helped_context;                  /* the last confirmation whose majority it was part of */
+    uint64_t helped_context;                  /* the last ReadIndex whose majority included this member */
     bool has_heartbeat;                       /* `heartbeat`, of the confirmation under way, is held back */
     RaftMessage heartbeat;
 } Link;
@@ -50,14 +51,16 @@ typedef struct Lead {
     uint64_t term;
     uint64_t first_index; /* of its empty entry */
     bool established;
-    int64_t next_entry_us;     /* before then, a new entry waits for the last one's commit */
-    int64_t notices_due_us;    /* 0 = none is held */
-    uint64_t confirming;       /* the context of the ReadIndex under way; 0 = none */
-    uint32_t helpers;          /* other voters that have answered it */
-    bool spares_heartbeats;    /* the library is making its heartbeats, and those who helped last time are a majority */
+    int64_t next_entry_us;  /* before then, a new entry waits for the last one's commit */
+    int64_t notices_due_us; /* 0 = none is held */
+    uint64_t confirming;    /* the context of the ReadIndex under way; 0 = none */
+    uint32_t helpers;       /* other voters that have answered it */
+    /* Set while the library makes heartbeats, if only the last majority is to get them at once. */
+    bool spares_heartbeats;
     int64_t heartbeats_due_us; /* 0 = none is held */
     int64_t lease_asked_us;    /* os_boot_us before its heartbeats left, if they ask for promises */
-    bool has_named_heir;       /* MESSAGE_TIMEOUT_NOW may arrive at any time, so the term has no more leases */
+    /* MESSAGE_TIMEOUT_NOW was sent and may arrive at any time, so this term takes no more leases. */
+    bool has_named_heir;
     /* A transfer first drains the ring, then waits for the commit, and then is the library's. */
     enum { TRANSFER_NONE, TRANSFER_DRAINING, TRANSFER_COMMITTING, TRANSFER_RUNNING } transfer;
     uint64_t transferee;
@@ -69,7 +72,7 @@ typedef struct Round {
     enum { ROUND_NONE, ROUND_ASKING, ROUND_CATCHING_UP } phase;
     uint64_t number; /* as other replicas see it; starts at random, so that no answer to an earlier process counts */
     int64_t begun_us;
-    uint64_t asked_term; /* whose leader was asked last, and when */
+    uint64_t asked_term; /* the term whose leader was asked last; `asked_us` tells when */
     int64_t asked_us;
     WireRead answer;
 } Round;
@@ -140,7 +143,7 @@ struct RaftGroup {
     int64_t led_us;            /* when a leader was known last */
     uint64_t gone_leader;      /* the connection to this leader has broken, and it has not been heard since; 0 = none */
     int64_t leaves_us;         /* when a leader that has committed its own removal ends; 0 = never */
-    int64_t promised_until_us; /* it helps nobody to be elected before then */
+    int64_t promised_until_us; /* until then this replica supports no election, not even its own (lease.c) */
     uint64_t depositions;
     RaftCounts counts;
 
@@ -210,7 +213,7 @@ static inline bool link_has_backlog(const Link *link)
 
 /* Before the append joins the member's backlog: begins, continues or ends its batch. */
 void raft_batch_decide(RaftGroup *g, Link *link, const RaftMessage *append);
-/* Ends the member's batch, and sends it each entry at once for a while. */
+/* Ends the member's batch. For a while afterwards the member gets each entry at once. */
 void raft_batch_urge(RaftGroup *g, Link *link);
 /* Ends the batches that are due, or that a commit may wait for. */
 void raft_batch_end_due(RaftGroup *g);
@@ -240,7 +243,10 @@ int64_t raft_lead_work(RaftGroup *g);
 /* ---- lease.c ---- */
 
 void raft_lease_promise(RaftGroup *g);
-/* Takes note of a message that has arrived. False: stepping it could break a promise. */
+/*
+ * Notes the promise that an arriving heartbeat asks for. False: passing the message to the library could break this
+ * replica's promise to support no election.
+ */
 bool raft_lease_admits(RaftGroup *g, const RaftMessage *message);
 /* The context for a confirmation that begins now, which asks for promises if leases are allowed. */
 uint64_t raft_lease_ask(RaftGroup *g, uint64_t context);

@@ -1,8 +1,9 @@
 /*
  * raft/lease.c: leases (Ongaro's thesis, section 6.4.1), by which a leader confirms reads without a message.
  *
- * Key idea: the heartbeats of a confirmation may ask for a *promise*. Whoever answers one helps nobody to be elected for PROMISE_US,
- * itself included. So once a majority has answered, no other leader exists until PROMISE_US after the confirmation began.
+ * Key idea: the heartbeats of a confirmation may ask for a *promise*. A replica that answers such a heartbeat supports
+ * no election for PROMISE_US, not even its own. So once a majority has answered, no other leader exists until
+ * PROMISE_US after the confirmation began.
  *
  * Both times are constants and are measured by clocks, not in ticks. So pauses, hurried ticks and differing election timeouts do not
  * matter. The one assumption is that no voter's clock runs a quarter faster than the leader's.
@@ -28,7 +29,10 @@ bool raft_lease_admits(RaftGroup *g, const RaftMessage *message)
     if (message->type == MESSAGE_HEARTBEAT && (message->context & CONTEXT_ASKS_PROMISE) != 0) {
         raft_lease_promise(g);
     }
-    /* A request with a context comes from the leader's heir, and the leader has given up its lease before it named one. */
+    /*
+     * A vote request with a context comes from the target of a leadership transfer. The leader has given up its lease
+     * before it told that target to campaign.
+     */
     const bool elects = message->type == MESSAGE_PRE_VOTE || message->type == MESSAGE_PRE_VOTE_ANSWER ||
                         (message->type == MESSAGE_VOTE && message->context == 0);
     return !elects || g->now_us >= g->promised_until_us || PLANTED("broken_promise");

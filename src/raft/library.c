@@ -7,7 +7,8 @@
 
 enum {
     MESSAGES_IN_FLIGHT = 24, /* to one member */
-    STALL_TIMEOUTS = 3,      /* a full replica keeps silent for so long that a leader which depends on it steps down */
+    /* Election timeouts of silence after a full disk, so that a leader which needs this replica steps down. */
+    STALL_TIMEOUTS = 3,
 };
 
 /* ---- the stored log, for the plug-in ---- */
@@ -157,7 +158,10 @@ static bool store_vote(RaftGroup *g, const RaftReady *ready)
     return status == ST_OK;
 }
 
-/* Index and term name an entry's data (Raft's Log Matching Property). A leader's own are empty, but for the proposal. */
+/*
+ * Finds the data of the Ready's entries. Index and term identify a received entry (Raft's Log Matching Property). The
+ * entries that a leader makes itself are empty, except for this turn's proposal.
+ */
 static void find_data(RaftGroup *g, const RaftReady *ready, uint32_t received_count)
 {
     for (uint32_t i = 0; i < ready->entry_count; i++) {
@@ -262,7 +266,10 @@ static bool store_and_send(RaftGroup *g, const RaftReady *ready, uint32_t receiv
 
 static void apply(RaftGroup *g, const RaftReady *ready)
 {
-    /* G5. What the log knows as committed may be recycled, so it learns of an entry only when that is applied. */
+    /*
+     * G5. The log may recycle entries that it knows as committed, so it is told of a commit only after the entry has
+     * been applied.
+     */
     if (ready->members_index > g->members.index) {
         raft_members_apply(g, ready->members_index);
     }

@@ -196,7 +196,7 @@ void raft_members_apply(RaftGroup *g, uint64_t index)
         /* The others may not know of a leader's last commit, and then need its vote and its log once more. */
         g->leaves_us = g->now_us + 1 + (g->role == RAFT_LEADER ? FAREWELL_TIMEOUTS * group_timeout_us(g) : 0);
     }
-    raft_lease_end(g); /* Those who have promised may be no majority of later members. */
+    raft_lease_end(g); /* The voters that promised may be no majority of the new members. */
     raft_announce(g);  /* a caller that waits for its own change must first learn of a lost lead */
     raft_send_notices(g);
     tell_library(g);
@@ -314,7 +314,10 @@ static STATUS ask_and_wait_locked(Ctx *cx, RaftGroup *g, const Change *change)
     shared->change = CHANGE_ASKED;
     raft_request_locked(g);
     Status status = ST_OK;
-    /* Within one lead, the next list is this one. The thread announces the end of a lead before it adopts another's list. */
+    /*
+     * While this replica stays leader, the next list of members is the one requested here. The Raft thread announces a
+     * lost leadership before it adopts another leader's list.
+     */
     while (status == ST_OK && shared->state.depositions == before.depositions) {
         if (shared->state.members_index != before.members_index) {
             return ST_OK;

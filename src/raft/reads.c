@@ -173,7 +173,7 @@ static void end_round_if_answered(RaftGroup *g)
     if (round->phase != ROUND_CATCHING_UP || g->commit < round->answer.index) {
         return;
     }
-    raft_announce(g); /* whoever sees the round must also see a lead that was lost before it */
+    raft_announce(g); /* a caller that sees this round end must also see an earlier loss of the leadership */
     round->phase = ROUND_NONE;
     g->counts.read_rounds++;
     RaftRead read = {atomic_load(&g->ticket_begun), round->answer.lsn, round->answer.term, round->begun_us};

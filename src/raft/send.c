@@ -53,7 +53,7 @@ static bool send_entries(RaftGroup *g, const RaftMessage *message, Str header)
 bool raft_send_message(RaftGroup *g, const RaftMessage *message)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    if (message->type == MESSAGE_TIMEOUT_NOW) { /* The heir's election waits for no promise. */
+    if (message->type == MESSAGE_TIMEOUT_NOW) { /* the target's election ignores the promises of lease.c */
         g->lead.has_named_heir = g->lead.term != 0;
         raft_lease_end(g);
     }
@@ -203,7 +203,9 @@ static void send_as_leader(RaftGroup *g, const RaftMessage *message)
     raft_send_message(g, message);
 }
 
-/* An ineligible replica still times out, because until then it would refuse its vote to the others. */
+/*
+ * An ineligible replica still lets its election timer expire: until it expires, the replica refuses to vote for others.
+ */
 static bool may_campaign(RaftGroup *g)
 {
     return (atomic_load(&g->is_eligible) && g->condition == RAFT_RUNNING) ||

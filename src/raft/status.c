@@ -2,7 +2,7 @@
  * raft/status.c: what the replicas know about each other.
  *
  * With every heartbeat, each replica sends its state and its owner's report to all members. Raft's safety rests on none of it.
- * It serves the views, the choice of an heir, and the decision how much log to keep.
+ * It serves the views, the choice of the next leader, and the decision how much log to keep.
  */
 #include "raft/group_int.h"
 
@@ -65,7 +65,10 @@ void raft_status_receive(RaftGroup *g, uint64_t from, const WireState *state)
     mutex_unlock(&g->mutex);
 }
 
-/* A member that has not been heard keeps all the log, which also covers one that is fetching its base copy. */
+/*
+ * While a member has not reported its state, all of the log is kept. This also covers a member that is fetching its
+ * base copy.
+ */
 static void keep_log(RaftGroup *g)
 {
     uint64_t needed = UINT64_MAX;
@@ -86,7 +89,7 @@ void raft_status_tick(RaftGroup *g, int64_t lost_us)
         g->shared.committed_lately[0] = g->shared.committed_lately[1];
         g->shared.committed_lately[1] = committed;
     }
-    /* The time in which this replica did not listen is not the others' silence. */
+    /* Time in which this thread did not run does not count as silence of the other members. */
     for (uint32_t i = 0; i < g->members.count && lost_us > 0; i++) {
         int64_t *at_us = &g->shared.heard[i].at_us;
         *at_us = *at_us + lost_us < g->now_us ? *at_us + lost_us : g->now_us;
