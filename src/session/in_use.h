@@ -1,5 +1,5 @@
 /*
- * session/in_use.h: keeps functions off the relations that the statements below them are working on.
+ * session/in_use.h: stops a function from using relations that its calling statements are working on.
  */
 #ifndef RDB_SESSION_IN_USE_H
 #define RDB_SESSION_IN_USE_H
@@ -10,12 +10,15 @@
 STATUS in_use_open(Session *s, const CatRelation *rel);
 /* Ends the last in_use_open. */
 void in_use_close(Session *s);
-/* A table whose indexes are being filled, which no plan may use meanwhile. With `rows` it is itself, and no function may read it. */
+/*
+ * A table whose indexes are being filled, which no plan may use meanwhile. With `rows` the table itself is being
+ * filled, and no function may read it.
+ */
 typedef struct InUseFilling {
     Oid table; /* 0 = none */
     bool rows;
 } InUseFilling;
-/* Returns what held before, which the caller puts back. */
+/* Returns the previous value, which the caller restores afterwards. */
 InUseFilling in_use_set_filling(Session *s, InUseFilling filling);
 /* Fails with 55006 for a statement that changes rows and names an open relation, or that reads a table whose rows are not all there. */
 STATUS in_use_admit(Session *s, const LogicalStatement *l);

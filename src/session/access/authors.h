@@ -30,7 +30,7 @@
 typedef struct AuthoredCode {
     Oid author;            /* 0 = nobody but the starter */
     const FnRow *built_in; /* the function, if it has no body */
-    bool is_cursor;        /* the author has opened it, and so lends its own rights to whoever fetches */
+    bool is_cursor;        /* a cursor that the author has opened; it is fetched with the author's rights */
 } AuthoredCode;
 
 /* Calls `work` with the rights that the code gets, and returns its status. The work may end the transaction. */

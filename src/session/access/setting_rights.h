@@ -22,8 +22,8 @@ STATUS session_can_set(Session *s, SettingId id, SettingTarget target, bool *out
 STATUS session_may_set(Session *s, Str name, SettingTarget target);
 
 /*
- * The value of statement_firewall, role_memory_limit or role_max_statements that holds for the session; 0 = none. One that
- * is set for a database or in a file spares superusers, who must be able to take it back.
+ * The value of statement_firewall, role_memory_limit or role_max_statements that holds for the session; 0 = none. A
+ * limit that is set for a database or in a file does not apply to superusers, who must be able to remove it.
  */
 int64_t session_role_limit(const Session *s, SettingId id);
 

@@ -1,5 +1,5 @@
 /*
- * session/cluster/distribution.h: where transactions and statements meet the other groups of a cluster. The module
+ * session/cluster/distribution.h: where transactions and statements meet the other Raft groups of a cluster. The module
  * `distributed` fills the table. Private to session and to that module.
  *
  * The callers test what the comments name, so that a session which uses no other group pays a comparison.
@@ -56,7 +56,10 @@ typedef struct Distribution {
     Status (*first_snapshot)(Session *s);
     Status (*import_snapshot)(Session *s);
     Status (*view_begin)(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);
-    /* Keep all shards of the tables where they are until the transaction ends. Not current: they have moved since it was bound. */
+    /*
+     * These two keep all shards of the tables in their groups until the transaction ends. *out_is_current false: shards
+     * have moved since the statement was bound.
+     */
     Status (*lock_shards)(Session *s, const LogicalStatement *l, bool *out_is_current);
     Status (*lock_shards_of)(Session *s, const CatRelation *rel);
     Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
@@ -105,7 +108,10 @@ static inline Status remote_plan_begins(Session *s, const Plan *p, const void *o
     return LIKELY(is_alone) ? ST_OK : distribution(s)->view_begin(s, p, owner, newer, env);
 }
 
-/* For a plan that its maker cannot replace when it is about to run. Not current: it has to be made or checked again now. */
+/*
+ * Locks the shards early, for a caller that cannot replace the plan once it is about to run. *out_is_current false: the
+ * caller must make or check the plan again now.
+ */
 static inline Status plan_lock_shards(Session *s, const Plan *p, bool *out_is_current)
 {
     *out_is_current = true;
@@ -132,7 +138,10 @@ STATUS notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str pay
 STATUS command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg);
 /* For a changed row in a copy of a reference table: the checks and actions of the distributed tables that reference it. */
 Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
-/* Appends what SET CONSTRAINTS has said in this transaction; and says the same in a participant. 08P01. */
+/*
+ * deferred_put_modes appends the modes that SET CONSTRAINTS has set in this transaction. deferred_take_modes applies
+ * them in a participant, and fails with 08P01 if they are malformed.
+ */
 void deferred_put_modes(const Session *s, StrBuf *out);
 STATUS deferred_take_modes(Session *s, Str modes);
 

@@ -1,5 +1,6 @@
 /*
- * session/cluster/group_ops.h: what the views and metrics ask about further groups, through EngineCluster.groups. Nothing waits.
+ * session/cluster/group_ops.h: what the views and metrics ask about further Raft groups, through EngineCluster.groups.
+ * Nothing waits.
  */
 #ifndef RDB_SESSION_CLUSTER_GROUP_OPS_H
 #define RDB_SESSION_CLUSTER_GROUP_OPS_H

@@ -1,6 +1,6 @@
 /*
- * session/cluster/links.h: how an engine reaches the other groups. The node provides it, in EngineOptions.links, and
- * debug_groups does so for engines in one process.
+ * session/cluster/links.h: how an engine reaches the other Raft groups. The node provides it, in EngineOptions.links,
+ * and debug_groups does so for engines in one process.
  */
 #ifndef RDB_SESSION_CLUSTER_LINKS_H
 #define RDB_SESSION_CLUSTER_LINKS_H

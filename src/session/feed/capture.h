@@ -35,7 +35,10 @@ typedef struct CaptureMark {
 
 void capture_init(Session *s);
 void capture_done(Session *s);
-/* Around a definition: the first gives what the second takes. The second returns `st`, or its own failure. */
+/*
+ * These enclose a definition: the result of capture_before_definition is the `before` of capture_after_definition,
+ * which writes the schema events and returns `st` or its own failure.
+ */
 size_t capture_before_definition(const Session *s);
 STATUS capture_after_definition(Session *s, size_t before, Status st);
 STATUS capture_mark(Session *s, CaptureMark *out_mark);

@@ -31,8 +31,8 @@ ExecMoment as_of_moment(const Session *s);
 /* Fails with 25006. */
 Status as_of_refuse_write(Session *s, const char *command);
 /*
- * Around the call of a routine, which gives as_of_heed the result afterwards. If `ignores`, the routine's statements
- * read the present, unless it sets as_of itself.
+ * To be called before a routine runs; the caller passes the result to as_of_heed afterwards. If `ignores`, the
+ * routine's statements read the present, unless the routine sets as_of itself.
  */
 ExecMoment as_of_ignore(Session *s, bool ignores);
 /*

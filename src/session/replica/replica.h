@@ -96,15 +96,24 @@ void engine_hold_transactions(Engine *e);
  */
 bool engine_wait_drained(Engine *e, int64_t timeout_us);
 void engine_resume_transactions(Engine *e); /* the switchover is given up; it does nothing if none was begun */
-/* The first takes note of the transactions that are open, and holds nobody back. The second tells whether any of them still is. */
+/*
+ * engine_watch_transactions notes the transactions that are open now, and blocks no new ones.
+ * engine_has_watched_transactions tells whether any of the noted ones is still open.
+ */
 void engine_watch_transactions(Engine *e);
 bool engine_has_watched_transactions(Engine *e);
 
 struct Session;
-/* Would a new transaction wait, or fail because the engine is deposed? If so, the second waits as that transaction would. */
+/*
+ * session_is_held: would a new transaction wait, or fail because the engine is deposed? session_await_admission then
+ * waits as that transaction would.
+ */
 bool session_is_held(const struct Session *s);
 STATUS session_await_admission(struct Session *s);
-/* No switchover waits for the session's transaction, unless it has written. For a transaction that itself waits for one. */
+/*
+ * From now on no switchover waits for the session's transaction, unless it has written. For a transaction that itself
+ * waits for a switchover.
+ */
 void session_forgo_drain(struct Session *s);
 
 /* ---- demotion ---- */

@@ -26,7 +26,10 @@ STATUS governor_start(Governor *g, bool follows, Error *err);
 void governor_reload(Governor *g);
 
 struct Crew *governor_crew(Governor *g); /* the threads that help with parallel queries */
-/* Short statements keep so many processors busy: those threads get only the others, less one for the query's own. */
+/*
+ * Reports that short statements keep `busy` processors busy. The helper threads of parallel queries then get only the
+ * remaining processors, less one for the query's own thread.
+ */
 void engine_set_busy_processors(Engine *e, unsigned busy);
 
 /* 22023 for a buffer_pool_size, in bytes, that the machine does not have. */

@@ -32,7 +32,7 @@ STATUS role_limits_join(Session *s); /* at login */
 void role_limits_leave(Session *s);
 void role_limits_from_settings(Session *s);
 
-/* Waits until the session's statement may run; the seat is given up meanwhile. Fails for an interrupt. */
+/* Waits until the session's statement may run; the server can run another worker meanwhile. Fails for an interrupt. */
 STATUS role_turn_await(Session *s);
 void role_turn_release(RoleShare *share);
 /* The statement has ended, or waits for its client's next request. */
@@ -42,7 +42,10 @@ static inline void role_turn_end(RoleShare *share)
         role_turn_release(share);
     }
 }
-/* Around a wait for a lock, whose holder may be in the queue. The statement goes on afterwards, even above the limit. */
+/*
+ * Gives up the statement's turn during a wait for a lock, because the lock's holder may be queued for a turn.
+ * Afterwards the statement goes on, even if that exceeds the limit.
+ */
 void role_turn_yield(RoleShare *share);
 void role_turn_resume(RoleShare *share);
 /* An interrupt has been set. Any thread. */

@@ -54,7 +54,7 @@ typedef struct SessionStats {
     StatsTrack track;
     bool tracks_utility, tracks_planning, shows_query_id;
     bool is_due;                /* a request has begun, and no statement has been counted for it */
-    StatsMark mark;             /* what was used before it has been counted, or is not to be */
+    StatsMark mark;             /* usage up to this mark is counted already, or belongs to no statement */
     _Atomic uint64_t query_id;  /* for pg_stat_activity; 0 = none */
     _Atomic uint64_t conflicts; /* its transactions that replay has ended */
     SessionEnd end;
