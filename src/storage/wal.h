@@ -39,7 +39,7 @@ typedef struct WalFiles {
     uint64_t segment_bytes;
 } WalFiles;
 
-/* What the log tells whoever uses it at present. Each function may be NULL. */
+/* The callbacks of the log's present owner. Each function may be NULL. */
 typedef struct WalOwner {
     void *arg;
     void (*synced_locked)(void *arg);                    /* before the durable LSN rises; under flush_mutex */
@@ -78,7 +78,7 @@ typedef struct Wal {
     _Atomic uint64_t durable;
     _Atomic uint64_t requested;      /* somebody waits for this */
     _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
-    _Atomic bool flusher_rests;      /* without a time to wake up: tell it of requested_soon */
+    _Atomic bool flusher_rests;      /* the flusher sleeps without a timeout; wake it for requested_soon */
     _Atomic bool forcing;            /* somebody is in wal_force; a hint, flush_mutex is what excludes */
     _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
 
@@ -134,7 +134,7 @@ void wal_free(Wal *w);
  */
 Status wal_fail(Wal *w, const char *doing, Error *err);
 Status wal_fail_locked(Wal *w, const char *doing, Error *err);
-void wal_tell(Wal *w); /* tells the owner of a failure, and waiters of that or of progress; under no lock */
+void wal_tell(Wal *w); /* reports a failure to the owner, and runs the waiters; hold no lock */
 static inline bool wal_has_failed(const Wal *w)
 {
     return atomic_load_explicit(&w->failed, memory_order_acquire);

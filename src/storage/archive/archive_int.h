@@ -65,7 +65,10 @@ void archive_hint_if_stuck(Store *s, Error *err);
 /* Logs the state, after making it *changed unless that is NULL. Does not wait for the record. */
 STATUS archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed);
 STATUS archive_state_replay(void *store, Ctx *cx, const WalRecord *rec); /* a ReplayFn */
-/* Are those records all that is not archived, up to `until`? Archiving them would log another, for ever. */
+/*
+ * Are the records of archive_state_log all that is not archived, up to `until`? Archiving them would log another such
+ * record, without end.
+ */
 bool archive_state_is_idle(Store *s, Lsn until);
 /* Holds the log that no checkpoint has given up, and returns its beginning. */
 WalPlace archive_state_hold_all(Store *s);

@@ -14,7 +14,10 @@ typedef struct ArchiverConfig {
     const char *directory; /* absolute; "" = nothing is archived */
     const char *command;   /* for sh, run in that directory; "" = none */
     int64_t timeout_us;    /* 0 = only full segments, and on request */
-    /* Without a directory, may log that waits for an archive go? If not, it stays for a server that archives. */
+    /*
+     * While no directory is set, may log that has not been archived yet be recycled? If not, it is kept for a later
+     * server that archives.
+     */
     bool may_give_up;
     bool is_folder; /* of a larger archive, which is made too if there is a command */
 } ArchiverConfig;
