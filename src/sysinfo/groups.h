@@ -1,5 +1,6 @@
 /*
- * sysinfo/groups.h: what the functions for sequences, sizes, sessions, locks and the archive ask of the other groups of a cluster.
+ * sysinfo/groups.h: what the functions for sequences, sizes, sessions, locks and the archive ask of the other Raft
+ * groups of a cluster.
  */
 #ifndef RDB_SYSINFO_GROUPS_H
 #define RDB_SYSINFO_GROUPS_H
