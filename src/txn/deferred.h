@@ -1,8 +1,9 @@
 /*
  * txn/deferred.h: index entries that wait in memory, to be inserted in the order of their indexes.
  *
- * Nobody but their own transaction can see their rows, so only its own later commands could miss them. Whoever defers entries calls
- * txn_write_deferred before its statement ends, and so does whoever starts a statement in the middle of another.
+ * Only the transaction that made the entries can see their rows, so only its later commands could miss the entries. A
+ * caller that defers entries calls txn_write_deferred before its statement ends. So does a caller that starts a
+ * statement in the middle of another.
  */
 #ifndef RDB_TXN_DEFERRED_H
 #define RDB_TXN_DEFERRED_H

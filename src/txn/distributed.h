@@ -1,5 +1,5 @@
 /*
- * txn/distributed.h: timestamps that several groups share. shared/README.md has the invariants.
+ * txn/distributed.h: timestamps that several Raft groups share. shared/README.md has the invariants.
  *
  * Key idea: each group counts its own commits, and only ever moves its count forward. A snapshot of several groups is the
  * greatest of their counts, and each raises its own to that before it reads.
@@ -48,17 +48,18 @@ void txn_raise_command(Txn *t, uint32_t command);
 
 Ts txn_published(TxnSystem *ts);
 /*
- * Not below the clock, nor below any commit in the log. A group that is told this, and raises what it has published to it, commits
- * later than all that the caller has logged. A restore to a time relies on that order.
+ * Returns a timestamp that is not below the clock, nor below any commit in the log. Another group that raises its
+ * published timestamp to this one commits later than all that the caller has logged. A restore to a time relies on that
+ * order.
  */
 Ts txn_now(TxnSystem *ts);
 /* Later commits and snapshots are not below `least`, until the engine closes. 08P01 for a number that no clock has given. */
 STATUS txn_raise_published(Ctx *cx, TxnSystem *ts, Ts least);
-/* The same for good, once the log is durable up to *out_gate. */
+/* As txn_raise_published, but the bound also survives a restart or failover once the log is durable up to *out_gate. */
 STATUS txn_reach(Ctx *cx, TxnSystem *ts, Ts least, Lsn *out_gate);
 /*
- * Appends a record and waits until it is durable. Then so is all that the caller has seen before, and no other leader had taken
- * over when it looked.
+ * Appends a record and waits until it is durable. On success, all that the caller had seen before the call is durable
+ * too, and no other leader had taken over when the caller saw it.
  */
 STATUS txn_fence(Ctx *cx, TxnSystem *ts);
 /* Between these two, transactions that have written wait at the start of their commit. Neither waits itself. Holds nest. */

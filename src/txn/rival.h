@@ -24,8 +24,9 @@ STATUS txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Ti
 /* Waits until the change that made the verdict BTREE_WAIT is committed or undone. */
 STATUS txn_await_rival(Ctx *cx, Txn *t, const TxnRival *rival);
 /*
- * Tells a SERIALIZABLE transaction that it has learned of the row. If the row `refuses` one of its own and its reads said
- * otherwise: ST_SERIALIZATION_FAILURE.
+ * Records for a SERIALIZABLE transaction that it has read the rival row. `refuses`: the rival keeps one of the
+ * transaction's own rows out. It then fails with ST_SERIALIZATION_FAILURE if the rival contradicts the transaction's
+ * earlier reads.
  */
 STATUS txn_met_rival(Ctx *cx, Txn *t, TxnTable *tb, const TxnRival *rival, bool refuses);
 

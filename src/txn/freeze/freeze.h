@@ -26,7 +26,7 @@ void txn_freeze_for_tests(TxnSystem *ts);
 /* group_scan_enter under the transaction's snapshot, which may have been cancelled (72000). */
 STATUS txn_enter_group(Ctx *cx, Txn *t, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages);
 
-/* Ends the background thread for good, for who wants the store to himself. */
+/* Ends the background thread for good, for a caller that needs exclusive use of the store. */
 void txn_stop_freezing(TxnSystem *ts);
 
 /* For txn_open and txn_close. */

@@ -32,7 +32,9 @@ typedef struct DeadValues {
 
 /* dead_rows.c */
 STATUS dead_row_read(Ctx *cx, const DeadTable *d, const DeadRow *row, DeadValues *out);
-/* Passes on any status but damage. At damage the row stays for the next start, and is no longer confirmed. */
+/*
+ * Returns `st`, unless it reports damage. A damaged row is left for the next start to purge, and loses DEAD_CONFIRMED.
+ */
 STATUS dead_row_survive(Ctx *cx, const DeadTable *d, DeadRow *row, Status st);
 
 /* dead_entries.c: afterwards no index has an entry of a row that is still confirmed. */
