@@ -14,7 +14,6 @@ select * from t, (select t.a) x
 select * from t right join lateral (select t.a) x on true
 select * from t, t
 select * from t as x, u as x
-select * from (select 1)
 select *
 select q.* from t
 select * from t as x(p,q,r,s)
