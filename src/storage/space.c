@@ -286,6 +286,13 @@ static Status grow_by(Ctx *cx, Store *s, uint32_t n)
     return ST_OK;
 }
 
+/* A small file grows by a sixteenth. The caller holds grow_mutex. */
+static uint32_t growth_locked(const Store *s)
+{
+    const uint32_t part = s->space.n_extents / 16 + 2;
+    return part < s->config.grow_extents ? part : s->config.grow_extents;
+}
+
 static Status grow(Ctx *cx, Store *s)
 {
     Space *sp = &s->space;
@@ -295,8 +302,9 @@ static Status grow(Ctx *cx, Store *s)
     spin_unlock(&sp->lock);
     Status st = ST_OK;
     if (!enough) {
-        st = grow_by(cx, s, s->config.grow_extents);
-        if (st == ST_DISK_FULL && s->config.grow_extents > 2) {
+        const uint32_t n = growth_locked(s);
+        st = grow_by(cx, s, n);
+        if (st == ST_DISK_FULL && n > 2) {
             err_clear(cx->err);
             st = grow_by(cx, s, 2);
         }

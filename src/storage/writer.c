@@ -441,6 +441,14 @@ static bool step_ok(Ctx *cx, Store *s, Status st)
     return false;
 }
 
+/* A store that has hardly been used does without spare segments. Admission prepares what an operation needs in any case. */
+static unsigned segments_ahead(Store *s)
+{
+    const uint64_t segment = atomic_load_explicit(&s->wal->segment, memory_order_relaxed); /* relaxed: for a hint */
+    const uint64_t free_bytes = atomic_load_explicit(&s->wal->disk_bytes, memory_order_relaxed);
+    return segment == 1 && free_bytes > s->config.wal_segment_bytes / 2 ? 0 : 2;
+}
+
 /*
  * One turn of everything the page writer does; false when there is no point in another one at once. A step that fails does
  * not keep the others from their turn: on a full disk it is the checkpoint that makes room for the log.
@@ -455,7 +463,7 @@ static bool writer_round(Ctx *cx, Store *s)
     while (ok && written > 0 && needs_cleaning(s)) {
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
-    ok = step_ok(cx, s, wal_prepare_segments(cx, s->wal, 2)) && ok;
+    ok = step_ok(cx, s, wal_prepare_segments(cx, s->wal, segments_ahead(s))) && ok;
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
