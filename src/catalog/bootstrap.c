@@ -4,8 +4,6 @@
  * All tables, indexes and rows are made by one transaction. When it is durable, the root file is written: it says where
  * rdb_storage is, and that says where everything else is. So a directory has a root file and a whole catalog, or neither.
  */
-#include <ctype.h>
-
 #include "catalog/builtin/rows_int.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/text/collator.h"
@@ -160,17 +158,16 @@ static STATUS fill_all(Boot *b)
     return st;
 }
 
-/* The name goes into privileges as it is, where quoting would be needed for others. */
 static STATUS check_admin(Ctx *cx, const char *admin)
 {
-    size_t n = strlen(admin);
-    bool good = n > 0 && n <= CAT_NAME_MAX && !isdigit((unsigned char)admin[0]);
-    for (size_t i = 0; i < n; i++) {
-        good = good && (isalnum((unsigned char)admin[i]) || admin[i] == '_');
+    const size_t n = strlen(admin);
+    if (n == 0 || n > CAT_NAME_MAX || !utf8_valid(admin, n, NULL)) {
+        return err_set(cx->err, ST_INVALID_NAME, "the administrator's name must have 1 to %d bytes of UTF-8", CAT_NAME_MAX);
     }
-    return good ? ST_OK
-                : err_set(cx->err, ST_INVALID_NAME,
-                          "the administrator's name consists of letters, digits and underscores: \"%s\"", admin);
+    if (strncmp(admin, "pg_", 3) == 0 || strcmp(admin, "public") == 0 || strcmp(admin, "none") == 0) {
+        return err_set(cx->err, ST_INVALID_NAME, "the administrator's name \"%s\" is reserved", admin);
+    }
+    return ST_OK;
 }
 
 STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale)
