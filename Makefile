@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb dist distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
+.PHONY: all console plugin install deb dist python-package node-package image distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
         test-all test-rest hostile ci-more asan clang clients format lint lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
@@ -77,6 +77,15 @@ dist: plugin ## build an archive that runs on any Linux with glibc 2.36: build/d
 	@tools/install-deps.sh dist
 	$(NINJA) -C $(BUILD) library
 	@tools/package/dist.py archive $(BUILD) $(DIST)
+
+python-package: dist ### build the package for Python: build/dist/rustdb-VERSION-*.whl
+	@tools/package/dist.py python $(DIST)/rustdb $(DIST)
+
+node-package: dist ### build the package for Node: build/dist/rustdb-VERSION.tgz
+	@tools/package/dist.py node $(DIST)/rustdb $(DIST)
+
+image: dist ## build the container image IMAGE (rustdb) on BASE (Debian 13), with docker, podman or buildah
+	@tools/package/build-image.sh $(DIST)/rustdb $(or $(IMAGE),rustdb) $(BASE)
 
 distros: dist ### as root: the archive, make run and make test in minimal roots of Debian 12 and 13, or of SUITES
 	@tools/install-deps.sh distros
@@ -152,6 +161,9 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
+	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
+	$(NINJA) -C $(BUILD) library
+	tests/lib/test_dist.py $(BUILD) all
 
 format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format
 	@tools/lint.sh format

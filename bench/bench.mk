@@ -12,7 +12,7 @@ bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, tw
 	bench/bench.py $(BUILD) $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -34,6 +34,11 @@ bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REP
 bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/shards.py $(BUILD) $(BENCH)
+
+.PHONY: bench-small
+bench-small: all deps-test ## only the start, copies and size of small databases of it, 2 minutes: bench/SMALL.md
+	@tools/install-deps.sh bench
+	bench/small.py $(BUILD) $(BENCH)
 
 bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench

@@ -116,8 +116,8 @@ class System:
     def is_running(self):
         return self.process is not None and self.process.poll() is None
 
-    def connect(self):
-        return Connection(host=self.host, port=self.port, timeout=3600)
+    def connect(self, database="postgres"):
+        return Connection(host=self.host, port=self.port, database=database, timeout=3600)
 
     def session(self):
         """A connection with the settings under which queries are compared."""
@@ -186,6 +186,7 @@ class RustDB(System):
 class PostgreSQL(System):
     name = "PostgreSQL"
     gentle = 2  # ends the sessions too
+    initdb_options: tuple[str, ...] = ()
     session_settings = ("set max_parallel_workers_per_gather = 0", "set jit = off")
 
     def __init__(self):
@@ -193,7 +194,7 @@ class PostgreSQL(System):
         os.chmod(self.folder, 0o755)
         if os.geteuid() == 0:
             os.chown(self.folder, pwd.getpwnam("postgres").pw_uid, -1)
-        subprocess.run(run_as("postgres", BIN + "initdb", "-D", f"{self.folder}/data", "-U", "postgres", "--locale=C", "--encoding=UTF8", "--data-checksums"),
+        subprocess.run(run_as("postgres", BIN + "initdb", "-D", f"{self.folder}/data", "-U", "postgres", "--locale=C", "--encoding=UTF8", "--data-checksums", *self.initdb_options),
                        check=True, stdout=subprocess.DEVNULL, cwd="/")
 
     def settings(self):

@@ -284,6 +284,13 @@ static inline const char *rdb_string_bytes(const rdb_string *string)
     return string->length <= 12 ? (const char *)string + offsetof(rdb_string, prefix) : string->more.pointer;
 }
 
+/*
+ * Runs a prepared statement that returns rows to its end, and gives them to `write`, a piece at a time, as one stream in Apache Arrow's
+ * IPC format: RDB_DONE. The bytes are valid during that call, which must not use the connection. A result of `write` other than RDB_OK
+ * ends the run as rdb_reset does, and is returned. So does a value that Arrow cannot hold, with RDB_ERROR.
+ */
+RDB_API int rdb_write_arrow(rdb_stmt *stmt, int (*write)(void *arg, const void *bytes, size_t length), void *arg);
+
 /* ---- LISTEN and NOTIFY ---- */
 
 /* Plain data: copy it at will. */

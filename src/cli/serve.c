@@ -285,6 +285,8 @@ Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
         if (st == ST_OK) {
             log_line(engine_log(e), LOG_NOTICE, "ready for connections on %s%s%s, port %u", addresses.p,
                      addresses.len > 0 && dirs.len > 0 ? " and " : "", dirs.p, server_port(*out_server));
+            /* PostgreSQL's words: test libraries wait for them. */
+            log_line(engine_log(e), LOG_NOTICE, "database system is ready to accept connections");
             serve_tell_ready(engine_log(e));
         }
     }

@@ -30,11 +30,16 @@ Name: rustdb
 Version: {version}
 Summary: A database with PostgreSQL's SQL, in your process or as a throw-away server
 License: PostgreSQL
-Requires-Python: >=3.9
+Requires-Python: >=3.11
 Provides-Extra: arrow
 Requires-Dist: pyarrow; extra == "arrow"
 Provides-Extra: sqlalchemy
 Requires-Dist: sqlalchemy>=1.4; extra == "sqlalchemy"
+Provides-Extra: pandas
+Requires-Dist: pyarrow; extra == "pandas"
+Requires-Dist: pandas; extra == "pandas"
+Provides-Extra: polars
+Requires-Dist: polars; extra == "polars"
 """
 ENTRY_POINTS = """[console_scripts]
 rustdb = rustdb.__main__:main

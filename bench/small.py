@@ -1,0 +1,97 @@
+#!/usr/bin/python3
+"""Measures small databases beside PostgreSQL and PGlite: first answer, fresh copies, size. Writes bench/SMALL.md.
+
+    bench/small.py BUILD_FOLDER [--only TEXT]
+"""
+import functools
+import pathlib
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+
+from figures import Figure, main, medians
+from systems import PostgreSQL, RustDB, System
+
+PEER = pathlib.Path(__file__).resolve().with_name("small")
+TURNS = 7
+
+
+class Temporary(RustDB):
+    def command(self) -> list[str]:
+        return [self.program, "serve", "--temporary", "--port", str(self.port), "--socket", self.folder]
+
+
+class Unsynced(PostgreSQL):
+    """PostgreSQL as test suites set it up."""
+
+    initdb_options = ("--no-sync",)
+
+    def settings(self) -> dict[str, str]:
+        return {"fsync": "off", "full_page_writes": "off"}
+
+
+def create_tables(db: System, count: int, database: str = "postgres") -> None:
+    c = db.connect(database)
+    for first in range(0, count, 100):
+        c.query(";".join(f"create table t{n}(id serial primary key, name text not null, added timestamptz)"
+                         for n in range(first, first + 100)))
+    c.close()
+
+
+def megabytes(db: System) -> float:
+    return sum(path.stat().st_blocks for path in pathlib.Path(db.folder, "data").rglob("*")) * 512 / 1e6
+
+
+def first_answer(build: pathlib.Path) -> Iterator[Figure]:
+    def of_server(make: Callable[[], System]) -> float:
+        begin = time.monotonic()
+        with make():
+            return time.monotonic() - begin
+
+    def of_pglite() -> float:
+        return float(subprocess.check_output(["node", PEER / "pglite.mjs"]))
+
+    if not (PEER / "node_modules").exists():
+        subprocess.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=PEER, check=True)
+    ours, *peers = medians([lambda: of_server(lambda: Temporary(build / "rustdb")), lambda: of_server(Unsynced),
+                            of_pglite], TURNS)
+    yield Figure("from nothing to the first answer", f"{ours * 1000:.0f} ms", "at most 50 ms", ours <= 0.05)
+    for name, theirs in zip(("PostgreSQL", "PGlite"), peers):
+        yield Figure(f"the same, beside {name}", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.1 x",
+                     ours <= theirs / 10)
+
+
+def fresh_copy(build: pathlib.Path) -> Iterator[Figure]:
+    def copy(db: System) -> float:
+        c = db.connect()
+        begin = time.monotonic()
+        c.query("create database copy template prepared")
+        took = time.monotonic() - begin
+        c.query("drop database copy")
+        c.close()
+        return took
+
+    with Temporary(build / "rustdb") as rustdb, Unsynced() as postgres:
+        for db in rustdb, postgres:
+            db.do("create database prepared")
+            create_tables(db, 100, "prepared")
+        ours, theirs = medians([functools.partial(copy, db) for db in (rustdb, postgres)], TURNS)
+    yield Figure("a fresh copy of 100 tables", f"{ours * 1000:.0f} ms", "at most 20 ms", ours <= 0.02)
+    yield Figure("the same, beside PostgreSQL", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.33 x",
+                 ours <= theirs / 3)
+
+
+def size(build: pathlib.Path) -> Iterator[Figure]:
+    with RustDB(build / "rustdb") as rustdb, PostgreSQL() as postgres:
+        for work, count, aim in ("a new directory", 0, 5), ("with 10,000 empty tables", 10000, 200):
+            for db in rustdb, postgres:
+                create_tables(db, count)
+                db.do("checkpoint")
+            ours, theirs = megabytes(rustdb), megabytes(postgres)
+            yield Figure(work, f"{ours:,.0f} MB (PostgreSQL: {theirs:,.0f})", f"at most {aim} MB", ours <= aim)
+
+
+if __name__ == "__main__":
+    main([first_answer, fresh_copy, size], "Small databases beside PostgreSQL 15 and PGlite", "small",
+         f"Times are medians of {TURNS} turns, of `serve --temporary`, of PostgreSQL without syncs, and of "
+         "PGlite in memory. Each table has a serial primary key. Sizes include the log.")

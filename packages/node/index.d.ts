@@ -1,0 +1,54 @@
+/// <reference lib="esnext.disposable" />
+
+export interface StartOptions {
+  /** As `rustdb serve --set` takes them. */
+  settings?: Record<string, string | number | boolean>;
+  /** The locale of the databases; C.UTF-8 unless it is given. */
+  locale?: string;
+  /** How many milliseconds the start may take; 60000 unless it is given. */
+  timeout?: number;
+}
+
+/** What a failed statement rejects with. `code` is the SQLSTATE. */
+export interface SqlError extends Error {
+  code: string;
+  detail?: string;
+  hint?: string;
+}
+
+export interface Database extends AsyncDisposable {
+  readonly server: Server;
+  readonly name: string;
+  /** For any PostgreSQL driver. */
+  readonly url: string;
+  /** Runs a text as one transaction, and gives the rows of its last statement, as JSON has them. */
+  execute(sql: string): Promise<unknown[][]>;
+  /** Makes a new database with the same contents. Nobody may be connected to this one. */
+  copy(): Promise<Database>;
+  /** Makes a test's function: it runs `body` with a copy of this database and its own arguments, and drops the copy. */
+  withCopy<A extends unknown[], R>(body: (database: Database, ...rest: A) => R): (...rest: A) => Promise<Awaited<R>>;
+  /** Also ends the sessions that are still connected to it. */
+  drop(): Promise<void>;
+}
+
+export interface Server extends AsyncDisposable {
+  /** Of the database postgres, for any PostgreSQL driver. */
+  readonly url: string;
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+  readonly pid: number;
+  /** The last lines of the server's log. */
+  readonly log: readonly string[];
+  /** As Database.execute, in the database of `url`. */
+  execute(sql: string): Promise<unknown[][]>;
+  createDatabase(options?: { name?: string; template?: string }): Promise<Database>;
+  stop(): Promise<void>;
+}
+
+/**
+ * Starts an empty server on a free port of 127.0.0.1, with a random password.
+ * It runs until stop() or the end of this process, and leaves nothing behind.
+ */
+export function start(options?: StartOptions): Promise<Server>;

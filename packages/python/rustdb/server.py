@@ -1,0 +1,156 @@
+"""Throw-away servers. Each is a child process that stops when its input ends, so it never outlives this process.
+
+The package needs no driver: it runs its own statements over HTTP.
+"""
+import base64
+import collections
+import http.client
+import itertools
+import json
+import os
+import re
+import secrets
+import subprocess
+import tempfile
+import threading
+import urllib.parse
+import weakref
+from typing import IO, Any, Self
+
+from . import errors, native
+from .engine import Settings, setting_texts
+
+HOST = "127.0.0.1"
+USER = "postgres"
+LOG_LINES_MAX = 1000
+READY = re.compile(r"ready for connections on .*, port (\d+)")
+# The password is random and long, so Argon2 would only slow the start down.
+DEFAULTS = {"password_verifiers": "scram-sha-256"}
+
+running: set["Server"] = set()  # so that `start().url` outlasts the garbage collector
+
+
+def quoted(name: str) -> str:
+    return '"' + name.replace('"', '""') + '"'
+
+
+class Database:
+    """A database of a throw-away server. A `with` block drops it."""
+
+    def __init__(self, server: "Server", name: str) -> None:
+        self.server, self.name = server, name
+        self.url = f"postgresql://{USER}:{server.password}@{HOST}:{server.port}/{urllib.parse.quote(name, safe='')}"
+
+    def execute(self, sql: str) -> list[list[Any]]:
+        """Runs a text as one transaction, and gives the rows of its last statement, as JSON has them."""
+        login = base64.b64encode(f"{USER}:{self.server.password}".encode()).decode()
+        client = http.client.HTTPConnection(HOST, self.server.port)
+        try:
+            client.request("POST", "/query?database=" + urllib.parse.quote(self.name, safe=""), sql.encode(),
+                           {"Authorization": f"Basic {login}", "Content-Type": "application/sql"})
+            answer = json.load(client.getresponse())
+        except (OSError, http.client.HTTPException) as error:
+            raise errors.OperationalError(f"the server does not answer: {error}") from error
+        finally:
+            client.close()
+        failure = answer.get("error", answer)  # A long answer may end with an error.
+        if "code" in failure:
+            raise errors.from_fields(*(failure.get(field, "") for field in ("code", "message", "detail", "hint")))
+        rows: list[list[Any]] = answer["rows"]
+        return rows
+
+    def copy(self) -> "Database":
+        """Makes a new database with the same contents. Nobody may be connected to this one."""
+        return self.server.create_database(template=self.name)
+
+    def drop(self) -> None:
+        """Also ends the sessions that are still connected to it."""
+        Database(self.server, "postgres").execute(f"DROP DATABASE IF EXISTS {quoted(self.name)} WITH (FORCE)")
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.drop()
+
+
+def end_process(process: "subprocess.Popen[bytes]", parent: int) -> None:
+    if parent == os.getpid():
+        assert process.stdin is not None
+        process.kill()  # It has nothing to save.
+        process.wait()
+        process.stdin.close()
+
+
+class Server:
+    """See start(). `log` has the last lines of the server's log."""
+
+    host, user = HOST, USER
+
+    def __init__(self, settings: Settings | None, locale: str | None, timeout: float) -> None:
+        self.password = secrets.token_hex(16)
+        self.log: collections.deque[str] = collections.deque(maxlen=LOG_LINES_MAX)
+        self._numbers = itertools.count(1)
+        options = [f"--set={name}={value}" for name, value in (DEFAULTS | setting_texts(settings)).items()]
+        options += [f"--locale={locale}"] if locale else []
+        with tempfile.TemporaryFile() as password:
+            os.write(password.fileno(), self.password.encode())
+            # A session of its own keeps Ctrl-C away from it, so that fixtures can still clean up.
+            process = subprocess.Popen(
+                [native.PROGRAM, "serve", "--temporary", "--until-eof", "--port=0", *options,
+                 f"--password-file=/proc/self/fd/{password.fileno()}"], pass_fds=[password.fileno()],
+                stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)
+        self.pid = process.pid
+        self._stop = weakref.finalize(self, end_process, process, os.getpid())
+        assert process.stderr is not None
+        self.port = self._wait_for_port(process.stderr, timeout)
+        self.url = Database(self, "postgres").url
+
+    def _wait_for_port(self, output: IO[bytes], timeout: float) -> int:
+        log, decided = self.log, threading.Event()
+        ports: list[int] = []
+
+        def read_log() -> None:
+            with output:
+                for line in output:
+                    log.append(line.decode(errors="replace").rstrip())
+                    if not ports and (ready := READY.search(log[-1])):
+                        ports.append(int(ready[1]))
+                        decided.set()
+            decided.set()
+
+        threading.Thread(target=read_log, name="rustdb log", daemon=True).start()
+        decided.wait(timeout)
+        if not ports:
+            self.stop()
+            raise errors.OperationalError("the server did not start:\n" + "\n".join(log))
+        return ports[0]
+
+    def execute(self, sql: str) -> list[list[Any]]:
+        """As Database.execute, in the database of `url`."""
+        return Database(self, "postgres").execute(sql)
+
+    def create_database(self, name: str | None = None, *, template: str = "template1") -> Database:
+        name = name or f"test_{next(self._numbers)}"
+        self.execute(f"CREATE DATABASE {quoted(name)} TEMPLATE {quoted(template)}")
+        return Database(self, name)
+
+    def stop(self) -> None:
+        running.discard(self)
+        self._stop()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+
+def start(*, settings: Settings | None = None, locale: str | None = None, timeout: float = 60) -> Server:
+    """Starts an empty server on a free port of 127.0.0.1, with a random password. Its `url` is for any driver.
+
+    It runs until stop(), the end of its `with` block, or the end of this process, and leaves nothing behind.
+    """
+    server = Server(settings, locale, timeout)
+    running.add(server)
+    return server

@@ -1,0 +1,136 @@
+"""The dialect for SQLAlchemy 1.4 and 2: PostgreSQL's, on the library in this process.
+
+    rustdb:///relative/dir    rustdb:////absolute/dir    rustdb://    (temporary, for the life of the SQLAlchemy engine)
+    rustdb://USER@/dir?database=NAME&SETTING=VALUE
+"""
+# mypy: allow-subclassing-any, disable-error-code="import, no-any-return, override, no-untyped-call, type-arg"
+import decimal
+import threading
+from collections.abc import Callable
+from types import ModuleType
+from typing import Any
+
+import sqlalchemy
+from sqlalchemy import exc, pool, types
+from sqlalchemy.dialects import postgresql
+from sqlalchemy.dialects.postgresql import base
+
+import rustdb
+
+IS_VERSION_1 = sqlalchemy.__version__.startswith("1.")
+Processor = Callable[[Any], Any] | None
+
+
+class Numeric(types.Numeric):
+    """The driver takes both floats and decimals. It gives the column's type, and the model may want the other."""
+
+    def bind_processor(self, dialect: Any) -> Processor:
+        return None
+
+    def result_processor(self, dialect: Any, coltype: Any) -> Processor:
+        if not self.asdecimal:
+            return lambda value: None if value is None else float(value)
+        scale = self._effective_decimal_return_scale
+        return lambda value: decimal.Decimal(f"{value:.{scale}f}") if isinstance(value, float) else value
+
+
+class Float(Numeric, types.Float):
+    pass
+
+
+class Parsed:
+    """The driver has parsed the JSON already."""
+
+    def result_processor(self, dialect: Any, coltype: Any) -> Processor:
+        return None
+
+
+class Json(Parsed, postgresql.JSON):
+    pass
+
+
+class Jsonb(Parsed, postgresql.JSONB):
+    pass
+
+
+class Text(types.String):
+    """A string has no type of its own as a parameter, and functions such as concat() need one."""
+
+    render_bind_cast = True
+
+
+class UuidOfVersion1(postgresql.UUID):
+    def result_processor(self, dialect: Any, coltype: Any) -> Processor:
+        return None if self.as_uuid else lambda value: None if value is None else str(value)
+
+
+class Dialect(base.PGDialect):
+    driver = "rustdb"
+    default_paramstyle = "pyformat"
+    supports_statement_cache = True
+    supports_sane_multi_rowcount = True
+    supports_native_decimal = True
+    supports_server_side_cursors = False
+    supports_unicode_statements = True
+    supports_unicode_binds = True
+    returns_native_bytes = True
+    colspecs = {**base.PGDialect.colspecs, types.Numeric: Numeric, types.Float: Float, types.JSON: Json,
+                postgresql.JSONB: Jsonb,
+                **({postgresql.UUID: UuidOfVersion1} if IS_VERSION_1 else {types.String: Text})}
+    if not IS_VERSION_1:
+        bind_typing = sqlalchemy.engine.interfaces.BindTyping.RENDER_CASTS
+
+    def __init__(self, **options: Any) -> None:
+        if options.get("json_deserializer") is not None:
+            raise exc.ArgumentError("this dialect does not take a json_deserializer")
+        super().__init__(**options)
+        self._temporary: rustdb.Engine | None = None
+        self._temporary_lock = threading.Lock()
+
+    @classmethod
+    def import_dbapi(cls) -> ModuleType:
+        return rustdb
+
+    if IS_VERSION_1:
+        dbapi = import_dbapi
+
+    @classmethod
+    def get_pool_class(cls, url: Any) -> type:
+        return pool.QueuePool
+
+    def create_connect_args(self, url: Any) -> tuple[list[Any], dict[str, Any]]:
+        if url.host or url.port or url.password:
+            raise exc.ArgumentError("rustdb:///DIR opens a directory; for a server, use postgresql://")
+        settings = dict(url.query)
+        names = {"user": url.username or "postgres", "database": settings.pop("database", "postgres")}
+        return [url.database or None], {**names, "settings": settings}
+
+    def connect(self, directory: str | None, settings: dict[str, Any], **options: Any) -> rustdb.Connection:
+        if directory is not None:
+            return rustdb.connect(directory, settings=settings, **options)
+        with self._temporary_lock:
+            self._temporary = self._temporary or rustdb.Engine(settings=settings)
+        return self._temporary.connect(**options)
+
+    def is_disconnect(self, e: Exception, connection: Any, cursor: Any) -> bool:
+        """After XX000 the library refuses every further call on that connection."""
+        return getattr(connection, "closed", False) or getattr(e, "sqlstate", "") in ("08003", "57P01", "XX000")
+
+    def do_ping(self, dbapi_connection: Any) -> bool:
+        dbapi_connection.execute("")
+        dbapi_connection.rollback()
+        return True
+
+    def get_isolation_level_values(self, dbapi_connection: Any) -> tuple[str, ...]:
+        return "AUTOCOMMIT", "READ COMMITTED", "READ UNCOMMITTED", "REPEATABLE READ", "SERIALIZABLE"
+
+    def set_isolation_level(self, dbapi_connection: Any, level: str) -> None:
+        connection = getattr(dbapi_connection, "dbapi_connection", dbapi_connection)
+        level = level.replace("_", " ")
+        if level not in self.get_isolation_level_values(connection):
+            raise exc.ArgumentError(f"{level!r} is no isolation level")
+        connection.rollback()
+        connection.autocommit = True
+        if level != "AUTOCOMMIT":
+            connection.execute(f"SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL {level}")
+            connection.autocommit = False

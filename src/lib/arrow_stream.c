@@ -1,0 +1,119 @@
+/*
+ * lib/arrow_stream.c: a statement's rows as a stream in Arrow's IPC format, by the writer that the server uses.
+ */
+#include "lib/lib_int.h"
+
+#include "arrow/writer.h"
+#include "base/try.h"
+
+enum { ARENA_BLOCK_BYTES = 8192 };
+
+typedef struct Stream {
+    rdb_stmt *stmt;
+    int (*write)(void *arg, const void *bytes, size_t length);
+    void *arg;
+    int answer; /* of the last rdb_next_chunk, or of a `write` that has refused */
+    Ctx cx;
+    Arena fields, scratch;
+    ArrowWriter writer;
+    StrBuf bytes;
+} Stream;
+
+/* ST_END: the host wants no more. */
+static Status hand_over(Stream *s)
+{
+    rdb_conn *c = s->stmt->conn;
+    if (s->bytes.failed) {
+        return ctx_nomem(&s->cx, s->bytes.len);
+    }
+    rdb_stmt *before = c->in_text;
+    c->in_text = s->stmt; /* so the host's calls on the connection are refused */
+    const int answer = s->write(s->arg, s->bytes.p, s->bytes.len);
+    c->in_text = before;
+    strbuf_reset(&s->bytes);
+    if (answer == RDB_OK) {
+        return ST_OK;
+    }
+    s->answer = answer;
+    return ST_END;
+}
+
+static void end_batch(Stream *s)
+{
+    const ArrowBatch batch = arrow_writer_batch(&s->writer);
+    arrow_stream_batch(&batch, &s->bytes);
+    arrow_writer_reset(&s->writer);
+}
+
+/* Takes as many rows of the chunk as fit into the batch. The next chunk begins behind them. */
+static Status add_rows(Stream *s)
+{
+    rdb_stmt *t = s->stmt;
+    uint32_t taken = 0;
+    FnCtx fx = {.cx = &s->cx, .arena = &s->scratch, .facts = session_facts(t->conn->session)};
+    arena_reset(&s->scratch);
+    TRY(arrow_writer_add(&s->writer, &fx, t->columns, t->chunk, &taken));
+    ASSERT(taken > 0 && taken <= t->rows);
+    t->at = taken - 1;
+    if (!arrow_writer_is_full(&s->writer)) {
+        return ST_OK;
+    }
+    end_batch(s);
+    return hand_over(s);
+}
+
+/* The columns are asked for after the run has begun, because a plan follows the changes of its tables. */
+static Status write_all(Stream *s)
+{
+    rdb_chunk chunk;
+    const ArrowField *fields = NULL;
+    s->answer = rdb_next_chunk(s->stmt, &chunk);
+    if (s->answer == RDB_ERROR) {
+        return ST_END;
+    }
+    ASSERT(s->stmt->columns != NULL);
+    const uint32_t n_columns = s->stmt->columns->n;
+    TRY(arrow_fields_of(&s->cx, &s->fields, s->stmt->columns, &fields));
+    TRY(arrow_writer_init(&s->writer, &s->cx, &s->fields, fields, n_columns));
+    arrow_stream_schema(fields, n_columns, &s->bytes);
+    for (; s->answer == RDB_ROW; s->answer = rdb_next_chunk(s->stmt, &chunk)) {
+        TRY(add_rows(s));
+    }
+    if (s->answer != RDB_DONE) {
+        return ST_END;
+    }
+    if (s->writer.rows > 0) {
+        end_batch(s);
+    }
+    arrow_stream_end(&s->bytes);
+    return hand_over(s);
+}
+
+int rdb_write_arrow(rdb_stmt *stmt, int (*write)(void *arg, const void *bytes, size_t length), void *arg)
+{
+    if (stmt == NULL || !conn_turn(stmt->conn, stmt)) {
+        return RDB_ERROR;
+    }
+    rdb_conn *c = stmt->conn;
+    if (stmt->statement == NULL || stmt->columns == NULL) {
+        return conn_fail(c, ST_FEATURE_NOT_SUPPORTED, "Arrow's format is for a prepared statement that returns rows");
+    }
+    Error err;
+    Stream s = {.stmt = stmt, .write = write, .arg = arg};
+    err_clear(&err);
+    arena_init(&s.fields, conn_budget(c), ARENA_BLOCK_BYTES);
+    arena_init(&s.scratch, conn_budget(c), ARENA_BLOCK_BYTES);
+    strbuf_init(&s.bytes, conn_budget(c));
+    ctx_init(&s.cx, &err, conn_budget(c), &s.scratch);
+    const Status st = write_all(&s);
+    if (st != ST_OK && st != ST_END) {
+        error_out(&err, &c->last_error);
+        s.answer = RDB_ERROR;
+    }
+    rdb_reset(stmt);
+    arrow_writer_done(&s.writer);
+    strbuf_done(&s.bytes);
+    arena_done(&s.scratch);
+    arena_done(&s.fields);
+    return s.answer;
+}

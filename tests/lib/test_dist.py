@@ -1,0 +1,149 @@
+#!/usr/bin/python3
+"""The archive and the packages for Python and Node, installed outside the checkout, with the manual's examples.
+
+    tests/lib/test_dist.py BUILD [all]
+
+`all` also installs from a git URL, and runs Python's examples with conda-forge's pandas, polars and SQLAlchemy 2.
+"""
+import importlib.util
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / part) for part in ("tests", "tests/unit/build", "tests/clients", "tools/manual")]
+import cluster  # noqa: E402
+import conda  # noqa: E402
+import links  # noqa: E402
+import tap  # noqa: E402
+
+BUILD = pathlib.Path(sys.argv[1]).resolve()
+IS_ALL = sys.argv[2:] == ["all"]
+EXAMPLES = re.findall(r"^```(python|js)\n(.*?)^```", (ROOT / "docs/connect/PYTHON_AND_NODE.md").read_text("utf-8"),
+                      re.MULTILINE | re.DOTALL)
+os.environ["COMPRESSION"] = "0"
+
+
+def run(*command, **more):
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=1800, **more)
+    assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
+    return done.stdout.strip()
+
+
+def make(kind, source):
+    return run(ROOT / "tools/package/dist.py", kind, source, TOP / "made")
+
+
+def new_folder():
+    return pathlib.Path(tempfile.mkdtemp(dir=TOP))
+
+
+def the_archive_needs_only_glibc():
+    for binary in FOLDER / "bin/rustdb", *(FOLDER / "lib").rglob("*.so*"):
+        outside = {name for name, path in re.findall(r"(\S+) => (\S+)", run("ldd", binary))
+                   if FOLDER not in pathlib.Path(path).resolve().parents}
+        assert outside <= {"libc.so.6", "libm.so.6", "libresolv.so.2", "libdl.so.2", "libpthread.so.0"}, outside
+    doc = FOLDER / "share/doc/rustdb"
+    assert all(list(doc.glob(f"licences/{name}*")) for name in ("libicu", "libssl", "tzdata", "rustdb-raft"))
+    assert not list(links.broken(list(doc.rglob("*.md"))))
+
+
+def its_program_and_library_work_where_they_are_unpacked():
+    work = new_folder()
+    (work / "rustdb").symlink_to(FOLDER / "bin/rustdb")
+    sql = ("select timestamptz '2024-07-01 12:00Z' at time zone 'US/Eastern', to_tsvector('german', 'Häuser'),"
+           " 'a' < 'B' collate \"de-x-icu\", length(encrypt('a', 'b', 'bf'))")
+    assert run(work / "rustdb", "shell", "--data", work / "d", "-Atqc", "create extension pgcrypto", "-c", sql) == (
+        "2024-07-01 08:00:00|'haus':1|t|8")
+    flags = run("pkg-config", "--cflags", "--libs", FOLDER / "lib/pkgconfig/rustdb.pc").split()
+    run("gcc", ROOT / "examples/people.c", *flags, "-o", work / "people")
+    assert "Ada" in run(work / "people", work / "d")
+    with cluster.Cluster(work / "rustdb", size=1) as one:
+        assert one.leader().rows("SELECT count(*) FROM rustdb_nodes") == [("1",)]
+
+
+def a_killed_program_leaves_no_server(work, *command):
+    """The command prints the id of a server that it has started, and waits."""
+    (work / "tmp").mkdir()
+    with subprocess.Popen(command, cwd=work, env={**os.environ, "TMPDIR": str(work / "tmp")},
+                          stdout=subprocess.PIPE) as process:
+        status = pathlib.Path(f"/proc/{int(process.stdout.readline())}/cmdline")
+        assert b"--temporary" in status.read_bytes()
+        process.send_signal(signal.SIGKILL)
+    deadline = time.monotonic() + 100
+    while subprocess.run(["grep", "-qs", "temporary", status], check=False).returncode == 0:
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+    assert not list((work / "tmp").iterdir())
+
+
+def try_python(base, source, has_all):
+    work = new_folder()
+    run(base, "-m", "venv", "--system-site-packages", work / "venv")
+    python = work / "venv/bin/python"
+    run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check", source)
+    assert run(work / "venv/bin/rustdb", "--version") == f"rustdb {VERSION}"
+    for text in (text for language, text in EXAMPLES if language == "python"):
+        lacking = "pandas" in text or ("sqlalchemy" in text and importlib.util.find_spec("sqlalchemy") is None)
+        if has_all or not lacking:
+            (work / "test_example.py").write_text(text, encoding="utf-8")
+            run(python, *(["-m", "pytest"] if "import pytest" in text else []), "test_example.py", cwd=work)
+    a_killed_program_leaves_no_server(
+        work, python, "-c", "import rustdb, time; print(rustdb.start().pid, flush=True); time.sleep(200)")
+
+
+def try_node(source):
+    if shutil.which("npm") is None:
+        raise tap.Skip("npm is missing")
+    work = new_folder()
+    (work / "package.json").write_text("{}")
+    run("npm", "install", "--offline", "--no-audit", "--no-fund", "--cache", work / "cache", source, cwd=work)
+    assert json.loads((work / "node_modules/rustdb/package.json").read_text())["version"] == VERSION
+    assert run(work / "node_modules/.bin/rustdb", "--version") == f"rustdb {VERSION}"
+    for text in (text for language, text in EXAMPLES if language == "js"):
+        (work / "example.mjs").write_text(text, encoding="utf-8")
+        run("node", "example.mjs", cwd=work)
+    run("node", "--input-type=module", "-e", """import assert from 'node:assert'; import { start } from 'rustdb';
+        await assert.rejects(start({ settings: { no_such: 1 } }), /no_such/);
+        await assert.rejects((await start()).execute('select 1 / 0'), { code: '22012' });""", cwd=work)
+    a_killed_program_leaves_no_server(
+        work, "node", "-e", "require('rustdb').start().then((s) => console.log(`${s.pid}`)); setTimeout(() => 0, 2e5)")
+
+
+def the_wheel_runs_the_examples():
+    try_python(sys.executable, make("python", FOLDER), False)
+
+
+def the_package_for_npm_runs_the_examples():
+    try_node(make("node", FOLDER))
+
+
+def pip_installs_from_git_beside_other_builds_of_its_libraries():
+    programs = conda.environment(BUILD / "conda-python", "python=3.12", "pip", "pytest", "psycopg2", "pyarrow",
+                                 "pandas", "polars", "sqlalchemy>=2")
+    if programs is None:
+        raise tap.Skip("micromamba is missing")
+    try_python(programs / "python", f"git+file://{ROOT}", True)
+    run(programs / "python", ROOT / "tests/lib/test_python.py", BUILD)
+
+
+def npm_installs_from_git():
+    try_node(f"git+file://{ROOT}")
+
+
+with tempfile.TemporaryDirectory(prefix="rustdb-test-") as top:
+    TOP = pathlib.Path(top).resolve()
+    run("tar", "-xf", make("archive", BUILD), "-C", TOP)
+    (FOLDER,) = TOP.glob("rustdb-*")
+    VERSION = FOLDER.name.removeprefix("rustdb-")
+    os.environ["RUSTDB_DIST"] = str(FOLDER)
+    tap.run(the_archive_needs_only_glibc, its_program_and_library_work_where_they_are_unpacked,
+            the_wheel_runs_the_examples, the_package_for_npm_runs_the_examples,
+            *([pip_installs_from_git_beside_other_builds_of_its_libraries, npm_installs_from_git] if IS_ALL else []))
