@@ -2,6 +2,7 @@
  * plan/shard/split.c: from a bound statement to the plan of its coordinator (see split.h).
  */
 #include "base/guard.h"
+#include "plan/sample.h"
 #include "plan/shard/cutter.h"
 #include "types/user_fn.h"
 
@@ -249,7 +250,9 @@ Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
     PlanStatistics for_any = *statistics; /* a fragment numbers its parameters in its own way */
     for_any.params = NULL;
     Status failed = ST_OK;
+    Samples samples = {.n = 0};
     Cutter c = {.p = {.cx = cx,
+                      .samples = &samples,
                       .b = {.cx = cx, .arena = &plan->arena, .registry = registry},
                       .plan = plan,
                       .settings = settings,
