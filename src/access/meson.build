@@ -13,6 +13,7 @@ access_sources = files(
   'encoded/column_dictionary.c',
   'encoded/column_encode.c',
   'encoded/column_filter.c',
+  'encoded/column_part.c',
   'encoded/column_read.c',
   'encoded/column_strings.c',
   'encoded/column_summary.c',

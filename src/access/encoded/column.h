@@ -51,6 +51,17 @@ typedef struct ColumnReader ColumnReader;
  */
 STATUS column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_rows, ColumnReader **out_reader);
 
+/* An encoding that lies elsewhere. */
+typedef struct ColumnSource {
+    Status (*read)(void *arg, uint32_t offset, uint32_t len, uint8_t *out_bytes);
+    void *arg;
+    uint32_t bytes;
+    uint8_t *room; /* as `bytes` of column_open, but nothing need be in it */
+} ColumnSource;
+/* A reader for one column_decode of the n rows from `first` on. It reads only the bytes that those need. Also the statuses of `read`. */
+STATUS column_open_rows(Ctx *cx, Arena *arena, const ColumnSource *source, unsigned width, uint32_t n_rows,
+                        uint32_t first, uint32_t n, ColumnReader **out_reader);
+
 /* A predicate in terms of one reader's codes. Lives in the reader's arena, and keeps `pred` by pointer. */
 typedef struct ColumnTest ColumnTest;
 STATUS column_test_new(Ctx *cx, ColumnReader *reader, const HeapPredicate *pred, ColumnTest **out_test);

@@ -146,6 +146,10 @@ STATUS column_stored_range(Ctx *cx, ColumnReader *reader, uint32_t first, uint32
 /* The selected values of a LIST_FRAME, cut or extended to `value_bytes`. */
 void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned value_bytes, void *out);
 
+/* column_part.c. Bytes from .. to - 1 of a part of the encoding, which lies in source->room. */
+STATUS column_fetch(const ColumnSource *source, const uint8_t *part, size_t from, size_t to);
+STATUS column_fetch_rows(Ctx *cx, const ColumnSource *source, ColumnReader *reader, uint32_t first, uint32_t n);
+
 /* Values of a list of strings: n from `first` on, or those that `indexes` names. */
 typedef struct StringChoice {
     uint32_t first;

@@ -17,28 +17,45 @@ Status column_corrupted(Ctx *cx)
 
 /* ---- opening ---- */
 
+/* What is left of an encoding that is being taken apart. */
+typedef struct Rest {
+    Str bytes;
+    const ColumnSource *source; /* NULL: they are all there */
+    Status fetched;
+} Rest;
+
 /* Takes the next part, with its padding, off the front of *io_rest. NULL if that is too short. */
-static const uint8_t *take(Str *io_rest, size_t len)
+static const uint8_t *take(Rest *io_rest, size_t len)
 {
     const size_t padded = (len + 7) / 8 * 8;
-    if (padded > io_rest->len) {
+    if (padded > io_rest->bytes.len) {
         return NULL;
     }
-    const char *part = io_rest->p;
-    *io_rest = (Str){part + padded, io_rest->len - padded};
+    const char *part = io_rest->bytes.p;
+    io_rest->bytes = (Str){part + padded, io_rest->bytes.len - padded};
     return (const uint8_t *)part;
 }
 
-static bool take_copy(Str *io_rest, void *out, size_t len)
+/* The same for a part that all rows need. */
+static const uint8_t *take_whole(Rest *io_rest, size_t len)
 {
     const uint8_t *part = take(io_rest, len);
+    if (part != NULL && io_rest->source != NULL) {
+        io_rest->fetched = column_fetch(io_rest->source, part, 0, len);
+    }
+    return io_rest->fetched == ST_OK ? part : NULL;
+}
+
+static bool take_copy(Rest *io_rest, void *out, size_t len)
+{
+    const uint8_t *part = take_whole(io_rest, len);
     if (part != NULL) {
         memcpy(out, part, len);
     }
     return part != NULL;
 }
 
-static bool take_packed(Str *io_rest, size_t n, unsigned bits, Packed *out)
+static bool take_packed(Rest *io_rest, size_t n, unsigned bits, Packed *out)
 {
     *out = (Packed){take(io_rest, packed_bytes(n, bits)), bits};
     return out->bytes != NULL;
@@ -59,14 +76,14 @@ static bool head_is_valid(const ColumnHead *head, unsigned width, uint32_t n_row
            !(head->has_dictionary && head->list_form == LIST_FRAME);
 }
 
-static bool take_strings(Str *io_rest, ColumnReader *r)
+static bool take_strings(Rest *io_rest, ColumnReader *r)
 {
     if (r->head.list_bits > 32 || !take_copy(io_rest, &r->strings, sizeof r->strings) ||
         !take_packed(io_rest, r->head.n_values + 1, r->head.list_bits, &r->packed)) {
         return false;
     }
     if (r->head.list_form == LIST_SYMBOLS) {
-        r->symbols = (const SymbolTable *)take(io_rest, sizeof(SymbolTable));
+        r->symbols = (const SymbolTable *)take_whole(io_rest, sizeof(SymbolTable));
         if (r->symbols == NULL || !symbol_table_is_valid(r->symbols)) {
             return false;
         }
@@ -75,7 +92,7 @@ static bool take_strings(Str *io_rest, ColumnReader *r)
     return r->bytes != NULL;
 }
 
-static bool take_list(Str *io_rest, ColumnReader *r)
+static bool take_list(Rest *io_rest, ColumnReader *r)
 {
     switch (r->head.list_form) {
     case LIST_PLAIN:
@@ -90,28 +107,28 @@ static bool take_list(Str *io_rest, ColumnReader *r)
     }
 }
 
-static bool take_parts(Str rest, unsigned width, ColumnReader *r)
+static bool take_parts(Rest *rest, unsigned width, ColumnReader *r)
 {
     const ColumnHead *head = &r->head;
-    if (!take_copy(&rest, &r->head, sizeof r->head) || !head_is_valid(head, width, r->n_rows)) {
+    if (!take_copy(rest, &r->head, sizeof r->head) || !head_is_valid(head, width, r->n_rows)) {
         return false;
     }
     if (head->null_form == NULLS_ALL) {
-        return rest.len == 0;
+        return rest->bytes.len == 0;
     }
     if (head->null_form != NULLS_NONE) {
-        r->nulls = take(&rest, packed_bytes(r->n_rows, 1));
+        r->nulls = take(rest, packed_bytes(r->n_rows, 1));
         if (r->nulls == NULL) {
             return false;
         }
     }
-    if (head->has_dictionary && !take_packed(&rest, head->n_stored, packed_bits_for(head->n_values - 1), &r->codes)) {
+    if (head->has_dictionary && !take_packed(rest, head->n_stored, packed_bits_for(head->n_values - 1), &r->codes)) {
         return false;
     }
-    return take_list(&rest, r) && rest.len == 0;
+    return take_list(rest, r) && rest->bytes.len == 0;
 }
 
-Status column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_rows, ColumnReader **out_reader)
+static Status open_reader(Ctx *cx, Arena *arena, Rest *rest, unsigned width, uint32_t n_rows, ColumnReader **out_reader)
 {
     ASSERT(width >= HEAP_W1 && width <= HEAP_STRING);
     ColumnReader *reader = arena_alloc(arena, sizeof *reader);
@@ -120,11 +137,25 @@ Status column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_
     }
     *reader = (ColumnReader){
         .n_rows = n_rows, .value_bytes = heap_width_bytes(width), .kernels = packed_kernels(), .arena = arena};
-    if (n_rows == 0 || n_rows > COLUMN_ROWS_MAX || !take_parts(bytes, width, reader)) {
-        return column_corrupted(cx);
+    if (n_rows == 0 || n_rows > COLUMN_ROWS_MAX || !take_parts(rest, width, reader)) {
+        return rest->fetched != ST_OK ? rest->fetched : column_corrupted(cx);
     }
     *out_reader = reader;
     return ST_OK;
+}
+
+Status column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_rows, ColumnReader **out_reader)
+{
+    return open_reader(cx, arena, &(Rest){.bytes = bytes, .fetched = ST_OK}, width, n_rows, out_reader);
+}
+
+Status column_open_rows(Ctx *cx, Arena *arena, const ColumnSource *source, unsigned width, uint32_t n_rows,
+                        uint32_t first, uint32_t n, ColumnReader **out_reader)
+{
+    Rest rest = {{(const char *)source->room, source->bytes}, source, ST_OK};
+    memset(source->room + source->bytes, 0, COLUMN_SLACK);
+    TRY(open_reader(cx, arena, &rest, width, n_rows, out_reader));
+    return column_fetch_rows(cx, source, *out_reader, first, n);
 }
 
 /* ---- stored rows ---- */

@@ -8,6 +8,9 @@
 #include "base/try.h"
 
 enum { REBUILD_ARENA_BYTES = 96 * 1024 };
+enum {
+    LONG_COLUMN_BYTES = 4 * PAGE_BYTES
+}; /* skipping less of a column does not pay for a further read from the disk */
 
 /* ---- parts ---- */
 
@@ -91,9 +94,33 @@ typedef struct Rebuilding {
     unsigned index;
     uint8_t *page;
     Arena arena;
+    uint32_t column_offset; /* of the one that is being read */
     uint64_t nulls[HEAP_WORDS_MAX];
 } Rebuilding;
 
+/* Short columns that follow one another come from the disk at once, with the head of the long one behind them. */
+static Status read_ahead(const Rebuilding *r)
+{
+    uint32_t from = 0;
+    for (unsigned column = 0; column <= skeletons_column(&r->head); column++) {
+        GroupColumn c;
+        TRY(row_group_column(r->cx, r->group, column, &c));
+        if (c.bytes >= LONG_COLUMN_BYTES) {
+            group_read_ahead(r->cx, r->group, from, c.offset + COLUMN_SLACK);
+            from = c.offset + c.bytes;
+        }
+    }
+    group_read_ahead(r->cx, r->group, from, r->group->bytes);
+    return ST_OK;
+}
+
+static Status read_column(void *arg, uint32_t offset, uint32_t len, uint8_t *out_bytes)
+{
+    const Rebuilding *r = arg;
+    return group_read(r->cx, r->group, r->column_offset + offset, len, out_bytes);
+}
+
+/* For the rows of the page. */
 static Status open_column(Rebuilding *r, unsigned column, unsigned width, ColumnReader **out_reader)
 {
     GroupColumn c;
@@ -101,10 +128,16 @@ static Status open_column(Rebuilding *r, unsigned column, unsigned width, Column
     if (c.width != width || c.is_fill) {
         return row_group_contradiction(r->cx);
     }
-    uint8_t *room = arena_alloc(&r->arena, c.bytes + (size_t)COLUMN_SLACK);
-    return room != NULL
-               ? row_group_open_column(r->cx, r->group, &c, column_rows(&r->head, column), room, &r->arena, out_reader)
-               : ctx_nomem(r->cx, c.bytes);
+    const ColumnSource source = {read_column, r, c.bytes, arena_alloc(&r->arena, c.bytes + (size_t)COLUMN_SLACK)};
+    if (source.room == NULL) {
+        return ctx_nomem(r->cx, c.bytes);
+    }
+    const bool is_skeleton = column == skeletons_column(&r->head);
+    const uint32_t *first_row = &r->head.first_row[r->index];
+    r->column_offset = c.offset;
+    return column_open_rows(r->cx, &r->arena, &source, width, column_rows(&r->head, column),
+                            is_skeleton ? skeleton_row(&r->head, r->index) : first_row[0],
+                            is_skeleton ? 1 : first_row[1] - first_row[0], out_reader);
 }
 
 static Status put_skeleton(Rebuilding *r)
@@ -179,6 +212,7 @@ static Status put_values(Rebuilding *r, unsigned column, unsigned width, uint8_t
 static Status rebuild(Rebuilding *r)
 {
     TRY(row_group_head(r->cx, r->group, &r->head));
+    TRY(read_ahead(r));
     TRY((r->head.pages >> r->index & 1) != 0 ? put_skeleton(r) : row_group_contradiction(r->cx));
     for (unsigned c = 0; c < r->head.n_columns; c++) {
         const HeapDir *d = &heap_dir(r->page)[c];

@@ -77,6 +77,8 @@ STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
 void groups_prefetch(StoreObject *o, uint32_t start);
 STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
                   void *out_bytes); /* ST_CORRUPTED beyond its end */
+/* Brings the bytes from .. to - 1 into the pool, with as few reads as may be. A hint: the range may be empty, or beyond the end. */
+void group_read_ahead(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to);
 /* The first bytes in place, as many as the first page has. Valid until group_close. */
 Str group_first_bytes(const GroupReader *r);
 void group_close(GroupReader *r);

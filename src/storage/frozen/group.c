@@ -350,6 +350,15 @@ static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t a
     return is_part ? ST_OK : group_damaged(cx, r, "its row group has lost a page");
 }
 
+void group_read_ahead(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to)
+{
+    const uint32_t first = from > GROUP_HEAD_ROOM ? (from - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES : 0;
+    const uint32_t end = parts_for(to < r->bytes ? to : r->bytes);
+    if (first < end) {
+        buf_read_together(cx, r->store, &group_head(r->head->page)->parts[first], end - first);
+    }
+}
+
 Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, void *out_bytes)
 {
     const Str first = group_first_bytes(r);
@@ -367,7 +376,7 @@ Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, 
     }
     uint32_t part = (offset - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES;
     uint32_t at = (offset - (uint32_t)GROUP_HEAD_ROOM) % PAGE_BODY_BYTES;
-    buf_read_together(cx, r->store, &group_head(r->head->page)->parts[part], parts_for(offset + len) - part);
+    group_read_ahead(cx, r, offset, offset + len);
     for (; len > 0; part++, at = 0) {
         const uint32_t n = len < PAGE_BODY_BYTES - at ? len : PAGE_BODY_BYTES - at;
         TRY(read_part(cx, r, part, at, n, to));
@@ -389,7 +398,6 @@ Status group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     TRY(reader_on(cx, head, extent_of(id), &r));
     const GroupHead *h = group_head(head->page);
     const unsigned index = (unsigned)(page_number(id) % EXTENT_PAGES);
-    buf_read_together(cx, s, h->parts, h->n_parts);
     page_init(f->page, id, (ObjId){h->head.object}, h->start + index, PAGE_TABLE, 0);
     page_header(f->page)->lsn = h->as_of;
     const Status st = (h->pages & page_bit(id)) != 0 ? s->registry.rebuild_page(cx, &r, index, f->page)

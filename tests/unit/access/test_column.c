@@ -357,20 +357,46 @@ static void compare_decoded(const Fixture *f, const Range *range, bool all, cons
     assert_int_equal(((const uint8_t *)out->data)[(all ? n : HEAP_SLOTS_MAX) * value_bytes], CANARY);
 }
 
-static Status try_decode(Fixture *f, ColumnReader *reader, bool compares)
+static Status decode_range(Fixture *f, ColumnReader *reader, const Range *range, bool all, bool compares)
 {
     _Alignas(16) uint8_t data[(HEAP_SLOTS_MAX + 2) * 16];
     uint64_t nulls[HEAP_WORDS_MAX];
-    const Range range = random_range(f);
-    const bool all = below(f, 3) == 0;
     HeapColumnOut out = {.data = data + reader->value_bytes, .nulls = nulls};
     memset(data, CANARY, sizeof data);
     memset(nulls, CANARY, sizeof nulls);
-    TRY(column_decode(&f->cx, reader, range.first, range.n, all ? NULL : &range.selection, &f->arena, &out));
+    TRY(column_decode(&f->cx, reader, range->first, range->n, all ? NULL : &range->selection, &f->arena, &out));
     if (compares) {
-        compare_decoded(f, &range, all, &out);
+        compare_decoded(f, range, all, &out);
     }
     return ST_OK;
+}
+
+static Status try_decode(Fixture *f, ColumnReader *reader, bool compares)
+{
+    const Range range = random_range(f);
+    return decode_range(f, reader, &range, below(f, 3) == 0, compares);
+}
+
+static Status read_bytes(void *arg, uint32_t offset, uint32_t len, uint8_t *out_bytes)
+{
+    const Fixture *f = arg;
+    assert_true(offset + (size_t)len <= f->len);
+    memcpy(out_bytes, f->bytes + offset, len);
+    return ST_OK;
+}
+
+/* The bytes that are not fetched are garbage. */
+static Status try_some_rows(Fixture *f, bool compares)
+{
+    const Range range = random_range(f);
+    const ColumnSource source = {read_bytes, f, (uint32_t)f->len, malloc(f->len + COLUMN_SLACK)};
+    ColumnReader *reader = NULL;
+    memset(source.room, (int)below(f, 256), f->len + COLUMN_SLACK);
+    Status st =
+        column_open_rows(&f->cx, &f->arena, &source, f->values.width, f->values.n, range.first, range.n, &reader);
+    st = st == ST_OK ? decode_range(f, reader, &range, true, compares) : st;
+    free(source.room);
+    return st;
 }
 
 /* A Bloom filter lets it pass by chance, and a summary need not. */
@@ -416,6 +442,7 @@ static Status try_reading(Fixture *f, bool portable, unsigned rounds, bool compa
     for (unsigned i = 0; i < rounds; i++) {
         TRY(try_decode(f, reader, compares));
         TRY(try_filter(f, reader, compares));
+        TRY(try_some_rows(f, compares));
     }
     return ST_OK;
 }
