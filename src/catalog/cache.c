@@ -16,6 +16,7 @@
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
  */
 #include "catalog/catalog_int.h"
+#include "catalog/many_tables.h"
 #include "catalog/objects/publication.h"
 
 #include "base/rng.h"
@@ -241,6 +242,7 @@ static unsigned buckets_of(uint64_t hash)
 
 void cache_block(Catalog *c, uint64_t hash)
 {
+    atomic_fetch_add(&c->blocks_begun, 1);
     for (unsigned i = 0; i < buckets_of(hash); i++) {
         block_bucket(c, bucket_of(c, hash - i), hash);
     }
@@ -251,6 +253,14 @@ void cache_unblock(Catalog *c, uint64_t hash)
     for (unsigned i = 0; i < buckets_of(hash); i++) {
         unblock_bucket(bucket_of(c, hash - i));
     }
+    atomic_fetch_add(&c->blocks_ended, 1);
+}
+
+/* The ends are read first: if as many have begun afterwards, none was under way in between. */
+uint64_t catalog_generation(const CatView *v)
+{
+    const uint64_t ended = atomic_load(&v->catalog->blocks_ended);
+    return v->changed.count == 0 && atomic_load(&v->catalog->blocks_begun) == ended ? ended + 1 : 0;
 }
 
 void cache_forget_relations(Catalog *c)

@@ -107,6 +107,7 @@ struct Catalog {
     struct CollatorSet *collators;
     CatDatabase *shared;
     CacheBucket buckets[CACHE_BUCKETS];
+    _Atomic uint64_t blocks_begun, blocks_ended; /* K2, of any key: catalog_generation */
     _Atomic size_t cached_bytes; /* of the entries in the buckets */
     _Atomic uint32_t evict_next; /* the bucket that gives up an entry next */
     _Atomic uint64_t version;    /* of the last relation loaded */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/many_tables.h"
 #include "catalog/shard/barrier.h"
 
 /* ---- relations by name ---- */
@@ -89,6 +90,12 @@ static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWai
         st = pass(cx, v, oid);
     }
     return st == ST_OK ? lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1) : st;
+}
+
+/* A barrier is passed table by table. */
+STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables)
+{
+    return atomic_load(&v->catalog->n_barriers) == 0 ? lock_set_try(cx, txn_lock_owner(v->txn), tables) : ST_WOULD_BLOCK;
 }
 
 STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation **out_rel)

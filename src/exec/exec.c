@@ -499,14 +499,21 @@ Status exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *roo
     return ST_OK;
 }
 
-/* A table that the statement reads and that was filled after its snapshot; NULL = none. */
-static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement *l)
+static bool is_after_snapshot(const ExecEnv *env, Ts time)
+{
+    return time.v != 0 && txn_snapshot_ts(env->txn).v != TS_NONE.v && txn_snapshot_ts(env->txn).v < time.v;
+}
+
+/* A table that the statement reads and that was filled after its snapshot; NULL = none. *io_latest rises to each such time. */
+static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement *l, Ts *io_latest)
 {
     for (uint32_t i = 0; l != NULL && i < l->n_relations; i++) {
         const Ts filled_at = l->relations[i]->filled_at;
-        if (UNLIKELY(filled_at.v != TS_NONE.v) && l->wanted[i] != ACL_INSERT &&
-            txn_snapshot_ts(env->txn).v != TS_NONE.v && txn_snapshot_ts(env->txn).v < filled_at.v) {
-            return l->relations[i];
+        if (UNLIKELY(filled_at.v != TS_NONE.v) && l->wanted[i] != ACL_INSERT) {
+            *io_latest = filled_at.v > io_latest->v ? filled_at : *io_latest;
+            if (is_after_snapshot(env, filled_at)) {
+                return l->relations[i];
+            }
         }
     }
     return NULL;
@@ -514,14 +521,17 @@ static const CatRelation *newer_table(const ExecEnv *env, const LogicalStatement
 
 Status exec_start(const ExecEnv *env, PhysicalPlan *plan, Exec **out_exec)
 {
-    const CatRelation *newer = newer_table(env, plan->statement);
+    Ts latest = {0};
+    const CatRelation *newer = newer_table(env, plan->statement, &latest);
     if (newer != NULL) {
         const Status st = err_set(env->cx->err, ST_SERIALIZATION_FAILURE,
                                   "could not serialize access because table \"%s\" has been rewritten", newer->name);
         err_hint(env->cx->err, "The transaction might succeed if retried.");
         return st;
     }
-    return exec_start_at(env, plan, plan->root, NULL, out_exec);
+    TRY(exec_start_at(env, plan, plan->root, NULL, out_exec));
+    (*out_exec)->filled_at = latest;
+    return ST_OK;
 }
 
 void exec_want(Exec *e, uint32_t rows)
@@ -619,7 +629,7 @@ bool exec_again(Exec *e, const ExecEnv *env)
     if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
         old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
         old->capture_serial != env->capture_serial || old->parallel.helpers != env->parallel.helpers ||
-        old->parallel.forced != env->parallel.forced || newer_table(env, e->plan->statement) != NULL) {
+        old->parallel.forced != env->parallel.forced || is_after_snapshot(env, e->filled_at)) {
         return false;
     }
     take_env(e, env);

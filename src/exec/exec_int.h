@@ -123,6 +123,7 @@ struct Exec {
     bool fed_all;
     bool subplan_failed; /* it can run no more */
     uint64_t rows_changed;
+    Ts filled_at; /* the latest of the statement's tables */
     uint64_t temp_read_bytes, temp_written_bytes;
     bool take_times, take_pages;
     ExecNodeStats *workers_stats; /* by node, of operators that only parallel workers have made; NULL = none */

@@ -38,11 +38,14 @@ static Status request(Ctx *cx, LockOwner *owner, const LockTag *tag, uint64_t ha
         mutex_unlock(&p->mutex);
         return ctx_nomem(cx, sizeof *hold);
     }
-    if (lock_is_strong(tag, mode)) {
-        lock_fast_close_locked(mgr, hold->lock);
+    if (lock_is_strong(tag, mode) && !lock_fast_close_locked(mgr, hold->lock)) {
+        lock_drop_locked(mgr, hold);
+        mutex_unlock(&p->mutex);
+        return ctx_nomem(cx, sizeof *hold);
     }
+    own |= lock_shared_modes_locked(hold->lock, owner);
     LockOwner *other = NULL;
-    LockVerdict verdict = lock_decide_locked(hold->lock, mode, own, &other);
+    LockVerdict verdict = lock_decide_locked(hold->lock, owner, mode, own, &other);
     if (verdict == VERDICT_GRANT) {
         lock_grant_locked(hold);
         mutex_unlock(&p->mutex);
@@ -93,7 +96,7 @@ static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mo
     LockHold *hold = lock_owner_find(owner, tag, hash, mode, &own);
     if (hold == NULL) {
         TRY(UNLIKELY(tag->kind == LOCK_KIND_ADVISORY) ? admit_advisory(cx, owner) : ST_OK);
-        hold = lock_is_weak(tag, mode) ? lock_fast_acquire(owner, tag, hash, mode) : NULL;
+        hold = lock_is_weak(tag, mode) ? lock_fast_acquire(owner, tag, hash, mode, NULL) : NULL;
         Status st = hold != NULL ? ST_OK : request(cx, owner, tag, hash, mode, own, wait, timeout_us, &hold);
         if (st != ST_OK) {
             return st;
@@ -128,6 +131,9 @@ static void give_up(LockOwner *owner, LockHold *hold, LockScope scope, uint64_t 
     }
     lock_owner_remove(owner, hold);
     if (lock_is_weak(&hold->tag, hold->mode) && lock_fast_release(hold)) {
+        if (hold->set != NULL) {
+            lock_set_released(owner->mgr, hold);
+        }
         return;
     }
     LockPartition *p = lock_partition(owner->mgr, hold->hash);
@@ -213,10 +219,12 @@ void lock_release_all(LockOwner *owner)
 
 bool lock_held(const LockOwner *owner, const LockTag *tag, LockMode mode)
 {
+    const uint64_t hash = lock_tag_hash(tag);
     LockMask own;
-    if (lock_owner_find(owner, tag, lock_tag_hash(tag), mode, &own) != NULL) {
+    if (lock_owner_find(owner, tag, hash, mode, &own) != NULL) {
         return true;
     }
+    own |= tag->kind == LOCK_KIND_TABLE ? lock_set_modes(owner, tag, hash) : 0;
     for (LockMode m = LOCK_ACCESS_SHARE; m < LOCK_MODE_END; m++) {
         if ((own & lock_mask(m)) != 0 && lock_covers(m, mode)) {
             return true;
@@ -241,6 +249,7 @@ static bool session_holds_too(const LockOwner *owner, const LockHold *hold)
 STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to)
 {
     ASSERT(from->mgr == to->mgr && to->hold_count == 0);
+    TRY(lock_sets_dissolve(cx, from));
     for (LockHold *hold = from->holds[LOCK_SCOPE_TXN].oldest; hold != NULL; hold = hold->scope[LOCK_SCOPE_TXN].next) {
         if (session_holds_too(from, hold)) {
             return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
@@ -267,6 +276,9 @@ STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to)
 void lock_each_held(const LockOwner *owner, void (*fn)(void *arg, const LockTag *tag, LockMode mode), void *arg)
 {
     for (const LockHold *h = owner->holds[LOCK_SCOPE_TXN].oldest; h != NULL; h = h->scope[LOCK_SCOPE_TXN].next) {
-        fn(arg, &h->tag, h->mode);
+        for (uint32_t i = 0; i < (h->set != NULL ? h->set->n : 1); i++) {
+            const LockTag tag = h->set != NULL ? lock_set_tag(h->set, i) : h->tag;
+            fn(arg, &tag, h->mode);
+        }
     }
 }

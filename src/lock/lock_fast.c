@@ -51,18 +51,16 @@ static void keep_spare(LockOwner *owner, LockHold *hold)
     owner->fast.spares = hold;
 }
 
-LockHold *lock_fast_acquire(LockOwner *owner, const LockTag *tag, uint64_t hash, LockMode mode)
+LockHold *lock_fast_acquire(LockOwner *owner, const LockTag *tag, uint64_t hash, LockMode mode, LockSet *set)
 {
     LockFastPath *fast = &owner->fast;
     LockHold *hold = take_spare(owner);
     if (hold == NULL) {
         return NULL;
     }
-    *hold = (LockHold){.owner = owner, .mode = mode, .tag = *tag, .hash = hash};
+    *hold = (LockHold){.owner = owner, .mode = mode, .set = set, .tag = *tag, .hash = hash};
     spin_lock(&fast->lock);
-    /* Acquire: the owner must see what was done under the strong lock whose release reopened the fast path. */
-    bool granted = fast->count < LOCK_FAST_HOLDS &&
-                   atomic_load_explicit(closed_count(owner->mgr, hash), memory_order_acquire) == 0;
+    bool granted = fast->count < LOCK_FAST_HOLDS && (set != NULL || !lock_may_be_closed(owner->mgr, hash));
     if (granted) {
         SYNC_POINT("lock.fast.open");
         add_locked(fast, hold);
@@ -117,12 +115,14 @@ void lock_hand_over_locked(LockHold *hold, LockOwner *to)
 
 /* ---- the side of strong requests ---- */
 
-static void share_holds(LockOwner *owner, Lock *lock)
+static bool share_holds(LockOwner *owner, Lock *lock)
 {
     LockFastPath *fast = &owner->fast;
+    bool has_sets = false;
     spin_lock(&fast->lock);
     for (unsigned i = fast->count; i-- > 0;) { /* downwards: a gap is filled with a hold that was looked at */
         LockHold *hold = fast->holds[i];
+        has_sets |= hold->set != NULL;
         if (hold->hash == lock->hash && lock_tag_eq(&hold->tag, &lock->tag)) {
             remove_locked(fast, hold);
             hold->lock = lock;
@@ -130,32 +130,37 @@ static void share_holds(LockOwner *owner, Lock *lock)
         }
     }
     spin_unlock(&fast->lock);
+    return !has_sets || lock_sets_share_locked(owner, lock);
 }
 
-void lock_fast_close_locked(LockManager *mgr, Lock *lock)
+bool lock_fast_close_locked(LockManager *mgr, Lock *lock)
 {
+    bool ok = true;
     if (lock->closed) {
-        return;
+        return true;
     }
     lock->closed = true;
     /* Relaxed: an owner's fast.lock publishes it, and its shard's mutex to an owner that registers later. */
     atomic_fetch_add_explicit(closed_count(mgr, lock->hash), 1, memory_order_relaxed);
+    atomic_fetch_add_explicit(&mgr->n_closed, 1, memory_order_relaxed);
     for (size_t i = 0; i < LOCK_SHARDS; i++) {
         LockShard *s = &mgr->shards[i];
         mutex_lock(&s->mutex);
         for (LockOwner *owner = s->owners; owner != NULL; owner = owner->registry_next) {
-            share_holds(owner, lock);
+            ok = ok && share_holds(owner, lock);
         }
         mutex_unlock(&s->mutex);
     }
+    return ok;
 }
 
 void lock_fast_reopen_locked(LockManager *mgr, Lock *lock)
 {
     if (lock->closed && ((lock->granted_mask | lock->wait_mask) & LOCK_STRONG_MODES) == 0) {
         lock->closed = false;
-        /* Release: pairs with lock_fast_acquire. */
+        /* Release: pairs with lock_may_be_closed. */
         atomic_fetch_sub_explicit(closed_count(mgr, lock->hash), 1, memory_order_release);
+        atomic_fetch_sub_explicit(&mgr->n_closed, 1, memory_order_release);
     }
 }
 
@@ -167,7 +172,8 @@ unsigned lock_fast_copy(LockOwner *owner, LockFastCopy out[LOCK_FAST_HOLDS])
     spin_lock(&fast->lock);
     unsigned count = fast->count;
     for (unsigned i = 0; i < count; i++) {
-        out[i] = (LockFastCopy){fast->holds[i]->tag, fast->holds[i]->mode};
+        const LockHold *hold = fast->holds[i];
+        out[i] = (LockFastCopy){hold->tag, hold->mode, hold->set != NULL ? lock_set_keep(hold->set) : NULL};
     }
     spin_unlock(&fast->lock);
     return count;
@@ -189,6 +195,7 @@ void lock_fast_check_locked(LockManager *mgr, const Lock *lock)
             LockFastCopy holds[LOCK_FAST_HOLDS];
             for (unsigned k = lock_fast_copy(owner, holds); k-- > 0;) {
                 ASSERT(!lock_tag_eq(&holds[k].tag, &lock->tag));
+                lock_set_free(holds[k].set);
             }
         }
         mutex_unlock(&s->mutex);

@@ -9,13 +9,14 @@
 #include "lock/lock_int.h"
 
 /* Also clears the marks of an earlier wait that was given up. */
-static void mark_holds_locked(LockOwner *owner, Lock *lock, LockMode mode)
+static bool mark_holds_locked(LockOwner *owner, Lock *lock, LockMode mode)
 {
-    lock_fast_close_locked(owner->mgr, lock); /* for a moment: this brings the fast holds into the lock */
+    const bool has_all = lock_fast_close_locked(owner->mgr, lock); /* for a moment, to bring the fast holds in */
     lock_fast_reopen_locked(owner->mgr, lock);
     for (LockHold *h = lock->holds; h != NULL; h = h->lock_next) {
         h->watched = h->owner != owner && (lock_conflicts(mode) & lock_mask(h->mode)) != 0;
     }
+    return has_all;
 }
 
 static uint32_t count_marked_locked(const Lock *lock, int32_t *out_some_pid)
@@ -37,10 +38,13 @@ STATUS lock_wait_holders(Ctx *cx, LockOwner *owner, const LockTag *table, LockMo
     uint64_t hash = lock_tag_hash(table);
     LockPartition *p = lock_partition(owner->mgr, hash);
     int32_t pid = 0;
-    Status st = ST_OK;
     mutex_lock(&p->mutex);
     Lock *lock = lock_find_locked(p, table, hash);
-    mark_holds_locked(owner, lock, mode);
+    if (!mark_holds_locked(owner, lock, mode)) {
+        mutex_unlock(&p->mutex);
+        return ctx_nomem(cx, sizeof(LockHold));
+    }
+    Status st = ST_OK;
     uint32_t total = count_marked_locked(lock, &pid);
     for (uint32_t left = total; st == ST_OK && left > 0; left = count_marked_locked(lock, &pid)) {
         lock_watch_locked(lock, owner, mode);

@@ -1,5 +1,5 @@
 /*
- * lock/lock_int.h: what the files of the lock manager share. Invariants L1..L10 are in README.md; lockmgr_check asserts
+ * lock/lock_int.h: what the files of the lock manager share. Invariants L1..L11 are in README.md; lockmgr_check asserts
  * those that can be seen from outside.
  *
  *   lock_mode.c    modes, conflicts, names
@@ -8,6 +8,7 @@
  *   lock_owner.c   owners: registry, what they hold
  *   lock.c         acquiring and releasing
  *   lock_fast.c    the fast path for weak table locks
+ *   lock_set.c     many tables in one hold of the fast path
  *   lock_wait.c    sleeping until granted, or until a transaction has ended
  *   lock_holders.c waiting for the present holders of a table
  *   lock_graph.c   the search for deadlocks
@@ -20,6 +21,7 @@
 #include "os/thread.h"
 #include "lock/lock.h"
 #include "lock/lock_host.h"
+#include "lock/lock_set.h"
 #include "lock/lock_waits.h"
 
 enum {
@@ -57,6 +59,8 @@ struct LockHold {
     LockHold *lock_prev;
     LockHold *lock_next;
     bool watched; /* under the partition: the lock's watcher, if there is one, waits for its release */
+    LockSet *set; /* constant; the hold stands for all these tables, and stays on the fast path. NULL = for one */
+    LockHold *members; /* under the owner's fast.lock: the first hold that a closer has granted for a set, or the next such */
 
     LockTag tag;
     uint64_t hash;
@@ -80,6 +84,7 @@ struct Lock {
     LockOwner *watcher;    /* waits outside the queue (lock_holders.c) */
     LockMask granted_mask; /* modes with granted[mode] > 0 */
     LockMask wait_mask;
+    uint32_t n_of_sets; /* holds that stand for sets; an owner may have several of one mode */
     bool closed;                     /* to the fast path */
     uint32_t granted[LOCK_MODE_END]; /* holds by mode */
     uint32_t waiting[LOCK_MODE_END];
@@ -136,6 +141,7 @@ struct LockManager {
     uint64_t n_victims;
     LockVictim victims[LOCK_VICTIMS];
     _Alignas(LOCK_CACHE_LINE) _Atomic uint32_t closed[LOCK_CLOSED_COUNTS]; /* closed locks, by hash */
+    _Atomic uint32_t n_closed; /* their sum */
     LockPartition partitions[LOCK_PARTITIONS];
     LockShard shards[LOCK_SHARDS];
     LockTxnBucket txn_buckets[LOCK_TXN_BUCKETS];
@@ -181,7 +187,9 @@ typedef enum LockVerdict { VERDICT_GRANT, VERDICT_QUEUE, VERDICT_DEADLOCK } Lock
  * What becomes of a request of somebody who holds the modes `own` of the lock. *out_before: QUEUE: the waiter to queue
  * before (NULL = at the end); DEADLOCK: the waiter that waits for the caller and that the caller would wait for.
  */
-LockVerdict lock_decide_locked(const Lock *lock, LockMode mode, LockMask own, LockOwner **out_before);
+LockVerdict lock_decide_locked(const Lock *lock, const LockOwner *asker, LockMode mode, LockMask own, LockOwner **out_before);
+/* The modes that closers have granted the owner for its sets. */
+LockMask lock_shared_modes_locked(const Lock *lock, const LockOwner *owner);
 /* Queues the hold's owner; fills its LockWaiter and clears its park word. */
 void lock_queue_locked(LockHold *hold, LockMask own, LockOwner *before);
 /* The same for the lock's watcher, whose wait has no hold and ends when a watched one is released. */
@@ -226,15 +234,24 @@ static inline bool lock_is_strong(const LockTag *tag, LockMode mode)
     return tag->kind == LOCK_KIND_TABLE && (lock_mask(mode) & LOCK_STRONG_MODES) != 0;
 }
 
-/* A granted hold of a weak mode, or NULL: the request has to go to the partition. */
-LockHold *lock_fast_acquire(LockOwner *owner, const LockTag *tag, uint64_t hash, LockMode mode);
+/* Acquire: an owner must see what was done under the strong lock whose release reopened the fast path. */
+static inline bool lock_may_be_closed(LockManager *mgr, uint64_t hash)
+{
+    return atomic_load_explicit(&mgr->closed[hash >> LOCK_CLOSED_SHIFT], memory_order_acquire) != 0;
+}
+
+/* A granted hold of a weak mode, or NULL: the request has to go to the partition. `set`: of LockHold. */
+LockHold *lock_fast_acquire(LockOwner *owner, const LockTag *tag, uint64_t hash, LockMode mode, LockSet *set);
 /* Releases a hold of a weak mode. false = it is not on the fast path (any more), and nothing was done. */
 bool lock_fast_release(LockHold *hold);
 void lock_fast_done(LockOwner *owner);
 /* Gives a granted hold, fast or not, to another owner. */
 void lock_hand_over_locked(LockHold *hold, LockOwner *to);
-/* Before a strong request is decided: moves all fast holds into the lock and admits no new ones. Cannot fail. */
-void lock_fast_close_locked(LockManager *mgr, Lock *lock);
+/*
+ * Before a strong request is decided: moves all fast holds into the lock and admits no new ones. False: no memory for the hold of a
+ * set's owner; the caller reopens the lock before it lets go of the partition.
+ */
+MUST_CHECK bool lock_fast_close_locked(LockManager *mgr, Lock *lock);
 /* After a hold or a request has gone: opens the fast path again if that was the last strong one. */
 void lock_fast_reopen_locked(LockManager *mgr, Lock *lock);
 void lock_fast_check_locked(LockManager *mgr, const Lock *lock); /* L9 and L10 */
@@ -242,9 +259,40 @@ void lock_fast_check_locked(LockManager *mgr, const Lock *lock); /* L9 and L10 *
 typedef struct LockFastCopy {
     LockTag tag;
     LockMode mode;
+    LockSet *set; /* for lock_set_free */
 } LockFastCopy;
 /* Copies the owner's fast holds and returns their number. The caller holds the owner's shard. */
 unsigned lock_fast_copy(LockOwner *owner, LockFastCopy out[LOCK_FAST_HOLDS]);
+
+/* ---- lock_set.c ---- */
+
+typedef struct LockSetMember {
+    uint64_t hash; /* of its tag */
+    uint64_t table;
+} LockSetMember;
+
+struct LockSet {
+    _Atomic uint32_t references; /* all else is constant */
+    Budget *budget;
+    uint64_t database;
+    LockMode mode;
+    uint32_t n;
+    LockSetMember members[]; /* by hash */
+};
+
+static inline LockTag lock_set_tag(const LockSet *set, uint32_t member)
+{
+    return lock_tag_table(set->database, set->members[member].table);
+}
+LockSet *lock_set_keep(LockSet *set);
+/* After the hold of a set has left the fast path. */
+void lock_set_released(LockManager *mgr, LockHold *hold);
+/* The modes in which the owner holds the table by its sets. */
+LockMask lock_set_modes(const LockOwner *owner, const LockTag *tag, uint64_t hash);
+/* The owner holds each table of its sets by itself instead. After a failure it holds no less than before. */
+STATUS lock_sets_dissolve(Ctx *cx, LockOwner *owner);
+/* For a closer: grants the owner the lock for each of its sets that has the table. False: no memory. */
+MUST_CHECK bool lock_sets_share_locked(LockOwner *owner, Lock *lock);
 
 /* ---- lock_wait.c ---- */
 

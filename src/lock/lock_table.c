@@ -206,9 +206,26 @@ static bool covered(LockMask own, LockMode mode)
     return false;
 }
 
-/* Does anybody hold what conflicts with `mode`, but for one hold of each mode in `own`, the asker's? */
-static bool holders_conflict(const Lock *lock, LockMode mode, LockMask own)
+static LockMask modes_of(const Lock *lock, const LockOwner *owner, bool of_others)
 {
+    LockMask modes = 0;
+    for (const LockHold *h = lock->holds; h != NULL; h = h->lock_next) {
+        modes |= (h->owner != owner) == of_others ? lock_mask(h->mode) : 0;
+    }
+    return modes;
+}
+
+LockMask lock_shared_modes_locked(const Lock *lock, const LockOwner *owner)
+{
+    return lock->n_of_sets > 0 ? modes_of(lock, owner, false) : 0;
+}
+
+/* Does anybody but the asker hold what conflicts with `mode`? Without sets, the asker has one hold of each mode in `own`. */
+static bool holders_conflict(const Lock *lock, const LockOwner *asker, LockMode mode, LockMask own)
+{
+    if (lock->n_of_sets > 0) {
+        return (lock_conflicts(mode) & modes_of(lock, asker, true)) != 0;
+    }
     unsigned left = lock_conflicts(mode) & lock->granted_mask;
     for (; left != 0; left &= left - 1) {
         unsigned m = (unsigned)__builtin_ctz(left);
@@ -220,10 +237,10 @@ static bool holders_conflict(const Lock *lock, LockMode mode, LockMask own)
 }
 
 /* The manner of PostgreSQL's JoinWaitQueue (storage/lmgr/proc.c). */
-LockVerdict lock_decide_locked(const Lock *lock, LockMode mode, LockMask own, LockOwner **out_before)
+LockVerdict lock_decide_locked(const Lock *lock, const LockOwner *asker, LockMode mode, LockMask own, LockOwner **out_before)
 {
     LockMask conflicts = lock_conflicts(mode);
-    bool blocked = holders_conflict(lock, mode, own);
+    bool blocked = holders_conflict(lock, asker, mode, own);
     if (!blocked && ((conflicts & lock->wait_mask) == 0 || covered(own, mode))) {
         return VERDICT_GRANT;
     }
@@ -396,7 +413,7 @@ static void grant_waiters(LockPartition *p, Lock *lock)
     for (LockOwner *owner = lock->first; owner != NULL; owner = next) {
         LockWaiter *w = &owner->wait;
         next = w->next;
-        if ((lock_conflicts(w->mode) & ahead) == 0 && !holders_conflict(lock, w->mode, w->held)) {
+        if ((lock_conflicts(w->mode) & ahead) == 0 && !holders_conflict(lock, owner, w->mode, w->held)) {
             unqueue(lock, owner);
             lock_grant_locked(w->hold);
             SYNC_POINT("lock.granted");

@@ -2,6 +2,8 @@
  * lock/lock_view.c: what pg_locks and pg_blocking_pids show. Everything is copied under one mutex at a time and handed
  * out with none held, so a callback may allocate, lock and fail as it likes.
  */
+#include <stdlib.h>
+
 #include "base/map.h"
 #include "lock/give_way.h"
 #include "lock/lock_int.h"
@@ -80,40 +82,77 @@ static bool copy_txn_waiters(LockManager *mgr, LockTxnBucket *b, InfoVec *infos)
     return ok;
 }
 
-/* What is recorded with the owner alone. */
-static bool copy_owner(LockOwner *o, InfoVec *infos)
+static bool copy_fast_hold(const LockOwner *o, const LockFastCopy *hold, InfoVec *infos)
 {
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < (hold->set != NULL ? hold->set->n : 1); i++) {
+        ok = VEC_PUSH(infos, fast_info(o, hold->set != NULL ? lock_set_tag(hold->set, i) : hold->tag, hold->mode));
+    }
+    return ok;
+}
+
+/* What is recorded with the owner alone. */
+static bool copy_owner(LockOwner *o, InfoVec *infos, bool *io_has_sets)
+{
+    bool ok = true;
     LockFastCopy holds[LOCK_FAST_HOLDS];
     for (unsigned i = lock_fast_copy(o, holds); i-- > 0;) {
-        if (!VEC_PUSH(infos, fast_info(o, holds[i].tag, holds[i].mode))) {
-            return false;
-        }
+        ok = ok && copy_fast_hold(o, &holds[i], infos);
+        *io_has_sets |= holds[i].set != NULL;
+        lock_set_free(holds[i].set);
     }
     LockInfo running = fast_info(o, (LockTag){LOCK_KIND_VIRTUAL, {o->serial}}, LOCK_EXCLUSIVE);
     running.tag.field[1] = running.virtual_txn;
-    if (running.virtual_txn != 0 && !VEC_PUSH(infos, running)) {
+    if (!ok || (running.virtual_txn != 0 && !VEC_PUSH(infos, running))) {
         return false;
     }
     TxnId txn = txn_of(o);
     return txn.v == 0 || VEC_PUSH(infos, held_info(o, lock_tag_txn(txn), LOCK_EXCLUSIVE));
 }
 
-static bool copy_shard(LockShard *s, InfoVec *infos)
+static bool copy_shard(LockShard *s, InfoVec *infos, bool *io_has_sets)
 {
     bool ok = true;
     mutex_lock(&s->mutex);
     for (LockOwner *o = s->owners; o != NULL && ok; o = o->registry_next) {
-        ok = copy_owner(o, infos);
+        ok = copy_owner(o, infos, io_has_sets);
     }
     mutex_unlock(&s->mutex);
     return ok;
 }
 
+static int by_owner_and_lock(const void *a, const void *b)
+{
+    uint64_t keys[2][7];
+    for (int i = 0; i < 2; i++) {
+        const LockInfo *x = i == 0 ? a : b;
+        const uint64_t key[] = {x->owner_serial, x->tag.kind, x->tag.field[0], x->tag.field[1], x->tag.field[2], x->mode, x->granted};
+        memcpy(keys[i], key, sizeof key);
+    }
+    return memcmp(keys[0], keys[1], sizeof keys[0]);
+}
+
+/* An owner may hold a table by several sets, and by itself too. */
+static void drop_repeated(InfoVec *infos)
+{
+    size_t n = 0;
+    qsort(infos->v, infos->n, sizeof *infos->v, by_owner_and_lock);
+    for (size_t i = 0; i < infos->n; i++) {
+        if (n > 0 && by_owner_and_lock(&infos->v[n - 1], &infos->v[i]) == 0) {
+            infos->v[n - 1].fast_path &= infos->v[i].fast_path;
+        } else {
+            infos->v[n++] = infos->v[i];
+        }
+    }
+    infos->n = n;
+}
+
 /* Owners come first: holds move from there to the partitions and never back, so none is missed. */
 static bool copy_all(LockManager *mgr, InfoVec *infos)
 {
+    bool has_sets = false;
     for (size_t i = 0; i < LOCK_SHARDS; i++) {
-        if (!copy_shard(&mgr->shards[i], infos)) {
+        if (!copy_shard(&mgr->shards[i], infos, &has_sets)) {
             return false;
         }
     }
@@ -128,6 +167,9 @@ static bool copy_all(LockManager *mgr, InfoVec *infos)
         if (atomic_load_explicit(&b->waiters, memory_order_relaxed) > 0 && !copy_txn_waiters(mgr, b, infos)) {
             return false;
         }
+    }
+    if (has_sets) {
+        drop_repeated(infos);
     }
     return true;
 }

@@ -6,6 +6,7 @@ lock_sources = files(
   'lock_mgr.c',
   'lock_mode.c',
   'lock_owner.c',
+  'lock_set.c',
   'lock_table.c',
   'lock_view.c',
   'lock_wait.c',

@@ -140,6 +140,9 @@ struct Plan {
     uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
+    struct PlanDescendants *descendants; /* statement/plan_tables.c */
+    bool knows_descendants;
+    uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */
     Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->rested */
     size_t resting_bytes;
     Plan *rested_before, *rested_after;

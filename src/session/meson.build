@@ -97,6 +97,7 @@ session_sources = files(
   'statement/portal.c',
   'statement/prepare.c',
   'statement/script.c',
+  'statement/plan_tables.c',
   'statement/statement.c',
   'statement/text_cache.c',
   'stats/counts_file.c',

@@ -15,6 +15,7 @@
 #include "parse/parse.h"
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/plan_tables.h"
 #include "storage/frozen/frozen.h"
 #include "txn/serial/serial.h"
 
@@ -331,6 +332,7 @@ void plan_drop(Session *s, Plan *p)
         return;
     }
     exec_free(wake(s, p));
+    plan_tables_done(p);
     BindCatalog catalog = bind_catalog(&s->view);
     plan_release(p->physical);
     logical_release(&catalog, p->logical);
@@ -650,10 +652,14 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
     return plan_may_run(s, p);
 }
 
-/* What was right for a few rows may take forever for many. */
-static bool has_outgrown(const Plan *p)
+/* What was right for a few rows may take forever for many. The more tables a plan has, the less often they are measured. */
+static bool has_outgrown(Plan *p)
 {
-    enum { TIMES = 4, FREE_PAGES = 64 };
+    enum { TIMES = 4, FREE_PAGES = 64, TABLES_FOR_RUN = 16 };
+    if (p->runs_unmeasured++ < p->logical->n_relations / TABLES_FOR_RUN) {
+        return false;
+    }
+    p->runs_unmeasured = 0;
     return pages_of(p->logical) > TIMES * p->pages + FREE_PAGES;
 }
 
@@ -689,30 +695,9 @@ static Status plan_lock(Session *s, Plan *p, bool *out_good)
         p->reads_past != as_of_applies(s) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
-    const bool is_locked = p->locked_serial == s->own->block.serial;
-    for (uint32_t i = 0; (!is_locked || p->logical->hierarchies != NULL) && i < p->logical->n_relations; i++) {
-        const CatRelation *used = p->logical->relations[i];
-        const LockMode mode = p->logical->lock_modes[i];
-        CatRelation *now;
-        if (is_locked && used->partitioning == NULL && used->n_children == 0) {
-            continue; /* only children can be added without waiting for our lock */
-        }
-        Status st = mode != 0 && !is_locked ? catalog_open_oid(&s->cx, &s->view, used->oid, mode, &now)
-                                            : catalog_relation(&s->cx, &s->view, used->oid, &now);
-        if (st == ST_UNDEFINED_TABLE) {
-            err_clear(&s->error);
-            return ST_OK;
-        }
-        if (st != ST_OK) {
-            return st;
-        }
-        bool same = now == used || now->version == used->version;
-        catalog_release(now);
-        if (!same) {
-            return ST_OK;
-        }
-    }
-    if (!types_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
+    bool same;
+    TRY(plan_tables_lock(s, p, p->locked_serial == s->own->block.serial, &same));
+    if (!same || !types_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
         return ST_OK;
     }
     *out_good = p->locked_serial == s->own->block.serial || !has_outgrown(p);

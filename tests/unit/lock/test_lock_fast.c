@@ -3,6 +3,8 @@
  */
 #include "test_lock_fixture.h"
 
+#include "lock/lock_set.h"
+
 typedef struct Census {
     int fast, shared;
 } Census;
@@ -90,6 +92,58 @@ static void test_a_transfer_does_not_split_the_modes_of_one_lock(void **state)
     CHECK(lock_transfer(&a->cx, &a->owner, &w->actors[1].owner) == ST_FEATURE_NOT_SUPPORTED);
 }
 
+/* ---- sets ---- */
+
+/* Of the tables 1 to 4. The transaction keeps the set. */
+static Status take_set(Actor *a, LockMode mode)
+{
+    LockSet *set = lock_set_new(a->world->mgr, 1, (const uint32_t[]){3, 1, 4, 2}, 4, mode);
+    CHECK(set != NULL);
+    const Status st = lock_set_try(&a->cx, &a->owner, set);
+    lock_set_free(set);
+    return st;
+}
+
+static void test_a_set_holds_each_of_its_tables(void **state)
+{
+    World *w = *state;
+    Actor *a = &w->actors[0], *b = &w->actors[1];
+    const LockTag third = table(3);
+    const LockMark mark = lock_mark(&a->owner);
+    CHECK(take_set(a, LOCK_ROW_EXCLUSIVE) == ST_OK && take_set(a, LOCK_ROW_EXCLUSIVE) == ST_OK && holds_are(w, 4, 0));
+    CHECK(lock_held(&a->owner, &third, LOCK_ROW_EXCLUSIVE) && !lock_held(&a->owner, &third, LOCK_SHARE));
+    CHECK(try_take(b, third, LOCK_SHARE) == ST_WOULD_BLOCK && holds_are(w, 3, 1));
+    CHECK(try_take(b, third, LOCK_SHARE) == ST_WOULD_BLOCK && try_take(b, table(5), LOCK_SHARE) == ST_OK);
+    CHECK(try_take(a, third, LOCK_ACCESS_EXCLUSIVE) == ST_OK && try_take(a, table(4), LOCK_SHARE) == ST_OK);
+    lock_release_since(&a->owner, mark);
+    CHECK(holds_are(w, 0, 1) && try_take(b, third, LOCK_SHARE) == ST_OK);
+}
+
+static void test_a_set_is_taken_whole_or_not_at_all(void **state)
+{
+    World *w = *state;
+    Actor *a = &w->actors[0], *b = &w->actors[1];
+    CHECK(take(b, table(2), LOCK_SHARE) == ST_OK);
+    CHECK(take_set(a, LOCK_ROW_EXCLUSIVE) == ST_WOULD_BLOCK && holds_are(w, 0, 1));
+    CHECK(take_set(a, LOCK_ACCESS_SHARE) == ST_OK && try_take(b, table(2), LOCK_ACCESS_EXCLUSIVE) == ST_WOULD_BLOCK);
+}
+
+static void test_a_strong_lock_fails_if_it_cannot_record_a_set(void **state)
+{
+    World *w = *state;
+    Actor *a = &w->actors[0], *b = &w->actors[1];
+    CHECK(take_set(a, LOCK_ROW_EXCLUSIVE) == ST_OK && take_set(&w->actors[2], LOCK_ROW_EXCLUSIVE) == ST_OK);
+    Status st = ST_OUT_OF_MEMORY;
+    for (int64_t countdown = 1; st == ST_OUT_OF_MEMORY; countdown++) {
+        MemFault fault = {.countdown = countdown};
+        w->root.fault = &fault;
+        st = try_take(b, table(1), LOCK_SHARE);
+        w->root.fault = NULL;
+        lockmgr_check(w->mgr);
+    }
+    CHECK(st == ST_WOULD_BLOCK && holds_are(w, 6, 2));
+}
+
 /* ---- races ---- */
 
 static int writers_inside; /* only one scheduled thread runs at a time */
@@ -99,8 +153,10 @@ static void writer(Actor *a)
 {
     for (int i = 0; i < 10; i++) {
         LockOwner heir;
-        CHECK(take(a, table(1), LOCK_ROW_EXCLUSIVE) == ST_OK);
+        const bool has_set = a->index > 1 && take_set(a, LOCK_ROW_EXCLUSIVE) == ST_OK;
+        CHECK(has_set || take(a, table(1), LOCK_ROW_EXCLUSIVE) == ST_OK);
         writers_inside++;
+        os_yield();
         lock_owner_init(&heir, a->world->mgr, 0);
         CHECK(lock_transfer(&a->cx, &a->owner, &heir) == ST_OK);
         os_yield();
@@ -125,7 +181,7 @@ static void definer(Actor *a)
 static void test_weak_and_strong_locks_exclude_each_other(void **state)
 {
     (void)state;
-    Play p = {.n_actors = 3, .stories = {writer, writer, definer}};
+    Play p = {.n_actors = 5, .stories = {writer, writer, writer, writer, definer}};
     under_scheduler(play_once, &p, 100);
 }
 
@@ -136,6 +192,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_overflow_and_savepoints, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_next_transaction_allocates_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_transfer_does_not_split_the_modes_of_one_lock, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_set_holds_each_of_its_tables, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_set_is_taken_whole_or_not_at_all, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_strong_lock_fails_if_it_cannot_record_a_set, set_up, tear_down),
         cmocka_unit_test(test_weak_and_strong_locks_exclude_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

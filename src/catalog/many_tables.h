@@ -1,0 +1,19 @@
+/*
+ * catalog/many_tables.h: using many tables again, such as the partitions of one, without a look at each.
+ */
+#ifndef RDB_CATALOG_MANY_TABLES_H
+#define RDB_CATALOG_MANY_TABLES_H
+
+#include "catalog/catalog.h"
+#include "lock/lock_set.h"
+
+/* lock_set_try for the view's transaction. */
+STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables);
+
+/*
+ * While this number stays the same, no definition that the view sees has changed. A change that was made under a lock shows in it
+ * before that lock is free. 0: that cannot be said now, since a change is being committed, or the transaction has made one.
+ */
+uint64_t catalog_generation(const CatView *v);
+
+#endif
