@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "expr/eval_int.h"
+#include "types/fused.h"
 
 enum { NO_STEP = UINT32_MAX };
 
@@ -255,6 +256,45 @@ static const Expr *worker(const Expr *e)
     }
 }
 
+static bool calls(const Expr *e, const char *source)
+{
+    const KernelDef *def = e->kind == EXPR_CALL ? e->u.call->call.def : NULL;
+    return def != NULL && def->src != NULL && strcmp(def->src, source) == 0;
+}
+
+static bool is_epoch(const Expr *e)
+{
+    const Expr *unit = calls(e, "extract_timestamp") || calls(e, "extract_timestamptz") ? worker(e->args[0]) : NULL;
+    return unit != NULL && unit->kind == EXPR_CONST && unit->u.value != NULL &&
+           str_eq(strview_str(&unit->u.value->str), STR_LIT("epoch"));
+}
+
+/* Buckets of time and of amounts, floor(x / y), are one call (types/fused.h). */
+static Status fuse(const Compiler *c, const Expr **io)
+{
+    const Expr *quotient = calls(*io, "numeric_floor") ? (*io)->args[0] : NULL;
+    if (quotient == NULL || !calls(quotient, "numeric_div")) {
+        return ST_OK;
+    }
+    const Expr *const *operands = quotient->args;
+    const Expr *args[] = {is_epoch(operands[0]) ? operands[0]->args[1] : operands[0], operands[1]};
+    Expr *e = arena_copy(c->arena, *io, sizeof *e);
+    ExprCall *call = arena_copy(c->arena, (*io)->u.call, sizeof *call);
+    const Expr **kept = arena_copy(c->arena, args, sizeof args);
+    if (e == NULL || call == NULL || kept == NULL) {
+        return ctx_nomem(c->cx, sizeof *call);
+    }
+    call->call.kernel = k_floor_quotient;
+    call->call.nargs = ARRAY_LEN(args);
+    e->nargs = ARRAY_LEN(args);
+    call->call.args[0] = args[0]->type;
+    call->call.args[1] = args[1]->type;
+    e->args = kept;
+    e->u.call = call;
+    *io = e;
+    return ST_OK;
+}
+
 static Status compile_once(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
 {
     uint64_t step;
@@ -283,6 +323,7 @@ static Status compile(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
         *out = bound;
         return ST_OK;
     }
+    TRY(fuse(c, &e));
     Step t = {.op = e->op, .type = e->type, .expr = e, .row_free = expr_is_row_free(e)};
     Status st = step_kind(c, e, &t);
     if (st != ST_OK) {

@@ -5,8 +5,10 @@
 
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
+#include "plan/order.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
+#include "plan/subplan/subplan.h"
 
 Status build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out)
 {
@@ -207,27 +209,30 @@ static Status push_folded(Planner *p, const Expr *e, Exprs *to)
     return expr_is_true(e) ? ST_OK : PUSH(p, to, e);
 }
 
-/*
- * Conditions on an operator's columns that say the same of its input, rewritten by the columns' definitions, go to `below`; the rest
- * stays in `conds`. Those with sublinks stay: what a subquery names cannot be rewritten.
- */
-Status build_push_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, Exprs *conds, Exprs *below)
+/* What a subquery names cannot be rewritten. */
+Status build_rewrite_below(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const Expr *e, const Expr **out)
 {
     Definitions d = {p, l, v, n};
+    Stops s = {&d, (e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) != 0};
+    if (!s.yes) {
+        TRY(place_aliases(p, e, &e));
+        TRY(rel_columns(p, e, stops, &s));
+    }
+    *out = NULL;
+    return s.yes ? ST_OK : expr_substitute(&p->b, e, definition, &d, out);
+}
+
+Status build_push_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, Exprs *conds, Exprs *below)
+{
     Exprs rest = {0};
     for (uint32_t i = 0; i < conds->n; i++) {
-        const Expr *e = conds->v[i];
-        Stops s = {&d, (e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) != 0};
-        if (!s.yes) {
-            TRY(place_aliases(p, e, &e));
-            TRY(rel_columns(p, e, stops, &s));
-        }
-        if (s.yes) {
+        const Expr *e;
+        TRY(build_rewrite_below(p, l, v, n, conds->v[i], &e));
+        if (e != NULL) {
+            TRY(push_folded(p, e, below));
+        } else {
             TRY(PUSH(p, &rest, conds->v[i]));
-            continue;
         }
-        TRY(expr_substitute(&p->b, e, definition, &d, &e));
-        TRY(push_folded(p, e, below));
     }
     *conds = rest;
     return ST_OK;
@@ -377,13 +382,20 @@ static Status build_gate(Planner *p, Exprs *conds, Physical **io)
 static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, Physical **out)
 {
     Exprs for_all = {0}, conds = {0};
+    PLAN_VEC(NotIn) joins = {0};
     for (uint32_t i = 0; i < r->conds.n; i++) {
+        NotIn test = {0};
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
-        TRY(PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
+        TRY(gates || order_is_limited(p->order) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
+        TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
     }
     TRY(plan_append(p, &conds, above));
+    p->order = joins.n > 0 ? NULL : p->order;
     TRY(build_rel(p, r->left, conds, out)); /* the order, too, is for what is below */
+    for (uint32_t i = 0; i < joins.n; i++) {
+        TRY(not_in_join(p, &joins.v[i], out));
+    }
     return build_gate(p, &for_all, out);
 }
 

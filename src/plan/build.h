@@ -21,6 +21,8 @@ uint32_t build_range_of(const Planner *p, const Expr *column); /* the FROM item 
 /* partners.c: makes `rows` deliver what identifies the partners of the FROM items `ranges`. layout.c turns their columns into positions. */
 STATUS build_partners(Planner *p, Physical *rows, const uint32_t *ranges, uint32_t n_ranges, PhysicalPartners *out);
 
+/* An expression over the columns of `l` in terms of its input, by the definitions v[0..n-1] of the columns; *out NULL: it has no such form. */
+STATUS build_rewrite_below(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const Expr *e, const Expr **out);
 /*
  * Conditions on the columns of `l` that say the same of its input, rewritten by the definitions v[0..n-1] of the columns, go to `below`;
  * the rest stays in `conds`.
@@ -51,6 +53,9 @@ STATUS build_input_expr(Planner *p, const Expr *e, const ValueType *to, Exprs *i
 STATUS build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAggregateCall *out);
 STATUS build_limit(Planner *p, const Rel *r, Physical **out);
 STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+
+/* build_nearest.c: a LIMIT of `rows` over an order by the distance of texts, with the help of an index; *out NULL: it is none such. */
+STATUS build_nearest(Planner *p, const Rel *limit, double rows, Physical **out);
 
 /* build_window.c */
 /* Moves the conditions that say the same of all rows of `r` with equal keys `by` from `conds` to `below`. */

@@ -6,6 +6,7 @@
 #include "plan/build.h"
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
+#include "types/agg/agg_select.h"
 
 /* ---- select lists ---- */
 
@@ -229,7 +230,10 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
     }
     TRY(n == 1 && !a->distinct && a->norder == 0 ? pass_factors(p, inputs, &out->call) : ST_OK);
     out->first_order = inputs->n;
-    for (uint32_t i = 0; i < a->norder; i++) {
+    if (a->norder == 1 && !a->distinct && (a->order_flags[0] & 1) == 0 && agg_drop_order(&out->call)) {
+        out->n_order = 0;
+    }
+    for (uint32_t i = 0; i < out->n_order; i++) {
         TRY(place_order_key(p, e, args[a->nargs + i], filter, inputs->v + out->first_arg, &arg));
         TRY(PUSH(p, inputs, arg));
     }
@@ -377,6 +381,10 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
     PlanOrder first = {.limit = limit_rows(r)};
+    TRY(build_nearest(p, r, first.limit, out));
+    if (*out != NULL) {
+        return ST_OK;
+    }
     p->order = &first;
     TRY(build_rel(p, r->left, (Exprs){0}, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));

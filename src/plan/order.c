@@ -40,11 +40,10 @@ Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_
 {
     Exprs keys = {0};
     for (uint32_t i = 0; i < o->n && keys.n == i; i++) {
-        const Expr *key = o->keys[i];
-        Exprs one = {&key, 1, 1}, below = {0};
-        TRY(build_push_through(p, l, v, n, &one, &below));
-        TRY(below.n > 0 ? place_aliases(p, below.v[0], &key) : ST_OK);
-        const bool same = below.n > 0 && key->type.collation == o->keys[i]->type.collation &&
+        const Expr *key;
+        TRY(build_rewrite_below(p, l, v, n, o->keys[i], &key));
+        TRY(key != NULL ? place_aliases(p, key, &key) : ST_OK);
+        const bool same = key != NULL && key->type.collation == o->keys[i]->type.collation &&
                           !(key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
         TRY(same ? PUSH(p, &keys, key) : ST_OK);
     }

@@ -163,6 +163,8 @@ typedef struct PhysicalJoin {
     bool with_partner; /* SEMI: each row comes with the columns of its first partner (partners.c) */
     /* LEFT, RIGHT: a row of the side that is kept has at most one partner. The join goes if nobody reads the other side (layout.c). */
     bool at_most_one;
+    /* HASH_JOIN, ANTI, with one key and no condition: a NULL on either side counts as a match, as for NOT IN. */
+    bool null_aware;
     const uint32_t *output;
     PhysicalExprs
         condition; /* one boolean over [left columns, right columns]; HASH_JOIN, MERGE_JOIN: beside the keys */

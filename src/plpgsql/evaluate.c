@@ -8,7 +8,6 @@
 #include "expr/fold.h"
 #include "plpgsql/run.h"
 #include "session/access/firewall.h"
-#include "types/array/array_edit.h"
 #include "session/trigger/trigger_call.h"
 
 /* ---- binding ---- */
@@ -18,15 +17,6 @@ static Status input_as_column(void *arg, const ExprBuilder *b, const Expr *e, co
     (void)arg;
     *out = e;
     return e->kind == EXPR_PARAM ? expr_column(b, e->u.number, &e->type, -1, out) : ST_OK;
-}
-
-static bool edits_array(const Expr *e)
-{
-    const bool puts = e->kind == EXPR_STORE && e->nargs == 3 && e->u.call->call.kernel == k_array_put;
-    const KernelDef *def = e->kind == EXPR_CALL ? e->u.call->call.def : NULL;
-    const bool appends = def != NULL && def->src != NULL && strcmp(def->src, "array_append") == 0;
-    return (puts || appends) && e->args[0]->kind == EXPR_COLUMN &&
-           e->args[1]->type.phys == value_type_of(type_element(e->type.oid)).phys;
 }
 
 static Status compile(PlSite *site, const Registry *registry, const Expr *e)
@@ -53,13 +43,13 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     TRY(expr_rewrite(&builder, e, input_as_column, NULL, &e));
     TRY(expr_fold(&builder, NULL, e, &e));
     TRY(expr_rep(&builder, e, &type, &e));
-    const bool edits = edits_array(e);
+    TRY(pl_prepare_arrays(site, &builder, &e));
+    const bool edits = site->edit != NULL;
     TRY(expr_compile(&s->cx, &site->arena, edits ? e->args : &e, edits ? e->nargs : 1, &(ExprLayout){ids, types, n},
                      &program));
     if (edits && !vec_init(&site->edited, P_STR, 1, &site->arena)) {
         return ctx_nomem(&s->cx, sizeof(StrView));
     }
-    site->edit = edits ? e : NULL;
     site->type = type;
     site->facts = e->facts;
     site->scalar = pl_scalar_compile(&site->arena, e, site->inputs.v);
@@ -136,32 +126,25 @@ static AstNode *only_expression(const PlSite *site)
 
 /* ---- without a statement ---- */
 
-/* Without this, a loop that fills an array would copy it for each element. */
-static bool edit_in_place(const PlSite *site, const Vector *const *operands, PlCell *target)
-{
-    const Expr *e = site->edit;
-    const bool is_put = e->kind == EXPR_STORE;
-    if (target == NULL || target != pl_input_cell(&site->inputs.v[e->args[0]->u.column - 1]) || target->v.is_null ||
-        strview_ptr(&target->v.value.str) != target->bytes || vec_is_null(operands[1], 0) ||
-        (is_put && vec_is_null(operands[2], 0))) {
-        return false;
-    }
-    ArrayBuffer array = {target->bytes, target->v.value.str.len, target->capacity};
-    const bool is_done = is_put ? array_edit_put(&array, *(const int32_t *)operands[2]->data, operands[1]->data)
-                                : array_edit_append(&array, operands[1]->data);
-    target->v.value.str = strview_make(array.bytes, array.len);
-    return is_done;
-}
-
 static Status edit_array(PlSite *site, PlCell *target, const Vector **out_result)
 {
     Session *s = site->run->s;
     const Vector *operands[3] = {NULL};
     FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
     TRY(expr_project(site->state, &site->chunk, NULL, 1, operands));
-    if (edit_in_place(site, operands, target)) {
+    const PlInput *array = &site->inputs.v[site->edit->args[0]->u.column - 1];
+    const Vector *subscript = operands[2];
+    bool is_done = false;
+    if (target == pl_input_cell(array) && (subscript == NULL || !vec_is_null(subscript, 0))) {
+        TRY(pl_edit_array(site->run, target, array->field == PL_WHOLE, subscript != NULL ? subscript->data : NULL,
+                          vec_is_null(operands[1], 0) ? NULL : operands[1]->data, &is_done));
+    }
+    if (is_done) {
         *out_result = operands[0];
         return ST_OK;
+    }
+    if (pl_is_head_of(pl_input_cell(array), operands[0]->data)) {
+        pl_cell_pack(pl_input_cell(array));
     }
     vec_reset(&site->edited);
     *out_result = &site->edited;
@@ -177,10 +160,11 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
         return ST_OK;
     }
     for (uint32_t i = 0; i < site->chunk.ncolumns; i++) {
-        const PlCell *cell = pl_input_cell(&site->inputs.v[i]);
+        const PlInput *input = &site->inputs.v[i];
+        const ExprParam *v = input->whole_uses > 0 ? pl_input_value(input) : &pl_input_cell(input)->v;
         Vector *column = &site->chunk.columns[i];
-        column->data = (void *)(uintptr_t)&cell->v.value;
-        column->nulls = cell->v.is_null ? column->null_words : NULL;
+        column->data = (void *)(uintptr_t)&v->value;
+        column->nulls = v->is_null ? column->null_words : NULL;
     }
     if (is_mutable) {
         TRY(frame_see_changes(run->frame));

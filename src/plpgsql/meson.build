@@ -1,4 +1,5 @@
 plpgsql_sources = files(
+  'array.c',
   'compile.c',
   'conditions.c',
   'control.c',

@@ -16,12 +16,15 @@
 #include "base/map.h"
 #include "bind/coerce.h"
 #include "plpgsql/program.h"
+#include "types/array/array_list.h"
 
 /* A value, and room for the bytes of a long string. `v` may also point to bytes that outlive the call. */
 typedef struct PlCell {
     ExprParam v;
     char *bytes;
     size_t capacity;
+    ArrayList *list;  /* of an array that is or was expanded (array.c); NULL = none */
+    uint32_t n_edits; /* of its elements, since it was last read as a whole */
 } PlCell;
 
 /* A record is kept as its fields. Its own cell is then a boolean that is NULL when the record is, as all its fields are. */
@@ -48,18 +51,29 @@ typedef struct PlRow {
 
 /* A parameter of a site. */
 typedef struct PlInput {
-    const PlVariable *variable;
+    PlVariable *variable;
     int32_t field;        /* PL_WHOLE, or its number */
     bool is_record;       /* then it is good for `shape` alone */
     const PlShape *shape; /* I3 */
     const ValueType *type;
     const char *name;
+    int32_t whole_uses; /* by the site's expression, which an expanded array cannot serve */
 } PlInput;
 enum { PL_WHOLE = -1 };
 
-static inline const PlCell *pl_input_cell(const PlInput *input)
+static inline PlCell *pl_input_cell(const PlInput *input)
 {
     return input->field == PL_WHOLE ? &input->variable->cell : &input->variable->fields[input->field];
+}
+
+void pl_cell_pack(PlCell *cell);
+static inline const ExprParam *pl_input_value(const PlInput *input)
+{
+    PlCell *cell = pl_input_cell(input);
+    if (UNLIKELY(cell->n_edits > 0)) {
+        pl_cell_pack(cell);
+    }
+    return &cell->v;
 }
 
 typedef struct PlRun PlRun;
@@ -234,6 +248,15 @@ static inline Status pl_convert(PlRun *run, const PlValue *value, const ValueTyp
     }
     return pl_convert_slowly(run, value, to, out);
 }
+
+/* array.c */
+/* For an expression whose columns are the site's inputs: sets site->edit, and makes its subscripts read expanded arrays. */
+STATUS pl_prepare_arrays(PlSite *site, const ExprBuilder *b, const Expr **io_expr);
+/* Sets an element, or with `subscript` NULL appends one. `value` NULL = a null element. *out_done false: nothing was changed. */
+STATUS pl_edit_array(PlRun *run, PlCell *cell, bool may_expand, const int32_t *subscript, const void *value,
+                     bool *out_done);
+/* Is it the value that stands for the cell's expanded array? */
+bool pl_is_head_of(const PlCell *cell, const StrView *value);
 
 /* scalar.c */
 /* NULL unless the expression, whose columns are the site's inputs, is arithmetic and logic on integers and floats. */

@@ -25,19 +25,19 @@ static Status number_of(PlSite *site, const PlInput *input, uint32_t *out_number
     return i < site->inputs.n ? ST_OK : add_input(site, input);
 }
 
-static PlInput field_input(const PlVariable *record, uint32_t field)
+static PlInput field_input(PlVariable *record, uint32_t field)
 {
     const PlShape *shape = record->shape;
-    return (PlInput){record, (int32_t)field, true, shape, &shape->types[field], shape->names[field]};
+    return (PlInput){record, (int32_t)field, true, shape, &shape->types[field], shape->names[field], 0};
 }
 
 static Status whole_record(PlSite *site, const PlVar *var, BindVariable *out)
 {
-    const PlVariable *record = pl_variable(site->run, var);
+    PlVariable *record = pl_variable(site->run, var);
     const PlShape *shape = record->shape;
     const size_t known = site->inputs.n;
-    const PlInput whole = {record,   PL_WHOLE, true, shape, shape != NULL ? &site->run->program->boolean : &var->type,
-                           var->name};
+    const PlInput whole = {record,    PL_WHOLE, true, shape, shape != NULL ? &site->run->program->boolean : &var->type,
+                           var->name, 0};
     out->type = var->type;
     TRY(number_of(site, &whole, &out->number));
     if (shape == NULL) {
@@ -87,7 +87,7 @@ static Status find(void *arg, const Str *names, uint32_t n, uint32_t *out_used, 
     if (var == NULL) {
         return ST_OK;
     }
-    const PlVariable *variable = pl_variable(site->run, var);
+    PlVariable *variable = pl_variable(site->run, var);
     if (*out_used < n) {
         const Str name = names[(*out_used)++];
         uint32_t field = 0;
@@ -111,7 +111,7 @@ static Status values(void *arg, ExprParam *out_values, uint32_t n)
     const PlSite *site = arg;
     ASSERT(n <= site->inputs.n);
     for (uint32_t i = 0; i < n; i++) {
-        out_values[i] = pl_input_cell(&site->inputs.v[i])->v;
+        out_values[i] = *pl_input_value(&site->inputs.v[i]);
     }
     return ST_OK;
 }

@@ -8,6 +8,9 @@
 Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
 {
     const uint32_t len = text->len;
+    if (pl_is_head_of(cell, text)) {
+        return ST_OK;
+    }
     if (len <= cell->capacity) {
         memmove(cell->bytes, text->ptr, text->ptr == cell->bytes ? 0 : len);
     } else {
@@ -37,6 +40,7 @@ static void free_fields(PlRun *run, PlVariable *variable)
 void pl_variable_done(PlRun *run, PlVariable *variable)
 {
     free_fields(run, variable);
+    array_list_free(variable->cell.list);
     mem_free(&run->s->budget, variable->cell.bytes, variable->cell.capacity);
     *variable = (PlVariable){.cell.v.is_null = true};
 }

@@ -193,6 +193,20 @@ def the_sides_of_a_hash_join_swap():
     changes(SWAPPED, again, plain, reference_settings=by_sorting)
 
 
+def not_in_beyond_work_mem_is_a_join():
+    for sql in ("select id from sale where item not in (select id from sale where shop > 3)",
+                "select id from sale where note not in (select note from sale where shop > 3) union all select id from sale where id not in (select item from sale)"):
+        assert not any("Null Aware" in n for n in plan_of(sql)), sql
+        for settings in (FILES, f"{FILES}; {PARALLEL}", f"set local work_mem = '1MB'; {PARALLEL}; {HIGH}"):
+            assert any("Null Aware" in n for n in plan_of(sql, settings)), sql
+            assert rows_of(digest(sql), settings) == rows_of(digest(sql)), sql
+
+
+def the_nearest_texts_come_from_the_index():
+    c.query("create extension pg_trgm; create table place as select md5(id::text) as name from item; create index on place using gist (name gist_trgm_ops); analyze place")
+    assert work_of(plan_of("select name from place order by name <-> md5('7') limit 1")) < 500
+
+
 def scaled_estimates_bound_the_work():
     assert plan_of("select from sale where shop = 1", LOW)[0]["Plan Rows"] == 1
     assert plan_of("select from sale where shop = 1", HIGH)[0]["Plan Rows"] == 40000
@@ -215,4 +229,4 @@ with server.Server(sys.argv[1]) as s:
     tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions, first_rows_take_the_right_index,
             subqueries_become_joins, look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
-            scaled_estimates_bound_the_work)
+            not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work)

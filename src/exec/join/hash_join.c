@@ -118,6 +118,7 @@ static void borrow_table(JoinState *s, const JoinState *lender)
     s->n_slots = lender->n_slots;
     s->bits = lender->bits;
     s->direct = lender->direct;
+    s->has_right_row = lender->has_right_row;
 }
 
 /* Left rows whose key is not in the table need not be read, unless they are given without a partner. */
@@ -281,6 +282,8 @@ Status join_add_right(JoinState *s, const Chunk *in, const Vector *const *keys)
     JoinIntake rows = {.row = s->right_row, .hashes = s->hashes, .sel_room = s->sel};
     TRY(!s->spilled && is_full(s) ? move_table(s) : ST_OK);
     take_rows(s, in, keys, &rows);
+    s->has_right_row |= chunk_rows(in) > 0;
+    s->has_right_null |= rows.n < chunk_rows(in);
     s->right_row[0] = &s->hash_column;
     return s->spilled ? spill_right(s, rows.sel, rows.n) : join_add_tuples(s, &rows, &s->table, s->ranges);
 }
@@ -303,20 +306,25 @@ void join_set_left_row(JoinState *s, const Chunk *in, const Vector *const *keys)
 Status join_add_left(JoinState *s, const Chunk *in, const Vector *const *keys)
 {
     JoinBatch *b = &s->batch;
+    const uint16_t *sel = in->sel;
     uint32_t n = chunk_rows(in);
+    if (s->node->null_aware && s->has_right_row) {
+        n = join_without_nulls(s, keys, sel, n, s->part_sel);
+        sel = s->part_sel;
+    }
     if (s->direct.first == NULL) {
-        hash_keys(&s->table, s->n_keys, keys, in->sel, n, s->hashes);
+        hash_keys(&s->table, s->n_keys, keys, sel, n, s->hashes);
     }
     if (s->spilled) {
         join_set_left_row(s, in, keys);
-        return spread_add(&s->spread, 0, s->left_row, s->hashes, in->sel, n);
+        return spread_add(&s->spread, 0, s->left_row, s->hashes, sel, n);
     }
     for (uint32_t i = 0; i < s->n_left; i++) {
         b->columns[i] = &in->columns[i];
     }
     b->keys = keys;
     b->hashes = s->hashes;
-    b->sel = in->sel;
+    b->sel = sel;
     b->n = n;
     b->count = in->count;
     memset(b->matched, 0, vec_null_words(in->count) * sizeof *b->matched);
@@ -529,7 +537,8 @@ static STATUS after_rest(JoinState *s)
 
 static void begin_probe(JoinState *s)
 {
-    s->phase = !s->spilled && s->table.count == 0 && !join_keeps_left(s) ? END : PROBE;
+    const bool matches_none = !s->spilled && s->table.count == 0, matches_all = s->node->null_aware && s->has_right_null;
+    s->phase = (join_keeps_left(s) ? matches_all : matches_none) ? END : PROBE;
     s->last_slice = true;
 }
 
@@ -665,7 +674,7 @@ static void forget_rows(JoinState *s)
     clear_filters(s);
     join_table_clear(s);
     spread_clear(&s->spread);
-    s->spilled = false;
+    s->spilled = s->has_right_row = s->has_right_null = false;
     s->phase = BUILD;
 }
 

@@ -34,7 +34,8 @@ static bool may_swap(const JoinState *s)
     const Op *op = s->op;
     const LogicalStatement *statement = op->exec->plan->statement;
     return statement != NULL && statement->read_only && op->wanted == UINT32_MAX && !s->spilled && !s->keeps_table &&
-           !s->is_turned && !s->left_keys.is_volatile && !s->right_keys.is_volatile && !s->condition.is_volatile;
+           !s->is_turned && !s->node->null_aware && !s->left_keys.is_volatile && !s->right_keys.is_volatile &&
+           !s->condition.is_volatile;
 }
 
 static Op *source_of(Op *op)

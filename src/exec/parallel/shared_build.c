@@ -230,7 +230,8 @@ static bool suits_workers(const JoinState *s)
 {
     const Op *op = s->op;
     return op->child[1]->class == &op_gather && !op->child[1]->started && !op->exec->env->spill_always &&
-           pipeline_node_is_safe(op->exec, op->node) && op->node->right->cost.rows < tuples_allowed(s);
+           !s->node->null_aware && pipeline_node_is_safe(op->exec, op->node) &&
+           op->node->right->cost.rows < tuples_allowed(s);
 }
 
 Status shared_build(JoinState *s)

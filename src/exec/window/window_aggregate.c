@@ -13,13 +13,17 @@
  *
  * Others (floating point, lists) begin anew for each frame, so that their results are PostgreSQL's to the last digit. What is excluded parts a
  * frame in two, which slide apart from each other.
+ *
+ * Narrow frames that move on by one row *march*: each has a state, and all of them take their first row in one call, then their second.
  */
 #include "exec/window/window.h"
 
+#include "base/try.h"
 #include "base/work.h"
 #include "parse/ast.h"
 
 enum { BLOCK_ROWS = 512, FEW_ROWS = 16, STATES_CHUNK_BYTES = 1024 };
+enum { MARCH_FRAMES_MIN = 8, MARCH_WIDTH_MAX = 256 };
 
 static FnCtx function_ctx(Op *op)
 {
@@ -295,23 +299,104 @@ static STATUS find_state(Op *op, WindowCall *c, const WindowSpan parts[3], const
     return st;
 }
 
-Status window_aggregates(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vector *out)
+/* How many of n frames have the rows of the first one, moved on by `step` for each. */
+static uint32_t frames_alike(const WindowPlace *p, uint32_t n, uint64_t step)
+{
+    uint32_t i = 1;
+    while (i < n && p[i].frame.from == p->frame.from + i * step && p[i].frame.to == p->frame.to + i * step) {
+        i++;
+    }
+    return i;
+}
+
+/* How many of n frames march together; 0 = the first one does not. */
+static uint32_t frames_marching(const WindowCall *c, const WindowPlace *p, uint32_t n)
+{
+    const AggCall *agg = &c->call->aggregate;
+    const uint64_t width_max = agg_is_exact(agg) ? FEW_ROWS : agg_takes_any_order(agg) ? MARCH_WIDTH_MAX : 0;
+    if (span_is_empty(&p->frame) || p->frame.to - p->frame.from > width_max) {
+        return 0;
+    }
+    const uint32_t alike = frames_alike(p, n < BLOCK_ROWS ? n : BLOCK_ROWS, 1);
+    return alike >= MARCH_FRAMES_MIN ? alike : 0;
+}
+
+static STATUS march(Op *op, WindowCall *c, WindowSpan frame, uint32_t first, uint32_t n, Vector *out)
+{
+    const AggCall *agg = &c->call->aggregate;
+    Arena *arena = &c->aggregate->sum.arena;
+    FnCtx fx = function_ctx(op);
+    arena_reset(arena);
+    char *states = arena_alloc(arena, (size_t)n * agg->state_bytes);
+    if (states == NULL) {
+        return ctx_nomem(fx.cx, (size_t)n * agg->state_bytes);
+    }
+    agg_init(agg, states, agg->state_bytes, n);
+    for (uint64_t row = frame.from; row < frame.to; row++) {
+        TRY(add_rows(op, c, (WindowSpan){row, row + n}, true, states, arena));
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(agg_finalize_row(&fx, agg, states + (size_t)i * agg->state_bytes, first + i, out));
+    }
+    arena_reset(fx.arena);
+    return ST_OK;
+}
+
+static STATUS aggregate_frame(Op *op, WindowCall *c, const WindowPlace *p, const WindowSpan parts[3], uint32_t row, Vector *out)
+{
+    FnCtx fx = function_ctx(op);
+    const char *state;
+    TRY(find_state(op, c, parts, &p->partition, &state));
+    TRY(agg_finalize_row(&fx, &c->call->aggregate, state, row, out));
+    arena_reset(fx.arena);
+    return ST_OK;
+}
+
+/* The n rows from `first` on get the result of the first. */
+static void repeat(Vector *out, uint32_t first, uint32_t n)
+{
+    const size_t width = phys_bytes((PhysType)out->phys);
+    char *values = vec_at(out, first);
+    for (uint32_t i = 1; i < n && vec_is_null(out, first); i++) {
+        vec_set_null(out, first + i);
+    }
+    for (uint32_t done = 1; done < n; done *= 2) {
+        memcpy(values + done * width, values, (done < n - done ? done : n - done) * width);
+    }
+}
+
+static STATUS aggregate_with_exclusion(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vector *out)
 {
     const WindowState *s = op->state;
     WindowSpan parts[2][3];
-    FnCtx fx = function_ctx(op);
-    Status st = ST_OK;
-    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+    for (uint32_t i = 0; i < n; i++) {
         const WindowPlace *p = &s->frames.places[i];
-        const char *state;
         window_frame_parts(s->node->frame, p, s->at + i, parts[i % 2]);
         if (i > 0 && memcmp(parts[0], parts[1], sizeof parts[0]) == 0) {
             window_repeat(out, first + i - 1, first + i);
+        } else {
+            TRY(aggregate_frame(op, c, p, parts[i % 2], first + i, out));
+        }
+    }
+    return ST_OK;
+}
+
+Status window_aggregates(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vector *out)
+{
+    const WindowState *s = op->state;
+    if (s->node->frame & (AST_FRAME_EXCLUDE_CURRENT_ROW | AST_FRAME_EXCLUDE_GROUP | AST_FRAME_EXCLUDE_TIES)) {
+        return aggregate_with_exclusion(op, c, first, n, out);
+    }
+    for (uint32_t i = 0, done; i < n; i += done) {
+        const WindowPlace *p = &s->frames.places[i];
+        done = frames_marching(c, p, n - i);
+        if (done > 0) {
+            TRY(march(op, c, p->frame, first + i, done, out));
             continue;
         }
-        st = find_state(op, c, parts[i % 2], &p->partition, &state);
-        st = st != ST_OK ? st : agg_finalize_row(&fx, &c->call->aggregate, state, first + i, out);
-        arena_reset(fx.arena);
+        TRY(aggregate_frame(op, c, p, (const WindowSpan[3]){p->frame}, first + i, out));
+        done = frames_alike(p, n - i, 0);
+        repeat(out, first + i, done);
     }
-    return st;
+    return ST_OK;
 }

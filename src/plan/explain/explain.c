@@ -308,6 +308,9 @@ static Status node_details(Explain *x, const Shown *s)
     case PHYSICAL_HASH_JOIN:
     case PHYSICAL_MERGE_JOIN:
         TRY(explain_join_keys(x, n->kind == PHYSICAL_HASH_JOIN ? "Hash Cond" : "Merge Cond", &n->u.join));
+        if (n->u.join.null_aware) {
+            explain_bool(x, "Null Aware", true);
+        }
         return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_NESTED_LOOP: return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_MODIFY: return put_conflict(x, &n->u.modify);

@@ -26,6 +26,19 @@ STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
 /* An OR, not placed yet, with a IN (SELECT ...) in its arms as a = ANY (ARRAY(SELECT ...)), which can bound an index. It comes placed. */
 STATUS subplan_as_lists(Planner *p, const Expr *either, const Expr **out);
 
+/* ---- not_in.c ---- */
+
+/* operand NOT IN (rows) */
+typedef struct NotIn {
+    const Expr *operand; /* not placed yet */
+    Physical *rows;
+} NotIn;
+
+/* Plans the subquery of a condition that is better tested by a join, because its rows exceed work_mem; else out->rows is NULL. */
+STATUS not_in_plan(Planner *p, const Expr *cond, NotIn *out);
+/* The rows of *io that pass the test, in any order. */
+STATUS not_in_join(Planner *p, const NotIn *test, Physical **io);
+
 /* ---- subplan_input.c ---- */
 
 /* A correlated aggregate whose join is computed once for all outer rows, if that costs little more than `each`; else *out is NULL. */

@@ -2,13 +2,15 @@
  * types/agg/agg_ordered.c: ordered-set aggregates: percentile_disc, percentile_cont, mode.
  *
  * The caller hands over values in the order of WITHIN GROUP, and behind them, as the second argument, the fraction or array of
- * fractions that is asked for. All values are kept: where the answer lies is known only at the end.
+ * fractions that is asked for. All values are kept: where the answer lies is known only at the end. Percentiles of numbers and
+ * times also come in a form that takes the values in any order, and selects those that it needs (agg_select.h).
  */
 #include <math.h>
 
 #include "base/try.h"
 #include "base/work.h"
 #include "types/agg/agg_int.h"
+#include "types/agg/agg_select.h"
 #include "types/array/array.h"
 #include "types/datetime/datetime_fn.h"
 #include "types/kernels.h"
@@ -169,24 +171,22 @@ static Status check_fraction(FnCtx *fx, double p)
 KERNEL1(k_fraction, double, double, if (vec_is_null(args[0], row)) NULL_RESULT FAIL_IF(check_fraction(fx, a)); r = a;)
 KERNEL_LIST(ordered_kernel_list, K("percentile_cont_float8_final", k_fraction))
 
+/* The places of the one or two values that make the percentile. Returns how far it lies from the first to the second. */
+static double places_of(const AggCall *c, uint32_t n, double p, uint32_t out[2])
+{
+    const double at = c->def->what == W_DISCRETE ? fmax(ceil(p * n), 1) - 1 : p * (n - 1);
+    out[0] = (uint32_t)floor(at);
+    out[1] = (uint32_t)ceil(at);
+    return at - out[0];
+}
+
 static Status percentile(FnCtx *fx, const AggCall *c, const Ordered *s, double p, Arena *heap, void *out)
 {
-    uint32_t n = s->values.n;
-    Status st = check_fraction(fx, p);
-    if (st != ST_OK) {
-        return st;
-    }
-    if (c->def->what == W_DISCRETE) {
-        double at = ceil(p * n);
-        return put_value(fx, c, s, at < 1 ? 0 : (uint32_t)at - 1, heap, out);
-    }
-    double at = p * (n - 1);
-    uint32_t low = (uint32_t)floor(at);
-    uint32_t high = (uint32_t)ceil(at);
-    if (low == high) {
-        return put_value(fx, c, s, low, heap, out);
-    }
-    return between(fx, c, value_at(s, low), value_at(s, high), at - low, out);
+    uint32_t places[2];
+    TRY(check_fraction(fx, p));
+    const double part = places_of(c, s->values.n, p, places);
+    return places[0] == places[1] ? put_value(fx, c, s, places[0], heap, out)
+                                  : between(fx, c, value_at(s, places[0]), value_at(s, places[1]), part, out);
 }
 
 static Status percentile_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
@@ -219,6 +219,33 @@ static Status percentile_final(FnCtx *fx, const AggCall *c, const void *state, A
     return array_builder_finish_dims(&results, fx->cx, fractions.ndim, fractions.dims, fractions.lower, heap, out);
 }
 
+/* Fractions that are NULL or out of range are left to percentile_final. */
+static Status select_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    const Ordered *s = state;
+    const bool is_array = c->args[1].phys == P_STR;
+    ArrayView fractions = {.n = s->started && s->has_fraction};
+    if (fractions.n > 0 && is_array) {
+        array_view(&s->fraction.array, &fractions);
+    }
+    uint32_t *ranks = arena_alloc(fx->arena, 2 * (fractions.n + (size_t)1) * sizeof *ranks), n_ranks = 0;
+    if (ranks == NULL) {
+        return ctx_nomem(fx->cx, fractions.n * sizeof *ranks);
+    }
+    for (uint32_t i = 0; i < fractions.n; i++) {
+        double p = s->fraction.one;
+        if (is_array) {
+            array_element(&fractions, i, &p);
+        }
+        if (p >= 0 && p <= 1) {
+            (void)places_of(c, s->values.n, p, ranks + n_ranks);
+            n_ranks += 2;
+        }
+    }
+    TRY(agg_select(fx->cx, &c->args[0], s->values.values, s->values.n, ranks, n_ranks));
+    return percentile_final(fx, c, state, heap, out, out_null);
+}
+
 /* ---- mode ---- */
 
 /* The first of the values that come most often. */
@@ -248,6 +275,16 @@ static Status mode_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
 static const AggDef ordered_defs[] = {ORDERED("percentile_disc", W_DISCRETE, percentile_final),
                                       ORDERED("percentile_cont", W_CONTINUOUS, percentile_final),
                                       ORDERED("mode", W_SUM, mode_final)};
+
+static const AggDef selecting_defs[] = {ORDERED("percentile_disc", W_DISCRETE, select_final),
+                                        ORDERED("percentile_cont", W_CONTINUOUS, select_final)};
+
+bool agg_drop_order(AggCall *io_call)
+{
+    const bool selects = io_call->def->final == percentile_final && agg_can_select(&io_call->args[0]);
+    io_call->def = selects ? AGG_FIND(selecting_defs, io_call->def->name) : io_call->def;
+    return selects;
+}
 
 const AggDef *agg_ordered_find(const char *name, AggCall *c)
 {

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "types/datetime/datetime.h"
+#include "types/fused.h"
 #include "types/kernels.h"
 #include "types/numeric/num_small.h"
 #include "types/datetime/timezone.h"
@@ -297,6 +298,13 @@ static Status as_numeric(FnCtx *fx, const Field *f, Arena *heap, StrView *out)
         st = st != ST_OK ? st : num_add(cx, fx->arena, &n, &us, &n);
     }
     return st != ST_OK ? st : num_to_view(cx, heap, &n, out);
+}
+
+Status timestamp_epoch(FnCtx *fx, int64_t us, Arena *heap, StrView *out)
+{
+    Field f;
+    const Status st = of_timestamp(fx, UNIT_EPOCH, us, false, &f);
+    return st != ST_OK ? st : as_numeric(fx, &f, heap, out);
 }
 
 static double as_double(const Field *f)

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "types/datetime/datetime.h"
 #include "types/kernels.h"
+#include "types/text/text_format.h"
 
 const char *const roman_months[12] = {"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"};
 
@@ -99,6 +100,9 @@ static bool style_of(Str s, const DateWord *w, uint8_t *out)
 static bool find_word(Str s, TemplateItem *out)
 {
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (words[i].name[0] != (s.p[0] & ~0x20)) {
+            continue;
+        }
         size_t len = strlen(words[i].name);
         Str head = {s.p, len};
         if (len <= s.len && str_eq_ascii_nocase(head, (Str){words[i].name, len}) &&
@@ -205,9 +209,15 @@ static void put_cased(StrBuf *out, const char *name, uint8_t style, size_t width
 /* With leading zeros to so many characters; then an ending like "th". */
 static void put_chars(StrBuf *out, const TemplateItem *item, int chars, int64_t v)
 {
-    size_t start = out->len;
-    chars = item->flags & ITEM_FILL ? 0 : chars;
-    strbuf_printf(out, "%0*lld", chars, (long long)v);
+    char text[INT_TEXT_BYTES];
+    const size_t start = out->len, len = int8_text(v, text), sign = v < 0;
+    if (v < 0) {
+        strbuf_putc(out, '-');
+    }
+    for (int i = (int)len; i < chars && !(item->flags & ITEM_FILL); i++) {
+        strbuf_putc(out, '0');
+    }
+    strbuf_append(out, text + sign, len - sign);
     if (item->flags & (ITEM_TH_UPPER | ITEM_TH_LOWER) && !out->failed) {
         bool teen = out->len > start + 1 && out->p[out->len - 2] == '1';
         char last = teen ? '0' : out->p[out->len - 1];
@@ -435,12 +445,10 @@ static Status moment_of(FnCtx *fx, Oid type, const void *v, Moment *out)
     return ST_OK;
 }
 
-static Status to_char_row(FnCtx *fx, Oid type, const void *v, Str text, StrBuf *out)
+static Status to_char_row(FnCtx *fx, Oid type, const void *v, DateTemplate t, StrBuf *out)
 {
-    DateTemplate t = {0};
     Moment m = {0};
-    Status st = date_template_parse(fx, text, &t);
-    st = st != ST_OK ? st : moment_of(fx, type, v, &m);
+    Status st = moment_of(fx, type, v, &m);
     for (uint32_t i = 0; i < t.n && st == ST_OK; i++) {
         TRY(ctx_work(fx->cx, 64));
         if (t.items[i].kind == ITEM_FIELD) {
@@ -452,10 +460,13 @@ static Status to_char_row(FnCtx *fx, Oid type, const void *v, Str text, StrBuf *
     return st == ST_OK && out->failed ? ctx_nomem(fx->cx, out->len) : st;
 }
 
-/* An empty template and infinity give NULL. */
+/* An empty template and infinity give NULL. A template is parsed again only where it differs from the last one. */
 KERNEL_FN(k_to_char)
 {
     Oid type = fn_arg_type(fx->call, 0)->oid;
+    const ArenaMark mark = arena_mark(fx->arena);
+    DateTemplate template = {0};
+    Str parsed = {0};
     StrBuf text;
     Status st = ST_OK;
     strbuf_init(&text, fx->cx->budget);
@@ -463,19 +474,23 @@ KERNEL_FN(k_to_char)
         uint32_t row = sel_row(sel, i);
         const void *v = vec_at(args[0], row);
         Str picture = strview_str(vec_at(args[1], row));
-        ArenaMark mark = arena_mark(fx->arena);
         fx->error_row = row;
         if (picture.len == 0 || (type != OID_INTERVAL && !timestamp_is_finite(*(const int64_t *)v))) {
             vec_set_null(out, row);
             continue;
         }
         strbuf_reset(&text);
-        st = to_char_row(fx, type, v, picture, &text);
+        if (!str_eq(picture, parsed)) {
+            arena_rewind(fx->arena, mark);
+            st = date_template_parse(fx, picture, &template);
+            parsed = picture;
+        }
+        st = st != ST_OK ? st : to_char_row(fx, type, v, template, &text);
         if (st == ST_OK && !heap_str(&out->heap, text.p, text.len, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, text.len);
         }
-        arena_rewind(fx->arena, mark);
     }
+    arena_rewind(fx->arena, mark);
     strbuf_done(&text);
     return st;
 }

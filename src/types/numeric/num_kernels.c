@@ -330,23 +330,16 @@ KERNEL_FN(k_mul)
     return ST_OK;
 }
 
-static NumSmall small_of(const ValueType *t, const Vector *v, uint32_t row)
-{
-    return (NumSmall){num_fixed_value(t, vec_at(v, row)), t->scale};
-}
-
 KERNEL_FN(k_div)
 {
     const ValueType *t = fx->call->args;
-    if (!num_is_fixed(&t[0]) || !num_is_fixed(&t[1])) {
-        return binary_rows(fx, args, sel, n, out, num_div);
-    }
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
-        NumSmall quotient;
-        FAIL_IF(num_small_divide(small_of(&t[0], args[0], row), small_of(&t[1], args[1], row), &quotient)
-                    ? num_small_to_view(fx->cx, &out->heap, quotient, (StrView *)out->data + row)
-                    : binary_row(fx, args, row, out, num_div));
+        NumSmall x, y, quotient;
+        const bool is_small = num_small_of(&t[0], vec_at(args[0], row), &x) &&
+                              num_small_of(&t[1], vec_at(args[1], row), &y) && num_small_divide(x, y, &quotient);
+        FAIL_IF(is_small ? num_small_to_view(fx->cx, &out->heap, quotient, (StrView *)out->data + row)
+                         : binary_row(fx, args, row, out, num_div));
     }
     return ST_OK;
 }

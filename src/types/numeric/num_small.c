@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "types/numeric/num_kernels.h"
 #include "types/numeric/num_limbs.h"
 
 enum { I64_DIGITS = 18, I128_DIGITS = 38, PG_BASE_DIGITS = 4, RADICAND_DIGITS_MAX = 50 };
@@ -41,6 +42,31 @@ Num num_small_unpack(NumSmall x, uint32_t room[NUM_SMALL_LIMBS])
              .limbs = room + at};
     num_strip(&v);
     return v;
+}
+
+bool num_small_of(const ValueType *t, const void *value, NumSmall *out)
+{
+    enum { LIMBS_MAX = 3, ZEROS_MAX = I128_DIGITS - LIMBS_MAX * NUM_BASE_DIGITS };
+    if (num_is_fixed(t)) {
+        *out = (NumSmall){num_fixed_value(t, value), t->scale};
+        return !num_fixed_is_nan(t, value);
+    }
+    uint32_t limbs[LIMBS_MAX];
+    Num x;
+    num_peek(value, &x, limbs, LIMBS_MAX);
+    const int zeros = x.n > 0 ? (x.weight - (int)x.n + 1) * NUM_BASE_DIGITS + x.dscale : 0; /* behind the last limb */
+    if (num_is_special(&x) || x.n > LIMBS_MAX || x.dscale > I64_DIGITS || zeros > ZEROS_MAX ||
+        zeros <= -NUM_BASE_DIGITS) {
+        return false;
+    }
+    Int128 c = 0;
+    for (uint32_t i = 0; i < x.n; i++) {
+        const int cut = i + 1 == x.n && zeros < 0 ? -zeros : 0;
+        c = c * num_pow10_u32[NUM_BASE_DIGITS - cut] + (cut > 0 ? limbs[i] / num_pow10_u32[cut] : limbs[i]);
+    }
+    c *= pow10_i128[max_int(zeros, 0)];
+    *out = (NumSmall){x.kind == NUM_NEG ? -c : c, x.dscale};
+    return true;
 }
 
 Status num_small_to_view(Ctx *cx, Arena *heap, NumSmall x, StrView *out)

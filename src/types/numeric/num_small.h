@@ -19,6 +19,8 @@ enum { NUM_SMALL_LIMBS = 6 }; /* 39 digits, shifted by up to 8 */
 
 /* The result's limbs lie in `room`. */
 Num num_small_unpack(NumSmall x, uint32_t room[NUM_SMALL_LIMBS]);
+/* Of a value in any form. False: it is no finite number, or may be too long. */
+MUST_CHECK bool num_small_of(const ValueType *t, const void *value, NumSmall *out);
 /* The variable form. */
 STATUS num_small_to_view(Ctx *cx, Arena *heap, NumSmall x, StrView *out);
 /* Also false for a divisor of zero, and for the NaN of either fixed form. */

@@ -1,9 +1,8 @@
 /*
  * types/text/text_format.c: numbers to and from text (see text_format.h).
  *
- * Key idea for floats: print with as few digits as read back to the same value. printf and strtod of glibc are exact, so
- * the shortest such text is right by construction; what the process's locale does to them is undone (the point is never
- * looked at when printing; strtod runs under the C locale object).
+ * Floats are printed with as few digits as read back to the same value (float_digits.h), or by printf where extra_float_digits asks
+ * for fewer. What the process's locale does is undone: the point is never looked at when printing, and strtod runs under the C locale.
  */
 #include "types/text/text_format.h"
 
@@ -12,6 +11,8 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "types/text/float_digits.h"
 
 Status bad_input(Error *err, const char *type, Str text)
 {
@@ -161,46 +162,6 @@ static int exact_digits(double v, int precision, char *digits)
     return atoi(e + 1);
 }
 
-static double digits_value(const char *digits, int exponent, bool single)
-{
-    char buf[64];
-    (void)snprintf(buf, sizeof buf, "%se%d", digits, exponent - (int)strlen(digits) + 1);
-    return single ? (double)strtof_l(buf, NULL, c_locale()) : strtod_l(buf, NULL, c_locale());
-}
-
-static bool is_exactly(long double v, const char *digits, int exponent)
-{
-    char buf[80];
-    (void)snprintf(buf, sizeof buf, "%.45Le", v);
-    char *e = strchr(buf, 'e');
-    for (char *p = buf; p < e; p++) {
-        if (*p >= '0' && *p <= '9') {
-            char want = *digits != '\0' ? *digits++ : '0';
-            if (*p != want) {
-                return false;
-            }
-        }
-    }
-    return atoi(e + 1) == exponent;
-}
-
-/*
- * Is the decimal exactly half way to a neighbour? It then reads back only if the reader rounds to even; PostgreSQL
- * writes a digit more. Half-way points fit a long double.
- */
-static bool on_boundary(const char *digits, int exponent, double v, bool single)
-{
-    char buf[64];
-    (void)snprintf(buf, sizeof buf, "%se%d", digits, exponent - (int)strlen(digits) + 1);
-    long double near = strtold_l(buf, NULL, c_locale());
-    double up = single ? (double)nextafterf((float)v, INFINITY) : nextafter(v, INFINITY);
-    double down = single ? (double)nextafterf((float)v, 0) : nextafter(v, 0);
-    long double mid_up = ((long double)v + (long double)up) / 2;
-    long double mid_down = ((long double)v + (long double)down) / 2;
-    return (near == mid_up && is_exactly(mid_up, digits, exponent)) ||
-           (near == mid_down && is_exactly(mid_down, digits, exponent));
-}
-
 /* %g's layout: plain up to `plain_max` digits before the point, else with exponent of two digits at least. */
 static size_t layout(const char *digits, int exponent, int plain_max, bool negative, char *out)
 {
@@ -257,7 +218,6 @@ static size_t float_text(double v, bool single, int extra, char out[FLOAT_TEXT_B
         return put_word(signbit(v) ? "-0" : "0", out);
     }
     int sure = single ? 6 : 15; /* digits that every value of the type keeps */
-    int most = single ? 9 : 17;
     char digits[32];
     double magnitude = fabs(v);
     if (extra <= 0) {
@@ -265,16 +225,10 @@ static size_t float_text(double v, bool single, int extra, char out[FLOAT_TEXT_B
         int exponent = exact_digits(magnitude, precision, digits);
         return layout(digits, exponent, precision, signbit(v), out);
     }
-    bool denormal = magnitude < (single ? 1.17549435e-38 : 2.2250738585072014e-308);
-    int exponent = 0;
-    for (int precision = denormal ? 1 : sure; precision <= most; precision++) {
-        exponent = exact_digits(magnitude, precision, digits);
-        if (digits_value(digits, exponent, single) == magnitude &&
-            (precision == most || !on_boundary(digits, exponent, magnitude, single))) {
-            break;
-        }
-    }
-    return layout(digits, exponent, sure, signbit(v), out);
+    const FloatDigits shortest = single ? float4_digits((float)magnitude) : float8_digits(magnitude);
+    const size_t n = int8_text((int64_t)shortest.digits, digits);
+    digits[n] = '\0';
+    return layout(digits, shortest.exponent + (int)n - 1, sure, signbit(v), out);
 }
 
 size_t float8_text(double v, int extra, char out[FLOAT_TEXT_BYTES])
