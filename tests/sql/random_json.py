@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
@@ -117,8 +118,12 @@ def main():
         ours, theirs = server.connect(), Connection(host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]))
         for c in (ours, theirs):
             c.query("set timezone = 'Asia/Tokyo'; create temp table doc as select null::jsonb as j")
+        # PostgreSQL up to 15.18 takes a variable of the operators @? and @@ for null. Later releases refuse it.
+        is_older = answer(theirs, "select '1'::jsonb @? '$v'") != "42704"
         for _ in range(options.queries):
             sql = query()
+            if is_older and " @? " in sql and re.search(r"\$[vs]", sql):
+                continue
             got, expected = answer(ours, sql), answer(theirs, sql)
             if got != expected:
                 differences.append(f"# {sql}\n#   gives {got}\n#   and not {expected}")
