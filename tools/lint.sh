@@ -26,7 +26,7 @@ candidates() {
         printf '%s\n' "${@#./}"
     else
         find . -path './build*' -prune -o -path ./data -prune -o -name .git -prune -o -name node_modules -prune \
-            -o -type f -printf '%P\n'
+            -o -path './subprojects/libpg_query-*' -prune -o -path ./packages/node/native -prune -o -type f -printf '%P\n'
     fi
 }
 
