@@ -205,6 +205,7 @@ OWN = [
     ('debug_skip_validation', 'bool', 'suset', '', 'Developer Options',
      'Commits serializable transactions unchecked, to prove that tests notice. Only in builds with slow checks.', 'off', 0, 0, None),
     ('as_of', 'string', 'user', '', CLIENT, 'Shows tables as they were at a time or log position; empty is the present.', '', 0, 0, None),
+    ('event_triggers', 'bool', 'superuser', '', CLIENT, 'Lets event triggers fire.', 'on', 0, 0, None),
     ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Sets the maximum allowed duration of a transaction; 0 turns it off.', '0', 0, 2147483647, None),
 ]
 HIDDEN = [  # PostgreSQL's that its own pg_settings does not show

@@ -4,7 +4,8 @@
     tools/oracle.sh tools/slt_record.py tests/sql/*/*.slt
 
 A record may be just its SQL: `statement` and `query` lines are added, with an SQLSTATE where it fails. Comments, `connection` and the
-like stay. Queries without ORDER BY are compared as sets of rows.
+like stay. Queries without ORDER BY are compared as sets of rows. The files of tests/sql/newer are recorded from PostgreSQL 18, which
+PGHOST, PGPORT and PGUSER must name.
 """
 import os
 import re
@@ -54,7 +55,7 @@ def rewrite(path):
     with open(path, encoding="utf-8") as f:
         blocks = f.read().strip("\n").split("\n\n")
     for block in blocks:
-        if "onlyif rustdb" in block.split("\n"):
+        if {"onlyif rustdb", "halt"} & set(block.split("\n")):
             out.append(block)
             continue
         lines, name, head, waits = block.split("\n"), "", [], False

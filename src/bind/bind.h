@@ -104,6 +104,7 @@ STATUS bind_statement(Ctx *cx, const BindEnv *env, AstNode *stmt, LogicalStateme
 /*
  * COPY relation (columns) FROM: an INSERT over LOGICAL_INPUT, whose columns are those named (none: all that can be given), in this order, of
  * their types. Columns not named take their defaults; WHERE is a filter between the two; checks are bound. 42703, 42701, 42P10 for generated columns.
+ * With the option DEFAULT as many booleans follow, each true where its column takes the default; `attribute` is 0 if there is none.
  */
 STATUS bind_copy_from(Ctx *cx, const BindEnv *env, const AstCopyStmt *copy, LogicalStatement **out);
 
@@ -198,6 +199,8 @@ STATUS bind_updatable_events(Ctx *cx, const BindEnv *env, const CatRelation *rel
 STATUS bind_argument(Ctx *cx, const BindEnv *env, AstNode *node, uint32_t number, Oid type, const Expr **out);
 /* A type name of a definition, with its modifiers. */
 STATUS bind_type(Ctx *cx, const BindEnv *env, const AstTypeName *name, ValueType *out);
+/* A literal without a type, as it is assigned to a column of `type`. */
+STATUS bind_literal(Ctx *cx, const BindEnv *env, Str text, const ValueType *type, const Expr **out);
 
 void logical_release(const BindCatalog *catalog, LogicalStatement *s);
 

@@ -176,6 +176,7 @@ struct Scope {
     BIND_VEC(const AstWindowDef *) window_defs; /* of the WINDOW clause, then those written after OVER */
     BIND_VEC(WindowClause) windows;             /* the same, bound */
     QueryNote *note;                            /* NULL: the query is not to become text */
+    const Expr *merge_action;                   /* in RETURNING of MERGE; otherwise NULL */
 };
 
 struct CteEntry {
@@ -342,6 +343,7 @@ STATUS scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr
 STATUS scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out);
 STATUS scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
 bool bind_sees_variables(const Binder *b);
+bool bind_names_variable(const Binder *b, const AstColumnRef *ref);
 STATUS bind_numbered_variable(Binder *b, const AstParamRef *p, const Expr **out);
 /* Converts as PL/pgSQL assigns: by an assignment cast, or else through text. */
 STATUS bind_assigned(Binder *b, const Expr *e, const ValueType *to, const Expr **out);
@@ -414,6 +416,11 @@ STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);
 STATUS bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out);
 STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function in FROM is the whole expression */
 STATUS bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out);
+/* The built-in aggregate `name` of bound arguments, with the ORDER BY, FILTER and OVER of `e`. */
+STATUS bind_aggregate_call(Binder *b, Scope *s, const AstFuncCall *e, const char *name, const Expr *const *args,
+                           uint32_t n, const Expr **out);
+/* 55000 while a cluster has nodes that cannot run the syntax which the newest format has brought. */
+STATUS bind_require_format(Binder *b, const char *syntax);
 const char *bind_place_name(BindPlace place);
 /* Where expressions are matched with each other. Names mean the same in all of these. */
 bool bind_place_is_matched(BindPlace place);
@@ -551,6 +558,8 @@ typedef struct OpenedRows {
 STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, OpenedRows *out);
 
 /* hierarchy.c */
+/* The default of the identity column of this name in a table above the partition; NULL: there is none. */
+STATUS hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const char **out_default);
 /*
  * Holds the descendants of the relation that was held last, and the ancestors of a partition that is written to. *out
  * NULL: it has none that matter. *io_rel may become a newer version with the same columns.
@@ -579,7 +588,8 @@ STATUS bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out);
 STATUS bind_insert_of_rows(Binder *b, const AstNode *stmt, Rows *out);
 
 /* merge.c */
-STATUS bind_merge(Binder *b, const AstMergeStmt *q, Rows *out);
+STATUS bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out);
+STATUS bind_merge_action(Binder *b, const Scope *s, int32_t location, const Expr **out); /* MERGE_ACTION() */
 
 /* finish.c */
 STATUS bind_finish(Binder *b, LogicalStatement *s);

@@ -288,8 +288,8 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     case AST_SELECT_STMT: return bind_select(b, NULL, stmt, true, out);
     case AST_INSERT_STMT:
     case AST_UPDATE_STMT:
-    case AST_DELETE_STMT: return bind_modify(b, NULL, stmt, out);
-    case AST_MERGE_STMT: return bind_merge(b, (const AstMergeStmt *)stmt, out);
+    case AST_DELETE_STMT:
+    case AST_MERGE_STMT: return bind_modify(b, NULL, stmt, out);
     case AST_CALL_STMT: return routine_bind_call_statement(b, (const AstCallStmt *)stmt, out);
     default: return bind_unsupported(b, stmt->location, statement_name(stmt));
     }

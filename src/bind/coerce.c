@@ -4,6 +4,7 @@
 #include "bind/coerce.h"
 
 #include "base/try.h"
+#include "catalog/upgrade/upgrade.h"
 #include "expr/fold.h"
 #include "os/thread.h"
 #include "types/enum.h"
@@ -300,9 +301,32 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
     return expr_cast(&c->b, e, to, form, context == COERCE_EXPLICIT, location, out);
 }
 
+/* PostgreSQL 18's casts between integers and bytea. They are not in pg_cast, so that users may keep their own. */
+static Status cast_bytes(const Coercer *c, const Expr *e, const ValueType *to, int32_t location, const Expr **out)
+{
+    static const struct {
+        Oid type, to_bytes, from_bytes;
+    } casts[] = {{OID_INT2, 16240, 16237}, {OID_INT4, 16241, 16238}, {OID_INT8, 16242, 16239}};
+    for (size_t i = 0; i < ARRAY_LEN(casts); i++) {
+        const Oid fn = e->type.oid == casts[i].type && to->oid == OID_BYTEA   ? casts[i].to_bytes
+                       : e->type.oid == OID_BYTEA && to->oid == casts[i].type ? casts[i].from_bytes
+                                                                              : 0;
+        if (fn != 0) {
+            TRY(c->view != NULL
+                    ? catalog_require_format(c->view->catalog, catalog_format_of_builtin(casts[i].from_bytes),
+                                             "a cast between an integer and", "bytea", c->b.cx->err)
+                    : ST_OK);
+            TRY(expr_function(&c->b, fn_by_oid(fn), EXPR_FORM_FUNCTION, &e, 1, to->oid, 0, location, &e));
+            return coerce_expr(c, e, to, COERCE_EXPLICIT, EXPR_FORM_CAST_EXPLICIT, location, out);
+        }
+    }
+    return ST_NOT_FOUND;
+}
+
 Status coerce_cast(const Coercer *c, const Expr *e, const ValueType *to, int32_t location, const Expr **out)
 {
     Status st = coerce_expr(c, e, to, COERCE_EXPLICIT, EXPR_FORM_CAST_EXPLICIT, location, out);
+    st = st == ST_NOT_FOUND ? cast_bytes(c, e, to, location, out) : st;
     if (st == ST_NOT_FOUND) {
         st = err_set(c->b.cx->err, ST_CANNOT_COERCE, "cannot cast type %s to %s", type_text(type_declared(&e->type)).s,
                      type_text(type_declared(to)).s);

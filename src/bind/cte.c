@@ -327,9 +327,6 @@ Status bind_with(Binder *b, Scope *s, const AstWithClause *with)
 {
     for (uint32_t i = 0; with != NULL && i < with->ctes.count; i++) {
         const AstCommonTableExpr *c = AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR);
-        if (c->query->tag == AST_MERGE_STMT) {
-            return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query");
-        }
         if (c->query->tag != AST_SELECT_STMT && s->parent != NULL) {
             return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED,
                               "WITH clause containing a data-modifying statement must be at the top level");

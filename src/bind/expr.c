@@ -8,6 +8,7 @@
 #include "bind/json/json.h"
 #include "bind/xml.h"
 #include "types/geometry/geometry.h"
+#include "types/numeric/numeric.h"
 
 const char *bind_place_name(BindPlace place)
 {
@@ -136,6 +137,26 @@ static Status number(Binder *b, const AstConst *c, const Expr **out)
     return expr_const(&b->c.b, &t, &v, c->node.location, out);
 }
 
+/* 1_000 and 0xFF have the types that their decimal digits would have. */
+static Status spelled_number(Binder *b, const AstConst *c, const Expr **out)
+{
+    AstConst plain = *c;
+    StrBuf digits;
+    Num value;
+    if (strpbrk(c->text.p, "_xXoObB") == NULL) {
+        return number(b, c, out);
+    }
+    TRY(num_parse_literal(b->cx, b->c.b.arena, c->text, &value));
+    strbuf_init(&digits, b->cx->budget);
+    num_append(&value, &digits);
+    strbuf_puts(&digits,
+                value.dscale == 0 && strpbrk(c->text.p, "xX") == NULL && strpbrk(c->text.p, ".eE") != NULL ? "." : "");
+    plain.text = strbuf_str(&digits);
+    const Status st = digits.failed ? ctx_nomem(b->cx, digits.len) : number(b, &plain, out);
+    strbuf_done(&digits);
+    return st;
+}
+
 /* B'101' and X'1F': as many bits as are written. */
 static Status bits(Binder *b, const AstConst *c, const Expr **out)
 {
@@ -162,7 +183,7 @@ static Status literal(Binder *b, const AstConst *c, const Expr **out)
     case AST_CONST_INT: v.i32 = c->ival; break;
     case AST_CONST_BOOL: v.b = c->ival != 0; break;
     case AST_CONST_STRING: v.str = strview_make(c->text.p, (uint32_t)c->text.len); break;
-    case AST_CONST_FLOAT: return number(b, c, out);
+    case AST_CONST_FLOAT: return spelled_number(b, c, out);
     case AST_CONST_BIT: return bits(b, c, out);
     }
     return expr_const(&b->c.b, &t, &v, c->node.location, out);
@@ -666,12 +687,8 @@ static Status keyword_call(Binder *b, Scope *s, AstNode *node, const Expr **out)
     if (call != NULL) {
         return bind_func_call(b, s, call, out);
     }
-    if (node->tag == AST_JSON_PARSE && !((const AstJsonParse *)node)->unique) {
-        const ValueType json = value_type_of(OID_JSON);
-        TRY(bind_expr(b, s, ((const AstJsonParse *)node)->arg->expr, out));
-        return coerce_cast(&b->c, *out, &json, node->location, out);
-    }
-    return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
+    return node->tag == AST_MERGE_ACTION ? bind_merge_action(b, s, node->location, out)
+                                         : bind_json_expr(b, s, node, out);
 }
 
 static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)

@@ -8,6 +8,7 @@
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/upgrade/upgrade.h"
+#include "types/json/sql_json.h"
 #include "types/srf.h"
 
 /* ---- arguments ---- */
@@ -66,8 +67,11 @@ static Status check_variadic_any(Binder *b, const CallArgs *call, const FnRow *f
     if (type_element(array->type.oid) == 0) {
         return bind_error(b, expr_leftmost(array), ST_DATATYPE_MISMATCH, "VARIADIC argument must be an array");
     }
-    return is_concat(fn) || strcmp(fn->src, "text_format") == 0
-               ? ST_OK
+    if (is_concat(fn) || strcmp(fn->src, "text_format") == 0) {
+        return ST_OK;
+    }
+    return strstr(fn->src, "_build_") != NULL || strstr(fn->src, "pg_num_") != NULL
+               ? bind_require_format(b, "VARIADIC")
                : bind_unsupported(b, call->location, "VARIADIC with this function");
 }
 
@@ -631,6 +635,27 @@ Status bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t 
     }
     TRY(overload_function(&b->c, name, &call, &o));
     return plain_call(b, NULL, EXPR_FORM_SQL, &call, &o, out);
+}
+
+Status bind_aggregate_call(Binder *b, Scope *s, const AstFuncCall *e, const char *name, const Expr *const *args,
+                           uint32_t n, const Expr **out)
+{
+    CallArgs call = {.n = n, .location = e->node.location};
+    const Expr *coerced[OVERLOAD_ARGS_MAX];
+    Overload o;
+    ASSERT(n > 0 && n <= OVERLOAD_ARGS_MAX);
+    memcpy(call.args, args, n * sizeof *args);
+    TRY(overload_function(&b->c, name, &call, &o));
+    TRY(coerce_args(b, &call, &o, coerced, &n));
+    return aggregate(b, s, e, &o, coerced, n, out);
+}
+
+Status bind_require_format(Binder *b, const char *syntax)
+{
+    return b->stored == 0 && b->c.view != NULL
+               ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(PROC_JSON_OBJECT), "syntax",
+                                        syntax, b->cx->err)
+               : ST_OK;
 }
 
 static const char *call_name(Binder *b, const AstFuncCall *e)

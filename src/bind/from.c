@@ -7,6 +7,7 @@
 #include "bind/collation.h"
 #include "bind/given_row.h"
 #include "bind/hierarchy.h"
+#include "bind/json/json.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/row_security.h"
@@ -14,6 +15,7 @@
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 #include "bind/version_shape.h"
+#include "bind/xml.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)
@@ -247,20 +249,35 @@ static Status subselect(Binder *b, Scope *s, const AstRangeSubselect *r, RangeIt
     Rows rows;
     bool was = s->lateral_active;
     BindPlace place = s->place;
-    if (r->alias == NULL) {
-        Status st = bind_error(b, r->query->location, ST_SYNTAX_ERROR, "subquery in FROM must have an alias");
-        err_hint(b->cx->err, "For example, FROM (SELECT ...) [AS] foo.");
-        return st;
-    }
     s->lateral_active = r->lateral;
     s->place = PLACE_FROM_SUBSELECT; /* an aggregate over this scope's columns would belong to it */
     Status st = bind_select(b, s, r->query, true, &rows);
     s->place = place;
     s->lateral_active = was;
     TRY(st);
-    TRY(item_of_rows(b, s, &rows, r->alias->name.p, out_item));
+    TRY(item_of_rows(b, s, &rows, "unnamed_subquery", out_item));
     TRY(bind_alias(b, *out_item, r->alias, -1));
     (*out_item)->rows = rows.root;
+    *out = rows.root;
+    return scope_add(b, s, *out_item);
+}
+
+/* JSON_TABLE or XMLTABLE. */
+static Status table_function(Binder *b, Scope *s, const AstNode *node, RangeItem **out_item, Logical **out)
+{
+    const AstJsonTable *json = node->tag == AST_JSON_TABLE ? (const AstJsonTable *)node : NULL;
+    const AstXmlTable *xml = (const AstXmlTable *)node;
+    const bool was = s->lateral_active;
+    const BindPlace place = s->place;
+    Rows rows;
+    s->lateral_active = true;
+    s->place = PLACE_FROM_FUNCTION;
+    const Status st = json != NULL ? bind_json_table(b, s, json, &rows) : bind_xml_table(b, s, xml, &rows);
+    s->place = place;
+    s->lateral_active = was;
+    TRY(st);
+    TRY(item_of_rows(b, s, &rows, json != NULL ? "json_table" : "xmltable", out_item));
+    TRY(bind_alias(b, *out_item, json != NULL ? json->alias : xml->alias, -1));
     *out = rows.root;
     return scope_add(b, s, *out_item);
 }
@@ -824,13 +841,19 @@ static Status from_item(Binder *b, Scope *s, AstNode *node, ScopeEntries *io, Lo
         *out_lateral = true;
         TRY(function(b, s, (AstRangeFunction *)node, &item, out));
         break;
+    case AST_JSON_TABLE:
+    case AST_XML_TABLE:
+        *out_lateral = true;
+        TRY(table_function(b, s, node, &item, out));
+        break;
     case AST_JOIN_EXPR: return join(b, s, (AstJoinExpr *)node, io, out, out_lateral);
     case AST_TABLE_SAMPLE: return bind_unsupported(b, node->location, "TABLESAMPLE");
     case AST_UNSUPPORTED: return bind_unsupported(b, node->location, ((AstUnsupported *)node)->feature.p);
     default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
     }
     TRY(b->notes != NULL ? note_from(b, node, item, *out) : ST_OK);
-    ScopeEntry e = {.item = item, .table_visible = true, .columns_visible = true};
+    const bool has_name = node->tag != AST_RANGE_SUBSELECT || ((AstRangeSubselect *)node)->alias != NULL;
+    ScopeEntry e = {.item = item, .table_visible = has_name, .columns_visible = true};
     return PUSH(b, io, e);
 }
 

@@ -4,6 +4,7 @@
  */
 #include "base/work.h"
 #include "bind/stored/query_text.h"
+#include "types/json/sql_json.h"
 
 /* ---- replacing from the top down ---- */
 
@@ -107,6 +108,7 @@ static Status each_of_modify(const LogicalModify *m, LogicalExprFn *fn, void *ar
         TRY(each(fn, arg, &w->condition, 1));
         TRY(w->action != NULL ? each_of_modify(w->action, fn, arg) : ST_OK);
     }
+    TRY(m->merge != NULL ? each(fn, arg, &m->merge->has_source, 1) : ST_OK);
     TRY(each_set(fn, arg, m->generated, m->n_generated));
     return each(fn, arg, m->returning.v, m->returning.n);
 }
@@ -263,6 +265,23 @@ static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
     return bind_known_domain(b, e->type.domain, out);
 }
 
+static Status aggregate_column(void *arg, const Expr *e, const Expr **out);
+
+/* The children of a table may repeat its key. As in PostgreSQL, a group then shows the other columns of one of its rows. */
+static Status column_of_first_row(Grouping *g, const Expr *e, const Expr **out)
+{
+    const ExprAggregate first = {.fn = fn_by_oid(PROC_FIRST_OF_GROUP), .agg = agg_row(PROC_FIRST_OF_GROUP), .nargs = 1};
+    const ValueType type = e->type.oid == OID_NUMERIC ? value_type_of(OID_NUMERIC) : e->type;
+    TRY(expr_aggregate(&g->b->c.b, EXPR_AGGREGATE, &first, &e, &type, e->location, out));
+    TRY(aggregate_column(g, *out, out));
+    return bind_known_domain(g->b, e->type.domain, out);
+}
+
+static bool key_may_repeat(const RangeItem *item)
+{
+    return item->scan != NULL && item->scan->u.scan.hierarchy != NULL && item->rel->partitioning == NULL;
+}
+
 static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr **out)
 {
     Binder *b = g->b;
@@ -270,7 +289,8 @@ static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr *
     const CatConstraint *key = determined_by(g, o);
     if (key != NULL) {
         TRY(b->notes != NULL ? PUSH(b, &b->keys, key->oid) : ST_OK);
-        return dependent_column(g, e, out);
+        return key_may_repeat(o->item) && b->notes == NULL ? column_of_first_row(g, e, out)
+                                                           : dependent_column(g, e, out);
     }
     const char *table = o->item != NULL && o->item->name != NULL ? o->item->name : "unnamed_join";
     return bind_error(b, e->location, ST_GROUPING_ERROR,

@@ -196,6 +196,18 @@ static Status add_ancestors(Expansion *x)
     return ST_OK;
 }
 
+Status hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const char **out_default)
+{
+    *out_default = NULL;
+    for (const CatRelation *rel = partition; rel->is_partition && *out_default == NULL;) {
+        TRY(hold_by_oid(b, rel->parents[0], 0, &rel));
+        for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
+            *out_default = c->identity != '\0' && strcmp(c->name, column) == 0 ? c->default_text : *out_default;
+        }
+    }
+    return ST_OK;
+}
+
 static bool same_children(const CatRelation *x, const CatRelation *y)
 {
     return x->n_children == y->n_children &&

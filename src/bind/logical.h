@@ -104,7 +104,8 @@ enum {
     ATTRIBUTE_XMAX = -4,
     ATTRIBUTE_CMAX = -5,
     ATTRIBUTE_TABLEOID = -6,
-    ATTRIBUTE_ROW = -7
+    ATTRIBUTE_ROW = -7,
+    ATTRIBUTE_ACTION = -8 /* only in LogicalModify.system: INSERT, UPDATE or DELETE, as a text */
 };
 
 typedef struct LogicalScan {
@@ -172,7 +173,8 @@ typedef struct LogicalConflict {
 
 /* WHEN [NOT] MATCHED. An action says what is set, generated and checked; child and row_columns are those of the MERGE. */
 typedef struct LogicalWhen {
-    bool matched;
+    bool matched;                       /* the target has a row, */
+    bool no_source;                     /* but the source has none: NOT MATCHED BY SOURCE */
     const Expr *condition;              /* NULL = true */
     const struct LogicalModify *action; /* NULL: DO NOTHING */
 } LogicalWhen;
@@ -182,6 +184,7 @@ typedef struct LogicalMerge {
     const char *alias; /* of the target */
     const LogicalWhen *whens;
     uint32_t n_whens;
+    const Expr *has_source; /* is there a row of the source? NULL: always, since no clause is `no_source` */
 } LogicalMerge;
 
 typedef enum LogicalModifyKind { LOGICAL_INSERT, LOGICAL_UPDATE, LOGICAL_DELETE, LOGICAL_MERGE } LogicalModifyKind;
@@ -209,7 +212,7 @@ typedef struct LogicalModify {
     const ColumnId
         *row_columns;       /* [relation->n_columns] ids by which checks and RETURNING name the new (DELETE: old) row */
     LogicalExprs returning; /* one for each output column */
-    LogicalColumns system;  /* the system columns of that row which RETURNING names */
+    LogicalColumns system;  /* the system columns of that row which RETURNING names; with ON CONFLICT also those of the old row */
     const LogicalConflict *conflict; /* ON CONFLICT; NULL = none */
     const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
     const struct Hierarchy *hierarchy; /* its descendants, and its ancestors if it is a partition; NULL = none */

@@ -7,6 +7,7 @@
 #include "bind/overload.h"
 
 #include "base/try.h"
+#include "types/json/sql_json.h"
 
 typedef struct Candidate {
     const FnRow *fn;     /* or */
@@ -705,16 +706,21 @@ Status overload_function(const Coercer *c, const char *name, CallArgs *call, Ove
 {
     const Visible *visible = &call->visible;
     uint32_t first = 0;
+    uint32_t first_added = 0;
     const uint32_t n = visible->built_in_place != PLACE_NOWHERE ? fn_by_name(str_from(name), &first) : 0;
-    Candidates cand = {.v = arena_alloc(c->b.arena, (n + visible->n + 1u) * sizeof *cand.v),
+    const uint32_t n_added = n > 0 ? fn_added_overloads(first, &first_added) : 0;
+    Candidates cand = {.v = arena_alloc(c->b.arena, (n + n_added + visible->n + 1u) * sizeof *cand.v),
                        .n_args = call->n,
                        .coercer = c,
                        .args = call->args};
     if (cand.v == NULL) {
         return ctx_nomem(c->b.cx, n * sizeof *cand.v);
     }
-    for (uint32_t i = 0; i < n; i++) {
-        TRY(add_function(&cand, &fn_rows[fn_name_index[first + i]], visible->built_in_place, call));
+    for (uint32_t i = 0; i < n + n_added; i++) {
+        const FnRow *fn = &fn_rows[fn_name_index[i < n ? first + i : first_added + i - n]];
+        /* A function that a user has made for want of a newer built-in one keeps its calls. */
+        const uint32_t place = fn->oid >= OID_FIRST_NEWER ? PLACE_NOWHERE - 1 : visible->built_in_place;
+        TRY(fn_is_syntax(fn->oid) ? ST_OK : add_function(&cand, fn, place, call));
     }
     for (uint32_t i = 0; i < visible->n; i++) {
         TRY(add_function(&cand, visible->rows[i].fn, visible->rows[i].place, call));

@@ -89,6 +89,7 @@ static const AstWithClause *with_of(const AstNode *node)
     case AST_INSERT_STMT: return ((const AstInsertStmt *)node)->with;
     case AST_UPDATE_STMT: return ((const AstUpdateStmt *)node)->with;
     case AST_DELETE_STMT: return ((const AstDeleteStmt *)node)->with;
+    case AST_MERGE_STMT: return ((const AstMergeStmt *)node)->with;
     default: return NULL;
     }
 }

@@ -258,6 +258,9 @@ static Status scope_whole_row(Binder *b, Scope *s, RangeItem *item, int32_t loca
         return found_column(b, &item->columns[0], location, out, NULL);
     }
     TRY(row_of_item(b, item, location, out));
+    if (item->side == NULL && item->witness != NULL) { /* `old` or `new` of RETURNING */
+        return bind_record_guard(b, item->witness, out);
+    }
     if (!item->nullable || item->side == NULL) { /* as in PostgreSQL 15, the row of a join is never NULL */
         return ST_OK;
     }

@@ -7,6 +7,7 @@
 #include "bind/routine/restore.h"
 #include "types/enum.h"
 #include "types/extensions/extension.h"
+#include "types/numeric/numeric.h"
 
 static void name_text(const AstNames *n, char out[256])
 {
@@ -57,7 +58,7 @@ static Status find_type(Binder *b, const AstTypeName *t, Oid *out)
 
 /* ---- modifiers ---- */
 
-enum { CHAR_LENGTH_MAX = 10485760, NUMERIC_PRECISION_MAX = 1000, TIME_PRECISION_MAX = 6, VARHDR = 4 };
+enum { CHAR_LENGTH_MAX = 10485760, TIME_PRECISION_MAX = 6, VARHDR = 4 };
 
 static Status char_typmod(Error *err, const char *name, const int32_t *mods, uint32_t n, int32_t *out)
 {
@@ -87,23 +88,6 @@ static Status bit_typmod(Error *err, const char *name, const int32_t *mods, uint
                        8 * CHAR_LENGTH_MAX);
     }
     *out = mods[0];
-    return ST_OK;
-}
-
-static Status numeric_mods(Error *err, const int32_t *mods, uint32_t n, int32_t *out)
-{
-    if (n > 2) {
-        return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid NUMERIC type modifier");
-    }
-    if (mods[0] < 1 || mods[0] > NUMERIC_PRECISION_MAX) {
-        return err_set(err, ST_INVALID_PARAMETER_VALUE, "NUMERIC precision %d must be between 1 and %d", mods[0],
-                       NUMERIC_PRECISION_MAX);
-    }
-    if (n == 2 && (mods[1] < -NUMERIC_PRECISION_MAX || mods[1] > NUMERIC_PRECISION_MAX)) {
-        return err_set(err, ST_INVALID_PARAMETER_VALUE, "NUMERIC scale %d must be between %d and %d", mods[1],
-                       -NUMERIC_PRECISION_MAX, NUMERIC_PRECISION_MAX);
-    }
-    *out = numeric_typmod_make(mods[0], n == 2 ? mods[1] : 0);
     return ST_OK;
 }
 
@@ -140,7 +124,7 @@ static Status typmod_of(const TypeRow *row, const int32_t *mods, uint32_t n, Err
     case OID_BPCHAR: return char_typmod(err, "char", mods, n, out);
     case OID_BIT: return bit_typmod(err, "bit", mods, n, out);
     case OID_VARBIT: return bit_typmod(err, "varbit", mods, n, out);
-    case OID_NUMERIC: return numeric_mods(err, mods, n, out);
+    case OID_NUMERIC: return num_typmod_in(err, mods, n, out);
     case OID_TIME:
     case OID_TIMETZ:
     case OID_TIMESTAMP:

@@ -110,6 +110,11 @@ static bool may_be_variable(const Binder *b, const AstColumnRef *ref)
     return bind_sees_variables(b) && ref->names.count > 0;
 }
 
+bool bind_names_variable(const Binder *b, const AstColumnRef *ref)
+{
+    return may_be_variable(b, ref) && names_variable(b, ref);
+}
+
 static bool prefers_variable(const Binder *b, const AstColumnRef *ref)
 {
     return b->env->variables->conflict == BIND_USE_VARIABLE && names_variable(b, ref);
@@ -169,11 +174,21 @@ static Status variable_first(Binder *b, const Scope *s, const AstColumnRef *ref,
                : ST_OK;
 }
 
+/* The parser reads SYSTEM_USER as a name, so that a column may keep it. */
+static Status name_system_user(Binder *b, const AstColumnRef *ref, Status st)
+{
+    if (st != ST_UNDEFINED_COLUMN || ref->names.count != 1 || !str_eq(ref->names.items[0], STR_LIT("system_user"))) {
+        return st;
+    }
+    err_clear(b->cx->err);
+    return bind_unsupported(b, ref->node.location, "SYSTEM_USER");
+}
+
 Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
 {
     const Expr *v = NULL;
     if (!may_be_variable(b, ref)) {
-        return scope_from_column(b, s, ref, out, out_target);
+        return name_system_user(b, ref, scope_from_column(b, s, ref, out, out_target));
     }
     TRY(variable_first(b, s, ref, &v));
     TRY(v == NULL ? decide(b, ref, scope_from_column(b, s, ref, out, out_target), &v) : ST_OK);

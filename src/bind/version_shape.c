@@ -61,8 +61,8 @@ static const ColumnChange CHANGES[] = {
     /* From 16 on a grantor must have the admin option or be the first superuser, and pg_dumpall insists on it. */
     {16, "pg_auth_members", "oid", "", NULL, "((roleid::int8 * 65599 + member::int8) % 4294967296)::oid"},
     RETYPE(16, "pg_auth_members", "grantor", "member", "CASE WHEN grantor IS NOT NULL THEN 10::oid END"),
-    {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "pg_has_role(member, roleid, 'USAGE')"},
-    CONSTANT(16, "pg_auth_members", "set_option", "inherit_option", "roleid", "true"),
+    {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "rustdb_membership_option(roleid, member, true)"},
+    {16, "pg_auth_members", "set_option", "inherit_option", NULL, "rustdb_membership_option(roleid, member, false)"},
 
     UNKNOWN(16, "pg_collation", "collicurules", "colliculocale", "text"),
     RENAME(17, "pg_collation", "colliculocale", "colllocale", "collctype"),

@@ -11,4 +11,6 @@ STATUS bind_xml_serialize(Binder *b, Scope *s, const AstXmlSerialize *x, const E
 /* The name of a result column; NULL for IS DOCUMENT, which gives none. */
 const char *bind_xml_name(const AstXmlExpr *x);
 
+STATUS bind_xml_table(Binder *b, Scope *s, const AstXmlTable *x, Rows *out);
+
 #endif

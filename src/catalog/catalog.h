@@ -540,7 +540,7 @@ STATUS catalog_sequence_state(Ctx *cx, CatView *v, const CatRelation *rel, int64
 
 /* ---- privileges ---- */
 
-/* Bits in the order of PostgreSQL's letters "arwdDxtXUCTcsA". */
+/* Bits in the order of PostgreSQL's letters "arwdDxtXUCTcsAm". */
 typedef uint32_t AclMode;
 enum {
     ACL_INSERT = 1 << 0,
@@ -557,7 +557,8 @@ enum {
     ACL_CONNECT = 1 << 11,
     ACL_SET = 1 << 12,
     ACL_ALTER_SYSTEM = 1 << 13,
-    ACL_BITS = 14,
+    ACL_MAINTAIN = 1 << 14,
+    ACL_BITS = 15,
     ACL_COLUMN_MODES = ACL_INSERT | ACL_SELECT | ACL_UPDATE | ACL_REFERENCES
 };
 extern const char acl_letters[ACL_BITS + 1];
@@ -605,7 +606,8 @@ enum {
     ROLE_READONLY = 15900,
     ROLE_REGULAR = 15901,
     ROLE_DEVELOPER = 15902,
-    ROLE_ADMINISTRATOR = 15903
+    ROLE_ADMINISTRATOR = 15903,
+    ROLE_MAINTAIN = 16224 /* PostgreSQL 17's */
 };
 typedef enum CatMembership {
     CAT_GRANTED,   /* by grants alone, over any number of roles */

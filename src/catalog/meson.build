@@ -32,6 +32,7 @@ catalog_sources = files(
   'statistics/joint_statistics.c',
   'objects/large_object.c',
   'name_text.c',
+  'rights/membership.c',
   'rights/named_key.c',
   'other_database.c',
   'names.c',

@@ -53,7 +53,10 @@ static Status check_relation(Copy *c, const CatRelation *rel)
         err_hint(&c->s->error, "Try the COPY (SELECT ...) TO variant.");
         return st;
     }
-    if (rel->kind == 'r' || (c->from && (rel->fires.instead & TRIGGER_INSERT) != 0)) {
+    if (rel->kind == 'm' && !c->from && !rel->populated) {
+        return fail(c, ST_FEATURE_NOT_SUPPORTED, "cannot copy from unpopulated materialized view \"%s\"", rel->name);
+    }
+    if (rel->kind == 'r' || (rel->kind == 'm' && !c->from) || (c->from && (rel->fires.instead & TRIGGER_INSERT) != 0)) {
         return ST_OK;
     }
     if (rel->kind == 'i') {
@@ -61,7 +64,7 @@ static Status check_relation(Copy *c, const CatRelation *rel)
     }
     Status st = fail(c, ST_WRONG_OBJECT_TYPE, "cannot copy %s %sview \"%s\"", way,
                      rel->kind == 'm' ? "materialized " : "", rel->name);
-    if (c->from && rel->kind == 'm') {
+    if (rel->kind == 'm') {
         return st;
     }
     err_hint(&c->s->error, c->from ? "To enable copying to a view, provide an INSTEAD OF INSERT trigger."
@@ -137,10 +140,8 @@ static Status check_query(Copy *c, const AstNode *query)
     const AstList *returning = query->tag == AST_INSERT_STMT   ? &((const AstInsertStmt *)query)->returning
                                : query->tag == AST_UPDATE_STMT ? &((const AstUpdateStmt *)query)->returning
                                : query->tag == AST_DELETE_STMT ? &((const AstDeleteStmt *)query)->returning
+                               : query->tag == AST_MERGE_STMT  ? &((const AstMergeStmt *)query)->returning
                                                                : NULL;
-    if (query->tag == AST_MERGE_STMT) {
-        return fail(c, ST_FEATURE_NOT_SUPPORTED, "MERGE not supported in COPY");
-    }
     if (returning != NULL && returning->count == 0) {
         return fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause");
     }
@@ -201,17 +202,20 @@ static Status read_columns(Copy *c)
         input = input->left;
     }
     const LogicalColumns *from = c->from ? &input->columns : &l->query->output;
-    c->n_columns = from->n;
+    c->n_columns = c->o.marker.p != NULL ? from->n / 2 : from->n; /* see bind_copy_from */
     c->columns = ARENA_ARRAY(c->s->cx.arena, CopyColumn, from->n + 1u);
     if (c->columns == NULL) {
         return ctx_nomem(&c->s->cx, from->n * sizeof *c->columns);
     }
     const ValueType *types =
         plan_physical(c->plan)->root->types; /* numerics may come in another form than the binder expects */
-    for (uint32_t i = 0; i < from->n; i++) {
+    const uint8_t forced = (c->o.force_quote_all ? COPY_FORCE_QUOTE : 0) | (c->o.force_null_all ? COPY_FORCE_NULL : 0) |
+                           (c->o.force_not_null_all ? COPY_FORCE_NOT_NULL : 0);
+    for (uint32_t i = 0; i < c->n_columns; i++) {
         c->columns[i] = (CopyColumn){.name = from->v[i].name,
                                      .type = c->from ? from->v[i].type : types[i],
-                                     .flags = c->o.force_quote_all ? COPY_FORCE_QUOTE : 0};
+                                     .flags = forced,
+                                     .has_default = c->o.marker.p != NULL && from->v[c->n_columns + i].attribute != 0};
     }
     TRY(force(c, c->o.force_quote, COPY_FORCE_QUOTE, "FORCE_QUOTE"));
     TRY(force(c, c->o.force_not_null, COPY_FORCE_NOT_NULL, "FORCE_NOT_NULL"));

@@ -80,7 +80,7 @@ static bool reads_alone(Oid type)
 
 uint64_t copy_ahead_first_line(const Copy *c)
 {
-    bool may = c->env.parallel.helpers > 0 && c->o.format != COPY_BINARY && c->n_columns > 0;
+    bool may = c->env.parallel.helpers > 0 && c->o.format != COPY_BINARY && c->n_columns > 0 && c->o.marker.p == NULL;
     for (uint32_t i = 0; may && i < c->n_columns; i++) {
         may = reads_alone(c->columns[i].type.oid) && (c->in.skip.domains == NULL || c->in.skip.domains[i] == NULL);
     }

@@ -232,6 +232,22 @@ static Status value_error(Copy *c, Str line, uint32_t column, Str text, Status s
     return st;
 }
 
+/* With the option DEFAULT the chunk has a second column for each field, which says whether it is the marker. */
+static Status take_marker(Copy *c, Str line, uint32_t column, bool *out_is_marker)
+{
+    Chunk *rows = &c->in.rows;
+    *out_is_marker = c->in.fields[column].text.p == c->o.marker.p;
+    *(uint8_t *)vec_at(&rows->columns[c->n_columns + column], rows->count) = *out_is_marker;
+    if (!*out_is_marker) {
+        return ST_OK;
+    }
+    vec_set_null(&rows->columns[column], rows->count);
+    return c->columns[column].has_default
+               ? ST_OK
+               : fail_line(c, line, "unexpected default marker in COPY data for column \"%s\", which has no default",
+                           c->columns[column].name);
+}
+
 static Status take_row(Copy *c, Str line)
 {
     CopyFrom *in = &c->in;
@@ -246,6 +262,11 @@ static Status take_row(Copy *c, Str line)
             return fail_line(c, line, "missing data for column \"%s\"", c->columns[n].name);
         }
         Str text = in->fields[i].text;
+        bool is_marker = false;
+        TRY(UNLIKELY(c->o.marker.p != NULL) ? take_marker(c, line, i, &is_marker) : ST_OK);
+        if (is_marker) {
+            continue;
+        }
         if (in->lines.scan.has_backslash && text.p != NULL) { /* escapes may make any byte */
             TRY(line_error(c, line, check_utf8(c, text)));
         }
@@ -424,7 +445,8 @@ Status copy_from_open(Copy *c)
 {
     CopyFrom *in = &c->in;
     Ctx *cx = &c->s->cx;
-    ValueType *types = ARENA_ARRAY(cx->arena, ValueType, c->n_columns + 1u);
+    const uint32_t width = c->o.marker.p != NULL ? 2 * c->n_columns : c->n_columns;
+    ValueType *types = ARENA_ARRAY(cx->arena, ValueType, width + 1u);
     in->fields = ARENA_ARRAY(cx->arena, CopyField, c->n_columns + 1u);
     in->row_at = ARENA_ARRAY(cx->arena, CopyRowAt, c->env.vector_size);
     const bool routes = exec_routes(c->exec);
@@ -436,11 +458,13 @@ Status copy_from_open(Copy *c)
         types[i] = c->columns[i].type;
         c->columns[i].reader = copy_reader_of(&types[i]);
     }
+    for (uint32_t i = c->n_columns; i < width; i++) {
+        types[i] = value_type_of(OID_BOOL);
+    }
     in->lines = (CopyLines){.o = &c->o, .err = &c->s->error, .number = 1, .first = 1};
     TRY(c->o.ignore_errors ? copy_skip_open(c) : ST_OK);
     in->ahead_from_line = copy_ahead_first_line(c);
-    return chunk_init(&in->rows, types, c->n_columns, c->env.vector_size, cx->arena) ? ST_OK
-                                                                                     : ctx_nomem(cx, c->n_columns);
+    return chunk_init(&in->rows, types, width, c->env.vector_size, cx->arena) ? ST_OK : ctx_nomem(cx, c->n_columns);
 }
 
 void copy_from_done(Copy *c)

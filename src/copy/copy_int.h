@@ -32,10 +32,11 @@ typedef struct CopyOptions {
     CopyVerbosity verbosity;
     char delimiter, quote, escape;
     Str null;
+    Str marker;  /* DEFAULT; p NULL: there is none */
     bool freeze; /* accepted: rows need no later freezing here */
-    /* Column lists; `*` of FORCE_QUOTE: force_quote_all. */
+    /* Column lists, and whether `*` stands in their place. */
     const AstNames *force_quote, *force_not_null, *force_null;
-    bool force_quote_all;
+    bool force_quote_all, force_not_null_all, force_null_all;
 } CopyOptions;
 STATUS copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOptions *out);
 
@@ -50,6 +51,7 @@ typedef struct CopyColumn {
     ValueType type;
     uint8_t flags;
     uint8_t reader; /* CopyReader */
+    bool has_default; /* known only with the option DEFAULT */
 } CopyColumn;
 
 /* ---- lines: copy_line.c ---- */
@@ -81,7 +83,7 @@ typedef struct CopyLines {
 STATUS copy_line_end(CopyLines *l, const char *p, size_t len, bool last, size_t *out_len, size_t *out_next);
 
 typedef struct CopyField {
-    Str text; /* p NULL: NULL */
+    Str text; /* p NULL: NULL; p the same as that of CopyOptions.marker: DEFAULT */
 } CopyField;
 
 /*

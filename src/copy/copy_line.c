@@ -221,6 +221,12 @@ static size_t unescape(const char *p, size_t len, char *out)
     return 1;
 }
 
+/* The markers of NULL and DEFAULT count only as they are written. */
+static Str field_text(const CopyOptions *o, Str written, Str text)
+{
+    return str_eq(written, o->null) ? (Str){0} : o->marker.p != NULL && str_eq(written, o->marker) ? o->marker : text;
+}
+
 static uint32_t escaped_fields(const CopyOptions *o, Str line, char *scratch, CopyField *fields, uint32_t max)
 {
     uint32_t n = 0;
@@ -236,8 +242,7 @@ static uint32_t escaped_fields(const CopyOptions *o, Str line, char *scratch, Co
             *scratch++ = c;
         }
         if (n < max) {
-            bool null = str_eq((Str){line.p + start, at - start}, o->null); /* as written */
-            fields[n].text = null ? (Str){0} : (Str){begin, (size_t)(scratch - begin)};
+            fields[n].text = field_text(o, (Str){line.p + start, at - start}, (Str){begin, (size_t)(scratch - begin)});
         }
         n++;
         if (at == line.len) {
@@ -328,8 +333,8 @@ static uint32_t csv_fields(const CopyOptions *o, Str line, char *scratch, CopyFi
             }
         }
         if (n < max) {
-            bool null = !has_quote && str_eq((Str){line.p + start, at - start}, o->null);
-            fields[n].text = null ? (Str){0} : (Str){begin, (size_t)(scratch - begin)};
+            const Str text = {begin, (size_t)(scratch - begin)};
+            fields[n].text = has_quote ? text : field_text(o, (Str){line.p + start, at - start}, text);
         }
         n++;
         if (at >= line.len) {
@@ -344,9 +349,10 @@ uint32_t copy_line_fields(const CopyLines *l, Str line, bool has_backslash, char
 {
     *out_unterminated = false;
     if (l->o->format == COPY_CSV) {
-        const bool is_plain = line.len > 0 && memchr(line.p, l->o->quote, line.len) == NULL;
+        const bool is_plain = line.len > 0 && l->o->marker.p == NULL && memchr(line.p, l->o->quote, line.len) == NULL;
         return is_plain ? plain_fields(l->o, line, fields, max)
                         : csv_fields(l->o, line, scratch, fields, max, out_unterminated);
     }
-    return has_backslash ? escaped_fields(l->o, line, scratch, fields, max) : plain_fields(l->o, line, fields, max);
+    return has_backslash || l->o->marker.p != NULL ? escaped_fields(l->o, line, scratch, fields, max)
+                                                   : plain_fields(l->o, line, fields, max);
 }

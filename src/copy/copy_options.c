@@ -1,6 +1,6 @@
 /*
  * copy/copy_options.c: the options of COPY: PostgreSQL 15's ProcessCopyOptions, with its order of refusals, and
- * ON_ERROR, LOG_VERBOSITY, REJECT_LIMIT and HEADER n of later versions.
+ * DEFAULT, ON_ERROR, LOG_VERBOSITY, REJECT_LIMIT and HEADER n of later versions.
  */
 #include "parse/parse.h"
 #include "copy/copy_int.h"
@@ -115,7 +115,7 @@ static Status read_columns(Reader *r, const AstDefElem *e, const AstNames **out,
         *out = &((const AstName *)e->arg)->names;
         return ST_OK;
     }
-    if (e->arg != NULL && e->arg->tag == AST_STAR && out_all != NULL) {
+    if (e->arg != NULL && e->arg->tag == AST_STAR) {
         *out_all = true;
         return ST_OK;
     }
@@ -198,6 +198,9 @@ static Status read_option(Reader *r, const AstDefElem *e)
     if (str_eq(name, STR_LIT("null"))) {
         return read_string(r, e, &r->null);
     }
+    if (str_eq(name, STR_LIT("default"))) {
+        return read_string(r, e, &r->o->marker);
+    }
     if (str_eq(name, STR_LIT("header"))) {
         return read_header(r, e);
     }
@@ -211,10 +214,10 @@ static Status read_option(Reader *r, const AstDefElem *e)
         return read_columns(r, e, &r->o->force_quote, &r->o->force_quote_all);
     }
     if (str_eq(name, STR_LIT("force_not_null"))) {
-        return read_columns(r, e, &r->o->force_not_null, NULL);
+        return read_columns(r, e, &r->o->force_not_null, &r->o->force_not_null_all);
     }
     if (str_eq(name, STR_LIT("force_null"))) {
-        return read_columns(r, e, &r->o->force_null, NULL);
+        return read_columns(r, e, &r->o->force_null, &r->o->force_null_all);
     }
     if (str_eq(name, STR_LIT("on_error"))) {
         return read_on_error(r, e);
@@ -280,8 +283,8 @@ static Status check_forced(Reader *r)
         bool given, wants_from;
         const char *name, *where;
     } all[] = {{r->o->force_quote != NULL || r->o->force_quote_all, false, "force quote", "COPY TO"},
-               {r->o->force_not_null != NULL, true, "force not null", "COPY FROM"},
-               {r->o->force_null != NULL, true, "force null", "COPY FROM"}};
+               {r->o->force_not_null != NULL || r->o->force_not_null_all, true, "force not null", "COPY FROM"},
+               {r->o->force_null != NULL || r->o->force_null_all, true, "force null", "COPY FROM"}};
     for (unsigned i = 0; i < ARRAY_LEN(all); i++) {
         if (all[i].given && !csv) {
             return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY %s available only in CSV mode", all[i].name);
@@ -299,6 +302,9 @@ static Status check_binary(Reader *r)
     if (r->o->ignore_errors) {
         return fail(r, -1, ST_SYNTAX_ERROR, "only ON_ERROR STOP is allowed in BINARY mode");
     }
+    if (r->o->marker.p != NULL) {
+        return fail(r, -1, ST_SYNTAX_ERROR, "cannot specify DEFAULT in BINARY mode");
+    }
     if ((encoding_needs_conversion(r->o->encoding) ? r->o->encoding : ENC_UTF8) != r->client_encoding) {
         Status st =
             fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify another ENCODING than the client's in BINARY mode");
@@ -306,6 +312,28 @@ static Status check_binary(Reader *r)
         return st;
     }
     return ST_OK;
+}
+
+static bool has_byte(Str text, char c)
+{
+    return memchr(text.p, c, text.len) != NULL;
+}
+
+static Status check_marker(Reader *r)
+{
+    const Str marker = r->o->marker;
+    if (has_byte(marker, '\r') || has_byte(marker, '\n')) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE,
+                    "COPY default representation cannot use newline or carriage return");
+    }
+    const char *problem = !r->stmt->is_from ? "COPY DEFAULT cannot be used with COPY TO"
+                          : has_byte(marker, r->delimiter.p[0])
+                              ? "COPY delimiter character must not appear in the DEFAULT specification"
+                          : r->o->format == COPY_CSV && has_byte(marker, r->quote.p[0])
+                              ? "CSV quote character must not appear in the DEFAULT specification"
+                          : str_eq(marker, r->null) ? "NULL specification and DEFAULT specification cannot be the same"
+                                                    : NULL;
+    return problem != NULL ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "%s", problem) : ST_OK;
 }
 
 static Status check_options(Reader *r)
@@ -335,6 +363,7 @@ static Status check_options(Reader *r)
     if (csv && memchr(r->null.p, r->quote.p[0], r->null.len) != NULL) {
         return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "CSV quote character must not appear in the NULL specification");
     }
+    TRY(o->marker.p != NULL ? check_marker(r) : ST_OK);
     o->delimiter = r->delimiter.p[0];
     o->quote = r->quote.p[0];
     o->escape = r->escape.p[0];

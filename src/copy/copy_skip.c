@@ -32,6 +32,7 @@ static Status compile_domain(Copy *c, const Expr *value, const ExprLayout *layou
 {
     Ctx *cx = &c->s->cx;
     const ExprProgram *program = NULL;
+    value = value->kind == EXPR_CASE ? value->args[value->nargs - 1] : value; /* of the option DEFAULT */
     uint32_t column = domain_column(value, layout);
     if (column == layout->n) {
         return ST_OK;

@@ -47,6 +47,18 @@ Status ddl_check_key_collation(Ddl *d, const CatKeyColumn *key)
                           opclass_by_oid(key->opclass)->name);
 }
 
+Status ddl_check_builtin_locale(Ddl *d, Str locale)
+{
+    TRY(ddl_require_newest_format(d, "the locale provider", "builtin"));
+    if (str_eq(locale, STR_LIT("PG_UNICODE_FAST"))) {
+        return ddl_unsupported(d, -1, "the locale PG_UNICODE_FAST");
+    }
+    return str_eq(locale, STR_LIT("C")) || str_eq(locale, STR_LIT("C.UTF-8")) || str_eq(locale, STR_LIT("C.UTF8"))
+               ? ST_OK
+               : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "invalid locale name \"%.*s\" for builtin provider",
+                          (int)locale.len, locale.p);
+}
+
 bool ddl_locale_provider(Str name, char *out_provider)
 {
     const bool icu = str_eq_ascii_nocase(name, STR_LIT("icu"));

@@ -31,5 +31,7 @@ STATUS ddl_create_collation(Ddl *d, const AstDefineStmt *q);
 STATUS ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q);
 /* The version to store in place of `recorded`; a notice tells the client. */
 STATUS ddl_refresh_version(Ddl *d, const CollatorSpec *spec, const HeapValue *recorded, HeapValue *out_version);
+/* The locales of PostgreSQL 17's provider builtin are the same here as libc's of their names, and are stored as those. */
+STATUS ddl_check_builtin_locale(Ddl *d, Str locale);
 
 #endif

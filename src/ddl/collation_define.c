@@ -111,6 +111,9 @@ static Status sort_options(Ddl *d, const AstList *list, const AstDefElem *out_gi
         while (k < OPTIONS && !str_eq(e->name, str_from(names[k]))) {
             k++;
         }
+        if (str_eq(e->name, STR_LIT("rules"))) {
+            return ddl_unsupported(d, e->node.location, "a collation with RULES");
+        }
         if (k == OPTIONS) {
             return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "collation attribute \"%s\" not recognized",
                             e->name.p);
@@ -180,6 +183,11 @@ static Status given_spec(Ddl *d, const AstDefElem *const given[OPTIONS], Collato
     TRY(text_of(d, given[PROVIDER], &provider));
     TRY(text_of(d, given[LOCALE], &locale));
     TRY(given[DETERMINISTIC] != NULL ? ddl_option_bool(d, given[DETERMINISTIC], &out_spec->deterministic) : ST_OK);
+    if (str_eq_ascii_nocase(provider, STR_LIT("builtin"))) {
+        TRY(require(d, locale, "locale"));
+        TRY(ddl_check_builtin_locale(d, locale));
+        provider = STR_LIT("libc");
+    }
     if (!ddl_locale_provider(provider, &out_spec->provider)) {
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "unrecognized collation provider: %s", provider.p);
     }

@@ -11,10 +11,10 @@
 
 Str *locale_option(LocaleOptions *options, Str name)
 {
-    static const char *const names[] = {"locale",          "lc_collate", "lc_ctype",
-                                        "locale_provider", "icu_locale", "collation_version"};
-    Str *const places[] = {&options->locale,   &options->collate,    &options->ctype,
-                           &options->provider, &options->icu_locale, &options->version};
+    static const char *const names[] = {"locale",     "lc_collate",        "lc_ctype",       "locale_provider",
+                                        "icu_locale", "collation_version", "builtin_locale", "icu_rules"};
+    Str *const places[] = {&options->locale,     &options->collate, &options->ctype,          &options->provider,
+                           &options->icu_locale, &options->version, &options->builtin_locale, &options->icu_rules};
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (str_eq(name, str_from(names[i]))) {
             return places[i];
@@ -38,6 +38,17 @@ static Status check_libc_locale(Ddl *d, Str name)
 /* *io_spec comes as the template's. */
 static Status apply_options(Ddl *d, const LocaleOptions *o, CollatorSpec *io_spec)
 {
+    TRY(o->icu_rules.p != NULL ? ddl_unsupported(d, -1, "ICU_RULES") : ST_OK);
+    if (o->provider.p != NULL && str_eq_ascii_nocase(o->provider, STR_LIT("builtin"))) {
+        const Str locale = first_given(o->builtin_locale, o->locale, STR_LIT(""));
+        TRY(ddl_check_builtin_locale(d, locale));
+        const LocaleOptions libc = {.provider = STR_LIT("libc"), .locale = locale, .icu_locale = o->icu_locale};
+        return apply_options(d, &libc, io_spec);
+    }
+    if (o->builtin_locale.p != NULL) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                        "BUILTIN_LOCALE cannot be specified unless locale provider is builtin");
+    }
     if (o->provider.p != NULL && !ddl_locale_provider(o->provider, &io_spec->provider)) {
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "unrecognized locale provider: %s", o->provider.p);
     }

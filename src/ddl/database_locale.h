@@ -8,7 +8,7 @@
 
 /* The options of CREATE DATABASE that concern it; p NULL = not given. */
 typedef struct LocaleOptions {
-    Str locale, collate, ctype, provider, icu_locale, version;
+    Str locale, collate, ctype, provider, icu_locale, builtin_locale, icu_rules, version;
 } LocaleOptions;
 
 /* Where an option of this name goes; NULL if it is none of them. */

@@ -5,6 +5,7 @@
 
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
+#include "catalog/upgrade/upgrade.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
@@ -192,6 +193,11 @@ STATUS ddl_open_oid(Ddl *d, Oid oid, LockMode mode, const CatRelation **out)
     TRY(catalog_open_oid(d->cx, d->v, oid, mode, &rel));
     TRY(hold(d, rel, out));
     return rel->placement != NULL ? await_move(d, oid, mode) : ST_OK;
+}
+
+STATUS ddl_require_newest_format(Ddl *d, const char *kind, const char *name)
+{
+    return catalog_require_format(d->v->catalog, catalog_format_of_builtin(OID_FIRST_NEWER), kind, name, d->cx->err);
 }
 
 STATUS ddl_again(Ddl *d, Oid oid, const CatRelation **out)

@@ -6,6 +6,7 @@
  */
 #include "catalog/define/filled.h"
 #include "catalog/objects/publication.h"
+#include "ddl/maintain/statistics_define.h"
 #include "expr/eval.h"
 #include "expr/fold.h"
 #include "parse/parse.h"
@@ -160,6 +161,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
         TRY(ddl_set_generated(d, table, attnum, c.generated->expr));
     }
     TRY(ddl_again(d, table, &rel));
+    TRY(ddl_tune_new_column(d, rel, &rel->columns[attnum - 1], &c));
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
     if ((c.as_new.default_text.len != 0 || computed || demands) && !filled) {
@@ -439,6 +441,7 @@ static Pass pass_of(const AstAlterTableCmd *cmd)
     case AST_ALTER_ALTER_COLUMN_TYPE: return PASS_TYPE;
     case AST_ALTER_ADD_COLUMN: return PASS_ADD_COLUMN;
     case AST_ALTER_COLUMN_DEFAULT: return cmd->def == NULL ? PASS_DROP : PASS_CHECK;
+    case AST_ALTER_SET_EXPRESSION:
     case AST_ALTER_SET_NOT_NULL: return PASS_COLUMN;
     case AST_ALTER_ADD_CONSTRAINT: return pass_of_constraint(AST_CAST(cmd->def, Constraint, CONSTRAINT));
     default: return PASS_OTHER;
@@ -794,6 +797,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
     TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     TRY(rename_in_checks(d, rel, c, q->new_name));
+    TRY(ddl_reword_statistics(d, rel->oid, rename_refs, &(RenameRefs){q->old_name, q->new_name}));
     return rename_in_generated(d, rel, c, q->new_name);
 }
 

@@ -157,6 +157,7 @@ STATUS ddl_cluster(Ddl *d, const AstClusterStmt *q)
 {
     const CatRelation *table = NULL;
     const CatIndex *x = NULL;
+    d->maintains = true;
     for (uint32_t i = 0; i < q->options.count; i++) {
         const AstDefElem *e = AST_CAST(q->options.items[i], DefElem, DEF_ELEM);
         bool verbose;

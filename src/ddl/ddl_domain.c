@@ -325,6 +325,10 @@ static Status add_constraint(Ddl *d, const CatObject *o, const ValueType *base, 
 {
     BindDefinition def;
     Str name;
+    if (c->kind == AST_CONSTRAINT_NOT_NULL) { /* as in CREATE DOMAIN, its name is not kept */
+        TRY(ddl_require_newest_format(d, "syntax", "ALTER DOMAIN ... ADD NOT NULL"));
+        return set_not_null(d, o, true);
+    }
     if (c->kind != AST_CONSTRAINT_CHECK) {
         return not_for_domains(d, c);
     }

@@ -48,6 +48,7 @@ typedef struct Ddl {
     BindEnv expressions; /* for DEFAULT and CHECK: those of ALTER TABLE have no positions, as in PostgreSQL */
     DdlHeld *held;
     bool only;                 /* ALTER TABLE ONLY */
+    bool maintains;            /* VACUUM and the like: a role with MAINTAIN counts as the owner */
     bool quiet;                /* DROP tells nobody what goes with it */
     SysIndexProgress progress; /* of the index at hand */
 } Ddl;
@@ -59,6 +60,8 @@ Status ddl_fail(Ddl *d, int32_t location, Status st, const char *fmt, ...) PRINT
 /* A name may say in which database it is: in this one, or else 0A000. */
 STATUS ddl_check_database(Ddl *d, const AstRangeVar *rv);
 Status ddl_unsupported(Ddl *d, int32_t location, const char *what); /* 0A000 "x is not supported" */
+/* 55000 while a cluster has nodes of an earlier release, which could not run the definition. */
+STATUS ddl_require_newest_format(Ddl *d, const char *kind, const char *name);
 void ddl_tag(char out_tag[TAG_BYTES], const char *tag);
 /* Zero-terminated, in the arena; NULL = 53200 has been recorded. */
 char *ddl_text(Ddl *d, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -161,6 +164,7 @@ typedef struct DdlColumn {
     unsigned n_keys_and_checks;
     int16_t inherited; /* from so many parents; */
     bool also_local;   /* and the statement defines it too */
+    Str storage, compression; /* as said; p NULL = not */
 } DdlColumn;
 STATUS ddl_set_default(Ddl *d, Oid table, int16_t attnum, const BindDefinition *def);
 STATUS ddl_default_depends(Ddl *d, Oid table, int16_t attnum,
@@ -263,6 +267,8 @@ STATUS ddl_drop_expression(Ddl *d, const CatRelation *rel, const CatColumn *c, b
 /* ddl_retype.c */
 /* 0A000 if something depends on the column, or attribute, that cannot follow it to another type. */
 STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c);
+/* ALTER COLUMN ... SET EXPRESSION for one table, whose rows are written anew. */
+STATUS ddl_set_expression(Ddl *d, Oid table, Str column, AstNode *expr);
 /* All ALTER COLUMN TYPE among the commands. `found`: the table before any command of the statement. */
 STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands);
 /*
@@ -283,6 +289,7 @@ STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const Ca
 /* Refuse all but the one tablespace, and the one access method, that tables of users have; name.p NULL: none was named. */
 STATUS ddl_check_tablespace(Ddl *d, Str name);
 STATUS ddl_check_table_method(Ddl *d, Str name);
+STATUS ddl_tune_new_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const DdlColumn *definition);
 STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstAlterTableCmd *cmd);
 /* Or disables them; with `recurse` also their clones in partitions. */
 STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd, bool recurse);
@@ -388,6 +395,8 @@ typedef struct GrantTerms {
 STATUS grant_read_terms(Ddl *d, const AstGrantStmt *q, AclMode possible, GrantTerms *out);
 /* Does it to an ACL, in the name of `grantor`. */
 STATUS grant_change_acl(Ddl *d, const GrantTerms *t, AclMode modes, Oid owner, Oid grantor, Acl *io);
+/* What ALL stands for. GRANT includes MAINTAIN only under postgres_version 17; REVOKE always does. */
+AclMode grant_all_modes(const Ddl *d, const GrantTerms *t, char kind);
 AclMode grant_mode_named(Str name); /* 0: there is none */
 STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io,
                        bool *out_changed); /* ... of this role, and of what it granted */

@@ -166,7 +166,7 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;
         TRY(ddl_exclusion_definition(d, k->oid, &clause));
-        TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, false));
+        TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, like->rows));
     } else if (k != NULL) {
         TRY(copy_key(d, like, k, x));
     } else {

@@ -274,6 +274,7 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
 {
     uint64_t rows;
     const CatRelation *rel = NULL;
+    d->maintains = true;
     TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE, &rel));
     TRY(ddl_must_own(d, rel->oid, rel->owner, rel->kind == 'm' ? "materialized view" : "relation", rel->name));
     if (!cat_is_table(rel)) {

@@ -283,6 +283,7 @@ static Status read_option(Reindex *r, const AstDefElem *e)
 STATUS ddl_reindex(Ddl *d, const AstReindexStmt *q)
 {
     Reindex r = {.d = d};
+    d->maintains = true;
     for (uint32_t i = 0; i < q->options.count; i++) {
         TRY(read_option(&r, AST_CAST(q->options.items[i], DefElem, DEF_ELEM)));
     }

@@ -1,5 +1,5 @@
 /*
- * ddl/ddl_retype.c: ALTER TABLE ... ALTER COLUMN ... TYPE.
+ * ddl/ddl_retype.c: ALTER TABLE ... ALTER COLUMN ... TYPE, and SET EXPRESSION.
  *
  * All such subcommands of a statement are one step, as in PostgreSQL: their USING expressions see the rows as they were, and the rows are
  * written once. First everything is read and checked, then the catalog says the new types, then rows go from the old storage to the new
@@ -8,8 +8,10 @@
  * Rows stay where they are when each value is its own new value: a longer varchar, or text.
  */
 #include "catalog/objects/collation.h"
+#include "catalog/statistics/statistics.h"
 #include "ddl/collation.h"
 #include "ddl/history.h"
+#include "ddl/maintain/statistics_define.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
@@ -578,6 +580,7 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     TRY(check_twice(&r));
     TRY(drop_computed_indexes(&r));
     TRY(change_catalog(&r));
+    TRY(ddl_reword_statistics(d, found->oid, NULL, NULL));
     TRY(retype_indexes(&r));
     if (r.rewrites) {
         TRY(rewrite(&r));
@@ -585,5 +588,30 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     for (uint32_t i = 0; i < r.n_remade; i++) {
         TRY(make_again(&r, &r.remade[i]));
     }
+    return retype_constraints(&r);
+}
+
+STATUS ddl_set_expression(Ddl *d, Oid table, Str column, AstNode *expr)
+{
+    Change c = {0};
+    Retype r = {.d = d, .changes = &c, .n = 1, .rewrites = true};
+    TRY(ddl_require_newest_format(d, "syntax", "SET EXPRESSION"));
+    TRY(ddl_again(d, table, &r.old));
+    c.was = ddl_column(r.old, column);
+    if (c.was == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", column.p,
+                        r.old->name);
+    }
+    if (c.was->generated == '\0') {
+        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                        "column \"%s\" of relation \"%s\" is not a generated column", column.p, r.old->name);
+    }
+    TRY(ddl_generated_value(d, r.old, c.was, expr, &d->expressions, &c.value));
+    r.source = *r.old;
+    r.source.n_indexes = 0;
+    TRY(capture_alter(d->s, r.old, 0));
+    TRY(ddl_store_generated(d, r.old, c.was, &c.value));
+    TRY(catalog_forget_column_statistics(d->cx, d->v, table, c.was->attnum));
+    TRY(rewrite(&r));
     return retype_constraints(&r);
 }

@@ -207,12 +207,9 @@ static Status column_type(Ddl *d, const AstColumnDef *def, DdlColumn *out)
 STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def, DdlColumn *out)
 {
     NullWords seen = {0};
-    *out = (DdlColumn){.as_new = {.name = def->name}};
-    if (def->storage.p != NULL) {
-        return ddl_unsupported(d, def->node.location, "STORAGE");
-    }
-    if (def->compression.p != NULL) {
-        return ddl_unsupported(d, def->node.location, "COMPRESSION");
+    *out = (DdlColumn){.as_new = {.name = def->name}, .storage = def->storage, .compression = def->compression};
+    if (def->storage.p != NULL || def->compression.p != NULL) {
+        TRY(ddl_require_newest_format(d, "STORAGE or COMPRESSION of the column", def->name.p));
     }
     TRY(def->type != NULL ? column_type(d, def, out) : ST_OK); /* a partition takes it from its parent */
     TRY(check_timing_clauses(d, &def->constraints));
@@ -452,6 +449,7 @@ static Status add_defaults(Create *c)
     TRY(ddl_again(c->d, c->oid, &rel));
     for (uint32_t i = 0; i < c->n_columns; i++) {
         BindDefinition def;
+        TRY(ddl_tune_new_column(c->d, rel, &rel->columns[i], &c->columns[i]));
         TRY(ddl_column_sequence(c->d, c->oid, (int16_t)(i + 1), &c->columns[i]));
         if (c->columns[i].default_value == NULL) {
             continue;

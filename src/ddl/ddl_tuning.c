@@ -64,6 +64,12 @@ static Status set_compression(Ddl *d, const CatRelation *rel, const CatColumn *c
                                                    : 'l'));
 }
 
+STATUS ddl_tune_new_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const DdlColumn *definition)
+{
+    TRY(definition->storage.p != NULL ? set_storage(d, rel, c, definition->storage) : ST_OK);
+    return definition->compression.p != NULL ? set_compression(d, rel, c, definition->compression) : ST_OK;
+}
+
 STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstAlterTableCmd *cmd)
 {
     if (cmd->kind == AST_ALTER_SET_STATISTICS) {

@@ -6,6 +6,7 @@
 
 #include "base/try.h"
 #include "base/work.h"
+#include "expr/deparse_json.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
 #include "parse/keywords.h"
@@ -428,7 +429,8 @@ static Status put_cast(Deparse *d, const Expr *e)
 
 static Status put_domain(Deparse *d, const Expr *e, bool show_implicit)
 {
-    if (e->u.domain->of_fields || (e->op != EXPR_FORM_CAST_EXPLICIT && !show_implicit)) {
+    if (e->u.domain->of_fields || (e->op != EXPR_FORM_CAST_EXPLICIT && !show_implicit) ||
+        deparse_json_has_domain(e->args[0], e->type.domain)) {
         return put(d, e->args[0], show_implicit);
     }
     open_paren(d);
@@ -518,6 +520,12 @@ static Status put_sql_syntax(Deparse *d, const Expr *e, bool *out_done)
     if (strcmp(name, "timezone") == 0 && e->nargs == 2) {
         return put_at_time_zone(d, e);
     }
+    if (strcmp(name, "timezone") == 0) {
+        strbuf_puts(d->out, "((");
+        TRY(put(d, e->args[0], true));
+        strbuf_puts(d->out, ") AT LOCAL)");
+        return ST_OK;
+    }
     if (strcmp(name, "extract") == 0 && e->nargs == 2) {
         size_t mark = d->out->len;
         strbuf_puts(d->out, "EXTRACT(");
@@ -574,10 +582,25 @@ static Status put_routine_arguments(Deparse *d, const Expr *e, const UserFn *u)
     return ST_OK;
 }
 
+static Status put_json_operand(void *arg, const Expr *e)
+{
+    return put(arg, e, true);
+}
+
+static Status put_json_type(void *arg, const ValueType *type)
+{
+    Deparse *d = arg;
+    return expr_deparse_type(d->cx, type, d->names->hooks, d->out);
+}
+
 static Status put_call(Deparse *d, const Expr *e)
 {
     const FnRow *fn = e->u.call->call.fn;
     bool done = false;
+    if (deparse_is_json(e)) {
+        const JsonPrinter p = {d, put_json_operand, put_json_type, d->out, d->pretty, d->names->hides_constants};
+        return deparse_json(&p, e);
+    }
     if (e->op == EXPR_FORM_SQL && fn->oid < OID_FIRST_NORMAL) {
         Status st = put_sql_syntax(d, e, &done);
         if (st != ST_OK || done) {

@@ -1,6 +1,7 @@
 expr_sources = files(
   'compile.c',
   'deparse.c',
+  'deparse_json.c',
   'eval.c',
   'eval_bool.c',
   'eval_choice.c',

@@ -320,6 +320,7 @@ Status expr_resolve(const ExprBuilder *b, const FnRow *fn, const Expr *const *ar
             return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s is not supported", fn->name);
         }
         srf_call(def, fn, types, nargs, result, out);
+        out->registry = b->registry;
         return ST_OK;
     }
     return fn_resolve(b->registry, fn, types, nargs, result, b->cx->err, out);

@@ -78,7 +78,7 @@ bool expr_resolve_fn_call(const Registry *registry, FnCall *io_call)
     return resolve_function(registry, narrower, io_call);
 }
 
-static bool resolve_set(FnCall *io)
+static bool resolve_set(const Registry *registry, FnCall *io)
 {
     FnCall found;
     bool usable = io->fn != NULL && fn_gives_rows(io->fn) && has_values(io->result.oid);
@@ -87,6 +87,7 @@ static bool resolve_set(FnCall *io)
     }
     if (usable) {
         srf_call(NULL, io->fn, io->args, io->nargs, io->result.oid, &found);
+        found.registry = registry;
     }
     return usable && adopt(&found, io);
 }
@@ -125,7 +126,7 @@ bool expr_resolve_call(const Registry *registry, ExprKind kind, unsigned op, Exp
     case EXPR_NULLIF:
         return call->fn != NULL && oper_by_oid(io_call->oper) != NULL && expr_resolve_fn_call(registry, call);
     case EXPR_ANY_ALL: return call->fn == NULL && resolve_any_all(registry, op != 0, io_call);
-    case EXPR_SET: return resolve_set(call);
+    case EXPR_SET: return resolve_set(registry, call);
     case EXPR_ARRAY:
     case EXPR_SUBSCRIPT:
     case EXPR_STORE:

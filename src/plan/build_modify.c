@@ -116,15 +116,19 @@ static Status build_new_row(Planner *p, const LogicalModify *m, PhysicalModify *
     return build_checks(p, m, out);
 }
 
-static Status build_when(Planner *p, const LogicalWhen *w, PhysicalWhen *out)
+/* `returns` has the RETURNING of the MERGE, which each action computes for its own rows. */
+static Status build_when(Planner *p, const LogicalWhen *w, const PhysicalModify *returns, PhysicalWhen *out)
 {
     out->matched = w->matched;
+    out->no_source = w->no_source;
     if (w->action != NULL) {
         out->action = ARENA_NEW(p->b.arena, PhysicalModify);
         if (out->action == NULL) {
             return plan_nomem(p);
         }
         TRY(build_new_row(p, w->action, out->action));
+        out->action->system = returns->system;
+        out->action->returning = returns->returning;
         TRY(w->matched ? names_old_row(p, w->action, out->action) : ST_OK);
     }
     return place_exprs(p, &w->condition, w->condition != NULL, &out->condition);
@@ -140,19 +144,22 @@ static Status build_merge_into(Planner *p, const Logical *l, Physical *join, Phy
                            .row = m->row,
                            .whens = ARENA_ARRAY(p->b.arena, PhysicalWhen, m->merge->n_whens),
                            .n_whens = m->merge->n_whens};
+    PhysicalModify returns = {.system = m->system};
     bool changes_matched = false;
     ASSERT(l->left->kind == LOGICAL_JOIN);
     if (x.whens == NULL) {
         return plan_nomem(p);
     }
+    TRY(place_exprs(p, m->returning.v, m->returning.n, &returns.returning));
+    TRY(place_exprs(p, &m->merge->has_source, m->merge->has_source != NULL, &x.has_source));
     for (uint32_t i = 0; i < x.n_whens; i++) {
-        TRY(build_when(p, &m->merge->whens[i], &x.whens[i]));
+        TRY(build_when(p, &m->merge->whens[i], &returns, &x.whens[i]));
         changes_matched |= x.whens[i].matched && x.whens[i].action != NULL;
     }
     TRY(changes_matched ? place_exprs(p, &l->left->u.join.condition, 1, &x.on) : ST_OK);
     TRY(build_node(p, PHYSICAL_MERGE_INTO, join, NULL, out));
     (*out)->u.merge_into = x;
-    return build_delivers(p, *out, &l->columns, NULL);
+    return build_delivers_exprs(p, *out, &l->columns, &returns.returning);
 }
 
 Status build_modify(Planner *p, const Rel *r, Physical **out)

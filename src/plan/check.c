@@ -125,12 +125,13 @@ static void check_modify(const Physical *n)
 static void check_merge_into(const Physical *n)
 {
     const PhysicalMergeInto *m = &n->u.merge_into;
-    ASSERT(n->n_columns == 0 && m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW);
+    ASSERT(m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW);
     check_exprs(&m->on);
     for (const PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
         check_exprs(&w->condition);
         if (w->action != NULL) {
             ASSERT(w->matched == (w->action->kind != LOGICAL_INSERT) && (!w->matched || m->on.n == 1));
+            ASSERT(w->action->returning.n == n->n_columns);
             check_new_row(w->action);
         }
     }

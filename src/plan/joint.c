@@ -8,13 +8,16 @@
 #include "plan/joint.h"
 
 #include "catalog/statistics/joint_statistics.h"
+#include "expr/fold.h"
 
-/* A condition on a column, or a key that is one. */
+/* A condition on a column or on an expression of an object, or a key that is one of these. */
 typedef struct Term {
     uint32_t number; /* among the conditions or keys */
     const Logical *scan;
     int16_t attribute;
+    const Expr *computed; /* in place of the attribute, with its columns numbered as in an object */
     ExprBound bound;
+    ColumnId column; /* one that it reads */
 } Term;
 
 typedef struct Terms {
@@ -43,22 +46,123 @@ static void add_term(const Planner *p, const Expr *column, Term t, Terms *io)
     if (r != NULL && r->stat_rows >= 0 && t.attribute > 0) {
         t.scan = plan_column(p, column->u.column)->producer;
         t.bound.column = column;
+        t.column = column->u.column;
         io->v[io->n++] = t;
     }
 }
+
+static const CatJointStatistics *ask(const Planner *p, const Term *t)
+{
+    KnownColumn *k = &p->known[t->column];
+    if (!k->asked_joint) {
+        k->asked_joint = true;
+        k->joint = p->statistics->joint(p->statistics->arg, t->scan->u.scan.relation);
+    }
+    return k->joint;
+}
+
+/* ---- expressions ---- */
+
+typedef struct Reads {
+    const Planner *p;
+    Term *term;
+    bool is_mixed; /* they are not all columns of one scan */
+} Reads;
+
+static void note_read(void *arg, const Expr *column)
+{
+    Reads *r = arg;
+    int16_t attribute = 0;
+    const CatRelation *table = cost_table(r->p, column, &attribute);
+    const Logical *scan = table != NULL ? plan_column(r->p, column->u.column)->producer : NULL;
+    r->is_mixed |=
+        table == NULL || table->stat_rows < 0 || attribute <= 0 || (r->term->scan != NULL && r->term->scan != scan);
+    r->term->scan = scan;
+    r->term->column = column->u.column;
+}
+
+static Status number_column(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    const Reads *r = arg;
+    int16_t attribute = 0;
+    *out = e;
+    return cost_table(r->p, e, &attribute) != NULL ? expr_column(b, (ColumnId)(attribute - 1), &e->type, -1, out)
+                                                   : ST_OK;
+}
+
+/* Sets io->computed if an object has this expression. */
+static Status find_computed(const Planner *p, const Expr *e, Term *io)
+{
+    Reads reads = {.p = p, .term = io};
+    const Expr *numbered = NULL;
+    if (e->kind == EXPR_COLUMN || (e->facts & EXPR_HAS_COLUMN) == 0) {
+        return ST_OK;
+    }
+    TRY(expr_columns(e, note_read, &reads, p->cx->err));
+    for (const CatJointStatistics *s = io->scan != NULL && !reads.is_mixed ? ask(p, io) : NULL; s != NULL;
+         s = s->next) {
+        for (unsigned c = 0; c < s->of.n_columns; c++) {
+            const Expr *own = s->of.computed[c];
+            bool same = false;
+            TRY(own != NULL && numbered == NULL ? expr_rewrite(&p->b, e, number_column, &reads, &numbered) : ST_OK);
+            TRY(own != NULL ? expr_fold(&p->b, NULL, own, &own) : ST_OK);
+            TRY(own != NULL ? expr_equal(own, numbered, p->cx->err, &same) : ST_OK);
+            io->computed = same ? numbered : io->computed;
+        }
+    }
+    return ST_OK;
+}
+
+static bool is_term_of(const Planner *p, const Term *t, const CatJointDefinition *of, unsigned c)
+{
+    const Expr *own = of->computed[c];
+    bool same = false;
+    if (own == NULL || t->computed == NULL) {
+        return own == NULL && t->computed == NULL && of->attnums[c] == t->attribute;
+    }
+    Status st = expr_fold(&p->b, NULL, own, &own);
+    st = st == ST_OK ? expr_equal(own, t->computed, p->cx->err, &same) : st;
+    *p->failed = st != ST_OK ? st : *p->failed;
+    return same;
+}
+
+static Status put_placeholder(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    *out = e;
+    return e == *(const Expr **)arg ? expr_column(b, UINT32_MAX, &e->type, -1, out) : ST_OK;
+}
+
+/* Adds a term for a condition that compares an expression of an object with a value. */
+static Status add_computed_bound(const Planner *p, const Expr *cond, uint32_t number, Terms *io)
+{
+    for (uint32_t i = 0; i < cond->nargs && i < 2 && cond->kind != EXPR_AND && cond->kind != EXPR_OR; i++) {
+        const Expr *side = cond->args[i], *plain = NULL;
+        Term t = {.number = number};
+        bool found = false;
+        TRY(find_computed(p, side, &t));
+        if (t.computed != NULL) {
+            TRY(expr_rewrite(&p->b, cond, put_placeholder, &side, &plain));
+            TRY(expr_index_bound(&p->b, plain, UINT32_MAX, NULL, NULL, &found, &t.bound));
+            io->v[io->n] = t;
+            io->n += found;
+            break;
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- objects ---- */
 
 /* The objects of the table of term `first`. The catalog is asked only if a later term has another column of the same scan. */
 static const CatJointStatistics *objects_of(const Planner *p, const Terms *terms, uint32_t first)
 {
     const Term *t = &terms->v[first];
-    KnownColumn *k = &p->known[t->bound.column->u.column];
-    for (uint32_t i = first + 1; i < terms->n && !k->asked_joint; i++) {
+    for (uint32_t i = first + 1; i < terms->n; i++) {
         if (terms->v[i].scan == t->scan && terms->v[i].attribute != t->attribute) {
-            k->asked_joint = true;
-            k->joint = p->statistics->joint(p->statistics->arg, t->scan->u.scan.relation);
+            return ask(p, t);
         }
     }
-    return k->joint;
+    return p->known[t->column].joint;
 }
 
 static bool is_first_of_scan(const Terms *terms, uint32_t i)
@@ -71,14 +175,14 @@ static bool is_first_of_scan(const Terms *terms, uint32_t i)
     return true;
 }
 
-static Match match(const CatJointStatistics *s, const Terms *terms, const Logical *scan, uint64_t covered,
-                   Usable *usable)
+static Match match(const Planner *p, const CatJointStatistics *s, const Terms *terms, const Logical *scan,
+                   uint64_t covered, Usable *usable)
 {
     Match m = {.s = s};
     for (uint32_t i = 0; i < terms->n; i++) {
         const Term *t = &terms->v[i];
         for (unsigned c = 0; c < s->of.n_columns && t->scan == scan && !joint_has(covered, t->number); c++) {
-            if (s->of.attnums[c] == t->attribute && (usable == NULL || usable(t))) {
+            if (is_term_of(p, t, &s->of, c) && (usable == NULL || usable(t))) {
                 m.columns |= 1U << c;
                 m.of_column[c] |= UINT64_C(1) << t->number;
                 m.all |= m.of_column[c];
@@ -141,13 +245,14 @@ static double by_common(const Planner *p, const Match *m, const Terms *terms, do
 }
 
 /* Of the objects with most columns among the terms, the narrowest. */
-static Match best_common(const CatJointStatistics *objects, const Terms *terms, const Logical *scan, uint64_t covered)
+static Match best_common(const Planner *p, const CatJointStatistics *objects, const Terms *terms, const Logical *scan,
+                         uint64_t covered)
 {
     Match best = {0};
     for (const CatJointStatistics *s = objects; s != NULL; s = s->next) {
-        const Match m = match(s, terms, scan, covered, has_known_value);
+        const Match m = match(p, s, terms, scan, covered, has_known_value);
         const unsigned n = count(m.columns), most = count(best.columns);
-        if (s->common.n_columns == s->of.n_columns && n >= 2 &&
+        if (s->common.n_columns == s->of.n_columns && n >= (s->of.n_columns == 1 ? 1U : 2U) &&
             (best.s == NULL || n > most || (n == most && s->of.n_columns < best.s->of.n_columns))) {
             best = m;
         }
@@ -242,23 +347,31 @@ double joint_conditions(const Planner *p, const Exprs *conds, double rows, uint6
     double part = 1;
     terms.n = 0;
     *out_covered = 0;
-    if (!may_know(p, conds->n) || !any_objects(p, conds)) {
+    uint64_t computed = 0;
+    for (uint32_t i = 0; may_know(p, 2) && i < conds->n && i < JOINT_TERMS_MAX; i++) {
+        const uint32_t before = terms.n;
+        const Status st = add_computed_bound(p, conds->v[i], i, &terms);
+        *p->failed = st != ST_OK ? st : *p->failed;
+        computed |= (uint64_t)(terms.n > before) << i;
+    }
+    if (computed == 0 && (!may_know(p, conds->n) || !any_objects(p, conds))) {
         return 1;
     }
     for (uint32_t i = 0; i < conds->n && i < JOINT_TERMS_MAX; i++) {
         Term t = {.number = i};
-        if (cost_find_bound(p, conds->v[i], &t.bound) && (t.bound.value == NULL || expr_is_row_free(t.bound.value))) {
+        if (!joint_has(computed, i) && cost_find_bound(p, conds->v[i], &t.bound) &&
+            (t.bound.value == NULL || expr_is_row_free(t.bound.value))) {
             add_term(p, t.bound.column, t, &terms);
         }
     }
     for (uint32_t i = 0; i < terms.n; i++) {
         const CatJointStatistics *objects = is_first_of_scan(&terms, i) ? objects_of(p, &terms, i) : NULL;
-        for (Match m; (m = best_common(objects, &terms, terms.v[i].scan, *out_covered)).s != NULL;) {
+        for (Match m; (m = best_common(p, objects, &terms, terms.v[i].scan, *out_covered)).s != NULL;) {
             part *= by_common(p, &m, &terms, independent(p, conds, m.all, rows));
             *out_covered |= m.all;
         }
         for (const CatJointStatistics *s = objects; s != NULL; s = s->next) {
-            const Match m = match(s, &terms, terms.v[i].scan, *out_covered, is_equality);
+            const Match m = match(p, s, &terms, terms.v[i].scan, *out_covered, is_equality);
             part *= by_dependencies(p, &m, conds, rows, out_covered);
         }
     }
@@ -272,12 +385,19 @@ double joint_groups(const Planner *p, const Expr *const *keys, uint32_t n, uint6
     Terms terms;
     terms.n = 0;
     for (uint32_t i = 0; may_know(p, n) && i < n && i < JOINT_TERMS_MAX; i++) {
-        add_term(p, keys[i], (Term){.number = i}, &terms);
+        Term t = {.number = i};
+        const Status st = find_computed(p, keys[i], &t);
+        *p->failed = st != ST_OK ? st : *p->failed;
+        if (t.computed != NULL) {
+            terms.v[terms.n++] = t;
+        } else {
+            add_term(p, keys[i], (Term){.number = i}, &terms);
+        }
     }
     for (uint32_t i = 0; i < terms.n; i++) {
         const CatJointStatistics *s = is_first_of_scan(&terms, i) ? objects_of(p, &terms, i) : NULL;
         for (; s != NULL; s = s->next) {
-            const Match m = match(s, &terms, terms.v[i].scan, *io_covered, NULL);
+            const Match m = match(p, s, &terms, terms.v[i].scan, *io_covered, NULL);
             for (uint32_t k = 0; k < s->n_distinct; k++) {
                 if (s->distinct[k].columns == m.columns && (best == NULL || count(m.columns) > count(best->columns))) {
                     best = &s->distinct[k];

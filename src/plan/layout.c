@@ -724,10 +724,21 @@ static Status keep_rows_in_turn(Planner *p, PhysicalModify *m, Physical *below)
     return ST_OK;
 }
 
+static Status lay_returning(Planner *p, PhysicalModify *m, const ExprLayout *row, const ExprLayout *from)
+{
+    ExprLayout both;
+    TRY(join_layouts(p, row, from, &both));
+    for (uint32_t i = 0; i < m->system.n; i++) {
+        const ExprLayout before = both, column = {&m->system.v[i].id, &m->system.v[i].type, 1};
+        TRY(join_layouts(p, &before, &column, &both));
+    }
+    return compile(p, &m->returning, &both);
+}
+
 static Status lay_modify(Planner *p, Physical *n)
 {
     PhysicalModify *m = &n->u.modify;
-    ExprLayout row, both;
+    ExprLayout row;
     TRY(use_exprs(p, &m->values));
     TRY(use_exprs(p, &m->returning));
     if (logical_changes_by_address(m->kind, m->relation)) {
@@ -741,16 +752,11 @@ static Status lay_modify(Planner *p, Physical *n)
     position_partners(n->left, &m->partners);
     ExprLayout from = layout_of(n->left);
     TRY(lay_new_row(p, m, &from, &row));
-    TRY(join_layouts(p, &row, &from, &both));
     TRY(keep_rows_in_turn(p, m, n->left));
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
-    for (uint32_t i = 0; i < m->system.n; i++) {
-        const ExprLayout before = both, column = {&m->system.v[i].id, &m->system.v[i].type, 1};
-        TRY(join_layouts(p, &before, &column, &both));
-    }
-    return compile(p, &m->returning, &both);
+    return lay_returning(p, m, &row, &from);
 }
 
 /* For each column of the node, the attribute that it is of the scan's table; 0: it comes from elsewhere. */
@@ -776,8 +782,10 @@ static Status lay_merge_into(Planner *p, Physical *n)
     for (PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
         TRY(use_exprs(p, &w->condition));
         TRY(w->action != NULL ? use_exprs(p, &w->action->values) : ST_OK);
+        TRY(w->action != NULL ? use_exprs(p, &w->action->returning) : ST_OK);
     }
     TRY(use_exprs(p, &m->on));
+    TRY(use_exprs(p, &m->has_source));
     TRY(use(p, m->row));
     TRY(layout(p, &n->left, (Wanted){0}));
     TRY(attributes_of(p, n->left, plan_column(p, m->row)->producer, &m->attributes));
@@ -787,7 +795,9 @@ static Status lay_merge_into(Planner *p, Physical *n)
         ExprLayout row;
         TRY(compile(p, &w->condition, &from));
         TRY(w->action != NULL ? lay_new_row(p, w->action, &from, &row) : ST_OK);
+        TRY(w->action != NULL ? lay_returning(p, w->action, &row, &from) : ST_OK);
     }
+    TRY(compile(p, &m->has_source, &from));
     return compile(p, &m->on, &from);
 }
 

@@ -338,20 +338,21 @@ typedef struct PhysicalModify {
     const struct Hierarchy *hierarchy; /* the tables that get the rows; NULL = `relation` alone */
 } PhysicalModify;
 
-/* WHEN [NOT] MATCHED. An action's child is that of the MERGE; it has no row, range, partners, returning or conflict. */
+/* WHEN [NOT] MATCHED. An action's child is that of the MERGE; it has no row, range, partners or conflict. */
 typedef struct PhysicalWhen {
-    bool matched;
+    bool matched, no_source; /* as in LogicalWhen */
     PhysicalExprs condition; /* one boolean over the child's chunk; n 0 = true */
     PhysicalModify *action;  /* NULL: DO NOTHING */
 } PhysicalWhen;
 
-/* MERGE: each row of the child, the join of source and target, goes to the first WHEN that it satisfies. Delivers nothing. */
+/* MERGE: each row of the child, the join of source and target, goes to the first WHEN that it satisfies. The actions compute RETURNING. */
 typedef struct PhysicalMergeInto {
     const CatRelation *relation;
     const char *alias;
     uint32_t row; /* column of the child's chunk with the target's TID, which is NULL where nothing matched */
     PhysicalWhen *whens;
     uint32_t n_whens;
+    PhysicalExprs has_source; /* one boolean over the child's chunk; n 0 = true */
     /* For a target row that another transaction has changed: */
     const int16_t *attributes; /* by column of the child's chunk: the target's attribute; 0: it is the source's */
     PhysicalExprs on;          /* the join's condition, over the child's chunk; n 0: nothing is updated or deleted */

@@ -169,6 +169,32 @@ static bool at_percent_type(PlCursor at)
     return pl_at(&at, "%");
 }
 
+/* [], [n] and ARRAY behind %TYPE or %ROWTYPE. */
+static Status take_array_bounds(PlParser *p, PlVar *io_var)
+{
+    Str ignored = {0};
+    CatObject element;
+    ValueType array;
+    bool is_array = pl_accept(p, "array");
+    while (pl_accept(p, "[")) {
+        is_array = true;
+        TRY(pl_at(&p->at, "]") ? ST_OK : pl_text_until(p, PL_WORDS("]"), &ignored));
+        TRY(pl_expect(p, "]"));
+    }
+    if (!is_array || type_element(io_var->type.oid) != 0) {
+        return ST_OK;
+    }
+    TRY(catalog_object(&p->s->cx, &p->s->view, CAT_TYPE, type_declared(&io_var->type), &element));
+    if (element.array == 0 || element.oid == OID_RECORD) {
+        return err_set(&p->s->error, ST_UNDEFINED_OBJECT, "could not find array type for data type %s",
+                       type_text(type_declared(&io_var->type)).s);
+    }
+    TRY(catalog_value_type(&p->s->cx, &p->s->view, element.array, io_var->type.domain != 0 ? -1 : io_var->type.typmod,
+                           &array));
+    io_var->shape = NULL;
+    return set_type(p, io_var, &array);
+}
+
 static Status take_percent_type(PlParser *p, PlVar *io_var)
 {
     Str names[PL_NAMES_MAX];
@@ -193,7 +219,8 @@ static bool is_system_row(const AstTypeName *name)
 static Status take_type(PlParser *p, PlVar *io_var)
 {
     if (pl_at_name(&p->at) && at_percent_type(p->at)) {
-        return take_percent_type(p, io_var);
+        TRY(take_percent_type(p, io_var));
+        return take_array_bounds(p, io_var);
     }
     Str text = {0};
     TRY(pl_text_until(p, PL_WORDS(";", "collate", "not", "=", ":=", "default", ",", ")"), &text));

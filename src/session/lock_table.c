@@ -43,6 +43,7 @@ static Status check(const Locking *l, const CatRelation *rel)
     AclMode any = l->mode == LOCK_ACCESS_SHARE    ? ACL_SELECT
                   : l->mode == LOCK_ROW_EXCLUSIVE ? changes | ACL_INSERT
                                                   : changes;
+    any |= l->reader != rel->owner ? ACL_MAINTAIN : 0U;
     Oid role = s->view.role;
     s->view.role = l->reader;
     Status st = catalog_may_use_for_any(&s->cx, &s->view, rel, any);

@@ -9,6 +9,7 @@
 
 #include "catalog/rights/role_rights.h"
 #include "session/core.h"
+#include "session/trigger/event_trigger.h"
 
 static Status may_replicate(Session *s, const CatObject *role)
 {
@@ -216,6 +217,9 @@ Status session_login(Session *s, const SessionOptions *o)
     if (st == ST_OK) {
         facts_from_settings(s);
         st = enter_database(s);
+    }
+    if (st == ST_OK && database != 0 && !o->internal && !s->own->automatic) {
+        st = event_triggers_login(s);
     }
     block_abort(s, NULL);
     return st;

@@ -45,7 +45,7 @@ bool session_reset(Session *s, const SessionMark *mark)
         u64map_clear(&s->sys.sequences.values);
     }
     s->sys.sequences.last = 0;
-    s->sys.random = (SysRandom){{0}};
+    s->sys.random = (SysRandom){0};
     return true;
 }
 

@@ -72,24 +72,44 @@ static Status add_quoted(Ctx *cx, Cells *c, const char *name)
     return quoted != NULL ? ST_OK : ctx_nomem(cx, CAT_NAME_MAX);
 }
 
-static Status identify_object(FnCtx *fx, SrfState *state, const void *const *values)
+/* The values are the class, the OID and the column. */
+static Status identify_given(SysRow *r, const void *const *values, ObjectIdentity *out)
 {
     const CatAddress object = {*(const Oid *)values[0], *(const Oid *)values[1], *(const int32_t *)values[2]};
+    TRY(sysinfo_identify(r->cx, r->view, object, out));
+    return out->type != NULL ? ST_OK
+                             : err_set(r->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                                       "the identity of an object of class %u is not supported", object.class_id);
+}
+
+static Status identify_object(FnCtx *fx, SrfState *state, const void *const *values)
+{
     SysRow r;
     ObjectIdentity is;
     Cells c = {.n = 0};
     TRY(sys_begin(fx, &r));
-    TRY(sysinfo_identify(r.cx, r.view, object, &is));
-    if (is.type == NULL) {
-        return err_set(r.cx->err, ST_FEATURE_NOT_SUPPORTED, "the identity of an object of class %u is not supported",
-                       object.class_id);
-    }
+    TRY(identify_given(&r, values, &is));
     /* Here a column has its table's name. */
-    const CatTableNo table = cat_table_number(object.class_id);
+    const CatTableNo table = cat_table_number(is.address.class_id);
     add_text(&c, is.type);
     TRY(add_quoted(r.cx, &c, is.identity != NULL ? own_schema(&is) : NULL));
     TRY(add_quoted(r.cx, &c, is.identity == NULL ? NULL : table == CAT_pg_class ? is.names[1] : is.name));
     add_text(&c, is.identity);
+    return srf_add(fx, state, c.values);
+}
+
+static Status identify_as_address(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    ObjectIdentity is;
+    Cells c = {.n = 0};
+    TRY(sys_begin(fx, &r));
+    TRY(identify_given(&r, values, &is));
+    add_text(&c, is.type);
+    if (is.identity != NULL) {
+        TRY(add_texts(r.cx, &c, is.names, is.n_names));
+        TRY(add_texts(r.cx, &c, is.args, is.n_args));
+    }
     return srf_add(fx, state, c.values);
 }
 
@@ -154,8 +174,9 @@ static Status dropped_objects(FnCtx *fx, SrfState *state, const void *const *val
 }
 
 static const SrfDef srfs[] = {
-    {.fn = 3839, .rows = identify_object}, /* pg_identify_object */
-    {.fn = 4568, .rows = ddl_commands},    /* pg_event_trigger_ddl_commands */
-    {.fn = 3566, .rows = dropped_objects}, /* pg_event_trigger_dropped_objects */
+    {.fn = 3839, .rows = identify_object},     /* pg_identify_object */
+    {.fn = 3382, .rows = identify_as_address}, /* pg_identify_object_as_address */
+    {.fn = 4568, .rows = ddl_commands},        /* pg_event_trigger_ddl_commands */
+    {.fn = 3566, .rows = dropped_objects},     /* pg_event_trigger_dropped_objects */
 };
 const SysList sys_ddl_event_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

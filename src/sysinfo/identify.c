@@ -250,9 +250,16 @@ static Status identify_constraint(Naming *n, Oid oid)
     }
     const Str name = cat_get_str(&row[pg_constraint_conname]);
     const CatAddress domain = {cat_table_defs[CAT_pg_type].oid, cat_get_oid(&row[pg_constraint_contypid]), 0};
-    return domain.oid != 0
-               ? identify_part(n, "domain constraint", name, domain)
-               : identify_part(n, "table constraint", name, relation_address(&row[pg_constraint_conrelid], 0));
+    if (domain.oid == 0) {
+        return identify_part(n, "table constraint", name, relation_address(&row[pg_constraint_conrelid], 0));
+    }
+    TRY(identify_part(n, "domain constraint", name, domain));
+    if (n->gone) {
+        return ST_OK;
+    }
+    n->out->args = arena_copy(n->cx->arena, &n->out->names[--n->out->n_names], sizeof *n->out->args);
+    n->out->n_args = 1; /* the constraint's name is no part of the type's */
+    return n->out->args != NULL ? ST_OK : ctx_nomem(n->cx, sizeof *n->out->args);
 }
 
 static Status identify_default(Naming *n, Oid oid)

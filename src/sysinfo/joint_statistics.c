@@ -1,6 +1,7 @@
 /*
  * sysinfo/joint_statistics.c: pg_get_statisticsobjdef and its kin, pg_mcv_list_items.
  */
+#include "bind/bind.h"
 #include "catalog/statistics/joint_statistics.h"
 
 #include "sysinfo/sysinfo_int.h"
@@ -19,6 +20,22 @@ static void put_kinds(unsigned kinds, StrBuf *out)
     strbuf_putc(out, ')');
 }
 
+/* Takes the next of the stored expressions, as pg_get_expr shows it. */
+static Status next_shown(SysRow *r, const CatRelation *rel, Str *io_list, bool pretty, Str *out)
+{
+    const BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    return bind_shown(r->cx, &env, rel, sys_next_expression(io_list), pretty, out);
+}
+
+/* A simple call of a function needs no parentheses of its own. */
+static bool is_call(Str text)
+{
+    const size_t name = strspn(text.p, "abcdefghijklmnopqrstuvwxyz0123456789_.");
+    const char *closes = memchr(text.p, ')', text.len);
+    return name > 0 && name < text.len && text.p[name] == '(' && closes == text.p + text.len - 1;
+}
+
 static Status put_columns(SysRow *r, const CatJointDefinition *of)
 {
     CatRelation *rel = NULL;
@@ -27,8 +44,16 @@ static Status put_columns(SysRow *r, const CatJointDefinition *of)
         strbuf_puts(&r->text, i > 0 ? ", " : "");
         catalog_quote(str_from(rel->columns[of->attnums[i] - 1].name), &r->text);
     }
+    Status st = ST_OK;
+    for (Str list = of->expressions, text = {0}; list.len > 0 && st == ST_OK;) {
+        strbuf_puts(&r->text, of->n_columns > 0 || text.p != NULL ? ", " : "");
+        st = next_shown(r, rel, &list, true, &text);
+        if (st == ST_OK) {
+            strbuf_printf(&r->text, is_call(text) ? "%.*s" : "(%.*s)", (int)text.len, text.p);
+        }
+    }
     catalog_release(rel);
-    return ST_OK;
+    return st;
 }
 
 static Status put_definition(SysRow *r, bool whole)
@@ -47,7 +72,7 @@ static Status put_definition(SysRow *r, bool whole)
     strbuf_puts(&r->text, "CREATE STATISTICS ");
     TRY(sys_put_qualified(r, cat_get_oid(&row.values[pg_statistic_ext_stxnamespace]),
                           cat_get_str(&row.values[pg_statistic_ext_stxname]), &r->text));
-    if (of.kinds != JOINT_ALL_KINDS) {
+    if (of.kinds != JOINT_ALL_KINDS && of.kinds != 0) {
         put_kinds(of.kinds, &r->text);
     }
     strbuf_puts(&r->text, " ON ");
@@ -66,10 +91,34 @@ SYS_FN(get_columns)
     return put_definition(r, false);
 }
 
-/* No object has any. */
+static Status list_expressions(SysRow *r, const CatRelation *rel, Str list)
+{
+    ArrayBuilder texts;
+    array_builder_init(&texts, r->cx->arena, OID_TEXT);
+    for (Str text = {0}; list.len > 0;) {
+        TRY(next_shown(r, rel, &list, false, &text));
+        const StrView view = strview_make(text.p, (uint32_t)text.len);
+        TRY(array_builder_add(&texts, &view, true) ? ST_OK : ctx_nomem(r->cx, text.len));
+    }
+    return sys_set_array(r, &texts);
+}
+
 SYS_FN(get_expressions)
 {
-    return sys_null(r);
+    CatJointDefinition of = {0};
+    CatRelation *rel = NULL;
+    CatRow row;
+    TRY(sys_find(r, pg_statistic_ext_oid_index, sys_oid(r, 0), &row));
+    if (row.values != NULL) {
+        joint_read_definition(row.values, &of);
+    }
+    if (of.expressions.len == 0) {
+        return sys_null(r);
+    }
+    TRY(catalog_relation(r->cx, r->view, of.table, &rel));
+    const Status st = list_expressions(r, rel, of.expressions);
+    catalog_release(rel);
+    return st;
 }
 
 /* ---- pg_mcv_list_items ---- */

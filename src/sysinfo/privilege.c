@@ -7,12 +7,13 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "catalog/rights/membership.h"
 #include "catalog/rights/role_rights.h"
 #include "sysinfo/sysinfo_int.h"
 
 static const char *const privilege_names[ACL_BITS] = {
-    "INSERT",  "SELECT", "UPDATE", "DELETE",    "TRUNCATE", "REFERENCES", "TRIGGER",
-    "EXECUTE", "USAGE",  "CREATE", "TEMPORARY", "CONNECT",  "SET",        "ALTER SYSTEM",
+    "INSERT", "SELECT", "UPDATE",    "DELETE",  "TRUNCATE", "REFERENCES",   "TRIGGER",  "EXECUTE",
+    "USAGE",  "CREATE", "TEMPORARY", "CONNECT", "SET",      "ALTER SYSTEM", "MAINTAIN",
 };
 
 /* ---- "SELECT, INSERT WITH GRANT OPTION" ---- */
@@ -20,7 +21,7 @@ static const char *const privilege_names[ACL_BITS] = {
 typedef struct Wanted {
     AclMode plain;
     AclMode grantable;
-    bool member, usage, admin; /* of pg_has_role */
+    bool member, usage, set, admin; /* of pg_has_role */
 } Wanted;
 
 static Str trim(Str s)
@@ -65,10 +66,12 @@ static bool add_role_privilege(Str word, Wanted *out)
 {
     bool admin = strip_suffix(&word, " WITH ADMIN OPTION") || strip_suffix(&word, " WITH GRANT OPTION");
     bool member = str_eq_ascii_nocase(word, STR_LIT("MEMBER")), usage = str_eq_ascii_nocase(word, STR_LIT("USAGE"));
+    const bool set = str_eq_ascii_nocase(word, STR_LIT("SET"));
     out->admin |= admin;
+    out->set |= set && !admin;
     out->member |= member && !admin;
     out->usage |= usage && !admin;
-    return member || usage;
+    return member || usage || set;
 }
 
 static Status wanted(SysRow *r, Str text, AclMode possible, Wanted *out)
@@ -135,10 +138,13 @@ enum { ACL_COLUMN = ACL_INSERT | ACL_SELECT | ACL_UPDATE | ACL_REFERENCES };
 #define SECURABLE(kind, possible, table, oid_index, prefix)                                                            \
     kind, possible, oid_index, table##_##prefix##owner, table##_##prefix##acl
 static const Securable securables[] = {
-    {"has_table_privilege", SECURABLE('r', ACL_TABLE, pg_class, pg_class_oid_index, rel), .reg = OID_REGCLASS},
+    {"has_table_privilege", SECURABLE('r', ACL_TABLE | ACL_MAINTAIN, pg_class, pg_class_oid_index, rel),
+     .reg = OID_REGCLASS},
     {"has_sequence_privilege", SECURABLE('s', ACL_USAGE | ACL_SELECT | ACL_UPDATE, pg_class, pg_class_oid_index, rel),
      .reg = OID_REGCLASS},
     {"has_function_privilege", SECURABLE('f', ACL_EXECUTE, pg_proc, pg_proc_oid_index, pro), .reg = OID_REGPROCEDURE},
+    {"has_largeobject_privilege", 'L', ACL_SELECT | ACL_UPDATE, pg_largeobject_metadata_oid_index,
+     pg_largeobject_metadata_lomowner, pg_largeobject_metadata_lomacl, .word = "large object"},
     {"has_type_privilege", SECURABLE('T', ACL_USAGE, pg_type, pg_type_oid_index, typ), .reg = OID_REGTYPE},
     {"has_schema_privilege", SECURABLE('n', ACL_USAGE | ACL_CREATE, pg_namespace, pg_namespace_oid_index, nsp),
      .by_name = pg_namespace_nspname_index, .missing = ST_INVALID_SCHEMA_NAME, .word = "schema"},
@@ -339,11 +345,21 @@ SYS_FN(has_role)
         TRY(catalog_is_admin(r->cx, r->view, member, role, &some));
         has |= some;
     }
-    if (w.member || w.usage) {
-        TRY(catalog_is_member(r->cx, r->view, member, role, w.member ? CAT_MEMBER : CAT_PRIVILEGED, &some));
-        has |= some;
-    }
+    TRY(!has && w.member ? catalog_is_member(r->cx, r->view, member, role, CAT_GRANTED, &has) : ST_OK);
+    TRY(!has && (w.member || w.set) ? catalog_is_member(r->cx, r->view, member, role, CAT_MEMBER, &has) : ST_OK);
+    TRY(!has && w.usage ? catalog_is_member(r->cx, r->view, member, role, CAT_PRIVILEGED, &has) : ST_OK);
     r->value.b = has;
+    return ST_OK;
+}
+
+/* Of the role and the member: inherit_option of pg_auth_members, or else set_option. */
+SYS_FN(membership_option)
+{
+    MembershipOptions options;
+    CatObject member;
+    TRY(catalog_membership_options(r->cx, r->view, sys_oid(r, 0), sys_oid(r, 1), &options));
+    TRY(catalog_object(r->cx, r->view, CAT_ROLE, sys_oid(r, 1), &member));
+    r->value.b = sys_bool(r, 2) ? membership_inherits(options, member.inherit) : !options.no_set;
     return ST_OK;
 }
 
@@ -414,9 +430,11 @@ static Status acl_explode(FnCtx *fx, SrfState *state, const void *const *values)
         SYS("has_column_privilege_name" suffix, has_column_privilege),                                                 \
         SYS("has_column_privilege_id" suffix, has_column_privilege)
 static const KernelDef kernels[] = {
+    SYS("rustdb_membership_option", membership_option),
     FORMS("has_table_privilege", has_privilege),
     FORMS("has_sequence_privilege", has_privilege),
     FORMS("has_function_privilege", has_privilege),
+    SYS("has_largeobject_privilege", has_privilege),
     FORMS("has_type_privilege", has_privilege),
     FORMS("has_schema_privilege", has_privilege),
     FORMS("has_database_privilege", has_privilege),

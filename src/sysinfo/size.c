@@ -325,7 +325,7 @@ SYS_FN(size_bytes)
     size_t number = number_bytes(s);
     Str unit = str_trim((Str){s.p + number, s.len - number});
     Int128 factor = 1;
-    bool known = unit.len == 0;
+    bool known = unit.len == 0 || str_eq_ascii_nocase(unit, STR_LIT("B"));
     for (size_t i = 0; i < ARRAY_LEN(units) && !known; i++) {
         known = str_eq_ascii_nocase(unit, str_from(units[i]));
         factor = known ? factor : factor * 1024;

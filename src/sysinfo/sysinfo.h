@@ -100,6 +100,7 @@ typedef struct SysSequences {
 /* Of random() and setseed; all zero = not seeded yet. */
 typedef struct SysRandom {
     uint64_t state[2];
+    int64_t uuid_ticks; /* of the last uuidv7(), in 4096ths of a millisecond; the next one has more */
 } SysRandom;
 void sysinfo_seed(SysRandom *random, double seed); /* -1 to 1 */
 

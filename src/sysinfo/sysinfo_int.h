@@ -84,6 +84,7 @@ extern const SysList sys_resources_list;
 extern const SysList sys_backups_list;
 extern const SysList sys_credentials_list;
 extern const SysList sys_roles_list;
+extern const SysList sys_object_address_list, sys_type_input_list, sys_restore_statistics_list;
 extern const SysList sys_wait_events_list;
 extern const SysList sys_index_property_list, sys_index_upkeep_list;
 

@@ -5,6 +5,7 @@
 
 #include "types/array/array.h"
 #include "types/io.h"
+#include "types/json/sql_json.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/numeric.h"
@@ -56,7 +57,7 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
         return st;
     }
     const KernelDef *def = registry_kernel(r, fn);
-    if (def == NULL) {
+    if (def == NULL || (u != NULL && fn_is_syntax(fn->oid))) {
         return not_implemented(err, fn);
     }
     FnCall call = {.fn = fn, .def = def, .registry = r, .kernel = def->kernel, .flags = def->flags};

@@ -473,18 +473,18 @@ static Status int_in(FnCtx *fx, const ValueType *t, Str text, void *out)
     Status st;
     switch (t->oid) {
     case OID_INT2:
-        st = int_parse(err, text, INT16_MIN, INT16_MAX, "smallint", &v);
+        st = int_parse_literal(err, text, INT16_MIN, INT16_MAX, "smallint", &v);
         if (st == ST_OK) {
             *(int16_t *)out = (int16_t)v;
         }
         return st;
     case OID_INT4:
-        st = int_parse(err, text, INT32_MIN, INT32_MAX, "integer", &v);
+        st = int_parse_literal(err, text, INT32_MIN, INT32_MAX, "integer", &v);
         if (st == ST_OK) {
             *(int32_t *)out = (int32_t)v;
         }
         return st;
-    default: return int_parse(err, text, INT64_MIN, INT64_MAX, "bigint", out);
+    default: return int_parse_literal(err, text, INT64_MIN, INT64_MAX, "bigint", out);
     }
 }
 

@@ -15,6 +15,8 @@ extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
 extern const KernelList snapshot_kernel_list, xml_make_kernel_list, xml_parse_kernel_list, xml_path_kernel_list;
+extern const KernelList array_order_kernel_list, integer_forms_kernel_list, json_construct_kernel_list,
+    jsonb_query_kernel_list, special_kernel_list, unicode_kernel_list, uuid_kernel_list, xml_indent_kernel_list;
 extern const KernelList case_kernel_list, encoding_kernel_list;
 extern const KernelList jsonb_access_kernel_list, jsonb_change_kernel_list, jsonb_order_kernel_list,
     jsonb_path_kernel_list, jsonb_text_kernel_list;
@@ -67,6 +69,14 @@ const KernelList *const kernel_lists[] = {
     &datetime_make_kernel_list,
     &bytea_kernel_list,
     &json_rows_kernel_list,
+    &array_order_kernel_list,
+    &integer_forms_kernel_list,
+    &json_construct_kernel_list,
+    &jsonb_query_kernel_list,
+    &special_kernel_list,
+    &unicode_kernel_list,
+    &uuid_kernel_list,
+    &xml_indent_kernel_list,
     &json_make_kernel_list,
     &enum_kernel_list,
     &range_access_kernel_list,

@@ -21,6 +21,11 @@ const TypeRow type_rows[] = {
 };
 const uint32_t type_row_count = ARRAY_LEN(type_rows);
 
+/* Rows of own_functions.def override the usual kind and parallel safety. */
+#pragma GCC diagnostic ignored "-Woverride-init"
+#define PURE .volatility = 'i', .parallel = 's'
+#define STABLE .volatility = 's', .parallel = 's'
+
 const FnRow fn_rows[] = {
 #define FN(oid, name, src, kind, vol, par, lang, flags, nargs, ndef, ret, variadic, ...)                               \
     {oid, name, src, kind, vol, par, lang, flags, nargs, ndef, ret, variadic, __VA_ARGS__},
@@ -52,6 +57,7 @@ const uint32_t cast_row_count = ARRAY_LEN(cast_rows);
 const AggRow agg_rows[] = {
 #define AGG(...) {__VA_ARGS__},
 #include "types/gen/aggregates.def"
+#include "types/own_aggregates.def"
 #undef AGG
 };
 const uint32_t agg_row_count = ARRAY_LEN(agg_rows);
@@ -249,19 +255,28 @@ static uint32_t name_range(const char *(*name_at)(uint32_t), uint32_t count, Str
     return n;
 }
 
-uint32_t fn_by_name(Str name, uint32_t *out_first)
+/* RustDB's own are a short, fixed list. */
+static uint32_t own_by_name(Str name, uint32_t *out_first)
 {
-    uint32_t n = name_range(fn_name_at, GENERATED_FUNCTIONS, name, out_first);
-    if (n > 0 || memchr(name.p, 0, name.len) != NULL) {
-        return n;
-    }
-    for (uint32_t i = fn_row_count; i-- > GENERATED_FUNCTIONS;) { /* RustDB's own: a short, fixed list */
-        if (name_cmp(fn_name_at(i), name) == 0) {
+    uint32_t n = 0;
+    for (uint32_t i = fn_row_count; name.len > 0 && i-- > GENERATED_FUNCTIONS;) {
+        if (fn_rows[i].name[0] == name.p[0] && name_cmp(fn_rows[i].name, name) == 0) {
             *out_first = i;
             n++;
         }
     }
     return n;
+}
+
+uint32_t fn_by_name(Str name, uint32_t *out_first)
+{
+    const uint32_t n = name_range(fn_name_at, GENERATED_FUNCTIONS, name, out_first);
+    return n > 0 || memchr(name.p, 0, name.len) != NULL ? n : own_by_name(name, out_first);
+}
+
+uint32_t fn_added_overloads(uint32_t first, uint32_t *out_first)
+{
+    return first < GENERATED_FUNCTIONS ? own_by_name(str_from(fn_name_at(first)), out_first) : 0;
 }
 
 uint32_t oper_by_name(Str name, uint32_t *out_first)

@@ -48,6 +48,8 @@ enum { FN_STRICT = 1, FN_RETSET = 2, FN_LEAKPROOF = 4, FN_USER = 8 /* it is a Us
 enum { FN_ARGS_MAX = 100 };
 enum { OID_FIRST_OWN = 15000 }; /* built-in objects that PostgreSQL does not have start here */
 
+enum { OID_FIRST_NEWER = 16000 }; /* and here those that came after release 0.2 */
+
 /* One pg_proc row. */
 typedef struct FnRow {
     Oid oid;
@@ -183,6 +185,8 @@ Oid amop_operator(Oid family, Oid left, Oid right, int strategy);
 extern const uint16_t fn_name_index[];
 extern const uint16_t oper_name_index[];
 uint32_t fn_by_name(Str name, uint32_t *out_first);
+/* For the `first` of a name that PostgreSQL 15 has: its further overloads in own_functions.def, likewise. */
+uint32_t fn_added_overloads(uint32_t first, uint32_t *out_first);
 uint32_t oper_by_name(Str name, uint32_t *out_first);
 /* Casts from a type: cast_rows[*out_first + i]. */
 uint32_t cast_from(Oid source, uint32_t *out_first);

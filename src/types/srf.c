@@ -5,7 +5,10 @@
 
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
+#include "types/datetime/datetime_fn.h"
+#include "types/datetime/timezone.h"
 #include "types/extensions/extension.h"
+#include "types/json/sql_json.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/srf_rows.h"
@@ -32,6 +35,7 @@ struct SrfState {
             int64_t at, stop;
             Interval step;
             int sign;
+            const TimeZone *zone; /* if the call names one */
         } times;
         struct {
             ArrayView array;
@@ -152,6 +156,13 @@ static Status times_start(FnCtx *fx, SrfState *s, const void *const *v)
     s->times.at = *(const int64_t *)v[0];
     s->times.stop = *(const int64_t *)v[1];
     s->times.step = *(const Interval *)v[2];
+    if (s->call->nargs == 4) {
+        TimeZone *room = ARENA_NEW(s->arena, TimeZone);
+        Status st = room != NULL ? time_zone_named(fx, v[3], room, &s->times.zone) : ctx_nomem(fx->cx, sizeof *room);
+        if (st != ST_OK) {
+            return st;
+        }
+    }
     const Interval zero = {0, 0, 0};
     ValueType t = value_type_of(OID_INTERVAL);
     s->times.sign = type_cmp(&t, &s->times.step, &zero);
@@ -168,7 +179,9 @@ static Status times_next(FnCtx *fx, SrfState *s, Vector *out, uint32_t capacity,
             break;
         }
         ((int64_t *)out->data)[n++] = s->times.at;
-        Status st = timestamp_add(fx, is_tz, s->times.at, &s->times.step, &s->times.at);
+        Status st = s->call->nargs == 4
+                        ? timestamp_add_in_zone(fx, s->times.zone, s->times.at, &s->times.step, &s->times.at)
+                        : timestamp_add(fx, is_tz, s->times.at, &s->times.step, &s->times.at);
         if (st != ST_OK) {
             return st;
         }
@@ -282,6 +295,9 @@ static const SrfDef srf_defs[] = {
     {.fn = 3475, .rows = json_populate_rows},
     {.fn = 4006, .rows = jsonb_path_query_rows},
     {.fn = 1179, .rows = jsonb_path_query_rows},
+    SERIES(16118, times),
+    {.fn = PROC_JSON_ITEMS, .rows = json_table_rows},
+    {.fn = PROC_XML_ROWS, .rows = xml_table_rows},
 };
 
 /* ---- functions that add all their rows at once ---- */

@@ -34,4 +34,8 @@ Status jsonb_keys_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status jsonb_each_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status jsonb_path_query_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
+/* jsonb/path_query.c, xml/xpath.c */
+Status json_table_rows(FnCtx *fx, SrfState *state, const void *const *values);
+Status xml_table_rows(FnCtx *fx, SrfState *state, const void *const *values);
+
 #endif

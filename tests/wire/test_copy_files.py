@@ -140,6 +140,32 @@ def on_error_ignore_over_many_chunks():
     assert load.messages[-1].startswith("3000 rows were") and "Only the first" in load.notices[-1]["D"]
 
 
+def a_marker_stands_for_the_default():
+    db.query("CREATE DOMAIN digit AS int DEFAULT 7 CHECK (VALUE < 10)")
+    columns = "id serial, item text NOT NULL DEFAULT 'none', n digit, note text"
+    load = Load("FORMAT csv, DEFAULT 'D'", 'D,D,D,a\n5,"D",1,"D"\nD,x,,\n', columns)
+    assert load.rows == [("1", "none", "7", "a"), ("5", "D", "1", "D"), ("2", "x", None, None)], load.error
+    load = Load(r"DEFAULT '\D', ON_ERROR ignore", "1\t\\D\t11\ta\n2\t\\\\D\t\\D\tb\n3\t\\D\t2\tc\n", columns, "WHERE n = 7")
+    assert load.rows == [("2", "\\D", "7", "b")], load.error
+    assert Load("FORMAT csv, DEFAULT 'D'", "1,a,1,D\n", columns).error["C"] == "22P04"
+    assert len(Load("DEFAULT 'D'", "D\n9\n" * 3000, "n digit").rows) == 6000
+    for options, sqlstate in [("FORMAT binary, DEFAULT 'D'", "42601"), ("DEFAULT 'D', NULL 'D'", "0A000"),
+                              ("FORMAT csv, DEFAULT 'a,b'", "0A000")]:
+        assert Load(options, "").error["C"] == sqlstate, options
+
+
+def a_star_forces_all_columns():
+    assert Load("FORMAT csv, FORCE_NULL *", '"",""\n').rows == [(None, None)]
+    assert Load("FORMAT csv, NULL 'N', FORCE_NOT_NULL *", "N,N\n", "a text, b text").rows == [("N", "N")]
+
+
+def a_materialized_view_and_a_merge_are_copied_out():
+    db.query("CREATE MATERIALIZED VIEW kept AS SELECT 1 AS n; CREATE TABLE merged (n int)")
+    assert db.query("COPY kept TO STDOUT")[0].tag == "COPY 1"
+    assert db.query("COPY (MERGE INTO merged USING kept ON false WHEN NOT MATCHED THEN INSERT VALUES (2) "
+                    "RETURNING merge_action()) TO STDOUT")[0].tag == "COPY 1"
+
+
 def options_that_cannot_work_are_refused():
     for statement, sqlstate in [("FROM STDIN (HEADER -1)", "22023"), ("FROM STDIN (HEADER 1.5)", "42601"),
                                 ("TO STDOUT (HEADER 2)", "0A000"), ("TO STDOUT (ON_ERROR ignore)", "22023"),
@@ -162,4 +188,5 @@ with Server(sys.argv[1]) as server:
             a_doubtful_load_keeps_its_result_and_warns, a_clean_load_says_nothing, header_skips_so_many_lines,
             on_error_ignore_leaves_out_rows_with_bad_values,
             on_error_ignore_covers_domains_but_not_constraints_or_the_format, on_error_ignore_over_many_chunks,
+            a_marker_stands_for_the_default, a_star_forces_all_columns, a_materialized_view_and_a_merge_are_copied_out,
             options_that_cannot_work_are_refused, a_view_counts_the_rows_that_its_trigger_skips)

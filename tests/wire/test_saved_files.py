@@ -91,12 +91,7 @@ def memberships_in_the_syntax_of_postgresql_16():
     assert value(c, "SELECT pg_has_role('heir', 'team', 'usage') AND NOT pg_has_role('guest', 'team', 'usage')") == "t"
     c.query("GRANT team TO heir WITH ADMIN FALSE; GRANT team TO guest WITH ADMIN TRUE;"
             "REVOKE INHERIT OPTION FOR team FROM guest")
-    for sql, sqlstate in [("GRANT team TO heir WITH INHERIT FALSE", "0A000"),
-                          ("GRANT team TO guest WITH INHERIT OPTION", "0A000"),
-                          ("GRANT team TO heir WITH SET FALSE", "0A000"),
-                          ("REVOKE SET OPTION FOR team FROM heir", "0A000"),
-                          ("REVOKE INHERIT OPTION FOR team FROM heir", "0A000"),
-                          ("GRANT team TO heir WITH INHERIT", "42601"),
+    for sql, sqlstate in [("GRANT team TO heir WITH INHERIT", "42601"),
                           ("GRANT team TO heir WITH SET TRUE,", "42601"),
                           ("GRANT team TO heir WITH SET TRUE; SELEC", "42601"),
                           ("GRANT SELECT ON pg_class TO heir WITH INHERIT TRUE", "42601"),

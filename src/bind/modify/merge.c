@@ -2,9 +2,10 @@
  * bind/modify/merge.c: MERGE.
  *
  * Key idea: the source is joined with the target, and each WHEN clause is an INSERT, UPDATE or DELETE without a child of its own, over the
- * columns of that join. The join is an outer one only where a clause inserts.
+ * columns of that join. The join keeps the rows of a side that have no match only where a clause is about them.
  *
  * The target is the last of the scope's names, so that the source and WHEN NOT MATCHED, which must not see it, have just one name less.
+ * NOT MATCHED BY SOURCE sees that name alone.
  */
 #include "bind/modify/modify_int.h"
 #include "bind/row_security.h"
@@ -22,9 +23,7 @@ static Status check_form(Binder *b, const AstMergeStmt *q)
     }
     for (uint32_t i = 0; i < q->whens.count; i++) {
         const AstMergeWhen *w = when_at(q, i);
-        if (w->match == AST_MERGE_NO_SOURCE || q->returning.count > 0) {
-            return bind_unsupported(b, -1, "MERGE with RETURNING or NOT MATCHED BY SOURCE");
-        }
+        TRY(w->match == AST_MERGE_NO_SOURCE ? bind_require_format(b, "NOT MATCHED BY SOURCE") : ST_OK);
         if (ended[w->match]) {
             return bind_error(b, -1, ST_SYNTAX_ERROR,
                               "unreachable WHEN clause specified after unconditional WHEN clause");
@@ -64,25 +63,81 @@ static Status check_source_name(Modify *m, const AstNode *source)
     return st;
 }
 
-static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, LogicalJoinKind kind)
+static LogicalJoinKind join_kind(const AstMergeStmt *q)
+{
+    bool keeps[3] = {false}; /* by `match` */
+    for (uint32_t i = 0; i < q->whens.count; i++) {
+        keeps[when_at(q, i)->match] |= when_at(q, i)->command != AST_CMD_NOTHING;
+    }
+    return keeps[AST_MERGE_NO_SOURCE]   ? (keeps[AST_MERGE_NO_TARGET] ? LOGICAL_FULL : LOGICAL_RIGHT)
+           : keeps[AST_MERGE_NO_TARGET] ? LOGICAL_LEFT
+                                        : LOGICAL_INNER;
+}
+
+static Status watch_source(Modify *m, Logical *join, LogicalMerge *merge)
+{
+    RangeItem *source = ARENA_NEW(m->b->c.b.arena, RangeItem);
+    if (source == NULL) {
+        return ctx_nomem(m->b->cx, sizeof *source);
+    }
+    *source = (RangeItem){.side = &join->left, .nullable = true};
+    TRY(bind_witness(m->b, m->s, source));
+    return expr_null_test(&m->b->c.b, source->witness, true, &merge->has_source);
+}
+
+/* What the views ask of a row; *out_conditions as of modify_over_views. */
+static Status over_views(Modify *m, RangeItem *row, RangeItem **out_seen, const Expr ***out_conditions)
+{
+    *out_conditions = ARENA_ARRAY(m->b->c.b.arena, const Expr *, modify_views(m) + 1u);
+    return *out_conditions != NULL ? modify_over_views(m, row, m->target->name, out_seen, *out_conditions)
+                                   : ctx_nomem(m->b->cx, sizeof **out_conditions);
+}
+
+/* The views have filtered the target, but not the newer version of a row that another transaction has changed since. */
+static Status still_in_views(Modify *m, const Expr **io_condition)
+{
+    const Expr **conditions = NULL;
+    RangeItem *seen = NULL;
+    TRY(m->views != NULL ? over_views(m, m->table, &seen, &conditions) : ST_OK);
+    for (uint32_t i = 0; conditions != NULL && i < modify_views(m); i++) {
+        const Expr *both[2] = {conditions[i], *io_condition};
+        TRY(both[0] != NULL ? expr_and(&m->b->c.b, both, both[1] != NULL ? 2 : 1, io_condition) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, LogicalMerge *merge)
 {
     Binder *b = m->b;
     AstNode *item = q->source;
-    Logical *source = NULL;
+    Logical *source = NULL, *join = NULL;
     const Expr *tid;
     bool found;
     TRY(bind_from(b, m->s, &(AstList){&item, 1}, &source));
     TRY(check_source_name(m, item));
+    TRY(bind_logical(b, LOGICAL_JOIN, source, scan, &join));
+    m->l->left = join;
+    join->u.join.kind = join_kind(q);
+    if (join->u.join.kind == LOGICAL_RIGHT || join->u.join.kind == LOGICAL_FULL) {
+        TRY(bind_join_side(b, &m->s->names, &join->left, true));
+        TRY(watch_source(m, join, merge));
+    }
     ScopeEntry e = {.item = m->target, .table_visible = true, .columns_visible = true};
     TRY(PUSH(b, &m->s->names, e));
     TRY(scope_system_column(b, m->s, m->table, SYSTEM_ROW, -1, &tid, &found));
     m->l->u.modify.row = tid->u.column;
-    TRY(bind_logical(b, LOGICAL_JOIN, source, scan, &m->l->left));
-    m->l->left->u.join.kind = kind;
-    return bind_condition(b, m->s, q->on, PLACE_JOIN_ON, "JOIN/ON", &m->l->left->u.join.condition);
+    TRY(bind_condition(b, m->s, q->on, PLACE_JOIN_ON, "JOIN/ON", &join->u.join.condition));
+    return still_in_views(m, &join->u.join.condition);
 }
 
-static Status bind_action(const Modify *merge, const AstMergeWhen *w, RangeItem *row, const LogicalModify **out)
+/* The row that the actions write. */
+typedef struct NewRow {
+    RangeItem *item;
+    const Expr **view_conditions;
+    bool is_returned;
+} NewRow;
+
+static Status bind_action(const Modify *merge, const AstMergeWhen *w, const NewRow *row, const LogicalModify **out)
 {
     Modify m = *merge;
     ASSERT(m.set.cap == 0);
@@ -93,9 +148,10 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, RangeItem 
         bool inserts = w->command == AST_CMD_INSERT;
         action->kind = inserts ? LOGICAL_INSERT : LOGICAL_UPDATE;
         TRY(inserts ? modify_insert_row(&m, &w->targets, &w->values, w->overriding) : modify_set(&m, &w->targets));
-        TRY(modify_generated(&m, row, inserts));
-        TRY(modify_checks(&m, row, NULL));
-        TRY(row_security_check(m.b, (SecuredRow){m.table, row}, inserts ? ACL_INSERT : ACL_UPDATE, !inserts, action));
+        TRY(modify_generated(&m, row->item, inserts));
+        TRY(modify_checks(&m, row->item, row->view_conditions));
+        TRY(row_security_check(m.b, (SecuredRow){m.table, row->item}, inserts ? ACL_INSERT : ACL_UPDATE,
+                               !inserts || row->is_returned, action));
         action->set = m.set.v;
         action->n_set = m.set.n;
     }
@@ -103,44 +159,56 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, RangeItem 
     return ST_OK;
 }
 
-static Status bind_whens(Modify *m, const AstMergeStmt *q, LogicalWhen *out)
+static Status bind_when(Modify *m, const AstMergeWhen *w, const NewRow *row, LogicalWhen *out)
 {
-    const uint32_t n_names = m->s->names.n;
-    RangeItem *row;
-    ASSERT(m->s->names.v[n_names - 1].item == m->target);
-    TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row));
-    TRY(modify_members(m));
-    for (uint32_t i = 0; i < q->whens.count; i++) {
-        const AstMergeWhen *w = when_at(q, i);
-        m->s->names.n = w->match == AST_MERGE_MATCHED ? n_names : n_names - 1;
-        out[i].matched = w->match == AST_MERGE_MATCHED;
-        TRY(bind_condition(m->b, m->s, w->condition, PLACE_MERGE_WHEN, "WHEN", &out[i].condition));
-        TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out[i].action) : ST_OK);
-        if (w->command == AST_CMD_UPDATE || w->command == AST_CMD_DELETE) {
-            const AclMode mode = w->command == AST_CMD_UPDATE ? ACL_UPDATE : ACL_DELETE;
-            TRY(row_security_guard_merge(m->b, (SecuredRow){m->table, m->table}, mode, &out[i].condition));
-        }
+    out->matched = w->match != AST_MERGE_NO_TARGET;
+    out->no_source = w->match == AST_MERGE_NO_SOURCE;
+    TRY(bind_condition(m->b, m->s, w->condition, PLACE_MERGE_WHEN, "WHEN", &out->condition));
+    TRY(out->no_source ? still_in_views(m, &out->condition) : ST_OK);
+    TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out->action) : ST_OK);
+    if (w->command != AST_CMD_UPDATE && w->command != AST_CMD_DELETE) {
+        return ST_OK;
     }
-    return ST_OK;
+    const AclMode mode = w->command == AST_CMD_UPDATE ? ACL_UPDATE : ACL_DELETE;
+    return row_security_guard_merge(m->b, (SecuredRow){m->table, m->table}, mode, &out->condition);
 }
 
-Status bind_merge(Binder *b, const AstMergeStmt *q, Rows *out)
+static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens, Rows *out)
+{
+    const ScopeEntries all = m->s->names;
+    NewRow row = {.is_returned = q->returning.count > 0};
+    RangeItem *seen = NULL;
+    ASSERT(all.v[all.n - 1].item == m->target);
+    TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row.item));
+    TRY(modify_members(m));
+    if (m->views != NULL) {
+        modify_show_system_columns(m, row.item);
+    }
+    TRY(over_views(m, row.item, &seen, &row.view_conditions));
+    for (uint32_t i = 0; i < q->whens.count; i++) {
+        const AstMergeWhen *w = when_at(q, i);
+        m->s->names = w->match == AST_MERGE_NO_SOURCE ? (ScopeEntries){&all.v[all.n - 1], 1, 1} : all;
+        m->s->names.n -= w->match == AST_MERGE_NO_TARGET;
+        TRY(bind_when(m, w, &row, &whens[i]));
+    }
+    m->s->names = all;
+    return modify_returning(m, seen, &q->returning, out);
+}
+
+Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
 {
     Modify m;
     Logical *scan = NULL;
-    const AclMode want = privileges_needed(q);
     LogicalMerge *merge = ARENA_NEW(b->c.b.arena, LogicalMerge);
     LogicalWhen *whens = ARENA_ARRAY(b->c.b.arena, LogicalWhen, q->whens.count);
     if (merge == NULL || whens == NULL) {
         return ctx_nomem(b->cx, q->whens.count * sizeof *whens);
     }
     TRY(check_form(b, q));
-    TRY(modify_start(&m, b, NULL, q->with, q->relation, want, LOGICAL_MERGE, &scan));
-    TRY(join_source(&m, q, scan, want & ACL_INSERT ? LOGICAL_LEFT : LOGICAL_INNER));
-    TRY(bind_whens(&m, q, whens));
+    TRY(modify_start(&m, b, parent, q->with, q->relation, privileges_needed(q), LOGICAL_MERGE, &scan));
     *merge = (LogicalMerge){.alias = m.target->name, .whens = whens, .n_whens = q->whens.count};
     m.l->u.modify.relation = m.rel;
     m.l->u.modify.merge = merge;
-    *out = (Rows){.root = m.l};
-    return ST_OK;
+    TRY(join_source(&m, q, scan, merge));
+    return bind_clauses(&m, q, whens, out);
 }

@@ -66,6 +66,24 @@ static const char *default_text(const Modify *m, const CatColumn *c)
     return m->defaults != NULL && c->attnum != 0 ? m->defaults[c->attnum - 1] : c->default_text;
 }
 
+/* A partition takes numbers from the identity of a table above it, unless the column has a default of its own. */
+static Status inherit_identities(Modify *m)
+{
+    const char **defaults = ARENA_ARRAY(m->b->c.b.arena, const char *, m->rel->n_columns + 1u);
+    if (defaults == NULL) {
+        return ctx_nomem(m->b->cx, m->rel->n_columns * sizeof *defaults);
+    }
+    for (uint32_t i = 0; i < m->rel->n_columns; i++) {
+        const CatColumn *c = &m->rel->columns[i];
+        const bool is_integer = c->type == OID_INT2 || c->type == OID_INT4 || c->type == OID_INT8;
+        defaults[i] = default_text(m, c);
+        TRY(defaults[i] == NULL && c->not_null && is_integer ? hierarchy_identity(m->b, m->rel, c->name, &defaults[i])
+                                                             : ST_OK);
+    }
+    m->defaults = defaults;
+    return ST_OK;
+}
+
 /* A default comes from the table, from a view above it, or from the domain of a column of either. */
 static Status enter_author_of_default(Modify *m, const CatColumn *c, const char *text)
 {
@@ -76,8 +94,9 @@ static Status enter_author_of_default(Modify *m, const CatColumn *c, const char 
         holder = m->default_sources[c->attnum - 1].view;
         column = m->default_sources[c->attnum - 1].column;
     }
-    return column->default_text != NULL ? author_enter(m->b, holder->owner, WRITTEN_BY_ADMINISTRATORS)
-                                        : author_enter_domain(m->b, column->value_type.domain);
+    return column->default_text != NULL || column->value_type.domain == 0
+               ? author_enter(m->b, holder->owner, WRITTEN_BY_ADMINISTRATORS)
+               : author_enter_domain(m->b, column->value_type.domain);
 }
 
 /*
@@ -243,49 +262,6 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
     return ST_OK;
 }
 
-static void show_system_columns(Modify *m, RangeItem *row)
-{
-    if (m->rel->kind == 'v') {
-        return;
-    }
-    row->returned = &m->l->u.modify.system;
-    row->scan = m->l->u.modify.kind == LOGICAL_DELETE ? m->table->scan : NULL;
-}
-
-static Status bind_returning(Modify *m, RangeItem *row, const AstList *list, Rows *out)
-{
-    Binder *b = m->b;
-    Targets t = {0};
-    for (uint32_t i = 0; i < m->s->names.n; i++) {
-        if (m->s->names.v[i].item == m->target) {
-            m->s->names.v[i].item = row;
-        }
-    }
-    if (m->views == NULL) { /* a view has no system columns */
-        show_system_columns(m, row);
-    }
-    TRY(bind_targets(b, m->s, list, PLACE_RETURNING, &t));
-    if (t.n > ROW_COLUMNS_MAX) {
-        return bind_error(b, -1, ST_TOO_MANY_COLUMNS, "number of columns (%u) exceeds limit (%d)", t.n,
-                          ROW_COLUMNS_MAX);
-    }
-    LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, t.n + 1u);
-    const Expr **exprs = ARENA_ARRAY(b->c.b.arena, const Expr *, t.n + 1u);
-    if (columns == NULL || exprs == NULL) {
-        return ctx_nomem(b->cx, t.n * sizeof *columns);
-    }
-    for (uint32_t i = 0; i < t.n; i++) {
-        TRY(coerce_known(&b->c, t.v[i].expr, &exprs[i]));
-        columns[i] = (LogicalColumn){
-            .type = exprs[i]->type, .name = t.v[i].name, .table = t.v[i].table, .attribute = t.v[i].attribute};
-        TRY(bind_new_column(b, NULL, NULL, t.v[i].name, &columns[i].id));
-    }
-    m->l->columns = (LogicalColumns){columns, t.n};
-    m->l->u.modify.returning = (LogicalExprs){exprs, t.n};
-    *out = (Rows){.root = m->l, .columns = columns, .n = t.n};
-    return ST_OK;
-}
-
 /* Once all else is bound: the policies of SELECT judge a new row only if the statement reads its target. */
 static Status check_policies(Modify *m, const RangeItem *row, bool returns)
 {
@@ -317,7 +293,7 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
     m->l->u.modify.n_set = m->set.n;
     TRY(m->rel->kind == 'v' && m->l->u.modify.kind != LOGICAL_INSERT ? modify_put_old_row(m) : ST_OK);
     if (m->views != NULL) {
-        show_system_columns(m, row);
+        modify_show_system_columns(m, row);
     }
     TRY(modify_over_views(m, row, m->target->name, &seen, conditions));
     if (conflict != NULL && m->rel->kind == 'v') { /* a view has no index: only DO NOTHING without a target passes */
@@ -329,7 +305,7 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
     if (m->l->u.modify.kind != LOGICAL_DELETE) {
         TRY(modify_checks(m, row, conditions));
     }
-    TRY(bind_returning(m, seen, returning, out));
+    TRY(modify_returning(m, seen, returning, out));
     return m->l->u.modify.kind != LOGICAL_DELETE ? check_policies(m, row, returning->count > 0) : ST_OK;
 }
 
@@ -390,7 +366,7 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
         return bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog",
                           m->rel->name);
     }
-    return ST_OK;
+    return m->rel->is_partition && kind != LOGICAL_DELETE ? inherit_identities(m) : ST_OK;
 }
 
 /* ---- INSERT ---- */
@@ -814,6 +790,32 @@ static Status check_copy_target(Modify *m)
     return st;
 }
 
+static Status add_default_markers(Modify *m, const ColumnList *columns)
+{
+    Binder *b = m->b;
+    const uint32_t n = columns->n;
+    LogicalColumn *input = ARENA_ARRAY(b->c.b.arena, LogicalColumn, 2 * n + 1);
+    if (input == NULL) {
+        return ctx_nomem(b->cx, 2 * n * sizeof *input);
+    }
+    ASSERT(m->set.n == n);
+    for (uint32_t i = 0; i < n; i++) {
+        const CatColumn *c = columns->v[i].column;
+        const bool has_default = default_text(m, c) != NULL || type_has_domain(&c->value_type);
+        const Expr *arms[3] = {NULL, NULL, m->set.v[i].value};
+        input[i] = m->l->left->columns.v[i];
+        input[n + i] = (LogicalColumn){.type = value_type_of(OID_BOOL), .name = c->name, .attribute = has_default};
+        TRY(bind_new_column(b, NULL, NULL, c->name, &input[n + i].id));
+        if (has_default) {
+            TRY(expr_column(&b->c.b, input[n + i].id, &input[n + i].type, -1, &arms[0]));
+            TRY(default_of(m, c, default_text(m, c), &arms[1]));
+            TRY(expr_case(&b->c.b, false, arms, ARRAY_LEN(arms), -1, &m->set.v[i].value));
+        }
+    }
+    m->l->left->columns = (LogicalColumns){input, 2 * n};
+    return ST_OK;
+}
+
 Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
 {
     Modify m;
@@ -824,6 +826,10 @@ Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
     TRY(copy_columns(&m, &copy->columns, &columns));
     TRY(bind_logical(b, LOGICAL_INPUT, NULL, NULL, &m.l->left));
     TRY(columns_of_child(&m, &columns, NULL));
+    for (uint32_t i = 0; i < copy->options.count; i++) {
+        const Str option = AST_CAST(copy->options.items[i], DefElem, DEF_ELEM)->name;
+        TRY(str_eq(option, STR_LIT("default")) ? add_default_markers(&m, &columns) : ST_OK);
+    }
     TRY(missing_defaults(&m));
     TRY(copy->where != NULL ? copy_where(&m, copy->where) : ST_OK);
     return finish(&m, NULL, &(AstList){0}, out);
@@ -999,6 +1005,7 @@ Status bind_modify(Binder *b, Scope *parent, AstNode *node, Rows *out)
     case AST_INSERT_STMT: return insert(b, parent, (AstInsertStmt *)node, false, out);
     case AST_UPDATE_STMT: return update(b, parent, (AstUpdateStmt *)node, out);
     case AST_DELETE_STMT: return delete (b, parent, (AstDeleteStmt *)node, out);
+    case AST_MERGE_STMT: return bind_merge(b, parent, (AstMergeStmt *)node, out);
     default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
     }
 }

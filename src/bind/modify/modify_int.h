@@ -26,7 +26,7 @@ typedef struct Modify {
     RangeItem *target;        /* the same, as the statement sees them */
     const CatColumn *columns; /* that it can name; attnum is the table's, 0 = it cannot be changed */
     uint32_t n_columns;
-    const char **defaults; /* of the table's columns, as INSERT through the views has them; NULL: there are no views */
+    const char **defaults; /* of the table's columns, as INSERT through the views has them; NULL: the columns' own */
     struct DefaultSource {
         const CatRelation *view;
         const CatColumn *column; /* NULL: the default is the table's */
@@ -57,6 +57,10 @@ STATUS modify_generated(Modify *m, RangeItem *row, bool all);
 STATUS modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions);
 /* INSERT (names) VALUES (cells) over the items of m->s, and the defaults of all other columns, into m->set. */
 STATUS modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding);
+
+/* returning.c. `row` is the row that is written (DELETE: the old one), as the statement sees it. */
+STATUS modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *out);
+void modify_show_system_columns(Modify *m, RangeItem *row);
 
 /* members.c: gives m->l the target's hierarchy, once it has its row_columns. */
 STATUS modify_members(Modify *m);

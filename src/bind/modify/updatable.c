@@ -187,10 +187,14 @@ static Status refuse(Modify *m, const CatRelation *rel, LogicalModifyKind kind, 
 {
     static const char *const words[][3] = {[LOGICAL_INSERT] = {"insert into", "inserting into", "INSERT"},
                                            [LOGICAL_UPDATE] = {"update", "updating", "UPDATE"},
-                                           [LOGICAL_DELETE] = {"delete from", "deleting from", "DELETE"}};
+                                           [LOGICAL_DELETE] = {"delete from", "deleting from", "DELETE"},
+                                           [LOGICAL_MERGE] = {"merge into"}};
     const char *const *w = words[kind];
     Status st = bind_error(m->b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "cannot %s view \"%s\"", w[0], rel->name);
     err_detail(m->b->cx->err, "%s", reason);
+    if (kind == LOGICAL_MERGE) {
+        return st;
+    }
     err_hint(m->b->cx->err,
              "To enable %s the view, provide an INSTEAD OF %s trigger or an unconditional ON %s DO INSTEAD rule.", w[1],
              w[2], w[2]);
@@ -201,7 +205,7 @@ static Status refuse_merge(Modify *m, const CatRelation *rel)
 {
     Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
     err_detail(m->b->cx->err, "This operation is not supported for %s.",
-               rel->kind == 'v'   ? "views"
+               rel->kind == 'v'   ? "views with INSTEAD OF triggers"
                : rel->kind == 'm' ? "materialized views"
                                   : "sequences");
     return st;
@@ -252,7 +256,7 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
     }
     TRY(bind_table(m->b, m->s, rv, LOCK_ROW_EXCLUSIVE, want, &m->table, out_scan));
     const CatRelation *rel = m->table->rel;
-    if (kind == LOGICAL_MERGE && rel->kind != 'r') {
+    if (kind == LOGICAL_MERGE && rel->kind != 'r' && (rel->kind != 'v' || rel->fires.instead != 0)) {
         return refuse_merge(m, rel);
     }
     if (rel->kind == 'm' && m->views != NULL) {

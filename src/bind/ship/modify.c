@@ -63,17 +63,26 @@ static void conflict(Ship *s, const CatRelation *rel, LogicalConflict *c)
 
 static void merge(Ship *s, const CatRelation *rel, LogicalMerge *m)
 {
+    bool looks_at_source = false;
     ship_text(s, &m->alias);
     ship_u32(s, &m->n_whens);
     LogicalWhen *whens = SHIP_ARRAY(s, m->whens, m->n_whens);
     for (uint32_t i = 0; i < m->n_whens && ship_deeper(s); i++) {
-        ship_bool(s, &whens[i].matched);
+        const uint64_t match = ship_number(s, (uint64_t)whens[i].matched + whens[i].no_source, 2);
+        if (s->is_taking) {
+            whens[i].matched = match > 0;
+            whens[i].no_source = match > 1;
+        }
+        looks_at_source |= match > 1;
         ship_condition(s, &whens[i].condition);
         LogicalModify *action = SHIP_OPTIONAL(s, whens[i].action);
         if (action != NULL) {
             ship_modify(s, action);
             ship_expect(s, action->kind != LOGICAL_MERGE && action->relation == rel, "MERGE");
         }
+    }
+    if (looks_at_source) {
+        ship_condition(s, &m->has_source);
     }
 }
 

@@ -32,6 +32,17 @@ Status bind_type(Ctx *cx, const BindEnv *env, const AstTypeName *name, ValueType
     return in_characters(cx, env, bind_type_name(&b, name, out));
 }
 
+Status bind_literal(Ctx *cx, const BindEnv *env, Str text, const ValueType *type, const Expr **out)
+{
+    const ValueType unknown = value_type_of(OID_UNKNOWN);
+    const StrView value = strview_make(text.p, (uint32_t)text.len);
+    Binder b;
+    Frame frame = {0};
+    binder_init(&b, cx, env, &frame);
+    TRY(expr_const(&b.c.b, &unknown, &value, -1, out));
+    return coerce_expr(&b.c, *out, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+}
+
 /* ---- DEFAULT ---- */
 
 static Status default_expr(Binder *b, const CatColumn *c, AstNode *node, const Expr **out)

@@ -93,7 +93,7 @@ static Status put_subselect(Text *t, const AstRangeSubselect *r, const RangeItem
     strbuf_puts(t->out, r->lateral ? "LATERAL (" : "(");
     TRY(text_query(t, AST_CAST(r->query, SelectStmt, SELECT_STMT), NULL, false));
     strbuf_putc(t->out, ')');
-    put_alias(t, item, item->text->list || r->alias->columns.count > 0);
+    put_alias(t, item, item->text->list || (r->alias != NULL && r->alias->columns.count > 0));
     return ST_OK;
 }
 
@@ -162,6 +162,17 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     return put_definitions(t, n->item, &user_fn(n->calls[0]->u.call->call.fn)->columns);
 }
 
+static Status put_table_function(Text *t, const AstNode *node, const RangeItem *item)
+{
+    const AstJsonTable *json = node->tag == AST_JSON_TABLE ? (const AstJsonTable *)node : NULL;
+    const AstXmlTable *xml = (const AstXmlTable *)node;
+    const AstAlias *alias = json != NULL ? json->alias : xml->alias;
+    strbuf_puts(t->out, t->query->scope->all.v[0] != item ? "LATERAL " : "");
+    TRY(json != NULL ? text_json_table(t, json) : text_xml_table(t, xml));
+    put_alias(t, item, item->text->list || (alias != NULL && alias->columns.count > 0));
+    return ST_OK;
+}
+
 static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
 {
     static const char *const words[] = {" JOIN ", " LEFT JOIN ", " FULL JOIN ", " RIGHT JOIN "};
@@ -206,6 +217,8 @@ static Status put_from_item(Text *t, const void *item)
     case AST_RANGE_VAR: return put_range_var(t, (const AstRangeVar *)node, n->item);
     case AST_RANGE_SUBSELECT: return put_subselect(t, (const AstRangeSubselect *)node, n->item);
     case AST_RANGE_FUNCTION: return put_function(t, (const AstRangeFunction *)node, n);
+    case AST_JSON_TABLE:
+    case AST_XML_TABLE: return put_table_function(t, node, n->item);
     default: return put_join(t, AST_CAST(node, JoinExpr, JOIN_EXPR), n);
     }
 }

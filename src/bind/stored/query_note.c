@@ -93,6 +93,11 @@ Status note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query)
     return put_note(b, q, query);
 }
 
+Status note_part(Binder *b, const void *node, const Expr *e)
+{
+    return b->notes != NULL ? put_note(b, node, e) : ST_OK;
+}
+
 const void *note_find(const Notes *notes, const void *node)
 {
     uint64_t value = 0;

@@ -55,6 +55,7 @@ STATUS note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
 STATUS note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks);
 STATUS note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query);
 
+STATUS note_part(Binder *b, const void *node, const Expr *e); /* of JSON_TABLE or XMLTABLE; also without notes */
 /* What was noted of a syntax node, or of a LogicalQuery; NULL: nothing. */
 const void *note_find(const Notes *notes, const void *node);
 

@@ -64,6 +64,11 @@ STATUS text_from(Text *t, const AstList *from);
 STATUS text_relation(Text *t,
                      const CatRelation *rel); /* its name as it is shown: with the schema when that is needed */
 
+/* ---- query_table.c ---- */
+
+STATUS text_json_table(Text *t, const AstJsonTable *x);
+STATUS text_xml_table(Text *t, const AstXmlTable *x);
+
 /* ---- query_text.c ---- */
 
 STATUS text_expr(Text *t, const Expr *e, ExprPlace place);

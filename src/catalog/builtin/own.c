@@ -114,7 +114,11 @@ static Status function_row(const BuiltinRows *to, const FnRow *fn)
 
 static Status function_rows(const BuiltinRows *to, const OwnFunction *f)
 {
+    const AggRow *agg = agg_row(f->oid);
     TRY(to->table == CAT_pg_proc ? function_row(to, fn_by_oid(f->oid)) : ST_OK);
+    TRY(agg != NULL ? row(to, CAT_pg_aggregate, "%u|n|0|0|0|0|0|0|0|0|0|f|f|r|r|%u|%u|0|0|0|~|~", f->oid,
+                          agg->sort_operator, agg->trans_type)
+                    : ST_OK);
     return row(to, CAT_pg_description, "%u|%d|0|%s", f->oid, CLASS_FUNCTION, f->comment);
 }
 
@@ -163,6 +167,7 @@ static Status role_rows(const BuiltinRows *to)
         {ROLE_REGULAR, "pg_regular", {ROLE_READONLY}},
         {ROLE_DEVELOPER, "pg_developer", {ROLE_REGULAR, ROLE_MONITOR}},
         {ROLE_ADMINISTRATOR, "pg_administrator", {ROLE_DEVELOPER, ROLE_SIGNAL_BACKEND, ROLE_CHECKPOINT}},
+        {ROLE_MAINTAIN, "pg_maintain", {0}},
     };
     for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
         TRY(row(to, CAT_pg_authid, "%u|%s|f|t|f|f|f|f|f|-1|~|~", roles[i].oid, roles[i].name));
@@ -175,7 +180,7 @@ static Status role_rows(const BuiltinRows *to)
 
 /* ---- collations ---- */
 
-/* Those that initdb finds on a system with the usual locales. A new locale goes at the end: the OIDs follow this order. */
+/* Those that initdb finds on a system with the usual locales. A new locale goes at the end: the OIDs follow this order. Then those of PostgreSQL 16 and 17. */
 static Status libc_collation_rows(const BuiltinRows *to)
 {
     enum { FIRST_OID = 14500 };
@@ -190,7 +195,8 @@ static Status libc_collation_rows(const BuiltinRows *to)
         TRY(row(to, CAT_pg_collation, "%u|%s%s|%d|%d|c|t|6|%s.utf8|%s.utf8|~|~", FIRST_OID + i, name,
                 i % 2 == 0 ? ".utf8" : "", OID_PG_CATALOG, OID_ADMIN, name, name));
     }
-    return ST_OK;
+    TRY(row(to, CAT_pg_collation, "16230|pg_c_utf8|%d|%d|c|t|6|C.utf8|C.utf8|~|~", OID_PG_CATALOG, OID_ADMIN));
+    return row(to, CAT_pg_collation, "16231|unicode|%d|%d|i|t|-1|~|~|und|~", OID_PG_CATALOG, OID_ADMIN);
 }
 
 Status builtin_own_rows(const BuiltinRows *to)

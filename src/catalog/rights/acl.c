@@ -4,10 +4,11 @@
 #include <ctype.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/rights/membership.h"
 #include "catalog/rights/role_rights.h"
 #include "types/array/array.h"
 
-const char acl_letters[ACL_BITS + 1] = "arwdDxtXUCTcsA";
+const char acl_letters[ACL_BITS + 1] = "arwdDxtXUCTcsAm";
 
 /* ---- items as text ---- */
 
@@ -129,8 +130,9 @@ static Status roles_add(Ctx *cx, Roles *r, Oid role)
                : ctx_nomem(cx, sizeof role);
 }
 
-/* What it was granted; *io_admin_of 0 or a role: becomes 0 when one of them may grant that. */
-static Status add_granted(Ctx *cx, CatView *v, Oid member, Roles *io, Oid *io_admin_of)
+/* What it was granted in this way; *io_admin_of 0 or a role: becomes 0 when one of them may grant that. */
+static Status add_granted(Ctx *cx, CatView *v, Oid member, CatMembership how, bool inherits, Roles *io,
+                          Oid *io_admin_of)
 {
     CatRowSet set = {0};
     HeapValue key = cat_oid(member);
@@ -140,25 +142,25 @@ static Status add_granted(Ctx *cx, CatView *v, Oid member, Roles *io, Oid *io_ad
         const HeapValue *row = set.rows[i].values;
         Oid role = cat_get_oid(&row[pg_auth_members_roleid]);
         *io_admin_of = role == *io_admin_of && row[pg_auth_members_admin_option].u8 ? 0 : *io_admin_of;
-        st = roles_add(cx, io, role);
+        MembershipOptions options = {0};
+        st = how != CAT_GRANTED ? catalog_membership_options(cx, v, role, member, &options) : ST_OK;
+        const bool counts = how == CAT_PRIVILEGED ? membership_inherits(options, inherits) : !options.no_set;
+        st = st == ST_OK && counts ? roles_add(cx, io, role) : st;
     }
     arena_rewind(cx->arena, mark);
     return st;
 }
 
-/* roles_is_member_of. With `inherit` a role that does not inherit has but its own privileges. */
-static Status roles_of(Ctx *cx, CatView *v, Oid member, bool inherit, Roles *io, Oid *io_admin_of)
+/* roles_is_member_of. */
+static Status roles_of(Ctx *cx, CatView *v, Oid member, CatMembership how, Roles *io, Oid *io_admin_of)
 {
     CatObject role = {.inherit = true}, database = {.owner = 0};
     Status st = v->database != 0 ? catalog_object(cx, v, CAT_DATABASE, v->database, &database) : ST_OK;
     st = st == ST_OK ? roles_add(cx, io, member) : st;
     for (size_t i = 0; st == ST_OK && i < io->list.n; i++) { /* it grows meanwhile */
-        st = inherit ? catalog_object(cx, v, CAT_ROLE, io->list.v[i], &role) : ST_OK;
-        if (st != ST_OK || !role.inherit) {
-            continue;
-        }
-        bool owner = io->list.v[i] == database.owner;
-        st = add_granted(cx, v, io->list.v[i], io, io_admin_of);
+        st = how == CAT_PRIVILEGED ? catalog_object(cx, v, CAT_ROLE, io->list.v[i], &role) : ST_OK;
+        bool owner = io->list.v[i] == database.owner && role.inherit;
+        st = st == ST_OK ? add_granted(cx, v, io->list.v[i], how, role.inherit, io, io_admin_of) : st;
         st = st == ST_OK && owner ? roles_add(cx, io, ROLE_DATABASE_OWNER) : st;
     }
     return st;
@@ -170,7 +172,7 @@ Status catalog_each_role(Ctx *cx, CatView *v, Oid member, CatMembership how,
     Roles roles;
     Oid none = 0;
     roles_init(&roles, cx);
-    Status st = roles_of(cx, v, member, how == CAT_PRIVILEGED, &roles, &none);
+    Status st = roles_of(cx, v, member, how, &roles, &none);
     for (size_t i = 0; st == ST_OK && i < roles.list.n; i++) {
         st = fn(arg, cx, v, roles.list.v[i]);
     }
@@ -196,7 +198,7 @@ STATUS catalog_is_member(Ctx *cx, CatView *v, Oid member, Oid of, CatMembership 
         return st;
     }
     roles_init(&roles, cx);
-    st = roles_of(cx, v, member, how == CAT_PRIVILEGED, &roles, &none);
+    st = roles_of(cx, v, member, how, &roles, &none);
     *out_is = st == ST_OK && roles_have(&roles, of);
     roles_done(&roles);
     return st;
@@ -211,7 +213,7 @@ STATUS catalog_is_admin(Ctx *cx, CatView *v, Oid member, Oid of, bool *out_is)
         return st;
     }
     roles_init(&roles, cx);
-    st = roles_of(cx, v, member, false, &roles, &admin_of);
+    st = roles_of(cx, v, member, CAT_GRANTED, &roles, &admin_of);
     *out_is = st == ST_OK && admin_of == 0;
     roles_done(&roles);
     return st;
@@ -219,12 +221,13 @@ STATUS catalog_is_admin(Ctx *cx, CatView *v, Oid member, Oid of, bool *out_is)
 
 /* ---- what an ACL says ---- */
 
-/* Some roles may read or write all data without a grant. */
+/* Some roles may read, write or maintain all data without a grant. */
 static AclMode by_role(char kind, const Roles *roles)
 {
     bool reads = roles_have(roles, ROLE_READ_ALL_DATA), writes = roles_have(roles, ROLE_WRITE_ALL_DATA);
     if (kind == 'r' || kind == 's') {
-        return (reads ? ACL_SELECT : 0u) | (writes ? ACL_INSERT | ACL_UPDATE | ACL_DELETE : 0u);
+        return (reads ? ACL_SELECT : 0u) | (writes ? ACL_INSERT | ACL_UPDATE | ACL_DELETE : 0u) |
+               (roles_have(roles, ROLE_MAINTAIN) ? ACL_MAINTAIN : 0u);
     }
     return kind == 'n' && (reads || writes) ? ACL_USAGE : 0u;
 }
@@ -259,7 +262,7 @@ STATUS catalog_acl(Ctx *cx, CatView *v, char kind, Oid owner, const HeapValue *a
     bool all;
     Status st = is_superuser(cx, v, role, &all);
     roles_init(&roles, cx);
-    st = st != ST_OK || all ? st : roles_of(cx, v, role, true, &roles, &none);
+    st = st != ST_OK || all ? st : roles_of(cx, v, role, CAT_PRIVILEGED, &roles, &none);
     bool owns = all || roles_have(&roles, owner);
     if (st == ST_OK && all) {
         granted = want;
@@ -268,7 +271,7 @@ STATUS catalog_acl(Ctx *cx, CatView *v, char kind, Oid owner, const HeapValue *a
     } else if (st == ST_OK) {
         st = add_items(cx, v, &roles, acl, &granted, &grantable);
     }
-    granted |= by_role(kind, &roles);
+    granted |= by_role(kind, &roles) | (owns ? ACL_MAINTAIN : 0u); /* the owner's item does not list it */
     roles_done(&roles);
     if (st == ST_OK) {
         *out_allowed = granted & want;
@@ -292,7 +295,7 @@ STATUS acl_grantor(Ctx *cx, CatView *v, Oid owner, const Acl *acl, Oid role, Acl
         return st;
     }
     roles_init(&roles, cx);
-    st = roles_of(cx, v, role, true, &roles, &none);
+    st = roles_of(cx, v, role, CAT_PRIVILEGED, &roles, &none);
     for (size_t i = 0; st == ST_OK && i < roles.list.n && *out_grantable != want; i++) {
         AclMode may = roles.list.v[i] == owner ? want : 0;
         for (uint32_t k = 0; k < acl->n; k++) {

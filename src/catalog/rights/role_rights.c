@@ -33,10 +33,11 @@ static Status note_standing(void *arg, Ctx *cx, CatView *v, Oid role)
     CatRow row;
     TRY(cat_find_one(cx, v, pg_authid_oid_index, &key, 1, &row));
     const HeapValue *r = row.values;
-    standing->is_protected |=
-        r == NULL || r[pg_authid_rolsuper].u8 || r[pg_authid_rolcreaterole].u8 || r[pg_authid_rolreplication].u8 ||
-        r[pg_authid_rolbypassrls].u8 || role == ROLE_READ_SERVER_FILES || role == ROLE_WRITE_SERVER_FILES ||
-        role == ROLE_EXECUTE_SERVER_PROGRAM || role == ROLE_READ_ALL_DATA || role == ROLE_WRITE_ALL_DATA;
+    standing->is_protected |= r == NULL || r[pg_authid_rolsuper].u8 || r[pg_authid_rolcreaterole].u8 ||
+                              r[pg_authid_rolreplication].u8 || r[pg_authid_rolbypassrls].u8 ||
+                              role == ROLE_READ_SERVER_FILES || role == ROLE_WRITE_SERVER_FILES ||
+                              role == ROLE_EXECUTE_SERVER_PROGRAM || role == ROLE_READ_ALL_DATA ||
+                              role == ROLE_WRITE_ALL_DATA || role == ROLE_MAINTAIN;
     return note_highest(&standing->highest, cx, v, role);
 }
 
@@ -181,7 +182,9 @@ static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *ou
     }
     TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &relation));
     TRY(relation.values == NULL ? cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &routine) : ST_OK);
-    const CatTableNo table = relation.values != NULL ? CAT_pg_class : routine.values != NULL ? CAT_pg_proc : CAT_pg_namespace;
+    const CatTableNo table = relation.values != NULL  ? CAT_pg_class
+                             : routine.values != NULL ? CAT_pg_proc
+                                                      : CAT_pg_namespace;
     TRY(catalog_is_guarded(cx, v, (CatAddress){cat_table_defs[table].oid, object, 0}, &is_guarded));
     if (is_guarded) {
         *out_is = false;
@@ -257,9 +260,31 @@ Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, A
         return ST_OK;
     }
     TRY(level_towards(cx, v, role, object->oid, object->owner, &level, &owns));
-    *out_allowed |= want & (owns ? acl_default_owner(object->kind) : modes_of_level(level, object->kind));
+    *out_allowed |= want & (owns ? acl_possible(object->kind) : modes_of_level(level, object->kind));
     if (out_grantable != NULL && owns) {
         *out_grantable = want;
     }
+    return ST_OK;
+}
+
+AclMode acl_possible(char kind)
+{
+    return acl_default_owner(kind) | (kind == 'r' ? ACL_MAINTAIN : 0U);
+}
+
+Status catalog_may_maintain(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_may)
+{
+    HeapValue key = cat_oid(object);
+    AclMode allowed = 0;
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_index_indexrelid_index, &key, 1, &row));
+    key = row.values != NULL ? row.values[pg_index_indrelid] : key;
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return catalog_is_member(cx, v, role, ROLE_MAINTAIN, CAT_PRIVILEGED, out_may);
+    }
+    TRY(catalog_acl(cx, v, 'r', cat_get_oid(&row.values[pg_class_relowner]), &row.values[pg_class_relacl], role,
+                    ACL_MAINTAIN, &allowed, NULL));
+    *out_may = allowed != 0 && cat_get_oid(&key) >= OID_FIRST_NORMAL;
     return ST_OK;
 }

@@ -45,5 +45,12 @@ typedef struct CatSecured {
 /* catalog_acl, together with what the four roles give. */
 STATUS catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
                       AclMode *out_grantable);
+/* All privileges that an object of this kind has: acl_default_owner, which is as in PostgreSQL 15, and MAINTAIN. */
+AclMode acl_possible(char kind);
+/*
+ * Has the role MAINTAIN on a user's relation, or on the table of an index? For a schema or a database only pg_maintain
+ * counts. The four roles add nothing here.
+ */
+STATUS catalog_may_maintain(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_may);
 
 #endif

@@ -33,6 +33,9 @@ void joint_read_definition(const HeapValue *row, CatJointDefinition *out)
     *out = (CatJointDefinition){.oid = cat_get_oid(&row[pg_statistic_ext_oid]),
                                 .table = cat_get_oid(&row[pg_statistic_ext_stxrelid]),
                                 .target = (int32_t)row[pg_statistic_ext_stxstattarget].u32};
+    if (row[pg_statistic_ext_stxexprs].state == HEAP_PRESENT) {
+        out->expressions = cat_get_str(&row[pg_statistic_ext_stxexprs]);
+    }
     view_column(&row[pg_statistic_ext_stxkeys], &holder, &a);
     for (; out->n_columns < a.n && out->n_columns < JOINT_COLUMNS_MAX; out->n_columns++) {
         array_element(&a, out->n_columns, &out->attnums[out->n_columns]);
@@ -63,16 +66,64 @@ Status catalog_joint_definitions(Ctx *cx, CatView *v, Oid table, CatJointDefinit
     return ST_OK;
 }
 
+static Status as_index(Ctx *cx, const CatJointDefinition *of, CatIndex *out)
+{
+    *out = (CatIndex){.name = arena_strdup(cx->arena, "statistics"),
+                      .expressions = arena_strndup(cx->arena, of->expressions.p, of->expressions.len)};
+    return out->name != NULL && out->expressions != NULL ? ST_OK : ctx_nomem(cx, of->expressions.len);
+}
+
+Status catalog_bind_joint(Ctx *cx, CatView *v, const CatRelation *table, CatJointDefinition *io)
+{
+    const Expr *bound[JOINT_COLUMNS_MAX + 1] = {0}, *predicate = NULL;
+    CatIndex x;
+    if (io->expressions.len == 0) {
+        return ST_OK;
+    }
+    TRY(as_index(cx, io, &x));
+    TRY(v->catalog->bind_index(v->catalog->bind_arg, cx, v, table, &x, bound, &predicate));
+    for (int i = 0; bound[i] != NULL; i++) {
+        ASSERT(io->n_columns < JOINT_COLUMNS_MAX);
+        io->computed[io->n_columns] = bound[i];
+        io->attnums[io->n_columns++] = (int16_t)(-1 - i);
+    }
+    return ST_OK;
+}
+
+Status catalog_joint_as_index(Ctx *cx, CatView *v, const CatRelation *table, const CatJointDefinition *of,
+                              CatRelation *out)
+{
+    CatIndex *x = ARENA_NEW(cx->arena, CatIndex);
+    CatKeyColumn *keys = ARENA_ARRAY(cx->arena, CatKeyColumn, of->n_columns);
+    if (x == NULL || keys == NULL) {
+        return ctx_nomem(cx, sizeof *x);
+    }
+    TRY(as_index(cx, of, x));
+    x->columns = keys;
+    x->n_keys = x->n_columns = (uint16_t)of->n_columns;
+    for (unsigned i = 0; i < of->n_columns; i++) {
+        const CatColumn *c = of->attnums[i] > 0 ? &table->columns[of->attnums[i] - 1] : NULL;
+        keys[i] = c != NULL ? (CatKeyColumn){.type = c->value_type, .attnum = c->attnum, .physical = c->physical}
+                            : (CatKeyColumn){.type = of->computed[i]->type};
+    }
+    *out = *table;
+    out->indexes = x;
+    out->n_indexes = 1;
+    return index_load_computed(cx, v, cx->arena, table, x);
+}
+
 Status catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, CatJointDefinition *io)
 {
     HeapValue row[CAT_COLUMNS_MAX];
-    char letters[JOINT_KINDS];
+    char letters[JOINT_KINDS + 1];
     unsigned n = 0;
     for (unsigned k = 0; k < JOINT_KINDS; k++) {
         if ((io->kinds >> k & 1) != 0) {
             letters[n++] = JOINT_KIND_LETTERS[k];
         }
     }
+    letters[n] = 'e';
+    n += io->expressions.len > 0;
     TRY(catalog_draw_oid(cx, v, &io->oid));
     row[pg_statistic_ext_oid] = cat_oid(io->oid);
     row[pg_statistic_ext_stxrelid] = cat_oid(io->table);
@@ -80,7 +131,7 @@ Status catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, C
     row[pg_statistic_ext_stxnamespace] = cat_oid(schema);
     row[pg_statistic_ext_stxowner] = cat_oid(owner);
     row[pg_statistic_ext_stxstattarget] = cat_int4(io->target);
-    row[pg_statistic_ext_stxexprs] = heap_null();
+    row[pg_statistic_ext_stxexprs] = io->expressions.len > 0 ? cat_str(io->expressions) : heap_null();
     TRY(cat_vector(cx, OID_INT2, 0, io->attnums, sizeof *io->attnums, io->n_columns, &row[pg_statistic_ext_stxkeys]));
     TRY(cat_vector(cx, OID_CHAR, 1, letters, 1, n, &row[pg_statistic_ext_stxkind]));
     return cat_insert(cx, v, CAT_pg_statistic_ext, row);
@@ -121,6 +172,7 @@ static bool next_number(Str text, size_t *io_at, double *out)
     for (*out = 0; at < text.len && text.p[at] >= '0' && text.p[at] <= '9'; at++) {
         *out = *out * 10 + (text.p[at] - '0');
     }
+    *out *= first > 0 && text.p[first - 1] == '-' ? -1 : 1;
     *io_at = at;
     return at > first;
 }
@@ -208,6 +260,15 @@ static Status read_data(Ctx *cx, const HeapValue *row, CatJointStatistics *io)
                         &io->n_dependencies);
 }
 
+static Status bind_to_table(Ctx *cx, CatView *v, CatJointDefinition *io)
+{
+    CatRelation *table = NULL;
+    TRY(catalog_relation(cx, v, io->table, &table));
+    const Status st = catalog_bind_joint(cx, v, table, io);
+    catalog_release(table);
+    return st;
+}
+
 Status catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointStatistics **out)
 {
     CatJointDefinition *objects = NULL;
@@ -225,6 +286,7 @@ Status catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointSt
             return ctx_nomem(cx, sizeof *s);
         }
         *s = (CatJointStatistics){.of = objects[n], .next = *out};
+        TRY(s->of.expressions.len > 0 ? bind_to_table(cx, v, &s->of) : ST_OK);
         TRY(read_data(cx, row.values, s));
         *out = s;
     }
@@ -276,6 +338,7 @@ Status catalog_forget_joint_column(Ctx *cx, CatView *v, Oid table, int16_t attnu
     uint32_t n = 0;
     TRY(catalog_joint_definitions(cx, v, table, &objects, &n));
     for (uint32_t i = 0; i < n; i++) {
+        TRY(objects[i].expressions.len > 0 ? catalog_forget_joint_statistics(cx, v, objects[i].oid) : ST_OK);
         for (unsigned c = 0; c < objects[i].n_columns; c++) {
             TRY(objects[i].attnums[c] == attnum ? catalog_forget_joint_statistics(cx, v, objects[i].oid) : ST_OK);
         }

@@ -25,6 +25,9 @@ typedef struct CatJointDefinition {
     unsigned kinds;
     unsigned n_columns;
     int16_t attnums[JOINT_COLUMNS_MAX]; /* ascending */
+    Str expressions;                    /* SQL, separated by ", "; empty: there are none */
+    /* After catalog_bind_joint the expressions count as further columns, numbered -1, -2, ... Their columns are as in CatComputed. */
+    const Expr *computed[JOINT_COLUMNS_MAX];
 } CatJointDefinition;
 
 /* A number about a set of columns: bit i stands for attnums[i]. */
@@ -54,6 +57,11 @@ typedef struct CatJointStatistics {
 void joint_read_definition(const HeapValue *row, CatJointDefinition *out);
 /* The objects of a table, in cx->arena. */
 STATUS catalog_joint_definitions(Ctx *cx, CatView *v, Oid table, CatJointDefinition **out, uint32_t *out_n);
+/* Binds the expressions, in cx->arena. */
+STATUS catalog_bind_joint(Ctx *cx, CatView *v, const CatRelation *table, CatJointDefinition *io);
+/* A copy of the table in cx->arena whose only index has the columns of a bound object as keys, for catalog_index_values. */
+STATUS catalog_joint_as_index(Ctx *cx, CatView *v, const CatRelation *table, const CatJointDefinition *of,
+                              CatRelation *out);
 /* Adds a row to pg_statistic_ext and sets io->oid; the dependencies are the caller's. The name is free. */
 STATUS catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, CatJointDefinition *io);
 
@@ -62,7 +70,7 @@ STATUS catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointSt
 /* Replaces the findings. `common`: 2 + n_columns arrays as a pg_mcv_list has them, in place of s->common; NULL = none. */
 STATUS catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointStatistics *s, const StrView *common);
 STATUS catalog_forget_joint_statistics(Ctx *cx, CatView *v, Oid object);
-/* The same for all objects that have this column. */
+/* The same for all objects that have this column, or expressions. */
 STATUS catalog_forget_joint_column(Ctx *cx, CatView *v, Oid table, int16_t attnum);
 /* Reads a pg_mcv_list, whose bytes must outlive the result. */
 void joint_read_common(Str value, JointCommon *out);

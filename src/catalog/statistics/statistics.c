@@ -3,6 +3,7 @@
  */
 #include "catalog/statistics/statistics.h"
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "types/array/array.h"
 
@@ -83,6 +84,15 @@ STATUS catalog_set_column_statistics(Ctx *cx, CatView *v, const CatRelation *tab
     }
     return old.values != NULL ? cat_update(cx, v, CAT_pg_statistic, &old, row)
                               : cat_insert(cx, v, CAT_pg_statistic, row);
+}
+
+STATUS catalog_forget_column_statistics(Ctx *cx, CatView *v, Oid table, int16_t attnum)
+{
+    const HeapValue key[] = {cat_oid(table), cat_int2(attnum), cat_bool(false)};
+    CatRow row;
+    TRY(cat_changed_relation(cx, v, table));
+    TRY(cat_find_one(cx, v, pg_statistic_relid_att_inh_index, key, ARRAY_LEN(key), &row));
+    return row.values != NULL ? cat_delete(cx, v, CAT_pg_statistic, &row) : ST_OK;
 }
 
 static StrView view_of(const HeapValue *v)

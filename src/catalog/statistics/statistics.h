@@ -23,5 +23,6 @@ STATUS catalog_column_statistics(Ctx *cx, CatView *v, Oid table, int16_t attnum,
 /* Replaces them. Plans that use the table become out of date. */
 STATUS catalog_set_column_statistics(Ctx *cx, CatView *v, const CatRelation *table, int16_t attnum,
                                      const CatStatistics *s);
+STATUS catalog_forget_column_statistics(Ctx *cx, CatView *v, Oid table, int16_t attnum);
 
 #endif

@@ -145,10 +145,6 @@ Status ddl_add_exclusion(Ddl *d, const CatRelation *rel, const AstConstraint *c,
     int16_t attnums[CAT_INDEX_COLUMNS_MAX];
     Oid operators[CAT_INDEX_COLUMNS_MAX], index = 0;
     AstIndexStmt statement;
-    if (rel->kind == 'p') {
-        return ddl_fail(d, c->node.location, ST_FEATURE_NOT_SUPPORTED,
-                        "exclusion constraints are not supported on partitioned tables");
-    }
     TRY(index_statement(d, c, &statement));
     TRY(ddl_exclusion_index(d, rel, &statement, c->deferrable, &index));
     TRY(ddl_again(d, rel->oid, &rel));

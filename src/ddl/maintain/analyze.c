@@ -260,7 +260,7 @@ typedef struct Joints {
 /* 0: the object is left out, as when one of its columns is. */
 static uint32_t joint_target(const CatRelation *rel, const CatJointDefinition *of, const uint32_t *targets)
 {
-    uint32_t most = 0;
+    uint32_t most = of->expressions.len > 0 ? targets[rel->n_columns] : 0;
     for (unsigned i = 0; i < of->n_columns; i++) {
         const uint32_t own = targets[of->attnums[i] - 1];
         if (own == 0 || type_compare(&rel->columns[of->attnums[i] - 1].value_type) == NULL) {
@@ -271,11 +271,112 @@ static uint32_t joint_target(const CatRelation *rel, const CatJointDefinition *o
     return of->target >= 0 ? (uint32_t)of->target : most;
 }
 
+/* The sample of an object with expressions, which are computed as the keys of an index are. */
+typedef struct Computed {
+    CatRelation table;
+    CatKeys keys;
+    uint16_t *physical; /* the columns that are read, ascending */
+    uint32_t n_physical;
+    HeapValue *read, *row; /* in that order, and by physical number */
+    Sample samples[JOINT_COLUMNS_MAX];
+} Computed;
+
+static Status find_inputs(Ddl *d, Computed *c)
+{
+    uint32_t width = 1;
+    for (uint16_t i = 0; i < c->table.n_columns; i++) {
+        width = c->table.columns[i].dropped || c->table.columns[i].physical < width ? width
+                                                                                    : c->table.columns[i].physical + 1U;
+    }
+    bool *is_read = ARENA_ARRAY(d->cx->arena, bool, width);
+    c->physical = ARENA_ARRAY(d->cx->arena, uint16_t, width);
+    c->read = ARENA_ARRAY(d->cx->arena, HeapValue, width);
+    c->row = ARENA_ARRAY(d->cx->arena, HeapValue, width);
+    if (is_read == NULL || c->physical == NULL || c->read == NULL || c->row == NULL) {
+        return ctx_nomem(d->cx, width * sizeof *c->row);
+    }
+    catalog_index_reads(&c->table, c->table.indexes, is_read);
+    for (uint32_t i = 0; i < width; i++) {
+        c->physical[c->n_physical] = (uint16_t)i;
+        c->n_physical += is_read[i];
+    }
+    return ST_OK;
+}
+
+static Status compute_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, Computed *c)
+{
+    HeapValue values[JOINT_COLUMNS_MAX];
+    CatKeyKind kind;
+    bool found = false;
+    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, c->physical, c->n_physical, c->read, &found));
+    if (!found) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < c->n_physical; i++) {
+        TRY(c->read[i].state == HEAP_OVERFLOW
+                ? txn_fetch_overflow(d->cx, d->v->txn, rel->table, &c->read[i], d->cx->arena)
+                : ST_OK);
+        c->row[c->physical[i]] = c->read[i];
+    }
+    TRY(catalog_index_values(d->cx, &c->keys, 0, c->row, values, &kind));
+    for (unsigned i = 0; i < c->table.indexes->n_keys; i++) {
+        TRY(take_value(d, rel, &values[i], keep, &c->samples[i]));
+    }
+    return ST_OK;
+}
+
+static Status compute_rows(Ddl *d, const CatRelation *rel, const Chosen *rows, Computed *c)
+{
+    Arena *keep = d->cx->arena;
+    Status st = catalog_keys_open(d->cx, &c->table, &c->keys);
+    const TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    d->cx->arena = rows->scratch;
+    for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
+        arena_reset(rows->scratch);
+        st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, rel) : ST_OK;
+        st = st == ST_OK ? compute_row(d, rel, rows->tids[i], keep, c) : st;
+    }
+    d->cx->arena = keep;
+    txn_fresh_end(d->v->txn, fresh);
+    catalog_keys_close(&c->keys);
+    return st;
+}
+
+/* An object of one expression has no kinds, and gets the most common values. */
+static Status describe_computed(Ddl *d, const CatRelation *rel, const Chosen *rows, CatJointDefinition of,
+                                uint32_t target)
+{
+    Computed c = {0};
+    Sample *samples[JOINT_COLUMNS_MAX];
+    TRY(catalog_bind_joint(d->cx, d->v, rel, &of));
+    TRY(catalog_joint_as_index(d->cx, d->v, rel, &of, &c.table));
+    TRY(find_inputs(d, &c));
+    of.kinds = of.n_columns == 1 ? JOINT_COMMON : of.kinds;
+    for (unsigned i = 0; i < of.n_columns; i++) {
+        samples[i] = &c.samples[i];
+        *samples[i] = (Sample){.type = &c.table.indexes->columns[i].type,
+                               .table_rows = rows->table_rows,
+                               .values = ARENA_ARRAY(d->cx->arena, SampleValue, rows->n + 1U),
+                               .long_rows = ARENA_ARRAY(d->cx->arena, uint32_t, rows->n + 1U)};
+        if (samples[i]->values == NULL || samples[i]->long_rows == NULL) {
+            return ctx_nomem(d->cx, rows->n * sizeof(SampleValue));
+        }
+        if (type_compare(samples[i]->type) == NULL) {
+            return ST_OK;
+        }
+    }
+    TRY(compute_rows(d, rel, rows, &c));
+    return c.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, &of, samples, target) : ST_OK;
+}
+
 static Status describe_joint(Ddl *d, const CatRelation *rel, const Chosen *rows, const CatJointDefinition *of,
                              uint32_t target)
 {
     Pass pass = {.n = of->n_columns};
     Sample *samples[JOINT_COLUMNS_MAX];
+    if (of->expressions.len > 0) {
+        return describe_computed(d, rel, rows, *of, target);
+    }
     for (unsigned i = 0; i < of->n_columns; i++) {
         const CatColumn *c = &rel->columns[of->attnums[i] - 1];
         unsigned at = 0; /* in the order of the stored row */
@@ -319,6 +420,7 @@ static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *colum
 {
     const uint32_t usual = (uint32_t)setting_i64(d->s->settings, SETTING_default_statistics_target);
     *out_most = 1;
+    out[rel->n_columns] = usual; /* for expressions */
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
         const HeapValue key[] = {cat_oid(rel->oid), cat_int2(c->attnum)};

@@ -5,6 +5,8 @@
  * FULL first copies the tables (compact.c). FREEZE and FULL encode the table's rows without waiting for them to become cold. The other options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
  * only checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
+#include <stdlib.h>
+
 #include "ddl/ddl_int.h"
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
@@ -16,17 +18,49 @@
 
 typedef struct MaintainOptions {
     bool analyze, skip_locked, freeze, full;
+    bool process_main, only_database_stats, limits_buffers;
 } MaintainOptions;
+
+static Status check_buffer_limit(Ddl *d, const AstDefElem *e)
+{
+    enum { KB_MIN = 128, KB_MAX = 16 * 1024 * 1024 };
+    static const char units[][3] = {"B", "kB", "MB", "GB", "TB"};
+    Str text;
+    char *end = NULL;
+    TRY(ddl_option_text(d, e, &text));
+    const char *written = ddl_text(d, "%.*s", (int)text.len, text.p);
+    TRY(written != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    const double number = strtod(written, &end);
+    const Str unit = str_trim(str_from(end));
+    double kb = end != written && unit.len == 0 ? number : -1;
+    for (unsigned i = 0; i < ARRAY_LEN(units) && end != written; i++) {
+        kb = str_eq(unit, str_from(units[i])) ? number * (double)(UINT64_C(1) << 10 * i) / 1024 : kb;
+    }
+    return kb == 0 || (kb >= KB_MIN && kb <= KB_MAX)
+               ? ST_OK
+               : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
+                          "BUFFER_USAGE_LIMIT option must be 0 or between %d kB and %d kB", KB_MIN, KB_MAX);
+}
 
 static Status read_vacuum_option(Ddl *d, const AstDefElem *e, bool is_vacuum, MaintainOptions *out)
 {
-    static const char *const bools[] = {"disable_page_skipping", "process_toast", "truncate"};
+    static const char *const bools[] = {"disable_page_skipping", "process_toast", "skip_database_stats", "truncate"};
     bool ignored;
     if (str_eq(e->name, STR_LIT("verbose"))) {
         return ddl_option_bool(d, e, &ignored);
     }
     if (str_eq(e->name, STR_LIT("skip_locked"))) {
         return ddl_option_bool(d, e, &out->skip_locked);
+    }
+    if (str_eq(e->name, STR_LIT("buffer_usage_limit"))) {
+        out->limits_buffers = true;
+        return check_buffer_limit(d, e);
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("process_main"))) {
+        return ddl_option_bool(d, e, &out->process_main);
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("only_database_stats"))) {
+        return ddl_option_bool(d, e, &out->only_database_stats);
     }
     for (unsigned i = 0; is_vacuum && i < ARRAY_LEN(bools); i++) {
         if (str_eq(e->name, str_from(bools[i]))) {
@@ -312,19 +346,38 @@ Status step_maintain(Ddl *d, const CatRelation *table, const uint32_t *args, uin
     return skips ? ST_OK : maintain_table(&m, table, &columns);
 }
 
+static Status check_options(Ddl *d, const AstVacuumStmt *q, const MaintainOptions *o)
+{
+    if (o->limits_buffers && o->full && !o->analyze) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "BUFFER_USAGE_LIMIT cannot be specified for VACUUM FULL");
+    }
+    if (o->only_database_stats && (q->relations.count > 0 || o->analyze || o->freeze || o->full || o->skip_locked)) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "ONLY_DATABASE_STATS cannot be specified with %s",
+                        q->relations.count > 0 ? "a list of tables" : "other VACUUM options");
+    }
+    return ST_OK;
+}
+
+/* There are no TOAST tables and no figures of a database to update, so PROCESS_MAIN off and ONLY_DATABASE_STATS leave nothing to vacuum. */
 Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
 {
-    MaintainOptions o = {.analyze = !q->is_vacuum};
+    MaintainOptions o = {.analyze = !q->is_vacuum, .process_main = true};
+    d->maintains = true;
     if (q->is_vacuum) {
         TRY(session_prevent_block(d->s, "VACUUM"));
     }
     for (uint32_t i = 0; i < q->options.count; i++) {
         TRY(read_vacuum_option(d, AST_CAST(q->options.items[i], DefElem, DEF_ELEM), q->is_vacuum, &o));
     }
-    if (q->is_vacuum) {
+    TRY(check_options(d, q, &o));
+    const bool vacuums = q->is_vacuum && o.process_main && !o.only_database_stats;
+    if (vacuums) {
         TRY(o.full ? compact_tables(d, q, o.skip_locked) : ST_OK);
         TRY(maintain_purge(d, o.freeze || o.full));
     }
-    Maintenance m = {d, q->is_vacuum, o.analyze, o.skip_locked, o.freeze || o.full};
+    Maintenance m = {d, vacuums, o.analyze, o.skip_locked, vacuums && (o.freeze || o.full)};
+    if (o.only_database_stats) {
+        return ST_OK;
+    }
     return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
 }

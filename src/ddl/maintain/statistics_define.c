@@ -7,6 +7,7 @@
 
 #include "catalog/statistics/joint_statistics.h"
 #include "ddl/trigger/table_part.h"
+#include "parse/parse.h"
 
 enum { TARGET_MAX = 10000 };
 
@@ -99,13 +100,61 @@ const ObjectClass STATISTICS_CLASS = {.class_id = CLASS_STATISTICS,
 
 /* ---- CREATE ---- */
 
-static Status add_object(Ddl *d, Oid schema, Str name, CatJointDefinition *io)
+/* The expressions of a definition. */
+typedef struct Expressions {
+    BindDefinition v[JOINT_COLUMNS_MAX];
+    unsigned n;
+} Expressions;
+
+/* They must be immutable, as those of an index. */
+static Status add_expression(Ddl *d, const CatRelation *rel, AstNode *node, Expressions *io, Str *io_text)
+{
+    BindDefinition *e = &io->v[io->n++];
+    TRY(ddl_require_newest_format(d, "statistics on an expression of", rel->name));
+    TRY(bind_index_part(d->cx, &d->expressions, rel, node, false, e));
+    for (const BindDefinition *other = io->v; other < e; other++) {
+        if (str_eq(other->text, e->text)) {
+            return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "duplicate expression in statistics definition");
+        }
+    }
+    const char *text =
+        ddl_text(d, "%s%s%.*s", io->n > 1 ? io_text->p : "", io->n > 1 ? ", " : "", (int)e->text.len, e->text.p);
+    *io_text = str_from(text != NULL ? text : "");
+    return text != NULL ? ST_OK : ST_OUT_OF_MEMORY;
+}
+
+/* Binds a stored list to `rel`, after `edit` has changed its syntax tree; `edit` may be NULL. */
+static Status read_stored(Ddl *d, const CatRelation *rel, Status (*edit)(void *arg, AstNode *node), void *arg,
+                          Expressions *out, Str *io_text)
+{
+    AstNode *row = NULL;
+    if (io_text->len == 0) {
+        return ST_OK;
+    }
+    const char *text = ddl_text(d, "ROW(%.*s)", (int)io_text->len, io_text->p);
+    TRY(text != NULL ? parse_expr(&parse_stored, d->cx, text, strlen(text), &row) : ST_OUT_OF_MEMORY);
+    TRY(edit != NULL ? edit(arg, row) : ST_OK);
+    const AstList *list = &AST_CAST(row, RowExpr, ROW_EXPR)->args;
+    for (uint32_t i = 0; i < list->count; i++) {
+        TRY(add_expression(d, rel, list->items[i], out, io_text));
+    }
+    return ST_OK;
+}
+
+static Status add_object(Ddl *d, Oid schema, Str name, CatJointDefinition *io, const Expressions *expressions)
 {
     TRY(ddl_keep_role(d, d->v->role));
     TRY(catalog_add_joint(d->cx, d->v, schema, name, d->v->role, io));
     const CatAddress self = {CLASS_STATISTICS, io->oid, 0};
     for (unsigned i = 0; i < io->n_columns; i++) {
         TRY(catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_RELATION, io->table, io->attnums[i]}, 'a'));
+    }
+    for (const BindDefinition *e = expressions->v; e < expressions->v + expressions->n; e++) {
+        for (uint32_t i = 0; i < e->n_attributes || i == 0; i++) {
+            const CatAddress read = {CLASS_RELATION, io->table, e->n_attributes > 0 ? e->attributes[i] : 0};
+            TRY(catalog_depend(d->cx, d->v, self, read, 'a'));
+        }
+        TRY(ddl_depends_on_named(d, self, e));
     }
     return catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_NAMESPACE, schema, 0}, 'n');
 }
@@ -123,14 +172,17 @@ static Status add_column(Ddl *d, int16_t attnum, CatJointDefinition *io)
                : ST_OK;
 }
 
-static Status read_element(Ddl *d, const CatRelation *rel, const AstStatsElem *e, CatJointDefinition *io)
+static Status read_element(Ddl *d, const CatRelation *rel, const AstStatsElem *e, CatJointDefinition *io,
+                           Expressions *io_expressions)
 {
-    if (e->expr != NULL) {
-        return ddl_unsupported(d, -1, "CREATE STATISTICS on an expression");
+    const AstColumnRef *ref = e->expr != NULL && e->expr->tag == AST_COLUMN_REF ? (const AstColumnRef *)e->expr : NULL;
+    const Str name = ref != NULL && ref->names.count == 1 && !ref->star ? ref->names.items[0] : e->name;
+    if (name.p == NULL) {
+        return add_expression(d, rel, e->expr, io_expressions, &io->expressions);
     }
-    const CatColumn *c = ddl_column(rel, e->name);
+    const CatColumn *c = ddl_column(rel, name);
     if (c == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist", e->name.p);
+        return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist", name.p);
     }
     if (type_compare(&c->value_type) == NULL) {
         return ddl_fail(
@@ -156,7 +208,8 @@ static Status read_kinds(Ddl *d, const AstNames *names, unsigned *out_kinds)
     return ST_OK;
 }
 
-static Status read_definition(Ddl *d, const AstCreateStatsStmt *q, const CatRelation *rel, CatJointDefinition *out)
+static Status read_definition(Ddl *d, const AstCreateStatsStmt *q, const CatRelation *rel, CatJointDefinition *out,
+                              Expressions *out_expressions)
 {
     *out = (CatJointDefinition){.table = rel->oid, .target = -1};
     if (q->elements.count > JOINT_COLUMNS_MAX) {
@@ -164,10 +217,23 @@ static Status read_definition(Ddl *d, const AstCreateStatsStmt *q, const CatRela
                         JOINT_COLUMNS_MAX);
     }
     for (uint32_t i = 0; i < q->elements.count; i++) {
-        TRY(read_element(d, rel, AST_CAST(q->elements.items[i], StatsElem, STATS_ELEM), out));
+        TRY(read_element(d, rel, AST_CAST(q->elements.items[i], StatsElem, STATS_ELEM), out, out_expressions));
+    }
+    if (q->elements.count == 1 && out_expressions->n == 1) {
+        return q->kinds.count == 0 ? ST_OK
+                                   : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                              "when building statistics on a single expression, statistics kinds may "
+                                              "not be specified");
+    }
+    for (unsigned i = 0; i < out_expressions->n; i++) {
+        if (type_compare(&out_expressions->v[i].expr->type) == NULL) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                            "expression cannot be used in multivariate statistics because its type has no default "
+                            "btree operator class");
+        }
     }
     TRY(read_kinds(d, &q->kinds, &out->kinds));
-    return out->n_columns >= 2
+    return q->elements.count >= 2
                ? ST_OK
                : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "extended statistics require at least 2 columns");
 }
@@ -189,23 +255,25 @@ static Status open_table(Ddl *d, const AstList *relations, const CatRelation **o
 static Status add_unnamed(Ddl *d, const CatRelation *rel, const AstCreateStatsStmt *q)
 {
     CatJointDefinition definition;
+    Expressions expressions = {0};
     const char *names[JOINT_COLUMNS_MAX];
     char joined[DDL_JOINED_BYTES];
     Str name;
-    TRY(read_definition(d, q, rel, &definition));
+    TRY(read_definition(d, q, rel, &definition, &expressions));
     for (uint32_t i = 0; i < q->elements.count; i++) {
         const Str column = AST_CAST(q->elements.items[i], StatsElem, STATS_ELEM)->name;
         names[i] = column.p != NULL ? column.p : "expr";
     }
     ddl_join_names(names, q->elements.count, joined);
     TRY(ddl_choose_name(d, rel->schema, rel->name, joined, "stat", DDL_NAME_STATISTICS, &name));
-    return add_object(d, rel->schema, name, &definition);
+    return add_object(d, rel->schema, name, &definition, &expressions);
 }
 
 Status ddl_create_statistics(Ddl *d, const AstCreateStatsStmt *q)
 {
     const CatRelation *rel = NULL;
     CatJointDefinition definition;
+    Expressions expressions = {0};
     Oid schema = 0, other = 0;
     TRY(open_table(d, &q->relations, &rel));
     if (q->name.count == 0) {
@@ -222,13 +290,14 @@ Status ddl_create_statistics(Ddl *d, const AstCreateStatsStmt *q)
     if (other != 0) {
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "statistics object \"%s\" already exists", name.p);
     }
-    TRY(read_definition(d, q, rel, &definition));
-    return add_object(d, schema, name, &definition);
+    TRY(read_definition(d, q, rel, &definition, &expressions));
+    return add_object(d, schema, name, &definition, &expressions);
 }
 
 static Status copy_object(Ddl *d, const DdlLike *like, const CatRelation *to, const CatJointDefinition *from)
 {
-    CatJointDefinition copy = {.table = to->oid, .target = -1, .kinds = from->kinds};
+    CatJointDefinition copy = {.table = to->oid, .target = -1, .kinds = from->kinds, .expressions = from->expressions};
+    Expressions expressions = {0};
     const char *names[JOINT_COLUMNS_MAX];
     char joined[DDL_JOINED_BYTES];
     Str name;
@@ -236,9 +305,13 @@ static Status copy_object(Ddl *d, const DdlLike *like, const CatRelation *to, co
         names[i] = like->from->columns[from->attnums[i] - 1].name;
         TRY(add_column(d, ddl_column(to, str_from(names[i]))->attnum, &copy));
     }
-    ddl_join_names(names, from->n_columns, joined);
+    TRY(read_stored(d, to, NULL, NULL, &expressions, &copy.expressions));
+    for (unsigned i = 0; i < expressions.n; i++) {
+        names[from->n_columns + i] = "expr";
+    }
+    ddl_join_names(names, from->n_columns + expressions.n, joined);
     TRY(ddl_choose_name(d, to->schema, to->name, joined, "stat", DDL_NAME_STATISTICS, &name));
-    TRY(add_object(d, to->schema, name, &copy));
+    TRY(add_object(d, to->schema, name, &copy, &expressions));
     return (like->options & AST_LIKE_COMMENTS) != 0 ? ddl_copy_comment(d, (CatAddress){CLASS_STATISTICS, from->oid, 0},
                                                                        (CatAddress){CLASS_STATISTICS, copy.oid, 0})
                                                     : ST_OK;
@@ -258,6 +331,27 @@ Status ddl_copy_statistics(Ddl *d, const DdlLike *like)
 }
 
 /* ---- ALTER ---- */
+
+Status ddl_reword_statistics(Ddl *d, Oid table, Status (*edit)(void *arg, AstNode *node), void *arg)
+{
+    const CatRelation *rel = NULL;
+    CatJointDefinition *objects = NULL;
+    uint32_t n = 0;
+    TRY(catalog_joint_definitions(d->cx, d->v, table, &objects, &n));
+    TRY(ddl_again(d, table, &rel));
+    for (CatJointDefinition *of = objects; of < objects + n; of++) {
+        const HeapValue key = cat_oid(of->oid);
+        Expressions expressions = {0};
+        CatRow row;
+        TRY(read_stored(d, rel, edit, arg, &expressions, &of->expressions));
+        if (expressions.n > 0) {
+            TRY(cat_find_one(d->cx, d->v, pg_statistic_ext_oid_index, &key, 1, &row));
+            TRY(object_set(d, &STATISTICS_CLASS, &row, &(CatSet){pg_statistic_ext_stxexprs, cat_str(of->expressions)},
+                           1));
+        }
+    }
+    return ST_OK;
+}
 
 Status ddl_alter_statistics(Ddl *d, const AstAlterStatsStmt *q)
 {

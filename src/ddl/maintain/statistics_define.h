@@ -10,6 +10,8 @@ extern const ObjectClass STATISTICS_CLASS;
 
 STATUS ddl_create_statistics(Ddl *d, const AstCreateStatsStmt *q);
 STATUS ddl_alter_statistics(Ddl *d, const AstAlterStatsStmt *q);
+/* Binds the expressions of the table's objects again, after a column has changed. `edit`, or NULL, gets their syntax trees first. */
+STATUS ddl_reword_statistics(Ddl *d, Oid table, Status (*edit)(void *arg, AstNode *node), void *arg);
 /* For LIKE ... INCLUDING STATISTICS. */
 STATUS ddl_copy_statistics(Ddl *d, const DdlLike *like);
 

@@ -115,8 +115,7 @@ STATUS ddl_prepare_constraint(Ddl *d, const CatRelation *rel, const AstConstrain
         return ST_OK;
     }
     if (c->kind == AST_CONSTRAINT_EXCLUSION) {
-        return ddl_fail(d, c->node.location, ST_FEATURE_NOT_SUPPORTED,
-                        "exclusion constraints are not supported on partitioned tables");
+        return ddl_require_newest_format(d, "an exclusion constraint on the partitioned table", rel->name);
     }
     if (c->kind != AST_CONSTRAINT_FOREIGN) {
         return c->index_name.p != NULL

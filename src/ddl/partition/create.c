@@ -175,6 +175,8 @@ static Status merge_written(Merge *m, DdlColumn *io, const DdlColumn *own)
                                                  : "default");
     }
     io->as_new.not_null |= own->as_new.not_null;
+    io->storage = own->storage;
+    io->compression = own->compression;
     if (has_value) {
         m->defaults[io - m->columns].conflicts = false;
         io->default_value = own->default_value;

@@ -24,12 +24,13 @@ static bool same_definition(const CatRelation *parent, const CatIndex *a, const 
 {
     bool same = a->method == b->method && a->unique == b->unique && a->nulls_not_distinct == b->nulls_not_distinct &&
                 a->immediate == b->immediate && a->n_keys == b->n_keys && a->n_columns == b->n_columns &&
-                b->exclusion == NULL && same_text(a->expressions, b->expressions) &&
+                (a->exclusion == NULL) == (b->exclusion == NULL) && same_text(a->expressions, b->expressions) &&
                 same_text(a->predicate, b->predicate);
     for (unsigned i = 0; same && i < a->n_columns; i++) {
         const CatKeyColumn *x = &a->columns[i], *y = &b->columns[i];
         same = same_text(column_name(parent, x), column_name(child, y)) &&
-               (i >= a->n_keys || (x->opclass == y->opclass && x->type.collation == y->type.collation));
+               (i >= a->n_keys || (x->opclass == y->opclass && x->type.collation == y->type.collation &&
+                                   (a->exclusion == NULL || a->exclusion[i] == b->exclusion[i])));
     }
     return same;
 }
@@ -103,10 +104,11 @@ STATUS ddl_detach_indexes(Ddl *d, const CatRelation *partition)
 
 /* ---- new indexes ---- */
 
+/* Rows that conflict must be in one partition, so the index must compare each column of the partition key for equality. */
 static Status check_unique(Ddl *d, const CatRelation *rel, const CatIndex *x)
 {
     const CatIndex *key = &rel->partitioning->key;
-    const char *what = x->primary ? "PRIMARY KEY" : "UNIQUE";
+    const char *what = x->primary ? "PRIMARY KEY" : x->unique ? "UNIQUE" : "EXCLUDE";
     for (unsigned i = 0; i < key->n_keys; i++) {
         const CatKeyColumn *k = &key->columns[i];
         bool found = false;
@@ -117,7 +119,14 @@ static Status check_unique(Ddl *d, const CatRelation *rel, const CatIndex *x)
             return st;
         }
         for (unsigned j = 0; j < x->n_keys; j++) {
-            found |= x->columns[j].attnum == k->attnum && x->columns[j].type.collation == k->type.collation;
+            found |= x->columns[j].attnum == k->attnum && x->columns[j].type.collation == k->type.collation &&
+                     (x->unique || strcmp(x->exclusion[j]->name, "=") == 0);
+        }
+        if (!found && !x->unique) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                            "exclusion constraint on partitioned table \"%s\" must compare column \"%s\" of the "
+                            "partition key with =",
+                            rel->name, column_name(rel, k));
         }
         if (!found) {
             const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
@@ -134,7 +143,7 @@ static Status check_unique(Ddl *d, const CatRelation *rel, const CatIndex *x)
 static Status pass_on(Ddl *d, const CatRelation *rel, const CatIndex *x, bool recurse)
 {
     DdlTables children;
-    TRY(x->unique ? check_unique(d, rel, x) : ST_OK);
+    TRY(x->unique || x->exclusion != NULL ? check_unique(d, rel, x) : ST_OK);
     TRY(catalog_set_relation(d->cx, d->v, x->oid, pg_class_relkind, cat_char('I')));
     TRY(catalog_set_relation(d->cx, d->v, x->oid, pg_class_relfilenode, cat_oid(0)));
     if (!recurse) {

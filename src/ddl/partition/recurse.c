@@ -34,6 +34,7 @@ static bool reaches_children(const CatRelation *rel, const AstAlterTableCmd *cmd
     case AST_ALTER_ADD_COLUMN:
     case AST_ALTER_DROP_COLUMN:
     case AST_ALTER_ALTER_COLUMN_TYPE:
+    case AST_ALTER_SET_EXPRESSION:
     case AST_ALTER_SET_NOT_NULL:
     case AST_ALTER_DROP_CONSTRAINT:
     case AST_ALTER_VALIDATE_CONSTRAINT: return true;
@@ -303,6 +304,21 @@ static Status refuse_storage_options(Ddl *d, const AstAlterTableCmd *cmd)
     return ST_OK;
 }
 
+/* All tables of a hierarchy keep one expression. From the bottom up, since a parent checks its foreign keys over its partitions. */
+static Status set_expression(Ddl *d, const DdlTables *tables, const AstAlterTableCmd *cmd)
+{
+    for (uint32_t i = 0; i < tables->n; i++) {
+        const CatColumn *c = ddl_column(tables->v[i], cmd->name);
+        if (c != NULL && (has_other_origin(tables, i, c->inherited) || (d->only && tables->v[i]->n_children > 0))) {
+            return ddl_unsupported(d, -1, "SET EXPRESSION for only some of the tables that share a column");
+        }
+    }
+    for (uint32_t i = tables->n; i-- > 0;) {
+        TRY(ddl_set_expression(d, tables->v[i]->oid, cmd->name, cmd->def));
+    }
+    return ST_OK;
+}
+
 STATUS ddl_before_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *rel, const AstAlterTableCmd *cmd,
                              bool *out_done)
 {
@@ -313,6 +329,7 @@ STATUS ddl_before_subcommand(Ddl *d, const DdlTables *tables, const CatRelation 
     case AST_ALTER_ATTACH_PARTITION:
     case AST_ALTER_DETACH_PARTITION:
     case AST_ALTER_DETACH_PARTITION_FINALIZE: *out_done = true; return change_links(d, rel, cmd);
+    case AST_ALTER_SET_EXPRESSION: *out_done = true; return set_expression(d, tables, cmd);
     case AST_ALTER_ADD_COLUMN: return check_new_column(d, rel, AST_CAST(cmd->def, ColumnDef, COLUMN_DEF));
     case AST_ALTER_DROP_COLUMN:
     case AST_ALTER_DROP_NOT_NULL:

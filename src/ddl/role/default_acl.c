@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 
@@ -95,7 +96,7 @@ static Status change(Ddl *d, const GrantTerms *terms, const DefaultKind *k, Oid 
     TRY(find_row(d, role, schema, k, &row));
     TRY(row.values != NULL ? acl_read(d->cx, d->v, k->acl, role, &row.values[pg_default_acl_defaclacl], &acl)
                            : read_standard(d, role, schema, k, &acl));
-    TRY(grant_change_acl(d, terms, terms->all ? acl_default_owner(k->acl) : terms->modes, role, role, &acl));
+    TRY(grant_change_acl(d, terms, terms->all ? grant_all_modes(d, terms, k->acl) : terms->modes, role, role, &acl));
     return write_row(d, role, schema, k, &row, &acl);
 }
 
@@ -140,7 +141,7 @@ STATUS ddl_alter_default_privileges(Ddl *d, const AstAlterDefaultPrivilegesStmt 
     while (k->object != q->action->object_kind) {
         k++;
     }
-    TRY(grant_read_terms(d, q->action, acl_default_owner(k->acl), &terms));
+    TRY(grant_read_terms(d, q->action, acl_possible(k->acl), &terms));
     if (terms.columns) {
         return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "default privileges cannot be set for columns");
     }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "catalog/rights/role_rights.h"
+#include "catalog/upgrade/upgrade.h"
 #include "ddl/object_class.h"
 #include "ddl/shard/steps.h"
 
@@ -67,7 +68,7 @@ static Status has_option(const Grant *g, Oid relation, const HeapValue *row, boo
     const Oid owner = cat_get_oid(&row[pg_class_relowner]);
     AclMode allowed, may_grant;
     const CatSecured object = {kind, relation, owner, &row[pg_class_relacl]};
-    TRY(catalog_rights(d->cx, d->v, &object, d->s->role, acl_default_owner(kind), &allowed, &may_grant));
+    TRY(catalog_rights(d->cx, d->v, &object, d->s->role, acl_possible(kind), &allowed, &may_grant));
     *out = may_grant != 0;
     return *out ? ST_OK : grant_columns_have_option(d, relation, owner, out);
 }
@@ -271,8 +272,8 @@ static Status read_grantees(Ddl *d, const AstGrantStmt *q, GrantTerms *out)
 }
 
 static const char *const privilege_words[ACL_BITS] = {
-    "INSERT",  "SELECT", "UPDATE", "DELETE",    "TRUNCATE", "REFERENCES", "TRIGGER",
-    "EXECUTE", "USAGE",  "CREATE", "TEMPORARY", "CONNECT",  "SET",        "ALTER SYSTEM",
+    "INSERT", "SELECT", "UPDATE",    "DELETE",  "TRUNCATE", "REFERENCES",   "TRIGGER",  "EXECUTE",
+    "USAGE",  "CREATE", "TEMPORARY", "CONNECT", "SET",      "ALTER SYSTEM", "MAINTAIN",
 };
 
 AclMode grant_mode_named(Str name)
@@ -295,7 +296,7 @@ static AclMode modes_of(const AstGrantStmt *q)
 {
     const ObjectClass *c = object_class_of_kind(q->object_kind);
     switch (q->object_kind) {
-    case AST_OBJECT_TABLE: return acl_default_owner('r') | acl_default_owner('s');
+    case AST_OBJECT_TABLE: return acl_possible('r') | acl_default_owner('s');
     case AST_OBJECT_SEQUENCE: return acl_default_owner('s');
     case AST_OBJECT_SCHEMA: return acl_default_owner('n');
     case AST_OBJECT_DATABASE: return acl_default_owner('d');
@@ -327,6 +328,7 @@ static Status read_privileges(Ddl *d, const AstGrantStmt *q, AclMode possible, G
                             : q->object_kind == AST_OBJECT_TABLE ? "relation"
                                                                  : ast_object_name(q->object_kind));
         }
+        TRY(mode == ACL_MAINTAIN ? ddl_require_newest_format(d, "privilege", "MAINTAIN") : ST_OK);
         out->modes |= columns ? 0 : mode;
     }
     return ST_OK;
@@ -337,6 +339,13 @@ STATUS grant_read_terms(Ddl *d, const AstGrantStmt *q, AclMode possible, GrantTe
     *out = (GrantTerms){.q = q, .all = q->privileges.count == 0};
     TRY(read_grantees(d, q, out));
     return read_privileges(d, q, possible, out);
+}
+
+AclMode grant_all_modes(const Ddl *d, const GrantTerms *t, char kind)
+{
+    const bool maintains = d->s->facts.postgres_version >= 17 &&
+                           catalog_active_format(d->v->catalog) >= catalog_format_of_builtin(ROLE_MAINTAIN);
+    return maintains || !t->q->is_grant ? acl_possible(kind) : acl_default_owner(kind);
 }
 
 STATUS grant_change_acl(Ddl *d, const GrantTerms *t, AclMode modes, Oid owner, Oid grantor, Acl *io)
@@ -356,8 +365,8 @@ STATUS grant_change_acl(Ddl *d, const GrantTerms *t, AclMode modes, Oid owner, O
 /* What of the statement concerns the object. */
 static Status modes_for(const Grant *g, const Target *t, const char *name, AclMode *out)
 {
-    AclMode all = acl_default_owner(t->kind);
-    *out = g->terms.all ? all : g->terms.modes & all;
+    AclMode all = acl_possible(t->kind);
+    *out = g->terms.all ? grant_all_modes(g->d, &g->terms, t->kind) : g->terms.modes & all;
     if ((g->terms.modes & ~all) != 0 && t->kind == 's') {
         session_notice(g->d->s, "WARNING", ST_INVALID_GRANT_OPERATION, NULL,
                        "sequence \"%s\" only supports USAGE, SELECT, and UPDATE privileges", name);
@@ -393,7 +402,7 @@ static Status tell_missing(const Grant *g, const Target *t, const HeapValue *row
 {
     Ddl *d = g->d;
     const Secured columns = secured_in(t->table), *s = &columns;
-    AclMode all = acl_default_owner(t->kind), allowed, may_grant;
+    AclMode all = acl_possible(t->kind), allowed, may_grant;
     char number[16];
     (void)snprintf(number, sizeof number, "%u", t->oid);
     const Str name = s->name != 0 ? cat_get_str(&row[s->name]) : str_from(number);
@@ -425,6 +434,16 @@ static Status write_acl(Ddl *d, const Secured *s, Oid oid, const CatRow *row, co
                                     : cat_set(d->cx, d->v, s->table, row, &set, 1);
 }
 
+/* MAINTAIN lets its holder run the query of a materialized view as the owner, which an administrator may not always do. */
+static Status may_grant_refresh(Ddl *d, Oid relation)
+{
+    const CatRelation *rel = NULL;
+    bool owns = false;
+    TRY(ddl_again(d, relation, &rel));
+    TRY(rel->kind == 'm' ? ddl_owns(d, rel->oid, rel->owner, &owns) : ST_OK);
+    return owns ? ddl_may_run_as_owner(d, rel) : ST_OK;
+}
+
 static Status change_target(const Grant *g, const Target *t)
 {
     Ddl *d = g->d;
@@ -450,6 +469,7 @@ static Status change_target(const Grant *g, const Target *t)
     TRY(acl_read(d->cx, d->v, t->kind, owner, &row.values[s->acl], &acl));
     TRY(ddl_grantor(d, t->oid, owner, &acl, wanted, &grantor, &modes));
     modes = t->powerless ? 0 : modes;
+    TRY(g->q->is_grant && (modes & ACL_MAINTAIN) != 0 ? may_grant_refresh(d, t->oid) : ST_OK);
     TRY(tell_missing(g, t, row.values, wanted, modes));
     TRY(grant_change_acl(d, &g->terms, modes, owner, grantor, &acl));
     TRY(modes != 0 ? write_acl(d, s, t->oid, &row, &acl) : ST_OK);

@@ -8,6 +8,7 @@
 Status ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns)
 {
     *out_owns = d->s->superuser || owner == d->s->role;
+    TRY(*out_owns || !d->maintains ? ST_OK : catalog_may_maintain(d->cx, d->v, d->s->role, object, out_owns));
     return *out_owns ? ST_OK : catalog_acts_as_owner(d->cx, d->v, d->s->role, object, owner, out_owns);
 }
 
@@ -22,6 +23,7 @@ Status ddl_may_run_as_owner(Ddl *d, const CatRelation *rel)
 {
     bool may;
     TRY(session_has_role(d->s, rel->owner, &may));
+    TRY(may || !d->maintains ? ST_OK : catalog_may_maintain(d->cx, d->v, d->s->role, rel->oid, &may));
     TRY(may ? ST_OK : catalog_acts_for(d->cx, d->v, d->s->role, rel->owner, &may));
     if (may) {
         return ST_OK;
@@ -112,8 +114,7 @@ Status ddl_may_choose(Ddl *d, CatAddress object, CatAddress routine)
     }
     const HeapValue key = cat_oid(function);
     TRY(cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row));
-    if (row.values == NULL || function < OID_FIRST_NORMAL ||
-        catalog_routine_language(row.values) <= OID_LANGUAGE_C) {
+    if (row.values == NULL || function < OID_FIRST_NORMAL || catalog_routine_language(row.values) <= OID_LANGUAGE_C) {
         return ST_OK;
     }
     TRY(is_protected(d, cat_get_oid(&row.values[pg_proc_proowner]), &of_protected));

@@ -1,6 +1,7 @@
 /*
  * ddl/role/role_drop.c: DROP ROLE: not while something is its own, in whatever database.
  */
+#include "catalog/rights/membership.h"
 #include "ddl/object_class.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
@@ -159,6 +160,9 @@ static Status delete_memberships(Ddl *d, CatIndexNo index, Oid oid)
     HeapValue key = cat_oid(oid);
     TRY(cat_find(d->cx, d->v, index, &key, 1, &rows));
     for (uint32_t i = 0; i < rows.n; i++) {
+        const HeapValue *row = rows.rows[i].values;
+        TRY(catalog_set_membership_options(d->cx, d->v, cat_get_oid(&row[pg_auth_members_roleid]),
+                                           cat_get_oid(&row[pg_auth_members_member]), (MembershipOptions){0}));
         TRY(cat_delete(d->cx, d->v, CAT_pg_auth_members, &rows.rows[i]));
     }
     return ST_OK;

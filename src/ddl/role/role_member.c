@@ -1,6 +1,8 @@
 /*
  * ddl/role/role_member.c: which roles belong to which: GRANT and REVOKE of roles, and the same said in CREATE ROLE.
  */
+#include "catalog/rights/membership.h"
+#include "catalog/upgrade/upgrade.h"
 #include "ddl/role/role_int.h"
 
 static Status role_name(Ddl *d, Oid oid, const char **out)
@@ -30,7 +32,8 @@ static Status may_change_membership(Ddl *d, Oid role, Oid member)
     return may ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to manage role \"%s\"", name);
 }
 
-Status role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor)
+/* `quiet`: the statement changes options too, so it is no mistake that the membership exists. */
+static Status add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor, bool quiet)
 {
     CatRow old;
     const char *role_text, *member_text;
@@ -60,11 +63,18 @@ Status role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor)
         return cat_insert(d->cx, d->v, CAT_pg_auth_members, row);
     }
     if (!admin || old.values[pg_auth_members_admin_option].u8) {
-        session_notice(d->s, "NOTICE", ST_OK, NULL, "role \"%s\" is already a member of role \"%s\"", member_text,
-                       role_text);
+        if (!quiet) {
+            session_notice(d->s, "NOTICE", ST_OK, NULL, "role \"%s\" is already a member of role \"%s\"", member_text,
+                           role_text);
+        }
         return ST_OK;
     }
     return cat_update(d->cx, d->v, CAT_pg_auth_members, &old, row);
+}
+
+Status role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor)
+{
+    return add_member(d, role, member, admin, grantor, false);
 }
 
 Status role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only)
@@ -82,6 +92,7 @@ Status role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only)
         return ST_OK;
     }
     if (!admin_only) {
+        TRY(catalog_set_membership_options(d->cx, d->v, role, member, (MembershipOptions){0}));
         return cat_delete(d->cx, d->v, CAT_pg_auth_members, &old);
     }
     HeapValue row[] = {key[0], key[1], old.values[pg_auth_members_grantor], cat_bool(false)};
@@ -116,7 +127,7 @@ static Status may_grant(Ddl *d, const CatObject *role)
 
 /* WITH ADMIN, INHERIT or SET, each TRUE or FALSE. REVOKE ... OPTION FOR says FALSE. */
 typedef struct MemberOptions {
-    bool admin, no_admin, inherit, no_inherit, no_set;
+    bool admin, no_admin, inherit, no_inherit, set, no_set;
 } MemberOptions;
 
 static Status read_options(Ddl *d, const AstList *options, MemberOptions *out)
@@ -132,6 +143,7 @@ static Status read_options(Ddl *d, const AstList *options, MemberOptions *out)
             out->inherit = value;
             out->no_inherit = !value;
         } else if (str_eq(option->name, STR_LIT("set"))) {
+            out->set = value;
             out->no_set = !value;
         } else {
             return ddl_fail(d, option->node.location, ST_SYNTAX_ERROR, "unrecognized role option \"%s\"", option->name.p);
@@ -140,45 +152,38 @@ static Status read_options(Ddl *d, const AstList *options, MemberOptions *out)
     return ST_OK;
 }
 
-/* PostgreSQL 16 keeps INHERIT and SET for each membership. Here the member's INHERIT attribute holds for all of them. */
-static Status check_options(Ddl *d, const MemberOptions *o, Oid member)
+/* Of a membership that exists. An INHERIT that agrees with the member's attribute is kept only where that can be stored. */
+static Status change_options(Ddl *d, const MemberOptions *o, Oid role, Oid member)
 {
+    MembershipOptions options;
     CatObject m;
-    if (o->no_set) {
-        Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "a membership without the SET option is not supported");
-        err_detail(d->cx->err, "Every member of a role may SET ROLE to it.");
-        return st;
-    }
+    TRY(catalog_membership_options(d->cx, d->v, role, member, &options));
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, member, &m));
-    if (m.inherit ? o->no_inherit : o->inherit) {
-        Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                             "a membership with INHERIT %s is not supported for role \"%s\", which is %s",
-                             m.inherit ? "FALSE" : "TRUE", m.name, m.inherit ? "INHERIT" : "NOINHERIT");
-        err_hint(d->cx->err, "ALTER ROLE ... %s changes this for all memberships of the role.",
-                 m.inherit ? "NOINHERIT" : "INHERIT");
-        return st;
+    const bool can_store = catalog_active_format(d->v->catalog) >= catalog_format_of_builtin(OID_FIRST_NEWER);
+    if ((o->inherit || o->no_inherit) && (can_store || o->inherit != m.inherit)) {
+        options.inherits = o->inherit ? INHERITS_ALWAYS : INHERITS_NEVER;
     }
-    return ST_OK;
+    options.no_set = o->no_set || (options.no_set && !o->set);
+    return catalog_set_membership_options(d->cx, d->v, role, member, options);
 }
 
 static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid member, Oid grantor)
 {
-    MemberOptions options;
-    const MemberOptions *o = &options;
-    TRY(read_options(d, &q->options, &options));
-    TRY(check_options(d, o, member));
-    if (!q->is_grant) {
-        return o->no_inherit ? ST_OK : role_drop_member(d, role, member, o->no_admin);
+    const HeapValue key[] = {cat_oid(role), cat_oid(member)};
+    MemberOptions o;
+    CatRow old;
+    TRY(read_options(d, &q->options, &o));
+    TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, ARRAY_LEN(key), &old));
+    const bool has_options = o.inherit || o.no_inherit || o.set || o.no_set;
+    if (!q->is_grant && (!has_options || old.values == NULL)) {
+        return role_drop_member(d, role, member, o.no_admin);
     }
-    if (o->no_admin) {
-        CatRow old;
-        HeapValue key[2] = {cat_oid(role), cat_oid(member)};
-        TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
-        if (old.values != NULL && old.values[pg_auth_members_admin_option].u8) {
-            return role_drop_member(d, role, member, true);
-        }
+    if (o.no_admin && old.values != NULL && old.values[pg_auth_members_admin_option].u8) {
+        TRY(role_drop_member(d, role, member, true));
+    } else {
+        TRY(add_member(d, role, member, o.admin, grantor, has_options));
     }
-    return role_add_member(d, role, member, o->admin, grantor);
+    return has_options ? change_options(d, &o, role, member) : ST_OK;
 }
 
 Status role_grant(Ddl *d, const AstGrantRoleStmt *q)

@@ -81,8 +81,12 @@ const ObjectClass EVENT_TRIGGER_CLASS = {.class_id = CLASS_EVENT_TRIGGER,
 
 /* ---- CREATE ---- */
 
-static Status check_event(Ddl *d, Str event)
+static Status check_event(Ddl *d, Str event, bool has_filters)
 {
+    if (str_eq(event, STR_LIT(EVENT_LOGIN))) {
+        return has_filters ? ddl_unsupported(d, -1, "tag filtering for login event triggers")
+                           : ddl_require_newest_format(d, "the event", EVENT_LOGIN);
+    }
     if (str_eq(event, STR_LIT("table_rewrite"))) {
         return ddl_unsupported(d, -1, "the event table_rewrite");
     }
@@ -150,7 +154,7 @@ Status ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q)
         err_hint(d->cx->err, "Must be superuser to create an event trigger.");
         return st;
     }
-    TRY(check_event(d, q->event));
+    TRY(check_event(d, q->event, q->filters.count > 0));
     TRY(read_filters(d, &q->filters, &row[pg_event_trigger_evttags]));
     TRY(check_name(d, NULL, q->name, 0));
     TRY(trigger_find_function(d, &q->function, OID_EVENT_TRIGGER, &function.oid));

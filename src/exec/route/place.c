@@ -112,14 +112,19 @@ static Status tell_moved(Batch *b)
                : ST_OK;
 }
 
-static Status hand_over(Routing *r, uint32_t member, uint16_t row)
+static Status hand_over(Routing *r, const Chunk *rows, uint16_t row, TargetRole role)
 {
     WriteTarget *adopter;
     ExecAnswer answer;
-    ASSERT(r->adopter == NULL);
-    TRY(routing_target(r, member, TARGET_ADOPTS, &adopter));
+    uint32_t member;
+    if (r->adopter != NULL) { /* MERGE has looked again at a row, has moved it, and now inserts its former match */
+        return err_set(r->op->exec->cx->err, ST_SERIALIZATION_FAILURE,
+                       "could not serialize access due to concurrent update");
+    }
+    TRY(routing_find(r, rows, row, &member));
+    TRY(routing_target(r, member, role, &adopter));
     r->adopted_row = row;
-    r->adopted = *r->row;
+    r->adopted = *rows;
     r->adopted.sel = &r->adopted_row;
     r->adopted.sel_count = 1;
     TRY(target_step(adopter, &r->adopted, &answer));
@@ -132,7 +137,6 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     Writer *w = b->writer;
     Routing *r = w->placed->routing;
     const uint16_t row = (uint16_t)batch_number(b, 0);
-    uint32_t member;
     if (w->placed->member == 0 || b->plan->conflict != NULL) {
         return refuse_move(b);
     }
@@ -151,8 +155,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     TRY(write_capture(w, b->old, NULL));
     TRY(txn_write_deferred(&w->cx, w->env->txn)); /* the checks of foreign and unique keys must meet all entries */
     TRY(tell_moved(b));
-    TRY(routing_find(r, named_rows(b), row, &member));
-    return hand_over(r, member, row);
+    return hand_over(r, named_rows(b), row, TARGET_ADOPTS);
 }
 
 /* ---- MERGE ---- */
@@ -160,17 +163,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
 Status target_insert(WriteTarget *t, Batch *b, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
-        uint16_t row = (uint16_t)batch_number(b, b->next + i);
-        Chunk one = *b->row;
-        WriteTarget *inserter;
-        ExecAnswer answer;
-        uint32_t member;
-        one.sel = &row;
-        one.sel_count = 1;
-        TRY(routing_find(t->routing, &one, row, &member));
-        TRY(routing_target(t->routing, member, TARGET_INSERTS, &inserter));
-        TRY(target_step(inserter, &one, &answer));
-        ASSERT(answer == EXEC_INPUT);
+        TRY(hand_over(t->routing, b->row, (uint16_t)batch_number(b, b->next + i), TARGET_INSERTS));
     }
     return ST_OK;
 }

@@ -269,8 +269,9 @@ static Status feed_run(Routing *r, ExecAnswer *out_answer)
     uint32_t n = 0;
     limit_targets(r);
     TRY(routing_target(r, member, inserts(r) ? TARGET_INSERTS : TARGET_CHANGES, &r->current));
-    /* A row that moves is returned by another target, before the next row is changed. */
-    const uint32_t most = target_goes_row_by_row(r->current) ? 1 : UINT32_MAX;
+    /* A row that moves, or that MERGE inserts, is returned by another target, before the next row is changed. */
+    const bool merge_returns = r->op->node->kind == PHYSICAL_MERGE_INTO && r->op->node->n_columns > 0;
+    const uint32_t most = merge_returns || target_goes_row_by_row(r->current) ? 1 : UINT32_MAX;
     for (; r->at < r->n_rows && r->sorted[r->at] >> 16 == member && n < most; r->at++) {
         r->numbers[n++] = (uint16_t)r->sorted[r->at];
     }
@@ -295,8 +296,7 @@ static Status advance(Routing *r, WriteTarget **out_giver)
     if (r->current != NULL || r->at < r->n_rows) {
         TRY(r->current != NULL ? target_step(r->current, NULL, &answer) : feed_run(r, &answer));
         r->current = answer == EXEC_OUTPUT ? r->current : NULL;
-        if (r->adopter != NULL) {
-            ASSERT(r->current == NULL);
+        if (r->adopter != NULL && r->current == NULL) {
             r->current = r->adopter;
             r->adopter = NULL;
         }

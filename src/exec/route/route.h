@@ -120,7 +120,7 @@ STATUS target_place_updated(Batch *b);
 STATUS target_place_inserted(Batch *b);
 /* batch_change for a row that leaves. */
 STATUS target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid);
-/* Inserts the next n rows of a batch whose Writer routes; nothing is returned. */
+/* Inserts the next n rows of a batch whose Writer routes. With RETURNING n is 1, and the partition returns the row. */
 STATUS target_insert(WriteTarget *t, Batch *b, uint32_t n);
 
 #endif

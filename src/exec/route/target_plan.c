@@ -205,9 +205,18 @@ static Status translate_conflict(const Translation *x, const PhysicalModify *fro
 static Status translate_returning(const Translation *x, ExprLayout layout, PhysicalModify *io)
 {
     TRY(append_layout(x, (ExprLayout){x->child->ids, x->child->types, x->child->n_columns}, &layout));
-    for (uint32_t i = 0; i < io->system.n; i++) {
-        TRY(append_layout(x, (ExprLayout){&io->system.v[i].id, &io->system.v[i].type, 1}, &layout));
+    LogicalColumn *system = ARENA_ARRAY(x->arena, LogicalColumn, io->system.n + 1);
+    if (system == NULL) {
+        return nomem(x);
     }
+    for (uint32_t i = 0; i < io->system.n; i++) {
+        system[i] = io->system.v[i];
+        if (system[i].attribute > 0) {
+            system[i].attribute = x->member->attributes[system[i].attribute - 1];
+        }
+        TRY(append_layout(x, (ExprLayout){&system[i].id, &system[i].type, 1}, &layout));
+    }
+    io->system.v = system;
     return compile(x, &layout, &io->returning);
 }
 

@@ -611,13 +611,23 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
  * In PostgreSQL xmax names who has deleted or locked a version, and the lock that ON CONFLICT DO UPDATE takes passes to the new one: by that
  * clients tell an updated row from an inserted one.
  */
-static void show_system(Batch *b, uint32_t number, Tid tid)
+static void show_system(Batch *b, uint32_t i, Tid tid)
 {
+    static const char actions[][7] = {
+        [LOGICAL_INSERT] = "INSERT", [LOGICAL_UPDATE] = "UPDATE", [LOGICAL_DELETE] = "DELETE"};
+    const uint32_t number = batch_number(b, i);
     const uint32_t own = (uint32_t)txn_id(b->writer->env->txn).v;
     const bool held = b->kind == LOGICAL_DELETE || (b->kind == LOGICAL_UPDATE && b->plan->conflict != NULL);
     for (uint32_t k = 0; k < b->plan->system.n; k++) {
         int16_t attribute = b->plan->system.v[k].attribute;
-        if (attribute == ATTRIBUTE_XMAX && held) {
+        if (attribute == ATTRIBUTE_ACTION) {
+            *(StrView *)vec_at(&b->system[k], number) =
+                strview_make(actions[b->writer->adopts ? LOGICAL_UPDATE : b->kind], sizeof *actions - 1);
+        } else if (attribute > 0) { /* of the row that ON CONFLICT has met */
+            const HeapValue none = heap_null();
+            const uint16_t physical = b->writer->rel->columns[attribute - 1].physical;
+            heap_value_show(&b->system[k], number, b->old != NULL ? &write_row(b->writer, b->old, i)[physical] : &none);
+        } else if (attribute == ATTRIBUTE_XMAX && held) {
             *(uint32_t *)vec_at(&b->system[k], number) = own;
         } else {
             scan_system_column(b->writer->rel, attribute, &b->system[k], number, &tid, &own, 1);
@@ -630,7 +640,7 @@ void batch_note_done(Batch *b, uint32_t i, Tid tid)
     const uint32_t number = batch_number(b, i);
     b->done[b->n_done++] = (uint16_t)number;
     if (b->plan->system.n > 0) {
-        show_system(b, number, tid);
+        show_system(b, i, tid);
     }
 }
 

@@ -4,7 +4,7 @@
  * The child is the join of source and target; its chunks are worked off in rounds (merge_when.h).
  *
  * A target row that another transaction has changed since the snapshot (READ COMMITTED) is locked, its newest version is put beside the
- * source row, and the two are a round of their own: matched if ON still holds, not matched if it does not or the row is gone. No other
+ * source row, and the two are a round of their own: matched if ON still holds, not matched, by either side, if it does not or the row is gone. No other
  * match is searched for. The join is not run again, as it is for UPDATE (again.c): the source row is at hand.
  *
  * Invariants
@@ -35,6 +35,10 @@ typedef struct MergeInto {
     uint32_t rows_max; /* of a round */
     Whens whens;
     Recheck *recheck;
+    OpExprs has_source;
+    Chunk *out;
+    const Chunk *in;    /* being worked off; NULL = the next one is wanted */
+    uint32_t in_at, at; /* the first of its rows that has been in no round; the next position of the round */
     bool begun;
 } MergeInto;
 
@@ -56,6 +60,7 @@ static bool goes_row_by_row(const PhysicalMergeInto *plan)
     uint32_t effects = 0;
     for (const PhysicalWhen *w = plan->whens; w < plan->whens + plan->n_whens; w++) {
         effects += count_effects(&w->condition) + (w->action != NULL ? count_effects(&w->action->values) : 0);
+        effects += w->action != NULL ? count_effects(&w->action->returning) : 0;
     }
     return effects > 1 || plan->relation->fires.before_row != 0;
 }
@@ -74,6 +79,8 @@ static Status merge_into_open(Op *op)
     if (op->target != NULL) {
         target_adopt_writer(op->target, &m->writer);
     }
+    TRY(op_exprs_open(op, &m->plan->has_source, op->capacity, &m->has_source));
+    TRY(op_new_view(op, op->node->types, op->node->n_columns, &m->out));
     return whens_open(op, &m->writer, m->rows_max, &m->whens);
 }
 
@@ -119,6 +126,7 @@ static void merge_into_end(Op *op)
 {
     MergeInto *m = op->state;
     recheck_end(m);
+    op_exprs_end(&m->has_source);
     whens_end(&m->whens);
     write_done(&m->writer);
 }
@@ -165,60 +173,83 @@ static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
     scan_system(&target, r->row, number, &tid, &r->stamp, 1);
 }
 
-/* `tid`: where the target's row is now; TID_NONE: it is gone. */
-static STATUS merge_again(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
+/* A round of one row. */
+static STATUS merge_one(MergeInto *m, const Chunk *in, uint16_t number, Tid tid, bool has_source)
 {
-    uint32_t matches = 0, at = 0;
+    Whens *w = &m->recheck->whens;
     TxnRowResult result;
-    TRY(m->recheck == NULL ? recheck_open(m) : ST_OK);
-    Recheck *r = m->recheck;
-    if (!tid_eq(tid, TID_NONE)) {
-        uint16_t passed;
-        TRY(read_newest(m, tid));
-        show_newest(m, in, number, tid);
-        TRY(expr_filter(r->on.state, r->row, &number, 1, &passed, &matches));
-    }
-    r->whens.n = 1;
-    r->whens.numbers[0] = number;
-    r->whens.tids[0] = matches > 0 ? tid : TID_NONE;
-    TRY(whens_deal(&r->whens, matches > 0 ? r->row : in));
-    TRY(whens_write(&r->whens, &at, &result, &tid));
+    uint32_t at = 0;
+    w->n = 1;
+    w->numbers[0] = number;
+    w->tids[0] = tid;
+    w->has_source[0] = has_source;
+    TRY(whens_deal(w, in));
+    TRY(whens_write(w, &at, &result, &tid));
     /* M2; but a WITH query that a clause has read only now may have changed the row. */
     ASSERT(result == TXN_ROW_OK || result == TXN_ROW_SELF);
     return result == TXN_ROW_OK ? ST_OK : second_time(m);
 }
 
+/* `tid`: where the target's row is now; TID_NONE: it is gone. */
+static STATUS merge_again(MergeInto *m, uint16_t number, Tid tid, bool has_source)
+{
+    uint32_t matches = 0;
+    TRY(m->recheck == NULL ? recheck_open(m) : ST_OK);
+    Recheck *r = m->recheck;
+    if (!tid_eq(tid, TID_NONE)) {
+        uint16_t passed;
+        TRY(read_newest(m, tid));
+        show_newest(m, m->in, number, tid);
+        TRY(has_source ? expr_filter(r->on.state, r->row, &number, 1, &passed, &matches) : ST_OK);
+        TRY(merge_one(m, r->row, number, tid, matches > 0));
+    }
+    return has_source && matches == 0 ? merge_one(m, m->in, number, TID_NONE, true) : ST_OK;
+}
+
 /* ---- the operator ---- */
 
-static STATUS begin_round(MergeInto *m, const Chunk *in, uint32_t first)
+static STATUS begin_round(MergeInto *m)
 {
     Whens *w = &m->whens;
-    const Vector *tids = &in->columns[m->plan->row];
-    uint32_t left = chunk_rows(in) - first;
+    const Vector *tids = &m->in->columns[m->plan->row];
+    const uint32_t left = chunk_rows(m->in) - m->in_at;
     w->n = left < m->rows_max ? left : m->rows_max;
     for (uint32_t i = 0; i < w->n; i++) {
-        uint32_t number = sel_row(in->sel, first + i);
+        uint32_t number = sel_row(m->in->sel, m->in_at + i);
         w->numbers[i] = (uint16_t)number;
         w->tids[i] = vec_is_null(tids, number) ? TID_NONE : *(const Tid *)vec_at(tids, number);
     }
-    return whens_deal(w, in);
+    TRY(m->has_source.state != NULL ? op_exprs_eval(&m->has_source, m->in, w->numbers, w->n) : ST_OK);
+    for (uint32_t i = 0; i < w->n; i++) {
+        w->has_source[i] =
+            m->has_source.state == NULL || *(const uint8_t *)vec_at(m->has_source.values[0], w->numbers[i]) != 0;
+    }
+    m->in_at += w->n;
+    m->at = 0;
+    TRY(ctx_poll(m->op->exec->cx));
+    return whens_deal(w, m->in);
 }
 
-static STATUS write_round(MergeInto *m, const Chunk *in)
+static STATUS write_next(MergeInto *m)
 {
-    for (uint32_t at = 0; at < m->whens.n;) {
-        const uint16_t number = m->whens.numbers[at];
-        TxnRowResult result;
-        Tid tid = TID_NONE;
-        TRY(whens_write(&m->whens, &at, &result, &tid));
-        switch (result) {
-        case TXN_ROW_OK: break;
-        case TXN_ROW_SELF: return second_time(m);
-        case TXN_ROW_CHANGED: TRY(merge_again(m, in, number, tid)); break;
-        case TXN_ROW_GONE: TRY(merge_again(m, in, number, TID_NONE)); break;
-        }
+    const uint16_t number = m->whens.numbers[m->at];
+    const bool has_source = m->whens.has_source[m->at];
+    TxnRowResult result;
+    Tid tid = TID_NONE;
+    TRY(whens_write(&m->whens, &m->at, &result, &tid));
+    switch (result) {
+    case TXN_ROW_OK: break;
+    case TXN_ROW_SELF: return second_time(m);
+    case TXN_ROW_CHANGED: return merge_again(m, number, tid, has_source);
+    case TXN_ROW_GONE: return merge_again(m, number, TID_NONE, has_source);
     }
     return ST_OK;
+}
+
+static Batch *unreturned(MergeInto *m)
+{
+    Batch *b = whens_unreturned(&m->whens);
+    return b != NULL || m->recheck == NULL ? b : whens_unreturned(&m->recheck->whens);
 }
 
 static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
@@ -227,16 +258,30 @@ static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     const bool hooked = op->target == NULL && write_has_statement_hooks(op->exec->env, m->plan->relation);
     TRY(hooked && !m->begun ? write_statement_begins(op) : ST_OK);
     m->begun = true;
-    for (uint32_t first = 0; in != NULL && first < chunk_rows(in); first += m->rows_max) {
-        TRY(begin_round(m, in, first));
-        TRY(write_round(m, in));
-        TRY(ctx_poll(op->exec->cx));
+    if (in != NULL) {
+        m->in = in;
+        m->in_at = 0;
+    }
+    while (m->in != NULL) {
+        Batch *written = op->node->n_columns > 0 ? unreturned(m) : NULL;
+        if (written != NULL) {
+            op->out = m->out;
+            *out_answer = EXEC_OUTPUT;
+            return batch_return(written, m->out);
+        }
+        if (m->at < m->whens.n) {
+            TRY(write_next(m));
+        } else if (m->in_at < chunk_rows(m->in)) {
+            TRY(begin_round(m));
+        } else {
+            m->in = NULL;
+        }
     }
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
     return hooked && op->ended[0] ? write_statement_ends(op) : ST_OK;
 }
 
-/* It is the top of its plan, which nothing restarts. */
+/* It is the top of its plan or of a WITH query, which nothing restarts. */
 const OpClass op_merge_into = {
     .state_bytes = sizeof(MergeInto),
     .open = merge_into_open,

@@ -28,8 +28,10 @@ STATUS whens_open(Op *op, Writer *writer, uint32_t rows_max, Whens *out)
                    .seen = {TS_NONE},
                    .numbers = ARENA_ARRAY(a, uint16_t, rows_max),
                    .tids = ARENA_ARRAY(a, Tid, rows_max),
+                   .has_source = ARENA_ARRAY(a, bool, rows_max),
                    .taken = ARENA_ARRAY(a, WhenClause *, rows_max)};
-    if (numbers == NULL || out->clauses == NULL || out->numbers == NULL || out->tids == NULL || out->taken == NULL) {
+    if (numbers == NULL || out->clauses == NULL || out->numbers == NULL || out->tids == NULL || out->taken == NULL ||
+        out->has_source == NULL) {
         return ctx_nomem(op->exec->cx, plan->n_whens * sizeof(WhenClause));
     }
     for (uint32_t i = 0; i < plan->n_whens; i++) {
@@ -67,7 +69,8 @@ static STATUS choose(const Whens *w, WhenClause *c, const Chunk *in, uint32_t *o
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < w->n; i++) {
-        if (w->taken[i] == NULL && c->plan->matched != tid_eq(w->tids[i], TID_NONE)) {
+        if (w->taken[i] == NULL && c->plan->matched != tid_eq(w->tids[i], TID_NONE) &&
+            c->plan->no_source != w->has_source[i]) {
             c->numbers[n++] = w->numbers[i];
         }
     }
@@ -119,13 +122,17 @@ STATUS whens_deal(Whens *w, const Chunk *in)
 static STATUS insert_next(Batch *b, uint32_t n)
 {
     HeapValue *rows;
+    Tid tids[WHEN_ROWS];
     uint32_t done;
     TRY(write_rows(b->writer, &b->arena, n, &rows));
     for (uint32_t i = 0; i < n; i++) {
         batch_new_row(b, b->next + i, write_row(b->writer, rows, i));
     }
-    Status st = write_insert(b->writer, rows, n, NULL, &done);
+    Status st = write_insert(b->writer, rows, n, tids, &done);
     arena_reset(&b->writer->scratch);
+    for (uint32_t i = 0; i < n && st == ST_OK && b->plan->returning.n > 0; i++) {
+        batch_note_done(b, b->next + i, tids[i]);
+    }
     return st;
 }
 
@@ -143,17 +150,32 @@ STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out
     if (b->next == b->limit) {
         return batch_violation(b, w->tids[at]);
     }
-    while (b->kind == LOGICAL_INSERT && b->next + n < b->limit && w->taken[at + n] == c) {
+    const bool in_bulk = b->kind == LOGICAL_INSERT && !(b->writer->routes && w->op->node->n_columns > 0);
+    while (in_bulk && b->next + n < b->limit && w->taken[at + n] == c) {
         n++;
     }
     TRY(b->writer->routes           ? target_insert(w->op->target, b, n)
         : b->kind == LOGICAL_INSERT ? insert_next(b, n)
                                     : batch_change(b, b->next, w->tids[at], out_result, out_tid));
+    if (*out_result == TXN_ROW_OK && !b->skipped) {
+        const bool is_of_statement = (w->op->target != NULL ? w->op->parent : w->op) == w->op->exec->root;
+        w->op->stats.merged[b->kind] += n;
+        w->op->exec->rows_changed += is_of_statement && !b->writer->routes ? n : 0; /* the partitions count theirs */
+        if (b->kind != LOGICAL_INSERT && b->plan->returning.n > 0) {
+            batch_note_done(b, b->next, *out_tid);
+        }
+    }
     b->next += n;
     *io_at = at + n;
-    if (*out_result == TXN_ROW_OK && !b->skipped) {
-        w->op->stats.merged[b->kind] += n;
-        w->op->exec->rows_changed += b->writer->routes ? 0 : n; /* the partitions count theirs */
-    }
     return ST_OK;
+}
+
+Batch *whens_unreturned(Whens *w)
+{
+    for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
+        if (w->clauses[i].batch.n_done > 0) {
+            return &w->clauses[i].batch;
+        }
+    }
+    return NULL;
 }

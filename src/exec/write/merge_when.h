@@ -22,6 +22,7 @@ typedef struct Whens {
     uint32_t n;
     uint16_t *numbers;  /* in the chunk */
     Tid *tids;          /* TID_NONE: not matched */
+    bool *has_source;
     WhenClause **taken; /* by which clause; NULL = none */
 } Whens;
 
@@ -29,12 +30,14 @@ typedef struct Whens {
 STATUS whens_open(Op *op, Writer *writer, uint32_t rows_max, Whens *out);
 void whens_end(Whens *w); /* also of a zeroed one */
 
-/* Begins the round that the caller has put into n, numbers and tids. `in` has the child's columns, and stays valid until all is written. */
+/* Begins the round that the caller has put into n, numbers, tids and has_source. `in` has the child's columns, and stays valid until all is written. */
 STATUS whens_deal(Whens *w, const Chunk *in);
 /*
  * Does to the row at position *io_at what its clause says, counts it, and steps behind it; rows that are inserted go several at a time.
  * Results as txn_update: but for TXN_ROW_OK it was one matched row, which is left as it was.
  */
 STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out_tid);
+
+Batch *whens_unreturned(Whens *w); /* one that has written rows which RETURNING has yet to show; NULL = none */
 
 #endif

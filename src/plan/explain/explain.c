@@ -815,19 +815,52 @@ static void put_time(Explain *x, const char *label, double ms)
 static void put_planning(Explain *x)
 {
     const ExplainPages *p = &x->o->planning_pages;
-    if (!x->o->buffers || (is_text(x) && p->hit + p->read == 0)) {
+    const bool has_pages = x->o->buffers && (!is_text(x) || p->hit + p->read > 0);
+    const size_t kb = (x->o->planning_bytes + 1023) / 1024;
+    if (!has_pages && kb == 0) {
         return;
     }
     if (!is_text(x)) {
         explain_open(x, "Planning", "Planning", '{');
-        put_pages(x, p);
-        explain_close(x, "Planning", '}');
     } else {
         strbuf_puts(x->out, "Planning:\n");
         x->indent = 1;
+    }
+    if (has_pages) {
         put_pages(x, p);
+    }
+    if (kb > 0 && is_text(x)) {
+        strbuf_printf(x->out, "  Memory: used=%zukB  allocated=%zukB\n", kb, kb);
+    } else if (kb > 0) {
+        explain_number(x, "Memory Used", (double)kb, 0);
+        explain_number(x, "Memory Allocated", (double)kb, 0);
+    }
+    if (!is_text(x)) {
+        explain_close(x, "Planning", '}');
+    } else {
         x->indent = 0;
     }
+}
+
+static void put_serialization(Explain *x)
+{
+    const ExplainOptions *o = x->o;
+    const unsigned long long kb = ((unsigned long long)o->serialized_bytes + 1023) / 1024;
+    if (is_text(x)) {
+        strbuf_puts(x->out, "Serialization: ");
+        if (o->timing) {
+            strbuf_printf(x->out, "time=%.3f ms  ", o->serialize_ms);
+        }
+        strbuf_printf(x->out, "output=%llukB  format=%s\n", kb, o->serialized_as);
+        return;
+    }
+    explain_open(x, "Serialization", "Serialization", '{');
+    if (o->timing) {
+        explain_number(x, "Time", o->serialize_ms, 3);
+    }
+    explain_number(x, "Output Volume", (double)kb, 0);
+    explain_text(x, "Format", o->serialized_as);
+    explain_close(x, "Serialization", '}');
 }
 
 static void put_settings(Explain *x)
@@ -863,6 +896,9 @@ static void put_summary(Explain *x)
     if (x->o->actual != NULL && !is_text(x)) {
         explain_open(x, "Triggers", "Triggers", '[');
         explain_close(x, "Triggers", ']');
+    }
+    if (x->o->serialized_as != NULL) {
+        put_serialization(x);
     }
     if (x->o->summary && x->o->actual != NULL) {
         put_time(x, "Execution Time", x->o->execution_ms);

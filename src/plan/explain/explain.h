@@ -54,6 +54,9 @@ typedef struct ExplainOptions {
     uint32_t n_settings;
     bool has_settings; /* they are asked for */
     ExplainPages planning_pages;
+    size_t planning_bytes;        /* MEMORY: what the plan holds; 0 = not asked for */
+    const char *serialized_as;    /* SERIALIZE: "text" or "binary"; NULL = the rows were not converted */
+    double serialize_ms, serialized_bytes;
     double planning_ms, execution_ms; /* with `summary`; execution only with `actual` */
     /* ANALYZE: by node number (Physical.id); NULL = not executed. */
     void (*actual)(void *arg, uint32_t node, ExplainActual *out);

@@ -175,12 +175,19 @@ static Status cut_merge_join(Cutter *c, const Logical *l, Part *out)
     Pair pair = {.kind = join->u.join.kind};
     Exprs on_target = {0};
     Part source, target;
+    if (l->u.modify.merge->has_source != NULL && site_is_remote(spread_of_table(c, l->u.modify.relation).site)) {
+        return placement_refuse(
+            c->p.cx, "Use a separate UPDATE or DELETE with NOT EXISTS.",
+            "WHEN NOT MATCHED BY SOURCE is not supported for \"%s\", whose rows are in other groups",
+            l->u.modify.relation->name);
+    }
     TRY(tree_conjuncts(c, join->u.join.condition, &pair.conds));
     for (uint32_t i = 0; i < pair.conds.n; i++) {
         const Expr *e = pair.conds.v[i];
         Named named;
         TRY(tree_names(c, e, &join->right->columns, &named));
-        TRY(named.own && !named.other && build_is_simple(e) ? ADD(c, &on_target, e) : ST_OK);
+        const bool filters = named.own && !named.other && l->u.modify.merge->has_source == NULL;
+        TRY(filters && build_is_simple(e) ? ADD(c, &on_target, e) : ST_OK);
     }
     TRY(cut_settled(c, join->left, &no_conds, &source));
     TRY(cut_settled(c, join->right, &on_target, &target));

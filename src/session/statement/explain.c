@@ -12,7 +12,8 @@
 #include "session/statement/explain.h"
 
 typedef struct Options {
-    bool analyze, verbose, costs, buffers, wal, settings, timing, summary;
+    bool analyze, verbose, costs, buffers, wal, settings, timing, summary, memory, generic_plan;
+    const char *serialize; /* "text" or "binary"; NULL = none */
     bool timing_set, summary_set;
     const char *command; /* what is explained */
     bool fills;          /* the plan is the INSERT behind CREATE TABLE AS, of which only the query is shown */
@@ -63,6 +64,16 @@ static Status read_format(Session *s, const AstDefElem *d, Options *o)
     return st;
 }
 
+static Status read_serialize(Session *s, const AstDefElem *d, Options *o)
+{
+    const Str w = d->arg != NULL ? word_of(d->arg) : STR_LIT("text");
+    o->serialize = str_eq(w, STR_LIT("text")) ? "text" : str_eq(w, STR_LIT("binary")) ? "binary" : NULL;
+    return o->serialize != NULL || str_eq(w, STR_LIT("none")) || str_eq(w, STR_LIT("off"))
+               ? ST_OK
+               : err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
+                         "unrecognized value for EXPLAIN option \"serialize\": \"%.*s\"", (int)w.len, w.p);
+}
+
 static Status read_option(Session *s, const AstDefElem *d, Options *o)
 {
     const struct {
@@ -74,6 +85,8 @@ static Status read_option(Session *s, const AstDefElem *d, Options *o)
                  {"buffers", &o->buffers, NULL},
                  {"wal", &o->wal, NULL},
                  {"settings", &o->settings, NULL},
+                 {"memory", &o->memory, NULL},
+                 {"generic_plan", &o->generic_plan, NULL},
                  {"timing", &o->timing, &o->timing_set},
                  {"summary", &o->summary, &o->summary_set}};
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
@@ -86,6 +99,9 @@ static Status read_option(Session *s, const AstDefElem *d, Options *o)
     }
     if (str_eq(d->name, STR_LIT("format"))) {
         return read_format(s, d, o);
+    }
+    if (str_eq(d->name, STR_LIT("serialize"))) {
+        return read_serialize(s, d, o);
     }
     Status st = err_set(&s->error, ST_SYNTAX_ERROR, "unrecognized EXPLAIN option \"%s\"", d->name.p);
     err_position(&s->error, d->node.location + 1);
@@ -103,6 +119,13 @@ static Status read_options(Session *s, const AstExplainStmt *stmt, Options *out)
     }
     if (o.timing_set && o.timing && !o.analyze) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "EXPLAIN option TIMING requires ANALYZE");
+    }
+    if (o.serialize != NULL && !o.analyze) {
+        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "EXPLAIN option SERIALIZE requires ANALYZE");
+    }
+    if (o.generic_plan && o.analyze) {
+        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
+                       "EXPLAIN options ANALYZE and GENERIC_PLAN cannot be used together");
     }
     o.timing = o.timing_set ? o.timing : o.analyze;
     o.summary = o.summary_set ? o.summary : o.analyze;
@@ -162,18 +185,47 @@ void explain_actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .by_group = exec_remote_rows(arg, node)};
 }
 
-static Status run_to_end(Session *s, Exec *exec)
+static double ms_since(int64_t us)
+{
+    return (double)(os_monotonic_us() - us) / 1000;
+}
+
+/* Converts the rows as for a client, and counts the bytes of their DataRow messages. */
+static Status serialize(Session *s, const Portal *p, const Chunk *rows, ExplainOptions *show)
+{
+    const int64_t begin_us = os_monotonic_us();
+    const uint32_t width = plan_columns(p->plan)->n;
+    const ValueType *types = p->plan->physical->root->types;
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    Status st = ST_OK;
+    StrBuf value;
+    strbuf_init(&value, &s->budget);
+    show->serialized_bytes += (double)chunk_rows(rows) * (double)(sizeof(uint16_t) + width * sizeof(uint32_t));
+    for (uint32_t i = 0; i < chunk_rows(rows) * width && st == ST_OK; i++) {
+        const ArenaMark mark = arena_mark(fx.arena);
+        const uint32_t row = sel_row(rows->sel, i / width), k = i % width;
+        strbuf_reset(&value);
+        if (!vec_is_null(&rows->columns[k], row)) {
+            st = (show->serialized_as[0] == 'b' ? type_send : type_out)(&fx, &types[k], vec_at(&rows->columns[k], row),
+                                                                        &value);
+        }
+        st = st == ST_OK && value.failed ? ctx_nomem(&s->cx, value.len) : st;
+        show->serialized_bytes += (double)value.len;
+        arena_rewind(fx.arena, mark);
+    }
+    strbuf_done(&value);
+    show->serialize_ms += ms_since(begin_us);
+    return st;
+}
+
+static Status run_to_end(Session *s, const Portal *p, Exec *exec, ExplainOptions *show)
 {
     for (ExecAnswer answer = EXEC_OUTPUT; answer != EXEC_DONE;) {
         Chunk *c;
         TRY(exec_next(exec, &c, &answer));
+        TRY(answer == EXEC_OUTPUT && show->serialized_as != NULL ? serialize(s, p, c, show) : ST_OK);
     }
     return references_settle(s);
-}
-
-static double ms_since(int64_t us)
-{
-    return (double)(os_monotonic_us() - us) / 1000;
 }
 
 static Status analyse(Session *s, Portal *p, const Options *o, ExplainOptions *show, Exec **out_exec)
@@ -193,7 +245,8 @@ static Status analyse(Session *s, Portal *p, const Options *o, ExplainOptions *s
     if (o->buffers || o->wal) {
         exec_take_pages(*out_exec);
     }
-    TRY(run_to_end(s, *out_exec));
+    show->serialized_as = o->serialize;
+    TRY(run_to_end(s, p, *out_exec, show));
     show->execution_ms = ms_since(begin_us);
     show->actual = explain_actual_of;
     show->arg = *out_exec;
@@ -275,6 +328,7 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
                            .buffers = o->buffers,
                            .wal = o->wal,
                            .planning_pages = planning_pages,
+                           .planning_bytes = o->memory ? p->plan->arena.total_bytes : 0,
                            .planning_ms = planning_ms};
     Status st = o->settings ? explain_list_settings(s, p, &show) : ST_OK;
     st = st == ST_OK && o->analyze ? analyse(s, p, o, &show, &exec) : st;
@@ -358,6 +412,12 @@ Status explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p)
     if (tree_creates_table_as(stmt->query)) {
         return explain_create_as(&x, s, p, stmt->query);
     }
-    TRY(find_plan(s, stmt->query, text, p, &x.o.command));
+    if (x.o.generic_plan && tree_is_planned(stmt->query)) { /* its parameters get types, but no values */
+        TRY(session_prepare(s));
+        TRY(plan_new(s, stmt->query, text, p->statement->params, p->statement->n_params, &p->plan));
+        TRY(plan_may_run(s, p->plan));
+    } else {
+        TRY(find_plan(s, stmt->query, text, p, &x.o.command));
+    }
     return show_planned(&x, s, p);
 }

@@ -300,7 +300,8 @@ Status event_triggers_begin(Session *s, const AstNode *tree, const char *tag, Ev
 {
     CatRowSet set;
     *out_run = NULL;
-    if (event_tag_kind(tag) != EVENT_TAG_FIRES || is_about_shared_object(tree)) {
+    if (event_tag_kind(tag) != EVENT_TAG_FIRES || is_about_shared_object(tree) ||
+        !setting_on(s->settings, SETTING_event_triggers)) {
         return ST_OK;
     }
     TRY(cat_find(&s->cx, &s->view, pg_event_trigger_oid_index, NULL, 0, &set));
@@ -346,4 +347,21 @@ Status event_triggers_end(EventRun *run, Status st)
     arena_done(&run->arena);
     mem_free(&s->budget, run, sizeof *run);
     return st;
+}
+
+Status event_triggers_login(Session *s)
+{
+    const EventRun run = {.session = s, .tag = "LOGIN"};
+    CatRowSet set;
+    bool any = false;
+    TRY(cat_find(&s->cx, &s->view, pg_event_trigger_oid_index, NULL, 0, &set));
+    for (uint32_t i = 0; i < set.n && !any && setting_on(s->settings, SETTING_event_triggers); i++) {
+        TRY(is_due(&run, set.rows[i].values, EVENT_LOGIN, &any));
+    }
+    if (!any) {
+        return ST_OK;
+    }
+    TRY(block_statement(s, NULL));
+    TRY(call_all(&run, EVENT_LOGIN));
+    return block_commit(s, NULL);
 }

@@ -12,6 +12,7 @@
 #define EVENT_COMMAND_START "ddl_command_start"
 #define EVENT_COMMAND_END "ddl_command_end"
 #define EVENT_SQL_DROP "sql_drop"
+#define EVENT_LOGIN "login"
 
 typedef enum EventTagKind {
     EVENT_TAG_UNKNOWN,
@@ -32,5 +33,7 @@ STATUS event_triggers_begin(Session *s, const AstNode *tree, const char *tag, Ev
 STATUS event_triggers_end(EventRun *run, Status st);
 /* Before an object is dropped; `original` and `normal` as in DdlObject. */
 STATUS event_triggers_note_dropped(Session *s, CatAddress object, bool original, bool normal);
+/* Fires the triggers on login in the transaction of the login, and commits it if there are any. */
+STATUS event_triggers_login(Session *s);
 
 #endif

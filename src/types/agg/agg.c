@@ -51,6 +51,7 @@ typedef struct Extreme {
     char *buf; /* of a long string: reused while it fits */
     uint32_t cap;
     bool any;
+    bool is_null; /* only of the first value */
 } Extreme;
 
 /* A copy of the value, in place of the one before. */
@@ -196,7 +197,7 @@ static Status extreme_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes,
     Extreme *s = state;
     ASSERT(bytes.len >= sizeof saved);
     memcpy(&saved, bytes.p, sizeof saved);
-    *s = (Extreme){0};
+    *s = (Extreme){.is_null = saved.is_null};
     if (!saved.any) {
         return ST_OK;
     }
@@ -207,6 +208,30 @@ static Status extreme_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes,
     }
     StrView v = strview_make(bytes.p + sizeof saved, (uint32_t)(bytes.len - sizeof saved));
     return extreme_take(fx, c, arena, s, &v);
+}
+
+/* ---- the first value ---- */
+
+/* `v` NULL is NULL. */
+static Status first_take(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const void *v)
+{
+    if (s->any || s->is_null) {
+        return ST_OK;
+    }
+    s->is_null = v == NULL;
+    return v != NULL ? extreme_keep(fx, c, arena, s, v) : ST_OK;
+}
+
+static Status first_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                           uint32_t row)
+{
+    return first_take(fx, c, arena, state, vec_is_null(args[0], row) ? NULL : vec_at(args[0], row));
+}
+
+static Status first_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    const Extreme *b = from;
+    return b->any || b->is_null ? first_take(fx, c, arena, into, b->any ? b->value : NULL) : ST_OK;
 }
 
 /* ---- booleans and bits ---- */
@@ -302,9 +327,15 @@ static Status string_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, 
             string_load, NULL, true                                                                                    \
     }
 
+#define FIRST_DEF(name, nulls)                                                                                         \
+    {                                                                                                                  \
+        name, W_MIN, ROUND16(sizeof(Extreme)), nulls, first_update, first_combine, extreme_final, extreme_save,        \
+            extreme_load, NULL, true                                                                                   \
+    }
 static const AggDef string_defs[] = {STRING_DEF("bit_and", W_AND), STRING_DEF("bit_or", W_OR),
                                      STRING_DEF("bit_xor", W_XOR)};
-static const AggDef extreme_defs[] = {EXTREME_DEF("min", W_MIN), EXTREME_DEF("max", W_MAX)};
+static const AggDef extreme_defs[] = {EXTREME_DEF("min", W_MIN), EXTREME_DEF("max", W_MAX),
+                                      FIRST_DEF("any_value", false), FIRST_DEF("rustdb_first_of_group", true)};
 static const AggDef bits_defs[] = {BITS_DEF("bool_and", W_AND), BITS_DEF("every", W_AND), BITS_DEF("bool_or", W_OR),
                                    BITS_DEF("bit_and", W_AND),  BITS_DEF("bit_or", W_OR), BITS_DEF("bit_xor", W_XOR)};
 static const AggDef count_defs[] = {COUNT_DEF("count", false)};
@@ -344,7 +375,7 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
         def = def != NULL ? def : AGG_FIND(bits_defs, fn->name);
         if (def == NULL && (def = AGG_FIND(extreme_defs, fn->name)) != NULL) {
             c.compare = type_compare(&c.args[0]);
-            def = c.compare != NULL ? def : NULL;
+            def = c.compare != NULL || def->update == first_update ? def : NULL;
             c.result.phys = c.args[0].phys; /* a fixed numeric stays one */
             c.result.precision = c.args[0].precision;
             c.result.scale = c.args[0].scale;
@@ -468,7 +499,7 @@ bool agg_ignores_order(const AggCall *call)
 {
     const ValueType *t = &call->args[0];
     const bool is_text = t->oid == OID_TEXT || t->oid == OID_VARCHAR;
-    return call->def->exact &&
+    return call->def->exact && call->def->combine != first_combine &&
            (call->def->combine != extreme_combine || orders_as_integer(t) || (is_text && !takes_equal(t)));
 }
 

@@ -1,5 +1,8 @@
 /*
  * types/agg/agg_json.c: json_agg and json_object_agg. Those of jsonb collect the same text, and read it at the end.
+ *
+ * The strict ones keep the first delimiter until the end, since a group may have only rows that are left out. Such a member of
+ * an object stays until then too, behind a tab, because its key must be unique all the same.
  */
 #include "types/agg/agg_int.h"
 #include "types/json/json.h"
@@ -42,26 +45,17 @@ static Status list_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state
     return take(fx, arena, state, st, delimiter, &sb);
 }
 
+static Status strict_list_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                                 uint32_t row)
+{
+    ((AggBytes *)state)->any = true;
+    return vec_is_null(args[0], row) ? ST_OK : list_update(fx, c, arena, state, args, row);
+}
+
 static Status put_key(FnCtx *fx, const AggCall *c, const Vector *key, uint32_t row, StrBuf *out)
 {
-    Oid type = c->args[0].oid;
-    StrBuf text;
-    if (vec_is_null(key, row)) {
-        return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "field name must not be null");
-    }
-    if (type == OID_RECORD || type == OID_JSON || type == OID_JSONB || type_element(type) != 0) {
-        return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE,
-                       "key value must be scalar, not array, composite, or json");
-    }
-    strbuf_init(&text, fx->cx->budget);
-    Status st = json_put_value(fx, &c->args[0], vec_at(key, row), false, &text);
-    bool quoted = text.len > 0 && text.p[0] == '"';
-    strbuf_puts(out, quoted ? "" : "\"");
-    strbuf_append(out, text.p, text.len);
-    strbuf_puts(out, quoted ? "" : "\"");
-    out->failed |= text.failed;
-    strbuf_done(&text);
-    return st;
+    return vec_is_null(key, row) ? err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "field name must not be null")
+                                 : json_put_key(fx, &c->args[0], vec_at(key, row), out);
 }
 
 static Status object_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
@@ -75,6 +69,17 @@ static Status object_update(FnCtx *fx, const AggCall *c, Arena *arena, void *sta
     strbuf_puts(&sb, " : ");
     st = st != ST_OK ? st : put(fx, c, 1, args, row, &sb);
     return take(fx, arena, state, st, delimiter, &sb);
+}
+
+static Status strict_object_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                                   uint32_t row)
+{
+    AggBytes *s = state;
+    const uint32_t at = s->len;
+    s->any = true;
+    TRY(object_update(fx, c, arena, state, args, row));
+    s->p[at + 1] = vec_is_null(args[1], row) ? '\t' : ' ';
+    return ST_OK;
 }
 
 static Status give(FnCtx *fx, const AggCall *c, const void *state, Str open, Str close, Arena *heap, void *out,
@@ -101,14 +106,57 @@ static Status object_final(FnCtx *fx, const AggCall *c, const void *state, Arena
     return give(fx, c, state, STR_LIT("{ "), STR_LIT(" }"), heap, out, out_null);
 }
 
-static const AggDef json_defs[] = {{"json_agg", W_SUM, ROUND16(sizeof(AggBytes)), true, list_update, agg_bytes_combine,
-                                    list_final, agg_bytes_save, agg_bytes_load, NULL, false},
-                                   {"json_object_agg", W_SUM, ROUND16(sizeof(AggBytes)), true, object_update,
-                                    agg_bytes_combine, object_final, agg_bytes_save, agg_bytes_load, NULL, false},
-                                   {"jsonb_agg", W_SUM, ROUND16(sizeof(AggBytes)), true, list_update, agg_bytes_combine,
-                                    list_final, agg_bytes_save, agg_bytes_load, NULL, false},
-                                   {"jsonb_object_agg", W_SUM, ROUND16(sizeof(AggBytes)), true, object_update,
-                                    agg_bytes_combine, object_final, agg_bytes_save, agg_bytes_load, NULL, false}};
+static Status strict_list_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    AggBytes s = *(const AggBytes *)state;
+    s.first_sep = s.len == 0 ? 0 : s.p[2] == '\n' ? 4 : 2;
+    return list_final(fx, c, &s, heap, out, out_null);
+}
+
+static void keep_member(void *arg, const JsonMember *m)
+{
+    StrBuf *kept = arg;
+    if (m->name.p[-1] != '\t') {
+        strbuf_puts(kept, kept->len > 0 ? ", " : "");
+        strbuf_append(kept, m->name.p, (size_t)(m->value.p + m->value.len - m->name.p));
+    }
+}
+
+/* Of the forms that are strict, or unique, or both. */
+static Status checked_object_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out,
+                                   bool *out_null)
+{
+    AggBytes s = *(const AggBytes *)state;
+    Str duplicate = {0};
+    StrView all;
+    StrBuf kept;
+    s.first_sep = 1;
+    TRY(agg_bytes_give(fx, &s, STR_LIT("{"), STR_LIT("}"), fx->arena, &all, out_null));
+    if (*out_null) {
+        return ST_OK;
+    }
+    TRY(strstr(c->def->name, "unique") != NULL ? json_find_duplicate(fx, strview_str(&all), false, &duplicate) : ST_OK);
+    TRY(json_refuse_duplicate(fx, duplicate));
+    strbuf_init(&kept, fx->cx->budget);
+    Status st = json_members(fx->cx, strview_str(&all), keep_member, &kept);
+    s = (AggBytes){.p = kept.len > 0 ? kept.p : s.p, .len = (uint32_t)kept.len, .any = true};
+    st = st != ST_OK ? st : kept.failed ? ctx_nomem(fx->cx, kept.len) : object_final(fx, c, &s, heap, out, out_null);
+    strbuf_done(&kept);
+    return st;
+}
+
+#define DEF(name, update, final)                                                                                       \
+    {                                                                                                                  \
+        name, W_SUM, ROUND16(sizeof(AggBytes)), true, update, agg_bytes_combine, final, agg_bytes_save,                \
+            agg_bytes_load, NULL, false                                                                                \
+    }
+#define BOTH(name, update, final) DEF("json_" name, update, final), DEF("jsonb_" name, update, final)
+static const AggDef json_defs[] = {BOTH("agg", list_update, list_final),
+                                   BOTH("agg_strict", strict_list_update, strict_list_final),
+                                   BOTH("object_agg", object_update, object_final),
+                                   BOTH("object_agg_strict", strict_object_update, checked_object_final),
+                                   BOTH("object_agg_unique", object_update, checked_object_final),
+                                   BOTH("object_agg_unique_strict", strict_object_update, checked_object_final)};
 
 const AggDef *agg_json_find(const char *name)
 {

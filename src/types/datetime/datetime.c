@@ -452,10 +452,27 @@ Status timetz_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out
     return ST_OK;
 }
 
+static bool spells_infinity(Str text)
+{
+    const Str s = str_trim(text);
+    const size_t sign = s.len > 0 && (s.p[0] == '-' || s.p[0] == '+');
+    return str_eq_ascii_nocase((Str){s.p + sign, s.len - sign}, STR_LIT("infinity"));
+}
+
+/* PostgreSQL 17 stores infinity as values that are finite in 15, and that a table here may hold already. */
 Status interval_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
     (void)heap;
-    return interval_parse(fx, text, t->typmod, out);
+    const Status st = interval_parse(fx, text, t->typmod, out);
+    if (st != ST_INVALID_DATETIME_FORMAT || !spells_infinity(text)) {
+        return st;
+    }
+    if (fx->facts->postgres_version < 17) {
+        err_detail(fx->cx->err, "Infinite intervals are not supported.");
+        return st;
+    }
+    err_clear(fx->cx->err);
+    return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "an infinite interval is not supported");
 }
 
 Status interval_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)

@@ -476,6 +476,64 @@ static Status timetz_at_zone(FnCtx *fx, const StrView *name, const TimeTz *t, Ti
 }
 KERNEL2(k_timetz_zone, StrView, TimeTz, TimeTz, FAIL_IF(timetz_at_zone(fx, &a, &b, &r));)
 
+Status time_zone_named(FnCtx *fx, const StrView *name, TimeZone *room, const TimeZone **out_zone)
+{
+    int32_t east = 0;
+    bool fixed = false;
+    *out_zone = NULL;
+    const Status st = zone_by_name(fx, name, room, out_zone, &east, &fixed);
+    if (st == ST_OK && fixed) {
+        *room = (TimeZone){.rule = {.std_east = east}};
+        *out_zone = room;
+    }
+    return st;
+}
+
+Status timestamp_add_in_zone(FnCtx *fx, const TimeZone *zone, int64_t ts, const Interval *span, int64_t *out)
+{
+    SessionFacts facts = *fx->facts;
+    FnCtx there = *fx;
+    facts.timezone = zone;
+    there.facts = &facts;
+    return timestamp_add(&there, true, ts, span, out);
+}
+
+/* date_add and date_subtract. */
+static Status move_in_zone(FnCtx *fx, const Vector *const *args, uint32_t row, bool back, int64_t *out)
+{
+    const TimeZone *zone = fx->facts->timezone;
+    const Interval *given = vec_at(args[1], row);
+    Interval span = *given;
+    TimeZone room;
+    Status st = fx->call->nargs > 2 ? time_zone_named(fx, vec_at(args[2], row), &room, &zone) : ST_OK;
+    if (st == ST_OK && back && !interval_neg(given, &span)) {
+        st = timestamp_range_error(fx->cx->err);
+    }
+    return st != ST_OK ? st : timestamp_add_in_zone(fx, zone, *(const int64_t *)vec_at(args[0], row), &span, out);
+}
+KERNEL0(k_date_add, int64_t, FAIL_IF(move_in_zone(fx, args, row, false, &r));)
+KERNEL0(k_date_subtract, int64_t, FAIL_IF(move_in_zone(fx, args, row, true, &r));)
+
+static Status timetz_at_local(FnCtx *fx, const TimeTz *t, TimeTz *out)
+{
+    const char *abbreviation;
+    int32_t east = 0;
+    int64_t local;
+    Status st = utc_to_local(fx->cx->err, fx->facts->timezone, fx->facts->transaction_us, &local, &east, &abbreviation);
+    *out = timetz_moved(t, east);
+    return st;
+}
+KERNEL1(k_timetz_local, TimeTz, TimeTz, FAIL_IF(timetz_at_local(fx, &a, &r));)
+
+KERNEL_FN(k_at_local)
+{
+    const Oid type = fx->call->args[0].oid;
+    FnKernel *kernel = type == OID_TIMETZ      ? k_timetz_local
+                       : type == OID_TIMESTAMP ? k_timestamp_timestamptz
+                                               : k_timestamptz_timestamp;
+    return kernel(fx, args, sel, n, out);
+}
+
 static Status zone_interval(FnCtx *fx, const Interval *v, int64_t *out_us)
 {
     if (v->months != 0 || v->days != 0) {
@@ -749,6 +807,7 @@ KERNEL_LIST(datetime_kernel_list, K("overlaps_timestamp", k_overlaps), K("overla
     K("interval_time", k_interval_time), K("timetz_time", k_timetz_time), K("time_timetz", k_time_timetz),
     K("timestamp_scale", k_scale_timestamp), K("timestamptz_scale", k_scale_timestamp), K("time_scale", k_scale_i64),
     K("timetz_scale", k_scale_timetz), K("interval_scale", k_scale_interval),
+    K("date_add", k_date_add), K("date_subtract", k_date_subtract), K("timezone", k_at_local),
     K("timestamp_zone", k_timestamp_zone), K("timestamptz_zone", k_timestamptz_zone),
     K("timestamp_izone", k_timestamp_izone), K("timestamptz_izone", k_timestamptz_izone),
     K("timetz_zone", k_timetz_zone), K("timetz_izone", k_timetz_izone), K("timestamp_age", k_timestamp_age), K("timestamptz_age", k_timestamptz_age), K("now", k_now),

@@ -17,4 +17,9 @@ bool interval_add(const Interval *a, const Interval *b, Interval *out);
 bool interval_sub(const Interval *a, const Interval *b, Interval *out);
 STATUS date_to_timestamp(FnCtx *fx, int32_t date, int64_t *out); /* midnight; 22008 out of range */
 
+/* The zone that AT TIME ZONE means by the name; it may be built in `room`. 22023 if there is none. */
+STATUS time_zone_named(FnCtx *fx, const StrView *name, TimeZone *room, const TimeZone **out_zone);
+/* timestamptz + interval, with the days and months of that zone. */
+STATUS timestamp_add_in_zone(FnCtx *fx, const TimeZone *zone, int64_t ts, const Interval *span, int64_t *out);
+
 #endif

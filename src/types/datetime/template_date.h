@@ -76,4 +76,9 @@ STATUS date_template_parse(FnCtx *fx, Str text, DateTemplate *out);
 
 extern const char *const roman_months[12]; /* "I" ... "XII" */
 
+/* For jsonpath's .datetime(), which follows the standard: text and template must agree in every separator. */
+STATUS date_template_check(FnCtx *fx, Str picture); /* 22007: it has a separator that the standard lacks */
+/* *out is the date, the time or both in ISO 8601, with an offset if the template has one; in fx->arena. */
+STATUS date_template_read_iso(FnCtx *fx, Str text, Str picture, Str *out);
+
 #endif

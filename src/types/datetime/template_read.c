@@ -6,6 +6,8 @@
  * stands for at most one in the text, and blanks before fields do not count; after FX every position counts.
  */
 #include "types/datetime/datetime.h"
+#include "base/try.h"
+#include "types/datetime/datetime_fn.h"
 #include "types/kernels.h"
 #include "types/datetime/template_date.h"
 #include "types/datetime/timezone.h"
@@ -19,6 +21,7 @@ typedef struct Found {
     int year_digits;
     int precision; /* of seconds, when FF1 to FF6 tells it; 0 = 6 */
     int zone_sign, zone_hour, zone_minute;
+    Str abbreviation; /* of a zone, whose offset of today the three above are */
     int ignored;
 } Found;
 
@@ -26,6 +29,7 @@ typedef struct Reader {
     FnCtx *fx;
     const char *p, *end;
     bool exact;  /* FX was seen */
+    bool standard; /* exact, and separators and the end must match */
     int skipped; /* blanks that were passed over beyond those of the template */
     Found found;
 } Reader;
@@ -245,6 +249,31 @@ static Status read_zone(Reader *r, const DateTemplate *t, uint32_t at)
     return read_number(r, t, at, 2, &f->zone_hour, NULL);
 }
 
+/* OF is a sign, hours, and perhaps minutes. TZ is the same, or an abbreviation. */
+static Status read_offset(Reader *r, const DateTemplate *t, uint32_t at)
+{
+    enum { ABBREVIATION_MAX = 10 };
+    Found *f = &r->found;
+    const bool takes_name = t->items[at].word->field == DF_ZONE;
+    for (size_t len = ABBREVIATION_MAX; takes_name && len > 0; len--) {
+        const TzAbbreviation *a = len <= (size_t)(r->end - r->p) ? tz_abbreviation((Str){r->p, len}) : NULL;
+        if (a != NULL) {
+            f->zone_sign = a->east_s < 0 ? -1 : 1;
+            f->zone_hour = f->zone_sign * a->east_s / 3600;
+            f->zone_minute = f->zone_sign * a->east_s / 60 % 60;
+            f->abbreviation = (Str){r->p, len};
+            r->p += len;
+            return ST_OK;
+        }
+    }
+    TRY(read_zone(r, t, at));
+    if (r->p == r->end || *r->p != ':') {
+        return ST_OK;
+    }
+    r->p++;
+    return read_number(r, t, at, 2, &f->zone_minute, NULL);
+}
+
 static Status read_names(Reader *r, const TemplateItem *item)
 {
     static const char *const eras[] = {"AD", "BC"}, *const dotted_eras[] = {"A.D.", "B.C."};
@@ -306,9 +335,7 @@ static Status read_field(Reader *r, const DateTemplate *t, uint32_t at)
         return read_fraction(r, t, at, item->word->digits,
                              (item->text.p[0] | 32) == 'm' ? &f->milliseconds : &f->microseconds);
     case DF_ZONE:
-    case DF_OFFSET:
-        return err_set(r->fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                       "formatting field \"%.*s\" is only supported in to_char", (int)item->text.len, item->text.p);
+    case DF_OFFSET: return read_offset(r, t, at);
     case DF_ZONE_HOUR:
     case DF_ZONE_MINUTE: return read_zone(r, t, at);
     case DF_MONTH: return read_number(r, t, at, width, &f->month, NULL);
@@ -355,6 +382,16 @@ static void pass_char(Reader *r)
     }
 }
 
+static Status match_text(Reader *r, const TemplateItem *item)
+{
+    if ((size_t)(r->end - r->p) < item->text.len || memcmp(r->p, item->text.p, item->text.len) != 0) {
+        return err_set(r->fx->cx->err, ST_INVALID_DATETIME_FORMAT, "unmatched format %s \"%.*s\"",
+                       item->kind == ITEM_CHAR ? "character" : "separator", (int)item->text.len, item->text.p);
+    }
+    r->p += item->text.len;
+    return ST_OK;
+}
+
 static Status check_calendar(Reader *r, uint8_t calendar)
 {
     if (calendar != CALENDAR_ANY && r->found.calendar != CALENDAR_ANY && r->found.calendar != calendar) {
@@ -368,13 +405,16 @@ static Status check_calendar(Reader *r, uint8_t calendar)
 
 static Status walk(Reader *r, const DateTemplate *t)
 {
-    for (uint32_t i = 0; i < t->n && r->p < r->end; i++) {
+    uint32_t i = 0;
+    for (; i < t->n && r->p < r->end; i++) {
         const TemplateItem *item = &t->items[i];
         bool field = item->kind == ITEM_FIELD;
         if (!r->exact && (field ? item->word->field != DF_EXACT : i == 0)) {
             r->skipped += skip_blanks(r);
         }
-        if (item->kind == ITEM_CHAR) {
+        if (!field && r->standard) {
+            TRY(match_text(r, item));
+        } else if (item->kind == ITEM_CHAR) {
             pass_char(r);
         } else if (!field) {
             pass_separator(r);
@@ -393,6 +433,11 @@ static Status walk(Reader *r, const DateTemplate *t)
                 r->skipped = skip_blanks(r);
             }
         }
+    }
+    skip_blanks(r);
+    if (r->standard && (i < t->n || r->p < r->end)) {
+        return err_set(r->fx->cx->err, ST_INVALID_DATETIME_FORMAT, "%s datetime format",
+                       i < t->n ? "input string is too short for" : "trailing characters remain in input string after");
     }
     return ST_OK;
 }
@@ -516,11 +561,11 @@ static Status join_date(Reader *r, Str text, DateParts *p)
     return ST_OK;
 }
 
-static Status read_moment(FnCtx *fx, Str text, Str picture, DateParts *out, Reader *r)
+static Status read_moment(FnCtx *fx, Str text, Str picture, bool standard, DateParts *out, Reader *r)
 {
     DateTemplate t = {0};
     DateParts date = {0};
-    *r = (Reader){.fx = fx, .p = text.p, .end = text.p + text.len};
+    *r = (Reader){.fx = fx, .p = text.p, .end = text.p + text.len, .exact = standard, .standard = standard};
     Status st = date_template_parse(fx, picture, &t);
     st = st != ST_OK ? st : walk(r, &t);
     *out = (DateParts){0};
@@ -538,7 +583,7 @@ static Status to_timestamp(FnCtx *fx, Str text, Str picture, int64_t *out)
     Reader r;
     DateParts p;
     int64_t local = 0;
-    Status st = read_moment(fx, text, picture, &p, &r);
+    Status st = read_moment(fx, text, picture, false, &p, &r);
     const Found *f = &r.found;
     if (st == ST_OK && !timestamp_join(&p, &local)) {
         st = timestamp_range_error(fx->cx->err);
@@ -548,6 +593,9 @@ static Status to_timestamp(FnCtx *fx, Str text, Str picture, int64_t *out)
     }
     if (f->zone_sign == 0) {
         st = local_to_utc(fx->cx->err, fx->facts->timezone, local, out);
+    } else if (f->abbreviation.p != NULL) {
+        const StrView name = strview_make(f->abbreviation.p, (uint32_t)f->abbreviation.len);
+        st = timestamp_at_zone(fx, &name, local, true, out);
     } else {
         *out = local - f->zone_sign * (f->zone_hour * 60 + f->zone_minute) * 60 * US_PER_SEC;
         st = timestamp_in_range(*out) ? ST_OK : timestamp_range_error(fx->cx->err);
@@ -560,7 +608,7 @@ static Status to_date(FnCtx *fx, Str text, Str picture, int32_t *out)
 {
     Reader r;
     DateParts p;
-    Status st = read_moment(fx, text, picture, &p, &r);
+    Status st = read_moment(fx, text, picture, false, &p, &r);
     if (st != ST_OK) {
         return st;
     }
@@ -569,6 +617,76 @@ static Status to_date(FnCtx *fx, Str text, Str picture, int32_t *out)
     }
     *out = date_to_julian(p.year, p.month, p.day) - PG_EPOCH_JDATE;
     return ST_OK;
+}
+
+/* ---- jsonpath ---- */
+
+Status date_template_check(FnCtx *fx, Str picture)
+{
+    DateTemplate t = {0};
+    const char *seen = picture.p;
+    bool is_quoted = false;
+    TRY(date_template_parse(fx, picture, &t));
+    for (const TemplateItem *item = t.items; item < t.items + t.n; item++) {
+        for (; seen < item->text.p; seen++) {
+            is_quoted ^= *seen == '"';
+        }
+        seen += item->text.len;
+        if (item->kind != ITEM_FIELD && !is_quoted && strchr("-./,':; ", item->text.p[0]) == NULL) {
+            return err_set(fx->cx->err, ST_INVALID_DATETIME_FORMAT, "invalid datetime format separator: \"%.*s\"",
+                           (int)item->text.len, item->text.p);
+        }
+    }
+    return ST_OK;
+}
+
+enum { HAS_DATE = 1, HAS_TIME = 2, HAS_ZONE = 4 };
+
+static unsigned part_of(DateField field)
+{
+    switch (field) {
+    case DF_EXACT: return 0;
+    case DF_HALF:
+    case DF_FRACTION:
+    case DF_HOUR24:
+    case DF_HOUR12:
+    case DF_MINUTE:
+    case DF_SECOND:
+    case DF_SECOND_OF_DAY: return HAS_TIME;
+    case DF_OFFSET:
+    case DF_ZONE:
+    case DF_ZONE_HOUR:
+    case DF_ZONE_MINUTE: return HAS_ZONE;
+    default: return HAS_DATE;
+    }
+}
+
+Status date_template_read_iso(FnCtx *fx, Str text, Str picture, Str *out)
+{
+    DateTemplate t = {0};
+    DateParts p;
+    Reader r;
+    unsigned parts = 0;
+    TRY(read_moment(fx, text, picture, true, &p, &r));
+    TRY(date_template_parse(fx, picture, &t));
+    for (uint32_t i = 0; i < t.n; i++) {
+        parts |= t.items[i].kind == ITEM_FIELD ? part_of((DateField)t.items[i].word->field) : 0;
+    }
+    if (!(parts & HAS_TIME) && parts != HAS_DATE) {
+        return err_set(fx->cx->err, ST_INVALID_DATETIME_FORMAT, "datetime format is %s not timed",
+                       parts & HAS_DATE ? "zoned but" : "not dated and");
+    }
+    const Found *f = &r.found;
+    const char *date = arena_printf(fx->arena, "%04d-%02d-%02d ", p.year, p.month, p.day);
+    const char *time = arena_printf(fx->arena, "%02d:%02d:%02d.%06d", p.hour, p.minute, p.second, p.us);
+    const char *zone =
+        arena_printf(fx->arena, "%c%02d:%02d", f->zone_sign < 0 ? '-' : '+', f->zone_hour, f->zone_minute);
+    const char *iso = date == NULL || time == NULL || zone == NULL
+                          ? NULL
+                          : arena_printf(fx->arena, "%s%s%s", parts & HAS_DATE ? date : "",
+                                         parts & HAS_TIME ? time : "", parts & HAS_ZONE ? zone : "");
+    *out = str_from(iso != NULL ? iso : "");
+    return iso != NULL ? ST_OK : ctx_nomem(fx->cx, text.len);
 }
 
 KERNEL2(k_to_timestamp, StrView, StrView, int64_t, ArenaMark mark = arena_mark(fx->arena);

@@ -395,11 +395,11 @@ static Status build(FnCtx *fx, const Vector *const *args, const uint16_t *sel, u
 }
 KERNEL_FN(k_build_object)
 {
-    return build(fx, args, sel, n, true, out);
+    return fx->call->variadic ? k_json_object_of_variadic(fx, args, sel, n, out) : build(fx, args, sel, n, true, out);
 }
 KERNEL_FN(k_build_array)
 {
-    return build(fx, args, sel, n, false, out);
+    return fx->call->variadic ? k_json_array_of_variadic(fx, args, sel, n, out) : build(fx, args, sel, n, false, out);
 }
 
 /* ---- access ---- */

@@ -29,4 +29,13 @@ STATUS json_check_surrogates(Ctx *cx, Str token);
 /* A value as json, or as text: strings without quotes, null as NULL. p NULL is NULL. */
 STATUS json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, bool *out_null);
 
+STATUS json_put_key(FnCtx *fx, const ValueType *t, const void *key, StrBuf *out); /* any scalar, in quotes */
+/* A key, with its quotes, that an object has twice; p NULL: there is none. `is_deep`: also in the members. */
+STATUS json_find_duplicate(FnCtx *fx, Str text, bool is_deep, Str *out_token);
+STATUS json_refuse_duplicate(FnCtx *fx, Str token); /* 22030 unless p is NULL */
+/* As json_populate_record fills a field. */
+STATUS json_take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null);
+/* json_build_array, json_build_object and their twins of jsonb, for a VARIADIC array. */
+FnKernel k_json_array_of_variadic, k_json_object_of_variadic;
+
 #endif

@@ -116,18 +116,17 @@ KERNEL_FN(k_object_two)
 typedef struct Strip {
     FnCtx *fx;
     StrBuf *out;
-    bool object;
+    bool object, in_arrays;
     uint32_t n; /* members written */
     Status status;
 } Strip;
 
-static Status strip(FnCtx *fx, Str text, StrBuf *out);
+static Status strip(FnCtx *fx, Str text, bool in_arrays, StrBuf *out);
 
-/* Nulls go from objects alone. */
 static void strip_member(void *arg, const JsonMember *m)
 {
     Strip *s = arg;
-    if (s->status != ST_OK || (s->object && json_first(m->value) == 'n')) {
+    if (s->status != ST_OK || ((s->object || s->in_arrays) && json_first(m->value) == 'n')) {
         return;
     }
     strbuf_puts(s->out, s->n++ > 0 ? "," : "");
@@ -135,10 +134,10 @@ static void strip_member(void *arg, const JsonMember *m)
         json_put_again(m->name, s->out);
         strbuf_putc(s->out, ':');
     }
-    s->status = strip(s->fx, m->value, s->out);
+    s->status = strip(s->fx, m->value, s->in_arrays, s->out);
 }
 
-static Status strip(FnCtx *fx, Str text, StrBuf *out)
+static Status strip(FnCtx *fx, Str text, bool in_arrays, StrBuf *out)
 {
     char first = json_first(text);
     if (first != '{' && first != '[') {
@@ -154,7 +153,7 @@ static Status strip(FnCtx *fx, Str text, StrBuf *out)
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_work(fx->cx, 64));
-    Strip s = {.fx = fx, .out = out, .object = first == '{'};
+    Strip s = {.fx = fx, .out = out, .object = first == '{', .in_arrays = in_arrays};
     strbuf_putc(out, first);
     Status st = json_members(fx->cx, text, strip_member, &s);
     strbuf_putc(out, first == '{' ? '}' : ']');
@@ -167,7 +166,8 @@ KERNEL_FN(k_strip_nulls)
         uint32_t row = sel_row(sel, i);
         StrBuf sb;
         strbuf_init(&sb, fx->cx->budget);
-        FAIL_IF(give(fx, strip(fx, strview_str(vec_at(args[0], row)), &sb), &sb, out, row));
+        const bool in_arrays = fx->call->nargs > 1 && *(const uint8_t *)vec_at(args[1], row) != 0;
+        FAIL_IF(give(fx, strip(fx, strview_str(vec_at(args[0], row)), in_arrays, &sb), &sb, out, row));
     }
     return ST_OK;
 }

@@ -11,8 +11,6 @@
 #include "types/array/record.h"
 #include "types/srf_rows.h"
 
-static Status take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null);
-
 /* ---- arrays ---- */
 
 typedef struct Elements {
@@ -85,7 +83,7 @@ static void add_element(void *arg, const JsonMember *m)
         e->status = walk_dimension(e, m->value);
         return;
     }
-    e->status = take_value(e->fx, m->value, &e->type, e->fx->arena, value, &is_null);
+    e->status = json_take_value(e->fx, m->value, &e->type, e->fx->arena, value, &is_null);
     if (e->status == ST_OK && !array_builder_add(&e->values, is_null ? NULL : value, false)) {
         e->status = ctx_nomem(e->fx->cx, 0);
     }
@@ -129,7 +127,7 @@ static Status take_field(FnCtx *fx, Str json, const ValueType *t, const char *na
     const void *v = base->value;
     Status st = json_member(fx->cx, json, &key, 0, &found);
     if (st == ST_OK && found.p != NULL) {
-        st = take_value(fx, found, t, fx->arena, value, &is_null);
+        st = json_take_value(fx, found, t, fx->arena, value, &is_null);
         v = value;
     }
     if (st == ST_OK) {
@@ -184,7 +182,7 @@ static Status take_record(FnCtx *fx, Str json, const ValueType *t, const void *b
 
 /* ---- any value ---- */
 
-static Status take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null)
+Status json_take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null)
 {
     StrView text;
     char first = json_first(json);
@@ -266,6 +264,25 @@ KERNEL_FN(k_populate_record)
     return ST_OK;
 }
 
+KERNEL_FN(k_populate_valid)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const ArenaMark mark = arena_mark(fx->arena);
+        const StrView *base = vec_is_null(args[0], row) ? NULL : vec_at(args[0], row);
+        Str json = STR_LIT("{}");
+        StrView record;
+        FAIL_IF(check_row_type(fx));
+        FAIL_IF(vec_is_null(args[1], row) ? ST_OK : source_text(fx, vec_at(args[1], row), &json));
+        const Status st = take_record(fx, json, fn_arg_type(fx->call, 0), base, fx->arena, &record);
+        FAIL_IF(st != ST_OK && memcmp(status_sqlstate(st), "22", 2) != 0 ? st : ST_OK);
+        err_clear(fx->cx->err);
+        *(uint8_t *)vec_at(out, row) = st == ST_OK;
+        arena_rewind(fx->arena, mark);
+    }
+    return ST_OK;
+}
+
 /* ---- the set ---- */
 
 typedef struct Rows {
@@ -314,4 +331,4 @@ Status json_populate_rows(FnCtx *fx, SrfState *state, const void *const *values)
 }
 
 KERNEL_LIST(json_populate_kernel_list, {.src = "json_populate_record", .kernel = k_populate_record},
-            K("jsonb_populate_record", k_populate_record))
+            K("jsonb_populate_record", k_populate_record), K("jsonb_populate_record_valid", k_populate_valid))

@@ -3,6 +3,7 @@
  */
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
 
 static const Str NO_KEY = {0};
@@ -67,7 +68,7 @@ static Status concat(FnCtx *fx, const Vector *const *args, uint32_t row, Str *ou
     return jsonb_make(fx, merges ? JSONB_OBJECT : JSONB_ARRAY, m.v, m.n, out);
 }
 
-static Status without_nulls(FnCtx *fx, Str v, Str *out)
+static Status without_nulls(FnCtx *fx, Str v, bool in_arrays, Str *out)
 {
     JsonbMembers m = {0};
     *out = v;
@@ -78,8 +79,8 @@ static Status without_nulls(FnCtx *fx, Str v, Str *out)
     const JsonbList l = jsonb_list(v);
     for (uint32_t i = 0; i < l.n; i++) {
         Str value = jsonb_item(&l, i);
-        if (l.n_keys == 0 || jsonb_form(value) != JSONB_NULL) {
-            TRY(without_nulls(fx, value, &value));
+        if ((l.n_keys == 0 && !in_arrays) || jsonb_form(value) != JSONB_NULL) {
+            TRY(without_nulls(fx, value, in_arrays, &value));
             TRY(jsonb_add(fx, &m, l.n_keys > 0 ? jsonb_key(&l, i) : NO_KEY, value));
         }
     }
@@ -88,7 +89,8 @@ static Status without_nulls(FnCtx *fx, Str v, Str *out)
 
 static Status strip_nulls(FnCtx *fx, const Vector *const *args, uint32_t row, Str *out)
 {
-    return without_nulls(fx, jsonb_arg(args, 0, row), out);
+    const bool in_arrays = fx->call->nargs > 1 && *(const uint8_t *)vec_at(args[1], row) != 0;
+    return without_nulls(fx, jsonb_arg(args, 0, row), in_arrays, out);
 }
 
 /* ---- lists of texts ---- */
@@ -370,8 +372,16 @@ Status k_jsonb_put(FnCtx *fx, const Vector *const *args, const uint16_t *sel, ui
     return jsonb_each_row(fx, args, sel, n, out, assign);
 }
 
-JSONB_KERNEL(k_build_array, build_array)
-JSONB_KERNEL(k_build_object, build_object)
+KERNEL_FN(k_build_array)
+{
+    return fx->call->variadic ? k_json_array_of_variadic(fx, args, sel, n, out)
+                              : jsonb_each_row(fx, args, sel, n, out, build_array);
+}
+KERNEL_FN(k_build_object)
+{
+    return fx->call->variadic ? k_json_object_of_variadic(fx, args, sel, n, out)
+                              : jsonb_each_row(fx, args, sel, n, out, build_object);
+}
 JSONB_KERNEL(k_concat, concat)
 JSONB_KERNEL(k_strip_nulls, strip_nulls)
 JSONB_KERNEL(k_delete_name, delete_name)

@@ -8,18 +8,17 @@
 
 enum { NODES_BYTES = 4096 };
 
-/* The path that a call site has used last. */
-typedef struct Parsed {
+struct PathCache {
     SiteObject site; /* first */
     Budget *budget;
     Arena nodes;
     Str text;
     Path path;
-} Parsed;
+};
 
-static void free_parsed(void *self)
+void path_free(void *self)
 {
-    Parsed *p = self;
+    PathCache *p = self;
     if (p != NULL) {
         path_done(&p->path);
         arena_done(&p->nodes);
@@ -27,19 +26,19 @@ static void free_parsed(void *self)
     }
 }
 
-static Status use_path(FnCtx *fx, Str text, Parsed **io_last)
+Status path_use(FnCtx *fx, Str text, PathCache **io_last)
 {
     if (*io_last != NULL && str_eq((*io_last)->text, text)) {
         return ST_OK;
     }
-    free_parsed(*io_last);
+    path_free(*io_last);
     *io_last = NULL;
-    Parsed *p = mem_alloc0(fx->cx->budget, sizeof *p);
+    PathCache *p = mem_alloc0(fx->cx->budget, sizeof *p);
     if (p == NULL) {
         (void)ctx_nomem(fx->cx, sizeof *p);
         return ST_OUT_OF_MEMORY;
     }
-    p->site.free = free_parsed;
+    p->site.free = path_free;
     p->budget = fx->cx->budget;
     arena_init(&p->nodes, p->budget, NODES_BYTES);
     p->text = (Str){arena_copy(&p->nodes, text.p, text.len), text.len};
@@ -47,11 +46,25 @@ static Status use_path(FnCtx *fx, Str text, Parsed **io_last)
     own.arena = &p->nodes;
     const Status st = p->text.p != NULL ? path_parse(&own, p->text, &p->path) : ctx_nomem(fx->cx, text.len);
     if (st != ST_OK) {
-        free_parsed(p);
+        path_free(p);
         return st;
     }
     *io_last = p;
     return ST_OK;
+}
+
+const Path *path_cached(const PathCache *cache)
+{
+    return &cache->path;
+}
+
+void path_keep(FnCtx *fx, PathCache *cache)
+{
+    if (fx->site != NULL) {
+        *fx->site = cache;
+    } else {
+        path_free(cache);
+    }
 }
 
 static PathCall call_of(const FnCtx *fx, const void *const *values)
@@ -91,7 +104,7 @@ static Status evaluate(FnCtx *fx, const Path *path, PathCall call, Wanted wanted
                : err_set(fx->cx->err, ST_SINGLETON_SQL_JSON_ITEM_REQUIRED, "single boolean result is expected");
 }
 
-static Status evaluate_row(FnCtx *fx, const Vector *const *args, uint32_t row, Wanted wanted, Parsed **io_last,
+static Status evaluate_row(FnCtx *fx, const Vector *const *args, uint32_t row, Wanted wanted, PathCache **io_last,
                            Vector *out)
 {
     const void *values[4] = {0};
@@ -100,7 +113,7 @@ static Status evaluate_row(FnCtx *fx, const Vector *const *args, uint32_t row, W
     for (unsigned i = 0; i < ARRAY_LEN(values); i++) {
         values[i] = vec_at(args[i < fx->call->nargs ? i : 0], row);
     }
-    TRY(use_path(fx, strview_str(values[1]), io_last));
+    TRY(path_use(fx, strview_str(values[1]), io_last));
     TRY(evaluate(fx, &(*io_last)->path, call_of(fx, values), wanted, &result));
     if (result.p == NULL) {
         vec_set_null(out, row);
@@ -116,17 +129,13 @@ static Status evaluate_row(FnCtx *fx, const Vector *const *args, uint32_t row, W
 static Status evaluate_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Wanted wanted,
                             Vector *out)
 {
-    Parsed *last = fx->site != NULL ? *fx->site : NULL;
+    PathCache *last = fx->site != NULL ? *fx->site : NULL;
     Status st = ST_OK;
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         st = evaluate_row(fx, args, sel_row(sel, i), wanted, &last, out);
         st = st == ST_OK ? st : fn_fail(fx, sel_row(sel, i), st);
     }
-    if (fx->site != NULL) {
-        *fx->site = last;
-    } else {
-        free_parsed(last);
-    }
+    path_keep(fx, last);
     return st;
 }
 
@@ -158,10 +167,10 @@ static Status add_items(FnCtx *fx, SrfState *state, const Path *path, const Path
 Status jsonb_path_query_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
     const PathCall call = call_of(fx, values);
-    Parsed *parsed = NULL;
-    TRY(use_path(fx, strview_str(values[1]), &parsed));
+    PathCache *parsed = NULL;
+    TRY(path_use(fx, strview_str(values[1]), &parsed));
     const Status st = add_items(fx, state, &parsed->path, &call);
-    free_parsed(parsed);
+    path_free(parsed);
     return st;
 }
 

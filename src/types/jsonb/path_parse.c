@@ -12,6 +12,7 @@
 #include "os/thread.h"
 #include "types/jsonb/path.h"
 #include "types/jsonb/path_scan.h"
+#include "types/text/text_format.h"
 
 typedef struct Parser {
     PathScanner s;
@@ -47,7 +48,18 @@ const char *path_op_name(PathOp op)
                                                 [PATH_CEILING] = "ceiling",
                                                 [PATH_DOUBLE] = "double",
                                                 [PATH_KEYVALUE] = "keyvalue",
-                                                [PATH_DATETIME] = "datetime"};
+                                                [PATH_BIGINT] = "bigint",
+                                                [PATH_BOOLEAN] = "boolean",
+                                                [PATH_DECIMAL] = "decimal",
+                                                [PATH_INTEGER] = "integer",
+                                                [PATH_NUMBER] = "number",
+                                                [PATH_STRING] = "string",
+                                                [PATH_DATETIME] = "datetime",
+                                                [PATH_DATE] = "date",
+                                                [PATH_TIMESTAMP] = "timestamp",
+                                                [PATH_TIMESTAMP_TZ] = "timestamp_tz",
+                                                [PATH_TIME] = "time",
+                                                [PATH_TIME_TZ] = "time_tz"};
     ASSERT(names[op] != NULL);
     return names[op];
 }
@@ -187,6 +199,31 @@ static Status parse_descendants(Parser *p, PathNode **out)
     return expect(p, "}");
 }
 
+static Status parse_modifier(Parser *p, PathNode *method)
+{
+    const bool is_negative = at(p, "-");
+    int64_t value = 0;
+    TRY(method->op == PATH_DECIMAL && (is_negative || at(p, "+")) ? path_scan(&p->s) : ST_OK);
+    if (p->s.token != TOKEN_INTEGER || int_parse_literal(NULL, p->s.text, 0, INT32_MAX, "", &value) != ST_OK) {
+        return syntax_error(p);
+    }
+    method->modifiers[method->n_modifiers++] = (int32_t)(is_negative ? -value : value);
+    return path_scan(&p->s);
+}
+
+static Status parse_arguments(Parser *p, PathNode *method)
+{
+    if (method->op == PATH_DATETIME) {
+        return take_string(p, &method->text);
+    }
+    TRY(method->op == PATH_DECIMAL || method->op > PATH_DATE ? parse_modifier(p, method) : ST_OK);
+    if (method->op != PATH_DECIMAL || !at(p, ",")) {
+        return ST_OK;
+    }
+    TRY(path_scan(&p->s));
+    return parse_modifier(p, method);
+}
+
 /* Behind a dot. The name of a method is a key unless a parenthesis follows. */
 static Status parse_member(Parser *p, PathNode **out)
 {
@@ -196,14 +233,15 @@ static Status parse_member(Parser *p, PathNode **out)
     if (p->s.token != TOKEN_WORD && p->s.token != TOKEN_STRING) {
         return syntax_error(p);
     }
-    const PathOp method = op_at(p, PATH_TYPE, PATH_DATETIME);
+    const PathOp method = op_at(p, PATH_TYPE, PATH_TIME_TZ);
     TRY(take(p, PATH_KEY, NULL, out));
     if (method == PATH_OPS || !at(p, "(")) {
         return ST_OK;
     }
     **out = (PathNode){.op = method};
     TRY(path_scan(&p->s));
-    TRY(method == PATH_DATETIME && !at(p, ")") ? take_string(p, &(*out)->text) : ST_OK);
+    p->path->has_times |= method >= PATH_DATETIME;
+    TRY(at(p, ")") ? ST_OK : parse_arguments(p, *out));
     return expect(p, ")");
 }
 
@@ -240,7 +278,7 @@ static Status read_literal(Parser *p, Str *out_value)
         return jsonb_of_string(fx, p->s.text, out_value);
     }
     if (p->s.token == TOKEN_INTEGER || p->s.token == TOKEN_DECIMAL) {
-        TRY(num_parse(fx->cx, fx->arena, p->s.text, &number));
+        TRY(num_parse_literal(fx->cx, fx->arena, p->s.text, &number));
         return jsonb_of_number(fx, &number, out_value);
     }
     for (unsigned form = 0; p->s.token == TOKEN_WORD && form < ARRAY_LEN(words); form++) {

@@ -123,6 +123,9 @@ static Status put_node(FnCtx *fx, const PathNode *node, StrBuf *out)
         return ST_OK;
     }
     strbuf_printf(out, ".%s(", path_op_name(node->op));
+    for (unsigned i = 0; i < node->n_modifiers; i++) {
+        strbuf_printf(out, "%s%d", i > 0 ? "," : "", node->modifiers[i]);
+    }
     if (node->text.p != NULL) {
         json_put_string(node->text, out);
     }

@@ -8,6 +8,7 @@
  * "unknown". ST_END says that the one item that was wanted has been found.
  */
 #include "os/thread.h"
+#include "types/datetime/template_date.h"
 #include "types/jsonb/path.h"
 
 typedef enum Truth { NO, YES, UNKNOWN } Truth;
@@ -475,15 +476,24 @@ static Status datetime(Run *r, const PathNode *node, Str item, Sink *sink)
     if (!is_plain_string(item)) {
         return wrong_item(r, node, wrong, "a string");
     }
-    if (node->text.p != NULL) {
-        return err_set(r->fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                       "jsonpath item method .datetime() with a template is not supported");
-    }
-    const Status st = path_time_read(r->fx, text, &item);
+    Str iso = text;
+    TRY(node->text.p != NULL ? date_template_check(r->fx, node->text) : ST_OK);
+    TRY(node->text.p != NULL ? computed(r, date_template_read_iso(r->fx, text, node->text, &iso)) : ST_OK);
+    Status st = path_time_read(r->fx, iso, &item);
+    st = st == ST_OK && node->op != PATH_DATETIME ? path_time_convert(r->fx, node, r->call->uses_zone, &item) : st;
     if (st == ST_NOT_FOUND) {
-        return fail(r, wrong, "datetime format is not recognized: \"%.*s\"", (int)text.len, text.p);
+        return fail(r, wrong, "%s format is not recognized: \"%.*s\"", path_op_name(node->op), (int)text.len, text.p);
     }
     return st == ST_OK ? pass(r, node, item, sink) : st;
+}
+
+static Status method(Run *r, const PathNode *node, Str item, Sink *sink)
+{
+    if (node->op >= PATH_DATETIME) {
+        return datetime(r, node, item, sink);
+    }
+    TRY(computed(r, path_convert(r->fx, node, item, &item)));
+    return pass(r, node, item, sink);
 }
 
 /* ---- a node ---- */
@@ -530,8 +540,10 @@ static Status apply(Run *r, const PathNode *node, Str item, bool unwraps, Sink *
     case PATH_CEILING: return rounding(r, node, item, sink);
     case PATH_DOUBLE: return to_double(r, node, item, sink);
     case PATH_KEYVALUE: return key_values(r, node, item, sink);
-    case PATH_DATETIME: return datetime(r, node, item, sink);
-    default: return node->op <= PATH_EXISTS ? pass_truth(r, node, item, sink) : binary(r, node, item, sink);
+    default:
+        return node->op <= PATH_EXISTS   ? pass_truth(r, node, item, sink)
+               : node->op <= PATH_MODULO ? binary(r, node, item, sink)
+                                         : method(r, node, item, sink);
     }
 }
 
@@ -549,7 +561,7 @@ Status path_run(FnCtx *fx, const Path *path, const PathCall *call, JsonbMembers 
     *found = sink.items;
     for (uint32_t i = 0; i < found->n && (st == ST_OK || st == ST_END || st == ST_NOT_FOUND); i++) {
         Str *item = &found->v[i].value;
-        TRY(path_is_time(*item) ? jsonb_of_string(fx, jsonb_string(*item), item) : ST_OK);
+        TRY(path_is_time(*item) && !call->keeps_times ? jsonb_of_string(fx, jsonb_string(*item), item) : ST_OK);
     }
     return st == ST_END ? ST_OK : st;
 }

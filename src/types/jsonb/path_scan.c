@@ -147,26 +147,49 @@ static Status read_text(PathScanner *s, PathToken token)
     return st;
 }
 
-static void skip_digits(PathScanner *s)
+static bool is_digit_of(char c, unsigned radix)
 {
-    while (ascii_digit(ahead(s, 0))) {
-        s->p++;
+    return (unsigned)hex_digit(c) < radix;
+}
+
+/* An underscore may stand between two of them. */
+static void skip_digits(PathScanner *s, unsigned radix)
+{
+    while (is_digit_of(ahead(s, 0), radix)) {
+        s->p += ahead(s, 1) == '_' && is_digit_of(ahead(s, 2), radix) ? 2 : 1;
     }
+}
+
+static Status end_number(PathScanner *s, const char *from)
+{
+    if (is_word_char(ahead(s, 0))) {
+        s->p++;
+        return error_at(s, from, "trailing junk after numeric literal");
+    }
+    s->text = (Str){from, (size_t)(s->p - from)};
+    return ST_OK;
 }
 
 static Status read_number(PathScanner *s)
 {
     const char *from = s->p;
+    const int letter = ahead(s, 1) | 0x20;
+    const unsigned radix = letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 10;
     s->token = TOKEN_INTEGER;
+    if (*s->p == '0' && radix != 10 && is_digit_of(ahead(s, 2), radix)) {
+        s->p += 2;
+        skip_digits(s, radix);
+        return end_number(s, from);
+    }
     if (*s->p == '0') {
         s->p++;
     } else {
-        skip_digits(s);
+        skip_digits(s, 10);
     }
     if (ahead(s, 0) == '.') {
         s->token = TOKEN_DECIMAL;
         s->p++;
-        skip_digits(s);
+        skip_digits(s, 10);
     }
     const bool has_sign = ahead(s, 1) == '+' || ahead(s, 1) == '-';
     if ((ahead(s, 0) | 0x20) == 'e' && (has_sign || ascii_digit(ahead(s, 1)))) {
@@ -175,14 +198,9 @@ static Status read_number(PathScanner *s)
         if (!ascii_digit(ahead(s, 0))) {
             return error_at(s, from, "invalid numeric literal");
         }
-        skip_digits(s);
+        skip_digits(s, 10);
     }
-    if (is_word_char(ahead(s, 0))) {
-        s->p++;
-        return error_at(s, from, "trailing junk after numeric literal");
-    }
-    s->text = (Str){from, (size_t)(s->p - from)};
-    return ST_OK;
+    return end_number(s, from);
 }
 
 static void read_symbol(PathScanner *s)

@@ -1,5 +1,5 @@
 /*
- * types/jsonb/path_time.c: the dates and times of .datetime().
+ * types/jsonb/path_time.c: the dates and times of .datetime() and of the methods from .date() to .time_tz().
  */
 #include "types/json/json.h"
 #include "types/jsonb/path.h"
@@ -126,6 +126,88 @@ Status path_time_read(FnCtx *fx, Str text, Str *out_item)
     return st;
 }
 
+static Status needs_zone(FnCtx *fx, TimeKind from, TimeKind to)
+{
+    const Status st =
+        err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot convert value from %s to %s without time zone usage",
+                KINDS[from].short_name, KINDS[to].short_name);
+    err_hint(fx->cx->err, "Use *_tz() function for time zone support.");
+    return st;
+}
+
+/* The item of `kind` whose text is that of a value of the kind `written`, and then `zone`. */
+static Status make_item(FnCtx *fx, TimeKind kind, TimeKind written, const void *value, Str zone, Str *out_item)
+{
+    const ValueType type = value_type_of(KINDS[written].oid);
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    Status st = json_put_value(fx, &type, value, false, &text);
+    char *item = st == ST_OK && !text.failed ? arena_alloc(fx->arena, text.len + zone.len) : NULL;
+    if (item != NULL) {
+        memcpy(item, text.p, text.len - 1);
+        memcpy(item + text.len - 1, zone.p, zone.len);
+        item[0] = (char)(JSONB_STRING | kind << KIND_SHIFT); /* in place of the quotes */
+        *out_item = (Str){item, text.len - 1 + zone.len};
+    }
+    st = st != ST_OK || item != NULL ? st : ctx_nomem(fx->cx, text.len);
+    strbuf_done(&text);
+    return st;
+}
+
+Status path_time_of_value(FnCtx *fx, Oid type, const void *value, Str *out_item)
+{
+    for (unsigned kind = KIND_DATE; kind <= KIND_TIMETZ; kind++) {
+        if (KINDS[kind].oid == type) {
+            return make_item(fx, (TimeKind)kind, (TimeKind)kind, value, STR_LIT(""), out_item);
+        }
+    }
+    return ST_NOT_FOUND;
+}
+
+Status path_time_text(FnCtx *fx, Str item, Str *out_text)
+{
+    const ValueType type = value_type_of(KINDS[kind_of(item)].oid);
+    uint64_t value[2] VALUE_ALIGNED;
+    StrBuf text;
+    TRY(read_as(fx, kind_of(item), jsonb_string(item), value));
+    strbuf_init(&text, fx->cx->budget);
+    const Status st = type_out(fx, &type, value, &text);
+    *out_text = (Str){text.failed ? NULL : arena_strndup(fx->arena, text.p, text.len), text.len};
+    strbuf_done(&text);
+    return st != ST_OK || out_text->p != NULL ? st : ctx_nomem(fx->cx, out_text->len);
+}
+
+static bool has_zone(TimeKind kind)
+{
+    return kind == KIND_TIMESTAMPTZ || kind == KIND_TIMETZ;
+}
+
+/* A timestamp with a zone keeps its offset. Anything else that is made of it is in the session's zone. */
+Status path_time_convert(FnCtx *fx, const PathNode *method, bool uses_zone, Str *io_item)
+{
+    enum { PRECISION_MAX = 6 };
+    const TimeKind from = kind_of(*io_item), to = (TimeKind)(KIND_DATE + (method->op - PATH_DATE));
+    uint64_t value[2] VALUE_ALIGNED;
+    Str zone = STR_LIT("");
+    if (to >= KIND_TIME ? from == KIND_DATE || (from == KIND_TIMESTAMP && to == KIND_TIMETZ) : from >= KIND_TIME) {
+        return ST_NOT_FOUND;
+    }
+    TRY(has_zone(from) != has_zone(to) && !uses_zone ? needs_zone(fx, from, to) : ST_OK);
+    if (from == KIND_TIMESTAMPTZ && to != from) {
+        TRY(read_as(fx, from, jsonb_string(*io_item), value));
+        TRY(make_item(fx, from, from, value, zone, io_item));
+    }
+    Str text = jsonb_string(*io_item);
+    const char *time = to >= KIND_TIME ? memchr(text.p, 'T', text.len) : NULL;
+    text = time != NULL ? (Str){time + 1, (size_t)(text.p + text.len - time - 1)} : text;
+    const TimeKind written = from == to && has_zone(to) && recognize(text, &zone) == to ? (TimeKind)(to - 1) : to;
+    ValueType type = value_type_of(KINDS[written].oid);
+    zone.len = written != to ? zone.len : 0;
+    type.typmod = method->n_modifiers > 0 && method->modifiers[0] < PRECISION_MAX ? method->modifiers[0] : -1;
+    TRY(type_in(fx, &type, (Str){text.p, text.len - zone.len}, fx->arena, value));
+    return make_item(fx, to, written, value, zone, io_item);
+}
+
 Status path_time_compare(FnCtx *fx, Str a, Str b, bool uses_zone, int *out_order)
 {
     uint64_t x[2] VALUE_ALIGNED, y[2] VALUE_ALIGNED;
@@ -134,13 +216,7 @@ Status path_time_compare(FnCtx *fx, Str a, Str b, bool uses_zone, int *out_order
     if ((narrow >= KIND_TIME) != (wide >= KIND_TIME)) {
         return ST_NOT_FOUND;
     }
-    if (narrow != wide && wide != KIND_TIMESTAMP && !uses_zone) {
-        const Status st =
-            err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot convert value from %s to %s without time zone usage",
-                    KINDS[narrow].short_name, KINDS[wide].short_name);
-        err_hint(fx->cx->err, "Use *_tz() function for time zone support.");
-        return st;
-    }
+    TRY(narrow != wide && wide != KIND_TIMESTAMP && !uses_zone ? needs_zone(fx, narrow, wide) : ST_OK);
     const ValueType type = value_type_of(KINDS[wide].oid);
     TRY(read_as(fx, wide, jsonb_string(a), x));
     TRY(read_as(fx, wide, jsonb_string(b), y));

@@ -217,6 +217,24 @@ static bool parse_short(Str text, int scale, int precision, int64_t *out)
     return true;
 }
 
+Status num_typmod_in(Error *err, const int32_t *mods, uint32_t n, int32_t *out)
+{
+    enum { NUMERIC_PRECISION_MAX = 1000 };
+    if (n > 2) {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid NUMERIC type modifier");
+    }
+    if (mods[0] < 1 || mods[0] > NUMERIC_PRECISION_MAX) {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "NUMERIC precision %d must be between 1 and %d", mods[0],
+                       NUMERIC_PRECISION_MAX);
+    }
+    if (n == 2 && (mods[1] < -NUMERIC_PRECISION_MAX || mods[1] > NUMERIC_PRECISION_MAX)) {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "NUMERIC scale %d must be between %d and %d", mods[1],
+                       -NUMERIC_PRECISION_MAX, NUMERIC_PRECISION_MAX);
+    }
+    *out = numeric_typmod_make(mods[0], n == 2 ? mods[1] : 0);
+    return ST_OK;
+}
+
 Status numeric_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
     if (t->phys == P_I64 && parse_short(text, t->scale, t->precision, out)) {
@@ -224,7 +242,7 @@ Status numeric_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *ou
     }
     Num v;
     Num limited;
-    Status st = num_parse(fx->cx, fx->arena, text, &v);
+    Status st = num_parse_literal(fx->cx, fx->arena, text, &v);
     if (st == ST_OK) {
         st = num_apply_typmod(fx->cx, fx->arena, &v, t->typmod, &limited);
     }

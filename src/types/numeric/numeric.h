@@ -59,6 +59,8 @@ static inline bool num_is_zero(const Num *a)
  * format") and what the text says; all recorded in cx->err.
  */
 STATUS num_parse(Ctx *cx, Arena *a, Str text, Num *out);             /* 22P02 with PostgreSQL's text */
+STATUS num_parse_literal(Ctx *cx, Arena *a, Str text, Num *out);     /* the same, and 1_000, 0xFF, 0o17, 0b101 */
+STATUS num_typmod_in(Error *err, const int32_t *mods, uint32_t n, int32_t *out); /* precision, and perhaps scale; 22023 */
 STATUS num_from_view(Ctx *cx, Arena *a, const StrView *v, Num *out); /* copies limbs out of the view */
 STATUS num_to_view(Ctx *cx, Arena *heap, const Num *v, StrView *out);
 /* coefficient * 10^-scale as num_to_view would make it, where that is quick: below 10^9, scale up to 9. Otherwise false. */

@@ -5,6 +5,7 @@
  * shares the argument's bytes (see vector.h on lifetimes).
  */
 #include "types/text/text_format.h"
+#include "types/array/array.h"
 #include "types/text/text_part.h"
 
 /* ---- joining ---- */
@@ -135,8 +136,14 @@ static Status count_nulls(const FnCtx *fx, const Vector *const *args, const uint
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         int32_t count = 0;
-        for (unsigned k = 0; k < fx->call->nargs; k++) {
-            count += vec_is_null(args[k], row) == nulls;
+        ArrayView elements = {0};
+        if (fx->call->variadic && vec_is_null(args[0], row)) {
+            vec_set_null(out, row);
+        } else if (fx->call->variadic) {
+            array_view(vec_at(args[0], row), &elements);
+        }
+        for (uint32_t k = 0; k < (fx->call->variadic ? elements.n : fx->call->nargs); k++) {
+            count += (fx->call->variadic ? array_is_null(&elements, k) : vec_is_null(args[k], row)) == nulls;
         }
         ((int32_t *)out->data)[row] = count;
     }

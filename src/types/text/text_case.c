@@ -12,7 +12,7 @@
 #include "types/text/collator.h"
 #include "types/text/text_part.h"
 
-typedef enum Case { LOWER, UPPER, TITLE } Case;
+typedef enum Case { LOWER, UPPER, TITLE, FOLDED } Case;
 
 enum { CAPITAL_DOTTED_I = 0x130, SMALL_DOTLESS_I = 0x131, CASE_BIT = 'a' - 'A' };
 
@@ -123,8 +123,9 @@ static Status map_full(Ctx *cx, const Collator *c, Case to, Arena *heap, Str tex
             return ctx_nomem(cx, (size_t)len);
         }
         code = U_ZERO_ERROR;
-        len = to == LOWER ? ucasemap_utf8ToLower(c->case_map, p, len, text.p, (int32_t)text.len, &code)
-                          : ucasemap_utf8ToUpper(c->case_map, p, len, text.p, (int32_t)text.len, &code);
+        len = to == LOWER    ? ucasemap_utf8ToLower(c->case_map, p, len, text.p, (int32_t)text.len, &code)
+              : to == FOLDED ? ucasemap_utf8FoldCase(c->case_map, p, len, text.p, (int32_t)text.len, &code)
+                             : ucasemap_utf8ToUpper(c->case_map, p, len, text.p, (int32_t)text.len, &code);
     }
     TRY(U_FAILURE(code) ? conversion_failed(cx, code) : ctx_work(cx, 4 * text.len));
     return finish(cx, p, (size_t)len, out);
@@ -171,7 +172,7 @@ static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str tex
     if (p == NULL) {
         return ctx_nomem(cx, text.len);
     }
-    TRY(map_ascii(cx, to, text, p, &all_ascii));
+    TRY(map_ascii(cx, to == FOLDED ? LOWER : to, text, p, &all_ascii));
     if (!collator_knows_unicode(c) || (all_ascii && !c->turkic)) {
         return finish(cx, p, text.len, out);
     }
@@ -187,4 +188,7 @@ KERNEL1(k_lower, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), LOW
 KERNEL1(k_upper, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), UPPER, &out->heap, STR(a), &r));)
 KERNEL1(k_initcap, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), TITLE, &out->heap, STR(a), &r));)
 
-KERNEL_LIST(case_kernel_list, K("lower", k_lower), K("upper", k_upper), K("initcap", k_initcap))
+KERNEL1(k_casefold, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), FOLDED, &out->heap, STR(a), &r));)
+
+KERNEL_LIST(case_kernel_list, K("lower", k_lower), K("upper", k_upper), K("initcap", k_initcap),
+            K("casefold", k_casefold))

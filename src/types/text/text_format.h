@@ -18,6 +18,8 @@ enum { INT_TEXT_BYTES = 24 };
 size_t int8_text(int64_t v, char out[INT_TEXT_BYTES]);
 /* Whitespace, sign, digits, whitespace; 22P02 and 22003 with the type's SQL name. */
 STATUS int_parse(Error *err, Str text, int64_t min, int64_t max, const char *type, int64_t *out);
+/* The same, and 1_000, 0xFF, 0o17, 0b101. */
+STATUS int_parse_literal(Error *err, Str text, int64_t min, int64_t max, const char *type, int64_t *out);
 
 /* "char": one byte; those beyond ASCII are written and read as \ooo. Returns the length, 0..4. */
 uint32_t char_text(uint8_t v, char out[4]);

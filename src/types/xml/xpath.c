@@ -1,12 +1,14 @@
 /*
- * types/xml/xpath.c: xpath, xpath_exists and XMLEXISTS.
+ * types/xml/xpath.c: xpath, xpath_exists, XMLEXISTS, and the rows of XMLTABLE.
  */
 #include <libxml/xpath.h>
 #include <libxml/xpathInternals.h>
 
 #include "base/try.h"
 #include "types/array/array.h"
+#include "types/array/record.h"
 #include "types/kernels.h"
+#include "types/srf_rows.h"
 #include "types/xml/xml.h"
 
 /* libxml2 cannot be interrupted, so the work of one evaluation is bounded instead: some seconds. */
@@ -50,22 +52,20 @@ static Status declare_namespaces(Search *s, const StrView *pairs)
     return ST_OK;
 }
 
-/* Sets s->found. `namespaces` may be NULL. */
-static Status evaluate(Search *s, const StrView *path, const StrView *document, const StrView *namespaces)
+/* Sets s->found. */
+static Status find(Search *s, const StrView *path, xmlNode *from)
 {
     Ctx *cx = s->fx->cx;
+    const xmlChar *expression = terminated(s->fx, path);
+    if (expression == NULL) {
+        return ctx_nomem(cx, path->len);
+    }
     if (path->len == 0) {
         return err_set(cx->err, ST_DATA_EXCEPTION, "empty XPath expression");
     }
-    TRY(xml_parse(cx, strview_str(document), true, &s->tree));
-    const xmlChar *expression = terminated(s->fx, path);
-    s->context = xmlXPathNewContext(s->tree.doc);
-    if (s->context == NULL || expression == NULL) {
-        return ctx_nomem(cx, path->len);
-    }
-    s->context->node = (xmlNode *)s->tree.doc;
-    s->context->opLimit = XPATH_STEPS_MAX;
-    TRY(namespaces != NULL ? declare_namespaces(s, namespaces) : ST_OK);
+    xmlXPathFreeObject(s->found);
+    s->context->node = from;
+    s->context->opCount = 0;
     s->found = xmlXPathEval(expression, s->context);
     if (s->found != NULL) {
         return ST_OK;
@@ -73,6 +73,33 @@ static Status evaluate(Search *s, const StrView *path, const StrView *document, 
     return s->context->opCount >= XPATH_STEPS_MAX
                ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "XPath expression takes too many steps")
                : err_set(cx->err, ST_DATA_EXCEPTION, "invalid XPath expression");
+}
+
+static Status open_document(Search *s, const StrView *document)
+{
+    TRY(xml_parse(s->fx->cx, strview_str(document), true, &s->tree));
+    s->context = xmlXPathNewContext(s->tree.doc);
+    if (s->context == NULL) {
+        return ctx_nomem(s->fx->cx, sizeof *s->context);
+    }
+    s->context->opLimit = XPATH_STEPS_MAX;
+    return ST_OK;
+}
+
+static void search_done(Search *s)
+{
+    strbuf_done(&s->text);
+    xmlXPathFreeObject(s->found);
+    xmlXPathFreeContext(s->context);
+    xml_tree_free(s->fx->cx, &s->tree);
+}
+
+/* `namespaces` may be NULL. */
+static Status evaluate(Search *s, const StrView *path, const StrView *document, const StrView *namespaces)
+{
+    TRY(open_document(s, document));
+    TRY(namespaces != NULL ? declare_namespaces(s, namespaces) : ST_OK);
+    return find(s, path, (xmlNode *)s->tree.doc);
 }
 
 /* A copy carries the namespaces that the node inherits. */
@@ -148,14 +175,126 @@ KERNEL_FN(k_xpath)
         } else if (st == ST_OK) {
             st = results(&s, &out->heap, vec_at(out, row));
         }
-        strbuf_done(&s.text);
-        xmlXPathFreeObject(s.found);
-        xmlXPathFreeContext(s.context);
-        xml_tree_free(fx->cx, &s.tree);
+        search_done(&s);
         FAIL_IF(st);
     }
     return ST_OK;
 }
 
-KERNEL_LIST(xml_path_kernel_list, K("xpath", k_xpath), K("xpath(text, xml)", k_xpath), K("xpath_exists", k_xpath),
-            K("xpath_exists(text, xml)", k_xpath), K("xmlexists", k_xpath))
+/* ---- XMLTABLE ---- */
+
+static Status must_not_be_null(const Search *s, const char *what)
+{
+    return err_set(s->fx->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "%s must not be null", what);
+}
+
+/* The text of s->found for a column of the kind 'x' (xml), 'n' (a number) or 't' (any other). */
+static Status put_cell(Search *s, char kind)
+{
+    const xmlXPathObjectType type = s->found->type;
+    if (kind == 'x' && (type == XPATH_NODESET || type == XPATH_STRING)) {
+        for (uint32_t i = 0; i < count_of(s->found); i++) {
+            TRY(put_result(s, i));
+        }
+        return ST_OK;
+    }
+    if (count_of(s->found) > 1) {
+        return err_set(s->fx->cx->err, ST_CARDINALITY_VIOLATION,
+                       "more than one value returned by column XPath expression");
+    }
+    xmlChar *text = kind == 'n' && type == XPATH_BOOLEAN ? xmlXPathCastNumberToString(s->found->boolval != 0)
+                                                         : xmlXPathCastToString(s->found);
+    s->text.failed |= text == NULL;
+    strbuf_puts(&s->text, text != NULL ? (const char *)text : "");
+    xmlFree(text);
+    return ST_OK;
+}
+
+/* `columns` is a record with a path and a kind for each; the kind 'o' is FOR ORDINALITY. */
+static Status add_row(Search *s, SrfState *state, xmlNode *node, uint32_t number, const void *columns)
+{
+    FnCtx *fx = s->fx;
+    RecordWalk walk = record_walk(columns);
+    RecordField path, field;
+    ArrayBuilder cells;
+    StrView cell;
+    array_builder_init(&cells, fx->arena, OID_TEXT);
+    while (record_next(&walk, &path) && record_next(&walk, &field)) {
+        const char kind = strview_ptr((const void *)field.value)[0];
+        strbuf_reset(&s->text);
+        if (kind == 'o') {
+            strbuf_printf(&s->text, "%u", number);
+        } else {
+            TRY(path.is_null ? must_not_be_null(s, "column filter expression")
+                             : find(s, (const void *)path.value, node));
+            TRY(count_of(s->found) > 0 ? put_cell(s, kind) : ST_OK);
+        }
+        if (s->text.failed || !heap_str(fx->arena, s->text.p, s->text.len, &cell) ||
+            !array_builder_add(&cells, kind == 'o' || count_of(s->found) > 0 ? &cell : NULL, false)) {
+            return ctx_nomem(fx->cx, s->text.len);
+        }
+    }
+    TRY(array_builder_finish(&cells, fx->cx, fx->arena, &cell));
+    return srf_add(fx, state, (const void *[]){&cell});
+}
+
+/* The values are the document, the path of the rows, a record of prefixes and URIs, and the columns. */
+static Status add_rows(Search *s, SrfState *state, const void *const *values, xmlXPathObject **out_rows)
+{
+    RecordWalk namespaces = record_walk(values[2]);
+    RecordField prefix, uri;
+    TRY(open_document(s, values[0]));
+    while (record_next(&namespaces, &prefix) && record_next(&namespaces, &uri)) {
+        TRY(uri.is_null ? must_not_be_null(s, "namespace URI") : ST_OK);
+        if (xmlXPathRegisterNs(s->context, terminated(s->fx, (const void *)prefix.value),
+                               terminated(s->fx, (const void *)uri.value)) != 0) {
+            return err_set(s->fx->cx->err, ST_DATA_EXCEPTION, "could not set XML namespace");
+        }
+    }
+    TRY(values[1] == NULL ? must_not_be_null(s, "row filter expression") : find(s, values[1], (xmlNode *)s->tree.doc));
+    xmlXPathObject *rows = *out_rows = s->found;
+    s->found = NULL;
+    for (uint32_t i = 0; rows->type == XPATH_NODESET && i < count_of(rows); i++) {
+        const ArenaMark mark = arena_mark(s->fx->arena);
+        TRY(ctx_poll(s->fx->cx));
+        TRY(add_row(s, state, rows->nodesetval->nodeTab[i], i + 1, values[3]));
+        arena_rewind(s->fx->arena, mark);
+    }
+    return ST_OK;
+}
+
+Status xml_table_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Search s = {.fx = fx};
+    xmlXPathObject *rows = NULL;
+    strbuf_init(&s.text, fx->cx->budget);
+    const Status st = values[0] != NULL ? add_rows(&s, state, values, &rows) : ST_OK;
+    xmlXPathFreeObject(rows);
+    search_done(&s);
+    return st;
+}
+
+/* Whether the value of a column is NULL, which is an error, and the name of the column. */
+KERNEL2(
+    k_not_null, uint8_t, StrView, uint8_t, r = true;
+    if (a) { FAIL(ST_NULL_VALUE_NOT_ALLOWED, "null is not allowed in column \"%.*s\"", (int)b.len, strview_ptr(&b)); })
+
+static Status escape(FnCtx *fx, Str text, Arena *heap, StrView *out)
+{
+    StrBuf escaped;
+    strbuf_init(&escaped, fx->cx->budget);
+    for (size_t i = 0; i < text.len; i++) {
+        static const char special[] = "<>&\"\r", *const entities[] = {"&lt;", "&gt;", "&amp;", "&quot;", "&#13;"};
+        const char *found = memchr(special, text.p[i], sizeof special - 1);
+        strbuf_append(&escaped, found != NULL ? entities[found - special] : &text.p[i],
+                      found != NULL ? strlen(entities[found - special]) : 1);
+    }
+    const bool is_made = !escaped.failed && heap_str(heap, escaped.p, escaped.len, out);
+    strbuf_done(&escaped);
+    return is_made ? ctx_work(fx->cx, text.len) : ctx_nomem(fx->cx, text.len);
+}
+KERNEL1(k_xmltext, StrView, StrView, FAIL_IF(escape(fx, strview_str(&a), &out->heap, &r));)
+
+KERNEL_LIST(xml_path_kernel_list, K("rustdb_xml_not_null", k_not_null), K("xmltext", k_xmltext), K("xpath", k_xpath),
+            K("xpath(text, xml)", k_xpath), K("xpath_exists", k_xpath), K("xpath_exists(text, xml)", k_xpath),
+            K("xmlexists", k_xpath))

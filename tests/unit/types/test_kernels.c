@@ -352,6 +352,7 @@ static void fact_tables_are_sorted_and_consistent(void **state)
         assert_true(fn_rows[i - 1].oid < fn_rows[i].oid);
         if (fn_rows[i].oid >= OID_FIRST_OWN) {
             uint32_t first, n = fn_by_name(str_from(fn_rows[i].name), &first);
+            n = fn_rows[fn_name_index[first]].oid < OID_FIRST_OWN ? fn_added_overloads(first, &first) : n;
             assert_true(fn_name_index[i] == i && first <= i && i < first + n && fn_rows[i].oid < OID_FIRST_NORMAL);
             continue;
         }

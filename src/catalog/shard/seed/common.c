@@ -22,6 +22,7 @@ static SeedTreatment of_shared_table(CatTableNo table)
     case CAT_pg_tablespace:
     case CAT_rdb_allowed:
     case CAT_rdb_group:
+    case CAT_rdb_membership:
     case CAT_rdb_password:
     case CAT_rdb_role: return SEED_COPIED;
     default: return SEED_LEFT;
