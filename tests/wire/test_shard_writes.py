@@ -10,80 +10,17 @@ import pathlib
 import re
 import sys
 import threading
-from collections.abc import Iterator
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from pgwire import Connection, PgError  # noqa: E402
+from shard_twins import SMALL, outcome, twins  # noqa: E402
 from shards import Shards  # noqa: E402
-
-PLACEMENT = re.compile(r"\swith\s+\((distributed_by[^)]*|reference)\)")
-SMALL = "set debug_execution = small_vectors"  # batches of two rows
-
-
-def outcome(c: Connection, sql: str, data: bytes | None = None) -> Any:
-    try:
-        last = c.query(sql, data)[-1]
-    except PgError as e:
-        return {key: value for key, value in e.fields.items() if key in "CMDW"}
-    return last.tag, last.rows
-
-
-class Twins:
-    """A session in a schema with placements, and one in a schema without."""
-
-    def __init__(self, name: str) -> None:
-        self.name = name
-        self.spread, self.plain = db.connect(), db.connect()
-        self.spread.query(f"create schema {name}; set search_path = {name}")
-        self.plain.query(f"create schema {name}_plain; set search_path = {name}_plain")
-        self.run("create table probe (k int) with (distributed_by = 'k'); insert into probe select "
-                 "generate_series(1, 24)")
-
-    def compare(self, sql: str, data: bytes | None) -> Any:
-        spread, plain = outcome(self.spread, sql, data), outcome(self.plain, PLACEMENT.sub("", sql), data)
-        assert spread == plain, (sql[:200], str(spread)[:400], str(plain)[:400])
-        return spread
-
-    def run(self, sql: str, data: bytes | None = None) -> Any:
-        result = self.compare(sql, data)
-        assert isinstance(result, tuple), (sql[:200], result)
-        return result[1]
-
-    def fails(self, sqlstate: str, sql: str, data: bytes | None = None) -> Any:
-        result = self.compare(sql, data)
-        assert isinstance(result, dict) and result["C"] == sqlstate, (sql, result)
-        return result
-
-    def refuses(self, sql: str, words: str) -> None:
-        result = outcome(self.spread, sql)
-        assert isinstance(result, dict) and result["C"] == "0A000" and words in result["M"], (sql, result)
-
-    def same(self, table: str) -> None:
-        self.run(f"select t::text from {table} t order by 1")
-
-    def same_copies(self, table: str) -> None:
-        """Each group reads its own copy: an UPDATE runs its subqueries where its rows are."""
-        self.run(f"with u as (update probe p set k = p.k where p.k < 9 returning p.k, "
-                 f"(select sum(hashtext(t::text || p.k)) from {table} t)) select * from u order by 1")
-
-    def another(self) -> Connection:
-        c = db.connect()
-        c.query(f"set search_path = {self.name}")
-        return c
-
-
-@contextlib.contextmanager
-def twins(name: str) -> Iterator[Twins]:
-    t = Twins(name)
-    with contextlib.closing(t.spread), contextlib.closing(t.plain):
-        yield t
 
 
 def rows_return_in_the_order_of_the_input() -> None:
-    with twins("ordered") as t:
+    with twins(db, "ordered") as t:
         t.run("""create table a (id bigserial primary key, n numeric(8, 2) default 1.5 check (n > 0), note text,
                  twice numeric generated always as (n * 2) stored) with (distributed_by = 'id')""")
         assert "Route" in str(t.spread.query("explain insert into a default values")[0].rows)
@@ -108,7 +45,7 @@ def rows_return_in_the_order_of_the_input() -> None:
 
 
 def an_insert_does_not_read_its_own_rows() -> None:
-    with twins("own") as t:
+    with twins(db, "own") as t:
         t.run("create table a (k int, v int) with (distributed_by = 'k'); insert into a select k, k from probe; "
               "" + SMALL)
         for source, is_routed in (("k, v + 1", False), ("v + 1, k", True)):
@@ -124,7 +61,7 @@ def an_insert_does_not_read_its_own_rows() -> None:
 
 
 def policies_judge_rows_in_the_groups() -> None:
-    with twins("secured") as t:
+    with twins(db, "secured") as t:
         t.spread.query("create role writer")
         t.run("""create table allowed (k int); insert into allowed values (1), (2), (3), (4);
                  create table a (k int primary key) with (distributed_by = 'k'); alter table a enable row level
@@ -138,7 +75,7 @@ def policies_judge_rows_in_the_groups() -> None:
 
 
 def copy_names_the_line_that_fails() -> None:
-    with twins("copied") as t:
+    with twins(db, "copied") as t:
         t.run("create table a (k int primary key, v int check (v > 0), n serial) with (distributed_by = 'k')")
         lines = [f"{i}\t{i}\n".encode() for i in range(1, 4301)]
         for setting in ("off", "on"):
@@ -156,7 +93,7 @@ def copy_names_the_line_that_fails() -> None:
 
 
 def the_key_cannot_change() -> None:
-    with twins("keyed") as t:
+    with twins(db, "keyed") as t:
         t.run("""create table a (k numeric unique, v int) with (distributed_by = 'k'); insert into a select k, k
                      from probe;
                  create function shift() returns trigger language plpgsql as $$begin new.k := new.k + (new.v <
@@ -174,7 +111,7 @@ def the_key_cannot_change() -> None:
 
 
 def all_copies_of_a_reference_table_agree() -> None:
-    with twins("copies") as t:
+    with twins(db, "copies") as t:
         t.run("""create table keyed (id int primary key, gone int, u int unique, long text, r float8 default 1) with
                      (reference);
                  alter table keyed drop gone; create table loose (a int, b text) with (reference);
@@ -210,7 +147,7 @@ def all_copies_of_a_reference_table_agree() -> None:
 
 
 def writers_of_a_reference_table_take_turns() -> None:
-    with twins("turns") as t:
+    with twins(db, "turns") as t:
         t.run("""create table keyed (id int primary key, n int) with (reference); insert into keyed values (1, 0);
                  create table loose (n int) with (reference); insert into loose values (0), (0)""")
         step = "update keyed set n = n + 1, id = -id; update loose set n = n + 1"
@@ -230,7 +167,7 @@ def writers_of_a_reference_table_take_turns() -> None:
 
 
 def a_ctid_does_not_name_the_new_version_of_a_row() -> None:
-    with twins("places") as t, contextlib.closing(t.another()) as locker:
+    with twins(db, "places") as t, contextlib.closing(t.another()) as locker:
         t.run("""create table keyed (k int primary key, n int) with (distributed_by = 'k');
                  insert into keyed select g, 0 from generate_series(1, 6) g""")
 
@@ -260,7 +197,7 @@ FAMILY = """create table kinds (id int primary key) with (reference);
 
 
 def foreign_keys_hold_in_every_group() -> None:
-    with twins("family") as t:
+    with twins(db, "family") as t:
         t.run(FAMILY)
         for k in range(101, 107):
             t.fails("23503", f"insert into children values ({k})")
@@ -281,7 +218,7 @@ def foreign_keys_hold_in_every_group() -> None:
 
 
 def deferred_keys_are_checked_in_every_group() -> None:
-    with twins("deferred") as t:
+    with twins(db, "deferred") as t:
         t.run(FAMILY)
         for k in range(101, 107):
             t.run(f"begin; set constraints all deferred; insert into children values ({k})")
@@ -299,7 +236,7 @@ def deferred_keys_are_checked_in_every_group() -> None:
 
 
 def a_caught_error_loses_no_check() -> None:
-    with twins("caught") as t:
+    with twins(db, "caught") as t:
         t.run(FAMILY + """; create function catch() returns trigger language plpgsql as $$begin
                  begin insert into children select k, 0 from parents; perform 1 / 0; exception when division_by_zero
                      then null; end;
@@ -310,7 +247,7 @@ def a_caught_error_loses_no_check() -> None:
 
 
 def triggers_fire_once() -> None:
-    with twins("fired") as t:
+    with twins(db, "fired") as t:
         t.run("""create table log (n serial, what text); create table rates (rate int) with (reference);
                  create table a (k int primary key, v int) with (distributed_by = 'k');
                  create table history (k int, v int) with (distributed_by = 'k');
@@ -341,7 +278,7 @@ def triggers_fire_once() -> None:
 
 
 def counters_see_the_rows_of_all_groups() -> None:
-    with twins("counted") as t:
+    with twins(db, "counted") as t:
         t.run("create table a (k int) with (distributed_by = 'k'); insert into a select 25 - k from probe; delete "
               "from a where k < 11")
         assert t.run("select n_tup_ins, n_tup_del from pg_stat_user_tables where relid = 'a'::regclass") == [[b"24",
@@ -349,7 +286,7 @@ def counters_see_the_rows_of_all_groups() -> None:
 
 
 def readers_of_events_do_not_answer_from_one_group() -> None:
-    with twins("events") as t:
+    with twins(db, "events") as t:
         t.refuses("create materialized view m with (incremental) as select count(*) from probe", "distributed table")
         t.refuses("set as_of = '-1 ms'; select * from probe", "probe")
 
