@@ -60,6 +60,13 @@ def an_insert_does_not_read_its_own_rows() -> None:
         t.same_copies("c")
 
 
+def an_expression_of_a_large_table_is_estimated() -> None:
+    with twins(db, "large") as t:
+        t.run("create table a (k int, v int) with (distributed_by = 'k'); insert into a select g, g from "
+              "generate_series(1, 5000) g; delete from a where v in (select min(v) from a group by v % 7)")
+        assert t.run("select min(v) from a") == [[b"8"]]
+
+
 def policies_judge_rows_in_the_groups() -> None:
     with twins(db, "secured") as t:
         t.spread.query("create role writer")
@@ -294,6 +301,7 @@ def readers_of_events_do_not_answer_from_one_group() -> None:
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     slow = [copy_names_the_line_that_fails, writers_of_a_reference_table_take_turns] if sys.argv[2:] == ["all"] else []
     tap.run(rows_return_in_the_order_of_the_input, an_insert_does_not_read_its_own_rows,
+            an_expression_of_a_large_table_is_estimated,
             policies_judge_rows_in_the_groups,
             the_key_cannot_change, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
