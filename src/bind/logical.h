@@ -95,7 +95,8 @@ typedef struct LogicalQuery LogicalQuery;
 
 /*
  * System columns have these attribute numbers, as in PostgreSQL. ROW is ours: the row's whole address (a Tid, as int8), which UPDATE,
- * DELETE and FOR UPDATE go by. SQL cannot name it; ctid is what SQL shows of it and lacks the generation.
+ * DELETE and FOR UPDATE go by. SQL cannot name it; ctid is what SQL shows of it and lacks the generation. Only plan/shard
+ * uses the two further kinds of ctid.
  */
 enum {
     ATTRIBUTE_CTID = -1,
@@ -105,8 +106,15 @@ enum {
     ATTRIBUTE_CMAX = -5,
     ATTRIBUTE_TABLEOID = -6,
     ATTRIBUTE_ROW = -7,
-    ATTRIBUTE_ACTION = -8 /* only in LogicalModify.system: INSERT, UPDATE or DELETE, as a text */
+    ATTRIBUTE_SNAPSHOT_CTID = -8, /* the ctid under the statement's snapshot, also when a newer version is read */
+    ATTRIBUTE_CLUSTER_CTID = -9,  /* the ctid together with the group, so no other row of a distributed table has it */
+    ATTRIBUTE_ACTION = -10        /* only in LogicalModify.system: INSERT, UPDATE or DELETE, as a text */
 };
+
+static inline bool attribute_is_ctid(int16_t attribute)
+{
+    return attribute == ATTRIBUTE_CTID || attribute == ATTRIBUTE_SNAPSHOT_CTID || attribute == ATTRIBUTE_CLUSTER_CTID;
+}
 
 typedef struct LogicalScan {
     const CatRelation *relation; /* held by the LogicalQuery's relation list, */

@@ -96,6 +96,7 @@ typedef struct ExecEnv {
     const struct Op *shared_pipeline; /* of a parallel worker: the top of the leader's. NULL = it is no worker */
     ExecMoment as_of;
     const struct ExecPast *past; /* NULL: no plan scans the past */
+    uint32_t group;                  /* the Raft group of this engine, for ATTRIBUTE_CLUSTER_CTID */
     const struct ExecRemote *remote; /* shard/remote.h; NULL: no plan runs fragments */
     const struct ExecInputs *inputs; /* of a fragment: the rows that its coordinator has sent; otherwise NULL */
 } ExecEnv;

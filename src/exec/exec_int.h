@@ -90,6 +90,7 @@ typedef struct ExecPinned {
     uint32_t range; /* LogicalScan.range of the table; UINT32_MAX: it is none */
     TxnTable *table;
     Tid tid;      /* its newest version is read, by txn_fetch_newest; TID_NONE: the scan gives nothing */
+    Tid first;    /* of a row to lock: its address under the snapshot */
     bool stays;   /* it has not changed, or is a partner: the version that the snapshot sees is read */
     TxnSeen seen; /* result: what was seen */
     bool hides_ctid; /* a row that has changed gets a ctid that no row has, in the same page (again.c) */

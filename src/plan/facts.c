@@ -93,7 +93,7 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
     if (r != NULL) {
         double pages;
         plan_table_size(p, r, &pages, &rows);
-        f.unique = attribute == ATTRIBUTE_CTID || is_unique(r, attribute);
+        f.unique = attribute_is_ctid(attribute) || is_unique(r, attribute);
         f.s = f.unique && !values ? NULL : statistics_of(p, e, r, attribute);
     }
     if (f.s != NULL) {

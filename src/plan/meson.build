@@ -49,6 +49,7 @@ plan_sources = files(
   'scan/scan_match.c',
   'scan/scan_method.c',
   'selectivity.c',
+  'shard/ctids.c',
   'shard/cut.c',
   'shard/cut_change.c',
   'shard/cut_groups.c',

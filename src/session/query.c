@@ -56,6 +56,7 @@ ExecEnv session_exec_env(Session *s)
                      .parallel = parallel_of(s),
                      .as_of = as_of_moment(s),
                      .past = &as_of_past,
+                     .group = session_group(s),
                      .cursor_row = cursor_row,
                      .cursor_arg = s,
                      .skips_damaged = skips_damaged_page,

@@ -284,7 +284,6 @@ def a_failed_batch_gives_its_own_error():
 
 def what_cannot_be_right_is_refused():
     for sql in ["UPDATE a SET k = k + 1000 WHERE k = 1",
-                "DELETE FROM a WHERE ctid IN (SELECT ctid FROM a LIMIT 1)",
                 "DELETE FROM a WHERE ctid = '(0,1)'",
                 "DECLARE cur CURSOR FOR SELECT * FROM a FOR UPDATE; FETCH cur; DELETE FROM a WHERE CURRENT OF cur",
                 "SELECT * FROM a JOIN h ON h.id = a.k FOR UPDATE",

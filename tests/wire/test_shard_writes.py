@@ -174,21 +174,48 @@ def writers_of_a_reference_table_take_turns() -> None:
 
 
 def a_ctid_does_not_name_the_new_version_of_a_row() -> None:
-    with twins(db, "places") as t, contextlib.closing(t.another()) as locker:
-        t.run("""create table keyed (k int primary key, n int) with (distributed_by = 'k');
-                 insert into keyed select g, 0 from generate_series(1, 6) g""")
+    with twins(db, "places") as t:
+        for table, key in (("keyed", "primary key"), ("loose", "")):
+            t.run(f"""create table {table} (k int {key}, n int, pad text) with (distributed_by = 'k');
+                      insert into {table} select g % 100, 0 from generate_series(1, 6) g""")
+            for k in range(1, 7):
+                update = f"update {table} set n = n + 1 where k = {k}"
+                for ending in ("", "order by n limit 9"):
+                    for where in (f"k = {k}", f"k + 0 = {k}"):
+                        assert t.behind(update, lambda c: f"select n from {table} where {where} and ctid = '" + c.query(
+                            f"select ctid from {table} where k = {k}")[0].rows[0][0].decode()
+                            + f"' {ending} for update") == []
+                assert len(t.behind(update, f"select k, n from {table} order by k limit 9 for update")) == 6
 
-        def behind_an_update(k: int, sql: str) -> Any:
-            locker.query(f"begin; declare c cursor for {sql}")
-            t.spread.query(f"update keyed set n = n + 1 where k = {k}")
-            return locker.query("fetch all c; commit")[0].rows
-        at_home = t.spread.query("select k, ctid from keyed where rustdb_shard_of('keyed', k) in (select shard from "
-                                 "rustdb_shards where group_id = 1 and table_name = 'keyed'::regclass)")[0].rows
-        assert at_home
-        for k, place in at_home:
-            where = f"k = {int(k)} and ctid = '{place.decode()}'"
-            assert behind_an_update(int(k), f"select n from keyed where {where} for update") == []
-            assert [k, place] in behind_an_update(int(k), "select k, ctid from keyed order by k for update")
+
+def a_row_that_leaves_its_page_or_key_is_locked_in_its_order() -> None:
+    with twins(db, "leaving") as t:
+        for table, key in (("keyed", ", primary key (k, id)"), ("loose", "")):
+            t.run(f"""create table {table} (k int, id int, pad text {key}) with (distributed_by = 'k');
+                      insert into {table} select g % 6, g, repeat('x', 100) from generate_series(1, 2000) g""")
+            assert len(t.behind(f"update {table} set id = -id, pad = repeat('y', 1500) where id < 20",
+                                f"select id, length(pad) from {table} order by id limit 30 for update")) == 30
+
+
+def batches_are_deleted_by_ctid() -> None:
+    with twins(db, "batches") as t:
+        t.run("create table a (k int, v int) with (distributed_by = 'k'); create table places (p tid);"
+              "insert into a select g % 50, g from generate_series(1, 400) g")
+        batch = "select ctid from a order by v limit 7"
+        for sql in (f"delete from a where ctid in ({batch})", f"delete from a where ctid = any (array({batch}))",
+                    f"with b as ({batch} for update skip locked) delete from a using b where a.ctid = b.ctid",
+                    f"with b as materialized ({batch}) update a set v = v + 1000 from b where a.ctid = b.ctid",
+                    f"delete from a where (tableoid, ctid) in ({batch.replace('ctid', 'tableoid, ctid')})",
+                    f"merge into a using ({batch}) b on a.ctid = b.ctid when matched then delete"):
+            t.run(sql)
+            t.same("a")
+        t.run("delete from a where ctid not in (select min(ctid) from a group by v % 7)")
+        assert t.run("select count(distinct v % 7), count(*) from a") == [[b"7", b"7"]]
+        for sql in ("delete from a where ctid::text in (select ctid::text from a limit 1)",
+                    "delete from a where ctid in (select ctid from a union all select p from places)",
+                    "delete from a where ctid in (select ctid from a limit 1) or ctid = '(0,1)'",
+                    f"insert into places select ctid from a where ctid in ({batch})"):
+            t.refuses(sql, "ctid")
 
 
 FAMILY = """create table kinds (id int primary key) with (reference);
@@ -305,5 +332,6 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             policies_judge_rows_in_the_groups,
             the_key_cannot_change, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
-            a_ctid_does_not_name_the_new_version_of_a_row,
+            a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
+            batches_are_deleted_by_ctid,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

@@ -72,7 +72,7 @@ static void columns_above(Ship *s, const Logical *left_child, const Logical *rig
 static bool reads_as(const CatRelation *rel, int16_t attribute, const ValueType *type)
 {
     if (attribute <= 0) {
-        return attribute >= ATTRIBUTE_ROW && attribute != 0;
+        return attribute >= ATTRIBUTE_CLUSTER_CTID && attribute != 0;
     }
     const CatColumn *c = attribute <= rel->n_columns ? &rel->columns[attribute - 1] : NULL;
     return c != NULL && !c->dropped && c->value_type.oid == type->oid && rep_same(&c->value_type, type);

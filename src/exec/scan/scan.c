@@ -59,6 +59,8 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
     for (uint32_t i = 0; i < n; i++) {
         switch (attribute) {
         case ATTRIBUTE_ROW: wide[i] = (int64_t)tids[i].v; break;
+        case ATTRIBUTE_SNAPSHOT_CTID:
+        case ATTRIBUTE_CLUSTER_CTID:
         case ATTRIBUTE_CTID: wide[i] = (int64_t)(page_number(tid_page(tids[i])) << 16 | (tid_slot(tids[i]) + 1)); break;
         case ATTRIBUTE_XMIN: narrow[i] = stamps[i]; break;
         case ATTRIBUTE_TABLEOID: narrow[i] = rel->oid; break;
@@ -67,11 +69,27 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
     }
 }
 
-void scan_system(const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, const uint32_t *stamps, uint32_t n)
+/* The statement holds the locks of all shards, so every group has the same list of owners. */
+static void add_group(const Op *op, const CatRelation *rel, int64_t *ctids, uint32_t n)
+{
+    int64_t place = 0;
+    for (uint32_t i = 0; cat_is_distributed(rel) && i < rel->placement->colocation.groups.n; i++) {
+        place += rel->placement->colocation.groups.v[i] < op->exec->env->group;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        ctids[i] |= place << CTID_BITS;
+    }
+}
+
+void scan_system(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids,
+                 const uint32_t *stamps, uint32_t n)
 {
     for (uint32_t i = 0; i < out->ncolumns; i++) {
         if (scan->attributes[i] < 0) {
             scan_system_column(scan->relation, scan->attributes[i], &out->columns[i], at, tids, stamps, n);
+        }
+        if (scan->attributes[i] == ATTRIBUTE_CLUSTER_CTID) {
+            add_group(op, scan->relation, (int64_t *)out->columns[i].data + at, n);
         }
     }
 }
@@ -134,25 +152,27 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m,
         put(&out->columns[m->column[i]], row, &values[i]);
     }
     if (m->system) {
-        scan_system(scan, out, row, &tid, &stamp, 1);
+        scan_system(op, scan, out, row, &tid, &stamp, 1);
     }
     return ST_OK;
 }
 
-/* A query that locks a distributed table's rows in an order may find them by their ctid, and must not lose one. */
-static bool may_be_found_by_ctid(const CatRelation *rel)
+/* Before ATTRIBUTE_SNAPSHOT_CTID, a query that locks rows in an order finds them by their ctid, and must not lose one. */
+static bool may_be_found_by_ctid(const Exec *e, const CatRelation *rel)
 {
-    return cat_is_distributed(rel) && (rel->n_parents > 0 || lock_identifying_index(rel) == NULL);
+    return !e->plan->statement->changes && cat_is_distributed(rel) && e->env->view != NULL &&
+           !lock_has_snapshot_ctid(e->env->view) && lock_identifying_index(rel) == NULL;
 }
 
-static void hide_ctid(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t row)
+/* For a second look at a row (write/again.c). */
+static void replace_ctids(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t row)
 {
     ExecPinned *pin = scan_pinned(op, scan);
-    if (!op->exec->plan->statement->changes && may_be_found_by_ctid(scan->relation)) {
-        return;
-    }
-    for (uint32_t i = 0; pin != NULL && pin->hides_ctid && i < out->ncolumns; i++) {
-        if (scan->attributes[i] == ATTRIBUTE_CTID) {
+    for (uint32_t i = 0; pin != NULL && i < out->ncolumns; i++) {
+        const int16_t attribute = scan->attributes[i];
+        if (attribute == ATTRIBUTE_SNAPSHOT_CTID && pin->first.v != 0) {
+            scan_system_column(scan->relation, attribute, &out->columns[i], row, &pin->first, NULL, 1);
+        } else if (attribute_is_ctid(attribute) && pin->hides_ctid && !may_be_found_by_ctid(op->exec, scan->relation)) {
             ((int64_t *)out->columns[i].data)[row] |= UINT16_MAX;
             pin->gave_ctid = true;
         }
@@ -172,7 +192,7 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
         st = put_row(op, scan, m, tid, stamp, m->values, out, row);
     }
     if (UNLIKELY(op->exec->pinned != NULL) && st == ST_OK && *out_found) {
-        hide_ctid(op, scan, out, row);
+        replace_ctids(op, scan, out, row);
     }
     cx->arena = outer;
     relation_count_pages(m->counts, cx, pages);

@@ -23,10 +23,13 @@ STATUS scan_map(Op *op, const PhysicalScan *scan, ScanMap *out);
 /* With exec_records_reads, when a scan of all pages starts (scan_reads.c). */
 STATUS scan_record_table(Op *op, const ScanMap *map, Arena *scratch);
 
+/* A ctid has the slot plus one in its low 16 bits, and the page above. ATTRIBUTE_CLUSTER_CTID has the group above both. */
+enum { CTID_BITS = 16 + PAGE_NO_BITS };
+
 /* Fills the system columns of rows at.. of the chunk. `stamps` may be NULL when the map does not want them. */
-void scan_system(const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, const uint32_t *stamps,
-                 uint32_t n);
-/* The same for one of them. */
+void scan_system(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids,
+                 const uint32_t *stamps, uint32_t n);
+/* The same for one that SQL can name, or ATTRIBUTE_ROW. */
 void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
                         const uint32_t *stamps, uint32_t n);
 

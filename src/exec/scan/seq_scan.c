@@ -446,7 +446,7 @@ static Status slice(Op *op, SeqScan *s)
         slice_nulls(s, i, v, n);
     }
     if (s->map.system) {
-        scan_system(scan, out, 0, s->tids != NULL ? s->tids + s->at : NULL,
+        scan_system(op, scan, out, 0, s->tids != NULL ? s->tids + s->at : NULL,
                     s->stamps == NULL ? NULL : s->stamps + s->at, n);
     }
     out->count = n;

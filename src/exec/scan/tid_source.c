@@ -60,11 +60,12 @@ static Status add_ctid(Op *op, const CatRelation *rel, uint64_t ctid, TidSet *io
 {
     const Exec *e = op->exec;
     const unsigned offset = (unsigned)(ctid & 0xffff);
-    const PageId page = page_id(SPACE_MAIN, ctid >> 16 & PAGE_NO_MAX);
+    const PageId page =
+        page_id(SPACE_MAIN, ctid >> 16 & PAGE_NO_MAX); /* without the group, which the recheck compares */
     Tid tid = TID_NONE;
     uint32_t n = 0;
     TRY(ctx_poll(e->cx));
-    if (offset > 0 && page_number(page) == ctid >> 16 && object_has_page(txn_table_object(rel->table), page)) {
+    if (offset > 0 && object_has_page(txn_table_object(rel->table), page)) {
         TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, offset - 1, 1, &tid, &n));
     }
     TRY(exec_records_reads(e->env, rel) ? record_absence(op, rel, tid) : ST_OK);

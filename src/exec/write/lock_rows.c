@@ -78,6 +78,7 @@ static void read_tids(Op *op, const Chunk *in, uint32_t row)
         const Vector *v = &in->columns[plan->rows[i]];
         ASSERT(v->phys == P_I64);
         s->pins[i].tid = vec_is_null(v, row) ? TID_NONE : *(const Tid *)vec_at(v, row); /* NULL: an outer join's */
+        s->pins[i].first = s->pins[i].tid;
     }
 }
 

@@ -170,7 +170,7 @@ static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
                             &r->values[w->rel->columns[target.attributes[i] - 1].physical]);
         }
     }
-    scan_system(&target, r->row, number, &tid, &r->stamp, 1);
+    scan_system(m->op, &target, r->row, number, &tid, &r->stamp, 1);
 }
 
 /* A round of one row. */

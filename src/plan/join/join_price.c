@@ -297,7 +297,7 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     if (r->kind != LOGICAL_SCAN || !p->settings->enable_indexscan) {
         return false;
     }
-    if (is_named(p, r, conds, ATTRIBUTE_CTID)) {
+    if (is_named(p, r, conds, ATTRIBUTE_CTID) || is_named(p, r, conds, ATTRIBUTE_CLUSTER_CTID)) {
         return true;
     }
     const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;

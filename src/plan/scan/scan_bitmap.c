@@ -65,24 +65,18 @@ static TidOffer *offer_of(const CatIndex *x)
 
 /* ---- ctid ---- */
 
-/* Returns the scan's ctid column; NO_COLUMN: it reads none. */
-static ColumnId ctid_column(const Scan *s)
-{
-    const Logical *l = s->r->l;
-    for (uint32_t i = 0; i < l->columns.n; i++) {
-        if (l->u.scan.attributes[i] == ATTRIBUTE_CTID) {
-            return l->columns.v[i].id;
-        }
-    }
-    return NO_COLUMN;
-}
-
 static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_found)
 {
-    const ColumnId id = s->p->settings->enable_tidscan ? ctid_column(s) : NO_COLUMN;
+    const Logical *l = s->r->l;
+    int16_t attribute = 0;
     ExprBound b;
     *out_found = false;
-    TRY(id != NO_COLUMN ? expr_index_bound(&s->p->b, cond, id, NULL, NULL, out_found, &b) : ST_OK);
+    for (uint32_t i = 0; s->p->settings->enable_tidscan && i < l->columns.n && !*out_found; i++) {
+        attribute = l->u.scan.attributes[i];
+        TRY(attribute_is_ctid(attribute)
+                ? expr_index_bound(&s->p->b, cond, l->columns.v[i].id, NULL, NULL, out_found, &b)
+                : ST_OK);
+    }
     *out_found = *out_found && (b.kind == EXPR_BOUND_EQ || b.kind == EXPR_BOUND_IN);
     if (!*out_found) {
         return ST_OK;
@@ -94,7 +88,7 @@ static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_fo
     *value = b.value;
     out->kind = TID_SOURCE_CTID;
     out->condition = cond;
-    out->exact = true;
+    out->exact = attribute != ATTRIBUTE_CLUSTER_CTID;
     out->scan.bounds = (PhysicalExprs){.exprs = value, .n = 1};
     out->cost.rows = b.kind == EXPR_BOUND_IN ? facts_length(s->p, b.value) : 1;
     out->cost.total = out->cost.rows * s->p->settings->cpu_index_tuple_cost;
@@ -273,7 +267,10 @@ static bool takes_one_tree(const Scan *s)
 /* Most scans have no use for a bitmap, and are spared the search. */
 static bool may_have_source(const Scan *s)
 {
-    bool may = s->n_bounded > 1 || takes_one_tree(s) || ctid_column(s) != NO_COLUMN;
+    bool may = s->n_bounded > 1 || takes_one_tree(s);
+    for (uint32_t i = 0; i < s->r->l->columns.n; i++) {
+        may |= attribute_is_ctid(s->r->l->u.scan.attributes[i]);
+    }
     for (uint32_t i = 0; i < s->conds->n; i++) {
         may |= s->conds->v[i]->kind == EXPR_OR && s->relation->n_indexes > 0;
     }

@@ -85,7 +85,8 @@ static Status cut_scan(Cutter *c, const Logical *l, Part *out)
             TRY(spread_add_key(c, &out->spread, (Key){NULL, l->columns.v[i].id, true, rel->columns[key - 1].not_null}));
         }
     }
-    return tree_over(c, l, NULL, NULL, &out->tree);
+    TRY(tree_over(c, l, NULL, NULL, &out->tree));
+    return c->widens_ctids ? ctids_widen(c, out->tree) : ST_OK;
 }
 
 static Status cut_source(Cutter *c, const Logical *l, Site site, Part *out)

@@ -4,6 +4,7 @@
  * A row is locked in its group, above the joins and conditions that a second look at it runs again. To lock rows in an order, the groups first
  * name their candidates, which locks nothing; the coordinator merges them and runs the locking query for one candidate after the other.
  */
+#include "catalog/upgrade/upgrade.h"
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
 
@@ -98,7 +99,7 @@ Status scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr *
     }
     const CatColumn *column = attribute > 0 ? &l->u.scan.relation->columns[attribute - 1] : NULL;
     const ValueType type = column != NULL ? column->value_type : value_type_of(OID_TID);
-    ASSERT(column != NULL || attribute == ATTRIBUTE_CTID);
+    ASSERT(column != NULL || attribute_is_ctid(attribute));
     TRY(tree_over(c, l, NULL, NULL, io_scan));
     l = *io_scan;
     l->u.scan.attributes = appended(c, l->u.scan.attributes, l->columns.n, &attribute, sizeof attribute);
@@ -127,6 +128,12 @@ static Status carry(Cutter *c, Logical **io, ColumnId row, int16_t attribute, co
     return list->v != NULL ? append_column(c, *io, &(*out)->type, "?column?", out) : plan_nomem(&c->p);
 }
 
+bool lock_has_snapshot_ctid(const CatView *view)
+{
+    enum { FORMAT_OF_CTID_KINDS = 4 };
+    return catalog_active_format(view->catalog) >= FORMAT_OF_CTID_KINDS;
+}
+
 /* A key stays with a row that another transaction moves; its ctid does not. */
 const CatIndex *lock_identifying_index(const CatRelation *rel)
 {
@@ -146,10 +153,11 @@ const CatIndex *lock_identifying_index(const CatRelation *rel)
 
 static Status add_identity(Cutter *c, Logical **io, const CatRelation *rel, ColumnId row, Exprs *to)
 {
-    const CatIndex *x = lock_identifying_index(rel);
+    const int16_t ctid = lock_has_snapshot_ctid(c->options->view) ? ATTRIBUTE_SNAPSHOT_CTID : ATTRIBUTE_CTID;
+    const CatIndex *x = ctid == ATTRIBUTE_CTID ? lock_identifying_index(rel) : NULL;
     for (uint32_t k = 0; k < (x != NULL ? x->n_keys : 1u); k++) {
         const Expr *column;
-        TRY(carry(c, io, row, x != NULL ? x->columns[k].attnum : (int16_t)ATTRIBUTE_CTID, &column));
+        TRY(carry(c, io, row, x != NULL ? x->columns[k].attnum : ctid, &column));
         TRY(ADD(c, to, column));
     }
     return ST_OK;

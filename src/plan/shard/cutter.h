@@ -109,7 +109,6 @@ typedef struct Survey {
     bool has_strays;   /* it scans a table that has strays in this group */
     bool may_go_whole; /* all its tables are sharded or everywhere, and all its functions travel */
     bool draws;        /* from a sequence */
-    uint32_t n_ctids;  /* scans of sharded tables that read ctid */
     uint32_t cte_end;  /* numbers from here on are free */
 } Survey;
 
@@ -126,6 +125,8 @@ struct Cutter {
     bool sends_always; /* whatever the estimates say */
     bool may_stop;     /* a cursor or a LIMIT above may not ask for all rows */
     bool changes_unpinned;
+    uint32_t n_ctids;     /* scans of sharded tables that read ctid */
+    bool widens_ctids;    /* they read ATTRIBUTE_CLUSTER_CTID in its place */
     PLAN_VEC(Anchor) anchors;
     Exprs hoisted;
     PLAN_VEC(Sent *) sents;
@@ -335,6 +336,11 @@ STATUS lock_in_order(Cutter *c, const Logical *lock, const Logical *sort, Part *
 STATUS lock_refuse_spread(Cutter *c);
 /* A column of a scan, which a copy of it gets if it has none. */
 STATUS scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr **out);
+
+/* ctids.c */
+STATUS ctids_survey(Cutter *c);
+STATUS ctids_widen(Cutter *c, Logical *io_scan);
+STATUS ctids_check(Cutter *c); /* after finishing */
 
 /* cut_pair.c */
 typedef struct Pair {

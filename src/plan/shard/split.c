@@ -29,7 +29,7 @@ static Status survey_scan(Cutter *c, const Logical *l)
     c->split->reads_here |=
         site == SITE_COORDINATOR && (cat_is_distributed(scan->relation) || cat_is_home_table(scan->relation));
     for (uint32_t i = 0; i < l->columns.n; i++) {
-        c->survey.n_ctids += site == SITE_SHARDS && scan->attributes[i] == ATTRIBUTE_CTID;
+        c->n_ctids += site == SITE_SHARDS && scan->attributes[i] == ATTRIBUTE_CTID;
         c->survey.may_go_whole &= site == SITE_SHARDS || scan->attributes[i] > 0;
     }
     return ST_OK;
@@ -103,17 +103,6 @@ static Status cut_and_finish(Cutter *c, const LogicalQuery *q, double *out_rows,
     return ST_OK;
 }
 
-/* Equal ctids of different groups mean different rows, so they may meet only within one fragment. */
-static Status check_ctids(Cutter *c)
-{
-    const uint32_t n = c->survey.n_ctids;
-    if ((n > 1 && c->n_calls > 1) || (n == 1 && c->changes_unpinned)) {
-        return placement_refuse(c->p.cx, "Use the primary key in its place, or name one value of the distribution key.",
-                                "ctid does not identify a row of a table that is in several groups");
-    }
-    return ST_OK;
-}
-
 /* The WITH queries that the cutter adds for one of the statement's come before it. */
 static Status cut_statement(Cutter *c, LogicalStatement *io)
 {
@@ -122,6 +111,7 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
     if (c->cte_facts == NULL) {
         return plan_nomem(&c->p);
     }
+    TRY(ctids_survey(c));
     c->split->is_cut = true;
     c->may_stop = io->n_places > 0; /* it is a cursor's query */
     for (uint32_t i = 0; i < body.n_ctes; i++) {
@@ -143,7 +133,7 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
         plan_column(&c->p, io->places[i].row)->uses = 1;
     }
     TRY(cut_and_finish(c, &body, NULL, &io->query));
-    TRY(check_ctids(c));
+    TRY(ctids_check(c));
     TRY(io->n_places == 0 ? whole_try(c, io->query) : ST_OK);
     io->query->ctes = c->ctes.v;
     io->query->n_ctes = c->ctes.n;
