@@ -92,8 +92,11 @@ void relation_count_lookup(RelationCounts *c, const Ctx *cx, PageMark since, uin
     relation_count_pages(c, cx, since);
 }
 
-static RelationOutcome *count_change(RelationCounts *c, RelationCount kind, uint64_t rows)
+void relation_count_change(RelationCounts *c, RelationCount kind, uint64_t rows)
 {
+    if (c == NULL) {
+        return;
+    }
     RelationOutcome *outcome = relation_outcome(c);
     relation_use(c);
     count_own(&c->n[kind], rows);
@@ -101,22 +104,7 @@ static RelationOutcome *count_change(RelationCounts *c, RelationCount kind, uint
         count_own(&c->n[RELATION_UPDATED], rows);
     }
     outcome->changed += rows;
-    return outcome;
-}
-
-void relation_count_change(RelationCounts *c, RelationCount kind, uint64_t rows)
-{
-    if (c != NULL) {
-        RelationOutcome *outcome = count_change(c, kind, rows);
-        outcome->rows += kind == RELATION_INSERTED ? (int64_t)rows : kind == RELATION_DELETED ? -(int64_t)rows : 0;
-    }
-}
-
-void relation_count_remote_change(RelationCounts *c, RelationCount kind, uint64_t rows)
-{
-    if (c != NULL) {
-        (void)count_change(c, kind, rows);
-    }
+    outcome->rows += kind == RELATION_INSERTED ? (int64_t)rows : kind == RELATION_DELETED ? -(int64_t)rows : 0;
 }
 
 uint64_t relation_count_in_transaction(const RelationCounts *c, RelationCount kind)

@@ -134,8 +134,6 @@ static inline void relation_count_pages(RelationCounts *c, const Ctx *cx, PageMa
 void relation_count_lookup(RelationCounts *c, const Ctx *cx, PageMark since, uint64_t entries, uint64_t rows);
 /* `kind` is one of RELATION_INSERTED to RELATION_DELETED. An update in place counts as an update too. */
 void relation_count_change(RelationCounts *c, RelationCount kind, uint64_t rows);
-/* The same for rows that another group stores, which are not among the live rows here. */
-void relation_count_remote_change(RelationCounts *c, RelationCount kind, uint64_t rows);
 /* Of the running transaction. */
 uint64_t relation_count_in_transaction(const RelationCounts *c, RelationCount kind);
 

@@ -34,6 +34,7 @@ const Distribution DISTRIBUTION = {
     .view_end = remote_view_end,
     .rest = remote_rest,
     .close_runs = participant_close_runs,
+    .note_undo = participant_note_undo,
     .place_temporaries = participant_place_temporaries,
     .writes_send = shard_writes_send,
     .writes_settle = shard_writes_settle,

@@ -18,6 +18,8 @@ distributed_sources = files(
   'define/replay.c',
   'distribution.c',
   'link/ask.c',
+  'link/callback_send.c',
+  'link/callback_serve.c',
   'link/calls.c',
   'link/fragment_plans.c',
   'link/fragment_run.c',

@@ -9,8 +9,8 @@
  * A participant joins the coordinator's transaction with its first call or fragment. It sends an answer only when the
  * log is durable up to its session_gate, as it would a reply to a client. Its errors and notices become the
  * coordinator's, and a cancel request reaches it. A participant that loses its channel rolls back, unless it is
- * prepared; the coordinator's transaction then cannot go on. A participant itself reaches no other group (0A000),
- * except by remote_ask.
+ * prepared; the coordinator's transaction then cannot go on. A participant itself reaches other groups only through
+ * its coordinator (link/callback.h), and by remote_ask.
  */
 #ifndef RDB_DISTRIBUTED_REMOTE_H
 #define RDB_DISTRIBUTED_REMOTE_H
@@ -53,6 +53,7 @@ enum {
     CALL_WRITES = 1u << 0, /* the group takes part in the commit as a writer */
     CALL_OUTSIDE =
         1u << 1, /* it neither begins nor needs a transaction there: the handler may end one, or make its own */
+    CALL_FIRES_TRIGGERS = 1u << 2, /* These may need other groups, so the groups are called one after the other. */
 };
 
 /*

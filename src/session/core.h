@@ -76,6 +76,7 @@ struct Frame {
     const Portal *computing; /* whose rows are being computed: that portal, or a cursor that it fetches from */
     const FrameVariables *variables;
     bool opens_cursor;
+    uint64_t rows_wanted; /* of the statement that frame_run starts; 0 = all */
     const GivenRelations *tables; /* the transition tables of a trigger */
     uint64_t events_from; /* its first position in References.events */
     Arena arena;

@@ -21,5 +21,7 @@ STATUS session_plan_without_values(Session *s, const LogicalStatement *l, Physic
 typedef Status PlanBinder(void *arg, Session *s, LogicalStatement **out);
 /* Locks the relations of *io_plan, a fragment's. If it is NULL or out of date, a new one takes its place. */
 STATUS plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan);
+/* The same for a whole statement, which means the rows of all groups. */
+STATUS plan_refresh_bound_whole(Session *s, PlanBinder *bind, void *arg, Plan **io_plan);
 
 #endif

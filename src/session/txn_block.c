@@ -304,6 +304,9 @@ static Status undo_since(Session *s, const Savepoint *point)
     if (UNLIKELY(s->own->coordinator != NULL)) {
         distribution(s)->roll_back_to(s, point->number);
     }
+    if (UNLIKELY(s->own->participant != NULL)) {
+        distribution(s)->note_undo(s, point->number);
+    }
     const Status st = txn_rollback_to(&s->cx, s->txn, &point->txn);
     catalog_rolled_back(&s->view);
     relation_tally_roll_back_to(&s->own->changes.tally, point->number);

@@ -59,6 +59,7 @@ wire_scripts = [
   'test_prometheus',
   'test_purge',
   'test_shard_writes',
+  'test_shard_callbacks',
   'test_replication_login',
   'test_resources',
   'test_roles',

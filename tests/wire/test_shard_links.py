@@ -241,7 +241,7 @@ def errors_notices_and_notifications_come_back():
         assert e.fields["W"] == "COPY t, line 3"
     assert state(c, inserting(2, "DO $$ BEGIN RAISE SQLSTATE 'U0001'; END $$")) == "U0001"
     for sql in ("LISTEN news", "SELECT pg_advisory_lock(1)", "SELECT lo_get(1)", "CREATE TEMP TABLE x ()",
-                "SELECT count(*) FROM t"):
+                "EXPLAIN ANALYZE SELECT count(*) FROM t"):
         assert state(c, inserting(2, sql)) == "0A000", sql
     assert state(c, f"BEGIN; {add(2)}; PREPARE TRANSACTION 'x'") == "0A000"
     c.query("BEGIN; INSERT INTO child SELECT generate_series(100, 120)")

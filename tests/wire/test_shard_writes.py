@@ -306,7 +306,8 @@ def triggers_fire_once() -> None:
             t.same(table)
         t.run("create or replace function keep() returns trigger language plpgsql as $$begin update rates set rate = "
               "3; return null; end$$")
-        t.refuses("insert into a select k + 100, 1 from probe", "reference table")
+        t.run("insert into a select k + 100, 1 from probe")
+        t.same_copies("rates")
         t.refuses("create trigger t after insert on history referencing new table as n execute function note(); "
                   "insert into history values (1, 1)", "transition tables")
 
@@ -317,6 +318,21 @@ def counters_see_the_rows_of_all_groups() -> None:
               "from a where k < 11")
         assert t.run("select n_tup_ins, n_tup_del from pg_stat_user_tables where relid = 'a'::regclass") == [[b"24",
                                                                                                               b"10"]]
+
+
+def a_merge_counts_each_action_in_every_group() -> None:
+    with twins(db, "merged") as t:
+        t.run("create table a (k int, v int) with (distributed_by = 'k');"
+              "insert into a select k, 0 from probe where k < 19")
+        counts = "select n_tup_ins, n_tup_upd, n_tup_del from pg_stat_{}_tables where relid = 'a'::regclass"
+        merge = """merge into a using probe p on a.k = p.k when matched and p.k % 6 = 0 then delete
+                   when matched and p.k % 6 = 1 then do nothing when matched then update set v = 1
+                   when not matched then insert values (p.k, 2)"""
+        t.run("begin")
+        assert t.compare(merge, None)[0] == "MERGE 21"
+        assert t.run(counts.format("xact_user")) == [[b"6", b"12", b"3"]]
+        t.run("commit")
+        assert t.run(counts.format("user")) == [[b"24", b"12", b"3"]]
 
 
 def readers_of_events_do_not_answer_from_one_group() -> None:
@@ -334,4 +350,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
             batches_are_deleted_by_ctid,
+            a_merge_counts_each_action_in_every_group,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

@@ -1,7 +1,7 @@
 /*
  * distributed/link/calls.c: a session's calls to other groups, and CALL_SQL at both ends.
  */
-#include "distributed/link/link_int.h"
+#include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
 
 /*
@@ -42,7 +42,7 @@ static Status send_one(const Broadcast *b, Request *r)
     TRY((b->how & SEND_USES) != 0 ? link_refuse_spoiled(link) : ST_OK);
     link->has_called_to_write |= b->writes;
     link_send(r, b->how, b->parts, ARRAY_LEN(b->parts));
-    return ST_OK;
+    return (b->how & SEND_SERVES) != 0 ? callbacks_serve(r) : ST_OK; /* K6 */
 }
 
 static Status take_one(const Broadcast *b, Request *r)
@@ -85,6 +85,9 @@ static void send_all(Round *round)
             st = send_one(round->what, r);
         }
         note_outcome(round, groups->v[i], st);
+        if (link != NULL && link->is_spoiled && (round->what->how & SEND_SERVES) != 0) {
+            return; /* The triggers of later groups must not run after an error. */
+        }
     }
 }
 
@@ -136,11 +139,12 @@ Status remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned 
 {
     const bool is_outside = (flags & CALL_OUTSIDE) != 0, writes = !is_outside && (flags & CALL_WRITES) != 0;
     const char head[] = {STEP_CALL, (char)kind, (char)flags};
+    const unsigned serves = (flags & CALL_FIRES_TRIGGERS) != 0 ? link_serving(s) : 0;
     Caller caller = {take, arg};
     TRY(is_outside ? ST_OK : block_need(s));
     TRY(is_outside ? ST_OK : list_temporaries(s, kind));
     const Broadcast b = {.groups = groups,
-                         .how = is_outside ? SEND_ONCE : SEND_JOINS | SEND_USES | SEND_MAY_WRITE,
+                         .how = is_outside ? SEND_ONCE : SEND_JOINS | SEND_USES | SEND_MAY_WRITE | serves,
                          .parts = {{head, sizeof head}, request},
                          .writes = writes,
                          .take = take != NULL ? take_answer : NULL,

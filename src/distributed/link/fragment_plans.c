@@ -55,6 +55,15 @@ static Status take_statement(void *stored, Session *s, LogicalStatement **out)
     return ship_take_statement(&s->cx, &env, (Str){f->bytes, f->len}, out);
 }
 
+static Plan *give_plan(Session *s, FragmentPlans *plans, uint32_t slot)
+{
+    Plan *plan = plan_keep(plans->v[slot].plan);
+    if (slot == 0) {
+        forget(s, &plans->v[slot]);
+    }
+    return plan;
+}
+
 Status fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const ShardUse *shards, Plan **out_plan)
 {
     struct StoredFragment *f = &plans->v[slot];
@@ -63,10 +72,16 @@ Status fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const Shar
         TRY(plan_refresh_bound(s, take_statement, f, &f->plan));
         TRY(shards_lock(s, f->plan->logical, shards, &is_current));
     }
-    *out_plan = plan_keep(f->plan);
-    if (slot == 0) {
-        forget(s, f);
-    }
+    *out_plan = give_plan(s, plans, slot);
+    return ST_OK;
+}
+
+Status fragment_plan_whole(Session *s, FragmentPlans *plans, uint32_t slot, Plan **out_plan)
+{
+    struct StoredFragment *f = &plans->v[slot];
+    ASSERT(slot < FRAGMENT_SLOTS && f->bytes != NULL);
+    TRY(plan_refresh_bound_whole(s, take_statement, f, &f->plan));
+    *out_plan = give_plan(s, plans, slot);
     return ST_OK;
 }
 

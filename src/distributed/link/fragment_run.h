@@ -37,6 +37,8 @@ typedef struct FragmentPlans {
 STATUS fragment_store(Session *s, FragmentPlans *plans, uint32_t slot, Str bytes);
 /* A plan that is good now, with its relations and `shards` locked. The caller releases it with plan_drop. */
 STATUS fragment_plan(Session *s, FragmentPlans *plans, uint32_t slot, const ShardUse *shards, Plan **out_plan);
+/* The same for the statement of a callback, which is cut as any other. Its shards are locked when it begins. */
+STATUS fragment_plan_whole(Session *s, FragmentPlans *plans, uint32_t slot, Plan **out_plan);
 void fragment_plans_done(Session *s, FragmentPlans *plans);
 
 /* When the shard map of a statement's tables changed last. */

@@ -32,6 +32,7 @@ void remote_rest(Session *s);
 void remote_done(Session *s); /* with a session that has own->coordinator */
 
 void participant_close_runs(Session *s);
+void participant_note_undo(Session *s, uint32_t savepoint);
 void participant_place_temporaries(Session *s, uint32_t place);
 
 /* ---- snapshots and executions ---- */

@@ -4,6 +4,7 @@
  * Key idea: a link has at most one request underway (K1). Whoever needs the link first takes that answer and hands it to its
  * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
+#include "catalog/upgrade/upgrade.h"
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
 
@@ -42,11 +43,10 @@ Status coordinator_get(Session *s, Coordinator **out_coordinator)
 
 static Status refuse_in_participant(Session *s, GroupId group)
 {
-    const Status st =
-        err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                "a trigger or function that runs in group %u cannot use rows of group %u", session_group(s), group);
-    err_hint(&s->error,
-             "Let it use only reference tables, and rows with the same distribution key in colocated tables.");
+    const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                              "a trigger or function that runs in group %u cannot use rows of group %u here",
+                              session_group(s), group);
+    err_hint(&s->error, "Use a plain SELECT, INSERT, UPDATE, DELETE or MERGE, in a function that is not IMMUTABLE.");
     return st;
 }
 
@@ -250,7 +250,36 @@ static Status receive_answer(Ctx *cx, Link *link)
     return wire_receive(cx, link->channel, &link->inbox);
 }
 
-Status link_drain(Link *link)
+static bool is_callback(const Link *link)
+{
+    return link->inbox.len > 0 && (uint8_t)link->inbox.p[0] == ANSWER_CALLBACK;
+}
+
+/* The sender of the request no longer waits for it. link->steps is not sent, because it may close the running run. */
+static Status refuse_callback(Ctx *cx, Link *link)
+{
+    StrBuf *reply = &link->inbox;
+    Error canceled;
+    Quiet quiet;
+    err_clear(&canceled);
+    (void)err_set(&canceled, ST_QUERY_CANCELED, NULL);
+    link->may_repeat = false;
+    strbuf_reset(reply);
+    wire_put_u8(reply, STEP_RESUME);
+    wire_put_u64(reply, link->n_requests);
+    wire_put_u32(reply, 0);
+    wire_put_u8(reply, ITEM_ERROR);
+    wire_put_error(reply, &canceled);
+    quiet_begin(link->session, &quiet);
+    const bool is_sent =
+        !reply->failed && wire_send(cx, link->session->engine, link->channel, &(Str){reply->p, reply->len}, 1) == ST_OK;
+    quiet_end(link->session, &quiet);
+    strbuf_reset(reply);
+    return is_sent ? ST_OK : ST_CONNECTION_FAILURE;
+}
+
+/* With `serves` a callback stays in the inbox, and its request underway. */
+static Status drain(Link *link, bool serves)
 {
     Ctx *cx = &link->session->cx;
     if (link->awaits_answer && link->request == NULL && !link->is_told) {
@@ -263,10 +292,16 @@ Status link_drain(Link *link)
     Error cause, *outer = cx->err;
     err_clear(&cause);
     cx->err = &cause;
-    const Status st = receive_answer(cx, link);
+    Status st = receive_answer(cx, link);
+    while (st == ST_OK && is_callback(link) && !serves) {
+        st = refuse_callback(cx, link);
+        st = st == ST_OK ? receive_answer(cx, link) : st;
+    }
     cx->err = outer;
     if (st == ST_OK) {
-        deliver(link);
+        if (!is_callback(link)) {
+            deliver(link);
+        }
     } else if (wire_was_interrupted(cx, st)) {
         return ctx_interrupted(cx);
     } else {
@@ -274,6 +309,11 @@ Status link_drain(Link *link)
         hang_up(link);
     }
     return ST_OK;
+}
+
+Status link_drain(Link *link)
+{
+    return drain(link, false);
 }
 
 Status link_await(Request *r)
@@ -434,6 +474,21 @@ static void put_session_state(Link *link)
     session_state_put_context(s, &link->steps);
 }
 
+unsigned link_serving(const Session *s)
+{
+    return catalog_active_format(s->engine->catalog) >= FORMAT_OF_CALLBACKS ? SEND_SERVES : 0;
+}
+
+static void put_options(Link *link, unsigned how)
+{
+    const Session *s = link->session;
+    if ((how & SEND_SERVES) != 0 || (s->sys.trigger_depth > 0 && link_serving(s) != 0)) {
+        wire_put_u8(&link->steps, STEP_OPTIONS);
+        wire_put_u8(&link->steps, (how & SEND_SERVES) != 0);
+        wire_put_u32(&link->steps, (uint32_t)s->sys.trigger_depth);
+    }
+}
+
 void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts)
 {
     Link *link = r->link;
@@ -447,6 +502,7 @@ void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts)
     link->may_have_written |= (how & SEND_MAY_WRITE) != 0;
     r->state = (how & SEND_TELLS) != 0 ? REQUEST_IDLE : REQUEST_UNDERWAY;
     put_request(link, (how & SEND_TELLS) != 0 ? NULL : r);
+    put_options(link, how);
     transmit(link, parts, n_parts);
 }
 
@@ -458,4 +514,76 @@ void link_flush(Link *link, bool is_answered)
         put_request(link, NULL);
     }
     transmit(link, NULL, 0);
+}
+
+/* ---- callbacks ---- */
+
+Status link_await_callback(Request *r, StrBuf *io_message, LinkLevel *out_outer, bool *out_is_callback)
+{
+    Link *link = r->link;
+    TRY(r->state == REQUEST_UNDERWAY ? drain(link, true) : ST_OK);
+    *out_is_callback = r->state == REQUEST_UNDERWAY;
+    if (*out_is_callback) {
+        ASSERT(link->request == r && is_callback(link));
+        const StrBuf spare = *io_message;
+        *io_message = link->inbox;
+        link->inbox = spare;
+        strbuf_reset(&link->inbox);
+        link->request = NULL;
+        link->awaits_answer = link->may_repeat = false;
+        out_outer->savepoints = link->savepoints;
+        link->savepoints = (LinkSavepoints){.budget = &link->session->budget};
+    }
+    return ST_OK;
+}
+
+Status link_read_callback(Link *link, WireReader *r)
+{
+    Session *s = link->session;
+    Coordinator *co = s->own->coordinator;
+    (void)wire_take_u8(r);
+    const uint32_t last_command = wire_take_u32(r);
+    WireReader notices = {.left = wire_take_field(r)};
+    TRY(wire_check(&s->cx, r, link->is_joined));
+    co->last_command = last_command > co->last_command ? last_command : co->last_command;
+    txn_raise_command(s->txn, co->last_command);
+    return pass_on(s, &notices);
+}
+
+/* The participant undoes a failed nested request: its trigger either fails too, or has an exception block. */
+void link_resume(Request *r, const LinkLevel *outer, Str reply)
+{
+    Link *link = r->link;
+    Session *s = link->session;
+    Quiet quiet;
+    ASSERT(r->state == REQUEST_UNDERWAY);
+    quiet_begin(s, &quiet);
+    const Status st = link_drain(link); /* a nested request whose rows were not wanted */
+    ASSERT(st == ST_OK);                /* interrupts are masked */
+    quiet_end(s, &quiet);
+    VEC_DONE(&link->savepoints);
+    link->savepoints = outer->savepoints;
+    link->is_spoiled = link->is_told = link->may_repeat = false;
+    link->may_have_written = link->awaits_answer = true;
+    link->request = r;
+    if (reply.p == NULL || link->channel == NULL || !link->is_joined) {
+        link->is_used = true;
+        hang_up(link);
+        return;
+    }
+    wire_put_u8(&link->steps, STEP_RESUME);
+    wire_put_u64(&link->steps, ++link->n_requests);
+    wire_put_u32(&link->steps, txn_last_command(s->txn));
+    transmit(link, &reply, 1);
+}
+
+void link_skip_settings(Link *link)
+{
+    Session *s = link->session;
+    StrBuf unsent;
+    strbuf_init(&unsent, &s->budget);
+    if (link->channel != NULL) {
+        session_state_put_settings(s, &s->own->coordinator->settings, &link->settings_serial, &unsent);
+    }
+    strbuf_done(&unsent);
 }

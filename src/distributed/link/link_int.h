@@ -46,6 +46,9 @@ typedef enum LinkSnapshot {
     SNAPSHOT_TAKEN,
 } LinkSnapshot;
 
+/* For each savepoint of a participant, the number of the coordinator's innermost one when it was made. */
+typedef VEC(uint32_t) LinkSavepoints;
+
 /* A session's connection to one other Raft group. It outlives its channels. */
 struct Link {
     Session *session;
@@ -77,7 +80,7 @@ struct Link {
     bool is_lost;           /* K4: the transaction has lost its channel, and cannot use another */
     const Request *spoiler; /* the last request whose failure set `is_spoiled`; NULL: it is gone */
     LinkSnapshot snapshot;
-    VEC(uint32_t) savepoints; /* for each savepoint of the participant, the coordinator's innermost one at that time */
+    LinkSavepoints savepoints;
 };
 
 /* How the transaction's snapshot came about, above READ COMMITTED. */
@@ -97,6 +100,10 @@ typedef struct Coordinator {
     Temporaries temporaries;
     FragmentSlots own_slots;
     FragmentPlans own_plans;
+    FragmentSlots called_slots; /* the statements of callbacks */
+    FragmentPlans called_plans;
+    const void *replans; /* this owner of a view plans again after ST_RETRY, as a portal does */
+    uint64_t n_callbacks;
     uint32_t last_id; /* of views and runs */
 
     /* Of the transaction: */
@@ -138,7 +145,10 @@ enum {
     SEND_MAY_WRITE = 1u << 2, /* count the participant as a writer until its answer tells */
     SEND_ONCE = 1u << 3,      /* it may have an effect that the loss of the channel does not undo */
     SEND_TELLS = 1u << 4,     /* its answer is dropped */
+    SEND_SERVES = 1u << 5,    /* it may have callbacks, so the caller goes on with callbacks_serve */
 };
+/* SEND_SERVES, or 0 if the active format has no callbacks. */
+unsigned link_serving(const Session *s);
 /* Sends at most WIRE_PARTS_MAX - 1 parts, which are the steps of the request. A failure shows in its state. */
 void link_send(Request *r, unsigned how, const Str *parts, unsigned n_parts);
 /* Sends link->steps. With `is_answered`, link_drain then waits until they are done. */
@@ -153,6 +163,19 @@ STATUS link_read(Request *r, WireReader *out_items);
 STATUS link_read_bytes(Request *r, Str *out_bytes);
 /* Records 08006 for a request that cannot be served, with this detail. */
 Status link_refuse(const Request *r, const char *detail);
+
+/* What a callback sets aside. Nested requests begin with no savepoints. */
+typedef struct LinkLevel {
+    LinkSavepoints savepoints;
+} LinkLevel;
+/* As link_drain, but a callback may come instead. The link is then free for nested requests until link_resume. */
+STATUS link_await_callback(Request *r, StrBuf *io_message, LinkLevel *out_outer, bool *out_is_callback);
+/* Takes what a callback has in common with an answer. */
+STATUS link_read_callback(Link *link, WireReader *r);
+/* Sends the items of the reply. With none (p NULL) it closes the channel, and the request is lost. */
+void link_resume(Request *r, const LinkLevel *outer, Str reply);
+/* Takes the participant to have the session's settings as they are now. */
+void link_skip_settings(Link *link);
 
 /*
  * Between quiet_begin and quiet_end, the session's error is saved and interrupts are masked. Errors that arise

@@ -5,6 +5,7 @@
  * end the transaction. So an error in rows that were computed ahead, and are never read, has no effect.
  */
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
 #include "session/replica/replica.h"
 #include "txn/distributed.h"
@@ -52,14 +53,21 @@ static Status serve_begin(Participant *p, WireReader *r)
     const bool validates = wire_take_u8(r) != 0;
     TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->takes_state));
     TRY(p->is_joined ? leave(p) : ST_OK);
-    p->is_held = session_is_held(s) && catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
-    TRY(p->is_held ? err_set(&s->error, ST_CANNOT_CONNECT_NOW, "the lead of the group is being handed over") : ST_OK);
+    const bool can_say_held = catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
     session_enter(s);
+    TRY(!can_say_held && session_is_held(s) ? session_await_admission(s) : ST_OK);
     block_begin(s);
     b->isolation = (Isolation)isolation;
     b->read_only = p->applied.is_read_only;
     b->state = BLOCK_OPEN;
-    TRY(block_need(s));
+    const Status st = block_need(s);
+    /* Only now, when a switchover that begins later would see the transaction and wait for it. */
+    p->is_held = can_say_held && session_is_held(s);
+    if (p->is_held) {
+        block_abort(s, NULL);
+        return ST_CANNOT_CONNECT_NOW;
+    }
+    TRY(st);
     if (b->isolation == ISOLATION_SERIALIZABLE && !validates) {
         txn_forgo_validation(s->txn);
     }
@@ -85,7 +93,7 @@ static Status release_down_to(Session *s, size_t n)
 static Status serve_savepoint(Participant *p, WireReader *r)
 {
     Session *s = p->session;
-    const uint32_t n_kept = wire_take_u32(r);
+    const size_t n_kept = p->kept_savepoints + wire_take_u32(r);
     TRY(wire_check(&s->cx, r, n_kept <= s->own->block.savepoints.n));
     TRY(release_down_to(s, n_kept));
     return block_inner_begin(s);
@@ -96,13 +104,15 @@ static Status serve_rollback_to(Participant *p, WireReader *r)
 {
     Session *s = p->session;
     const Block *b = &s->own->block;
-    const uint32_t at = wire_take_u32(r);
+    Frame *frame = s->own->frame;
+    const uint64_t events_from = frame->events_from;
+    const size_t at = p->kept_savepoints + wire_take_u32(r);
     TRY(wire_check(&s->cx, r, at < b->savepoints.n));
-    TRY(release_down_to(s, (size_t)at + 1));
-    s->own->root_frame.events_from = b->savepoints.v[at].deferred.queued;
+    TRY(release_down_to(s, at + 1));
+    frame->events_from = b->savepoints.v[at].deferred.queued;
     atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed); /* relaxed: own thread reads it */
     const Status st = block_inner_end(s, true, NULL);
-    s->own->root_frame.events_from = 0;
+    frame->events_from = events_from;
     return st;
 }
 
@@ -183,6 +193,9 @@ static Status serve_cancel(Participant *p, WireReader *r)
 static Status serve_settings(Participant *p, WireReader *r)
 {
     Session *s = p->session;
+    if (p->is_nested) {
+        return session_state_borrow_settings(s, r);
+    }
     const bool was_in_step = p->settings_serial == settings_serial(s->settings);
     TRY(session_state_take_settings(s, r));
     p->settings_serial = was_in_step ? settings_serial(s->settings) : 0;
@@ -206,40 +219,50 @@ static Status serve_context(Participant *p, WireReader *r)
     return ST_OK;
 }
 
+static Status serve_options(Participant *p, WireReader *r)
+{
+    p->calling.is_allowed = wire_take_u8(r) != 0 && participant_is_joined(p);
+    p->session->sys.trigger_depth = (int32_t)(wire_take_u32(r) & INT16_MAX);
+    return wire_check(&p->session->cx, r, true);
+}
+
 static const struct {
     StepHandler *serve;
     bool needs_transaction;
+    bool is_never_nested;
 } STEPS[STEP_KINDS] = {
-    [STEP_SETTINGS] = {serve_settings, false},
-    [STEP_TEXT] = {serve_text, false},
-    [STEP_CONTEXT] = {serve_context, false},
-    [STEP_BEGIN] = {serve_begin, false},
-    [STEP_SNAPSHOT] = {serve_snapshot, true},
-    [STEP_SAVEPOINT] = {serve_savepoint, true},
-    [STEP_ROLLBACK_TO] = {serve_rollback_to, true},
-    [STEP_END] = {serve_end, false},
-    [STEP_FRAGMENT] = {serve_fragment, false},
-    [STEP_CLOSE] = {serve_close, false},
-    [STEP_DROP_VIEW] = {serve_drop_view, false},
-    [STEP_TEMPORARIES] = {serve_temporaries, false},
-    [STEP_CALL] = {serve_call, false},
-    [STEP_FLOOR] = {serve_floor, true},
-    [STEP_OPEN] = {serve_open, true},
-    [STEP_FEED] = {serve_feed, true},
-    [STEP_START] = {serve_start, true},
-    [STEP_FETCH] = {serve_fetch, true},
-    [STEP_SETTLE] = {serve_settle, true},
-    [STEP_EXPORT] = {serve_export, true},
-    [STEP_IMPORT] = {serve_import, true},
-    [STEP_CANCEL] = {serve_cancel, false},
+    [STEP_SETTINGS] = {serve_settings, false, false},
+    [STEP_TEXT] = {serve_text, false, false},
+    [STEP_CONTEXT] = {serve_context, false, false},
+    [STEP_BEGIN] = {serve_begin, false, true},
+    [STEP_SNAPSHOT] = {serve_snapshot, true, true},
+    [STEP_SAVEPOINT] = {serve_savepoint, true, false},
+    [STEP_ROLLBACK_TO] = {serve_rollback_to, true, false},
+    [STEP_END] = {serve_end, false, true},
+    [STEP_FRAGMENT] = {serve_fragment, false, false},
+    [STEP_CLOSE] = {serve_close, false, false},
+    [STEP_DROP_VIEW] = {serve_drop_view, false, false},
+    [STEP_TEMPORARIES] = {serve_temporaries, false, false},
+    [STEP_CALL] = {serve_call, false, false},
+    [STEP_FLOOR] = {serve_floor, true, false},
+    [STEP_OPEN] = {serve_open, true, false},
+    [STEP_FEED] = {serve_feed, true, false},
+    [STEP_START] = {serve_start, true, false},
+    [STEP_FETCH] = {serve_fetch, true, false},
+    [STEP_SETTLE] = {serve_settle, true, true},
+    [STEP_EXPORT] = {serve_export, true, false},
+    [STEP_IMPORT] = {serve_import, true, false},
+    [STEP_CANCEL] = {serve_cancel, false, false},
+    [STEP_OPTIONS] = {serve_options, false, false},
 };
 
-/* Up to the end of the message, or to STEP_REQUEST. */
+/* Up to the end of the message, or to STEP_REQUEST or STEP_RESUME. */
 static Status serve_steps(Participant *p, WireReader *r, bool in_request)
 {
-    while (r->left.len > 0 && (in_request || r->left.p[0] != STEP_REQUEST)) {
+    while (r->left.len > 0 && (in_request || (r->left.p[0] != STEP_REQUEST && r->left.p[0] != STEP_RESUME))) {
         const uint8_t step = wire_take_u8(r);
-        const bool is_known = step < STEP_KINDS && STEPS[step].serve != NULL && (step > STEP_REQUEST) == in_request;
+        const bool is_known = step < STEP_KINDS && STEPS[step].serve != NULL && (step > STEP_REQUEST) == in_request &&
+                              !(p->is_nested && STEPS[step].is_never_nested);
         TRY(wire_check(&p->session->cx, r, is_known && (!STEPS[step].needs_transaction || participant_is_joined(p))));
         TRY(STEPS[step].serve(p, r));
     }
@@ -258,12 +281,30 @@ static void set_running(Participant *p, uint64_t request)
     spin_unlock(&p->lock);
 }
 
+static Status take_request(Participant *p, WireReader *r, uint64_t *out_request)
+{
+    const bool is_request = wire_take_u8(r) == STEP_REQUEST;
+    *out_request = wire_take_u64(r);
+    return wire_check(&p->session->cx, r, is_request && *out_request != 0);
+}
+
+static Status serve_work(Participant *p, uint64_t request, WireReader *r)
+{
+    Session *s = p->session;
+    p->has_work = r->left.len > 0;
+    p->calling = (Calling){.first_savepoint = s->own->block.savepoints.n};
+    s->sys.trigger_depth = 0;
+    set_running(p, request);
+    TRY(serve_steps(p, r, true));
+    TRY(callback_finish(s));
+    return p->items.failed ? ctx_nomem(&s->cx, p->items.len) : ST_OK;
+}
+
 static Status serve_request(Participant *p, WireReader *r)
 {
     Session *s = p->session;
-    (void)wire_take_u8(r);
-    const uint64_t request = wire_take_u64(r);
-    TRY(wire_check(&s->cx, r, request != 0));
+    uint64_t request = 0;
+    TRY(take_request(p, r, &request));
     session_enter(s);
     interrupts_statement_begins(s);
     session_busy(s);
@@ -272,13 +313,11 @@ static Status serve_request(Participant *p, WireReader *r)
     } else {
         s->facts.statement_us = os_wall_us() - EPOCH_2000_US;
     }
-    p->has_work = r->left.len > 0;
-    set_running(p, request);
-    const Status st = serve_steps(p, r, true);
+    const Status st = serve_work(p, request, r);
     if (participant_is_joined(p)) {
         txn_statement_end(s->txn);
     }
-    return st == ST_OK && p->items.failed ? ctx_nomem(&s->cx, p->items.len) : st;
+    return st;
 }
 
 static Status put_notification(void *out, Str channel, Str payload)
@@ -289,10 +328,19 @@ static Status put_notification(void *out, Str channel, Str payload)
     return ST_OK;
 }
 
+void participant_put_notices(Session *s, StrBuf *out)
+{
+    for (SessionNotice notice; session_next_notice(s, &notice);) {
+        wire_put_u8(out, ITEM_NOTICE);
+        wire_put_field(out, str_from(notice.severity));
+        wire_put_error(out, &notice.error);
+    }
+}
+
+/* During a callback the notifications stay, because the savepoints of the trigger count them. */
 static void put_head(Participant *p, bool has_failed, StrBuf *out)
 {
     Session *s = p->session;
-    SessionNotice notice;
     const bool is_joined = participant_is_joined(p);
     unsigned flags = has_failed ? p->flags | ANSWER_FINAL : p->flags & ~(unsigned)ANSWER_SPOILED;
     if (is_joined) {
@@ -303,12 +351,8 @@ static void put_head(Participant *p, bool has_failed, StrBuf *out)
     wire_put_u8(out, flags);
     wire_put_u32(out, is_joined ? txn_last_command(s->txn) : 0);
     const size_t begin = wire_field_begin(out);
-    while (session_next_notice(s, &notice)) {
-        wire_put_u8(out, ITEM_NOTICE);
-        wire_put_field(out, str_from(notice.severity));
-        wire_put_error(out, &notice.error);
-    }
-    out->failed |= notify_hand_over(s, put_notification, out) != ST_OK;
+    participant_put_notices(s, out);
+    out->failed |= !p->is_nested && notify_hand_over(s, put_notification, out) != ST_OK;
     wire_field_end(out, begin);
 }
 
@@ -370,7 +414,7 @@ static Status answer(Participant *p, Ctx *cx, Status st, Lsn log_end, StrBuf *he
 /* The coordinator takes the participant's end for the loss of its group. */
 static bool ends_participant(Participant *p, Status st)
 {
-    return session_ends_with(st) || (st != ST_OK && engine_state(p->engine, NULL) != ST_OK);
+    return session_ends_with(st) || p->is_out_of_step || (st != ST_OK && engine_state(p->engine, NULL) != ST_OK);
 }
 
 /*
@@ -386,14 +430,19 @@ static Status sit_out_switchover(Participant *p, Ctx *cx)
     return ST_CONNECTION_FAILURE;
 }
 
+static void begin_message(Participant *p)
+{
+    p->flags = 0;
+    p->has_read = p->has_read_alone = p->has_work = false;
+    strbuf_reset(&p->items);
+}
+
 /* A failure ends the participant. */
 static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head)
 {
     Session *s = p->session;
     const Lsn log_end = wal_end(engine_store(p->engine));
-    p->flags = 0;
-    p->has_read = p->has_read_alone = p->has_work = false;
-    strbuf_reset(&p->items);
+    begin_message(p);
     Status st = SESSION_GUARDED(s, serve_steps(p, r, false));
     if (p->is_held) {
         return sit_out_switchover(p, cx);
@@ -405,9 +454,115 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
     } else {
         return ST_OK;
     }
-    TRY(ends_participant(p, st) ? st : answer(p, cx, st, log_end, head));
+    TRY(p->is_out_of_step ? ST_CONNECTION_FAILURE : ends_participant(p, st) ? st : answer(p, cx, st, log_end, head));
     TRY((p->flags & ANSWER_FATAL) != 0 ? st : ST_OK);
     return p->is_joined && !participant_is_joined(p) ? SESSION_GUARDED(s, leave(p)) : ST_OK;
+}
+
+/* ---- during a callback ---- */
+
+/* It runs under the role that the coordinator names, and may settle the checks of earlier nested requests. */
+static Status serve_nested_request(Participant *p, WireReader *r)
+{
+    Session *s = p->session;
+    const FrameOptions options = {.snapshot = FRAME_VOLATILE, .role = p->applied.role, .becomes_user = true};
+    Frame *frame = NULL;
+    uint64_t request = 0;
+    TRY(take_request(p, r, &request));
+    interrupts_statement_begins(s);
+    txn_raise_command(s->txn, p->applied.last_command);
+    TRY(frame_push(s, &options, &frame));
+    frame->events_from = frame->parent->events_from;
+    return frame_pop(frame, serve_work(p, request, r));
+}
+
+static Status serve_nested(Participant *p, WireReader *r, StrBuf *head)
+{
+    const Lsn log_end = wal_end(engine_store(p->engine));
+    begin_message(p);
+    const Status st = SESSION_GUARDED(p->session, serve_nested_request(p, r));
+    TRY(ends_participant(p, st) ? (st != ST_OK ? st : ST_CONNECTION_FAILURE) : ST_OK);
+    return answer(p, p->cx, st, log_end, head);
+}
+
+static Status await_reply(Participant *p, StrBuf *inbox, StrBuf *head, WireReader *r)
+{
+    Session *s = p->session;
+    TRY(wire_send(p->cx, p->engine, p->channel, &(Str){inbox->p, inbox->len}, 1));
+    for (bool is_reply = false; !is_reply;) {
+        strbuf_reset(inbox);
+        TRY(wire_receive(p->cx, p->channel, inbox));
+        *r = (WireReader){.left = strbuf_str(inbox)};
+        TRY(serve_steps(p, r, false));
+        is_reply = r->left.len > 0 && r->left.p[0] == STEP_RESUME;
+        TRY(r->left.len > 0 && !is_reply ? serve_nested(p, r, head) : ST_OK);
+    }
+    (void)wire_take_u8(r);
+    const uint64_t request = wire_take_u64(r);
+    txn_raise_command(s->txn, wire_take_u32(r));
+    TRY(wire_check(&s->cx, r, request != 0));
+    interrupts_statement_begins(s);
+    session_busy(s);
+    set_running(p, request);
+    return release_down_to(s, p->kept_savepoints);
+}
+
+/* What nested requests overwrite. */
+typedef struct Suspended {
+    AppliedState applied;
+    StrBuf items;
+    unsigned flags;
+    bool has_read, has_read_alone, is_nested;
+    Calling calling;
+    size_t kept_savepoints;
+    int32_t trigger_depth;
+} Suspended;
+
+static Suspended suspend(Participant *p)
+{
+    Session *s = p->session;
+    const Suspended outer = {p->applied,   p->items,   p->flags,           p->has_read,         p->has_read_alone,
+                             p->is_nested, p->calling, p->kept_savepoints, s->sys.trigger_depth};
+    strbuf_init(&p->items, &s->budget);
+    p->is_nested = p->has_been_called = true;
+    p->kept_savepoints = s->own->block.savepoints.n;
+    return outer;
+}
+
+static void resume(Participant *p, const Suspended *outer)
+{
+    strbuf_done(&p->items);
+    p->applied = outer->applied;
+    p->items = outer->items;
+    p->flags = outer->flags | ANSWER_SPOILED; /* if it fails */
+    p->has_read = outer->has_read;
+    p->has_read_alone = outer->has_read_alone;
+    p->has_work = true;
+    p->calling = outer->calling;
+    p->calling.has_told_savepoints = p->kept_savepoints > p->calling.first_savepoint;
+    p->calling.undone = 0;
+    p->is_nested = outer->is_nested;
+    p->kept_savepoints = outer->kept_savepoints;
+    p->session->sys.trigger_depth = outer->trigger_depth;
+}
+
+Status participant_call_back(Participant *p, StrBuf *io_message, WireReader *out_items)
+{
+    Session *s = p->session;
+    StrBuf head;
+    ASSERT(p->calling.is_allowed && participant_is_joined(p));
+    const Suspended outer = suspend(p);
+    strbuf_init(&head, &s->budget);
+    const Status st = p->is_out_of_step ? ST_CONNECTION_FAILURE : await_reply(p, io_message, &head, out_items);
+    strbuf_done(&head);
+    resume(p, &outer);
+    p->is_out_of_step = st != ST_OK;
+    if (st == ST_OK || session_ends_with(st)) {
+        return st;
+    }
+    log_error(p->engine->log, LOG_DEBUG, s->error.status != ST_OK ? &s->error : p->cx->err, "calling back");
+    err_clear(&s->error);
+    return err_set(&s->error, ST_ADMIN_SHUTDOWN, NULL); /* which no exception block catches */
 }
 
 /* ---- life ---- */
@@ -560,6 +715,7 @@ static Status serve_one(Ctx *cx, Engine *e, Channel *c)
     StrBuf inbox, head;
     ctx_init(&own, cx->err, &e->budget, cx->arena);
     own.intr = cx->intr;
+    p->cx = &own;
     strbuf_init(&inbox, &e->budget);
     strbuf_init(&head, &e->budget);
     const Status st = serve(p, &own, &inbox, &head);

@@ -9,8 +9,17 @@
 #include "distributed/link/session_state.h"
 #include "distributed/link/temporaries.h"
 
+/* What a request knows of its callbacks (callback.h). */
+typedef struct Calling {
+    bool is_allowed;
+    bool has_told_savepoints; /* the coordinator has mirrors */
+    size_t first_savepoint;   /* those of the session from here on are the request's own */
+    uint32_t undone;          /* the lowest savepoint that it has rolled back to since the last callback; 0 = none */
+} Calling;
+
 typedef struct Participant {
     Engine *engine;
+    Ctx *cx; /* for its channel, on which no cancel request ends a wait */
     Channel *channel;
     const _Atomic uint32_t *stop; /* the interrupts of participant_serve's caller; may be NULL */
     _Atomic uint32_t intr;        /* ends its wait for a message */
@@ -37,7 +46,8 @@ typedef struct Participant {
     bool takes_state; /* false for remote_ask */
 
     /* Of the coordinator's transaction: */
-    bool is_joined, has_been_called;
+    bool is_joined;
+    bool has_been_called; /* or has called back: only the coordinator can end it */
     uint64_t joined_at; /* Block.n_ended */
     U64Map views;       /* by id: ParticipantView */
     U64Map runs;        /* by id: ParticipantRun */
@@ -49,6 +59,12 @@ typedef struct Participant {
     bool has_read_alone; /* likewise, but no other group shares the snapshot, so the read may be stale */
     bool is_held;        /* a switchover has kept it from beginning its transaction */
     bool has_work;       /* the request has steps, so the answer waits until session_gate is durable */
+    Calling calling;
+
+    /* Of the innermost callback: */
+    bool is_nested;         /* the participant waits for the reply to one */
+    size_t kept_savepoints; /* the session's savepoints when it began; nested requests add theirs */
+    bool is_out_of_step;    /* it has ended without a reply, so the participant must end */
 } Participant;
 
 /* Is it still in the transaction, which the handler of a call may have ended? */
@@ -59,6 +75,12 @@ static inline bool participant_is_joined(const Participant *p)
 
 /* Takes the fields of one step, and does it. */
 typedef Status StepHandler(Participant *p, WireReader *r);
+
+/* ---- participant.c ---- */
+
+void participant_put_notices(Session *s, StrBuf *out);
+/* Sends a callback, and serves nested requests until the reply has come. Its items point into *io_message. */
+STATUS participant_call_back(Participant *p, StrBuf *io_message, WireReader *out_items);
 
 /* ---- participant_views.c ---- */
 

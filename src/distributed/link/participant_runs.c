@@ -284,13 +284,76 @@ static void clamp_events(Participant *p)
     }
 }
 
+enum { CHANGE_KINDS = RELATION_DELETED - RELATION_INSERTED + 1 };
+
+/* Rows that the session has inserted, updated otherwise than in place, updated in place, and deleted. */
+typedef struct ChangeCounts {
+    uint64_t n[CHANGE_KINDS];
+} ChangeCounts;
+
+static ChangeCounts count_changes(const Session *s, Oid table)
+{
+    const RelationCounts *c = relation_tally_peek(&s->own->changes.tally, table);
+    ChangeCounts counts;
+    for (unsigned i = 0; i < CHANGE_KINDS; i++) {
+        counts.n[i] = relation_count_in_transaction(c, (RelationCount)(RELATION_INSERTED + i));
+    }
+    counts.n[RELATION_UPDATED - RELATION_INSERTED] -= counts.n[RELATION_UPDATED_IN_PLACE - RELATION_INSERTED];
+    return counts;
+}
+
+static void put_counts(Participant *p, Oid table, const ChangeCounts *before)
+{
+    const ChangeCounts now = count_changes(p->session, table);
+    if (memcmp(&now, before, sizeof now) != 0) {
+        wire_put_u8(&p->items, ITEM_COUNTS);
+        const size_t begin = wire_field_begin(&p->items);
+        wire_put_u32(&p->items, table);
+        for (unsigned i = 0; i < CHANGE_KINDS; i++) {
+            wire_put_u64(&p->items, now.n[i] - before->n[i]);
+        }
+        wire_field_end(&p->items, begin);
+    }
+}
+
+static bool is_listed_before(const LogicalStatement *l, uint32_t at)
+{
+    for (uint32_t i = 0; l->hierarchies == NULL && i < at; i++) {
+        if (l->relations[i]->oid == l->relations[at]->oid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status change_and_count(Participant *p, ParticipantRun *r)
+{
+    Session *s = p->session;
+    const LogicalStatement *l = r->run.logical;
+    const uint32_t n = (r->flags & START_COUNTS) != 0 ? l->n_relations : 0;
+    ChangeCounts *before = ARENA_ARRAY(s->cx.arena, ChangeCounts, n);
+    if (before == NULL) {
+        return ctx_nomem(&s->cx, n * sizeof *before);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        before[i] = count_changes(s, l->relations[i]->oid);
+    }
+    TRY(fragment_run_change(&r->run));
+    for (uint32_t i = 0; i < n; i++) {
+        if (!is_listed_before(l, i)) {
+            put_counts(p, l->relations[i]->oid, &before[i]);
+        }
+    }
+    return ST_OK;
+}
+
 static Status change(Participant *p, ParticipantRun *r)
 {
     Session *s = p->session;
     Frame *frame = s->own->frame;
     r->events_from = r->events_from < frame->events_from ? r->events_from : frame->events_from;
     const Outside outside = enter_view(s->txn, r);
-    const Status st = fragment_run_change(&r->run);
+    const Status st = change_and_count(p, r);
     leave_view(s->txn, r, &outside);
     TRY(st);
     if ((r->flags & START_MORE_FOLLOW) != 0) {
@@ -373,7 +436,7 @@ static Status end_if_possible(Participant *p, unsigned start_flags)
         return ST_OK;
     }
     TRY(commits ? references_settle_deferred(s) : ST_OK);
-    if (notify_is_pending(s)) {
+    if (notify_is_pending(s) || p->has_been_called) { /* by a deferred trigger */
         return ST_OK;
     }
     TRY(strbuf_reserve(&p->items, 2 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL)

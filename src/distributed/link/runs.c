@@ -7,8 +7,9 @@
 #include "bind/functions_used.h"
 #include "bind/ship/ship.h"
 #include "catalog/upgrade/upgrade.h"
-#include "distributed/link/link_int.h"
+#include "distributed/link/callback.h"
 #include "txn/distributed.h"
+#include "types/user_fn.h"
 
 enum { FEED_BYTES = 1 << 20, CHUNK_ARENA_BYTES = 4096 };
 
@@ -20,7 +21,9 @@ typedef struct FarRun {
     uint32_t id;
     uint64_t opened_in; /* Link.joins when the participant opened it; 0: it is not open there */
     bool is_harmless;   /* computing rows that nobody asks for has no effect */
+    bool calls_users;   /* it calls a function of a user, or a volatile one */
     bool is_starting;   /* the request is its start */
+    bool has_counts;    /* its answers have ITEM_COUNTS */
     bool more_follow;
     StrBuf fed;   /* steps with the input rows of the next start */
     StrBuf start; /* those of this start, until it is answered */
@@ -194,6 +197,22 @@ static void send_steps(RemoteRun *run, unsigned how, const Str *parts, unsigned 
     far->opened_in = far->request.link->joins;
 }
 
+/* May code of users run there before the answer? Not in a plain INSERT, so its groups can work at the same time (K6). */
+static unsigned serving(const RemoteRun *run)
+{
+    const LogicalStatement *l = run->fragment->statement;
+    const Logical *root = l->query->root;
+    const bool is_insert = root->kind == LOGICAL_MODIFY && root->u.modify.kind == LOGICAL_INSERT;
+    bool may_call = !run->far.is_harmless && (run->far.calls_users || !is_insert);
+    for (uint32_t i = 0; is_insert && i < l->n_relations; i++) {
+        const CatRelation *rel = l->relations[i];
+        may_call |= rel->fires.before_row != 0;
+        may_call |= !run->far.more_follow &&
+                    (rel->fires.after_row != 0 || (rel->n_references > 0 && root->u.modify.conflict != NULL));
+    }
+    return may_call ? link_serving(run->view->session) : 0;
+}
+
 static bool commits(const RemoteRun *run)
 {
     Session *s = run->view->session;
@@ -234,7 +253,8 @@ static Status await_commit(RemoteRun *run)
 {
     Session *s = run->view->session;
     Request *r = &run->far.request;
-    Status st = link_await(r);
+    Status st = callbacks_serve(r);
+    st = st == ST_OK ? link_await(r) : st;
     if (st != ST_OK && r->state == REQUEST_UNDERWAY) {
         Quiet quiet;
         quiet_begin(s, &quiet);
@@ -258,6 +278,12 @@ static Status await_commit(RemoteRun *run)
     return st;
 }
 
+static bool reports_counts(const RemoteRun *run)
+{
+    return run->fragment->statement->changes &&
+           catalog_active_format(run->view->session->engine->catalog) >= FORMAT_OF_CALLBACKS;
+}
+
 static Status send_start(RemoteRun *run, uint32_t wanted)
 {
     FarRun *far = &run->far;
@@ -273,7 +299,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     const bool is_keyed =
         run->view->shards.is_keyed && catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
     const unsigned flags = (is_keyed ? START_KEYED : 0u) | (far->more_follow ? START_MORE_FOLLOW : 0u) |
-                           (does_commit ? START_COMMITS : 0u) |
+                           (does_commit ? START_COMMITS : 0u) | (reports_counts(run) ? START_COUNTS : 0u) |
                            (run->view->has_one_run && !far->more_follow ? START_ENDS_VIEW : 0u);
     bool is_new = false;
     const uint32_t slot = fragment_slot(&link->slots, run->fragment, &is_new);
@@ -286,11 +312,13 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     TRY(check_buffer(run, &far->steps));
     const Str parts[] = {
         {far->steps.p, open_len}, strbuf_str(&far->start), {far->steps.p + open_len, far->steps.len - open_len}};
-    send_steps(run, does_commit ? SEND_ONCE : 0, parts, ARRAY_LEN(parts));
+    const unsigned serves = does_commit ? link_serving(s) : serving(run); /* a commit fires deferred triggers */
+    send_steps(run, serves | (does_commit ? SEND_ONCE : 0), parts, ARRAY_LEN(parts));
+    far->has_counts = (flags & START_COUNTS) != 0;
     view_note_start(run->view, link);
     far->is_starting = true;
     run->phase = RUN_STARTED;
-    return does_commit ? await_commit(run) : ST_OK;
+    return does_commit ? await_commit(run) : serves != 0 ? callbacks_serve(&far->request) : ST_OK;
 }
 
 static Status send_fetch(RemoteRun *run, uint32_t wanted)
@@ -303,8 +331,9 @@ static Status send_fetch(RemoteRun *run, uint32_t wanted)
     if (!is_open_there(far)) {
         return link_refuse(&far->request, "The transaction has ended there.");
     }
-    send_steps(run, 0, &(Str){step, sizeof step}, 1);
-    return ST_OK;
+    const unsigned serves = run->fragment->statement->changes ? 0 : serving(run); /* a change is over by now */
+    send_steps(run, serves, &(Str){step, sizeof step}, 1);
+    return serves != 0 ? callbacks_serve(&far->request) : ST_OK;
 }
 
 /* Waits until the participant has the rows, so that the run never has two answers to read. */
@@ -350,6 +379,30 @@ static Status next_piece(RemoteRun *run, uint32_t wanted)
     return far->is_harmless && !r->link->awaits_answer ? send_fetch(run, asked) : ST_OK;
 }
 
+static void take_counts(Session *s, WireReader *items)
+{
+    WireReader r = {.left = wire_take_field(items)};
+    RelationCounts *counts = relation_tally_find(&s->own->changes.tally, wire_take_u32(&r));
+    for (RelationCount kind = RELATION_INSERTED; kind <= RELATION_DELETED; kind++) {
+        relation_count_change(counts, kind, wire_take_u64(&r));
+    }
+    items->is_broken |= r.is_broken;
+}
+
+/* Under format 3 a group tells only how many rows it has changed. Those of a MERGE count as updated. */
+static void guess_counts(const RemoteRun *run)
+{
+    const Logical *root = run->fragment->statement->query->root;
+    if (root->kind == LOGICAL_MODIFY && !run->far.has_counts) {
+        const LogicalModify *m = &root->u.modify;
+        const RelationCount kind = m->kind == LOGICAL_INSERT   ? RELATION_INSERTED
+                                   : m->kind == LOGICAL_DELETE ? RELATION_DELETED
+                                                               : RELATION_UPDATED;
+        relation_count_change(relation_tally_find(&run->view->session->own->changes.tally, m->relation->oid), kind,
+                              run->changed);
+    }
+}
+
 static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
 {
     FarRun *far = &run->far;
@@ -366,7 +419,11 @@ static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
             TRY(txn_raise_published(cx, run->view->session->engine->txns, (Ts){wire_take_u64(&far->items)}));
             break;
         case ITEM_ERROR: return wire_take_error(&far->items, cx->err);
-        case ITEM_DONE: run->changed = wire_take_u64(&far->items); return wire_check(cx, &far->items, true);
+        case ITEM_COUNTS: take_counts(run->view->session, &far->items); break;
+        case ITEM_DONE:
+            run->changed = wire_take_u64(&far->items);
+            guess_counts(run);
+            return wire_check(cx, &far->items, true);
         default: far->items.is_broken = true; break;
         }
         TRY(wire_check(cx, &far->items, true));
@@ -379,6 +436,11 @@ static bool is_not_volatile(const FnRow *fn)
     return fn->volatility != 'v';
 }
 
+static bool is_built_in(const FnRow *fn)
+{
+    return user_fn(fn) == NULL;
+}
+
 static void open_far(RemoteRun *run, Link *link, const CatRelation *rel, uint32_t shard)
 {
     FarRun *far = &run->far;
@@ -389,6 +451,7 @@ static void open_far(RemoteRun *run, Link *link, const CatRelation *rel, uint32_
     far->request.shard = shard;
     far->id = coordinator_new_id(s->own->coordinator);
     far->is_harmless = l->read_only && logical_calls_only(l, is_not_volatile);
+    far->calls_users = !far->is_harmless && !logical_calls_only(l, is_built_in);
     strbuf_init(&far->fed, &s->budget);
     strbuf_init(&far->start, &s->budget);
     strbuf_init(&far->params, &s->budget);

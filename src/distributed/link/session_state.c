@@ -82,6 +82,25 @@ static void write_value(const SessionSettings *v, SettingId id, StrBuf *out)
     }
 }
 
+static void put_setting(const SessionSettings *v, SettingId id, StrBuf *out)
+{
+    wire_put_field(out, str_from(setting_defs[id].name));
+    const size_t begin = wire_field_begin(out);
+    write_value(v, id, out);
+    wire_field_end(out, begin);
+}
+
+/* It ends the list. */
+static void put_custom_settings(const SessionSettings *v, uint64_t serial, StrBuf *out)
+{
+    Str name, value;
+    for (uint32_t at = 0; setting_next_touched_custom(v, serial, &at, &name, &value);) {
+        wire_put_field(out, name);
+        wire_put_field(out, value.p != NULL ? value : STR_LIT(""));
+    }
+    wire_put_field(out, STR_LIT(""));
+}
+
 void session_state_put_settings(Session *s, SettingsHistory *history, uint64_t *io_serial, StrBuf *out)
 {
     const SessionSettings *v = s->settings;
@@ -94,18 +113,10 @@ void session_state_put_settings(Session *s, SettingsHistory *history, uint64_t *
     wire_put_u8(out, STEP_SETTINGS);
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
         if ((history->settings[id].serial > *io_serial || setting_touched_since(v, id, *io_serial)) && travels(id)) {
-            wire_put_field(out, str_from(setting_defs[id].name));
-            const size_t begin = wire_field_begin(out);
-            write_value(v, id, out);
-            wire_field_end(out, begin);
+            put_setting(v, id, out);
         }
     }
-    Str name, value;
-    for (uint32_t at = 0; setting_next_touched_custom(v, *io_serial, &at, &name, &value);) {
-        wire_put_field(out, name);
-        wire_put_field(out, value.p != NULL ? value : STR_LIT(""));
-    }
-    wire_put_field(out, STR_LIT(""));
+    put_custom_settings(v, *io_serial, out);
     *io_serial = history->serial;
 }
 
@@ -159,17 +170,24 @@ static Status take_setting(Session *s, Str name, Str value, StrBuf *scratch)
                : setting_put(s->settings, id, value, &s->error);
 }
 
-Status session_state_take_settings(Session *s, WireReader *r)
+typedef Status SettingTaker(Session *s, Str name, Str value, StrBuf *scratch);
+
+static Status take_list(Session *s, WireReader *r, SettingTaker *take)
 {
     Status st = ST_OK;
     StrBuf scratch;
     strbuf_init(&scratch, &s->budget);
     for (Str name = wire_take_text(r); st == ST_OK && name.len > 0; name = wire_take_text(r)) {
         const Str value = wire_take_text(r);
-        st = r->is_broken ? ST_OK : take_setting(s, name, value, &scratch);
+        st = r->is_broken ? ST_OK : take(s, name, value, &scratch);
     }
     strbuf_done(&scratch);
     return st == ST_OK ? wire_check(&s->cx, r, true) : st;
+}
+
+Status session_state_take_settings(Session *s, WireReader *r)
+{
+    return take_list(s, r, take_setting);
 }
 
 Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied)
@@ -216,4 +234,62 @@ void session_state_apply(Session *s, const AppliedState *applied)
         own->block.read_only = applied->is_read_only;
         txn_raise_command(s->txn, applied->last_command);
     }
+}
+
+/* ---- during a callback ---- */
+
+/* The roles travel by their OIDs, and the seed is an action. */
+static bool is_lent(SettingId id)
+{
+    return travels(id) && setting_defs[id].context >= SETTING_SUSET && id != SETTING_role &&
+           id != SETTING_session_authorization && id != SETTING_seed;
+}
+
+void session_state_put_lent_settings(Session *s, StrBuf *out)
+{
+    for (SettingId id = 0; id < SETTING_COUNT; id++) {
+        if (setting_touched_since(s->settings, id, 0) && is_lent(id)) {
+            put_setting(s->settings, id, out);
+        }
+    }
+    put_custom_settings(s->settings, 0, out);
+}
+
+static bool has_custom_value(const SessionSettings *v, Str name, Str value)
+{
+    Str own_name, own_value;
+    for (uint32_t at = 0; setting_next_custom(v, &at, &own_name, &own_value);) {
+        if (str_eq_ascii_nocase(own_name, name)) {
+            return str_eq(own_value.p != NULL ? own_value : STR_LIT(""), value);
+        }
+    }
+    return false;
+}
+
+static Status borrow_setting(Session *s, Str name, Str value, StrBuf *scratch)
+{
+    const SettingId id = setting_find(name);
+    if (id == SETTING_COUNT) {
+        if (memchr(name.p, '.', name.len) == NULL || has_custom_value(s->settings, name, value)) {
+            return ST_OK;
+        }
+    } else {
+        strbuf_reset(scratch);
+        write_value(s->settings, id, scratch);
+        if (!is_lent(id) || (!scratch->failed && str_eq(strbuf_str(scratch), value))) {
+            return ST_OK;
+        }
+    }
+    block_note_settings(s);
+    return setting_set(s->settings, name, value, SETTING_LOCAL, true, &s->error);
+}
+
+Status session_state_borrow_settings(Session *s, WireReader *r)
+{
+    const uint64_t serial = settings_serial(s->settings);
+    TRY(take_list(s, r, borrow_setting));
+    if (serial != settings_serial(s->settings)) {
+        facts_from_settings(s);
+    }
+    return ST_OK;
 }

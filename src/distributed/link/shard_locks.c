@@ -119,7 +119,7 @@ Status shards_lock(Session *s, const LogicalStatement *l, const ShardUse *use, b
     }
     s->own->block.serial += !is_current;
     *out_is_current = is_current;
-    return ST_OK;
+    return is_current ? ST_OK : ctx_poll(&s->cx); /* The caller tries again. */
 }
 
 Status shards_lock_statement(Session *s, const LogicalStatement *l, bool *out_is_current)

@@ -73,7 +73,8 @@ static bool skip_to_error(WireReader *answer)
     while (!answer->is_broken && answer->left.len > 0) {
         switch (wire_take_u8(answer)) {
         case ITEM_ERROR: return true;
-        case ITEM_ROWS: (void)wire_take_field(answer); break;
+        case ITEM_ROWS:
+        case ITEM_COUNTS: (void)wire_take_field(answer); break;
         case ITEM_FAILED_ROW: (void)wire_take_u64(answer); break;
         default: return false;
         }
@@ -180,7 +181,7 @@ Status remote_note_temporaries(Session *s)
 }
 
 /* Deferred triggers run now, while their notifications can still join the coordinator's. */
-Status remote_before_commit(Session *s, bool *out_is_shared)
+static Status settle_deferred(Session *s, bool *out_is_shared)
 {
     const Coordinator *co = s->own->coordinator;
     GroupList deferring = {0};
@@ -194,8 +195,23 @@ Status remote_before_commit(Session *s, bool *out_is_shared)
         }
     }
     const char step = STEP_SETTLE;
-    const Broadcast settle = {.groups = &deferring, .how = SEND_JOINS | SEND_USES, .parts = {{&step, 1}}};
+    const Broadcast settle = {
+        .groups = &deferring, .how = SEND_JOINS | SEND_USES | link_serving(s), .parts = {{&step, 1}}};
     return deferring.n > 0 ? link_broadcast(s, &settle) : ST_OK;
+}
+
+/* The callbacks of those triggers may use further groups, and may defer checks in any. */
+Status remote_before_commit(Session *s, bool *out_is_shared)
+{
+    const Coordinator *co = s->own->coordinator;
+    for (;;) {
+        const uint64_t n_callbacks = co->n_callbacks;
+        TRY(settle_deferred(s, out_is_shared));
+        if (co->n_callbacks == n_callbacks) {
+            return ST_OK;
+        }
+        TRY(references_settle_deferred(s));
+    }
 }
 
 /* ---- rolling back ---- */
@@ -292,6 +308,7 @@ void remote_rest(Session *s)
 {
     Coordinator *co = s->own->coordinator;
     fragment_plans_done(s, &co->own_plans);
+    fragment_plans_done(s, &co->called_plans);
     for (size_t i = 0; i < co->links.n; i++) {
         Link *link = co->links.v[i];
         if (link->inbox.len == 0 && link->steps.len == 0 && !link->steps.failed) {
@@ -318,6 +335,7 @@ void remote_done(Session *s)
     }
     quiet_end(s, &quiet);
     fragment_plans_done(s, &co->own_plans);
+    fragment_plans_done(s, &co->called_plans);
     strbuf_done(&co->temporaries.hashes);
     u64map_done(&co->by_group);
     VEC_DONE(&co->links);

@@ -412,8 +412,12 @@ static bool reads_remotely_later(const Session *s, const void *owner, const Remo
            reach->reads.v[0] != session_group(s);
 }
 
-/* A participant and a follower learn only the shards: all else in `out_reach` is about talking to other groups. */
-static Status find_reach(Session *s, const Plan *p, const ExecEnv *env, bool reaches_others, RemoteReach *out_reach)
+/*
+ * A participant and a follower learn only the shards: all else in `out_reach` is about talking to other groups. ST_END:
+ * the participant's coordinator has run the statement.
+ */
+static Status find_reach(Session *s, const Plan *p, const void *owner, const ExecEnv *env, bool reaches_others,
+                         RemoteReach *out_reach)
 {
     const SplitStatement *split = p->physical->statement->split;
     const ExecRemote here = {.here = session_group(s)};
@@ -421,6 +425,11 @@ static Status find_reach(Session *s, const Plan *p, const ExecEnv *env, bool rea
     RemoteReach reach = {0};
     asking.remote = &here;
     TRY(reaches_others || (split != NULL && split->is_cut) ? exec_remote_reach(&asking, p->physical, &reach) : ST_OK);
+    if (session_is_participant(s) && owner == s->own->live && owner != NULL &&
+        callback_is_due(s, s->own->live, &reach)) {
+        TRY(callback_run(s, s->own->live));
+        return ST_END;
+    }
     *out_reach = reaches_others ? reach : (RemoteReach){.shards = reach.shards};
     return reaches_others ? admit_reach(s, out_reach) : ST_OK;
 }
@@ -432,7 +441,9 @@ static Status lock_shards(Session *s, const Plan *p, const void *owner, const Sh
     bool is_current = true;
     TRY(p->physical->statement->split != NULL ? shards_lock(s, p->logical, shards, &is_current) : ST_OK);
     if (!is_current) {
-        return portal == owner && portal->kind == PORTAL_PLANNED ? ST_RETRY : fragment_refuse_moved(s);
+        const Coordinator *co = s->own->coordinator;
+        const bool replans = portal == owner ? portal->kind == PORTAL_PLANNED : co != NULL && co->replans == owner;
+        return replans ? ST_RETRY : fragment_refuse_moved(s);
     }
     return check_map(s, p->logical, shards);
 }
@@ -442,7 +453,7 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     GroupList others;
     RemoteReach reach;
     TRY(find_reachable(s, &others));
-    TRY(find_reach(s, p, env, others.n > 0, &reach));
+    TRY(find_reach(s, p, owner, env, others.n > 0, &reach));
     RemoteView *v = find_callers_view(s, &reach);
     reach.shards.is_keyed &= v == NULL; /* The view tells participants of no shards. */
     TRY(lock_shards(s, p, owner, &reach.shards));

@@ -12,6 +12,8 @@
 enum { LINK_FORMAT = 1 };
 /* The active format that has introduced STEP_HELD, START_KEYED, CALL_ACTIVITY and the locks of shards. */
 enum { FORMAT_OF_SHARD_LOCKS = 4 };
+/* The one that has introduced callbacks, STEP_OPTIONS and START_COUNTS. */
+enum { FORMAT_OF_CALLBACKS = 4 };
 
 /* A coordinator's message is a list of steps. The numbers are sent. */
 typedef enum Step {
@@ -33,6 +35,8 @@ typedef enum Step {
     STEP_BYE = 14,  /* ends the participant, and leaves its channel spare */
     STEP_PING = 15, /* comes back on a spare channel */
     STEP_HELD = 16, /* from a participant, in place of an answer: it has not begun the request, and will hang up */
+    /* This one ends its message. */
+    STEP_RESUME = 17, /* the reply to a callback (callback.h) */
     /* The steps behind this one have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,
@@ -45,6 +49,7 @@ typedef enum Step {
     STEP_EXPORT = 40,
     STEP_IMPORT = 41,
     STEP_CANCEL = 42,
+    STEP_OPTIONS = 43,
     STEP_KINDS
 } Step;
 
@@ -58,6 +63,8 @@ typedef enum Item {
     ITEM_FAILED_ROW = 6,
     ITEM_ERROR = 7,
     ITEM_PUBLISHED = 8, /* after a commit */
+    ITEM_COUNTS = 9,    /* of one table, after START_COUNTS */
+    ITEM_DRAWN = 10,    /* in the reply to a callback: the last number that it has taken from a sequence */
 } Item;
 
 enum {
@@ -69,6 +76,7 @@ enum {
     ANSWER_FATAL = 1u << 5,     /* the participant ends */
     ANSWER_COMMITTED = 1u << 6, /* after START_COMMITS */
     ANSWER_HAS_READS = 1u << 7, /* txn_has_reads */
+    ANSWER_CALLBACK = 0xFF,     /* No answer has all flags, so this marks a callback. */
 };
 
 /* Flags of STEP_START. */
@@ -77,6 +85,7 @@ enum {
     START_ENDS_VIEW = 1u << 1, /* no other run of the statement will come to this group */
     START_COMMITS = 1u << 2,   /* it is all that the transaction does */
     START_KEYED = 1u << 3,     /* it uses only the shards that the step lists */
+    START_COUNTS = 1u << 4,    /* the answer is to say how many rows it has changed in each table, and how */
 };
 
 enum { VIEW_OF_TRANSACTION = 0 };

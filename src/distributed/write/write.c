@@ -80,9 +80,10 @@ static Status tell_modes(Session *s, ShardWrites *w, const GroupList *groups)
     strbuf_init(&request, &s->budget);
     strbuf_putc(&request, APPLY_MODES);
     deferred_put_modes(s, &request);
-    const Status st = request.failed     ? ctx_nomem(&s->cx, request.len)
-                      : request.len == 1 ? ST_OK
-                                         : remote_call(s, &untold, CALL_APPLY, 0, strbuf_str(&request), NULL, NULL);
+    const Status st = request.failed ? ctx_nomem(&s->cx, request.len)
+                      : request.len == 1
+                          ? ST_OK
+                          : remote_call(s, &untold, CALL_APPLY, CALL_FIRES_TRIGGERS, strbuf_str(&request), NULL, NULL);
     strbuf_done(&request);
     return st;
 }
@@ -114,10 +115,8 @@ static void leave_unsettled(Session *s, ShardWrites *w, GroupId group)
     w->levels |= UINT64_C(1) << level_of(s);
 }
 
-static Status send_rows(Session *s, ShardWrites *w, ApplyKind kind)
+static Status send_rows(Session *s, ShardWrites *w)
 {
-    TRY(tell_modes(s, w, &w->members));
-    w->rows.p[0] = (char)kind;
     const Status st = remote_call(s, &w->members, CALL_APPLY, CALL_WRITES, strbuf_str(&w->rows), NULL, NULL);
     strbuf_reset(&w->rows);
     return st;
@@ -126,23 +125,26 @@ static Status send_rows(Session *s, ShardWrites *w, ApplyKind kind)
 Status shard_writes_send(Session *s)
 {
     ShardWrites *w = s->own->shard_writes;
-    return w->rows.len > 0 ? send_rows(s, w, APPLY_ROWS) : ST_OK;
+    return w->rows.len > 0 ? send_rows(s, w) : ST_OK;
 }
 
-/* The groups stay in the list while an enclosing statement has something there. */
+/*
+ * The groups stay in the list while an enclosing statement has something there. Every group gets the changed rows
+ * before any fires a trigger, because that trigger may read another group's copy.
+ */
 Status shard_writes_settle(Session *s)
 {
     static const char settle[] = {APPLY_SETTLE};
     ShardWrites *w = s->own->shard_writes;
     const unsigned level = level_of(s);
+    TRY(shard_writes_send(s));
     if (w->levels >> level == 0) {
-        return shard_writes_send(s);
+        return ST_OK;
     }
     const GroupList groups = w->unsettled;
     w->levels &= (UINT64_C(1) << level) - 1;
     w->unsettled.n = w->levels != 0 ? groups.n : 0;
-    return w->rows.len > 0 ? send_rows(s, w, APPLY_SETTLE)
-                           : remote_call(s, &groups, CALL_APPLY, CALL_WRITES, (Str){settle, 1}, NULL, NULL);
+    return remote_call(s, &groups, CALL_APPLY, CALL_WRITES | CALL_FIRES_TRIGGERS, (Str){settle, 1}, NULL, NULL);
 }
 
 /* ---- the executor's hooks ---- */
@@ -185,11 +187,12 @@ static Status copies(void *arg, bool may_act, StrBuf **out_rows)
     ShardWrites *w = NULL;
     TRY(need(s, &w));
     TRY(w->has_members ? ST_OK : lock_members(s, w));
-    TRY(w->rows.len >= BATCH_BYTES ? send_rows(s, w, APPLY_ROWS) : ST_OK);
+    TRY(w->rows.len >= BATCH_BYTES ? send_rows(s, w) : ST_OK);
     for (uint32_t i = 0; may_act && i < w->members.n; i++) {
         leave_unsettled(s, w, w->members.v[i]);
     }
     if (w->members.n > 0 && w->rows.len == 0) {
+        TRY(tell_modes(s, w, &w->members));
         strbuf_putc(&w->rows, APPLY_ROWS);
     }
     *out_rows = w->members.n > 0 ? &w->rows : NULL;

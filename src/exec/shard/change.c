@@ -1,5 +1,5 @@
 /*
- * exec/shard/change.c: statement triggers, late checks and counts of changes that run in groups (see change.h).
+ * exec/shard/change.c: statement triggers and late checks of changes that run in groups (see change.h).
  */
 #include "exec/shard/change.h"
 
@@ -63,47 +63,44 @@ static STATUS seals_once(Op *op, const PhysicalCall *call, bool *out)
     return ST_OK;
 }
 
-STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool *out_waits)
+/* An AFTER trigger, also one that a cascade fires, may read any group, and must find all changes of the statement there. */
+static bool may_fire_after(const LogicalStatement *l)
+{
+    const Logical *root = l->query->root;
+    const bool only_inserts =
+        root->kind == LOGICAL_MODIFY && root->u.modify.kind == LOGICAL_INSERT && root->u.modify.conflict == NULL;
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        const CatRelation *rel = l->relations[i];
+        if (l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE &&
+            (rel->fires.after_row != 0 || (rel->n_references > 0 && !only_inserts))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool is_alone, bool *out_waits)
 {
     const ExecEnv *env = op->exec->env;
     const Fragment *fragment = call->fragment;
     bool may_be_refused = false; /* at its end, so no group may commit by itself */
     TRY(seals_once(op, call, &may_be_refused));
-    *out_waits = fragment->statement->changes && (may_be_refused || has_other_changes(op->exec->plan));
+    *out_waits = fragment->statement->changes && (may_be_refused || has_other_changes(op->exec->plan) ||
+                                                  (!is_alone && may_fire_after(fragment->statement)));
     if (!fragment->statement->changes || group == env->remote->here) {
         return ST_OK;
     }
     return env->capture->shards->changes_in(env->capture->arg, group, *out_waits);
 }
 
-/* A group tells only how many rows a MERGE has changed: they count for its first action. */
-static LogicalModifyKind counted_kind(const LogicalModify *m)
+STATUS shard_change_ends(Op *op, const PhysicalCall *call, uint64_t changed)
 {
-    for (uint32_t i = 0; m->merge != NULL && i < m->merge->n_whens; i++) {
-        if (m->merge->whens[i].action != NULL) {
-            return m->merge->whens[i].action->kind;
-        }
-    }
-    return m->kind;
-}
-
-STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed)
-{
-    const ExecEnv *env = op->exec->env;
     const Fragment *fragment = call->fragment;
-    const Logical *root = fragment->statement->query->root;
     bool shares_seal = false;
-    TRY(changed.rows > 1 ? seals_once(op, call, &shares_seal) : ST_OK);
+    TRY(changed > 1 ? seals_once(op, call, &shares_seal) : ST_OK);
     if (shares_seal) {
         return placement_refuse(op->exec->cx, "Compute the values in a WITH query marked MATERIALIZED, and join it.",
                                 "a statement that changes several rows in other groups cannot use rustdb_seal there");
-    }
-    if (root->kind == LOGICAL_MODIFY && changed.elsewhere > 0) {
-        static const RelationCount counts[] = {[LOGICAL_INSERT] = RELATION_INSERTED,
-                                               [LOGICAL_UPDATE] = RELATION_UPDATED,
-                                               [LOGICAL_DELETE] = RELATION_DELETED};
-        relation_count_remote_change(relation_tally_find(env->tally, root->u.modify.relation->oid),
-                                     counts[counted_kind(&root->u.modify)], changed.elsewhere);
     }
     return call_all_hooks(op, fragment, false);
 }

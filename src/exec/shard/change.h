@@ -12,16 +12,12 @@
 
 /* Before anything of the fragment runs: BEFORE statement triggers. 0A000 if a trigger wants transition tables. */
 STATUS shard_change_begins(Op *op, const Fragment *fragment);
-/* Once for each group, before the fragment's first start there. *out_waits: every start is to have `more_follow`. */
-STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool *out_waits);
-
-typedef struct ShardChanged {
-    uint64_t rows, elsewhere; /* in all groups; in those other than the own */
-} ShardChanged;
 /*
- * After its last row: queues AFTER statement triggers, and counts the rows. 0A000 if several rows have got the same
- * result of one call of rustdb_seal.
+ * Once for each group, before the fragment's first start there. `is_alone`: it runs in no other group. *out_waits: every start is to
+ * have `more_follow`.
  */
-STATUS shard_change_ends(Op *op, const PhysicalCall *call, ShardChanged changed);
+STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool is_alone, bool *out_waits);
+/* After its last row: queues AFTER statement triggers. 0A000 if several of the changed rows have got one result of rustdb_seal. */
+STATUS shard_change_ends(Op *op, const PhysicalCall *call, uint64_t changed);
 
 #endif

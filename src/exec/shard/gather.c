@@ -25,7 +25,7 @@ typedef struct Gather {
     uint32_t shard;
     Stream streams[GROUPS_MAX]; /* by place in `groups` */
     uint32_t current;
-    ShardChanged changed;
+    uint64_t changed;
     Chunk view;
     Chunk *copy; /* NULL: none was needed yet */
     uint16_t *sel;
@@ -87,7 +87,7 @@ static Status start(Op *op, Gather *s, uint32_t i)
     const GroupId group = s->groups.v[i];
     RemoteStart how = {.params = s->call.params};
     TRY(remote->open(remote->arg, l->call.fragment, group, l->relation, s->shard, &s->streams[i].run));
-    TRY(shard_change_starts(op, &plan_of(op)->call, group, &how.more_follow));
+    TRY(shard_change_starts(op, &plan_of(op)->call, group, s->groups.n == 1, &how.more_follow));
     TRY(op_call_feed(&s->call, l->relation, group, s->streams[i].run));
     count_rows(&s->counts, group, 0);
     return remote->start(s->streams[i].run, &how);
@@ -117,8 +117,7 @@ static void end_stream(Op *op, Gather *s, uint32_t i)
     if (plan_of(op)->call.fragment->statement->changes) {
         const uint64_t changed = remote->changed(stream->run);
         op->exec->rows_changed += op == op->exec->root ? changed : 0;
-        s->changed.rows += changed;
-        s->changed.elsewhere += s->groups.v[i] != remote->here ? changed : 0;
+        s->changed += changed;
         count_rows(&s->counts, s->groups.v[i], op->node->n_columns == 0 ? changed : 0);
     }
     remote->close(stream->run);
@@ -276,7 +275,7 @@ static Status remote_restart(Op *op)
         s->streams[i] = (Stream){0};
     }
     s->groups.n = s->current = 0;
-    s->changed = (ShardChanged){0};
+    s->changed = 0;
     s->begun = false;
     return ST_OK;
 }

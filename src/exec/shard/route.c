@@ -53,7 +53,7 @@ typedef struct Route {
     uint32_t batch_rows;
     size_t batch_bytes;
     bool begun, is_running, is_last;
-    ShardChanged changed;
+    uint64_t changed;
     uint64_t failed_row;
 } Route;
 
@@ -163,7 +163,7 @@ static void route_end(Op *op)
 static STATUS open_run(Route *r, Lane *l, uint32_t shard)
 {
     const Fragment *fragment = r->plan->call.fragment;
-    TRY(shard_change_starts(r->op, &r->plan->call, l->group, &l->waits));
+    TRY(shard_change_starts(r->op, &r->plan->call, l->group, r->is_single || r->n_lanes == 1, &l->waits));
     return r->remote->open(r->remote->arg, fragment, l->group, r->plan->logical->relation, shard, &l->run);
 }
 
@@ -249,8 +249,7 @@ static STATUS lane_advance(Route *r, Lane *l)
         l->is_running = l->head != NULL;
         if (!l->is_running) {
             const uint64_t changed = r->remote->changed(l->run);
-            r->changed.rows += changed;
-            r->changed.elsewhere += l->group != r->remote->here ? changed : 0;
+            r->changed += changed;
             r->op->exec->rows_changed += r->op == r->op->exec->root ? changed : 0;
         }
     }
@@ -401,7 +400,7 @@ static bool route_renew(Op *op)
     op_exprs_restart(&r->values);
     op_exprs_restart(&r->returning);
     r->begun = r->is_last = false;
-    r->changed = (ShardChanged){0};
+    r->changed = 0;
     return true;
 }
 

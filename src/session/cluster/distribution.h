@@ -37,6 +37,7 @@ typedef struct Distribution {
     /* ---- sessions with own->participant ---- */
 
     void (*close_runs)(Session *s); /* before their transaction ends */
+    void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
     /* Whenever their search path is made: so many of its schemas come before the temporary one. */
     void (*place_temporaries)(Session *s, uint32_t place);
 
@@ -100,7 +101,8 @@ static inline bool session_wrote_remotely(const Session *s)
  * The statement has taken its snapshot and is about to start its plan with `env`, whose parameters are set. Agrees on the snapshot
  * with the groups that it reads, and sets env->remote. That lasts until remote_plan_ends for the same owner, a portal or a frame.
  * It locks the shards that the parameters name. If they have moved since the plan was made, it fails with 40001; but for a portal
- * of PORTAL_PLANNED it gives ST_RETRY, with no error recorded.
+ * of PORTAL_PLANNED it gives ST_RETRY, with no error recorded. In a participant it may give ST_END for such a portal: the
+ * coordinator has run the statement, and the portal has its rows.
  */
 static inline Status remote_plan_begins(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {

@@ -153,6 +153,7 @@ static void leave_statement(Frame *f)
     f->variables = NULL;
     f->portal = NULL;
     f->opens_cursor = false;
+    f->rows_wanted = 0;
 }
 
 /* ---- running to the end ---- */
@@ -162,6 +163,7 @@ static Status deliver(Session *s, Portal *p, const FrameRun *how, uint64_t *out_
     const RowSink *sink = how->sink;
     const uint64_t max_rows = p->kind == PORTAL_PLANNED && !p->plan->logical->changes ? how->max_rows : 0;
     TRY(sink != NULL && sink->begin != NULL ? sink->begin(sink->arg, p->columns) : ST_OK);
+    s->own->frame->rows_wanted = max_rows;
     TRY(portal_start(s, p));
     while (max_rows == 0 || *out_rows < max_rows) {
         const Chunk *chunk = NULL;

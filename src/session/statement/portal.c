@@ -504,7 +504,13 @@ static Status try_begin_planned(Session *s, Portal *p)
     p->env.params = p->params;
     p->env.n_params = p->n_params;
     s->own->live = p;
-    TRY(remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env));
+    const Status st = remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env);
+    if (UNLIKELY(st == ST_END)) {
+        s->own->live = NULL;
+        p->kind = PORTAL_ROWS;
+        return ST_OK;
+    }
+    TRY(st);
     return UNLIKELY(s->own->statement_log.explains) ? auto_explain_start(s, p)
                                                     : plan_start(s, p->plan, &p->env, &p->exec);
 }

@@ -809,7 +809,7 @@ static Status refresh_plan(Session *s, Statement *st)
     return ST_OK;
 }
 
-static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg)
+static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, SplitRows rows)
 {
     p->has_variables = false;
     p->names_serial = 0;
@@ -818,11 +818,11 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg)
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
     p->definitions = definitions_seen(s);
-    return session_plan_fragment(s, p->logical, NULL, &p->physical);
+    return plan_rows(s, p->logical, rows, NULL, false, &p->physical);
 }
 
 /* Like a text that comes again, and unlike a prepared statement, it is planned anew after any definition or change of the planner's settings. */
-Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
+static Status refresh_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **io_plan)
 {
     bool good = false;
     TRY(*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s) ? plan_lock(s, *io_plan, &good) : ST_OK);
@@ -835,11 +835,21 @@ Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_pla
     }
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
-    const Status st = make_bound_plan(s, p, bind, arg);
+    const Status st = make_bound_plan(s, p, bind, arg, rows);
     s->cx.arena = outer;
     plan_drop(s, st == ST_OK ? *io_plan : p);
     *io_plan = st == ST_OK ? p : *io_plan;
     return st;
+}
+
+Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
+{
+    return refresh_bound(s, bind, arg, SPLIT_OWNED, io_plan);
+}
+
+Status plan_refresh_bound_whole(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
+{
+    return refresh_bound(s, bind, arg, SPLIT_ALL, io_plan);
 }
 
 Status plan_get(Session *s, Statement *st, Plan **out_plan)

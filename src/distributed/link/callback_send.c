@@ -1,0 +1,217 @@
+/*
+ * distributed/link/callback_send.c: the participant's side of a callback (see callback.h).
+ */
+#include "base/planted.h"
+#include "bind/ship/ship.h"
+#include "distributed/link/callback.h"
+#include "distributed/link/participant_int.h"
+#include "settings/undo.h"
+#include "txn/distributed.h"
+
+/* ---- names ---- */
+
+NamesBefore names_before(const Session *s)
+{
+    return (NamesBefore){s->view, s->view.path == s->own->path.v, settings_mark(s->settings)};
+}
+
+void names_undo_settings(Session *s, const NamesBefore *before)
+{
+    if (settings_mark(s->settings) > before->settings_mark) {
+        settings_undo_to(s->settings, before->settings_mark);
+        facts_from_settings(s);
+    }
+}
+
+Status names_restore(Session *s, const NamesBefore *before, Status st)
+{
+    st = st == ST_OK ? session_prepare(s) : st;
+    s->view.role = before->view.role;
+    if (!before->had_own_path) {
+        s->view.path = before->view.path;
+        s->view.n_path = before->view.n_path;
+    }
+    return st;
+}
+
+/* ---- which statements ---- */
+
+static bool has_other(const GroupList *groups, GroupId here)
+{
+    return groups->n > (group_list_has(groups, here) ? 1u : 0u);
+}
+
+static bool writes_reference_table(const LogicalStatement *l)
+{
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        if (cat_is_reference(l->relations[i]) && l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Transition tables, and the places to which a cursor scrolls back, exist only here. */
+bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *reach)
+{
+    const Participant *p = s->own->participant;
+    const GroupId here = session_group(s);
+    return p->calling.is_allowed && portal->kind == PORTAL_PLANNED && s->own->frame->tables == NULL &&
+           !(portal->scrolls && portal->plan->physical->n_places > 0) &&
+           (has_other(&reach->reads, here) || has_other(&reach->writes, here) ||
+            writes_reference_table(portal->plan->logical));
+}
+
+/* ---- the message ---- */
+
+void participant_note_undo(Session *s, uint32_t savepoint)
+{
+    Calling *c = &s->own->participant->calling;
+    c->undone = c->undone == 0 || savepoint < c->undone ? savepoint : c->undone;
+}
+
+static void put_savepoints(const Session *s, const Calling *c, StrBuf *out)
+{
+    const Block *b = &s->own->block;
+    ASSERT(c->first_savepoint <= b->savepoints.n);
+    wire_put_u32(out, PLANTED("callback_forgets_undo") ? 0 : c->undone);
+    wire_put_u32(out, (uint32_t)(b->savepoints.n - c->first_savepoint));
+    for (size_t i = c->first_savepoint; i < b->savepoints.n; i++) {
+        wire_put_u32(out, b->savepoints.v[i].number);
+    }
+}
+
+/* A participant knows only the numbers that it has taken during this statement (sysinfo/sequences.c). */
+static void put_sequences(const Session *s, StrBuf *out)
+{
+    const SysSequences *taken = &s->sys.sequences;
+    const bool is_current = taken->statement_us == s->facts.statement_us;
+    size_t cursor = 0;
+    uint64_t oid = 0, value = 0;
+    wire_put_u32(out, is_current ? taken->last : 0);
+    while (is_current && u64map_next(&taken->values, &cursor, &oid, &value)) {
+        wire_put_u32(out, (Oid)oid);
+        wire_put_u64(out, value);
+    }
+    wire_put_u32(out, 0);
+}
+
+static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
+{
+    const Frame *f = s->own->frame;
+    const LogicalStatement *l = portal->plan->logical;
+    wire_put_u8(out, (f->read_only ? CALLBACK_READ_ONLY : 0u) | (f->confined ? CALLBACK_CONFINED : 0u) |
+                         (f->is_lowered ? CALLBACK_LOWERED : 0u));
+    wire_put_u32(out, s->role);
+    wire_put_u32(out, f->author);
+    wire_put_u32(out, f->read_only ? f->outer_view.view.command : 0);
+    wire_put_u32(out, (uint32_t)s->sys.trigger_depth);
+    wire_put_u32(out, f->rows_wanted == 0 || f->rows_wanted > UINT32_MAX ? UINT32_MAX : (uint32_t)f->rows_wanted);
+    put_sequences(s, out);
+    session_state_put_lent_settings(s, out);
+    const size_t begin = wire_field_begin(out);
+    TRY(ship_put_statement(&s->cx, l, out));
+    wire_field_end(out, begin);
+    return ship_put_params(&s->cx, l->params, portal->params, l->n_params, out);
+}
+
+static Status put_callback(Session *s, const Portal *portal, StrBuf *out)
+{
+    wire_put_u8(out, ANSWER_CALLBACK);
+    wire_put_u32(out, txn_last_command(s->txn));
+    const size_t begin = wire_field_begin(out);
+    participant_put_notices(s, out);
+    wire_field_end(out, begin);
+    put_savepoints(s, &s->own->participant->calling, out);
+    TRY(portal != NULL ? put_statement(s, portal, out) : ST_OK);
+    return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
+}
+
+/* ---- the reply ---- */
+
+static Status keep_rows(Session *s, Portal *portal, Str bytes)
+{
+    const ValueType *types = portal->plan->physical->root->types;
+    const ArenaMark mark = arena_mark(s->cx.arena);
+    Chunk *chunk = NULL;
+    Status st = ship_take_chunk(&s->cx, s->cx.arena, types, portal->columns->n, &bytes, &chunk);
+    st = st == ST_OK && chunk_rows(chunk) > 0 ? portal_keep(portal, types, chunk, 0, chunk_rows(chunk)) : st;
+    arena_rewind(s->cx.arena, mark);
+    return st;
+}
+
+/* The statement may have taken numbers of other sequences too, so those are no longer known. */
+static Status take_drawn(Session *s, WireReader *r)
+{
+    SysSequences *taken = &s->sys.sequences;
+    const Oid oid = wire_take_u32(r);
+    const uint64_t value = wire_take_u64(r);
+    TRY(wire_check(&s->cx, r, oid != 0));
+    u64map_clear(&taken->values);
+    taken->last = oid;
+    taken->statement_us = s->facts.statement_us;
+    return u64map_put(&taken->values, oid, value) ? ST_OK : ctx_nomem(&s->cx, sizeof value);
+}
+
+static Status take_reply(Session *s, Portal *portal, WireReader *r)
+{
+    for (;;) {
+        const uint8_t item = wire_take_u8(r);
+        if (item == ITEM_ERROR) {
+            return wire_take_error(r, &s->error);
+        }
+        if (item == ITEM_DRAWN) {
+            TRY(take_drawn(s, r));
+            continue;
+        }
+        if (item == ITEM_DONE) {
+            const uint64_t changed = wire_take_u64(r);
+            if (portal != NULL) {
+                portal->changed = changed;
+            }
+            return wire_check(&s->cx, r, true);
+        }
+        const Str rows = wire_take_field(r);
+        TRY(wire_check(&s->cx, r, item == ITEM_ROWS && portal != NULL && portal->columns != NULL));
+        ASSERT(portal != NULL);
+        TRY(keep_rows(s, portal, rows));
+    }
+}
+
+/* ---- calling back ---- */
+
+/* In a frame of its own, whose view of the transaction nested requests may change. */
+static Status exchange(Session *s, Portal *portal, StrBuf *message, const NamesBefore *before)
+{
+    WireReader reply;
+    TRY(wal_wait(&s->cx, engine_store(s->engine), session_gate(s))); /* K2 */
+    const Status st = participant_call_back(s->own->participant, message, &reply);
+    names_undo_settings(s, before);
+    TRY(st);
+    return take_reply(s, portal, &reply);
+}
+
+static Status call_back(Session *s, Portal *portal)
+{
+    const NamesBefore before = names_before(s);
+    Frame *frame = NULL;
+    StrBuf message;
+    strbuf_init(&message, &s->budget);
+    Status st = put_callback(s, portal, &message);
+    st = st == ST_OK ? frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE}, &frame) : st;
+    st = st == ST_OK ? names_restore(s, &before, frame_pop(frame, exchange(s, portal, &message, &before))) : st;
+    strbuf_done(&message);
+    return st;
+}
+
+Status callback_run(Session *s, Portal *portal)
+{
+    ASSERT(s->own->participant->calling.is_allowed && portal->kept == NULL);
+    return call_back(s, portal);
+}
+
+Status callback_finish(Session *s)
+{
+    const Calling *c = &s->own->participant->calling;
+    return c->has_told_savepoints && c->undone != 0 ? call_back(s, NULL) : ST_OK;
+}
