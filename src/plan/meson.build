@@ -55,6 +55,7 @@ plan_sources = files(
   'shard/cut_groups.c',
   'shard/cut_join.c',
   'shard/cut_lock.c',
+  'shard/cut_lock_apart.c',
   'shard/cut_output.c',
   'shard/cut_pair.c',
   'shard/estimate.c',

@@ -286,8 +286,7 @@ def what_cannot_be_right_is_refused():
     for sql in ["UPDATE a SET k = k + 1000 WHERE k = 1",
                 "DELETE FROM a WHERE ctid = '(0,1)'",
                 "DECLARE cur CURSOR FOR SELECT * FROM a FOR UPDATE; FETCH cur; DELETE FROM a WHERE CURRENT OF cur",
-                "SELECT * FROM a JOIN h ON h.id = a.k FOR UPDATE",
-                "SELECT * FROM a JOIN c ON c.a = a.k FOR UPDATE",
+                "SELECT * FROM a JOIN h ON h.id = a.k + (random() > 2)::int FOR UPDATE",
                 "SELECT * FROM a, LATERAL (WITH w AS MATERIALIZED (SELECT a.t) TABLE w) l FOR UPDATE OF a",
                 "MERGE INTO a USING h ON a.g = h.id WHEN NOT MATCHED THEN INSERT (k) VALUES (h.id)"]:
         assert answer(db.spread, f"BEGIN; {sql}")[0] == "0A000", sql

@@ -218,6 +218,49 @@ def batches_are_deleted_by_ctid() -> None:
             t.refuses(sql, "ctid")
 
 
+JOINED = """create table plans (code int primary key, price int) with (reference); create table notes (k int, note text);
+    create table tenants (k int, plan int, partner int) with (distributed_by = 'k');
+    create table partners (id int primary key, rank int) with (distributed_by = 'id');
+    insert into plans select k, k from probe; insert into notes select k, 'a' from probe;
+    insert into tenants select nullif(k, 24), k, 25 - k from probe; insert into partners select k, k from probe;
+    create view priced as select k, price * 2 as twice from tenants join plans on code = plan"""
+
+
+def joined_rows_are_locked_in_their_own_groups() -> None:
+    with twins(db, "joined") as t, contextlib.closing(t.another()) as other:
+        t.run(JOINED)
+        four = "tenants t join plans on code = plan join partners on id = partner join notes n on n.k = plan"
+        for k in range(1, 5):
+            t.run(f"select k, price from tenants join plans on code = plan where k = {k} for update")
+        for sql in (f"select * from {four} order by code",
+                    f"select t, rank + price from {four} order by id limit 5 offset 2",
+                    "select * from priced where twice > 6 order by twice"):
+            assert t.run(sql + " for update")
+        t.run(f"select count(*) from (select * from {four} for share) l where price < 9")
+        t.spread.query(f"begin; select from {four} order by code limit 2 for update")
+        for table, column, locked in (("tenants", "plan", (1, 2)), ("plans", "code", (1, 2)), ("notes", "k", (1, 2)),
+                                      ("partners", "id", (23, 24))):
+            free = other.query(f"select {column} from {table} for update skip locked")[0].rows
+            assert {int(row[0]) for row in free} == set(range(1, 25)) - set(locked), table
+        assert other.query(f"select code from {four} order by code limit 1 for update skip locked")[0].rows == [[b"3"]]
+        assert outcome(other, f"select from {four} for update nowait")["C"] == "55P03"
+        t.spread.query("commit")
+
+
+def joined_rows_that_have_changed_are_tested_again() -> None:
+    with twins(db, "again") as t:
+        t.run(JOINED)
+        for change in ("update plans set price = price + 7 where code % 2 = 0", "delete from plans where code = 3",
+                       "update tenants set plan = plan + 1 where k % 5 = 0",
+                       "update partners set rank = -rank where id > 20"):
+            for sql in ("select k, price, rank from tenants join plans on code = plan join partners on id = partner "
+                        "where price < 25 and rank > 0 order by code, k for update",
+                        "select * from priced where twice < 60 order by k for update",
+                        "select t.k, price, note from tenants t join plans on code = plan left join notes n on "
+                        "n.k = price order by t.k for update of t, plans"):
+                assert t.behind(change, sql)
+
+
 FAMILY = """create table kinds (id int primary key) with (reference);
     create table sorts (id int primary key, kind int references kinds on delete cascade on update cascade) with
                      (reference);
@@ -350,5 +393,6 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
             batches_are_deleted_by_ctid,
+            joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

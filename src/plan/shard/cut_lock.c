@@ -10,6 +10,7 @@
 
 Status lock_refuse_spread(Cutter *c)
 {
+    c->is_lock_refused = true;
     return placement_refuse(
         c->p.cx, "Lock one table, or colocated tables that are joined on their keys: name them in FOR UPDATE OF.",
         "the rows that this statement changes or locks cannot be brought together in their groups");

@@ -225,21 +225,43 @@ static Status put_ending(Cutter *c, const Ending *e, Part *io)
     return keeps_order ? put_locks_in_order(c, e, sort, io) : put_in_halves(c, e, sort, io);
 }
 
-Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+static Status cut_ending(Cutter *c, const Logical *rows, const Exprs *conds, Ending e, Part *out)
 {
     const uint32_t n_anchors = c->anchors.n;
+    const bool may_stop = c->may_stop;
+    const bool pushes = e.limit == NULL && e.distinct == NULL;
+    TRY(e.lock != NULL ? lock_anchor(c, e.lock, &e.lock) : ST_OK);
+    c->may_stop |= e.limit != NULL;
+    const Status st = cut_rows(c, rows, pushes ? conds : &no_conds, &e, out);
+    c->may_stop = may_stop;
+    c->anchors.n = n_anchors;
+    TRY(st);
+    TRY(put_ending(c, &e, out));
+    return part_apply(c, out, pushes ? &no_conds : conds);
+}
+
+/* Conditions from above go below the lock, so that it takes no rows that they leave out. */
+static Status cut_ending_apart(Cutter *c, const Logical *rows, const Exprs *conds, const Ending *e, Part *out)
+{
+    Logical *tree = (Logical *)(uintptr_t)rows;
+    TRY(e->limit == NULL ? tree_filter(c, conds, &tree) : ST_OK);
+    TRY(lock_apart(c, e->lock, e->sort, tree, out));
+    TRY(put_if(c, e->limit, out));
+    return part_apply(c, out, e->limit == NULL ? &no_conds : conds);
+}
+
+Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+{
     Ending e = {0};
     e.limit = take(&l, l->kind == LOGICAL_LIMIT);
     e.lock = take(&l, l->kind == LOGICAL_LOCK);
     e.distinct = take(&l, e.lock == NULL && l->kind == LOGICAL_DISTINCT && l->left->kind == LOGICAL_SORT);
     e.sort = e.lower_sort = take(&l, l->kind == LOGICAL_SORT);
-    const bool pushes = e.limit == NULL && e.distinct == NULL;
-    TRY(e.lock != NULL ? lock_anchor(c, e.lock, &e.lock) : ST_OK);
-    const bool may_stop = c->may_stop;
-    c->may_stop |= e.limit != NULL;
-    TRY(cut_rows(c, l, pushes ? conds : &no_conds, &e, out));
-    c->may_stop = may_stop;
-    c->anchors.n = n_anchors;
-    TRY(put_ending(c, &e, out));
-    return part_apply(c, out, pushes ? &no_conds : conds);
+    const Status st = cut_ending(c, l, conds, e, out);
+    if (st == ST_OK || !c->is_lock_refused || e.lock == NULL || e.lock->u.lock.n < 2) {
+        return st;
+    }
+    c->is_lock_refused = false;
+    err_clear(c->p.cx->err);
+    return cut_ending_apart(c, l, conds, &e, out);
 }

@@ -127,6 +127,7 @@ struct Cutter {
     bool changes_unpinned;
     uint32_t n_ctids;     /* scans of sharded tables that read ctid */
     bool widens_ctids;    /* they read ATTRIBUTE_CLUSTER_CTID in its place */
+    bool is_lock_refused; /* by lock_refuse_spread */
     PLAN_VEC(Anchor) anchors;
     Exprs hoisted;
     PLAN_VEC(Sent *) sents;
@@ -336,6 +337,12 @@ STATUS lock_in_order(Cutter *c, const Logical *lock, const Logical *sort, Part *
 STATUS lock_refuse_spread(Cutter *c);
 /* A column of a scan, which a copy of it gets if it has none. */
 STATUS scan_column(Cutter *c, Logical **io_scan, int16_t attribute, const Expr **out);
+
+/*
+ * cut_lock_apart.c. For a lock whose tables cannot be brought together. `sort` may be NULL; `rows` is what lies below
+ * both. The result has the columns of `rows`.
+ */
+STATUS lock_apart(Cutter *c, const Logical *lock, const Logical *sort, const Logical *rows, Part *out);
 
 /* ctids.c */
 STATUS ctids_survey(Cutter *c);
