@@ -2,24 +2,44 @@
  * distributed/sizes.c: the sizes of tables and databases over all groups (see sizes.h).
  *
  * The groups are asked in the session's transaction, so they know the tables that it has created. A request is a u32 that
- * says whether a database is meant, and the OID; an answer is a SysSizes.
+ * says what is meant (SizeKind), and the OID; an answer is a SysSizes.
  */
 #include "distributed/sizes.h"
 
+#include <math.h>
+
 #include "catalog/shard/placement.h"
+#include "catalog/upgrade/upgrade.h"
+#include "plan/shard/split.h"
 #include "session/core.h"
 #include "distributed/activity.h"
 #include "distributed/backup/backup.h"
 #include "distributed/sequences.h"
 
+enum { FORMAT_OF_ANALYZED_SIZES = 4 };
+
+/* The numbers are sent. For SIZE_ANALYZED, SysSizes.table is a number of rows. */
+typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_ANALYZED = 2 } SizeKind;
+
 typedef struct SizeRequest {
-    uint32_t is_database;
+    uint32_t kind;
     Oid oid;
 } SizeRequest;
 
 static Status malformed(Ctx *cx)
 {
     return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid message about sizes from another group");
+}
+
+/* The catalog has this group's estimate for the whole cluster. */
+static Status own_analyzed(Session *s, Oid table, SysSizes *out_sizes)
+{
+    CatRelation *rel = NULL;
+    TRY(catalog_relation(&s->cx, &s->view, table, &rel));
+    const double scale = split_table_scale(rel, session_group(s));
+    *out_sizes = (SysSizes){.table = llround(fmax(rel->stat_rows, 0) / scale)};
+    catalog_release(rel);
+    return ST_OK;
 }
 
 Status sizes_serve(Session *s, Str request, StrBuf *answer)
@@ -30,8 +50,12 @@ Status sizes_serve(Session *s, Str request, StrBuf *answer)
         return malformed(&s->cx);
     }
     memcpy(&asked, request.p, sizeof asked);
-    TRY(asked.is_database != 0 ? sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)
-                               : sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, &sizes));
+    switch (asked.kind) {
+    case SIZE_RELATION: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
+    case SIZE_DATABASE: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
+    case SIZE_ANALYZED: TRY(own_analyzed(s, asked.oid, &sizes)); break;
+    default: return malformed(&s->cx);
+    }
     strbuf_append(answer, &sizes, sizeof sizes);
     return answer->failed ? ctx_nomem(&s->cx, sizeof sizes) : ST_OK;
 }
@@ -63,6 +87,23 @@ static Status add_groups(Session *s, GroupList groups, SizeRequest request, SysS
                                        add_answer, &(Sum){s, io_sizes});
 }
 
+/* The pages grow as the rows do, because the planner multiplies their ratio by the pages of the own group. */
+Status sizes_of_analyzed(Session *s, const CatRelation *rel, bool asks, TableSize *io_size)
+{
+    if (!cat_is_distributed(rel) || s->engine->links == NULL) {
+        return ST_OK;
+    }
+    double rows = round(io_size->rows * split_table_scale(rel, session_group(s)));
+    if (asks && catalog_active_format(s->engine->catalog) >= FORMAT_OF_ANALYZED_SIZES) {
+        SysSizes others = {0};
+        TRY(add_groups(s, rel->placement->colocation.groups, (SizeRequest){SIZE_ANALYZED, rel->oid}, &others));
+        rows = io_size->rows + (double)others.table;
+    }
+    io_size->pages = io_size->rows > 0 ? round(io_size->pages * rows / io_size->rows) : 0;
+    io_size->rows = rows;
+    return ST_OK;
+}
+
 /* Each copy of a reference table counts. */
 static Status relation_sizes(void *session, const CatRelation *table, Oid relation, SysSizes *io_sizes)
 {
@@ -74,7 +115,7 @@ static Status relation_sizes(void *session, const CatRelation *table, Oid relati
         group_list_add(&groups, GROUP_HOME);
         *io_sizes = (SysSizes){0};
     }
-    return add_groups(s, groups, (SizeRequest){false, relation}, io_sizes);
+    return add_groups(s, groups, (SizeRequest){SIZE_RELATION, relation}, io_sizes);
 }
 
 static Status database_sizes(void *session, Oid database, SysSizes *io_sizes)
@@ -82,7 +123,7 @@ static Status database_sizes(void *session, Oid database, SysSizes *io_sizes)
     Session *s = session;
     GroupList members;
     TRY(catalog_member_groups(&s->cx, &s->view, &members));
-    return add_groups(s, members, (SizeRequest){true, database}, io_sizes);
+    return add_groups(s, members, (SizeRequest){SIZE_DATABASE, database}, io_sizes);
 }
 
 static bool is_participant(void *session)

@@ -127,7 +127,7 @@ def each_group_analyses_its_own_rows() -> None:
         return found
 
     wait_until(lambda: min(estimates()) > 0, "the automatic ANALYZE")
-    assert max(estimates()) < 450
+    assert all(600 < n < 1200 for n in estimates())  # each scales its count by its share of the shards
 
 
 with Shards(PROGRAM, "--set", "freeze_after=-1", "--set", "autovacuum_naptime=1s") as SERVER:

@@ -378,6 +378,18 @@ def a_merge_counts_each_action_in_every_group() -> None:
         assert t.run(counts.format("user")) == [[b"24", b"12", b"3"]]
 
 
+def analyze_counts_the_rows_of_all_groups() -> None:
+    with twins(db, "analysed") as t:
+        t.run("""create table a (k int, v int primary key) with (distributed_by = 'v');
+                 insert into a select 1, generate_series(1, 2000); analyze a""")
+        sizes = "select reltuples, pg_stat_get_live_tuples('a'::regclass) from pg_class where oid = '{}'::regclass"
+        assert t.run(sizes.format("a")) == t.run(sizes.format("a_pkey")) == [[b"2000", b"2000"]]
+        t.run("delete from a where v > 1500")
+        assert t.run(sizes.format("a")) == [[b"2000", b"1500"]]
+        estimate = t.spread.query("explain select * from a")[0].rows[0][0].decode()
+        assert 1500 < int(re.search(r"rows=(\d+)", estimate)[1]) < 2600, estimate
+
+
 def readers_of_events_do_not_answer_from_one_group() -> None:
     with twins(db, "events") as t:
         t.refuses("create materialized view m with (incremental) as select count(*) from probe", "distributed table")
@@ -395,4 +407,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             batches_are_deleted_by_ctid,
             joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
+            analyze_counts_the_rows_of_all_groups,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

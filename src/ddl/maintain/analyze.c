@@ -16,6 +16,7 @@
 #include "base/sort.h"
 #include "session/engine/table_counts.h"
 #include "ddl/ddl_int.h"
+#include "distributed/sizes.h"
 #include "lock/give_way.h"
 #include "storage/frozen/frozen.h"
 
@@ -479,13 +480,14 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
     Status st = choose_rows(d, rel, pages, most * ROWS_PER_ENTRY, scratch, &rows);
     txn_fresh_end(d->v->txn, fresh);
     TRY(st);
-    *out_rows = rows.table_rows;
     TRY(describe_columns(d, rel, &rows, targets, &joints));
-    pages = object_plain_pages(txn_table_object(rel->table));
-    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, pages, (float)rows.table_rows));
+    TableSize size = {rows.table_rows, object_plain_pages(txn_table_object(rel->table))};
+    TRY(sizes_of_analyzed(d->s, rel, !session_is_automatic(d->s) && !session_is_participant(d->s), &size));
+    *out_rows = size.rows;
+    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, (uint32_t)fmin(size.pages, INT32_MAX), (float)size.rows));
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         TRY(index_pages(d, &rel->indexes[i], &pages));
-        TRY(catalog_set_statistics(d->cx, d->v, rel->indexes[i].oid, pages, (float)rows.table_rows));
+        TRY(catalog_set_statistics(d->cx, d->v, rel->indexes[i].oid, pages, (float)size.rows));
     }
     return ST_OK;
 }
