@@ -28,6 +28,7 @@ PROGRAM = os.path.abspath(sys.argv[1])
 IS_LONG = sys.argv[2:] == ["all"]
 HAS_PLANTS = b"move_stages" in pathlib.Path(PROGRAM).read_bytes()
 MARKED, COPYING, COPIED, SWITCHING, SWITCHED, SWEEPING, CLEARING = STAGES = range(1, 8)
+MARKING = 8
 SPREAD = "select string_agg(n::text, ' ' order by g) from (select group_id, count(*) from rustdb_shards " \
          "where table_name = 'keyed'::regclass group by 1) s(g, n)"
 SCHEMA = """
@@ -349,6 +350,35 @@ def a_move_that_fails_leaves_nothing_and_is_repeated() -> None:
         expect(c, SPREAD, "2 1 3")
 
 
+def a_writer_behind_a_repeated_move_is_captured() -> None:
+    """The first attempt has left its marks, so the second does not change the map that the writer has planned with."""
+    with database("repeated") as c, contextlib.closing(SERVER.connect(database="repeated")) as writer, \
+            contextlib.closing(SERVER.connect(database="repeated")) as user, \
+            concurrent.futures.ThreadPoolExecutor() as pool:
+        for group in (2, 3):
+            move_all(c, group, 1)
+        settle(c)
+        k = one(c, "select min(k) from generate_series(1, 99) k where rustdb_shard_of('keyed', k) = 1")
+        c.query(f"insert into keyed values ({k}, 0, 0); select pg_advisory_lock({MARKED})")
+        c.query("select rustdb_move_shard(1, 2)")
+        await_stage(c, MARKED)
+        user.query("begin; select from keyed")
+        c.query(f"select pg_terminate_backend(pid, 60000) from pg_locks where objid = {MARKED} and not granted")
+        c.query(f"select pg_advisory_unlock({MARKED}), pg_advisory_lock({MARKING}), pg_advisory_lock({COPIED})")
+        update = "update keyed set v = v + 1"
+        for _ in range(10):
+            writer.query(update)
+        user.query("commit")
+        await_stage(c, MARKING)
+        waiting = pool.submit(writer.query, update)
+        await_rows(c, f"pg_locks where pid = {writer.pid} and not granted")
+        c.query(f"select pg_advisory_unlock({MARKING})")
+        waiting.result()
+        c.query(f"select pg_advisory_unlock({COPIED})")
+        settle(c)
+        expect(c, "select v from keyed", "11")
+
+
 def a_database_is_dropped_during_a_move() -> None:
     with contextlib.closing(SERVER.connect()) as outside:
         with database("dropped") as c:
@@ -463,7 +493,7 @@ if IS_LONG:
 if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, a_move_that_fails_leaves_nothing_and_is_repeated,
               vacuum_full_waits_for_a_move, a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found,
-              the_planted_move_that_misses_a_writer_is_found]
+              the_planted_move_that_misses_a_writer_is_found, a_writer_behind_a_repeated_move_is_captured]
 CASES.append(a_database_is_dropped_during_a_move)  # last, as it leaves a job that has failed
 with groups() as SERVER:
     tap.run(*(case for case in CASES if IS_LONG or "".join(sys.argv[2:]) in case.__name__))

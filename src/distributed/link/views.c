@@ -8,7 +8,8 @@
 #include "base/planted.h"
 #include "plan/shard/split.h"
 #include "distributed/batch.h"
-#include "distributed/link/link_int.h"
+#include "distributed/link/callback.h"
+#include "feed/capture.h"
 #include "txn/distributed.h"
 
 /* ---- life ---- */
@@ -457,6 +458,7 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     RemoteView *v = find_callers_view(s, &reach);
     reach.shards.is_keyed &= v == NULL; /* The view tells participants of no shards. */
     TRY(lock_shards(s, p, owner, &reach.shards));
+    env->capture_serial = feed_capture_serial(s->engine->feed); /* A move may have begun to capture meanwhile (V1). */
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
     const bool is_single = s->own->coordinator != NULL && s->own->coordinator->sharing == SHARING_SINGLE;
     const bool needs_round =

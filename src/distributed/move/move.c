@@ -37,6 +37,7 @@ typedef enum Stage {
     STAGE_SWITCHED,
     STAGE_SWEEPING,
     STAGE_CLEARING,
+    STAGE_MARKING,
 } Stage;
 
 typedef struct Move {
@@ -325,6 +326,7 @@ static Status mark(Move *m)
 {
     m->held = m->task->shards;
     TRY(hold(m, false));
+    TRY(reach(m, STAGE_MARKING));
     group_list_add(&m->map.with_strays, m->task->from);
     group_list_add(&m->map.with_strays, m->task->to);
     TRY(place_colocation(m->session, &m->members, &m->map));
