@@ -111,9 +111,12 @@ def a_planned_switchover_lets_a_transaction_end():
     old = CLUSTER.leader()
     with connect() as c, connect() as client:
         target, announced = leaders(c)[2], old.log().count("handing the lead")
+        far = keys_in(c, 3)[0]
+        c.query("create sequence numbers")
         client.query("begin; insert into plain values (1)")
         c.query(f"select rustdb_switchover({target})")
         wait_until(lambda: old.log().count("handing the lead") > announced, "the switchover")
+        client.query(f"update t set v = nextval('numbers') where k = {far}")  # group 3 has to ask home for a range
         client.query("select pg_sleep(1); commit")
     wait_until(lambda: CLUSTER.leader() is not old, "the new leader")
     assert CLUSTER.leader().rows("table plain") == [("1",)]

@@ -40,6 +40,16 @@ static ReplicaUse use_of(const Session *s)
                                                                     : USE_NONE;
 }
 
+/*
+ * The transactions that a switchover waits for may need other groups to call this one: for a cancel request, a
+ * deadlock, a range of a sequence or the end of a part. So participants may log in and begin. A participant that is to
+ * join a client's transaction asks session_is_held.
+ */
+static bool passes_hold(const Session *s)
+{
+    return session_is_participant(s) || (s->own->options.internal && !s->own->stats.is_logged_in);
+}
+
 /* A session that is ending drops its temporary tables whatever is held, since nothing can interrupt it. */
 Status replica_admit(Session *s)
 {
@@ -48,7 +58,8 @@ Status replica_admit(Session *s)
         const ReplicaUse use = use_of(s);
         atomic_store(&s->own->replica_use, use);
         const uint32_t admission = s->own->temp.ending ? ADMISSION_OPEN : atomic_load(&r->admission);
-        if (LIKELY(admission == ADMISSION_OPEN && use == use_of(s))) {
+        if (LIKELY((admission == ADMISSION_OPEN || (admission == ADMISSION_HELD && passes_hold(s))) &&
+                   use == use_of(s))) {
             s->own->block.read_only |= use == USE_AS_FOLLOWER;
             return ST_OK;
         }
