@@ -84,6 +84,8 @@ OWN = [
     ('cluster_route', 'enum', 'user', '', CLUSTER,
      'Selects the node that serves a new connection: the leader, the least loaded replica, the node that took it, or the group that this node leads.',
      'leader', 0, 0, 'leader,replica,local,any'),
+    ('cluster_key', 'string', 'user', '', CLUSTER,
+     'Names a distributed table and a key as TABLE:VALUE; the group that owns the key serves a new connection.', '', 0, 0, None),
     ('cluster_single_group', 'bool', 'user', '', CLUSTER,
      'Takes the snapshot of a transaction above READ COMMITTED in one group only, and refuses the others.', 'off', 0, 0, None),
     ('cluster_max_staleness', 'integer', 'user', 'ms', CLUSTER,

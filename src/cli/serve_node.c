@@ -10,6 +10,7 @@
 #include "cluster/route/route.h"
 #include "os/signal.h"
 #include "peer/peer.h"
+#include "net/cluster/cluster.h"
 #include "pgwire/protocol.h"
 
 enum { LOOK_EVERY_US = 20 * 1000, OTHERS_AWAITED_US = 5 * 1000 * 1000 };
@@ -99,7 +100,9 @@ static void let_statements_end(Serving *s, Engine *engine)
 {
     const int64_t until_us = os_monotonic_us() + engine_setting(engine, "shutdown_timeout") / 4 * 3;
     server_drain(s->server);
-    while (server_connection_count(s->server) > 0 && os_monotonic_us() < until_us) {
+    server_drain_groups(s->server);
+    while (server_connection_count(s->server) + server_group_connection_count(s->server) > 0 &&
+           os_monotonic_us() < until_us) {
         os_sleep_us(LOOK_EVERY_US);
     }
 }

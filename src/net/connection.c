@@ -546,11 +546,8 @@ void connection_finish(Connection *c)
     connection_set_deadline(c, DEADLINE_GOODBYE, GOODBYE_US);
 }
 
-void connection_close(Connection *c)
+static void release(Connection *c)
 {
-    if (c->fd < 0) {
-        return;
-    }
     if (c->protocol != NULL) {
         c->protocol->close(c);
     }
@@ -558,16 +555,31 @@ void connection_close(Connection *c)
         c->tunnel->close(c);
     }
     connection_set_deadline(c, DEADLINE_NONE, 0);
-    net_poller_remove(&c->server->poller, c->fd);
-    tls_free(c->tls);
-    c->tls = NULL;
     uplink_close(c);
     if (c->relayed == NULL) {
         firewall_leave(&c->server->firewall, &c->peer);
     }
+    outq_done(&c->out);
+}
+
+void connection_close(Connection *c)
+{
+    if (c->fd < 0) {
+        return;
+    }
+    release(c);
+    net_poller_remove(&c->server->poller, c->fd);
+    tls_free(c->tls);
+    c->tls = NULL;
     net_close(c->fd);
     c->fd = -1;
-    outq_done(&c->out);
+}
+
+void connection_give_up(Connection *c)
+{
+    c->tls = NULL;
+    c->fd = -1;
+    release(c);
 }
 
 void connection_set_deadline(Connection *c, Deadline why, int64_t after_us)

@@ -48,11 +48,11 @@ void login_ctx(Connection *c, Error *err, Ctx *out_cx)
     out_cx->wait_end = worker_wait_end;
 }
 
-Status login_routing(Connection *c, Str user, Str database, Error *err, LoginRouting *out_routing)
+Status login_routing(Connection *c, Str user, Str database, Str key, Error *err, LoginRouting *out_routing)
 {
     Ctx cx;
     login_ctx(c, err, &cx);
-    return engine_login_routing(&cx, c->server->engine, user, database, out_routing);
+    return engine_login_routing(&cx, c->server->engine, user, database, key, out_routing);
 }
 
 /* ---- host rules ---- */

@@ -62,7 +62,7 @@ STATUS login_check(Connection *c, const LoginRequest *request, Error *err, Princ
 STATUS login_confirm(Connection *c, const Principal *principal, Error *err);
 
 /* engine_login_routing, for a connection. */
-STATUS login_routing(Connection *c, Str user, Str database, Error *err, LoginRouting *out_routing);
+STATUS login_routing(Connection *c, Str user, Str database, Str key, Error *err, LoginRouting *out_routing);
 
 /* ---- tokens ---- */
 

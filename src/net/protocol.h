@@ -101,7 +101,7 @@ typedef struct Connection {
     int fd;   /* -1 = closed, or a task */
     Tls *tls; /* NULL: in clear */
     NetAddr peer;
-    struct RelayedClient *relayed; /* NULL unless another node relays the client; `tls` is then that node's */
+    struct RelayedClient *relayed; /* NULL unless another server has accepted the client; a relay has its own `tls` */
     struct Uplink *uplink;         /* NULL unless this node relays the client */
     Fence fence;
     NetKeepalive keepalive; /* of the socket */
@@ -151,6 +151,8 @@ struct Protocol {
     Str (*refusal)(Status why);
     /* Serves an uplink that a connection of this protocol has dialed. NULL = none. */
     const Protocol *when_relayed;
+    /* After `open`: takes the bytes that another server has read (HandedClient). False: no memory. NULL = none. */
+    bool (*take_opening)(Connection *c, Str opening);
     /* Closes the sessions that are left and frees what the state holds. Called once. */
     void (*close)(Connection *c);
 };

@@ -63,10 +63,15 @@ Status secure_context(ServerSettings *s, Budget *budget, Error *err, TlsContext 
     return st;
 }
 
+static Budget *tls_budget(Server *s)
+{
+    return s->cluster.ops != NULL ? s->cluster.ops->budget : &s->budget;
+}
+
 Status secure_load(Server *s, Error *err)
 {
     TlsContext *made = NULL;
-    Status st = secure_context(engine_settings(s->engine), &s->budget, err, &made);
+    Status st = secure_context(engine_settings(s->engine), tls_budget(s), err, &made);
     if (st != ST_OK) {
         return st;
     }
@@ -111,7 +116,7 @@ bool secure_begin(Connection *c, Str early)
         return false;
     }
     err_clear(err);
-    if (tls_accept(context, &c->server->budget, c->fd, early, err, &c->tls) != ST_OK) {
+    if (tls_accept(context, tls_budget(c->server), c->fd, early, err, &c->tls) != ST_OK) {
         log_failure(c, err->message);
         connection_close(c);
     }

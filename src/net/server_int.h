@@ -234,6 +234,8 @@ Connection *connection_new_task(Server *s, TaskKind kind);
 Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer); /* the same with a socket */
 /* Starts the time for the login, and has the poller watch the socket. After a failure the connection is closed. */
 STATUS connection_watch(Connection *c, Error *err);
+/* connection_close for a socket that the poller no longer watches, and that another server has taken with its Tls. */
+void connection_give_up(Connection *c);
 /* Writes what the log has released up to `durable`. */
 void connection_write_ready(Connection *c, Lsn durable);
 /* Asks the log for SIGNAL_DURABLE. */

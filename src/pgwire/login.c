@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/try.h"
+#include "catalog/shard/groups.h"
 #include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
@@ -18,6 +19,7 @@ struct Login {
     size_t body_bytes;
     WireStart start; /* points into `body` */
     RelayedClient from;
+    uint32_t group; /* the further group that cluster_key names; 0 = none */
     bool is_served_here;
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
@@ -26,8 +28,10 @@ struct Login {
     ScramServer scram;
     const char *settings[2 * SETTINGS_MAX];
     uint32_t n_settings;
+    char length[4]; /* with `body` it is the packet as it came */
     char body[];
 };
+STATIC_ASSERT(offsetof(Login, body) == offsetof(Login, length) + 4, "the packet is in one piece");
 
 void login_free(Connection *c)
 {
@@ -492,26 +496,50 @@ static void read_asked(const Login *l, SettingId id, int64_t *io_value)
     }
 }
 
+static Str asked_key(const Login *l)
+{
+    Str key = {0};
+    for (uint32_t i = 0; i < l->n_settings; i++) {
+        key =
+            setting_find(str_from(l->settings[2 * i])) == SETTING_cluster_key ? str_from(l->settings[2 * i + 1]) : key;
+    }
+    return key;
+}
+
+/* A backup or a slot must not depend on which group a node leads. A key does not override the wish for a follower. */
+static void choose_route(Login *l, const LoginRouting *routing)
+{
+    const ClusterRoute route = (ClusterRoute)routing->route;
+    const bool wants_leader = route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY;
+    const bool is_client = l->replication == REPLICATION_NONE;
+    l->from.route = wants_leader && (!is_client || routing->group != 0) ? CLUSTER_ROUTE_LEADER : route;
+    l->group = wants_leader && is_client && routing->group != GROUP_HOME ? routing->group : 0;
+}
+
 static void begin_seeking(Connection *c)
 {
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
     LoginRouting routing = {0};
-    if (check_start(l, err) != ST_OK || login_routing(c, l->start.user, l->start.database, err, &routing) != ST_OK) {
+    if (check_start(l, err) != ST_OK) {
         connection_end(c, err);
         return;
     }
     if (!take_settings(c)) {
         return;
     }
+    l->is_served_here = c->relayed != NULL;
+    const Str key = l->is_served_here ? STR_LIT("") : asked_key(l);
+    if (login_routing(c, l->start.user, l->start.database, key, err, &routing) != ST_OK) {
+        connection_end(c, err);
+        return;
+    }
     read_asked(l, SETTING_cluster_route, &routing.route);
     read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
     arena_reset(&c->scratch->arena);
-    if (routing.route == CLUSTER_ROUTE_ANY && l->replication != REPLICATION_NONE) {
-        routing.route = CLUSTER_ROUTE_LEADER; /* A backup or a slot must not depend on which group a node leads. */
+    if (!l->is_served_here) {
+        choose_route(l, &routing);
     }
-    l->is_served_here = c->relayed != NULL;
-    l->from.route = l->is_served_here ? l->from.route : (ClusterRoute)routing.route;
     fence_raise(c, 1000 * routing.staleness_ms);
     pg(c)->seeks_node = true;
 }
@@ -521,11 +549,20 @@ bool login_seek_node(Connection *c)
 {
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
-    const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &l->from, .since_us = l->heard_us};
+    const bool is_all_read = wire_pending_bytes(&pg(c)->in) == 0; /* A client that sends ahead is relayed. */
+    const UplinkOrder order = {
+        .protocol = &PGWIRE_PROTOCOL,
+        .client = &l->from,
+        .group = l->group,
+        .opening = {(const char *)l + offsetof(Login, length), is_all_read ? sizeof l->length + l->body_bytes : 0},
+        .since_us = l->heard_us};
     err_clear(err);
     Status st = c->draining || server_is_draining(c->server) ? err_set(err, ST_CANNOT_CONNECT_NOW, NULL)
                 : l->is_served_here                          ? ST_OK
                                                              : uplink_find(c, &order, err);
+    if (c->fd < 0) { /* Another server has the client. */
+        return true;
+    }
     if (st == ST_OK && c->uplink == NULL) {
         l->is_served_here = true;
         st = fence_pass(c, err);
@@ -559,6 +596,7 @@ static void begin_session(Connection *c, Str body)
     pg(c)->login = l;
     l->heard_us = os_monotonic_us();
     l->body_bytes = body.len;
+    store_be32(l->length, (uint32_t)(sizeof l->length + body.len));
     memcpy(l->body, body.p, body.len);
     order_event(&pg(c)->order, ORDER_SESSION);
     wire_set_phase(&pg(c)->in, WIRE_AUTH);
@@ -573,6 +611,12 @@ static void begin_session(Connection *c, Str body)
     } else {
         begin_login(c);
     }
+}
+
+static void cancel_in_group(void *start, uint32_t group, Server *s)
+{
+    (void)group;
+    server_visit(s, (int32_t)((const WireStart *)start)->cancel_pid, cancel_if_key_matches, start);
 }
 
 void login_start(Connection *c, Str body)
@@ -591,7 +635,7 @@ void login_start(Connection *c, Str body)
         server_visit(c->server, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
         if (server_cluster(c->server) != NULL) {
             const ServerCluster *cluster = server_cluster(c->server);
-            cluster->visit_groups(cluster->arg, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
+            cluster->each_group_server(cluster->arg, cancel_in_group, &start); /* their pids name the node too */
         }
         if (!relay_cancel(c, body, (int32_t)start.cancel_pid)) {
             connection_close(c);

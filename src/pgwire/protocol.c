@@ -15,6 +15,24 @@ static void open_connection(Connection *c)
     pg(c)->is_fenced = server_cluster(c->server) != NULL;
 }
 
+static bool take_opening(Connection *c, Str opening)
+{
+    Error ignored;
+    err_clear(&ignored);
+    while (opening.len > 0) {
+        char *p = NULL;
+        size_t room = 0;
+        if (wire_space(&pg(c)->in, &ignored, &p, &room) != ST_OK) {
+            return false;
+        }
+        const size_t n = room < opening.len ? room : opening.len;
+        memcpy(p, opening.p, n);
+        wire_filled(&pg(c)->in, n);
+        opening = (Str){opening.p + n, opening.len - n};
+    }
+    return true;
+}
+
 static void log_disconnection(const Connection *c)
 {
     if (engine_setting(server_engine(c->server), "log_disconnections") != 0) {
@@ -281,7 +299,7 @@ static bool serve_replication(Connection *c)
 /* May the next message be taken? */
 static bool cluster_lets_on(Connection *c)
 {
-    if (pg(c)->seeks_node && (!login_seek_node(c) || c->ending || c->broken || pg(c)->refusal != NULL)) {
+    if (pg(c)->seeks_node && (!login_seek_node(c) || c->fd < 0 || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
     return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
@@ -455,5 +473,6 @@ const Protocol PGWIRE_PROTOCOL = {
     .abandon = abandon_connection,
     .refusal = refusal,
     .when_relayed = &PGWIRE_PROTOCOL,
+    .take_opening = take_opening,
     .close = close_connection,
 };

@@ -53,7 +53,7 @@ bool relay_cancel(Connection *c, Str packet, int32_t pid)
     client.route = CLUSTER_ROUTE_LOCAL;
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &client, .is_last = true};
     err_clear(&c->scratch->err);
-    if (uplink_open(c, node, &order, &c->scratch->err) != ST_OK) {
+    if (uplink_open(c, (ClusterTarget){.node = node}, &order, &c->scratch->err) != ST_OK) {
         return false;
     }
     relay_begin(c, packet, true); /* the client takes the end of the connection as the sign that it has been heard */

@@ -14,6 +14,7 @@ session_sources = files(
   'auth/credentials.c',
   'auth/token_watch.c',
   'client_text.c',
+  'cluster/cluster_key.c',
   'cluster/groups.c',
   'command.c',
   'command_table.c',

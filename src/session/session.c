@@ -6,6 +6,7 @@
 #include "session/core.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
+#include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
 #include "txn/next.h"
 
@@ -353,6 +354,7 @@ Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Sess
         return st;
     }
     stats_logged_in(s);
+    cluster_key_check(s);
     *out_session = s;
     return ST_OK;
 }

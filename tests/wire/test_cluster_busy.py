@@ -75,6 +75,43 @@ def sessions_and_locks_of_all_groups_are_shown_and_signalled():
         waiter.query(update)
 
 
+def sockets_of(node):
+    return sum("socket:" in os.readlink(fd) for fd in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir() if fd.exists())
+
+
+def a_client_of_a_group_takes_one_socket_of_its_node():
+    """A relay within the node would take three."""
+    with connect() as c, contextlib.ExitStack() as stack:
+        node = leader_of(c, 2)
+        before = sockets_of(node)
+        for _ in range(20):
+            expect(stack.enter_context(connect(node, cluster_route="any")), "select rustdb_node_id()", str(leaders(c)[2]))
+        assert sockets_of(node) - before < 30
+
+
+def a_key_chooses_the_group_of_a_session():
+    with connect() as c:
+        leads, keys = leaders(c), {group: keys_in(c, group)[0] for group in (1, 2, 3)}
+        for node in CLUSTER.nodes:
+            for group, key in keys.items():
+                with connect(node, cluster_key=f"public.t:{key}") as client:
+                    expect(client, f"select rustdb_node_id(), pg_is_in_recovery(), k from t where k = {key}",
+                           f"{leads[group]}|f|{key}")
+                    expect(client, "select count(*) from t", "100")
+        c.query(f"alter role bob set cluster_key = 't:{keys[3]}'")
+        with connect(user="bob") as stored, connect(user="bob", cluster_key="") as own:
+            expect(stored, "select rustdb_node_id()", str(leads[3]))
+            expect(own, "select rustdb_node_id()", str(leads[1]))
+            sleep = POOL.submit(sqlstate_of, stored, "select pg_sleep(60)")
+            wait_until(lambda: rows(c, f"select pg_cancel_backend({stored.pid})") and sleep.done(), "the cancel request")
+        c.query("alter role bob reset cluster_key")
+        for key, why in (("t", "TABLE:VALUE"), ("gone:1", "does not exist"), ("plain:1", "not a distributed table"),
+                         ("t:x", "invalid input syntax")):
+            with connect(leader_of(c, 2), cluster_key=key) as client:
+                expect(client, "select rustdb_node_id()", str(leads[1]))
+            assert re.search(f"WARNING.*cluster_key has no effect: .*{why}", CLUSTER.leader().log()), key
+
+
 def a_lease_spares_the_rounds():
     with connect() as c:
         before = metric(CLUSTER.leader(), "rustdb_cluster_read_rounds_total")
@@ -128,4 +165,5 @@ with Cluster(PROGRAM, *(word for setting in SETTINGS for word in ("--set", setti
                              insert into t select generate_series(1, 100), 0""")
     CLUSTER.settle()
     tap.run(sessions_and_locks_of_all_groups_are_shown_and_signalled, a_lease_spares_the_rounds,
+            a_client_of_a_group_takes_one_socket_of_its_node, a_key_chooses_the_group_of_a_session,
             a_lead_that_nobody_asked_for_fails_no_transaction, a_planned_switchover_lets_a_transaction_end)

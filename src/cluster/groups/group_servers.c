@@ -1,8 +1,8 @@
 /*
  * cluster/groups/group_servers.c: `cluster_route = any`. A leading engine of a further group has a server without sockets, its *group server*.
  *
- * Home's server takes every client, and relays such a one to a group server as it would to another node. So the group's server does the
- * login, and fences its reads by the group's own router.
+ * Home's server accepts every client. It hands the client's socket to the group server, or relays the client if that
+ * server is on another node (`cluster_key`). The group server does the login, and fences its reads by its own router.
  */
 #include "cluster/groups/groups_int.h"
 #include "cluster/route/route.h"
@@ -51,7 +51,7 @@ void group_server_reload(void *arg, Engine *engine)
     }
 }
 
-/* At an orderly stop home's server has let the statements end already. */
+/* At an orderly stop the statements have had their time already (server_drain_groups). */
 void group_server_close(void *arg, Engine *engine, NodeClosing how)
 {
     Seat *seat = arg;
@@ -109,11 +109,22 @@ GroupId groups_choose_server(Groups *g, Engine *home)
                                                                                                        : 0;
 }
 
-void groups_visit_servers(Groups *g, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+uint64_t groups_leading_node(Groups *g, GroupId group)
+{
+    const ReplicaStatus *replica = NULL;
+    mutex_lock(&g->mutex);
+    const Neighbour *leader = groups_leader_locked(g, group, &replica);
+    const ReplicaStatus *home = leader != NULL ? node_status_replica(leader->status, GROUP_HOME) : NULL;
+    const uint64_t node = home != NULL ? home->id : 0;
+    mutex_unlock(&g->mutex);
+    return node;
+}
+
+void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, Server *s), void *arg)
 {
     mutex_lock(&g->servers_mutex);
     for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
-        server_visit(seat->server, pid, fn, arg);
+        fn(arg, seat->group, seat->server);
     }
     mutex_unlock(&g->servers_mutex);
 }

@@ -39,9 +39,11 @@ void groups_note_format(Groups *g, int format); /* the format that is active in 
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
 GroupId groups_choose_server(Groups *g, Engine *home);
-struct Connection;
-/* server_visit for the servers of all further groups. */
-void groups_visit_servers(Groups *g, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *arg);
+/* The id in home of the node that is up and leads the further group; 0 = none is known. */
+uint64_t groups_leading_node(Groups *g, GroupId group);
+struct Server;
+/* No server closes while `fn` runs. */
+void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, struct Server *s), void *arg);
 
 /* ---- for any replica, on its thread ---- */
 

@@ -94,13 +94,18 @@ uint64_t balance_follower(Router *r, bool is_sticky)
     return is_sticky ? sticky : least_loaded(r, &status, fit, reports);
 }
 
-bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *out_node)
+bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target)
 {
     Router *r = router;
     Groups *groups = cluster_node_groups(r->node);
+    const uint64_t leading = group != 0 && groups != NULL ? groups_leading_node(groups, group) : 0;
+    if (leading != 0) {
+        *out_target = (ClusterTarget){leading == r->self ? 0 : leading, group};
+        return true;
+    }
     const GroupId own = route == CLUSTER_ROUTE_ANY && groups != NULL ? groups_choose_server(groups, r->engine) : 0;
     if (own != 0) {
-        *out_node = CLUSTER_OWN_GROUP + own;
+        *out_target = (ClusterTarget){.group = own};
         return true;
     }
     uint64_t node = route == CLUSTER_ROUTE_LOCAL     ? r->self
@@ -112,7 +117,7 @@ bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *
             return false;
         }
     }
-    *out_node = node == r->self ? 0 : node;
+    *out_target = (ClusterTarget){.node = node == r->self ? 0 : node};
     return true;
 }
 

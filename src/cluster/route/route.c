@@ -84,17 +84,26 @@ static Status greet(Ctx *cx, PeerStream *stream, ClusterRoute route, Str hello, 
     return peer_stream_detach(stream, cx->err, &out_socket->fd, &out_socket->tls);
 }
 
-static Status dial(void *router, Ctx *cx, uint64_t node, ClusterRoute route, Str hello, int64_t timeout_us,
+/* Through the hub, because this node may have no replica of the group. */
+static Status open_to_group(Ctx *cx, const Router *r, ClusterTarget target, int64_t timeout_us, PeerStream **out_stream)
+{
+    RaftMembers members;
+    raft_members(r->group, &members);
+    const RaftMember *member = raft_members_find(&members, target.node != 0 ? target.node : r->self);
+    if (member == NULL) {
+        return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "the leader of group %u has left the cluster", target.group);
+    }
+    return peer_hub_open_stream(cx, seat_hub(groups_home_seat(cluster_node_groups(r->node))), member->address,
+                                target.group, RELAY_SERVICE, timeout_us, out_stream);
+}
+
+static Status dial(void *router, Ctx *cx, ClusterTarget target, ClusterRoute route, Str hello, int64_t timeout_us,
                    ClusterSocket *out_socket)
 {
     const Router *r = router;
     PeerStream *stream = NULL;
-    if (node >= CLUSTER_OWN_GROUP) {
-        TRY(peer_hub_open_stream(cx, seat_hub(groups_home_seat(cluster_node_groups(r->node))), peers_address(r->peers),
-                                 (uint32_t)(node - CLUSTER_OWN_GROUP), RELAY_SERVICE, timeout_us, &stream));
-    } else {
-        TRY(peer_stream_open(cx, r->peers, node, RELAY_SERVICE, timeout_us, &stream));
-    }
+    TRY(target.group != 0 ? open_to_group(cx, r, target, timeout_us, &stream)
+                          : peer_stream_open(cx, r->peers, target.node, RELAY_SERVICE, timeout_us, &stream));
     const Status st = greet(cx, stream, route != CLUSTER_ROUTE_ANY ? route : CLUSTER_ROUTE_LEADER, hello, out_socket);
     peer_stream_close(stream);
     return st;
@@ -148,11 +157,11 @@ static Status serve_relay(void *router, Ctx *cx, PeerStream *stream)
     return st;
 }
 
-static void visit_groups(void *router, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+static void each_group_server(void *router, void (*fn)(void *arg, uint32_t group, Server *s), void *arg)
 {
     Groups *groups = cluster_node_groups(((Router *)router)->node);
     if (groups != NULL) {
-        groups_visit_servers(groups, pid, fn, arg);
+        groups_each_server(groups, fn, arg);
     }
 }
 
@@ -183,11 +192,12 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
     r->group = cluster_node_group(node);
     r->peers = cluster_node_peers(node);
     r->for_server = (ServerCluster){.arg = r,
+                                    .budget = cluster_node_budget(node),
                                     .attach = attach,
                                     .confirm = confirm,
                                     .choose = balance_choose,
                                     .node_of_pid = balance_node_of_pid,
-                                    .visit_groups = visit_groups,
+                                    .each_group_server = each_group_server,
                                     .dial = dial,
                                     .view = balance_view};
     mutex_init(&r->server_mutex, RANK_NONE);

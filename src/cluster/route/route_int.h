@@ -41,7 +41,7 @@ bool balance_leads(Router *r);
 /* The least loaded follower that is fit for reads, which may be this node; 0 = there is none. */
 uint64_t balance_follower(Router *r, bool is_sticky);
 /* The members of ServerCluster of the same names. */
-bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *out_node);
+bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
 uint64_t balance_node_of_pid(void *router, int32_t pid);
 void balance_view(void *router, ClusterView *out_view);
 

@@ -20,8 +20,11 @@ typedef enum ClusterRoute {
     CLUSTER_ROUTE_ANY
 } ClusterRoute;
 
-/* In place of a node's id, with the number of a group added: the server of that further group in this node. */
-#define CLUSTER_OWN_GROUP (UINT64_C(1) << 32)
+/* A server of the cluster. All zero: the one that asks. */
+typedef struct ClusterTarget {
+    uint64_t node;  /* 0 = this one */
+    uint32_t group; /* the further group whose server it is; 0 = home */
+} ClusterTarget;
 
 /* The confirmation of one read. All zero at first. */
 typedef struct ClusterRead {
@@ -48,10 +51,17 @@ typedef struct ClusterSocket {
     Tls *tls;
 } ClusterSocket;
 
-struct Connection;
+/* A client that one server of a node passes to another, with its own socket. */
+typedef struct HandedClient {
+    ClusterSocket socket; /* `tls` is NULL in clear */
+    Str hello;            /* as for server_adopt */
+    Str opening;          /* all that has been read of it, after the handshake of TLS */
+} HandedClient;
+
 /* Any thread may call these. Only `dial` waits. */
 typedef struct ServerCluster {
     void *arg;
+    Budget *budget; /* for TLS, which a handed client keeps after the server that accepted it has ended */
     /* From now on the router calls this server. With NULL it calls none, and no call is running on return. */
     void (*attach)(void *arg, Server *s);
     /*
@@ -60,16 +70,16 @@ typedef struct ServerCluster {
      */
     bool (*confirm)(void *arg, int64_t staleness_us, ClusterRead *read);
     /*
-     * The node that should serve a client: 0 = this one. With `is_sticky` the choice does not follow the load. False: there is
-     * none at the moment.
+     * The server that should serve a client: the leader of the further group `group`, or if that is 0 or has none, the
+     * one for `route`. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
      */
-    bool (*choose)(void *arg, ClusterRoute route, bool is_sticky, uint64_t *out_node);
+    bool (*choose)(void *arg, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
     /* The other member that gives out this pid; 0 = none. */
     uint64_t (*node_of_pid)(void *arg, int32_t pid);
-    /* server_visit for the servers of the node's further groups, whose pids name the node too. */
-    void (*visit_groups)(void *arg, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *fn_arg);
-    /* Connects to the server of `node`, whose server_adopt gets `hello`. It fails if that node cannot serve `route` now. */
-    Status (*dial)(void *arg, Ctx *cx, uint64_t node, ClusterRoute route, Str hello, int64_t timeout_us,
+    /* Calls `fn`, which must not wait, for the server of each further group that this node leads. */
+    void (*each_group_server)(void *arg, void (*fn)(void *arg, uint32_t group, Server *s), void *fn_arg);
+    /* Connects to a server, whose server_adopt gets `hello`. It fails if that server cannot serve `route` now. */
+    Status (*dial)(void *arg, Ctx *cx, ClusterTarget target, ClusterRoute route, Str hello, int64_t timeout_us,
                    ClusterSocket *out_socket);
     void (*view)(void *arg, ClusterView *out_view);
 } ServerCluster;
@@ -81,6 +91,9 @@ bool server_is_deposed(const Server *s);
  * Otherwise why not, as a static string. A single server counts as a leader.
  */
 const char *server_why_unready(const Server *s, ClusterRoute route);
+/* server_drain for the servers of the node's further groups, and the number of their connections. */
+void server_drain_groups(Server *s);
+uint32_t server_group_connection_count(Server *s);
 /* Appends the metrics of routing in Prometheus's text format; a single server has none. */
 void server_write_route_metrics(Server *s, StrBuf *out);
 
@@ -90,5 +103,7 @@ void server_write_route_metrics(Server *s, StrBuf *out);
 void server_round_ended(Server *s, uint64_t ticket);
 /* Serves a connection that node `from` has dialed. The server owns the socket, also if it cannot serve it. */
 void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket);
+/* Serves a client of another server of this node. False: it cannot, and the socket is still the caller's. */
+MUST_CHECK bool server_take_over(Server *s, const HandedClient *client);
 
 #endif

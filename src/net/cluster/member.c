@@ -43,6 +43,30 @@ const char *server_why_unready(const Server *s, ClusterRoute route)
                             : "this node is too far behind the leader of the cluster";
 }
 
+static void drain_group(void *arg, uint32_t group, Server *s)
+{
+    (void)arg, (void)group;
+    server_drain(s);
+}
+
+void server_drain_groups(Server *s)
+{
+    s->cluster.ops->each_group_server(s->cluster.ops->arg, drain_group, NULL);
+}
+
+static void count_connections(void *count, uint32_t group, Server *s)
+{
+    (void)group;
+    *(uint32_t *)count += server_connection_count(s);
+}
+
+uint32_t server_group_connection_count(Server *s)
+{
+    uint32_t count = 0;
+    s->cluster.ops->each_group_server(s->cluster.ops->arg, count_connections, &count);
+    return count;
+}
+
 void server_write_route_metrics(Server *s, StrBuf *out)
 {
     ClusterView view;

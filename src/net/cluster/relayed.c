@@ -165,25 +165,56 @@ static const Protocol *read_hello(const Server *s, Str hello, RelayedClient *out
     return *p != NULL ? (*p)->when_relayed : NULL;
 }
 
-void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket)
+/* The caller owns the result, which has the socket but does not watch it yet. NULL: *out_why says why. */
+static Connection *new_connection(Server *s, Str hello, ClusterSocket socket, const Protocol **out_protocol,
+                                  const char **out_why)
 {
     RelayedClient *relayed = mem_alloc(&s->budget, sizeof *relayed);
     const Protocol *protocol = relayed != NULL ? read_hello(s, hello, relayed) : NULL;
     Connection *c = protocol != NULL ? connection_new_relayed(s, socket.fd, &relayed->client.peer) : NULL;
     if (c == NULL) {
-        log_line(s->log, LOG_WARNING, "a client that node %llu has relayed was refused: %s", (unsigned long long)from,
-                 relayed != NULL && protocol == NULL ? "its protocol is not served" : "too many connections");
+        *out_why = relayed != NULL && protocol == NULL ? "its protocol is not served" : "too many connections";
         mem_free(&s->budget, relayed, relayed != NULL ? sizeof *relayed : 0);
+        return NULL;
+    }
+    c->relayed = relayed;
+    c->tls = socket.tls;
+    *out_protocol = protocol;
+    return c;
+}
+
+static void begin_serving(Connection *c, const Protocol *protocol, Str opening)
+{
+    if (connection_watch(c, NULL) == ST_OK && connection_adopt_protocol(c, protocol) && opening.len > 0) {
+        c->broken |= !protocol->take_opening(c, opening);
+    }
+    atomic_fetch_or(&c->signals, SIGNAL_READ); /* the Tls may hold bytes of which no event tells */
+    queue_push(c->server, c);
+}
+
+void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket)
+{
+    const Protocol *protocol = NULL;
+    const char *why = NULL;
+    Connection *c = new_connection(s, hello, socket, &protocol, &why);
+    if (c == NULL) {
+        log_line(s->log, LOG_WARNING, "a client that node %llu has relayed was refused: %s", (unsigned long long)from,
+                 why);
         tls_free(socket.tls);
         net_close(socket.fd);
         return;
     }
-    c->relayed = relayed;
-    c->tls = socket.tls;
     atomic_store(&c->linked_node, from);
-    if (connection_watch(c, NULL) == ST_OK) {
-        (void)connection_adopt_protocol(c, protocol);
+    begin_serving(c, protocol, (Str){0});
+}
+
+bool server_take_over(Server *s, const HandedClient *client)
+{
+    const Protocol *protocol = NULL;
+    const char *why = NULL;
+    Connection *c = !server_is_draining(s) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
+    if (c != NULL) {
+        begin_serving(c, protocol, client->opening);
     }
-    atomic_fetch_or(&c->signals, SIGNAL_READ); /* the Tls may hold bytes of which no event tells */
-    queue_push(s, c);
+    return c != NULL;
 }

@@ -41,8 +41,9 @@ static Status attach(Connection *c, Uplink *u, Error *err)
         return st;
     }
     c->uplink = u;
-    atomic_store(&c->links_to_leader, u->route == CLUSTER_ROUTE_LEADER || u->route == CLUSTER_ROUTE_ANY);
-    atomic_store(&c->linked_node, u->node < CLUSTER_OWN_GROUP ? u->node : 0);
+    atomic_store(&c->links_to_leader,
+                 u->target.group == 0 && (u->route == CLUSTER_ROUTE_LEADER || u->route == CLUSTER_ROUTE_ANY));
+    atomic_store(&c->linked_node, u->target.node);
     return ST_OK;
 }
 
@@ -82,11 +83,12 @@ void uplink_keep(Connection *c)
     }
 }
 
-static Uplink *take_idle(ClusterState *cluster, uint64_t node, ClusterRoute route)
+static Uplink *take_idle(ClusterState *cluster, ClusterTarget target, ClusterRoute route)
 {
     mutex_lock(&cluster->mutex);
     Uplink **at = &cluster->idle;
-    while (*at != NULL && ((*at)->node != node || (*at)->route != route)) {
+    while (*at != NULL &&
+           ((*at)->target.node != target.node || (*at)->target.group != target.group || (*at)->route != route)) {
         at = &(*at)->next_idle;
     }
     Uplink *u = *at;
@@ -127,7 +129,13 @@ void uplinks_expire(Server *s, int64_t now_us)
 
 /* ---- opening ---- */
 
-static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error *err, ClusterSocket *out_socket)
+static void put_hello(const UplinkOrder *order, StrBuf *out)
+{
+    relayed_client_encode(order->client, out);
+    strbuf_puts(out, order->protocol->alpn);
+}
+
+static Status dial(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err, ClusterSocket *out_socket)
 {
     Server *s = c->server;
     const ServerCluster *ops = s->cluster.ops;
@@ -139,23 +147,22 @@ static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error
     Ctx cx;
     ctx_init(&cx, err, &s->budget, NULL);
     strbuf_init(&hello, &s->budget);
-    relayed_client_encode(order->client, &hello);
-    strbuf_puts(&hello, order->protocol->alpn);
+    put_hello(order, &hello);
     worker_wait_begin(c);
-    const Status st =
-        hello.failed ? ctx_nomem(&cx, hello.len)
-                     : ops->dial(ops->arg, &cx, node, order->client->route, strbuf_str(&hello), timeout_us, out_socket);
+    const Status st = hello.failed ? ctx_nomem(&cx, hello.len)
+                                   : ops->dial(ops->arg, &cx, target, order->client->route, strbuf_str(&hello),
+                                               timeout_us, out_socket);
     worker_wait_end(c);
     strbuf_done(&hello);
     return st;
 }
 
-Status uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error *err)
+Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
 {
     Server *s = c->server;
     const ClusterRoute route = order->client->route;
     ASSERT(c->uplink == NULL && c->relayed == NULL);
-    for (Uplink *u; order->may_reuse && (u = take_idle(&s->cluster, node, route)) != NULL; destroy(s, u)) {
+    for (Uplink *u; order->may_reuse && (u = take_idle(&s->cluster, target, route)) != NULL; destroy(s, u)) {
         if (is_still_open(u)) {
             return attach(c, u, err);
         }
@@ -164,25 +171,78 @@ Status uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error
     if (u == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    const Status st = dial(c, node, order, err, &u->socket);
+    const Status st = dial(c, target, order, err, &u->socket);
     if (st != ST_OK) {
         mem_free(&s->budget, u, sizeof *u);
         return st;
     }
     outq_init(&u->out, &s->budget);
-    u->node = node;
+    u->target = target;
     u->route = route;
     return attach(c, u, err);
+}
+
+/* ---- within the node ---- */
+
+typedef struct Handover {
+    uint32_t group;
+    HandedClient client;
+    bool is_done;
+} Handover;
+
+static void offer(void *handover, uint32_t group, Server *s)
+{
+    Handover *h = handover;
+    h->is_done |= group == h->group && server_take_over(s, &h->client);
+}
+
+/* Only this server's firewall counts the connections of an address, so under such a limit it keeps them. */
+static bool may_hand_over(Connection *c, ClusterTarget target, const UplinkOrder *order)
+{
+    return target.node == 0 && order->opening.len > 0 && c->tunnel == NULL && outq_queued_bytes(&c->out) == 0 &&
+           server_setting(engine_settings(c->server->engine), SETTING_firewall_max_connections_per_address).i == 0;
+}
+
+/* The poller lets go first: the other server may close the descriptor at once, and the kernel give its number again. */
+static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order, Error *err)
+{
+    Server *s = c->server;
+    StrBuf hello;
+    strbuf_init(&hello, &s->budget);
+    put_hello(order, &hello);
+    Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening}};
+    net_poller_remove(&s->poller, c->fd);
+    if (!hello.failed) {
+        s->cluster.ops->each_group_server(s->cluster.ops->arg, offer, &h);
+    }
+    strbuf_done(&hello);
+    if (h.is_done) {
+        connection_give_up(c);
+        return ST_OK;
+    }
+    c->broken |= net_poller_watch(&s->poller, c->fd, connection_key(c), true, c->watch_write, NULL) != ST_OK;
+    return err_set(err, ST_CANNOT_CONNECT_NOW, "group %u takes no clients now", group);
+}
+
+/* ---- finding the server ---- */
+
+static Status reach(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
+{
+    if (target.node == 0 && target.group == 0) {
+        return ST_OK;
+    }
+    return may_hand_over(c, target, order) ? hand_over(c, target.group, order, err)
+                                           : uplink_open(c, target, order, err);
 }
 
 Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
 {
     const ServerCluster *ops = c->server->cluster.ops;
-    uint64_t node = 0;
+    ClusterTarget target = {0};
     Error why;
     err_clear(&why);
-    const bool is_chosen = ops->choose(ops->arg, order->client->route, order->is_sticky, &node);
-    if (is_chosen && (node == 0 || uplink_open(c, node, order, &why) == ST_OK)) {
+    const bool is_chosen = ops->choose(ops->arg, order->client->route, order->group, order->is_sticky, &target);
+    if (is_chosen && reach(c, target, order, &why) == ST_OK) {
         return ST_OK;
     }
     const int64_t now_us = os_monotonic_us();
@@ -195,9 +255,9 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         err_detail(err, "A leader needs a majority of the voting nodes.");
         return st;
     }
-    const Status st =
-        err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach %s %llu of the cluster",
-                node < CLUSTER_OWN_GROUP ? "node" : "group", (unsigned long long)(node % CLUSTER_OWN_GROUP));
+    const Status st = err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach %s %llu of the cluster",
+                              target.group == 0 ? "node" : "group",
+                              (unsigned long long)(target.group == 0 ? target.node : target.group));
     log_error(c->server->log, LOG_WARNING, &why,
               "relaying a client"); /* the client has not logged in: it learns no address */
     return st;

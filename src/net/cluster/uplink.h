@@ -15,7 +15,7 @@ typedef struct Uplink {
     bool has_ended; /* nothing more will be read */
     /* The rest is private. */
     ClusterSocket socket;
-    uint64_t node;
+    ClusterTarget target;
     ClusterRoute route;
     bool unread, is_ending, unwritable, watch_write;
     int64_t idle_since_us;
@@ -25,19 +25,22 @@ typedef struct Uplink {
 typedef struct UplinkOrder {
     const Protocol *protocol; /* the other node serves the uplink with its `when_relayed` */
     const RelayedClient *client;
-    bool is_sticky;   /* see ServerCluster.choose */
+    uint32_t group;   /* see ServerCluster.choose */
+    bool is_sticky;   /* likewise */
+    Str opening;      /* see HandedClient; without one the client's socket stays with this server */
     bool may_reuse;   /* one that uplink_keep has kept will do */
     bool is_last;     /* no attempt will follow this one, so it is given the longest time */
     int64_t since_us; /* the client waits since then */
 } UplinkOrder;
 
 /*
- * Finds the node for the client's route. ST_OK: Connection.uplink leads to it, or is NULL if this node serves the client.
+ * Finds the node for the client's route. ST_OK: Connection.uplink leads to it, or is NULL if this server serves the client,
+ * or the connection is closed because another server of this node has taken its socket.
  * ST_WOULD_BLOCK: SIGNAL_WAKE follows; call again then. Fails with 57P03 (cannot_connect_now) after CLUSTER_PATIENCE_US.
  */
 STATUS uplink_find(Connection *c, const UplinkOrder *order, Error *err);
-/* Makes Connection.uplink lead to this node, in one attempt. */
-STATUS uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error *err);
+/* Makes Connection.uplink lead to this server, in one attempt. */
+STATUS uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err);
 void uplink_close(Connection *c); /* it may have none */
 /*
  * In place of uplink_close, for an uplink with no request or answer outstanding: the server keeps it open for a while.

@@ -3,6 +3,8 @@
  */
 #include "session/replica/reads.h"
 
+#include "catalog/upgrade/upgrade.h"
+#include "session/cluster/cluster_key.h"
 #include "session/core.h"
 #include "settings/value.h"
 #include "types/array/array.h"
@@ -28,22 +30,29 @@ Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t staleness_us, int6
 
 typedef struct RoutingSearch {
     Str user, database;
+    Str asked_key, stored_key;
     LoginRouting found;
 } RoutingSearch;
 
-/* An entry is "name=value". */
-static void read_entry(Str entry, SettingId id, int64_t *io_value)
+/* An entry is "name=value". NULL: it is of another setting. */
+static Str entry_value(Str entry, SettingId id)
 {
     const Str name = str_from(setting_defs[id].name);
+    const bool is_it =
+        entry.len > name.len && entry.p[name.len] == '=' && str_eq_ascii_nocase((Str){entry.p, name.len}, name);
+    return is_it ? (Str){entry.p + name.len + 1, entry.len - name.len - 1} : (Str){0};
+}
+
+static void read_entry(Str entry, SettingId id, int64_t *io_value)
+{
+    const Str text = entry_value(entry, id);
     SettingValue value;
-    if (entry.len > name.len && entry.p[name.len] == '=' && str_eq_ascii_nocase((Str){entry.p, name.len}, name) &&
-        setting_read(&setting_defs[id], (Str){entry.p + name.len + 1, entry.len - name.len - 1}, NULL, NULL, &value) ==
-            ST_OK) {
+    if (text.p != NULL && setting_read(&setting_defs[id], text, NULL, NULL, &value) == ST_OK) {
         *io_value = value.i;
     }
 }
 
-static Status read_stored(Ctx *cx, CatView *v, Oid database, Oid role, LoginRouting *io_routing)
+static Status read_stored(Ctx *cx, CatView *v, Oid database, Oid role, RoutingSearch *s)
 {
     const HeapValue key[2] = {cat_oid(database), cat_oid(role)};
     CatRow row;
@@ -58,10 +67,26 @@ static Status read_stored(Ctx *cx, CatView *v, Oid database, Oid role, LoginRout
     for (uint32_t i = 0; i < list.n; i++) {
         StrView entry;
         array_element(&list, i, &entry);
-        read_entry(strview_str(&entry), SETTING_cluster_route, &io_routing->route);
-        read_entry(strview_str(&entry), SETTING_cluster_max_staleness, &io_routing->staleness_ms);
+        read_entry(strview_str(&entry), SETTING_cluster_route, &s->found.route);
+        read_entry(strview_str(&entry), SETTING_cluster_max_staleness, &s->found.staleness_ms);
+        const Str named = entry_value(strview_str(&entry), SETTING_cluster_key);
+        if (named.p != NULL) {
+            s->stored_key = (Str){arena_strndup(cx->arena, named.p, named.len), named.len};
+            TRY(s->stored_key.p != NULL ? ST_OK : ctx_nomem(cx, named.len));
+        }
     }
     return ST_OK;
+}
+
+/* A client that has not logged in learns nothing of a failure. Its session warns it afterwards. */
+static void find_group(Ctx *cx, CatView *v, Oid database, RoutingSearch *s)
+{
+    enum { FORMAT_OF_CLUSTER_KEY = 4 };
+    const Str key = s->asked_key.p != NULL ? s->asked_key : s->stored_key;
+    if (key.len > 0 && database != 0 && catalog_active_format(v->catalog) >= FORMAT_OF_CLUSTER_KEY &&
+        cluster_key_group(cx, v, database, key, &s->found.group) != ST_OK) {
+        err_clear(cx->err);
+    }
 }
 
 /* In the order in which a session applies them. */
@@ -71,16 +96,20 @@ static Status search_routing(void *search, Ctx *cx, CatView *v)
     CatObject role, database;
     TRY(catalog_object_named(cx, v, CAT_ROLE, 0, s->user, &role));
     TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, s->database, &database));
-    TRY(read_stored(cx, v, 0, 0, &s->found));
-    TRY(database.oid != 0 ? read_stored(cx, v, database.oid, 0, &s->found) : ST_OK);
-    TRY(role.oid != 0 ? read_stored(cx, v, 0, role.oid, &s->found) : ST_OK);
-    return database.oid != 0 && role.oid != 0 ? read_stored(cx, v, database.oid, role.oid, &s->found) : ST_OK;
+    TRY(read_stored(cx, v, 0, 0, s));
+    TRY(database.oid != 0 ? read_stored(cx, v, database.oid, 0, s) : ST_OK);
+    TRY(role.oid != 0 ? read_stored(cx, v, 0, role.oid, s) : ST_OK);
+    TRY(database.oid != 0 && role.oid != 0 ? read_stored(cx, v, database.oid, role.oid, s) : ST_OK);
+    find_group(cx, v, database.oid, s);
+    return ST_OK;
 }
 
-Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing)
+Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key, LoginRouting *out_routing)
 {
     RoutingSearch search = {.user = {user.p, utf8_clip(user.p, user.len, CAT_NAME_MAX)},
                             .database = {database.p, utf8_clip(database.p, database.len, CAT_NAME_MAX)},
+                            .asked_key = key,
+                            .stored_key = server_setting(e->settings, SETTING_cluster_key).s,
                             .found = {.route = server_setting(e->settings, SETTING_cluster_route).i,
                                       .staleness_ms = server_setting(e->settings, SETTING_cluster_max_staleness).i}};
     Lsn gate;

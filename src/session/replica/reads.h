@@ -25,9 +25,13 @@ STATUS engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t staleness_us, int6
 typedef struct LoginRouting {
     int64_t route; /* cluster_route */
     int64_t staleness_ms;
+    uint32_t group; /* that should serve the client, by cluster_key; 0 = none */
 } LoginRouting;
-/* As the server has them, or as ALTER ROLE and ALTER DATABASE have set them in this node's catalog, which may lag. */
-STATUS engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing);
+/*
+ * As the server has them, or as ALTER ROLE and ALTER DATABASE have set them in this node's catalog, which may lag.
+ * `key` is the client's own cluster_key; its `p` is NULL if the client has sent none.
+ */
+STATUS engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key, LoginRouting *out_routing);
 
 /*
  * The session's next statement waits for replay. If replay waits for a lock of its transaction, neither can go on: the transaction is then

@@ -364,9 +364,9 @@ Status engine_wait_replayed(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
     abort();
 }
 
-Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing)
+Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key, LoginRouting *out_routing)
 {
-    (void)cx, (void)e, (void)user, (void)database, (void)out_routing;
+    (void)cx, (void)e, (void)user, (void)database, (void)key, (void)out_routing;
     abort();
 }
 
