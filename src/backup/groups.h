@@ -11,6 +11,8 @@
 
 #define BACKUP_GROUPS_FOLDER "groups"
 #define ARCHIVE_GROUP_PREFIX "group-"
+/* In a data directory that has one further group of a restore and nothing else: the history that home has begun. */
+#define RESTORED_GROUP_FILE "rustdb.restored_group"
 
 typedef VEC(uint32_t) GroupNumbers;
 

@@ -29,6 +29,7 @@ cli_sources = files(
   'restore/archive.c',
   'restore/destination.c',
   'restore/groups.c',
+  'restore/one_group.c',
   'restore/restore.c',
   'run.c',
   'run_as.c',

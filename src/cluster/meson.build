@@ -6,6 +6,7 @@ cluster_sources = files(
   'groups/supervisor.c',
   'groups/layout.c',
   'groups/node_status.c',
+  'groups/restored.c',
   'groups/show.c',
   'groups/steer.c',
   'groups/status_sender.c',

@@ -442,9 +442,62 @@ def real_nodes_are_restored_and_grow_again():
             expect(cluster.leader().connect(), STATE, BALANCED)
 
 
+def restore_group(node, backup, *options):
+    return run(0, PROGRAM, "restore", "--backup", backup, "--data", node.data, *options)
+
+
+def each_group_is_restored_on_a_node_of_its_own():
+    with temporary_folder() as folder:
+        backup, archive = folder / "backup", folder / "archive"
+        with Shards(PROGRAM, "--set", f"archive_directory={archive}") as s:
+            c = s.connect()
+            c.query(SCHEMA)
+            with running(*transfers(s)):
+                back_up(s, backup)
+                back_up(s, folder / "other")
+                await_transfer(s)
+                time = now(c)
+                await_transfer(s)
+            c.query("select pg_switch_wal()")
+        cluster = Cluster(PROGRAM, "--set", "buffer_pool_size=16MB", "--set", "cluster_election_timeout=3s", size=0)
+        with contextlib.ExitStack() as stack:
+            stack.push(cluster)
+            home = cluster.new_node()
+            told = restore_group(home, backup, "--group", 1, "--archive", archive, "--to-time", time)
+            moments = dict(re.findall(r"--group (\d+) --moment (\S+)", told))
+            assert list(moments) == ["2", "3"] and not pathlib.Path(home.data, "groups").exists(), told
+            second = ("--group", 2, "--moment", moments["2"])
+            assert "another backup" in refusal(folder / "other", "--archive", archive, *second)
+            assert "needs --archive" in refusal(backup, *second)
+            assert "no group 4" in refusal(backup, "--group", 4, "--moment", moments["2"])
+            for wrong in (second[:2], (*second, "--to-time", time), (*second[:3], "f" + moments["2"][1:-1] + "x")):
+                assert "--moment" in run(2, PROGRAM, "restore", "--backup", backup, "--data", folder / "new", *wrong)
+            home.start()
+
+            def join(group):
+                node = cluster.invite()
+                restore_group(node, backup, "--archive", archive, "--group", group, "--moment", moments[group])
+                assert os.listdir(pathlib.Path(node.data, "groups")) == [group]
+                return node.start()
+            join("2")
+            join("3")
+            cluster.settle()
+            c = cluster.leader().connect()
+            expect(c, STATE, BALANCED)
+            expect(c, "select count(distinct group_id), max(group_id) from rustdb_shards", "3|3")
+            wait_until(lambda: rows(c, "table rustdb_distributed_transactions") == [], "the transactions in doubt")
+            c.query(transfer(*rows(c, KEYS)[1:]))
+            expect(c, STATE, BALANCED)
+            twice = join("2")
+            wait_until(lambda: "has group 2 too" in twice.log() or "group 2: deleted the replica" in twice.log(),
+                       "the refusal")
+            assert "group 2: founded" not in twice.log()
+            expect(c, STATE, BALANCED)
+
+
 SHORT = (a_backup_under_transfers_is_one_moment, a_time_between_the_steps_of_a_commit_has_none_of_it)
 CASES = (*SHORT, commits_in_flight_are_restored_wholly_or_not_at_all, shards_may_move_during_a_backup,
          a_backup_starts_in_place_and_needs_every_group, every_time_under_transfers_and_moves_is_consistent,
          idle_groups_do_not_hold_back_what_a_command_has_copied, groups_come_and_go_after_the_backup,
-         real_nodes_are_restored_and_grow_again)
+         real_nodes_are_restored_and_grow_again, each_group_is_restored_on_a_node_of_its_own)
 tap.run(*(CASES if ALL else [case for case in CASES if case.__name__ in CHOSEN] if CHOSEN else SHORT))

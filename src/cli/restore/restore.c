@@ -10,12 +10,15 @@
 #include "cli/key_option.h"
 #include "cli/restore/destination.h"
 #include "cli/restore/groups.h"
+#include "cli/restore/one_group.h"
 #include "os/signal.h"
 #include "os/tree.h"
 #include "distributed/backup/backup.h"
 #include "storage/archive/restore.h"
+#include "storage/archive/side_file.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
+#include "storage/seal/keyring.h"
 #include "txn/commit_record.h"
 #include "types/datetime/timezone.h"
 #include "types/func.h"
@@ -25,6 +28,7 @@
 enum { SCRATCH_BYTES = 4096 };
 
 static const char *backup_path, *archive_path, *data, *key_file, *to_time, *to_lsn, *before_xid, *history, *quiet;
+static const char *group, *moment;
 static const Option options[] = {
     {"backup", 0, "DIR", "the backup, which is only read", &backup_path, NULL, true},
     {"archive", 0, "DIR", "the archive of the log, which is only read", &archive_path, NULL, false},
@@ -34,6 +38,8 @@ static const Option options[] = {
     {"to-lsn", 0, "L", "restores the log up to this position, such as 1/4A0", &to_lsn, NULL, false},
     {"before-xid", 0, "X", "restores the commits before that of this transaction", &before_xid, NULL, false},
     {"history", 0, "ID", "follows this history instead of the backup's own", &history, NULL, false},
+    {"group", 0, "ID", "restores only this group of a cluster; begin with 1", &group, NULL, false},
+    {"moment", 0, "M", "for a further group: what the restore of group 1 has printed", &moment, NULL, false},
     {"key-file", 0, "FILE", "master keys, if the backup or the archive is encrypted", &key_file, NULL, false},
     {"quiet", 'q', NULL, "prints only warnings and errors", &quiet, NULL, false},
 };
@@ -54,6 +60,10 @@ typedef struct Job {
     Destination destination;
     HistoryId begun;
     GroupNumbers further; /* the groups beside home */
+    /* With --group: */
+    GroupId only;         /* 0 = all */
+    RestoreMoment moment; /* read for a further group, and made by home */
+    GroupList members;    /* the further groups that home has at the target */
 } Job;
 
 /* ---- the target ---- */
@@ -93,6 +103,18 @@ static Status read_target(Ctx *cx, Restore *r)
     return to_time != NULL ? read_time(cx, &r->time_us) : ST_OK;
 }
 
+static Status read_group(Ctx *cx, Job *job)
+{
+    const Status wrong = ST_INVALID_PARAMETER_VALUE;
+    if ((job->only > GROUP_HOME) != (moment != NULL)) {
+        return err_set(cx->err, wrong, "--moment goes with a --group other than 1; the restore of group 1 prints it");
+    }
+    if (moment != NULL && (job->restore.target != RESTORE_TO_END || history != NULL)) {
+        return err_set(cx->err, wrong, "--moment takes the place of a target and of --history");
+    }
+    return moment != NULL ? restore_moment_parse(cx, moment, &job->moment) : ST_OK;
+}
+
 /* ---- the steps ---- */
 
 static Progress begin_step(const char *text)
@@ -123,6 +145,10 @@ static Status verify(Ctx *cx, Job *job)
 static Status find_groups(Ctx *cx, Job *job)
 {
     TRY(backup_list_groups(cx, job->backup, &job->further));
+    TRY(job->only != 0 ? manifest_keep_group(cx, &job->manifest, &job->further, job->only) : ST_OK);
+    if (job->only > GROUP_HOME) {
+        return restore_moment_apply(cx, &job->moment, &job->label, &job->restore);
+    }
     return job->further.n > 0 ? restore_choose_moment(cx, job->backup, &job->label, &job->further, &job->restore)
                               : ST_OK;
 }
@@ -133,7 +159,7 @@ static Status copy(Ctx *cx, Job *job)
     Progress progress = begin_step("Copying the backup");
     const Status st = destination_copy(cx, &job->destination, job->backup, &job->manifest, show_progress, &progress);
     progress_end(&progress);
-    if (st != ST_OK || r->archive == NULL) {
+    if (st != ST_OK || r->archive == NULL || job->only > GROUP_HOME) {
         return st;
     }
     return archive_take_keyring(cx, r->archive, r->history.v != 0 ? r->history : job->label.history, &job->label,
@@ -154,7 +180,19 @@ static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole
     return ST_OK;
 }
 
-static Status recover(Ctx *cx, Job *job)
+static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole)
+{
+    job->begun = store_history(engine_store(engine));
+    if (job->only == GROUP_HOME) {
+        job->moment = restore_moment_of_home(&job->restore, &job->label, job->begun);
+        TRY(restore_further_members(cx, engine, &job->members));
+        TRY(require_members(cx, &job->members, &job->further));
+    }
+    TRY(job->only == 0 ? gather(cx, job, engine, out_is_whole) : ST_OK);
+    return engine_checkpoint(engine, cx->err); /* engine_close would not tell of a failure */
+}
+
+static Status replay(Ctx *cx, Job *job, const char *directory, Restore *restore, bool has_keys, bool *out_is_whole)
 {
     char key_path[PATH_MAX];
     const char *const settings[] = {"key_rotation_interval",  "0",
@@ -164,22 +202,44 @@ static Status recover(Ctx *cx, Job *job)
     Engine *engine = NULL;
     (void)begin_step("Replaying the log");
     program_log_init(&log, quiet != NULL ? LOG_WARNING : LOG_INFO);
-    const EngineOptions o = {.dir = vfs_root(job->destination.vfs),
+    const EngineOptions o = {.dir = directory,
                              .log = &log.log,
                              .settings = settings,
-                             .n_settings = key_file != NULL ? 3 : 1,
+                             .n_settings = has_keys ? 3 : 1,
                              .must_exist = true,
-                             .restore = &job->restore,
+                             .restore = restore,
                              .leaves_archive = true};
     TRY(engine_open(&o, cx->err, &engine));
-    job->begun = store_history(engine_store(engine));
-    bool is_whole = false;
-    Status st = gather(cx, job, engine, &is_whole);
-    st = st == ST_OK ? engine_checkpoint(engine, cx->err) : st; /* engine_close would not tell of a failure */
+    const Status st = after_replay(cx, job, engine, out_is_whole);
     engine_close(engine, st == ST_OK);
-    return st == ST_OK && is_whole && job->further.n > 0
-               ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
-               : st;
+    return st;
+}
+
+static Status recover(Ctx *cx, Job *job)
+{
+    bool is_whole = false;
+    TRY(replay(cx, job, vfs_root(job->destination.vfs), &job->restore, key_file != NULL, &is_whole));
+    return is_whole && job->further.n > 0 ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
+                                          : ST_OK;
+}
+
+/* A further group can be younger than the cluster's encryption, and have no keys yet. */
+static Status recover_further(Ctx *cx, Job *job)
+{
+    Vfs *vfs = job->destination.vfs;
+    const char *folder = arena_printf(cx->arena, BACKUP_GROUPS_FOLDER "/%" PRIu32, job->only);
+    const char *keyring = folder != NULL ? arena_printf(cx->arena, "%s/" KEYRING_FILE, folder) : NULL;
+    const char *path = keyring != NULL ? arena_printf(cx->arena, "%s/%s", vfs_root(vfs), folder) : NULL;
+    char begun[HISTORY_TEXT_BYTES];
+    Restore own = {0};
+    bool has_keyring = false, is_whole = false;
+    TRY(path != NULL ? restore_prepare_group(cx, &job->restore, job->only, path, &own) : ctx_nomem(cx, PATH_MAX));
+    Status st = vfs_exists(vfs, keyring, cx->err, &has_keyring);
+    st = st == ST_OK ? replay(cx, job, path, &own, has_keyring && key_file != NULL, &is_whole) : st;
+    vfs_free(own.archive);
+    TRY(st);
+    history_id_text(job->moment.begun, begun);
+    return side_file_write(cx, vfs, RESTORED_GROUP_FILE, str_from(begun));
 }
 
 static Status run(Ctx *cx, Job *job)
@@ -190,7 +250,7 @@ static Status run(Ctx *cx, Job *job)
     TRY(find_groups(cx, job));
     TRY(destination_open(cx, data, &job->destination));
     TRY(copy(cx, job));
-    TRY(recover(cx, job));
+    TRY(job->only > GROUP_HOME ? recover_further(cx, job) : recover(cx, job));
     return destination_finish(cx, &job->destination);
 }
 
@@ -206,10 +266,14 @@ static void print_commit(const char *what, RestoreCommit commit)
 static void print_result(const Job *job)
 {
     char begun[HISTORY_TEXT_BYTES];
+    if (job->only > GROUP_HOME) {
+        printf("\"%s\" has group %" PRIu32 "; start it with --join, in the cluster of group 1\n", data, job->only);
+        return;
+    }
     history_id_text(job->begun, begun);
     printf("\"%s\" is restored to LSN %s, and begins history %s\n", data, position_text(job->restore.reached).text,
            begun);
-    if (job->further.n > 0) {
+    if (job->further.n > 0 && job->only == 0) {
         const Restore *r = &job->restore;
         const int64_t at_us = r->target == RESTORE_TO_TIME      ? r->time_us
                               : r->target == RESTORE_BEFORE_XID ? r->first_left_out.time_us
@@ -246,7 +310,7 @@ static void watch_signals(void *arg)
 static int run_watched(Ctx *cx, Job *job)
 {
     OsThread *watcher = NULL;
-    if (read_target(cx, &job->restore) != ST_OK) {
+    if (read_target(cx, &job->restore) != ST_OK || read_group(cx, job) != ST_OK) {
         return refuse(cx->err, EXIT_USAGE);
     }
     Status st = os_thread_start("signals", watch_signals, NULL, cx->err, &watcher);
@@ -257,6 +321,9 @@ static int run_watched(Ctx *cx, Job *job)
     }
     if (st == ST_OK && quiet == NULL) {
         print_result(job);
+    }
+    if (st == ST_OK) {
+        restore_moment_print(&job->moment, &job->members);
     }
     return st == ST_OK ? EXIT_WELL : refuse(cx->err, EXIT_FAILED);
 }
@@ -273,9 +340,12 @@ int restore_main(int argc, char **argv)
     if (parsed != OPTIONS_OK) {
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
-    if (!option_number(&restore_command, "before-xid", before_xid, 1, INT64_MAX, &job.restore.xid.v)) {
+    uint64_t only = 0;
+    if (!option_number(&restore_command, "before-xid", before_xid, 1, INT64_MAX, &job.restore.xid.v) ||
+        !option_number(&restore_command, "group", group, GROUP_HOME, INT32_MAX, &only)) {
         return EXIT_USAGE;
     }
+    job.only = (GroupId)only;
     err_clear(&err);
     budget_init(&budget, "restore", NULL, 0, 0);
     arena_init(&arena, &budget, SCRATCH_BYTES);

@@ -36,6 +36,7 @@ Seat *groups_home_seat(Groups *g);
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
 void groups_note_format(Groups *g, int format); /* the format that is active in home */
+void groups_note_history(Groups *g, uint64_t history); /* home's HistoryId */
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
 GroupId groups_choose_server(Groups *g, Engine *home);

@@ -48,6 +48,7 @@ struct Seat {
     struct Server *server; /* the replica's thread sets it, while the seat is not among the group servers */
     Seat *next_server;
     _Atomic bool has_ended;
+    uint64_t restored_with; /* the history of home that it was restored with, until it may found its group; else 0 */
     int64_t start_us, pause_us; /* after a failure: when it is started again, and how long that was put off */
     int64_t quiet_until_us;     /* after a failed order: no other is tried before */
 };
@@ -68,6 +69,7 @@ struct Groups {
 
     _Atomic uint32_t node_id, engine_count;
     _Atomic int active_format;
+    _Atomic uint64_t home_history; /* 0 until this node has home's data */
     _Atomic uint32_t served_count; /* channels that end here */
     _Atomic bool is_stopping, is_orderly, is_drained, wants_reload, ends_status_sender, ends_supervisor;
     _Atomic uint32_t supervisor_events, supervisor_intr;
@@ -140,6 +142,13 @@ STATUS directory_make(Groups *g, GroupId group, Error *err);
 /* Is it a single server's directory, or the beginning of one? Then the replica founds its group. */
 STATUS directory_founds(Groups *g, GroupId group, Error *err, bool *out_founds);
 STATUS directory_delete(Groups *g, GroupId group, Error *err);
+
+/* ---- restored.c ---- */
+
+/* For a seat that would found its group: sets `restored_with` if `rustdb restore --group` has made its directory. */
+STATUS restored_recognize(Seat *seat, Error *err);
+/* G6. ST_OK: it may found its group now. ST_WOULD_BLOCK: that is not known yet. */
+STATUS restored_admit(Seat *seat, Error *err);
 
 /* ---- supervisor.c ---- */
 

@@ -94,7 +94,11 @@ static void start_replica(Seat *seat)
     Error err;
     err_clear(&err);
     atomic_store(&seat->has_ended, false);
-    const Status st = cluster_node_start(&seat->options, &err, &seat->node);
+    Status st = seat->restored_with != 0 ? restored_admit(seat, &err) : ST_OK;
+    if (st == ST_WOULD_BLOCK) {
+        return;
+    }
+    st = st == ST_OK ? cluster_node_start(&seat->options, &err, &seat->node) : st;
     if (st != ST_OK) {
         put_off(seat, &err, "starting the replica");
     }
@@ -343,6 +347,7 @@ Status supervisor_start(Groups *g, Error *err)
         bool founds = false;
         TRY(directory_founds(g, groups.v[i], err, &founds));
         TRY(add_seat(g, groups.v[i], founds, err));
+        TRY(founds ? restored_recognize(*place_of(g, groups.v[i]), err) : ST_OK);
     }
     return os_thread_start("groups", run, g, err, &g->supervisor);
 }

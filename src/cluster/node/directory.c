@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "backup/groups.h"
 #include "base/text_file.h"
 #include "base/try.h"
 #include "boot/boot.h"
@@ -275,10 +276,10 @@ static Status finish_founding(Ctx *cx, ClusterNode *node)
 
 /* ---- joining ---- */
 
-static Status refuse_other_file(void *arg, const char *name)
+static Status refuse_other_file(void *has_restored_group, const char *name)
 {
-    (void)arg;
-    return engine_tolerates_file(name) ? ST_OK : ST_FILE_EXISTS;
+    const bool is_restored = *(const bool *)has_restored_group && strcmp(name, BACKUP_GROUPS_FOLDER) == 0;
+    return is_restored || engine_tolerates_file(name) ? ST_OK : ST_FILE_EXISTS;
 }
 
 static Status prepare_to_join(ClusterNode *node, bool has_begun, Error *err)
@@ -290,7 +291,9 @@ static Status prepare_to_join(ClusterNode *node, bool has_begun, Error *err)
         return st;
     }
     TRY(join_token_check(str_from(node->options.join_token), err));
-    Status st = vfs_list(node->vfs, "", refuse_other_file, NULL, err);
+    bool has_restored_group = false;
+    TRY(vfs_exists(node->vfs, RESTORED_GROUP_FILE, err, &has_restored_group));
+    Status st = vfs_list(node->vfs, "", refuse_other_file, &has_restored_group, err);
     if (st == ST_FILE_EXISTS) {
         err_clear(err);
         st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,

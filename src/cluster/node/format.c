@@ -19,6 +19,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
+#include "storage/archive/history.h"
 #include "cluster/node/report_format.h"
 #include "session/engine/format.h"
 
@@ -190,6 +191,7 @@ void node_tend_format(ClusterNode *node, const RaftStatus *status)
     const int active = engine_active_format(node->engine);
     if (node->groups != NULL) {
         groups_note_format(node->groups, active);
+        groups_note_history(node->groups, store_history(engine_store(node->engine)).v);
     }
     if (node->format.stored == CATALOG_FORMAT && !engine_needs_upgrade(node->engine)) {
         return;

@@ -84,5 +84,7 @@ Status restore_refuse_new_group(Error *err, GroupId group);
  * 0A000 if a member is missing from the directory.
  */
 STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
+/* For a home that was restored alone: the further groups that are members at the target. */
+STATUS restore_further_members(Ctx *cx, Engine *e, GroupList *out_members);
 
 #endif

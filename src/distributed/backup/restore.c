@@ -105,14 +105,20 @@ static Status await_moves(Ctx *cx, Engine *e, bool *out_is_whole)
     return ST_OK;
 }
 
+Status restore_further_members(Ctx *cx, Engine *e, GroupList *out_members)
+{
+    TRY(backup_read_members(cx, e, out_members));
+    group_list_remove(out_members, GROUP_HOME);
+    return ST_OK;
+}
+
 Status restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole)
 {
     GroupList members = {0};
     if (e->links != NULL) { /* it has opened all members */
         return await_moves(cx, e, out_is_whole);
     }
-    TRY(backup_read_members(cx, e, &members));
-    group_list_remove(&members, GROUP_HOME);
+    TRY(restore_further_members(cx, e, &members));
     TRY(members.n > 0 ? restore_refuse_new_group(cx->err, members.v[0]) : ST_OK);
     *out_is_whole = true;
     return ST_OK;
