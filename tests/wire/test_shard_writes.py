@@ -237,6 +237,7 @@ def joined_rows_are_locked_in_their_own_groups() -> None:
                     "select * from priced where twice > 6 order by twice"):
             assert t.run(sql + " for update")
         t.run(f"select count(*) from (select * from {four} for share) l where price < 9")
+        t.refuses(f"select from {four} order by code fetch first row with ties for update", "WITH TIES")
         t.spread.query(f"begin; select from {four} order by code limit 2 for update")
         for table, column, locked in (("tenants", "plan", (1, 2)), ("plans", "code", (1, 2)), ("notes", "k", (1, 2)),
                                       ("partners", "id", (23, 24))):

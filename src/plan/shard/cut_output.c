@@ -156,13 +156,18 @@ static Status put_all(Cutter *c, const Ending *e, Part *io)
     return put_waiting(c, e, io);
 }
 
+static Status refuse_ties(Cutter *c, const Ending *e)
+{
+    return e->limit != NULL && e->limit->u.limit.with_ties
+               ? placement_refuse(c->p.cx, "Name one value of the distribution key, or leave out WITH TIES.",
+                                  "rows of several groups cannot be locked under WITH TIES")
+               : ST_OK;
+}
+
 /* Groups lock their rows one group after the other, so only a look-up for each row keeps to an order and locks no more than is wanted. */
 static Status put_locks_in_order(Cutter *c, const Ending *e, const Logical *sort, Part *io)
 {
-    if (e->limit != NULL && e->limit->u.limit.with_ties) {
-        return placement_refuse(c->p.cx, "Name one value of the distribution key, or leave out WITH TIES.",
-                                "rows of several groups cannot be locked under WITH TIES");
-    }
+    TRY(refuse_ties(c, e));
     TRY(lock_in_order(c, e->lock, sort, io));
     TRY(put_waiting(c, e, io));
     return put_if(c, e->limit, io);
@@ -244,6 +249,7 @@ static Status cut_ending(Cutter *c, const Logical *rows, const Exprs *conds, End
 static Status cut_ending_apart(Cutter *c, const Logical *rows, const Exprs *conds, const Ending *e, Part *out)
 {
     Logical *tree = (Logical *)(uintptr_t)rows;
+    TRY(refuse_ties(c, e));
     TRY(e->limit == NULL ? tree_filter(c, conds, &tree) : ST_OK);
     TRY(lock_apart(c, e->lock, e->sort, tree, out));
     TRY(put_if(c, e->limit, out));
