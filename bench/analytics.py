@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """Runs analytical queries on RustDB and on DuckDB, compares the answers and the times, and writes bench/ANALYTICS.md.
 
-    bench/analytics.py BUILD_FOLDER [--only tpch|scans|weblog|star] [--queries 1,5] [--size 0.1] [--keep FOLDER]
+    bench/analytics.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 
-A run with --only or --queries prints its tables and leaves the report as it is. --keep keeps the loaded data for the
-next run. The exit status tells whether answers differ.
+A run with --only or --queries prints its tables and leaves the report as it is; --headlines prints only the means.
+--keep keeps the loaded data for the next run. The exit status tells whether answers differ.
 """
 import argparse
 import concurrent.futures
@@ -56,8 +56,9 @@ SUITES = [
     Suite("scans", "Scans of lineitem", "tpch", {name: sql for name, (_, sql) in SCANS.items()}, 1.0, 3),
     Suite("weblog", "Web log", "weblog", numbered("weblog.sql"), 1.0, 3),
     Suite("star", "Star schema", "star", numbered("star.sql"), 1.2, 5),
+    Suite("series", "Time series and windows", "series", numbered("series.sql"), 0.8, 3),
 ]
-ROWS = {"weblog": 10_000_000, "star": 3_000_000}  # at size 1, where TPC-H has scale 1
+ROWS = {"weblog": 10_000_000, "star": 3_000_000, "series": 3_000_000}  # at size 1, where TPC-H has scale 1
 
 
 class Ours(RustDB):
@@ -217,6 +218,7 @@ def main() -> int:
     p.add_argument("--size", type=float, default=1, help="1 is TPC-H's scale 1, 10 million hits and 3 million sales")
     p.add_argument("--rounds", type=int, default=9)
     p.add_argument("--one-thread", action="store_true", help="leave out the runs on two threads")
+    p.add_argument("--headlines", action="store_true", help="print only the means and the answers that differ")
     p.add_argument("--keep", type=pathlib.Path)
     p.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the server")
     options = p.parse_args()
@@ -229,13 +231,15 @@ def main() -> int:
             for suite in chosen:
                 for line in run_suite(suite, ours, duck, options) if suite.data == data else ():
                     lines.append(line)
-                    print(line, flush=True)
-    if not (options.only or options.queries or options.one_thread):
+                    if not options.headlines or "**" in line or line.startswith("#"):
+                        print(line, flush=True)
+    if not (options.only or options.queries or options.one_thread or options.headlines):
         pathlib.Path(__file__).with_name("ANALYTICS.md").write_text("\n".join([
             "# Analytical queries beside DuckDB", "",
             f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with default settings.",
-            f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, and the "
-            f"largest table of the star schema {ROWS['star'] * options.size:,.0f}.",
+            f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, the "
+            f"largest table of the star schema {ROWS['star'] * options.size:,.0f}, "
+            f"and the time series {ROWS['series'] * options.size:,.0f}.",
             (f"Figures are medians of {options.rounds} runs" if options.rounds > 1 else "Each figure is of one run")
             + " on warm caches; RustDB's on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",

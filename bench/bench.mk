@@ -6,13 +6,28 @@
 # KEEP=dir keeps the loaded analytical data there, for profiles and the next run. TURNS=n is for REPORT.md.
 KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
 
-bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+# PG18=dir names an installation of PostgreSQL 18 that the user postgres can read. PG18=none does without.
+PG18 ?= $(BUILD)/postgresql-18
+PEER_18 = $(filter $(BUILD)/postgresql-18,$(PG18))
+
+$(BUILD)/postgresql-18:
+	@command -v micromamba >/dev/null || { echo "PostgreSQL 18 is installed with micromamba, which is missing. Or set PG18 to its folder, or to none." >&2; exit 1; }
+	micromamba create -q -y -p "$(abspath $@)" -c conda-forge postgresql=18
+
+bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, three hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
-	bench/bench.py $(BUILD) $(if $(TURNS),--turns $(TURNS)) $(BENCH)
+	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD))
+
+.PHONY: bench-short
+bench-short: all deps-test $(PEER_18) ## the headline ratios of it on less data, printed, in about 15 minutes
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
+	bench/bench.py $(BUILD) --pg18 "$(PG18)" --headlines $(BENCH)
+	bench/analytics.py $(BUILD) $(KEPT_DATA) --size 0.2 --rounds 3 --headlines
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
-"""Measures RustDB beside PostgreSQL 15 and SQLite and writes one report: bench/bench.py BUILD_FOLDER [--only TEXT] [--quick | --brief]
+"""Measures RustDB beside PostgreSQL 15 and 18 and SQLite and writes one report: bench/bench.py BUILD_FOLDER [--only TEXT] [--quick | --brief | --headlines]
 
 All systems run on the same machine, processors and memory (systems.py) and take turns: each case is measured five times on each of them, and the
 report (report.py) gives medians and spread. What is measured is kept after every turn, in BUILD_FOLDER/bench.json: a run that was broken off goes on
 where it stood, and measures anew what another build of the program left there. --only measures the cases anew whose names contain the text, and
 keeps the others. --quick takes a minute or two on small data, to try the benchmark itself; its report is BUILD_FOLDER/bench-quick.md.
---brief with --only measures one kind of work in about a minute, on less data, and prints its figures.
+--brief with --only measures one kind of work in about a minute, on less data, and prints its figures. --headlines does so for one case of each kind, and
+prints their aims and results.
 """
 import argparse
 import contextlib
@@ -14,6 +15,7 @@ import hashlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import time
@@ -31,7 +33,7 @@ import sysbench
 import tpcc
 import tpcc_procedures
 import tpch
-from systems import PostgreSQL, RustDB, pgbench, timed_query
+from systems import PostgreSQL, PostgreSQL18, RustDB, pgbench, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -56,6 +58,7 @@ class Size:
 QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000,
              pool_accounts=2, pool_rounds=1, pool_seconds=1)
 BRIEF = Size(rounds=2, seconds=3, accounts=10, warehouses=2, tpch="0.2", rows=400000)
+HEADLINES = re.compile(r"pgbench .*, prepared, 8 clients$|sysbench|TPC-C mix.*(clients|procedures)$|COPY|TPC-H Q|library")
 
 
 @dataclass
@@ -137,7 +140,7 @@ def tpcc_suite(size):
             return transactions(db, size.seconds, 8, "prepared", [RETRY, *scripts.arguments(folder, size.warehouses)], database)
     name, aims = f"TPC-C mix, {size.warehouses} warehouses, 8 clients", {"CPU us": 1 / 0.6, "tps": 1.5}
     return Suite("A mix like TPC-C's", load,
-                 [Case(name, run, aims | {"tps": 2.0}), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims),
+                 [Case(name, run, aims | {"CPU us": 2.0, "tps": 2.0}), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims),
                   Case(f"{name}, stored procedures", lambda db: run(db, scripts=tpcc_procedures), {"tps": 2.0})])
 
 
@@ -363,11 +366,16 @@ def main():
     p.add_argument("--only", help="measure only the cases whose names contain this, anew")
     p.add_argument("--quick", action="store_true", help="little of everything, to try the benchmark")
     p.add_argument("--brief", action="store_true", help="with --only: fewer turns on less data, printed")
+    p.add_argument("--headlines", action="store_true", help="one case of each kind, as with --brief")
+    p.add_argument("--pg18", metavar="FOLDER", help="where PostgreSQL 18 is installed, or none; the default is BUILD_FOLDER/postgresql-18")
     p.add_argument("--turns", type=int, help="of each case on each system; the default is 5")
     options = p.parse_args()
     if options.brief and (options.quick or options.only is None):
         p.error("--brief needs --only, and excludes --quick")
-    size, kept = (QUICK, "bench-quick.json") if options.quick else (BRIEF, "bench-brief.json") if options.brief else (Size(), "bench.json")
+    if options.headlines and (options.brief or options.only is not None):
+        p.error("--headlines excludes --brief and --only")
+    printed = options.brief or options.headlines
+    size, kept = (QUICK, "bench-quick.json") if options.quick else (BRIEF, "bench-brief.json") if printed else (Size(), "bench.json")
     if options.turns is not None:
         if options.turns < 1:
             p.error("--turns must be at least 1")
@@ -376,26 +384,38 @@ def main():
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])  # for all that is started here: servers and clients
     results = Results(build / kept, build / "rustdb", size)
 
-    def wanted(name):
-        if options.only is not None and options.only not in name:
-            return False
-        if options.only is not None:
-            results.forget(name)
-        return min(results.turns(name, system) for system in (RustDB.name, PostgreSQL.name)) < size.rounds
+    makers = {RustDB.name: lambda: RustDB(build / "rustdb"), PostgreSQL.name: PostgreSQL}
+    if options.pg18 != "none":
+        folder = pathlib.Path(options.pg18 or build / "postgresql-18").resolve()
+        if not PostgreSQL18.is_in(folder):
+            p.error(f"{folder}/bin/postgres is no PostgreSQL 18 that the server's user can run. Install it with "
+                    f"`micromamba create -p {folder} -c conda-forge postgresql=18`, or set PG18 (--pg18) to another folder or to none")
+        makers[PostgreSQL18.name] = lambda: PostgreSQL18(folder)
+    anew = options.headlines or options.only is not None
 
-    makers = [lambda: RustDB(build / "rustdb"), PostgreSQL]
+    def is_chosen(name):
+        return HEADLINES.match(name) is not None if options.headlines else (options.only or "") in name
+
+    def wanted(name):
+        if is_chosen(name) and anew:
+            results.forget(name)
+        return is_chosen(name) and min(results.turns(name, system) for system in makers) < size.rounds
+
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
         for suite in (pgbench_suite(size), sysbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
                       mixed_suite(size, files), life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:
-                run_suite(suite, cases, makers, results, size.rounds)
+                run_suite(suite, cases, makers.values(), results, size.rounds)
     if options.only is None or options.only.startswith("library"):
-        embedded(build, size, results, options.only is not None)
+        embedded(build, size, results, anew)
     pools.measure(build / "rustdb", size, results, [name for name in pools.WORKLOADS if wanted(name)])
-    if options.brief:
-        cases = {name: case for name, case in results.cases.items() if options.only in name}
+    cases = {name: case for name, case in results.cases.items() if is_chosen(name)}
+    if options.headlines:
+        print(*report.table_of_aims(report.verdicts(cases)), sep="\n")
+        print(*(f"{name}: the answers differ" for name, case in cases.items() if report.answers_differ(case)), sep="\n")
+    elif options.brief:
         print(*(report.table_of_figures(cases) if cases else ["no case has that in its name"]), sep="\n")
     else:
         report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the analytical queries with every estimate a thousand times too low and too high, and compares answers and CPU time.
 
-    bench/estimates.py BUILD_FOLDER [--only tpch|scans|weblog|star] [--queries 1,5] [--size 0.1] [--keep FOLDER]
+    bench/estimates.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 
 The exit status tells whether an answer differs, or a query misses the aim.
 """

@@ -25,12 +25,13 @@ def spread(values):
 
 
 class Figure:
-    """One figure of a case on both systems."""
+    """One figure of a case on all systems. `other` is the peer that does best in it."""
 
     def __init__(self, name, case):
         self.name = name
         self.values = {system: [turn[name] for turn in turns] for system, turns in case["systems"].items()}
-        self.other = next((system for system in self.values if system != OURS), None)
+        self.peers = [system for system in self.values if system != OURS]
+        self.other = (max if name in MORE_IS_BETTER else min)(self.peers, key=lambda system: statistics.median(self.values[system]))
         ours, theirs = (statistics.median(self.values[system]) for system in (OURS, self.other))
         self.ours = ours
         self.times = (ours / theirs if name in MORE_IS_BETTER else theirs / ours) if ours and theirs else math.nan
@@ -81,7 +82,7 @@ def verdicts(cases):
             queries.append(of["CPU ms"].times)
     if queries:
         mean = geometric_mean(queries)
-        found.append(Verdict(f"{TPCH}, geometric mean of {len(queries)} queries, CPU ms", "3 x PostgreSQL", f"{mean:.2f} x", mean / 3))
+        found.append(Verdict(f"{TPCH}, geometric mean of {len(queries)} queries, CPU ms", "3 x the better PostgreSQL", f"{mean:.2f} x", mean / 3))
     return found
 
 
@@ -116,14 +117,14 @@ def table_of_aims(found):
 
 
 def table_of_figures(cases):
-    other = next(figure.other for case in cases.values() for figure in figures(case))
-    yield from (f"| case | figure | RustDB | {other} | times better |", "| --- | --- | ---: | ---: | ---: |")
+    columns = [OURS, *sorted({system for case in cases.values() for system in case["systems"]} - {OURS})]
+    yield from (f"| case | figure | {' | '.join(columns)} | times better |", "| --- | --- |" + " ---: |" * (len(columns) + 1))
     for name, case in cases.items():
         for f in figures(case):
             times = "" if math.isnan(f.times) else f"{f.times:.2f}"
-            yield f"| {name} | {f.name} | {spread(f.values[OURS])} | {spread(f.values[f.other])} | {times} |"
+            yield f"| {name} | {f.name} | {' | '.join(spread(f.values[s]) if s in f.values else '' for s in columns)} | {times} |"
         if answers_differ(case):
-            yield f"| {name} | **the answers differ** | | | |"
+            yield f"| {name} | **the answers differ** |" + " |" * (len(columns) + 1)
 
 
 def tables_of_pools(cases):
@@ -145,14 +146,14 @@ def processor():
 def configuration():
     yield from ("## Configuration", "",
                 f"{processor()}, processors {', '.join(map(str, sorted(os.sched_getaffinity(0))))} for servers and clients together; "
-                f"{systems.total_memory_mb():,} MB of memory, of which {systems.MEMORY_MB:,} MB are the limit that both are configured for: a quarter of it is the pool. "
+                f"{systems.total_memory_mb():,} MB of memory, of which {systems.MEMORY_MB:,} MB are the limit that all are configured for: a quarter of it is the pool. "
                 "PostgreSQL may use the page cache of the operating system besides, RustDB reads past it.", "",
-                "Both servers run all the time and take turns, with every commit on disk before it is answered. Before each group of cases: VACUUM ANALYZE and "
+                "All servers run all the time and take turns, with every commit on disk before it is answered. Before each group of cases: VACUUM ANALYZE and "
                 "CHECKPOINT. CPU is user and system time of all processes of a server; for queries that of the process that runs them.", "")
-    for system in (systems.RustDB, systems.PostgreSQL):
-        settings = ", ".join(f"`{name} = {value}`" for name, value in system.settings(None).items())
-        yield f"- **{system.name}**: {settings}" + "".join(f", `{s}`" for s in system.session_settings)
-    yield from ("- PostgreSQL has data checksums; both have locale C, and their defaults otherwise.",
+    for name, system in ((OURS, systems.RustDB), ("PostgreSQL", systems.PostgreSQL)):
+        settings = ", ".join(f"`{setting} = {value}`" for setting, value in system.settings(None).items())
+        yield f"- **{name}**: {settings}" + "".join(f", `{s}`" for s in system.session_settings)
+    yield from ("- PostgreSQL has data checksums; all have locale C, and their defaults otherwise.",
                 "- **SQLite**: `journal_mode = WAL`, `synchronous = FULL`, `cache_size` of 512 MB as the library's pool; one connection, prepared statements.")
 
 
@@ -164,9 +165,9 @@ def write(results, path):
     picture = path.with_suffix(".svg")
     plot(found, picture)
     commits = sorted({case["commit"] for case in results.cases.values()})
-    lines = ["# RustDB beside PostgreSQL 15 and SQLite", "",
+    lines = ["# RustDB beside PostgreSQL and SQLite", "",
              f"Written by `make bench` on {time.strftime('%F')}, commit {', '.join(commits)}. Medians of {results.size['rounds']} turns, least and most in "
-             "parentheses. \"Times better\" is how much more work RustDB does in a second, or how much less time it takes.", "",
+             "parentheses. \"Times better\" is how much more work RustDB does in a second, or how much less time it takes, than the peer that does best in that figure.", "",
              *table_of_aims(found), "", f"![Results beside their aims]({picture.name})", ""]
     for title, cases in suites.items():
         lines += [f"## {title}", "", *(tables_of_pools if title == pools.TITLE else table_of_figures)(cases), ""]

@@ -184,7 +184,8 @@ class RustDB(System):
 
 
 class PostgreSQL(System):
-    name = "PostgreSQL"
+    name = "PostgreSQL 15"
+    programs = BIN
     gentle = 2  # ends the sessions too
     initdb_options: tuple[str, ...] = ()
     session_settings = ("set max_parallel_workers_per_gather = 0", "set jit = off")
@@ -194,7 +195,7 @@ class PostgreSQL(System):
         os.chmod(self.folder, 0o755)
         if os.geteuid() == 0:
             os.chown(self.folder, pwd.getpwnam("postgres").pw_uid, -1)
-        subprocess.run(run_as("postgres", BIN + "initdb", "-D", f"{self.folder}/data", "-U", "postgres", "--locale=C", "--encoding=UTF8", "--data-checksums", *self.initdb_options),
+        subprocess.run(run_as("postgres", self.programs + "initdb", "-D", f"{self.folder}/data", "-U", "postgres", "--locale=C", "--encoding=UTF8", "--data-checksums", *self.initdb_options),
                        check=True, stdout=subprocess.DEVNULL, cwd="/")
 
     def settings(self):
@@ -202,10 +203,27 @@ class PostgreSQL(System):
 
     def command(self):
         options = [word for name, value in self.settings().items() for word in ("-c", f"{name}={value}")]
-        return run_as("postgres", BIN + "postgres", "-D", f"{self.folder}/data", "-p", str(self.port), "-k", self.folder, *options)
+        return run_as("postgres", self.programs + "postgres", "-D", f"{self.folder}/data", "-p", str(self.port), "-k", self.folder, *options)
 
     def statement_process(self, connection):
         return int(connection.query("select pg_backend_pid()")[-1].rows[0][0])
+
+
+class PostgreSQL18(PostgreSQL):
+    name = "PostgreSQL 18"
+
+    def __init__(self, folder):
+        self.programs = f"{folder}/bin/"
+        super().__init__()
+
+    @staticmethod
+    def is_in(folder):
+        """For the user who will run it."""
+        try:
+            done = subprocess.run(run_as("postgres", f"{folder}/bin/postgres", "--version"), capture_output=True, text=True, check=False, cwd="/")
+        except OSError:
+            return False
+        return "(PostgreSQL) 18" in done.stdout
 
 
 def pgbench(db, *arguments, database="postgres"):
