@@ -32,7 +32,7 @@ class Result:
 
 class Connection:
     def __init__(self, host="127.0.0.1", port=5432, user="postgres", database="postgres", password=None, timeout=600,
-                 **settings):
+                 on_notice=None, **settings):
         if host.startswith("/"):
             self.sock = socket.socket(socket.AF_UNIX)
             self.sock.settimeout(timeout)
@@ -45,7 +45,7 @@ class Connection:
         self.pid = 0
         self.cancel_key = b""
         self.status = "I"
-        self.on_notice = None  # called with the fields of a NoticeResponse
+        self.on_notice = on_notice  # called with the fields of a NoticeResponse
         self.on_notification = None  # called with the sender's pid, the channel and the payload
         self.user, self.password = user, password
         pairs = {"user": user, "database": database, "client_encoding": "UTF8", **settings}
@@ -85,6 +85,8 @@ class Connection:
             elif kind == b"S":
                 name, value = body.split(b"\0")[:2]
                 self.parameters[name.decode()] = value.decode()
+            elif kind == b"N" and self.on_notice:
+                self.on_notice(self._fields(body))
             elif kind == b"K":
                 self.pid = struct.unpack("!i", body[:4])[0]
                 self.cancel_key = body

@@ -107,9 +107,10 @@ def a_key_chooses_the_group_of_a_session():
         c.query("alter role bob reset cluster_key")
         for key, why in (("t", "TABLE:VALUE"), ("gone:1", "does not exist"), ("plain:1", "not a distributed table"),
                          ("t:x", "invalid input syntax")):
-            with connect(leader_of(c, 2), cluster_key=key) as client:
+            notices = []
+            with connect(leader_of(c, 2), cluster_key=key, on_notice=notices.append) as client:
                 expect(client, "select rustdb_node_id()", str(leads[1]))
-            assert re.search(f"WARNING.*cluster_key has no effect: .*{why}", CLUSTER.leader().log()), key
+            assert [why in notice["M"] for notice in notices] == [True], (key, notices)
 
 
 def a_lease_spares_the_rounds():
