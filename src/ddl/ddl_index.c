@@ -312,7 +312,8 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
     for (unsigned i = 0; i < p->n_definitions; i++) {
         TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
-    TRY(ddl_pass_on_indexes(d, p->rel, q->relation == NULL || q->relation->inherit));
+    /* That of an exclusion constraint is passed on with the constraint. */
+    TRY(p->exclusion ? ST_OK : ddl_pass_on_indexes(d, p->rel, q->relation == NULL || q->relation->inherit));
     return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }
 
