@@ -11,6 +11,7 @@ SESSION = "set timezone = 'Europe/Prague'; set jit = off; set client_min_message
 FLOAT4, FLOAT8 = 700, 701
 # Sums of floating-point numbers depend on the order of rows.
 TOLERANCE = {FLOAT4: 1e-3, FLOAT8: 1e-6}
+NEWER = re.compile(r"function (min|max)\((bytea|pair|measure)\) does not exist")  # they do in PostgreSQL 18
 SUMS = re.compile(r"\b(sum|avg|var_samp)\((distinct )?(c\d+|v)\)")
 FAILURES_SHOWN = 12
 ANSWER = "an answer"
@@ -113,6 +114,8 @@ class Judge:
         wanted = self.answers[reference]
         if state_of(wanted).startswith("22") and state_of(got) == ANSWER:
             self.counts["overflows"] += 1  # of a value that one plan computes and another need not
+            return False
+        if state_of(got) == ANSWER and isinstance(wanted, PgError) and NEWER.search(wanted.fields["M"]):
             return False
         if not self.first_equal and (state_of(got), state_of(wanted)) in REFUSED_DIFFERENTLY:
             self.counts["unordered"] += 1
