@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the analytical queries with every estimate a thousand times too low and too high, and compares answers and CPU time.
+"""Runs the analytical queries with every estimate 1,000 times too low and too high, and compares answers and CPU time.
 
     bench/estimates.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 

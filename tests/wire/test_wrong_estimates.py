@@ -194,7 +194,7 @@ def the_sides_of_a_hash_join_swap():
 
 
 def not_in_beyond_work_mem_is_a_join():
-    for sql in ("select id from sale where item not in (select id from sale where shop > 3)",
+    for sql in ("select id from sale where item not in (select id from sale where id % 2 = 0)",
                 "select id from sale where note not in (select note from sale where shop > 3) union all select id from sale where id not in (select item from sale)"):
         assert not any("Null Aware" in n for n in plan_of(sql)), sql
         for settings in (FILES, f"{FILES}; {PARALLEL}", f"set local work_mem = '1MB'; {PARALLEL}; {HIGH}"):

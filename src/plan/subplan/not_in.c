@@ -4,8 +4,11 @@
  * A hashed subplan answers each batch at once, so beyond work_mem it reads a page of its file for nearly every row. A hash join
  * partitions both sides instead, and reads each once.
  */
+#include <math.h>
+
 #include "os/thread.h"
 #include "plan/join/join.h"
+#include "plan/scan/member_scan.h"
 #include "plan/subplan/subplan.h"
 
 enum { KEY_OVERHEAD_BYTES = 32, ROW_BYTES_MAX = 256 };
@@ -23,6 +26,27 @@ static bool may_be_large(const Planner *p, const Logical *l)
     }
     plan_table_size(p, l->u.scan.relation, &pages, &rows);
     return l->u.scan.hierarchy != NULL || rows * ROW_BYTES_MAX > (double)p->settings->work_mem_bytes;
+}
+
+/* The estimate of a filter is not trusted: a join that turns out small costs no more than the subplan. */
+static double rows_at_worst(const Planner *p, const Physical *n)
+{
+    double pages, rows;
+    if (n == NULL || !os_stack_ok(OS_STACK_RESERVE)) {
+        return 0;
+    }
+    if (n->kind == PHYSICAL_SEQ_SCAN) {
+        plan_table_size(p, n->u.scan.relation, &pages, &rows);
+        return rows;
+    }
+    if (n->kind == PHYSICAL_MEMBER_SCAN) {
+        rows = 0;
+        for (uint32_t i = 0; i < n->u.members->n_scans; i++) {
+            rows += rows_at_worst(p, n->u.members->scans[i].node);
+        }
+        return rows;
+    }
+    return fmax(n->cost.rows, fmax(rows_at_worst(p, n->left), rows_at_worst(p, n->right)));
 }
 
 /* The ANY of a condition x NOT IN (SELECT ...) whose subquery names nothing from outside; NULL: it is another condition. */
@@ -54,7 +78,7 @@ Status not_in_plan(Planner *p, const Expr *cond, NotIn *out)
     PlanOrder *order = p->order;
     TRY(build_query(p, q, &outer, &q->output, &rows));
     p->order = order;
-    const double bytes = rows->cost.rows * (KEY_OVERHEAD_BYTES + cost_type_width(&rows->types[0]));
+    const double bytes = rows_at_worst(p, rows) * (KEY_OVERHEAD_BYTES + cost_type_width(&rows->types[0]));
     if (outer.params.n == 0 && bytes > (double)p->settings->work_mem_bytes && subplan_may_hash(rows, link)) {
         *out = (NotIn){link->args[0], rows};
     }

@@ -34,7 +34,7 @@ typedef struct NotIn {
     Physical *rows;
 } NotIn;
 
-/* Plans the subquery of a condition that is better tested by a join, because its rows exceed work_mem; else out->rows is NULL. */
+/* Plans the subquery of a condition that is better tested by a join, because its rows may exceed work_mem; else out->rows is NULL. */
 STATUS not_in_plan(Planner *p, const Expr *cond, NotIn *out);
 /* The rows of *io that pass the test, in any order. */
 STATUS not_in_join(Planner *p, const NotIn *test, Physical **io);
