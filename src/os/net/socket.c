@@ -672,7 +672,8 @@ void net_close(int fd)
 Status net_poller_init(NetPoller *p, Error *err)
 {
     NetPoller made = {epoll_create1(EPOLL_CLOEXEC), eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)};
-    struct epoll_event e = {.events = EPOLLIN | EPOLLEXCLUSIVE, .data.u64 = NET_WAKE_KEY};
+    /* Edge-triggered: each write wakes one waiter and no second one, and the counter need never be read. */
+    struct epoll_event e = {.events = EPOLLIN | EPOLLET, .data.u64 = NET_WAKE_KEY};
     if (made.epoll_fd < 0 || made.wake_fd < 0 || epoll_ctl(made.epoll_fd, EPOLL_CTL_ADD, made.wake_fd, &e) != 0) {
         Status st = failed(err, "create an epoll", errno);
         net_poller_done(&made);
@@ -731,7 +732,7 @@ void net_poller_wake(NetPoller *p)
 {
     uint64_t one = 1;
     ssize_t n = write(p->wake_fd, &one, sizeof one);
-    (void)n; /* EAGAIN: it is awake already, many times over */
+    (void)n; /* it fails only when the counter of 64 bits is full */
 }
 
 static uint32_t ready_of(uint32_t events)
@@ -751,11 +752,6 @@ Status net_poller_wait(NetPoller *p, NetEvent *out_events, unsigned max, int tim
         return failed(err, "wait for events", errno);
     }
     for (int i = 0; i < n; i++) {
-        if (events[i].data.u64 == NET_WAKE_KEY) {
-            uint64_t count;
-            ssize_t got = read(p->wake_fd, &count, sizeof count);
-            (void)got; /* another waiter may have taken it */
-        }
         out_events[i] = (NetEvent){events[i].data.u64, ready_of(events[i].events)};
     }
     *out_count = n < 0 ? 0 : (unsigned)n;
