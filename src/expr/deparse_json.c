@@ -91,6 +91,7 @@ static Status put_behavior(const JsonPrinter *p, AstJsonBehaviorKind kind, const
 {
     static const char *const words[] = {" NULL",    " ERROR",       " EMPTY",        " TRUE",    " FALSE",
                                         " UNKNOWN", " EMPTY ARRAY", " EMPTY OBJECT", " DEFAULT "};
+    ASSERT((size_t)kind < ARRAY_LEN(words));
     strbuf_puts(p->out, words[kind]);
     TRY(kind == AST_BEHAVIOR_DEFAULT ? put(p, "", value) : ST_OK);
     strbuf_puts(p->out, on);
@@ -99,13 +100,14 @@ static Status put_behavior(const JsonPrinter *p, AstJsonBehaviorKind kind, const
 
 Status deparse_json_clauses(const JsonPrinter *p, const Expr *call)
 {
-    static const char *const wrappers[] = {" WITHOUT WRAPPER", " WITHOUT WRAPPER", " WITH CONDITIONAL WRAPPER",
-                                           " WITH UNCONDITIONAL WRAPPER"};
     const Expr *e = bare(call->kind == EXPR_DOMAIN ? call->args[0] : call);
     const JsonClauses c = clauses_of(e->args[JSON_ARG_CLAUSES]);
     const AstJsonBehaviorKind usual = function_of(e) == PROC_JSON_EXISTS ? AST_BEHAVIOR_FALSE : AST_BEHAVIOR_NULL;
     if (function_of(e) == PROC_JSON_QUERY) {
-        strbuf_printf(p->out, "%s %s QUOTES", wrappers[c.wrapper], c.omit_quotes ? "OMIT" : "KEEP");
+        const char *with = c.wrapper == AST_WRAPPER_CONDITIONAL     ? "WITH CONDITIONAL"
+                           : c.wrapper == AST_WRAPPER_UNCONDITIONAL ? "WITH UNCONDITIONAL"
+                                                                    : "WITHOUT";
+        strbuf_printf(p->out, " %s WRAPPER %s QUOTES", with, c.omit_quotes ? "OMIT" : "KEEP");
     }
     TRY(c.on_empty != AST_BEHAVIOR_NULL ? put_behavior(p, c.on_empty, e->args[JSON_ARG_ON_EMPTY], " ON EMPTY") : ST_OK);
     return c.on_error != usual ? put_behavior(p, c.on_error, e->args[JSON_ARG_ON_ERROR], " ON ERROR") : ST_OK;
@@ -113,9 +115,10 @@ Status deparse_json_clauses(const JsonPrinter *p, const Expr *call)
 
 static Status put_query(const JsonPrinter *p, const Expr *e)
 {
-    static const char *const heads[] = {"JSON_EXISTS(", "JSON_QUERY(", "JSON_VALUE("};
+    const Oid fn = function_of(e);
+    const char *head = fn == PROC_JSON_EXISTS ? "JSON_EXISTS(" : fn == PROC_JSON_QUERY ? "JSON_QUERY(" : "JSON_VALUE(";
     const Expr *path = e->args[JSON_ARG_PATH];
-    TRY(put(p, heads[function_of(e) - PROC_JSON_EXISTS], e->args[JSON_ARG_DOCUMENT]));
+    TRY(put(p, head, e->args[JSON_ARG_DOCUMENT]));
     strbuf_puts(p->out, ", ");
     if (expr_is_const(path) && !expr_is_null_const(path) && !p->hides_constants) {
         deparse_json_path(strview_str(&path->u.value->str), p->out);
@@ -123,7 +126,7 @@ static Status put_query(const JsonPrinter *p, const Expr *e)
         TRY(put(p, "", path));
     }
     TRY(deparse_json_passing(p, e->args[JSON_ARG_PASSING]));
-    TRY(function_of(e) != PROC_JSON_EXISTS ? put_returning(p, false, &e->args[JSON_ARG_MODEL]->type) : ST_OK);
+    TRY(fn != PROC_JSON_EXISTS ? put_returning(p, false, &e->args[JSON_ARG_MODEL]->type) : ST_OK);
     return deparse_json_clauses(p, e);
 }
 

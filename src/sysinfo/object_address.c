@@ -26,8 +26,8 @@ struct Kind {
     CatTableNo table;
     Status (*find)(Search *s);
     CatIndexNo by_name;
-    const char *letters; /* of relkind or prokind that it may have */
     Oid reg_type;
+    const char *letters; /* of relkind or prokind that it may have */
 };
 
 /* ---- parts ---- */

@@ -311,6 +311,7 @@ static Status clear_column(Restore *x)
 static Status with_relation(Restore *x, Status (*change)(Restore *x))
 {
     TRY(open_relation(x));
+    ASSERT(x->rel != NULL);
     const Status st = change(x);
     catalog_release(x->rel);
     return st;

@@ -145,7 +145,8 @@ def a_marker_stands_for_the_default():
     columns = "id serial, item text NOT NULL DEFAULT 'none', n digit, note text"
     load = Load("FORMAT csv, DEFAULT 'D'", 'D,D,D,a\n5,"D",1,"D"\nD,x,,\n', columns)
     assert load.rows == [("1", "none", "7", "a"), ("5", "D", "1", "D"), ("2", "x", None, None)], load.error
-    load = Load(r"DEFAULT '\D', ON_ERROR ignore", "1\t\\D\t11\ta\n2\t\\\\D\t\\D\tb\n3\t\\D\t2\tc\n", columns, "WHERE n = 7")
+    load = Load(r"DEFAULT '\D', ON_ERROR ignore", "1\t\\D\t11\ta\n2\t\\\\D\t\\D\tb\n3\t\\D\t2\tc\n", columns,
+                "WHERE n = 7")
     assert load.rows == [("2", "\\D", "7", "b")], load.error
     assert Load("FORMAT csv, DEFAULT 'D'", "1,a,1,D\n", columns).error["C"] == "22P04"
     assert len(Load("DEFAULT 'D'", "D\n9\n" * 3000, "n digit").rows) == 6000

@@ -90,7 +90,10 @@ static Status deliver_old_row(Modify *m, RangeItem **out)
     const ColumnId *ids = NULL;
     ColumnVec columns = {0};
     RangeItem *row = NULL;
-    TRY(unused != NULL ? modify_row(m, NAMES[OLD], &ids, &row) : ctx_nomem(m->b->cx, sizeof *unused));
+    if (unused == NULL) {
+        return ctx_nomem(m->b->cx, sizeof *unused);
+    }
+    TRY(modify_row(m, NAMES[OLD], &ids, &row));
     for (uint32_t i = 0; i < known.n; i++) {
         TRY(PUSH(m->b, &columns, known.v[i]));
     }

@@ -211,6 +211,7 @@ static Status read_kinds(Ddl *d, const AstNames *names, unsigned *out_kinds)
 static Status read_definition(Ddl *d, const AstCreateStatsStmt *q, const CatRelation *rel, CatJointDefinition *out,
                               Expressions *out_expressions)
 {
+    ASSERT(rel != NULL);
     *out = (CatJointDefinition){.table = rel->oid, .target = -1};
     if (q->elements.count > JOINT_COLUMNS_MAX) {
         return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot have more than %d columns in statistics",

@@ -28,8 +28,8 @@ enum {
     PROC_JSON_VALUE,
     PROC_JSON_CHECKED, /* (one of these three, does a domain take it, what stands for it otherwise) */
     PROC_JSON_STABLE,  /* (clauses) */
-    PROC_JSON_ITEMS, /* (jsonb, ROW(path, ...), PASSING, clauses): rows (path's number, item's number, item) */
-    PROC_XML_ROWS, /* of XMLTABLE: see xml/xpath.c */
+    PROC_JSON_ITEMS,   /* (jsonb, ROW(path, ...), PASSING, clauses): rows (path's number, item's number, item) */
+    PROC_XML_ROWS,     /* of XMLTABLE: see xml/xpath.c */
     PROC_XML_NOT_NULL,
     PROC_FIRST_OF_GROUP /* an aggregate: the value of the first row, even if it is NULL (bind/group.c) */
 };

@@ -253,6 +253,7 @@ static Status add_rows(Search *s, SrfState *state, const void *const *values, xm
     }
     TRY(values[1] == NULL ? must_not_be_null(s, "row filter expression") : find(s, values[1], (xmlNode *)s->tree.doc));
     xmlXPathObject *rows = *out_rows = s->found;
+    ASSERT(rows != NULL);
     s->found = NULL;
     for (uint32_t i = 0; rows->type == XPATH_NODESET && i < count_of(rows); i++) {
         const ArenaMark mark = arena_mark(s->fx->arena);
