@@ -44,6 +44,8 @@ for suite in "$@"; do
     rm -rf --one-file-system "$root"
     unshare --mount debootstrap --variant=minbase --include=make "$suite" "$root" "$mirror" >"$root.log"
     printf '127.0.0.1 localhost %s\n::1 localhost\n' "$(uname -n)" >"$root/etc/hosts"
+    # This machine may reach npm's registry through a cache with a certificate of its own.
+    [ ! -d /usr/local/share/ca-certificates ] || cp -RL /usr/local/share/ca-certificates "$root/usr/local/share"
 
     echo "== $suite: the archive"
     tar -xf "$archive" -C "$root/opt" --one-top-level=rustdb --strip-components=1

@@ -69,7 +69,9 @@ static const char *read_field(TextRows *r, const char *p, char *out_kind)
     *out_kind = 'v';
     for (; *p != '|' && *p != '\n'; p++) {
         if (*p != '\\') {
-            strbuf_putc(&r->field, *p);
+            const size_t n = strcspn(p, "|\n\\");
+            strbuf_append(&r->field, p, n);
+            p += n - 1;
             continue;
         }
         switch (*++p) {

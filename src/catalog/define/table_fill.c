@@ -119,6 +119,16 @@ static int by_key(const void *a, const void *b)
     return c != 0 ? c : (x->tid.v > y->tid.v) - (x->tid.v < y->tid.v);
 }
 
+/* Rows mostly come in the order of their OIDs, which is that of the first index. */
+static bool is_sorted(const Entries *e)
+{
+    size_t i = 1;
+    while (i < e->n && by_key(&e->v[i - 1], &e->v[i]) < 0) {
+        i++;
+    }
+    return i >= e->n;
+}
+
 typedef struct Sorted {
     const Entries *entries;
     size_t at;
@@ -142,7 +152,7 @@ STATUS fill_finish(Ctx *cx, TableFill *f)
         Entries *e = &f->entries[x];
         Sorted s = {.entries = e};
         BTreeBuilt built;
-        if (e->n > 1) {
+        if (!is_sorted(e)) {
             qsort(e->v, e->n, sizeof *e->v, by_key);
         }
         st = btree_build(cx, f->table->index[x], next_entry, &s, &built);
