@@ -18,6 +18,7 @@ PHYS = {
     'xid8': 'P_I64', 'tid': 'P_I64', 'pg_lsn': 'P_I64', 'float4': 'P_F32', 'float8': 'P_F64', 'interval': 'P_I128',
     'timetz': 'P_I128', 'uuid': 'P_I128', 'numeric': 'P_STR', 'void': 'P_BOOL',
     'money': 'P_I64', 'macaddr': 'P_STR', 'macaddr8': 'P_STR', 'point': 'P_I128', 'box': 'P_STR',
+    'line': 'P_STR', 'lseg': 'P_STR', 'path': 'P_STR', 'polygon': 'P_STR', 'circle': 'P_STR',
     'reg': 'P_I32',
     **{of + kind: 'P_STR' for of in ('int4', 'int8', 'num', 'date', 'ts', 'tstz') for kind in ('range', 'multirange')},
     **{name: 'P_STR' for name in '''text varchar bpchar name cstring unknown bytea int2vector oidvector aclitem

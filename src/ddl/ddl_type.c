@@ -3,15 +3,30 @@
  *
  * Whoever changes or drops a type has its lock; so has, in a weaker mode, who makes a column of it (ddl_keep_type).
  */
+#include "catalog/upgrade/upgrade.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
+#include "types/geometry/geometry.h"
 
 /* ---- names and locks ---- */
+
+/* Programs of format 3 have no values of these types. */
+static Status require_known_everywhere(Ddl *d, Oid type)
+{
+    enum { FORMAT_OF_SHAPES = 4 };
+    const TypeRow *row = type_by_oid(type);
+    const Oid plain = row != NULL && row->name[0] == '_' ? type_element(type) : type;
+    const bool is_later =
+        plain == OID_LINE || plain == OID_LSEG || plain == OID_PATH || plain == OID_POLYGON || plain == OID_CIRCLE;
+    return is_later ? catalog_require_format(d->v->catalog, FORMAT_OF_SHAPES, "type", type_by_oid(plain)->name, d->cx->err)
+                    : ST_OK;
+}
 
 /* *out_row: the relation whose row type it is, or NULL. */
 static Status keep(Ddl *d, Oid type, const CatRelation **out_row)
 {
+    TRY(require_known_everywhere(d, type));
     CatObject o;
     *out_row = NULL;
     if (type < OID_FIRST_NORMAL) {

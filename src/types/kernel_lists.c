@@ -11,6 +11,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
     bytea_kernel_list, json_rows_kernel_list, json_make_kernel_list, enum_kernel_list, record_kernel_list,
     ident_kernel_list, bits_kernel_list, json_write_kernel_list, json_populate_kernel_list, normalize_kernel_list,
     ascii_kernel_list, ordered_kernel_list;
+extern const KernelList circle_kernel_list, line_kernel_list, path_kernel_list;
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
@@ -53,6 +54,9 @@ const KernelList *const kernel_lists[] = {
     &xml_parse_kernel_list,
     &xml_path_kernel_list,
     &geometry_kernel_list,
+    &circle_kernel_list,
+    &line_kernel_list,
+    &path_kernel_list,
     &format_kernel_list,
     &similar_kernel_list,
     &json_kernel_list,

@@ -21,6 +21,11 @@ const TypeOps *type_ops(Oid oid)
     switch (oid) {
     case OID_BOX: return &BOX_OPS;
     case OID_POINT: return &POINT_OPS;
+    case OID_LINE: return &LINE_OPS;
+    case OID_LSEG: return &LSEG_OPS;
+    case OID_CIRCLE: return &CIRCLE_OPS;
+    case OID_PATH:
+    case OID_POLYGON: return &GEO_PATH_OPS;
     case OID_MACADDR: return &MACADDR_OPS;
     case OID_MACADDR8: return &MACADDR8_OPS;
     case OID_MONEY: return &MONEY_OPS;

@@ -1,173 +1,14 @@
 /*
  * types/geometry/operators.c: operators, functions and casts of point and box.
  *
- * Comparisons have PostgreSQL's tolerance, so they are not transitive. Those of boxes with = < > compare areas.
- * Arithmetic fails where that of float8 does: the first error is kept in a Calc, and looked at once for a row.
+ * Comparisons of boxes with = < > are those of their areas.
  */
-#include <math.h>
-
-#include "types/geometry/geometry.h"
-#include "types/kernels.h"
-
-/* ---- coordinates ---- */
-
-static const double TOLERANCE = 1e-6;
-
-static bool near_eq(double a, double b)
-{
-    return a == b || fabs(a - b) <= TOLERANCE;
-}
-static bool near_lt(double a, double b)
-{
-    return a + TOLERANCE < b;
-}
-static bool near_le(double a, double b)
-{
-    return a <= b + TOLERANCE;
-}
-static bool near_gt(double a, double b)
-{
-    return near_lt(b, a);
-}
-static bool near_ge(double a, double b)
-{
-    return near_le(b, a);
-}
-
-typedef struct Calc {
-    Error *err;
-    Status status;
-} Calc;
-
-static double checked(Calc *c, double result, bool overflow, bool underflow)
-{
-    if (c->status == ST_OK && (overflow || underflow)) {
-        c->status = err_set(c->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "value out of range: %s",
-                            overflow ? "overflow" : "underflow");
-    }
-    return result;
-}
-static double plus(Calc *c, double a, double b)
-{
-    return checked(c, a + b, isinf(a + b) && !isinf(a) && !isinf(b), false);
-}
-static double minus(Calc *c, double a, double b)
-{
-    return plus(c, a, -b);
-}
-static double times(Calc *c, double a, double b)
-{
-    const double r = a * b;
-    return checked(c, r, isinf(r) && !isinf(a) && !isinf(b), r == 0 && a != 0 && b != 0);
-}
-static double over(Calc *c, double a, double b)
-{
-    if (b == 0) {
-        if (c->status == ST_OK && !isnan(a)) {
-            c->status = err_set(c->err, ST_DIVISION_BY_ZERO, "division by zero");
-        }
-        return (double)NAN;
-    }
-    const double r = a / b;
-    return checked(c, r, isinf(r) && !isinf(a), r == 0 && a != 0 && !isinf(b));
-}
-
-/* ---- points; products and quotients are those of complex numbers ---- */
-
-static bool identical(double a, double b)
-{
-    return a == b || (isnan(a) && isnan(b));
-}
-
-static bool same(Point a, Point b)
-{
-    if (isnan(a.x) || isnan(a.y) || isnan(b.x) || isnan(b.y)) {
-        return identical(a.x, b.x) && identical(a.y, b.y);
-    }
-    return near_eq(a.x, b.x) && near_eq(a.y, b.y);
-}
-
-static Point sum(Calc *c, Point a, Point b)
-{
-    return (Point){plus(c, a.x, b.x), plus(c, a.y, b.y)};
-}
-
-static Point difference(Calc *c, Point a, Point b)
-{
-    return (Point){minus(c, a.x, b.x), minus(c, a.y, b.y)};
-}
-
-static Point product(Calc *c, Point a, Point b)
-{
-    return (Point){minus(c, times(c, a.x, b.x), times(c, a.y, b.y)), plus(c, times(c, a.x, b.y), times(c, a.y, b.x))};
-}
-
-static Point quotient(Calc *c, Point a, Point b)
-{
-    const double norm = plus(c, times(c, b.x, b.x), times(c, b.y, b.y));
-    const Point p = product(c, a, (Point){b.x, -b.y});
-    const double y = over(c, p.y, norm);
-    return (Point){over(c, p.x, norm), y};
-}
-
-/* hypot() would differ from PostgreSQL 15 in the last digit. */
-static double distance(Calc *c, Point a, Point b)
-{
-    const Point d = difference(c, a, b);
-    if (isinf(d.x) || isinf(d.y)) {
-        return (double)INFINITY;
-    }
-    if (isnan(d.x) || isnan(d.y)) {
-        return (double)NAN;
-    }
-    const double longer = fmax(fabs(d.x), fabs(d.y));
-    const double shorter = fmin(fabs(d.x), fabs(d.y));
-    if (shorter == 0) {
-        return longer;
-    }
-    const double ratio = shorter / longer;
-    const double square = ratio * ratio;
-    return times(c, longer, sqrt(1 + square));
-}
-
-static double slope(Calc *c, Point a, Point b)
-{
-    if (near_eq(a.x, b.x)) {
-        return (double)INFINITY;
-    }
-    return near_eq(a.y, b.y) ? 0 : over(c, minus(c, a.y, b.y), minus(c, a.x, b.x));
-}
-
-/* ---- boxes ---- */
+#include "types/geometry/plane.h"
 
 static double area(Calc *c, Box box)
 {
     const Point size = difference(c, box.high, box.low);
     return times(c, size.x, size.y);
-}
-
-static Point center(Calc *c, Box box)
-{
-    const Point twice = sum(c, box.high, box.low);
-    return (Point){over(c, twice.x, 2), over(c, twice.y, 2)};
-}
-
-static bool overlap(Box a, Box b)
-{
-    return near_le(a.low.x, b.high.x) && near_le(b.low.x, a.high.x) && near_le(a.low.y, b.high.y) &&
-           near_le(b.low.y, a.high.y);
-}
-
-static bool contains(Box a, Box b)
-{
-    return near_ge(a.high.x, b.high.x) && near_le(a.low.x, b.low.x) && near_ge(a.high.y, b.high.y) &&
-           near_le(a.low.y, b.low.y);
-}
-
-/* Without tolerance. */
-static bool contains_point(Box box, Point p)
-{
-    return box.high.x >= p.x && box.low.x <= p.x && box.high.y >= p.y && box.low.y <= p.y;
 }
 
 /* Of equal coordinates, such as 0 and -0, these take the second. */
@@ -203,15 +44,7 @@ static double distance_to_box(Calc *c, Box box, Point p)
     return contains_point(box, p) ? 0 : distance(c, closest(box, p), p);
 }
 
-/* ---- kernels: in their expressions c is a Calc, and the boxes among the arguments a and b are p and q ---- */
-
-#define COMPUTE(result, ...)                                                                                           \
-    Calc calc = {fx->cx->err, ST_OK};                                                                                  \
-    Calc *c = &calc;                                                                                                   \
-    result = (__VA_ARGS__);                                                                                            \
-    FAIL_IF(c->status);
-#define VALUE(...) COMPUTE(r, __VA_ARGS__)
-#define BOX(...) COMPUTE(const Box box, __VA_ARGS__) FAIL_IF(box_store(fx, box, &out->heap, &r));
+/* ---- kernels: the boxes among the arguments a and b are p and q ---- */
 
 #define OF_POINTS(name, TR, ...) KERNEL2(name, Point, Point, TR, __VA_ARGS__)
 #define OF_BOX(name, TR, ...) KERNEL1(name, StrView, TR, const Box p = box_load(&a); __VA_ARGS__)
@@ -277,7 +110,6 @@ OF_POINT_BOX(k_on_pb, uint8_t, r = contains_point(q, a);)
 OF_POINT_BOX(k_dist_pb, double, VALUE(distance_to_box(c, q, a)))
 OF_POINT_BOX(k_close_pb, Point, r = closest(q, a); if (isnan(r.x) || isnan(r.y)) NULL_RESULT)
 
-#define ROW(name) K(#name, k_##name)
 KERNEL_LIST(geometry_kernel_list,
     ROW(construct_point), ROW(point_box), ROW(point_left), ROW(point_right), ROW(point_below), ROW(point_above),
     ROW(point_vert), ROW(point_horiz), ROW(point_eq), ROW(point_ne), ROW(point_distance), ROW(point_slope),

@@ -1,5 +1,5 @@
 /*
- * types/opclass/geometry.c: the classes of box and point.
+ * types/opclass/geometry.c: the classes of box, point, polygon and circle. The last two count as the boxes around them.
  *
  * A box is an interval in each dimension (interval.h), and a point is a box of size zero. A key is the size class of the
  * longer side, the lower left corner in Z-order, and the upper right corner, unless the class is 0. A box with a NaN or
@@ -58,11 +58,12 @@ static uint64_t corner_of(Str key, unsigned dimension)
 static Box box_of(Oid type, const void *value)
 {
     Point point;
-    if (type == OID_BOX) {
-        return box_load(value);
+    switch (type) {
+    case OID_BOX: return box_load(value);
+    case OID_POLYGON: return path_bounds(path_load(value));
+    case OID_CIRCLE: return circle_bounds(circle_load(value));
+    default: memcpy(&point, value, sizeof point); return (Box){point, point};
     }
-    memcpy(&point, value, sizeof point);
-    return (Box){point, point};
 }
 
 static bool is_regular(const Box *box)
@@ -186,17 +187,23 @@ static Status shape_search(IndexSearch *s, KeyTest **out_test)
 /* clang-format off */
 static const IndexOperator point_operators[] = {
     {"on_pb", 0, CONTAINED}, {"box_contain_pt", 1, CONTAINED}, {"point_eq", 0, SAME}, {"point_eq", 1, SAME},
+    {"pt_contained_poly", 0, CONTAINED}, {"poly_contain_pt", 1, CONTAINED},
+    {"pt_contained_circle", 0, CONTAINED}, {"circle_contain_pt", 1, CONTAINED},
     {"point_left", 0, BEFORE + X}, {"point_left", 1, AFTER + X}, {"point_right", 0, AFTER + X}, {"point_right", 1, BEFORE + X},
     {"point_below", 0, BEFORE + Y}, {"point_below", 1, AFTER + Y}, {"point_above", 0, AFTER + Y}, {"point_above", 1, BEFORE + Y},
 };
+#define AREA_OPERATORS(type, holds_point) \
+    {type "_overlap", 0, OVERLAPS}, {type "_overlap", 1, OVERLAPS}, {type "_same", 0, SAME}, {type "_same", 1, SAME}, \
+    {type "_contain", 0, CONTAINS}, {type "_contain", 1, CONTAINED}, {type "_contained", 0, CONTAINED}, {type "_contained", 1, CONTAINS}, \
+    {type "_contain_pt", 0, CONTAINS}, {holds_point, 1, CONTAINS}, \
+    {type "_left", 0, BEFORE + X}, {type "_left", 1, AFTER + X}, {type "_right", 0, AFTER + X}, {type "_right", 1, BEFORE + X}, \
+    {type "_below", 0, BEFORE + Y}, {type "_below", 1, AFTER + Y}, {type "_above", 0, AFTER + Y}, {type "_above", 1, BEFORE + Y}, \
+    {type "_overleft", 0, NOT_BEYOND_END + X}, {type "_overright", 0, NOT_BEYOND_START + X}, \
+    {type "_overbelow", 0, NOT_BEYOND_END + Y}, {type "_overabove", 0, NOT_BEYOND_START + Y}
 static const IndexOperator box_operators[] = {
-    {"box_overlap", 0, OVERLAPS}, {"box_overlap", 1, OVERLAPS}, {"box_same", 0, SAME}, {"box_same", 1, SAME},
-    {"box_contain", 0, CONTAINS}, {"box_contain", 1, CONTAINED}, {"box_contained", 0, CONTAINED}, {"box_contained", 1, CONTAINS},
-    {"box_contain_pt", 0, CONTAINS}, {"on_pb", 1, CONTAINS},
-    {"box_left", 0, BEFORE + X}, {"box_left", 1, AFTER + X}, {"box_right", 0, AFTER + X}, {"box_right", 1, BEFORE + X},
-    {"box_below", 0, BEFORE + Y}, {"box_below", 1, AFTER + Y}, {"box_above", 0, AFTER + Y}, {"box_above", 1, BEFORE + Y},
-    {"box_overleft", 0, NOT_BEYOND_END + X}, {"box_overright", 0, NOT_BEYOND_START + X},
-    {"box_overbelow", 0, NOT_BEYOND_END + Y}, {"box_overabove", 0, NOT_BEYOND_START + Y},
+    AREA_OPERATORS("box", "on_pb"),
+    AREA_OPERATORS("poly", "pt_contained_poly"),
+    AREA_OPERATORS("circle", "pt_contained_circle"),
 };
 /* clang-format on */
 

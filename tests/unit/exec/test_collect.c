@@ -124,8 +124,8 @@ static void answers_are_postgresqls(void **state)
 static void types_without_order(void **state)
 {
     Sql *s = *state;
-    EXPECT_ERROR(s, "select x from (values ('{1,2,3}'::line), ('{1,2,4}')) v(x) order by x", "0A000");
-    EXPECT_ERROR(s, "select x from (values ('{1,2,3}'::line), ('{1,2,4}')) v(x) group by x", "0A000");
+    EXPECT_ERROR(s, "select x from (values ('{1,2,3}'::line), ('{1,2,4}')) v(x) order by x", "42883");
+    EXPECT_ERROR(s, "select x from (values ('{1,2,3}'::line), ('{1,2,4}')) v(x) group by x", "42883");
 }
 
 static int tiny_setup(void **state)
