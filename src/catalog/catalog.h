@@ -89,6 +89,8 @@ struct CatView {
     U64Map dropped_columns;     /* private: those that this transaction has dropped, by cat_column_key */
     struct CatEntry *last_enum; /* private: what catalog_enum_labels answered last, */
     uint64_t last_enum_seq;     /* and its bucket's number then */
+    struct CatEntry *search;    /* private: what catalog_search_objects answered last, */
+    U64Map former_search;       /* and before that in this transaction, by address */
     unsigned fresh;             /* private: depth of reads that share one snapshot */
     const Oid *path; /* search path: schemas in order, pg_catalog included where it stands; the caller's memory */
     unsigned n_path;

@@ -49,6 +49,7 @@ typedef enum CatEntryKind {
     ENTRY_RELATION = 1,
     ENTRY_NAME = 2,
     ENTRY_ENUM = 3,
+    ENTRY_SEARCH = 4, /* objects/search.c: all of a database */
     ENTRY_OBJECT = 8,
     ENTRY_OBJECT_NAME = 16,
     ENTRY_USER_ROWS = 32 /* routine.c: by the catalog's OID and a name */
@@ -80,6 +81,7 @@ struct CatEntry {
     CatRelation rel;
     EnumLabels labels; /* ENTRY_ENUM */
     CatRowSet rows;    /* ENTRY_USER_ROWS */
+    const struct TsLookup *search; /* ENTRY_SEARCH */
     uint16_t name_len;
     char name[]; /* ENTRY_NAME */
 };

@@ -13,12 +13,15 @@
 #include "catalog/catalog_int.h"
 #include "catalog/partition/partition.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/search.h"
 #include "expr/deparse.h"
 
 struct CatKeyMaker {
     ExprState *keys, *predicate; /* NULL = nothing to compute */
     Chunk row;                   /* one row of the inputs */
     const Vector **values;       /* of the keys */
+    SessionFacts facts;          /* the engine's, with the objects of text search that the index has */
+    ExprEnv env;
 };
 
 /* ---- values ---- */
@@ -139,6 +142,7 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
             type_copy_collation(&x->columns[k].type, &declared);
         }
     }
+    st = st == ST_OK ? search_load_for_index(cx, v, a, x->n_keys, c) : st;
     st = st == ST_OK ? find_inputs(&sub, a, rel, x->n_keys, c) : st;
     st = st == ST_OK ? compile(&sub, a, rel, x->n_keys, c) : st;
     x->computed = c;
@@ -184,10 +188,13 @@ static STATUS open_maker(Ctx *cx, CatKeys *k, const CatIndex *x, struct CatKeyMa
         return ctx_nomem(cx, c->n_inputs * sizeof(Vector));
     }
     m->row.count = 1;
+    m->facts = *k->env.facts;
+    m->facts.search = c->search;
+    m->env = (ExprEnv){.facts = &m->facts};
     Status st =
-        c->key_program != NULL ? expr_state_new(&k->cx, c->key_program, &k->env, 1, &k->arena, &m->keys) : ST_OK;
+        c->key_program != NULL ? expr_state_new(&k->cx, c->key_program, &m->env, 1, &k->arena, &m->keys) : ST_OK;
     return st == ST_OK && c->predicate_program != NULL
-               ? expr_state_new(&k->cx, c->predicate_program, &k->env, 1, &k->arena, &m->predicate)
+               ? expr_state_new(&k->cx, c->predicate_program, &m->env, 1, &k->arena, &m->predicate)
                : st;
 }
 

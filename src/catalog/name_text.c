@@ -8,6 +8,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/extension.h"
+#include "catalog/objects/search.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
 #include "types/array/array.h"
@@ -278,19 +279,20 @@ static Status put_operator(Ctx *cx, CatView *v, Oid oid, bool operands, StrBuf *
     return st;
 }
 
-static Status put_dictionary(Ctx *cx, CatView *v, Oid oid, StrBuf *sb, bool *out_found)
+/* Both catalogs begin with the OID, the name and the schema. */
+static Status put_search_object(Ctx *cx, CatView *v, Oid reg_type, Oid oid, StrBuf *sb, bool *out_found)
 {
+    const bool is_config = reg_type == OID_REGCONFIG;
     const HeapValue key = cat_oid(oid);
     CatRow row = {0};
     Oid visible = 0;
-    *out_found = ts_put_name(OID_REGDICTIONARY, oid, sb);
-    Status st = *out_found ? ST_OK : cat_find_one(cx, v, pg_ts_dict_oid_index, &key, 1, &row);
-    if (st == ST_OK && row.values != NULL) {
+    Status st = cat_find_one(cx, v, is_config ? pg_ts_config_oid_index : pg_ts_dict_oid_index, &key, 1, &row);
+    *out_found = st == ST_OK && row.values != NULL;
+    if (*out_found) {
         const Str name = cat_get_str(&row.values[pg_ts_dict_dictname]);
-        st = catalog_dictionary_oid(cx, v, 0, name, &visible);
+        st = catalog_search_oid(cx, v, is_config ? CAT_pg_ts_config : CAT_pg_ts_dict, 0, name, &visible);
         put_qualified_if(cx, v, visible != oid, cat_get_oid(&row.values[pg_ts_dict_dictnamespace]), &st, sb);
         catalog_quote(name, sb);
-        *out_found = true;
     }
     return st;
 }
@@ -313,8 +315,8 @@ static Status hook_reg_out(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBu
     }
     case OID_REGOPER:
     case OID_REGOPERATOR: return put_operator(fx->cx, v, object, reg_type == OID_REGOPERATOR, sb, out_found);
-    case OID_REGCONFIG: *out_found = ts_put_name(reg_type, object, sb); return ST_OK;
-    case OID_REGDICTIONARY: return put_dictionary(fx->cx, v, object, sb, out_found);
+    case OID_REGCONFIG:
+    case OID_REGDICTIONARY: return put_search_object(fx->cx, v, reg_type, object, sb, out_found);
     case OID_REGCOLLATION: return catalog_collation_text(fx->cx, v, object, sb, out_found);
     default: return ST_OK;
     }
@@ -369,6 +371,8 @@ static STATUS split_name(Ctx *cx, Str text, StrBuf parts[NAME_PARTS], unsigned *
         if (parts[i].failed) {
             return ctx_nomem(cx, text.len);
         }
+        parts[i].len = utf8_clip(parts[i].p, parts[i].len, CAT_NAME_MAX); /* as in a statement */
+        parts[i].p[parts[i].len] = '\0';
     }
     *out_n = n;
     return ST_OK;
@@ -556,16 +560,14 @@ static Status function_in(Ctx *cx, CatView *v, Str text, Oid reg_type, Oid *out)
     return st;
 }
 
-/* All configurations of text search are in pg_catalog, and all dictionaries but those of extensions. */
 static STATUS find_search_object(Ctx *cx, CatView *v, Oid reg_type, StrBuf *parts, unsigned n, Oid *out)
 {
     const Str name = strbuf_str(&parts[n - 1]), schema = n > 1 ? strbuf_str(&parts[n - 2]) : STR_LIT("");
     Oid in = 0;
     Status st = n > 1 ? catalog_schema(cx, v, schema, &in) : ST_OK;
-    Oid found = n == 1 || in == OID_PG_CATALOG ? ts_find_name(reg_type, name) : 0;
-    if (st == ST_OK && found == 0 && reg_type == OID_REGDICTIONARY) {
-        st = catalog_dictionary_oid(cx, v, in, name, &found);
-    }
+    Oid found = 0;
+    const CatTableNo table = reg_type == OID_REGCONFIG ? CAT_pg_ts_config : CAT_pg_ts_dict;
+    st = st == ST_OK ? catalog_search_oid(cx, v, table, in, name, &found) : st;
     if (st == ST_OK && found == 0) {
         return err_set(cx->err, ST_UNDEFINED_OBJECT, "text search %s \"%s%s%s\" does not exist",
                        reg_type == OID_REGCONFIG ? "configuration" : "dictionary", schema.p, n > 1 ? "." : "", name.p);
@@ -600,7 +602,7 @@ static Status hook_reg_in(void *arg, FnCtx *fx, Oid reg_type, Str text, Oid *out
     CatView *v = arg;
     StrBuf parts[NAME_PARTS];
     unsigned n = 0;
-    v->regclass_reads += reg_type == OID_REGCLASS;
+    v->regclass_reads += reg_type == OID_REGCLASS || reg_type == OID_REGCONFIG || reg_type == OID_REGDICTIONARY;
     switch (reg_type) {
     case OID_REGTYPE: return find_type(fx->cx, v, text, out_object);
     case OID_REGPROC:
@@ -645,6 +647,18 @@ static Status element_type(Ctx *cx, CatView *v, Oid type, ValueType *out)
         type = row.values[pg_type_typtype].u8 == 'd' ? cat_get_oid(&row.values[pg_type_typbasetype]) : 0;
     }
     return ST_OK;
+}
+
+Status catalog_search_config_named(Ctx *cx, CatView *v, Str text, Oid *out_oid)
+{
+    *out_oid = 0;
+    const Status st = hook_reg_in(v, &(FnCtx){.cx = cx, .arena = cx->arena}, OID_REGCONFIG, text, out_oid);
+    if (st != ST_OK && (memcmp(cx->err->sqlstate, "42", 2) == 0 || st == ST_INVALID_SCHEMA_NAME ||
+                        st == ST_FEATURE_NOT_SUPPORTED)) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    return st;
 }
 
 static Status hook_record_fields(void *arg, FnCtx *fx, Oid type, RecordFields *out)

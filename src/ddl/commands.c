@@ -11,6 +11,7 @@
 #include "ddl/range_type.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/steps.h"
+#include "ddl/text_search.h"
 
 /* ---- names that depend on clauses ---- */
 
@@ -61,7 +62,10 @@ static const char *define_name(const AstNode *tree)
     case AST_OBJECT_COLLATION: return "CREATE COLLATION";
     case AST_OBJECT_OPERATOR: return "CREATE OPERATOR";
     case AST_OBJECT_TYPE: return "CREATE TYPE";
-    default: return "CREATE TEXT SEARCH";
+    case AST_OBJECT_TSCONFIGURATION: return "CREATE TEXT SEARCH CONFIGURATION";
+    case AST_OBJECT_TSDICTIONARY: return "CREATE TEXT SEARCH DICTIONARY";
+    case AST_OBJECT_TSPARSER: return "CREATE TEXT SEARCH PARSER";
+    default: return "CREATE TEXT SEARCH TEMPLATE";
     }
 }
 
@@ -71,6 +75,8 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     case AST_OBJECT_AGGREGATE: return ddl_create_aggregate(d, q);
     case AST_OBJECT_OPERATOR: return ddl_create_operator(d, q);
     case AST_OBJECT_COLLATION: return ddl_create_collation(d, q);
+    case AST_OBJECT_TSCONFIGURATION: return ddl_create_search_config(d, q);
+    case AST_OBJECT_TSDICTIONARY: return ddl_create_dictionary(d, q);
     default: return ddl_unsupported(d, -1, define_name(&q->node));
     }
 }
@@ -86,11 +92,13 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_DATABASE_STMT, AlterDatabaseStmt, database_alter, "ALTER DATABASE", NULL, 0) \
     X(ALTER_DEFAULT_PRIVILEGES_STMT, AlterDefaultPrivilegesStmt, ddl_alter_default_privileges, \
       "ALTER DEFAULT PRIVILEGES", NULL, 0) \
+    X(ALTER_DICTIONARY_STMT, AlterDictionaryStmt, ddl_alter_dictionary, "ALTER TEXT SEARCH DICTIONARY", NULL, 0) \
     X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
     X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
     X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
+    X(ALTER_MAPPING_STMT, AlterMappingStmt, ddl_alter_mapping, "ALTER TEXT SEARCH CONFIGURATION", NULL, 0) \
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_EVENT_TRIGGER_STMT, AlterEventTriggerStmt, ddl_alter_event_trigger, "ALTER EVENT TRIGGER", NULL, 0) \
     X(ALTER_POLICY_STMT, AlterPolicyStmt, ddl_alter_policy, "ALTER POLICY", NULL, 0) \

@@ -45,6 +45,7 @@ ddl_sources = files(
   'maintain/statistics_define.c',
   'large_object.c',
   'object_class.c',
+  'text_search.c',
   'partition/attach.c',
   'partition/bound.c',
   'partition/constraint.c',

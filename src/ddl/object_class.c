@@ -7,15 +7,29 @@
 
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/routine/routine_ddl.h"
+#include "ddl/text_search.h"
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/routine/named.h"
 
 const ObjectClass *const object_classes[] = {
-    &PUBLICATION_CLASS, &PUBLISHED_TABLE_CLASS, &PUBLISHED_SCHEMA_CLASS, &POLICY_CLASS,  &EVENT_TRIGGER_CLASS,
-    &COLLATION_CLASS,   &LARGE_OBJECT_CLASS,    &TRIGGER_CLASS,          &ROUTINE_CLASS, &OPERATOR_CLASS,
-    &CAST_CLASS,        &EXTENSION_CLASS,       &STATISTICS_CLASS,       NULL,
+    &PUBLICATION_CLASS,
+    &PUBLISHED_TABLE_CLASS,
+    &PUBLISHED_SCHEMA_CLASS,
+    &POLICY_CLASS,
+    &EVENT_TRIGGER_CLASS,
+    &COLLATION_CLASS,
+    &LARGE_OBJECT_CLASS,
+    &TRIGGER_CLASS,
+    &ROUTINE_CLASS,
+    &OPERATOR_CLASS,
+    &CAST_CLASS,
+    &EXTENSION_CLASS,
+    &STATISTICS_CLASS,
+    &SEARCH_CONFIG_CLASS,
+    &DICTIONARY_CLASS,
+    NULL,
 };
 
 /* ---- classes ---- */

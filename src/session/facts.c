@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/rng.h"
+#include "catalog/objects/search.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
 #include "session/resources/sizing.h"
@@ -107,7 +108,10 @@ void facts_from_settings(Session *s)
     f->bytea_escape = setting_i64(v, SETTING_bytea_output) == 0;
     const Str monetary = setting_str(v, SETTING_lc_monetary);
     f->dollar_currency = monetary.len >= 5 && str_eq_ascii_nocase((Str){monetary.p, 5}, STR_LIT("en_US"));
-    f->text_search_config = ts_config_of_setting(setting_str(v, SETTING_default_text_search_config));
+    const Oid built_in = ts_config_of_setting(setting_str(v, SETTING_default_text_search_config));
+    if (built_in != 0 || f->text_search_config < OID_FIRST_NORMAL) { /* find_search_objects looks for a user's */
+        f->text_search_config = built_in;
+    }
     f->trigram_thresholds[TRIGRAM_WHOLE] = setting_real(v, SETTING_pg_trgm_similarity_threshold);
     f->trigram_thresholds[TRIGRAM_WORD] = setting_real(v, SETTING_pg_trgm_word_similarity_threshold);
     f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
@@ -339,6 +343,25 @@ Status facts_find_path(Session *s)
     return ST_OK;
 }
 
+/* ---- text search ---- */
+
+/* A default configuration that does not exist is an error only for the functions that need it. */
+static Status find_search_objects(Session *s)
+{
+    const Str setting = setting_str(s->settings, SETTING_default_text_search_config);
+    Oid config = 0;
+    TRY(catalog_search_objects(&s->cx, &s->view, &s->facts.search));
+    if (ts_config_of_setting(setting) != 0) {
+        return ST_OK;
+    }
+    TRY(catalog_search_config_named(&s->cx, &s->view, setting, &config));
+    if (config != s->facts.text_search_config) {
+        s->facts.text_search_config = config;
+        source_cache_clear(s);
+    }
+    return ST_OK;
+}
+
 Status facts_from_catalog(Session *s)
 {
     SessionPrivate *own = s->own;
@@ -348,6 +371,7 @@ Status facts_from_catalog(Session *s)
     TRY(find_role(s));
     const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
     TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */
+    TRY(s->view.database != 0 ? find_search_objects(s) : ST_OK);
     arena_rewind(&own->scratch, mark);
     own->definitions = definitions;
     own->settings_serial = settings_serial(s->settings); /* find_role may have put one */

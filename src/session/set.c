@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "catalog/objects/search.h"
 #include "session/access/setting_rights.h"
 #include "session/access/authors.h"
 #include "session/core.h"
@@ -52,15 +53,31 @@ static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
     return ST_OK;
 }
 
-static Status canonical_search_config(Session *s, Str *io_value, char buf[CANONICAL_BYTES])
+/* Any other name stays: it may be that of a user's configuration in the database where the value will be used. */
+static Status canonical_search_config(Str *io_value, char buf[CANONICAL_BYTES])
 {
     const char *name = ts_config_name(ts_config_of_setting(*io_value));
-    if (name == NULL) {
+    if (name != NULL) {
+        *io_value = (Str){buf, (size_t)snprintf(buf, CANONICAL_BYTES, "pg_catalog.%s", name)};
+    }
+    return ST_OK;
+}
+
+/* For SET. A user's configuration must exist, and gets its schema, so that the search path does not matter later. */
+static Status qualify_search_config(Session *s, Str *io_value)
+{
+    Str qualified = {0};
+    if (io_value->p == NULL || ts_config_of_setting(*io_value) != 0) {
+        return ST_OK;
+    }
+    TRY(session_prepare(s));
+    TRY(catalog_search_config_text(&s->cx, &s->view, *io_value, &qualified));
+    if (qualified.p == NULL) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
                        "invalid value for parameter \"default_text_search_config\": \"%.*s\"", (int)io_value->len,
                        io_value->p);
     }
-    *io_value = (Str){buf, (size_t)snprintf(buf, CANONICAL_BYTES, "pg_catalog.%s", name)};
+    *io_value = qualified;
     return ST_OK;
 }
 
@@ -70,7 +87,7 @@ Status setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL
         return as_of_canonical(s, io_value, buf);
     }
     if (io_value->p != NULL && setting_find(name) == SETTING_default_text_search_config) {
-        return canonical_search_config(s, io_value, buf);
+        return canonical_search_config(io_value, buf);
     }
     return io_value->p != NULL && setting_find(name) == SETTING_TimeZone ? canonical_zone(s, io_value, buf) : ST_OK;
 }
@@ -154,6 +171,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     }
     bool privileged;
     TRY(has_privilege(s, id, session_prepare, &privileged));
+    TRY(id == SETTING_default_text_search_config ? qualify_search_config(s, &value) : ST_OK);
     TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : setting_canonical(s, name, &value, buf));
     if (id == SETTING_role && names_a_role(value)) {
         TRY(session_prepare(s));

@@ -109,6 +109,7 @@ types_sources = files(
   'search/headline.c',
   'search/headline_options.c',
   'search/match.c',
+  'search/parser_fn.c',
   'search/query.c',
   'search/query_fn.c',
   'search/query_parse.c',

@@ -282,6 +282,8 @@ static const SrfDef srf_defs[] = {
     {.fn = 2947, .rows = snapshot_running_rows},
     {.fn = 5064, .rows = snapshot_running_rows},
     {.fn = 3322, .rows = ts_unnest_rows},
+    {.fn = 3713, .rows = ts_token_type_rows},
+    {.fn = 3714, .rows = ts_token_type_rows},
     {.fn = 3715, .rows = ts_parse_rows},
     {.fn = 3716, .rows = ts_parse_rows},
     {.fn = 3957, .rows = json_keys_rows},

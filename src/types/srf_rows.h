@@ -13,7 +13,8 @@ Status regexp_split_rows(FnCtx *fx, SrfState *state, const void *const *values);
 /* range/access.c */
 Status multirange_unnest_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
-/* search/document.c, search/vector_fn.c */
+/* search/parser_fn.c, search/vector_fn.c */
+Status ts_token_type_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status ts_parse_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status ts_unnest_rows(FnCtx *fx, SrfState *state, const void *const *values);
 

@@ -307,14 +307,3 @@ Status catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid t
     TRY(n > 0 ? cat_vector(cx, OID_TEXT, 1, conditions, sizeof *conditions, n, &sets[1].value) : ST_OK);
     return cat_set(cx, v, CAT_pg_extension, &row, sets, ARRAY_LEN(sets));
 }
-
-Status catalog_dictionary_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid)
-{
-    CatRow row = {0};
-    for (unsigned i = 0; row.values == NULL && i < (schema != 0 ? 1 : v->n_path); i++) {
-        const HeapValue key[] = {cat_str(name), cat_oid(schema != 0 ? schema : v->path[i])};
-        TRY(cat_find_one(cx, v, pg_ts_dict_dictname_index, key, ARRAY_LEN(key), &row));
-    }
-    *out_oid = row.values != NULL ? cat_get_oid(&row.values[pg_ts_dict_oid]) : 0;
-    return ST_OK;
-}

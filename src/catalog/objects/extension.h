@@ -19,7 +19,5 @@ STATUS catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
  */
 STATUS catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid table, Str condition);
 
-/* The row of pg_ts_dict with this name; 0 = none. Schema 0: along the search path. */
-STATUS catalog_dictionary_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid);
 
 #endif

@@ -5,6 +5,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/large_object.h"
+#include "catalog/objects/search.h"
 #include "catalog/prepared.h"
 #include "catalog/shard/whole.h"
 #include "types/extensions/extension.h"
@@ -220,6 +221,7 @@ STATUS catalog_view_init(Ctx *cx, Catalog *c, Oid database, Oid role, CatView *o
     u64map_init(&out_view->local, c->budget);
     u64map_init(&out_view->new_labels, c->budget);
     u64map_init(&out_view->dropped_columns, c->budget);
+    u64map_init(&out_view->former_search, c->budget);
     return database == 0 ? ST_OK : database_get(cx, c, database, &out_view->db);
 }
 
@@ -230,6 +232,8 @@ void catalog_view_done(CatView *v)
     u64map_done(&v->local);
     u64map_done(&v->new_labels);
     u64map_done(&v->dropped_columns);
+    search_release(v, true);
+    u64map_done(&v->former_search);
 }
 
 void catalog_view_begin(CatView *v, Txn *t)
@@ -255,6 +259,7 @@ static void view_ended(CatView *v)
     u64map_clear(&v->new_labels);
     u64map_clear(&v->dropped_columns);
     large_objects_forget(v);
+    search_release(v, false);
     v->txn = NULL;
 }
 

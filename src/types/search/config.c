@@ -1,7 +1,7 @@
 /*
- * types/search/config.c: the built-in configurations and dictionaries, which turn tokens into lexemes.
+ * types/search/config.c: configurations and dictionaries, which turn tokens into lexemes.
  *
- * Each language has one of both. Its dictionary drops stop words and stems the other words with Snowball. Tokens that
+ * Each language has a built-in one of both. Its dictionary drops stop words and stems the other words with Snowball. Tokens that
  * are no words are only put into lower case, by the locale of the database.
  */
 #include "types/search/config.h"
@@ -9,6 +9,7 @@
 #include <libstemmer.h>
 #include <stdlib.h>
 
+#include "base/rng.h"
 #include "types/array/array.h"
 #include "types/extensions/extension.h"
 #include "types/gen/stop_words.def"
@@ -17,26 +18,18 @@
 
 enum { STEMMED_BYTES_MAX = 1000 };
 
-struct TsLanguage {
-    const char *name;
-    Oid config, dictionary;
-    const Str *stop_words; /* sorted */
-    size_t n_stop_words;
-    bool ascii_is_english;
-};
-
 /* clang-format off */
-#define LANGUAGE(name, oid) {#name, oid, (oid) - 1, NULL, 0, false}
-#define WITH_STOP_WORDS(name, oid) {#name, oid, (oid) - 1, stop_words_##name, ARRAY_LEN(stop_words_##name), false}
+#define LANGUAGE(name, oid) {#name, oid, (oid) - 1, NULL, 0, false, NULL}
+#define WITH_STOP_WORDS(name, oid) {#name, oid, (oid) - 1, stop_words_##name, ARRAY_LEN(stop_words_##name), false, NULL}
 static const TsLanguage LANGUAGES[] = {
-    {"simple", 3748, 3765, NULL, 0, false}, WITH_STOP_WORDS(english, 13164),
+    {"simple", 3748, 3765, NULL, 0, false, NULL}, WITH_STOP_WORDS(english, 13164),
     LANGUAGE(arabic, 13152), LANGUAGE(armenian, 13154), LANGUAGE(basque, 13156), LANGUAGE(catalan, 13158),
     WITH_STOP_WORDS(danish, 13160), WITH_STOP_WORDS(dutch, 13162), WITH_STOP_WORDS(finnish, 13166),
     WITH_STOP_WORDS(french, 13168), WITH_STOP_WORDS(german, 13170), LANGUAGE(greek, 13172),
-    {"hindi", 13174, 13173, NULL, 0, true}, WITH_STOP_WORDS(hungarian, 13176), LANGUAGE(indonesian, 13178),
+    {"hindi", 13174, 13173, NULL, 0, true, NULL}, WITH_STOP_WORDS(hungarian, 13176), LANGUAGE(indonesian, 13178),
     LANGUAGE(irish, 13180), WITH_STOP_WORDS(italian, 13182), LANGUAGE(lithuanian, 13184),
     WITH_STOP_WORDS(nepali, 13186), WITH_STOP_WORDS(norwegian, 13188), WITH_STOP_WORDS(portuguese, 13190),
-    LANGUAGE(romanian, 13192), {"russian", 13194, 13193, stop_words_russian, ARRAY_LEN(stop_words_russian), true},
+    LANGUAGE(romanian, 13192), {"russian", 13194, 13193, stop_words_russian, ARRAY_LEN(stop_words_russian), true, NULL},
     LANGUAGE(serbian, 13196), WITH_STOP_WORDS(spanish, 13198), WITH_STOP_WORDS(swedish, 13200), LANGUAGE(tamil, 13202),
     WITH_STOP_WORDS(turkish, 13204), LANGUAGE(yiddish, 13206),
 };
@@ -48,11 +41,6 @@ static const TsLanguage *const SIMPLE = &LANGUAGES[0], *const ENGLISH = &LANGUAG
 static Oid oid_of(Oid reg_type, const TsLanguage *language)
 {
     return reg_type == OID_REGCONFIG ? language->config : language->dictionary;
-}
-
-static const char *suffix_of(Oid reg_type, const TsLanguage *language)
-{
-    return reg_type == OID_REGCONFIG || language == SIMPLE ? "" : "_stem";
 }
 
 static const TsLanguage *language_of(Oid reg_type, Oid object)
@@ -69,27 +57,6 @@ const char *ts_config_name(Oid config)
 {
     const TsLanguage *language = language_of(OID_REGCONFIG, config);
     return language != NULL ? language->name : NULL;
-}
-
-bool ts_put_name(Oid reg_type, Oid object, StrBuf *out)
-{
-    const TsLanguage *language = language_of(reg_type, object);
-    if (language != NULL) {
-        strbuf_printf(out, "%s%s", language->name, suffix_of(reg_type, language));
-    }
-    return language != NULL;
-}
-
-Oid ts_find_name(Oid reg_type, Str name)
-{
-    for (const TsLanguage *l = LANGUAGES; l < LANGUAGES + ARRAY_LEN(LANGUAGES); l++) {
-        const size_t len = strlen(l->name);
-        if (name.len >= len && memcmp(name.p, l->name, len) == 0 &&
-            str_eq((Str){name.p + len, name.len - len}, str_from(suffix_of(reg_type, l)))) {
-            return oid_of(reg_type, l);
-        }
-    }
-    return 0;
 }
 
 static bool is_identifier(Str text, const char *name)
@@ -114,9 +81,146 @@ Oid ts_config_of_setting(Str value)
     return 0;
 }
 
+const char *ts_token_alias(unsigned type, const char **out_description)
+{
+    static const char *const names[TS_TOKEN_TYPES][2] = {
+        {"asciiword", "Word, all ASCII"},
+        {"word", "Word, all letters"},
+        {"numword", "Word, letters and digits"},
+        {"email", "Email address"},
+        {"url", "URL"},
+        {"host", "Host"},
+        {"sfloat", "Scientific notation"},
+        {"version", "Version number"},
+        {"hword_numpart", "Hyphenated word part, letters and digits"},
+        {"hword_part", "Hyphenated word part, all letters"},
+        {"hword_asciipart", "Hyphenated word part, all ASCII"},
+        {"blank", "Space symbols"},
+        {"tag", "XML tag"},
+        {"protocol", "Protocol head"},
+        {"numhword", "Hyphenated word, letters and digits"},
+        {"asciihword", "Hyphenated word, all ASCII"},
+        {"hword", "Hyphenated word, all letters"},
+        {"url_path", "URL path"},
+        {"file", "File or path name"},
+        {"float", "Decimal notation"},
+        {"int", "Signed integer"},
+        {"uint", "Unsigned integer"},
+        {"entity", "XML entity"},
+    };
+    ASSERT(type >= 1 && type <= TS_TOKEN_TYPES);
+    *out_description = names[type - 1][1];
+    return names[type - 1][0];
+}
+
+/* ---- the objects of users ---- */
+
+static const TsLanguage *language_named(Str name)
+{
+    for (const TsLanguage *l = ENGLISH; l < LANGUAGES + ARRAY_LEN(LANGUAGES); l++) {
+        if (str_eq_ascii_nocase(name, str_from(l->name))) {
+            return l;
+        }
+    }
+    return NULL;
+}
+
+static Status needs_file(Error *err, const char *kind, Str value)
+{
+    const Status st =
+        err_set(err, ST_FEATURE_NOT_SUPPORTED, "%s file \"%.*s\" is not supported", kind, (int)value.len, value.p);
+    err_detail(err, "Only the built-in lists exist; no file is read.");
+    return st;
+}
+
+Status ts_dictionary_option(Oid template, Str name, Str value, Error *err, TsDictionary *io_dictionary)
+{
+    const TsLanguage *language = language_named(value);
+    if (template == OID_UNACCENT_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("rules"))) {
+        io_dictionary->removes_accents = true;
+        return str_eq(value, STR_LIT("unaccent")) ? ST_OK : needs_file(err, "rules", value);
+    }
+    if (template != OID_UNACCENT_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("stopwords"))) {
+        io_dictionary->stop_words = language;
+        return language != NULL && language->n_stop_words > 0 ? ST_OK : needs_file(err, "stop-word", value);
+    }
+    if (template == OID_TS_SNOWBALL_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("language"))) {
+        io_dictionary->stemmer = language;
+        return language != NULL ? ST_OK
+                                : err_set(err, ST_UNDEFINED_OBJECT,
+                                          "no Snowball stemmer available for language \"%.*s\" and encoding \"UTF8\"",
+                                          (int)value.len, value.p);
+    }
+    if (template == OID_TS_SIMPLE_TEMPLATE && str_eq_ascii_nocase(name, STR_LIT("accept"))) {
+        static const char *const words[] = {"false", "true", "off", "on", "0", "1"};
+        for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+            if (str_eq_ascii_nocase(value, str_from(words[i]))) {
+                io_dictionary->accepts = i % 2 != 0;
+                return ST_OK;
+            }
+        }
+        return err_set(err, ST_SYNTAX_ERROR, "accept requires a Boolean value");
+    }
+    return err_set(err, ST_INVALID_PARAMETER_VALUE, "unrecognized %s parameter: \"%.*s\"",
+                   template == OID_TS_SIMPLE_TEMPLATE  ? "simple dictionary"
+                   : template == OID_UNACCENT_TEMPLATE ? "Unaccent"
+                                                       : "Snowball",
+                   (int)name.len, name.p);
+}
+
+static int compare_to_config(const void *oid, const void *config)
+{
+    const Oid a = *(const Oid *)oid, b = ((const TsLanguage *)config)->config;
+    return (a > b) - (a < b);
+}
+
+static int compare_to_dictionary(const void *oid, const void *dictionary)
+{
+    const Oid a = *(const Oid *)oid, b = ((const TsDictionary *)dictionary)->oid;
+    return (a > b) - (a < b);
+}
+
+const TsLanguage *ts_users_config(const TsLookup *lookup, Oid config)
+{
+    return lookup != NULL ? bsearch(&config, lookup->configs, lookup->n_configs, sizeof(TsLanguage), compare_to_config)
+                          : NULL;
+}
+
+static uint64_t hash_dictionaries(uint64_t hash, TsDictionaries all)
+{
+    for (uint32_t i = 0; i < all.n; i++) {
+        const TsDictionary *d = &all.v[i];
+        hash = mix64(hash ^ ((uint64_t)d->oid << 2 | (uint64_t)d->removes_accents << 1 | d->accepts));
+        hash = mix64(hash ^ (d->stop_words != NULL ? d->stop_words->config : 0));
+        hash = mix64(hash ^ (d->stemmer != NULL ? d->stemmer->config : 0));
+    }
+    return mix64(hash + 1);
+}
+
+uint64_t ts_lookup_hash(const TsLookup *lookup)
+{
+    uint64_t hash = lookup != NULL ? hash_dictionaries(0, lookup->dictionaries) : 0;
+    for (uint32_t i = 0; lookup != NULL && i < lookup->n_configs; i++) {
+        for (unsigned type = 1; type <= TS_TOKEN_TYPES; type++) {
+            hash = hash_dictionaries(hash, lookup->configs[i].map[type]);
+        }
+    }
+    return hash;
+}
+
+static const TsLookup *lookup_of(const FnCtx *fx)
+{
+    return fx->facts != NULL ? fx->facts->search : NULL;
+}
+
+static const TsLanguage *config_of(const FnCtx *fx, Oid config)
+{
+    return config < OID_FIRST_NORMAL ? language_of(OID_REGCONFIG, config) : ts_users_config(lookup_of(fx), config);
+}
+
 static Status find_language(FnCtx *fx, Oid reg_type, Oid object, const TsLanguage **out)
 {
-    *out = language_of(reg_type, object);
+    *out = reg_type == OID_REGCONFIG ? config_of(fx, object) : language_of(reg_type, object);
     if (*out == NULL) {
         (void)err_set(fx->cx->err, ST_UNDEFINED_OBJECT, "text search %s with OID %u does not exist",
                       reg_type == OID_REGCONFIG ? "configuration" : "dictionary", object);
@@ -127,7 +231,7 @@ static Status find_language(FnCtx *fx, Oid reg_type, Oid object, const TsLanguag
 
 Status ts_default_language(FnCtx *fx, const TsLanguage **out)
 {
-    *out = language_of(OID_REGCONFIG, fx->facts->text_search_config);
+    *out = config_of(fx, fx->facts->text_search_config);
     if (*out == NULL) {
         (void)err_set(fx->cx->err, ST_UNDEFINED_OBJECT,
                       "the text search configuration in default_text_search_config does not exist");
@@ -182,8 +286,10 @@ static int compare_words(const void *a, const void *b)
     return str_cmp(*(const Str *)a, *(const Str *)b);
 }
 
-static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)
+/* out->p is NULL for a word that the dictionary does not know, and *out is empty for a stop word. */
+static Status normalize(TsCall *c, const TsDictionary *d, Str word, Str *out)
 {
+    const TsLanguage *stop = d->stop_words;
     StrView lower;
     TRY(collator_lower(c->fx->cx, fn_locale(c->fx), c->fx->arena, word, &lower));
     *out = strview_str(&lower);
@@ -192,22 +298,63 @@ static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)
         TRY(out->p != NULL ? ST_OK : ctx_nomem(c->fx->cx, sizeof lower.inl));
     }
     out->len = utf8_clip(out->p, out->len, MAX(word.len, TS_LEXEME_BYTES_MAX));
-    if (language->n_stop_words > 0 &&
-        bsearch(out, language->stop_words, language->n_stop_words, sizeof(Str), compare_words) != NULL) {
+    if (stop != NULL && stop->n_stop_words > 0 &&
+        bsearch(out, stop->stop_words, stop->n_stop_words, sizeof(Str), compare_words) != NULL) {
         out->len = 0;
     }
-    return language != SIMPLE && out->len > 0 && out->len <= STEMMED_BYTES_MAX ? stem(c, language, out) : ST_OK;
+    if (!d->accepts && out->len > 0) {
+        *out = (Str){NULL, 0};
+    }
+    return d->stemmer != NULL && out->len > 0 && out->len <= STEMMED_BYTES_MAX ? stem(c, d->stemmer, out) : ST_OK;
 }
 
-bool ts_is_indexed(const TsToken *token)
+static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)
 {
-    return token->type != TOKEN_BLANK && token->type != TOKEN_TAG && token->type != TOKEN_PROTOCOL &&
-           token->type != TOKEN_ENTITY && token->text.len <= TS_LEXEME_BYTES_MAX;
+    const TsDictionary d = {.stop_words = language, .stemmer = language != SIMPLE ? language : NULL, .accepts = true};
+    return normalize(c, &d, word, out);
+}
+
+/* out->p is NULL for a word without accents. */
+static Status remove_accents(TsCall *c, Str word, Str *out)
+{
+    StrBuf plain;
+    strbuf_init(&plain, c->fx->cx->budget);
+    Status st = unaccent_text(c->fx->cx, word, &plain);
+    *out = (Str){NULL, 0};
+    if (st == ST_OK && !str_eq(strbuf_str(&plain), word)) {
+        *out = (Str){plain.failed ? NULL : arena_strndup(c->fx->arena, plain.len > 0 ? plain.p : "", plain.len),
+                     plain.len};
+        st = out->p != NULL ? ST_OK : ctx_nomem(c->fx->cx, plain.len);
+    }
+    strbuf_done(&plain);
+    return st;
+}
+
+static Status ask_in_turn(TsCall *c, TsDictionaries dictionaries, Str word, Str *out)
+{
+    for (const TsDictionary *d = dictionaries.v;
+         dictionaries.n > 0 && d < dictionaries.v + dictionaries.n && out->p == NULL; d++) {
+        Str plain = {NULL, 0};
+        TRY(d->removes_accents ? remove_accents(c, word, &plain) : normalize(c, d, word, out));
+        word = plain.p != NULL ? (Str){plain.p, utf8_clip(plain.p, plain.len, TS_LEXEME_BYTES_MAX)} : word;
+    }
+    return ST_OK;
 }
 
 Status ts_lexeme(TsCall *c, const TsLanguage *language, const TsToken *token, Str *out)
 {
+    *out = (Str){NULL, 0};
+    if (token->text.len > TS_LEXEME_BYTES_MAX) {
+        return ST_OK;
+    }
+    if (language->map != NULL) {
+        return ask_in_turn(c, language->map[token->type], token->text, out);
+    }
     switch (token->type) {
+    case TOKEN_BLANK:
+    case TOKEN_TAG:
+    case TOKEN_PROTOCOL:
+    case TOKEN_ENTITY: return ST_OK;
     case TOKEN_ASCII_WORD:
     case TOKEN_ASCII_COMPOUND:
     case TOKEN_ASCII_PART: return look_up(c, language->ascii_is_english ? ENGLISH : language, token->text, out);
@@ -224,11 +371,10 @@ Status ts_add_text(TsCall *c, const TsLanguage *language, Str text, uint32_t *io
     TsToken token;
     TRY(ts_next_token(&tokens, &token));
     while (token.type != TOKEN_NONE) {
-        if (ts_is_indexed(&token)) {
-            TsWord word = {.position = ++*io_position};
-            TRY(ts_lexeme(c, language, &token, &word.lexeme));
-            TRY(word.lexeme.len > 0 ? TS_ADD(c->fx, words, word) : ST_OK);
-        }
+        TsWord word = {.weight = 0};
+        TRY(ts_lexeme(c, language, &token, &word.lexeme));
+        word.position = *io_position += word.lexeme.p != NULL;
+        TRY(word.lexeme.len > 0 ? TS_ADD(c->fx, words, word) : ST_OK);
         TRY(ts_next_token(&tokens, &token));
     }
     return ST_OK;
@@ -248,29 +394,25 @@ static Status give_lexeme(TsCall *c, Str lexeme)
     return ST_OK;
 }
 
-/* The dictionary of the extension unaccent does not know a word without accents. */
-static Status lexize_unaccent(TsCall *c)
-{
-    StrBuf plain;
-    strbuf_init(&plain, c->fx->cx->budget);
-    Status st = unaccent_text(c->fx->cx, ts_arg(c, 1), &plain);
-    st = st == ST_OK && plain.failed ? ctx_nomem(c->fx->cx, plain.len) : st;
-    c->result = (Str){NULL, 0};
-    st = st == ST_OK && !str_eq(strbuf_str(&plain), ts_arg(c, 1)) ? give_lexeme(c, strbuf_str(&plain)) : st;
-    strbuf_done(&plain);
-    return st;
-}
-
 TS_FUNCTION(lexize)
 {
+    const Oid oid = (Oid)ts_int_arg(c, 0);
+    const TsLookup *users = lookup_of(c->fx);
+    const TsDictionary *d = users != NULL ? bsearch(&oid, users->dictionaries.v, users->dictionaries.n,
+                                                    sizeof(TsDictionary), compare_to_dictionary)
+                                          : NULL;
     const TsLanguage *language = NULL;
     Str lexeme = {0};
-    if ((Oid)ts_int_arg(c, 0) == OID_UNACCENT_DICTIONARY) {
-        return lexize_unaccent(c);
+    if (oid == OID_UNACCENT_DICTIONARY || (d != NULL && d->removes_accents)) {
+        TRY(remove_accents(c, ts_arg(c, 1), &lexeme));
+    } else if (d != NULL) {
+        TRY(normalize(c, d, ts_arg(c, 1), &lexeme));
+    } else {
+        TRY(find_language(c->fx, OID_REGDICTIONARY, oid, &language));
+        TRY(look_up(c, language, ts_arg(c, 1), &lexeme));
     }
-    TRY(find_language(c->fx, OID_REGDICTIONARY, (Oid)ts_int_arg(c, 0), &language));
-    TRY(look_up(c, language, ts_arg(c, 1), &lexeme));
-    return give_lexeme(c, lexeme);
+    c->result = (Str){NULL, 0};
+    return lexeme.p != NULL ? give_lexeme(c, lexeme) : ST_OK;
 }
 
 TS_FUNCTION(current_config)

@@ -6,7 +6,7 @@
 #include "types/search/search.h"
 #include "types/srf_rows.h"
 
-enum { PARSED_POSITIONS_MAX = TS_POSITIONS_MAX - 1, DEFAULT_PARSER = 3722 };
+enum { PARSED_POSITIONS_MAX = TS_POSITIONS_MAX - 1 };
 
 static Status vector_of_text(TsCall *c, const TsLanguage *language, Str text, Str *out)
 {
@@ -174,34 +174,6 @@ TS_FUNCTION(text_matches)
 TS_FUNCTION(texts_match)
 {
     return match_text(c, true);
-}
-
-/* ---- ts_parse ---- */
-
-static bool is_default_parser(const ValueType *t, const void *value)
-{
-    if (t->phys != P_STR) {
-        return *(const Oid *)value == DEFAULT_PARSER;
-    }
-    const Str name = strview_str(value);
-    return str_eq_ascii_nocase(name, STR_LIT("default")) || str_eq_ascii_nocase(name, STR_LIT("pg_catalog.default"));
-}
-
-Status ts_parse_rows(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    TsTokenizer tokens = {.fx = fx, .text = strview_str(values[1])};
-    TsToken token;
-    if (!is_default_parser(&fx->call->args[0], values[0])) {
-        return err_set(fx->cx->err, ST_UNDEFINED_OBJECT, "text search parser does not exist");
-    }
-    TRY(ts_next_token(&tokens, &token));
-    while (token.type != TOKEN_NONE) {
-        const int32_t type = (int32_t)token.type;
-        const StrView text = strview_make(token.text.p, (uint32_t)token.text.len);
-        TRY(srf_add(fx, state, (const void *[]){&type, &text}));
-        TRY(ts_next_token(&tokens, &token));
-    }
-    return ST_OK;
 }
 
 KERNEL_LIST(search_document_kernel_list, TS_CONFIG_ROWS("to_tsvector", k_from_text),

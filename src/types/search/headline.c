@@ -56,8 +56,8 @@ static Status read_text(TsCall *c, const TsLanguage *language, Str text, Headlin
     TRY(ts_next_token(&tokens, &token));
     while (token.type != TOKEN_NONE) {
         Str lexeme = {0};
-        position += ts_is_indexed(&token);
-        TRY(ts_is_indexed(&token) ? ts_lexeme(c, language, &token, &lexeme) : ST_OK);
+        TRY(ts_lexeme(c, language, &token, &lexeme));
+        position += lexeme.p != NULL;
         TRY(token.text.len <= TS_LEXEME_BYTES_MAX ? add_token(h, &token, lexeme, position) : ST_OK);
         TRY(ts_next_token(&tokens, &token));
     }

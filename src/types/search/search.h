@@ -282,8 +282,8 @@ STATUS ts_next_token(TsTokenizer *t, TsToken *out);
 /* Of a call whose first argument may be a regconfig; *out_next is the argument after that one. */
 STATUS ts_call_language(const TsCall *c, const TsLanguage **out, unsigned *out_next);
 STATUS ts_default_language(FnCtx *fx, const TsLanguage **out);
-bool ts_is_indexed(const TsToken *token); /* it takes a position, and has a lexeme unless it is a stop word */
-STATUS ts_lexeme(TsCall *c, const TsLanguage *language, const TsToken *token, Str *out); /* empty for a stop word */
+/* out->p is NULL if the token takes no position. A stop word takes one, and has an empty lexeme. */
+STATUS ts_lexeme(TsCall *c, const TsLanguage *language, const TsToken *token, Str *out);
 /* Adds the lexemes of a text, at the positions after *io_position. */
 STATUS ts_add_text(TsCall *c, const TsLanguage *language, Str text, uint32_t *io_position, TsWords *words);
 void ts_free_stemmers(TsCall *c);
