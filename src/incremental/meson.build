@@ -4,6 +4,7 @@ incremental_sources = files(
   'delta/groups.c',
   'delta/rows.c',
   'delta/term.c',
+  'delta/unmatched.c',
   'live/live.c',
   'live/result.c', 'live/wording.c',
   'part.c',

@@ -83,14 +83,15 @@ class Queries:
         for _ in range(self.rng.choice([0, 0, 1, 1, 2])):
             other, more = self.item(depth)
             operator = self.rng.choice(["=", "=", "=", "=", "<", "IS NOT DISTINCT FROM"])
-            text += f" JOIN {other} ON {self.integer(columns)} {operator} {self.integer(more)}"
+            kind = self.rng.choice(["", "", "LEFT", "RIGHT", "FULL" if operator == "=" else "LEFT"])
+            text += f" {kind} JOIN {other} ON {self.integer(columns)} {operator} {self.integer(more)}"
             columns = {**columns, **more}
         return text + (f" WHERE {self.condition(columns)}" if self.rng.random() < 0.4 else ""), columns
 
     def aggregate(self, columns: Columns) -> str:
         name = self.rng.choice(list(columns))
         function = self.rng.choice(["count", "min", "max"] + ["sum", "avg"] * (columns[name] != "text"))
-        call = "count(*)" if self.rng.random() < 0.2 else f"{function}({name})"
+        call = "count(*)" if self.rng.random() < 0.2 else f"{function}({'DISTINCT ' * (self.rng.random() < 0.25)}{name})"
         return call + (f" FILTER (WHERE {self.condition(columns)})" if self.rng.random() < 0.15 else "")
 
     def query(self, depth: int) -> tuple[str, Columns]:
@@ -114,8 +115,8 @@ class Queries:
 
 
 def random_query(rng: random.Random) -> str:
-    """Of at most eight tables: a change of more at once is answered by a rebuild."""
-    while len(re.findall(r" [abp] r\d", query := Queries(rng).query(1)[0])) > 8:
+    """Of at most eight leaves (FULL makes two): a change of more at once is answered by a rebuild."""
+    while len(re.findall(r" [abp] r\d|LEFT|RIGHT|FU|LL JOIN|\(DISTINCT", query := Queries(rng).query(1)[0])) > 8:
         pass
     return query
 

@@ -79,7 +79,7 @@ def follows_without_being_asked() -> None:
 def refusals_name_the_construct() -> None:
     c = fresh("CREATE UNLOGGED TABLE u (k int); CREATE VIEW w AS SELECT * FROM t LIMIT 1")
     for query, construct in {
-            "SELECT a.k FROM t a LEFT JOIN t b USING (k)": "an outer join",
+            "SELECT a.k FROM t a, LATERAL (SELECT a.k + g FROM t) b": "LATERAL",
             "SELECT k FROM t ORDER BY k": "ORDER BY",
             "SELECT * FROM w": "LIMIT",
             "SELECT k, now() FROM t": "function now",
@@ -90,7 +90,7 @@ def refusals_name_the_construct() -> None:
             "SELECT k FROM t UNION SELECT g FROM t": "UNION without ALL",
             "SELECT k FROM t EXCEPT SELECT g FROM t": "EXCEPT",
             "SELECT DISTINCT ON (g) k FROM t": "DISTINCT ON",
-            "SELECT count(DISTINCT g) FROM t": "DISTINCT in an aggregate",
+            "SELECT sum(g ORDER BY k) FROM t": "ORDER BY in an aggregate",
             "SELECT array_agg(g) FROM t": "array_agg",
             "SELECT g FROM t GROUP BY ROLLUP (g)": "grouping sets",
             "SELECT generate_series(1, k) FROM t": "set-returning",

@@ -43,7 +43,9 @@ static Status fill(Delta *d, const DeltaSink *sink)
 {
     const DeltaShape *shape = d->query->shape;
     for (uint32_t i = 0; i < shape->n_leaves; i++) {
-        TRY(delta_is_grouping(&shape->leaves[i]) ? groups_fill(d, i) : ST_OK);
+        if (delta_is_grouping(&shape->leaves[i])) {
+            TRY(shape->leaves[i].outer_join != NULL ? unmatched_fill(d, i) : groups_fill(d, i));
+        }
     }
     return delta_run_region(d, &shape->result, NULL, 0, d->query->result, sink);
 }
@@ -200,7 +202,10 @@ static Status advance(Delta *d, const DeltaEvents *events, RowMap *io_change)
     const DeltaShape *shape = d->query->shape;
     TRY(read_events(d, events));
     for (uint32_t i = 0; i < shape->n_leaves; i++) {
-        if (delta_is_grouping(&shape->leaves[i])) {
+        if (shape->leaves[i].outer_join != NULL) {
+            ASSERT(!events->resumes); /* only live queries do, and they have no outer joins */
+            TRY(unmatched_advance(d, i));
+        } else if (delta_is_grouping(&shape->leaves[i])) {
             TRY(events->resumes ? groups_fill_before(d, i) : ST_OK);
             TRY(d->changed != 0 ? groups_advance(d, i) : ST_OK);
         }

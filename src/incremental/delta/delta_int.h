@@ -52,6 +52,11 @@ STATUS groups_advance(Delta *d, uint32_t leaf);
 /* Fills inputs[INPUT_PRESENT + leaf] from the store. */
 STATUS groups_list(Delta *d, uint32_t leaf);
 
+/* ---- unmatched.c: as groups_fill and groups_advance, for the leaves of outer joins ---- */
+
+STATUS unmatched_fill(Delta *d, uint32_t leaf);
+STATUS unmatched_advance(Delta *d, uint32_t leaf);
+
 /* ---- accumulator.c: aggregates whose rows can be taken back, in any order ---- */
 
 typedef struct Accumulator {

@@ -9,10 +9,12 @@
 #include "base/rng.h"
 #include "bind/walk.h"
 #include "catalog/shard/placement.h"
+#include "catalog/upgrade/upgrade.h"
 #include "os/thread.h"
 #include "incremental/projection/projection_int.h"
 #include "types/text/collator.h"
 #include "types/user_fn.h"
+#include "types/search/config.h"
 
 enum { CONSUMER_NAME_BYTES = 24 };
 
@@ -187,6 +189,11 @@ static Status stamp_function(Work *w, Oid function)
     return ST_OK;
 }
 
+static bool names_search_object(const Expr *e)
+{
+    return e->type.oid == OID_REGCONFIG || e->type.oid == OID_REGDICTIONARY;
+}
+
 static ExprVisit stamp_call(void *arg, const Expr *e)
 {
     FunctionWalk *walk = arg;
@@ -194,6 +201,10 @@ static ExprVisit stamp_call(void *arg, const Expr *e)
         e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF
             ? user_fn(e->u.call->call.fn)
             : NULL;
+    if (expr_is_const(e) ? !expr_is_null_const(e) && names_search_object(e) && (Oid)e->u.value->i32 >= OID_FIRST_NORMAL
+                         : names_search_object(e)) {
+        walk->work->functions = mix64(walk->work->functions ^ ts_lookup_hash(walk->work->session->facts.search));
+    }
     if (u != NULL && walk->failed == ST_OK) {
         walk->failed = stamp_function(walk->work, u->quantified != NULL ? u->quantified->oid : u->row.oid);
     }
@@ -311,10 +322,13 @@ static Status analyse(Work *w, const LogicalStatement *query)
     if (w->shape->obstacle != NULL) {
         const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "an incremental materialized view cannot use %s",
                                   w->shape->obstacle);
-        err_hint(&s->error, "It can use immutable expressions, filters, inner joins, UNION ALL, DISTINCT, and GROUP BY "
+        err_hint(&s->error, "It can use immutable expressions, filters, joins, UNION ALL, DISTINCT, and GROUP BY "
                             "with count, sum, avg, min and max.");
         return st;
     }
+    TRY(w->shape->needs_format_4
+            ? catalog_require_format(s->view.catalog, 4, "the query of incremental view", w->view->name, &s->error)
+            : ST_OK);
     TRY(stamp_functions(w, query->query));
     return delta_tables(&s->cx, query, w->view->oid, &w->tables, &w->n_tables);
 }

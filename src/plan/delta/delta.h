@@ -9,9 +9,13 @@
  * So each term is the query itself with some of its tables replaced by their changes. The other tables stay plain
  * scans, for which the planner uses indexes as always. Grouping is not linear: it ends a region and keeps state.
  *
+ * An outer join is the inner join plus the rows of a preserved side that have no partner. Those rows are a leaf, whose state counts
+ * the partners. Only their change comes from that state: a term in which nothing below the join is replaced runs the join as it is.
+ *
  * Terms
- *   region    a tree of filters, projections, inner joins and UNION ALL, with the expressions wanted from its rows
- *   leaf      where a region ends below: a table scan, or a grouping (GROUP BY, DISTINCT) over a region of its own
+ *   region    a tree of filters, projections, joins and UNION ALL, with the expressions wanted from its rows
+ *   leaf      where a region ends below: a table scan, a grouping (GROUP BY, DISTINCT) over a region of its own, or
+ *             the unmatched rows of one side of an outer join
  *   term      a set of leaves of one region that are replaced by their changes; the empty set is the region itself
  *
  * Everything lives in b->arena, and shares unchanged subtrees with the statement.
@@ -43,8 +47,12 @@ typedef struct DeltaLeaf {
     DeltaRegion input;
     uint32_t n_keys, n_aggregates;
     const DeltaAggregate *aggregates;
+    /* Of unmatched rows. `input` is then the side, `matches` has a row of the side for each pair, and `node` has the side's columns. */
+    const Logical *outer_join;
+    DeltaRegion matches;
 } DeltaLeaf;
 
+/* Does it keep state? That includes unmatched rows. */
 static inline bool delta_is_grouping(const DeltaLeaf *leaf)
 {
     return leaf->node->kind != LOGICAL_SCAN;
@@ -56,12 +64,14 @@ typedef struct DeltaShape {
     DeltaRegion result;
     DeltaLeaf leaves[DELTA_LEAVES_MAX]; /* a grouping stands behind the leaves of its input */
     uint32_t n_leaves;
+    bool needs_format_4;  /* earlier programs refuse the query */
+    ColumnId next_column; /* that neither the statement nor the regions use */
     uint64_t stamp; /* a hash of what the query computes, the same after a restart; names do not count */
 } DeltaShape;
 
 typedef enum DeltaUse {
     DELTA_STORED,     /* the result outlives the session */
-    DELTA_IN_SESSION, /* ORDER BY is allowed, and current_user and settings count as constants */
+    DELTA_IN_SESSION, /* ORDER BY is allowed but no outer join, and current_user and settings count as constants */
 } DeltaUse;
 
 STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use, DeltaShape **out_shape);

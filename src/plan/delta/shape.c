@@ -52,6 +52,13 @@ static bool is_fixed_in_session(const Expr *e)
            expr_is_const(e->args[0]);
 }
 
+/* With a zone as its third argument, date_trunc does not read the session's. PostgreSQL 16 declares it immutable. */
+static bool is_immutable(const FnRow *fn)
+{
+    enum { DATE_TRUNC_IN_ZONE = 1284 };
+    return fn->volatility == 'i' || fn->oid == DATE_TRUNC_IN_ZONE;
+}
+
 static Status check_immutable(const Shaper *s, const Expr *e)
 {
     if (expr_volatility(e) == 'i' || (s->use == DELTA_IN_SESSION && is_fixed_in_session(e))) {
@@ -61,10 +68,11 @@ static Status check_immutable(const Shaper *s, const Expr *e)
         return err_set(s->b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     const FnRow *fn = function_of(e);
-    if (fn != NULL && fn->volatility != 'i') {
+    if (fn != NULL && !is_immutable(fn)) {
         return obstacle(s, arena_printf(s->b->arena, "function %s, which is not immutable", fn->name));
     }
-    bool inherited = false;
+    bool inherited = fn != NULL && fn->volatility != 'i';
+    s->shape->needs_format_4 |= inherited;
     for (uint32_t i = 0; i < e->nargs && e->kind != EXPR_SESSION; i++) {
         inherited |= expr_volatility(e->args[i]) != 'i';
         TRY(check_immutable(s, e->args[i]));
@@ -170,8 +178,9 @@ static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggre
 {
     static const char *const names[] = {
         [DELTA_COUNT] = "count", [DELTA_SUM] = "sum", [DELTA_AVG] = "avg", [DELTA_MIN] = "min", [DELTA_MAX] = "max"};
-    if (a->distinct || a->norder > 0) {
-        return obstacle(s, a->distinct ? "DISTINCT in an aggregate" : "ORDER BY in an aggregate");
+    s->shape->needs_format_4 |= a->distinct;
+    if (a->norder > 0) {
+        return obstacle(s, "ORDER BY in an aggregate");
     }
     for (size_t i = 0; i < ARRAY_LEN(names) && (a->fn->flags & FN_USER) == 0; i++) {
         if (strcmp(a->fn->name, names[i]) == 0) {
@@ -198,6 +207,85 @@ static Status aggregate_argument(const Shaper *s, const Expr *call, const Expr *
     return ST_OK;
 }
 
+static Status add_distinct(const Shaper *s, const Logical *l)
+{
+    DeltaLeaf leaf = {.node = l, .input.root = l->left, .n_keys = l->columns.n};
+    TRY(l->u.distinct.on.n == 0 ? ST_OK : obstacle(s, "DISTINCT ON"));
+    TRY(column_exprs(s, &l->columns, &leaf.input.outputs));
+    TRY(check_keys(s, leaf.input.outputs.v, leaf.n_keys));
+    return add_leaf(s, &leaf);
+}
+
+static Status copy_node(const Shaper *s, const Logical *like, Logical **out)
+{
+    *out = arena_copy(s->b->arena, like, sizeof *like);
+    if (*out == NULL) {
+        (void)ctx_nomem(s->b->cx, sizeof *like);
+        return ST_OUT_OF_MEMORY;
+    }
+    return ST_OK;
+}
+
+/* The result has new columns, and its own copy of `v`. */
+static Status project(const Shaper *s, Logical *child, const Expr *const *v, uint32_t n, Logical **out)
+{
+    const Expr **exprs = arena_copy(s->b->arena, v, n * sizeof *v);
+    LogicalColumn *columns = ARENA_ARRAY(s->b->arena, LogicalColumn, n);
+    if (exprs == NULL || columns == NULL) {
+        (void)ctx_nomem(s->b->cx, n * sizeof *columns);
+        return ST_OUT_OF_MEMORY;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        columns[i] = (LogicalColumn){.id = s->shape->next_column++, .type = v[i]->type, .name = "delta"};
+    }
+    return copy_node(s, &(Logical){LOGICAL_PROJECT, {columns, n}, child, .u.project = {exprs, n}}, out);
+}
+
+static bool counts_distinct(const DeltaLeaf *leaf, uint32_t aggregate)
+{
+    return leaf->node->u.aggregate.aggregates.v[aggregate]->u.aggregate->distinct &&
+           leaf->aggregates[aggregate] != DELTA_MIN && leaf->aggregates[aggregate] != DELTA_MAX;
+}
+
+/* The input's rows with the keys and the argument of aggregate `only`; with `only` past the last, those of all without DISTINCT. */
+static Status with_arguments(const Shaper *s, const DeltaLeaf *leaf, uint32_t only, Logical **out)
+{
+    const LogicalExprs *all = &leaf->input.outputs;
+    const Expr **v = arena_copy(s->b->arena, all->v, all->n * sizeof *v);
+    TRY(v != NULL ? ST_OK : ctx_nomem(s->b->cx, all->n * sizeof *v));
+    for (uint32_t i = 0; v != NULL && i < leaf->n_aggregates; i++) {
+        if (only < leaf->n_aggregates ? i != only : counts_distinct(leaf, i)) {
+            TRY(expr_const_null(s->b, &v[leaf->n_keys + i]->type, &v[leaf->n_keys + i]));
+        }
+    }
+    return project(s, leaf->node->left, v, all->n, out);
+}
+
+/*
+ * Each aggregate with DISTINCT gets its arguments from rows of its own, which a DISTINCT of the keys and that argument gives. The
+ * input becomes the UNION ALL of those and of the plain rows. Every region still has each table only once.
+ */
+static Status separate_distinct(const Shaper *s, DeltaLeaf *io)
+{
+    Logical *all = NULL, *own = NULL, *columns = NULL;
+    for (uint32_t i = 0; i < io->n_aggregates; i++) {
+        if (counts_distinct(io, i)) {
+            stamp(s, (uint64_t)LOGICAL_DISTINCT << 32 | i);
+            TRY(all == NULL ? with_arguments(s, io, io->n_aggregates, &all) : ST_OK);
+            TRY(with_arguments(s, io, i, &own));
+            TRY(copy_node(s, &(Logical){.kind = LOGICAL_DISTINCT, .columns = own->columns, .left = own}, &own));
+            TRY(add_distinct(s, own));
+            TRY(project(s, NULL, io->input.outputs.v, io->input.outputs.n, &columns));
+            TRY(copy_node(
+                s,
+                &(Logical){LOGICAL_SET_OPERATION, columns->columns, all, own, .u.set_operation = {LOGICAL_UNION_ALL}},
+                &all));
+        }
+    }
+    io->input.root = all != NULL ? all : io->input.root;
+    return all != NULL ? column_exprs(s, &all->columns, &io->input.outputs) : ST_OK;
+}
+
 static Status add_aggregate(const Shaper *s, const Logical *l)
 {
     const LogicalAggregate *a = &l->u.aggregate;
@@ -220,16 +308,30 @@ static Status add_aggregate(const Shaper *s, const Logical *l)
     }
     TRY(check_exprs(s, outputs, n));
     TRY(check_keys(s, outputs, a->keys.n));
-    return add_leaf(s, &(DeltaLeaf){l, {l->left, {outputs, n}}, a->keys.n, a->aggregates.n, kinds});
+    DeltaLeaf leaf = {l, {l->left, {outputs, n}}, a->keys.n, a->aggregates.n, .aggregates = kinds};
+    TRY(separate_distinct(s, &leaf));
+    return add_leaf(s, &leaf);
 }
 
-static Status add_distinct(const Shaper *s, const Logical *l)
+static Status add_unmatched(const Shaper *s, const Logical *join, const Logical *side)
 {
-    DeltaLeaf leaf = {.node = l, .input.root = l->left, .n_keys = l->columns.n};
-    TRY(l->u.distinct.on.n == 0 ? ST_OK : obstacle(s, "DISTINCT ON"));
-    TRY(column_exprs(s, &l->columns, &leaf.input.outputs));
-    TRY(check_keys(s, leaf.input.outputs.v, leaf.n_keys));
-    return add_leaf(s, &leaf);
+    Logical *node = NULL, *inner = NULL;
+    LogicalExprs outputs = {0};
+    stamp(s, (uint64_t)join->u.join.kind << 32);
+    s->shape->needs_format_4 = true;
+    TRY(copy_node(s, &(Logical){.kind = LOGICAL_JOIN, .columns = side->columns}, &node));
+    TRY(copy_node(s, join, &inner));
+    inner->u.join.kind = LOGICAL_INNER;
+    TRY(column_exprs(s, &side->columns, &outputs));
+    return add_leaf(s, &(DeltaLeaf){node, {side, outputs}, .outer_join = join, .matches = {inner, outputs}});
+}
+
+static Status add_join(const Shaper *s, const Logical *l)
+{
+    const LogicalJoinKind kind = l->u.join.kind;
+    TRY(check_expr(s, l->u.join.condition));
+    TRY(kind == LOGICAL_LEFT || kind == LOGICAL_FULL ? add_unmatched(s, l, l->left) : ST_OK);
+    return kind == LOGICAL_RIGHT || kind == LOGICAL_FULL ? add_unmatched(s, l, l->right) : ST_OK;
 }
 
 /* ---- operators ---- */
@@ -250,7 +352,10 @@ static const char *refused_operator(const Shaper *s, const Logical *l)
     case LOGICAL_PROJECT:
     case LOGICAL_AGGREGATE:
     case LOGICAL_DISTINCT: return NULL;
-    case LOGICAL_JOIN: return l->u.join.kind != LOGICAL_INNER ? "an outer join" : l->u.join.lateral ? "LATERAL" : NULL;
+    case LOGICAL_JOIN: /* A session would keep all rows of the preserved side in memory, whatever a WHERE above selects. */
+        return l->u.join.kind != LOGICAL_INNER && s->use == DELTA_IN_SESSION ? "an outer join"
+               : l->u.join.lateral                                           ? "LATERAL"
+                                                                             : NULL;
     case LOGICAL_SORT: return s->use == DELTA_IN_SESSION || orders_distinct_on(l) ? NULL : "ORDER BY";
     case LOGICAL_LIMIT: return l->u.limit.barrier ? NULL : "LIMIT or OFFSET";
     case LOGICAL_SET_OPERATION:
@@ -292,7 +397,7 @@ static Status visit(const Shaper *s, const Logical *l)
     case LOGICAL_VALUES: return check_exprs(s, l->u.values.rows, (size_t)l->u.values.n_rows * l->columns.n);
     case LOGICAL_FILTER: return check_expr(s, l->u.filter.condition);
     case LOGICAL_PROJECT: return check_exprs(s, l->u.project.v, l->u.project.n);
-    case LOGICAL_JOIN: return check_expr(s, l->u.join.condition);
+    case LOGICAL_JOIN: return add_join(s, l);
     default: return ST_OK;
     }
 }
@@ -304,6 +409,7 @@ Status delta_shape(const ExprBuilder *b, const LogicalStatement *statement, Delt
         return ctx_nomem(b->cx, sizeof *s.shape);
     }
     s.shape->statement = statement;
+    s.shape->next_column = statement->next_column;
     s.shape->result.root = statement->query->root;
     TRY(column_exprs(&s, &statement->query->output, &s.shape->result.outputs));
     const Status st = visit(&s, statement->query->root);

@@ -19,6 +19,16 @@ static uint32_t leaf_of(const DeltaShape *shape, const Logical *l)
     return NO_LEAF;
 }
 
+/* The leaves of the rows that have no partner in this join. */
+static DeltaLeaves unmatched_of(const DeltaShape *shape, const Logical *l)
+{
+    DeltaLeaves leaves = 0;
+    for (uint32_t i = 0; l->kind == LOGICAL_JOIN && i < shape->n_leaves; i++) {
+        leaves |= shape->leaves[i].outer_join == l ? delta_leaf_bit(i) : 0;
+    }
+    return leaves;
+}
+
 static Status deeper(const ExprBuilder *b)
 {
     if (os_stack_ok(OS_STACK_RESERVE)) {
@@ -59,6 +69,9 @@ static Status list_terms(const ExprBuilder *b, const DeltaShape *shape, const Lo
         for (uint32_t k = middle; k < end; k++) {
             TRY(add_term(io, io->v[i] | io->v[k]));
         }
+    }
+    for (DeltaLeaves own = unmatched_of(shape, l) & changed; own != 0; own &= own - 1) {
+        TRY(add_term(io, delta_leaf_bit((uint32_t)__builtin_ctzll(own))));
     }
     return ST_OK;
 }
@@ -187,7 +200,33 @@ static bool has_replaced(const Rewriter *r, const Logical *l)
     }
     const uint32_t leaf = leaf_of(r->shape, l);
     return leaf != NO_LEAF ? (r->term->replaced & delta_leaf_bit(leaf)) != 0
-                           : has_replaced(r, l->left) || has_replaced(r, l->right);
+                           : (r->term->replaced & unmatched_of(r->shape, l)) != 0 || has_replaced(r, l->left) ||
+                                 has_replaced(r, l->right);
+}
+
+/* The change of one side's unmatched rows, with NULL in the columns of the other side. */
+static Status rewrite_unmatched(Rewriter *r, uint32_t number, Logical **out)
+{
+    const DeltaLeaf *leaf = &r->shape->leaves[number];
+    const Logical *join = leaf->outer_join;
+    const uint32_t first = r->n_weights, at = leaf->input.root == join->left ? 0 : join->left->columns.n;
+    LogicalColumns own = {0}, all = {0};
+    DeltaInput input = {0};
+    Logical *rows = NULL;
+    TRY(concat(r, &join->left->columns, &join->right->columns, &all));
+    TRY(new_columns(r, leaf->input.outputs.v, leaf->input.outputs.n, &own));
+    TRY(r->term->input(r->term->arg, number, true, &input));
+    TRY(make_input(r, &own, &input, &rows));
+    r->weights[r->n_weights++] = rows->columns.v[own.n].id;
+    const Expr **v = ARENA_ARRAY(r->b->arena, const Expr *, all.n + 1U);
+    if (v == NULL) {
+        return no_memory(r, all.n * sizeof *v);
+    }
+    for (uint32_t i = 0; i < all.n; i++) {
+        TRY(i >= at && i - at < own.n ? expr_column(r->b, own.v[i - at].id, &own.v[i - at].type, -1, &v[i])
+                                      : expr_const_null(r->b, &all.v[i].type, &v[i]));
+    }
+    return make_project(r, rows, &all, v, first, out);
 }
 
 /* Of a UNION ALL, a term has only the side that has its changes. */
@@ -216,6 +255,10 @@ static Status rewrite(Rewriter *r, const Logical *l, Logical **out)
     if (leaf != NO_LEAF) {
         return rewrite_leaf(r, leaf, out);
     }
+    const DeltaLeaves unmatched = r->term->replaced & unmatched_of(r->shape, l);
+    if (unmatched != 0) {
+        return rewrite_unmatched(r, (uint32_t)__builtin_ctzll(unmatched), out);
+    }
     if (l->kind == LOGICAL_SET_OPERATION && has_replaced(r, l)) {
         return rewrite_side(r, l, has_replaced(r, l->left) ? l->left : l->right, out);
     }
@@ -234,6 +277,9 @@ static Status rewrite(Rewriter *r, const Logical *l, Logical **out)
         (*out)->columns = left->columns;
     }
     const bool joins = l->kind == LOGICAL_JOIN && left != NULL && right != NULL;
+    if (joins && r->n_weights > first) { /* Its unmatched rows have terms of their own. */
+        (*out)->u.join.kind = LOGICAL_INNER;
+    }
     return joins ? concat(r, &left->columns, &right->columns, &(*out)->columns) : ST_OK;
 }
 
@@ -290,7 +336,7 @@ static Status keep_first(Rewriter *r, Logical **io)
 Status delta_statement(const ExprBuilder *b, const DeltaShape *shape, const DeltaTerm *term,
                        const LogicalStatement **out_statement)
 {
-    Rewriter r = {.b = b, .shape = shape, .term = term, .next_column = shape->statement->next_column};
+    Rewriter r = {.b = b, .shape = shape, .term = term, .next_column = shape->next_column};
     const LogicalExprs *outputs = &term->region->outputs;
     LogicalStatement *statement = arena_copy(b->arena, shape->statement, sizeof *statement);
     LogicalQuery *query = ARENA_NEW(b->arena, LogicalQuery);
