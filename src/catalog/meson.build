@@ -34,6 +34,7 @@ catalog_sources = files(
   'name_text.c',
   'rights/membership.c',
   'rights/named_key.c',
+  'rights/parameter.c',
   'other_database.c',
   'names.c',
   'partition/bound.c',

@@ -60,6 +60,7 @@ ddl_sources = files(
   'role/default_acl.c',
   'role/grant.c',
   'role/grant_column.c',
+  'role/grant_parameter.c',
   'role/ownership.c',
   'role/role.c',
   'role/role_drop.c',

@@ -10,6 +10,7 @@
 #include "ddl/text_search.h"
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
+#include "ddl/role/grant_parameter.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/routine/named.h"
 
@@ -27,6 +28,7 @@ const ObjectClass *const object_classes[] = {
     &CAST_CLASS,
     &EXTENSION_CLASS,
     &STATISTICS_CLASS,
+    &LANGUAGE_CLASS,
     &SEARCH_CONFIG_CLASS,
     &DICTIONARY_CLASS,
     NULL,

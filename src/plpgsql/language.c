@@ -2,6 +2,7 @@
  * plpgsql/language.c: the ways in: functions, procedures and triggers (session/routine.h), and DO.
  */
 #include "plpgsql/plpgsql.h"
+#include "catalog/rights/parameter.h"
 #include "plpgsql/run.h"
 #include "session/trigger/trigger_call.h"
 #include "types/array/array.h"
@@ -253,6 +254,7 @@ static Status run_do(Session *s, Portal *p, AstNode *tree)
     (void)p;
     TRY(read_options(s, AST_CAST(tree, DoStmt, DO_STMT), &source));
     TRY(session_prepare(s));
+    TRY(s->superuser ? ST_OK : catalog_may_use_language(&s->cx, &s->view, STR_LIT("plpgsql")));
     TRY(pl_compile(s, NULL, source, NULL, &program));
     TRY(pl_instance_new(s, program, &run));
     const Status st = run_in_frame(

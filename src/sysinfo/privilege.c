@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "catalog/rights/membership.h"
+#include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -317,14 +318,14 @@ SYS_FN(has_any_column_privilege)
 SYS_FN(has_parameter_privilege)
 {
     Oid role = r->view->role;
-    CatObject o;
+    AclMode allowed = 0, grantable = 0;
     Wanted w;
     if (r->n_args == 3) {
         TRY(role_arg(r, 0, &role));
     }
     TRY(wanted(r, sys_str(r, r->n_args - 1), ACL_SET | ACL_ALTER_SYSTEM, &w));
-    TRY(catalog_object(r->cx, r->view, CAT_ROLE, role, &o));
-    r->value.b = o.superuser;
+    TRY(catalog_parameter_rights(r->cx, r->view, sys_str(r, r->n_args - 2), role, &allowed, &grantable));
+    r->value.b = ((allowed & w.plain) | (grantable & w.grantable)) != 0;
     return ST_OK;
 }
 

@@ -6,9 +6,11 @@
  */
 #include <stdio.h>
 
+#include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/upgrade.h"
 #include "ddl/object_class.h"
+#include "ddl/role/grant_parameter.h"
 #include "ddl/shard/steps.h"
 
 /* An object that has an ACL. */
@@ -144,7 +146,16 @@ static Status find_type(Grant *g, const AstNames *names)
 
 static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
 {
-    if (oid < OID_FIRST_NORMAL && !c->any_oid) {
+    CatRow language = {0};
+    TRY(c == &LANGUAGE_CLASS ? object_row(g->d, c, oid, &language) : ST_OK);
+    if (language.values != NULL && language.values[pg_language_lanpltrusted].u8 == 0) {
+        const Str name = cat_get_str(&language.values[c->name]);
+        return ddl_fail(g->d, -1, ST_WRONG_OBJECT_TYPE, "language \"%.*s\" is not trusted", (int)name.len, name.p);
+    }
+    TRY(c == &LANGUAGE_CLASS ? catalog_require_format(g->d->v->catalog, FORMAT_OF_PARAMETER_RIGHTS, "a privilege on a",
+                                                      "LANGUAGE", g->d->cx->err)
+                             : ST_OK);
+    if (oid < OID_FIRST_NORMAL && !c->any_oid && c != &LANGUAGE_CLASS) {
         return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a built-in %s is not supported",
                         g->q->is_grant ? "GRANT" : "REVOKE", ast_object_name(g->q->object_kind));
     }
@@ -489,6 +500,9 @@ static Status run(Grant *g)
         if (grantor != g->d->s->role) {
             return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "grantor must be current user");
         }
+    }
+    if (g->q->object_kind == AST_OBJECT_PARAMETER_ACL) {
+        return grant_on_parameters(g->d, g->q);
     }
     TRY(find_targets(g));
     TRY(grant_read_terms(g->d, g->q, modes_of(g->q), &g->terms));

@@ -3,6 +3,7 @@
  */
 #include "catalog/rights/membership.h"
 #include "ddl/object_class.h"
+#include "ddl/role/grant_parameter.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/trigger/table_part.h"
@@ -142,6 +143,7 @@ static Status refuse_owner(Ddl *d, const CatObject *role)
     st = st == ST_OK ? scan_object_classes(&o, d->v) : st;
     st = st == ST_OK ? default_acl_mentions(d, role->oid, &o.text, &o.n) : st;
     st = st == ST_OK ? policies_of_role(d, role->oid, &o.text, &o.n) : st;
+    st = st == ST_OK ? parameters_of_role(d, role->oid, &o.text, &o.n) : st;
     st = st == ST_OK ? cat_scan(d->cx, d->v, CAT_pg_database, note_database, &o) : st;
     if (st == ST_OK && o.n > 0) {
         st = ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,

@@ -4,6 +4,7 @@
 #include "catalog/rights/role_rights.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/role/grant_parameter.h"
 #include "ddl/role/role_int.h"
 
 typedef struct Item {
@@ -197,6 +198,7 @@ static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool ca
         TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
         TRY(default_acl_forget(d, 0, roles[i]));
         TRY(policies_forget_role(d, roles[i]));
+        TRY(parameters_forget_role(d, roles[i]));
     }
     return ST_OK;
 }

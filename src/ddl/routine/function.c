@@ -1,6 +1,7 @@
 /*
  * ddl/routine/function.c: CREATE and ALTER of functions and procedures.
  */
+#include "catalog/rights/parameter.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/upgrade/upgrade.h"
 #include "ddl/routine/routine_ddl.h"
@@ -34,6 +35,7 @@ static Status read_language(Ddl *d, const AstCreateFunctionStmt *q, const AstDef
     if (row.values[pg_language_lanpltrusted].u8 == 0 && !d->s->superuser) {
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for language %s", name.p);
     }
+    TRY(catalog_may_use_language(d->cx, d->v, name));
     *out_language = cat_get_oid(&row.values[pg_language_oid]);
     return ST_OK;
 }

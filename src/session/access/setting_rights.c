@@ -3,10 +3,11 @@
  *
  * Superusers may change all, and everybody the parameters of context `user`. Administrators may change the others,
  * except those that lead to the server's files, to a superuser's rights or around the audit, those that could keep the
- * server from starting, and their own limits.
+ * server from starting, and their own limits. GRANT ... ON PARAMETER opens any parameter to any role.
  */
 #include "session/access/setting_rights.h"
 
+#include "catalog/rights/parameter.h"
 #include "session/core.h"
 #include "settings/value.h"
 
@@ -67,6 +68,14 @@ Status session_can_set(Session *s, SettingId id, SettingTarget target, bool *out
         *out_may = true;
         return ST_OK;
     }
+    AclMode granted = 0;
+    TRY(id != SETTING_COUNT
+            ? catalog_parameter_rights(&s->cx, &s->view, str_from(setting_defs[id].name), s->role, &granted, NULL)
+            : ST_OK);
+    if ((granted & (target == SETTING_FOR_SERVER ? ACL_ALTER_SYSTEM : ACL_SET)) != 0) {
+        *out_may = true;
+        return ST_OK;
+    }
     if (is_reserved(id) || (target == SETTING_FOR_SELF && is_limit_of_role(id))) {
         *out_may = false;
         return ST_OK;
@@ -92,7 +101,12 @@ Status session_may_set(Session *s, Str name, SettingTarget target)
 {
     const SettingId id = setting_find(name);
     bool may;
+    AclMode granted = 0;
     TRY(session_can_set(s, id, target, &may));
+    if (!may && id == SETTING_COUNT) {
+        TRY(catalog_parameter_rights(&s->cx, &s->view, name, s->role, &granted, NULL));
+        may = (granted & ACL_ALTER_SYSTEM) != 0;
+    }
     name = id != SETTING_COUNT ? str_from(setting_defs[id].name) : name;
     return may ? ST_OK
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set parameter \"%.*s\"",

@@ -1,0 +1,145 @@
+/*
+ * ddl/role/grant_parameter.c: see grant_parameter.h.
+ *
+ * A parameter has a row in pg_parameter_acl while anybody but the first superuser, who counts as its owner, has a privilege on it.
+ */
+#include "ddl/role/grant_parameter.h"
+
+#include "catalog/rights/parameter.h"
+#include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/upgrade.h"
+#include "settings/value.h"
+
+static Str name_in(const AstNode *node)
+{
+    return node->tag == AST_STRING ? ((const AstString *)node)->text : AST_CAST(node, Name, NAME)->names.items[0];
+}
+
+/* ---- languages ---- */
+
+static Status find_language(Ddl *d, AstObjectKind kind, const AstNode *node, bool missing_ok, Oid *out_oid)
+{
+    const Str name = name_in(node);
+    const HeapValue key = cat_str(name);
+    CatRow row;
+    (void)kind;
+    TRY(cat_find_one(d->cx, d->v, pg_language_name_index, &key, 1, &row));
+    *out_oid = row.values != NULL ? cat_get_oid(&row.values[pg_language_oid]) : 0;
+    if (*out_oid == 0 && missing_ok) {
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "language \"%s\" does not exist, skipping", name.p);
+    }
+    return *out_oid != 0 || missing_ok ? ST_OK
+                                       : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "language \"%s\" does not exist", name.p);
+}
+
+const ObjectClass LANGUAGE_CLASS = {.class_id = 2612,
+                                    .table = CAT_pg_language,
+                                    .by_oid = pg_language_oid_index,
+                                    .kinds = {AST_OBJECT_LANGUAGE},
+                                    .n_kinds = 1,
+                                    .name = pg_language_lanname,
+                                    .owner = pg_language_lanowner,
+                                    .acl = pg_language_lanacl,
+                                    .acl_kind = 'l',
+                                    .lookup = find_language};
+
+/* ---- parameters ---- */
+
+/* One lock for all of them and for all databases, since a parameter without a row has no OID. */
+static Status lock_parameters(Ddl *d)
+{
+    const LockTag tag = lock_tag_object(0, cat_table_defs[CAT_pg_parameter_acl].oid, 0);
+    return lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, LOCK_EXCLUSIVE, LOCK_WAIT, -1);
+}
+
+static Status store(Ddl *d, Str name, const CatRow *row, const Acl *acl)
+{
+    const AclItem *first = acl->items;
+    HeapValue values[] = {cat_oid(0), cat_str(name), cat_oid(0)};
+    Oid oid = 0;
+    if (acl->n == 1 && first->grantee == OID_ADMIN && first->granted == acl_default_owner('p')) {
+        return row->values != NULL ? cat_delete(d->cx, d->v, CAT_pg_parameter_acl, row) : ST_OK;
+    }
+    TRY(acl_write(d->cx, acl, &values[pg_parameter_acl_paracl]));
+    if (row->values != NULL) {
+        const CatSet set = {pg_parameter_acl_paracl, values[pg_parameter_acl_paracl]};
+        return cat_set(d->cx, d->v, CAT_pg_parameter_acl, row, &set, 1);
+    }
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
+    values[pg_parameter_acl_oid] = cat_oid(oid);
+    return cat_insert(d->cx, d->v, CAT_pg_parameter_acl, values);
+}
+
+static Status grant_on(Ddl *d, const GrantTerms *terms, Str name)
+{
+    const AclMode wanted = terms->all ? acl_default_owner('p') : terms->modes;
+    const HeapValue key = cat_str(name), none = {.state = HEAP_NULL};
+    AclMode modes = 0;
+    Oid grantor = 0;
+    CatRow row;
+    Acl acl;
+    TRY(cat_find_one(d->cx, d->v, pg_parameter_acl_parname_index, &key, 1, &row));
+    if (row.values == NULL && !terms->q->is_grant) {
+        return ST_OK;
+    }
+    if (setting_find(name) == SETTING_COUNT && strchr(name.p, '.') == NULL) {
+        return ddl_fail(d, -1, ST_INVALID_NAME, "invalid parameter name \"%s\"", name.p);
+    }
+    TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, row.values != NULL ? &row.values[pg_parameter_acl_paracl] : &none, &acl));
+    TRY(acl_grantor(d->cx, d->v, OID_ADMIN, &acl, d->s->role, wanted, &grantor, &modes));
+    if (modes == 0 || (modes != wanted && !terms->all)) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for parameter %s", name.p);
+    }
+    TRY(grant_change_acl(d, terms, modes, OID_ADMIN, grantor, &acl));
+    return store(d, name, &row, &acl);
+}
+
+Status grant_on_parameters(Ddl *d, const AstGrantStmt *q)
+{
+    GrantTerms terms;
+    TRY(grant_read_terms(d, q, acl_default_owner('p'), &terms));
+    TRY(lock_parameters(d));
+    for (uint32_t i = 0; i < q->objects.count; i++) {
+        Str name;
+        TRY(parameter_acl_name(d->cx, name_in(q->objects.items[i]), &name));
+        TRY(catalog_require_format(d->v->catalog, FORMAT_OF_PARAMETER_RIGHTS, "a privilege on parameter", name.p,
+                                   d->cx->err));
+        TRY(grant_on(d, &terms, name));
+    }
+    return ST_OK;
+}
+
+Status parameters_forget_role(Ddl *d, Oid role)
+{
+    CatRowSet set;
+    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
+    if (set.n == 0) {
+        return ST_OK;
+    }
+    TRY(lock_parameters(d));
+    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
+    for (const CatRow *row = set.rows; row < set.rows + set.n; row++) {
+        bool changed = false;
+        Acl acl;
+        TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, &row->values[pg_parameter_acl_paracl], &acl));
+        TRY(grant_strip_acl(d, OID_ADMIN, role, &acl, &changed));
+        TRY(changed ? store(d, cat_get_str(&row->values[pg_parameter_acl_parname]), row, &acl) : ST_OK);
+    }
+    return ST_OK;
+}
+
+Status parameters_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n)
+{
+    CatRowSet set;
+    TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        const Str name = cat_get_str(&set.rows[i].values[pg_parameter_acl_parname]);
+        bool named = false;
+        TRY(acl_mentions(d->cx, d->v, &set.rows[i].values[pg_parameter_acl_paracl], role, &named));
+        if (named) {
+            strbuf_printf(text, "%sprivileges for parameter %.*s", text->len > 0 ? "\n" : "", (int)name.len, name.p);
+            (*io_n)++;
+        }
+    }
+    return text->failed ? ctx_nomem(d->cx, text->len) : ST_OK;
+}
