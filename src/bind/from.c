@@ -12,6 +12,7 @@
 #include "bind/routine/authors.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
+#include "bind/sample.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 #include "bind/version_shape.h"
@@ -847,7 +848,12 @@ static Status from_item(Binder *b, Scope *s, AstNode *node, ScopeEntries *io, Lo
         TRY(table_function(b, s, node, &item, out));
         break;
     case AST_JOIN_EXPR: return join(b, s, (AstJoinExpr *)node, io, out, out_lateral);
-    case AST_TABLE_SAMPLE: return bind_unsupported(b, node->location, "TABLESAMPLE");
+    case AST_TABLE_SAMPLE: {
+        const AstTableSample *sample = (const AstTableSample *)node;
+        TRY(from_item(b, s, sample->relation, io, out, out_lateral));
+        *out_lateral = true;
+        return bind_sample(b, s, sample, io->v[io->n - 1].item, out);
+    }
     case AST_UNSUPPORTED: return bind_unsupported(b, node->location, ((AstUnsupported *)node)->feature.p);
     default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
     }

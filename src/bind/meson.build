@@ -30,6 +30,7 @@ bind_sources = files(
   'recursion.c',
   'row_security.c',
   'rows_below.c',
+  'sample.c',
   'scope.c',
   'scope_error.c',
   'search_cycle.c',

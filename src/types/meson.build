@@ -48,6 +48,7 @@ types_sources = files(
   'range/text.c',
   'range/value.c',
   'registry.c',
+  'sample.c',
   'snapshot.c',
   'srf.c',
   'uuid.c',

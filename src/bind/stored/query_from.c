@@ -207,6 +207,18 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
     return ST_OK;
 }
 
+static Status put_sample(Text *t, const AstTableSample *sample, const FromNote *n)
+{
+    TRY(put_from_item(t, sample->relation));
+    strbuf_printf(t->out, " TABLESAMPLE %s", sample->method.items[sample->method.count - 1].p);
+    for (uint32_t i = 0; i < n->n_calls; i++) {
+        strbuf_puts(t->out, i == 0 ? " (" : " REPEATABLE (");
+        TRY(text_expr(t, n->calls[i], EXPR_IS_CONDITION));
+        strbuf_putc(t->out, ')');
+    }
+    return ST_OK;
+}
+
 static Status put_from_item(Text *t, const void *item)
 {
     const AstNode *node = item;
@@ -219,6 +231,7 @@ static Status put_from_item(Text *t, const void *item)
     case AST_RANGE_FUNCTION: return put_function(t, (const AstRangeFunction *)node, n);
     case AST_JSON_TABLE:
     case AST_XML_TABLE: return put_table_function(t, node, n->item);
+    case AST_TABLE_SAMPLE: return put_sample(t, (const AstTableSample *)node, n);
     default: return put_join(t, AST_CAST(node, JoinExpr, JOIN_EXPR), n);
     }
 }

@@ -82,6 +82,18 @@ Status note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
     return put_note(b, node, n);
 }
 
+Status note_sample(Binder *b, const AstTableSample *sample, const Expr *percent, const Expr *seed)
+{
+    const Expr *args[] = {percent, seed};
+    FromNote *n = ARENA_NEW(b->c.b.arena, FromNote);
+    const Expr **calls = arena_copy(b->c.b.arena, args, sizeof args);
+    if (n == NULL || calls == NULL) {
+        return ctx_nomem(b->cx, sizeof *n);
+    }
+    *n = (FromNote){.calls = calls, .n_calls = seed != NULL ? 2 : 1};
+    return put_note(b, sample, n);
+}
+
 Status note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks)
 {
     const CycleMarks *n = arena_copy(b->c.b.arena, marks, sizeof *marks);

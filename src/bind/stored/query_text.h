@@ -54,6 +54,8 @@ STATUS note_select(Binder *b, Scope *s, const Targets *targets, const Expr *wher
 STATUS note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical *l);
 STATUS note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks);
 STATUS note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query);
+/* A FromNote whose calls are these two; `seed` may be NULL. */
+STATUS note_sample(Binder *b, const AstTableSample *sample, const Expr *percent, const Expr *seed);
 
 STATUS note_part(Binder *b, const void *node, const Expr *e); /* of JSON_TABLE or XMLTABLE; also without notes */
 /* What was noted of a syntax node, or of a LogicalQuery; NULL: nothing. */

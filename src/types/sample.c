@@ -1,0 +1,51 @@
+/*
+ * types/sample.c: the condition that TABLESAMPLE stands for (bind/sample.h).
+ */
+#include <math.h>
+
+#include "base/rng.h"
+#include "types/kernels.h"
+
+enum { TABLE, ADDRESS, BY_PAGE, PERCENT, SEED };
+enum { CTID_SLOT_BITS = 16 };
+
+static Status check_arguments(FnCtx *fx, const Vector *const *args, uint32_t row)
+{
+    if (vec_is_null(args[PERCENT], row)) {
+        return err_set(fx->cx->err, ST_INVALID_TABLESAMPLE_ARGUMENT, "TABLESAMPLE parameter cannot be null");
+    }
+    if (vec_is_null(args[SEED], row)) {
+        return err_set(fx->cx->err, ST_INVALID_TABLESAMPLE_REPEAT, "TABLESAMPLE REPEATABLE parameter cannot be null");
+    }
+    const float percent = *(const float *)vec_at(args[PERCENT], row);
+    return percent >= 0 && percent <= 100
+               ? ST_OK
+               : err_set(fx->cx->err, ST_INVALID_TABLESAMPLE_ARGUMENT, "sample percentage must be between 0 and 100");
+}
+
+static bool is_sampled(const Vector *const *args, uint32_t row)
+{
+    const uint64_t ctid = *(const uint64_t *)vec_at(args[ADDRESS], row);
+    const bool by_page = *(const uint8_t *)vec_at(args[BY_PAGE], row) != 0;
+    uint64_t seed = 0;
+    memcpy(&seed, vec_at(args[SEED], row), sizeof seed);
+    const uint64_t of_table = mix64(mix64(seed) + *(const Oid *)vec_at(args[TABLE], row));
+    const uint64_t hash = mix64(of_table ^ mix64(by_page ? ctid >> CTID_SLOT_BITS : ctid));
+    return ldexp((double)(hash >> 11), -53) < (double)*(const float *)vec_at(args[PERCENT], row) / 100;
+}
+
+KERNEL_FN(k_is_sampled)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const Status st = check_arguments(fx, args, row);
+        if (st != ST_OK) {
+            return st;
+        }
+        ((uint8_t *)out->data)[row] = !vec_is_null(args[TABLE], row) && !vec_is_null(args[ADDRESS], row) &&
+                                      !vec_is_null(args[BY_PAGE], row) && is_sampled(args, row);
+    }
+    return ST_OK;
+}
+
+KERNEL_LIST(sample_kernel_list, K("rustdb_is_sampled", k_is_sampled))
