@@ -186,6 +186,8 @@ STATUS bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
  * begins a line; 0 = one item a line, -1 = none breaks.
  */
 STATUS bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, bool pretty, int wrap, StrBuf *out);
+/* The columns of a view's query, without names, for the table and attribute that each shows. In cx->arena. */
+STATUS bind_view_origins(Ctx *cx, const BindEnv *env, const CatRelation *view, LogicalColumns *out);
 /* Calls fn for each relation in a FROM clause of the view's own query, subqueries included. Locks nothing. */
 STATUS bind_view_relations(Ctx *cx, CatView *v, const CatRelation *view, Status (*fn)(void *arg, Oid relation),
                            void *arg);

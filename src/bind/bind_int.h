@@ -289,6 +289,7 @@ typedef struct Binder {
     bool depends_on_role; /* see LogicalStatement */
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
     struct RuleRows *rule_rows;       /* of the rule whose action is being bound (modify/rule.c); NULL = none */
+    uint32_t rule_text;               /* 1 + the value that `stored` has in the text of a rule; 0 = there is none */
 } Binder;
 
 /* The result of a query: an operator and the first `n` of its columns. */
@@ -334,6 +335,7 @@ STATUS scope_add(Binder *b, Scope *s, RangeItem *item);
 STATUS scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target);
 STATUS scope_from_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out); /* t.* as one value */
 STATUS scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
+#define STORED_WHOLE_ROW "#row" /* in the stored text of a table's definition, as the name of a column */
 #define SYSTEM_ROW "" /* ATTRIBUTE_ROW: the one name that no SQL text can spell */
 STATUS scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *name, int32_t location, const Expr **out,
                            bool *out_found);

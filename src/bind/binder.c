@@ -8,6 +8,7 @@
 
 #include "base/guard.h"
 #include "base/work.h"
+#include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
@@ -290,6 +291,7 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     case AST_UPDATE_STMT:
     case AST_DELETE_STMT:
     case AST_MERGE_STMT: return bind_modify(b, NULL, stmt, out);
+    case AST_RULE_STMT: return bind_rule_definition(b, (const AstRuleStmt *)stmt, out);
     case AST_CALL_STMT: return routine_bind_call_statement(b, (const AstCallStmt *)stmt, out);
     default: return bind_unsupported(b, stmt->location, statement_name(stmt));
     }

@@ -232,6 +232,16 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     return scope_add(b, s, item);
 }
 
+/* pg_rewrite.ev_action holds SQL text, but clients read it as PostgreSQL's tree. */
+static Status show_rule_tree(Binder *b, RangeItem *item)
+{
+    if (item->rel->oid != cat_table_defs[CAT_pg_rewrite].oid || b->notes != NULL) {
+        return ST_OK;
+    }
+    const Expr *args[] = {item->columns[pg_rewrite_ev_class].expr, item->columns[pg_rewrite_ev_type].expr};
+    return bind_call(b, "rustdb_rule_tree", args, ARRAY_LEN(args), -1, &item->columns[pg_rewrite_ev_action].expr);
+}
+
 /* A name in FROM that is no WITH query's. */
 static Status named_relation(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem **out_item, Logical **out)
 {
@@ -239,6 +249,7 @@ static Status named_relation(Binder *b, Scope *s, const AstRangeVar *rv, RangeIt
         return bind_transition(b, s, rv, out_item, out);
     }
     TRY(bind_table(b, s, rv, LOCK_ACCESS_SHARE, ACL_SELECT, out_item, out));
+    TRY(show_rule_tree(b, *out_item));
     TRY(bind_given_row(b, rv, *out_item, out));
     return row_security_filter(b, *out_item, ACL_SELECT | ACL_UPDATE, out);
 }
@@ -865,6 +876,7 @@ static Status from_item(Binder *b, Scope *s, AstNode *node, ScopeEntries *io, Lo
 
 Status bind_from(Binder *b, Scope *s, const AstList *from, Logical **out)
 {
+    TRY(bind_rule_rows(b, s, from, out));
     for (uint32_t i = 0; i < from->count; i++) {
         ScopeEntries names = {0};
         Logical *l;

@@ -51,6 +51,7 @@ bind_sources = files(
   'modify/merge.c',
   'modify/modify.c',
   'modify/returning.c',
+  'modify/rule.c',
   'modify/updatable.c',
   'routine/aggregate.c',
   'routine/authors.c',

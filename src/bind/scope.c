@@ -358,6 +358,9 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
     }
     RangeItem *item;
     TRY(find_item(b, s, (Str){0}, name, location, &item));
+    if (item == NULL && s->names.n == 1 && s->names.v[0].item->rel != NULL && str_eq(name, STR_LIT(STORED_WHOLE_ROW))) {
+        item = s->names.v[0].item;
+    }
     TRY(refuse_in_definition(b, s, name, item != NULL, location));
     return item != NULL ? scope_whole_row(b, s, item, location, out)
                         : scope_missing_column(b, s, NULL, name.p, location);
@@ -426,8 +429,16 @@ static Status item_targets(Binder *b, const RangeItem *item, int32_t location, T
     return ST_OK;
 }
 
+static Status star_targets(Binder *b, const AstColumnRef *ref, RangeItem *item, uint32_t first, Targets *io)
+{
+    const uint32_t from = io->n;
+    TRY(item_targets(b, item, ref->node.location, io));
+    return b->env->chosen_calls != NULL && b->stored == 0 ? routine_note_star(b, ref, item, io, first, from) : ST_OK;
+}
+
 Status scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
 {
+    const uint32_t first = out->n;
     const AstNames *n = &ref->names;
     int32_t location = ref->node.location;
     if (n->count > 0) {
@@ -435,14 +446,14 @@ Status scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *ou
         Str schema = n->count > 1 ? n->items[n->count - 2] : (Str){0};
         TRY(check_database(b, ref));
         TRY(find_item(b, s, schema, n->items[n->count - 1], location, &item));
-        return item != NULL ? item_targets(b, item, location, out)
+        return item != NULL ? star_targets(b, ref, item, first, out)
                             : scope_missing_table(b, s, schema, n->items[n->count - 1], location);
     }
     bool some = false;
     for (uint32_t i = 0; i < s->names.n; i++) {
         if (s->names.v[i].columns_visible && seen(s, &s->names.v[i])) {
             some = true;
-            TRY(item_targets(b, s->names.v[i].item, location, out));
+            TRY(star_targets(b, ref, s->names.v[i].item, first, out));
         }
     }
     return some ? ST_OK : bind_error(b, location, ST_SYNTAX_ERROR, "SELECT * with no tables specified is not valid");

@@ -705,6 +705,8 @@ STATUS catalog_enum_labels(Ctx *cx, CatView *v, Oid type, const EnumLabels **out
 /* Changes of labels, in the order and by the names that catalog_enum_labels gave. The caller has locked the type. */
 STATUS catalog_add_enum_label(Ctx *cx, CatView *v, Oid type, Str label, uint32_t place);
 STATUS catalog_rename_enum_label(Ctx *cx, CatView *v, Oid type, Str label, Str name);
+/* `label` is its OID, and no stored value has it. Its key is never given again, since rows of the past may have it. */
+STATUS catalog_remove_enum_label(Ctx *cx, CatView *v, Oid type, Oid label);
 typedef struct CatDomainNew {
     Oid type; /* what it is over */
     int32_t typmod;

@@ -58,6 +58,7 @@ catalog_sources = files(
   'salvage/salvage.c',
   'salvage/tables.c',
   'objects/routine.c',
+  'objects/rule.c',
   'objects/search.c',
   'objects/sequence.c',
   'objects/stale_indexes.c',

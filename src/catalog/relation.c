@@ -6,6 +6,7 @@
 #include "catalog/objects/collation.h"
 #include "catalog/rights/policy.h"
 #include "catalog/objects/publication.h"
+#include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 #include "catalog/method/method.h"
 #include "catalog/shard/placement_int.h"
@@ -627,6 +628,9 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     st = st == ST_OK ? load_parts(&l, r[pg_class_relnatts].u16) : st;
     if (st == ST_OK && r[pg_class_relhastriggers].u8 != 0) {
         st = user_triggers_load(cx, v, l.arena, rel);
+    }
+    if (st == ST_OK && r[pg_class_relhasrules].u8 != 0 && rel->oid >= OID_FIRST_NORMAL) {
+        st = rules_load(cx, v, l.arena, rel);
     }
     rel->row_security = r[pg_class_relrowsecurity].u8 != 0;
     rel->force_row_security = r[pg_class_relforcerowsecurity].u8 != 0;

@@ -1,6 +1,7 @@
 /*
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
+#include "ddl/catalog_write.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "ddl/ddl.h"
@@ -140,6 +141,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(REFRESH_MATVIEW_STMT, RefreshMatViewStmt, ddl_refresh_matview, "REFRESH MATERIALIZED VIEW", NULL, 0) \
     X(REINDEX_STMT, ReindexStmt, ddl_reindex, "REINDEX", NULL, COMMAND_READS) \
     X(RENAME_STMT, RenameStmt, object_rename, "ALTER ... RENAME", NULL, 0) \
+    X(RULE_STMT, RuleStmt, ddl_create_rule, "CREATE RULE", NULL, 0) \
     X(TRUNCATE_STMT, TruncateStmt, ddl_truncate, "TRUNCATE TABLE", NULL, 0) \
     X(VACUUM_STMT, VacuumStmt, maintain_vacuum, "VACUUM", vacuum_name, COMMAND_READS) \
     X(VIEW_STMT, ViewStmt, ddl_create_view, "CREATE VIEW", NULL, 0)
@@ -159,9 +161,8 @@ STATEMENTS(RUNNER)
     {AST_##TAG, name, COMMAND_DEFINES | (flags), run_##TAG, name_of, NULL},
 
 static const CommandDef commands[] = {
-    /* These are not built: they answer 0A000 under their names. */
+    /* This is not built: it answers 0A000 under its name. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 
 const CommandTable DDL_COMMANDS = {commands, ARRAY_LEN(commands)};
@@ -189,4 +190,5 @@ const DdlOps DDL_OPS = {.create_table = create_table,
                         .drop_quietly = ddl_drop_quietly,
                         .apply_stored_settings = stored_settings_apply,
                         .convert_table = ddl_convert_table,
-                        .run_step = ddl_run_step};
+                        .run_step = ddl_run_step,
+                        .write_catalog = ddl_write_catalog};

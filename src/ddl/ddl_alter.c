@@ -448,17 +448,6 @@ static Pass pass_of(const AstAlterTableCmd *cmd)
     }
 }
 
-static const char *feature_name(AstAlterKind kind)
-{
-    switch (kind) {
-    case AST_ALTER_ENABLE_RULE:
-    case AST_ALTER_ENABLE_ALWAYS_RULE:
-    case AST_ALTER_ENABLE_REPLICA_RULE:
-    case AST_ALTER_DISABLE_RULE: return "a rule";
-    default: return "this form of ALTER TABLE";
-    }
-}
-
 static Status cluster_on(Alter *a, const CatRelation *rel, Str name)
 {
     const CatIndex *index = NULL;
@@ -518,7 +507,11 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_FORCE_ROW_SECURITY:
     case AST_ALTER_NO_FORCE_ROW_SECURITY: return ddl_set_row_security(a->d, rel, cmd->kind);
     case AST_ALTER_DROP_OIDS: return ST_OK; /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
-    default: return ddl_unsupported(a->d, -1, feature_name(cmd->kind));
+    case AST_ALTER_ENABLE_RULE:
+    case AST_ALTER_ENABLE_ALWAYS_RULE:
+    case AST_ALTER_ENABLE_REPLICA_RULE:
+    case AST_ALTER_DISABLE_RULE: return ddl_enable_rule(a->d, rel, cmd);
+    default: return ddl_unsupported(a->d, -1, "this form of ALTER TABLE");
     }
 }
 
@@ -601,7 +594,7 @@ static Status alter_sequence(Ddl *d, const CatRelation *rel, const AstList *comm
     for (uint32_t i = 0; i < commands->count; i++) {
         const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
         if (cmd->kind != AST_ALTER_CHANGE_OWNER) {
-            return ddl_unsupported(d, -1, feature_name(cmd->kind));
+            return ddl_unsupported(d, -1, "this form of ALTER TABLE");
         }
         if (owner.type != '\0') { /* it has its table's */
             const CatRelation *table = NULL;

@@ -2,6 +2,7 @@
  * ddl/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
  */
 #include "catalog/index_state.h"
+#include "catalog/objects/projection.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
 
@@ -74,9 +75,17 @@ STATUS ddl_column_list(Ddl *d, const CatRelation *table, const char **out_list)
 static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
 {
     StrBuf order;
+    CatProjection projection = {0};
     const char *columns = NULL;
     TRY(ddl_not_in_use(d, table, "CLUSTER"));
+    TRY(table->kind == 'm' ? catalog_projection(d->cx, d->v, table->oid, &projection) : ST_OK);
+    if (projection.view != 0) {
+        return ddl_unsupported(d, -1, "clustering an incremental materialized view");
+    }
     TRY(catalog_flag_index(d->cx, d->v, table, pg_index_indisclustered, x->oid));
+    if (!table->populated) {
+        return ddl_send_step(d, STEP_CLUSTER, table, &x->oid, 1);
+    }
     TRY(ddl_column_list(d, table, &columns));
     strbuf_init(&order, d->cx->budget);
     Status st = put_order(d, table, x, &order);
@@ -169,7 +178,8 @@ STATUS ddl_cluster(Ddl *d, const AstClusterStmt *q)
     if (q->relation == NULL) {
         return cluster_all(d);
     }
-    TRY(ddl_open_table(d, q->relation, LOCK_ACCESS_EXCLUSIVE, &table));
+    TRY(ddl_open_owned(d, q->relation, LOCK_ACCESS_EXCLUSIVE, &table));
+    TRY(table->kind == 'm' ? ddl_own_relation(d, table) : ddl_own_table(d, table));
     if (q->index.p != NULL) {
         TRY(ddl_index_to_cluster(d, table, q->index, &x));
         return cluster(d, table, x);

@@ -8,6 +8,7 @@
 
 #include "catalog/index_state.h"
 #include "ddl/collation.h"
+#include "parse/old_strings.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -372,6 +373,12 @@ STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement)
     TRY(query != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     strbuf_init(&sb, d->cx->budget);
     Status st = frame_query_exactly(d->s, query, keep_text, &sb);
+    if (st == ST_OK && !sb.failed && !setting_on(d->s->settings, SETTING_standard_conforming_strings)) {
+        StrBuf old = sb;
+        strbuf_init(&sb, d->cx->budget);
+        old_strings_read(strbuf_str(&old), &sb);
+        strbuf_done(&old);
+    }
     const char *text = st == ST_OK && !sb.failed ? arena_strndup(d->cx->arena, sb.p, sb.len) : NULL;
     st = st == ST_OK && text == NULL ? ctx_nomem(d->cx, sb.len) : st;
     strbuf_done(&sb);

@@ -317,6 +317,7 @@ static Status bare_table(Ddl *d, const CatRelation *rel, CatRelation *out)
     }
     out->n_indexes = out->n_constraints = out->n_references = 0;
     out->has_foreign_key = false;
+    out->kind = 'r';
     out->n_triggers = 0;
     out->fires = (CatTriggerEvents){0};
     return ST_OK;

@@ -343,6 +343,7 @@ STATUS ddl_view_takes(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cm
         return ST_OK;
     }
     if (has_rows && (cmd->kind == AST_ALTER_SET_OPTIONS || cmd->kind == AST_ALTER_RESET_OPTIONS ||
+                     cmd->kind == AST_ALTER_CLUSTER_ON || cmd->kind == AST_ALTER_DROP_CLUSTER ||
                      cmd->kind == AST_ALTER_SET_TABLE_SPACE || cmd->kind == AST_ALTER_SET_ACCESS_METHOD)) {
         return ST_OK;
     }

@@ -1,5 +1,6 @@
 ddl_sources = files(
   'collation.c',
+  'catalog_write.c',
   'collation_define.c',
   'commands.c',
   'database.c',
@@ -79,6 +80,7 @@ ddl_sources = files(
   'trigger/create_trigger.c',
   'trigger/event_trigger.c',
   'trigger/policy.c',
+  'trigger/rule.c',
   'trigger/table_part.c',
   'trigger/trigger_class.c',
   'routine/aggregate.c',

@@ -28,6 +28,7 @@ const ObjectClass *const object_classes[] = {
     &CAST_CLASS,
     &EXTENSION_CLASS,
     &STATISTICS_CLASS,
+    &RULE_CLASS,
     &LANGUAGE_CLASS,
     &SEARCH_CONFIG_CLASS,
     &DICTIONARY_CLASS,

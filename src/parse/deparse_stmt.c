@@ -311,6 +311,16 @@ static void put_unsupported_text(Printer *p, const AstUnsupported *u)
     }
 }
 
+static void put_notify(Printer *p, const AstNotifyStmt *s)
+{
+    put(p, "NOTIFY ");
+    put_ident(p, s->channel);
+    if (s->payload.p != NULL) {
+        put(p, ", ");
+        put_string(p, s->payload);
+    }
+}
+
 void put_statement(Printer *p, const AstNode *node)
 {
     if (!put_may_descend(p)) {
@@ -332,6 +342,7 @@ void put_statement(Printer *p, const AstNode *node)
     case AST_CALL_STMT: put_call(p, (const AstCallStmt *)node); break;
     case AST_REFRESH_MATVIEW_STMT: put_refresh(p, (const AstRefreshMatViewStmt *)node); break;
     case AST_TRUNCATE_STMT: put_truncate(p, (const AstTruncateStmt *)node); break;
+    case AST_NOTIFY_STMT: put_notify(p, (const AstNotifyStmt *)node); break;
     case AST_CHECKPOINT_STMT: put(p, "CHECKPOINT"); break;
     case AST_UNSUPPORTED: put_unsupported_text(p, (const AstUnsupported *)node); break;
     default: put_query(p, node);
@@ -349,6 +360,7 @@ static bool is_statement(const AstNode *node)
     case AST_CLOSE_PORTAL_STMT:
     case AST_FETCH_STMT:
     case AST_COPY_STMT:
+    case AST_NOTIFY_STMT:
     case AST_VIEW_STMT:
     case AST_CREATE_TABLE_AS_STMT:
     case AST_INDEX_STMT:

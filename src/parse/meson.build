@@ -15,6 +15,7 @@ parse_sources = files(
   'later_syntax.c',
   'long_literal.c',
   'normalize.c',
+  'old_strings.c',
   'parse.c',
   'scan.c',
   'split.c',

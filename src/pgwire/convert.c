@@ -2,6 +2,7 @@
  * pgwire/convert.c: the texts of messages, for a client whose encoding is not UTF-8. Rows are in rows.c.
  */
 #include "pgwire/pgwire_int.h"
+#include "session/whole_error.h"
 
 /* ---- requests ---- */
 
@@ -61,10 +62,18 @@ Status convert_column_names(Connection *c, Converter *converter, ReplyColumn *io
 Status convert_problem(Connection *c, Lsn gate, ReplySeverity severity, const Error *problem, Error *err)
 {
     Converter *converter = answer_converter(c);
-    if (LIKELY(converter == NULL)) {
+    Error converted;
+    if (LIKELY(converter == NULL && problem->whole_id == 0)) {
         return reply_problem(&c->out, gate, severity, problem, err);
     }
-    Error converted;
+    if (converter == NULL) {
+        const ErrorTexts whole = whole_error_texts(pg(c)->session, problem);
+        err_copy(&converted, problem);
+        converted.message = whole.message;
+        converted.detail = whole.detail;
+        converted.hint = whole.hint;
+        return reply_problem(&c->out, gate, severity, &converted, err);
+    }
     client_error_out(converter, problem, &converted);
     return reply_problem(&c->out, gate, severity, &converted, err);
 }

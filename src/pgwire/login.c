@@ -190,6 +190,10 @@ static Status open_session(Connection *c)
     if (c->peer.family != NET_UNIX) {
         net_addr_text(&c->peer, host);
     }
+    NetAddr local = {.family = NET_UNIX};
+    char local_host[SOCKET_ADDR_TEXT_BYTES];
+    const bool by_tcp = c->peer.family != NET_UNIX && net_local_addr(c->fd, &local);
+    net_addr_text(&local, local_host);
     for (uint32_t i = 0; i < l->n_settings; i++) {
         application = strcmp(l->settings[2 * i], "application_name") == 0 ? l->settings[2 * i + 1] : application;
     }
@@ -202,6 +206,8 @@ static Status open_session(Connection *c)
         .n_settings = l->n_settings,
         .client_address = host,
         .client_port = c->peer.port,
+        .server_address = by_tcp ? local_host : NULL,
+        .server_port = local.port,
         .tls = l->from.client.encrypted ? &l->from.client.tls : NULL,
         .origin = l->attempt.who.origin,
         .owner = c,

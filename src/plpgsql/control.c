@@ -6,6 +6,7 @@
 #include "base/work.h"
 #include "os/thread.h"
 #include "plpgsql/run.h"
+#include "session/whole_error.h"
 #include "types/array/array.h"
 
 enum { WORK_ROUND = 64 };
@@ -47,7 +48,8 @@ static Status run_handler(PlRun *run, const PlStmt *block, const PlHandler *hand
     const Error *outer = run->handled;
     TRY(pl_check_names(run));
     TRY(pl_assign_text(run, &(PlTarget){.var = block->u.block.sqlstate}, err->sqlstate));
-    TRY(pl_assign_text(run, &(PlTarget){.var = block->u.block.sqlerrm}, err->message != NULL ? err->message : ""));
+    const char *message = whole_error_texts(run->s, err).message;
+    TRY(pl_assign_text(run, &(PlTarget){.var = block->u.block.sqlerrm}, message != NULL ? message : ""));
     run->handled = err;
     const Status st = pl_run_statements(run, handler->body);
     run->handled = outer;

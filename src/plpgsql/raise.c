@@ -5,6 +5,7 @@
  * such as the end of the session.
  */
 #include "plpgsql/run.h"
+#include "session/whole_error.h"
 
 /* ---- RAISE ---- */
 
@@ -72,10 +73,11 @@ static Status sqlstate_of(PlRun *run, const PlStmt *st, const char *condition, c
                : err_set(&run->s->error, ST_UNDEFINED_OBJECT, "unrecognized exception condition \"%s\"", known);
 }
 
-static void fill_error(Error *err, const char sqlstate[6], const char *const parts[PL_OPTION_COUNT])
+static void fill_error(Session *s, Error *err, const char sqlstate[6], const char *const parts[PL_OPTION_COUNT])
 {
-    const char *message = parts[PL_MESSAGE] != NULL ? parts[PL_MESSAGE] : parts[PL_ERRCODE];
-    (void)err_set(err, ST_RAISE_EXCEPTION, "%s", message != NULL ? message : sqlstate);
+    const char *given = parts[PL_MESSAGE] != NULL ? parts[PL_MESSAGE] : parts[PL_ERRCODE];
+    const char *message = given != NULL ? given : sqlstate;
+    (void)err_set(err, ST_RAISE_EXCEPTION, "%s", message);
     memcpy(err->sqlstate, sqlstate, sizeof err->sqlstate);
     if (parts[PL_DETAIL] != NULL) {
         err_detail(err, "%s", parts[PL_DETAIL]);
@@ -85,6 +87,7 @@ static void fill_error(Error *err, const char sqlstate[6], const char *const par
     }
     err_object(err, parts[PL_SCHEMA], parts[PL_TABLE], parts[PL_COLUMN], parts[PL_CONSTRAINT]);
     err_datatype(err, NULL, parts[PL_DATATYPE]);
+    whole_error_keep(s, &(ErrorTexts){message, parts[PL_DETAIL], parts[PL_HINT]}, err);
 }
 
 static __attribute__((noinline)) void send_notice(PlRun *run, const char *severity, const char sqlstate[6],
@@ -92,7 +95,7 @@ static __attribute__((noinline)) void send_notice(PlRun *run, const char *severi
 {
     Error notice;
     err_clear(&notice);
-    fill_error(&notice, sqlstate, parts);
+    fill_error(run->s, &notice, sqlstate, parts);
     frame_notice(run->s, severity, &notice);
 }
 
@@ -121,7 +124,7 @@ Status pl_exec_raise(PlRun *run, const PlStmt *st)
         send_notice(run, st->u.raise.severity, sqlstate, parts);
         return ST_OK;
     }
-    fill_error(&run->s->error, sqlstate, parts);
+    fill_error(run->s, &run->s->error, sqlstate, parts);
     return ST_RAISE_EXCEPTION;
 }
 
@@ -154,11 +157,12 @@ static Status assign_context(PlRun *run, const PlTarget *target, const Error *er
     return st;
 }
 
-static const char *part_of(const Error *err, PlItem item)
+static const char *part_of(const Session *s, const Error *err, PlItem item)
 {
+    const ErrorTexts whole = whole_error_texts(s, err);
     const char *const parts[PL_OPTION_COUNT] = {
-        [PL_ERRCODE] = err->sqlstate,       [PL_MESSAGE] = err->message,
-        [PL_DETAIL] = err->detail,          [PL_HINT] = err->hint,
+        [PL_ERRCODE] = err->sqlstate,       [PL_MESSAGE] = whole.message,
+        [PL_DETAIL] = whole.detail,         [PL_HINT] = whole.hint,
         [PL_COLUMN] = err->column_name,     [PL_CONSTRAINT] = err->constraint_name,
         [PL_DATATYPE] = err->datatype_name, [PL_TABLE] = err->table_name,
         [PL_SCHEMA] = err->schema_name,
@@ -173,7 +177,7 @@ static Status assign_item(PlRun *run, const PlItemUse *use)
         return pl_assign(run, use->target, &(PlValue){{.value.i64 = (int64_t)run->row_count}, &run->program->bigint});
     case PL_CONTEXT: return assign_context(run, use->target, NULL);
     case PL_EXCEPTION_CONTEXT: return assign_context(run, use->target, run->handled);
-    default: return pl_assign_text(run, use->target, part_of(run->handled, use->item));
+    default: return pl_assign_text(run, use->target, part_of(run->s, run->handled, use->item));
     }
 }
 

@@ -188,6 +188,9 @@ struct Source {
     uint32_t n_gaps, n_params;
 };
 
+/* source_new for a client's text, which is read by standard_conforming_strings. The first says whether that matters. */
+bool source_has_old_strings(const Session *s, Str text);
+STATUS source_of_client(Session *s, Str text, Source **out);
 /* source_new for a text that was written here, perhaps with stored expressions in it. */
 STATUS source_own(Session *s, Str text, Source **out);
 /* For a part of a text that is parsed already (PREPARE): a source of its own with a copy of the tree. */
@@ -395,8 +398,9 @@ struct Portal {
     bool held;         /* which has happened: it outlives transactions */
     uint64_t held_by;  /* Block.n_ended when the commit began that held it */
     uint64_t position; /* rows before the next one */
-    ExecKept *passed; /* copies of all rows that it has given, for going back; NULL = it cannot */
-    bool keeps_passed;
+    bool keeps_passed;   /* it does not scroll, but may still be asked to go back (cursor.c) */
+    ExecKept *passed;    /* for that, copies of all rows that it has given; NULL = none so far */
+    size_t passed_bytes; /* about what they take */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
@@ -493,6 +497,8 @@ STATUS session_set(Session *s, Str name, Str value, bool is_local);
 STATUS cursor_find(Session *s, Str name, Portal **out); /* 34000 */
 /* portal_start; a cursor that scrolls reads all its rows. */
 STATUS cursor_start(Session *s, Portal *p);
+/* For Portal.keeps_passed: it has given the rows of the chunk. */
+STATUS cursor_note_passed(Portal *p, const Chunk *c);
 /* frame_fetch */
 STATUS cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n);
 STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);

@@ -97,6 +97,7 @@ session_sources = files(
   'statement/param_rows.c',
   'statement/portal.c',
   'statement/prepare.c',
+  'statement/rewritten.c',
   'statement/script.c',
   'statement/plan_tables.c',
   'statement/statement.c',
@@ -120,4 +121,5 @@ session_sources = files(
   'trigger/trigger_expr.c',
   'two_phase.c',
   'txn_block.c',
+  'whole_error.c',
 )

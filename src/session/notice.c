@@ -3,6 +3,7 @@
  */
 #include "session/cluster/distribution.h"
 #include "catalog/shard/oid_tape.h"
+#include "session/whole_error.h"
 
 /* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */
 enum { NOTICES_MAX = 1000, ROUTINE_NOTICES_MAX = 100000 };
@@ -123,4 +124,5 @@ void notices_done(Session *s)
     s->own->notices = NULL;
     s->own->last_notice = NULL;
     s->own->n_notices = 0;
+    whole_errors_done(s);
 }

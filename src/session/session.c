@@ -246,6 +246,7 @@ static Status keep_options(Session *s, const SessionOptions *o)
     own->options.user = arena_strdup(&own->arena, o->user);
     own->options.database = arena_strdup(&own->arena, o->database);
     own->options.client_address = arena_strdup(&own->arena, address);
+    own->options.server_address = o->server_address != NULL ? arena_strdup(&own->arena, o->server_address) : NULL;
     if (o->tls != NULL) {
         NetTls *tls = ARENA_ARRAY(&own->arena, NetTls, 1);
         own->options.tls = tls;
@@ -254,7 +255,8 @@ static Status keep_options(Session *s, const SessionOptions *o)
         }
     }
     bool kept = own->options.user != NULL && own->options.database != NULL && own->options.client_address != NULL &&
-                (o->tls == NULL || own->options.tls != NULL);
+                (o->tls == NULL || own->options.tls != NULL) &&
+                (o->server_address == NULL || own->options.server_address != NULL);
     return kept ? ST_OK : ctx_nomem(&s->cx, SESSION_ARENA_BYTES);
 }
 

@@ -34,6 +34,8 @@ typedef struct SessionOptions {
     const char *const *settings; /* name, value, name, value ... from the start-up packet */
     uint32_t n_settings;         /* pairs */
     const char *client_address;  /* for pg_stat_activity; "" = Unix socket */
+    const char *server_address;  /* the other end of that connection, for inet_server_addr; NULL = none */
+    int32_t server_port;
     int32_t client_port;
     const struct NetTls *tls; /* how its bytes are encrypted (os/net/socket.h); NULL = they are not */
     SessionOrigin origin;

@@ -1,6 +1,7 @@
 /*
  * sysinfo/call.c: functions written for one row as kernels, and look-ups that all of them use.
  */
+#include "parse/old_strings.h"
 #include "sysinfo/sysinfo_int.h"
 
 static void take_args(SysRow *r, const Vector *const *args, uint32_t row)
@@ -75,6 +76,34 @@ Status sys_run(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *
     session->view->role = session->role;
     const Status st = sys_run_as_owner(fn, fx, args, sel, n, out);
     session->view->role = owner;
+    return st;
+}
+
+static Status write_old_strings(FnCtx *fx, const uint16_t *sel, uint32_t n, StrBuf *text, Vector *io)
+{
+    const SysSession *session = fx->facts->session;
+    bool found = false;
+    TRY(session->setting(session->arg, fx->cx, STR_LIT("standard_conforming_strings"), text, &found));
+    const bool is_off = str_eq(strbuf_str(text), STR_LIT("off"));
+    for (uint32_t i = 0; is_off && i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        if (!vec_is_null(io, row)) {
+            strbuf_reset(text);
+            old_strings_write(strview_str(vec_at(io, row)), text);
+            TRY(!text->failed && heap_str(&io->heap, text->p, text->len, vec_at(io, row)) ? ST_OK
+                                                                                        : ctx_nomem(fx->cx, text->len));
+        }
+    }
+    return ST_OK;
+}
+
+Status sys_run_for_sql(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    StrBuf text;
+    TRY(sys_run(fn, fx, args, sel, n, out));
+    strbuf_init(&text, fx->cx->budget);
+    const Status st = write_old_strings(fx, sel, n, &text, out);
+    strbuf_done(&text);
     return st;
 }
 

@@ -5,11 +5,15 @@
  * and for constants, which are stored in the default styles and shown in the session's.
  */
 #include "bind/bind.h"
+#include "bind/routine/chosen.h"
 #include "bind/stored/row_condition.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/rule.h"
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
 #include "catalog/partition/partition.h"
+#include "parse/deparse.h"
+#include "parse/parse.h"
 #include "sysinfo/sysinfo_int.h"
 
 static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
@@ -30,7 +34,8 @@ static bool needs_binding(Str text)
 {
     static const char *const marks[] = {"'::reg",     "pg_catalog.\"", ".\"#",     "OPERATOR(\"#", "'::date",
                                         "'::timest",  "'::interval",   "'::ts",    "'::bytea",     "'::money",
-                                        "'::real",    "'::double",     "'::point", "'::box"};
+                                        "'::real",    "'::double",     "'::point", "'::box",       "'::line",
+                                        "'::lseg",    "'::path",       "'::polygon", "'::circle", "\"#row\""};
     for (unsigned k = 0; text.len > 0 && k < ARRAY_LEN(marks); k++) {
         if (memmem(text.p, text.len, marks[k], strlen(marks[k])) != NULL) {
             return true;
@@ -63,7 +68,7 @@ Status sys_put_expression(SysRow *r, Str text, StrBuf *sb)
     return put_expression(r, NULL, text, false, sb);
 }
 
-SYS_FN(get_expr)
+SYS_SQL_FN(get_expr)
 {
     CatRelation *rel = NULL;
     Str text = sys_str(r, 0);
@@ -269,7 +274,7 @@ static Status index_of(SysRow *r, Oid oid, CatRelation **out_table, const CatInd
 }
 
 /* (oid) names the table with its schema; (oid, column, pretty) only when that is needed; column 0 = the whole. */
-SYS_FN(get_indexdef)
+SYS_SQL_FN(get_indexdef)
 {
     CatRelation *table;
     int32_t column = r->n_args > 1 ? sys_i32(r, 1) : 0;
@@ -402,7 +407,7 @@ static Status put_domain_check(SysRow *r, const HeapValue *row)
     return ST_OK;
 }
 
-SYS_FN(get_constraintdef)
+SYS_SQL_FN(get_constraintdef)
 {
     CatRow row;
     CatRelation *rel;
@@ -458,17 +463,17 @@ static Status put_view(SysRow *r, Oid oid, bool pretty, int wrap)
     return st;
 }
 
-SYS_FN(get_viewdef)
+SYS_SQL_FN(get_viewdef)
 {
     return put_view(r, sys_oid(r, 0), r->n_args > 1 && sys_bool(r, 1), 0);
 }
 
-SYS_FN(get_viewdef_wrap)
+SYS_SQL_FN(get_viewdef_wrap)
 {
     return put_view(r, sys_oid(r, 0), true, sys_i32(r, 1));
 }
 
-SYS_FN(get_viewdef_named)
+SYS_SQL_FN(get_viewdef_named)
 {
     Oid oid;
     const NameHooks *names = r->fx->facts->names;
@@ -479,21 +484,109 @@ SYS_FN(get_viewdef_named)
     return put_view(r, oid, r->n_args > 1 && sys_bool(r, 1), 0);
 }
 
-SYS_FN(get_ruledef)
+static Status put_rule_part(SysRow *r, AstNode *part)
+{
+    TRY(chosen_unpin(r->cx, r->view, part));
+    return ast_deparse(part, r->cx->err, &r->text);
+}
+
+static Status put_rule_actions(SysRow *r, const char *text)
+{
+    AstStmtList *actions = NULL;
+    TRY(parse_sql(&parse_stored, r->cx, text, strlen(text), &actions));
+    strbuf_puts(&r->text, actions->count > 1 ? "( " : " ");
+    for (uint32_t i = 0; i < actions->count; i++) {
+        strbuf_puts(&r->text, i > 0 ? " " : "");
+        TRY(put_rule_part(r, actions->items[i].stmt));
+        strbuf_puts(&r->text, actions->count > 1 ? ";\n" : ";");
+    }
+    strbuf_puts(&r->text, actions->count > 1 ? ");" : "");
+    return ST_OK;
+}
+
+static Status put_rule(SysRow *r, const CatRule *rule, const CatRelation *rel, bool pretty)
+{
+    static const char *const events[] = {"SELECT", "UPDATE", "INSERT", "DELETE"};
+    StrBuf *sb = &r->text;
+    AstNode *condition = NULL;
+    bool found;
+    strbuf_puts(sb, "CREATE RULE ");
+    catalog_quote(str_from(rule->name), sb);
+    strbuf_printf(sb, " AS\n    ON %s TO ", events[rule->event - RULE_SELECT]);
+    TRY(pretty ? catalog_relation_text(r->cx, r->view, rel->oid, sb, &found)
+               : sys_put_qualified(r, rel->schema, str_from(rel->name), sb));
+    if (rule->condition != NULL && rel->oid >= OID_FIRST_NORMAL) {
+        strbuf_puts(sb, "\n   WHERE ");
+        TRY(parse_expr(&parse_stored, r->cx, rule->condition, strlen(rule->condition), &condition));
+        TRY(put_rule_part(r, condition));
+    }
+    strbuf_puts(sb, rule->is_instead ? " DO INSTEAD " : " DO ");
+    if (rule->event == RULE_SELECT) {
+        return put_query(r, rel, pretty, 0, sb);
+    }
+    if (rule->actions == NULL) {
+        strbuf_puts(sb, "NOTHING;");
+        return ST_OK;
+    }
+    return put_rule_actions(r, rule->actions);
+}
+
+SYS_SQL_FN(get_ruledef)
 {
     CatRow row;
+    CatRule rule;
     CatRelation *rel;
-    bool pretty = r->n_args > 1 && sys_bool(r, 1), found;
     TRY(sys_find(r, pg_rewrite_oid_index, sys_oid(r, 0), &row));
     if (row.values == NULL) {
         return sys_null(r);
     }
+    TRY(rule_of_row(r->cx, r->cx->arena, row.values, &rule));
     TRY(catalog_relation(r->cx, r->view, cat_get_oid(&row.values[pg_rewrite_ev_class]), &rel));
-    strbuf_puts(&r->text, "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ");
-    Status st = pretty ? catalog_relation_text(r->cx, r->view, rel->oid, &r->text, &found)
-                       : sys_put_qualified(r, rel->schema, str_from(rel->name), &r->text);
-    strbuf_puts(&r->text, " DO INSTEAD ");
-    st = st == ST_OK ? put_query(r, rel, pretty, 0, &r->text) : st;
+    const Status st = put_rule(r, &rule, rel, r->n_args > 1 && sys_bool(r, 1));
+    catalog_release(rel);
+    return st;
+}
+
+/* A name as a token of PostgreSQL's node trees. */
+static void put_tree_token(const char *name, StrBuf *sb)
+{
+    strbuf_puts(sb, strchr("<\"0123456789", name[0]) != NULL ? "\\" : "");
+    for (const char *c = name; *c != '\0'; c++) {
+        strbuf_puts(sb, strchr(" \n\t(){}\\", *c) != NULL ? "\\" : "");
+        strbuf_putc(sb, *c);
+    }
+}
+
+static Status put_target_list(SysRow *r, const CatRelation *view)
+{
+    BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    LogicalColumns origins;
+    TRY(bind_view_origins(r->cx, &env, view, &origins));
+    for (uint32_t i = 0; i < origins.n; i++) {
+        strbuf_printf(&r->text, "%s{TARGETENTRY :expr <> :resno %u :resname ", i == 0 ? "(" : " ", i + 1);
+        put_tree_token(view->columns[i].name, &r->text);
+        strbuf_printf(&r->text, " :ressortgroupref 0 :resorigtbl %u :resorigcol %d :resjunk false}", origins.v[i].table,
+                      origins.v[i].table != 0 ? origins.v[i].attribute : 0);
+    }
+    strbuf_puts(&r->text, origins.n > 0 ? ")" : "<>");
+    return ST_OK;
+}
+
+/* What pg_rewrite.ev_action shows: of PostgreSQL's tree, the part that tells where the columns of a view come from. */
+SYS_FN(rule_tree)
+{
+    CatRelation *rel = NULL;
+    const bool of_view = *(const char *)r->args[1] == RULE_SELECT && sys_oid(r, 0) >= OID_FIRST_NORMAL;
+    Status st = of_view ? catalog_relation(r->cx, r->view, sys_oid(r, 0), &rel) : ST_OK;
+    st = st == ST_UNDEFINED_TABLE ? ST_OK : st;
+    strbuf_puts(&r->text, "({QUERY :targetList ");
+    if (st == ST_OK && rel != NULL && rel->view_text != NULL) {
+        st = put_target_list(r, rel);
+    } else {
+        strbuf_puts(&r->text, "<>");
+    }
+    strbuf_puts(&r->text, " :onConflict <>})");
     catalog_release(rel);
     return st;
 }
@@ -624,6 +717,7 @@ static const KernelDef kernels[] = {
     SYS("pg_get_viewdef_name_ext", get_viewdef_named),
     SYS("pg_get_ruledef", get_ruledef),
     SYS("pg_get_ruledef_ext", get_ruledef),
+    SYS("rustdb_rule_tree", rule_tree),
     SYS("pg_get_serial_sequence", get_serial_sequence),
     SYS("pg_relation_is_publishable", is_publishable),
     SYS("pg_relation_is_updatable", relation_updatable),

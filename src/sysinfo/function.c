@@ -127,7 +127,7 @@ static Status put_arguments(SysRow *r, const Arguments *a, Wanted w, StrBuf *sb)
     return ST_OK;
 }
 
-SYS_FN(show_arguments)
+SYS_SQL_FN(show_arguments)
 {
     Arguments a;
     TRY(arguments(r, sys_oid(r, 0), &a));
@@ -164,7 +164,7 @@ SYS_FN(show_result)
     return a.row == NULL || a.row[pg_proc_prokind].u8 == 'p' ? sys_null(r) : put_result(r, &a, &r->text);
 }
 
-SYS_FN(show_default)
+SYS_SQL_FN(show_default)
 {
     Arguments a;
     uint32_t inputs = 0;
@@ -295,7 +295,7 @@ static void put_body(Str source, const char *tag, StrBuf *sb)
     strbuf_printf(sb, "%s$\n", quote);
 }
 
-SYS_FN(show_definition)
+SYS_SQL_FN(show_definition)
 {
     Arguments a;
     CatRow language;
@@ -340,7 +340,7 @@ SYS_FN(show_definition)
     return ST_OK;
 }
 
-SYS_FN(show_sql_body)
+SYS_SQL_FN(show_sql_body)
 {
     CatRow row;
     TRY(sys_find(r, pg_proc_oid_index, sys_oid(r, 0), &row));

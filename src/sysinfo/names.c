@@ -117,12 +117,26 @@ SYS_FN(client_encoding)
     return r->session->setting(r->session->arg, r->cx, STR_LIT("client_encoding"), &r->text, &found);
 }
 
+SYS_FN(types_of_vector)
+{
+    ArrayView types;
+    array_view(r->args[0], &types);
+    for (uint32_t i = 0; i < types.n; i++) {
+        Oid type = 0;
+        array_element(&types, i, &type);
+        strbuf_puts(&r->text, i > 0 ? ", " : "");
+        TRY(sys_put_type(r, type, &r->text));
+    }
+    return ST_OK;
+}
+
 static const KernelDef kernels[] = {
     SYS("format_type", format_type),
     SYS("nameconcatoid", name_with_oid),
     SYS("pg_encoding_max_length_sql", encoding_max_length),
     SYS("pg_typeof", type_of_argument),
     SYS("pg_get_userbyid", user_by_id),
+    SYS("oidvectortypes", types_of_vector),
     SYS("to_regclass", to_reg),
     SYS("to_regtype", to_reg),
     SYS("to_regproc", to_reg),

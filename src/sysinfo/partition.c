@@ -55,7 +55,7 @@ static Status put_key(SysRow *r, const CatRelation *rel)
     return ST_OK;
 }
 
-SYS_FN(get_partkeydef)
+SYS_SQL_FN(get_partkeydef)
 {
     CatRelation *rel = NULL;
     TRY(find_relation(r, sys_oid(r, 0), &rel));
@@ -122,7 +122,7 @@ static Status put_condition(SysRow *r, const CatRelation *rel, StrBuf *stored)
     return ST_OK;
 }
 
-SYS_FN(get_partition_constraintdef)
+SYS_SQL_FN(get_partition_constraintdef)
 {
     CatRelation *rel = NULL;
     StrBuf stored;

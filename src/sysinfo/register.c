@@ -34,6 +34,8 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_ddl_event_list,
         &sys_encryption_list,
         &sys_backups_list,
+        &sys_backends_list,
+        &sys_directory_list,
         &sys_notify_list,
         &sys_trigger_list,
         &sys_upgrade_list,

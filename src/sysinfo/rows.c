@@ -108,8 +108,7 @@ static Status add_tls(SysRow *r, const NetTls *tls, TlsCells *own, const void **
     return ST_OK;
 }
 
-/* May the current role see what this session does? */
-static Status may_watch(SysRow *r, const SysActivity *a, bool *out_may)
+Status sys_may_watch(SysRow *r, const SysActivity *a, bool *out_may)
 {
     TRY(catalog_is_member(r->cx, r->view, r->view->role, a->role, CAT_PRIVILEGED, out_may));
     return *out_may ? ST_OK
@@ -130,7 +129,7 @@ static Status add_activity(void *arg, const SysActivity *a)
     StrView application = strview_make(a->application.p, (uint32_t)a->application.len),
             type = view_of_text(a->is_walsender ? "walsender" : "client backend");
     bool may_see;
-    TRY(may_watch(r, a, &may_see));
+    TRY(sys_may_watch(r, a, &may_see));
     Str shown = may_see ? a->query : STR_LIT("<insufficient privilege>");
     StrView query = strview_make(shown.p, (uint32_t)shown.len), state, wait_type, wait, address;
     cells[3] = &application;
@@ -193,7 +192,7 @@ static Status add_index_progress(void *arg, const SysActivity *a)
         [1] = p->command,       [4] = p->lockers_total, [5] = p->lockers_done,  [6] = (uint64_t)p->locker_pid,
         [7] = p->index,         [9] = METHOD_BTREE,     [10] = p->phase,        [11] = (uint64_t)p->step,
         [12] = p->tuples_total, [13] = p->tuples_done,  [16] = p->blocks_total, [17] = p->blocks_done};
-    TRY(may_watch(&rows->r, a, &may_see));
+    TRY(sys_may_watch(&rows->r, a, &may_see));
     const void *cells[3 + PARAMS] = {&a->pid, &a->database, may_see ? &p->table : NULL};
     for (unsigned i = 1; may_see && i <= PARAMS; i++) {
         cells[2 + i] = &params[i];

@@ -269,6 +269,20 @@ SYS_FN(client_port)
     return r->text.len == 0 ? sys_null(r) : ST_OK;
 }
 
+SYS_FN(server_address)
+{
+    const char *address = *r->session->server_address;
+    const ValueType inet = value_type_of(OID_INET);
+    r->is_view = true;
+    return address != NULL ? type_in(r->fx, &inet, str_from(address), r->heap, &r->value.str) : sys_null(r);
+}
+
+SYS_FN(server_port)
+{
+    r->value.i32 = *r->session->server_port;
+    return *r->session->server_address != NULL ? ST_OK : sys_null(r);
+}
+
 static const KernelDef kernels[] = {
     SYS("current_database", current_database),
     SYS("current_user", current_user),
@@ -292,5 +306,7 @@ static const KernelDef kernels[] = {
     SYS("pg_terminate_backend", terminate_backend),
     SYS("inet_client_addr", client_address),
     SYS("inet_client_port", client_port),
+    SYS("inet_server_addr", server_address),
+    SYS("inet_server_port", server_port),
 };
 const SysList sys_session_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

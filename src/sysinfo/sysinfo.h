@@ -119,6 +119,10 @@ typedef struct SysSession {
     bool runs_live_query;  /* which must leave nothing behind, since it runs again and again */
     const size_t *n_savepoints;
     const SessionOrigin *origin;
+    const char *const *server_address; /* of SessionOptions */
+    const int32_t *server_port;
+    struct Vfs *directory;
+    const struct RecordReshape *reshape; /* what rustdb_reshaped does (types/array/reshape.h); NULL = it must not be called */
     struct Bans *bans;
     struct BackupRecord *backups;
     void *arg;                  /* of the functions below */

@@ -40,6 +40,8 @@ STATUS sys_run(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *
  * a superuser's table, so this is only for functions that give no more than pg_regular has.
  */
 STATUS sys_run_as_owner(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
+/* sys_run for a function whose result is SQL text, which the client reads by standard_conforming_strings. */
+STATUS sys_run_for_sql(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
 /* Fills what does not depend on a row; 0A000 outside of a session. Also for set-returning functions, which have no results in r. */
 STATUS sys_begin(FnCtx *fx, SysRow *r);
 bool sys_follows(const SysRow *r);        /* Is this node a follower? (transaction.c) */
@@ -51,6 +53,7 @@ STATUS sys_backup_progress(FnCtx *fx, SrfState *state); /* for pg_stat_progress_
 /* Begins the definition of name_row(SysRow *r), and makes the kernel `name` of it. */
 #define SYS_FN(name) SYS_KERNEL(name, sys_run)
 #define SYS_FN_AS_OWNER(name) SYS_KERNEL(name, sys_run_as_owner)
+#define SYS_SQL_FN(name) SYS_KERNEL(name, sys_run_for_sql)
 #define SYS_KERNEL(name, run)                                                                                          \
     static Status name##_row(SysRow *r);                                                                               \
     static Status name(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)             \
@@ -81,6 +84,7 @@ extern const SysList sys_statements_list, sys_extensions_list, sys_page_statisti
 extern const SysList sys_partition_list, sys_joint_statistics_list, sys_publication_list;
 extern const SysList sys_collation_list, sys_large_object_list;
 extern const SysList sys_resources_list;
+extern const SysList sys_backends_list, sys_directory_list, sys_reshape_list;
 extern const SysList sys_backups_list;
 extern const SysList sys_credentials_list;
 extern const SysList sys_roles_list;
@@ -126,6 +130,9 @@ STATUS sys_find2(SysRow *r, CatIndexNo index, HeapValue a, HeapValue b, CatRow *
 /* An array value as the catalog keeps it; n = 0 for NULL. */
 void sys_array_of(const HeapValue *v, ArrayView *out);
 STATUS sys_set_array(SysRow *r, ArrayBuilder *b);
+
+/* May the current role see what this session does? (rows.c) */
+STATUS sys_may_watch(SysRow *r, const SysActivity *a, bool *out_may);
 
 /* ---- texts that several functions show ---- */
 

@@ -113,7 +113,7 @@ static Status put_trigger(SysRow *r, const CatRelation *rel, const CatTrigger *t
     return put_call(r, t);
 }
 
-SYS_FN(get_triggerdef)
+SYS_SQL_FN(get_triggerdef)
 {
     CatRow row;
     CatTrigger trigger;

@@ -164,6 +164,7 @@ CompareFn *type_compare(const ValueType *t)
     case OID_BYTEA:
     case OID_UNKNOWN:
     case OID_CSTRING:
+    case OID_PG_NODE_TREE:
     case OID_ACLITEM: return cmp_bytes;
     case OID_BPCHAR: return cmp_blanks;
     case OID_NUMERIC: return cmp_numeric;

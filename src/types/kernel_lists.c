@@ -13,6 +13,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
     ascii_kernel_list, ordered_kernel_list;
 extern const KernelList circle_kernel_list, line_kernel_list, path_kernel_list;
 extern const KernelList sample_kernel_list;
+extern const KernelList typmod_kernel_list;
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
@@ -60,6 +61,7 @@ const KernelList *const kernel_lists[] = {
     &path_kernel_list,
     &sample_kernel_list,
     &format_kernel_list,
+    &typmod_kernel_list,
     &similar_kernel_list,
     &json_kernel_list,
     &part_kernel_list,

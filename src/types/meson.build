@@ -49,6 +49,7 @@ types_sources = files(
   'range/value.c',
   'registry.c',
   'sample.c',
+  'typmod.c',
   'snapshot.c',
   'srf.c',
   'uuid.c',

@@ -278,6 +278,10 @@ static Status check_policies(Modify *m, const RangeItem *row, bool returns)
 
 static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *returning, Rows *out)
 {
+    TRY(modify_rewrite(m, conflict, returning, out));
+    if (out->root != NULL) {
+        return ST_OK;
+    }
     RangeItem *row = NULL, *seen = NULL;
     const Expr **conditions = ARENA_ARRAY(m->b->c.b.arena, const Expr *, modify_views(m) + 1u);
     if (conditions == NULL) {
@@ -361,11 +365,7 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
     Changed changed = {named, modify_views(m) + 1};
     ASSERT(named + changed.n <= b->relations.n);
     TRY(PUSH(b, &b->changed, changed));
-    if (m->rel->oid <
-        OID_FIRST_NORMAL) { /* rows of catalogs change through the catalog module alone: its cache must know */
-        return bind_error(b, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog",
-                          m->rel->name);
-    }
+    TRY(modify_admit_target(m, kind));
     return m->rel->is_partition && kind != LOGICAL_DELETE ? inherit_identities(m) : ST_OK;
 }
 
@@ -536,6 +536,25 @@ static Status insert_cells_of_params(Modify *m, const ColumnList *columns, const
     return ST_OK;
 }
 
+/* The action of a rule inserts its VALUES for each row of the rule. */
+static Status insert_cells_of_rule(Modify *m, const ColumnList *columns, const ExprVec *cells, uint32_t rows,
+                                   Logical *of_rule)
+{
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < cells->n; i++) {
+        facts |= cells->v[i]->facts;
+    }
+    if (rows == 1 && (facts & EXPR_HAS_SET) == 0) {
+        m->l->left = of_rule;
+        return insert_cells_of_params(m, columns, cells);
+    }
+    TRY(insert_cells(m, columns, cells, rows));
+    TRY(bind_logical(m->b, LOGICAL_JOIN, of_rule, m->l->left, &m->l->left));
+    m->l->left->u.join.kind = LOGICAL_INNER;
+    m->l->left->u.join.lateral = true;
+    return ST_OK;
+}
+
 static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *rows, bool of_params, ColumnList *columns)
 {
     Binder *b = m->b;
@@ -547,6 +566,8 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *ro
         return ST_OUT_OF_MEMORY;
     }
     s->ctes = m->s->ctes;
+    Logical *of_rule = NULL;
+    TRY(bind_rule_rows(b, s, rows, &of_rule));
     TRY(of_params ? input_of_params(m) : ST_OK);
     for (uint32_t i = 0; i < rows->count; i++) {
         const AstList *row = &AST_CAST(rows->items[i], NodeList, NODE_LIST)->items;
@@ -563,6 +584,9 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *ro
     }
     if (s->record_sets.n > 0) {
         return bind_unsupported(b, s->record_sets.v[0].call->location, "a function that returns records in VALUES");
+    }
+    if (of_rule != NULL) {
+        return insert_cells_of_rule(m, columns, &cells, rows->count, of_rule);
     }
     return of_params ? insert_cells_of_params(m, columns, &cells) : insert_cells(m, columns, &cells, rows->count);
 }
@@ -661,6 +685,7 @@ static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, bool of_p
     if (q->source == NULL) {
         TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &m.l->left));
         m.l->left->u.values.n_rows = 1;
+        TRY(bind_rule_rows(b, m.s, &q->columns, &m.l->left));
     } else {
         TRY(values != NULL ? insert_values(&m, q, values, of_params, &columns) : insert_select(&m, q, &columns));
     }

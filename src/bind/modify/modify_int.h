@@ -91,6 +91,21 @@ STATUS modify_put_old_row(Modify *m); /* before what the statement sets */
 STATUS bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelation *rel, RangeItem **out_item,
                       Logical **out);
 
+/* rule.c */
+/* Is the relation the target itself, although it is a view, because a rule replaces the statement? */
+bool modify_is_replaced(const Modify *m, const CatRelation *rel, LogicalModifyKind kind);
+/* 0A000 for a view that has rules for the command and would hand the change to the relation below it. */
+STATUS modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModifyKind kind);
+STATUS modify_admit_target(Modify *m, LogicalModifyKind kind); /* refuses what cannot be rewritten, but has to be */
+/* Once the rows and the new values are bound. Leaves out->root NULL if the statement goes on as any other. */
+STATUS modify_rewrite(Modify *m, const AstOnConflict *conflict, const AstList *returning, Rows *out);
+/*
+ * If `from` is the place in a rule's action where its rows belong, puts OLD and NEW among the names of `s`, and sets
+ * *out_rows. Otherwise does nothing.
+ */
+STATUS bind_rule_rows(Binder *b, Scope *s, const AstList *from, Logical **out_rows);
+STATUS bind_rule_definition(Binder *b, const AstRuleStmt *q, Rows *out); /* see rewrite.h */
+
 /* ON CONFLICT; `row` is what was proposed for insertion. */
 STATUS bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, const LogicalConflict **out);
 

@@ -10,6 +10,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
+#include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 
 /* ---- which views can be changed ---- */
@@ -169,6 +170,10 @@ static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, bo
 {
     const unsigned instead = with_triggers ? rel->fires.instead : 0;
     TRY(automatic_events(b, rel, attribute, with_triggers, out));
+    for (uint32_t i = 0; i < rel->n_rules; i++) {
+        const CatRule *rule = &rel->rules[i];
+        *out |= rule->is_instead && rule->condition == NULL ? 1U << (rule->event - '0') : 0;
+    }
     *out |= (instead & TRIGGER_INSERT ? BIND_EVENT_INSERT : 0u) | (instead & TRIGGER_UPDATE ? BIND_EVENT_UPDATE : 0u) |
             (instead & TRIGGER_DELETE ? BIND_EVENT_DELETE : 0u);
     return ST_OK;
@@ -227,6 +232,7 @@ static Status open_below(Modify *m, const CatRelation *rel, AclMode want, Logica
                               "infinite recursion detected in rules for relation \"%s\"", rel->name);
         }
     }
+    TRY(modify_refuse_view_rules(m, rel, kind));
     if (rel->view_text == NULL) {
         return bind_unsupported(b, -1, "this view");
     }
@@ -262,7 +268,7 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
     if (rel->kind == 'm' && m->views != NULL) {
         return refuse(m, m->views->rel, kind, no_single_table);
     }
-    if (modify_is_instead(rel, kind)) {
+    if (modify_is_instead(rel, kind) || (rel->kind == 'v' && modify_is_replaced(m, rel, kind))) {
         return modify_open_instead(m, rv, kind, out_scan);
     }
     return rel->kind == 'v' ? open_below(m, rel, want, kind, out_scan) : ST_OK;

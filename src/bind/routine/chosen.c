@@ -106,6 +106,113 @@ Status chosen_pin(Ctx *cx, CatView *view, const U64Map *chosen, AstFuncCall *io_
                : function_name(cx, view, call->function, &io_call->name);
 }
 
+/* ---- stars ---- */
+
+typedef struct ChosenStar {
+    BIND_VEC(AstNode *) columns;
+    bool has_bare; /* it has columns of a join without an alias */
+    bool stays;    /* one of its columns cannot be named */
+} ChosenStar;
+
+static Status add_reference(Binder *b, ChosenStar *star, const char *item, const char *column)
+{
+    const char *const parts[] = {item, column};
+    AstColumnRef *ref = ARENA_NEW(b->cx->arena, AstColumnRef);
+    Str *names = ARENA_ARRAY(b->cx->arena, Str, ARRAY_LEN(parts));
+    uint32_t n = 0;
+    if (ref == NULL || names == NULL) {
+        return ctx_nomem(b->cx, sizeof *ref);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (parts[i] != NULL) {
+            const char *copy = arena_strdup(b->cx->arena, parts[i]);
+            TRY(copy != NULL ? ST_OK : ctx_nomem(b->cx, CAT_NAME_MAX));
+            names[n++] = (Str){copy, strlen(parts[i])};
+        }
+    }
+    *ref = (AstColumnRef){.node = {AST_COLUMN_REF, -1}, .names = {names, n}, .star = column == NULL};
+    return PUSH(b, &star->columns, &ref->node);
+}
+
+/* A join without an alias has no name, so its columns are named by the items that they come from. The merged ones of USING are bare. */
+static Status add_joined(Binder *b, ChosenStar *star, const Targets *targets, uint32_t first, uint32_t at)
+{
+    const Target *t = &targets->v[at];
+    const RangeItem *owner = t->expr->kind == EXPR_COLUMN ? b->owners.v[t->expr->u.column].item : NULL;
+    bool is_unique = true;
+    for (uint32_t i = first; i < targets->n; i++) {
+        is_unique &= i == at || strcmp(targets->v[i].name, t->name) != 0;
+    }
+    star->stays |= !is_unique && (owner == NULL || owner->name == NULL);
+    return add_reference(b, star, !is_unique && owner != NULL ? owner->name : NULL, t->name);
+}
+
+Status routine_note_star(Binder *b, const AstColumnRef *star, const RangeItem *item, const Targets *targets,
+                         uint32_t first, uint32_t from)
+{
+    uint64_t note = 0;
+    if (from == first || !u64map_get(b->env->chosen_calls, (uintptr_t)star, &note)) {
+        note = (uintptr_t)ARENA_NEW(b->cx->arena, ChosenStar);
+        if (note == 0 || !u64map_put(b->env->chosen_calls, (uintptr_t)star, note)) {
+            return ctx_nomem(b->cx, sizeof(ChosenStar));
+        }
+    }
+    ChosenStar *chosen = (ChosenStar *)(uintptr_t)note;
+    if (item->name != NULL && item->rel == NULL) { /* A subquery keeps its columns, and may have two of one name. */
+        chosen->stays |= chosen->has_bare;
+        return add_reference(b, chosen, item->name, NULL);
+    }
+    /* A bare name might also be that of a later item's column. */
+    chosen->stays |= chosen->has_bare;
+    chosen->has_bare |= item->name == NULL;
+    for (uint32_t i = from; i < targets->n; i++) {
+        TRY(item->name != NULL ? add_reference(b, chosen, item->name, targets->v[i].name)
+                               : add_joined(b, chosen, targets, first, i));
+    }
+    return ST_OK;
+}
+
+static const ChosenStar *star_of(const U64Map *chosen, const AstNode *item)
+{
+    const AstNode *value = item != NULL && item->tag == AST_RES_TARGET ? ((const AstResTarget *)item)->value : item;
+    uint64_t note = 0;
+    const bool is_noted = value != NULL && value->tag == AST_COLUMN_REF && u64map_get(chosen, (uintptr_t)value, &note);
+    const ChosenStar *star = is_noted ? (const ChosenStar *)(uintptr_t)note : NULL;
+    return star != NULL && !star->stays && star->columns.n > 0 ? star : NULL;
+}
+
+Status chosen_expand_stars(Ctx *cx, const U64Map *chosen, AstList *io_list)
+{
+    uint32_t n_columns = 0, n = 0;
+    for (uint32_t i = 0; i < io_list->count; i++) {
+        const ChosenStar *star = star_of(chosen, io_list->items[i]);
+        n_columns += star != NULL ? star->columns.n : 0;
+    }
+    if (n_columns == 0) {
+        return ST_OK;
+    }
+    AstNode **items = ARENA_ARRAY(cx->arena, AstNode *, io_list->count + n_columns);
+    AstResTarget *targets = ARENA_ARRAY(cx->arena, AstResTarget, io_list->count + n_columns);
+    if (items == NULL || targets == NULL) {
+        return ctx_nomem(cx, n_columns * sizeof *targets);
+    }
+    for (uint32_t i = 0; i < io_list->count; i++) {
+        AstNode *item = io_list->items[i];
+        const ChosenStar *star = star_of(chosen, item);
+        if (star == NULL) {
+            items[n++] = item;
+        }
+        for (uint32_t k = 0; star != NULL && k < star->columns.n; k++, n++) {
+            targets[n] = (AstResTarget){.node = {AST_RES_TARGET, -1}, .value = star->columns.v[k]};
+            items[n] = item->tag == AST_RES_TARGET ? &targets[n].node : targets[n].value;
+        }
+    }
+    *io_list = (AstList){items, n};
+    return ST_OK;
+}
+
+/* ---- showing ---- */
+
 typedef struct Unpinning {
     Ctx *cx;
     CatView *view;

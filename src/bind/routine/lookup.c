@@ -103,6 +103,33 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
     return keep_visible(c, &all, in, out);
 }
 
+/*
+ * A rule is stored as it was written, and its operators get values that the calling role may not read. So a bare operator there must
+ * not come to mean one that a user creates later.
+ */
+static Status keep_members_of_extensions(const Coercer *c, CatCandidates *io)
+{
+    CatCandidate *kept = ARENA_ARRAY(c->b.arena, CatCandidate, io->n + 1U);
+    uint32_t n_kept = 0;
+    if (kept == NULL) {
+        return ctx_nomem(c->b.cx, io->n * sizeof *kept);
+    }
+    for (const CatCandidate *x = io->v; io->n > 0 && x < io->v + io->n; x++) {
+        CatDependency *on = NULL;
+        uint32_t n = 0;
+        bool is_member = false;
+        TRY(catalog_dependencies(c->b.cx, c->view, (CatAddress){cat_table_defs[CAT_pg_operator].oid, x->oper->oid, 0},
+                                 &on, &n));
+        for (uint32_t i = 0; i < n; i++) {
+            is_member |= on[i].type == 'e';
+        }
+        kept[n_kept] = *x;
+        n_kept += is_member;
+    }
+    *io = (CatCandidates){.v = kept, .n = n_kept};
+    return ST_OK;
+}
+
 Status overload_visible_operators(const Coercer *c, const char *name, Oid left, Oid right, Visible *out)
 {
     const Str schema = c->operator_schema;
@@ -112,6 +139,8 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
     if (c->view == NULL) {
         return ST_OK;
     }
+    const Binder *b = c->param_arg;
+    const bool is_bare_in_rule = schema.p == NULL && b->rule_text == b->stored + 1;
     const Oid oid = is_stored(c) && schema.p != NULL ? stored_oid(schema) : 0;
     if (oid != 0) {
         const OperRow *oper = NULL;
@@ -122,6 +151,8 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
         in = OID_PG_CATALOG;
     } else if (schema.p != NULL) {
         out->built_in_place = PLACE_NOWHERE;
+    } else if (is_bare_in_rule) {
+        in = ANY_SCHEMA;
     } else if (is_stored(c)) {
         const bool of_users = (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) ||
                               (right >= OID_FIRST_NORMAL && right < OID_ENUM_FIRST);
@@ -131,6 +162,7 @@ Status overload_visible_operators(const Coercer *c, const char *name, Oid left, 
         in = ANY_SCHEMA;
     }
     TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
+    TRY(is_bare_in_rule ? keep_members_of_extensions(c, &all) : ST_OK);
     TRY(schema.p != NULL && in == 0 ? restore_schema_of_call(c->param_arg, schema, &all, &in) : ST_OK);
     return keep_visible(c, &all, in, out);
 }

@@ -6,8 +6,11 @@
  * stored by OID: they may be renamed.
  */
 #include "bind/routine/routine_int.h"
+#include "catalog/upgrade/upgrade.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
+
+enum { FORMAT_OF_WHOLE_ROWS = 4 };
 
 /* Positions of the binder are bytes; clients count characters. */
 static Status in_characters(Ctx *cx, const BindEnv *env, Status st)
@@ -107,6 +110,7 @@ static Status check_expr(Binder *b, const CatRelation *rel, AstNode *node, const
 {
     Scope *s = NULL;
     TRY(check_scope(b, rel, &s));
+    s->place = PLACE_CHECK; /* for stored_row */
     TRY(bind_expr_at(b, s, node, PLACE_CHECK, out));
     return coerce_boolean(&b->c, *out, "CHECK", out);
 }
@@ -147,6 +151,7 @@ static Status row_value(Binder *b, const CatRelation *rel, const CatColumn *c, A
     Scope *s = NULL;
     const Expr *e;
     TRY(table_scope(b, rel, &s));
+    s->place = place; /* for stored_row */
     TRY(bind_expr_at(b, s, node, place, &e));
     TRY(place == PLACE_GENERATED ? reads_no_generated(b, rel, e) : ST_OK);
     *out = e;
@@ -156,26 +161,29 @@ static Status row_value(Binder *b, const CatRelation *rel, const CatColumn *c, A
 /* ---- text and columns ---- */
 
 typedef struct Used {
+    const Binder *b;
     uint8_t *seen; /* by ColumnId, which is the attribute number - 1, or `n` for tableoid */
     uint32_t n;
 } Used;
 
-static void note_column(void *arg, const Expr *column)
+/* The whole row names no column: it outlives each of them. */
+static ExprVisit note_column(void *arg, const Expr *e)
 {
     Used *u = arg;
-    if (column->u.column <= u->n) {
-        u->seen[column->u.column] = 1;
+    if (e->kind == EXPR_COLUMN && e->u.column <= u->n) {
+        u->seen[e->u.column] = 1;
     }
+    return bind_record_item(u->b, e) != NULL ? EXPR_SKIP : EXPR_DESCEND;
 }
 
 static Status used_columns(Binder *b, const CatRelation *rel, const Expr *e, BindDefinition *out)
 {
-    Used u = {arena_alloc0(b->c.b.arena, rel->n_columns + 1u), rel->n_columns};
+    Used u = {b, arena_alloc0(b->c.b.arena, rel->n_columns + 1u), rel->n_columns};
     int16_t *attributes = ARENA_ARRAY(b->c.b.arena, int16_t, rel->n_columns + 1u);
     if (u.seen == NULL || attributes == NULL) {
         return ctx_nomem(b->cx, rel->n_columns);
     }
-    TRY(expr_columns(e, note_column, &u, b->cx->err));
+    TRY(expr_walk(e, note_column, &u, b->cx->err));
     for (uint32_t i = 0; i < u.n; i++) {
         if (u.seen[i]) {
             attributes[out->n_attributes++] = (int16_t)(i + 1);
@@ -231,6 +239,11 @@ static ExprVisit note_objects(void *arg, const Expr *e)
         Oid relation = (Oid)e->u.value->i32;
         o->status = PUSH(o->b, &o->relations, relation);
     }
+    if (expr_is_const(e) && !expr_is_null_const(e) && (e->type.oid == OID_REGCONFIG || e->type.oid == OID_REGDICTIONARY) &&
+        (Oid)e->u.value->i32 >= OID_FIRST_NORMAL && o->status == ST_OK) {
+        const CatTableNo table = e->type.oid == OID_REGCONFIG ? CAT_pg_ts_config : CAT_pg_ts_dict;
+        o->status = PUSH(o->b, &o->routines, ((CatAddress){cat_table_defs[table].oid, (Oid)e->u.value->i32, 0}));
+    }
     if (type >= OID_FIRST_NORMAL && e->kind != EXPR_COLUMN) { /* columns depend on their types themselves */
         note_type(o, type);
     }
@@ -284,13 +297,35 @@ static Status shown_field(void *arg, const Expr *field, StrBuf *out)
 }
 
 /* As ROW(a, b) it would lose the names of its fields, and miss the columns that are added. */
-static Status no_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
+static Status stored_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
 {
     Binder *b = arg;
-    (void)out;
-    *out_done = false;
-    return bind_record_item(b, row) != NULL ? bind_unsupported(b, row->location, "a whole row in a table's definition")
-                                            : ST_OK;
+    const RangeItem *item = bind_record_item(b, row);
+    *out_done = item != NULL;
+    if (item == NULL) {
+        return ST_OK;
+    }
+    const BindPlace place = b->owners.v[0].scope->place;
+    if (place != PLACE_CHECK && place != PLACE_TRANSFORM) {
+        return bind_unsupported(b, row->location, "a whole row in an index or a partition key");
+    }
+    if (item->rel->n_children > 0 || item->rel->partitioning != NULL) {
+        return bind_unsupported(b, row->location, "a whole row in the definition of a table with children");
+    }
+    catalog_quote(STR_LIT(STORED_WHOLE_ROW), out);
+    return catalog_require_format(b->c.view->catalog, FORMAT_OF_WHOLE_ROWS, "a whole row in the definition of",
+                                  item->rel->name, b->cx->err);
+}
+
+static Status shown_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
+{
+    const RangeItem *item = bind_record_item(arg, row);
+    *out_done = item != NULL;
+    if (item != NULL) {
+        catalog_quote(str_from(item->name), out);
+        strbuf_puts(out, ".*");
+    }
+    return ST_OK;
 }
 
 Status bind_check_stored(Binder *b, Str text, bool is_query)
@@ -332,7 +367,7 @@ static Status text_of(Binder *b, const Expr *e, bool pretty, const SessionFacts 
     const ExprNames names = {.arg = b,
                              .column = column_name,
                              .field = hooks != NULL ? shown_field : stored_field,
-                             .row = no_whole_row,
+                             .row = hooks != NULL ? shown_row : stored_row,
                              .attributes = hooks == NULL ? bind_attributes : NULL,
                              .hooks = hooks,
                              .facts = facts};

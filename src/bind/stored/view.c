@@ -32,6 +32,10 @@ static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
         const CatAddress routine = {cat_table_defs[reg_type == OID_REGOPERATOR ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
         return PUSH(r->b, &r->routines, routine);
     }
+    if ((reg_type == OID_REGCONFIG || reg_type == OID_REGDICTIONARY) && object >= OID_FIRST_NORMAL) {
+        const CatTableNo table = reg_type == OID_REGCONFIG ? CAT_pg_ts_config : CAT_pg_ts_dict;
+        return PUSH(r->b, &r->routines, ((CatAddress){cat_table_defs[table].oid, object, 0}));
+    }
     if (reg_type == OID_REGCOLLATION && object >= OID_FIRST_NORMAL) {
         const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, object, 0};
         return PUSH(r->b, &r->routines, collation);
@@ -119,14 +123,37 @@ Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
     return st;
 }
 
-static Status show(Binder *b, const CatRelation *view, const QueryForm *form, StrBuf *out)
+static Status bind_stored_query(Binder *b, const CatRelation *view, AstNode **out_query, Rows *out)
 {
-    Rows rows;
     AstStmtList *list;
     TRY(parse_sql(&parse_stored, b->cx, view->view_text, strlen(view->view_text), &list));
     (void)bind_stored_begin(b, READER_ANY);
-    TRY(bind_select(b, NULL, list->items[0].stmt, true, &rows));
-    TRY(query_text(b, list->items[0].stmt, form, out));
+    *out_query = list->items[0].stmt;
+    return bind_select(b, NULL, *out_query, true, out);
+}
+
+Status bind_view_origins(Ctx *cx, const BindEnv *env, const CatRelation *view, LogicalColumns *out)
+{
+    Work w;
+    AstNode *query = NULL;
+    Rows rows = {0};
+    work_begin(&w, cx, env);
+    const Status st = bind_stored_query(&w.b, view, &query, &rows);
+    work_end(&w);
+    for (uint32_t i = 0; st == ST_OK && i < rows.n; i++) {
+        rows.columns[i].name = NULL; /* its relation is released */
+    }
+    cx->err->position = 0; /* in a text that the client has not seen */
+    *out = (LogicalColumns){rows.columns, rows.n};
+    return st;
+}
+
+static Status show(Binder *b, const CatRelation *view, const QueryForm *form, StrBuf *out)
+{
+    Rows rows;
+    AstNode *query = NULL;
+    TRY(bind_stored_query(b, view, &query, &rows));
+    TRY(query_text(b, query, form, out));
     strbuf_putc(out, ';');
     return ST_OK;
 }

@@ -251,7 +251,7 @@ static Status describe_built_in(Ctx *cx, const Extension *x, ExtensionControl *o
                               .built_in = x,
                               .default_version = x->version,
                               .comment = x->comment,
-                              .schema = x->is_resident ? "pg_catalog" : x->schema,
+                              .schema = x->is_resident && x->script == NULL ? "pg_catalog" : x->schema,
                               .module_pathname = arena_printf(cx->arena, "$libdir/%s", x->name),
                               .is_relocatable = !x->is_resident && x->schema == NULL,
                               .needs_superuser = true,

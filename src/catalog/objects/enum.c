@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/oid_tape.h"
 
@@ -256,6 +257,21 @@ static STATUS order_between(Ctx *cx, CatView *v, Oid type, uint32_t place, float
     }
 }
 
+/* Raises *io_low to the last key of a removed label between the two. p NULL is the end of the range. */
+static STATUS pass_removed_keys(Ctx *cx, CatView *v, Oid type, Str *io_low, Str high)
+{
+    CatRowSet keys;
+    const HeapValue key = cat_oid(type);
+    TRY(cat_find(cx, v, rdb_enum_type_index, &key, 1, &keys));
+    for (uint32_t i = 0; i < keys.n; i++) {
+        const Str used = cat_get_str(&keys.rows[i].values[rdb_enum_key]);
+        if ((io_low->p == NULL || str_cmp(used, *io_low) > 0) && (high.p == NULL || str_cmp(used, high) < 0)) {
+            *io_low = used;
+        }
+    }
+    return ST_OK;
+}
+
 STATUS catalog_add_enum_label(Ctx *cx, CatView *v, Oid type, Str label, uint32_t place)
 {
     const EnumLabels *l;
@@ -273,7 +289,8 @@ STATUS catalog_add_enum_label(Ctx *cx, CatView *v, Oid type, Str label, uint32_t
     for (uint32_t i = 0; i < 2; i++) {
         ends[i] = place + i > 0 && place + i <= l->n ? strview_str(&l->v[place + i - 1].key) : (Str){0};
     }
-    enum_key_between(place > 0 ? &ends[0] : NULL, place < l->n ? &ends[1] : NULL, &key);
+    TRY(pass_removed_keys(cx, v, type, &ends[0], ends[1]));
+    enum_key_between(ends[0].p != NULL ? &ends[0] : NULL, place < l->n ? &ends[1] : NULL, &key);
     st = cat_changed(cx, v, &changed);
     st = st == ST_OK ? order_between(cx, v, type, place, &order) : st;
     st = st == ST_OK ? insert_label(cx, v, type, label, order, &key, &oid) : st;
@@ -282,6 +299,14 @@ STATUS catalog_add_enum_label(Ctx *cx, CatView *v, Oid type, Str label, uint32_t
     }
     strbuf_done(&key);
     return st;
+}
+
+STATUS catalog_remove_enum_label(Ctx *cx, CatView *v, Oid type, Oid label)
+{
+    const HeapValue key = cat_oid(label);
+    CatKey changed = labels_key(v, type);
+    TRY(cat_changed(cx, v, &changed));
+    return delete_where(cx, v, pg_enum_oid_index, &key, 1);
 }
 
 STATUS catalog_rename_enum_label(Ctx *cx, CatView *v, Oid type, Str label, Str name)

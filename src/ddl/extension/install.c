@@ -143,7 +143,8 @@ static Status apply_version(Install *x, const char *from, const char *version)
     x->row.version = str_from(version);
     x->row.is_relocatable = control.is_relocatable;
     TRY(extension_write_row(d, &x->row));
-    if (control.built_in != NULL && control.built_in->script == NULL) {
+    const Extension *built_in = control.built_in;
+    if (built_in != NULL && (built_in->script == NULL || (built_in->is_resident && x->row.schema == OID_PG_CATALOG))) {
         return ST_OK;
     }
     TRY(extension_run_script(d, &control, &x->row, role, from));

@@ -6,6 +6,7 @@
 #include <ctype.h>
 
 #include "base/map.h"
+#include "catalog/objects/rule.h"
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "parse/deparse.h"
@@ -122,6 +123,34 @@ static Status search_routine(Search *s, Oid oid)
     return ST_OK;
 }
 
+static Status search_rule(Search *s, Oid oid)
+{
+    Ddl *d = s->d;
+    const HeapValue key = cat_oid(oid);
+    AstStmtList *list = NULL;
+    CatRow row = {0};
+    CatRule rule;
+    TRY(cat_find_one(d->cx, d->v, pg_rewrite_oid_index, &key, 1, &row));
+    if (row.values == NULL || row.values[pg_rewrite_ev_type].u8 == RULE_SELECT) {
+        return ST_OK;
+    }
+    TRY(rule_of_row(d->cx, d->cx->arena, row.values, &rule));
+    const char *text = ddl_text(d, "SELECT %s; %s", rule.condition != NULL ? rule.condition : "",
+                                rule.actions != NULL ? rule.actions : "");
+    TRY(text != NULL ? parse_sql(&parse_stored, d->cx, text, strlen(text), &list) : ST_OUT_OF_MEMORY);
+    for (const AstRawStmt *raw = list->items; raw < list->items + list->count; raw++) {
+        Status st = s->find(s, raw->stmt);
+        if (st == ST_END) {
+            st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "cannot change what \"%.*s\" means while rule %s uses that name", (int)s->name.len, s->name.p,
+                          rule.name);
+            err_hint(d->cx->err, "Drop the rule first, and create it again afterwards.");
+        }
+        TRY(st);
+    }
+    return ST_OK;
+}
+
 static Status search_dependents(Search *s, CatAddress object)
 {
     CatDependency *by = NULL;
@@ -131,6 +160,7 @@ static Status search_dependents(Search *s, CatAddress object)
     for (uint32_t i = 0; i < n; i++) {
         TRY(object.class_id == CLASS_NAMESPACE        ? search_dependents(s, by[i].object)
             : by[i].object.class_id == CLASS_FUNCTION ? search_routine(s, by[i].object.oid)
+            : by[i].object.class_id == CLASS_REWRITE  ? search_rule(s, by[i].object.oid)
                                                       : ST_OK);
     }
     return ST_OK;
@@ -147,6 +177,9 @@ static Status search_users(Search *s, CatAddress object, U64Map *io_seen)
     CatDependency *by = NULL;
     CatRow relation = {0};
     uint32_t n = 0;
+    if (class_id == CLASS_REWRITE) {
+        return search_rule(s, object.oid);
+    }
     if (object.oid == 0 || (class_id != CLASS_TYPE && class_id != CLASS_RELATION && class_id != CLASS_FUNCTION) ||
         u64map_get(io_seen, key, &unused)) {
         return ST_OK;

@@ -1,5 +1,5 @@
 /*
- * ddl/routine/named.h: keeps the meaning of the names in BEGIN ATOMIC bodies.
+ * ddl/routine/named.h: keeps the meaning of the names in BEGIN ATOMIC bodies and in rules.
  *
  * A statement that changes rows is stored there by names (sql_body.c). After a rename it would fail, or act on whatever has got the name.
  * So these fail with 0A000 if such a statement would notice.
@@ -8,6 +8,12 @@
 #define RDB_DDL_ROUTINE_NAMED_H
 
 #include "ddl/ddl_int.h"
+
+/*
+ * Binds `statement`, and appends the text in which `part` of it is stored: names get their schemas, and calls are pinned. That changes the
+ * tree. *out tells what the part names, and which columns it uses of those relations and of `own`, which may be 0. In sql_body.c.
+ */
+STATUS named_text(Ddl *d, const BindEnv *env, AstNode *statement, AstNode *part, Oid own, StrBuf *text, BindView *out);
 
 /* Before an object, or a column of it, that is called `name` is renamed or moved. The object may be a schema. */
 STATUS bodies_release_name(Ddl *d, CatAddress object, Str name);

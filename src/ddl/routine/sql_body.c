@@ -6,6 +6,7 @@
  * named.h keeps the meaning of those names, and bind/routine/chosen.h that of its calls.
  */
 #include "bind/routine/chosen.h"
+#include "ddl/routine/named.h"
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "parse/deparse.h"
@@ -70,6 +71,20 @@ static Status qualify_call(Qualifier *q, AstFuncCall *call)
     return routine.oid == 0 || VEC_PUSH(&q->routines, routine) ? ST_OK : ctx_nomem(q->d->cx, sizeof routine);
 }
 
+/* The list of the node in which a star stands for columns; NULL = it has none. */
+static AstList *list_with_stars(AstNode *node)
+{
+    switch (node->tag) {
+    case AST_SELECT_STMT: return &((AstSelectStmt *)node)->targets;
+    case AST_INSERT_STMT: return &((AstInsertStmt *)node)->returning;
+    case AST_UPDATE_STMT: return &((AstUpdateStmt *)node)->returning;
+    case AST_DELETE_STMT: return &((AstDeleteStmt *)node)->returning;
+    case AST_ROW_EXPR: return &((AstRowExpr *)node)->args;
+    case AST_NODE_LIST: return &((AstNodeList *)node)->items; /* a row of VALUES */
+    default: return NULL;
+    }
+}
+
 static Status qualify(void *arg, AstNode *node)
 {
     Qualifier *q = arg;
@@ -83,6 +98,8 @@ static Status qualify(void *arg, AstNode *node)
     case AST_FUNC_CALL: TRY(qualify_call(q, (AstFuncCall *)node)); break;
     default: break;
     }
+    AstList *list = list_with_stars(node);
+    TRY(list != NULL ? chosen_expand_stars(q->d->cx, q->chosen, list) : ST_OK);
     return ast_each_child(node, qualify, q);
 }
 
@@ -106,12 +123,12 @@ static Status write_change(Ddl *d, const U64Map *chosen, AstNode *statement, Str
                                                                                  : ctx_nomem(d->cx, sizeof *out);
 }
 
-/* The columns that it uses of the relations that it names, which must then stay. */
-static Status find_columns(Ddl *d, const LogicalStatement *l, BindView *io)
+/* The columns that it uses of `own` and of the relations that it names, which must then stay. */
+static Status find_columns(Ddl *d, const LogicalStatement *l, Oid own, BindView *io)
 {
     CatColumnUse *uses = ARENA_ARRAY(d->cx->arena, CatColumnUse, l->n_uses + 1u);
     for (uint32_t i = 0; uses != NULL && i < l->n_uses; i++) {
-        bool is_named = false;
+        bool is_named = l->uses[i].table == own;
         for (uint32_t k = 0; k < io->n_relations; k++) {
             is_named |= io->relations[k] == l->uses[i].table;
         }
@@ -122,7 +139,7 @@ static Status find_columns(Ddl *d, const LogicalStatement *l, BindView *io)
     return uses != NULL ? ST_OK : ctx_nomem(d->cx, l->n_uses * sizeof *uses);
 }
 
-static Status read_change(Ddl *d, const BindEnv *env, AstNode *statement, StrBuf *text, BindView *out)
+Status named_text(Ddl *d, const BindEnv *env, AstNode *statement, AstNode *part, Oid own, StrBuf *text, BindView *out)
 {
     U64Map chosen;
     BindEnv noting = *env;
@@ -131,8 +148,8 @@ static Status read_change(Ddl *d, const BindEnv *env, AstNode *statement, StrBuf
     noting.chosen_calls = &chosen;
     Status st = bind_statement(d->cx, &noting, statement, &l);
     if (st == ST_OK) {
-        st = write_change(d, &chosen, statement, text, out);
-        st = st == ST_OK ? find_columns(d, l, out) : st;
+        st = write_change(d, &chosen, part, text, out);
+        st = st == ST_OK ? find_columns(d, l, own, out) : st;
         logical_release(env->catalog, l);
     }
     u64map_done(&chosen);
@@ -151,7 +168,7 @@ static Status read_statement(Ddl *d, const BindEnv *env, AstNode *statement, Str
         statement = &query.node;
     }
     if (bind_changes_rows(statement)) {
-        return read_change(d, env, statement, text, out);
+        return named_text(d, env, statement, statement, 0, text, out);
     }
     if (statement->tag != AST_SELECT_STMT || ((const AstSelectStmt *)statement)->into != NULL) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "%s is not yet supported in unquoted SQL function body",

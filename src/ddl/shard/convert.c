@@ -8,6 +8,7 @@
  * breaks the rules. So such tables are converted together.
  */
 #include "catalog/define/filled.h"
+#include "catalog/objects/rule.h"
 #include "catalog/objects/projection.h"
 #include "catalog/shard/rules.h"
 #include "ddl/history.h"
@@ -175,7 +176,7 @@ static Status refuse_projections(Ddl *d, const CatRelation *table, Oid relation,
         }
         TRY(u64map_put(io_seen, by[i].object.oid, 0) ? ctx_poll(d->cx) : ctx_nomem(d->cx, sizeof unused));
         TRY(cat_find_one(d->cx, d->v, pg_rewrite_oid_index, &key, 1, &rule));
-        if (rule.values == NULL) {
+        if (rule.values == NULL || rule.values[pg_rewrite_ev_type].u8 != RULE_SELECT) {
             continue;
         }
         TRY(ddl_again(d, cat_get_oid(&rule.values[pg_rewrite_ev_class]), &view));

@@ -1,5 +1,5 @@
 /*
- * ddl/trigger/table_part.h: triggers and policies, the objects that have a name within one table. Private to ddl.
+ * ddl/trigger/table_part.h: triggers, policies and rules, the objects that have a name within one table. Private to ddl.
  *
  * Their table's owner owns them, and its lock protects them.
  */
@@ -50,6 +50,12 @@ STATUS ddl_drop_cloned_triggers(Ddl *d, Oid partition);
 extern const ObjectClass EVENT_TRIGGER_CLASS;
 STATUS ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q);
 STATUS ddl_alter_event_trigger(Ddl *d, const AstAlterEventTriggerStmt *q);
+
+/* ---- rule.c ---- */
+
+extern const ObjectClass RULE_CLASS;
+STATUS ddl_create_rule(Ddl *d, const AstRuleStmt *q);
+STATUS ddl_enable_rule(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd); /* or disables it */
 
 /* ---- policy.c ---- */
 

@@ -106,6 +106,13 @@ Status definition_send_step(Session *s, uint32_t step, const uint32_t *args, uin
                : ST_OK;
 }
 
+Status definition_keep_in_home(Session *s)
+{
+    Definition *definition = running(s);
+    ASSERT(definition_others(s) == NULL);
+    return definition != NULL ? send(definition, (DefineHeader){0}, (Str){0}) : ST_OK;
+}
+
 /* ---- around a statement ---- */
 
 /* Statistics and the rows of materialized views are not the same in all groups. */

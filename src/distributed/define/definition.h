@@ -44,6 +44,8 @@ const GroupList *definition_others(const Session *s);
  */
 STATUS definition_send_text(Session *s, Str text);
 STATUS definition_send_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
+/* For a definition that cannot be sent. There must be no other member. */
+STATUS definition_keep_in_home(Session *s);
 
 /* ---- outside of definitions ---- */
 

@@ -375,6 +375,17 @@ static int accept_below_limit(const NetListener *l, SocketAddr *out_peer)
     return accept4(l->fd, &out_peer->any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
+bool net_local_addr(int fd, NetAddr *out_addr)
+{
+    SocketAddr sa = {0};
+    socklen_t len = sizeof sa;
+    if (getsockname(fd, &sa.any, &len) != 0 || (sa.any.sa_family != AF_INET && sa.any.sa_family != AF_INET6)) {
+        return false;
+    }
+    *out_addr = from_sockaddr(&sa.any);
+    return true;
+}
+
 Status net_accept(const NetListener *l, Error *err, int *out_fd, NetAddr *out_peer)
 {
     for (;;) {

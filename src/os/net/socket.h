@@ -92,6 +92,9 @@ typedef struct NetKeepalive {
 } NetKeepalive;
 STATUS net_set_keepalive(int fd, const NetKeepalive *k, Error *err);
 
+/* The address of this end of a TCP connection. False for any other descriptor. */
+MUST_CHECK bool net_local_addr(int fd, NetAddr *out_addr);
+
 /* User and process at the other end of a Unix socket. */
 STATUS net_peer_credentials(int fd, Error *err, uint32_t *out_uid, uint32_t *out_pid);
 uint32_t net_own_uid(void);

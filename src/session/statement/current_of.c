@@ -84,6 +84,10 @@ Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *ou
         return err_set(&s->error, ST_INVALID_CURSOR_STATE, "cursor \"%s\" is held from a previous transaction", cursor);
     }
     TRY(place_of(s, p, cursor, rel, &place));
+    if (p->scrolls && p->keeps_passed) { /* its rows were copied without their places */
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "WHERE CURRENT OF is not supported after cursor \"%s\" has gone back without SCROLL", cursor);
+    }
     if (p->scrolls && p->position > 0 && p->position <= exec_kept_count(p->kept)) {
         const Chunk *c;
         uint32_t at;

@@ -1,8 +1,9 @@
 /*
  * session/statement/cursor.c: DECLARE, FETCH, MOVE, CLOSE.
  *
- * A cursor is a portal with a name. One that scrolls has all its rows kept from the start; others run as far as they are read,
- * and forward only.
+ * A cursor is a portal with a name. One that scrolls has all its rows kept from the start; others run as far as they are read.
+ * One that is declared with neither SCROLL nor NO SCROLL copies the rows that it gives, up to a limit. When it is first asked to
+ * go back, it reads the rest and scrolls from then on.
  */
 #include <stdio.h>
 
@@ -102,11 +103,72 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
     }
     p->holds = holds;
     p->scrolls = (stmt->options & AST_CURSOR_SCROLL) != 0;
+    p->keeps_passed = (stmt->options & (AST_CURSOR_SCROLL | AST_CURSOR_NO_SCROLL)) == 0 && p->plan->logical->read_only;
     p->binary = (stmt->options & AST_CURSOR_BINARY) != 0;
     return cursor_start(s, p);
 }
 
 /* ---- FETCH ---- */
+
+enum { PASSED_BYTES_MAX = 16 << 20 };
+
+static size_t bytes_of_rows(const Chunk *c, uint32_t n_columns)
+{
+    size_t bytes = 0;
+    for (const Vector *v = c->columns; v < c->columns + n_columns; v++) {
+        bytes += chunk_rows(c) * phys_bytes((PhysType)v->phys);
+        for (uint32_t i = 0; v->phys == P_STR && i < chunk_rows(c); i++) {
+            const uint32_t row = sel_row(c->sel, i);
+            bytes += vec_is_null(v, row) ? 0 : ((const StrView *)vec_at(v, row))->len;
+        }
+    }
+    return bytes;
+}
+
+Status cursor_note_passed(Portal *p, const Chunk *c)
+{
+    ASSERT(p->keeps_passed);
+    p->passed_bytes += bytes_of_rows(c, p->columns->n);
+    if (p->passed_bytes > PASSED_BYTES_MAX && !p->scrolls) {
+        exec_kept_free(p->passed);
+        p->passed = NULL;
+        p->keeps_passed = false;
+        return ST_OK;
+    }
+    if (p->passed == NULL) {
+        const ExecEnv env = session_exec_env(p->session);
+        TRY(exec_kept_new(&env, p->plan->physical->root->types, p->columns->n, &p->passed));
+    }
+    return exec_kept_add(p->passed, c, 0, chunk_rows(c));
+}
+
+static bool goes_back(const Portal *p, const AstFetchStmt *how, bool gives_rows)
+{
+    if (how->direction == AST_FETCH_ABSOLUTE) {
+        return how->count <= (int64_t)p->position;
+    }
+    return how->count == 0 ? gives_rows && p->position > 0 && !p->done
+                           : how->count < 0 || how->direction == AST_FETCH_BACKWARD;
+}
+
+static Status scroll_if_needed(Session *s, Portal *p, const AstFetchStmt *how, bool gives_rows)
+{
+    const uint64_t position = p->position + p->done;
+    uint64_t n_rest = 0;
+    if (p->scrolls || !p->keeps_passed || !goes_back(p, how, gives_rows) || p->active || p->broken) {
+        return ST_OK;
+    }
+    ASSERT(exec_kept_count(p->passed) == p->position);
+    p->scrolls = true;
+    const Status st = portal_take(s, p, 0, NULL, &n_rest);
+    p->scrolls = st == ST_OK;
+    TRY(st);
+    exec_kept_free(p->kept);
+    p->kept = p->passed;
+    p->passed = NULL;
+    p->position = position;
+    return ST_OK;
+}
 
 /* Rows of one that scrolls, [first, first + n) or backwards, by number from 1. */
 static Status give_rows(Portal *p, Portal *to, uint64_t first, uint64_t n, bool backward)
@@ -198,6 +260,7 @@ static Status fetch_forward(Session *s, Portal *p, const AstFetchStmt *stmt, Por
 
 Status cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n)
 {
+    TRY(scroll_if_needed(s, p, how, out_row != NULL));
     if (out_row == NULL) {
         return p->scrolls ? fetch_any(p, how, NULL, out_n) : fetch_forward(s, p, how, NULL, out_n);
     }
@@ -224,6 +287,7 @@ Status fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p)
     uint64_t n = 0;
     Portal *to = stmt->is_move ? NULL : p;
     TRY(cursor_find(s, stmt->name, &cursor));
+    TRY(scroll_if_needed(s, cursor, stmt, to != NULL));
     TRY(cursor->scrolls ? fetch_any(cursor, stmt, to, &n) : fetch_forward(s, cursor, stmt, to, &n));
     (void)snprintf(p->tag, sizeof p->tag, "%s %llu", stmt->is_move ? "MOVE" : "FETCH", (unsigned long long)n);
     return ST_OK;

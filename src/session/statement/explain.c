@@ -10,6 +10,7 @@
 #include "session/core.h"
 #include "session/cluster/distribution.h"
 #include "session/statement/explain.h"
+#include "session/statement/rewritten.h"
 
 typedef struct Options {
     bool analyze, verbose, costs, buffers, wal, settings, timing, summary, memory, generic_plan;
@@ -363,7 +364,8 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
                            tree_command(s, prepared->tree));
         }
         *out_command = tree_command(s, prepared->tree);
-        return portal_plan(s, p, prepared, values, prepared->n_params);
+        TRY(portal_plan(s, p, prepared, values, prepared->n_params));
+        return rewritten_refuse(s, p->plan);
     }
     if (!tree_is_planned(query)) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(s, query));

@@ -9,6 +9,7 @@
 #include "session/access/authors.h"
 #include "session/replica/offload.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/rewritten.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -93,6 +94,7 @@ void portal_close(Session *s, Portal *p)
         chunk_done(p->rows[i]);
     }
     exec_kept_free(p->kept);
+    exec_kept_free(p->passed);
     list_remove(s, p);
     if (p->named.name != NULL) {
         names_remove(&own->portals, &p->named);
@@ -500,6 +502,9 @@ static Status try_begin_planned(Session *s, Portal *p)
         TRY(block_may_change(s, p->plan->logical, tree_command(s, p->statement->tree)));
     }
     TRY(block_statement(s, p));
+    if (UNLIKELY(p->plan->is_rewritten)) {
+        return rewritten_run(s, p);
+    }
     p->env = session_exec_env(s);
     p->env.params = p->params;
     p->env.n_params = p->n_params;
@@ -806,6 +811,7 @@ static Status step(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk)
     s->cx.arena = &p->arena;
     p->active = true;
     Status st = next(s, p, max_rows, out_chunk, &state);
+    st = st == ST_OK && p->keeps_passed && *out_chunk != NULL ? cursor_note_passed(p, *out_chunk) : st;
     p->active = false;
     s->cx.arena = outer;
     if (st != ST_OK) { /* it stopped half-way: ROLLBACK TO does not make it go on */
@@ -869,6 +875,7 @@ Status portal_next(Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState 
 {
     Session *s = p->session;
     enter(s, p);
+    p->keeps_passed &= p->scrolls; /* These rows are not copied. */
     return leave(s, p, SESSION_GUARDED(s, next(s, p, max_rows, out_chunk, out_state)));
 }
 

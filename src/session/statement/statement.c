@@ -11,11 +11,13 @@
 #include "catalog/statistics/statistics.h"
 #include "exec/resting.h"
 #include "parse/normalize.h"
+#include "parse/old_strings.h"
 #include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
 #include "session/statement/plan_tables.h"
+#include "session/statement/rewritten.h"
 #include "storage/frozen/frozen.h"
 #include "txn/serial/serial.h"
 
@@ -116,6 +118,25 @@ static Status source_of(Session *s, Str text, bool own, Source **out)
 Status source_new(Session *s, Str text, Source **out)
 {
     return source_of(s, text, false, out);
+}
+
+bool source_has_old_strings(const Session *s, Str text)
+{
+    return UNLIKELY(!setting_on(s->settings, SETTING_standard_conforming_strings)) && text.len > 0 &&
+           memchr(text.p, '\\', text.len) != NULL;
+}
+
+Status source_of_client(Session *s, Str text, Source **out)
+{
+    StrBuf standard;
+    if (!source_has_old_strings(s, text)) {
+        return source_new(s, text, out);
+    }
+    strbuf_init(&standard, &s->budget);
+    old_strings_read(text, &standard);
+    const Status st = standard.failed ? ctx_nomem(&s->cx, text.len) : source_new(s, strbuf_str(&standard), out);
+    strbuf_done(&standard);
+    return st;
 }
 
 Status source_own(Session *s, Str text, Source **out)
@@ -494,6 +515,7 @@ typedef struct PlanFor {
     bool literals;              /* its parameters stand for literals (text_cache.c) */
     bool rows;                  /* its parameters are the columns of rows that are handed in */
     bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
+    BindRewrite *product;       /* which one, of a statement that is rewritten; NULL = the statement itself */
 } PlanFor;
 
 /* The checks and actions of constraints see all rows; a materialized view gets those that its owner sees. */
@@ -538,6 +560,10 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     catalog.n_given = over != NULL ? over->n : 0;
     p->has_variables = frame->variables != NULL && !use->prepared;
     p->reads_past = as_of_applies(s);
+    p->is_replica = session_is_replica(s);
+    BindRewrite itself = {.depth = 0}, *rewrite = use->product != NULL ? use->product : &itself;
+    rewrite->is_replica = p->is_replica;
+    const bool is_internal = frame->options.internal;
     const BindEnv env = {.catalog = &catalog,
                          .registry = &s->engine->registry,
                          .facts = &s->facts,
@@ -556,10 +582,14 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor && !p->reads_past,
                          .reads_past = p->reads_past,
-                         .catalog_path = text_asks_for_catalog_path(text),
+                         .catalog_path = (is_internal && !frame->options.refreshes_query) || text_asks_for_catalog_path(text),
+                         .rewrite = is_internal || tree->tag == AST_COPY_STMT ? NULL : rewrite,
                          .restores = authors_run_for_restore(s),
                          .variables = p->has_variables ? &frame->variables->names : NULL};
     TRY(bind_tree(s, &env, tree, &p->logical));
+    p->has_rules = rewrite->has_rules;
+    p->is_rewritten = rewrite->is_replaced || rewrite->n_steps > 0;
+    p->written_catalog = rewrite->catalog;
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
     return session_plan_logical(s, p->logical, use->params, &p->physical);
@@ -586,6 +616,7 @@ static Plan *plan_for_now(Session *s)
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
     p->locked_serial = s->own->block.serial;
     p->rights_serial = 0;
+    p->has_rules = p->is_rewritten = false;
     return p;
 }
 
@@ -616,13 +647,13 @@ Status plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t 
     return plan_new_over(s, tree, text, given, n_given, NULL, out_plan);
 }
 
-Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
-                     const GivenRelations *over, Plan **out_plan)
+static Status new_current_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                               const PlanFor *use, Plan **out_plan)
 {
     for (;;) { /* Once the shards are locked they stay, so the second plan is current. */
         Plan *p = NULL;
         bool is_current = true;
-        TRY(new_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, &p));
+        TRY(new_plan(s, tree, text, given, n_given, use, &p));
         const Status st = plan_lock_shards(s, p, &is_current);
         if (st == ST_OK && is_current) {
             *out_plan = p;
@@ -633,17 +664,46 @@ Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint
     }
 }
 
+Status plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
+                     const GivenRelations *over, Plan **out_plan)
+{
+    Plan *p = NULL;
+    TRY(new_current_plan(s, tree, text, given, n_given, &(PlanFor){.over = over}, &p));
+    const Status st = rewritten_refuse(s, p);
+    plan_drop(s, st != ST_OK ? p : NULL);
+    *out_plan = st == ST_OK ? p : *out_plan;
+    return st;
+}
+
+static Status param_types(Session *s, const LogicalStatement *l, Oid **out_types)
+{
+    *out_types = ARENA_ARRAY(s->cx.arena, Oid, l->n_params + 1u);
+    if (*out_types == NULL) {
+        return ctx_nomem(&s->cx, l->n_params * sizeof(Oid));
+    }
+    for (uint32_t i = 0; i < l->n_params; i++) {
+        (*out_types)[i] = type_declared(&l->params[i]);
+    }
+    return ST_OK;
+}
+
+Status plan_product(Session *s, const Portal *portal, BindRewrite *io_product, Plan **out_plan)
+{
+    const Statement *st = portal->statement;
+    const Plan *whole = portal->plan;
+    const PlanFor use = {
+        .params = portal->params, .prepared = !whole->has_variables && st->analysed, .product = io_product};
+    Oid *types = NULL;
+    TRY(param_types(s, whole->logical, &types));
+    return new_current_plan(s, st->tree, st->source->text, types, whole->logical->n_params, &use, out_plan);
+}
+
 Status plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan)
 {
     Plan *p;
     const LogicalStatement *l = (*io_plan)->logical;
-    Oid *types = ARENA_ARRAY(s->cx.arena, Oid, l->n_params + 1u);
-    if (types == NULL) {
-        return ctx_nomem(&s->cx, l->n_params * sizeof *types);
-    }
-    for (uint32_t i = 0; i < l->n_params; i++) {
-        types[i] = type_declared(&l->params[i]);
-    }
+    Oid *types = NULL;
+    TRY(param_types(s, l, &types));
     const PlanFor use = {
         .params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
     TRY(new_plan(s, st->tree, st->source->text, types, l->n_params, &use, &p));
@@ -692,7 +752,8 @@ static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
     if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
-        p->reads_past != as_of_applies(s) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+        (p->has_rules && p->is_replica != session_is_replica(s)) || p->reads_past != as_of_applies(s) ||
+        !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     bool same;
@@ -988,7 +1049,7 @@ void statements_drop_all(Session *s)
 
 Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source **out)
 {
-    TRY(source_new(s, text, out));
+    TRY(source_of_client(s, text, out));
     Source *source = *out;
     if (source->n > 1) {
         return err_set(&s->error, ST_SYNTAX_ERROR, "cannot insert multiple commands into a prepared statement");

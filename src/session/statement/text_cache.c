@@ -323,7 +323,7 @@ static void forget_outdated(Session *s)
 
 Status source_parameterized(Session *s, Str text, Source **out)
 {
-    const bool may_keep = text.len <= TEXT_BYTES_MAX;
+    const bool may_keep = text.len <= TEXT_BYTES_MAX && !source_has_old_strings(s, text);
     const uint64_t hash = may_keep ? XXH3_64bits(text.p, text.len) : 0;
     forget_outdated(s);
     struct CachedText *slot = may_keep ? slot_of(s->own, hash) : NULL;
@@ -331,7 +331,7 @@ Status source_parameterized(Session *s, Str text, Source **out)
         *out = source_hold(slot->source);
         return ST_OK;
     }
-    TRY(source_new(s, text, out));
+    TRY(source_of_client(s, text, out));
     Source *source = *out;
     if (source->n > 1) {
         return err_set(&s->error, ST_SYNTAX_ERROR, "cannot insert multiple commands into a prepared statement");
@@ -350,6 +350,9 @@ Status source_parameterized(Session *s, Str text, Source **out)
 
 Status source_cached(Session *s, Str text, Source **out)
 {
+    if (source_has_old_strings(s, text)) {
+        return source_of_client(s, text, out);
+    }
     SessionPrivate *own = s->own;
     ScanGap gaps[GAPS_MAX];
     ScanFingerprint print;

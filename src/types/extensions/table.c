@@ -13,9 +13,17 @@ static const Extension plpgsql = {.name = "plpgsql",
                                   .comment = "PL/pgSQL procedural language",
                                   .is_trusted = true,
                                   .is_resident = true};
+/* In the extension's schema, for those who name it. The built-in objects are found first by all others. */
+static const char statement_aliases[] =
+    "CREATE VIEW pg_stat_statements AS SELECT * FROM pg_catalog.pg_stat_statements;\n"
+    "CREATE VIEW pg_stat_statements_info AS SELECT * FROM pg_catalog.pg_stat_statements_info;\n"
+    "GRANT SELECT ON @extschema@.pg_stat_statements, @extschema@.pg_stat_statements_info TO PUBLIC;\n"
+    "CREATE FUNCTION pg_stat_statements_reset(userid oid = 0, dbid oid = 0, queryid bigint = 0) RETURNS void\n"
+    "LANGUAGE sql AS 'SELECT pg_catalog.pg_stat_statements_reset($1, $2, $3)';\n";
 static const Extension pg_stat_statements = {.name = "pg_stat_statements",
                                              .version = "1.10",
                                              .comment = "statistics of the planning and execution of statements",
+                                             .script = statement_aliases,
                                              .is_resident = true};
 
 const Extension *const extensions[EXTENSION_COUNT] = {

@@ -23,7 +23,6 @@ import server  # noqa: E402
 FOLDER = pathlib.Path(sys.argv[2]).resolve()
 DJANGO_DIFFERENCES = {
     "test_order_by_slice",  # expects rows with equal sort keys in the order that PostgreSQL's quicksort leaves
-    "test_unaccent_with_conforming_strings_off",  # standard_conforming_strings is always on
 }
 
 

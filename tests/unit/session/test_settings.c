@@ -261,7 +261,7 @@ static void what_the_server_cannot_do_is_refused(void **state)
 static void the_file_is_refused_what_set_is(void **state)
 {
     static const char *const lines[] = {"array_nulls = off", "transform_null_equals = on",
-                                        "standard_conforming_strings = off", "password_encryption = md5",
+                                        "password_encryption = md5",
                                         "default_tablespace = fast"};
     Fixture *f = *state;
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {

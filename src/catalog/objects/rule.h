@@ -1,0 +1,35 @@
+/*
+ * catalog/objects/rule.h: the rules of users, which add actions to an INSERT, UPDATE or DELETE or take its place.
+ *
+ * A rule is a row of pg_rewrite beside those that hold the queries of views. Its condition and its actions are SQL
+ * text, in which relations, types and functions stand with their schemas.
+ */
+#ifndef RDB_CATALOG_RULE_H
+#define RDB_CATALOG_RULE_H
+
+#include "catalog/catalog.h"
+
+/* Values of pg_rewrite.ev_type. */
+enum { RULE_SELECT = '1', RULE_UPDATE = '2', RULE_INSERT = '3', RULE_DELETE = '4' };
+enum { FORMAT_OF_RULES = 4 };
+#define RULE_NOTHING "<>" /* in ev_qual and ev_action: there is none */
+
+typedef struct CatRule {
+    Oid oid;
+    const char *name;
+    char event;
+    char enabled; /* as that of a trigger */
+    bool is_instead;
+    const char *condition; /* NULL = none */
+    const char *actions;   /* separated by semicolons; NULL = NOTHING */
+} CatRule;
+
+/* Reads a row of pg_rewrite; the texts are in `arena`. */
+STATUS rule_of_row(Ctx *cx, Arena *arena, const HeapValue *row, CatRule *out_rule);
+/* Writes the row, over `replaced` unless that has no values, and sets io_rule->oid. Dependencies are the caller's. */
+STATUS catalog_store_rule(Ctx *cx, CatView *v, Oid relation, const CatRow *replaced, CatRule *io_rule);
+
+/* For loading a relation: its rules, in `arena`. */
+STATUS rules_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel);
+
+#endif
