@@ -701,7 +701,7 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
     TRY(overload_function(&b->c, name, call, out));
     TRY(b->env->chosen_calls != NULL ? routine_note_chosen(b, e, call, out) : ST_OK);
     /* Other nodes may have to run the call. Stored text has passed this check already, or is a system view's. */
-    return out->fn != NULL && b->stored == 0 && b->c.view != NULL
+    return out->fn != NULL && b->stored == 0 && !e->stored && b->c.view != NULL
                ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(out->fn->oid), "function",
                                         out->fn->name, b->cx->err)
                : ST_OK;

@@ -1,13 +1,13 @@
 /*
  * ddl/ddl_attribute.c: ALTER TYPE ... ADD, DROP, ALTER, RENAME ATTRIBUTE of composite types.
  *
- * The attributes are columns of the type's relation, which has no rows. Values that tables store have the fields they were written with: an attribute
- * that is added is written into them, one that goes or changes its type must not be stored anywhere.
+ * The attributes are columns of the type's relation, which has no rows. Values that tables store have the fields they were written with: so they are
+ * rewritten when an attribute is added or dropped (stored_records.h). One that changes its type must not be stored anywhere.
  */
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
-#include "ddl/history.h"
 #include "ddl/routine/named.h"
+#include "ddl/stored_records.h"
 
 /* Columns of tables with values of the type, directly or within others; their tables are locked against writers. */
 typedef struct Users {
@@ -82,36 +82,6 @@ static Status holds(Ddl *d, Oid type, Oid whole, bool *io_yes)
     return ST_OK;
 }
 
-/* Values that are there get the field too, as NULL. */
-static Status fill(Ddl *d, Oid type, CatAddress column, Str attribute)
-{
-    const CatRelation *rel = NULL;
-    StrBuf sql;
-    TRY(ddl_again(d, column.oid, &rel));
-    const CatColumn *c = &rel->columns[column.sub - 1];
-    if (rel->kind != 'r' || c->value_type.domain != type) {
-        return ddl_unsupported(d, -1, "adding an attribute to a type whose values are parts of stored ones");
-    }
-    CatRelation quiet = *rel; /* no value changes, so no trigger fires */
-    quiet.n_triggers = 0;
-    quiet.fires = (CatTriggerEvents){0};
-    quiet.publishing = NULL;
-    TRY(ddl_open_oid(d, column.oid, LOCK_ROW_EXCLUSIVE, &rel));
-    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT)); /* the values in its events lack the field */
-    const FrameOptions options = {.over = &(GivenRelations){&(BindGiven){.name = "t", .rel = &quiet}, 1}};
-    strbuf_init(&sql, d->cx->budget);
-    strbuf_puts(&sql, "UPDATE ONLY t SET ");
-    catalog_quote(str_from(c->name), &sql);
-    strbuf_putc(&sql, '.');
-    catalog_quote(attribute, &sql);
-    strbuf_puts(&sql, " = NULL WHERE num_nonnulls(");
-    catalog_quote(str_from(c->name), &sql);
-    strbuf_puts(&sql, ") = 1"); /* IS NOT NULL asks for the fields */
-    Status st = sql.failed ? ctx_nomem(d->cx, sql.len) : frame_query(d->s, &options, sql.p, NULL, NULL, NULL);
-    strbuf_done(&sql);
-    return st;
-}
-
 Status ddl_refuse_recursion(Ddl *d, Oid member, Oid type)
 {
     char name[TYPE_NAME_BYTES];
@@ -121,15 +91,6 @@ Status ddl_refuse_recursion(Ddl *d, Oid member, Oid type)
     return itself ? ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "composite type %s cannot be made a member of itself",
                              name)
                   : ST_OK;
-}
-
-static Status fill_users(Ddl *d, Oid type, Str attribute, const Users *users)
-{
-    TRY(touch_users(d, users));
-    for (uint32_t i = 0; i < users->n; i++) {
-        TRY(fill(d, type, users->v[i], attribute));
-    }
-    return ST_OK;
 }
 
 Status ddl_refuse_computed_keys(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg)
@@ -158,17 +119,12 @@ Status ddl_refuse_computed_keys(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg
 
 Status ddl_row_type_grew(Ddl *d, Oid type, const CatColumnNew *added)
 {
-    Users users;
     TRY(ddl_refuse_recursion(d, added->type, type));
     TRY(ddl_refuse_computed_keys(d, type, NULL, NULL));
-    TRY(find_users(d, type, &users));
-    if (users.n > 0) {
-        session_types_changed(d->s);
-    }
-    return fill_users(d, type, added->name, &users);
+    return stored_records_rewrite(d, &(RecordReshape){type, RESHAPE_NO_FIELD}, NULL, NULL);
 }
 
-static Status add(Ddl *d, const CatRelation *rel, const AstColumnDef *def, const Users *users)
+static Status add(Ddl *d, const CatRelation *rel, const AstColumnDef *def)
 {
     DdlColumn c;
     int16_t attnum;
@@ -180,7 +136,7 @@ static Status add(Ddl *d, const CatRelation *rel, const AstColumnDef *def, const
     TRY(ddl_column_definition(d, rel->name, def, &c));
     TRY(ddl_refuse_recursion(d, c.as_new.type, type));
     TRY(catalog_add_column(d->cx, d->v, relation, &c.as_new, &attnum));
-    return fill_users(d, type, def->name, users);
+    return stored_records_rewrite(d, &(RecordReshape){type, RESHAPE_NO_FIELD}, NULL, NULL);
 }
 
 /* ---- DROP, ALTER, RENAME ---- */
@@ -225,7 +181,7 @@ static Status run(Ddl *d, Oid relation, const AstAlterTableCmd *cmd, const Users
     const CatRelation *rel = NULL;
     TRY(ddl_again(d, relation, &rel));
     if (cmd->kind == AST_ALTER_ADD_COLUMN) {
-        return add(d, rel, AST_CAST(cmd->def, ColumnDef, COLUMN_DEF), users);
+        return add(d, rel, AST_CAST(cmd->def, ColumnDef, COLUMN_DEF));
     }
     const CatColumn *c = ddl_column(rel, cmd->name);
     if (c == NULL) {

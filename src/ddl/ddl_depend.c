@@ -13,6 +13,7 @@
 #include "ddl/object_class.h"
 #include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/stored_records.h"
 #include "session/engine/table_counts.h"
 #include "session/trigger/event_trigger.h"
 
@@ -62,8 +63,7 @@ static Status relation_of(Ddl *d, CatAddress a, Oid *out)
         CatIndexNo by_oid;
         uint8_t relation;
     } parts[] = {{CLASS_CONSTRAINT, pg_constraint_oid_index, pg_constraint_conrelid},
-                 {CLASS_DEFAULT, pg_attrdef_oid_index, pg_attrdef_adrelid},
-                 {CLASS_REWRITE, pg_rewrite_oid_index, pg_rewrite_ev_class}};
+                 {CLASS_DEFAULT, pg_attrdef_oid_index, pg_attrdef_adrelid}};
     *out = a.class_id == CLASS_RELATION ? a.oid : 0;
     for (unsigned i = 0; i < ARRAY_LEN(parts); i++) {
         if (parts[i].class_id == a.class_id) {
@@ -356,40 +356,17 @@ static bool goes_too(void *drop, CatAddress column)
     return whole_goes(p, column) || u64map_get(&p->places, place_key(column), &at);
 }
 
-/*
- * An attribute that goes from a composite type (with its own type) leaves the type's values as they are stored, with one field too many: so nobody
- * may have stored any.
- */
+/* A key that an index computes would keep the field of an attribute that goes. */
 static Status keep_attribute(Drop *p, CatAddress a)
 {
     const CatRelation *rel = NULL;
-    CatAddress user;
-    char name[TYPE_NAME_BYTES];
     if (a.class_id != CLASS_RELATION || a.sub == 0 || whole_goes(p, a)) {
         return ST_OK;
     }
     TRY(ddl_again(p->d, a.oid, &rel));
-    if (rel->row_type == 0) {
-        return ST_OK;
-    }
-    Oid type = rel->row_type;
-    int16_t attnum = (int16_t)a.sub;
-    const char *attribute = arena_strdup(p->d->cx->arena, rel->columns[attnum - 1].name);
-    if (attribute == NULL) {
-        return ctx_nomem(p->d->cx, CAT_NAME_MAX);
-    }
-    TRY(ddl_lock_object(p->d, CAT_TYPE, type, LOCK_EXCLUSIVE));
-    TRY(ddl_refuse_computed_keys(p->d, type, goes_too, p));
-    TRY(ddl_stored_column(p->d, type, goes_too, p, &user));
-    if (user.oid == 0) {
-        return ST_OK;
-    }
-    TRY(ddl_again(p->d, user.oid, &rel));
-    type_name_text(type, name);
-    Status st = ddl_unsupported(p->d, -1, "dropping an attribute of a composite type whose values are stored");
-    err_detail(p->d->cx->err, "Attribute \"%s\" of type %s goes too, and column \"%s.%s\" uses the type.", attribute,
-               name, rel->name, rel->columns[user.sub - 1].name);
-    return st;
+    const Oid type = rel->row_type;
+    TRY(type != 0 ? ddl_lock_object(p->d, CAT_TYPE, type, LOCK_EXCLUSIVE) : ST_OK);
+    return type != 0 ? ddl_refuse_computed_keys(p->d, type, goes_too, p) : ST_OK;
 }
 
 static Status keep_attributes(Drop *p)
@@ -412,13 +389,25 @@ static Status drop_default(Ddl *d, Oid oid)
                                                     (int16_t)row.values[pg_attrdef_adnum].u16, (Str){"", 0});
 }
 
-static Status drop_relation(Ddl *d, const Doomed *x)
+static Status drop_column(Drop *p, const CatRelation *rel, CatAddress column)
 {
+    Ddl *d = p->d;
+    RecordReshape change = {rel->row_type, 0};
+    for (int32_t i = 0; i < column.sub - 1; i++) {
+        change.removed += !rel->columns[i].dropped;
+    }
+    TRY(capture_alter(d->s, rel, 0));
+    TRY(catalog_drop_column(d->cx, d->v, column.oid, (int16_t)column.sub));
+    return change.type != 0 && !whole_goes(p, column) ? stored_records_rewrite(d, &change, goes_too, p) : ST_OK;
+}
+
+static Status drop_relation(Drop *p, const Doomed *x)
+{
+    Ddl *d = p->d;
     const CatRelation *rel = NULL;
     TRY(ddl_again(d, x->object.oid, &rel));
     if (x->object.sub != 0) {
-        TRY(capture_alter(d->s, rel, 0));
-        return catalog_drop_column(d->cx, d->v, x->object.oid, (int16_t)x->object.sub);
+        return drop_column(p, rel, x->object);
     }
     if (rel->kind == 'r' || rel->kind == 'm') {
         TRY(capture_dropping(d->s, rel));
@@ -465,8 +454,9 @@ static bool goes_with_its_whole(const Doomed *x)
             (x->because.class_id == CLASS_CONSTRAINT && x->object.class_id != CLASS_CONSTRAINT));
 }
 
-static Status drop_one(Ddl *d, const Doomed *x)
+static Status drop_one(Drop *p, const Doomed *x)
 {
+    Ddl *d = p->d;
     if (goes_with_its_whole(x)) {
         return ST_OK;
     }
@@ -476,7 +466,7 @@ static Status drop_one(Ddl *d, const Doomed *x)
         return object_remove(d, c, x->object.oid);
     }
     switch (x->object.class_id) {
-    case CLASS_RELATION: return drop_relation(d, x);
+    case CLASS_RELATION: return drop_relation(p, x);
     case CLASS_CONSTRAINT: return drop_constraint(d, x->object.oid);
     case CLASS_DEFAULT: return drop_default(d, x->object.oid);
     case CLASS_TYPE:
@@ -506,7 +496,7 @@ static Status run(Drop *p, bool cascade)
         TRY(event_triggers_note_dropped(p->d->s, x->object, named, !named && (x->reasons & FOR_NORMAL) != 0));
     }
     for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
-        TRY(drop_one(p->d, &p->doomed.v[p->order.v[i]]));
+        TRY(drop_one(p, &p->doomed.v[p->order.v[i]]));
     }
     return ST_OK;
 }

@@ -46,6 +46,7 @@ ddl_sources = files(
   'maintain/statistics_define.c',
   'large_object.c',
   'object_class.c',
+  'stored_records.c',
   'text_search.c',
   'partition/attach.c',
   'partition/bound.c',

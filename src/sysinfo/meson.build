@@ -31,6 +31,7 @@ sysinfo_sources = files(
   'privilege.c',
   'random.c',
   'register.c',
+  'reshape.c',
   'roles.c',
   'restore_statistics.c',
   'rows.c',

@@ -36,6 +36,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_backups_list,
         &sys_backends_list,
         &sys_directory_list,
+        &sys_reshape_list,
         &sys_notify_list,
         &sys_trigger_list,
         &sys_upgrade_list,

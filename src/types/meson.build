@@ -73,6 +73,7 @@ types_sources = files(
   'array/array_store.c',
   'array/array_syntax.c',
   'array/record.c',
+  'array/reshape.c',
   'datetime/datetime.c',
   'datetime/datetime_field.c',
   'datetime/datetime_fn.c',

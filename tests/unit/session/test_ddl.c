@@ -37,8 +37,7 @@ static void answers_about_columns(void **state)
     assert_answers(about_columns, sizeof about_columns / sizeof about_columns[0]);
 }
 
-/* PostgreSQL leaves the dropped attribute's place in the values; here they would be read with the wrong types. */
-static void attributes_of_stored_records_stay(void **state)
+static void stored_records_lose_an_attribute_by_cascade(void **state)
 {
     (void)state;
     Sql f;
@@ -47,14 +46,9 @@ static void attributes_of_stored_records_stay(void **state)
     sql_session_open(&f, &q);
     sql(&q, "create type part as enum ('a'); create type whole as (e part, z text); create type outside as (w whole); "
             "create table t (o outside); insert into t values ('(\"(a,hello)\")')");
-    assert_string_equal(
-        sql(&q, "drop type part cascade"),
-        "ERROR:  0A000: dropping an attribute of a composite type whose values are stored is not supported\n"
-        "DETAIL:  Attribute \"e\" of type whole goes too, and column \"t.o\" uses the type.\n");
-    assert_string_equal(sql(&q, "select length(((o).w).z) from t"), "5\nSELECT 1\n");
-    sql(&q, "drop table t");
     assert_string_equal(sql(&q, "drop type part cascade"),
                         "NOTICE:  00000: drop cascades to column e of composite type whole\nDROP TYPE\n");
+    assert_string_equal(sql(&q, "select length(((o).w).z) from t"), "5\nSELECT 1\n");
     assert_string_equal(sql(&q, "select '(hello)'::whole"), "(hello)\nSELECT 1\n");
     sql_session_close(&q);
     sql_close(&f);
@@ -223,7 +217,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_as_postgresql),
         cmocka_unit_test(answers_about_columns),
-        cmocka_unit_test(attributes_of_stored_records_stay),
+        cmocka_unit_test(stored_records_lose_an_attribute_by_cascade),
         cmocka_unit_test(rolled_back_definitions_leave_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
