@@ -137,6 +137,16 @@ static double next_meeting(Calc *c, GeoPath p, Segment s, double after)
     return next;
 }
 
+/* The middle of such a piece may be rounded to the outside. */
+static bool is_part_of_edge(Calc *c, GeoPath p, Segment s)
+{
+    bool is = false;
+    for (uint32_t i = 0; i < p.n && !is && goes_on(c); i++) {
+        is = segment_has(c, edge(p, i), s.from) && segment_has(c, edge(p, i), s.to);
+    }
+    return is;
+}
+
 /* Between two meetings with the boundary a segment is inside or outside as a whole. */
 static bool encloses_segment(Calc *c, GeoPath p, Segment s)
 {
@@ -144,7 +154,8 @@ static bool encloses_segment(Calc *c, GeoPath p, Segment s)
     double from = 0;
     while (inside && from < 1 && goes_on(c)) {
         const double to = next_meeting(c, p, s, from);
-        inside = encloses(c, p, along(s, (from + to) / 2));
+        inside =
+            encloses(c, p, along(s, (from + to) / 2)) || is_part_of_edge(c, p, (Segment){along(s, from), along(s, to)});
         from = to;
     }
     return inside;

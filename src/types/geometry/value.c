@@ -199,7 +199,8 @@ static Status circle_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, vo
     Reader r = {fx->cx, "circle", text, str_trim(text)};
     Reader inner = r;
     Circle circle = {{0, 0}, 0};
-    const bool enclosed = take(&r, '<') || (take(&inner, '(') && take(&inner, '(') && take(&r, '('));
+    const bool opens = take(&inner, '(');
+    const bool enclosed = take(&r, '<') || (opens && take(&inner, '(') && take(&r, '('));
     TRY(read_point(&r, &circle.center));
     (void)take(&r, ',');
     TRY(read_number(&r, &circle.radius));

@@ -109,7 +109,7 @@ def first_rows(kind, draw):
 
 
 INTEGERS = r"(int[248]|date|timestamp(tz)?|numeric\(10,2\))$"
-MERGEABLE = r"(?!money|bit|varbit|tsvector|tsquery|box|xid$|cid)"
+MERGEABLE = r"(?!money|bit|varbit|tsvector|tsquery|box|circle|line|lseg|path|xid$|cid)"
 OTHER_EXTREMES = "oidvector$"  # PostgreSQL's min and max do not follow its ORDER BY
 OPERATIONS = [
     Operation("read", ["select {v}::text collate \"C\", count(*), sum(id) from {t} group by 1",
@@ -173,7 +173,8 @@ OPERATIONS = [
     *(Operation(prefix + name, statements, shows, settings, spills, only=only, with_partner=bool(prefix))
       for prefix in ("", "mixed ")
       for name, statements, shows, settings, spills, only in [
-          ("hash joins", joins("inner", "left", "full"), r"Hash (\w+ )*Join", HASH_JOIN, True, "(?!box)"),
+          ("hash joins", joins("inner", "left", "full"), r"Hash (\w+ )*Join", HASH_JOIN, True,
+           "(?!box|circle|line|lseg|path)"),
           ("merge joins", joins("inner", "right"), r"Merge (\w+ )*Join", MERGE_JOIN, True, MERGEABLE),
           ("nested loops", joins("inner"), "Nested Loop", NESTED_LOOP, False, "")]),
     Operation("runtime filters",
