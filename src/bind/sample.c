@@ -48,7 +48,7 @@ static Status bind_once(Binder *b, Scope *s, AstNode *node, Oid type, const char
     AstStmtList *list = NULL;
     static const char text[] = "SELECT (SELECT pg_catalog.random())";
     TRY(node != NULL ? bind_number(b, s, node, type, clause, out) : ST_OK);
-    if (b->notes != NULL || (node != NULL && ((*out)->facts & EXPR_HAS_VOLATILE) == 0)) {
+    if (b->notes != NULL || (*out != NULL && ((*out)->facts & EXPR_HAS_VOLATILE) == 0)) {
         return ST_OK;
     }
     TRY(parse_sql(&parse_stored, b->cx, text, sizeof text - 1, &list));

@@ -91,7 +91,8 @@ class Queries:
     def aggregate(self, columns: Columns) -> str:
         name = self.rng.choice(list(columns))
         function = self.rng.choice(["count", "min", "max"] + ["sum", "avg"] * (columns[name] != "text"))
-        call = "count(*)" if self.rng.random() < 0.2 else f"{function}({'DISTINCT ' * (self.rng.random() < 0.25)}{name})"
+        distinct = "DISTINCT " * (self.rng.random() < 0.25)
+        call = "count(*)" if self.rng.random() < 0.2 else f"{function}({distinct}{name})"
         return call + (f" FILTER (WHERE {self.condition(columns)})" if self.rng.random() < 0.15 else "")
 
     def query(self, depth: int) -> tuple[str, Columns]:

@@ -41,8 +41,8 @@ USE = """
 
 
 def client(program, database, *options, text=None):
-    done = subprocess.run([program, "-h", server.host, "-p", str(server.port), "-U", "postgres", "-d", database, *options],
-                          input=text, capture_output=True, text=True, check=False)
+    command = [program, "-h", server.host, "-p", str(server.port), "-U", "postgres", "-d", database, *options]
+    done = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -86,12 +86,14 @@ def a_crash_keeps_them():
 
 
 def the_server_tells_its_address():
-    assert server.sql("SELECT inet_server_addr(), inet_server_port()") == [["127.0.0.1", str(server.port)]]
+    found = server.connect().query("SELECT inet_server_addr(), inet_server_port()")[0].rows
+    assert found == [[b"127.0.0.1", b"%d" % server.port]], found
 
 
 def long_errors_arrive_whole():
     try:
-        server.connect().query("DO $$ BEGIN RAISE '%', repeat('m', 3000) USING detail = repeat('d', 70000), hint = 'h'; END $$")
+        server.connect().query(
+            "DO $$ BEGIN RAISE '%', repeat('m', 3000) USING detail = repeat('d', 70000), hint = 'h'; END $$")
     except PgError as e:
         assert [len(e.fields[field]) for field in "MDH"] == [3000, 70000, 1]
     else:

@@ -131,7 +131,8 @@ static Status new_row_item(Binder *b, const CatRelation *rel, const char *name, 
     RangeItem *item = ARENA_NEW(b->c.b.arena, RangeItem);
     RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, rel->n_columns + 1U);
     if (item == NULL || columns == NULL) {
-        return ctx_nomem(b->cx, rel->n_columns * sizeof *columns);
+        (void)ctx_nomem(b->cx, rel->n_columns * sizeof *columns);
+        return ST_OUT_OF_MEMORY;
     }
     *item = (RangeItem){.name = name, .rel = rel, .columns = columns};
     for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {

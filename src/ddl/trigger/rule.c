@@ -152,7 +152,11 @@ static Status define(Ddl *d, const AstRuleStmt *q, StrBuf *actions, StrBuf *cond
     BindView *parts = ARENA_ARRAY(d->cx->arena, BindView, n_parts + 1U);
     const CatRelation *rel = NULL;
     CatRow same;
-    TRY(parts != NULL ? open_relation(d, q, &rel) : ctx_nomem(d->cx, n_parts * sizeof *parts));
+    if (parts == NULL) {
+        return ctx_nomem(d->cx, n_parts * sizeof *parts);
+    }
+    TRY(open_relation(d, q, &rel));
+    ASSERT(rel != NULL);
     TRY(check_actions(d, q));
     for (uint32_t i = 0; i < n_parts; i++) {
         strbuf_puts(actions, i > 0 && i < q->actions.count ? "; " : "");

@@ -109,7 +109,9 @@ static Status note_rows(void *arg, const PhysicalPlan *plan, const Chunk *chunk)
             if (value.state == HEAP_PRESENT && type->phys == P_STR) {
                 const Str text = cat_get_str(&value);
                 const char *copy = arena_strndup(&rows->session->own->frame->arena, text.p, text.len);
-                TRY(copy != NULL ? ST_OK : ctx_nomem(cx, text.len));
+                if (copy == NULL) {
+                    return ctx_nomem(cx, text.len);
+                }
                 value = cat_str((Str){copy, text.len});
             }
             TRY(VEC_PUSH(&rows->values, value) ? ST_OK : ctx_nomem(cx, sizeof value));

@@ -20,6 +20,13 @@ typedef struct Sys {
     SessionFacts facts;
 } Sys;
 
+static Status no_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
+{
+    (void)arg, (void)cx, (void)name, (void)out;
+    *out_found = false;
+    return ST_OK;
+}
+
 static int sys_setup(void **state)
 {
     Sys *s = calloc(1, sizeof *s);
@@ -33,6 +40,7 @@ static int sys_setup(void **state)
     s->view.n_path = 2;
     s->names = catalog_name_hooks(&s->view);
     s->session = (SysSession){.view = &s->view, .session_role = OID_ADMIN, .role = OID_ADMIN, .pid = 4711};
+    s->session.setting = no_setting;
     s->facts = session_facts_default;
     s->facts.names = &s->names;
     s->facts.session = &s->session;
