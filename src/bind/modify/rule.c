@@ -63,7 +63,7 @@ bool modify_is_replaced(const Modify *m, const CatRelation *rel, LogicalModifyKi
     for (const CatRule *rule = rel->rules; rel->n_rules > 0 && rule < rel->rules + rel->n_rules; rule++) {
         is |= fires(m->b, rule, kind) && rule->is_instead && rule->condition == NULL;
     }
-    return is;
+    return is && kind != LOGICAL_MERGE;
 }
 
 Status modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModifyKind kind)
