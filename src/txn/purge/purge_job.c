@@ -9,6 +9,7 @@
 enum {
     IDLE_TURNS =
         50, /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
+    TURNS_OF_REST = 10, /* after so many turns in which no transaction has ended, it sleeps so many at a time */
     SAY_EVERY_US = 10000000,
     CHUNKS_PER_MB = (1 << 20) / UNDO_CHUNK_BYTES,
 };
@@ -77,14 +78,16 @@ void purge_main(void *arg)
 {
     TxnSystem *ts = arg;
     uint64_t seen = UINT64_MAX; /* ended before a pass that left nothing */
-    unsigned idle = 0;
+    unsigned idle = 0, turns = 1;
     PurgeJob job;
     job_init(&job, ts);
     mutex_lock(&ts->job_mutex);
     while (!ts->stop) {
-        (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, ts->config.purge_every_us);
+        (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, turns * ts->config.purge_every_us);
         const uint64_t ended = count_ended(ts);
-        if (ts->stop || (ended == seen && ++idle < IDLE_TURNS)) {
+        idle += turns;
+        turns = ended != seen ? 1 : idle >= TURNS_OF_REST ? TURNS_OF_REST : turns;
+        if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }
         mutex_unlock(&ts->job_mutex);
