@@ -35,7 +35,8 @@ def keys_in(c, group):
 
 
 def leaders(c):
-    return dict(map(int, row.split("|")) for row in rows(c, "select group_id, node from rustdb_replicas where role = 'leader'"))
+    found = rows(c, "select group_id, node from rustdb_replicas where role = 'leader'")
+    return dict(map(int, row.split("|")) for row in found)
 
 
 def leader_of(c, group):
@@ -76,7 +77,7 @@ def sessions_and_locks_of_all_groups_are_shown_and_signalled():
 
 
 def sockets_of(node):
-    return sum("socket:" in os.readlink(fd) for fd in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir() if fd.exists())
+    return sum(fd.is_socket() for fd in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir())
 
 
 def a_client_of_a_group_takes_one_socket_of_its_node():
@@ -85,8 +86,9 @@ def a_client_of_a_group_takes_one_socket_of_its_node():
         node = leader_of(c, 2)
         before = sockets_of(node)
         for _ in range(20):
-            expect(stack.enter_context(connect(node, cluster_route="any")), "select rustdb_node_id()", str(leaders(c)[2]))
-        assert sockets_of(node) - before < 30
+            client = stack.enter_context(connect(node, cluster_route="any"))
+            expect(client, "select rustdb_node_id()", str(leaders(c)[2]))
+        assert 10 < sockets_of(node) - before < 40
 
 
 def a_key_chooses_the_group_of_a_session():
@@ -103,7 +105,7 @@ def a_key_chooses_the_group_of_a_session():
             expect(stored, "select rustdb_node_id()", str(leads[3]))
             expect(own, "select rustdb_node_id()", str(leads[1]))
             sleep = POOL.submit(sqlstate_of, stored, "select pg_sleep(60)")
-            wait_until(lambda: rows(c, f"select pg_cancel_backend({stored.pid})") and sleep.done(), "the cancel request")
+            wait_until(lambda: rows(c, f"select pg_cancel_backend({stored.pid})") and sleep.done(), "the cancel")
         c.query("alter role bob reset cluster_key")
         for key, why in (("t", "TABLE:VALUE"), ("gone:1", "does not exist"), ("plain:1", "not a distributed table"),
                          ("t:x", "invalid input syntax")):

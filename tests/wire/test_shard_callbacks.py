@@ -56,7 +56,8 @@ def triggers_use_every_kind_of_table():
         t.run("merge into orders o using probe p on o.k = p.k when matched and p.k < 9 then delete "
               "when matched then update set sku = 9")
         for level in ("repeatable read", "serializable"):
-            t.run(f"begin isolation level {level}; update orders set sku = 2; delete from orders where k % 5 = 0; commit")
+            t.run(f"begin isolation level {level}; update orders set sku = 2;"
+                  "delete from orders where k % 5 = 0; commit")
         same_shop(t)
 
 
@@ -101,6 +102,8 @@ def exception_blocks_undo_the_work_of_other_groups():
 
 
 def the_planted_forgotten_undo_is_found():
+    if b"callback_forgets_undo" not in pathlib.Path(sys.argv[1]).read_bytes():
+        raise tap.Skip("needs a build with slow checks")
     with mock.patch.dict(os.environ, RDB_PLANT="callback_forgets_undo"), Shards(sys.argv[1]) as planted:
         with twins(planted, "caught") as t:
             t.run(SHOP + CAUGHT)

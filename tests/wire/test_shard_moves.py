@@ -208,7 +208,8 @@ def a_move_waits_only_for_the_users_of_its_shards() -> None:
             contextlib.closing(SERVER.connect(database="others")) as reader:
         c.query("insert into keyed select g, 0, 0, '' from generate_series(1, 99) g")
         for source, target in ((1, 2), (2, 3), (3, 1)):
-            moving, stays = rows(c, f"select distinct shard from rustdb_shards where group_id = {source} order by 1")[:2]
+            owned = rows(c, f"select distinct shard from rustdb_shards where group_id = {source} order by 1")
+            moving, stays = owned[:2]
             there = one(c, f"select min(shard) from rustdb_shards where group_id = {target}")
             moved, others = key_in(c, int(moving)), [key_in(c, int(stays)), key_in(c, int(there))]
             reader.query("begin isolation level repeatable read; select 1")
@@ -228,7 +229,7 @@ def a_move_waits_only_for_the_users_of_its_shards() -> None:
 
 
 def a_write_during_a_move(c: Connection, writer: Connection) -> list[str]:
-    """What is left of a row that a transaction inserts before its shard is to move, and commits when the move ends or waits."""
+    """What is left of a row that is inserted before its shard is to move, and committed when the move ends or waits."""
     k, target = key_in(c, 2), 1 + int(owner(c, 2)) % 3
     writer.query(f"begin; insert into keyed values ({k}, 0, 0, '')")
     job = one(c, f"select rustdb_move_shard(2, {target})")

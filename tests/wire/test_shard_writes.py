@@ -10,7 +10,6 @@ import pathlib
 import re
 import sys
 import threading
-from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
@@ -218,7 +217,8 @@ def batches_are_deleted_by_ctid() -> None:
             t.refuses(sql, "ctid")
 
 
-JOINED = """create table plans (code int primary key, price int) with (reference); create table notes (k int, note text);
+JOINED = """create table plans (code int primary key, price int) with (reference);
+    create table notes (k int, note text);
     create table tenants (k int, plan int, partner int) with (distributed_by = 'k');
     create table partners (id int primary key, rank int) with (distributed_by = 'id');
     insert into plans select k, k from probe; insert into notes select k, 'a' from probe;

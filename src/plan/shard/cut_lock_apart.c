@@ -321,7 +321,10 @@ Status lock_apart(Cutter *c, const Logical *lock, const Logical *sort, const Log
     Apart a = {.c = c, .lock = lock};
     const Logical *list = rows->kind == LOGICAL_FILTER ? rows->left : rows;
     Logical *candidates;
-    TRY(list->kind == LOGICAL_PROJECT ? find_scans(&a, rows) : lock_refuse_spread(c));
+    if (list->kind != LOGICAL_PROJECT) {
+        return lock_refuse_spread(c);
+    }
+    TRY(find_scans(&a, rows));
     TRY(make_candidates(&a, rows, true, &candidates));
     TRY(sort != NULL ? tree_map(c, sort, candidates, NULL, sort_key, &a, &candidates) : ST_OK);
     TRY(cut_settled(c, candidates, &no_conds, out));
