@@ -14,7 +14,7 @@ $(BUILD)/postgresql-18:
 	@command -v micromamba >/dev/null || { echo "PostgreSQL 18 is installed with micromamba, which is missing. Or set PG18 to its folder, or to none." >&2; exit 1; }
 	micromamba create -q -y -p "$(abspath $@)" -c conda-forge postgresql=18
 
-bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, three hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, over two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
@@ -23,7 +23,7 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD))
 
 .PHONY: bench-short
-bench-short: all deps-test $(PEER_18) ## the headline ratios of it on less data, printed, in about 15 minutes
+bench-short: all deps-test $(PEER_18) ## the headline ratios of it on less data, printed; sized for 15 minutes
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" --headlines $(BENCH)

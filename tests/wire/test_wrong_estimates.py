@@ -127,6 +127,7 @@ def look_ups_become_a_hash_join():
                 "select id, note from sale s where shop < 9 and exists (select from item i where i.id = s.item and kind <> shop)",
                 "select id, note from sale s where shop < 9 and not exists (select from item i where i.id = s.item and kind <> shop)",
                 "select i.id, s.id from item i left join sale s on s.item = i.id where kind < 9",
+                "select i.id, total from item i left join (select item, sum(amount) as total from sale group by 1) t on t.item = i.id where kind < 9",
                 "select s.id, p.shop from sale s left join parts p on p.id = s.id where s.shop < 9"):
         nodes = changes(HASHED, sql, LOW)
         assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and max(n["Actual Loops"] for n in nodes) < 1500, nodes

@@ -5,6 +5,7 @@
  * partners without seeing the others. The band keeps the order of the left side; the fallback does not.
  */
 #include "plan/join/join.h"
+#include "plan/order.h"
 
 enum { STRATEGY_LESS = 1, STRATEGY_EQUAL = 3, STRATEGY_GREATER = 5 };
 
@@ -125,7 +126,13 @@ static bool is_single_row(const Physical *n)
     return x != NULL && x->unique && n->u.scan.n_equal == x->n_keys && n->u.scan.lists == 0;
 }
 
-/* Is the leaf a table with plain conditions, whose own plan can stand in for its look-ups? */
+/* trial_is_repeatable has seen to the depth of the tree. */
+static bool reads_past(const Rel *r)
+{
+    return r != NULL && (r->kind == LOGICAL_SCAN ? r->l->u.scan.past : reads_past(r->left) || reads_past(r->right));
+}
+
+/* Is the leaf a table or view with plain conditions, whose own plan can stand in for its look-ups? */
 static bool may_be_read_whole(const Planner *p, const Leaf *leaf)
 {
     const Rel *r = leaf->rel;
@@ -133,7 +140,7 @@ static bool may_be_read_whole(const Planner *p, const Leaf *leaf)
     for (; r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier); r = r->left) {
         facts |= facts_of_all(&r->conds);
     }
-    return r->kind == LOGICAL_SCAN && !r->l->u.scan.past && !(facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) &&
+    return trial_is_repeatable(r) && !reads_past(r) && !(facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) &&
            !join_leaf_restarts(leaf) && p->settings->enable_seqscan && !p->settings->narrow_reads;
 }
 
