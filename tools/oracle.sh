@@ -4,9 +4,10 @@
 #     tools/oracle.sh COMMAND [ARGUMENTS ...]
 #
 # The command finds the server in PGHOST (a socket folder), PGPORT and PGUSER. Data live in a temporary folder. The server
-# runs as the user `postgres` when started by root.
+# runs as the user `postgres` when started by root. RDB_ORACLE_BIN names the folder of another version's programs, and
+# RDB_ORACLE_OPTIONS has more options for the server.
 set -eu
-bin=/usr/lib/postgresql/15/bin
+bin=${RDB_ORACLE_BIN:-/usr/lib/postgresql/15/bin}
 [ -x "$bin/postgres" ] || "$(dirname "$0")/install-deps.sh" oracle >&2
 [ -x "$bin/postgres" ] || { echo "oracle.sh: PostgreSQL 15 is missing in $bin; Debian 12 has it" >&2; exit 1; }
 dir=$(mktemp -d /tmp/rustdb-oracle-XXXXXX)
@@ -25,7 +26,7 @@ cd /
 as "$bin/initdb" -D "$dir/data" -U postgres --locale=C --encoding=UTF8 --no-sync >"$dir/initdb.log" 2>&1 ||
     { cat "$dir/initdb.log" >&2; exit 1; }
 as "$bin/pg_ctl" -D "$dir/data" -w -l "$dir/server.log" \
-    -o "-c listen_addresses='' -k $dir -p 54315 -c max_prepared_transactions=20 -c wal_level=logical -c fsync=off -c full_page_writes=off -c max_prepared_transactions=64" start >"$dir/start.log" 2>&1 ||
+    -o "-c listen_addresses='' -k $dir -p 54315 -c max_prepared_transactions=20 -c wal_level=logical ${RDB_ORACLE_OPTIONS:-} -c fsync=off -c full_page_writes=off -c max_prepared_transactions=64" start >"$dir/start.log" 2>&1 ||
     { cat "$dir/start.log" "$dir/server.log" >&2; exit 1; }
 export PGHOST="$dir" PGPORT=54315 PGUSER=postgres
 cd "$OLDPWD"

@@ -47,18 +47,18 @@ HARMLESS = {
         data_sync_retry fsync full_page_writes ignore_invalid_pages min_wal_size recovery_init_sync_method
         recovery_prefetch wal_buffers wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero
         wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
-    "Archiving and replication": ("A [cluster](../cluster/CLUSTER.md) takes the place of standbys, and there are no "
-                                  "subscriptions. Logical decoding works at any "
+    "Archiving and replication": ("A [cluster](../cluster/CLUSTER.md) takes the place of standbys. Each "
+                                  "subscription has a thread. Logical decoding works at any "
                                   "`wal_level`, and holds no transaction in memory. Only `max_connections` limits "
                                   "replication connections.", """
         archive_cleanup_command archive_library hot_standby hot_standby_feedback
         log_recovery_conflict_waits logical_decoding_work_mem max_logical_replication_workers
         max_standby_archive_delay
-        max_sync_workers_per_subscription max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
+        max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
         promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target recovery_target_action
         recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time
         recovery_target_timeline recovery_target_xid restore_command wal_keep_size wal_level
-        wal_receiver_create_temp_slot wal_receiver_status_interval wal_receiver_timeout wal_retrieve_retry_interval"""),
+        wal_receiver_create_temp_slot"""),
     "Features that are not there": ("Whatever they would affect answers an error, or does not exist: GIN's pending "
                                     "list and partial answers, tablespaces, loaded libraries, commit timestamps, "
                                     "changes of catalogs, Kerberos, user name maps and encrypted keys.", """

@@ -92,6 +92,9 @@ typedef struct BindEnv {
     struct U64Map *chosen_calls; /* notes the calls of users' functions (routine/chosen.h); NULL = nothing does */
 } BindEnv;
 
+/* As the location of a target of UPDATE, which no text can give: it may set an identity column that is GENERATED ALWAYS. */
+enum { LOCATION_OVERRIDING = -2 };
+
 /*
  * Binds a SELECT, VALUES, INSERT, UPDATE or DELETE; the result lives in cx->arena and holds relations until
  * logical_release. On failure nothing is held (locks stay, as the transaction's).

@@ -45,6 +45,8 @@ catalog_sources = files(
   'rights/policy.c',
   'objects/projection.c',
   'objects/publication.c',
+  'objects/origin.c',
+  'objects/subscription.c',
   'purge.c',
   'objects/range_type.c',
   'relation.c',

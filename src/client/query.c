@@ -96,6 +96,20 @@ Status client_query(Client *c, const char *sql, Arena *arena, Error *err, Client
     return st;
 }
 
+Status client_parse(Client *c, const char *sql, Error *err)
+{
+    StrBuf body;
+    strbuf_init(&body, c->budget);
+    strbuf_putc(&body, '\0'); /* the unnamed statement */
+    strbuf_append(&body, sql, strlen(sql) + 1);
+    strbuf_append(&body, "\0", sizeof(uint16_t)); /* no types of parameters */
+    const Status st = body.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : client_send(c, 'P', body.p, body.len, err);
+    strbuf_done(&body);
+    TRY(st);
+    TRY(client_send(c, 'S', "", 0, err));
+    return read_results(c, NULL, err);
+}
+
 /* ---- COPY ---- */
 
 Status client_copy_begin(Client *c, const char *sql, Error *err)
@@ -138,7 +152,7 @@ Status client_set_up_transfer(Client *c, Error *err)
     return client_query(c,
                         "SELECT pg_catalog.set_config('search_path', '', false); SET datestyle = ISO;"
                         " SET intervalstyle = postgres; SET extra_float_digits = 3; SET statement_timeout = 0;"
-                        " SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
+                        " SET lc_monetary = 'C'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
                         " SELECT set_config(name, '0', false) FROM pg_settings"
                         " WHERE name IN ('transaction_timeout', 'idle_session_timeout')",
                         NULL, err, NULL);

@@ -34,6 +34,9 @@ static inline const char *rows_text(const ClientRows *rows, size_t row, uint32_t
  */
 STATUS client_query(Client *c, const char *sql, Arena *arena, Error *err, ClientRows *out_rows);
 
+/* Lets the server analyse one statement, which does not run. */
+STATUS client_parse(Client *c, const char *sql, Error *err);
+
 /* Sends a COPY or START_REPLICATION, and waits until its data begin. */
 STATUS client_copy_begin(Client *c, const char *sql, Error *err);
 /* The next CopyData, valid until the next call. ST_END after the last, ST_WOULD_BLOCK as client_receive_within. */

@@ -8,6 +8,7 @@
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/object_class.h"
 #include "ddl/publication/publication.h"
+#include "ddl/publication/subscription.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/range_type.h"
 #include "ddl/routine/routine_ddl.h"
@@ -109,6 +110,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_SCHEMA_STMT, AlterSchemaStmt, object_alter_schema, "ALTER ... SET SCHEMA", NULL, 0) \
     X(ALTER_SEQ_STMT, AlterSeqStmt, ddl_alter_sequence, "ALTER SEQUENCE", NULL, 0) \
     X(ALTER_STATS_STMT, AlterStatsStmt, ddl_alter_statistics, "ALTER STATISTICS", NULL, 0) \
+    X(ALTER_SUBSCRIPTION_STMT, AlterSubscriptionStmt, ddl_alter_subscription, "ALTER SUBSCRIPTION", NULL, 0) \
     X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
     X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
@@ -128,12 +130,14 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
     X(CREATE_STATS_STMT, CreateStatsStmt, ddl_create_statistics, "CREATE STATISTICS", NULL, 0) \
     X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
+    X(CREATE_SUBSCRIPTION_STMT, CreateSubscriptionStmt, ddl_create_subscription, "CREATE SUBSCRIPTION", NULL, 0) \
     X(CREATE_TRIGGER_STMT, CreateTriggerStmt, ddl_create_trigger, "CREATE TRIGGER", NULL, 0) \
     X(DEFINE_STMT, DefineStmt, define, "CREATE", define_name, 0) \
     X(DROP_DATABASE_STMT, DropDatabaseStmt, database_drop, "DROP DATABASE", NULL, 0) \
     X(DROP_OWNED_STMT, DropOwnedStmt, ddl_drop_owned, "DROP OWNED", NULL, 0) \
     X(DROP_ROLE_STMT, DropRoleStmt, role_drop_all, "DROP ROLE", NULL, 0) \
     X(DROP_STMT, DropStmt, object_drop, "DROP", NULL, 0) \
+    X(DROP_SUBSCRIPTION_STMT, DropSubscriptionStmt, ddl_drop_subscription, "DROP SUBSCRIPTION", NULL, 0) \
     X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
     X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
     X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \

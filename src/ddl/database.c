@@ -5,6 +5,7 @@
  * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
  */
 #include "base/encoding_name.h"
+#include "catalog/objects/subscription.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "os/thread.h"
@@ -375,6 +376,7 @@ Status database_drop(Ddl *d, const AstDropDatabaseStmt *q)
     if (o.oid == d->v->database) {
         return ddl_fail(d, -1, ST_OBJECT_IN_USE, "cannot drop the currently open database");
     }
+    TRY(catalog_refuse_subscribed(d->cx, d->v, &o));
     TRY(refuse_others(d, &o, force, "database"));
     TRY(session_note_database_dropped(d->s, o.oid));
     TRY(ddl_drop_comment(d, CLASS_DATABASE, o.oid));

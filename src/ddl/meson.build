@@ -70,6 +70,8 @@ ddl_sources = files(
   'publication/filter.c',
   'publication/members.c',
   'publication/publication.c',
+  'publication/subscription.c',
+  'publication/subscription_options.c',
   'role/role_member.c',
   'role/role_owned.c',
   'role/stored_settings.c',

@@ -10,11 +10,13 @@
 #include "ddl/text_search.h"
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
+#include "ddl/publication/subscription.h"
 #include "ddl/role/grant_parameter.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/routine/named.h"
 
 const ObjectClass *const object_classes[] = {
+    &SUBSCRIPTION_CLASS,
     &PUBLICATION_CLASS,
     &PUBLISHED_TABLE_CLASS,
     &PUBLISHED_SCHEMA_CLASS,

@@ -233,6 +233,36 @@ static Status each_row(RowFn *fn, FnCtx *fx, const Vector *const *args, const ui
     return ST_OK;
 }
 
+Status logical_call_rows(SuperuserFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                         Vector *out)
+{
+    const FnRow *function = fx->call->fn;
+    Session *s = NULL;
+    TRY(logical_caller(fx, &s));
+    if (!s->superuser) {
+        return err_set(fx->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", function->name);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        SuperuserCall call = {.name = function->name, .result = vec_at(out, row)};
+        ASSERT(function->nargs <= ARRAY_LEN(call.values));
+        for (unsigned k = 0; k < function->nargs; k++) {
+            call.values[k] = vec_is_null(args[k], row) ? NULL : vec_at(args[k], row);
+        }
+        memset(call.result, 0, phys_bytes((PhysType)out->phys));
+        const ArenaMark mark = arena_mark(fx->cx->arena);
+        const Status st = fn(s, &call);
+        arena_rewind(fx->cx->arena, mark);
+        if (st != ST_OK) {
+            return fn_fail(fx, row, st);
+        }
+        if (call.is_null) {
+            vec_set_null(out, row);
+        }
+    }
+    return ST_OK;
+}
+
 static Status drop_one(FnCtx *fx, const Vector *const *args, uint32_t row, void *out_value)
 {
     Session *s = NULL;

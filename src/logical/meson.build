@@ -1,6 +1,7 @@
 logical_sources = files(
   'decoder.c',
   'functions.c',
+  'origins.c',
   'part.c',
   'pgoutput.c',
   'pgoutput_options.c',
@@ -8,6 +9,15 @@ logical_sources = files(
   'route.c',
   'slots.c',
   'snapshot.c',
+  'subscriber/apply.c',
+  'subscriber/attempt.c',
+  'subscriber/copy.c',
+  'subscriber/publisher.c',
+  'subscriber/spool.c',
+  'subscriber/stream.c',
+  'subscriber/target.c',
+  'subscriber/views.c',
+  'subscriber/workers.c',
   'test_decoding.c',
   'views.c',
 )

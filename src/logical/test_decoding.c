@@ -16,7 +16,7 @@ typedef struct TestDecoding {
 static Status read_option(Decoder *d, const DecoderOption *option)
 {
     TestDecoding *t = d->state;
-    /* No change has another origin, and "stream-changes" only permits what is never done. */
+    /* No change is marked with an origin, and "stream-changes" only permits what is never done. */
     bool without_effect = false, rewrites = false;
     const struct {
         const char *name;

@@ -310,6 +310,16 @@ enum {
     AST_LIKE_ALL = 0x7fffffff
 };
 typedef enum AstPublicationAction { AST_PUBLICATION_ADD, AST_PUBLICATION_DROP, AST_PUBLICATION_SET } AstPublicationAction;
+typedef enum AstSubscriptionAction {
+    AST_SUBSCRIPTION_OPTIONS,
+    AST_SUBSCRIPTION_CONNECTION,
+    AST_SUBSCRIPTION_SET, /* these three change its publications */
+    AST_SUBSCRIPTION_ADD,
+    AST_SUBSCRIPTION_DROP,
+    AST_SUBSCRIPTION_REFRESH,
+    AST_SUBSCRIPTION_ENABLED,
+    AST_SUBSCRIPTION_SKIP
+} AstSubscriptionAction;
 typedef enum AstDropBehavior { AST_DROP_RESTRICT, AST_DROP_CASCADE } AstDropBehavior;
 typedef enum AstCheckOption { AST_CHECK_OPTION_NONE, AST_CHECK_OPTION_LOCAL, AST_CHECK_OPTION_CASCADED } AstCheckOption;
 typedef enum AstRoleStmtKind { AST_ROLESTMT_ROLE, AST_ROLESTMT_USER, AST_ROLESTMT_GROUP } AstRoleStmtKind;

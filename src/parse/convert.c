@@ -522,9 +522,6 @@ static const char *unsupported_feature(const Node *node)
     case T_AlterOpFamilyStmt: return "ALTER OPERATOR FAMILY";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
-    case T_CreateSubscriptionStmt: return "CREATE SUBSCRIPTION";
-    case T_AlterSubscriptionStmt: return "ALTER SUBSCRIPTION";
-    case T_DropSubscriptionStmt: return "DROP SUBSCRIPTION";
     case T_SecLabelStmt: return "SECURITY LABEL";
     case T_AlterOperatorStmt: return "ALTER OPERATOR";
     case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";

@@ -757,6 +757,10 @@ typedef struct SessionPrivate {
     struct BackupSource *backup_source; /* shard/backup; NULL unless it gives its group's files to a backup */
     struct Mover *mover; /* shard/move; NULL unless it takes part in a move */
     SessionCapture capture;
+    struct {
+        _Atomic Oid id;      /* of the replication origin that it has set up; 0 = none. Other sessions read it */
+        uint64_t remote_lsn; /* is stored for that origin by each commit that has written; 0 = nothing is */
+    } origin;
     SessionAudit audit;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */
     TempTables temp;

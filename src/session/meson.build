@@ -56,6 +56,7 @@ session_sources = files(
   'notice.c',
   'notify.c',
   'notify_queue.c',
+  'origin.c',
   'past/as_of.c',
   'past/differences.c',
   'past/undo.c',

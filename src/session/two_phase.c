@@ -48,6 +48,9 @@ static Status may_prepare(Session *s)
     if (notify_is_pending(s)) {
         return refuse(s, "executed LISTEN, UNLISTEN, or NOTIFY");
     }
+    if (s->own->origin.remote_lsn != 0) {
+        return refuse(s, "a position of a replication origin");
+    }
     if (txn_has_exports(s->txn)) {
         return refuse(s, "exported snapshots");
     }

@@ -6,6 +6,7 @@
 #include "catalog/objects/large_object.h"
 #include "session/core.h"
 #include "session/engine/part.h"
+#include "session/origin.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 #include "settings/value.h"
@@ -223,6 +224,7 @@ Status block_commit(Session *s, const Portal *keep)
     Block *b = &own->block;
     Status held = references_settle(s);
     held = held == ST_OK ? references_settle_deferred(s) : held;
+    held = held == ST_OK && UNLIKELY(own->origin.remote_lsn != 0) ? origin_before_commit(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
     held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? distribution(s)->note_temporaries(s) : held;
     if (held == ST_OK) {

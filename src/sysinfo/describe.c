@@ -83,6 +83,7 @@ static const Wording wordings[] = {
     {CAT_pg_am, pg_am_oid_index, pg_am_amname, -1, "access method"},
     {CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, -1, "event trigger"},
     {CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, -1, "publication"},
+    {CAT_pg_subscription, pg_subscription_oid_index, pg_subscription_subname, -1, "subscription"},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, "collation"},
     {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_conname, pg_conversion_connamespace, "conversion"},
     {CAT_pg_statistic_ext, pg_statistic_ext_oid_index, pg_statistic_ext_stxname, pg_statistic_ext_stxnamespace,

@@ -305,6 +305,7 @@ static const struct NamedClass {
     {"access method", CAT_pg_am, pg_am_oid_index, pg_am_amname, 0, 0},
     {"event trigger", CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, 0, 0},
     {"publication", CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, 0, 0},
+    {"subscription", CAT_pg_subscription, pg_subscription_oid_index, pg_subscription_subname, 0, 0},
     {"collation", CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, 0},
     {"operator class", CAT_pg_opclass, pg_opclass_oid_index, pg_opclass_opcname, pg_opclass_opcnamespace, 0},
     {"operator family", CAT_pg_opfamily, pg_opfamily_oid_index, pg_opfamily_opfname, pg_opfamily_opfnamespace, 0},

@@ -483,7 +483,6 @@ static const SrfDef srfs[] = {
     {.fn = 2599, .rows = all_abbreviations}, {.fn = 2289, .rows = options_to_table},
     {.fn = 13208, .rows = expand_array},     {.fn = 2306, .rows = nothing}, /* pg_stat_get_slru */
     {.fn = 3318, .rows = all_progress},                                     /* pg_stat_get_progress_info */
-    {.fn = 6118, .rows = nothing},                                          /* pg_stat_get_subscription */
     {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
     {.fn = 1065, .rows = all_prepared},                                     /* pg_prepared_xact */
     {.fn = 3400, .rows = nothing},                                          /* pg_config */
@@ -491,10 +490,8 @@ static const SrfDef srfs[] = {
     {.fn = 3401, .rows = sys_hba_rules},     {.fn = 6250, .rows = nothing}, /* pg_ident_file_mappings */
     {.fn = 2282, .rows = nothing},                                          /* pg_get_backend_memory_contexts */
     {.fn = 5052, .rows = nothing},                                          /* pg_get_shmem_allocations */
-    {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
     {.fn = 3317, .rows = one_row_of_nulls},                                 /* pg_stat_get_wal_receiver */
-    {.fn = 6231, .rows = one_row_of_nulls},                                 /* pg_stat_get_subscription_stats */
 };
 const SysList sys_rows_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -444,7 +444,6 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_reset_single_function_counters", reset_nothing),
     SYS("pg_stat_reset_single_table_counters", reset_table),
     SYS("pg_stat_reset_slru", reset_nothing),
-    SYS("pg_stat_reset_subscription_stats", reset_nothing),
 };
 static const SrfDef srfs[] = {{.fn = 1136, .rows = wal_row}, {.fn = 3195, .rows = archiver_row}};
 const SysList sys_statistics_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -122,7 +122,7 @@ def bad_requests_name_their_cause() -> None:
                       ("0A000", "select pg_logical_slot_get_changes('s', null, null, 'odd')"),
                       ("0A000", "select pg_logical_slot_get_changes('s', null, null, 'proto_version', '1', "
                                 "'publication_names', 'p')"),
-                      ("0A000", "create subscription x connection '' publication p")):
+                      ("0A000", "create subscription x connection '' publication p with (connect = false, two_phase)")):
         assert code in refusal(c.query, sql), sql
     for code, options in (("0A000", ""), ("0A000", "(proto_version '4', publication_names 'p')"),
                           ("22023", "(proto_version 'x')"), ("22023", "(proto_version '1')"),

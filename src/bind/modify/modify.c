@@ -991,7 +991,7 @@ Status modify_set(Modify *m, const AstList *targets)
             TRY(as_default ? default_of(m, c, c->default_text, &e) : modify_assign(m, c, e, &e));
             TRY(modify_put(m, c, e));
         }
-        if (!as_default && c->identity == 'a') {
+        if (!as_default && c->identity == 'a' && t->node.location != LOCATION_OVERRIDING) {
             Status st =
                 bind_error(m->b, -1, ST_GENERATED_ALWAYS, "column \"%s\" can only be updated to DEFAULT", c->name);
             err_detail(m->b->cx->err, "Column \"%s\" is an identity column defined as GENERATED ALWAYS.", c->name);

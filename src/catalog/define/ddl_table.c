@@ -256,6 +256,9 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
         st = delete_where(cx, v, pg_statistic_relid_att_inh_index, &key, 1);
     }
     if (st == ST_OK) {
+        st = delete_where(cx, v, pg_subscription_rel_srrelid_srsubid_index, &key, 1);
+    }
+    if (st == ST_OK) {
         st = delete_where(cx, v, pg_description_o_c_o_index, description, 2);
     }
     if (st == ST_OK) {

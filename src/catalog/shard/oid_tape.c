@@ -130,7 +130,7 @@ static Status is_permanent_schema(Ctx *cx, CatView *v, Oid schema, bool *out_is)
 static Status is_permanent_object(Ctx *cx, CatView *v, Oid class_id, const HeapValue *oid, bool *out_is)
 {
     CatRow row;
-    *out_is = class_id != cat_table_defs[CAT_pg_largeobject].oid;
+    *out_is = class_id != cat_table_defs[CAT_pg_largeobject].oid && class_id != cat_table_defs[CAT_pg_subscription].oid;
     if (class_id == cat_table_defs[CAT_pg_trigger].oid || class_id == cat_table_defs[CAT_pg_policy].oid) {
         const bool is_trigger = class_id == cat_table_defs[CAT_pg_trigger].oid;
         TRY(cat_find_one(cx, v, is_trigger ? pg_trigger_oid_index : pg_policy_oid_index, oid, 1, &row));
@@ -164,7 +164,10 @@ static Status is_permanent_row(Ctx *cx, CatView *v, CatTableNo table, const Heap
     case CAT_pg_description:
         return is_permanent_object(cx, v, cat_get_oid(&row[pg_description_classoid]), &row[pg_description_objoid],
                                    out_is);
-    case CAT_pg_largeobject: /* only home has large objects, and each group has its own statistics */
+    case CAT_pg_subscription:
+    case CAT_pg_subscription_rel:
+    case CAT_pg_replication_origin:
+    case CAT_pg_largeobject: /* only home has these and large objects, and each group has its own statistics */
     case CAT_pg_largeobject_metadata:
     case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data:

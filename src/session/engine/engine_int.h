@@ -73,6 +73,7 @@ struct Engine {
     TxnSystem *txns;
     struct Feed *feed;
     struct Slots *slots;
+    struct Subscriber *subscriber;       /* the workers of subscriptions */
     struct Cron *cron;                   /* the scheduler of pg_cron; NULL without threads */
     struct Replica *replica;             /* NULL on a single server (session/replica/replica_int.h) */
     const struct EngineCluster *cluster; /* EngineOptions */

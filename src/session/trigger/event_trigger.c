@@ -63,6 +63,7 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_ts_dict:
     case CAT_pg_ts_config:
     case CAT_pg_publication:
+    case CAT_pg_subscription:
     case CAT_pg_trigger:
     case CAT_pg_policy: return (CatAddress){cat_table_defs[table].oid, cat_get_oid(&row[0]), 0};
     default: return (CatAddress){0};

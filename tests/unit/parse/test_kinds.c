@@ -79,7 +79,8 @@ static const Sample samples[] = {
     {"ALTER FUNCTION f(int) STRICT", AST_ALTER_FUNCTION_STMT},
     {"CREATE TRIGGER g BEFORE INSERT ON t EXECUTE FUNCTION f()", AST_CREATE_TRIGGER_STMT},
     {"CREATE RULE r AS ON INSERT TO t DO INSTEAD NOTHING", AST_RULE_STMT},
-    {"DROP SUBSCRIPTION s", AST_UNSUPPORTED},
+    {"DROP SUBSCRIPTION s", AST_DROP_SUBSCRIPTION_STMT},
+    {"DROP USER MAPPING FOR a SERVER s", AST_UNSUPPORTED},
 };
 
 /* Each clause and expression once; what is written back equals the text. */

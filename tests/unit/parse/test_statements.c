@@ -220,7 +220,7 @@ static void alter_and_drop_name_their_objects(void **state)
 static void unsupported_statements_name_the_feature(void **state)
 {
     static const char *const cases[][2] = {
-        {"drop subscription s", "DROP SUBSCRIPTION"},
+        {"drop user mapping for a server s", "DROP USER MAPPING"},
         {"create tablespace x location 'y'", "CREATE TABLESPACE"},
         {"create foreign table t (a int) server s", "CREATE FOREIGN TABLE"},
     };

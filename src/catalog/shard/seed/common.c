@@ -36,6 +36,7 @@ static SeedTreatment of_database_table(CatTableNo table)
     case CAT_pg_largeobject_metadata:
     case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data:
+    case CAT_pg_subscription_rel:
     case CAT_rdb_projection:
     case CAT_rdb_projection_state: return SEED_EMPTIED;
     default: return SEED_COPIED;

@@ -1,0 +1,76 @@
+/*
+ * logical/subscriber/apply.h: the publisher's changes into our tables. Private.
+ *
+ * Key idea: a change runs as an INSERT, UPDATE or DELETE that the engine has written, like the action of a foreign key.
+ * So defaults, checks, partitions, shards, triggers and feeds need nothing here. The *shape* of a change says which
+ * columns it sets and by which it finds its row; a table keeps the plans of its recent shapes.
+ */
+#ifndef RDB_LOGICAL_SUBSCRIBER_APPLY_H
+#define RDB_LOGICAL_SUBSCRIBER_APPLY_H
+
+#include "logical/subscriber/worker.h"
+
+enum { TARGET_SHAPES = 32 };
+enum { SHAPE_SETS = 1, SHAPE_EQUALS = 2, SHAPE_IS_NULL = 4 }; /* of one column */
+
+typedef struct TargetColumn {
+    const char *name;
+    bool in_identity;       /* the publisher sends its old value */
+    bool is_key;            /* rows are found by it */
+    const CatColumn *local; /* of Target.rel */
+} TargetColumn;
+
+/* A table as the publisher has described it, and ours of the same name. */
+typedef struct Target {
+    Arena arena;
+    const char *schema, *name;
+    bool has_full_identity;
+    uint16_t n_columns;
+    TargetColumn *columns;
+    SessionValue *old_row, *new_row, *params; /* room for one change */
+    uint8_t *shape;                           /* likewise: the type of its message, then a byte for each column */
+
+    CatRelation *rel;
+    uint64_t locked_in; /* Applier.group */
+    uint64_t from_lsn;  /* earlier transactions are left out; UINT64_MAX: it is not subscribed to */
+    bool is_mapped;     /* the fields below, and `local` and `is_key` of its columns, are of `rel` */
+    bool compares_rows; /* it has no key, so one row is looked for that has all the old values */
+    struct {
+        const uint8_t *shape;
+        Source *source;
+    } statements[TARGET_SHAPES];
+    unsigned n_made;
+} Target;
+
+typedef struct Applier {
+    Attempt *attempt;
+    Session *session;
+    U64Map targets;      /* by the publisher's OID */
+    uint64_t group;      /* counts our transactions */
+    uint64_t commit_lsn; /* of the publisher's transaction */
+    Frame *frame;        /* NULL = none; it stays while tables have the same owner */
+    Oid owner;
+    int64_t missing_rows;
+} Applier;
+
+/* ---- apply.c ---- */
+
+void applier_init(Applier *a, Attempt *attempt);
+void applier_done(Applier *a, Status st);
+/* After our transaction has begun, and before it ends. */
+STATUS applier_begin(Applier *a);
+STATUS applier_end(Applier *a, Status st);
+/* Take the body of a Relation message, and of an Insert, Update, Delete or Truncate. */
+STATUS applier_describe(Applier *a, Str body);
+STATUS applier_apply(Applier *a, char type, Str body);
+
+/* ---- target.c ---- */
+
+STATUS target_new(Session *s, Str description, Target **out_target);
+void target_free(Session *s, Target *t);
+/* Finds and locks our table, once in each group. *out_applies false: the transaction's changes of it are left out. */
+STATUS target_lock(Applier *a, Target *t, bool *out_applies);
+/* For t->shape. Its parameters are the values that it sets, then those that it compares, each in the order of the columns. */
+STATUS target_statement(Session *s, Target *t, Statement **out_statement);
+
+#endif

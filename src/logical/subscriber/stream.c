@@ -1,0 +1,394 @@
+/*
+ * logical/subscriber/stream.c: follows a slot: pgoutput's transactions, our commits, and what the publisher is told.
+ *
+ * Key idea: while the publisher has more to send, its transactions are gathered into a *group*, which is one transaction
+ * here. PostgreSQL's manual has the messages: "Streaming Replication Protocol", "Logical Replication Message Formats".
+ */
+#include "logical/subscriber/apply.h"
+#include "logical/subscriber/spool.h"
+#include "session/origin.h"
+
+enum {
+    GROUP_CHANGES = 10000,
+    GROUP_US = 50 * 1000,
+    REPORT_US = 200 * 1000, /* how often the publisher hears of progress */
+    STORE_US = 1000 * 1000, /* how often a position without changes is stored */
+    WAIT_MS = 100,
+    PAUSE_US = 2000,
+    CHANGES_PER_LOOK = 1024, /* at the clock, within a transaction */
+};
+
+typedef struct Follower {
+    Attempt *attempt;
+    Session *session;
+    Applier applier;
+    Spools spools;
+    StreamProgress progress; /* its counts are of committed groups */
+    bool is_eager;           /* each commit is reported at once */
+    /* The publisher's transaction: */
+    bool in_remote, skips;
+    uint32_t xid;
+    /* The group: */
+    uint32_t n_transactions;
+    uint64_t n_changes, end_lsn;
+    int64_t begun_us;
+    /* By the monotonic clock: */
+    int64_t stored_us, told_us, silent_us;
+    uint64_t stored_lsn; /* W3: the publisher is told of no more than this */
+} Follower;
+
+static Status violation(Follower *f, char type)
+{
+    return err_set(&f->session->error, ST_PROTOCOL_VIOLATION,
+                   "the publisher sent a logical replication message of type %d that is malformed or out of place",
+                   type);
+}
+
+static int64_t timestamp_now(void)
+{
+    return os_wall_us() - EPOCH_2000_US;
+}
+
+static void publish_progress(Follower *f)
+{
+    WorkerReport *report = worker_report(f->attempt->worker);
+    report->stream = f->progress;
+    if (report->error_lsn == 0 || f->progress.applied_lsn > report->error_lsn) {
+        report->error[0] = '\0';
+        report->error_lsn = 0;
+    }
+    workers_leave(f->session->engine);
+}
+
+/* ---- groups ---- */
+
+static Status need_group(Follower *f)
+{
+    Session *s = f->session;
+    if (s->txn != NULL) {
+        return ST_OK;
+    }
+    f->begun_us = os_monotonic_us();
+    TRY(worker_begin_txn(s, "applying changes"));
+    return applier_begin(&f->applier);
+}
+
+static Status forget_skip(Follower *f)
+{
+    Attempt *a = f->attempt;
+    Session *s = f->session;
+    a->sub.skip_lsn = 0;
+    return catalog_store_subscription(&s->cx, &s->view, &a->sub);
+}
+
+/* W1 */
+static Status commit_group(Follower *f)
+{
+    Attempt *a = f->attempt;
+    Session *s = f->session;
+    ASSERT(!f->in_remote && f->end_lsn >= f->stored_lsn);
+    TRY(need_group(f));
+    TRY(applier_end(&f->applier, ST_OK));
+    TRY(a->sub.skip_lsn != 0 && a->sub.skip_lsn < f->end_lsn ? forget_skip(f) : ST_OK);
+    TRY(origin_store(s, a->origin, f->end_lsn));
+    TRY(worker_commit_txn(s));
+    f->progress.applied_lsn = f->stored_lsn = f->end_lsn;
+    f->progress.transactions += f->n_transactions;
+    f->progress.changes += (int64_t)f->n_changes;
+    f->progress.missing_rows += f->applier.missing_rows;
+    f->n_changes = f->n_transactions = 0;
+    f->applier.missing_rows = 0;
+    f->stored_us = os_monotonic_us();
+    publish_progress(f);
+    return ST_OK;
+}
+
+/* All that commits below the position has been received. */
+static void note_position(Follower *f, uint64_t lsn)
+{
+    f->end_lsn = lsn > f->end_lsn ? lsn : f->end_lsn;
+    if (f->session->txn == NULL) {
+        f->progress.applied_lsn = f->end_lsn;
+    }
+}
+
+/* ---- telling the publisher ---- */
+
+/* W3 */
+static Status tell(Follower *f, bool wants_reply)
+{
+    Session *s = f->session;
+    char message[1 + 4 * sizeof(uint64_t) + 1] = {'r'};
+    TRY(wal_wait(&s->cx, engine_store(s->engine), s->own->gate));
+    f->told_us = os_monotonic_us();
+    f->progress.reported_lsn = f->stored_lsn;
+    f->progress.reported_us = timestamp_now();
+    store_be64(message + 1, f->progress.received_lsn);
+    store_be64(message + 9, f->stored_lsn);
+    store_be64(message + 17, f->stored_lsn);
+    store_be64(message + 25, (uint64_t)f->progress.reported_us);
+    message[33] = wants_reply;
+    publish_progress(f);
+    return client_send(f->attempt->publisher.client, 'd', message, sizeof message, &s->error);
+}
+
+static Status tell_if_due(Follower *f)
+{
+    const int64_t since_us = os_monotonic_us() - f->told_us;
+    const int64_t interval_us = worker_setting(f->attempt->worker, SETTING_wal_receiver_status_interval) * 1000 * 1000;
+    const bool has_news = f->progress.reported_lsn != f->stored_lsn;
+    const bool is_busy =
+        f->in_remote || f->attempt->state == WORKER_PAUSED; /* it does not read the publisher's pings */
+    const bool is_due = (has_news && f->is_eager) || ((has_news || is_busy) && since_us >= REPORT_US) ||
+                        (interval_us > 0 && since_us >= interval_us);
+    return is_due ? tell(f, false) : ST_OK;
+}
+
+/* Between transactions, when nothing more has come or the publisher wants to know. */
+static Status settle(Follower *f, bool at_once)
+{
+    const bool stores = f->end_lsn > f->stored_lsn && (at_once || os_monotonic_us() - f->stored_us >= STORE_US);
+    return !f->in_remote && (f->session->txn != NULL || stores) ? commit_group(f) : ST_OK;
+}
+
+static Status nothing_came(Follower *f, int waited_ms)
+{
+    const int64_t timeout_us = worker_setting(f->attempt->worker, SETTING_wal_receiver_timeout) * 1000;
+    const bool was_recent = f->silent_us < timeout_us / 2;
+    f->silent_us += (int64_t)waited_ms * 1000;
+    TRY(settle(f, false));
+    if (timeout_us > 0 && f->silent_us >= timeout_us) {
+        return err_set(&f->session->error, ST_CONNECTION_FAILURE,
+                       "terminating logical replication worker due to timeout");
+    }
+    return was_recent && f->silent_us >= timeout_us / 2 ? tell(f, true) : tell_if_due(f);
+}
+
+/* ---- the publisher's transactions ---- */
+
+static Status await_resumption(Follower *f, uint64_t commit_lsn)
+{
+    note_position(f, commit_lsn);
+    TRY(settle(f, true));
+    publish_progress(f);
+    attempt_set_state(f->attempt, WORKER_PAUSED);
+    while (commit_lsn >= atomic_load(&f->attempt->worker->pause_lsn)) {
+        TRY(ctx_poll(&f->session->cx));
+        TRY(tell_if_due(f));
+        os_sleep_us(PAUSE_US);
+    }
+    attempt_set_state(f->attempt, WORKER_FOLLOWING);
+    return ST_OK;
+}
+
+static Status begin_remote(Follower *f, uint32_t xid, uint64_t commit_lsn)
+{
+    Attempt *a = f->attempt;
+    char text[LSN_TEXT_BYTES];
+    if (commit_lsn < f->end_lsn) { /* it would be applied twice */
+        return violation(f, 'B');
+    }
+    TRY(commit_lsn >= atomic_load(&a->worker->pause_lsn) ? await_resumption(f, commit_lsn) : ST_OK);
+    TRY(need_group(f));
+    f->in_remote = true;
+    f->xid = xid;
+    f->applier.commit_lsn = commit_lsn;
+    f->skips = commit_lsn == a->sub.skip_lsn;
+    if (f->skips) {
+        log_line(f->session->engine->log, LOG_WARNING, "subscription \"%s\" skips the transaction that finished at %s",
+                 a->sub.name, lsn_to_text(commit_lsn, text));
+    }
+    return ST_OK;
+}
+
+static Status take_change(void *follower, char type, Str body)
+{
+    Follower *f = follower;
+    switch (type) {
+    case 'R': return applier_describe(&f->applier, body);
+    case 'Y': /* types are found by the columns of our tables */
+    case 'O':
+    case 'M': return ST_OK;
+    case 'I':
+    case 'U':
+    case 'D':
+    case 'T': break;
+    default: return violation(f, type);
+    }
+    TRY(f->in_remote ? ctx_poll(&f->session->cx) : violation(f, type));
+    if (++f->n_changes % CHANGES_PER_LOOK == 0) {
+        TRY(block_statement(f->session, NULL));
+        TRY(tell_if_due(f));
+    }
+    return f->skips ? ST_OK : applier_apply(&f->applier, type, body);
+}
+
+static Status end_remote(Follower *f, uint64_t end_lsn)
+{
+    f->in_remote = false;
+    f->n_transactions++;
+    note_position(f, end_lsn);
+    if (f->n_changes >= GROUP_CHANGES || f->applier.commit_lsn <= f->attempt->worker->singly_up_to ||
+        os_monotonic_us() - f->begun_us >= GROUP_US) {
+        TRY(commit_group(f));
+        TRY(tell_if_due(f));
+    }
+    return ST_OK;
+}
+
+static Status take_begin(Follower *f, Str body)
+{
+    const uint64_t commit_lsn = message_u64(&body);
+    (void)message_u64(&body); /* its time */
+    return begin_remote(f, message_u32(&body), commit_lsn);
+}
+
+/* `xid` 0: of the transaction that has begun; otherwise of one that was streamed. */
+static Status take_commit(Follower *f, uint32_t xid, Str body)
+{
+    (void)message_byte(&body);
+    const uint64_t commit_lsn = message_u64(&body), end_lsn = message_u64(&body);
+    if (xid != 0) {
+        TRY(begin_remote(f, xid, commit_lsn));
+        TRY(spool_replay(&f->spools, xid, take_change, f));
+    }
+    return f->in_remote && commit_lsn == f->applier.commit_lsn && end_lsn > commit_lsn ? end_remote(f, end_lsn)
+                                                                                       : violation(f, 'C');
+}
+
+static Status take_message(Follower *f, Str body)
+{
+    const char type = message_byte(&body);
+    const bool has_xid = f->spools.open != NULL || type == 'S' || type == 'A' || type == 'c';
+    const uint32_t xid = has_xid && type != 'O' ? message_u32(&body) : 0;
+    if (f->spools.open != NULL) {
+        return type == 'E' ? spool_close(&f->spools) : type == 'O' ? ST_OK : spool_append(&f->spools, xid, type, body);
+    }
+    if (f->in_remote && (has_xid || type == 'B')) {
+        return violation(f, type);
+    }
+    switch (type) {
+    case 'B': return take_begin(f, body);
+    case 'C':
+    case 'c': return take_commit(f, xid, body);
+    case 'S': TRY(settle(f, false)); return spool_open(&f->spools, xid, message_byte(&body) == 1);
+    case 'A': spool_forget(&f->spools, xid, message_u32(&body)); return ST_OK;
+    default: return take_change(f, type, body);
+    }
+}
+
+/* ---- the connection ---- */
+
+static Status take_data(Follower *f, Str data)
+{
+    const char kind = message_byte(&data);
+    const uint64_t lsn = message_u64(&data);
+    (void)(kind == 'w' ? message_u64(&data) : 0);
+    f->progress.sent_us = (int64_t)message_u64(&data);
+    f->progress.receipt_us = timestamp_now();
+    f->progress.received_lsn = lsn > f->progress.received_lsn ? lsn : f->progress.received_lsn;
+    f->silent_us = 0;
+    if (kind != 'k') {
+        return kind == 'w' ? take_message(f, data) : violation(f, kind);
+    }
+    const bool wants_reply = message_byte(&data) != 0;
+    if (!f->in_remote) {
+        note_position(f, lsn);
+        publish_progress(f);
+    }
+    TRY(settle(f, wants_reply));
+    /* A publisher sends its next keepalive only once this one is answered. */
+    return wants_reply ? tell(f, false) : tell_if_due(f);
+}
+
+/* W5 */
+static Status check_slot(Follower *f)
+{
+    Attempt *a = f->attempt;
+    Error *err = &f->session->error;
+    char text[LSN_TEXT_BYTES];
+    ClientRows slot;
+    TRY(client_query(
+        a->publisher.client,
+        sql_format(&a->arena, "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = %L", a->sub.slot),
+        &a->arena, err, &slot));
+    const char *confirmed = rows_text(&slot, 0, 0);
+    if (a->start_lsn == 0 || lsn_from_text(confirmed) <= a->start_lsn) {
+        return ST_OK;
+    }
+    (void)err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "replication slot \"%s\" is at %s, but changes have been applied only up to %s", a->sub.slot,
+                  confirmed, lsn_to_text(a->start_lsn, text));
+    err_hint(err,
+             "Subscribe anew. To do without the changes between, disable the subscription, call "
+             "pg_replication_origin_advance('pg_%u', '%s'), and enable it.",
+             a->sub.oid, confirmed);
+    return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+}
+
+static Status start(Follower *f)
+{
+    Attempt *a = f->attempt;
+    char text[LSN_TEXT_BYTES];
+    TRY(publisher_open(f->session, &a->sub, true, &a->publisher));
+    TRY(check_slot(f));
+    TRY(client_copy_begin(
+        a->publisher.client,
+        sql_format(&a->arena, "START_REPLICATION SLOT %I LOGICAL %s (proto_version '2', publication_names %R%s%s)",
+                   a->sub.slot, lsn_to_text(a->start_lsn, text), publisher_name_list(&a->arena, &a->sub, "%I"),
+                   a->sub.binary ? ", binary 'true'" : "", a->sub.streaming ? ", streaming 'on'" : ""),
+        &f->session->error));
+    attempt_set_state(a, WORKER_FOLLOWING);
+    return tell(f, true);
+}
+
+static Status follow(Follower *f)
+{
+    Session *s = f->session;
+    TRY(start(f));
+    for (;;) {
+        const int wait_ms = s->txn != NULL && !f->in_remote ? 0 : WAIT_MS;
+        Str data = {"", 0};
+        TRY(ctx_poll(&s->cx));
+        const Status st = client_copy_next(f->attempt->publisher.client, wait_ms, &s->error, &data);
+        if (st == ST_END) {
+            return err_set(&s->error, ST_CONNECTION_FAILURE, "data stream from publisher has ended");
+        }
+        TRY(st == ST_OK ? take_data(f, data) : st == ST_WOULD_BLOCK ? nothing_came(f, wait_ms) : st);
+    }
+}
+
+static void note_failure(Follower *f)
+{
+    Attempt *a = f->attempt;
+    char text[LSN_TEXT_BYTES];
+    if (!f->in_remote && f->n_transactions == 0) {
+        return;
+    }
+    a->failed_lsn = f->applier.commit_lsn;
+    a->failed_in_group = f->n_transactions + f->in_remote > 1;
+    frame_error_context(&f->session->error, "in transaction %u of the publisher, finished at %s", f->xid,
+                        lsn_to_text(a->failed_lsn, text));
+}
+
+Status stream_follow(Attempt *a)
+{
+    Session *s = a->session;
+    Follower f = {.attempt = a,
+                  .session = s,
+                  .is_eager = strcmp(a->sub.synchronous_commit, "off") != 0,
+                  .end_lsn = a->start_lsn,
+                  .stored_lsn = a->start_lsn};
+    f.progress = worker_report(a->worker)->stream;
+    workers_leave(s->engine);
+    f.progress.received_lsn = f.progress.applied_lsn = a->start_lsn;
+    applier_init(&f.applier, a);
+    spools_init(&f.spools, s);
+    const Status st = SESSION_GUARDED(s, follow(&f));
+    ASSERT(st != ST_OK);
+    (void)(s->error.status == ST_OK && err_set(&s->error, st, NULL));
+    note_failure(&f);
+    spools_done(&f.spools);
+    applier_done(&f.applier, st);
+    return st;
+}

@@ -1,0 +1,18 @@
+/*
+ * session/origin.h: the replication origin whose changes a session applies (catalog/objects/origin.h).
+ */
+#ifndef RDB_SESSION_ORIGIN_H
+#define RDB_SESSION_ORIGIN_H
+
+#include "session/services.h"
+
+/* 55006 if a session has set the origin up. */
+STATUS origin_refuse_if_active(Session *s, Oid id);
+/* Sets the origin up for this session, which has none; 55006 if another has it. */
+STATUS origin_set_up(Session *s, Oid id);
+/* Stores a position in the running transaction. */
+STATUS origin_store(Session *s, Oid id, uint64_t remote_lsn);
+/* For a session with own->origin.remote_lsn: stores that if the transaction has written, and it is an advance. */
+STATUS origin_before_commit(Session *s);
+
+#endif

@@ -1,0 +1,363 @@
+"""RustDB subscribes to PostgreSQL and to RustDB.
+
+    tests/wire/test_subscriber.py PROGRAM
+"""
+import contextlib
+import itertools
+import pathlib
+import subprocess
+import sys
+import threading
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS), str(TESTS / "unit/build")]
+import certificates  # noqa: E402
+import cluster  # noqa: E402
+import manual  # noqa: E402
+import oracle  # noqa: E402
+import server  # noqa: E402
+import shards  # noqa: E402
+import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
+from streams import refusal, rows, value, wait_until  # noqa: E402
+
+PROGRAM = sys.argv[1]
+QUICK = ("--set", "wal_retrieve_retry_interval=50ms")
+LONG = "(select string_agg(md5(i::text), '') from generate_series(1, 600) i)"
+numbers = itertools.count()
+
+
+class Pair:
+    """A new database on either side. `schema` runs in both, and the publication `p` has all tables."""
+
+    def __init__(self, schema, there="", here="", publish="", subscriber=None):
+        self.name = f"d{next(numbers)}"
+        subscriber = subscriber or ours
+        oracle.connect().query(f"create database {self.name}")
+        subscriber.connect().query(f"create database {self.name}")
+        self.there, self.here = oracle.connect(self.name), subscriber.connect(database=self.name, TimeZone="UTC")
+        self.there.query(f"{schema}; {there}; create publication p for all tables {publish}")
+        self.here.query(f"{schema}; {here}")
+
+    def subscribe(self, options="enabled", more=""):
+        self.here.query(f"create subscription {self.name} connection '{oracle.address(self.name)} {more}' "
+                        f"publication p with ({options})")
+
+    def alter(self, text):
+        self.here.query(f"alter subscription {self.name} {text}")
+
+    def shown(self, column):
+        return value(self.here, f"select {column} from rustdb_subscriptions")
+
+    def catch_up(self):
+        mark = value(self.there, "select pg_logical_emit_message(true, '', '')")
+        try:
+            wait_until(lambda: self.shown(f"applied_lsn >= '{mark}'") == "t", "all is applied")
+        except AssertionError as e:
+            raise AssertionError(self.shown("(state, error)")) from e
+
+    def expect_equal(self, *tables):
+        self.catch_up()
+        for table in tables:
+            sql = f"select t::text from {table} t"
+            here, there = sorted(rows(self.here, sql)), sorted(rows(self.there, sql))
+            assert here == there, (table, len(here), len(there), here[:5], there[:5])
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, error, trace):
+        self.here.query(f"drop subscription if exists {self.name}")
+        assert rows(self.there, f"select 1 from pg_replication_slots where slot_name = '{self.name}'") == []
+
+
+def every_identity_and_long_values():
+    schema = """
+        create type pair as (a int, b text);
+        create table keyed (id int primary key, n int, long text, twice int generated always as (n * 2) stored,
+                            serial int generated always as identity, price money);
+        create table indexed (a text not null, b int not null, c int); create unique index i on indexed (b, a);
+        alter table indexed replica identity using index i;
+        create table whole (n numeric, j json, p pair, f float8, long text); alter table whole replica identity full;
+        create table "odd "" name" ("a'b" int primary key); create table no_columns ()"""
+    for options in ("binary = false", "binary = true"):
+        with Pair(schema, there=f"insert into keyed values (1, 1, {LONG}); insert into no_columns default values") as x:
+            x.subscribe(options)
+            x.catch_up()
+            x.there.query(f"""
+                insert into keyed (id, n, long, price) values (2, 2, {LONG}, 1.5), (3, null, null, null);
+                update keyed set n = 5; update keyed set id = 7 where id = 2; delete from keyed where id = 3;
+                update keyed set serial = default where id = 1;
+                insert into indexed values ('a', 1, 1), ('b', 1, 2); update indexed set a = 'c' where c = 1;
+                delete from indexed where a = 'b';
+                insert into whole values (1.0, '{{}}', (null, null), 0, {LONG}), (1.00, '{{}}', (null, null), 0,
+                {LONG}),
+                    (2, null, null, 'NaN', null), (2, null, null, 'NaN', null), (2, null, (null, null), 'NaN', null);
+                update whole set f = '-0' where n::text = '1.00';
+                delete from whole where ctid = (select min(ctid) from whole where n = 2);
+                insert into "odd "" name" values (1); insert into no_columns default values""")
+            x.expect_equal("keyed", "indexed", "whole", '"odd "" name"', "no_columns")
+            x.there.query("insert into indexed values ('x', 1); truncate indexed, whole;"
+                          " insert into indexed values ('y', 1)")
+            x.expect_equal("indexed", "whole")
+            assert x.shown("missing_rows") == "0"
+
+
+def partitions_on_either_side():
+    def split(table):
+        return (f"create table {table} (k int primary key, v int) partition by range (k);"
+                f"create table {table}1 partition of {table} for values from (0) to (10);"
+                f"create table {table}2 partition of {table} default;")
+    plain = "create table {} (k int primary key, v int);".format
+    with Pair("", there=split("a") + plain("b") + "insert into a values (1, 1), (20, 2); insert into b table a",
+              here=plain("a") + split("b"), publish="with (publish_via_partition_root)") as x:
+        x.subscribe()
+        x.catch_up()
+        for table in "ab":
+            x.there.query(f"update {table} set k = 30 where k = 1; insert into {table} values (2, 2);"
+                          f" delete from {table} where k = 20")
+        x.expect_equal("a", "b")
+
+
+def streamed_transactions_apply_only_what_commits():
+    with Pair("create table t (n int, text text)") as x:
+        x.subscribe("streaming = on", "options=-clogical_decoding_work_mem=64kB")
+        x.catch_up()
+        many = "insert into t select i, repeat('{}', 100) from generate_series(1, 1000) i;".format
+        other = oracle.connect(x.name)
+        other.query("begin;" + many("x"))
+        x.there.query(f"begin; {many('a')} savepoint s; {many('b')} savepoint u; {many('c')} rollback to s;"
+                      f" {many('d')} commit")
+        other.query("rollback")
+        x.expect_equal("t")
+        wait_until(lambda: value(x.there, f"select stream_txns > 0 from pg_stat_replication_slots where slot_name ="
+                                          f" '{x.name}'") == "t",
+                   "the publisher has streamed")
+
+
+def a_conflict_stops_and_skip_goes_on():
+    with Pair("create table t (id int primary key)") as x:
+        x.subscribe("disable_on_error")
+        x.catch_up()
+        x.here.query("insert into t values (2)")
+        x.alter("disable")
+        for values in ("(1)", "(2), (3)", "(4)"):
+            x.there.query(f"insert into t values {values}")
+        x.alter("enable")
+        wait_until(lambda: x.shown("state") == "disabled", "the conflict is met")
+        error, position = x.shown("error"), x.shown("error_lsn")
+        assert 'table "public.t" with key (id)=(2)' in error and position in error, error
+        assert rows(x.here, "table t order by 1") == [["1"], ["2"]]
+        x.alter(f"skip (lsn = '{position}')")
+        x.alter("enable")
+        x.catch_up()
+        assert rows(x.here, "table t order by 1") == [["1"], ["2"], ["4"]]
+        assert value(x.here, "select subskiplsn from pg_subscription") == "0/0"
+        assert value(x.here, "select apply_error_count from pg_stat_subscription_stats") == "1"
+
+
+def rows_are_applied_with_their_owners_rights():
+    here = """create role owner; grant create on schema public to owner; alter table t owner to owner; set role owner;
+        alter table t add who text default current_user; create table log (who text);
+        create function note() returns trigger language plpgsql as 'begin insert into public.log values
+        (current_user); return new; end';
+        create trigger always before insert on t for each row execute function note();
+        alter table t enable always trigger always;
+        create trigger usual before insert on t for each row execute function note();
+        alter table t enable row level security, force row level security; reset role"""
+    with Pair("create table t (id int primary key, v int)", there="insert into t values (1), (3)", here=here) as x:
+        x.subscribe()
+        x.catch_up()
+        x.there.query("insert into t values (2); update t set v = 1; delete from t where id = 3")
+        x.catch_up()
+        assert rows(x.here, "select id, v from t order by 1") == [["1", "1"], ["2", "1"]]
+        assert value(x.here, "select who from t where id = 2") == "owner"
+        assert rows(x.here, "table log") == [["owner"]] * 3
+        x.here.query("set role owner")
+        for sql in ("select subconninfo from pg_subscription", f"drop subscription {x.name}",
+                    "create subscription s connection '' publication p with (connect = false)",
+                    "select pg_replication_origin_create('x')", f"select rustdb_pause_subscription('{x.name}', '0/1')"):
+            assert "42501" in refusal(x.here.query, sql), sql
+        x.here.query("reset role")
+
+
+def refresh_copies_new_tables_and_pause_waits():
+    with Pair("create table a (n int)") as x:
+        x.subscribe()
+        x.here.query("create table b (n int)")
+        x.there.query("create table b (n int); insert into b values (1)")
+        x.alter("refresh publication")
+        x.there.query("insert into b values (2)")
+        x.expect_equal("b")
+        x.here.query(f"select rustdb_pause_subscription('{x.name}', '0/1')")
+        x.there.query("insert into a values (1)")
+        wait_until(lambda: x.shown("state") == "paused", "it pauses")
+        assert rows(x.here, "table a") == []
+        x.here.query(f"select rustdb_pause_subscription('{x.name}', null)")
+        x.expect_equal("a")
+        assert "55000" in refusal(x.here.query, f"select rustdb_set_copy_position('{x.name}', 'a', '0/1')")
+        assert "55006" in refusal(ours.connect().query, f"drop database {x.name}")
+
+
+@contextlib.contextmanager
+def writing(database):
+    """The journal has no key, so a transaction that is lost or repeated shows as a difference."""
+    stop = threading.Event()
+
+    def write():
+        while not stop.is_set():
+            with contextlib.suppress(OSError, PgError), contextlib.closing(oracle.connect(database)) as c:
+                while not stop.wait(0.003):
+                    c.query("insert into journal values (txid_current()); update counter set n = n + 1")
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+JOURNAL = "create table journal (n bigint); create table counter (id int primary key, n int)"
+
+
+def await_progress(c):
+    before = value(c, "select count(*) from journal")
+    wait_until(lambda: value(c, "select count(*) from journal") != before, "more is applied")
+
+
+def each_transaction_is_applied_once_across_kills():
+    with Pair(JOURNAL, there="insert into counter values (1, 0)") as x:
+        with writing(x.name):
+            x.subscribe()
+            for _ in range(2):
+                ours.kill()
+                x.here = ours.start().connect(database=x.name)
+                await_progress(x.here)
+                oracle.crash()
+                await_progress(x.here)
+        x.there = oracle.connect(x.name)
+        x.expect_equal("journal", "counter")
+
+
+def a_new_leader_goes_on():
+    with cluster.Cluster(PROGRAM, *QUICK) as nodes:
+        with Pair(JOURNAL, there="insert into counter values (1, 0)", subscriber=nodes.leader()) as x:
+            with writing(x.name):
+                x.subscribe()
+                await_progress(x.here)
+                nodes.leader().kill()
+                x.here = nodes.leader().connect(database=x.name)
+                await_progress(x.here)
+            x.expect_equal("journal", "counter")
+
+
+def distributed_tables_are_applied_once_across_a_kill():
+    here = ("create table journal (n bigint) with (distributed_by = 'n');"
+            "create table counter (id int primary key, n int) with (distributed_by = 'id')")
+    with shards.Shards(PROGRAM, *QUICK) as groups:
+        with Pair("", there=JOURNAL + "; insert into counter values (1, 0), (2, 0), (3, 0)", here=here,
+                  subscriber=groups) as x:
+            with writing(x.name):
+                x.subscribe()
+                await_progress(x.here)
+                x.here = groups.restart(kill=True).connect(database=x.name)
+                await_progress(x.here)
+            x.there.query("delete from counter where id = 2")
+            x.expect_equal("journal", "counter")
+            x.there.query("alter table journal replica identity full; insert into journal values (1), (1);"
+                          "delete from journal where ctid = (select min(ctid) from journal where n = 1)")
+            wait_until(lambda: "several groups" in (x.shown("error") or ""), "the change without a key is refused")
+
+
+def frozen_rows_change_and_a_dump_has_the_subscription():
+    with Pair("create table keyed (id int primary key, v int); create table whole (v int);"
+              " alter table whole replica identity full",
+              there="insert into keyed select i, i from generate_series(1, 5000) i;"
+                    " insert into whole select v % 100 from keyed") as x:
+        x.subscribe("streaming = on")
+        x.catch_up()
+        x.here.query("vacuum freeze")
+        x.there.query("update keyed set v = 0 where id % 1000 = 1; delete from keyed where id = 7;"
+                      " update whole set v = -1 where v = 3;"
+                      "delete from whole where ctid = (select min(ctid) from whole)")
+        x.expect_equal("keyed", "whole")
+        dump = subprocess.run(["pg_dump", "--schema-only", "-h", ours.host, "-p", str(ours.port), x.name],
+                              capture_output=True, text=True,
+                              check=True).stdout
+        (statement,) = (line for line in dump.splitlines() if line.startswith("CREATE SUBSCRIPTION"))
+        x.here.query(f"begin; {statement.replace(x.name, 'restored', 1)} rollback")
+        assert "streaming = on" in statement
+
+
+def rustdb_publishes_over_tls_and_the_password_stays_secret():
+    with server.Server(PROGRAM) as there:
+        authority = certificates.Authority(there.folder, "root")
+        certificate, key = authority.sign("server", "server", "IP:127.0.0.1")
+        there.stop()
+        rules = pathlib.Path(there.folder, "rules")
+        rules.write_text("host all postgres 127.0.0.1/32 trust\nhostssl all r 127.0.0.1/32 scram-sha-256\n"
+                         "hostssl replication r 127.0.0.1/32 scram-sha-256\n", encoding="ascii")
+        there.options = ("--set", "ssl=on", "--set", f"ssl_cert_file={certificate}", "--set", f"ssl_key_file={key}",
+                         "--set", f"hba_file={rules}")
+        publisher, c = there.start().connect(), ours.connect()
+        publisher.query("create role r login replication password 'open-sesame';"
+                        " create table t (id int primary key, v text);"
+                        "grant select on t to r; insert into t values (1, 'a'), (-1, 'b');"
+                        "create publication p for table t where (id > 0)")
+        c.query("create table t (id int primary key, v text)")
+        create = (f"create subscription s connection 'host=127.0.0.1 port={there.port} user=r dbname=postgres"
+                  " sslmode=verify-full "
+                  f"sslrootcert={authority.root} channel_binding=require password=open-sesame{{}}'"
+                  " publication p").format
+        assert "sesame" not in refusal(c.query, create("-not")) + refusal(c.query, create(" sesame"))
+        c.query(create(""))
+        publisher.query("insert into t values (2, 'c'), (-2, 'd'); update t set v = 'e' where id = 1")
+        wait_until(lambda: rows(c, "table t order by 1") == [["1", "e"], ["2", "c"]], "all is applied")
+        assert value(c, "select count(pid) from pg_stat_subscription where relid is null") == "1"
+        uri = f"postgresql://r:open-sesame@127.0.0.1:{there.port}/postgres"
+        for address in (uri, uri.replace("r:open-sesame", "r") + "?password=open-sesame",
+                        f"host=127.0.0.1 port={there.port} user=r dbname=postgres password = ''open-sesame''"):
+            c.query(f"alter subscription s connection '{address}'")
+        c.query("create role reader; grant pg_readonly, pg_monitor to reader; set role reader")
+        assert "42501" in refusal(c.query, "select subconninfo from pg_subscription")
+        assert "42501" in refusal(c.query, "select s::text from pg_subscription s")
+        assert rows(c, "select subname from pg_subscription") == [["s"]]
+        c.query("reset role")
+        assert rows(c, "select query from pg_stat_statements where query ~ 'ses[a]me'") == []
+        c.query("drop subscription s")
+        assert "sesame" not in ours.log()
+
+
+def an_origin_moves_with_its_transaction():
+    c = ours.connect()
+    c.query("create table applied (n int);"
+            " select pg_replication_origin_create('o'), pg_replication_origin_session_setup('o')")
+    assert "55006" in refusal(ours.connect().query, "select pg_replication_origin_session_setup('o')")
+    for position, end in (("0/10", "commit"), ("0/20", "rollback")):
+        c.query(f"begin; select pg_replication_origin_xact_setup('{position}', now());"
+                f" insert into applied values (1); {end}")
+    ours.kill()
+    c = ours.start().connect()
+    assert value(c, "select remote_lsn from pg_replication_origin_status where external_id = 'o'") == "0/10"
+    c.query("select pg_replication_origin_advance('o', '1/0')")
+    assert value(c, "select pg_replication_origin_progress('o', true)") == "1/0"
+    c.query("select pg_replication_origin_drop('o')")
+    assert value(c, "select pg_replication_origin_oid('o')") is None
+
+
+def the_manuals_examples_run():
+    oracle.connect().query("create database shop")
+    oracle.connect("shop").query("create table orders (id int primary key, region text, total numeric);"
+                                 "insert into orders values (1, 'north', 20), (2, 'north', 22)")
+    manual.run("SUBSCRIBING.md", ours, {"PRIMARY": oracle.address("shop")})
+
+
+with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl") as ours:
+    tap.run(every_identity_and_long_values, partitions_on_either_side, streamed_transactions_apply_only_what_commits,
+            a_conflict_stops_and_skip_goes_on, rows_are_applied_with_their_owners_rights,
+            refresh_copies_new_tables_and_pause_waits, each_transaction_is_applied_once_across_kills,
+            a_new_leader_goes_on,
+            distributed_tables_are_applied_once_across_a_kill, frozen_rows_change_and_a_dump_has_the_subscription,
+            rustdb_publishes_over_tls_and_the_password_stays_secret, an_origin_moves_with_its_transaction,
+            the_manuals_examples_run)
