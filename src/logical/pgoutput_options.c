@@ -6,7 +6,7 @@
 #include "base/try.h"
 #include "logical/pgoutput.h"
 
-enum { VERSION_MAX = 3, VERSION_STREAMING = 2 };
+enum { VERSION_MAX = 4, VERSION_STREAMING = 2, VERSION_PARALLEL = 4 };
 
 /* ---- names ---- */
 
@@ -72,12 +72,12 @@ Status pgoutput_check_publications(Decoder *d, const Publications *publications)
 
 /* ---- options ---- */
 
-typedef enum OptionKind { VERSION, NAMES, BINARY, MESSAGES, STREAMING, TWO_PHASE, OPTION_KINDS } OptionKind;
+typedef enum OptionKind { VERSION, NAMES, BINARY, MESSAGES, STREAMING, TWO_PHASE, ORIGIN, OPTION_KINDS } OptionKind;
 
 static Status sort_options(Decoder *d, const DecoderOption *options, uint32_t n, const DecoderOption **out_given)
 {
-    static const char *const names[OPTION_KINDS] = {"proto_version", "publication_names", "binary",
-                                                    "messages",      "streaming",         "two_phase"};
+    static const char *const names[OPTION_KINDS] = {"proto_version", "publication_names", "binary", "messages",
+                                                    "streaming",     "two_phase",         "origin"};
     for (uint32_t i = 0; i < n; i++) {
         unsigned kind = 0;
         while (kind < OPTION_KINDS && strcmp(options[i].name, names[kind]) != 0) {
@@ -106,13 +106,30 @@ static Status read_version(Decoder *d, const DecoderOption *option, unsigned lon
                ? ST_OK
                : err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED,
                          "client sent proto_version=%lu but we only support protocol %s", *out_version,
-                         *out_version == 0 ? "1 or higher" : "3 or lower");
+                         *out_version == 0 ? "1 or higher" : "4 or lower");
 }
 
 static Status read_switch(Decoder *d, const DecoderOption *option, bool *out_on)
 {
     *out_on = false;
     return option != NULL ? decoder_option_bool(d, option, out_on) : ST_OK;
+}
+
+static bool has_value(const DecoderOption *option, const char *word)
+{
+    return option != NULL && option->value != NULL && str_eq_ascii_nocase(str_from(option->value), str_from(word));
+}
+
+/* No change is marked with an origin, so none could be left out. */
+static Status check_origin(Decoder *d, const DecoderOption *option)
+{
+    if (option == NULL || has_value(option, "any")) {
+        return ST_OK;
+    }
+    return has_value(option, "none")
+               ? err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED, "origin = none is not supported")
+               : err_set(d->cx->err, ST_INVALID_PARAMETER_VALUE, "unrecognized origin value: \"%s\"",
+                         option->value != NULL ? option->value : "");
 }
 
 /* `streaming` permits sending a transaction before its commit, which a server need never do. */
@@ -125,7 +142,9 @@ Status pgoutput_read_options(Decoder *d, const DecoderOption *options, uint32_t 
     TRY(read_version(d, given[VERSION], &version));
     TRY(read_switch(d, given[BINARY], &out->binary));
     TRY(read_switch(d, given[MESSAGES], &out->messages));
-    TRY(read_switch(d, given[STREAMING], &streaming));
+    streaming = version >= VERSION_PARALLEL && has_value(given[STREAMING], "parallel");
+    TRY(streaming ? ST_OK : read_switch(d, given[STREAMING], &streaming));
+    TRY(check_origin(d, given[ORIGIN]));
     TRY(read_switch(d, given[TWO_PHASE], &two_phase));
     const char *names = given[NAMES] != NULL && given[NAMES]->value != NULL ? given[NAMES]->value : "";
     TRY(pgoutput_split_names(d->cx, &d->arena, names, &out->publications));
