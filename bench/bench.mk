@@ -20,7 +20,7 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD) && PG18="$(PG18)" bench/moving.py $(BUILD))
 
 .PHONY: bench-short
 bench-short: all deps-test $(PEER_18) ## the headline ratios of it on less data, printed; sized for 15 minutes
@@ -54,6 +54,11 @@ bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARD
 bench-small: all deps-test ## only the start, copies and size of small databases of it, 2 minutes: bench/SMALL.md
 	@tools/install-deps.sh bench
 	bench/small.py $(BUILD) $(BENCH)
+
+.PHONY: bench-moving
+bench-moving: all deps-test $(PEER_18) ## only subscribing and `rustdb migrate` of it, beside PostgreSQL 18: bench/MOVING.md
+	@tools/install-deps.sh bench
+	PG18="$(PG18)" bench/moving.py $(BUILD) $(BENCH)
 
 bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench
