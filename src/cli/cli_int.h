@@ -27,6 +27,8 @@ int repair_main(int argc, char **argv);
 int audit_main(int argc, char **argv);
 int cluster_main(int argc, char **argv);
 extern const Command cluster_command;
+int migrate_main(int argc, char **argv);
+extern const Command migrate_command;
 int stress_main(int argc, char **argv);
 extern const Command restore_command, archive_command;
 extern const Command serve_command, shell_command, import_command, check_command, repair_command, audit_command,

@@ -121,9 +121,8 @@ if has_console
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
 
-foreach name : ['test_subscriber']
-  test('wire/' + name, files('../../tools/oracle.sh'),
-    args: [python.full_path(), files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
+foreach name : ['test_subscriber', 'test_migrate']
+  test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('test_logical_postgres.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

@@ -1,0 +1,198 @@
+/*
+ * cli/migrate/finish.c: the two ends of a migration, `rustdb migrate finish` and `rustdb migrate abort`.
+ */
+#include "cli/migrate/migrate.h"
+#include "os/thread.h"
+
+enum { QUIET_US = 200 * 1000 };
+
+/* ---- a quiet source ---- */
+
+typedef struct Writes {
+    int64_t open;    /* transactions of the source that have written */
+    int64_t applied; /* changes in the target */
+} Writes;
+
+/* A transaction that ends after the first query is counted by the second. */
+static Status count_writes(Migration *m, Writes *out)
+{
+    const ArenaMark source_mark = arena_mark(&m->source.arena), target_mark = arena_mark(&m->target.arena);
+    ClientRows open, applied;
+    TRY(ASK(
+        &m->source, &open,
+        "SELECT (SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL"
+        " AND usesysid IS NOT NULL) + (SELECT count(*) FROM pg_prepared_xacts WHERE database = current_database())"));
+    TRY(m->is_offline ? ST_OK : follow_catch_up(m));
+    TRY(ASK(&m->target, &applied, "SELECT changes FROM rustdb_subscriptions WHERE name = %L", m->name));
+    *out = (Writes){rows_number(&open, 0, 0), rows_number(&applied, 0, 0)};
+    arena_rewind(&m->source.arena, source_mark);
+    arena_rewind(&m->target.arena, target_mark);
+    return ST_OK;
+}
+
+static Status await_quiet(Migration *m, Writes *out_writes)
+{
+    Writes before;
+    TRY(count_writes(m, out_writes));
+    report_activity("waiting until the source is quiet", NULL, 0);
+    do {
+        before = *out_writes;
+        os_sleep_us(QUIET_US);
+        TRY(count_writes(m, out_writes));
+    } while (before.open > 0 || out_writes->open > 0 || out_writes->applied != before.applied);
+    return ST_OK;
+}
+
+static Status check_definitions(Migration *m)
+{
+    const bool accepts = m->given->accept_ddl != NULL;
+    unsigned n_changed = 0;
+    TRY(entries_compare(m, accepts ? SEVERITY_NOTE : SEVERITY_ERROR, &n_changed));
+    return n_changed == 0 || accepts ? ST_OK
+                                     : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                               "definitions have changed in the source since the start");
+}
+
+/* M5 */
+static Status make_equal(Migration *m)
+{
+    Writes quiet, now;
+    TRY(await_quiet(m, &quiet));
+    TRY(check_definitions(m));
+    TRY(copy_rest(m));
+    TRY(large_objects_compare(m, true));
+    TRY(globals_copy_passwords(m));
+    TRY(refresh_views(m));
+    TRY(m->given->no_verify == NULL ? verify_all(m, true) : ST_OK);
+    TRY(copy_sequences(m));
+    TRY(count_writes(m, &now));
+    if (now.open == 0 && now.applied == quiet.applied) {
+        return ST_OK;
+    }
+    (void)err_set(&m->err, ST_OBJECT_IN_USE, "the source has been written to meanwhile; the target still follows it");
+    err_hint(&m->err, "Stop the applications, and run finish again.");
+    return ST_OBJECT_IN_USE;
+}
+
+/* ---- the way back ---- */
+
+static const char *way_back_name(Migration *m)
+{
+    return sql_format(&m->arena, "%s_back", m->name);
+}
+
+/* It is disabled, and has no slot yet. So it cannot send the source's own changes back. */
+static Status prepare_way_back(Migration *m)
+{
+    const Address *target = m->given->link != NULL ? &m->link : &m->to;
+    /* Of a newer version a subscriber would ask what RustDB cannot answer. */
+    const char *address = address_with_options(target, target->text, "-c postgres_version=15", &m->arena);
+    const char *name = way_back_name(m);
+    Tables tables;
+    ClientRows found;
+    TRY(name != NULL ? tables_list(&m->target, name, &tables) : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    TRY(publication_create(&m->target, name, &tables));
+    TRY(ASK(&m->source, &found, "SELECT FROM pg_subscription WHERE subname = %L", name));
+    const Status st = found.n > 0
+                          ? ST_OK
+                          : RUN(&m->source,
+                                "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
+                                " WITH (create_slot = false, enabled = false, copy_data = false, streaming = off)",
+                                name, address, name);
+    if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
+        err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
+    }
+    return st;
+}
+
+/* A subscription is dropped without connecting, because the other server may be gone. */
+static Status drop_subscription(Endpoint *c, const char *name)
+{
+    ClientRows found;
+    TRY(ASK(c, &found, "SELECT FROM pg_subscription WHERE subname = %L", name));
+    return found.n == 0 ? ST_OK
+                        : RUN(c,
+                              "ALTER SUBSCRIPTION %I DISABLE; ALTER SUBSCRIPTION %I SET (slot_name = NONE);"
+                              " DROP SUBSCRIPTION %I",
+                              name, name, name);
+}
+
+static Status remove_way_back(Migration *m)
+{
+    const char *name = way_back_name(m);
+    TRY(drop_subscription(&m->source, name));
+    return m->target.client != NULL ? publication_remove(&m->target, name) : ST_OK;
+}
+
+/* ---- the steps ---- */
+
+/* M6 */
+static Status switch_over(Migration *m)
+{
+    report_activity("ending the migration", NULL, 0);
+    TRY(drop_subscription(&m->target, m->name));
+    TRY(m->is_offline ? ST_OK : publication_remove(&m->source, m->name));
+    if (m->has_way_back) {
+        TRY(ensure_slot(&m->target, way_back_name(m), true));
+        TRY(RUN(&m->source, "ALTER SUBSCRIPTION %I ENABLE", way_back_name(m)));
+    } else {
+        TRY(remove_way_back(m)); /* of a run that has failed */
+    }
+    return state_store(m, STAGE_FINISHED);
+}
+
+Status migrate_finish(Migration *m)
+{
+    const bool wants_way_back = m->given->way_back != NULL;
+    TRY(state_open_started(m, true));
+    if (m->stage == STAGE_STARTED) {
+        m->has_way_back = wants_way_back;
+        TRY(wants_way_back ? prepare_way_back(m) : ST_OK);
+        TRY(make_equal(m));
+        TRY(state_store(m, STAGE_FINISHING));
+    }
+    if (m->has_way_back != wants_way_back) {
+        return err_set(&m->err, ST_OBJECT_IN_USE, "finish has been run %s --way-back",
+                       m->has_way_back ? "with" : "without");
+    }
+    return m->stage == STAGE_FINISHING ? switch_over(m) : ST_OK;
+}
+
+/* Without the target, the source's publication and subscription tell the name. */
+static Status abort_alone(Migration *m)
+{
+    ClientRows names;
+    TRY(ASK(
+        &m->source, &names,
+        "SELECT DISTINCT substring(name FROM '^rustdb_migrate_[0-9a-f]{8}') FROM (SELECT pubname FROM pg_publication"
+        " UNION SELECT subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid"
+        " WHERE datname = current_database()) s (name) WHERE name ~ '^rustdb_migrate_[0-9a-f]{8}(_back)?$'"));
+    for (size_t i = 0; i < names.n; i++) {
+        m->name = rows_text(&names, i, 0);
+        TRY(remove_way_back(m));
+        TRY(publication_remove(&m->source, m->name));
+    }
+    report_number("migrations_removed", (int64_t)names.n);
+    return ST_OK;
+}
+
+/* After a finish it closes the way back. */
+Status migrate_abort(Migration *m)
+{
+    TRY(open_source(m));
+    if (m->given->to == NULL) {
+        return abort_alone(m);
+    }
+    TRY(open_target(m));
+    TRY(state_lock(m));
+    TRY(state_read(m));
+    if (m->stage == STAGE_NONE) {
+        (void)err_set(&m->err, ST_UNDEFINED_OBJECT, "no migration into this target has been started");
+        err_hint(&m->err, "Without --to, abort removes what any migration has made in the source.");
+        return ST_UNDEFINED_OBJECT;
+    }
+    TRY(m->stage < STAGE_FINISHED ? state_store(m, STAGE_ABORTED) : ST_OK);
+    TRY(drop_subscription(&m->target, m->name));
+    TRY(remove_way_back(m));
+    return m->is_offline ? ST_OK : publication_remove(&m->source, m->name);
+}

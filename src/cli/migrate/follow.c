@@ -1,0 +1,61 @@
+/*
+ * cli/migrate/follow.c: steers the target's subscription, and waits for it (see migrate.h).
+ */
+#include "cli/migrate/migrate.h"
+#include "os/thread.h"
+
+enum { FAILURES_TOLERATED = 1 }; /* a connection may have broken once */
+
+Status follow_pause(Migration *m, const char *lsn)
+{
+    return RUN(&m->target, "SELECT rustdb_pause_subscription(%L, nullif(%L, '')::pg_lsn)", m->name,
+               lsn != NULL ? lsn : "");
+}
+
+static Status look(Migration *m, ClientRows *out_rows)
+{
+    TRY(ASK(&m->target, out_rows,
+            "SELECT applied_lsn, state, error, apply_error_count + sync_error_count FROM rustdb_subscriptions r,"
+            " pg_stat_subscription_stats s WHERE r.name = %L AND s.subname = r.name",
+            m->name));
+    const char *state = out_rows->n > 0 ? rows_text(out_rows, 0, 1) : "missing";
+    return out_rows->n > 0 && strcmp(state, "disabled") != 0 && strcmp(state, "stopped") != 0
+               ? ST_OK
+               : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the subscription \"%s\" of the target is %s",
+                         m->name, state);
+}
+
+Status follow_await(Migration *m, const char *lsn)
+{
+    const uint64_t wanted = lsn_from_text(lsn);
+    uint64_t reached = 0;
+    for (int64_t failures = -1;; os_sleep_us(POLL_US)) {
+        const ArenaMark mark = arena_mark(&m->target.arena);
+        ClientRows now;
+        TRY(look(m, &now));
+        const uint64_t applied = lsn_from_text(rows_text(&now, 0, 0));
+        if (applied >= wanted) {
+            arena_rewind(&m->target.arena, mark);
+            return ST_OK;
+        }
+        if (reached == 0) {
+            report_activity("applying changes", "bytes of log", (int64_t)(wanted - applied));
+        }
+        report_advance(reached != 0 && applied > reached ? (int64_t)(applied - reached) : 0);
+        failures = failures < 0 || applied > reached ? rows_number(&now, 0, 3) : failures;
+        reached = applied > reached ? applied : reached;
+        if (rows_number(&now, 0, 3) > failures + FAILURES_TOLERATED) {
+            return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the target cannot follow the source: %s",
+                           rows_text(&now, 0, 2));
+        }
+        arena_rewind(&m->target.arena, mark);
+    }
+}
+
+/* The commit of a message flushes the log, also the commits that did not wait for that. */
+Status follow_catch_up(Migration *m)
+{
+    ClientRows mark;
+    TRY(ASK(&m->source, &mark, "SELECT pg_logical_emit_message(true, 'rustdb_migrate', '')"));
+    return follow_await(m, rows_text(&mark, 0, 0));
+}

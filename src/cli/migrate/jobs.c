@@ -1,0 +1,107 @@
+/*
+ * cli/migrate/jobs.c: threads that each take the next table, with a session in either database (see migrate.h).
+ */
+#include <inttypes.h>
+
+#include "cli/migrate/migrate.h"
+#include "os/thread.h"
+
+#define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+
+/* Only the snapshot of a new slot has a position in the log. */
+static Status export_snapshot(Jobs *jobs, Endpoint *c, bool with_position, const char **out_snapshot)
+{
+    Migration *m = jobs->migration;
+    uint64_t unique = 0;
+    ClientRows rows;
+    TRY(endpoint_open(c, &m->from, (EndpointKind){.replicates = with_position}, &m->err));
+    if (!with_position) {
+        TRY(ASK(c, &rows, BEGIN_SNAPSHOT "; SELECT pg_export_snapshot()"));
+        *out_snapshot = rows_text(&rows, 0, 0);
+        return ST_OK;
+    }
+    report_activity("waiting for the source's open transactions", NULL, 0);
+    os_random_bytes(&unique, sizeof unique);
+    TRY(ASK(c, &rows, "CREATE_REPLICATION_SLOT %s TEMPORARY LOGICAL pgoutput (SNAPSHOT 'export')",
+            arena_printf(&c->arena, "rustdb_snapshot_%" PRIx64, unique)));
+    *out_snapshot = rows_text(&rows, 0, 2);
+    jobs->lsn = arena_strdup(&m->arena, rows_text(&rows, 0, 1));
+    return jobs->lsn != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static Status connect_jobs(Jobs *jobs, Endpoint *exporter, bool with_position)
+{
+    Migration *m = jobs->migration;
+    const char *snapshot = NULL;
+    TRY(export_snapshot(jobs, exporter, with_position, &snapshot));
+    for (Job *job = jobs->v; job < jobs->v + jobs->n; job++) {
+        job->all = jobs;
+        TRY(endpoint_open(&job->source, &m->from, (EndpointKind){0}, &m->err));
+        TRY(endpoint_open(&job->target, &m->to, (EndpointKind){.is_target = true}, &m->err));
+        TRY(RUN(&job->source, BEGIN_SNAPSHOT "; SET TRANSACTION SNAPSHOT %L", snapshot));
+    }
+    return ST_OK;
+}
+
+Status jobs_open(Migration *m, const Tables *tables, bool with_position, Jobs *out_jobs)
+{
+    const unsigned n = tables->n < m->n_jobs ? (unsigned)tables->n : m->n_jobs;
+    Endpoint exporter = {0};
+    *out_jobs = (Jobs){.migration = m, .tables = tables, .v = ARENA_ARRAY(&m->arena, Job, n + 1)};
+    TRY(out_jobs->v != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    out_jobs->n = n;
+    const Status st = n > 0 ? connect_jobs(out_jobs, &exporter, with_position) : ST_OK;
+    endpoint_close(&exporter);
+    return st;
+}
+
+/* After a failure the other jobs finish their tables, and take no more. */
+static void job_main(void *arg)
+{
+    Job *job = arg;
+    const Tables *tables = job->all->tables;
+    for (size_t i; (i = atomic_fetch_add(&job->all->next, 1)) < tables->n;) {
+        arena_reset(&job->source.arena);
+        arena_reset(&job->target.arena);
+        job->outcome = job->all->work(job, &tables->v[i]);
+        if (job->outcome != ST_OK) {
+            report_finding(SEVERITY_ERROR, tables->v[i].label, job->err.message, NULL);
+            atomic_store(&job->all->next, tables->n);
+        }
+    }
+}
+
+Status jobs_run(Jobs *jobs, const char *activity, Status (*work)(Job *job, const SourceTable *t))
+{
+    Error *err = &jobs->migration->err;
+    int64_t rows = 0;
+    Status st = ST_OK;
+    for (size_t i = 0; i < jobs->tables->n; i++) {
+        rows += jobs->tables->v[i].rows;
+    }
+    if (jobs->n > 0) {
+        report_activity(activity, "rows", rows);
+    }
+    jobs->work = work;
+    for (Job *job = jobs->v; st == ST_OK && job < jobs->v + jobs->n; job++) {
+        err_clear(&job->err);
+        job->source.err = job->target.err = &job->err;
+        st = os_thread_start("migrate", job_main, job, err, &job->thread);
+    }
+    for (Job *job = jobs->v; job < jobs->v + jobs->n && job->thread != NULL; job++) {
+        os_thread_join(job->thread);
+        if (st == ST_OK && job->outcome != ST_OK) {
+            st = job->outcome;
+            err_copy(err, &job->err);
+        }
+    }
+    return st;
+}
+
+void jobs_close(Jobs *jobs)
+{
+    for (unsigned i = 0; i < jobs->n; i++) {
+        endpoint_close(&jobs->v[i].source);
+        endpoint_close(&jobs->v[i].target);
+    }
+}

@@ -1,0 +1,163 @@
+/*
+ * cli/migrate/state.c: the two databases, and the record of their migration in the target's schema rustdb_migrate.
+ */
+#include <inttypes.h>
+
+#include "cli/migrate/migrate.h"
+#include "os/thread.h"
+
+static const char *const stages[] = {"none", "starting", "started", "finishing", "finished", "aborted"};
+static const char IS_RUSTDB[] = "SELECT to_regclass('pg_catalog.rustdb_subscriptions') IS NOT NULL";
+
+const char *stage_name(Stage stage)
+{
+    return stages[stage];
+}
+
+/* ---- the databases ---- */
+
+Status open_source(Migration *m)
+{
+    ClientRows rows;
+    TRY(endpoint_open(&m->source, &m->from, (EndpointKind){0}, &m->err));
+    TRY(ASK(&m->source, &rows, "%s", IS_RUSTDB));
+    if (rows_true(&rows, 0, 0)) {
+        return err_set(&m->err, ST_WRONG_OBJECT_TYPE, "--from must name a database of PostgreSQL, but it is RustDB");
+    }
+    return m->source.client->version >= VERSION_MIN
+               ? ST_OK
+               : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "sources older than PostgreSQL %d are not supported",
+                         VERSION_MIN);
+}
+
+static Status open_rustdb(Migration *m, Endpoint *c, const char *database)
+{
+    ClientRows rows;
+    TRY(endpoint_open(c, &m->to, (EndpointKind){.database = database, .is_target = true}, &m->err));
+    TRY(ASK(c, &rows, "%s, current_setting('is_superuser')::bool", IS_RUSTDB));
+    if (!rows_true(&rows, 0, 0)) {
+        return err_set(&m->err, ST_WRONG_OBJECT_TYPE,
+                       "--to must name a database of RustDB, of a release that has rustdb migrate");
+    }
+    return rows_true(&rows, 0, 1) ? ST_OK
+                                  : err_set(&m->err, ST_INSUFFICIENT_PRIVILEGE, "the role of --to must be a superuser");
+}
+
+Status open_target(Migration *m)
+{
+    return open_rustdb(m, &m->target, NULL);
+}
+
+static Status create_database(Migration *m, Endpoint *other)
+{
+    ClientRows locale = {0};
+    if (m->source.client != NULL) {
+        TRY(ASK(&m->source, &locale,
+                "SELECT format('TEMPLATE template0 LC_COLLATE %%L LC_CTYPE %%L', CASE datlocprovider WHEN 'b' THEN l"
+                " ELSE datcollate END, CASE datlocprovider WHEN 'b' THEN l ELSE datctype END) || CASE datlocprovider"
+                " WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %%L', l) ELSE '' END"
+                " || coalesce(' ICU_RULES ' || quote_literal(to_jsonb(d) ->> 'daticurules'), '')"
+                " FROM pg_database d, coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale') l"
+                " WHERE datname = current_database()"));
+    }
+    TRY(open_rustdb(m, other, "postgres"));
+    return RUN(other, "CREATE DATABASE %I %s", m->to.info.v[CONN_DATABASE], rows_text(&locale, 0, 0));
+}
+
+Status create_target(Migration *m)
+{
+    Endpoint other = {0};
+    const Status st = create_database(m, &other);
+    endpoint_close(&other);
+    return st;
+}
+
+/* ---- the record ---- */
+
+Status state_lock(Migration *m)
+{
+    static const char key[] = "hashtext('rustdb_migrate'), 0";
+    ClientRows got;
+    TRY(ASK(&m->target, &got, "SELECT pg_try_advisory_lock(%s)", key));
+    if (rows_true(&got, 0, 0)) {
+        return ST_OK;
+    }
+    report_activity("waiting for another step of this migration", NULL, 0);
+    return RUN(&m->target, "SELECT pg_advisory_lock(%s)", key);
+}
+
+static Status identify_source(Migration *m, const char **out_identity)
+{
+    ClientRows rows = {0};
+    TRY(m->source.client != NULL ? ASK(&m->source, &rows,
+                                       "SELECT system_identifier || '/' || oid FROM pg_control_system(), pg_database"
+                                       " WHERE datname = current_database()")
+                                 : ST_OK);
+    *out_identity = rows_text(&rows, 0, 0);
+    return ST_OK;
+}
+
+Status state_read(Migration *m)
+{
+    const char *identity = NULL;
+    ClientRows rows;
+    TRY(ASK(&m->target, &rows, "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL"));
+    m->stage = STAGE_NONE;
+    if (!rows_true(&rows, 0, 0)) {
+        return ST_OK;
+    }
+    TRY(identify_source(m, &identity));
+    TRY(ASK(&m->target, &rows, "SELECT source, stage, name, is_offline, has_way_back FROM rustdb_migrate.state"));
+    for (unsigned i = 0; i < ARRAY_LEN(stages); i++) {
+        m->stage = strcmp(rows_text(&rows, 0, 1), stages[i]) == 0 ? (Stage)i : m->stage;
+    }
+    m->name = rows_text(&rows, 0, 2);
+    m->is_offline = rows_true(&rows, 0, 3);
+    m->has_way_back = rows_true(&rows, 0, 4);
+    return strcmp(rows_text(&rows, 0, 0), identity) == 0
+               ? ST_OK
+               : err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
+}
+
+Status state_open_started(Migration *m, bool locks)
+{
+    TRY(open_source(m));
+    TRY(open_target(m));
+    TRY(locks ? state_lock(m) : ST_OK);
+    TRY(state_read(m));
+    if (m->stage == STAGE_ABORTED) {
+        return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration was aborted");
+    }
+    return m->stage >= STAGE_STARTED ? ST_OK
+                                     : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                               "rustdb migrate start has not been completed for this target");
+}
+
+Status state_create(Migration *m)
+{
+    const char *identity = NULL;
+    uint32_t unique = 0;
+    os_random_bytes(&unique, sizeof unique);
+    m->name = arena_printf(&m->arena, "rustdb_migrate_%08" PRIx32, unique);
+    m->stage = STAGE_STARTING;
+    m->is_offline = m->given->offline != NULL;
+    TRY(identify_source(m, &identity));
+    return RUN(
+        &m->target,
+        "CREATE SCHEMA rustdb_migrate;"
+        " CREATE TABLE rustdb_migrate.state (source text, stage text, name text, is_offline bool,"
+        " has_way_back bool); INSERT INTO rustdb_migrate.state VALUES (%L, %L, %L, %s, false);"
+        " CREATE TABLE rustdb_migrate.entries (n int PRIMARY KEY, phase int, object text, sql text, outcome text);"
+        " CREATE TABLE rustdb_migrate.copied (name text PRIMARY KEY, lsn pg_lsn)",
+        identity, stages[m->stage], m->name, m->is_offline ? "true" : "false");
+}
+
+/* The last row stays, so that a step that is run again knows the outcome. */
+Status state_store(Migration *m, Stage stage)
+{
+    ASSERT(stage > m->stage);
+    m->stage = stage;
+    return RUN(&m->target, "UPDATE rustdb_migrate.state SET stage = %L, has_way_back = %s; %s", stages[stage],
+               m->has_way_back ? "true" : "false",
+               stage >= STAGE_FINISHED ? "DROP TABLE rustdb_migrate.entries, rustdb_migrate.copied" : "");
+}

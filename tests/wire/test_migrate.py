@@ -1,0 +1,404 @@
+"""`rustdb migrate` moves databases of PostgreSQL.
+
+    tests/wire/test_migrate.py PROGRAM
+
+RDB_SCHEMAS names a folder of applications' schemas, and RDB_KILLS and RDB_SCALE enlarge the test under pgbench.
+"""
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS), str(TESTS / "unit/build")]
+import manual  # noqa: E402
+import oracle  # noqa: E402
+import server  # noqa: E402
+import tap  # noqa: E402
+from streams import rows, value, wait_until  # noqa: E402
+
+PROGRAM = sys.argv[1]
+numbers = itertools.count()
+
+
+def migrate(*arguments, ok=True):
+    """The events that it prints."""
+    done = subprocess.run([PROGRAM, "migrate", *arguments, "--json"], capture_output=True, text=True, timeout=600,
+                          check=False)
+    events = [json.loads(line) for line in done.stdout.splitlines()]
+    said = "\n".join(str(e) for e in events if e["event"] != "progress") + done.stderr
+    assert done.returncode == (0 if ok else 1) and events[-1]["ok"] == ok, (arguments[0], done.returncode, said)
+    return events
+
+
+def findings(events, severity="error"):
+    return {e["object"]: e["problem"] for e in events if e.get("severity") == severity}
+
+
+def facts(events):
+    return {e["name"]: e["value"] for e in events if e["event"] == "fact"}
+
+
+def dump(address, *options):
+    text = subprocess.run(["pg_dump", *options, address], capture_output=True, text=True, check=True).stdout
+    return [line for line in text.splitlines() if not line.startswith("\\")]
+
+
+class Move:
+    """A new database in PostgreSQL, and its target of another name."""
+
+    def __init__(self, sql="", options=""):
+        self.name = f"d{next(numbers)}"
+        oracle.connect().query(f"create database {self.name} {options}")
+        self.there = oracle.connect(self.name)
+        self.there.query(sql)
+        self.source = oracle.address(self.name)
+        self.target = f"postgresql://postgres@127.0.0.1:{ours.port}/new_{self.name}"
+
+    def here(self, **more):
+        return ours.connect(database=f"new_{self.name}", **more)
+
+    def arguments(self, step):
+        return [step, "--from", self.source] + (["--to", self.target] if step != "check" else [])
+
+    def run(self, step, *options, ok=True):
+        return migrate(*self.arguments(step), *options, ok=ok)
+
+    def traces(self):
+        return rows(self.there, "select slot_name from pg_replication_slots where database = current_database()"
+                                " and not temporary union all select pubname from pg_publication")
+
+    def is_equal(self, sql):
+        with contextlib.closing(self.here(TimeZone="UTC")) as here:
+            return sorted(rows(here, sql), key=str) == sorted(rows(self.there, sql), key=str)
+
+
+EVERYTHING = r"""
+    create role app login password 'open-sesame' connection limit 9; create role "odd "" role";
+    grant "odd "" role" to app;
+    create schema "odd schema" authorization app; create extension citext; create type mood as enum ('sad', 'fine');
+    create type pair as (a int, b text); create domain positive as int check (value > 0);
+    create table kinds (id int generated always as identity primary key, b bool, n numeric, f float8, r real, t text,
+    c citext,
+        y bytea, d date, s timestamptz, z timetz, i interval, u uuid, j json, jb jsonb, x xml, a int[], m mood,
+        p pair, o positive,
+        e inet, g int4range, v tsvector, w money, k bit(3), pt point, twice numeric generated always as (n * 2) stored);
+    insert into kinds values (default, true, 1.50, 0.1, 'NaN', e'tab\there\n\\ é', 'Ab', '\x00ff', 'infinity',
+    '2020-01-01 01:02:03.4+05',
+        '01:02+03', '1 mon -2 days 3 s', gen_random_uuid(), '{"a":  1}', '{"b": [1.0]}', 'a<b/>', '[0:1]={1,NULL}',
+        'sad', (1, 'x,y'), 1,
+        '::1/64', '[1,5)', 'a:1 b', 1.25, '101', '(1,2)');
+    insert into kinds (t) select string_agg(md5(i::text), '') from generate_series(1, 5000) i;
+    create table keyless (a int, b text); insert into keyless values (1, 'x'), (1, 'x'), (2, null);
+    create table nothing (a int primary key); alter table nothing replica identity nothing;
+    insert into nothing values (1);
+    create table deferred (a int primary key deferrable); insert into deferred values (1), (2);
+    create table "odd schema"."odd ' table" ("a b" serial primary key, kind int references kinds);
+    alter table "odd schema"."odd ' table" owner to app; insert into "odd schema"."odd ' table" (kind) values (1);
+    create table parts (k int primary key, v text) partition by range (k);
+    create table parts1 partition of parts for values from (0) to (10); create table parts2 partition of parts default;
+    insert into parts values (1, 'a'), (20, 'b'); create index on parts (v);
+    create table parent (a int); create table child (b int) inherits (parent); insert into child values (1, 2);
+    create unlogged table scratch (a int); insert into scratch values (1); create table no_columns ();
+    insert into no_columns default values;
+    create sequence unused; select setval('unused', 50, false);
+    create materialized view z_counts as select count(*) from keyless;
+    create materialized view a_more as select count + 1 as n from z_counts;
+    create materialized view unfilled as select 1 with no data;
+    create function atomic() returns int begin atomic select 1; select 2; end;
+    create function note() returns trigger language plpgsql as $$ begin
+--
+-- Name: no header; Type: INDEX; Schema: public; Owner: app
+--
+        insert into public.keyless values (new.k, 'noted'); return new; end $$;
+    create trigger note after insert on parts for each row execute function note();
+    alter table keyless enable row level security; create policy own on keyless using (a = 2);
+    grant select on keyless to app;
+    select lo_from_bytea(5000, convert_to(repeat('ab', 600000), 'UTF8')), lo_from_bytea(5001, 'x'), lo_create(5002);
+    grant select on large object 5001 to app;
+    alter role app set search_path = "odd schema", public;
+    do $$ begin execute format('alter database %I set work_mem = ''7MB'';
+    revoke temporary on database %1$I from public', current_database()); end $$"""
+
+WRITES = """
+    update kinds set n = 7; update keyless set b = 'y' where a = 2;
+    delete from keyless where ctid = (select min(ctid) from keyless);
+    update nothing set a = a + 1; update deferred set a = a + 1; insert into parts select max(k) + 1 from parts;
+    update parts set k = 5 where k = 20; update parent set a = a + 1; insert into kinds (b) values (false);
+    insert into scratch values (2)"""
+TABLES = ("kinds", "keyless", "nothing", "deferred", "parts", "child", '"odd schema"."odd \' table"', "no_columns")
+
+
+def everything_moves_and_the_source_follows_back():
+    x = Move(EVERYTHING)
+    before = dump(x.source, "--schema-only")
+    assert "TABLE public.keyless" in findings(x.run("check"), "note")
+    x.run("start")
+    x.there.query(WRITES + "; select lo_put(5000, 1100000, 'new'), lo_unlink(5002), lo_from_bytea(5003, 'y')")
+    x.run("start")
+    assert facts(x.run("status"))["subscription"] == "following"
+    assert facts(x.run("verify"))["tables_compared"] == 10
+    x.run("finish", "--way-back")
+    x.run("finish", "--way-back")
+    assert x.traces() == [] and dump(x.source, "--schema-only", "--no-subscriptions") == before
+    for table in (*TABLES, "scratch"):
+        assert x.is_equal(f"select t::text from {table} t"), table
+    assert x.is_equal("select oid, md5(lo_get(oid)), lomacl::text from pg_largeobject_metadata")
+    assert x.is_equal("select rolpassword, rolconnlimit from pg_authid where rolname = 'app'")
+    assert x.is_equal("select matviewname, ispopulated from pg_matviews")
+    here, app = x.here(), x.here(user="app", password="open-sesame")
+    assert rows(here, "select nextval('unused'), n = (select count(*) + 1 from keyless) from a_more") == [["50", "t"]]
+    assert value(here, "show postgres_version") == str(min(17, int(value(x.there, "show server_version_num")) // 10000))
+    assert rows(app, "select current_setting('search_path'), current_setting('work_mem'),"
+                     " has_database_privilege(current_database(), 'temp'),"
+                     " pg_has_role('odd \" role', 'member'), b from keyless") == [['"odd schema", public', "7MB", "f",
+                                                                                   "t", "y"]]
+    here.query(WRITES.replace("update deferred set a = a + 1;", ""))
+    for table in TABLES:
+        wait_until(lambda table=table: x.is_equal(f"select t::text from {table} t"), f"{table} has gone back")
+    assert facts(x.run("status"))["way_back"] == "following"
+    x.run("abort")
+    assert dump(x.source, "--schema-only") == before
+    assert rows(here, "select slot_name from pg_replication_slots union all select pubname from pg_publication") == []
+    assert "sesame" not in ours.log() and "SCRAM-SHA-256$" not in ours.log()
+
+
+def verify_names_the_rows_that_differ():
+    x = Move("create table t (v text, id int primary key); insert into t select 'v', generate_series(1, 3000);"
+             "create table keyless (a int, b int); insert into keyless values (1, 2), (1, 2)")
+    x.run("start")
+    here = x.here()
+    here.query("update t set v = 'w' where id = 7; delete from t where id = 8; insert into t values ('v', 0);"
+               " insert into keyless values (1, 2)")
+    expected = {"ROW (7) of public.t": "it differs", "ROW (8) of public.t": "it is missing in the target",
+                "ROW (0) of public.t": "it is only in the target",
+                "ROW (1,2) of public.keyless": "it is only in the target"}
+    assert findings(x.run("verify", ok=False)) == expected
+    assert findings(x.run("finish", ok=False)) == expected
+    here.query("update t set v = null")
+    assert "more rows differ" in findings(x.run("verify", ok=False))["TABLE public.t"]
+    x.run("abort")
+
+
+def changed_definitions_are_named():
+    x = Move("create table t (id int primary key); create view v as select 1")
+    x.run("start")
+    ddl = "alter table t add c int; drop view v; create table new (a int); create index i on t (c)"
+    x.there.query(ddl + "; insert into t values (1, 1); insert into new values (1); update new set a = 2")
+    assert "missing replicated column" in x.run("verify", ok=False)[-1]["error"]
+    named = {"TABLE public.t", "VIEW public.v", "TABLE public.new", "INDEX public.i"}
+    assert named < set(findings(x.run("status", ok=False)))
+    x.here().query(ddl)
+    assert set(findings(x.run("finish", ok=False))) == named
+    x.run("finish", "--accept-ddl")
+    assert x.is_equal("table t") and x.is_equal("table new") and x.traces() == []
+
+
+def abort_leaves_the_source_as_it_was():
+    for with_target in (True, False):
+        x = Move("create table a (n int); create table b (n int primary key); alter table b replica identity nothing")
+        before = dump(x.source)
+        x.run("start")
+        other = migrate("start", "--from", x.source, "--to", x.target + "_too", ok=False)
+        assert "another migration" in str(findings(other))
+        for _ in range(2):
+            migrate(*x.arguments("abort")[:None if with_target else 3])
+        assert dump(x.source) == before and x.traces() == []
+        x.run("start", ok=False)
+        x.run("abort")
+        assert rows(x.here(), "table rustdb_subscriptions") == []
+
+
+def what_is_refused_is_listed_and_can_be_left_out():
+    x = Move("create table t (id int primary key); insert into t values (1); create foreign data wrapper w;"
+             "create server s foreign data wrapper w;"
+             " create user mapping for public server s options (password 'open-sesame');"
+             "create table odd (p polygon); insert into odd values ('((0,0),(1,1),(1,0))');"
+             " alter table t owner to pg_monitor")
+    refused = {"FOREIGN DATA WRAPPER w", "SERVER s", "USER MAPPING public SERVER s", "TABLE public.odd"}
+    assert set(findings(x.run("check", ok=False))) == refused
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
+        file.write("\n".join(dump(x.source, "--schema-only")).replace("pg_monitor", "unknown"))
+        file.flush()
+        assert set(findings(migrate("check", "--dump", file.name, ok=False))) == refused
+    assert set(findings(x.run("start", ok=False))) == refused and x.traces() == []
+    assert refused <= set(findings(x.run("start", "--skip-refused"), "warning"))
+    assert rows(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
+    x.run("finish")
+    assert x.is_equal("table t")
+
+
+def check_analyzes_the_applications_statements():
+    x = Move("create extension pg_stat_statements; create table t (id int primary key); create table gone ()")
+    x.there.query("select * from t where id = 1; select interval '1 day'; table gone; drop table gone;"
+                  " select date '2020-01-01', ts_debug('a')")
+    (refused,) = findings(x.run("check", ok=False))
+    assert refused.startswith("STATEMENT select $1::date, ts_debug"), refused
+
+
+def offline_changes_nothing_in_the_source():
+    x = Move("create table t (id serial, v text); insert into t (v) values ('é')",
+             "encoding 'LATIN1' template template0")
+    assert "LATIN1" in findings(x.run("start", "--offline"), "warning")["DATABASE"]
+    assert x.traces() == [] and value(x.there, "select relreplident from pg_class where relname = 't'") == "d"
+    x.there.query("update t set v = 'late'")
+    x.run("finish", ok=False)
+    x.there.query("update t set v = 'é'")
+    x.run("finish")
+    assert rows(x.here(), "select nextval('t_id_seq'), v from t") == [["2", "é"]]
+
+
+def an_owner_with_replication_suffices():
+    x = Move("create role mover login; create table t (id int); insert into t values (1); select lo_create(5000)")
+    x.source += " user=mover"
+    assert {"ROLE mover", "TABLE public.t", "LARGE OBJECT 5000"} == set(findings(x.run("start", ok=False)))
+    x.there.query(f"alter role mover replication; alter table t owner to mover;"
+                  f" grant create on database {x.name} to mover;"
+                  "grant select on large object 5000 to mover")
+    assert "--link" in x.run("start", "--link", f"host={oracle.HOST}/missing port={oracle.PORT}",
+                             ok=False)[-1]["advice"]
+    x.run("start")
+    x.there.query("update t set id = 2")
+    x.run("finish")
+    assert x.is_equal("table t") and x.traces() == []
+
+
+def bad_requests_name_their_cause():
+    x = Move()
+    ours.connect().query(f"create database new_{x.name}")
+    x.here().query("create table precious ()")
+    for cause, arguments in (("not empty", x.arguments("start")), ("not been completed", x.arguments("finish")),
+                             ("pg_dump is needed", [*x.arguments("check"), "--pg-dump", "/nonexistent"]),
+                             ("it is RustDB", ["start", "--from", x.target, "--to", x.source]),
+                             ("no valid URI", ["check", "--from", x.source + " password=open sesame"])):
+        events = migrate(*arguments, ok=False)
+        assert cause in events[-1]["error"] and "sesame" not in str(events), events
+    for arguments in (["go"], ["check"], ["start", "--from", x.source], [*x.arguments("status"), "--offline"]):
+        assert subprocess.run([PROGRAM, "migrate", *arguments], capture_output=True, check=False).returncode == 2
+
+
+@contextlib.contextmanager
+def pgbench_writing(address):
+    stop = threading.Event()
+
+    def write():
+        while not stop.is_set():
+            subprocess.run(["pgbench", "-n", "-T", "1", "-c", "2", "-R", "100", address], capture_output=True,
+                           check=False)
+            stop.wait(0.05)
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+def interrupt(x, step, rng, victim):
+    """Kills one of the three while the step runs, soon after it has begun some activity."""
+    with subprocess.Popen([PROGRAM, "migrate", *x.arguments(step), "--json", "--jobs", "2"], stdout=subprocess.PIPE,
+                          stderr=subprocess.DEVNULL) as command:
+        for _ in range(rng.randint(1, 5)):
+            command.stdout.readline()
+        time.sleep(rng.random() / 5)
+        if victim == "source":
+            oracle.crash()
+        elif victim == "target":
+            ours.kill()
+            ours.start()
+        command.kill()
+
+
+def pgbench_moves_while_it_writes_and_all_are_killed():
+    x, seed = Move(), random.randrange(10 ** 6)
+    rng, victims = random.Random(seed), itertools.cycle(("command", "target", "command", "source"))
+    print(f"# seed {seed}")
+    subprocess.run(["pgbench", "-i", "-q", "--foreign-keys", "-s", os.environ.get("RDB_SCALE", "1"), x.source],
+                   capture_output=True, check=True)
+    with pgbench_writing(x.source):
+        for _ in range(int(os.environ.get("RDB_KILLS", "8"))):
+            interrupt(x, "start", rng, next(victims))
+        x.run("start")
+        x.run("verify")
+    for _ in range(2):
+        interrupt(x, "finish", rng, next(victims))
+    x.run("finish")
+    x.there = oracle.connect(x.name)
+    assert x.is_equal("table pgbench_history") and x.is_equal("select count(*), sum(abalance) from"
+                                                              " pgbench_accounts") and x.traces() == []
+    assert x.is_equal("select conname from pg_constraint where contype in ('p', 'f') and conname ~ 'pgbench'")
+
+
+def schemas_of_applications_move_in_and_restore_back():
+    if "RDB_SCHEMAS" not in os.environ:
+        raise tap.Skip("RDB_SCHEMAS is not set")
+    for path in sorted(pathlib.Path(os.environ["RDB_SCHEMAS"]).glob(os.environ.get("RDB_SCHEMA", "*") + ".sql*")):
+        print(f"# {path.name}", flush=True)
+        x, back = Move(), Move()
+        text = subprocess.run(["zstd", "-dcf", path], capture_output=True, check=True).stdout
+        subprocess.run(["psql", "-X", "-q", x.source], input=text, capture_output=True, check=True)
+        x.run("start")
+        x.run("finish", "--way-back")
+        x.run("abort")
+        done = subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", back.source], capture_output=True,
+                              text=True, check=False,
+                              input=subprocess.run(["pg_dump", x.target], capture_output=True, text=True,
+                                                   check=True).stdout)
+        assert done.returncode == 0, done.stderr
+
+
+def pgcopydb_clones_and_follows():
+    if not shutil.which("pgcopydb") or not os.path.exists(f"{oracle.BIN}/../lib/wal2json.so"):
+        raise tap.Skip("pgcopydb or wal2json is missing")
+    x = Move("create table t (id serial primary key, v text); insert into t (v) values ('a');"
+             " create table u (t int references t)")
+    ours.connect().query(f"create database new_{x.name}")
+    if rows(x.there, "select from pg_settings where name = 'output_plugin_libraries'"):
+        x.there.query("alter system set output_plugin_libraries = pgoutput, wal2json")
+        x.there.query("select pg_reload_conf()")
+    with tempfile.TemporaryDirectory() as folder:
+        source = f"postgresql://postgres@/{x.name}?host={oracle.HOST}&port={oracle.PORT}"
+        env = os.environ | {"PGCOPYDB_SOURCE_PGURI": source,
+                            "PGCOPYDB_TARGET_PGURI": x.target, "XDG_DATA_HOME": folder, "TMPDIR": folder}
+        clone = subprocess.Popen(["pgcopydb", "clone", "--follow", "--dir", f"{folder}/work"], env=env,
+                                 stdout=subprocess.DEVNULL,
+                                 stderr=subprocess.DEVNULL, start_new_session=True)
+        try:
+            wait_until(lambda: rows(x.here(), "select from pg_constraint where conname = 'u_t_fkey'"),
+                       "the copy is complete")
+            x.there.query("insert into t (v) values ('b'); update t set v = 'c' where id = 1")
+            subprocess.run(["pgcopydb", "stream", "sentinel", "set", "endpos", "--current"], env=env,
+                           capture_output=True, check=True)
+            x.there.query("insert into u values (1)")  # it ends when it sees a change beyond the position
+            assert clone.wait(120) == 0
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(clone.pid, signal.SIGKILL)
+    assert rows(x.here(), "table t order by 1") == [["1", "c"], ["2", "b"]]
+
+
+def the_manuals_examples_run():
+    x = Move("create table orders (id serial primary key, total numeric); insert into orders (total) values (20), (22);"
+             "create table visits (at timestamptz); insert into visits values (now())")
+    manual.run("COMING_FROM_POSTGRESQL.md", ours, {"SOURCE": x.source})
+    assert value(x.there, "select nextval('orders_id_seq')") == "4"
+
+
+with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set", "log_statement=ddl") as ours:
+    tap.run(the_manuals_examples_run, everything_moves_and_the_source_follows_back, verify_names_the_rows_that_differ,
+            changed_definitions_are_named, abort_leaves_the_source_as_it_was,
+            what_is_refused_is_listed_and_can_be_left_out,
+            check_analyzes_the_applications_statements, offline_changes_nothing_in_the_source,
+            an_owner_with_replication_suffices,
+            bad_requests_name_their_cause, pgbench_moves_while_it_writes_and_all_are_killed,
+            pgcopydb_clones_and_follows, schemas_of_applications_move_in_and_restore_back)
