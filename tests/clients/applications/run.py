@@ -24,6 +24,10 @@ FOLDER = pathlib.Path(sys.argv[2]).resolve()
 DJANGO_DIFFERENCES = {
     "test_order_by_slice",  # expects rows with equal sort keys in the order that PostgreSQL's quicksort leaves
 }
+RAILS_DIFFERENCES = {  # classes or single tests
+    "ForeignTableTest",  # there are no foreign data wrappers
+    "test_pk_and_sequence_for_with_collision_pg_class_oid",  # inserts a row into pg_depend that stands for no DDL
+}
 
 
 def run(*command, **options):
@@ -82,6 +86,19 @@ def pgjdbc(_):
 
 def rails(_):
     run("ruby", HERE / "rails.rb")
+
+
+def rails_suite(scratch):
+    """The tests of Active Record's adapter. What fails on PostgreSQL too does not count."""
+    def failures(*wrapper):
+        done = subprocess.run([*wrapper, "ruby", HERE / "rails_suite.rb", source], cwd=scratch, text=True, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        assert re.search(r"^\d{3,} runs", done.stdout, re.MULTILINE), done.stdout
+        return set(re.findall(r"^ *\d+\) (?:Error|Failure):\n(\S+)#(\w+)", done.stdout, re.MULTILINE)), done.stdout
+    source = upstream_source(FOLDER / "rails", "rails") / "activerecord"
+    (ours, output), (theirs, _) = failures(), failures(HERE.parents[2] / "tools/oracle.sh")
+    assert {group if group in RAILS_DIFFERENCES else test for group, test in ours - theirs} == RAILS_DIFFERENCES, output
+    return output.splitlines()[-1]
 
 
 def django(_):
@@ -166,7 +183,7 @@ def zabbix(scratch):
 APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, django, django_suite, sqlalchemy, mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, mediawiki, zabbix)}}
 
 
 def main():
