@@ -5,6 +5,7 @@
 #include "catalog/objects/projection.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
+#include "session/access/safe_path.h"
 
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
@@ -72,7 +73,7 @@ STATUS ddl_column_list(Ddl *d, const CatRelation *table, const char **out_list)
     return st;
 }
 
-static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
+static Status sort_rows(Ddl *d, const CatRelation *table, const CatIndex *x)
 {
     StrBuf order;
     CatProjection projection = {0};
@@ -93,6 +94,13 @@ static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
     st = st == ST_OK ? ddl_rewrite_rows(d, table, columns, order.p) : st;
     strbuf_done(&order);
     return st == ST_OK ? ddl_send_step(d, STEP_CLUSTER, table, &x->oid, 1) : st;
+}
+
+static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
+{
+    SafePath path;
+    TRY(ddl_begin_maintenance(d, table, &path));
+    return safe_path_end(d->s, &path, sort_rows(d, table, x));
 }
 
 Status step_cluster(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)

@@ -12,6 +12,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
 #include "lock/lock_holders.h"
+#include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 
 typedef struct Job {
@@ -38,7 +39,7 @@ STATUS ddl_commit(Ddl *d)
     session_note_definitions(d->s);
     TRY(session_commit_and_restart(d->s));
     d->exec = session_exec_env(d->s);
-    return ST_OK;
+    return safe_path_renew(d->s);
 }
 
 /* READ COMMITTED whatever the session's default is, and without a snapshot: a step that waits does not hold up purge. */
@@ -46,7 +47,7 @@ STATUS ddl_begin_step(Ddl *d)
 {
     TRY(session_begin_read_committed(d->s));
     d->exec = session_exec_env(d->s);
-    return ST_OK;
+    return safe_path_renew(d->s);
 }
 
 STATUS ddl_commit_step(Ddl *d)

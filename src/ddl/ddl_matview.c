@@ -17,6 +17,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
 #include "incremental/projection/projection.h"
+#include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 
 /* ---- filling ---- */
@@ -270,9 +271,18 @@ static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
 
 /* ---- REFRESH ---- */
 
-STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
+static Status refill(Ddl *d, const CatRelation *rel, bool skips_data)
 {
     uint64_t rows;
+    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
+    table_changes_emptied(d->s, rel);
+    TRY(catalog_truncate(d->cx, d->v, rel->oid));
+    return skips_data ? leave_empty(d, rel->oid) : fill_view(d, rel->oid, true, &rows);
+}
+
+STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
+{
+    SafePath path;
     const CatRelation *rel = NULL;
     d->maintains = true;
     TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE, &rel));
@@ -293,11 +303,6 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
                         "WITH NO DATA");
     }
     TRY(ddl_not_in_use(d, rel, "REFRESH MATERIALIZED VIEW"));
-    if (q->concurrent) {
-        return refresh_concurrently(d, rel);
-    }
-    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
-    table_changes_emptied(d->s, rel);
-    TRY(catalog_truncate(d->cx, d->v, rel->oid));
-    return q->skip_data ? leave_empty(d, rel->oid) : fill_view(d, rel->oid, true, &rows);
+    TRY(ddl_begin_maintenance(d, rel, &path));
+    return safe_path_end(d->s, &path, q->concurrent ? refresh_concurrently(d, rel) : refill(d, rel, q->skip_data));
 }

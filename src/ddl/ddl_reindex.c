@@ -7,6 +7,7 @@
 #include "catalog/index_state.h"
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
+#include "session/access/safe_path.h"
 #include "session/in_use.h"
 
 typedef struct Reindex {
@@ -68,7 +69,7 @@ Status step_reindex(Ddl *d, const CatRelation *table, const uint32_t *args, uint
     return rebuild_exclusively(&(Reindex){.d = d}, table, args[0]);
 }
 
-static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)
+static Status rebuild_indexes(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)
 {
     Str schema;
     if (!is_concurrent(r, table)) {
@@ -84,6 +85,13 @@ static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *ind
                        catalog_index_of(table, indexes[i])->name);
     }
     return ST_OK;
+}
+
+static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)
+{
+    SafePath path;
+    TRY(ddl_begin_maintenance(r->d, table, &path));
+    return safe_path_end(r->d->s, &path, rebuild_indexes(r, table, indexes, n));
 }
 
 /* CONCURRENTLY skips invalid indexes: every failed attempt would double their number. *out_any: some index was rebuilt. */

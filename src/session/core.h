@@ -686,6 +686,7 @@ typedef struct SessionPrivate {
     /* What facts, role and path were made from. */
     uint64_t settings_serial, definitions;
     bool names_are_old;     /* role and path are to be looked up */
+    uint16_t n_safe_paths;  /* that have begun (access/safe_path.h) */
     uint64_t rights_serial; /* rises whenever they are: since then the role may have lost or got privileges */
     NameHooks names;
     TimeZone timezone; /* s->facts.timezone points here */

@@ -7,6 +7,7 @@
 
 #include "base/rng.h"
 #include "catalog/objects/search.h"
+#include "catalog/upgrade/upgrade.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
 #include "session/resources/sizing.h"
@@ -15,6 +16,11 @@
 
 enum { PATH_NAME_BYTES = 256 };
 
+static bool has_older_nodes(const Session *s)
+{
+    return catalog_active_format(s->engine->catalog) < catalog_format_of_builtin(OID_FIRST_NEWER);
+}
+
 void facts_init(Session *s)
 {
     s->facts = session_facts_default;
@@ -22,6 +28,7 @@ void facts_init(Session *s)
     s->own->names = catalog_name_hooks(&s->view);
     s->facts.names = &s->own->names;
     s->facts.session = &s->sys;
+    s->facts.has_older_nodes = has_older_nodes(s);
     s->facts.statement_us = s->facts.transaction_us = os_wall_us() - EPOCH_2000_US;
 }
 
@@ -265,6 +272,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     char name[PATH_NAME_BYTES];
     uint32_t n = IMPLIED, first = IMPLIED, temp_at = 0;
     bool has_catalog = false;
+    const bool hides_temp = s->own->n_safe_paths > 0;
     CatView *v = &s->view;
     TRY(temp_find(s));
     v->temp_named = v->temp_default = false;
@@ -277,7 +285,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
             v->temp_named = true;
         }
         TRY(catalog_object_named(&s->cx, &s->view, CAT_SCHEMA, 0, str_from(wanted), &schema));
-        bool known = schema.oid == 0, usable;
+        bool known = schema.oid == 0 || (hides_temp && schema.oid == v->temp), usable;
         for (uint32_t i = IMPLIED; i < n && !known; i++) {
             known = path[i] == schema.oid;
         }
@@ -290,7 +298,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     if (!has_catalog) {
         path[--first] = OID_PG_CATALOG;
     }
-    if (!v->temp_named && v->temp != 0) {
+    if (!v->temp_named && v->temp != 0 && !hides_temp) {
         path[--first] = v->temp;
     }
     if (s->own->participant != NULL) {
@@ -384,6 +392,9 @@ Status session_prepare(Session *s)
 {
     SessionPrivate *own = s->own;
     TRY(block_need(s));
+    if (UNLIKELY(s->facts.has_older_nodes)) { /* the format never falls */
+        s->facts.has_older_nodes = has_older_nodes(s);
+    }
     if (LIKELY(!own->names_are_old &&
                own->definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
         return ST_OK; /* relaxed: one committed this very moment may as well count as later */

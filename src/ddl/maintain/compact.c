@@ -12,6 +12,7 @@
 #include "catalog/shard/rules.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "session/access/safe_path.h"
 #include "session/feed/capture.h"
 #include "txn/table_versions.h"
 
@@ -121,14 +122,20 @@ static Status compact_everywhere(Ddl *d, Oid table, bool skips_locked)
 {
     const uint32_t args[] = {table, DOES_COMPACT | (skips_locked ? SKIPS_LOCKED : 0U)};
     const CatRelation *rel = NULL;
+    SafePath path;
     bool owns = false;
     TRY(lock_table(d, table, skips_locked, &rel));
     TRY(rel != NULL ? ddl_owns(d, rel->oid, rel->owner, &owns) : ST_OK);
     if (owns && session_group(d->s) != GROUP_HOME) { /* only home can keep moves away, and draw OIDs */
         return skip(d, rel, "the session is outside the home group");
     }
-    TRY(owns ? compact_locked(d, rel) : ST_OK);
-    return owns ? definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, ARRAY_LEN(args)) : ST_OK;
+    if (!owns) {
+        return ST_OK;
+    }
+    TRY(ddl_begin_maintenance(d, rel, &path));
+    Status st = compact_locked(d, rel);
+    st = st == ST_OK ? definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, ARRAY_LEN(args)) : st;
+    return safe_path_end(d->s, &path, st);
 }
 
 /* ---- which tables ---- */

@@ -11,6 +11,7 @@
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
 #include "txn/freeze/freeze.h"
 
@@ -207,7 +208,7 @@ static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, c
     return definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, columns->count + 2);
 }
 
-static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
+static Status run_steps(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(maintain_elsewhere(m, rel, columns));
@@ -217,6 +218,13 @@ static Status maintain_table(const Maintenance *m, const CatRelation *rel, const
     }
     TRY(m->analyze ? analyze_table(m->d, rel, columns) : ST_OK);
     return m->freeze && cat_is_table(rel) ? txn_freeze_table(m->d->cx, rel->table) : ST_OK;
+}
+
+static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
+{
+    SafePath path;
+    TRY(ddl_begin_maintenance(m->d, rel, &path));
+    return safe_path_end(m->d->s, &path, run_steps(m, rel, columns));
 }
 
 /* A partitioned table gets the sum of the rows that ANALYZE found in its partitions. */

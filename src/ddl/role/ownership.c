@@ -4,6 +4,7 @@
 #include "catalog/objects/routine.h"
 #include "catalog/rights/role_rights.h"
 #include "ddl/routine/routine_ddl.h"
+#include "session/access/safe_path.h"
 
 Status ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns)
 {
@@ -17,6 +18,23 @@ Status ddl_must_own(Ddl *d, Oid object, Oid owner, const char *kind, const char 
     bool owns;
     TRY(ddl_owns(d, object, owner, &owns));
     return owns ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s", kind, name);
+}
+
+/* The right to a partitioned table extends to its partitions. */
+Status ddl_begin_maintenance(Ddl *d, const CatRelation *table, SafePath *out)
+{
+    bool acts_for_owner = false, maintains = false;
+    *out = (SafePath){0};
+    while (d->maintains) {
+        TRY(session_has_role(d->s, table->owner, &acts_for_owner));
+        TRY(acts_for_owner ? ST_OK : catalog_acts_for(d->cx, d->v, d->s->role, table->owner, &acts_for_owner));
+        TRY(acts_for_owner ? ST_OK : catalog_may_maintain(d->cx, d->v, d->s->role, table->oid, &maintains));
+        if (acts_for_owner || maintains || !table->is_partition) {
+            break;
+        }
+        TRY(ddl_again(d, table->parents[0], &table));
+    }
+    return maintains ? safe_path_begin(d->s, out) : ST_OK;
 }
 
 Status ddl_may_run_as_owner(Ddl *d, const CatRelation *rel)

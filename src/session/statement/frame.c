@@ -167,6 +167,7 @@ void frames_abandon(Session *s)
     }
     s->own->frame->computing = NULL;
     s->own->defined.n = 0;
+    s->own->n_safe_paths = 0;
     s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
