@@ -26,6 +26,15 @@ static inline const char *client_protocol_name(ClientProtocol protocol)
 /* The start-up parameter `replication`: false, true or `database`. */
 typedef enum ReplicationMode { REPLICATION_NONE, REPLICATION_PHYSICAL, REPLICATION_LOGICAL } ReplicationMode;
 
+/* What the client has shown, unless that is a token. */
+typedef enum LoginMethod {
+    LOGIN_UNPROVED,
+    LOGIN_SCRAM,
+    LOGIN_PASSWORD, /* in clear */
+    LOGIN_CERTIFICATE,
+    LOGIN_INTERNAL, /* the session is the engine's own, and may work for a client of another node or group */
+} LoginMethod;
+
 enum { TOKEN_ID_BYTES = 16 };
 
 /* It has no padding, and unused bytes are zero: two origins compare as memory. */
@@ -35,6 +44,7 @@ typedef struct SessionOrigin {
     bool by_token;
     uint8_t replication; /* ReplicationMode */
     uint8_t token[TOKEN_ID_BYTES];
+    uint8_t method; /* LoginMethod */
 } SessionOrigin;
 
 #endif

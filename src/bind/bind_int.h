@@ -190,6 +190,7 @@ struct CteEntry {
     bool recursive;
     bool is_working; /* its own step is being bound */
     bool once;       /* may be merged when there is one user */
+    bool returns_nothing; /* it changes rows, and has no RETURNING */
     const Scope *owner;
     ExprVec outer; /* of a volatile one: the columns of enclosing queries that it names */
     BIND_VEC(Logical *) scans;
@@ -560,8 +561,8 @@ typedef struct OpenedRows {
 STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, OpenedRows *out);
 
 /* hierarchy.c */
-/* The default of the identity column of this name in a table above the partition; NULL: there is none. */
-STATUS hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const char **out_default);
+/* The identity column of this name in a table above the partition; NULL: there is none. */
+STATUS hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const CatColumn **out);
 /*
  * Holds the descendants of the relation that was held last, and the ancestors of a partition that is written to. *out
  * NULL: it has none that matter. *io_rel may become a newer version with the same columns.

@@ -23,6 +23,10 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
     if (item == NULL || names == NULL || columns == NULL || attributes == NULL) {
         return ctx_nomem(b->cx, n * sizeof *columns);
     }
+    if (cte->returns_nothing && b->stored == 0) { /* an earlier release has accepted it in the body of a routine */
+        return bind_error(b, rv->node.location, ST_FEATURE_NOT_SUPPORTED,
+                          "WITH query \"%s\" does not have a RETURNING clause", cte->name);
+    }
     if (cte->is_working && cte->n_added > 0 && s != cte->step) {
         return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED,
                           "with a SEARCH or CYCLE clause, the recursive reference to WITH query \"%s\" must be at the "
@@ -314,6 +318,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
         bool select = c->query->tag == AST_SELECT_STMT;
         TRY(select ? bind_select(b, s, c->query, true, &rows) : bind_modify(b, s, c->query, &rows));
         TRY(name_columns(b, e, c, &rows));
+        e->returns_nothing = !select && rows.n == 0;
         e->once = select && c->materialize != AST_MATERIALIZE_ALWAYS;
     }
     e->next = s->ctes;
@@ -327,6 +332,7 @@ Status bind_with(Binder *b, Scope *s, const AstWithClause *with)
 {
     for (uint32_t i = 0; with != NULL && i < with->ctes.count; i++) {
         const AstCommonTableExpr *c = AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR);
+        TRY(c->query->tag == AST_MERGE_STMT ? bind_require_format(b, "MERGE in WITH") : ST_OK);
         if (c->query->tag != AST_SELECT_STMT && s->parent != NULL) {
             return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED,
                               "WITH clause containing a data-modifying statement must be at the top level");

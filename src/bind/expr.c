@@ -146,6 +146,7 @@ static Status spelled_number(Binder *b, const AstConst *c, const Expr **out)
     if (strpbrk(c->text.p, "_xXoObB") == NULL) {
         return number(b, c, out);
     }
+    TRY(bind_require_format(b, c->text.p));
     TRY(num_parse_literal(b->cx, b->c.b.arena, c->text, &value));
     strbuf_init(&digits, b->cx->budget);
     num_append(&value, &digits);

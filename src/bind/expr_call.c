@@ -700,6 +700,10 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
     }
     TRY(overload_function(&b->c, name, call, out));
     TRY(b->env->chosen_calls != NULL ? routine_note_chosen(b, e, call, out) : ST_OK);
+    if (out->fn != NULL && user_fn(out->fn) == NULL && out->fn->arg_names == NULL && e->args.count > 0 &&
+        e->args.items[e->args.count - 1]->tag == AST_NAMED_ARG) {
+        TRY(bind_require_format(b, "named arguments of the regexp_ functions"));
+    }
     /* Other nodes may have to run the call. Stored text has passed this check already, or is a system view's. */
     return out->fn != NULL && b->stored == 0 && !e->stored && b->c.view != NULL
                ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(out->fn->oid), "function",

@@ -261,6 +261,7 @@ static Status subselect(Binder *b, Scope *s, const AstRangeSubselect *r, RangeIt
     Rows rows;
     bool was = s->lateral_active;
     BindPlace place = s->place;
+    TRY(r->alias == NULL ? bind_require_format(b, "subquery without an alias") : ST_OK);
     s->lateral_active = r->lateral;
     s->place = PLACE_FROM_SUBSELECT; /* an aggregate over this scope's columns would belong to it */
     Status st = bind_select(b, s, r->query, true, &rows);

@@ -196,13 +196,13 @@ static Status add_ancestors(Expansion *x)
     return ST_OK;
 }
 
-Status hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const char **out_default)
+Status hierarchy_identity(Binder *b, const CatRelation *partition, const char *column, const CatColumn **out)
 {
-    *out_default = NULL;
-    for (const CatRelation *rel = partition; rel->is_partition && *out_default == NULL;) {
+    *out = NULL;
+    for (const CatRelation *rel = partition; rel->is_partition && *out == NULL;) {
         TRY(hold_by_oid(b, rel->parents[0], 0, &rel));
         for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
-            *out_default = c->identity != '\0' && strcmp(c->name, column) == 0 ? c->default_text : *out_default;
+            *out = c->identity != '\0' && strcmp(c->name, column) == 0 ? c : *out;
         }
     }
     return ST_OK;

@@ -496,6 +496,31 @@ static bool function_candidate(const FnRow *fn, const CallArgs *call, Candidate 
     return true;
 }
 
+/* pg_proc is that of PostgreSQL 15, which lacks these names. A form with fewer arguments has the first ones. */
+static const char *built_in_parameter_names(const FnRow *fn)
+{
+    static const struct {
+        const char *function, *names;
+    } added[] = {{"regexp_count", "string,pattern,start,flags"},
+                 {"regexp_instr", "string,pattern,start,N,endoption,flags,subexpr"},
+                 {"regexp_like", "string,pattern,flags"},
+                 {"regexp_match", "string,pattern,flags"},
+                 {"regexp_matches", "string,pattern,flags"},
+                 {"regexp_replace", "string,pattern,replacement,start,N,flags"},
+                 {"regexp_split_to_array", "string,pattern,flags"},
+                 {"regexp_split_to_table", "string,pattern,flags"},
+                 {"regexp_substr", "string,pattern,start,N,flags,subexpr"}};
+    if (strcmp(fn->name, "regexp_replace") == 0 && fn->nargs == 4 && fn->args[3] == OID_TEXT) {
+        return "string,pattern,replacement,flags";
+    }
+    for (size_t i = 0; i < ARRAY_LEN(added); i++) {
+        if (strcmp(fn->name, added[i].function) == 0) {
+            return added[i].names;
+        }
+    }
+    return fn->arg_names;
+}
+
 int overload_parameter_named(const FnRow *fn, const char *name)
 {
     const UserFn *u = user_fn(fn);
@@ -506,7 +531,7 @@ int overload_parameter_named(const FnRow *fn, const char *name)
     }
     size_t len = strlen(name);
     int at = 0;
-    for (const char *p = u == NULL ? fn->arg_names : NULL; p != NULL && *p != 0; at++) {
+    for (const char *p = u == NULL ? built_in_parameter_names(fn) : NULL; p != NULL && *p != 0; at++) {
         const char *end = strchr(p, ',');
         size_t n = end != NULL ? (size_t)(end - p) : strlen(p);
         if (n == len && memcmp(p, name, n) == 0) {

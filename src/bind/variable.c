@@ -175,23 +175,26 @@ static Status variable_first(Binder *b, const Scope *s, const AstColumnRef *ref,
 }
 
 /* The parser reads SYSTEM_USER as a name, so that a column may keep it. */
-static Status name_system_user(Binder *b, const AstColumnRef *ref, Status st)
+static Status name_system_user(Binder *b, const Scope *s, const AstColumnRef *ref, Status st, const Expr **out)
 {
-    if (st != ST_UNDEFINED_COLUMN || ref->names.count != 1 || !str_eq(ref->names.items[0], STR_LIT("system_user"))) {
+    const Status no_column = s->place == PLACE_DEFAULT ? ST_FEATURE_NOT_SUPPORTED : ST_UNDEFINED_COLUMN;
+    if (st != no_column || ref->names.count != 1 || !str_eq(ref->names.items[0], STR_LIT("system_user"))) {
         return st;
     }
     err_clear(b->cx->err);
-    return bind_unsupported(b, ref->node.location, "SYSTEM_USER");
+    TRY(bind_require_format(b, "SYSTEM_USER"));
+    return bind_call(b, "system_user", NULL, 0, ref->node.location, out);
 }
 
 Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
 {
     const Expr *v = NULL;
     if (!may_be_variable(b, ref)) {
-        return name_system_user(b, ref, scope_from_column(b, s, ref, out, out_target));
+        return name_system_user(b, s, ref, scope_from_column(b, s, ref, out, out_target), out);
     }
     TRY(variable_first(b, s, ref, &v));
-    TRY(v == NULL ? decide(b, ref, scope_from_column(b, s, ref, out, out_target), &v) : ST_OK);
+    TRY(v == NULL ? name_system_user(b, s, ref, decide(b, ref, scope_from_column(b, s, ref, out, out_target), &v), out)
+                  : ST_OK);
     if (v != NULL) {
         *out = v;
     }

@@ -55,6 +55,9 @@ static const ColumnChange CHANGES[] = {
     RETYPE(16, "pg_attribute", "attndims", "atttypmod", "attndims::int2"),
     RETYPE(16, "pg_attribute", "attinhcount", "attislocal", "attinhcount::int2"),
     RETYPE(16, "pg_attribute", "attstattarget", "attinhcount", "attstattarget::int2"),
+    RETYPE(17, "pg_attribute", "attidentity", "atthasmissing",
+           "CASE WHEN attinhcount > 0 AND attnotnull AND NOT atthasdef AND attidentity = '' "
+           "THEN rustdb_inherited_identity(attrelid, attname) ELSE attidentity END"),
     RETYPE(17, "pg_attribute", "attstattarget", "attcollation",
            "CASE WHEN attnum > 0 AND NOT attisdropped AND attstattarget >= 0 THEN attstattarget::int2 END"),
 

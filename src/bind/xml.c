@@ -165,6 +165,7 @@ Status bind_xml_serialize(Binder *b, Scope *s, const AstXmlSerialize *x, const E
     const Expr *v[2] = {0}, *text = NULL;
     ValueType to;
     TRY(typed(b, s, x->arg, OID_XML, "XMLSERIALIZE", &v[0]));
+    TRY(x->indent ? bind_require_format(b, "XMLSERIALIZE ... INDENT") : ST_OK);
     TRY(x->indent ? bind_call(b, "rustdb_xmlindent", v, 1, x->node.location, &v[0]) : ST_OK);
     TRY(expr_const_bool(&b->c.b, x->is_content == 0, &v[1]));
     TRY(bind_type_name(b, x->type, &to));

@@ -187,6 +187,10 @@ static Status choose_proof(Server *s, LoginAttempt *a, Error *err)
     } else {
         return login_refuse_clear(err);
     }
+    a->who.origin.method = a->proof == PROOF_SCRAM      ? LOGIN_SCRAM
+                           : a->proof == PROOF_CLEAR    ? LOGIN_PASSWORD
+                           : a->rule.method == HBA_CERT ? LOGIN_CERTIFICATE
+                                                        : LOGIN_UNPROVED;
     return ST_OK;
 }
 

@@ -77,7 +77,7 @@ int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
         refuse_junk_after_parameter(*location, scanner);
     }
     const bool is_new = is_new_keyword(token);
-    /* SYSTEM_USER is reserved, and would silently hide a column. The binder refuses the function where nothing has that name. */
+    /* SYSTEM_USER is reserved, and would hide a column. The binder calls the function where nothing has that name. */
     if (token == SYSTEM_USER || (is_new && current->as_names)) {
         value->str = pstrdup(value->keyword);
         return IDENT;

@@ -243,6 +243,7 @@ static Status keep_options(Session *s, const SessionOptions *o)
     const char *address = o->client_address != NULL ? o->client_address : "";
     own->options = *o;
     own->options.settings = NULL;
+    own->options.origin.method = o->internal ? LOGIN_INTERNAL : o->origin.method;
     own->options.user = arena_strdup(&own->arena, o->user);
     own->options.database = arena_strdup(&own->arena, o->database);
     own->options.client_address = arena_strdup(&own->arena, address);

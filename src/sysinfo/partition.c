@@ -287,7 +287,27 @@ static Status partition_tree(FnCtx *fx, SrfState *state, const void *const *valu
     return st;
 }
 
+SYS_FN(inherited_identity)
+{
+    char identity = '\0';
+    for (Oid at = sys_oid(r, 0); at != 0 && identity == '\0';) {
+        CatRelation *rel = NULL;
+        TRY(find_relation(r, at, &rel));
+        if (rel == NULL) {
+            break;
+        }
+        for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
+            identity = str_eq(sys_str(r, 1), str_from(c->name)) ? c->identity : identity;
+        }
+        at = rel->is_partition && rel->index_of == 0 ? rel->parents[0] : 0;
+        catalog_release(rel);
+    }
+    r->value.b = (uint8_t)identity;
+    return ST_OK;
+}
+
 static const KernelDef kernels[] = {
+    SYS("rustdb_inherited_identity", inherited_identity),
     SYS("pg_get_partkeydef", get_partkeydef),
     SYS("pg_get_partition_constraintdef", get_partition_constraintdef),
     SYS("satisfies_hash_partition", satisfies_hash_partition),

@@ -31,6 +31,41 @@ SYS_FN(session_user)
     return put_object_name(r, CAT_ROLE, r->session->session_role);
 }
 
+typedef struct Login {
+    int32_t pid;
+    Oid role;
+} Login;
+
+static Status find_login(void *arg, const SysActivity *a)
+{
+    Login *login = arg;
+    login->role = a->pid == login->pid ? a->role : login->role;
+    return ST_OK;
+}
+
+/* SET SESSION AUTHORIZATION does not change it. */
+SYS_FN(system_user)
+{
+    static const char *const methods[] = {
+        [LOGIN_SCRAM] = "scram-sha-256", [LOGIN_PASSWORD] = "password", [LOGIN_CERTIFICATE] = "cert"};
+    const SessionOrigin *origin = r->session->origin;
+    Login login = {.pid = r->session->pid};
+    CatObject role;
+    if (origin == NULL || origin->by_trust || (origin->method == LOGIN_UNPROVED && !origin->by_token)) {
+        return sys_null(r);
+    }
+    if (origin->method == LOGIN_INTERNAL) {
+        return sys_fail(r, ST_FEATURE_NOT_SUPPORTED, "SYSTEM_USER is not supported outside the session of the client");
+    }
+    TRY(r->session->activity(r->session->arg, r->cx, find_login, &login));
+    TRY(catalog_object(r->cx, r->view, CAT_ROLE, login.role, &role));
+    if (role.oid == 0) {
+        return sys_null(r);
+    }
+    strbuf_printf(&r->text, "%s:%s", origin->by_token ? "token" : methods[origin->method], role.name);
+    return ST_OK;
+}
+
 /* pg_catalog stands first in every path unless search_path names it; only what is named counts as current. */
 static Status path_names_catalog(SysRow *r, bool *out)
 {
@@ -287,6 +322,7 @@ static const KernelDef kernels[] = {
     SYS("current_database", current_database),
     SYS("current_user", current_user),
     SYS("session_user", session_user),
+    SYS("system_user", system_user),
     SYS("current_schema", current_schema),
     SYS("current_schemas", current_schemas),
     SYS("pgsql_version", version),

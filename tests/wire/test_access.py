@@ -144,6 +144,40 @@ def certificates_count_for_http():
             assert web.query(server, "select 1", user=user, connection=connection).sqlstate == expected
 
 
+def system_user_tells_the_method():
+    def over_http(**login):
+        return web.query(server, "select system_user", **login).rows[0][0]
+
+    server.configure(SCRAM, "local all ann scram-sha-256")
+    with contextlib.closing(server.connect("ann", password="secret")) as ann:
+        assert ann.query("set role team; select system_user")[-1].rows[0][0] == b"scram-sha-256:ann"
+    assert over_http(user="ann", password="secret") == "password:ann"
+    server.configure("hostssl all all all cert", **tls_settings())
+    with contextlib.closing(tls(authority.sign("ann", "ann"))) as connection:
+        assert over_http(user="ann", connection=connection) == "cert:ann"
+    server.configure("host all all all trust")
+    assert over_http(user="ann") is None
+
+
+def an_old_pg_dumpall_drops_no_option_of_a_membership():
+    def dump():
+        command = ["pg_dumpall", "--roles-only", "-w", "-h", "127.0.0.1", "-p", str(server.port), "-U", "postgres"]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    server.configure("host all all all trust")
+    server.sql("create role dan; grant team to dan with inherit true, set true")
+    assert "GRANT team TO dan" in dump().stdout
+    for options, lost in ("set false", "SET"), ("set true, inherit false", "INHERIT"):
+        server.sql(f"grant team to dan with {options}")
+        done = dump()
+        assert done.returncode != 0 and "GRANT team" not in done.stdout, done
+        assert f'would lose the option {lost} of the membership of "dan" in "team"' in done.stderr, done
+        assert server.sql("select count(*) from pg_auth_members where member = 'dan'::regrole") == [["1"]]
+    server.sql("alter role dan noinherit")
+    assert dump().returncode == 0
+    server.sql("drop role dan")
+
+
 def verifiers_follow_the_setting():
     server.configure()
     stored = "select rolpassword from pg_authid where rolname = 'cat'"
@@ -279,6 +313,8 @@ with logins.Server(sys.argv[1]) as server:
         a_remembered_login_follows_its_role,
         trust_is_not_for_proxies_and_skips_an_unasked_password,
         certificates_count_for_http,
+        system_user_tells_the_method,
+        an_old_pg_dumpall_drops_no_option_of_a_membership,
         verifiers_follow_the_setting,
         secrets_in_clear_need_tls,
         the_firewall_filters_at_accept,

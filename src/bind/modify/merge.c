@@ -206,6 +206,7 @@ Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
     }
     TRY(check_form(b, q));
     TRY(modify_start(&m, b, parent, q->with, q->relation, privileges_needed(q), LOGICAL_MERGE, &scan));
+    TRY(m.views != NULL ? bind_require_format(b, "MERGE into a view") : ST_OK);
     *merge = (LogicalMerge){.alias = m.target->name, .whens = whens, .n_whens = q->whens.count};
     m.l->u.modify.relation = m.rel;
     m.l->u.modify.merge = merge;

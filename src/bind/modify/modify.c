@@ -66,21 +66,33 @@ static const char *default_text(const Modify *m, const CatColumn *c)
     return m->defaults != NULL && c->attnum != 0 ? m->defaults[c->attnum - 1] : c->default_text;
 }
 
-/* A partition takes numbers from the identity of a table above it, unless the column has a default of its own. */
+/*
+ * A partition takes numbers from the identity of a table above it, unless the column has a default of its own.
+ * Programs and dumps for PostgreSQL 15 and 16 give such a column any value, so the other rules hold only from 17 on.
+ */
 static Status inherit_identities(Modify *m)
 {
-    const char **defaults = ARENA_ARRAY(m->b->c.b.arena, const char *, m->rel->n_columns + 1u);
-    if (defaults == NULL) {
-        return ctx_nomem(m->b->cx, m->rel->n_columns * sizeof *defaults);
+    Binder *b = m->b;
+    const bool is_enforced = b->stored == 0 && b->env->facts != NULL && b->env->facts->postgres_version >= 17;
+    CatColumn *columns = ARENA_ARRAY(b->c.b.arena, CatColumn, m->rel->n_columns + 1u);
+    m->defaults = ARENA_ARRAY(b->c.b.arena, const char *, m->rel->n_columns + 1u);
+    if (columns == NULL || m->defaults == NULL) {
+        return ctx_nomem(b->cx, m->rel->n_columns * sizeof *columns);
     }
     for (uint32_t i = 0; i < m->rel->n_columns; i++) {
-        const CatColumn *c = &m->rel->columns[i];
+        CatColumn *c = &columns[i];
+        const CatColumn *above = NULL;
+        *c = m->rel->columns[i];
         const bool is_integer = c->type == OID_INT2 || c->type == OID_INT4 || c->type == OID_INT8;
-        defaults[i] = default_text(m, c);
-        TRY(defaults[i] == NULL && c->not_null && is_integer ? hierarchy_identity(m->b, m->rel, c->name, &defaults[i])
-                                                             : ST_OK);
+        TRY(c->default_text == NULL && c->not_null && is_integer ? hierarchy_identity(b, m->rel, c->name, &above)
+                                                                 : ST_OK);
+        if (above != NULL) {
+            c->default_text = above->default_text;
+            c->identity = is_enforced ? above->identity : c->identity;
+        }
+        m->defaults[i] = c->default_text;
     }
-    m->defaults = defaults;
+    m->columns = columns;
     return ST_OK;
 }
 
@@ -361,12 +373,12 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
     if (kind != LOGICAL_INSERT) { /* MERGE does not skip the rows that it may not change */
         TRY(row_security_filter(b, m->table, kind == LOGICAL_MERGE ? ACL_SELECT : want | ACL_SELECT, out_scan));
     }
+    TRY(m->rel->is_partition && kind != LOGICAL_DELETE ? inherit_identities(m) : ST_OK);
     TRY(m->views != NULL ? through_views(m, rv, out_scan) : ST_OK);
     Changed changed = {named, modify_views(m) + 1};
     ASSERT(named + changed.n <= b->relations.n);
     TRY(PUSH(b, &b->changed, changed));
-    TRY(modify_admit_target(m, kind));
-    return m->rel->is_partition && kind != LOGICAL_DELETE ? inherit_identities(m) : ST_OK;
+    return modify_admit_target(m, kind);
 }
 
 /* ---- INSERT ---- */

@@ -76,7 +76,7 @@ static Status deliver(Modify *m, LogicalColumn column)
 static Status deliver_action(Modify *m, const Expr **out)
 {
     LogicalColumn action = {.type = value_type_of(OID_TEXT), .name = "merge_action", .attribute = ATTRIBUTE_ACTION};
-    TRY(bind_require_format(m->b, m->l->u.modify.kind == LOGICAL_MERGE ? "MERGE ... RETURNING" : "RETURNING old"));
+    TRY(bind_require_format(m->b, "MERGE ... RETURNING"));
     TRY(bind_new_column(m->b, m->s, NULL, action.name, &action.id));
     TRY(deliver(m, action));
     return expr_column(&m->b->c.b, action.id, &action.type, -1, out);
@@ -148,6 +148,7 @@ static Status add_version(Modify *m, int version, RangeItem *row)
     const LogicalModify *change = &m->l->u.modify;
     const LogicalModifyKind without = version == OLD ? LOGICAL_INSERT : LOGICAL_DELETE;
     const Expr *action = m->s->merge_action;
+    TRY(bind_require_format(m->b, version == OLD ? "RETURNING old" : "RETURNING new"));
     if (version == OLD && change->conflict != NULL && change->conflict->update) {
         TRY(deliver_action(m, &action));
         TRY(deliver_old_row(m, &row));

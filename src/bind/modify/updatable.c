@@ -356,7 +356,7 @@ static int16_t table_column(const RangeItem *table, const Expr *e)
 }
 
 /* Each view has its own defaults, before those of what is below it; as such counts that of a domain. */
-static Status defaults_of_views(Modify *m)
+static Status defaults_of_views(Modify *m, const CatColumn *of_table)
 {
     Arena *a = m->b->c.b.arena;
     m->defaults = ARENA_ARRAY(a, const char *, m->rel->n_columns + 1u);
@@ -365,7 +365,7 @@ static Status defaults_of_views(Modify *m)
         return ctx_nomem(m->b->cx, m->rel->n_columns * sizeof *m->defaults);
     }
     for (uint32_t i = 0; i < m->rel->n_columns; i++) {
-        m->defaults[i] = m->rel->columns[i].default_text;
+        m->defaults[i] = of_table[i].default_text;
     }
     for (const ViewTarget *v = m->views; v != NULL; v = v->above) {
         for (uint32_t i = 0; i < v->rows->n_columns; i++) {
@@ -388,20 +388,21 @@ static Status defaults_of_views(Modify *m)
 Status modify_view_columns(Modify *m)
 {
     const CatRelation *view = m->target->rel;
+    const CatColumn *of_table = m->columns;
     CatColumn *columns = ARENA_ARRAY(m->b->c.b.arena, CatColumn, view->n_columns + 1u);
     if (columns == NULL) {
         return ctx_nomem(m->b->cx, view->n_columns * sizeof *columns);
     }
     for (uint32_t i = 0; i < m->target->n_columns; i++) {
         int16_t attnum = table_column(m->table, m->target->columns[i].expr);
-        columns[i] = attnum != 0 ? m->rel->columns[attnum - 1] : view->columns[i];
+        columns[i] = attnum != 0 ? of_table[attnum - 1] : view->columns[i];
         columns[i].attnum = attnum;
         columns[i].name = view->columns[i].name;
         columns[i].default_text = view->columns[i].default_text;
     }
     m->columns = columns;
     m->n_columns = m->target->n_columns;
-    return defaults_of_views(m);
+    return defaults_of_views(m, of_table);
 }
 
 Status modify_uses(Modify *m, int16_t attribute, AclMode mode)

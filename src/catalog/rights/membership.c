@@ -49,3 +49,32 @@ Status catalog_set_membership_options(Ctx *cx, CatView *v, Oid role, Oid member,
     return old.values != NULL ? cat_update(cx, v, CAT_rdb_membership, &old, row)
                               : cat_insert(cx, v, CAT_rdb_membership, row);
 }
+
+static Status refuse_options(Ctx *cx, CatView *v, const CatRow *row)
+{
+    CatObject member, role;
+    const HeapValue *inherits = &row->values[rdb_membership_inherits];
+    const bool may_set = row->values[rdb_membership_may_set].u8 != 0;
+    TRY(catalog_object(cx, v, CAT_ROLE, cat_get_oid(&row->values[rdb_membership_member]), &member));
+    if (may_set && (inherits->state != HEAP_PRESENT || (inherits->u8 != 0) == member.inherit)) {
+        return ST_OK;
+    }
+    TRY(catalog_object(cx, v, CAT_ROLE, cat_get_oid(&row->values[rdb_membership_role]), &role));
+    const Status st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                              "a dump for PostgreSQL 15 would lose the option %s of the membership of \"%s\" in \"%s\"",
+                              may_set ? "INHERIT" : "SET", member.name, role.name);
+    err_hint(cx->err, "Use pg_dumpall 17 or later, with PGOPTIONS='-c postgres_version=17'.");
+    return st;
+}
+
+Status catalog_check_plain_memberships(Ctx *cx, CatView *v)
+{
+    CatRowSet set = {0};
+    TRY(catalog_active_format(v->catalog) >= FORMAT_OF_OPTIONS
+            ? cat_find(cx, v, rdb_membership_member_index, NULL, 0, &set)
+            : ST_OK);
+    for (uint32_t i = 0; i < set.n; i++) {
+        TRY(refuse_options(cx, v, &set.rows[i]));
+    }
+    return ST_OK;
+}

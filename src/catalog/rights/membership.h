@@ -21,6 +21,9 @@ STATUS catalog_membership_options(Ctx *cx, CatView *v, Oid role, Oid member, Mem
 /* The usual options remove the row, so they are set when a membership ends. Others need format 4: 55000. */
 STATUS catalog_set_membership_options(Ctx *cx, CatView *v, Oid role, Oid member, MembershipOptions options);
 
+/* 0A000 if a membership has options that the columns of PostgreSQL 15's pg_auth_members cannot tell a dump. */
+STATUS catalog_check_plain_memberships(Ctx *cx, CatView *v);
+
 static inline bool membership_inherits(MembershipOptions options, bool attribute)
 {
     return options.inherits == INHERITS_BY_ATTRIBUTE ? attribute : options.inherits == INHERITS_ALWAYS;

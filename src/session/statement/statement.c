@@ -7,6 +7,7 @@
 #include "session/planning.h"
 #include "settings/value.h"
 
+#include "catalog/rights/membership.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "catalog/statistics/statistics.h"
 #include "exec/resting.h"
@@ -802,6 +803,15 @@ static Status check_restricted(Session *s, const CatRelation *rel)
                    rel->name);
 }
 
+/* A dump without SET FALSE or INHERIT FALSE would grant more when it is restored. */
+static Status check_dumped(Session *s, const CatRelation *rel)
+{
+    return rel->oid == cat_table_defs[CAT_pg_auth_members].oid && s->facts.postgres_version < 16 &&
+                   str_eq(setting_str(s->settings, SETTING_application_name), STR_LIT("pg_dumpall"))
+               ? catalog_check_plain_memberships(&s->cx, &s->view)
+               : ST_OK;
+}
+
 /* With row_security = off a statement gets all rows or none: pg_dump relies on that. */
 static Status refuse_policies(Session *s, const CatRelation *rel)
 {
@@ -830,6 +840,7 @@ Status plan_may_run(Session *s, Plan *p)
             l->relations[i]->oid == s->own->frame->options.refreshed && s->own->frame->options.refreshes_query;
         TRY(check_populated(s, l->relations[i]));
         TRY(check_restricted(s, l->relations[i]));
+        TRY(check_dumped(s, l->relations[i]));
         TRY(l->wanted[i] != 0 && !refreshed
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);

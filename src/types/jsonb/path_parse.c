@@ -238,6 +238,12 @@ static Status parse_member(Parser *p, PathNode **out)
     if (method == PATH_OPS || !at(p, "(")) {
         return ST_OK;
     }
+    const SessionFacts *facts = p->s.fx->facts;
+    if (method >= PATH_BIGINT && method != PATH_DATETIME && facts != NULL && facts->has_older_nodes) {
+        return err_set(p->s.fx->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "jsonpath item method .%s() cannot be used until all nodes of the cluster are upgraded",
+                       path_op_name(method));
+    }
     **out = (PathNode){.op = method};
     TRY(path_scan(&p->s));
     p->path->has_times |= method >= PATH_DATETIME;

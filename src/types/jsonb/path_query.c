@@ -187,6 +187,13 @@ static Status take_query(const Query *q, JsonbMembers *found)
     return give_read(q, text);
 }
 
+/* As regclass and its kin refuse a name. The path's own errors of this class are none of the data. */
+static bool is_bad_name(const Error *err, Status st)
+{
+    return st != ST_OK && st != ST_INSUFFICIENT_PRIVILEGE &&
+           (st == ST_INVALID_SCHEMA_NAME || memcmp(err->sqlstate, "42", 2) == 0);
+}
+
 static Status attempt(Query *q, const PathCall *call)
 {
     const Oid function = q->fx->call->fn->oid;
@@ -195,7 +202,11 @@ static Status attempt(Query *q, const PathCall *call)
     if (function == PROC_JSON_EXISTS) {
         return give_truth(q, found.n > 0);
     }
-    return found.n == 0 ? ST_END : function == PROC_JSON_VALUE ? take_value(q, &found) : take_query(q, &found);
+    if (found.n == 0) {
+        return ST_END;
+    }
+    const Status st = function == PROC_JSON_VALUE ? take_value(q, &found) : take_query(q, &found);
+    return call->is_silent && is_bad_name(q->fx->cx->err, st) ? ST_NOT_FOUND : st;
 }
 
 static Status behave(const Query *q, AstJsonBehaviorKind kind, JsonQueryArg by_default)
