@@ -50,6 +50,10 @@ elif host_machine.cpu_family() == 'aarch64'
   args += '-march=armv8-a+crc'
 endif
 
+if get_option('optimization') == '2' # Calls of libc go without a stub, and the parser's functions may be inlined.
+  args += ['-fno-plt', '-fno-semantic-interposition']
+endif
+
 if sanitized
   args += '-fno-omit-frame-pointer'
   if sanitize.contains('undefined') and not fuzz # tools/fuzz.sh decides whether a fuzzer goes on
