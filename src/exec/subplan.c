@@ -3,7 +3,8 @@
  *
  * Key idea: what a subquery answers depends on its parameters, and those often repeat. So the last parameters are kept with the answer,
  * and it runs again only when they differ; one without parameters runs once in an execution, when a row first needs it.
- * A costly one keeps its earlier answers too (repeat/answers.h). Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
+ * It keeps its earlier answers too (repeat/answers.h), a cheap one only while that pays.
+ * Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
  *
  *   EXISTS, scalar, ARRAY        the answer is a value
  *   ANY, ALL of other rows too   rows are tested against the operands as they come; without parameters they are kept (RowStore)
@@ -35,6 +36,7 @@ struct ExecSubplan {
     Arena strings; /* of last */
     Arena answer_strings;
     Answers earlier;         /* op NULL: none are kept */
+    uint64_t misses, hits;   /* rows whose answer was not among them, or was */
     RowStore *rows;          /* ANY, ALL without parameters: all rows; NULL: not read yet */
     bool read;               /* they are, or stand in `keys` */
     KeySet keys;             /* hashed: rows without NULL */
@@ -48,6 +50,9 @@ typedef struct ExecSubplan ExecSubplan;
 enum {
     STRINGS_BYTES = 1024,
     REMEMBERED_COST = 20, /* of a run, from which looking for an earlier answer costs next to nothing */
+    MISSES_BEFORE_TRIAL = 8, /* a cheaper one keeps its answers after so many runs */
+    MISSES_ON_TRIAL = 1024,  /* and for so many, and MISSES_FOR_HIT more for each answer that is found */
+    MISSES_FOR_HIT = 4,
 };
 
 /* ---- making them ---- */
@@ -79,7 +84,7 @@ static Status open_subplan(Exec *e, ExecSubplan *s, uint32_t number)
     Status st = op_tree(e, p->root, &root);
     if (st == ST_OK) {
         s->root = root;
-        if (p->n_params > 0 && p->n_operands == 0 && !p->varies && p->root->cost.total >= REMEMBERED_COST) {
+        if (p->n_params > 0 && p->n_operands == 0 && !p->varies) {
             answers_init(&s->earlier, root);
         }
         st = op_exprs_open(root, &p->test, e->env->vector_size, &s->test);
@@ -561,10 +566,18 @@ static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector 
     return ST_OK;
 }
 
+/* The estimate of a run may be far too low, so a cheap one is judged by how often its parameters repeat. */
+static bool is_worth_remembering(const ExecSubplan *s)
+{
+    return s->plan->root->cost.total >= REMEMBERED_COST ||
+           (s->misses >= MISSES_BEFORE_TRIAL && s->misses < MISSES_ON_TRIAL + MISSES_FOR_HIT * s->hits);
+}
+
 static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
 {
-    const bool remembers = s->earlier.op != NULL;
+    const bool remembers = s->earlier.op != NULL && is_worth_remembering(s);
     const ExprParam *earlier = remembers ? answers_find(&s->earlier, inputs, s->plan->n_params, row) : NULL;
+    *(earlier != NULL ? &s->hits : &s->misses) += 1;
     if (earlier != NULL) {
         *out = (Answer){.value = earlier->value, .is_null = earlier->is_null};
         return ST_OK;

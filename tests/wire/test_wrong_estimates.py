@@ -121,6 +121,15 @@ def subqueries_become_joins():
     assert [n["Actual Rows"] for n in nodes if n["Node Type"] == "Seq Scan"] == [1, 1], nodes
 
 
+def cheap_subqueries_remember_values_that_repeat():
+    sql = "select id, (select code from item where id = s.{}) from sale s where id <= 3000"
+    assert max(n["Actual Loops"] for n in plan_of(sql.format("shop"))) < 60
+    for column in ("shop", "item"):
+        joined = f"select s.id, code from sale s left join item i on i.id = s.{column} where s.id <= 3000"
+        assert rows_of(digest(sql.format(column))) == rows_of(digest(joined))
+    assert rows_of("select count(distinct (select random() from item where id = s.shop)) from sale s where id <= 300") == [[b"300"]]
+
+
 def look_ups_become_a_hash_join():
     for sql in ("select s.id, note, code from sale s join item i on i.id = s.item and i.kind < s.shop where shop < 9",
                 "select s.id, note, code from sale s left join item i on i.id = s.item and i.kind < 5 and shop > 2 where shop < 9",
@@ -128,6 +137,8 @@ def look_ups_become_a_hash_join():
                 "select id, note from sale s where shop < 9 and not exists (select from item i where i.id = s.item and kind <> shop)",
                 "select i.id, s.id from item i left join sale s on s.item = i.id where kind < 9",
                 "select i.id, total from item i left join (select item, sum(amount) as total from sale group by 1) t on t.item = i.id where kind < 9",
+                "select s.id, code from sale s left join item i on i.id = s.item and kind < (select max(id) from span) / 200 where shop < 9",
+                "select s.id, code from sale s left join (select * from item where kind not in (select id from span where id < 4)) i on i.id = s.item where shop < 9",
                 "select s.id, p.shop from sale s left join parts p on p.id = s.id where s.shop < 9"):
         nodes = changes(HASHED, sql, LOW)
         assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and max(n["Actual Loops"] for n in nodes) < 1500, nodes
@@ -228,6 +239,7 @@ with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
     tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions, first_rows_take_the_right_index,
-            subqueries_become_joins, look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
+            subqueries_become_joins, cheap_subqueries_remember_values_that_repeat,
+            look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work)

@@ -273,8 +273,7 @@ static ExprVisit find_correlated(void *arg, const Expr *e)
     return *found ? EXPR_STOP : e->facts & EXPR_HAS_SUBLINK ? EXPR_DESCEND : EXPR_SKIP;
 }
 
-/* Does it run a subquery for each row? */
-static Status is_late(const Group *g, const Expr *e, bool *out)
+Status join_is_late(const Group *g, const Expr *e, bool *out)
 {
     *out = false;
     return e->facts & EXPR_HAS_SUBLINK ? expr_walk(e, find_correlated, out, g->p->cx->err) : ST_OK;
@@ -300,7 +299,7 @@ static Status distribute(Group *g)
         uint32_t leaf = leaves == 0 ? first_inner(g) : join_first(leaves);
         if (join_is_lone(leaves) && g->v[leaf].kind == LOGICAL_INNER) {
             bool late;
-            TRY(is_late(g, e, &late));
+            TRY(join_is_late(g, e, &late));
             TRY(PUSH(g->p, late ? &g->v[leaf].late : &g->v[leaf].conds, e));
         } else {
             TRY(add_edge(g, e, leaves, 0));

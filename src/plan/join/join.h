@@ -105,6 +105,8 @@ struct JoinTree {
 
 /* The leaves whose columns the expression names. */
 STATUS join_leaves_of(const Group *g, const Expr *e, uint64_t *out);
+/* Does the condition run a subquery for each row? */
+STATUS join_is_late(const Group *g, const Expr *e, bool *out);
 static inline uint64_t join_bit(uint32_t leaf)
 {
     return UINT64_C(1) << leaf;

@@ -132,16 +132,28 @@ static bool reads_past(const Rel *r)
     return r != NULL && (r->kind == LOGICAL_SCAN ? r->l->u.scan.past : reads_past(r->left) || reads_past(r->right));
 }
 
+/* A subquery that runs only once is no obstacle. */
+static Status are_plain(const Group *g, const Exprs *conds, bool *io)
+{
+    for (uint32_t i = 0; i < conds->n && *io; i++) {
+        bool is_late;
+        TRY(join_is_late(g, conds->v[i], &is_late));
+        *io = !is_late && !(conds->v[i]->facts & EXPR_HAS_VOLATILE);
+    }
+    return ST_OK;
+}
+
 /* Is the leaf a table or view with plain conditions, whose own plan can stand in for its look-ups? */
-static bool may_be_read_whole(const Planner *p, const Leaf *leaf)
+static Status may_be_read_whole(const Group *g, const Leaf *leaf, bool *out)
 {
     const Rel *r = leaf->rel;
-    unsigned facts = facts_of_all(&leaf->conds);
+    *out = !join_leaf_restarts(leaf) && g->p->settings->enable_seqscan && !g->p->settings->narrow_reads;
+    TRY(are_plain(g, &leaf->conds, out));
     for (; r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier); r = r->left) {
-        facts |= facts_of_all(&r->conds);
+        TRY(are_plain(g, &r->conds, out));
     }
-    return trial_is_repeatable(r) && !reads_past(r) && !(facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) &&
-           !join_leaf_restarts(leaf) && p->settings->enable_seqscan && !p->settings->narrow_reads;
+    *out = *out && trial_is_repeatable(r) && !reads_past(r);
+    return ST_OK;
 }
 
 /* A hash join computes its keys first. The loop may have kept one that can fail behind another condition. */
@@ -169,8 +181,9 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     const Leaf *looked_up = t->method != JOIN_LOOP ? &g->v[join_first(right)] : NULL;
     PhysicalJoin *j = &loop->u.join;
     JoinKeys keys = {0};
-    if (j->restarts != (looked_up != NULL) || !may_fall_back(g, conds, loop) ||
-        (looked_up != NULL && !may_be_read_whole(g->p, looked_up))) {
+    bool may = j->restarts == (looked_up != NULL) && may_fall_back(g, conds, loop);
+    TRY(may && looked_up != NULL ? may_be_read_whole(g, looked_up, &may) : ST_OK);
+    if (!may) {
         return ST_OK;
     }
     TRY(join_keys(g, conds, left, right, &keys));
