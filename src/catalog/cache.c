@@ -14,6 +14,8 @@
  * K4  refs counts the cache and every holder; an entry found inside an epoch has the cache's reference until the epoch ends.
  * K5  Finding an entry raises the transaction's durability gate as loading it would: by the commits that its own rows came from or were
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
+ * K6  Whoever attaches a partition leaves the table's new list of partitions, so that loading the table need not read a row of each.
+ *     The list has the hash of its table, so every later change of the table drops it. (cache_keep_partitions)
  */
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
@@ -27,7 +29,8 @@
 
 uint64_t cache_hash(const CatKey *k)
 {
-    uint64_t h = mix64((uint64_t)k->kind << 56 ^ (uint64_t)k->database << 32 ^ k->oid);
+    const uint64_t kind = k->kind == ENTRY_PARTITIONS ? ENTRY_RELATION : k->kind; /* K6 */
+    uint64_t h = mix64(kind << 56 ^ (uint64_t)k->database << 32 ^ k->oid);
     for (size_t i = 0; i < k->name.len; i += 8) {
         uint64_t w = 0;
         memcpy(&w, k->name.p + i, k->name.len - i < 8 ? k->name.len - i : 8);
@@ -84,6 +87,7 @@ void cache_release(CatEntry *e)
     if (e->rel.sequence != NULL) {
         sequence_close(e->rel.sequence->state);
     }
+    cache_release(e->partitions);
     arena_done(&e->arena);
     mem_free(e->catalog->budget, e, e->bytes);
 }
@@ -122,7 +126,8 @@ static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
     CatEntry *e;
     while ((e = atomic_load_explicit(at, memory_order_relaxed)) != NULL) {
         CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
-        if (oldest ? next == NULL : e->hash == hash || (hash == HASH_OF_ALL && e->kind == ENTRY_RELATION)) {
+        const bool is_of_relation = e->kind == ENTRY_RELATION || e->kind == ENTRY_PARTITIONS;
+        if (oldest ? next == NULL : e->hash == hash || (hash == HASH_OF_ALL && is_of_relation)) {
             atomic_store_explicit(at, next, memory_order_release);
             e->node.next = out;
             out = &e->node;
@@ -202,7 +207,7 @@ void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
                 atomic_load_explicit(&b->blocked, memory_order_relaxed) == 0;
     for (CatEntry *i = atomic_load_explicit(&b->head, memory_order_relaxed); keep && i != NULL;
          i = atomic_load_explicit(&i->next, memory_order_relaxed)) {
-        keep = i->hash != e->hash; /* somebody was faster */
+        keep = i->hash != e->hash || i->kind != e->kind; /* somebody was faster */
     }
     if (keep) {
         old = chain_length(b) >= CACHE_CHAIN_MAX ? unlink_entries(b, 0, true) : NULL;
@@ -295,12 +300,31 @@ void cache_done(Catalog *c)
 
 /* ---- what a transaction sees ---- */
 
-static STATUS changed_hash(Ctx *cx, CatView *v, uint64_t hash)
+/* Where CatView.local has the partitions of the table with this hash. */
+static uint64_t place_of_partitions(uint64_t hash)
+{
+    return hash ^ 1;
+}
+
+static void forget_local(CatView *v, uint64_t place)
 {
     uint64_t old;
-    if (u64map_remove(&v->local, hash, &old)) {
+    if (u64map_remove(&v->local, place, &old)) {
         cache_release((CatEntry *)(uintptr_t)old);
     }
+}
+
+static bool has_changed(const CatView *v, uint8_t kind, uint64_t hash)
+{
+    uint64_t ignored;
+    return u64map_get(&v->changed, hash, &ignored) ||
+           (kind == ENTRY_RELATION && v->changed.count > 0 && u64map_get(&v->changed, HASH_OF_ALL, &ignored));
+}
+
+static STATUS changed_hash(Ctx *cx, CatView *v, uint64_t hash)
+{
+    forget_local(v, hash);
+    forget_local(v, hash != HASH_OF_ALL ? place_of_partitions(hash) : hash);
     return u64map_put(&v->changed, hash, 1) ? ST_OK : ctx_nomem(cx, sizeof hash);
 }
 
@@ -351,6 +375,7 @@ static STATUS load_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
     if (e == NULL) {
         return ctx_nomem(cx, sizeof *e);
     }
+    e->local_seq = cache_seq(v->catalog, e->hash);
     Lsn earlier = txn_take_gate(v->txn);
     Status st = load(cx, v, e);
     e->gate = txn_gate(v->txn);
@@ -393,9 +418,8 @@ static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, C
 
 STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
 {
-    uint64_t hash = cache_hash(k), seq, ignored;
-    if (u64map_get(&v->changed, hash, &ignored) ||
-        (k->kind == ENTRY_RELATION && v->changed.count > 0 && u64map_get(&v->changed, HASH_OF_ALL, &ignored))) {
+    uint64_t hash = cache_hash(k), seq;
+    if (has_changed(v, k->kind, hash)) {
         return local_entry(cx, v, k, hash, load, out_entry);
     }
     *out_entry = cache_get(v->catalog, k, hash, &seq);
@@ -410,4 +434,54 @@ STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry *
         cache_put(v->catalog, *out_entry, seq);
     }
     return st;
+}
+
+/* ---- lists of partitions (K6) ---- */
+
+/* The bucket's number must not have moved since the loader's snapshot, or the list might not belong to its other rows. */
+CatEntry *cache_get_partitions(CatView *v, const CatEntry *loading)
+{
+    const CatKey k = {.kind = ENTRY_PARTITIONS, .database = loading->database, .oid = loading->oid};
+    const uint64_t hash = loading->hash;
+    uint64_t seq, at;
+    if (!has_changed(v, ENTRY_RELATION, hash)) {
+        CatEntry *e = cache_get(v->catalog, &k, hash, &seq);
+        if (e != NULL && cache_unchanged(v->catalog, hash, loading->local_seq)) {
+            txn_raise_gate(v->txn, e->gate); /* K5 */
+            return e;
+        }
+        cache_release(e);
+        return NULL;
+    }
+    CatEntry *own = u64map_get(&v->local, place_of_partitions(hash), &at) ? (CatEntry *)(uintptr_t)at : NULL;
+    /* acquire, and first: as in local_entry. */
+    const bool blocked = atomic_load_explicit(&bucket_of(v->catalog, hash)->blocked, memory_order_acquire) != 0;
+    if (own == NULL || !entry_is(own, &k, hash) || blocked || !cache_unchanged(v->catalog, hash, own->local_seq)) {
+        return NULL;
+    }
+    atomic_fetch_add_explicit(&own->refs, 1, memory_order_relaxed); /* the view has one */
+    return own;
+}
+
+void cache_keep_partitions(CatView *v, CatEntry *e)
+{
+    ASSERT(e->kind == ENTRY_PARTITIONS && has_changed(v, ENTRY_RELATION, e->hash));
+    forget_local(v, place_of_partitions(e->hash));
+    if (!u64map_put(&v->local, place_of_partitions(e->hash), (uintptr_t)e)) {
+        cache_release(e);
+    }
+}
+
+/* The commit has moved the bucket's number twice for the table. If it has moved further, another change may have come in. */
+void cache_share_partitions(CatView *v, Lsn gate)
+{
+    size_t cursor = 0;
+    uint64_t place, at;
+    while (u64map_next(&v->local, &cursor, &place, &at)) {
+        CatEntry *e = (CatEntry *)(uintptr_t)at;
+        if (e->kind == ENTRY_PARTITIONS) {
+            e->gate = gate;
+            cache_put(v->catalog, e, e->local_seq + 2);
+        }
+    }
 }

@@ -50,6 +50,7 @@ typedef enum CatEntryKind {
     ENTRY_NAME = 2,
     ENTRY_ENUM = 3,
     ENTRY_SEARCH = 4, /* objects/search.c: all of a database */
+    ENTRY_PARTITIONS = 5, /* rel.partitioning without its key, and rel.children (K6 in cache.c) */
     ENTRY_OBJECT = 8,
     ENTRY_OBJECT_NAME = 16,
     ENTRY_USER_ROWS = 32 /* routine.c: by the catalog's OID and a name */
@@ -72,13 +73,14 @@ struct CatEntry {
     uint8_t kind;
     Oid database;
     Oid oid;
-    uint64_t local_seq; /* of an entry in CatView.local: its bucket's number before it was loaded */
+    uint64_t local_seq; /* its bucket's number before it was loaded */
     Lsn gate;           /* the newest commit that loading it met (K5) */
     size_t bytes;       /* of this allocation */
     Oid found;          /* ENTRY_NAME: the relation's OID, 0 = there is none */
     CatObject object;   /* ENTRY_OBJECT...: its oid is 0 when there is none */
     Arena arena;        /* ENTRY_RELATION, ENTRY_ENUM: all that rel and labels point to */
     CatRelation rel;
+    CatEntry *partitions; /* the ENTRY_PARTITIONS that rel points into, held; NULL = none */
     EnumLabels labels; /* ENTRY_ENUM */
     CatRowSet rows;    /* ENTRY_USER_ROWS */
     const struct TsLookup *search; /* ENTRY_SEARCH */
@@ -156,6 +158,12 @@ void cache_release(CatEntry *e);
 void cache_block(Catalog *c, uint64_t hash);
 void cache_unblock(Catalog *c, uint64_t hash);
 void cache_forget_relations(Catalog *c);
+/* A reference to the partitions of a relation that is being loaded; NULL: they have to be read from their rows. */
+CatEntry *cache_get_partitions(CatView *v, const CatEntry *loading);
+/* Takes over an entry with the partitions that the transaction has just given a table. It may be dropped at any time. */
+void cache_keep_partitions(CatView *v, CatEntry *e);
+/* After the commit that ends at `gate`, and after its keys are unblocked. */
+void cache_share_partitions(CatView *v, Lsn gate);
 void cache_init(Catalog *c);
 void cache_done(Catalog *c);
 /* Notes that this view's transaction changes what the key names. */
@@ -266,6 +274,14 @@ STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t 
 
 /* Parents, children and partitions of a table whose other parts are loaded; nothing for other relations. */
 STATUS inheritance_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel, const HeapValue *class_row);
+/* The partition that a table has just become, in `a`. */
+struct CatPartitioning;
+struct Partition;
+STATUS partition_load(Ctx *cx, CatView *v, Arena *a, const struct CatPartitioning *p, Oid table, struct Partition *out);
+/* Negative, 0 or positive, by H2 in partition.h. */
+int partition_order(const struct Partition *x, const struct Partition *y);
+/* Fills an ENTRY_PARTITIONS with those of `before`, and with the table that has just been attached. */
+STATUS partitions_extend(Ctx *cx, CatView *v, const struct CatPartitioning *before, Oid table, CatEntry *out);
 /* Deletes the links and the partition key of a table or index that is dropped. */
 STATUS inheritance_forget(Ctx *cx, CatView *v, Oid relation);
 

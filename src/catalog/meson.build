@@ -40,6 +40,7 @@ catalog_sources = files(
   'partition/bound.c',
   'partition/change.c',
   'partition/constraint.c',
+  'partition/extend.c',
   'partition/load.c',
   'partition/search.c',
   'rights/policy.c',

@@ -22,6 +22,7 @@ typedef struct Load {
     Arena *arena; /* the entry's: what lives */
     CatRelation *rel;
     StorageRow storage;
+    bool has_children;                   /* or has had */
     bool uncompressed[HEAP_COLUMNS_MAX]; /* by attnum - 1: STORAGE is PLAIN or EXTERNAL */
 } Load;
 
@@ -443,13 +444,40 @@ static STATUS is_partitions_copy(Load *l, const HeapValue *row, bool *out)
     return st;
 }
 
+/* At least all that depends on the table's columns. Each child depends on the table as a whole, and those are not read. */
+static STATUS find_column_dependents(Load *l, CatDependency **out, uint32_t *out_n)
+{
+    if (!l->has_children) {
+        return catalog_dependents(l->cx, l->v, (CatAddress){OID_CLASS_CLASS, l->rel->oid, 0}, out, out_n);
+    }
+    CatDependency **some = ARENA_ARRAY(l->cx->arena, CatDependency *, l->rel->n_columns + 1u);
+    uint32_t *counts = ARENA_ARRAY(l->cx->arena, uint32_t, l->rel->n_columns + 1u), n = 0;
+    if (some == NULL || counts == NULL) {
+        return ctx_nomem(l->cx, l->rel->n_columns * sizeof *some);
+    }
+    for (int32_t i = 0; i < l->rel->n_columns; i++) {
+        TRY(catalog_dependents(l->cx, l->v, (CatAddress){OID_CLASS_CLASS, l->rel->oid, i + 1}, &some[i], &counts[i]));
+        n += counts[i];
+    }
+    CatDependency *all = ARENA_ARRAY(l->cx->arena, CatDependency, n + 1u);
+    if (all == NULL) {
+        return ctx_nomem(l->cx, n * sizeof *all);
+    }
+    for (uint32_t i = 0, at = 0; i < l->rel->n_columns; at += counts[i++]) {
+        memcpy(all + at, some[i], counts[i] * sizeof *all);
+    }
+    *out = all;
+    *out_n = n;
+    return ST_OK;
+}
+
 /* Foreign keys depend on the columns that they reference, so pg_depend leads to them. */
 static STATUS load_references(Load *l)
 {
     CatDependency *d;
     uint32_t n;
     CatRelation *rel = l->rel;
-    Status st = catalog_dependents(l->cx, l->v, (CatAddress){OID_CLASS_CLASS, rel->oid, 0}, &d, &n);
+    Status st = find_column_dependents(l, &d, &n);
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         CatRow row;
         HeapValue key = cat_oid(d[i].object.oid);
@@ -621,6 +649,7 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     if (rel->kind == 'v') {
         load_view_options(rel, &r[pg_class_reloptions]);
     }
+    l.has_children = r[pg_class_relhassubclass].u8 != 0;
     rel->has_acl = r[pg_class_relacl].state == HEAP_PRESENT;
     /* relaxed: only that two loads differ matters. */
     rel->version = atomic_fetch_add_explicit(&v->catalog->version, 1, memory_order_relaxed) + 1;

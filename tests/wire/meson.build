@@ -38,6 +38,7 @@ wire_scripts = [
   'test_large_objects',
   'test_locales',
   'test_locks',
+  'test_partitions',
   'test_log',
   'test_logical',
   'test_login',

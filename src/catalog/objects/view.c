@@ -298,6 +298,9 @@ STATUS catalog_commit(Ctx *cx, CatView *v, Lsn *out_gate)
     Status st = txn_commit(cx, v->txn, out_gate);
     SYNC_POINT("catalog.committed");
     each_changed(v, cache_unblock);
+    if (st == ST_OK && UNLIKELY(v->changed.count > 0)) {
+        cache_share_partitions(v, *out_gate);
+    }
     if (st == ST_OK) {
         view_ended(v);
     }

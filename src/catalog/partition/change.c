@@ -122,7 +122,7 @@ Status catalog_add_parent(Ctx *cx, CatView *v, Oid child, Oid parent)
     return add_link(cx, v, child, parent, 'n');
 }
 
-Status catalog_attach_partition(Ctx *cx, CatView *v, const CatRelation *parent, Oid child, const PartitionBound *bound)
+static Status attach(Ctx *cx, CatView *v, const CatRelation *parent, Oid child, const PartitionBound *bound)
 {
     StrBuf text;
     strbuf_init(&text, cx->budget);
@@ -135,6 +135,28 @@ Status catalog_attach_partition(Ctx *cx, CatView *v, const CatRelation *parent, 
         TRY(set_in_key(cx, v, parent->oid, pg_partitioned_table_partdefid, cat_oid(child)));
     }
     return add_link(cx, v, child, parent->oid, 'a');
+}
+
+/* The parent is looked up again, since its partitions must be those of now, and of no earlier than the entry's number. */
+Status catalog_attach_partition(Ctx *cx, CatView *v, const CatRelation *parent, Oid child, const PartitionBound *bound)
+{
+    CatRelation *before = NULL;
+    CatEntry *after =
+        cache_entry_new(v->catalog, &(CatKey){.kind = ENTRY_PARTITIONS, .database = v->database, .oid = parent->oid});
+    if (after == NULL) {
+        return ctx_nomem(cx, sizeof *after);
+    }
+    after->local_seq = cache_seq(v->catalog, after->hash);
+    Status st = catalog_relation(cx, v, parent->oid, &before);
+    st = st == ST_OK ? attach(cx, v, parent, child, bound) : st;
+    st = st == ST_OK ? partitions_extend(cx, v, before->partitioning, child, after) : st;
+    catalog_release(before);
+    if (st != ST_OK) {
+        cache_release(after);
+        return st;
+    }
+    cache_keep_partitions(v, after);
+    return ST_OK;
 }
 
 Status catalog_begin_detach(Ctx *cx, CatView *v, Oid child, Oid parent)

@@ -87,26 +87,25 @@ static Status load_keys(Ctx *cx, Arena *a, const CatPartitioning *p, Partition *
     return part->lower.p != NULL ? ST_OK : ctx_nomem(cx, part->lower.len);
 }
 
-static Status load_partition(Ctx *cx, CatView *v, Arena *a, CatPartitioning *p, const HeapValue *link)
+/* out->oid stays 0 if the bound was lost in a repair. */
+Status partition_load(Ctx *cx, CatView *v, Arena *a, const CatPartitioning *p, Oid table, Partition *out)
 {
     CatRow row;
+    const HeapValue oid = cat_oid(table);
     const ArenaMark mark = arena_mark(cx->arena);
-    TRY(cat_find_one(cx, v, pg_class_oid_index, &link[pg_inherits_inhrelid], 1, &row));
-    if (row.values != NULL && row.values[pg_class_relpartbound].state != HEAP_NULL) { /* otherwise lost in a repair */
-        Partition *part = &p->partitions[p->n_partitions++];
-        part->oid = cat_get_oid(&link[pg_inherits_inhrelid]);
-        part->detaching = link[pg_inherits_inhdetachpending].u8 != 0;
-        TRY(partition_bound_decode(cx, a, p, cat_get_str(&row.values[pg_class_relpartbound]), &part->bound));
-        TRY(load_keys(cx, a, p, part));
+    *out = (Partition){0};
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &oid, 1, &row));
+    if (row.values != NULL && row.values[pg_class_relpartbound].state != HEAP_NULL) {
+        out->oid = table;
+        TRY(partition_bound_decode(cx, a, p, cat_get_str(&row.values[pg_class_relpartbound]), &out->bound));
+        TRY(load_keys(cx, a, p, out));
     }
     arena_rewind(cx->arena, mark);
     return ST_OK;
 }
 
-static int by_bound(const void *left, const void *right, void *arg)
+int partition_order(const Partition *x, const Partition *y)
 {
-    const Partition *x = left, *y = right;
-    (void)arg;
     if (x->bound.strategy != y->bound.strategy) {
         return x->bound.strategy == PARTITION_DEFAULT ? 1 : -1;
     }
@@ -117,6 +116,12 @@ static int by_bound(const void *left, const void *right, void *arg)
     }
     return x->lower.p == NULL || y->lower.p == NULL ? (x->lower.p == NULL) - (y->lower.p == NULL)
                                                     : str_cmp(x->lower, y->lower);
+}
+
+static int by_bound(const void *left, const void *right, void *arg)
+{
+    (void)arg;
+    return partition_order(left, right);
 }
 
 static int by_key(const void *left, const void *right, void *arg)
@@ -159,7 +164,11 @@ static Status load_partitioning(Ctx *cx, CatView *v, Arena *a, CatRelation *rel,
     *p = (CatPartitioning){.partitions = partitions, .fallback = PARTITION_NONE, .takes_null = PARTITION_NONE};
     TRY(load_key(cx, v, a, rel, p));
     for (uint32_t i = 0; i < links->n; i++) {
-        TRY(load_partition(cx, v, a, p, links->rows[i].values));
+        const HeapValue *link = links->rows[i].values;
+        Partition *part = &partitions[p->n_partitions];
+        TRY(partition_load(cx, v, a, p, cat_get_oid(&link[pg_inherits_inhrelid]), part));
+        part->detaching = link[pg_inherits_inhdetachpending].u8 != 0;
+        p->n_partitions += part->oid != 0;
     }
     TRY(sort_array(cx, partitions, p->n_partitions, sizeof *partitions, by_bound, NULL));
     p->n_bounded = p->n_partitions;
@@ -171,6 +180,19 @@ static Status load_partitioning(Ctx *cx, CatView *v, Arena *a, CatRelation *rel,
     }
     rel->partitioning = p;
     return p->strategy == PARTITION_LIST ? load_listed(cx, a, p) : ST_OK;
+}
+
+static Status adopt_partitions(Ctx *cx, CatView *v, Arena *a, CatRelation *rel, const CatRelation *known)
+{
+    CatPartitioning *p = arena_copy(a, known->partitioning, sizeof *p);
+    if (p == NULL) {
+        return ctx_nomem(cx, sizeof *p);
+    }
+    TRY(load_key(cx, v, a, rel, p));
+    rel->children = known->children;
+    rel->n_children = known->n_children;
+    rel->partitioning = p;
+    return ST_OK;
 }
 
 /* ---- parents and children ---- */
@@ -186,6 +208,10 @@ static Status load_children(Ctx *cx, CatView *v, Arena *a, CatRelation *rel, boo
 {
     CatRowSet links;
     const HeapValue oid = cat_oid(rel->oid);
+    rel->entry->partitions = partitioned ? cache_get_partitions(v, rel->entry) : NULL;
+    if (rel->entry->partitions != NULL) {
+        return adopt_partitions(cx, v, a, rel, &rel->entry->partitions->rel);
+    }
     TRY(cat_find(cx, v, pg_inherits_parent_index, &oid, 1, &links));
     rel->children = ARENA_ARRAY(a, Oid, links.n);
     if (rel->children == NULL) {

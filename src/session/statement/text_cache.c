@@ -6,18 +6,23 @@
  * arithmetic in conditions, values of INSERT and UPDATE. All others are pinned: a later text must have the same there. So it skips parser,
  * binder and planner, and what remains is what a prepared statement costs.
  *
+ * BETWEEN and IN are planned better with constants. They get parameters only once their literals have differed, in a statement on
+ * nothing but one table with descendants: planning that again would cost in proportion to the descendants.
+ *
  * Pinned literals were read when the plan was made: whatever changes their meaning empties the cache (source_cache_clear), and those
  * that mean the time of reading are never kept.
  */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "bind/hierarchy.h"
 #include "os/thread.h"
 #include "parse/catalog_path.h"
 #include "parse/parse.h"
 #include "session/core.h"
 
 enum { TEXT_BYTES_MAX = 8192, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
+enum { LIST_ITEMS_MAX = 16 }; /* a longer list needs the hash table that only constants get */
 
 typedef bool NodeTest(const AstNode *node);
 
@@ -48,6 +53,7 @@ static bool is_parameter(const AstNode *node)
 typedef struct Lift {
     Session *s;
     Source *source;
+    bool takes_lists; /* BETWEEN and IN */
     Oid types[GAPS_MAX];
 } Lift;
 
@@ -68,13 +74,22 @@ static uint32_t gap_at(const Source *source, uint32_t location)
                : UINT32_MAX;
 }
 
+/* UINT32_MAX unless the node is a literal that can become a parameter. */
+static uint32_t gap_to_lift(const Source *source, const AstNode *node)
+{
+    const AstConst *c = (const AstConst *)node;
+    const bool suits = node->tag == AST_CONST && (c->kind == AST_CONST_INT || c->kind == AST_CONST_STRING);
+    const uint32_t at = suits && node->location >= 0 ? gap_at(source, (uint32_t)node->location) : UINT32_MAX;
+    return at != UINT32_MAX && source->gap_params[at] == 0 ? at : UINT32_MAX;
+}
+
 static Status lift_const(Lift *l, AstNode **io)
 {
     const AstConst *c = (const AstConst *)*io;
     Source *source = l->source;
-    uint32_t at = c->node.location >= 0 ? gap_at(source, (uint32_t)c->node.location) : UINT32_MAX;
+    const uint32_t at = gap_to_lift(source, *io);
     bool is_int = c->kind == AST_CONST_INT;
-    if (at == UINT32_MAX || !(is_int || c->kind == AST_CONST_STRING) || source->gap_params[at] != 0) {
+    if (at == UINT32_MAX) {
         return ST_OK;
     }
     AstParamRef *p = ARENA_NEW(&source->arena, AstParamRef);
@@ -107,13 +122,30 @@ static Status lift_operand(Lift *l, AstNode **io, bool compares)
     return lift_condition(l, io);
 }
 
+/* The values of a BETWEEN or a short IN that tests a column; NULL: it is something else. */
+static AstList *list_of(const AstNode *node)
+{
+    const AstOpExpr *op = (const AstOpExpr *)node;
+    if (node == NULL || node->tag != AST_OP_EXPR || (op->kind != AST_OP_IN && op->kind != AST_OP_BETWEEN) ||
+        !is_column(op->left)) {
+        return NULL;
+    }
+    AstList *items = &AST_CAST(op->right, NodeList, NODE_LIST)->items;
+    return items->count <= LIST_ITEMS_MAX ? items : NULL;
+}
+
 /* Logic, comparisons and arithmetic; everything else stays as it is written. */
 static Status lift_condition(Lift *l, AstNode **io)
 {
     static const char *const comparisons[] = {"=", "<>", "<", ">", "<=", ">=", NULL}, *const arithmetic[] = {"+", "-",
                                                                                                              "*", NULL};
     AstNode *node = *io;
-    if (node != NULL && node->tag == AST_BOOL_EXPR) {
+    AstList *list = l->takes_lists ? list_of(node) : NULL;
+    if (list != NULL) {
+        for (uint32_t i = 0; i < list->count; i++) {
+            TRY(lift_operand(l, &list->items[i], true));
+        }
+    } else if (node != NULL && node->tag == AST_BOOL_EXPR) {
         AstBoolExpr *b = (AstBoolExpr *)node;
         for (uint32_t i = 0; i < b->args.count; i++) {
             TRY(lift_condition(l, &b->args.items[i]));
@@ -162,6 +194,36 @@ static Status lift(Lift *l, AstNode *tree)
     case AST_UPDATE_STMT: return lift_update(l, (AstUpdateStmt *)tree);
     case AST_INSERT_STMT: return lift_insert(l, (const AstInsertStmt *)tree);
     default: return ST_OK;
+    }
+}
+
+/* Would takes_lists turn a further literal of the condition into a parameter? */
+static bool has_pinned_list(const Source *source, const AstNode *node)
+{
+    const AstList *list = list_of(node);
+    const AstList *args = node != NULL && node->tag == AST_BOOL_EXPR ? &((const AstBoolExpr *)node)->args : NULL;
+    bool has = false;
+    for (uint32_t i = 0; list != NULL && i < list->count && !has; i++) {
+        has = gap_to_lift(source, list->items[i]) != UINT32_MAX;
+    }
+    for (uint32_t i = 0; args != NULL && i < args->count && !has; i++) {
+        has = has_pinned_list(source, args->items[i]);
+    }
+    return has;
+}
+
+static bool gains_by_lists(const Source *source)
+{
+    const Statement *st = &source->statements[0];
+    const LogicalStatement *l = st->plan != NULL ? st->plan->logical : NULL;
+    if (l == NULL || l->hierarchies == NULL || l->hierarchies->n_members != l->n_relations) {
+        return false;
+    }
+    switch (st->tree->tag) {
+    case AST_SELECT_STMT: return has_pinned_list(source, ((const AstSelectStmt *)st->tree)->where);
+    case AST_DELETE_STMT: return has_pinned_list(source, ((const AstDeleteStmt *)st->tree)->where);
+    case AST_UPDATE_STMT: return has_pinned_list(source, ((const AstUpdateStmt *)st->tree)->where);
+    default: return false;
     }
 }
 
@@ -268,9 +330,9 @@ static bool fits(const Source *source, Str text, const ScanGap *gaps, uint32_t n
 }
 
 /* Makes a source that has just been parsed one to be kept. *out_useful false: nothing to gain or nothing that may be kept. */
-static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t n, bool *out_useful)
+static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t n, bool takes_lists, bool *out_useful)
 {
-    Lift l = {.s = s, .source = source};
+    Lift l = {.s = s, .source = source, .takes_lists = takes_lists};
     AstNode *tree = source->n == 1 ? source->statements[0].tree : NULL;
     *out_useful =
         tree != NULL && (tree_is_planned(tree) || tree->tag == AST_TRANSACTION_STMT) && !tree_has(tree, is_parameter);
@@ -291,12 +353,13 @@ static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t 
     return st->given == NULL ? ctx_nomem(&s->cx, sizeof l.types) : ST_OK;
 }
 
+/* A source that the slot has already is replaced by one whose lists are parameters. */
 static Status second_time(Session *s, struct CachedText *slot, Str text, const ScanGap *gaps, uint32_t n, Source **out)
 {
     Source *source;
     bool useful;
     TRY(source_new(s, text, &source));
-    Status st = prepare(s, source, gaps, n, &useful);
+    Status st = prepare(s, source, gaps, n, slot->source != NULL, &useful);
     if (st == ST_OK && source->n_params > 0) {
         st = take_values(s, source, text, gaps);
     }
@@ -304,6 +367,7 @@ static Status second_time(Session *s, struct CachedText *slot, Str text, const S
         source_release(s, source);
         return st;
     }
+    source_release(s, slot->source);
     slot->useless = !useful;
     slot->source = useful ? source_hold(source) : NULL;
     *out = source;
@@ -372,7 +436,8 @@ Status source_cached(Session *s, Str text, Source **out)
         return slot->useless ? source_new(s, text, out) : second_time(s, slot, text, gaps, print.gap_count, out);
     }
     if (!fits(slot->source, text, gaps, print.gap_count)) {
-        return source_new(s, text, out);
+        return gains_by_lists(slot->source) ? second_time(s, slot, text, gaps, print.gap_count, out)
+                                            : source_new(s, text, out);
     }
     if (slot->source->n_params > 0) {
         TRY(take_values(s, slot->source, text, gaps));

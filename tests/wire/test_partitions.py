@@ -1,0 +1,99 @@
+"""Many partitions: what a new one and a short statement cost, and that the lists kept for that stay right.
+
+    tests/wire/test_partitions.py PROGRAM
+"""
+import pathlib
+import random
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+WORD = "a text that is too long to be inline "
+
+
+def answer(c, sql):
+    try:
+        return c.query(sql)[-1].rows
+    except PgError as e:
+        return e.sqlstate
+
+
+def number(c, sql):
+    return int(c.query(sql)[-1].rows[0][0])
+
+
+def a_new_partition_does_not_read_its_siblings():
+    def pages_for(first, end):
+        for k in range(first, end):
+            a.query(f"select pg_stat_statements_reset(); create table many{k} partition of many for values from ({k}0) to ({k + 1}0)")
+            yield number(a, "select shared_blks_hit from pg_stat_statements where query like 'create table many%'")
+    a.query("create table many (k int primary key, v text) partition by range (k)")
+    early = min(pages_for(1, 6))
+    a.query("begin")
+    in_one_transaction = min(list(pages_for(6, 120))[-5:])
+    a.query("commit")
+    late = min(pages_for(120, 125))
+    assert early > 0 and max(in_one_transaction, late) < early + 120, (early, in_one_transaction, late)
+
+
+def between_and_in_keep_their_plan():
+    a.query("insert into many select k, 'v' || k from generate_series(10, 1249) k; create table plain as table many")
+    for test in ("k between {0} and {0}5", "k in ({0}, 77, '{0}0')", "k not in ({0}, -5) and k between 30 and 50", "v in ('v{0}', 'x')"):
+        a.query("select pg_stat_statements_reset()")
+        for k in (*range(11, 120, 9), -3):
+            sql = "select sum(k) from {} where " + test.format(k)
+            assert answer(a, sql.format("many")) == answer(a, sql.format("plain")), sql
+        assert 0 < number(a, "select sum(plans) from pg_stat_statements where query like '%from many%'") <= 5, test
+    for k in ("1", "2", "3", "4", "x", "5", "99999999999", "15"):
+        sql = "delete from {} where k in ('" + k + "', 20) returning v"
+        assert answer(a, sql.format("many")) == answer(a, sql.format("plain")), sql
+
+
+def rows_find_their_partitions_whatever_was_attached_or_undone():
+    kinds = {"list (t)": lambda k: f"in ('{WORD}{k}', {'null' if k == 7 else repr(str(99 - k))})",
+             "range (t, k)": lambda k: f"from ('{WORD}{k}', minvalue) to ('{WORD}{k}', 100)"}
+    rng = random.Random(35)
+    for n, (key, bound) in enumerate(kinds.items()):
+        a.query(f"create table t{n} (t text, k int) partition by {key}")
+        present, order = set(), [*rng.sample(range(12), 12)]
+        for step, k in enumerate(order):
+            c = (a, b)[step % 2]
+            c.query(f"begin; savepoint s; create table gone partition of t{n} for values {bound(k)}; table t{n}; rollback to s")
+            c.query(f"create table t{n}_{k} (like t{n}); alter table t{n} attach partition t{n}_{k} for values {bound(k)}")
+            present.add(k)
+            if step == 4:
+                c.query(f"create table t{n}_rest partition of t{n} default")
+            if step in (6, 9):
+                c.query(f"drop table t{n}_{order[step - 3]}" if step == 6 else f"alter table t{n} detach partition t{n}_{k}")
+                present.remove(order[step - 3] if step == 6 else k)
+            c.query("prepare transaction 'x'" if step == 10 else "commit")
+            if step == 10:
+                c.query("commit prepared 'x'")
+            for i in range(12):
+                table = f"t{n}_{i}" if i in present else f"t{n}_rest" if step >= 4 else None
+                for value in [f"'{WORD}{i}'"] + (["null" if i == 7 else f"'{99 - i}'"] if n == 0 else []):
+                    b.query("begin")
+                    got = answer(b, f"insert into t{n} values ({value}, 1) returning tableoid::regclass")
+                    b.query("rollback")
+                    assert got == ([[table.encode()]] if table else "23514"), (key, step, value, got)
+        assert answer(a, f"create table again partition of t{n} for values {bound(order[0])}") == "42P17"
+
+
+def a_table_with_children_knows_who_references_it():
+    a.query("create table pair (x int, y int, primary key (y, x)) partition by hash (y);"
+            "create table pair1 partition of pair for values with (modulus 2, remainder 1);"
+            "create table child (x int, y int, foreign key (y, x) references pair on delete cascade);"
+            "create table pair0 partition of pair for values with (modulus 2, remainder 0);"
+            "insert into pair select k, k from generate_series(1, 9) k; insert into child table pair; delete from pair where x > 2")
+    assert number(b, "select count(*) from child") == 2 and answer(b, "truncate pair") == "0A000"
+
+
+with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set", "pg_stat_statements.track_planning=on") as s:
+    a, b = s.connect(), s.connect()
+    a.query("create extension if not exists pg_stat_statements")
+    tap.run(a_new_partition_does_not_read_its_siblings, between_and_in_keep_their_plan,
+            rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it)
