@@ -82,7 +82,7 @@ static uint32_t next_chunk_size(const OutQueue *q, size_t wanted)
 }
 
 /* A new tail, for `wanted` bytes or a part of them. Inlined, it would make each message save registers. */
-static MUST_CHECK __attribute__((noinline)) __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t wanted)
+static MUST_CHECK __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t wanted)
 {
     uint32_t size = next_chunk_size(q, wanted);
     const bool greedy = q->held_bytes > BUDGET_MODEST_BYTES && budget_room(q->budget) < size;
