@@ -34,15 +34,52 @@ void sessions_done(Engine *e)
     mutex_done(&e->sessions_mutex);
 }
 
-/* A node's pids are shared out: the lower half to home, and the upper half in 16 ranges to the further groups, by their ids. */
+/* ---- pids ---- */
+
+/* The lower half of a node's pids is home's. All further groups draw from the upper half, through one counter. */
+enum { HALF_PIDS = 1 << (PID_SERIAL_BITS - 1), PIDS_PER_WORD = 64 };
+
+/* Of the process, because a node has an engine for each group. A bit is set while a session has that pid. */
+static struct {
+    _Atomic uint32_t n_drawn;
+    _Atomic uint64_t listed[HALF_PIDS / PIDS_PER_WORD];
+} group_pids;
+
+static bool is_further_group(const Engine *e)
+{
+    return e->links != NULL && e->links->here != GROUP_HOME;
+}
+
+static void mark_group_pid(int32_t pid, bool is_listed)
+{
+    const uint32_t serial = (uint32_t)pid % HALF_PIDS;
+    const uint64_t bit = UINT64_C(1) << serial % PIDS_PER_WORD;
+    if (is_listed) {
+        atomic_fetch_or(&group_pids.listed[serial / PIDS_PER_WORD], bit);
+    } else {
+        atomic_fetch_and(&group_pids.listed[serial / PIDS_PER_WORD], ~bit);
+    }
+}
+
+/* A process has far fewer sessions than numbers. */
+static int32_t draw_group_serial(void)
+{
+    for (;;) {
+        const uint32_t serial = atomic_fetch_add(&group_pids.n_drawn, 1) % HALF_PIDS;
+        if ((atomic_load(&group_pids.listed[serial / PIDS_PER_WORD]) >> serial % PIDS_PER_WORD & 1) == 0) {
+            return (int32_t)serial;
+        }
+    }
+}
+
 int32_t engine_new_pid(Engine *e)
 {
-    enum { HOME_PIDS = 1 << (PID_SERIAL_BITS - 1), GROUP_RANGES = 16, GROUP_PIDS = HOME_PIDS / GROUP_RANGES };
     uint64_t taken;
-    const GroupId group = e->links != NULL ? e->links->here : GROUP_HOME;
-    const int32_t base = (e->cluster != NULL ? pid_base_of_node(e->cluster->node_id) : 0) +
-                         (group != GROUP_HOME ? HOME_PIDS + (int32_t)(group % GROUP_RANGES) * GROUP_PIDS : 0);
-    const int32_t last = group != GROUP_HOME ? base + (GROUP_PIDS - 1) : e->cluster != NULL ? base + (HOME_PIDS - 1) : INT32_MAX;
+    const int32_t base = e->cluster != NULL ? pid_base_of_node(e->cluster->node_id) : 0;
+    if (is_further_group(e)) {
+        return base + HALF_PIDS + draw_group_serial();
+    }
+    const int32_t last = e->cluster != NULL || e->links != NULL ? base + (HALF_PIDS - 1) : INT32_MAX;
     mutex_lock(&e->sessions_mutex);
     do {
         e->last_pid = e->last_pid < base || e->last_pid >= last ? base + 1 : e->last_pid + 1;
@@ -121,6 +158,9 @@ static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Err
     if (s->own->options.origin.by_token) {
         token_watch_add(e);
     }
+    if (is_further_group(e)) {
+        mark_group_pid(s->pid, true);
+    }
     s->own->listed = true;
     return ST_OK;
 }
@@ -142,6 +182,9 @@ void sessions_remove(Engine *e, Session *s)
     }
     mutex_lock(&e->sessions_mutex);
     (void)u64map_remove(&e->sessions, (uint64_t)s->pid, NULL);
+    if (is_further_group(e)) {
+        mark_group_pid(s->pid, false);
+    }
     database_counts_keep_locked(s);
     if (is_counted(s)) {
         count_one_less(&e->role_counts, s->own->login_role);

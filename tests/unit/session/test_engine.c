@@ -3,6 +3,9 @@
  */
 #include <sys/resource.h>
 
+#include "base/map.h"
+#include "session/cluster/links.h"
+#include "session/engine/engine_int.h"
 #include "sql_fixture.h"
 
 static void put_file(Sql *q, const char *name, const char *text)
@@ -241,13 +244,33 @@ static void library_spares_limited_addresses(void **state)
     sql_close(&q);
 }
 
+static void groups_of_one_node_share_no_pid(void **state)
+{
+    Sql q = {0};
+    U64Map given;
+    uint64_t unused;
+    ShardLinks links = {0};
+    (void)state;
+    sql_open(&q);
+    u64map_init(&given, &q.root);
+    q.engine->links = &links;
+    for (links.here = GROUP_HOME; links.here < 100; links.here++) {
+        q.engine->last_pid = 0; /* as in a new engine */
+        const int32_t pid = engine_new_pid(q.engine);
+        assert_true(pid > 0 && !u64map_get(&given, (uint64_t)pid, &unused) && u64map_put(&given, (uint64_t)pid, 0));
+    }
+    q.engine->links = NULL;
+    u64map_done(&given);
+    sql_close(&q);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(login_facts),           cmocka_unit_test(opened_again),
         cmocka_unit_test(survives_a_cut),        cmocka_unit_test(refusals),
         cmocka_unit_test(each_allocation_fails), cmocka_unit_test(a_login_survives_every_lack_of_memory),
-        cmocka_unit_test(library_spares_limited_addresses),
+        cmocka_unit_test(library_spares_limited_addresses), cmocka_unit_test(groups_of_one_node_share_no_pid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
