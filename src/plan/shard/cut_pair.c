@@ -279,6 +279,16 @@ static Status join_lateral(Cutter *c, const Logical *l, const Pair *pair, const 
     return pair_join_here(c, pair, left, right, out);
 }
 
+/* A volatile function of a select list runs for each row of the left side, also if it names none of its columns. */
+static bool runs_for_each_row(const Logical *right)
+{
+    bool runs = false;
+    for (uint32_t i = 0; right->kind == LOGICAL_FUNCTIONS && i < right->u.functions.calls.n; i++) {
+        runs |= right->u.functions.of_select_list && (right->u.functions.calls.v[i]->facts & EXPR_HAS_VOLATILE) != 0;
+    }
+    return runs;
+}
+
 static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], Part *out)
 {
     Part left, right;
@@ -291,7 +301,7 @@ static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Ex
     TRY(pair->kind != LOGICAL_LEFT || pair->lateral || may_fail ? part_settle(c, &left) : ST_OK);
     TRY(cut_right(c, l, &below[1], c->pulls_once && !pair->lateral, &right));
     TRY(pair_join(c, pair, &left, &right, out, &done));
-    TRY(done ? ST_OK : pair_send(c, pair, &left, &right, false, out, &done));
+    TRY(done || runs_for_each_row(l->right) ? ST_OK : pair_send(c, pair, &left, &right, false, out, &done));
     TRY(done ? ST_OK : pair_send(c, pair, &left, &right, true, out, &done));
     if (done) {
         return ST_OK;
