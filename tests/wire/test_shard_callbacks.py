@@ -69,6 +69,52 @@ def after_triggers_see_the_whole_statement():
         t.same("audit")
 
 
+def a_nested_statement_fires_only_its_own_triggers():
+    """Those of the outer statement wait in the other groups meanwhile."""
+    with twins(db, "nested") as t:
+        t.run(SHOP + """insert into orders select k, k, 0 from probe where k < 9;
+            create table lines (k int, rate int references rates on update cascade) with (distributed_by = 'k');
+            insert into lines select k, 1 from probe;"""
+              + trigger("next", "after update of total on orders", "update rates set id = id + 1")
+              + trigger("take", "before update of sku on orders", "update stock set amount = amount - 1")
+              + trigger("idle", "after update on stock", "null")
+              + trigger("seen", "after update of sku on orders",
+                        "insert into audit select new.k, sum(sku) || ' ' || pg_trigger_depth() from orders"))
+        t.run("update orders set total = 1; update orders set sku = 1")
+        t.same("lines")
+        same_shop(t)
+
+
+def a_released_savepoint_hides_no_trigger():
+    with twins(db, "released") as t:
+        t.run(SHOP + "insert into orders select k, k, 0 from probe;"
+              + trigger("take", "before update on orders",
+                        "begin update stock set amount = amount - 1; exception when others then null; end")
+              + trigger("note", "after update on orders", "insert into audit values (new.k)"))
+        t.run("update orders set total = 1")
+        same_shop(t)
+
+
+def an_exception_block_spares_the_outer_statements_copies():
+    with twins(db, "spared") as t:
+        t.run(SHOP + "insert into orders select k, k, 0 from probe;" + trigger(
+            "try", "before update on orders",
+            "begin insert into audit values (1); perform 1 / 0; exception when others then null; end"))
+        for k in range(1, 9):
+            t.run(f"with r as (update rates set rate = rate + 1 returning rate) update orders set total = rate from r "
+                  f"where k = {k}")
+            t.same_copies("rates")
+
+
+def a_trigger_keeps_what_its_statement_has_set():
+    with twins(db, "kept") as t:
+        t.run(SHOP + trigger("remember", "before insert on orders", """
+            perform set_config('app.n', (count(*) + new.k)::text, true) from stock;
+            new.total := current_setting('app.n')"""))
+        t.run("insert into orders select k, k from probe")
+        same_shop(t)
+
+
 def an_error_takes_everything_back():
     with twins(db, "errors") as t:
         t.run(SHOP + trigger("take", "after insert on orders", "insert into audit values (new.k);"
@@ -221,6 +267,8 @@ def opposite_callbacks_are_found_to_deadlock():
 
 with Shards(sys.argv[1], "--set", "autovacuum=off", "--set", "deadlock_timeout=200ms") as db:
     tap.run(triggers_use_every_kind_of_table, after_triggers_see_the_whole_statement, an_error_takes_everything_back,
+            a_nested_statement_fires_only_its_own_triggers, a_released_savepoint_hides_no_trigger,
+            an_exception_block_spares_the_outer_statements_copies, a_trigger_keeps_what_its_statement_has_set,
             exception_blocks_undo_the_work_of_other_groups, the_planted_forgotten_undo_is_found,
             triggers_call_each_other_across_groups, deferred_triggers_and_cascades_reach_all_groups,
             functions_keep_their_role_settings_and_snapshot, sql_functions_loops_and_sequences_work_in_a_trigger,

@@ -108,7 +108,7 @@ static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
     wire_put_u32(out, (uint32_t)s->sys.trigger_depth);
     wire_put_u32(out, f->rows_wanted == 0 || f->rows_wanted > UINT32_MAX ? UINT32_MAX : (uint32_t)f->rows_wanted);
     put_sequences(s, out);
-    session_state_put_lent_settings(s, out);
+    session_state_put_lent_settings(s, 0, out);
     const size_t begin = wire_field_begin(out);
     TRY(ship_put_statement(&s->cx, l, out));
     wire_field_end(out, begin);
@@ -160,8 +160,8 @@ static Status take_reply(Session *s, Portal *portal, WireReader *r)
         if (item == ITEM_ERROR) {
             return wire_take_error(r, &s->error);
         }
-        if (item == ITEM_DRAWN) {
-            TRY(take_drawn(s, r));
+        if (item == ITEM_DRAWN || item == ITEM_SETTINGS) {
+            TRY(item == ITEM_DRAWN ? take_drawn(s, r) : session_state_borrow_settings(s, r));
             continue;
         }
         if (item == ITEM_DONE) {

@@ -145,6 +145,7 @@ static Status execute(Session *s, const Called *c, Plan *plan, Str params, StrBu
     Frame *frame = s->own->frame;
     ExprParam *values = ARENA_ARRAY(s->cx.arena, ExprParam, l->n_params);
     const Drawn drawn = last_drawn(s);
+    const uint64_t settings = settings_serial(s->settings);
     Exec *exec = NULL;
     TRY(values != NULL ? ship_take_params(&s->cx, l->params, l->n_params, &params, values)
                        : ctx_nomem(&s->cx, l->n_params * sizeof *values));
@@ -164,6 +165,10 @@ static Status execute(Session *s, const Called *c, Plan *plan, Str params, StrBu
     remote_plan_ends(s, frame);
     TRY(st == ST_OK ? references_settle(s) : st);
     put_drawn_since(s, drawn, out);
+    if (settings_serial(s->settings) != settings) {
+        wire_put_u8(out, ITEM_SETTINGS);
+        session_state_put_lent_settings(s, settings, out);
+    }
     wire_put_u8(out, ITEM_DONE);
     wire_put_u64(out, changed);
     return ST_OK;

@@ -93,10 +93,11 @@ static Status release_down_to(Session *s, size_t n)
 static Status serve_savepoint(Participant *p, WireReader *r)
 {
     Session *s = p->session;
-    const size_t n_kept = p->kept_savepoints + wire_take_u32(r);
+    const uint32_t count = wire_take_u32(r);
+    const size_t n_kept = p->kept_savepoints + (count & ~(uint32_t)SAVEPOINT_ONLY_RELEASES);
     TRY(wire_check(&s->cx, r, n_kept <= s->own->block.savepoints.n));
     TRY(release_down_to(s, n_kept));
-    return block_inner_begin(s);
+    return (count & SAVEPOINT_ONLY_RELEASES) != 0 ? ST_OK : block_inner_begin(s);
 }
 
 /* The events of a change whose rows are still coming stay queued. */

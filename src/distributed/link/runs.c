@@ -8,6 +8,7 @@
 #include "bind/ship/ship.h"
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/link/callback.h"
+#include "distributed/write/write.h"
 #include "txn/distributed.h"
 #include "types/user_fn.h"
 
@@ -213,6 +214,12 @@ static unsigned serving(const RemoteRun *run)
     return may_call ? link_serving(run->view->session) : 0;
 }
 
+/* Rows that were sent during a callback would share the fate of the caller's exception block (W1). */
+static Status send_waiting_rows(Session *s)
+{
+    return s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK;
+}
+
 static bool commits(const RemoteRun *run)
 {
     Session *s = run->view->session;
@@ -290,6 +297,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     Link *link = far->request.link;
     Session *s = link->session;
     Ts snapshot;
+    TRY(serving(run) != 0 ? send_waiting_rows(s) : ST_OK);
     const bool does_commit = commits(run);
     /* The rows may hold numbers of a sequence, which a crash here must not give out again. */
     TRY(does_commit ? wal_wait(&s->cx, engine_store(s->engine), session_gate(s)) : ST_OK);
@@ -327,11 +335,12 @@ static Status send_fetch(RemoteRun *run, uint32_t wanted)
     char step[1 + 2 * sizeof(uint32_t)] = {STEP_FETCH};
     store_u32(step + 1, far->id);
     store_u32(step + 1 + sizeof far->id, wanted);
+    const unsigned serves = run->fragment->statement->changes ? 0 : serving(run); /* a change is over by now */
+    TRY(serves != 0 ? send_waiting_rows(run->view->session) : ST_OK);
     TRY(get_ready(run));
     if (!is_open_there(far)) {
         return link_refuse(&far->request, "The transaction has ended there.");
     }
-    const unsigned serves = run->fragment->statement->changes ? 0 : serving(run); /* a change is over by now */
     send_steps(run, serves, &(Str){step, sizeof step}, 1);
     return serves != 0 ? callbacks_serve(&far->request) : ST_OK;
 }

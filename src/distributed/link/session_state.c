@@ -245,14 +245,14 @@ static bool is_lent(SettingId id)
            id != SETTING_session_authorization && id != SETTING_seed;
 }
 
-void session_state_put_lent_settings(Session *s, StrBuf *out)
+void session_state_put_lent_settings(Session *s, uint64_t serial, StrBuf *out)
 {
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
-        if (setting_touched_since(s->settings, id, 0) && is_lent(id)) {
+        if (setting_touched_since(s->settings, id, serial) && is_lent(id)) {
             put_setting(s->settings, id, out);
         }
     }
-    put_custom_settings(s->settings, 0, out);
+    put_custom_settings(s->settings, serial, out);
 }
 
 static bool has_custom_value(const SessionSettings *v, Str name, Str value)

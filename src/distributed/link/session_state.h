@@ -36,8 +36,8 @@ typedef struct AppliedState {
 STATUS session_state_begin(Session *s);
 STATUS session_state_take_settings(Session *s, WireReader *r);
 STATUS session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied);
-/* For a callback and its nested requests: appends the list of settings that may differ from the other end's. */
-void session_state_put_lent_settings(Session *s, StrBuf *out);
+/* For a callback and its reply: appends the list of settings that have been changed since this settings_serial. */
+void session_state_put_lent_settings(Session *s, uint64_t serial, StrBuf *out);
 /* Takes such a list, or that of STEP_SETTINGS, as SET LOCAL would. The caller undoes that. */
 STATUS session_state_borrow_settings(Session *s, WireReader *r);
 /* At the start of a request. */

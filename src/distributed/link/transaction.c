@@ -4,6 +4,7 @@
  * Key idea: a participant hears of a savepoint only when it is next used, and of all that were made since its last use as one. To
  * roll back to savepoint K, it returns to its oldest savepoint that it has made while K existed.
  */
+#include "catalog/upgrade/upgrade.h"
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
@@ -25,22 +26,25 @@ static bool has_savepoint_in(const Block *b, uint32_t after, uint32_t last)
     return low < b->savepoints.n && b->savepoints.v[low].number <= last;
 }
 
+/* A released savepoint must go, because the participant settles no events that are older than its innermost (W4). */
 static void follow_savepoints(Link *link)
 {
-    const Block *b = &link->session->own->block;
+    const Session *s = link->session;
+    const Block *b = &s->own->block;
     const uint32_t innermost = b->savepoints.n > 0 ? b->savepoints.v[b->savepoints.n - 1].number : 0;
     const uint32_t *made = link->savepoints.v;
     size_t n = link->savepoints.n;
-    if (innermost <= (n > 0 ? made[n - 1] : 0)) {
-        return;
-    }
+    const bool is_new = innermost > (n > 0 ? made[n - 1] : 0);
     while (n > 0 && !has_savepoint_in(b, n > 1 ? made[n - 2] : 0, made[n - 1])) { /* all that led there are released */
         n--;
     }
+    if (!is_new && (n == link->savepoints.n || catalog_active_format(s->engine->catalog) < FORMAT_OF_CALLBACKS)) {
+        return;
+    }
     link->savepoints.n = n;
     wire_put_u8(&link->steps, STEP_SAVEPOINT);
-    wire_put_u32(&link->steps, (uint32_t)n);
-    link->steps.failed |= !VEC_PUSH(&link->savepoints, innermost);
+    wire_put_u32(&link->steps, (uint32_t)n | (is_new ? 0 : SAVEPOINT_ONLY_RELEASES));
+    link->steps.failed |= is_new && !VEC_PUSH(&link->savepoints, innermost);
 }
 
 void link_join(Link *link, bool uses)

@@ -12,8 +12,10 @@
 enum { LINK_FORMAT = 1 };
 /* The active format that has introduced STEP_HELD, START_KEYED, CALL_ACTIVITY and the locks of shards. */
 enum { FORMAT_OF_SHARD_LOCKS = 4 };
-/* The one that has introduced callbacks, STEP_OPTIONS and START_COUNTS. */
+/* The one that has introduced callbacks, STEP_OPTIONS, START_COUNTS and SAVEPOINT_ONLY_RELEASES. */
 enum { FORMAT_OF_CALLBACKS = 4 };
+/* In the count of STEP_SAVEPOINT: it makes no new one. */
+enum { SAVEPOINT_ONLY_RELEASES = 1 << 30 };
 
 /* A coordinator's message is a list of steps. The numbers are sent. */
 typedef enum Step {
@@ -65,6 +67,7 @@ typedef enum Item {
     ITEM_PUBLISHED = 8, /* after a commit */
     ITEM_COUNTS = 9,    /* of one table, after START_COUNTS */
     ITEM_DRAWN = 10,    /* in the reply to a callback: the last number that it has taken from a sequence */
+    ITEM_SETTINGS = 11, /* likewise: those that its statement has changed */
 } Item;
 
 enum {

@@ -6,24 +6,37 @@
 #include "distributed/write/write.h"
 
 #include "catalog/shard/placement.h"
+#include "catalog/upgrade/upgrade.h"
 #include "exec/shard/copies.h"
 #include "session/core.h"
 #include "distributed/remote.h"
 
-enum { BATCH_BYTES = 1024 * 1024, LEVELS = 64 };
+enum { BATCH_BYTES = 1024 * 1024, FORMAT_OF_EVENT_MARKS = 4 };
 
 typedef enum ApplyKind {
     APPLY_ROWS = 1,   /* changes of reference tables (copies.h) */
     APPLY_SETTLE = 2, /* the same, perhaps none; then the queued checks and triggers */
     APPLY_MODES = 3,  /* deferred_put_modes */
+    APPLY_MARK = 4,   /* nothing; the answer is the end of the group's queue of events, a u64 */
+    APPLY_SETTLE_FROM = 5, /* SettleFrom for each group that is called */
 } ApplyKind;
+
+/* A statement that has left checks or triggers in a group. */
+typedef struct Unsettled {
+    uint32_t level; /* the depth of its frame */
+    GroupId group;
+    uint64_t from; /* where they begin in the group's queue; those before belong to enclosing statements */
+} Unsettled;
+
+typedef struct SettleFrom {
+    uint64_t group, from;
+} SettleFrom;
 
 typedef struct ShardWrites {
     StrBuf rows;       /* a request that is not sent yet; empty = none */
     bool has_members;  /* the members are locked, and: */
     GroupList members; /* those beside home */
-    GroupList unsettled;
-    uint64_t levels;     /* a bit for the depth of each frame whose statement has left something in `unsettled` */
+    VEC(Unsettled) unsettled; /* outer statements first */
     GroupList has_modes; /* that know what SET CONSTRAINTS has said */
 } ShardWrites;
 
@@ -36,10 +49,18 @@ static Status need(Session *s, ShardWrites **out_writes)
             return ST_OUT_OF_MEMORY;
         }
         strbuf_init(&w->rows, &s->budget);
+        w->unsettled.budget = &s->budget;
         s->own->shard_writes = w;
     }
     *out_writes = s->own->shard_writes;
     return ST_OK;
+}
+
+static void forget_unsettled(ShardWrites *w, uint32_t level)
+{
+    while (w->unsettled.n > 0 && w->unsettled.v[w->unsettled.n - 1].level >= level) {
+        w->unsettled.n--;
+    }
 }
 
 void shard_writes_back(Session *s, bool ends)
@@ -49,15 +70,13 @@ void shard_writes_back(Session *s, bool ends)
     strbuf_init(&w->rows, &s->budget);
     w->has_members = false; /* the rollback may have released the lock */
     w->has_modes.n = 0;
-    if (ends) {
-        w->unsettled.n = 0;
-        w->levels = 0;
-    }
+    forget_unsettled(w, ends ? 0 : s->own->frame->depth);
 }
 
 void shard_writes_done(Session *s)
 {
     strbuf_done(&s->own->shard_writes->rows);
+    VEC_DONE(&s->own->shard_writes->unsettled);
     mem_free(&s->budget, s->own->shard_writes, sizeof(ShardWrites));
     s->own->shard_writes = NULL;
 }
@@ -100,19 +119,38 @@ Status shard_writes_modes_set(Session *s, bool checks)
 /* ---- sending ---- */
 
 /* The statements of foreign keys belong to the one that caused them. */
-static unsigned level_of(const Session *s)
+static uint32_t level_of(const Session *s)
 {
     const Frame *f = s->own->frame;
     while (f->options.leaves_events) {
         f = f->parent;
     }
-    return f->depth < LEVELS ? f->depth : LEVELS - 1;
+    return f->depth;
 }
 
-static void leave_unsettled(Session *s, ShardWrites *w, GroupId group)
+static Status take_mark(void *out_from, GroupId group, Str answer)
 {
-    group_list_add(&w->unsettled, group);
-    w->levels |= UINT64_C(1) << level_of(s);
+    (void)group;
+    *(uint64_t *)out_from = answer.len == sizeof(uint64_t) ? load_u64(answer.p) : 0;
+    return ST_OK;
+}
+
+/* Before the statement changes anything in the group. */
+static Status leave_unsettled(Session *s, ShardWrites *w, GroupId group)
+{
+    static const char mark[] = {APPLY_MARK};
+    Unsettled own = {.level = level_of(s), .group = group};
+    size_t at = w->unsettled.n;
+    while (at > 0 && w->unsettled.v[at - 1].group != group) {
+        at--;
+    }
+    if (at > 0 && w->unsettled.v[at - 1].level >= own.level) {
+        return ST_OK;
+    }
+    if (at > 0 && catalog_active_format(s->engine->catalog) >= FORMAT_OF_EVENT_MARKS) {
+        TRY(remote_call(s, &(GroupList){1, {group}}, CALL_APPLY, 0, (Str){mark, 1}, take_mark, &own.from));
+    }
+    return VEC_PUSH(&w->unsettled, own) ? ST_OK : ctx_nomem(&s->cx, sizeof own);
 }
 
 static Status send_rows(Session *s, ShardWrites *w)
@@ -128,23 +166,37 @@ Status shard_writes_send(Session *s)
     return w->rows.len > 0 ? send_rows(s, w) : ST_OK;
 }
 
+static Status settle_groups(Session *s, const ShardWrites *w, size_t first)
+{
+    char request[1 + GROUPS_MAX * sizeof(SettleFrom)] = {APPLY_SETTLE};
+    GroupList groups = {0};
+    for (const Unsettled *u = w->unsettled.v + first; u < w->unsettled.v + w->unsettled.n; u++) {
+        if (!group_list_has(&groups, u->group)) {
+            memcpy(request + 1 + groups.n * sizeof(SettleFrom), &(SettleFrom){u->group, u->from}, sizeof(SettleFrom));
+            group_list_add(&groups, u->group);
+            request[0] = (char)(u->from != 0 ? APPLY_SETTLE_FROM : request[0]);
+        }
+    }
+    const Str bytes = {request, request[0] == APPLY_SETTLE ? 1 : 1 + groups.n * sizeof(SettleFrom)};
+    return remote_call(s, &groups, CALL_APPLY, CALL_WRITES | CALL_FIRES_TRIGGERS, bytes, NULL, NULL);
+}
+
 /*
- * The groups stay in the list while an enclosing statement has something there. Every group gets the changed rows
- * before any fires a trigger, because that trigger may read another group's copy.
+ * Every group gets the changed rows before any fires a trigger, because that trigger may read another group's copy. The
+ * groups stay in the list meanwhile, so that the trigger's statements leave the events of later groups alone (W4).
  */
 Status shard_writes_settle(Session *s)
 {
-    static const char settle[] = {APPLY_SETTLE};
     ShardWrites *w = s->own->shard_writes;
-    const unsigned level = level_of(s);
+    const uint32_t level = level_of(s);
     TRY(shard_writes_send(s));
-    if (w->levels >> level == 0) {
-        return ST_OK;
+    size_t first = w->unsettled.n;
+    while (first > 0 && w->unsettled.v[first - 1].level >= level) {
+        first--;
     }
-    const GroupList groups = w->unsettled;
-    w->levels &= (UINT64_C(1) << level) - 1;
-    w->unsettled.n = w->levels != 0 ? groups.n : 0;
-    return remote_call(s, &groups, CALL_APPLY, CALL_WRITES | CALL_FIRES_TRIGGERS, (Str){settle, 1}, NULL, NULL);
+    const Status st = first < w->unsettled.n ? settle_groups(s, w, first) : ST_OK;
+    forget_unsettled(w, level);
+    return st;
 }
 
 /* ---- the executor's hooks ---- */
@@ -189,7 +241,7 @@ static Status copies(void *arg, bool may_act, StrBuf **out_rows)
     TRY(w->has_members ? ST_OK : lock_members(s, w));
     TRY(w->rows.len >= BATCH_BYTES ? send_rows(s, w) : ST_OK);
     for (uint32_t i = 0; may_act && i < w->members.n; i++) {
-        leave_unsettled(s, w, w->members.v[i]);
+        TRY(leave_unsettled(s, w, w->members.v[i]));
     }
     if (w->members.n > 0 && w->rows.len == 0) {
         TRY(tell_modes(s, w, &w->members));
@@ -205,9 +257,7 @@ static Status changes_in(void *arg, GroupId group, bool waits)
     ShardWrites *w = NULL;
     TRY(need(s, &w));
     s->own->capture.wrote_uncaptured = true; /* this group's events are not all that the transaction did */
-    if (waits) {
-        leave_unsettled(s, w, group);
-    }
+    TRY(waits ? leave_unsettled(s, w, group) : ST_OK);
     return tell_modes(s, w, &(GroupList){1, {group}});
 }
 
@@ -222,19 +272,43 @@ static Status ignore_repeated(void *arg, const CatRelation *rel, unsigned index,
     return ST_OK;
 }
 
-Status shard_apply(Session *s, Str request, StrBuf *answer)
+static Status apply_copies(Session *s, Str changes)
 {
-    (void)answer;
-    if (request.len == 0 || *request.p < APPLY_ROWS || *request.p > APPLY_MODES) {
-        return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed change of a reference table");
-    }
-    const Str bytes = {request.p + 1, request.len - 1};
-    if (*request.p == APPLY_MODES) {
-        return deferred_take_modes(s, bytes);
-    }
     const ExecReferences references = {.arg = s, .changed = references_copy_changed, .repeated = ignore_repeated};
     ExecEnv env = session_exec_env(s);
     env.references = &references;
-    TRY(copies_apply(&env, bytes));
-    return *request.p == APPLY_SETTLE ? references_settle(s) : ST_OK;
+    return copies_apply(&env, changes);
+}
+
+static Status settle_from(Session *s, Str list)
+{
+    Frame *frame = s->own->frame;
+    const uint64_t events_from = frame->events_from;
+    for (SettleFrom one; list.len >= sizeof one; list = (Str){list.p + sizeof one, list.len - sizeof one}) {
+        memcpy(&one, list.p, sizeof one);
+        frame->events_from = one.group == session_group(s) && one.from > events_from ? one.from : frame->events_from;
+    }
+    const Status st = references_settle(s);
+    frame->events_from = events_from;
+    return st;
+}
+
+static Status put_mark(Session *s, StrBuf *answer)
+{
+    const uint64_t end = check_queue_end(&s->own->references.events);
+    strbuf_append(answer, &end, sizeof end);
+    return ST_OK;
+}
+
+Status shard_apply(Session *s, Str request, StrBuf *answer)
+{
+    const Str bytes = request.len > 0 ? (Str){request.p + 1, request.len - 1} : request;
+    switch (request.len > 0 ? *request.p : 0) {
+    case APPLY_ROWS: return apply_copies(s, bytes);
+    case APPLY_SETTLE: TRY(apply_copies(s, bytes)); return references_settle(s);
+    case APPLY_MODES: return deferred_take_modes(s, bytes);
+    case APPLY_MARK: return put_mark(s, answer);
+    case APPLY_SETTLE_FROM: return settle_from(s, bytes);
+    default: return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed change of a reference table");
+    }
 }
