@@ -66,5 +66,6 @@ distributed_sources = files(
   'sequences.c',
   'sizes.c',
   'activity.c',
+  'write/relocate.c',
   'write/write.c',
 )

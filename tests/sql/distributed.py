@@ -5,6 +5,7 @@ The files were written for one server. Three things may differ, and nothing else
 - Rows without ORDER BY may come in any order, and EXPLAIN may say anything.
 - When a distributed table refuses a record (0A000), the tables concerned become home tables and the record runs again.
   Within a transaction block that cannot be done, so the file runs again, with home tables for that block.
+  The same goes for a record that has waited for a row whose key was changed to another shard's (40001).
   If that is refused too, the file ends there and is shown as skipped.
 - The records that distributed.tsv lists may differ, each in the way that it names.
 """
@@ -32,19 +33,25 @@ class Refused(Exception):
     """A distributed table cannot do what the record asks for."""
 
 
+class Overtaken(Refused):
+    """The row that the record has waited for has left its shard. The whole race must run again."""
+
+
 class Watched:
     """A connection that raises Refused, unless the record expects a refusal."""
 
-    def __init__(self, connection: Connection, expects_refusal: bool) -> None:
-        self.connection, self.expects_refusal = connection, expects_refusal
+    def __init__(self, connection: Connection, expected: list[str]) -> None:
+        self.connection, self.expected = connection, expected
 
     def query(self, sql: str) -> list[Result]:
         try:
             results: list[Result] = self.connection.query(sql)
         except PgError as e:
             said = " ".join(e.fields.get(key, "") for key in "MDH")
-            if e.sqlstate == "0A000" and not self.expects_refusal and REFUSAL.search(said):
+            if e.sqlstate not in self.expected and e.sqlstate == "0A000" and REFUSAL.search(said):
                 raise Refused(e.fields["M"]) from e
+            if e.sqlstate not in self.expected and "already moved to another partition" in said:
+                raise Overtaken(e.fields["M"]) from e
             raise
         return results
 
@@ -99,7 +106,7 @@ class DistributedRunner(slt.Runner):
             try:
                 return bool(super().run_record(path, record, known))
             except Refused as e:
-                if not self.bring_home(str(e), " ".join(record.lines)):
+                if isinstance(e, Overtaken) or not self.bring_home(str(e), " ".join(record.lines)):
                     self.refusal = f"line {record.line}: {e}"
                     self.pauses[self.idle_at] = record.line
                     self.waiting.clear()  # they end with their connections
@@ -146,7 +153,7 @@ class DistributedRunner(slt.Runner):
         allowed = [word for text, how in self.excused if text in sql for word in how]
         if "unrun" in allowed:
             return None
-        problem: str | None = super().execute(lines, Watched(connection, lines[0].split()[2:3] == ["0A000"]))
+        problem: str | None = super().execute(lines, Watched(connection, lines[0].split()[2:3]))
         if problem and OTHER_VALUES.match(problem):
             return None if "values" in allowed or EXPLAIN.match(sql) else problem
         return None if problem and any(f"ERROR {state}:" in problem for state in allowed) else problem

@@ -62,6 +62,7 @@ wire_scripts = [
   'test_purge',
   'test_shard_writes',
   'test_shard_callbacks',
+  'test_shard_key_updates',
   'test_replication_login',
   'test_resources',
   'test_roles',

@@ -283,8 +283,7 @@ def a_failed_batch_gives_its_own_error():
 
 
 def what_cannot_be_right_is_refused():
-    for sql in ["UPDATE a SET k = k + 1000 WHERE k = 1",
-                "DELETE FROM a WHERE ctid = '(0,1)'",
+    for sql in ["DELETE FROM a WHERE ctid = '(0,1)'",
                 "DECLARE cur CURSOR FOR SELECT * FROM a FOR UPDATE; FETCH cur; DELETE FROM a WHERE CURRENT OF cur",
                 "SELECT * FROM a JOIN h ON h.id = a.k + (random() > 2)::int FOR UPDATE",
                 "SELECT * FROM a, LATERAL (WITH w AS MATERIALIZED (SELECT a.t) TABLE w) l FOR UPDATE OF a",

@@ -98,7 +98,7 @@ def copy_names_the_line_that_fails() -> None:
         assert sorted(t.spread.query("copy a to stdout")[0].rows) == sorted(t.plain.query("copy a to stdout")[0].rows)
 
 
-def the_key_cannot_change() -> None:
+def only_an_update_changes_the_key() -> None:
     with twins(db, "keyed") as t:
         t.run("""create table a (k numeric unique, v int) with (distributed_by = 'k'); insert into a select k, k
                      from probe;
@@ -106,7 +106,6 @@ def the_key_cannot_change() -> None:
                      0)::int; return new; end$$""")
         t.run("update a set k = k * 1.0, v = 2")
         for k in range(1, 7):
-            t.refuses(f"update a set k = k + 100 where k = {k}", "distribution key")
             t.refuses(f"insert into a values ({k}) on conflict (k) do update set k = -1", "distribution key")
         t.run("create trigger s before insert or update on a for each row execute function shift()")
         t.run("insert into a select k + 100, 1 from probe; update a set v = 3")
@@ -402,7 +401,7 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     tap.run(rows_return_in_the_order_of_the_input, an_insert_does_not_read_its_own_rows,
             an_expression_of_a_large_table_is_estimated,
             policies_judge_rows_in_the_groups,
-            the_key_cannot_change, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
+            only_an_update_changes_the_key, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             a_ctid_does_not_name_the_new_version_of_a_row, a_row_that_leaves_its_page_or_key_is_locked_in_its_order,
             batches_are_deleted_by_ctid,

@@ -26,6 +26,8 @@ enum {
     CALLBACK_READ_ONLY = 1u << 0, /* it is a stable function's */
     CALLBACK_CONFINED = 1u << 1,
     CALLBACK_LOWERED = 1u << 2,
+    CALLBACK_ROWS = 1u << 3,     /* relocated rows follow in place of a statement */
+    CALLBACK_FRAGMENT = 1u << 4, /* they are of the coordinator's own statement */
 };
 
 /* ---- the participant (callback_send.c) ---- */
@@ -34,6 +36,10 @@ enum {
 bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *reach);
 /* Lets the coordinator run it. The portal then has all its rows and its count of changed rows. */
 STATUS callback_run(Session *s, Portal *portal);
+/* Does the coordinator serve callbacks of the running request? */
+bool callback_is_allowed(const Session *s);
+/* Lets the coordinator store rows that an UPDATE has taken out of their shards (write/relocate.h). */
+STATUS callback_relocate(Session *s, Str rows);
 /* At the end of a request: tells the coordinator of a rollback that no callback has told of. */
 STATUS callback_finish(Session *s);
 

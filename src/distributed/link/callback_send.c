@@ -115,7 +115,14 @@ static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
     return ship_put_params(&s->cx, l->params, portal->params, l->n_params, out);
 }
 
-static Status put_callback(Session *s, const Portal *portal, StrBuf *out)
+/* A callback has a statement, or rows, or neither. */
+typedef struct Callback {
+    Portal *portal;
+    Str rows;
+    bool is_of_fragment;
+} Callback;
+
+static Status put_callback(Session *s, const Callback *c, StrBuf *out)
 {
     wire_put_u8(out, ANSWER_CALLBACK);
     wire_put_u32(out, txn_last_command(s->txn));
@@ -123,7 +130,11 @@ static Status put_callback(Session *s, const Portal *portal, StrBuf *out)
     participant_put_notices(s, out);
     wire_field_end(out, begin);
     put_savepoints(s, &s->own->participant->calling, out);
-    TRY(portal != NULL ? put_statement(s, portal, out) : ST_OK);
+    TRY(c->portal != NULL ? put_statement(s, c->portal, out) : ST_OK);
+    if (c->rows.len > 0) {
+        wire_put_u8(out, CALLBACK_ROWS | (c->is_of_fragment ? CALLBACK_FRAGMENT : 0u));
+        strbuf_append(out, c->rows.p, c->rows.len);
+    }
     return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
 }
 
@@ -191,15 +202,15 @@ static Status exchange(Session *s, Portal *portal, StrBuf *message, const NamesB
     return take_reply(s, portal, &reply);
 }
 
-static Status call_back(Session *s, Portal *portal)
+static Status call_back(Session *s, Callback c)
 {
     const NamesBefore before = names_before(s);
     Frame *frame = NULL;
     StrBuf message;
     strbuf_init(&message, &s->budget);
-    Status st = put_callback(s, portal, &message);
+    Status st = put_callback(s, &c, &message);
     st = st == ST_OK ? frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE}, &frame) : st;
-    st = st == ST_OK ? names_restore(s, &before, frame_pop(frame, exchange(s, portal, &message, &before))) : st;
+    st = st == ST_OK ? names_restore(s, &before, frame_pop(frame, exchange(s, c.portal, &message, &before))) : st;
     strbuf_done(&message);
     return st;
 }
@@ -207,11 +218,23 @@ static Status call_back(Session *s, Portal *portal)
 Status callback_run(Session *s, Portal *portal)
 {
     ASSERT(s->own->participant->calling.is_allowed && portal->kept == NULL);
-    return call_back(s, portal);
+    return call_back(s, (Callback){.portal = portal});
+}
+
+bool callback_is_allowed(const Session *s)
+{
+    return s->own->participant->calling.is_allowed;
+}
+
+Status callback_relocate(Session *s, Str rows)
+{
+    ASSERT(callback_is_allowed(s) && rows.len > 0);
+    const bool is_of_fragment = s->own->frame == s->own->participant->calling.changing;
+    return call_back(s, (Callback){.rows = rows, .is_of_fragment = is_of_fragment});
 }
 
 Status callback_finish(Session *s)
 {
     const Calling *c = &s->own->participant->calling;
-    return c->has_told_savepoints && c->undone != 0 ? call_back(s, NULL) : ST_OK;
+    return c->has_told_savepoints && c->undone != 0 ? call_back(s, (Callback){0}) : ST_OK;
 }

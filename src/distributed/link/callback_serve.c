@@ -10,6 +10,7 @@
 
 #include "bind/ship/ship.h"
 #include "distributed/link/callback.h"
+#include "distributed/write/relocate.h"
 #include "txn/distributed.h"
 
 typedef struct Serving {
@@ -245,6 +246,27 @@ static Status run_called(Serving *v, WireReader *r)
     return names_restore(s, &before, frame_pop(frame, st));
 }
 
+/* ---- relocated rows ---- */
+
+static Status store_rows(Session *s, Str rows, bool is_of_fragment)
+{
+    TRY(block_statement(s, NULL));
+    TRY(relocated_route(s, rows));
+    return is_of_fragment ? ST_OK : references_settle(s);
+}
+
+/* The checks of the coordinator's own statement wait for its end, when all groups have changed their rows. */
+static Status run_relocation(Serving *v, WireReader *r)
+{
+    const bool is_of_fragment = (wire_take_u8(r) & CALLBACK_FRAGMENT) != 0;
+    Frame *frame = NULL;
+    TRY(frame_push(v->session, &(FrameOptions){.snapshot = FRAME_VOLATILE, .leaves_events = is_of_fragment}, &frame));
+    TRY(frame_pop(frame, store_rows(v->session, wire_take_rest(r), is_of_fragment)));
+    wire_put_u8(&v->reply, ITEM_DONE);
+    wire_put_u64(&v->reply, 0);
+    return ST_OK;
+}
+
 /* ---- one callback ---- */
 
 /* In a frame, so that a rollback spares the checks and triggers that the session's statement has queued. */
@@ -280,7 +302,7 @@ static Status make_reply(Serving *v)
         wire_put_u8(&v->reply, ITEM_DONE);
         wire_put_u64(&v->reply, 0);
     } else {
-        const Status st = run_called(v, &r);
+        const Status st = (r.left.p[0] & CALLBACK_ROWS) != 0 ? run_relocation(v, &r) : run_called(v, &r);
         TRY(session_ends_with(st) ? st : ST_OK);
         if (st != ST_OK) {
             put_failure(v, st);

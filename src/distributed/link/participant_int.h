@@ -15,6 +15,7 @@ typedef struct Calling {
     bool has_told_savepoints; /* the coordinator has mirrors */
     size_t first_savepoint;   /* those of the session from here on are the request's own */
     uint32_t undone;          /* the lowest savepoint that it has rolled back to since the last callback; 0 = none */
+    const Frame *changing;    /* the frame in which the request changes rows; NULL = none */
 } Calling;
 
 typedef struct Participant {
@@ -48,9 +49,9 @@ typedef struct Participant {
     /* Of the coordinator's transaction: */
     bool is_joined;
     bool has_been_called; /* or has called back: only the coordinator can end it */
-    uint64_t joined_at; /* Block.n_ended */
-    U64Map views;       /* by id: ParticipantView */
-    U64Map runs;        /* by id: ParticipantRun */
+    uint64_t joined_at;   /* Block.n_ended */
+    U64Map views;         /* by id: ParticipantView */
+    U64Map runs;          /* by id: ParticipantRun */
 
     /* Of the request: */
     StrBuf items;

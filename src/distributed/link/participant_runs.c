@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "bind/ship/ship.h"
 #include "distributed/link/participant_int.h"
+#include "distributed/write/write.h"
 #include "txn/distributed.h"
 
 /* A piece ends beyond so many bytes, or once its first rows have waited so long. */
@@ -352,10 +353,13 @@ static Status change(Participant *p, ParticipantRun *r)
     Session *s = p->session;
     Frame *frame = s->own->frame;
     r->events_from = r->events_from < frame->events_from ? r->events_from : frame->events_from;
+    p->calling.changing = frame;
     const Outside outside = enter_view(s->txn, r);
     const Status st = change_and_count(p, r);
     leave_view(s->txn, r, &outside);
     TRY(st);
+    TRY(s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK);
+    p->calling.changing = NULL;
     if ((r->flags & START_MORE_FOLLOW) != 0) {
         return ST_OK;
     }

@@ -9,16 +9,19 @@
 #include "catalog/upgrade/upgrade.h"
 #include "exec/shard/copies.h"
 #include "session/core.h"
+#include "distributed/link/callback.h"
 #include "distributed/remote.h"
+#include "distributed/write/relocate.h"
 
-enum { BATCH_BYTES = 1024 * 1024, FORMAT_OF_EVENT_MARKS = 4 };
+enum { BATCH_BYTES = 1024 * 1024, FORMAT_OF_EVENT_MARKS = 4, FORMAT_OF_RELOCATIONS = 4 };
 
 typedef enum ApplyKind {
-    APPLY_ROWS = 1,   /* changes of reference tables (copies.h) */
-    APPLY_SETTLE = 2, /* the same, perhaps none; then the queued checks and triggers */
-    APPLY_MODES = 3,  /* deferred_put_modes */
-    APPLY_MARK = 4,   /* nothing; the answer is the end of the group's queue of events, a u64 */
+    APPLY_ROWS = 1,        /* changes of reference tables (copies.h) */
+    APPLY_SETTLE = 2,      /* the same, perhaps none; then the queued checks and triggers */
+    APPLY_MODES = 3,       /* deferred_put_modes */
+    APPLY_MARK = 4,        /* nothing; the answer is the end of the group's queue of events, a u64 */
     APPLY_SETTLE_FROM = 5, /* SettleFrom for each group that is called */
+    APPLY_RELOCATED = 6,   /* rows that an UPDATE has taken to shards of the group (copies.h) */
 } ApplyKind;
 
 /* A statement that has left checks or triggers in a group. */
@@ -33,11 +36,12 @@ typedef struct SettleFrom {
 } SettleFrom;
 
 typedef struct ShardWrites {
-    StrBuf rows;       /* a request that is not sent yet; empty = none */
-    bool has_members;  /* the members are locked, and: */
-    GroupList members; /* those beside home */
+    StrBuf rows;              /* a request that is not sent yet; empty = none */
+    StrBuf relocated;         /* rows that have left their shards, and are not stored yet */
+    bool has_members;         /* the members are locked, and: */
+    GroupList members;        /* those beside home */
     VEC(Unsettled) unsettled; /* outer statements first */
-    GroupList has_modes; /* that know what SET CONSTRAINTS has said */
+    GroupList has_modes;      /* that know what SET CONSTRAINTS has said */
 } ShardWrites;
 
 static Status need(Session *s, ShardWrites **out_writes)
@@ -49,6 +53,7 @@ static Status need(Session *s, ShardWrites **out_writes)
             return ST_OUT_OF_MEMORY;
         }
         strbuf_init(&w->rows, &s->budget);
+        strbuf_init(&w->relocated, &s->budget);
         w->unsettled.budget = &s->budget;
         s->own->shard_writes = w;
     }
@@ -68,6 +73,8 @@ void shard_writes_back(Session *s, bool ends)
     ShardWrites *w = s->own->shard_writes;
     strbuf_done(&w->rows);
     strbuf_init(&w->rows, &s->budget);
+    strbuf_done(&w->relocated);
+    strbuf_init(&w->relocated, &s->budget);
     w->has_members = false; /* the rollback may have released the lock */
     w->has_modes.n = 0;
     forget_unsettled(w, ends ? 0 : s->own->frame->depth);
@@ -76,6 +83,7 @@ void shard_writes_back(Session *s, bool ends)
 void shard_writes_done(Session *s)
 {
     strbuf_done(&s->own->shard_writes->rows);
+    strbuf_done(&s->own->shard_writes->relocated);
     VEC_DONE(&s->own->shard_writes->unsettled);
     mem_free(&s->budget, s->own->shard_writes, sizeof(ShardWrites));
     s->own->shard_writes = NULL;
@@ -160,10 +168,22 @@ static Status send_rows(Session *s, ShardWrites *w)
     return st;
 }
 
+/* The buffer is emptied first, because a callback pushes a frame, which comes here again. */
+static Status send_relocated(Session *s, ShardWrites *w)
+{
+    StrBuf rows = w->relocated;
+    strbuf_init(&w->relocated, &s->budget);
+    const Status st =
+        session_is_participant(s) ? callback_relocate(s, strbuf_str(&rows)) : relocated_route(s, strbuf_str(&rows));
+    strbuf_done(&rows);
+    return st;
+}
+
 Status shard_writes_send(Session *s)
 {
     ShardWrites *w = s->own->shard_writes;
-    return w->rows.len > 0 ? send_rows(s, w) : ST_OK;
+    TRY(w->rows.len > 0 ? send_rows(s, w) : ST_OK);
+    return w->relocated.len > 0 ? send_relocated(s, w) : ST_OK;
 }
 
 static Status settle_groups(Session *s, const ShardWrites *w, size_t first)
@@ -261,7 +281,41 @@ static Status changes_in(void *arg, GroupId group, bool waits)
     return tell_modes(s, w, &(GroupList){1, {group}});
 }
 
-const ExecShardWrites shard_write_hooks = {.opens = opens, .copies = copies, .changes_in = changes_in};
+static Status relocations(void *arg, StrBuf **out_rows)
+{
+    Session *s = arg;
+    ShardWrites *w = NULL;
+    if (s->engine->links == NULL) {
+        *out_rows = NULL;
+        return ST_OK;
+    }
+    if (catalog_active_format(s->engine->catalog) < FORMAT_OF_RELOCATIONS) {
+        return placement_refuse(&s->cx, "Upgrade all nodes first.",
+                                "cannot change a distribution key while the cluster has an older format");
+    }
+    if (session_is_participant(s) && !callback_is_allowed(s)) {
+        return placement_refuse(&s->cx, "Use an UPDATE statement of its own.",
+                                "cannot change a distribution key here, in group %u", session_group(s));
+    }
+    TRY(need(s, &w));
+    TRY(w->relocated.len >= BATCH_BYTES ? shard_writes_send(s) : ST_OK);
+    *out_rows = &w->relocated;
+    return ST_OK;
+}
+
+const ExecShardWrites shard_write_hooks = {.opens = opens,
+                                           .copies = copies,
+                                           .changes_in = changes_in,
+                                           .relocations = relocations,
+                                           .relocated = references_copy_changed};
+
+Status shard_writes_relocate(Session *s, GroupId group, StrBuf *request)
+{
+    ASSERT(request->len > 1 && group != session_group(s));
+    request->p[0] = APPLY_RELOCATED;
+    TRY(changes_in(s, group, true));
+    return remote_call(s, &(GroupList){1, {group}}, CALL_APPLY, CALL_WRITES, strbuf_str(request), NULL, NULL);
+}
 
 /* ---- in a participant ---- */
 
@@ -309,6 +363,7 @@ Status shard_apply(Session *s, Str request, StrBuf *answer)
     case APPLY_MODES: return deferred_take_modes(s, bytes);
     case APPLY_MARK: return put_mark(s, answer);
     case APPLY_SETTLE_FROM: return settle_from(s, bytes);
+    case APPLY_RELOCATED: return relocated_store(s, bytes);
     default: return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed change of a reference table");
     }
 }

@@ -108,28 +108,37 @@ static uint32_t command_of(Txn *t)
     return view.command;
 }
 
-STATUS copies_add(Writer *w, const HeapValue *old_row, const HeapValue *new_row)
+/* `key` names the old row; `which` is the third field of the head. */
+static STATUS put_change(Writer *w, const HeapValue *old_row, const HeapValue *new_row, const CatIndex *key,
+                         uint32_t which, StrBuf *out)
 {
-    const ExecCapture *hooks = w->env->capture;
-    StrBuf *out = NULL;
-    TRY(hooks->shards->copies(hooks->arg, old_row != NULL && w->rel->n_references > 0, &out));
-    if (out == NULL) {
-        return ST_OK;
-    }
-    const CatIndex *key = old_row != NULL ? key_of(w, old_row) : NULL;
     const size_t head = out->len, old_at = head + CHANGE_HEAD_BYTES;
     strbuf_append(out, (char[CHANGE_HEAD_BYTES]){0}, CHANGE_HEAD_BYTES);
     TRY(old_row != NULL ? put_row(w, old_row, key, NULL, out) : ST_OK);
     const size_t new_at = out->len;
     TRY(new_row != NULL ? put_row(w, new_row, NULL, old_row, out) : ST_OK);
     if (out->len - old_at > UINT32_MAX) {
-        return err_set(w->env->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "row is too big for a reference table");
+        return err_set(w->env->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "row is too big to be sent to another group");
     }
-    const uint32_t fields[] = {w->rel->oid, command_of(w->env->txn), key != NULL ? key->oid : 0,
-                               (uint32_t)(new_at - old_at), (uint32_t)(out->len - new_at)};
+    const uint32_t fields[] = {w->rel->oid, command_of(w->env->txn), which, (uint32_t)(new_at - old_at),
+                               (uint32_t)(out->len - new_at)};
     STATIC_ASSERT(sizeof fields == CHANGE_HEAD_BYTES, "the head of a change");
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
         store_u32(out->p + head + i * sizeof *fields, fields[i]);
     }
     return ST_OK;
+}
+
+STATUS copies_add(Writer *w, const HeapValue *old_row, const HeapValue *new_row)
+{
+    const ExecCapture *hooks = w->env->capture;
+    StrBuf *out = NULL;
+    TRY(hooks->shards->copies(hooks->arg, old_row != NULL && w->rel->n_references > 0, &out));
+    const CatIndex *key = out != NULL && old_row != NULL ? key_of(w, old_row) : NULL;
+    return out != NULL ? put_change(w, old_row, new_row, key, key != NULL ? key->oid : 0, out) : ST_OK;
+}
+
+STATUS copies_add_relocated(Writer *w, uint32_t shard, const HeapValue *row, StrBuf *out)
+{
+    return put_change(w, NULL, row, NULL, shard, out);
 }

@@ -10,6 +10,8 @@
  *              last a zero byte
  *
  * An INSERT has no old row and a DELETE no new one. With an index, the old row has only that index's columns.
+ *
+ * A *relocated* row, which an UPDATE takes to another shard, has the form of an INSERT, with its shard in place of the index.
  */
 #ifndef RDB_EXEC_SHARD_COPIES_H
 #define RDB_EXEC_SHARD_COPIES_H
@@ -21,5 +23,16 @@
  * EXCLUSIVE locks through env->view. 08P01 if the bytes are malformed, XX001 if a row is missing here.
  */
 STATUS copies_apply(const ExecEnv *env, Str changes);
+
+typedef struct RelocatedRow {
+    Oid table;
+    uint32_t shard; /* from 0 */
+    Str bytes;      /* the whole change */
+} RelocatedRow;
+
+/* Takes the first of the rows. False: there is none, or it is malformed and *io_rows is not empty. */
+bool copies_take_relocated(Str *io_rows, RelocatedRow *out_row);
+/* Inserts relocated rows, whose shards the caller has locked. Records events and checks keys, but fires no trigger. */
+STATUS copies_store_relocated(const ExecEnv *env, Str rows);
 
 #endif

@@ -25,6 +25,7 @@ typedef struct Change {
 
 typedef struct Series {
     const ExecEnv *env;
+    bool is_relocated;
     Writer writer;
     Arena arena; /* of the series */
     Arena row;   /* of one change */
@@ -314,7 +315,7 @@ static STATUS apply_to(Series *s, const CatRelation *rel)
 {
     Txn *t = s->env->txn;
     TRY(write_open(&s->writer, s->env, s->env->cx->budget, &s->arena, rel));
-    s->writer.tells_new = false; /* home has checked what the new rows reference */
+    s->writer.tells_new &= s->is_relocated; /* home has checked what the new rows of a copy reference */
     const TxnFresh fresh = txn_fresh_begin(t);
     const TxnView own = txn_view_swap(t, (TxnView){txn_snapshot_ts(t).v, s->changes.v[0].command});
     const Status st = s->changes.v[0].command < own.command ? apply_changes(s) : malformed(s);
@@ -328,7 +329,7 @@ static STATUS apply_series(Series *s, Str *io_changes)
     CatRelation *rel = NULL;
     for (Str rest = *io_changes; rest.len > 0; *io_changes = rest) {
         Change c = {0};
-        TRY(take_change(&rest, &c) ? ST_OK : malformed(s));
+        TRY(take_change(&rest, &c) && !(s->is_relocated && c.old_row.len > 0) ? ST_OK : malformed(s));
         if (s->changes.n > 0 && (c.table != s->changes.v[0].table || c.command != s->changes.v[0].command)) {
             break;
         }
@@ -337,23 +338,24 @@ static STATUS apply_series(Series *s, Str *io_changes)
     ASSERT(s->changes.n > 0);
     Status st = catalog_open_oid(env->cx, env->view, s->changes.v[0].table, LOCK_ROW_EXCLUSIVE, &rel);
     if (st == ST_OK || st == ST_UNDEFINED_TABLE) {
-        st = st == ST_OK && cat_is_reference(rel) ? apply_to(s, rel) : malformed(s);
+        st = st == ST_OK && (s->is_relocated ? cat_is_distributed(rel) : cat_is_reference(rel)) ? apply_to(s, rel)
+                                                                                                : malformed(s);
     }
     write_done(&s->writer);
     catalog_release(rel);
     return st;
 }
 
-STATUS copies_apply(const ExecEnv *env, Str changes)
+static STATUS apply_all(const ExecEnv *env, Str changes, bool is_relocated)
 {
     Budget *budget = env->cx->budget;
     ExecEnv quiet = *env;
     Status st = ST_OK;
     quiet.triggers = NULL;
-    quiet.capture = NULL;
+    quiet.capture = is_relocated ? env->capture : NULL;
     quiet.records_reads = false;
     while (st == ST_OK && changes.len > 0) {
-        Series s = {.env = &quiet, .changes = {.budget = budget}};
+        Series s = {.env = &quiet, .is_relocated = is_relocated, .changes = {.budget = budget}};
         arena_init(&s.arena, budget, ARENA_BYTES);
         arena_init(&s.row, budget, ARENA_BYTES);
         u64map_init(&s.wanted, budget);
@@ -366,4 +368,26 @@ STATUS copies_apply(const ExecEnv *env, Str changes)
         arena_done(&s.arena);
     }
     return st;
+}
+
+STATUS copies_apply(const ExecEnv *env, Str changes)
+{
+    return apply_all(env, changes, false);
+}
+
+bool copies_take_relocated(Str *io_rows, RelocatedRow *out_row)
+{
+    Str rest = *io_rows;
+    Change c;
+    if (!take_change(&rest, &c)) {
+        return false;
+    }
+    *out_row = (RelocatedRow){c.table, c.index, {io_rows->p, io_rows->len - rest.len}};
+    *io_rows = rest;
+    return true;
+}
+
+STATUS copies_store_relocated(const ExecEnv *env, Str rows)
+{
+    return apply_all(env, rows, true);
 }

@@ -1,12 +1,15 @@
 /*
  * exec/shard/placed_rows.c: no statement writes a row of a distributed table outside its shard (see placed_rows.h).
  *
- * A key may not change even within its shard or its group: what works for one value on one server works for all on several.
+ * An UPDATE that gives a row the key of another shard *relocates* it: the row is deleted here, and stored there before
+ * any other statement runs. Triggers, policies and RETURNING see an ordinary UPDATE, as on a single server. What cannot
+ * relocate a row may not change its key at all, so that what works for one value on one server works for all on several.
  */
 #include "exec/shard/placed_rows.h"
 
 #include "base/try.h"
 #include "exec/shard/write_hooks.h"
+#include "txn/deferred.h"
 
 STATUS placed_open(Writer *w, bool *keyed)
 {
@@ -46,34 +49,103 @@ STATUS placed_check_inserted(const Batch *b)
     return ST_OK;
 }
 
-STATUS placed_check_changed(Writer *w, const HeapValue *old_key, const HeapValue *new_key)
+/* ---- keys that change ---- */
+
+static bool is_same_key(const Writer *w, const HeapValue *old_key, const HeapValue *new_key)
 {
-    Error *err = w->env->cx->err;
     ASSERT(old_key->state != HEAP_OVERFLOW && new_key->state != HEAP_OVERFLOW);
-    if (old_key->state == new_key->state &&
-        (new_key->state == HEAP_NULL ||
-         type_cmp(&placed_key(w->rel)->value_type, old_key->bytes, new_key->bytes) == 0)) {
-        return ST_OK;
-    }
-    const Status st =
-        err_set(err, ST_FEATURE_NOT_SUPPORTED, "cannot change distribution key \"%s\" of distributed table \"%s\"",
-                placed_key(w->rel)->name, w->rel->name);
-    err_hint(err, "Insert a row that has the new key, and delete the old one.");
-    return st;
+    return old_key->state == new_key->state &&
+           (new_key->state == HEAP_NULL ||
+            type_cmp(&placed_key(w->rel)->value_type, old_key->bytes, new_key->bytes) == 0);
 }
 
-STATUS placed_check_updated(Batch *b, const HeapValue *old_row)
+static uint32_t shard_of(const Writer *w, const HeapValue *key)
+{
+    return shard_of_key(&placed_key(w->rel)->value_type, key->state == HEAP_NULL ? NULL : key->bytes,
+                        w->rel->placement->colocation.n_shards);
+}
+
+static STATUS refuse_change(const Writer *w, const char *actor)
+{
+    return placement_refuse(w->env->cx, "Set the key with an UPDATE statement that names it.",
+                            "%s cannot change distribution key \"%s\" of distributed table \"%s\"", actor,
+                            placed_key(w->rel)->name, w->rel->name);
+}
+
+STATUS placed_check_changed(Writer *w, const HeapValue *old_key, const HeapValue *new_key)
+{
+    return is_same_key(w, old_key, new_key) ? ST_OK : refuse_change(w, "a trigger");
+}
+
+/* Unless the statement sets the key, its plan counts on finding the new key's colocated rows in this group. */
+static STATUS check_new_key(Batch *b, HeapValue was, const HeapValue *is, StrBuf **out_rows)
 {
     Writer *w = b->writer;
-    const uint16_t physical = placed_key(w->rel)->physical;
-    for (uint32_t k = 0; k < b->set->n; k++) {
-        if (b->set->physical[k] == physical) {
-            ASSERT(old_row != NULL);
-            HeapValue was = old_row[physical];
-            TRY(was.state == HEAP_OVERFLOW ? txn_fetch_overflow(&w->cx, w->env->txn, w->rel->table, &was, &w->scratch)
-                                           : ST_OK);
-            return placed_check_changed(w, &was, &b->new_values[k]);
+    const ExecCapture *hooks = w->env->capture;
+    TRY(was.state == HEAP_OVERFLOW ? txn_fetch_overflow(&w->cx, w->env->txn, w->rel->table, &was, &w->scratch) : ST_OK);
+    if (is_same_key(w, &was, is)) {
+        return ST_OK;
+    }
+    if (b->plan->conflict != NULL) {
+        return refuse_change(w, "ON CONFLICT DO UPDATE");
+    }
+    if (b->set->updated != NULL && !b->set->updated[w->rel->placement->key - 1]) {
+        return refuse_change(w, "a trigger");
+    }
+    TRY(shard_of(w, &was) != shard_of(w, is) ? hooks->shards->relocations(hooks->arg, out_rows) : ST_OK);
+    for (uint32_t k = 0; *out_rows != NULL && k < b->plan->system.n; k++) {
+        if (b->plan->system.v[k].attribute != ATTRIBUTE_TABLEOID) {
+            return placement_refuse(w->env->cx, "Return the primary key in its place.",
+                                    "RETURNING cannot give system columns of a row that changes its shard");
         }
     }
     return ST_OK;
+}
+
+STATUS placed_check_updated(Batch *b, const HeapValue *old_row, StrBuf **out_rows)
+{
+    const uint16_t physical = placed_key(b->writer->rel)->physical;
+    *out_rows = NULL;
+    for (uint32_t k = 0; k < b->set->n; k++) {
+        if (b->set->physical[k] == physical) {
+            ASSERT(old_row != NULL);
+            return check_new_key(b, old_row[physical], &b->new_values[k], out_rows);
+        }
+    }
+    return ST_OK;
+}
+
+/* The row's own foreign keys are checked in the group that stores it. */
+static STATUS tell_relocated(Batch *b, HeapValue *old_row)
+{
+    Writer *w = b->writer;
+    const ExecCapture *hooks = w->env->capture;
+    const bool tells_old = w->tells_old, tells_new = w->tells_new;
+    TRY(txn_write_deferred(&w->cx, w->env->txn)); /* the checks of foreign keys must meet all entries */
+    TRY(tells_old ? hooks->shards->relocated(hooks->arg, w->rel, old_row, b->new_row) : ST_OK);
+    w->updated = b->set->updated;
+    w->tells_old = w->tells_new = false;
+    const Status st = write_tell(w, old_row, b->new_row);
+    w->tells_old = tells_old;
+    w->tells_new = tells_new;
+    return st;
+}
+
+STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    const PageMark pages = page_mark(&w->cx);
+    TRY(txn_delete_moved(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid));
+    write_count(w, RELATION_DELETED, *out_result == TXN_ROW_OK, pages);
+    if (*out_result != TXN_ROW_OK) {
+        return ST_OK;
+    }
+    TRY(write_capture(w, old_row, NULL));
+    TRY(write_fill(w, false, &w->scratch, old_row));
+    memcpy(b->new_row, old_row, w->n_physical * sizeof *old_row);
+    for (uint32_t k = 0; k < b->set->n; k++) {
+        b->new_row[b->set->physical[k]] = b->new_values[k];
+    }
+    TRY(copies_add_relocated(w, shard_of(w, &b->new_row[placed_key(w->rel)->physical]), b->new_row, rows));
+    return tell_relocated(b, old_row);
 }

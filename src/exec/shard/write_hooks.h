@@ -20,6 +20,13 @@ typedef struct ExecShardWrites {
     Status (*copies)(void *arg, bool may_act, StrBuf **out_rows);
     /* A change is about to start in another group. `waits`: its checks and AFTER triggers are left for the end of the statement. */
     Status (*changes_in)(void *arg, GroupId group, bool waits);
+    /*
+     * Where to append one row that an UPDATE takes to another shard (copies.h); NULL on a single server, where the row
+     * stays. May send the rows before it.
+     */
+    Status (*relocations)(void *arg, StrBuf **out_rows);
+    /* ExecReferences.changed for such a row: only for the keys that reference it. */
+    Status (*relocated)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
 } ExecShardWrites;
 
 #endif

@@ -479,18 +479,24 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
     return st == ST_OK && *out_result == TXN_ROW_OK ? write_entries(w, row, *out_tid) : st;
 }
 
-static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid)
+/* *out_is_told: the row has gone to another shard, and all who care have heard of it. */
+static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid, bool *out_is_told)
 {
     Writer *w = b->writer;
     const CatRelation *r = w->rel;
     const BatchSet *s = b->set;
-    const HeapValue *old = b->old != NULL ? write_row(w, b->old, i) : NULL;
+    StrBuf *relocations = NULL;
+    HeapValue *old = b->old != NULL ? write_row(w, b->old, i) : NULL;
     for (uint32_t k = 0; k < s->n; k++) {
         b->new_values[k] =
             heap_value_of(batch_value(b, s->values[k]), batch_number(b, i), &r->columns[s->attributes[k]].value_type);
     }
     ASSERT(!s->keyed || old != NULL);
-    TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old) : ST_OK);
+    TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old, &relocations) : ST_OK);
+    if (UNLIKELY(relocations != NULL)) {
+        *out_is_told = true;
+        return placed_relocate(b, old, tid, relocations, out_result, out_tid);
+    }
     if (!s->keyed || !key_changes(b, w->keyed, old)) {
         bool no_room;
         const PageMark pages = page_mark(&w->cx);
@@ -594,11 +600,12 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
         return refuse_if_changed_since(b, *out_result);
     }
     ArenaMark mark = arena_mark(&w->scratch);
-    Status st =
-        b->kind == LOGICAL_DELETE ? delete_row(b, tid, out_result, out_tid) : update(b, i, tid, out_result, out_tid);
+    bool is_told = false;
+    Status st = b->kind == LOGICAL_DELETE ? delete_row(b, tid, out_result, out_tid)
+                                          : update(b, i, tid, out_result, out_tid, &is_told);
     if (st == ST_OK && *out_result != TXN_ROW_OK) {
         st = refuse_if_changed_since(b, *out_result);
-    } else if (st == ST_OK) {
+    } else if (st == ST_OK && !is_told) {
         st = tell(b, i);
     }
     arena_rewind(&w->scratch, mark);

@@ -73,7 +73,22 @@ Status split_fed_part(Cutter *c, const CatRelation *rel, const LogicalColumns *c
     return keep_part(c, &part, out_part);
 }
 
-/* The group refuses a row that is not its own, so the keys of the new row and of one that conflicts with it are its keys. */
+static bool updates_key(const LogicalModify *m, int16_t key)
+{
+    bool updates = false;
+    for (uint32_t i = 0; m->kind == LOGICAL_UPDATE && i < m->n_set; i++) {
+        updates |= m->set[i].attribute == key;
+    }
+    for (uint32_t i = 0; m->merge != NULL && i < m->merge->n_whens; i++) {
+        updates |= m->merge->whens[i].action != NULL && updates_key(m->merge->whens[i].action, key);
+    }
+    return updates;
+}
+
+/*
+ * The group refuses a row that is not its own, so the keys of the new row and of one that conflicts with it are its
+ * keys. Only an UPDATE that sets the key may take a row elsewhere.
+ */
 Status split_change(Cutter *c, const Logical *modify, Part *io_part)
 {
     const LogicalModify *m = &modify->u.modify;
@@ -81,7 +96,8 @@ Status split_change(Cutter *c, const Logical *modify, Part *io_part)
     ASSERT(part_is_remote(io_part));
     if (s->site == SITE_SHARDS) {
         const int key = m->relation->placement->key - 1;
-        TRY(spread_add_key(c, s, (Key){.id = m->row_columns[key]}));
+        TRY(updates_key(m, m->relation->placement->key) ? ST_OK
+                                                        : spread_add_key(c, s, (Key){.id = m->row_columns[key]}));
         if (m->conflict != NULL && m->conflict->existing != NULL) {
             TRY(spread_add_key(c, s, (Key){.id = m->conflict->existing[key]}));
         }
