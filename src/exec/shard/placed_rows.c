@@ -94,7 +94,8 @@ static STATUS check_new_key(Batch *b, HeapValue was, const HeapValue *is, StrBuf
     }
     TRY(shard_of(w, &was) != shard_of(w, is) ? hooks->shards->relocations(hooks->arg, out_rows) : ST_OK);
     for (uint32_t k = 0; *out_rows != NULL && k < b->plan->system.n; k++) {
-        if (b->plan->system.v[k].attribute != ATTRIBUTE_TABLEOID) {
+        const int16_t attribute = b->plan->system.v[k].attribute;
+        if (attribute <= ATTRIBUTE_CTID && attribute > ATTRIBUTE_TABLEOID) { /* they describe the new version */
             return placement_refuse(w->env->cx, "Return the primary key in its place.",
                                     "RETURNING cannot give system columns of a row that changes its shard");
         }
