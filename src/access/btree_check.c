@@ -319,7 +319,7 @@ Status btree_check(Ctx *cx, BTree *t, BTreeCheck *check)
         /* A page that cannot be read at all is a finding too; the caller's error object tells more. */
         problem(c, t->ref.root, "a page of the tree cannot be read");
     }
-    mem_free(c->budget, c->seen, c->seen_bytes);
+    mem_free(c->budget, c->seen, c->seen != NULL ? c->seen_bytes : 0);
     mem_free(c->budget, c, sizeof *c);
     return st;
 }

@@ -28,13 +28,14 @@ def an_atomic_body_keeps_the_meaning_of_its_names() -> None:
                create table read (r int); create function reader() returns int begin atomic table read; end""")
     for change in ("table t rename to u", "table t rename a to b", 'table t rename "Odd" to even',
                    "table t rename unused to step", "table t set schema public", "schema atomic rename to other",
-                   "function one rename to two", "function one set schema public", "domain d rename to e",
-                   "domain d set schema public", "table t add step int"):
+                   "domain d rename to e", "domain d set schema public", "table t add step int"):
         fails(c, "alter " + change, "0A000", "routine bump")
     fails(c, "alter table t drop a", "2BP01")
     fails(c, "alter table log drop first", "2BP01")
     c.query("alter table t rename unused to spare; alter table t drop spare; alter table t add more int")
     c.query("alter table read rename r to s; alter table read rename to read_too; select reader()")
+    c.query("alter function one rename to two; alter function two set schema public")
+    c.query("create function one() returns int return 100")
     expect(c, "call bump(5); table t", "6|2|")
     c.query("alter table t drop a cascade; alter table t rename to u")
     fails(c, "call bump(5)", "42883")

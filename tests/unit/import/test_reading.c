@@ -20,7 +20,7 @@ static void separators(void **state)
     LOADS("name\nLee\nRoy, Kim\n\nMax\n\n", "name text: Lee/Roy, Kim/~/Max/", "one column", NO_OPTIONS);
     REFUSES("a,b;c\nd,e;f\n", "could be the separator", "--separator ';'", NO_OPTIONS);
     REFUSES("weight\n1,5\n2,5\n", "line 1 has one field", "--separator none", NO_OPTIONS);
-    LOADS("weight\n1,5\n2,5\n", "weight numeric: 1.5/2.5/", "", .options.separator = IMPORT_NONE);
+    LOADS("weight\n1,5\n2,5\n", "weight text: 1,5/2,5/", "a list", .options.separator = IMPORT_NONE);
 }
 
 static void quotes(void **state)
