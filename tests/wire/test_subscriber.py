@@ -181,6 +181,34 @@ def rows_are_applied_with_their_owners_rights():
         x.here.query("reset role")
 
 
+def no_code_of_an_owner_runs_as_the_superuser():
+    """The function fails if it can read what only superusers may. No setting that it makes reaches another's table."""
+    here = """create role sly; grant create on schema public to sly; set role sly;
+        create function probe() returns bool language plpgsql immutable as $$ begin perform from pg_catalog.pg_authid;
+            raise 'it ran as a superuser'; exception when insufficient_privilege then return true; end $$;
+        create function fire() returns trigger language plpgsql as
+            'begin perform public.probe(); set xmloption = document; return null; end';
+        create function of(int) returns bool language plpgsql immutable
+            as 'begin return public.probe(); end';
+        create domain probed as int check (public.of(value));
+        create table t (id int primary key check (public.of(id)), v probed, more bool default public.of(random()::int),
+                        made bool generated always as (public.of(id)) stored);
+        create index on t (public.of(id));
+        create trigger late after insert or update on t for each row execute function fire();
+        create trigger whole after truncate or insert on t execute function fire();
+        alter table t enable always trigger late, enable always trigger whole; reset role;
+        create table others (a xml); revoke all on t from sly"""
+    there = """create table t (id int primary key, v int); insert into t values (1, 1);
+        create table others (a xml); insert into others values ('a<b/>')"""
+    with Pair("", there=there, here=here) as x:
+        x.subscribe()
+        x.catch_up()
+        x.there.query("insert into t values (2, 2); update t set v = 3; truncate t; insert into t values (4, 4);"
+                      "insert into others values ('a<b/>')")
+        x.expect_equal("others")
+        assert rows(x.here, "table t") == [["4", "4", "t", "t"]]
+
+
 def refresh_copies_new_tables_and_pause_waits():
     with Pair("create table a (n int)") as x:
         x.subscribe()
@@ -266,8 +294,9 @@ def distributed_tables_are_applied_once_across_a_kill():
             x.there.query("delete from counter where id = 2")
             x.expect_equal("journal", "counter")
             x.there.query("alter table journal replica identity full; insert into journal values (1), (1);"
-                          "delete from journal where ctid = (select min(ctid) from journal where n = 1)")
-            wait_until(lambda: "several groups" in (x.shown("error") or ""), "the change without a key is refused")
+                          "delete from journal where ctid = (select min(ctid) from journal where n = 1);"
+                          "insert into journal select generate_series(2, 300); delete from journal where n % 3 = 0")
+            x.expect_equal("journal")
 
 
 def frozen_rows_change_and_a_dump_has_the_subscription():
@@ -353,9 +382,11 @@ def the_manuals_examples_run():
     manual.run("SUBSCRIBING.md", ours, {"PRIMARY": oracle.address("shop")})
 
 
-with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl") as ours:
+with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
+                   "--set", "max_sync_workers_per_subscription=1") as ours:
     tap.run(every_identity_and_long_values, partitions_on_either_side, streamed_transactions_apply_only_what_commits,
             a_conflict_stops_and_skip_goes_on, rows_are_applied_with_their_owners_rights,
+            no_code_of_an_owner_runs_as_the_superuser,
             refresh_copies_new_tables_and_pause_waits, each_transaction_is_applied_once_across_kills,
             a_new_leader_goes_on,
             distributed_tables_are_applied_once_across_a_kill, frozen_rows_change_and_a_dump_has_the_subscription,

@@ -289,6 +289,7 @@ static Status run_truncate(Session *s, const char *sql)
     FrameCounts counts;
     TRY(sql != NULL ? references_settle_deferred(s) : ctx_nomem(&s->cx, 1)); /* pending checks would refuse it */
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_AS_CLIENT}, &frame));
+    frame_confine(frame); /* its triggers leave no setting behind */
     Status st = source_own(s, str_from(sql), &source);
     st = st == ST_OK ? frame_run(frame, source_only_statement(source), &(FrameRun){0}, &counts) : st;
     source_release(s, source);

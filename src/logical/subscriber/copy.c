@@ -167,6 +167,7 @@ static Status copy_table(Copier *c, CatSubscribed *table)
     }
     TRY(run_command(s, "COMMIT"));
     atomic_store(&s->cx.intr_masked, 0);
+    TRY(run_command(s, "RESET ALL")); /* a trigger may have changed how the next table's values are read */
     catalog_release(c->rel);
     c->rel = NULL;
     arena_reset(&c->arena);
