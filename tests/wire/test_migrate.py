@@ -104,6 +104,8 @@ EVERYTHING = r"""
     create table deferred (a int primary key deferrable); insert into deferred values (1), (2);
     create table "odd schema"."odd ' table" ("a b" serial primary key, kind int references kinds);
     alter table "odd schema"."odd ' table" owner to app; insert into "odd schema"."odd ' table" (kind) values (1);
+    comment on constraint "odd ' table_kind_fkey" on "odd schema"."odd ' table" is 'a comment';
+    alter table kinds owner to app, enable row level security, force row level security;
     create table parts (k int primary key, v text) partition by range (k);
     create table parts1 partition of parts for values from (0) to (10); create table parts2 partition of parts default;
     insert into parts values (1, 'a'), (20, 'b'); create index on parts (v);
@@ -222,7 +224,7 @@ def what_is_refused_is_listed_and_can_be_left_out():
     x = Move("create table t (id int primary key); insert into t values (1); create foreign data wrapper w;"
              "create server s foreign data wrapper w;"
              " create user mapping for public server s options (password 'open-sesame');"
-             "create table odd (p polygon); insert into odd values ('((0,0),(1,1),(1,0))');"
+             "create table odd (g gtsvector); insert into odd values (null);"
              " alter table t owner to pg_monitor")
     refused = {"FOREIGN DATA WRAPPER w", "SERVER s", "USER MAPPING public SERVER s", "TABLE public.odd"}
     assert set(findings(x.run("check", ok=False))) == refused

@@ -90,8 +90,8 @@ static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool 
 
 Status entries_run(Migration *m, Phase phase, bool leaves_out, unsigned *io_refused)
 {
-    static const char *const activities[] = {"creating roles and tables", "building indexes",
-                                             "checking foreign keys, and granting rights"};
+    static const char *const activities[] = {"creating roles and tables", "building indexes, and granting rights",
+                                             "checking foreign keys"};
     ClientRows entries;
     TRY(ASK(&m->target, &entries,
             "SELECT n, object, sql FROM rustdb_migrate.entries WHERE outcome IS NULL AND phase = %s ORDER BY n",

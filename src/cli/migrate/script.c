@@ -54,8 +54,8 @@ static Status close_entry(Reader *r)
     return is_kept ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
 }
 
-/* Foreign keys hold only once all tables are at one position. */
-static Phase first_phase(Str type)
+/* Foreign keys hold only once all tables are at one position. A comment follows its object. */
+static Phase phase_of(Str type, Phase previous)
 {
     static const char *const later[] = {"CONSTRAINT", "CHECK CONSTRAINT", "INDEX",         "STATISTICS",
                                         "RULE",       "TRIGGER",          "POLICY",        "ROW SECURITY",
@@ -65,7 +65,10 @@ static Phase first_phase(Str type)
             return PHASE_AFTER_ROWS;
         }
     }
-    return str_eq(type, STR_LIT("FK CONSTRAINT")) ? PHASE_CONSISTENT : PHASE_BEFORE_ROWS;
+    if (str_eq(type, STR_LIT("FK CONSTRAINT"))) {
+        return PHASE_CONSISTENT;
+    }
+    return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
 }
 
 /* "t; Type: TABLE; Schema: public; Owner: o" */
@@ -81,7 +84,7 @@ static Status take_header(Reader *r, Str line)
     const bool is_about_other = text_ends(type, "ACL") || begins(type, "COMMENT");
     TRY(close_entry(r));
     r->has_headers = true;
-    r->phase = first_phase(type) > r->phase ? first_phase(type) : r->phase;
+    r->phase = phase_of(type, r->phase);
     r->object = arena_printf(&r->migration->arena, "%.*s %.*s%s%.*s", (int)type.len, type.p,
                              has_schema ? (int)schema.len : 0, schema.p,
                              !has_schema      ? ""
