@@ -152,7 +152,7 @@ WITH_SECRETS = [
     "alter role a password /* a /* b */ c */ '%s'", "alter role a password --\r'%s'", "alter role a password /* '%s'",
     "alter role a password = '%s'", "alter role a password %s", "create user c with password:%s valid until 'infinity'",
     "alter rol a password ('%s')", "set password = '%s'", "select 'host=h password=%s'", "select 'host=h password = %s'",
-    "select $$password=%s$$", "create subscription s connection 'password=%s' publication p with (connect = false)",
+    "select $$password=%s$$", "create subscription s connection 'password=%s' publication p with (connect = false, two_phase)",
 ]
 
 

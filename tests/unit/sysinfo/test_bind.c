@@ -34,7 +34,10 @@ static int wrong_types(Sys *s, const CatViewFact *view, const LogicalStatement *
 static const SrfDef registered_above[] = {
     {.fn = 3099},  /* pg_stat_get_wal_senders */
     {.fn = 3781},  /* pg_get_replication_slots */
+    {.fn = 6014},  /* pg_show_replication_origin_status */
+    {.fn = 6118},  /* pg_stat_get_subscription */
     {.fn = 6169},  /* pg_stat_get_replication_slot */
+    {.fn = 6231},  /* pg_stat_get_subscription_stats */
     {.fn = 15311}, /* rustdb_get_event_store */
     {.fn = 15312}, /* rustdb_get_event_holders */
     {.fn = 15371}, /* rustdb_get_projections */
@@ -45,6 +48,7 @@ static const SrfDef registered_above[] = {
     {.fn = 15440}, /* rustdb_get_distributed_transactions */
     {.fn = 15455}, /* rustdb_get_shards */
     {.fn = 16080}, /* rustdb_get_index_advice */
+    {.fn = 16260}, /* rustdb_get_subscriptions */
 };
 
 static void every_system_view_binds(void **state)
