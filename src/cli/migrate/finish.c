@@ -81,6 +81,22 @@ static const char *way_back_name(Migration *m)
     return sql_format(&m->arena, "%s_back", m->name);
 }
 
+/* From version 16 on PostgreSQL applies changes as their table's owner, and fails if a policy applies to that role. */
+static Status choose_applying_role(Migration *m, const char *name)
+{
+    ClientRows forced;
+    TRY(ASK(&m->source, &forced,
+            "SELECT 'TABLE ' || c.oid::regclass FROM pg_class c JOIN pg_roles r ON r.oid = relowner WHERE relkind = 'r'"
+            " AND relrowsecurity AND relforcerowsecurity AND NOT rolsuper AND NOT rolbypassrls LIMIT 1"));
+    if (m->source.client->version < 16 || forced.n == 0) {
+        return ST_OK;
+    }
+    report_finding(SEVERITY_WARNING, rows_text(&forced, 0, 0),
+                   "it forces row-level security, so the source applies all changes of the way back as a superuser",
+                   "Use the way back only if you trust the code of the tables' owners.");
+    return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
+}
+
 /* It is disabled, and has no slot yet. So it cannot send the source's own changes back. */
 static Status prepare_way_back(Migration *m)
 {
@@ -102,7 +118,8 @@ static Status prepare_way_back(Migration *m)
     if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
         err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
     }
-    return st;
+    TRY(st);
+    return choose_applying_role(m, name);
 }
 
 /* A subscription is dropped without connecting, because the other server may be gone. */
