@@ -148,6 +148,7 @@ def system_user_tells_the_method():
     def over_http(**login):
         return web.query(server, "select system_user", **login).rows[0][0]
 
+    server.sql("grant team to ann")
     server.configure(SCRAM, "local all ann scram-sha-256")
     with contextlib.closing(server.connect("ann", password="secret")) as ann:
         assert ann.query("set role team; select system_user")[-1].rows[0][0] == b"scram-sha-256:ann"

@@ -285,7 +285,7 @@ def a_follower_counts_its_own_reads():
         assert table("t", connection=follower) == (0, 0, 0, 0)
 
 
-def a_group_counts_its_own_rows():
+def a_group_counts_its_own_scans_and_the_rows_of_all():
     with Shards(sys.argv[1], "--set", "autovacuum=off") as shards:
         c = shards.connect()
         c.query("create table t (k int, v int, w int) with (distributed_by = 'k'); create index on t (w)")
@@ -293,14 +293,14 @@ def a_group_counts_its_own_rows():
         inserted, live = table("t", "n_tup_ins, n_live_tup", connection=c)
         c.query("analyze t; select pg_stat_reset(), pg_stat_statements_reset()")
         c.query("select * from t where v = 1")
-        assert inserted == 40000 and 0 < live < inserted
-        assert table("t", "seq_scan, seq_tup_read, n_live_tup", connection=c) == (1, live, live)
+        scans, read, analyzed = table("t", "seq_scan, seq_tup_read, n_live_tup", connection=c)
+        assert inserted == live == analyzed == 40000 and scans == 1 and 0 < read < inserted
         assert c.query("select command from rustdb_index_advice")[0].rows == [[b"CREATE INDEX ON public.t (v)"]]
         c.query("create table later as select k from t where k <= 300")
         c.query("select rustdb_distribute('later', 'k')")
         before = table("later", "n_live_tup", connection=c)
         c.query("analyze later")
-        assert (0,) < before == table("later", "n_live_tup", connection=c) < (300,)
+        assert before == table("later", "n_live_tup", connection=c) == (300,), before
 
 
 with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_transactions=2") as server:
@@ -323,5 +323,5 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         a_clean_stop_keeps_the_counts,
         counts_of_tables_that_never_were_are_swept,
         a_follower_counts_its_own_reads,
-        a_group_counts_its_own_rows,
+        a_group_counts_its_own_scans_and_the_rows_of_all,
     )
