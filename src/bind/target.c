@@ -62,8 +62,8 @@ static int figure(const AstNode *node, const char **out)
     }
     case AST_INDIRECTION: return figure_path((const AstIndirection *)node, out);
     case AST_FUNC_CALL: {
-        const AstNames *n = &((const AstFuncCall *)node)->name;
-        return named(n->items[n->count - 1].p, out);
+        const AstNames *n = &((const AstFuncCall *)node)->name; /* A pinned call has its written name first. */
+        return named(n->items[n->count == 3 && routine_stored_function(n) != 0 ? 0 : n->count - 1].p, out);
     }
     case AST_OP_EXPR: return ((const AstOpExpr *)node)->kind == AST_OP_NULLIF ? named("nullif", out) : 0;
     case AST_TYPE_CAST: {

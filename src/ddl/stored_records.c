@@ -5,6 +5,7 @@
  */
 #include "ddl/stored_records.h"
 
+#include "ddl/routine/named.h"
 #include "os/thread.h"
 
 typedef struct Holders {
@@ -83,6 +84,7 @@ static Status rewrite_table(const Holders *h, Oid table)
 
 static Status rewrite_holders(Holders *h, Oid type)
 {
+    TRY(rules_release_fields(h->d, type));
     TRY(find_holders(h, type));
     if (h->tables.n > 0) {
         session_types_changed(h->d->s);

@@ -88,6 +88,21 @@ static Status cast_argument(Ctx *cx, CatView *view, Oid to, AstNode **io)
     return qualified_name(cx, view, type.schema, type.name, &name->names);
 }
 
+/* name.pg_catalog."#OID": the first part keeps the name that a column or a FROM item has from the call (target.c). */
+static Status pin_name(Ctx *cx, Oid function, AstNames *io)
+{
+    const char *number = arena_printf(cx->arena, "#%u", function);
+    Str *parts = ARENA_ARRAY(cx->arena, Str, 3);
+    if (number == NULL || parts == NULL) {
+        return ctx_nomem(cx, 3 * sizeof *parts);
+    }
+    parts[0] = io->items[io->count - 1];
+    parts[1] = STR_LIT("pg_catalog");
+    parts[2] = str_from(number);
+    *io = (AstNames){parts, 3};
+    return ST_OK;
+}
+
 Status chosen_pin(Ctx *cx, CatView *view, const U64Map *chosen, AstFuncCall *io_call, Oid *out_function)
 {
     uint64_t note = 0;
@@ -101,8 +116,7 @@ Status chosen_pin(Ctx *cx, CatView *view, const U64Map *chosen, AstFuncCall *io_
     }
     *out_function = call->function;
     return catalog_active_format(view->catalog) >= FORMAT_WITH_PINNED_CALLS
-               ? qualified_name(cx, view, OID_PG_CATALOG, arena_printf(cx->arena, "#%u", call->function),
-                                &io_call->name)
+               ? pin_name(cx, call->function, &io_call->name)
                : function_name(cx, view, call->function, &io_call->name);
 }
 
@@ -147,6 +161,17 @@ static Status add_joined(Binder *b, ChosenStar *star, const Targets *targets, ui
     return add_reference(b, star, !is_unique && owner != NULL ? owner->name : NULL, t->name);
 }
 
+static bool has_unique_names(const Targets *targets, uint32_t from)
+{
+    bool has = true;
+    for (uint32_t i = from; has && i < targets->n; i++) {
+        for (uint32_t k = from; k < i; k++) {
+            has &= strcmp(targets->v[i].name, targets->v[k].name) != 0;
+        }
+    }
+    return has;
+}
+
 Status routine_note_star(Binder *b, const AstColumnRef *star, const RangeItem *item, const Targets *targets,
                          uint32_t first, uint32_t from)
 {
@@ -158,7 +183,8 @@ Status routine_note_star(Binder *b, const AstColumnRef *star, const RangeItem *i
         }
     }
     ChosenStar *chosen = (ChosenStar *)(uintptr_t)note;
-    if (item->name != NULL && item->rel == NULL) { /* A subquery keeps its columns, and may have two of one name. */
+    /* A subquery keeps its columns by itself, and two columns of one name cannot be named. */
+    if (item->name != NULL && item->rel == NULL && (item->rows != NULL || !has_unique_names(targets, from))) {
         chosen->stays |= chosen->has_bare;
         return add_reference(b, chosen, item->name, NULL);
     }

@@ -18,15 +18,21 @@ typedef struct Search {
     Ddl *d;
     Str name;
     Status (*find)(void *search, AstNode *statement); /* ST_END: the statement has the name */
+    const char *rules_alone; /* what a rule has that is found, if that is no name; routines are not searched then */
 } Search;
 
 /* ---- in one statement ---- */
 
+/* The name in front of a pinned call (bind/routine/chosen.c) does not choose the function. */
 static bool has_token(Str text, Str plain, Str quoted)
 {
+    const Str pin = STR_LIT(".pg_catalog.\"#");
     Scanner scanner = scan_begin(text.p, text.len);
     for (ScanToken t; (t = scan_next(&scanner)).kind != SCAN_END;) {
         const Str token = {text.p + t.begin, t.len};
+        if (text.len - t.begin - t.len >= pin.len && str_eq((Str){token.p + token.len, pin.len}, pin)) {
+            continue;
+        }
         if ((t.kind == SCAN_IDENT && str_eq(token, plain)) || (t.kind == SCAN_QUOTED_IDENT && str_eq(token, quoted))) {
             return true;
         }
@@ -89,6 +95,46 @@ static Status find_in_literal(void *search, AstNode *node)
                                          : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
 }
 
+typedef struct Shapes {
+    Ctx *cx;
+    bool has_star, has_join_alias;
+} Shapes;
+
+/* What stands for columns by their places or by all their names. The stars that are left are those that could not be replaced. */
+static Status find_open_list(void *shapes, AstNode *node)
+{
+    Shapes *s = shapes;
+    const AstColumnRef *ref = node->tag == AST_COLUMN_REF ? (const AstColumnRef *)node : NULL;
+    const AstJoinExpr *join = node->tag == AST_JOIN_EXPR ? (const AstJoinExpr *)node : NULL;
+    s->has_star |= ref != NULL && ref->star;
+    s->has_join_alias |= join != NULL && join->alias != NULL;
+    if (node->tag == AST_STAR || (ref != NULL && ref->star && ref->names.count == 0) ||
+        (s->has_star && s->has_join_alias) ||
+        (join != NULL && (join->natural || (join->alias != NULL && join->alias->columns.count > 0)))) {
+        return ST_END;
+    }
+    return os_stack_ok(OS_STACK_RESERVE) ? ast_each_child(node, find_open_list, shapes)
+                                         : err_set(s->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+}
+
+static Status find_unlisted_columns(void *search, AstNode *statement)
+{
+    return find_open_list(&(Shapes){.cx = ((const Search *)search)->d->cx}, statement);
+}
+
+/* The literal of a row begins with a parenthesis, in an array behind braces and a quote. */
+static Status find_row_value(void *search, AstNode *node)
+{
+    const Search *s = search;
+    const AstConst *literal = node->tag == AST_CONST ? (const AstConst *)node : NULL;
+    if (node->tag == AST_ROW_EXPR || (literal != NULL && literal->kind == AST_CONST_STRING &&
+                                      literal->text.p[strspn(literal->text.p, " {\"")] == '(')) {
+        return ST_END;
+    }
+    return os_stack_ok(OS_STACK_RESERVE) ? ast_each_child(node, find_row_value, search)
+                                         : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+}
+
 /* ---- in the routines ---- */
 
 static Status refuse(const Search *s, Str routine)
@@ -106,7 +152,7 @@ static Status search_routine(Search *s, Oid oid)
     const HeapValue key = cat_oid(oid);
     AstStmtList *list = NULL;
     CatRow row = {0};
-    TRY(cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row));
+    TRY(s->rules_alone == NULL ? cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row) : ST_OK);
     if (row.values == NULL || row.values[pg_proc_prosqlbody].state != HEAP_PRESENT) {
         return ST_OK;
     }
@@ -141,9 +187,12 @@ static Status search_rule(Search *s, Oid oid)
     for (const AstRawStmt *raw = list->items; raw < list->items + list->count; raw++) {
         Status st = s->find(s, raw->stmt);
         if (st == ST_END) {
-            st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                          "cannot change what \"%.*s\" means while rule %s uses that name", (int)s->name.len, s->name.p,
-                          rule.name);
+            st = s->rules_alone != NULL
+                     ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot change the columns while rule %s has %s",
+                                rule.name, s->rules_alone)
+                     : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                "cannot change what \"%.*s\" means while rule %s uses that name", (int)s->name.len,
+                                s->name.p, rule.name);
             err_hint(d->cx->err, "Drop the rule first, and create it again afterwards.");
         }
         TRY(st);
@@ -209,17 +258,17 @@ static Status search_users_of_type(Search *s, Oid type)
 
 Status bodies_release_attribute(Ddl *d, Oid type, Str name)
 {
-    return search_users_of_type(&(Search){d, name, find_identifier}, type);
+    return search_users_of_type(&(Search){d, name, find_identifier, NULL}, type);
 }
 
 Status bodies_release_label(Ddl *d, Oid type, Str label)
 {
-    return search_users_of_type(&(Search){d, label, find_in_literal}, type);
+    return search_users_of_type(&(Search){d, label, find_in_literal, NULL}, type);
 }
 
 Status bodies_release_name(Ddl *d, CatAddress object, Str name)
 {
-    return search_dependents(&(Search){d, name, find_identifier}, object);
+    return search_dependents(&(Search){d, name, find_identifier, NULL}, object);
 }
 
 Status bodies_release_relation(Ddl *d, const CatRelation *rel)
@@ -231,5 +280,13 @@ Status bodies_release_relation(Ddl *d, const CatRelation *rel)
 
 Status bodies_admit_column(Ddl *d, const CatRelation *rel, Str name)
 {
-    return search_dependents(&(Search){d, name, find_bare_reference}, (CatAddress){CLASS_RELATION, rel->oid, 0});
+    const CatAddress relation = {CLASS_RELATION, rel->oid, 0};
+    TRY(search_dependents(&(Search){d, name, find_bare_reference, NULL}, relation));
+    return search_dependents(
+        &(Search){d, name, find_unlisted_columns, "a NATURAL join, or a list of columns that would change"}, relation);
+}
+
+Status rules_release_fields(Ddl *d, Oid type)
+{
+    return search_users_of_type(&(Search){.d = d, .find = find_row_value, .rules_alone = "a row value"}, type);
 }
