@@ -26,6 +26,50 @@ static Status parameter(Binder *b, uint32_t number, const ValueType *type, int32
     return expr_param(&b->c.b, EXPR_PARAM_EXTERN, number, type, location, out);
 }
 
+/* v->n_fields: it has none of that name. */
+static uint32_t field_named(const BindVariable *v, const char *name, uint32_t likely)
+{
+    uint32_t at = likely < v->n_fields && strcmp(v->field_names[likely], name) == 0 ? likely : 0;
+    while (at < v->n_fields && strcmp(v->field_names[at], name) != 0) {
+        at++;
+    }
+    return at;
+}
+
+/* Has the variable's type lost an attribute while the routine ran? Its fields then stand at other places. */
+static Status find_shift(Binder *b, const BindVariable *v, CatComposite *out_type, bool *out_is)
+{
+    const BindCatalog *c = b->env->catalog;
+    TRY(c->composite(c->arg, b->cx, v->type.domain, out_type));
+    *out_is = out_type->n < v->n_fields;
+    for (uint32_t i = 0; i < out_type->n; i++) {
+        const uint32_t at = field_named(v, out_type->names[i], i);
+        *out_is |= at != i && at < v->n_fields;
+    }
+    return ST_OK;
+}
+
+/* Takes the variable's fields by the names of its type's present attributes. */
+static Status record_by_names(Binder *b, const BindVariable *v, const CatComposite *type, const Expr *const *own,
+                              int32_t location, const Expr **out)
+{
+    const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, type->n + 1U);
+    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, type->n + 1U);
+    if (fields == NULL || names == NULL) {
+        return ctx_nomem(b->cx, type->n * sizeof *fields);
+    }
+    for (uint32_t i = 0; i < type->n; i++) {
+        const uint32_t at = field_named(v, type->names[i], i);
+        names[i] = arena_strdup(b->c.b.arena, type->names[i]);
+        TRY(names[i] != NULL ? ST_OK : ctx_nomem(b->cx, CAT_NAME_MAX));
+        fields[i] = at < v->n_fields ? own[at] : NULL;
+        TRY(fields[i] == NULL ? expr_const_null(&b->c.b, &type->types[i], &fields[i]) : ST_OK);
+    }
+    TRY(expr_row(&b->c.b, fields, names, type->n, location, out));
+    TRY(expr_of_composite(&b->c.b, *out, v->type.domain, out));
+    return PUSH(b, &b->shapes, ((RecordShape){.row = *out, .names = names}));
+}
+
 static Status record_of_parts(Binder *b, const BindVariable *v, int32_t location, const Expr **out)
 {
     const ValueType boolean = value_type_of(OID_BOOL);
@@ -42,10 +86,16 @@ static Status record_of_parts(Binder *b, const BindVariable *v, int32_t location
         }
         TRY(parameter(b, v->number + 1 + i, &v->field_types[i], location, &fields[i]));
     }
-    TRY(expr_row(&b->c.b, fields, names, v->n_fields, location, out));
-    TRY(expr_of_composite(&b->c.b, *out, v->type.domain, out));
-    const RecordShape shape = {.row = *out, .names = names};
-    TRY(PUSH(b, &b->shapes, shape));
+    CatComposite type = {0};
+    bool is_shifted = false;
+    TRY(v->type.domain != 0 ? find_shift(b, v, &type, &is_shifted) : ST_OK);
+    if (is_shifted) {
+        TRY(record_by_names(b, v, &type, fields, location, out));
+    } else {
+        TRY(expr_row(&b->c.b, fields, names, v->n_fields, location, out));
+        TRY(expr_of_composite(&b->c.b, *out, v->type.domain, out));
+        TRY(PUSH(b, &b->shapes, ((RecordShape){.row = *out, .names = names})));
+    }
     TRY(parameter(b, v->number, &boolean, location, &witness));
     return bind_record_guard(b, witness, out);
 }
