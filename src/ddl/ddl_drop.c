@@ -6,6 +6,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/engine/table_counts.h"
+#include "session/origin.h"
 #include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
@@ -358,6 +359,15 @@ static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
     return ST_OK;
 }
 
+/*
+ * A subscription checks no foreign keys, and its publisher names neither partitioned nor unlogged tables among those
+ * that it has emptied. A group that replays the statement relies on the check of the home group.
+ */
+static bool checks_references(Ddl *d)
+{
+    return !ddl_replays(d) && !origin_is_of_subscription(d->s);
+}
+
 /* All are checked and locked before the first is emptied. */
 static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
 {
@@ -372,7 +382,8 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
         TRY(open_to_truncate(d, rv, &rel));
         TRY(add_with_children(d, e, rel, rv->inherit));
     }
-    TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
+    TRY(q->behavior == AST_DROP_CASCADE || checks_references(d) ? add_referencing(d, e, q->behavior == AST_DROP_CASCADE)
+                                                                : ST_OK);
     TRY(ddl_replays(d) ? ST_OK : triggers_truncate(d->s, e->v, e->n, true));
     TRY(capture_truncating(d->s, e->v, e->n,
                            (q->behavior == AST_DROP_CASCADE ? FEED_CASCADE : 0u) |

@@ -48,6 +48,11 @@ Status origin_set_up(Session *s, Oid id)
     return st;
 }
 
+bool origin_is_of_subscription(const Session *s)
+{
+    return s->own->options.internal && atomic_load(&s->own->origin.id) != 0;
+}
+
 Status origin_store(Session *s, Oid id, uint64_t remote_lsn)
 {
     return catalog_set_origin_progress(&s->cx, &s->view, id,

@@ -10,6 +10,8 @@
 STATUS origin_refuse_if_active(Session *s, Oid id);
 /* Sets the origin up for this session, which has none; 55006 if another has it. */
 STATUS origin_set_up(Session *s, Oid id);
+/* Is the session the worker of a subscription? */
+bool origin_is_of_subscription(const Session *s);
 /* Stores a position in the running transaction. */
 STATUS origin_store(Session *s, Oid id, uint64_t remote_lsn);
 /* For a session with own->origin.remote_lsn: stores that if the transaction has written, and it is an advance. */

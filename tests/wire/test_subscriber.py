@@ -119,6 +119,28 @@ def partitions_on_either_side():
         x.expect_equal("a", "b")
 
 
+def truncate_checks_no_foreign_keys():
+    with Pair("create table p (k int primary key); create table q (k int references p) partition by list (k);"
+              "create table q1 partition of q default; create unlogged table u (k int references p)",
+              there="insert into p values (1); insert into q values (1)") as x:
+        x.subscribe()
+        x.catch_up()
+        x.there.query("truncate p cascade; insert into p values (2)")
+        x.expect_equal("p", "q")
+        x.here.query("set session_replication_role = replica")
+        assert "0A000" in refusal(x.here.query, "truncate p")
+
+
+def a_key_that_fits_several_rows_stops_the_subscription():
+    with Pair("create table t (id int primary key, v int)", there="insert into t values (1, 1)",
+              here="alter table t drop constraint t_pkey; insert into t values (1, 2)") as x:
+        x.subscribe()
+        x.catch_up()
+        x.there.query("delete from t")
+        wait_until(lambda: "more than one row" in (x.shown("error") or ""), "the change is refused")
+        assert value(x.here, "select count(*) from t") == "2"
+
+
 def streamed_transactions_apply_only_what_commits():
     with Pair("create table t (n int, text text)") as x:
         x.subscribe("streaming = on", "options=-clogical_decoding_work_mem=64kB")
@@ -297,6 +319,11 @@ def distributed_tables_are_applied_once_across_a_kill():
                           "delete from journal where ctid = (select min(ctid) from journal where n = 1);"
                           "insert into journal select generate_series(2, 300); delete from journal where n % 3 = 0")
             x.expect_equal("journal")
+            child = "create table child (id int primary key references counter)"
+            x.there.query(f"{child}; alter table child set unlogged")
+            x.here.query(f"{child} with (distributed_by = 'id')")
+            x.there.query("truncate counter cascade")
+            x.expect_equal("counter")
 
 
 def frozen_rows_change_and_a_dump_has_the_subscription():
@@ -385,6 +412,7 @@ def the_manuals_examples_run():
 with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
                    "--set", "max_sync_workers_per_subscription=1") as ours:
     tap.run(every_identity_and_long_values, partitions_on_either_side, streamed_transactions_apply_only_what_commits,
+            truncate_checks_no_foreign_keys, a_key_that_fits_several_rows_stops_the_subscription,
             a_conflict_stops_and_skip_goes_on, rows_are_applied_with_their_owners_rights,
             no_code_of_an_owner_runs_as_the_superuser,
             refresh_copies_new_tables_and_pause_waits, each_transaction_is_applied_once_across_kills,

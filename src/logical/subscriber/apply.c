@@ -197,7 +197,10 @@ static Status execute(Applier *a, Plan *p, const SessionValue *values, uint32_t 
     }
     TRY(frame_execute(a->frame, p, params, n, NULL, &counts));
     *out_changed = counts.changed;
-    return ST_OK;
+    /* The publisher leaves a generated column out of a key, and our table need not have its unique index. */
+    return counts.changed <= 1
+               ? ST_OK
+               : err_set(&s->error, ST_CARDINALITY_VIOLATION, "more than one row has the key that the publisher sent");
 }
 
 static Status run_shape(Applier *a, Target *t, uint32_t n_params, uint64_t *out_changed)
