@@ -205,6 +205,58 @@ def changed_definitions_are_named():
     assert x.is_equal("table t") and x.is_equal("table new") and x.traces() == []
 
 
+def generated_columns_in_an_identity_break_no_writes():
+    generated = "(a int not null, b int, g int not null generated always as (b + 1) stored"
+    x = Move(f"create table keyless {generated}); create table keyed {generated}, primary key (a, g));"
+             f"create table chosen {generated}, constraint i unique (a, g));"
+             "alter table chosen replica identity using index i")
+    tables, before = ("keyless", "keyed", "chosen"), dump(x.source, "--schema-only")
+    x.there.query("".join(f"insert into {t} values (1, 1), (1, 2), (1, 3);" for t in tables))
+    x.run("start")
+    x.there.query("".join(f"update {t} set b = 5 where b = 1; delete from {t} where b = 2;" for t in tables))
+    x.run("finish")
+    assert all(x.is_equal(f"table {t}") for t in tables) and dump(x.source, "--schema-only") == before
+
+
+def a_finish_that_is_run_again_sees_what_has_changed():
+    x = Move("create extension pg_stat_statements; create table t (id int primary key); create unlogged table u ()")
+    x.run("start")
+    x.target += "?password=back-sesame"
+    x.there.query("create table new (a int)")
+    assert "TABLE public.u" in findings(x.run("finish", "--way-back", ok=False), "warning")
+    here = x.here()
+    here.query("create table new (a int)")
+    x.run("finish", "--way-back", "--accept-ddl")
+    here.query("insert into new values (1)")
+    wait_until(lambda: x.is_equal("table new"), "the new table has gone back")
+    assert rows(x.there, "select from pg_stat_statements where query ~ 'back-sesame'") == []
+    x.run("abort")
+
+    x = Move("create table t (id int primary key)")
+    x.run("start")
+    x.here().query(f"alter subscription {facts(x.run('status'))['name']} disable;"
+                   "update rustdb_migrate.state set stage = 'finishing'")
+    x.there.query("insert into t values (1)")
+    assert findings(x.run("finish", ok=False)) == {"ROW (1) of public.t": "it is missing in the target"}
+    x.there.query("delete from t")
+    x.run("finish")
+    assert x.traces() == []
+
+
+def the_servers_defaults_for_clients_are_copied():
+    x = Move()
+    x.there.query("alter system set timezone = 'Asia/Tokyo'")
+    try:
+        x.there.query("select pg_reload_conf()")
+        wait_until(lambda: "Tokyo" in subprocess.check_output(["psql", "-Xc", "show timezone", x.source], text=True,
+                                                              env=os.environ | {"PGTZ": "default"}), "it is read")
+        x.run("start", "--offline")
+    finally:
+        x.there.query("alter system reset timezone")
+        x.there.query("select pg_reload_conf()")
+    assert value(x.here(), "show timezone") == "Asia/Tokyo"
+
+
 def abort_leaves_the_source_as_it_was():
     for with_target in (True, False):
         x = Move("create table a (n int); create table b (n int primary key); alter table b replica identity nothing")
@@ -399,7 +451,8 @@ def the_manuals_examples_run():
 with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set", "log_statement=ddl") as ours:
     tap.run(the_manuals_examples_run, everything_moves_and_the_source_follows_back, verify_names_the_rows_that_differ,
             changed_definitions_are_named, abort_leaves_the_source_as_it_was,
-            what_is_refused_is_listed_and_can_be_left_out,
+            generated_columns_in_an_identity_break_no_writes, a_finish_that_is_run_again_sees_what_has_changed,
+            the_servers_defaults_for_clients_are_copied, what_is_refused_is_listed_and_can_be_left_out,
             check_analyzes_the_applications_statements, offline_changes_nothing_in_the_source,
             an_owner_with_replication_suffices,
             bad_requests_name_their_cause, pgbench_moves_while_it_writes_and_all_are_killed,

@@ -95,7 +95,9 @@ static Status check_tables(Migration *m)
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
         const char *object = sql_format(&m->arena, "TABLE %s", t->label);
         if (!t->can_be_followed) {
-            report_finding(SEVERITY_NOTE, object, "it is unlogged or belongs to an extension, so it is not followed",
+            report_finding(SEVERITY_NOTE, object,
+                           "it is not followed: it is unlogged, belongs to an extension, or has a generated column in "
+                           "its replica identity",
                            "finish copies it, which takes its time.");
         } else if (t->lacks_identity) {
             report_finding(SEVERITY_NOTE, object, "it has no key, so it has REPLICA IDENTITY FULL during the move",

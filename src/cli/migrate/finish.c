@@ -74,6 +74,17 @@ static Status make_equal(Migration *m)
     return ST_OBJECT_IN_USE;
 }
 
+/* After an interrupted switch the applications may have gone on in the source, with the subscription gone. */
+static Status check_still_equal(Migration *m)
+{
+    const Status st = verify_all(m, true);
+    if (st == ST_DATA_EXCEPTION) {
+        err_hint(&m->err, "If the source has been written to since finish was interrupted, abort and start anew. "
+                          "If only the target has, give --no-verify.");
+    }
+    return st;
+}
+
 /* ---- the way back ---- */
 
 static const char *way_back_name(Migration *m)
@@ -97,31 +108,6 @@ static Status choose_applying_role(Migration *m, const char *name)
     return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
 }
 
-/* It is disabled, and has no slot yet. So it cannot send the source's own changes back. */
-static Status prepare_way_back(Migration *m)
-{
-    const Address *target = m->given->link != NULL ? &m->link : &m->to;
-    /* Of a newer version a subscriber would ask what RustDB cannot answer. */
-    const char *address = address_with_options(target, target->text, "-c postgres_version=15", &m->arena);
-    const char *name = way_back_name(m);
-    Tables tables;
-    ClientRows found;
-    TRY(name != NULL ? tables_list(&m->target, name, &tables) : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
-    TRY(publication_create(&m->target, name, &tables));
-    TRY(ASK(&m->source, &found, "SELECT FROM pg_subscription WHERE subname = %L", name));
-    const Status st = found.n > 0
-                          ? ST_OK
-                          : RUN(&m->source,
-                                "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
-                                " WITH (create_slot = false, enabled = false, copy_data = false, streaming = off)",
-                                name, address, name);
-    if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
-        err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
-    }
-    TRY(st);
-    return choose_applying_role(m, name);
-}
-
 /* A subscription is dropped without connecting, because the other server may be gone. */
 static Status drop_subscription(Endpoint *c, const char *name)
 {
@@ -132,6 +118,49 @@ static Status drop_subscription(Endpoint *c, const char *name)
                               "ALTER SUBSCRIPTION %I DISABLE; ALTER SUBSCRIPTION %I SET (slot_name = NONE);"
                               " DROP SUBSCRIPTION %I",
                               name, name, name);
+}
+
+/* PostgreSQL would write the target's password into its log and into pg_stat_statements. */
+static Status subscribe_source(Migration *m, const char *name, const char *address)
+{
+    TRY(RUN(&m->source,
+            "BEGIN; SELECT set_config(name, value, true) FROM (VALUES ('log_statement', 'none'),"
+            " ('log_min_error_statement', 'panic'), ('log_min_duration_statement', '-1'),"
+            " ('log_min_duration_sample', '-1'), ('pg_stat_statements.track_utility', 'off')) s (name, value)"
+            " JOIN pg_settings USING (name) WHERE has_parameter_privilege(name, 'SET')"));
+    TRY(RUN(&m->source,
+            "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
+            " WITH (create_slot = false, enabled = false, copy_data = false, streaming = off)",
+            name, address, name));
+    return RUN(&m->source, "COMMIT");
+}
+
+/*
+ * The subscription is disabled, and has no slot yet. So it cannot send the source's own changes back. That of a run
+ * that has failed is replaced, because it would ignore the tables that are newer.
+ */
+static Status prepare_way_back(Migration *m)
+{
+    const Address *target = m->given->link != NULL ? &m->link : &m->to;
+    /* Of a newer version a subscriber would ask what RustDB cannot answer. */
+    const char *address = address_with_options(target, target->text, "-c postgres_version=15", &m->arena);
+    const char *name = way_back_name(m);
+    Tables tables = {0};
+    TRY(name != NULL ? tables_list(&m->target, name, &tables) : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    for (size_t i = 0; i < tables.n; i++) {
+        if (!tables.v[i].can_be_followed) {
+            report_finding(SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
+                           "its changes do not go back", "Copy its rows yourself if you return.");
+        }
+    }
+    TRY(publication_create(&m->target, name, &tables));
+    TRY(drop_subscription(&m->source, name));
+    const Status st = subscribe_source(m, name, address);
+    if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
+        err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
+    }
+    TRY(st);
+    return choose_applying_role(m, name);
 }
 
 static Status remove_way_back(Migration *m)
@@ -167,6 +196,8 @@ Status migrate_finish(Migration *m)
         TRY(wants_way_back ? prepare_way_back(m) : ST_OK);
         TRY(make_equal(m));
         TRY(state_store(m, STAGE_FINISHING));
+    } else if (m->stage == STAGE_FINISHING && m->given->no_verify == NULL) {
+        TRY(check_still_equal(m));
     }
     if (m->has_way_back != wants_way_back) {
         return err_set(&m->err, ST_OBJECT_IN_USE, "finish has been run %s --way-back",

@@ -39,7 +39,7 @@ static const char DATABASE[] =
  */
 static const char SETTINGS[] =
     ", stored (rank, role, here, name, value) AS (SELECT 0, 0::oid, true, name, current_setting(name) FROM pg_settings"
-    " WHERE source IN ('configuration file', 'command line') AND category LIKE 'Client Endpoint Defaults%'"
+    " WHERE source IN ('configuration file', 'command line') AND category LIKE 'Client Connection Defaults%'"
     " AND context = 'user' AND name !~ 'tablespace|client_encoding'"
     " UNION ALL SELECT 1 + (setdatabase <> 0)::int, setrole, setdatabase <> 0 OR setrole = 0, split_part(c, '=', 1),"
     " substr(c, strpos(c, '=') + 1) FROM pg_db_role_setting, unnest(setconfig) c"

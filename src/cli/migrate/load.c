@@ -61,6 +61,12 @@ static bool create_missing_role(Migration *m)
     return true;
 }
 
+/* The role of --to. If the source's role of that name is no superuser, its members and its functions gain rights. */
+static bool is_own_superuser(const Migration *m, const char *object, const char *sql)
+{
+    return strcmp(object + strlen("ROLE "), m->to.info.v[CONN_USER]) == 0 && strstr(sql, " SUPERUSER ") != NULL;
+}
+
 /* M1: the statements of one query are one transaction. */
 static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool leaves_out, unsigned *io_refused)
 {
@@ -78,7 +84,7 @@ static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool 
         report_finding(is_harmless || m->given->skip_refused != NULL ? SEVERITY_WARNING : SEVERITY_ERROR, object,
                        m->err.message,
                        m->given->skip_refused != NULL ? "It is left out." : advice_for(object, &m->err));
-    } else if (m->given->to != NULL && strcmp(object + strlen("ROLE "), m->to.info.v[CONN_USER]) != 0) {
+    } else if (m->given->to != NULL && !is_own_superuser(m, object, rows_text(entries, i, 2))) {
         report_finding(SEVERITY_WARNING, object, "it exists in the target, and keeps its attributes and password",
                        "See to it that it is the same role.");
     }

@@ -39,9 +39,11 @@ static Status give_identity(Endpoint *c, const char *name, const SourceTable *t)
 
 Status publication_create(Endpoint *c, const char *name, const Tables *tables)
 {
+    /* Version 18 refuses the updates of a table whose identity has a generated column that is not published. */
+    const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
     ClientRows found;
     TRY(ASK(c, &found, "SELECT FROM pg_publication WHERE pubname = %L", name));
-    TRY(found.n == 0 ? RUN(c, "CREATE PUBLICATION %I", name) : ST_OK);
+    TRY(found.n == 0 ? RUN(c, "CREATE PUBLICATION %I %s", name, options) : ST_OK);
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
         if (t->can_be_followed && !t->is_followed) {
             const ArenaMark mark = arena_mark(&c->arena);

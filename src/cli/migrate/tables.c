@@ -5,23 +5,30 @@
 
 #include "cli/migrate/migrate.h"
 
-/* An extension creates its tables with their rows, but for those that it has marked as its users'. */
+/*
+ * An extension creates its tables with their rows, but for those that it has marked as its users'.
+ * Before version 18 no generated column is published, so a key that has one identifies no row.
+ */
 static const char TABLES[] =
+    " identities AS (SELECT indrelid, t.relreplident = 'i' AS is_chosen, indisvalid AND indimmediate AND NOT EXISTS"
+    " (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey::int2[]) AND attgenerated <> '')"
+    " AS is_usable FROM pg_index JOIN pg_class t ON t.oid = indrelid"
+    " WHERE CASE t.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END),"
     " keys AS (SELECT indrelid, indkey::int2[] AS columns FROM pg_index WHERE indisprimary),"
     " configured AS (SELECT unnest(extconfig) AS id, unnest(extcondition) AS filter FROM pg_extension),"
     " columns AS (SELECT attrelid, string_agg(quote_ident(attname), ',' ORDER BY attnum) FILTER (WHERE attgenerated = "
     "'')"
     " AS stored, string_agg(quote_ident(attname), ',' ORDER BY attnum = ANY (k.columns) DESC, attnum) AS compared,"
-    " count(*) FILTER (WHERE attnum = ANY (k.columns)) AS n_keys FROM pg_attribute LEFT JOIN keys k ON indrelid = "
-    "attrelid"
+    " count(*) FILTER (WHERE attnum = ANY (k.columns)) AS n_keys"
+    " FROM pg_attribute LEFT JOIN keys k ON indrelid = attrelid"
     " WHERE attnum > 0 AND NOT attisdropped GROUP BY attrelid)"
     " SELECT format('%I.%I', nspname, relname), nspname || '.' || relname, x.filter, a.stored, a.compared,"
-    " a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p' AND x.id IS NULL,"
+    " a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p' AND x.id IS NULL"
+    " AND (i.is_chosen AND NOT i.is_usable) IS NOT TRUE,"
     " c.oid IN (SELECT prrelid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given"
-    " WHERE pubname = publication), relreplident <> 'f' AND c.oid NOT IN (SELECT indrelid FROM pg_index JOIN pg_class t"
-    " ON t.oid = indrelid WHERE indisvalid AND indimmediate AND CASE t.relreplident WHEN 'd' THEN indisprimary"
-    " WHEN 'i' THEN indisreplident END), x.id IS NOT NULL"
+    " WHERE pubname = publication), relreplident <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL"
     " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON x.id = c.oid"
+    " LEFT JOIN identities i ON i.indrelid = c.oid"
     " LEFT JOIN columns a ON attrelid = c.oid WHERE relkind = 'r' AND relpersistence <> 't'"
     " AND nspname NOT IN ('pg_catalog', 'information_schema', 'rustdb_migrate') AND (x.id IS NOT NULL OR c.oid NOT IN"
     " (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')) ORDER BY 7 DESC, 1";
