@@ -162,6 +162,9 @@ static void live(void *arg)
             if (help != NULL) {
                 os_thread_join(help);
             }
+            if (f->kind == FAULT_FULL || f->kind == FAULT_CAPACITY) {
+                os_sleep_us(25000); /* The log does not try a full disk again for 20 ms. */
+            }
             /* An I/O error may have stopped the engine unseen by the workers. The next life verifies in any case. */
             stress_settings(l->s)->faults = stress_stopped(l->s) || (f->kind == FAULT_IO && f->fired);
         }

@@ -37,7 +37,9 @@ def an_atomic_body_keeps_the_meaning_of_its_names() -> None:
     c.query("alter function one rename to two; alter function two set schema public")
     c.query("create function one() returns int return 100")
     expect(c, "call bump(5); table t", "6|2|")
-    c.query("alter table t drop a cascade; alter table t rename to u")
+    c.query("create procedure joined() begin atomic insert into log select 1, 2 from t natural join log; end")
+    fails(c, "alter table t add second int", "0A000", "routine joined has a NATURAL join")
+    c.query("drop procedure joined; alter table t drop a cascade; alter table t rename to u")
     fails(c, "call bump(5)", "42883")
 
 

@@ -18,7 +18,7 @@ typedef struct Search {
     Ddl *d;
     Str name;
     Status (*find)(void *search, AstNode *statement); /* ST_END: the statement has the name */
-    const char *rules_alone; /* what a rule has that is found, if that is no name; routines are not searched then */
+    const char *form;                                 /* what is found, if that is no name */
 } Search;
 
 /* ---- in one statement ---- */
@@ -98,9 +98,13 @@ static Status find_in_literal(void *search, AstNode *node)
 typedef struct Shapes {
     Ctx *cx;
     bool has_star, has_join_alias;
+    bool has_bare_star, has_derived_item;
 } Shapes;
 
-/* What stands for columns by their places or by all their names. The stars that are left are those that could not be replaced. */
+/*
+ * What stands for columns by their places or by all their names. A bare star is left where it could not be replaced,
+ * which takes a FROM item that is no table. Elsewhere it is of a body that release 0.2 has stored, mostly in EXISTS.
+ */
 static Status find_open_list(void *shapes, AstNode *node)
 {
     Shapes *s = shapes;
@@ -108,8 +112,9 @@ static Status find_open_list(void *shapes, AstNode *node)
     const AstJoinExpr *join = node->tag == AST_JOIN_EXPR ? (const AstJoinExpr *)node : NULL;
     s->has_star |= ref != NULL && ref->star;
     s->has_join_alias |= join != NULL && join->alias != NULL;
-    if (node->tag == AST_STAR || (ref != NULL && ref->star && ref->names.count == 0) ||
-        (s->has_star && s->has_join_alias) ||
+    s->has_bare_star |= ref != NULL && ref->star && ref->names.count == 0;
+    s->has_derived_item |= join != NULL || node->tag == AST_RANGE_SUBSELECT || node->tag == AST_RANGE_FUNCTION;
+    if (node->tag == AST_STAR || (s->has_bare_star && s->has_derived_item) || (s->has_star && s->has_join_alias) ||
         (join != NULL && (join->natural || (join->alias != NULL && join->alias->columns.count > 0)))) {
         return ST_END;
     }
@@ -137,12 +142,15 @@ static Status find_row_value(void *search, AstNode *node)
 
 /* ---- in the routines ---- */
 
-static Status refuse(const Search *s, Str routine)
+static Status refuse(const Search *s, const char *kind, Str user)
 {
-    const Status st = ddl_fail(s->d, -1, ST_FEATURE_NOT_SUPPORTED,
-                               "cannot change what \"%.*s\" means while routine %.*s uses that name to change rows",
-                               (int)s->name.len, s->name.p, (int)routine.len, routine.p);
-    err_hint(s->d->cx->err, "Drop the routine first, and create it again afterwards.");
+    const Status st =
+        s->form != NULL ? ddl_fail(s->d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot change the columns while %s %.*s has %s",
+                                   kind, (int)user.len, user.p, s->form)
+                        : ddl_fail(s->d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                   "cannot change what \"%.*s\" means while %s %.*s uses that name", (int)s->name.len,
+                                   s->name.p, kind, (int)user.len, user.p);
+    err_hint(s->d->cx->err, "Drop the %s first, and create it again afterwards.", kind);
     return st;
 }
 
@@ -152,7 +160,8 @@ static Status search_routine(Search *s, Oid oid)
     const HeapValue key = cat_oid(oid);
     AstStmtList *list = NULL;
     CatRow row = {0};
-    TRY(s->rules_alone == NULL ? cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row) : ST_OK);
+    /* Most rows in a routine are comparisons such as (a, b) = (1, 2), which must not keep a table from changing. */
+    TRY(s->find != find_row_value ? cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row) : ST_OK);
     if (row.values == NULL || row.values[pg_proc_prosqlbody].state != HEAP_PRESENT) {
         return ST_OK;
     }
@@ -164,7 +173,7 @@ static Status search_routine(Search *s, Oid oid)
     TRY(parse_sql(&parse_stored, d->cx, text, body.len, &list));
     for (const AstRawStmt *raw = list->items; raw < list->items + list->count; raw++) {
         const Status st = bind_changes_rows(raw->stmt) ? s->find(s, raw->stmt) : ST_OK;
-        TRY(st == ST_END ? refuse(s, cat_get_str(&row.values[pg_proc_proname])) : st);
+        TRY(st == ST_END ? refuse(s, "routine", cat_get_str(&row.values[pg_proc_proname])) : st);
     }
     return ST_OK;
 }
@@ -185,17 +194,8 @@ static Status search_rule(Search *s, Oid oid)
                                 rule.actions != NULL ? rule.actions : "");
     TRY(text != NULL ? parse_sql(&parse_stored, d->cx, text, strlen(text), &list) : ST_OUT_OF_MEMORY);
     for (const AstRawStmt *raw = list->items; raw < list->items + list->count; raw++) {
-        Status st = s->find(s, raw->stmt);
-        if (st == ST_END) {
-            st = s->rules_alone != NULL
-                     ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot change the columns while rule %s has %s",
-                                rule.name, s->rules_alone)
-                     : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                                "cannot change what \"%.*s\" means while rule %s uses that name", (int)s->name.len,
-                                s->name.p, rule.name);
-            err_hint(d->cx->err, "Drop the rule first, and create it again afterwards.");
-        }
-        TRY(st);
+        const Status st = s->find(s, raw->stmt);
+        TRY(st == ST_END ? refuse(s, "rule", str_from(rule.name)) : st);
     }
     return ST_OK;
 }
@@ -288,5 +288,5 @@ Status bodies_admit_column(Ddl *d, const CatRelation *rel, Str name)
 
 Status rules_release_fields(Ddl *d, Oid type)
 {
-    return search_users_of_type(&(Search){.d = d, .find = find_row_value, .rules_alone = "a row value"}, type);
+    return search_users_of_type(&(Search){.d = d, .find = find_row_value, .form = "a row value"}, type);
 }
