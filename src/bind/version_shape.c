@@ -209,6 +209,7 @@ static Status new_column(Binder *b, Scope *s, RangeItem *item, const ColumnChang
     *out = source < item->n_columns ? item->columns[source] : (RangeColumn){0};
     out->name = c->column;
     TRY(bind_value(b, item, c->value, &out->expr));
+    ASSERT(b->notes == NULL || out->expr != NULL);
     if (b->notes == NULL || out->expr->kind == EXPR_COLUMN) {
         return ST_OK;
     }

@@ -77,8 +77,8 @@ static Status version_row(FnCtx *fx, SrfState *state, const ExtensionControl *pr
     TRY(name_array(fx->cx, c.requires, &requires));
     const uint8_t needs_superuser = c.needs_superuser, is_trusted = c.is_trusted, is_relocatable = c.is_relocatable;
     return srf_add(fx, state,
-                   (const void *[]){view_of(c.name, &room[0]), view_of(version, &room[1]), &needs_superuser, &is_trusted,
-                                    &is_relocatable, view_of(first.schema, &room[2]),
+                   (const void *[]){view_of(c.name, &room[0]), view_of(version, &room[1]), &needs_superuser,
+                                    &is_trusted, &is_relocatable, view_of(first.schema, &room[2]),
                                     c.requires.n > 0 ? &requires : NULL, view_of(first.comment, &room[3])});
 }
 
@@ -147,8 +147,9 @@ SYS_FN(config_dump)
     Oid extension = 0;
     CatRow row;
     if (r->view->creating_extension == 0) {
-        return sys_fail(r, ST_FEATURE_NOT_SUPPORTED,
-                        "pg_extension_config_dump() can only be called from an SQL script executed by CREATE EXTENSION");
+        return sys_fail(
+            r, ST_FEATURE_NOT_SUPPORTED,
+            "pg_extension_config_dump() can only be called from an SQL script executed by CREATE EXTENSION");
     }
     TRY(sys_find(r, pg_class_oid_index, table, &row));
     if (row.values == NULL) {

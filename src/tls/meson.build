@@ -1,4 +1,4 @@
-tls_deps = [cc.find_library('ssl'), cc.find_library('crypto')] # not by pkg-config: it would enter rustdb.pc, and the library does without
+tls_deps = [dependency('libssl'), dependency('libcrypto')]
 tls_sources = files(
   'tls.c',
   'tls_certificate.c',

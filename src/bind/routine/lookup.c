@@ -83,8 +83,8 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
 {
     const Coercer *c = &b->c;
     const Str last = name->items[name->count - 1], schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
-    const bool in_catalog = schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"));
     const Oid oid = stored ? routine_stored_function(name) : 0;
+    const bool in_catalog = schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"));
     CatCandidates all;
     Oid in = in_catalog ? OID_PG_CATALOG : 0;
     /* The one function of information_schema that has a kernel stands among those of pg_catalog. */

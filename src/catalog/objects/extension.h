@@ -19,5 +19,4 @@ STATUS catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
  */
 STATUS catalog_set_configuration_table(Ctx *cx, CatView *v, Oid extension, Oid table, Str condition);
 
-
 #endif

@@ -64,7 +64,7 @@ Status catalog_owner_at_snapshot(Ctx *cx, CatView *v, uint32_t colocation, uint3
     const Status st = find_colocation(cx, v, colocation, &row);
     v->fresh--;
     TRY(st == ST_OK && row.values != NULL ? read_colocation(cx, cx->arena, row.values, &c) : st);
-    *out_group = colocation_has_shard(&c, number) ? c.owners[number - c.first_shard] : 0;
+    *out_group = c.owners != NULL && colocation_has_shard(&c, number) ? c.owners[number - c.first_shard] : 0;
     return ST_OK;
 }
 

@@ -35,7 +35,7 @@ Seat *groups_home_seat(Groups *g);
 /* Records the node's id and the other members of home, both from `identity`. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
-void groups_note_format(Groups *g, int format); /* the format that is active in home */
+void groups_note_format(Groups *g, int format);        /* the format that is active in home */
 void groups_note_history(Groups *g, uint64_t history); /* home's HistoryId */
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */

@@ -142,7 +142,8 @@ static Status replace_row(Ddl *d, RoutineNew *r, CatRow *old_row)
     const Oid oid = cat_get_oid(&old_row->values[pg_proc_oid]);
     const UserFn *old = NULL, *now = NULL;
     TRY(routine_may_redefine(d, old_row->values));
-    TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_FUNCTION, oid, 0}, "function", cat_get_str(&r->row[pg_proc_proname])));
+    TRY(catalog_script_may_reuse(d->cx, d->v, (CatAddress){CLASS_FUNCTION, oid, 0}, "function",
+                                 cat_get_str(&r->row[pg_proc_proname])));
     TRY(object_lock(d, &ROUTINE_CLASS, oid, LOCK_EXCLUSIVE));
     TRY(object_row(d, &ROUTINE_CLASS, oid, old_row));
     if (old_row->values == NULL) {

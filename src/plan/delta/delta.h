@@ -66,7 +66,7 @@ typedef struct DeltaShape {
     uint32_t n_leaves;
     bool needs_format_4;  /* earlier programs refuse the query */
     ColumnId next_column; /* that neither the statement nor the regions use */
-    uint64_t stamp; /* a hash of what the query computes, the same after a restart; names do not count */
+    uint64_t stamp;       /* a hash of what the query computes, the same after a restart; names do not count */
 } DeltaShape;
 
 typedef enum DeltaUse {

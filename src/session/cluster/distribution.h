@@ -36,7 +36,7 @@ typedef struct Distribution {
 
     /* ---- sessions with own->participant ---- */
 
-    void (*close_runs)(Session *s); /* before their transaction ends */
+    void (*close_runs)(Session *s);                    /* before their transaction ends */
     void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
     /* Whenever their search path is made: so many of its schemas come before the temporary one. */
     void (*place_temporaries)(Session *s, uint32_t place);

@@ -7,7 +7,8 @@
 
 #include "types/opclass/opclass.h"
 
-extern const IndexClass INDEX_CLASS_TRIGRAM, INDEX_CLASS_LTREE, INDEX_CLASS_LTREE_ARRAY, INDEX_CLASS_CUBE, INDEX_CLASS_INTARRAY;
+extern const IndexClass INDEX_CLASS_TRIGRAM, INDEX_CLASS_LTREE, INDEX_CLASS_LTREE_ARRAY, INDEX_CLASS_CUBE,
+    INDEX_CLASS_INTARRAY;
 
 /* For a class that passes a search on to another: that one's strategy for `column function query`, which it must have. */
 static inline int index_class_strategy(const IndexClass *class, const char *function)

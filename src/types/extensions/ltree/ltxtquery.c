@@ -133,7 +133,8 @@ Status word_query_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *
     return put_operand(fx->cx, &rest, true, sb);
 }
 
-const TypeOps LTXTQUERY_OPS = {.in = input, .recv = versioned_text_recv, .out = word_query_out, .send = versioned_text_send};
+const TypeOps LTXTQUERY_OPS = {
+    .in = input, .recv = versioned_text_recv, .out = word_query_out, .send = versioned_text_send};
 
 /* ---- matching ---- */
 
