@@ -65,7 +65,7 @@ each() {
     [ $# -eq 0 ] || "${command[@]}" "$@" || failed=1
 }
 
-c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include
+c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
     -isystem /usr/include/libxml2)
 
 # The sources of gRPC include headers that the build generates.

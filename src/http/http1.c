@@ -4,7 +4,7 @@
  * A connection has one exchange at a time. The next request is parsed when the last answer has left, so a client that
  * pipelines and does not read costs one buffer.
  */
-#include <llhttp/llhttp.h>
+#include <llhttp.h>
 
 #include "http/cluster/cluster.h"
 #include "http/http_int.h"

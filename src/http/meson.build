@@ -47,7 +47,7 @@ http_sources += custom_target(
 # Debian 12 ships llhttp 8 as source. Without strict mode, which 9 always has, it accepts a bare CR and blanks in field names.
 llhttp_dep = dependency('libllhttp', version: '>= 9', required: not fs.exists('/usr/share/llhttp/llhttp.c'))
 if not llhttp_dep.found()
-  llhttp_include = include_directories('/usr/share/include', '/usr/share/include/llhttp', is_system: true)
+  llhttp_include = include_directories('/usr/share/include/llhttp', is_system: true)
   llhttp = static_library('llhttp',
     files('/usr/share/llhttp/api.c', '/usr/share/llhttp/http.c', '/usr/share/llhttp/llhttp.c'),
     include_directories: llhttp_include,

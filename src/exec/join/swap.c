@@ -195,6 +195,7 @@ Status join_swap(JoinState *s)
 {
     TRY(s->swap == NULL ? swap_open(s) : ST_OK);
     JoinSwap *w = s->swap;
+    ASSERT(w != NULL);
     TRY(w->turned == NULL ? open_turned(s) : ST_OK);
     const Chunk *rows;
     const Vector *const *keys = NULL;
