@@ -238,6 +238,7 @@ static Status temporary_sync(File *f, Error *err, int *out_errno)
 /* Returns whether the file was locked before. */
 static bool exchange_lock(File *f, bool is_locked)
 {
+    ASSERT(f != NULL);
     TemporaryVfs *t = (TemporaryVfs *)f->vfs;
     Content *content = ((TemporaryFile *)f)->content;
     mutex_lock(&t->mutex);

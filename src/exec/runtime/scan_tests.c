@@ -44,6 +44,7 @@ static void add_trials(const Op *scan, ScanTrials *trials)
 {
     for (const RuntimeLink *link = scan->runtime_links; link != trials->newest && trials->n < FILTERS_MAX;
          link = link->next) {
+        ASSERT(link != NULL); /* links are only added in front */
         trials->v[trials->n++].link = link;
     }
     trials->newest = scan->runtime_links;
