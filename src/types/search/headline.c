@@ -33,7 +33,7 @@ typedef struct Span {
 static Status add_token(Headline *h, const TsToken *token, Str lexeme, int32_t position)
 {
     const uint32_t place = h->items.n;
-    for (uint32_t i = 0; i < h->query.n_operands && lexeme.len > 0; i++) {
+    for (uint32_t i = 0; i < h->query.n_operands && lexeme.p != NULL && lexeme.len > 0; i++) {
         const TsNode *operand = h->query.operands[i];
         if (str_eq(operand->lexeme,
                    (Str){lexeme.p, operand->is_prefix ? MIN(lexeme.len, operand->lexeme.len) : lexeme.len})) {
