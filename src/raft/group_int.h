@@ -117,8 +117,8 @@ struct RaftGroup {
     _Atomic bool is_eligible, is_stopping;
     _Atomic bool has_requests;  /* in `shared` */
     _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
-    _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
     _Atomic bool allows_leases;
+    _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
     _Atomic int64_t lease_until_us; /* by os_boot_us; 0 = no lease */
     _Atomic uint64_t lease_lsn;     /* committed when the lease was won; stored before it */
     RoundWaiters waiters[2];        /* of even and of odd tickets: the open round's, and the next one's */

@@ -44,7 +44,8 @@ def a_job_has_the_rights_of_its_owner():
 def views_keep_the_version_of_their_catalogs():
     c = SERVER.connect()
     c.query("set postgres_version = 17; create view v as select dathasloginevt from pg_database where oid = 1")
-    expect(c, "select current_setting('server_version_num')::int / 10000, bool_and(set_option) from pg_auth_members", "17|t")
+    expect(c, "select current_setting('server_version_num')::int / 10000, bool_and(set_option) from pg_auth_members",
+           "17|t")
     c.query("reset postgres_version")
     expect(c, "table v", "f")
     fails(c, "select dathasloginevt from pg_database", "42703")

@@ -29,7 +29,8 @@ def number(c, sql):
 def a_new_partition_does_not_read_its_siblings():
     def pages_for(first, end):
         for k in range(first, end):
-            a.query(f"select pg_stat_statements_reset(); create table many{k} partition of many for values from ({k}0) to ({k + 1}0)")
+            a.query(f"select pg_stat_statements_reset(); create table many{k} partition of many for values from "
+                    f"({k}0) to ({k + 1}0)")
             yield number(a, "select shared_blks_hit from pg_stat_statements where query like 'create table many%'")
     a.query("create table many (k int primary key, v text) partition by range (k)")
     early = min(pages_for(1, 6))
@@ -42,7 +43,8 @@ def a_new_partition_does_not_read_its_siblings():
 
 def between_and_in_keep_their_plan():
     a.query("insert into many select k, 'v' || k from generate_series(10, 1249) k; create table plain as table many")
-    for test in ("k between {0} and {0}5", "k in ({0}, 77, '{0}0')", "k not in ({0}, -5) and k between 30 and 50", "v in ('v{0}', 'x')"):
+    for test in ("k between {0} and {0}5", "k in ({0}, 77, '{0}0')", "k not in ({0}, -5) and k between 30 and 50",
+                 "v in ('v{0}', 'x')"):
         a.query("select pg_stat_statements_reset()")
         for k in (*range(11, 120, 9), -3):
             sql = "select sum(k) from {} where " + test.format(k)
@@ -62,13 +64,16 @@ def rows_find_their_partitions_whatever_was_attached_or_undone():
         present, order = set(), [*rng.sample(range(12), 12)]
         for step, k in enumerate(order):
             c = (a, b)[step % 2]
-            c.query(f"begin; savepoint s; create table gone partition of t{n} for values {bound(k)}; table t{n}; rollback to s")
-            c.query(f"create table t{n}_{k} (like t{n}); alter table t{n} attach partition t{n}_{k} for values {bound(k)}")
+            c.query(f"begin; savepoint s; create table gone partition of t{n} for values {bound(k)}; table t{n}; "
+                    f"rollback to s")
+            c.query(f"create table t{n}_{k} (like t{n}); alter table t{n} attach partition t{n}_{k} for values "
+                    f"{bound(k)}")
             present.add(k)
             if step == 4:
                 c.query(f"create table t{n}_rest partition of t{n} default")
             if step in (6, 9):
-                c.query(f"drop table t{n}_{order[step - 3]}" if step == 6 else f"alter table t{n} detach partition t{n}_{k}")
+                c.query(f"drop table t{n}_{order[step - 3]}" if step == 6 else f"alter table t{n} detach partition "
+                        f"t{n}_{k}")
                 present.remove(order[step - 3] if step == 6 else k)
             c.query("prepare transaction 'x'" if step == 10 else "commit")
             if step == 10:
@@ -88,11 +93,13 @@ def a_table_with_children_knows_who_references_it():
             "create table pair1 partition of pair for values with (modulus 2, remainder 1);"
             "create table child (x int, y int, foreign key (y, x) references pair on delete cascade);"
             "create table pair0 partition of pair for values with (modulus 2, remainder 0);"
-            "insert into pair select k, k from generate_series(1, 9) k; insert into child table pair; delete from pair where x > 2")
+            "insert into pair select k, k from generate_series(1, 9) k; insert into child table pair; delete from "
+            "pair where x > 2")
     assert number(b, "select count(*) from child") == 2 and answer(b, "truncate pair") == "0A000"
 
 
-with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set", "pg_stat_statements.track_planning=on") as s:
+with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
+                   "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
     a.query("create extension if not exists pg_stat_statements")
     tap.run(a_new_partition_does_not_read_its_siblings, between_and_in_keep_their_plan,

@@ -14,16 +14,20 @@ import tap  # noqa: E402
 SCHEMA = """
 set max_parallel_workers_per_gather = 0;
 create table sale (id int primary key, item int, shop int, amount numeric(8, 2), day date, note text);
-insert into sale select i, nullif(i * 7 % 4100, 5), i % 40, i % 997 / 4.0, date '2020-01-01' + i % 1461, 'note number ' || i
+insert into sale select i, nullif(i * 7 % 4100, 5), i % 40, i % 997 / 4.0, date '2020-01-01' + i % 1461, 'note number
+    ' || i
   from generate_series(1, 40000) i;
 create index on sale (item);
 create table item (id int primary key, kind int, code varchar(12), body jsonb);
-insert into item select i, i % 10, 'c' || i, jsonb_build_object('live', i % 10 > 0, 'ref', 'r' || i) from generate_series(0, 3999) i;
+insert into item select i, i % 10, 'c' || i, jsonb_build_object('live', i % 10 > 0, 'ref', 'r' || i) from
+    generate_series(0, 3999) i;
 create table span (id int, since int, till int, name text);
-insert into span select i, nullif(i * 13 % 3000, 26), nullif(i * 13 % 3000 + i % 7 + (i % 400 = 0)::int * 2000, 40), 'span number ' || i * 13 % 3000
+insert into span select i, nullif(i * 13 % 3000, 26), nullif(i * 13 % 3000 + i % 7 + (i % 400 = 0)::int * 2000, 40),
+    'span number ' || i * 13 % 3000
   from generate_series(1, 1200) i;
 create table event (id int primary key, body jsonb);
-insert into event select i, jsonb_build_object('live', true, 'word', 'common', 'ref', 'r' || i) from generate_series(1, 12000) i;
+insert into event select i, jsonb_build_object('live', true, 'word', 'common', 'ref', 'r' || i) from
+    generate_series(1, 12000) i;
 create index on event using gin (body); create index on event using gin (to_tsvector('simple', body));
 create index on event ((body ->> 'ref'));
 create table parts (id int, shop int) partition by hash (id); create index on parts (id);
@@ -52,12 +56,15 @@ def nodes_of(node):
 
 
 def plan_of(sql, settings=""):
-    return list(nodes_of(json.loads(rows_of(f"explain (analyze, timing off, format json) {sql}", settings)[0][0])[0]["Plan"]))
+    return list(nodes_of(json.loads(rows_of(f"explain (analyze, timing off, format json) {sql}",
+                                            settings)[0][0])[0]["Plan"]))
 
 
 def work_of(nodes):
-    """Rows that were given or removed; starting a node counts as 20 of them, and a pair that a loop only compares as a quarter."""
-    return sum((20 + n["Actual Rows"] + n.get("Rows Removed by Filter", 0) + n.get("Rows Removed by Join Filter", 0) / 4) *
+    """Rows that were given or removed; starting a node counts as 20 of them, and a pair that a loop only compares as
+    a quarter."""
+    return sum((20 + n["Actual Rows"] + n.get("Rows Removed by Filter", 0) +
+                n.get("Rows Removed by Join Filter", 0) / 4) *
                n["Actual Loops"] for n in nodes)
 
 
@@ -76,7 +83,8 @@ def changes(how, sql, settings, reference=None, reference_settings=NO_LOOPS):
 
 def estimates(sql, factor=2):
     top = plan_of(sql)[0]
-    assert top["Actual Rows"] / factor <= top["Plan Rows"] <= top["Actual Rows"] * factor, f"{sql}: {top['Plan Rows']} for {top['Actual Rows']}"
+    assert top["Actual Rows"] / factor <= top["Plan Rows"] <= top["Actual Rows"] * factor, \
+        f"{sql}: {top['Plan Rows']} for {top['Actual Rows']}"
 
 
 def expressions_are_estimated_by_a_sample():
@@ -94,9 +102,11 @@ def expressions_are_estimated_by_a_sample():
 def estimates_pass_through_with_queries_and_unions():
     estimates("select from (select id, 'a' as k from item union all select id, 'b' from item) u where k in ('a', 'b')")
     estimates("select from (select id, 'a' as k from item) u where k in ('a', 'b')")
-    total = ("with total as materialized (select id, shop, 'a' as k from sale where id < 9000 group by 1, 2 union all select id, shop, 'b' from sale where id < 9000) ")
+    total = ("with total as materialized (select id, shop, 'a' as k from sale where id < 9000 group by 1, 2 union all "
+             "select id, shop, 'b' from sale where id < 9000) ")
     estimates(total + "select from total where k = 'a' and shop = 3")
-    nodes = plan_of("with s as (select shop, id from sale group by 1, 2) select from s a, s b where a.shop = 1 + 1 and b.shop = 3 and a.id = b.id")
+    nodes = plan_of("with s as (select shop, id from sale group by 1, 2) select from s a, s b where a.shop = 1 + 1 "
+                    "and b.shop = 3 and a.id = b.id")
     assert max(n["Actual Rows"] for n in nodes) <= 2000, nodes
 
 
@@ -108,10 +118,12 @@ def first_rows_take_the_right_index():
 
 
 def subqueries_become_joins():
-    lateral = "select s.id, i.code from sale s {} join lateral (select * from item where id = s.item and code = 'c7') i on true"
+    lateral = ("select s.id, i.code from sale s {} join lateral (select * from item where id = s.item and code = "
+               "'c7') i on true")
     assert max(n["Actual Loops"] for n in plan_of(lateral.format(""))) == 1
     for kind in ("", "left"):
-        assert rows_of(digest(lateral.format(kind))) == rows_of(digest(f"select s.id, i.code from sale s {kind} join item i on i.id = s.item and code = 'c7'"))
+        assert rows_of(digest(lateral.format(kind))) == \
+            rows_of(digest(f"select s.id, i.code from sale s {kind} join item i on i.id = s.item and code = 'c7'"))
     each_row = "select count(distinct r) from span s, lateral (select random() as r from item where id = s.id % 2) i"
     assert rows_of(each_row) == [[b"1200"]]
     either = "select id from item i where exists (select from sale where item = i.id and id < 50) or code = 'c9'"
@@ -127,45 +139,60 @@ def cheap_subqueries_remember_values_that_repeat():
     for column in ("shop", "item"):
         joined = f"select s.id, code from sale s left join item i on i.id = s.{column} where s.id <= 3000"
         assert rows_of(digest(sql.format(column))) == rows_of(digest(joined))
-    assert rows_of("select count(distinct (select random() from item where id = s.shop)) from sale s where id <= 300") == [[b"300"]]
+    assert rows_of("select count(distinct (select random() from item where id = s.shop)) from sale s where id <= "
+                   "300") == [[b"300"]]
 
 
 def look_ups_become_a_hash_join():
     for sql in ("select s.id, note, code from sale s join item i on i.id = s.item and i.kind < s.shop where shop < 9",
-                "select s.id, note, code from sale s left join item i on i.id = s.item and i.kind < 5 and shop > 2 where shop < 9",
-                "select id, note from sale s where shop < 9 and exists (select from item i where i.id = s.item and kind <> shop)",
-                "select id, note from sale s where shop < 9 and not exists (select from item i where i.id = s.item and kind <> shop)",
+                "select s.id, note, code from sale s left join item i on i.id = s.item and i.kind < 5 and shop > 2 "
+                "where shop < 9",
+                "select id, note from sale s where shop < 9 and exists (select from item i where i.id = s.item and "
+                "kind <> shop)",
+                "select id, note from sale s where shop < 9 and not exists (select from item i where i.id = s.item "
+                "and kind <> shop)",
                 "select i.id, s.id from item i left join sale s on s.item = i.id where kind < 9",
-                "select i.id, total from item i left join (select item, sum(amount) as total from sale group by 1) t on t.item = i.id where kind < 9",
-                "select s.id, code from sale s left join item i on i.id = s.item and kind < (select max(id) from span) / 200 where shop < 9",
-                "select s.id, code from sale s left join (select * from item where kind not in (select id from span where id < 4)) i on i.id = s.item where shop < 9",
+                "select i.id, total from item i left join (select item, sum(amount) as total from sale group by 1) t "
+                "on t.item = i.id where kind < 9",
+                "select s.id, code from sale s left join item i on i.id = s.item and kind < (select max(id) from "
+                "span) / 200 where shop < 9",
+                "select s.id, code from sale s left join (select * from item where kind not in (select id from span "
+                "where id < 4)) i on i.id = s.item where shop < 9",
                 "select s.id, p.shop from sale s left join parts p on p.id = s.id where s.shop < 9"):
         nodes = changes(HASHED, sql, LOW)
-        assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and max(n["Actual Loops"] for n in nodes) < 1500, nodes
+        assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and \
+            max(n["Actual Loops"] for n in nodes) < 1500, nodes
         assert not any(HASHED in n for n in plan_of(digest(sql))), sql
         changes(HASHED, sql, f"{LOW}; {FILES}")
         assert rows_of(digest(sql), f"{LOW}; {PARALLEL}") == rows_of(digest(sql), NO_LOOPS), sql
-    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < 7 where shop < k) from generate_series(3, 6) k", LOW)
-    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < k where shop < 5) from generate_series(3, 6) k", LOW)
+    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < 7 where "
+            "shop < k) from generate_series(3, 6) k", LOW)
+    changes(HASHED, "select k, (select sum(i.id) from sale s left join item i on i.id = s.item and kind < k where "
+            "shop < 5) from generate_series(3, 6) k", LOW)
 
 
 def order_locks_and_effects_stay_as_planned():
     ordered = "select s.id, i.id from sale s left join item i on i.id = s.item where shop < 9 order by s.id limit 3000"
     assert rows_of(ordered, LOW) == rows_of(ordered, NO_LOOPS)
     joined = "select s.id from sale s join item i on i.id = s.item where shop < 5"
-    for sql, settings in ((joined + " for share of s", LOW), (joined + " and i.kind + s.shop + random() >= 0", LOW + "; set local enable_hashjoin = off"),
+    for sql, settings in ((joined + " for share of s", LOW), (joined + " and i.kind + s.shop + random() >= 0", LOW +
+                                                              "; set local enable_hashjoin = off"),
                           (joined, "set transaction isolation level serializable; " + LOW)):
         assert not any(HASHED in n or SWAPPED in n for n in plan_of(sql, settings)), sql
-    counted = ("create sequence n; select count(*) from span a join span b on a.since <= b.id and a.till >= b.id and nextval('n') > 0 "
+    counted = ("create sequence n; select count(*) from span a join span b on a.since <= b.id and a.till >= b.id and "
+               "nextval('n') > 0 "
                "where a.id < 300 and b.id < 300; select currval('n')")
     assert rows_of(counted, LOW) == rows_of(counted)
 
 
 def kept_rows_are_hashed_or_sorted():
-    both = "with a as materialized (select * from span where id > 300), b as materialized (select * from span where id > 250) "
+    both = ("with a as materialized (select * from span where id > 300), b as materialized (select * from span where "
+            "id > 250) ")
     for join in ("join", "left join"):
-        changes(HASHED, both + f"select a.id, b.name from a {join} b on a.since = b.since and a.name = b.name and a.till = b.till and a.id <= b.id", LOW)
-    changes(SORTED, "select a.id, b.id from span a join span b on a.name = b.name", "set local enable_hashjoin = off; set local enable_mergejoin = off")
+        changes(HASHED, both + f"select a.id, b.name from a {join} b on a.since = b.since and a.name = b.name and "
+                f"a.till = b.till and a.id <= b.id", LOW)
+    changes(SORTED, "select a.id, b.id from span a join span b on a.name = b.name", "set local enable_hashjoin = off; "
+            "set local enable_mergejoin = off")
 
 
 def ranges_are_joined_by_sorting():
@@ -173,9 +200,12 @@ def ranges_are_joined_by_sorting():
                     ("select i.id, name from span s left join item i on {}", "i.id + 0::bigint between since and till"),
                     ("select a.id, b.id from span a join span b on {}", "a.since <= b.till and b.since <= a.till"),
                     ("select a.id, b.id from span a join span b on {}", "a.name > b.name and a.name < b.name || '5'"),
-                    ("select a.id from span a where not exists (select from span b where {})", "b.till > a.since + 3000"),
-                    ("select a.id from span a where exists (select from span b where {})", "b.since / 2.0 between a.till and a.till + 0.4"),
-                    ("select a.id, b.id from span a left join span b on {}", "a.id <> 700 and b.since between 9000 / (a.id - 700) and 9000 / (a.id - 700) + 1")):
+                    ("select a.id from span a where not exists (select from span b where {})",
+                     "b.till > a.since + 3000"),
+                    ("select a.id from span a where exists (select from span b where {})",
+                     "b.since / 2.0 between a.till and a.till + 0.4"),
+                    ("select a.id, b.id from span a left join span b on {}", "a.id <> 700 and b.since between 9000 / "
+                     "(a.id - 700) and 9000 / (a.id - 700) + 1")):
         for settings in ("", FILES):
             nodes = changes(SORTED, sql.format(on), settings, sql.format(f"coalesce({on}, false)"), "")
         loop = next(n for n in nodes if SORTED in n)
@@ -188,10 +218,13 @@ def ranges_are_joined_by_sorting():
 
 def the_sides_of_a_hash_join_swap():
     # The first side is taken for a million rows, and has 300.
-    few = "(select nullif(g * 3, 30) as k, 'a long name ' || g as name from generate_series(1, 1000000) g limit (select 300)) f"
+    few = ("(select nullif(g * 3, 30) as k, 'a long name ' || g as name from generate_series(1, 1000000) g limit "
+           "(select 300)) f")
     on = "f.k = s.item and s.shop <> f.k % 7"
-    for sql in (f"select k, name, note from {few} join sale s on {on}", f"select k, name, note from {few} left join sale s on {on}",
-                f"select k, name, note from {few} right join sale s on {on}", f"select k, name, note from {few} full join sale s on {on}",
+    for sql in (f"select k, name, note from {few} join sale s on {on}", f"select k, name, note from {few} left join "
+                f"sale s on {on}",
+                f"select k, name, note from {few} right join sale s on {on}", f"select k, name, note from {few} full "
+                f"join sale s on {on}",
                 f"select k, name, note from {few} join sale s on f.k is not distinct from s.item",
                 f"select k, name from {few} where exists (select from sale s where {on})",
                 f"select k, name from {few} where not exists (select from sale s where {on})",
@@ -201,13 +234,15 @@ def the_sides_of_a_hash_join_swap():
         plain = f"{NO_LOOPS}; set local enable_mergejoin = off"
         for settings in (plain, f"{plain}; {FILES}; {PARALLEL}"):
             changes(SWAPPED, sql, settings, reference_settings=by_sorting)
-    again = f"select n, (select count(*) from {few.replace('300', 'n')} join sale s on {on} and s.id > n) from (values (50), (9000), (70)) v (n)"
+    again = (f"select n, (select count(*) from {few.replace('300', 'n')} join sale s on {on} and s.id > n) from "
+             f"(values (50), (9000), (70)) v (n)")
     changes(SWAPPED, again, plain, reference_settings=by_sorting)
 
 
 def not_in_beyond_work_mem_is_a_join():
     for sql in ("select id from sale where item not in (select id from sale where id % 2 = 0)",
-                "select id from sale where note not in (select note from sale where shop > 3) union all select id from sale where id not in (select item from sale)"):
+                "select id from sale where note not in (select note from sale where shop > 3) union all select id "
+                "from sale where id not in (select item from sale)"):
         assert not any("Null Aware" in n for n in plan_of(sql)), sql
         for settings in (FILES, f"{FILES}; {PARALLEL}", f"set local work_mem = '1MB'; {PARALLEL}; {HIGH}"):
             assert any("Null Aware" in n for n in plan_of(sql, settings)), sql
@@ -215,7 +250,8 @@ def not_in_beyond_work_mem_is_a_join():
 
 
 def the_nearest_texts_come_from_the_index():
-    c.query("create extension pg_trgm; create table place as select md5(id::text) as name from item; create index on place using gist (name gist_trgm_ops); analyze place")
+    c.query("create extension pg_trgm; create table place as select md5(id::text) as name from item; create index on "
+            "place using gist (name gist_trgm_ops); analyze place")
     assert work_of(plan_of("select name from place order by name <-> md5('7') limit 1")) < 500
 
 
@@ -223,22 +259,28 @@ def scaled_estimates_bound_the_work():
     assert plan_of("select from sale where shop = 1", LOW)[0]["Plan Rows"] == 1
     assert plan_of("select from sale where shop = 1", HIGH)[0]["Plan Rows"] == 40000
     for sql in ("select kind, sum(amount) from sale s join item i on i.id = s.item where day < '2023-01-01' group by 1",
-                "select kind, count(*) from sale s, item i, span p where i.id = s.item and p.since = i.id and p.id < 900 and shop < 30 group by 1",
-                "select a.shop, count(*) from sale a join sale b on a.item = b.item and a.day < b.day where a.shop < 10 and b.shop < 20 group by 1",
-                "select id from item i where kind < 8 and not exists (select from sale where item = i.id and amount > 200)",
+                "select kind, count(*) from sale s, item i, span p where i.id = s.item and p.since = i.id and p.id < "
+                "900 and shop < 30 group by 1",
+                "select a.shop, count(*) from sale a join sale b on a.item = b.item and a.day < b.day where a.shop < "
+                "10 and b.shop < 20 group by 1",
+                "select id from item i where kind < 8 and not exists (select from sale where item = i.id and amount > "
+                "200)",
                 "with t as (select item, extract(year from day) as year, sum(amount) as total from sale group by 1, 2) "
-                "select a.item from t a, t b, t c where a.item = b.item and b.item = c.item and a.year = 2020 and b.year = 2021 and c.year = 2022 "
+                "select a.item from t a, t b, t c where a.item = b.item and b.item = c.item and a.year = 2020 and "
+                "b.year = 2021 and c.year = 2022 "
                 "and a.total + b.total > c.total and a.total < b.total"):
         rows, work = rows_of(digest(sql)), work_of(plan_of(sql))
         for settings in (LOW, HIGH):
             assert rows_of(digest(sql), settings) == rows, sql
-            assert work_of(plan_of(sql, settings)) <= 5 * work, f"{sql}: {work_of(plan_of(sql, settings))} for {work} with {settings}"
+            assert work_of(plan_of(sql, settings)) <= 5 * work, \
+                f"{sql}: {work_of(plan_of(sql, settings))} for {work} with {settings}"
 
 
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
-    tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions, first_rows_take_the_right_index,
+    tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions,
+            first_rows_take_the_right_index,
             subqueries_become_joins, cheap_subqueries_remember_values_that_repeat,
             look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
