@@ -259,7 +259,9 @@ static void view_ended(CatView *v)
     u64map_clear(&v->new_labels);
     u64map_clear(&v->dropped_columns);
     large_objects_forget(v);
-    search_release(v, false);
+    if (UNLIKELY(v->former_search.count > 0)) {
+        search_release(v, false);
+    }
     v->txn = NULL;
 }
 

@@ -188,8 +188,11 @@ static Status refuse(Session *s, const Entry *e)
 
 Status statement_firewall_admit(Session *s, Statement *st)
 {
+    if (LIKELY(setting_i64(s->settings, SETTING_statement_firewall) == FIREWALL_OFF)) {
+        return ST_OK;
+    }
     const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
-    if (LIKELY(mode == FIREWALL_OFF) || st->tree == NULL || s->own->automatic || is_always_allowed(s, st->tree)) {
+    if (mode == FIREWALL_OFF || st->tree == NULL || s->own->automatic || is_always_allowed(s, st->tree)) {
         return ST_OK;
     }
     const uint64_t definitions = engine_definitions(s->engine); /* before the table is read: F2 */

@@ -85,8 +85,8 @@ typedef enum Check {
     CHECK_PARENTS, /* the transaction has compared them under its locks, but children can be added without waiting for those */
 } Check;
 
-static Status check_each(Session *s, const LogicalStatement *l, uint32_t first, uint32_t end, Check check,
-                         bool *io_same)
+static inline __attribute__((always_inline)) Status check_each(Session *s, const LogicalStatement *l, uint32_t first,
+                                                               uint32_t end, Check check, bool *io_same)
 {
     for (uint32_t i = first; i < end && *io_same; i++) {
         const CatRelation *used = l->relations[i];

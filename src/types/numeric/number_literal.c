@@ -35,11 +35,10 @@ static bool is_separator(const Literal *l, size_t at)
     return l->digits.p[at] == '_' && is_digit(l, at + 1) && (at > 0 ? is_digit(l, at - 1) : l->radix != 10);
 }
 
-Status int_parse_literal(Error *err, Str text, int64_t min, int64_t max, const char *type, int64_t *out)
+/* Inlined, it would make each plain integer save registers. */
+static __attribute__((noinline)) Status parse_any_form(Error *err, Str text, int64_t min, int64_t max, const char *type,
+                                                       int64_t *out)
 {
-    if (LIKELY(int_parse(NULL, text, min, max, type, out) == ST_OK)) {
-        return ST_OK;
-    }
     const Literal l = split(text);
     Int128 value = 0;
     for (size_t at = 0; at < l.digits.len; at++) {
@@ -58,6 +57,12 @@ Status int_parse_literal(Error *err, Str text, int64_t min, int64_t max, const c
     }
     *out = (int64_t)value;
     return ST_OK;
+}
+
+Status int_parse_literal(Error *err, Str text, int64_t min, int64_t max, const char *type, int64_t *out)
+{
+    const bool is_plain = int_parse(NULL, text, min, max, type, out) == ST_OK;
+    return LIKELY(is_plain) ? ST_OK : parse_any_form(err, text, min, max, type, out);
 }
 
 /* Limbs are the least significant first here. */
