@@ -51,7 +51,7 @@ bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARD
 	bench/shards.py $(BUILD) $(BENCH)
 
 .PHONY: bench-small
-bench-small: all deps-test ## only the start, copies and size of small databases of it, 2 minutes: bench/SMALL.md
+bench-small: all deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/SMALL.md
 	@tools/install-deps.sh bench
 	bench/small.py $(BUILD) $(BENCH)
 
