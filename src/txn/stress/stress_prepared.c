@@ -293,9 +293,15 @@ static Status probe_table(Worker *w, unsigned slot)
         held |= m->prepared.v[i]->found ? lock_mask(m->prepared.v[i]->modes[slot]) : 0;
     }
     for (LockMode mode = LOCK_ACCESS_SHARE; mode < LOCK_MODE_END; mode++) {
+        const bool conflicts = (lock_conflicts(mode) & held) != 0;
         Status st = lock_acquire(&w->cx, txn_lock_owner(w->t), &tag, mode, LOCK_TRY, -1);
+        /* A rollback that goes on in the background keeps its locks until it ends. */
+        for (unsigned waited_ms = 0; st == ST_WOULD_BLOCK && !conflicts && waited_ms < 20000; waited_ms++) {
+            os_sleep_us(1000);
+            st = lock_acquire(&w->cx, txn_lock_owner(w->t), &tag, mode, LOCK_TRY, -1);
+        }
         TRY(st == ST_WOULD_BLOCK ? ST_OK : st);
-        if ((st == ST_WOULD_BLOCK) != ((lock_conflicts(mode) & held) != 0)) {
+        if ((st == ST_WOULD_BLOCK) != conflicts) {
             stress_fail(w->s, "prepared transactions hold the modes %x of table %u, and %s is answered %s", held, slot,
                         lock_mode_name(mode), status_name(st));
         }
