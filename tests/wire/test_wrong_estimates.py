@@ -14,8 +14,8 @@ import tap  # noqa: E402
 SCHEMA = """
 set max_parallel_workers_per_gather = 0;
 create table sale (id int primary key, item int, shop int, amount numeric(8, 2), day date, note text);
-insert into sale select i, nullif(i * 7 % 4100, 5), i % 40, i % 997 / 4.0, date '2020-01-01' + i % 1461, 'note number
-    ' || i
+insert into sale select i, nullif(i * 7 % 4100, 5), i % 40, i % 997 / 4.0, date '2020-01-01' + i % 1461,
+    'note number ' || i
   from generate_series(1, 40000) i;
 create index on sale (item);
 create table item (id int primary key, kind int, code varchar(12), body jsonb);
