@@ -332,10 +332,19 @@ void connection_take_held(Server *s, const HeldClient *held)
     }
 }
 
+/* Evicted clients close when a worker comes to them. Until then new ones wait in the backlog, or a probe might be refused. */
+static bool evictions_lag(Server *s)
+{
+    mutex_lock(&s->table);
+    const bool lag = s->surplus >= SURPLUS_KEPT + SURPLUS_KEPT / 2 && !has_room_locked(s, SLOT_CLIENT);
+    mutex_unlock(&s->table);
+    return lag;
+}
+
 void connection_accept(Worker *w, unsigned listener)
 {
     Server *s = w->server;
-    for (int i = 0; i < ACCEPTED_AT_ONCE; i++) {
+    for (int i = 0; i < ACCEPTED_AT_ONCE && !evictions_lag(s); i++) {
         int fd;
         NetAddr peer;
         err_reuse(&w->scratch.err);
