@@ -11,7 +11,7 @@
  *     32   24  its first index: object id, header page, root page
  *     56   24  its second
  *     80   8   digest of the catalog's definitions and built-in rows (format 2: of the definitions)
- *     88   8   number of columns of all catalog tables, which only grows (format 2: zero)
+ *     88   8   number of columns of all catalog tables, which only grows (zero in format 2, and from a later program)
  *     120  8   checksum: mix64 over the words before
  */
 #include "base/rng.h"
@@ -74,7 +74,8 @@ static Status write_with(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int f
         index[2] = rdb_storage->index_storage[x].root.v;
     }
     w[ROOT_DIGEST] = digest;
-    w[ROOT_COLUMNS] = column_count(c);
+    /* An earlier release must open a directory of its format. It never reads the tables that were added since. */
+    w[ROOT_COLUMNS] = format == CATALOG_FORMAT ? column_count(c) : 0;
     w[ROOT_SUM] = root_sum(&root);
     return root_store(cx, c, &root);
 }
