@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "catalog/shard/seed/seed_int.h"
+#include "catalog/upgrade/upgrade.h"
 
 /* ---- tables and databases ---- */
 
@@ -43,9 +44,12 @@ static SeedTreatment of_database_table(CatTableNo table)
     }
 }
 
-SeedTreatment seed_treatment(CatTableNo table, Oid database)
+SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
 {
     if (cat_table_defs[table].shared != (database == 0)) {
+        return SEED_LEFT;
+    }
+    if (table == CAT_rdb_membership && catalog_active_format(c) < 4) { /* The other group may run release 0.2. */
         return SEED_LEFT;
     }
     return database == 0 ? of_shared_table(table) : of_database_table(table);

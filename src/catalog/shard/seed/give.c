@@ -102,7 +102,7 @@ static Status give_all(Ctx *cx, Giving *g)
     const Oid database = g->v->database;
     TRY(database != 0 ? seed_find_temporary(cx, g->v, &g->temporary) : ST_OK);
     for (unsigned table = 0; table < CAT_TABLE_COUNT; table++) {
-        const SeedTreatment treatment = seed_treatment((CatTableNo)table, database);
+        const SeedTreatment treatment = seed_treatment(g->v->catalog, (CatTableNo)table, database);
         TRY(treatment != SEED_LEFT ? give_table(cx, g, (CatTableNo)table, treatment) : ST_OK);
     }
     TRY(g->listing.len == 0 ? ST_OK : seed_malformed(cx));

@@ -15,7 +15,7 @@ typedef enum SeedTreatment {
     SEED_EMPTIED, /* it is to have none */
 } SeedTreatment;
 /* A table of another scope than the database's is left. */
-SeedTreatment seed_treatment(CatTableNo table, Oid database);
+SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database);
 
 /* ---- bytes ---- */
 

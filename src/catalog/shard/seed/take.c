@@ -70,7 +70,7 @@ static Status list_all(void *arg, Ctx *cx, CatView *v)
     Taking *t = arg;
     for (unsigned table = 0; table < CAT_TABLE_COUNT; table++) {
         t->table = (CatTableNo)table;
-        if (seed_treatment(t->table, v->database) != SEED_LEFT) {
+        if (seed_treatment(v->catalog, t->table, v->database) != SEED_LEFT) {
             seed_put(t->listing, seed_table_stamp(v->catalog, t->table));
             const size_t begin = seed_part_begin(t->listing);
             TRY(cat_scan(cx, v, t->table, list_row, t));
@@ -144,7 +144,7 @@ static Status take_tables(Ctx *cx, Taking *t)
 {
     for (unsigned table = 0; table < CAT_TABLE_COUNT; table++) {
         t->table = (CatTableNo)table;
-        TRY(seed_treatment(t->table, t->v->database) != SEED_LEFT ? take_table(cx, t) : ST_OK);
+        TRY(seed_treatment(t->v->catalog, t->table, t->v->database) != SEED_LEFT ? take_table(cx, t) : ST_OK);
     }
     return ST_OK;
 }
