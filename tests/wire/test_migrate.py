@@ -2,8 +2,9 @@
 
     tests/wire/test_migrate.py PROGRAM
 
-RDB_SCHEMAS names a folder of applications' schemas, and RDB_KILLS and RDB_SCALE enlarge the test under pgbench.
+RDB_SCHEMAS names a folder of applications' schemas, and RDB_KILLS, RDB_SCALE and RDB_RATE size the test under pgbench.
 """
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -22,17 +23,20 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "unit/build")]
 import manual  # noqa: E402
 import oracle  # noqa: E402
+import sample_rows  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
 from streams import rows, value, wait_until  # noqa: E402
 
 PROGRAM = sys.argv[1]
+SCALE, KILLS = os.environ.get("RDB_SCALE", "1"), int(os.environ.get("RDB_KILLS", "8"))
+RATE = os.environ.get("RDB_RATE", "100")
 numbers = itertools.count()
 
 
 def migrate(*arguments, ok=True):
     """The events that it prints."""
-    done = subprocess.run([PROGRAM, "migrate", *arguments, "--json"], capture_output=True, text=True, timeout=600,
+    done = subprocess.run([PROGRAM, "migrate", *arguments, "--json"], capture_output=True, text=True, timeout=3600,
                           check=False)
     events = [json.loads(line) for line in done.stdout.splitlines()]
     said = "\n".join(str(e) for e in events if e["event"] != "progress") + done.stderr
@@ -243,6 +247,52 @@ def a_finish_that_is_run_again_sees_what_has_changed():
     assert x.traces() == []
 
 
+def finish_notices_every_late_write():
+    """It is held up at the materialized view, after it has copied all that is not followed."""
+    x = Move("create table t (a int); create unlogged table u (a int); insert into u values (1), (2);"
+             "create materialized view v as select 1; select lo_create(5000)")
+    x.run("start")
+    here = x.here()
+    for write, place in (("update u set a = 3 where a = 1", "public.u"), ("delete from u where a = 2", "public.u"),
+                         ("insert into t values (1)", "a followed table"),
+                         ("select lo_put(5000, 0, 'x')", "pg_largeobject"), ("create table new as select 1", "pg_")):
+        here.query("begin; table v")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            finish = pool.submit(x.run, "finish", "--no-verify", ok=False)
+            wait_until(lambda: rows(here, "select from pg_locks where not granted"), "finish waits")
+            x.there.query(write)
+            here.query("commit")
+            assert place in finish.result()[-1]["detail"], write
+    x.there.query("drop table new")
+    x.run("finish", "--no-verify")
+    assert all(x.is_equal(sql) for sql in ("table t", "table u", "select lo_get(5000)"))
+
+
+def rows_that_a_definition_has_changed_are_noticed():
+    x = Move("".join(f"create table {t} (n int); insert into {t} values ({n});" for n, t in enumerate("abcde")))
+    x.run("start")
+    x.there.query("alter table a alter n type int using n + 1; alter table b drop n, add n int; truncate e;"
+                  "alter table c rename to x; alter table d rename to c; alter table x rename to d")
+    x.there.query("vacuum full analyze e")
+    assert set(findings(x.run("finish", "--no-verify", ok=False))) == {f"TABLE public.{t}" for t in "abcd"}
+    x.run("abort")
+
+
+def no_trigger_fires_twice():
+    x = Move("""create table t (a int) partition by list (a); create table t1 partition of t default;
+        create unlogged table u (a int); create table log (a int, j json);
+        create function note() returns trigger language plpgsql as
+            'begin insert into public.log values (new.a); return new; end';
+        create trigger note after insert on t for each row execute function note();
+        create trigger note after insert on u for each row execute function note();
+        alter table t enable always trigger note; alter table u enable replica trigger note""")
+    x.run("start")
+    x.there.query("insert into t values (1); insert into u values (2)")
+    assert {"TRIGGER public.t1 note", "TABLE public.log"} < set(findings(x.run("finish", "--way-back"), "warning"))
+    assert x.is_equal("table log") and x.is_equal("select tgrelid::regclass, tgenabled from pg_trigger")
+    x.run("abort")
+
+
 def the_servers_defaults_for_clients_are_copied():
     x = Move()
     x.there.query("alter system set timezone = 'Asia/Tokyo'")
@@ -346,7 +396,7 @@ def pgbench_writing(address):
 
     def write():
         while not stop.is_set():
-            subprocess.run(["pgbench", "-n", "-T", "1", "-c", "2", "-R", "100", address], capture_output=True,
+            subprocess.run(["pgbench", "-n", "-T", "1", "-c", "2", "-R", RATE, address], capture_output=True,
                            check=False)
             stop.wait(0.05)
     thread = threading.Thread(target=write)
@@ -358,12 +408,13 @@ def pgbench_writing(address):
         thread.join()
 
 
-def interrupt(x, step, rng, victim):
-    """Kills one of the three while the step runs, soon after it has begun some activity."""
+def interrupt(x, step, rng, victim, activity=None):
+    """Kills one of the three while the step runs, soon after it has begun this activity, or else some early one."""
     with subprocess.Popen([PROGRAM, "migrate", *x.arguments(step), "--json", "--jobs", "2"], stdout=subprocess.PIPE,
-                          stderr=subprocess.DEVNULL) as command:
-        for _ in range(rng.randint(1, 5)):
-            command.stdout.readline()
+                          stderr=subprocess.DEVNULL, text=True) as command:
+        for line in itertools.islice(command.stdout, None if activity else rng.randint(1, 5)):
+            if activity and activity in line:
+                break
         time.sleep(rng.random() / 5)
         if victim == "source":
             oracle.crash()
@@ -375,16 +426,21 @@ def interrupt(x, step, rng, victim):
 
 def pgbench_moves_while_it_writes_and_all_are_killed():
     x, seed = Move(), random.randrange(10 ** 6)
-    rng, victims = random.Random(seed), itertools.cycle(("command", "target", "command", "source"))
+    rng, victims = random.Random(seed), itertools.cycle(("command", "target", "source"))
     print(f"# seed {seed}")
-    subprocess.run(["pgbench", "-i", "-q", "--foreign-keys", "-s", os.environ.get("RDB_SCALE", "1"), x.source],
+    subprocess.run(["pgbench", "-i", "-q", "--foreign-keys", "-s", SCALE, x.source],
                    capture_output=True, check=True)
     with pgbench_writing(x.source):
-        for _ in range(int(os.environ.get("RDB_KILLS", "8"))):
-            interrupt(x, "start", rng, next(victims))
+        stages = (None, "copying rows", "building indexes", "checking foreign keys")
+        for activity in (stages[i * len(stages) // (KILLS // 2)] for i in range(KILLS // 2)):
+            interrupt(x, "start", rng, next(victims), activity)
         x.run("start")
-        x.run("verify")
-    for _ in range(2):
+        for _ in range(KILLS // 4):
+            interrupt(x, "verify", rng, next(victims))
+        x.here().query("insert into pgbench_tellers (tid) values (0)")
+        assert findings(x.run("verify", ok=False)) == {"ROW (0) of public.pgbench_tellers": "it is only in the target"}
+        x.here().query("delete from pgbench_tellers where tid = 0")
+    for _ in range(KILLS // 4):
         interrupt(x, "finish", rng, next(victims))
     x.run("finish")
     x.there = oracle.connect(x.name)
@@ -401,9 +457,24 @@ def schemas_of_applications_move_in_and_restore_back():
         x, back = Move(), Move()
         text = subprocess.run(["zstd", "-dcf", path], capture_output=True, check=True).stdout
         subprocess.run(["psql", "-X", "-q", x.source], input=text, capture_output=True, check=True)
+        tables = sample_rows.tables(x.there)
+        sample_rows.insert(x.there, tables, 0)
+        sample_rows.remove_orphans(x.there)
         x.run("start")
-        x.run("finish", "--way-back")
+        sample_rows.insert(x.there, tables, 2)
+        sample_rows.change(x.there, tables)
+        x.run("verify")
+        warned = findings(x.run("finish", "--way-back"), "warning")
+        here, going_back = x.here(TimeZone="UTC"), [t for t in tables if f"TABLE {t.name}" not in warned]
+        sample_rows.insert(here, going_back, 4)
+        sample_rows.change(here, going_back)
+        for sql in (f"select (t.*)::text from only {t.name} t" for t in tables):
+            wait_until(lambda a=here, b=x.there, sql=sql: sorted(rows(a, sql)) == sorted(rows(b, sql)), sql)
+        filled = sum(bool(rows(here, f"select from only {t.name} limit 1")) for t in tables)
+        print(f"# {filled} of {len(tables)} tables have rows, and {len(going_back)} go back", flush=True)
+        assert filled >= len(tables) * 0.75
         x.run("abort")
+        sample_rows.remove_orphans(here)
         done = subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", back.source], capture_output=True,
                               text=True, check=False,
                               input=subprocess.run(["pg_dump", x.target], capture_output=True, text=True,
@@ -454,6 +525,7 @@ with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set
             generated_columns_in_an_identity_break_no_writes, a_finish_that_is_run_again_sees_what_has_changed,
             the_servers_defaults_for_clients_are_copied, what_is_refused_is_listed_and_can_be_left_out,
             check_analyzes_the_applications_statements, offline_changes_nothing_in_the_source,
-            an_owner_with_replication_suffices,
+            an_owner_with_replication_suffices, finish_notices_every_late_write,
+            rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice,
             bad_requests_name_their_cause, pgbench_moves_while_it_writes_and_all_are_killed,
             pgcopydb_clones_and_follows, schemas_of_applications_move_in_and_restore_back)

@@ -95,12 +95,13 @@ static Status check_tables(Migration *m)
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
         const char *object = sql_format(&m->arena, "TABLE %s", t->label);
         if (!t->can_be_followed) {
-            report_finding(SEVERITY_NOTE, object,
+            report_finding(m->report, SEVERITY_NOTE, object,
                            "it is not followed: it is unlogged, belongs to an extension, or has a generated column in "
                            "its replica identity",
                            "finish copies it, which takes its time.");
         } else if (t->lacks_identity) {
-            report_finding(SEVERITY_NOTE, object, "it has no key, so it has REPLICA IDENTITY FULL during the move",
+            report_finding(m->report, SEVERITY_NOTE, object,
+                           "it has no key, so it has REPLICA IDENTITY FULL during the move",
                            "If its rows are often updated or deleted, give it a primary key first.");
         }
     }
@@ -114,7 +115,7 @@ Status check_source(Migration *m)
         ClientRows rows = {0};
         TRY(is_online || !rule->only_online ? ASK(&m->source, &rows, "%s", rule->query) : ST_OK);
         for (size_t i = 0; i < rows.n; i++) {
-            report_finding(rule->severity, rows_text(&rows, i, 0), rows_text(&rows, i, 1), rule->advice);
+            report_finding(m->report, rule->severity, rows_text(&rows, i, 0), rows_text(&rows, i, 1), rule->advice);
         }
     }
     return is_online ? check_tables(m) : ST_OK;
@@ -141,7 +142,8 @@ static Status list_statements(Migration *m, ClientRows *out_statements)
                   rows_text(&schema, 0, 0));
     TRY(st == ST_OK || error_is_refusal(&m->err) ? ST_OK : st);
     if (schema.n == 0 || st != ST_OK) {
-        report_finding(SEVERITY_NOTE, "EXTENSION pg_stat_statements", "it is not in use, so no statements were checked",
+        report_finding(m->report, SEVERITY_NOTE, "EXTENSION pg_stat_statements",
+                       "it is not in use, so no statements were checked",
                        "Run the application's tests against the target.");
     }
     err_clear(&m->err);
@@ -164,7 +166,7 @@ static Status check_statement(Migration *m, const char *sql, int64_t *io_uncheck
     *io_unchecked += st != ST_OK;
     if (st == ST_OK) {
         report_finding(
-            SEVERITY_ERROR,
+            m->report, SEVERITY_ERROR,
             arena_printf(&m->arena, "STATEMENT %.*s", (int)utf8_clip(sql, strlen(sql), STATEMENT_BYTES_SHOWN), sql),
             refusal.message, "Rewrite it, if an application still sends it.");
     }
@@ -175,15 +177,15 @@ static Status check_statements(Migration *m, const ClientRows *statements)
 {
     ClientRows path;
     int64_t n_unchecked = 0;
-    report_activity("analyzing statements", "statements", (int64_t)statements->n);
+    report_activity(m->report, "analyzing statements", "statements", (int64_t)statements->n);
     TRY(ASK(&m->source, &path, "RESET search_path; SET lock_timeout = '1s'; SHOW search_path"));
     TRY(RUN(&m->target, "SET row_security = on; SELECT set_config('search_path', %L, false)", rows_text(&path, 0, 0)));
     for (size_t i = 0; i < statements->n; i++) {
         TRY(check_statement(m, rows_text(statements, i, 0), &n_unchecked));
-        report_advance(1);
+        report_advance(m->report, 1);
     }
-    report_number("statements_checked", (int64_t)statements->n - n_unchecked);
-    report_number("statements_not_checked", n_unchecked);
+    report_number(m->report, "statements_checked", (int64_t)statements->n - n_unchecked);
+    report_number(m->report, "statements_not_checked", n_unchecked);
     return ST_OK;
 }
 
@@ -219,7 +221,8 @@ static Status create_database(Migration *m)
     if (st == ST_OK || !error_is_refusal(&m->err)) {
         return st;
     }
-    report_finding(SEVERITY_WARNING, "DATABASE", m->err.message, "Create the target yourself, with another locale.");
+    report_finding(m->report, SEVERITY_WARNING, "DATABASE", m->err.message,
+                   "Create the target yourself, with another locale.");
     err_clear(&m->err);
     return conninfo_set(&m->to.info, CONN_DATABASE, "postgres", &m->err);
 }
@@ -237,7 +240,7 @@ static Status load_schema(Migration *m, Trial *t)
     for (Phase phase = PHASE_BEFORE_ROWS; phase <= PHASE_CONSISTENT; phase++) {
         TRY(entries_run(m, phase, true, &n_refused));
     }
-    report_number("objects_checked", (int64_t)t->script.n);
+    report_number(m->report, "objects_checked", (int64_t)t->script.n);
     return ST_OK;
 }
 
@@ -256,9 +259,9 @@ static Status check(Migration *m, Trial *t)
         TRY(open_target(m));
         TRY(check_statements(m, &statements));
     }
-    return report_error_count() == 0
+    return report_error_count(m->report) == 0
                ? ST_OK
-               : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "errors found: %u", report_error_count());
+               : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "errors found: %u", report_error_count(m->report));
 }
 
 Status migrate_check(Migration *m)

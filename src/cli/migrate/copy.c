@@ -21,7 +21,7 @@ static Status pass_rows(Job *job, StrBuf *portion)
             TRY(endpoint_outcome(&job->target,
                                  client_send(job->target.client, 'd', portion->p, portion->len, &job->err)));
             strbuf_reset(portion);
-            report_advance(n_rows);
+            report_advance(job->report, n_rows);
             n_rows = 0;
         }
     }
@@ -129,14 +129,14 @@ Status refresh_views(Migration *m)
             rows_text(&filled, 0, 0)));
     for (size_t i = 0; i < views.n; i++) {
         if (i == 0) {
-            report_activity("refreshing materialized views", "views", (int64_t)views.n);
+            report_activity(m->report, "refreshing materialized views", "views", (int64_t)views.n);
         }
         /* Their functions may rely on the usual search path, and their values on the time zone. */
         TRY(RUN(&m->target,
                 "SET LOCAL search_path TO DEFAULT; SET LOCAL timezone TO DEFAULT; SET LOCAL row_security = on;"
                 " REFRESH MATERIALIZED VIEW %s",
                 rows_text(&views, i, 0)));
-        report_advance(1);
+        report_advance(m->report, 1);
     }
     return ST_OK;
 }

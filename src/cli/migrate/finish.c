@@ -2,46 +2,8 @@
  * cli/migrate/finish.c: the two ends of a migration, `rustdb migrate finish` and `rustdb migrate abort`.
  */
 #include "cli/migrate/migrate.h"
-#include "os/thread.h"
-
-enum { QUIET_US = 200 * 1000 };
 
 /* ---- a quiet source ---- */
-
-typedef struct Writes {
-    int64_t open;    /* transactions of the source that have written */
-    int64_t applied; /* changes in the target */
-} Writes;
-
-/* A transaction that ends after the first query is counted by the second. */
-static Status count_writes(Migration *m, Writes *out)
-{
-    const ArenaMark source_mark = arena_mark(&m->source.arena), target_mark = arena_mark(&m->target.arena);
-    ClientRows open, applied;
-    TRY(ASK(
-        &m->source, &open,
-        "SELECT (SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL"
-        " AND usesysid IS NOT NULL) + (SELECT count(*) FROM pg_prepared_xacts WHERE database = current_database())"));
-    TRY(m->is_offline ? ST_OK : follow_catch_up(m));
-    TRY(ASK(&m->target, &applied, "SELECT changes FROM rustdb_subscriptions WHERE name = %L", m->name));
-    *out = (Writes){rows_number(&open, 0, 0), rows_number(&applied, 0, 0)};
-    arena_rewind(&m->source.arena, source_mark);
-    arena_rewind(&m->target.arena, target_mark);
-    return ST_OK;
-}
-
-static Status await_quiet(Migration *m, Writes *out_writes)
-{
-    Writes before;
-    TRY(count_writes(m, out_writes));
-    report_activity("waiting until the source is quiet", NULL, 0);
-    do {
-        before = *out_writes;
-        os_sleep_us(QUIET_US);
-        TRY(count_writes(m, out_writes));
-    } while (before.open > 0 || out_writes->open > 0 || out_writes->applied != before.applied);
-    return ST_OK;
-}
 
 static Status check_definitions(Migration *m)
 {
@@ -54,24 +16,27 @@ static Status check_definitions(Migration *m)
 }
 
 /* M5 */
-static Status make_equal(Migration *m)
+static Status copy_while_quiet(Migration *m, Writes *io_writes)
 {
-    Writes quiet, now;
-    TRY(await_quiet(m, &quiet));
+    TRY(writes_await_quiet(m, io_writes));
     TRY(check_definitions(m));
+    TRY(replica_triggers_suspend(m)); /* those that are newer than the start */
     TRY(copy_rest(m));
     TRY(large_objects_compare(m, true));
     TRY(globals_copy_passwords(m));
     TRY(refresh_views(m));
     TRY(m->given->no_verify == NULL ? verify_all(m, true) : ST_OK);
     TRY(copy_sequences(m));
-    TRY(count_writes(m, &now));
-    if (now.open == 0 && now.applied == quiet.applied) {
-        return ST_OK;
-    }
-    (void)err_set(&m->err, ST_OBJECT_IN_USE, "the source has been written to meanwhile; the target still follows it");
-    err_hint(&m->err, "Stop the applications, and run finish again.");
-    return ST_OBJECT_IN_USE;
+    return writes_refuse_newer(m, io_writes);
+}
+
+static Status make_equal(Migration *m)
+{
+    Writes writes = {0};
+    strbuf_init(&writes.versions, &m->budget);
+    const Status st = copy_while_quiet(m, &writes);
+    strbuf_done(&writes.versions);
+    return st;
 }
 
 /* After an interrupted switch the applications may have gone on in the source, with the subscription gone. */
@@ -102,10 +67,31 @@ static Status choose_applying_role(Migration *m, const char *name)
     if (m->source.client->version < 16 || forced.n == 0) {
         return ST_OK;
     }
-    report_finding(SEVERITY_WARNING, rows_text(&forced, 0, 0),
+    report_finding(m->report, SEVERITY_WARNING, rows_text(&forced, 0, 0),
                    "it forces row-level security, so the source applies all changes of the way back as a superuser",
                    "Use the way back only if you trust the code of the tables' owners.");
     return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
+}
+
+/* PostgreSQL finds the row of a table without a key by comparing all columns, as DISTINCT does. */
+static Status warn_of_unfindable_rows(Migration *m)
+{
+    ClientRows keyless;
+    TRY(ASK(&m->source, &keyless,
+            "SELECT oid::regclass FROM pg_class c WHERE relkind = 'r' AND relpersistence = 'p' AND relnatts > 0"
+            " AND oid >= 16384 AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR"
+            " indisreplident))"));
+    for (size_t i = 0; i < keyless.n; i++) {
+        const Status st = RUN(&m->source, "SELECT DISTINCT * FROM ONLY %s LIMIT 0", rows_text(&keyless, i, 0));
+        TRY(st != ST_OK && error_is_refusal(&m->err) ? ST_OK : st);
+        if (st != ST_OK && strcmp(m->err.sqlstate, "42883") == 0) {
+            report_finding(m->report, SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", rows_text(&keyless, i, 0)),
+                           "it has no key and a column without equality, so an update or delete stops the way back",
+                           "Give it a primary key on both sides, unless rows are only added.");
+        }
+        err_clear(&m->err);
+    }
+    return ST_OK;
 }
 
 /* A subscription is dropped without connecting, because the other server may be gone. */
@@ -149,11 +135,13 @@ static Status prepare_way_back(Migration *m)
     TRY(name != NULL ? tables_list(&m->target, name, &tables) : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
     for (size_t i = 0; i < tables.n; i++) {
         if (!tables.v[i].can_be_followed) {
-            report_finding(SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
+            report_finding(m->report, SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
                            "its changes do not go back", "Copy its rows yourself if you return.");
         }
     }
-    TRY(publication_create(&m->target, name, &tables));
+    TRY(replica_triggers_warn(m));
+    TRY(warn_of_unfindable_rows(m));
+    TRY(publication_create(m, &m->target, name, &tables));
     TRY(drop_subscription(&m->source, name));
     const Status st = subscribe_source(m, name, address);
     if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
@@ -167,7 +155,7 @@ static Status remove_way_back(Migration *m)
 {
     const char *name = way_back_name(m);
     TRY(drop_subscription(&m->source, name));
-    return m->target.client != NULL ? publication_remove(&m->target, name) : ST_OK;
+    return m->target.client != NULL ? publication_remove(m, &m->target, name) : ST_OK;
 }
 
 /* ---- the steps ---- */
@@ -175,9 +163,10 @@ static Status remove_way_back(Migration *m)
 /* M6 */
 static Status switch_over(Migration *m)
 {
-    report_activity("ending the migration", NULL, 0);
+    report_activity(m->report, "ending the migration", NULL, 0);
     TRY(drop_subscription(&m->target, m->name));
-    TRY(m->is_offline ? ST_OK : publication_remove(&m->source, m->name));
+    TRY(replica_triggers_restore(m));
+    TRY(m->is_offline ? ST_OK : publication_remove(m, &m->source, m->name));
     if (m->has_way_back) {
         TRY(ensure_slot(&m->target, way_back_name(m), true));
         TRY(RUN(&m->source, "ALTER SUBSCRIPTION %I ENABLE", way_back_name(m)));
@@ -218,9 +207,9 @@ static Status abort_alone(Migration *m)
     for (size_t i = 0; i < names.n; i++) {
         m->name = rows_text(&names, i, 0);
         TRY(remove_way_back(m));
-        TRY(publication_remove(&m->source, m->name));
+        TRY(publication_remove(m, &m->source, m->name));
     }
-    report_number("migrations_removed", (int64_t)names.n);
+    report_number(m->report, "migrations_removed", (int64_t)names.n);
     return ST_OK;
 }
 
@@ -242,5 +231,5 @@ Status migrate_abort(Migration *m)
     TRY(m->stage < STAGE_FINISHED ? state_store(m, STAGE_ABORTED) : ST_OK);
     TRY(drop_subscription(&m->target, m->name));
     TRY(remove_way_back(m));
-    return m->is_offline ? ST_OK : publication_remove(&m->source, m->name);
+    return m->is_offline ? ST_OK : publication_remove(m, &m->source, m->name);
 }

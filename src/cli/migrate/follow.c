@@ -39,9 +39,9 @@ Status follow_await(Migration *m, const char *lsn)
             return ST_OK;
         }
         if (reached == 0) {
-            report_activity("applying changes", "bytes of log", (int64_t)(wanted - applied));
+            report_activity(m->report, "applying changes", "bytes of log", (int64_t)(wanted - applied));
         }
-        report_advance(reached != 0 && applied > reached ? (int64_t)(applied - reached) : 0);
+        report_advance(m->report, reached != 0 && applied > reached ? (int64_t)(applied - reached) : 0);
         failures = failures < 0 || applied > reached ? rows_number(&now, 0, 3) : failures;
         reached = applied > reached ? applied : reached;
         if (rows_number(&now, 0, 3) > failures + FAILURES_TOLERATED) {

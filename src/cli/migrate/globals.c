@@ -94,7 +94,7 @@ Status globals_copy_passwords(Migration *m)
         rows_text(&roles, 0, 0)));
     for (size_t i = 0; i < passwords.n; i++) {
         if (rows_true(&passwords, i, 2)) {
-            report_finding(SEVERITY_WARNING, rows_text(&passwords, i, 0), "its MD5 password is not copied",
+            report_finding(m->report, SEVERITY_WARNING, rows_text(&passwords, i, 0), "its MD5 password is not copied",
                            "Give it a password in the target.");
         } else {
             TRY(RUN(&m->target, "%s", rows_text(&passwords, i, 1)));

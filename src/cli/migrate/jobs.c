@@ -20,7 +20,7 @@ static Status export_snapshot(Jobs *jobs, Endpoint *c, bool with_position, const
         *out_snapshot = rows_text(&rows, 0, 0);
         return ST_OK;
     }
-    report_activity("waiting for the source's open transactions", NULL, 0);
+    report_activity(m->report, "waiting for the source's open transactions", NULL, 0);
     os_random_bytes(&unique, sizeof unique);
     TRY(ASK(c, &rows, "CREATE_REPLICATION_SLOT %s TEMPORARY LOGICAL pgoutput (SNAPSHOT 'export')",
             arena_printf(&c->arena, "rustdb_snapshot_%" PRIx64, unique)));
@@ -36,6 +36,7 @@ static Status connect_jobs(Jobs *jobs, Endpoint *exporter, bool with_position)
     TRY(export_snapshot(jobs, exporter, with_position, &snapshot));
     for (Job *job = jobs->v; job < jobs->v + jobs->n; job++) {
         job->all = jobs;
+        job->report = m->report;
         TRY(endpoint_open(&job->source, &m->from, (EndpointKind){0}, &m->err));
         TRY(endpoint_open(&job->target, &m->to, (EndpointKind){.is_target = true}, &m->err));
         TRY(RUN(&job->source, BEGIN_SNAPSHOT "; SET TRANSACTION SNAPSHOT %L", snapshot));
@@ -65,7 +66,7 @@ static void job_main(void *arg)
         arena_reset(&job->target.arena);
         job->outcome = job->all->work(job, &tables->v[i]);
         if (job->outcome != ST_OK) {
-            report_finding(SEVERITY_ERROR, tables->v[i].label, job->err.message, NULL);
+            report_finding(job->report, SEVERITY_ERROR, tables->v[i].label, job->err.message, NULL);
             atomic_store(&job->all->next, tables->n);
         }
     }
@@ -80,7 +81,7 @@ Status jobs_run(Jobs *jobs, const char *activity, Status (*work)(Job *job, const
         rows += jobs->tables->v[i].rows;
     }
     if (jobs->n > 0) {
-        report_activity(activity, "rows", rows);
+        report_activity(jobs->migration->report, activity, "rows", rows);
     }
     jobs->work = work;
     for (Job *job = jobs->v; st == ST_OK && job < jobs->v + jobs->n; job++) {

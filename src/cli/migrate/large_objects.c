@@ -19,6 +19,11 @@ static const char OBJECTS[] =
     " md5(string_agg(digest, '' ORDER BY n)) AS digest, max(n) + 1 AS n_pieces FROM pieces GROUP BY id) d ON id = oid"
     " ORDER BY oid";
 
+Status large_objects_version(Migration *m, ClientRows *out_rows)
+{
+    return ASK(&m->source, out_rows, "SELECT 'pg_largeobject', sum(hashtextextended(o::text, 0)) FROM (%s) o", OBJECTS);
+}
+
 static Status copy_object(Migration *m, const ClientRows *objects, size_t i)
 {
     const char *id = rows_text(objects, i, 0);
@@ -47,7 +52,7 @@ Status large_objects_compare(Migration *m, bool copies)
     TRY(ASK(&m->source, &there, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", OBJECTS));
     TRY(ASK(&m->target, &here, "%s", OBJECTS));
     if (there.n > 0 && copies) {
-        report_activity("copying large objects", "objects", (int64_t)there.n);
+        report_activity(m->report, "copying large objects", "objects", (int64_t)there.n);
     }
     for (size_t i = 0, k = 0; i < there.n || k < here.n;) {
         const int64_t order = i == there.n  ? 1
@@ -59,9 +64,10 @@ Status large_objects_compare(Migration *m, bool copies)
             TRY(order >= 0 ? RUN(&m->target, "SELECT lo_unlink(%L)", id) : ST_OK);
             TRY(order <= 0 ? copy_object(m, &there, i) : ST_OK);
         } else if (differs) {
-            report_finding(SEVERITY_ERROR, sql_format(&m->arena, "LARGE OBJECT %s", id), difference_text(order), NULL);
+            report_finding(m->report, SEVERITY_ERROR, sql_format(&m->arena, "LARGE OBJECT %s", id),
+                           difference_text(order), NULL);
         }
-        report_advance(order <= 0);
+        report_advance(m->report, order <= 0);
         i += order <= 0;
         k += order >= 0;
     }

@@ -81,11 +81,12 @@ static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool 
     const bool exists = is_kind(object, "ROLE ") && strcmp(m->err.sqlstate, "42710") == 0;
     const bool is_harmless = exists || is_kind(object, "SETTING ");
     if (!exists) {
-        report_finding(is_harmless || m->given->skip_refused != NULL ? SEVERITY_WARNING : SEVERITY_ERROR, object,
-                       m->err.message,
+        report_finding(m->report, is_harmless || m->given->skip_refused != NULL ? SEVERITY_WARNING : SEVERITY_ERROR,
+                       object, m->err.message,
                        m->given->skip_refused != NULL ? "It is left out." : advice_for(object, &m->err));
     } else if (m->given->to != NULL && !is_own_superuser(m, object, rows_text(entries, i, 2))) {
-        report_finding(SEVERITY_WARNING, object, "it exists in the target, and keeps its attributes and password",
+        report_finding(m->report, SEVERITY_WARNING, object,
+                       "it exists in the target, and keeps its attributes and password",
                        "See to it that it is the same role.");
     }
     err_clear(&m->err);
@@ -102,12 +103,12 @@ Status entries_run(Migration *m, Phase phase, bool leaves_out, unsigned *io_refu
     TRY(ASK(&m->target, &entries,
             "SELECT n, object, sql FROM rustdb_migrate.entries WHERE outcome IS NULL AND phase = %s ORDER BY n",
             arena_printf(&m->arena, "%d", (int)phase)));
-    report_activity(activities[phase], "objects", (int64_t)entries.n);
+    report_activity(m->report, activities[phase], "objects", (int64_t)entries.n);
     for (size_t i = 0; i < entries.n; i++) {
         const ArenaMark mark = arena_mark(&m->target.arena);
         TRY(run_entry(m, &entries, i, leaves_out, io_refused));
         arena_rewind(&m->target.arena, mark);
-        report_advance(1);
+        report_advance(m->report, 1);
     }
     return ST_OK;
 }
@@ -163,7 +164,7 @@ static void compare(const Migration *m, Script *was, Script *is, Severity severi
         const int order = i == was->n ? 1 : k == is->n ? -1 : strcmp(was->v[i].object, is->v[k].object);
         const char *object = order < 0 ? was->v[i].object : is->v[k].object;
         if (strstr(object, m->name) == NULL && (order != 0 || !is_same(was->v[i].sql, is->v[k].sql))) {
-            report_finding(severity, object,
+            report_finding(m->report, severity, object,
                            order < 0   ? "it has been dropped from the source since the start"
                            : order > 0 ? "it has been created in the source since the start"
                                        : "it has been changed in the source since the start",

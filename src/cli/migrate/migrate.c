@@ -113,13 +113,14 @@ static Status run(Migration *m, const Step *step)
         TRY(address_read("source", given.from, true, &m->arena, &m->err, &m->from));
         TRY(prepare_pg_dump(m));
     }
-    TRY(report_watch(&m->err));
+    TRY(report_watch(m->report, &m->err));
     return step->run(m);
 }
 
 int migrate_main(int argc, char **argv)
 {
-    static Migration m = {.given = &given};
+    Report report = {0};
+    Migration m = {.given = &given, .report = &report};
     uint64_t n_jobs = JOBS_USUAL;
     const OptionsResult parsed = options_parse(&migrate_command, argc, argv);
     const Step *step = parsed == OPTIONS_OK ? choose_step() : NULL;
@@ -127,14 +128,14 @@ int migrate_main(int argc, char **argv)
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
     m.n_jobs = (unsigned)n_jobs;
-    report_begin(given.json != NULL);
+    report.is_json = given.json != NULL;
     err_clear(&m.err);
     budget_init(&m.budget, "migrate", NULL, 0, 0);
     arena_init(&m.arena, &m.budget, ARENA_BYTES);
     const Status st = run(&m, step);
     endpoint_close(&m.source);
     endpoint_close(&m.target);
-    report_end(step->name, st != ST_OK ? &m.err : NULL);
+    report_end(&report, step->name, st != ST_OK ? &m.err : NULL);
     conninfo_done(&m.from.info);
     conninfo_done(&m.to.info);
     conninfo_done(&m.link.info);

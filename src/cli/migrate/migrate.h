@@ -73,6 +73,7 @@ typedef enum Stage { STAGE_NONE, STAGE_STARTING, STAGE_STARTED, STAGE_FINISHING,
 
 typedef struct Migration {
     const MigrateOptions *given;
+    struct Report *report;
     unsigned n_jobs;
     Error err;
     Budget budget;
@@ -96,18 +97,29 @@ STATUS migrate_abort(Migration *m);
 
 typedef enum Severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_NOTE } Severity;
 
-void report_begin(bool as_json);
+/* It begins zeroed, but for `is_json`. */
+typedef struct Report {
+    bool is_json;
+    struct OsThread *watcher;
+    _Atomic unsigned n_errors;
+    _Atomic int64_t units_done;
+    struct {
+        const char *name, *unit;
+        int64_t total, begin_us;
+    } activity;
+} Report;
+
 /* Starts the thread that shows progress, and that ends the process on a signal. */
-STATUS report_watch(Error *err);
+STATUS report_watch(Report *r, Error *err);
 /* Ends that thread, and prints the outcome. `failure` NULL: success. */
-void report_end(const char *step, const Error *failure);
-void report_finding(Severity severity, const char *object, const char *problem, const char *advice);
-unsigned report_error_count(void); /* of the findings so far */
-void report_text(const char *name, const char *value);
-void report_number(const char *name, int64_t value);
+void report_end(Report *r, const char *step, const Error *failure);
+void report_finding(Report *r, Severity severity, const char *object, const char *problem, const char *advice);
+unsigned report_error_count(Report *r); /* of the findings so far */
+void report_text(Report *r, const char *name, const char *value);
+void report_number(Report *r, const char *name, int64_t value);
 /* Names the work that begins, which has about `total` units. Both strings are static. */
-void report_activity(const char *activity, const char *unit, int64_t total);
-void report_advance(int64_t units);
+void report_activity(Report *r, const char *activity, const char *unit, int64_t total);
+void report_advance(Report *r, int64_t units);
 
 /* ---- check.c ---- */
 
@@ -186,9 +198,9 @@ void tables_remove(Tables *io_tables, ClientRows *names, bool are_labels);
 /* ---- publication.c ---- */
 
 /* Publishes the tables that can be followed. The publication's comment records the replica identities that this changes. */
-STATUS publication_create(Endpoint *c, const char *name, const Tables *tables);
+STATUS publication_create(Migration *m, Endpoint *c, const char *name, const Tables *tables);
 /* Drops the slot and the publication of this name if they exist, and restores the replica identities. */
-STATUS publication_remove(Endpoint *c, const char *name);
+STATUS publication_remove(Migration *m, Endpoint *c, const char *name);
 STATUS ensure_slot(Endpoint *c, const char *name, bool may_create);
 
 /* ---- follow.c: the subscription of the target ---- */
@@ -199,10 +211,32 @@ STATUS follow_await(Migration *m, const char *lsn);
 /* Waits until all that has been committed in the source by now is visible in the target. */
 STATUS follow_catch_up(Migration *m);
 
+/* ---- writes.c ---- */
+
+/* The state of the source at one time. The caller initializes and frees `versions`. */
+typedef struct Writes {
+    bool has_open;   /* a transaction that has written */
+    StrBuf versions; /* lines of a name, a tab and a version */
+} Writes;
+
+/* Waits until nothing has been written for a moment, and the target has caught up. */
+STATUS writes_await_quiet(Migration *m, Writes *io_writes);
+/* Fails with 55006 if rows, sequences, large objects, definitions or roles have changed since. */
+STATUS writes_refuse_newer(Migration *m, Writes *io_writes);
+
+/* ---- replica_triggers.c: triggers and rules with ENABLE ALWAYS or ENABLE REPLICA ---- */
+
+/* Both are about the target, and can be repeated. */
+STATUS replica_triggers_suspend(Migration *m);
+STATUS replica_triggers_restore(Migration *m);
+/* Gives a finding for each of the source, because the way back would fire it. */
+STATUS replica_triggers_warn(Migration *m);
+
 /* ---- jobs.c: work on many tables, under one snapshot ---- */
 
 typedef struct Job {
     struct Jobs *all;
+    Report *report;
     Endpoint source, target;
     Error err;
     Status outcome;
@@ -217,6 +251,7 @@ typedef struct Jobs {
     Job *v;
     unsigned n;
     _Atomic size_t next;
+    _Atomic int64_t rows_compared;
 } Jobs;
 
 /* Connects, and gives all jobs one snapshot of the source. The caller closes them, also after a failure. */
@@ -234,6 +269,8 @@ STATUS copy_sequences(Migration *m);
 STATUS refresh_views(Migration *m);
 /* Finds the large objects that differ, and copies them or gives a finding for each. */
 STATUS large_objects_compare(Migration *m, bool copies);
+/* One row: a name, and a digest of all large objects of the source. */
+STATUS large_objects_version(Migration *m, ClientRows *out_rows);
 /* With `is_final` the source is quiet, and what finish has copied is compared too. Fails if anything differs. */
 STATUS verify_all(Migration *m, bool is_final);
 /* `order` is negative for what only the source has, and positive for what only the target has. */

@@ -10,7 +10,7 @@
 enum { LOCK_RETRY_US = 300 * 1000 };
 
 /* Queries of the application would queue behind a request for a lock, so that request gives up soon and is repeated. */
-static Status run_politely(Endpoint *c, const char *sql)
+static Status run_politely(Migration *m, Endpoint *c, const char *sql)
 {
     for (;;) {
         const ArenaMark mark = arena_mark(&c->arena);
@@ -20,24 +20,25 @@ static Status run_politely(Endpoint *c, const char *sql)
             return st;
         }
         err_clear(c->err);
-        report_activity("waiting for a lock on a table without a key", NULL, 0);
+        report_activity(m->report, "waiting for a lock on a table without a key", NULL, 0);
         os_sleep_us(LOCK_RETRY_US);
     }
 }
 
-static Status give_identity(Endpoint *c, const char *name, const SourceTable *t)
+static Status give_identity(Migration *m, Endpoint *c, const char *name, const SourceTable *t)
 {
     ClientRows comment;
     TRY(ASK(c, &comment,
             "SELECT concat(obj_description(p.oid, 'pg_publication'), c.oid, relreplident, ' ')"
             " FROM pg_publication p, pg_class c WHERE pubname = %L AND c.oid = %L::regclass",
             name, t->name));
-    return run_politely(c, sql_format(&c->arena,
-                                      "ALTER TABLE ONLY %s REPLICA IDENTITY FULL; COMMENT ON PUBLICATION %I IS %L",
-                                      t->name, name, rows_text(&comment, 0, 0)));
+    return run_politely(m, c,
+                        sql_format(&c->arena,
+                                   "ALTER TABLE ONLY %s REPLICA IDENTITY FULL; COMMENT ON PUBLICATION %I IS %L",
+                                   t->name, name, rows_text(&comment, 0, 0)));
 }
 
-Status publication_create(Endpoint *c, const char *name, const Tables *tables)
+Status publication_create(Migration *m, Endpoint *c, const char *name, const Tables *tables)
 {
     /* Version 18 refuses the updates of a table whose identity has a generated column that is not published. */
     const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
@@ -47,7 +48,7 @@ Status publication_create(Endpoint *c, const char *name, const Tables *tables)
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
         if (t->can_be_followed && !t->is_followed) {
             const ArenaMark mark = arena_mark(&c->arena);
-            TRY(t->lacks_identity ? give_identity(c, name, t) : ST_OK);
+            TRY(t->lacks_identity ? give_identity(m, c, name, t) : ST_OK);
             TRY(RUN(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
             arena_rewind(&c->arena, mark);
         }
@@ -98,7 +99,7 @@ static Status drop_slot(Endpoint *c, const char *name)
 }
 
 /* A table leaves the publication before it loses its identity, so that no update of it fails. */
-Status publication_remove(Endpoint *c, const char *name)
+Status publication_remove(Migration *m, Endpoint *c, const char *name)
 {
     ClientRows changed;
     TRY(drop_slot(c, name));
@@ -111,7 +112,7 @@ Status publication_remove(Endpoint *c, const char *name)
             " AND relreplident = 'f'",
             name));
     for (size_t i = 0; i < changed.n; i++) {
-        TRY(run_politely(c, rows_text(&changed, i, 0)));
+        TRY(run_politely(m, c, rows_text(&changed, i, 0)));
     }
     return RUN(c, "DROP PUBLICATION IF EXISTS %I", name);
 }

@@ -202,10 +202,35 @@ static Status check_pg_dump(Migration *m)
     return ST_IO_ERROR;
 }
 
+static int by_first_column(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/*
+ * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
+ * replicating them, and may leave the dump as it was. So a table's entry names the versions of its rows in the catalog.
+ */
+static Status note_table_versions(Migration *m, Script *io_script)
+{
+    ClientRows tables;
+    TRY(ASK(&m->source, &tables,
+            "SELECT 'TABLE ' || nspname || '.' || relname, c.oid || ' ' || sum(a.xmin::text::int8) FROM pg_class c"
+            " JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute a ON attrelid = c.oid WHERE relkind = 'r'"
+            " GROUP BY 1, c.oid"));
+    qsort(tables.values, tables.n, 2 * sizeof(char *), by_first_column);
+    for (Entry *e = io_script->v; e < io_script->v + io_script->n; e++) {
+        const char *const *row = bsearch(&e->object, tables.values, tables.n, 2 * sizeof(char *), by_first_column);
+        e->sql = row != NULL ? sql_format(&m->arena, "-- version %s\n%s", row[1], e->sql) : e->sql;
+        TRY(e->sql != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    }
+    return ST_OK;
+}
+
 Status script_of_source(Migration *m, Script *io_script)
 {
     Child child;
-    report_activity("reading the schema", NULL, 0);
+    report_activity(m->report, "reading the schema", NULL, 0);
     TRY(check_pg_dump(m));
     TRY(globals_list(m, io_script));
     TRY(start_pg_dump(m,
@@ -215,5 +240,6 @@ Status script_of_source(Migration *m, Script *io_script)
     const Status st = read_script(m, child.stream, io_script);
     const int status = child_end(&child);
     TRY(st);
-    return status == 0 ? ST_OK : err_set(&m->err, ST_IO_ERROR, "pg_dump has failed with status %d", status);
+    return status == 0 ? note_table_versions(m, io_script)
+                       : err_set(&m->err, ST_IO_ERROR, "pg_dump has failed with status %d", status);
 }

@@ -33,7 +33,7 @@ static Status check_target(Migration *m)
     TRY(ASK(&m->source, &there, "%s", LOCALE));
     TRY(ASK(&m->target, &here, "%s", LOCALE));
     if (strcmp(rows_text(&there, 0, 0), rows_text(&here, 0, 0)) != 0) {
-        report_finding(SEVERITY_WARNING, "DATABASE",
+        report_finding(m->report, SEVERITY_WARNING, "DATABASE",
                        sql_format(&m->arena, "its locale is %s in the source, and %s in the target",
                                   rows_text(&there, 0, 0), rows_text(&here, 0, 0)),
                        "Texts may sort otherwise. A target that start creates has the source's locale.");
@@ -45,7 +45,7 @@ static Status record(Migration *m, Script *script)
 {
     TRY(check_target(m));
     TRY(check_source(m));
-    if (report_error_count() > 0) {
+    if (report_error_count(m->report) > 0) {
         return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the source is not ready; nothing was copied");
     }
     TRY(script_of_source(m, script));
@@ -96,10 +96,10 @@ static Status subscribe(Migration *m)
     TRY(ASK(&m->target, &subscription, "SELECT FROM rustdb_subscriptions WHERE name = %L", m->name));
     TRY(ASK(&m->source, &slot, "SELECT FROM pg_replication_slots WHERE slot_name = %L", m->name));
     if (subscription.n == 0 && slot.n == 0) {
-        report_activity("publishing the tables", NULL, 0);
+        report_activity(m->report, "publishing the tables", NULL, 0);
         TRY(tables_to_move(m, &tables));
-        TRY(publication_create(&m->source, m->name, &tables));
-        report_activity("waiting for the source's open transactions", NULL, 0);
+        TRY(publication_create(m, &m->source, m->name, &tables));
+        report_activity(m->report, "waiting for the source's open transactions", NULL, 0);
     }
     TRY(ensure_slot(&m->source, m->name, subscription.n == 0));
     if (subscription.n > 0) {
@@ -141,13 +141,14 @@ static Status copy_everything(Migration *m)
     TRY(m->is_offline ? ST_OK : subscribe(m));
     TRY(copy_first(m));
     TRY(run_phase(m, PHASE_AFTER_ROWS));
+    TRY(replica_triggers_suspend(m));
     TRY(m->is_offline ? ST_OK : reach_one_position(m));
     TRY(run_phase(m, PHASE_CONSISTENT));
     TRY(reconnect(m));
     TRY(begin_or_resume(m));
     TRY(large_objects_compare(m, true));
     TRY(copy_sequences(m));
-    report_activity("analyzing", NULL, 0);
+    report_activity(m->report, "analyzing", NULL, 0);
     TRY(RUN(&m->target, "ANALYZE"));
     TRY(refresh_views(m));
     return m->stage == STAGE_STARTING ? state_store(m, STAGE_STARTED) : ST_OK;

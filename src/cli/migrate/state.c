@@ -82,7 +82,7 @@ Status state_lock(Migration *m)
     if (rows_true(&got, 0, 0)) {
         return ST_OK;
     }
-    report_activity("waiting for another step of this migration", NULL, 0);
+    report_activity(m->report, "waiting for another step of this migration", NULL, 0);
     return RUN(&m->target, "SELECT pg_advisory_lock(%s)", key);
 }
 
@@ -148,7 +148,8 @@ Status state_create(Migration *m)
         " CREATE TABLE rustdb_migrate.state (source text, stage text, name text, is_offline bool,"
         " has_way_back bool); INSERT INTO rustdb_migrate.state VALUES (%L, %L, %L, %s, false);"
         " CREATE TABLE rustdb_migrate.entries (n int PRIMARY KEY, phase int, object text, sql text, outcome text);"
-        " CREATE TABLE rustdb_migrate.copied (name text PRIMARY KEY, lsn pg_lsn)",
+        " CREATE TABLE rustdb_migrate.copied (name text PRIMARY KEY, lsn pg_lsn);"
+        " CREATE TABLE rustdb_migrate.suspended (id oid PRIMARY KEY, mode \"char\")",
         identity, stages[m->stage], m->name, m->is_offline ? "true" : "false");
 }
 
@@ -159,5 +160,7 @@ Status state_store(Migration *m, Stage stage)
     m->stage = stage;
     return RUN(&m->target, "UPDATE rustdb_migrate.state SET stage = %L, has_way_back = %s; %s", stages[stage],
                m->has_way_back ? "true" : "false",
-               stage >= STAGE_FINISHED ? "DROP TABLE rustdb_migrate.entries, rustdb_migrate.copied" : "");
+               stage >= STAGE_FINISHED
+                   ? "DROP TABLE rustdb_migrate.entries, rustdb_migrate.copied, rustdb_migrate.suspended"
+                   : "");
 }

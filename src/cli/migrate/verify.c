@@ -31,8 +31,6 @@ typedef struct Comparison {
     U64Map by_key;         /* subscripts in `suspects` */
 } Comparison;
 
-static _Atomic int64_t rows_compared;
-
 const char *difference_text(int64_t order)
 {
     return order < 0 ? "it is missing in the target" : order > 0 ? "it is only in the target" : "it differs";
@@ -95,8 +93,8 @@ static Status take_turn(Comparison *x, Endpoint *c, int sign, bool *io_is_done)
         n += st == ST_OK;
     }
     if (sign > 0 && !x->names) {
-        report_advance(n);
-        atomic_fetch_add(&rows_compared, n);
+        report_advance(x->job->report, n);
+        atomic_fetch_add(&x->job->all->rows_compared, n);
     }
     return ST_OK;
 }
@@ -134,12 +132,12 @@ static Status compare(Comparison *x)
     for (size_t i = 0; i < x->suspects.n; i++) {
         const Suspect *s = &x->suspects.v[i];
         if (!is_zero(s->sum)) {
-            report_finding(SEVERITY_ERROR, sql_format(arena, "ROW (%s) of %s", s->key, x->table->label),
+            report_finding(x->job->report, SEVERITY_ERROR, sql_format(arena, "ROW (%s) of %s", s->key, x->table->label),
                            difference_text(-s->sum.rows), NULL);
         }
     }
     if (n_buckets > BUCKETS_NAMED) {
-        report_finding(SEVERITY_ERROR, sql_format(arena, "TABLE %s", x->table->label),
+        report_finding(x->job->report, SEVERITY_ERROR, sql_format(arena, "TABLE %s", x->table->label),
                        arena_printf(arena, "at least %u more rows differ", n_buckets - BUCKETS_NAMED), NULL);
     }
     return ST_OK;
@@ -177,13 +175,13 @@ static Status compare_tables(Migration *m, const Tables *tables, bool at_positio
 Status verify_all(Migration *m, bool is_final)
 {
     const bool at_position = !is_final && !m->is_offline;
-    const unsigned errors_before = report_error_count();
+    const unsigned errors_before = report_error_count(m->report);
     Tables tables;
     Jobs jobs = {0};
     TRY(tables_to_move(m, &tables));
     for (size_t i = 0; !is_final && i < tables.n; i++) {
         if (tables.v[i].is_copied_last) {
-            report_finding(SEVERITY_NOTE, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
+            report_finding(m->report, SEVERITY_NOTE, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
                            "it is not followed; finish copies and compares it", NULL);
         }
     }
@@ -194,9 +192,9 @@ Status verify_all(Migration *m, bool is_final)
     jobs_close(&jobs);
     TRY(st);
     TRY(at_position ? ST_OK : large_objects_compare(m, false));
-    report_number("tables_compared", (int64_t)tables.n);
-    report_number("rows_compared", atomic_load(&rows_compared));
-    return report_error_count() == errors_before
+    report_number(m->report, "tables_compared", (int64_t)tables.n);
+    report_number(m->report, "rows_compared", atomic_load(&jobs.rows_compared));
+    return report_error_count(m->report) == errors_before
                ? ST_OK
                : err_set(&m->err, ST_DATA_EXCEPTION, "the target differs from the source");
 }

@@ -1,0 +1,51 @@
+/*
+ * cli/migrate/replica_triggers.c: triggers and rules that applied changes would fire a second time (M7).
+ *
+ * In the target they are ordinary ones until the migration ends; rustdb_migrate.suspended has their modes.
+ */
+#include "cli/migrate/migrate.h"
+
+/* A partition has a row of its own for a trigger of its parent. */
+static const char ALL[] =
+    "WITH t (id, mode, kind, name, relation) AS (SELECT oid, tgenabled, 'TRIGGER', tgname, tgrelid::regclass"
+    " FROM pg_trigger WHERE NOT tgisinternal UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM "
+    "pg_rewrite)";
+
+/* The query gives statements, which run in one transaction. */
+static Status run_listed(Migration *m, const char *query)
+{
+    ClientRows sql;
+    TRY(ASK(&m->target, &sql, "%s SELECT string_agg(sql, ';') FROM (%s) s (sql)", ALL, query));
+    return rows_value(&sql, 0, 0) != NULL ? RUN(&m->target, "%s", rows_text(&sql, 0, 0)) : ST_OK;
+}
+
+Status replica_triggers_suspend(Migration *m)
+{
+    return run_listed(m,
+                      "SELECT format('ALTER TABLE ONLY %s ENABLE %s %I; INSERT INTO rustdb_migrate.suspended VALUES"
+                      " (%s, %L) ON CONFLICT (id) DO UPDATE SET mode = excluded.mode', relation, kind, name, id, mode)"
+                      " FROM t WHERE mode IN ('A', 'R')");
+}
+
+Status replica_triggers_restore(Migration *m)
+{
+    return run_listed(m, "SELECT format('ALTER TABLE ONLY %s ENABLE %s %s %I', relation, CASE s.mode WHEN 'A' THEN"
+                         " 'ALWAYS' ELSE 'REPLICA' END, kind, name) FROM t JOIN rustdb_migrate.suspended s USING (id)"
+                         " WHERE t.mode = 'O'");
+}
+
+/* PostgreSQL applies changes without rules. */
+Status replica_triggers_warn(Migration *m)
+{
+    ClientRows triggers;
+    TRY(ASK(&m->source, &triggers,
+            "%s SELECT concat_ws(' ', kind, relation, name) FROM t WHERE mode IN ('A', 'R') AND kind = 'TRIGGER'",
+            ALL));
+    for (size_t i = 0; i < triggers.n; i++) {
+        report_finding(
+            m->report, SEVERITY_WARNING, rows_text(&triggers, i, 0),
+            "it also fires in the source, for the changes that go back",
+            "If it writes rows, run ALTER TABLE ... ENABLE TRIGGER in the source before the applications start.");
+    }
+    return ST_OK;
+}
