@@ -378,8 +378,8 @@ static Status drain(Exec *exec, const PhysicalPlan *plan, const ChunkSink *sink,
     return ST_OK;
 }
 
-Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
-                     FrameCounts *out_counts)
+static Status execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
+                      bool keeps_operators, FrameCounts *out_counts)
 {
     static const TxnNewerRows newer_rows[] = {[FRAME_SEES_NEWEST] = TXN_NEWER_SEEN,
                                               [FRAME_SEES_SNAPSHOT] = TXN_NEWER_HIDDEN,
@@ -397,14 +397,25 @@ Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_para
     env.n_params = n_params;
     plan_env(p, &env);
     Status st = remote_plan_begins(s, p, f, newer_rows[f->options.snapshot], &env);
-    st = st == ST_OK ? exec_start(&env, p->physical, &exec) : st;
+    st = st != ST_OK ? st : keeps_operators ? plan_start(s, p, &env, &exec) : exec_start(&env, p->physical, &exec);
     if (st == ST_OK) {
         f->plan = p;
         st = drain(exec, p->physical, sink, out_counts);
         f->plan = NULL;
-        exec_free(exec);
+        plan_end(s, p, exec, st != ST_OK || !keeps_operators);
     }
     remote_plan_ends(s, f);
     txn_fresh_end(s->txn, saved);
     return st == ST_OK && !f->options.leaves_events ? references_settle(s) : st;
+}
+
+Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
+                     FrameCounts *out_counts)
+{
+    return execute(f, p, params, n_params, sink, false, out_counts);
+}
+
+Status frame_execute_often(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, FrameCounts *out_counts)
+{
+    return execute(f, p, params, n_params, NULL, true, out_counts);
 }

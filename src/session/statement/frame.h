@@ -90,6 +90,8 @@ STATUS frame_plan(Frame *f, Statement *st, Plan **out_plan);
 /* Runs a plan to its end. `sink` may be NULL. */
 STATUS frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
                      FrameCounts *out_counts);
+/* The same for a plan that runs many times in frames with the same options: it keeps its operators between the runs. */
+STATUS frame_execute_often(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, FrameCounts *out_counts);
 
 /* Takes the values of a row as texts; p NULL is NULL. */
 typedef Status FrameRow(void *arg, const Str *values, uint32_t n);
