@@ -139,8 +139,9 @@ static const ColumnChange CHANGES[] = {
 
     RETYPE(16, "pg_subscription", "substream", "subbinary", "substream::text::\"char\""),
     CONSTANT(16, "pg_subscription", "subpasswordrequired", "subdisableonerr", "oid", "true"),
-    CONSTANT(16, "pg_subscription", "subrunasowner", "subpasswordrequired", "oid", "false"),
-    CONSTANT(16, "pg_subscription", "suborigin", "subpublications", "oid", "'any'::text"),
+    {16, "pg_subscription", "subrunasowner", "subpasswordrequired", NULL, "rustdb_subscription_option(oid, false)"},
+    {16, "pg_subscription", "suborigin", "subpublications", NULL,
+     "CASE rustdb_subscription_option(oid, true) WHEN true THEN 'none' WHEN false THEN 'any' END"},
     CONSTANT(17, "pg_subscription", "subfailover", "subrunasowner", "oid", "false"),
 };
 /* clang-format on */

@@ -73,6 +73,7 @@ static Status begin_batch(FeedCapture *c)
     TRY(reserve(c, BATCH_HEAD_BYTES));
     if (c->note.n_batches == 0) {
         c->role = c->env.role(c->env.arg);
+        c->has_origin = c->env.has_origin(c->env.arg);
     }
     store_u32(c->batch.p + BATCH_DATABASE, c->env.view->database);
     store_u32(c->batch.p + BATCH_ROLE, c->role);
@@ -89,7 +90,8 @@ static Status write_batch(FeedCapture *c)
     const ArenaMark mark = arena_mark(&c->scratch);
     TRY(txn_assign_id(cx, txn));
     c->said_uncaptured = *c->env.wrote_uncaptured;
-    c->batch.p[BATCH_FLAGS] = c->said_uncaptured ? BATCH_WROTE_UNCAPTURED : 0;
+    c->batch.p[BATCH_FLAGS] =
+        (char)((c->said_uncaptured ? BATCH_WROTE_UNCAPTURED : 0) | (c->has_origin ? BATCH_HAS_ORIGIN : 0));
     const HeapValue values[] = {heap_i64((int64_t)txn_id(txn).v), heap_i64(c->note.n_batches),
                                 heap_string(c->batch.p, (uint32_t)c->batch.len)};
     cx->arena = &c->scratch;

@@ -28,6 +28,7 @@ typedef struct CaptureEnv {
     const _Atomic uint64_t *definitions; /* changes when any session has committed DDL */
     bool *wrote_uncaptured;              /* the transaction has changed rows without events */
     Oid (*role)(void *arg);              /* FeedCommit.role */
+    bool (*has_origin)(void *arg);       /* feed_change_has_origin */
     void *arg;
 } CaptureEnv;
 

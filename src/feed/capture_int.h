@@ -51,7 +51,7 @@ struct FeedCapture {
     Oid role;
     Lsn lsn;                /* of its last change */
     uint64_t message_bytes; /* its part of Feed.new_message_bytes */
-    bool said_uncaptured;
+    bool said_uncaptured, has_origin;
     VEC(Unsettled) unsettled;
     VEC(Rewrite) rewrites; /* oldest first */
 };

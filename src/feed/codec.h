@@ -10,7 +10,7 @@ enum { VARINT_BYTES_MAX = 10 };
 
 /* The head of a batch. */
 enum { BATCH_DATABASE = 0, BATCH_ROLE = 4, BATCH_LSN = 8, BATCH_FLAGS = 16, BATCH_HEAD_BYTES = 17 };
-enum { BATCH_WROTE_UNCAPTURED = 1 };
+enum { BATCH_WROTE_UNCAPTURED = 1, BATCH_HAS_ORIGIN = 2 };
 
 /* The byte before each value of a row. */
 enum { VALUE_NULL, VALUE_PRESENT, VALUE_OMITTED, VALUE_AS_OLD };

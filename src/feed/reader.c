@@ -380,6 +380,11 @@ Status feed_next_commit(Ctx *cx, CatView *v, FeedReader *r, const FeedCommit **o
     return ST_OK;
 }
 
+bool feed_change_has_origin(const FeedReader *r)
+{
+    return (r->batch_flags & BATCH_HAS_ORIGIN) != 0;
+}
+
 Lsn feed_reader_position(const FeedReader *r)
 {
     return r->position;

@@ -62,6 +62,8 @@ STATUS feed_next_change(Ctx *cx, CatView *v, FeedReader *r, const FeedChange **o
  * used as a cursor, and passed to feed_watch and feed_consumer_advance.
  */
 Lsn feed_reader_position(const FeedReader *r);
+/* Of the change that was read last: had its session a replication origin at the first change of the transaction? */
+bool feed_change_has_origin(const FeedReader *r);
 
 typedef struct FeedTransaction {
     FeedCommit commit;

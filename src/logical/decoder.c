@@ -245,7 +245,7 @@ static Status step(Decoder *d, DecoderStep *out_step)
         d->first_lsn = d->first_lsn.v != 0 ? d->first_lsn : change->lsn;
         d->change_lsn = change->lsn;
         d->counts.changes++;
-        return d->plugin->change(d, change);
+        return d->only_local && feed_change_has_origin(d->reader) ? ST_OK : d->plugin->change(d, change);
     }
     *out_step = DECODER_COMMITTED;
     TRY(d->plugin->commit(d));

@@ -120,14 +120,11 @@ static bool has_value(const DecoderOption *option, const char *word)
     return option != NULL && option->value != NULL && str_eq_ascii_nocase(str_from(option->value), str_from(word));
 }
 
-/* No change is marked with an origin, so none could be left out. */
-static Status check_origin(Decoder *d, const DecoderOption *option)
+static Status read_origin(Decoder *d, const DecoderOption *option)
 {
-    if (option == NULL || has_value(option, "any")) {
-        return ST_OK;
-    }
-    return has_value(option, "none")
-               ? err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED, "origin = none is not supported")
+    d->only_local = has_value(option, "none");
+    return option == NULL || d->only_local || has_value(option, "any")
+               ? ST_OK
                : err_set(d->cx->err, ST_INVALID_PARAMETER_VALUE, "unrecognized origin value: \"%s\"",
                          option->value != NULL ? option->value : "");
 }
@@ -144,7 +141,7 @@ Status pgoutput_read_options(Decoder *d, const DecoderOption *options, uint32_t 
     TRY(read_switch(d, given[MESSAGES], &out->messages));
     streaming = version >= VERSION_PARALLEL && has_value(given[STREAMING], "parallel");
     TRY(streaming ? ST_OK : read_switch(d, given[STREAMING], &streaming));
-    TRY(check_origin(d, given[ORIGIN]));
+    TRY(read_origin(d, given[ORIGIN]));
     TRY(read_switch(d, given[TWO_PHASE], &two_phase));
     const char *names = given[NAMES] != NULL && given[NAMES]->value != NULL ? given[NAMES]->value : "";
     TRY(pgoutput_split_names(d->cx, &d->arena, names, &out->publications));

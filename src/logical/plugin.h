@@ -29,6 +29,7 @@ struct Decoder {
     Arena arena; /* lives as long as the decoder */
     void *state;
     bool is_binary;           /* set by `start` */
+    bool only_local;          /* likewise: changes that have a replication origin are left out */
     const FeedCommit *commit; /* NULL between transactions */
     Lsn first_lsn;            /* of the transaction's first change */
     StrBuf message;

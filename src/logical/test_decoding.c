@@ -16,14 +16,14 @@ typedef struct TestDecoding {
 static Status read_option(Decoder *d, const DecoderOption *option)
 {
     TestDecoding *t = d->state;
-    /* No change is marked with an origin, and "stream-changes" only permits what is never done. */
+    /* "stream-changes" only permits what is never done. */
     bool without_effect = false, rewrites = false;
     const struct {
         const char *name;
         bool *value;
     } known[] = {{"include-xids", &t->xids},         {"include-timestamp", &t->timestamp},
                  {"force-binary", &d->is_binary},    {"skip-empty-xacts", &t->skips_empty},
-                 {"only-local", &without_effect},    {"include-rewrites", &rewrites},
+                 {"only-local", &d->only_local},     {"include-rewrites", &rewrites},
                  {"stream-changes", &without_effect}};
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (strcmp(option->name, known[i].name) == 0) {

@@ -125,7 +125,7 @@ def bad_requests_name_their_cause() -> None:
                       ("0A000", "create subscription x connection '' publication p with (connect = false, two_phase)")):
         assert code in refusal(c.query, sql), sql
     for code, options in (("0A000", ""), ("0A000", "(proto_version '5', publication_names 'p')"),
-                          ("0A000", "(proto_version '4', publication_names 'p', streaming 'parallel', origin 'none')"),
+                          ("22023", "(proto_version '4', publication_names 'p', streaming 'parallel', origin 'some')"),
                           ("22023", "(proto_version 'x')"), ("22023", "(proto_version '1')"),
                           ("42602", "(proto_version '1', publication_names 'p,')"),
                           ("42602", "(proto_version '1', publication_names '\"p')"),

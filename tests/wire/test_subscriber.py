@@ -195,6 +195,10 @@ def rows_are_applied_with_their_owners_rights():
         assert rows(x.here, "select id, v from t order by 1") == [["1", "1"], ["2", "1"]]
         assert value(x.here, "select who from t where id = 2") == "owner"
         assert rows(x.here, "table log") == [["owner"]] * 3
+        x.alter("set (run_as_owner = true)")
+        x.there.query("insert into t values (4)")
+        x.catch_up()
+        assert value(x.here, "select who from t where id = 4") == "postgres"
         x.here.query("set role owner")
         for sql in ("select subconninfo from pg_subscription", f"drop subscription {x.name}",
                     "create subscription s connection '' publication p with (connect = false)",
@@ -385,6 +389,39 @@ def rustdb_publishes_over_tls_and_the_password_stays_secret():
         assert "sesame" not in ours.log()
 
 
+def origin_none_leaves_out_what_the_publisher_has_received():
+    with Pair("create table t (n int)") as x:
+        x.subscribe("origin = none, streaming = on", "options=-clogical_decoding_work_mem=64kB")
+        x.catch_up()
+        other = oracle.connect(x.name)
+        other.query("select pg_replication_origin_create('o'); select pg_replication_origin_session_setup('o')")
+        other.query("insert into t select generate_series(2, 3000)")
+        x.there.query("insert into t values (1)")
+        x.catch_up()
+        assert rows(x.here, "table t") == [["1"]]
+        newer = ours.connect(database=x.name, postgres_version="17")
+        assert rows(newer, "select suborigin, subrunasowner from pg_subscription") == [["none", "f"]]
+        x.alter("set (origin = any)")
+        other.query("insert into t values (2)")
+        x.catch_up()
+        assert rows(x.here, "table t order by 1") == [["1"], ["2"]]
+
+
+def two_servers_follow_each_other_without_a_loop():
+    with server.Server(PROGRAM) as one, server.Server(PROGRAM) as other:
+        a, b = one.connect(), other.connect()
+        for c in a, b:
+            c.query("create table t (n int); create publication p for table t")
+        a.query("insert into t values (0)")
+        for c, publisher, copies in (a, other, False), (b, one, True):
+            c.query(f"create subscription s connection 'host=127.0.0.1 port={publisher.port} user=postgres'"
+                    f" publication p with (origin = none, copy_data = {copies})")
+        for n, (writer, reader) in enumerate(((a, b), (b, a), (a, b)), 1):
+            writer.query(f"insert into t values ({n})")
+            wait_until(lambda c=reader, n=n: rows(c, f"select from t where n = {n}"), "the row has come")
+        assert rows(a, "table t order by 1") == rows(b, "table t order by 1") == [[n] for n in "0123"]
+
+
 def an_origin_moves_with_its_transaction():
     c = ours.connect()
     c.query("create table applied (n int);"
@@ -419,4 +456,5 @@ with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
             a_new_leader_goes_on,
             distributed_tables_are_applied_once_across_a_kill, frozen_rows_change_and_a_dump_has_the_subscription,
             rustdb_publishes_over_tls_and_the_password_stays_secret, an_origin_moves_with_its_transaction,
+            origin_none_leaves_out_what_the_publisher_has_received, two_servers_follow_each_other_without_a_loop,
             the_manuals_examples_run)

@@ -49,7 +49,7 @@ Status catalog_create_origin(Ctx *cx, CatView *v, Str name, Oid *out_id)
     }
     TRY(free_id(cx, v, out_id));
     TRY(cat_insert(cx, v, CAT_pg_replication_origin, (HeapValue[]){cat_oid(*out_id), cat_str(name)}));
-    return cat_insert(cx, v, CAT_rdb_origin, (HeapValue[]){cat_oid(*out_id), lsn_value(0), lsn_value(0)});
+    return cat_insert(cx, v, CAT_rdb_origin, (HeapValue[]){cat_oid(*out_id), lsn_value(0), lsn_value(0), heap_null()});
 }
 
 static Status find(Ctx *cx, CatView *v, CatIndexNo index, Oid id, CatRow *out_row)
@@ -82,6 +82,23 @@ Status catalog_set_origin_progress(Ctx *cx, CatView *v, Oid id, OriginProgress p
 {
     CatRow row;
     TRY(find(cx, v, rdb_origin_id_index, id, &row));
-    return cat_update(cx, v, CAT_rdb_origin, &row,
-                      (HeapValue[]){cat_oid(id), lsn_value(progress.remote_lsn), lsn_value(progress.local_lsn)});
+    const CatSet sets[] = {{rdb_origin_remote_lsn, lsn_value(progress.remote_lsn)},
+                           {rdb_origin_local_lsn, lsn_value(progress.local_lsn)}};
+    return cat_set(cx, v, CAT_rdb_origin, &row, sets, ARRAY_LEN(sets));
+}
+
+Status catalog_origin_options(Ctx *cx, CatView *v, Oid id, uint32_t *out_options)
+{
+    CatRow row;
+    TRY(find(cx, v, rdb_origin_id_index, id, &row));
+    const HeapValue *options = &row.values[rdb_origin_options];
+    *out_options = options->state == HEAP_PRESENT ? cat_get_oid(options) : 0;
+    return ST_OK;
+}
+
+Status catalog_set_origin_options(Ctx *cx, CatView *v, Oid id, uint32_t options)
+{
+    CatRow row;
+    TRY(find(cx, v, rdb_origin_id_index, id, &row));
+    return cat_set(cx, v, CAT_rdb_origin, &row, &(CatSet){rdb_origin_options, cat_oid(options)}, 1);
 }

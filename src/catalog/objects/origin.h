@@ -23,4 +23,8 @@ STATUS catalog_drop_origin(Ctx *cx, CatView *v, Oid id);
 STATUS catalog_origin_progress(Ctx *cx, CatView *v, Oid id, OriginProgress *out_progress);
 STATUS catalog_set_origin_progress(Ctx *cx, CatView *v, Oid id, OriginProgress progress);
 
+/* The origin of a subscription also keeps the options for which PostgreSQL 15's pg_subscription has no column. */
+STATUS catalog_origin_options(Ctx *cx, CatView *v, Oid id, uint32_t *out_options);
+STATUS catalog_set_origin_options(Ctx *cx, CatView *v, Oid id, uint32_t options);
+
 #endif

@@ -6,7 +6,10 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "catalog/objects/origin.h"
 #include "types/array/array.h"
+
+enum { STORED_RUN_AS_OWNER = 1, STORED_ONLY_LOCAL = 2 }; /* in rdb_origin.options */
 
 static HeapValue lsn_value(uint64_t lsn)
 {
@@ -52,6 +55,30 @@ static Status read_publications(Ctx *cx, Str bytes, CatSubscription *io)
     return ST_OK;
 }
 
+/* A superuser can drop the origin. The worker then refuses to run. */
+static Status read_newer_options(Ctx *cx, CatView *v, CatSubscription *io)
+{
+    char room[SUBSCRIPTION_ORIGIN_BYTES];
+    Oid origin = 0;
+    uint32_t options = 0;
+    TRY(catalog_origin_named(cx, v, subscription_origin_name(io->oid, room), &origin));
+    TRY(origin != 0 ? catalog_origin_options(cx, v, origin, &options) : ST_OK);
+    io->run_as_owner = (options & STORED_RUN_AS_OWNER) != 0;
+    io->only_local = (options & STORED_ONLY_LOCAL) != 0;
+    return ST_OK;
+}
+
+static Status store_newer_options(Ctx *cx, CatView *v, const CatSubscription *sub, bool is_new)
+{
+    const uint32_t options =
+        (sub->run_as_owner ? STORED_RUN_AS_OWNER : 0U) | (sub->only_local ? STORED_ONLY_LOCAL : 0U);
+    char room[SUBSCRIPTION_ORIGIN_BYTES];
+    const Str name = subscription_origin_name(sub->oid, room);
+    Oid origin = 0;
+    TRY(is_new ? catalog_create_origin(cx, v, name, &origin) : catalog_origin_named(cx, v, name, &origin));
+    return origin != 0 ? catalog_set_origin_options(cx, v, origin, options) : ST_OK;
+}
+
 Status catalog_subscription(Ctx *cx, CatView *v, Oid oid, CatSubscription *out)
 {
     CatRow row;
@@ -75,6 +102,7 @@ Status catalog_subscription(Ctx *cx, CatView *v, Oid oid, CatSubscription *out)
     if (r[pg_subscription_subslotname].state == HEAP_PRESENT) {
         TRY(keep(cx, cat_get_str(&r[pg_subscription_subslotname]), &out->slot));
     }
+    TRY(read_newer_options(cx, v, out));
     return read_publications(cx, cat_get_str(&r[pg_subscription_subpublications]), out);
 }
 
@@ -116,7 +144,8 @@ Status catalog_store_subscription(Ctx *cx, CatView *v, const CatSubscription *su
                              [pg_subscription_subsynccommit] = cat_text(sub->synchronous_commit),
                              [pg_subscription_subpublications] = cat_str(strview_str(&publications))};
     TRY(cat_find_one(cx, v, pg_subscription_oid_index, row, 1, &old));
-    return store(cx, v, CAT_pg_subscription, &old, row);
+    TRY(store(cx, v, CAT_pg_subscription, &old, row));
+    return store_newer_options(cx, v, sub, old.values == NULL);
 }
 
 Status catalog_refuse_subscribed(Ctx *cx, CatView *v, const CatObject *database)

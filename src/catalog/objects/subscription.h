@@ -16,7 +16,8 @@ typedef struct CatSubscription {
     const char *synchronous_commit;
     const char **publications;
     uint32_t n_publications;
-    bool enabled, binary, streaming, disable_on_error;
+    bool enabled, binary, streaming, disable_on_error, run_as_owner;
+    bool only_local;   /* origin = none */
     uint64_t skip_lsn; /* of the transaction that is not to be applied; 0 = none */
 } CatSubscription;
 
@@ -24,7 +25,7 @@ typedef struct CatSubscription {
 STATUS catalog_subscription_named(Ctx *cx, CatView *v, Str name, Oid *out_oid);
 /* out->oid 0: there is none. */
 STATUS catalog_subscription(Ctx *cx, CatView *v, Oid oid, CatSubscription *out);
-/* Inserts or replaces its row. */
+/* Inserts or replaces its row. A new one gets its replication origin. */
 STATUS catalog_store_subscription(Ctx *cx, CatView *v, const CatSubscription *sub);
 /* 55006 if the database has one. */
 STATUS catalog_refuse_subscribed(Ctx *cx, CatView *v, const CatObject *database);

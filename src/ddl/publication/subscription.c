@@ -289,8 +289,6 @@ Status ddl_create_subscription(Ddl *d, const AstCreateSubscriptionStmt *q)
                            .synchronous_commit = "off",
                            .enabled = true};
     SubscriptionOptions o;
-    char room[SUBSCRIPTION_ORIGIN_BYTES];
-    Oid origin = 0;
     TRY(subscription_read_options(d, &q->options, ~(unsigned)(OPTION_REFRESH | OPTION_LSN), &sub, &o));
     TRY(settle_options(d, &sub, &o));
     TRY(o.create_slot ? session_prevent_block(d->s, "CREATE SUBSCRIPTION ... WITH (create_slot = true)") : ST_OK);
@@ -309,8 +307,7 @@ Status ddl_create_subscription(Ddl *d, const AstCreateSubscriptionStmt *q)
                        "tables were not subscribed, you will have to run ALTER SUBSCRIPTION ... REFRESH PUBLICATION to "
                        "subscribe the tables");
     }
-    TRY(catalog_store_subscription(d->cx, d->v, &sub));
-    return catalog_create_origin(d->cx, d->v, subscription_origin_name(sub.oid, room), &origin);
+    return catalog_store_subscription(d->cx, d->v, &sub);
 }
 
 /* ---- ALTER ---- */

@@ -83,11 +83,10 @@ static Status read_streaming(Ddl *d, const AstDefElem *e, CatSubscription *io_su
 static Status read_origin(Ddl *d, const AstDefElem *e, CatSubscription *io_sub)
 {
     const char *text = NULL;
-    (void)io_sub;
     TRY(read_text(d, e, &text));
-    return is_word(str_from(text), "any") ? ST_OK
-           : is_word(str_from(text), "none")
-               ? ddl_unsupported(d, -1, "origin = none")
+    io_sub->only_local = is_word(str_from(text), "none");
+    return io_sub->only_local || is_word(str_from(text), "any")
+               ? ST_OK
                : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized origin value: \"%s\"", text);
 }
 
@@ -124,7 +123,7 @@ Status subscription_read_options(Ddl *d, const AstList *list, unsigned allowed, 
                               {"synchronous_commit", OPTIONS_STORED, NULL, read_synchronous_commit},
                               {"origin", OPTIONS_STORED, NULL, read_origin},
                               {"two_phase", OPTIONS_STORED, NULL, read_off_only},
-                              {"run_as_owner", OPTIONS_STORED, NULL, read_off_only},
+                              {"run_as_owner", OPTIONS_STORED, &io_sub->run_as_owner, NULL},
                               {"failover", OPTIONS_STORED, NULL, read_off_only}};
     bool seen[ARRAY_LEN(defs)] = {false};
     *out = (SubscriptionOptions){0, true, true, true, true};

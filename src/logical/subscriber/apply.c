@@ -195,7 +195,7 @@ static Status execute(Applier *a, Plan *p, const SessionValue *values, uint32_t 
                                                                          (Str){values[i].p, values[i].len}, s->cx.arena,
                                                                          &params[i].value));
     }
-    TRY(frame_execute(a->frame, p, params, n, NULL, &counts));
+    TRY(frame_execute_often(a->frame, p, params, n, &counts));
     *out_changed = counts.changed;
     /* The publisher leaves a generated column out of a key, and our table need not have its unique index. */
     return counts.changed <= 1
@@ -272,7 +272,7 @@ static Status change_row(Applier *a, Target *t, char type, Str body)
         return ST_OK;
     }
     TRY(type != 'I' ? shape_conditions(a, t, old, &n) : ST_OK);
-    TRY(become_owner(a, t->rel->owner));
+    TRY(become_owner(a, a->attempt->sub.run_as_owner ? a->attempt->sub.owner : t->rel->owner));
     Arena *arena = a->session->cx.arena;
     const ArenaMark mark = arena_mark(arena);
     const Status st = run_shape(a, t, n, &changed);

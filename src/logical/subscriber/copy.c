@@ -188,6 +188,7 @@ static void show_table(const Copier *c, Oid table)
 static Status copy_some(Copier *c)
 {
     Attempt *a = c->all->attempt;
+    atomic_store(&c->session->own->origin.id, a->origin); /* so that `origin = none` leaves the copied rows out */
     TRY(publisher_open(c->session, &a->sub, false, &c->publisher));
     TRY(client_query(c->publisher.client,
                      sql_format(&c->arena,

@@ -25,6 +25,7 @@ typedef struct Follower {
     Spools spools;
     StreamProgress progress; /* its counts are of committed groups */
     bool is_eager;           /* each commit is reported at once */
+    bool filters_origins;    /* for `origin = none`, because the publisher cannot */
     /* The publisher's transaction: */
     bool in_remote, skips;
     uint32_t xid;
@@ -206,8 +207,8 @@ static Status take_change(void *follower, char type, Str body)
     Follower *f = follower;
     switch (type) {
     case 'R': return applier_describe(&f->applier, body);
+    case 'O': f->skips |= f->filters_origins; return ST_OK;
     case 'Y': /* types are found by the columns of our tables */
-    case 'O':
     case 'M': return ST_OK;
     case 'I':
     case 'U':
@@ -326,17 +327,31 @@ static Status check_slot(Follower *f)
     return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
 }
 
+/* PostgreSQL 15 cannot leave out what has an origin, but names the origin at the beginning of a whole transaction. */
+static Status choose_filter(Follower *f)
+{
+    Attempt *a = f->attempt;
+    ClientRows ours;
+    TRY(client_query(a->publisher.client, "SELECT to_regclass('pg_catalog.rustdb_subscriptions')", &a->arena,
+                     &f->session->error, &ours));
+    f->filters_origins = a->publisher.client->version < 16 && rows_value(&ours, 0, 0) == NULL;
+    return ST_OK;
+}
+
 static Status start(Follower *f)
 {
     Attempt *a = f->attempt;
     char text[LSN_TEXT_BYTES];
     TRY(publisher_open(f->session, &a->sub, true, &a->publisher));
     TRY(check_slot(f));
+    TRY(a->sub.only_local ? choose_filter(f) : ST_OK);
     TRY(client_copy_begin(
         a->publisher.client,
-        sql_format(&a->arena, "START_REPLICATION SLOT %I LOGICAL %s (proto_version '2', publication_names %R%s%s)",
+        sql_format(&a->arena, "START_REPLICATION SLOT %I LOGICAL %s (proto_version '2', publication_names %R%s%s%s)",
                    a->sub.slot, lsn_to_text(a->start_lsn, text), publisher_name_list(&a->arena, &a->sub, "%I"),
-                   a->sub.binary ? ", binary 'true'" : "", a->sub.streaming ? ", streaming 'on'" : ""),
+                   a->sub.binary ? ", binary 'true'" : "",
+                   a->sub.streaming && !f->filters_origins ? ", streaming 'on'" : "",
+                   a->sub.only_local && !f->filters_origins ? ", origin 'none'" : ""),
         &f->session->error));
     attempt_set_state(a, WORKER_FOLLOWING);
     return tell(f, true);

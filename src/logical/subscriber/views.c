@@ -112,6 +112,24 @@ static Status subscription_rows(FnCtx *fx, SrfState *state, const void *const *v
 
 /* ---- functions ---- */
 
+static Status k_option(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    Session *s = NULL;
+    TRY(logical_caller(fx, &s));
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        CatSubscription sub;
+        const Status st = catalog_subscription(&s->cx, &s->view, load_u32(vec_at(args[0], row)), &sub);
+        arena_rewind(s->cx.arena, mark);
+        if (st != ST_OK) {
+            return fn_fail(fx, row, st);
+        }
+        *(bool *)vec_at(out, row) = *(const bool *)vec_at(args[1], row) ? sub.only_local : sub.run_as_owner;
+    }
+    return ST_OK;
+}
+
 static Status reset_statistics(Session *s, SuperuserCall *call)
 {
     CatRowSet all;
@@ -208,6 +226,7 @@ Status subscriber_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {{.src = "pg_stat_reset_subscription_stats", .kernel = k_reset_statistics},
                                         {.src = "rustdb_pause_subscription", .kernel = k_pause},
+                                        {.src = "rustdb_subscription_option", .kernel = k_option},
                                         {.src = "rustdb_set_copy_position", .kernel = k_set_copy_position}};
     static const SrfDef srfs[] = {
         {.fn = 6118, .rows = worker_rows},        /* pg_stat_get_subscription */

@@ -25,6 +25,12 @@ static Oid client_role(void *arg)
     return role;
 }
 
+static bool has_origin(void *arg)
+{
+    const Session *s = arg;
+    return atomic_load(&s->own->origin.id) != 0;
+}
+
 static Status need(Session *s)
 {
     SessionCapture *c = &s->own->capture;
@@ -37,6 +43,7 @@ static Status need(Session *s)
                             .definitions = &s->engine->definitions,
                             .wrote_uncaptured = &c->wrote_uncaptured,
                             .role = client_role,
+                            .has_origin = has_origin,
                             .arg = s};
     return feed_capture_new(&env, &c->feed);
 }
