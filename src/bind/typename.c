@@ -141,7 +141,9 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         bool by_key;
         oid = stored_type(t->names.items[1], &by_key);
         if (oid != 0) {
-            TRY(bind_value_type(b, oid, by_key ? ENUM_BY_KEY : -1, out));
+            typmod = by_key ? ENUM_BY_KEY : -1;
+            TRY(t->typmods.count > 0 ? modifier(b, t, t->typmods.items[0], &typmod) : ST_OK);
+            TRY(bind_value_type(b, oid, typmod, out));
             out->typmod = by_key && type_is_composite(out) ? ENUM_BY_KEY : out->typmod;
             return ST_OK;
         }

@@ -86,7 +86,7 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
     if (o.element != 0) {
         st = catalog_object(cx, v, CAT_TYPE, o.element, &element);
         if (st == ST_OK && element.array == o.oid) {
-            st = catalog_format_type(cx, v, o.element, -1, sb);
+            st = catalog_format_type(cx, v, o.element, typmod, sb);
             strbuf_puts(sb, "[]");
             return st;
         }
@@ -99,6 +99,7 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
         st = put_schema(cx, v, o.schema, sb);
     }
     catalog_quote(str_from(o.name), sb);
+    type_add_modifier(type, typmod, sb);
     return st;
 }
 

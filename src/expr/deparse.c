@@ -13,6 +13,7 @@
 #include "types/array/array.h"
 #include "types/array/record.h"
 #include "types/user_fn.h"
+#include "types/ops.h"
 
 typedef struct Deparse {
     Ctx *cx;
@@ -195,12 +196,12 @@ static Status put_user_type(Deparse *d, const ValueType *t, bool literal)
     const NameHooks *hooks = d->names->hooks;
     bool found = false;
     Status st = hooks != NULL ? hooks->reg_out(hooks->arg, &d->fx, OID_REGTYPE, oid, d->out, &found) : ST_OK;
-    if (st != ST_OK || found) {
-        return st;
+    if (st == ST_OK && !found) {
+        bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite(t));
+        strbuf_printf(d->out, "pg_catalog.\"%c%u\"", by_key ? '=' : '#', oid);
     }
-    bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite(t));
-    strbuf_printf(d->out, "pg_catalog.\"%c%u\"", by_key ? '=' : '#', oid);
-    return ST_OK;
+    type_add_modifier(oid, t->typmod, d->out);
+    return st;
 }
 
 void expr_put_type(const ValueType *t, StrBuf *out)

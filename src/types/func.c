@@ -9,6 +9,7 @@
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/numeric.h"
+#include "types/ops.h"
 #include "types/user_fn.h"
 
 const SessionFacts session_facts_default = {
@@ -481,7 +482,13 @@ Status typmod_resolve(const ValueType *from, const ValueType *to, bool is_explic
         conversion(out_call, from, to, datetime_typmod_kernel(to->oid));
         out_call->aux[0] = to->typmod;
         break;
-    default: return ST_OK;
+    default: {
+        const TypeOps *ops = type_ops(to->oid);
+        if (ops == NULL || ops->apply_modifier == NULL || (from->oid == to->oid && from->typmod == to->typmod)) {
+            return ST_OK;
+        }
+        conversion(out_call, from, to, ops->apply_modifier);
+    }
     }
     *out_needed = true;
     return ST_OK;

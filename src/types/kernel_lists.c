@@ -26,6 +26,7 @@ extern const KernelList jsonb_access_kernel_list, jsonb_change_kernel_list, json
 extern const KernelList range_access_kernel_list, range_algebra_kernel_list, range_order_kernel_list,
     range_predicate_kernel_list;
 extern const KernelList cube_kernel_list, earthdistance_kernel_list, intarray_kernel_list;
+extern const KernelList embedding_kernel_list, metric_kernel_list;
 extern const KernelList citext_kernel_list, extension_kernel_list, fuzzystrmatch_kernel_list, hstore_kernel_list, ltree_kernel_list, ltree_path_kernel_list, pg_trgm_kernel_list, pgcrypto_armor_kernel_list, pgcrypto_cipher_kernel_list, pgcrypto_kernel_list, pgcrypto_password_kernel_list, pgcrypto_pgp_read_kernel_list, pgcrypto_pgp_write_kernel_list, unaccent_kernel_list, uuid_ossp_kernel_list;
 
 /* clang-format off */
@@ -106,6 +107,8 @@ const KernelList *const kernel_lists[] = {
     &ordered_kernel_list,
     &citext_kernel_list,
     &cube_kernel_list,
+    &embedding_kernel_list,
+    &metric_kernel_list,
     &earthdistance_kernel_list,
     &intarray_kernel_list,
     &extension_kernel_list,

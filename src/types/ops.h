@@ -15,9 +15,14 @@ typedef struct TypeOps {
     CompareFn *compare;
     uint64_t (*hash)(const ValueType *t, const void *value);
     void (*key)(const ValueType *t, const void *value, StrBuf *out);
+    /* Both or none. The first is type_typmod_in; the second makes values fit the typmod of the call's result. */
+    Status (*read_modifier)(const TypeRow *row, const int32_t *mods, unsigned n, Error *err, int32_t *out_typmod);
+    FnKernel *apply_modifier;
 } TypeOps;
 
 const TypeOps *type_ops(Oid oid); /* NULL = none */
+/* If the type or its element has read_modifier, adds "(typmod)" to its name at the end of `name`, before any "[]". */
+void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name);
 
 /* For a binary form that is a version byte of 1 and then the text, in the client's encoding. */
 TypeInFn versioned_text_recv;

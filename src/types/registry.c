@@ -780,6 +780,7 @@ static void format_scalar(const TypeRow *row, int32_t typmod, StrBuf *out)
     default: break;
     }
     strbuf_puts(out, name);
+    type_add_modifier(row->oid, typmod, out);
 }
 
 void type_format(Oid oid, int32_t typmod, StrBuf *out)

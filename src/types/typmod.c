@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "types/array/array.h"
+#include "types/extensions/extension.h"
 #include "types/kernels.h"
 #include "types/numeric/numeric.h"
 
@@ -68,7 +69,11 @@ static Status interval_typmod(Error *err, const int32_t *mods, uint32_t n, int32
 
 Status type_typmod_in(const TypeRow *row, const int32_t *mods, unsigned n, Error *err, int32_t *out)
 {
+    const TypeOps *ops = type_ops(row->oid);
     ASSERT(n > 0);
+    if (ops != NULL && ops->read_modifier != NULL) {
+        return ops->read_modifier(row, mods, n, err, out);
+    }
     switch (row->oid) {
     case OID_VARCHAR: return char_typmod(err, "varchar", mods, n, out);
     case OID_BPCHAR: return char_typmod(err, "char", mods, n, out);
@@ -84,12 +89,29 @@ Status type_typmod_in(const TypeRow *row, const int32_t *mods, unsigned n, Error
     }
 }
 
+void type_add_modifier(Oid oid, int32_t typmod, StrBuf *name)
+{
+    const TypeOps *ops = type_ops(type_element(oid) != 0 ? type_element(oid) : oid);
+    if (typmod < 0 || ops == NULL || ops->read_modifier == NULL || name->failed) {
+        return;
+    }
+    const char *brackets = name->len > 2 && name->p[name->len - 1] == ']' ? "[]" : "";
+    name->len -= strlen(brackets);
+    strbuf_printf(name, "(%d)%s", typmod, brackets);
+}
+
 /* ---- functions ---- */
 
-/* Each function is called as its type, with "typmodin" or "typmodout" behind. */
+/* A built-in function is called as its type, with "typmodin" or "typmodout" behind. */
 static const TypeRow *type_of_call(const FnCtx *fx)
 {
     const char *name = fx->call->fn->name;
+    const Extension *x = extension_of(fx->call->fn->oid);
+    for (uint32_t i = 0; i < x->n_types; i++) {
+        if (strcmp(x->types[i].modin, name) == 0) {
+            return &x->types[i];
+        }
+    }
     const TypeRow *row = type_by_name((Str){name, (size_t)(strstr(name, "typmod") - name)});
     ASSERT(row != NULL);
     return row;
@@ -135,4 +157,5 @@ KERNEL1(k_typmod_out, int32_t, StrView, StrView text = {0}; FAIL_IF(write_modifi
 
 #define BOTH(type) K(type "typmodin", k_typmod_in), K(type "typmodout", k_typmod_out)
 KERNEL_LIST(typmod_kernel_list, BOTH("bit"), BOTH("bpchar"), BOTH("interval"), BOTH("numeric"), BOTH("time"),
-            BOTH("timestamp"), BOTH("timestamptz"), BOTH("timetz"), BOTH("varbit"), BOTH("varchar"))
+            BOTH("timestamp"), BOTH("timestamptz"), BOTH("timetz"), BOTH("varbit"), BOTH("varchar"),
+            K("extension_typmod_in", k_typmod_in))

@@ -25,7 +25,7 @@ static const Oid types[] = {
     OID_XML,         OID_PG_SNAPSHOT,
     OID_BIT,         OID_VARBIT,    OID_JSONB,          OID_JSONPATH,     OID_INT4RANGE,     OID_NUMRANGE,
     OID_DATERANGE,   OID_TSTZRANGE, OID_INT8MULTIRANGE, OID_NUMMULTIRANGE, OID_TSVECTOR,      OID_TSQUERY,
-    OID_CITEXT,      OID_HSTORE,    OID_LTREE,          OID_LQUERY,       OID_LTXTQUERY};
+    OID_CITEXT,      OID_HSTORE,    OID_LTREE,          OID_LQUERY,       OID_LTXTQUERY, OID_VECTOR, OID_HALFVEC, OID_SPARSEVEC};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

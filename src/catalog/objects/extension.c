@@ -56,6 +56,8 @@ static Status add_type(const Members *m, const TypeRow *row)
     TRY(type_add_array(m->cx, m->v, &t));
     TRY(catalog_set_type(m->cx, m->v, row->oid, pg_type_typcollation, cat_oid(row->collation)));
     TRY(catalog_set_type(m->cx, m->v, row->array, pg_type_typcollation, cat_oid(row->collation)));
+    TRY(catalog_set_type(m->cx, m->v, row->oid, pg_type_typmodin, cat_oid(cat_function_named(row->modin))));
+    TRY(catalog_set_type(m->cx, m->v, row->array, pg_type_typmodin, cat_oid(cat_function_named(row->modin))));
     TRY(catalog_set_type_owner(m->cx, m->v, row->oid, OID_ADMIN));
     return depend(m, CAT_pg_type, row->oid);
 }
@@ -132,6 +134,8 @@ static Status add_aggregate(const Members *m, const AggRow *agg)
     row[pg_aggregate_aggfnoid] = cat_oid(agg->fn);
     row[pg_aggregate_aggkind] = cat_char(agg->kind);
     row[pg_aggregate_aggtransfn] = cat_oid(cat_function_named(agg->trans_fn));
+    row[pg_aggregate_aggfinalfn] = cat_oid(cat_function_named(agg->final_fn));
+    row[pg_aggregate_agginitval] = agg->init != NULL ? cat_text(agg->init) : heap_null();
     row[pg_aggregate_aggfinalmodify] = row[pg_aggregate_aggmfinalmodify] = cat_char('r');
     row[pg_aggregate_aggsortop] = cat_oid(agg->sort_operator);
     row[pg_aggregate_aggtranstype] = cat_oid(agg->trans_type);

@@ -5,6 +5,7 @@
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "types/text/collator.h"
+#include "types/extensions/pgvector/embedding.h"
 
 /* Equal values of other types may look different, and then the order of rows decides which of them is shown. */
 static bool equal_means_same(const ValueType *t)
@@ -70,7 +71,7 @@ static bool aggregate_repeats(const Expr *e)
         return false;
     }
     if (strcmp(fn->name, "sum") == 0 || strcmp(fn->name, "avg") == 0) {
-        return e->type.phys != P_F32 && e->type.phys != P_F64 &&
+        return e->type.phys != P_F32 && e->type.phys != P_F64 && !type_is_embedding(e->type.oid) &&
                (!e->u.aggregate->distinct || equal_means_same(&e->args[0]->type));
     }
     const bool is_extreme = e->u.aggregate->agg != NULL && e->u.aggregate->agg->sort_operator != 0;

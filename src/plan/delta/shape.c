@@ -7,6 +7,7 @@
 #include "catalog/shard/placement.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
+#include "types/extensions/pgvector/embedding.h"
 
 typedef struct Shaper {
     const ExprBuilder *b;
@@ -181,6 +182,9 @@ static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggre
     s->shape->needs_format_4 |= a->distinct;
     if (a->norder > 0) {
         return obstacle(s, "ORDER BY in an aggregate");
+    }
+    if (type_is_embedding(a->fn->rettype)) {
+        return obstacle(s, "a sum or average of vectors");
     }
     for (size_t i = 0; i < ARRAY_LEN(names) && (a->fn->flags & FN_USER) == 0; i++) {
         if (strcmp(a->fn->name, names[i]) == 0) {

@@ -5,6 +5,7 @@
  * avg(x) becomes sum(sum(x)) / sum(count(x)). The arguments of a DISTINCT aggregate become further keys of the lower half.
  */
 #include "plan/shard/cutter.h"
+#include "types/extensions/extension.h"
 
 typedef struct Half {
     Exprs keys, calls;
@@ -32,7 +33,8 @@ static Combination combination_of(const Expr *call)
     const ExprAggregate *a = call->u.aggregate;
     for (size_t i = 0; i < ARRAY_LEN(kinds) && !(a->fn->flags & FN_USER) && a->norder == 0; i++) {
         if (strcmp(a->fn->name, kinds[i].name) == 0) {
-            return kinds[i].how;
+            /* The parts of a sum are combined by built-in functions. */
+            return kinds[i].how == COMBINE_SAME || !oid_is_of_extension(a->fn->oid) ? kinds[i].how : COMBINE_NONE;
         }
     }
     return COMBINE_NONE;

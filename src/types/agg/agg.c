@@ -366,7 +366,8 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
     } else if (row != NULL && row->kind == 'o' && nargs >= 1) {
         def = agg_ordered_find(fn->name, &c);
     } else if (def == NULL && nargs >= 1 && row != NULL && row->kind == 'n') {
-        def = agg_sum_find(fn->name, &c);
+        def = agg_embedding_find(fn->name, &c);
+        def = def != NULL ? def : agg_sum_find(fn->name, &c);
         def = def != NULL ? def : agg_list_find(fn->name, &c);
         def = def != NULL ? def : agg_json_find(fn->name);
         def = def != NULL ? def : agg_range_find(fn->name);

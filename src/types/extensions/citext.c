@@ -130,9 +130,6 @@ static const TypeOps *const ops[] = {&CITEXT_OPS};
 /* A later flag overrides an earlier one, so the caller's c makes case count again. */
 #define FLAGS(n) "'i' OPERATOR(pg_catalog.||) $" #n
 #define QUOTED(n) "pg_catalog.regexp_replace(" TEXT(n) ", E'\\\\W', E'\\\\\\\\\\\\&', 'g')"
-#define AGGREGATE(n, name)                                                                                             \
-    FUNCTION_ROW(n, name, "aggregate_dummy", OID_CITEXT, ARGS(OID_CITEXT), .kind = 'a', .language = 'i',               \
-                 .parallel = 's', .volatility = 'i')
 #define MATCH_FUNCTIONS(n, pattern)                                                                                    \
     IMMUTABLE(n, "texticlike", "texticlike", OID_BOOL, ARGS(OID_CITEXT, pattern)),                                     \
         IMMUTABLE((n) + 1, "texticnlike", "texticnlike", OID_BOOL, ARGS(OID_CITEXT, pattern)),                         \
@@ -150,8 +147,8 @@ static const FnRow functions[] = {
     IMMUTABLE(16, "citext_hash", "extension_hash", OID_INT4, ARGS(OID_CITEXT)),
     IMMUTABLE(17, "citext_smaller", "extension_smaller", OID_CITEXT, ARGS(OID_CITEXT, OID_CITEXT)),
     IMMUTABLE(18, "citext_larger", "extension_larger", OID_CITEXT, ARGS(OID_CITEXT, OID_CITEXT)),
-    AGGREGATE(19, "min"),
-    AGGREGATE(20, "max"),
+    AGGREGATE(19, "min", OID_CITEXT),
+    AGGREGATE(20, "max", OID_CITEXT),
     IMMUTABLE(21, "citext", "rtrim1", OID_CITEXT, ARGS(OID_BPCHAR)),
     IMMUTABLE(22, "citext", "booltext", OID_CITEXT, ARGS(OID_BOOL)),
     IMMUTABLE(23, "citext", "network_show", OID_CITEXT, ARGS(OID_INET)),

@@ -16,15 +16,18 @@
 
 /* Two rows: the type and that of its arrays. The type's functions are `prefix` with "in", "out", "recv" and "send". */
 #define TYPE(type, type_name, prefix, type_category, type_collation)                                                   \
+    TYPE_WITH(type, type_name, prefix, type_category, type_collation, 'x', "-")
+/* The same with pg_type's typstorage and typmodin. */
+#define TYPE_WITH(type, type_name, prefix, type_category, type_collation, type_storage, type_modin)                    \
     TYPE_ROW(type, type_name, prefix, type_collation, .category = (type_category), .array = (type) + 1,                \
-             .subscript = "-"),                                                                                        \
+             .subscript = "-", .storage = (type_storage), .modin = (type_modin)),                                      \
         TYPE_ROW((type) + 1, "_" type_name, "array_", type_collation, .category = 'A', .elem = (type),                 \
-                 .subscript = "array_subscript_handler")
+                 .subscript = "array_subscript_handler", .storage = 'x', .modin = (type_modin))
 #define TYPE_ROW(type, type_name, prefix, type_collation, ...)                                                         \
     {                                                                                                                  \
-        .oid = (type), .name = (type_name), .phys = P_STR, .len = -1, .kind = 'b', .align = 'i', .storage = 'x',       \
-        .delim = ',', .collation = (type_collation), .input = prefix "in", .output = prefix "out",                     \
-        .receive = prefix "recv", .send = prefix "send", .modin = "-", .modout = "-", __VA_ARGS__                      \
+        .oid = (type), .name = (type_name), .phys = P_STR, .len = -1, .kind = 'b', .align = 'i', .delim = ',',         \
+        .collation = (type_collation), .input = prefix "in", .output = prefix "out", .receive = prefix "recv",         \
+        .send = prefix "send", .modout = "-", __VA_ARGS__                                                              \
     }
 
 /* ---- functions ---- */
@@ -49,6 +52,9 @@
 #define VOLATILE(n, name, ...) FUNCTION(n, name, 'v', FN_STRICT, __VA_ARGS__)
 #define CALLED_ON_NULL(n, name, ...) FUNCTION(n, name, 'i', 0, __VA_ARGS__)
 #define RETURNS_SET(n, name, ...) FUNCTION(n, name, 'i', FN_STRICT | FN_RETSET, __VA_ARGS__, .rows = 1000)
+#define AGGREGATE(n, name, type)                                                                                       \
+    FUNCTION_ROW(n, name, "aggregate_dummy", type, ARGS(type), .kind = 'a', .language = 'i', .parallel = 's',          \
+                 .volatility = 'i')
 
 /* A strict, immutable function of language SQL. Its body names everything with its schema. */
 #define IN_SQL(n, name, fn_flags, body, ...)                                                                           \
@@ -76,7 +82,7 @@
 
 /* Operators count from 1; NONE stands for a missing commutator or negator. */
 enum { NONE = 0 };
-#define OPERATOR_OID(n) ((n) == NONE ? 0 : EXTENSION_OID(THIS, BLOCK_OPERATORS + (n)))
+#define OPERATOR_OID(n) ((int)(n) == NONE ? 0 : EXTENSION_OID(THIS, BLOCK_OPERATORS + (n)))
 #define OPERATOR_ROW(n, left, name, right, result, function, commutator, negator, joins, estimator, join_estimator)    \
     {                                                                                                                  \
         OPERATOR_OID(n), name, left, right, result, OPERATOR_OID(commutator), OPERATOR_OID(negator),                   \
@@ -127,9 +133,10 @@ enum { GIST = 783, GIN = 2742 }; /* in pg_am */
             OPERATOR_OID(oper), method                                                                                 \
     }
 /* The five strategies of a B-tree class, for operator 1 and the ORDER_OPERATORS from `order` on. */
-#define BTREE_AMOPS(class, type, order)                                                                                \
+#define BTREE_AMOPS(class, type, order) BTREE_AMOPS_WITH(class, type, 1, order)
+#define BTREE_AMOPS_WITH(class, type, equality, order)                                                                 \
     AMOP(class, METHOD_BTREE, type, 1, order), AMOP(class, METHOD_BTREE, type, 2, (order) + 1),                        \
-        AMOP(class, METHOD_BTREE, type, 3, 1), AMOP(class, METHOD_BTREE, type, 4, (order) + 3),                        \
+        AMOP(class, METHOD_BTREE, type, 3, equality), AMOP(class, METHOD_BTREE, type, 4, (order) + 3),                 \
         AMOP(class, METHOD_BTREE, type, 5, (order) + 2)
 
 #endif

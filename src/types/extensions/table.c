@@ -6,7 +6,7 @@
 extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extension, citext_extension, hstore_extension,
     ltree_extension, unaccent_extension, fuzzystrmatch_extension, btree_gin_extension, btree_gist_extension,
     pgstattuple_extension, bloom_extension, cube_extension, earthdistance_extension, tablefunc_extension,
-    intarray_extension, moddatetime_extension, pg_cron_extension;
+    intarray_extension, moddatetime_extension, pg_cron_extension, vector_extension;
 
 static const Extension plpgsql = {.name = "plpgsql",
                                   .version = "1.0",
@@ -47,6 +47,7 @@ const Extension *const extensions[EXTENSION_COUNT] = {
     [EXTENSION_INTARRAY] = &intarray_extension,
     [EXTENSION_MODDATETIME] = &moddatetime_extension,
     [EXTENSION_PG_CRON] = &pg_cron_extension,
+    [EXTENSION_VECTOR] = &vector_extension,
 };
 
 const Extension *extension_named(Str name)

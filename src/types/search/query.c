@@ -341,4 +341,10 @@ static void query_key(const ValueType *t, const void *value, StrBuf *out)
     }
 }
 
-const TypeOps TSQUERY_OPS = {query_in, query_recv, query_out, query_send, query_compare, query_hash, query_key};
+const TypeOps TSQUERY_OPS = {.in = query_in,
+                             .recv = query_recv,
+                             .out = query_out,
+                             .send = query_send,
+                             .compare = query_compare,
+                             .hash = query_hash,
+                             .key = query_key};

@@ -300,4 +300,10 @@ static void vector_key(const ValueType *t, const void *value, StrBuf *out)
     }
 }
 
-const TypeOps TSVECTOR_OPS = {vector_in, vector_recv, vector_out, vector_send, vector_compare, vector_hash, vector_key};
+const TypeOps TSVECTOR_OPS = {.in = vector_in,
+                              .recv = vector_recv,
+                              .out = vector_out,
+                              .send = vector_send,
+                              .compare = vector_compare,
+                              .hash = vector_hash,
+                              .key = vector_key};

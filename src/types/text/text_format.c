@@ -326,9 +326,80 @@ Status float8_parse(Error *err, Str text, double *out)
     return parse_float(err, text, false, out);
 }
 
+/* Appends the digits from `at` on to the number, which may wrap around, and returns where they end. */
+static inline size_t scan_digits(Str text, size_t at, uint64_t *number)
+{
+    for (; at + 4 <= text.len; at += 4) {
+        const uint32_t four = load_u32(text.p + at) ^ 0x30303030U;
+        if (((four | (four + 0x06060606U)) & 0xf0f0f0f0U) != 0) {
+            break;
+        }
+        const uint32_t pairs = four * 10 + (four >> 8);
+        *number = *number * 10000 + (pairs & 0xff) * 100 + (pairs >> 16 & 0xff);
+    }
+    for (; at < text.len && text.p[at] >= '0' && text.p[at] <= '9'; at++) {
+        *number = *number * 10 + (uint64_t)(text.p[at] - '0');
+    }
+    return at;
+}
+
+/*
+ * The common case: digits with a point. Their quotient in double precision is off by at most two of its last places, so
+ * it rounds to the right float unless it is next to the middle of two. Returns the length, or 0 if strtof must decide.
+ */
+static size_t scan_plain_float4(Str text, float *out)
+{
+    static const double powers[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
+                                    1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+    enum { DIGITS_MAX = 18, MIDDLE = 1 << 28, MARGIN = 4 };
+    const size_t first = text.len > 0 && text.p[0] == '-';
+    uint64_t digits = 0;
+    const size_t point = scan_digits(text, first, &digits);
+    const size_t fraction = point + (point < text.len && text.p[point] == '.');
+    const size_t end = scan_digits(text, fraction, &digits);
+    size_t significant = first;
+    while (end - significant > DIGITS_MAX && (text.p[significant] == '0' || text.p[significant] == '.')) {
+        significant++;
+    }
+    const int next = end < text.len ? text.p[end] | 0x20 : 0;
+    if (point == first || end - significant > DIGITS_MAX || end - fraction >= ARRAY_LEN(powers) || next == 'e' || next == 'x') {
+        return 0;
+    }
+    const double size = (double)(int64_t)digits / powers[end - fraction];
+    if ((load_u64(&size) - MIDDLE + MARGIN) % (2 * MIDDLE) <= 2 * MARGIN) {
+        return 0;
+    }
+    const float rounded = (float)size;
+    store_u32(out, load_u32(&rounded) | (uint32_t)first << 31);
+    return end;
+}
+
+size_t float4_scan(Str text, float *out, bool *out_of_range)
+{
+    char copy[1100], *end;
+    size_t len = scan_plain_float4(text, out);
+    *out_of_range = false;
+    if (len > 0) {
+        return len;
+    }
+    for (; len < text.len && len < sizeof copy - 1 && text.p[len] != ','; len++) {
+        copy[len] = text.p[len];
+    }
+    copy[len] = '\0';
+    errno = 0;
+    *out = strtof_l(copy, &end, c_locale());
+    *out_of_range = errno == ERANGE && (*out == 0 || isinf(*out));
+    return (size_t)(end - copy);
+}
+
 Status float4_parse(Error *err, Str text, float *out)
 {
     double v;
+    float plain;
+    if (text.len > 0 && scan_plain_float4(text, &plain) == text.len) {
+        *out = plain;
+        return ST_OK;
+    }
     Status st = parse_float(err, text, true, &v);
     if (st == ST_OK) {
         *out = (float)v;

@@ -13,6 +13,8 @@ size_t float8_text(double v, int extra_float_digits, char out[FLOAT_TEXT_BYTES])
 size_t float4_text(float v, int extra_float_digits, char out[FLOAT_TEXT_BYTES]);
 STATUS float8_parse(Error *err, Str text, double *out);
 STATUS float4_parse(Error *err, Str text, float *out);
+/* Reads the number that the text begins with, as strtof does, and returns its length; 0 = none. It is out of range if it became 0 or infinite. */
+size_t float4_scan(Str text, float *out, bool *out_of_range);
 
 enum { INT_TEXT_BYTES = 24 };
 size_t int8_text(int64_t v, char out[INT_TEXT_BYTES]);

@@ -1,4 +1,4 @@
-types_tests = files('test_extensions.c', 'test_interrupts.c', 'test_kernels.c', 'test_num_small.c', 'test_timezone.c', 'test_values.c')
+types_tests = files('test_distances.c', 'test_extensions.c', 'test_interrupts.c', 'test_kernels.c', 'test_num_small.c', 'test_timezone.c', 'test_values.c')
 types_test_helpers = files('types_test.c')
 
 # For oracle.py, which compares with a running PostgreSQL 15.

@@ -1,0 +1,90 @@
+/*
+ * types/extensions/pgvector/embedding.h: values of vector, halfvec and sparsevec. The code calls them embeddings, since
+ * a Vector is a column of a batch.
+ *
+ * The stored forms are little-endian and have no alignment:
+ *     vector      a binary32 number for each dimension
+ *     halfvec     a binary16 number for each dimension
+ *     sparsevec   u32 dimensions; the u32 indices of the n elements that are not 0; their n binary32 numbers
+ * The type modifier is the number of dimensions.
+ *
+ * E1  There is at least one dimension, and all elements are finite. Indices count from 0 and ascend (embedding_store).
+ */
+#ifndef RDB_TYPES_PGVECTOR_EMBEDDING_H
+#define RDB_TYPES_PGVECTOR_EMBEDDING_H
+
+#include "types/extensions/extension.h"
+#include "types/extensions/pgvector/distance.h"
+
+enum { EMBEDDING_ELEMENTS_MAX = 16000, SPARSE_DIMENSIONS_MAX = 1000000000 };
+
+/* A view of a stored value, or of arrays from which embedding_store makes one. */
+typedef struct Embedding {
+    Oid kind; /* OID_VECTOR, OID_HALFVEC or OID_SPARSEVEC */
+    uint32_t dimensions;
+    uint32_t n; /* the elements in `values` */
+    const void *values;
+    const void *indices; /* NULL unless it is sparse */
+} Embedding;
+
+static inline bool type_is_embedding(Oid type)
+{
+    return type == OID_VECTOR || type == OID_HALFVEC || type == OID_SPARSEVEC;
+}
+
+static inline Embedding embedding_of(Oid type, Str bytes)
+{
+    const uint32_t len = (uint32_t)bytes.len;
+    if (type == OID_SPARSEVEC) {
+        const uint32_t n = len / 8;
+        return (Embedding){type, load_u32(bytes.p), n, bytes.p + 4 + 4 * (size_t)n, bytes.p + 4};
+    }
+    const uint32_t n = type == OID_VECTOR ? len / 4 : len / 2;
+    return (Embedding){type, n, n, bytes.p, NULL};
+}
+
+static inline Embedding embedding_of_floats(const float *values, uint32_t n)
+{
+    return (Embedding){OID_VECTOR, n, n, values, NULL};
+}
+
+/* The i-th of the n elements, and its dimension. */
+static inline float embedding_value(const Embedding *e, size_t i)
+{
+    float x;
+    if (e->kind == OID_HALFVEC) {
+        return half_to_float(load_u16((const char *)e->values + 2 * i));
+    }
+    memcpy(&x, (const char *)e->values + 4 * i, sizeof x);
+    return x;
+}
+
+static inline uint32_t embedding_index(const Embedding *e, size_t i)
+{
+    return e->indices != NULL ? load_u32((const char *)e->indices + 4 * i) : (uint32_t)i;
+}
+
+/* Writes e->dimensions floats. */
+void embedding_to_floats(const Embedding *e, float *out);
+
+/*
+ * Makes a value of the type out of an embedding of any kind, and checks E1 and the type's limits with pgvector's errors.
+ * A typmod of -1 allows any number of dimensions.
+ */
+STATUS embedding_store(Ctx *cx, const Embedding *e, Oid type, int32_t typmod, Arena *heap, StrView *out);
+
+const char *embedding_type_name(Oid type);
+STATUS embedding_check_dimensions(Error *err, Oid type, int64_t dimensions, int32_t typmod);
+STATUS embedding_check_count(Error *err, Oid type, int64_t n); /* 54000 beyond EMBEDDING_ELEMENTS_MAX */
+STATUS embedding_check_element(Error *err, Oid type, float x);
+STATUS embedding_check_same(Error *err, Oid type, uint32_t dimensions, uint32_t other_dimensions);
+/* Rounds the result of an operation to the type's precision. 22003 if it overflows. */
+STATUS embedding_round(Error *err, Oid type, float *x);
+
+/* text.c */
+TypeInFn embedding_in;
+TypeOutFn embedding_out;
+
+extern const TypeOps EMBEDDING_OPS;
+
+#endif
