@@ -191,7 +191,9 @@ static Status add_distinct(Binder *b, const Expr *e, ExprVec *io)
 static Status bind_filter(Binder *b, const PendingFilter *f)
 {
     const AclMode wanted = b->wanted.v[f->item->held];
-    const AclMode modes = (wanted & f->modes) != 0 ? wanted & f->modes : ACL_SELECT;
+    /* Only MERGE filters by SELECT alone, and it may change rows without reading them. */
+    const bool is_blind_merge = f->modes == ACL_SELECT && (wanted & (ACL_INSERT | ACL_UPDATE | ACL_DELETE)) != 0;
+    const AclMode modes = (wanted & f->modes) != 0 || is_blind_merge ? wanted & f->modes : ACL_SELECT;
     Logical *filter = f->barrier->left;
     Demands demands = {0};
     ExprVec all = {0};
@@ -202,7 +204,8 @@ static Status bind_filter(Binder *b, const PendingFilter *f)
     for (uint32_t i = 0; i < demands.n; i++) {
         TRY(add_distinct(b, demands.v[i].condition, &all));
     }
-    TRY(expr_and(&b->c.b, all.v, all.n, &filter->u.filter.condition));
+    TRY(all.n > 0 ? expr_and(&b->c.b, all.v, all.n, &filter->u.filter.condition)
+                  : expr_const_bool(&b->c.b, true, &filter->u.filter.condition));
     if (expr_is_true(filter->u.filter.condition)) { /* no row is hidden, so no barrier is needed */
         *f->barrier = *filter;
     }

@@ -134,10 +134,10 @@ static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, Logic
 typedef struct NewRow {
     RangeItem *item;
     const Expr **view_conditions;
-    bool is_returned;
+    BIND_VEC(LogicalModify *) writers;
 } NewRow;
 
-static Status bind_action(const Modify *merge, const AstMergeWhen *w, const NewRow *row, const LogicalModify **out)
+static Status bind_action(const Modify *merge, const AstMergeWhen *w, NewRow *row, const LogicalModify **out)
 {
     Modify m = *merge;
     ASSERT(m.set.cap == 0);
@@ -150,8 +150,7 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, const NewR
         TRY(inserts ? modify_insert_row(&m, &w->targets, &w->values, w->overriding) : modify_set(&m, &w->targets));
         TRY(modify_generated(&m, row->item, inserts));
         TRY(modify_checks(&m, row->item, row->view_conditions));
-        TRY(row_security_check(m.b, (SecuredRow){m.table, row->item}, inserts ? ACL_INSERT : ACL_UPDATE,
-                               !inserts || row->is_returned, action));
+        TRY(PUSH(m.b, &row->writers, action));
         action->set = m.set.v;
         action->n_set = m.set.n;
     }
@@ -159,7 +158,7 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, const NewR
     return ST_OK;
 }
 
-static Status bind_when(Modify *m, const AstMergeWhen *w, const NewRow *row, LogicalWhen *out)
+static Status bind_when(Modify *m, const AstMergeWhen *w, NewRow *row, LogicalWhen *out)
 {
     out->matched = w->match != AST_MERGE_NO_TARGET;
     out->no_source = w->match == AST_MERGE_NO_SOURCE;
@@ -173,10 +172,22 @@ static Status bind_when(Modify *m, const AstMergeWhen *w, const NewRow *row, Log
     return row_security_guard_merge(m->b, (SecuredRow){m->table, m->table}, mode, &out->condition);
 }
 
+/* Once all else is bound: the policies of SELECT judge a new row only if the statement reads its target. */
+static Status check_policies(Modify *m, const NewRow *row, bool returns)
+{
+    const bool reads = (m->b->wanted.v[m->table->held] & ACL_SELECT) != 0;
+    for (uint32_t i = 0; i < row->writers.n; i++) {
+        const bool inserts = row->writers.v[i]->kind == LOGICAL_INSERT;
+        TRY(row_security_check(m->b, (SecuredRow){m->table, row->item}, inserts ? ACL_INSERT : ACL_UPDATE,
+                               reads && (!inserts || returns), row->writers.v[i]));
+    }
+    return ST_OK;
+}
+
 static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens, Rows *out)
 {
     const ScopeEntries all = m->s->names;
-    NewRow row = {.is_returned = q->returning.count > 0};
+    NewRow row = {0};
     RangeItem *seen = NULL;
     ASSERT(all.v[all.n - 1].item == m->target);
     TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row.item));
@@ -192,7 +203,8 @@ static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens,
         TRY(bind_when(m, w, &row, &whens[i]));
     }
     m->s->names = all;
-    return modify_returning(m, seen, &q->returning, out);
+    TRY(modify_returning(m, seen, &q->returning, out));
+    return check_policies(m, &row, q->returning.count > 0);
 }
 
 Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
