@@ -31,6 +31,7 @@ catalog_sources = files(
   'method/methods.c',
   'statistics/joint_statistics.c',
   'objects/large_object.c',
+  'objects/layout.c',
   'name_text.c',
   'rights/membership.c',
   'rights/named_key.c',

@@ -84,7 +84,7 @@ static Status rewrite_table(const Holders *h, Oid table)
 
 static Status rewrite_holders(Holders *h, Oid type)
 {
-    TRY(rules_release_fields(h->d, type));
+    TRY(bodies_release_fields(h->d, type));
     TRY(find_holders(h, type));
     if (h->tables.n > 0) {
         session_types_changed(h->d->s);

@@ -4,6 +4,7 @@
  * A statement that does not go on to the next sets run->flow; the block or loop that it means resets it.
  */
 #include "base/work.h"
+#include "catalog/objects/layout.h"
 #include "os/thread.h"
 #include "plpgsql/run.h"
 #include "session/whole_error.h"
@@ -34,9 +35,11 @@ static Status initialize(PlRun *run, const PlVar *var)
                                        : ST_OK;
 }
 
-static const PlHandler *find_handler(const PlStmt *block, const Error *err)
+static const PlHandler *find_handler(const PlRun *run, const PlStmt *block)
 {
-    const PlHandler *handler = session_ends_with(err->status) ? NULL : block->u.block.handlers;
+    const Error *err = &run->s->error;
+    const PlHandler *handler =
+        session_ends_with(err->status) || run->has_mixed_layouts ? NULL : block->u.block.handlers;
     while (handler != NULL && !pl_condition_matches(handler->conditions, err->sqlstate)) {
         handler = handler->next;
     }
@@ -81,7 +84,7 @@ static Status run_guarded(PlRun *run, const PlStmt *block)
     if (st != ST_OK && run->s->error.status == ST_OK) {
         (void)err_set(&run->s->error, st, NULL);
     }
-    const PlHandler *handler = st != ST_OK ? find_handler(block, &run->s->error) : NULL;
+    const PlHandler *handler = st != ST_OK ? find_handler(run, block) : NULL;
     if (handler != NULL) {
         return handle(run, block, handler, outer);
     }
@@ -281,6 +284,8 @@ static Status exec_foreach(PlRun *run, const PlStmt *st)
     TRY(check_foreach(run, st, &array, &view));
     ValueType type = *array.type;
     TRY(st->u.slice == 0 ? element_type(run, array.type, &type) : ST_OK);
+    LayoutChange layout = {0}; /* the body may alter the elements' type */
+    TRY(catalog_layout(&run->s->cx, &run->s->view, run->s->cx.arena, &type, &layout.was));
     uint32_t width = 1;
     for (int i = view.ndim - st->u.slice; i < view.ndim; i++) {
         width *= (uint32_t)view.dims[i];
@@ -293,6 +298,11 @@ static Status exec_foreach(PlRun *run, const PlStmt *st)
             TRY(take_slice(run, &view, st->u.slice, i, width, &element.v));
         } else if (!element.v.is_null) {
             array_element(&view, i, &element.v.value);
+        }
+        TRY(layout.was != NULL ? pl_layout(run, &type, &layout.now) : ST_OK);
+        if (!element.v.is_null && layout_has_changed(layout)) {
+            const StrView old = element.v.value.str;
+            TRY(record_reshape(&run->s->cx, layout, type.oid, &old, run->s->cx.arena, &element.v.value.str));
         }
         TRY(assign_element(run, st->targets, &element));
         TRY(pl_loop_body(run, st, scratch, &goes_on));

@@ -18,6 +18,7 @@ Status pl_instance_new(Session *s, const PlProgram *program, PlRun **out_run)
     u64map_init(&run->conversions, &s->budget);
     u64map_init(&run->shapes, &s->budget);
     u64map_init(&run->composites, &s->budget);
+    pl_layouts_init(&run->layouts, &s->budget);
     run->variables = ARENA_ARRAY(&run->arena, PlVariable, program->n_variables);
     run->sites = ARENA_ARRAY(&run->arena, PlSite *, program->n_expressions + 1u);
     if (run->variables == NULL || run->sites == NULL) {
@@ -39,6 +40,7 @@ void pl_instance_free(PlRun *run)
     u64map_done(&run->conversions);
     u64map_done(&run->shapes);
     u64map_done(&run->composites);
+    pl_layouts_done(&run->layouts);
     arena_done(&run->arena);
     mem_free(&run->s->budget, run, sizeof *run);
 }
@@ -54,7 +56,7 @@ bool pl_instance_rest(PlRun *run)
     }
     const bool is_small = run->arena.total_bytes <= KEPT_ARENA_BYTES && run->longest_value <= KEPT_ARENA_BYTES;
     run->longest_value = 0;
-    return is_small;
+    return is_small && !run->is_outdated && !run->has_mixed_layouts;
 }
 
 /* ---- calls ---- */
@@ -97,16 +99,27 @@ void pl_add_context(PlRun *run)
     run->has_context = true;
 }
 
-Status pl_check_names(PlRun *run)
+static Status check_names(PlRun *run, bool has_values)
 {
     FrameNames now;
     TRY(frame_names(run->s, &now));
-    if (!frame_names_same(&now, &run->names)) {
-        run->names = now;
-        run->epoch++;
-        u64map_clear(&run->composites);
+    if (frame_names_same(&now, &run->names)) {
+        return ST_OK;
     }
-    return ST_OK;
+    run->names = now;
+    run->epoch++;
+    u64map_clear(&run->composites);
+    return pl_renew_layouts(run, has_values);
+}
+
+Status pl_check_names(PlRun *run)
+{
+    return check_names(run, true);
+}
+
+Status pl_check_names_at_entry(PlRun *run)
+{
+    return check_names(run, false);
 }
 
 Status pl_enter(PlRun *run, FrameOptions options)

@@ -182,7 +182,7 @@ static Status set_trigger_variables(PlRun *run)
 static Status run_body(PlRun *run)
 {
     const RoutineCall *call = run->call;
-    TRY(pl_check_names(run));
+    TRY(pl_check_names_at_entry(run));
     pl_set_found(run, false);
     if (call == NULL) {
         return pl_run_statements(run, run->program->body);

@@ -7,6 +7,7 @@ plpgsql_sources = files(
   'evaluate.c',
   'instance.c',
   'language.c',
+  'layout.c',
   'parse_control.c',
   'parse_declare.c',
   'parse_raise.c',

@@ -85,7 +85,7 @@ Status pl_shape(PlRun *run, const PlShape *like, const PlShape **out_shape)
     return ST_OK;
 }
 
-static Status composite_shape(PlRun *run, Oid type, const PlShape **out_shape)
+Status pl_present_shape(PlRun *run, Oid type, const PlShape **out_shape)
 {
     uint64_t known = 0;
     PlShape read;
@@ -149,7 +149,7 @@ static Status field_name(PlRun *run, const RecordField *field, uint32_t i, const
 Status pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row)
 {
     const PlShape *shape = NULL;
-    TRY(record->type->domain != 0 ? composite_shape(run, record->type->domain, &shape) : ST_OK);
+    TRY(record->type->domain != 0 ? pl_present_shape(run, record->type->domain, &shape) : ST_OK);
     *out_row = (PlRow){.shape = shape};
     if (record->v.is_null) {
         return ST_OK;

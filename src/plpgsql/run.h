@@ -9,6 +9,7 @@
  *  I2  Equal shapes of an instance are one object (pl_shape), so a pointer tells whether a record has changed its shape.
  *  I3  A site is bound again when the names that it used, or the shape of a record that it reads, have changed.
  *  I4  Scratch memory is cx->arena. Every loop gives back what one round has taken (pl_loop_body).
+ *  I5  Composite values in variables have the attributes that their types have in this epoch (layout.c).
  */
 #ifndef RDB_PLPGSQL_RUN_H
 #define RDB_PLPGSQL_RUN_H
@@ -17,6 +18,7 @@
 #include "bind/coerce.h"
 #include "plpgsql/program.h"
 #include "types/array/array_list.h"
+#include "types/array/reshape.h"
 
 /* A value, and room for the bytes of a long string. `v` may also point to bytes that outlive the call. */
 typedef struct PlCell {
@@ -30,7 +32,8 @@ typedef struct PlCell {
 /* A record is kept as its fields. Its own cell is then a boolean that is NULL when the record is, as all its fields are. */
 typedef struct PlVariable {
     PlCell cell;
-    const PlShape *shape; /* NULL: a scalar, or a record that has not been assigned */
+    const PlShape *shape;    /* NULL: a scalar, or a record that has not been assigned */
+    const PlShape *declared; /* replaces PlVar.shape once the type has changed; NULL before */
     PlCell *fields;
     uint32_t fields_capacity;
     bool is_changed; /* since pl_borrow_row */
@@ -110,6 +113,11 @@ typedef struct PlSite {
 
 typedef enum PlFlow { PL_FLOW_NEXT, PL_FLOW_EXIT, PL_FLOW_CONTINUE, PL_FLOW_RETURN } PlFlow;
 
+typedef struct PlLayouts {
+    Arena arena;
+    U64Map by_type;
+} PlLayouts;
+
 struct PlRun {
     Session *s;
     const PlProgram *program;
@@ -119,6 +127,9 @@ struct PlRun {
     PlSite *newest_site;
     U64Map conversions, shapes; /* by hash */
     U64Map composites;          /* type -> shape, in this epoch */
+    PlLayouts layouts;          /* I5 */
+    bool is_outdated;           /* a row variable no longer has the shape that the program says */
+    bool has_mixed_layouts;     /* I5 could not be restored, so no handler may catch the error */
     FrameNames names;
     uint64_t epoch;       /* rises when `names` change */
     Oid trigger;          /* whose transition tables its plans may name; 0 = none */
@@ -170,7 +181,19 @@ STATUS pl_enter(PlRun *run, FrameOptions options);
 STATUS pl_leave(PlRun *run, Status st);
 /* After anything that may have changed definitions, the role or the search path. */
 STATUS pl_check_names(PlRun *run);
+/* The same when a call begins. */
+STATUS pl_check_names_at_entry(PlRun *run);
 void pl_add_context(PlRun *run);
+
+/* layout.c */
+void pl_layouts_init(PlLayouts *layouts, Budget *budget);
+void pl_layouts_done(PlLayouts *layouts);
+/* catalog_layout, valid in this epoch. */
+STATUS pl_layout(PlRun *run, const ValueType *type, const RecordLayout **out_layout);
+/* Before a record takes values of this shape. */
+STATUS pl_note_layouts(PlRun *run, const PlShape *shape);
+/* When an epoch begins. Without `has_values` a call begins too, and what earlier calls have left is cleared. */
+STATUS pl_renew_layouts(PlRun *run, bool has_values);
 
 /* value.c */
 STATUS pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text);
@@ -184,6 +207,8 @@ static inline Status pl_cell_set(PlRun *run, PlCell *cell, const ValueType *type
     return ST_OK;
 }
 void pl_variable_done(PlRun *run, PlVariable *variable);
+/* Makes it a NULL of this shape. The bytes of its fields stay where they are. */
+STATUS pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape);
 /* Makes it NULL, and a record unassigned, whatever its constraints say. */
 STATUS pl_clear(PlRun *run, const PlVar *var);
 /* The field's number; 55000 if the record has no shape yet, 42703 if it has no such field. */
@@ -205,6 +230,7 @@ STATUS pl_keep(PlRun *run, const ValueType *type, ExprParam *io_value);
 
 /* row.c: all rows are in scratch memory. */
 STATUS pl_shape(PlRun *run, const PlShape *like, const PlShape **out_shape);
+STATUS pl_present_shape(PlRun *run, Oid type, const PlShape **out_shape);
 /* A row of NULLs for a statement's columns, to be assigned to `targets` (NULL = none). */
 STATUS pl_row_of_columns(PlRun *run, const LogicalColumns *columns, const PlTarget *targets, PlRow *out_row);
 /* Its strings then point into the chunk. */

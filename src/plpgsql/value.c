@@ -75,10 +75,10 @@ Status pl_value_text(PlRun *run, const PlValue *value, Str *out_text)
 
 /* ---- records ---- */
 
-/* Makes it a NULL of this shape. The bytes of its fields stay where they are. */
-static Status reshape(PlRun *run, PlVariable *record, const PlShape *shape)
+Status pl_set_shape(PlRun *run, PlVariable *record, const PlShape *shape)
 {
     const uint32_t n = shape != NULL ? shape->n : 0;
+    TRY(shape != NULL && shape != record->shape ? pl_note_layouts(run, shape) : ST_OK);
     if (n > record->fields_capacity) {
         PlCell *fields = mem_alloc0(&run->s->budget, n * sizeof *fields);
         if (fields == NULL) {
@@ -106,9 +106,16 @@ static void note_assigned(PlVariable *record)
     record->is_changed = true;
 }
 
+/* NULL unless it is a row variable. */
+static const PlShape *declared_shape(const PlRun *run, const PlVar *var)
+{
+    const PlShape *changed = pl_variable(run, var)->declared;
+    return changed != NULL ? changed : var->shape;
+}
+
 Status pl_clear(PlRun *run, const PlVar *var)
 {
-    return reshape(run, pl_variable(run, var), var->shape);
+    return pl_set_shape(run, pl_variable(run, var), declared_shape(run, var));
 }
 
 Status pl_borrow_row(PlRun *run, const PlVar *var, const CatRelation *rel, const ExprParam *values)
@@ -175,9 +182,9 @@ static PlValue value_at(const PlRun *run, const PlRow *row, uint32_t i)
 static Status store_row(PlRun *run, const PlVar *var, const PlRow *row)
 {
     PlVariable *record = pl_variable(run, var);
-    const PlShape *shape = var->shape != NULL ? var->shape : row->shape;
+    const PlShape *shape = var->shape != NULL ? declared_shape(run, var) : row->shape;
     ASSERT(shape != NULL);
-    TRY(shape != record->shape ? reshape(run, record, shape) : ST_OK);
+    TRY(shape != record->shape ? pl_set_shape(run, record, shape) : ST_OK);
     note_assigned(record);
     for (uint32_t i = 0; i < shape->n; i++) {
         const PlValue value = value_at(run, row, i);
@@ -196,7 +203,7 @@ static Status store_record(PlRun *run, const PlVar *var, const PlValue *value, c
 {
     if (value->v.is_null) {
         TRY(check_not_null(run, var, true));
-        return reshape(run, pl_variable(run, var), var->shape != NULL ? var->shape : row->shape);
+        return pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? declared_shape(run, var) : row->shape);
     }
     if (value->type->oid == OID_RECORD) {
         return store_row(run, var, row);

@@ -401,6 +401,7 @@ struct Portal {
     bool keeps_passed;   /* it does not scroll, but may still be asked to go back (cursor.c) */
     ExecKept *passed;    /* for that, copies of all rows that it has given; NULL = none so far */
     size_t passed_bytes; /* about what they take */
+    struct CursorLayouts *layouts; /* cursor_layout.h; NULL: no column has a composite type */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
     struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */

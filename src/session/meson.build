@@ -90,6 +90,7 @@ session_sources = files(
   'statement/create_as.c',
   'statement/current_of.c',
   'statement/cursor.c',
+  'statement/cursor_layout.c',
   'statement/direct.c',
   'statement/explain.c',
   'statement/frame.c',

@@ -127,17 +127,53 @@ static Status find_unlisted_columns(void *search, AstNode *statement)
     return find_open_list(&(Shapes){.cx = ((const Search *)search)->d->cx}, statement);
 }
 
-/* The literal of a row begins with a parenthesis, in an array behind braces and a quote. */
+static Status find_row_value(void *search, AstNode *node);
+
+static bool is_row(const AstNode *node)
+{
+    return node != NULL && node->tag == AST_ROW_EXPR;
+}
+
+/* ST_END unless the operand has its fields written out: a row, a list of rows, or a subquery. */
+static Status find_whole_operand(void *unused, AstNode *node)
+{
+    return node->tag == AST_NODE_LIST                  ? ast_each_child(node, find_whole_operand, unused)
+           : is_row(node) || node->tag == AST_SUB_LINK ? ST_OK
+                                                       : ST_END;
+}
+
+/* In (a, b) = (1, 2), (a, b) IN (...) and SET (a, b) = (1, 2) the rows are lists of fields, and have no type. */
+static bool takes_rows_apart(AstNode *node)
+{
+    return node->tag == AST_SUB_LINK || node->tag == AST_MULTI_ASSIGN ||
+           (node->tag == AST_OP_EXPR && is_row(((const AstOpExpr *)node)->left) &&
+            ast_each_child(node, find_whole_operand, NULL) == ST_OK);
+}
+
+static Status find_row_value_in_fields(void *search, AstNode *node)
+{
+    return node->tag == AST_NODE_LIST ? ast_each_child(node, find_row_value_in_fields, search)
+           : is_row(node)             ? ast_each_child(node, find_row_value, search)
+                                      : find_row_value(search, node);
+}
+
+/* Could it be the literal of a row, or of an array of rows? */
+static bool is_row_literal(const char *text)
+{
+    text += strspn(text, " \t\r\n");
+    return *text == '(' || ((*text == '{' || *text == '[') && strchr(text, '(') != NULL);
+}
+
 static Status find_row_value(void *search, AstNode *node)
 {
     const Search *s = search;
     const AstConst *literal = node->tag == AST_CONST ? (const AstConst *)node : NULL;
-    if (node->tag == AST_ROW_EXPR || (literal != NULL && literal->kind == AST_CONST_STRING &&
-                                      literal->text.p[strspn(literal->text.p, " {\"")] == '(')) {
+    if (is_row(node) || (literal != NULL && literal->kind == AST_CONST_STRING && is_row_literal(literal->text.p))) {
         return ST_END;
     }
-    return os_stack_ok(OS_STACK_RESERVE) ? ast_each_child(node, find_row_value, search)
-                                         : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    return os_stack_ok(OS_STACK_RESERVE)
+               ? ast_each_child(node, takes_rows_apart(node) ? find_row_value_in_fields : find_row_value, search)
+               : err_set(s->d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
 }
 
 /* ---- in the routines ---- */
@@ -160,8 +196,7 @@ static Status search_routine(Search *s, Oid oid)
     const HeapValue key = cat_oid(oid);
     AstStmtList *list = NULL;
     CatRow row = {0};
-    /* Most rows in a routine are comparisons such as (a, b) = (1, 2), which must not keep a table from changing. */
-    TRY(s->find != find_row_value ? cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row) : ST_OK);
+    TRY(cat_find_one(d->cx, d->v, pg_proc_oid_index, &key, 1, &row));
     if (row.values == NULL || row.values[pg_proc_prosqlbody].state != HEAP_PRESENT) {
         return ST_OK;
     }
@@ -286,7 +321,7 @@ Status bodies_admit_column(Ddl *d, const CatRelation *rel, Str name)
         &(Search){d, name, find_unlisted_columns, "a NATURAL join, or a list of columns that would change"}, relation);
 }
 
-Status rules_release_fields(Ddl *d, Oid type)
+Status bodies_release_fields(Ddl *d, Oid type)
 {
     return search_users_of_type(&(Search){.d = d, .find = find_row_value, .form = "a row value"}, type);
 }

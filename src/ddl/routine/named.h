@@ -24,7 +24,7 @@ STATUS bodies_release_attribute(Ddl *d, Oid type, Str name);
 STATUS bodies_release_label(Ddl *d, Oid type, Str label);
 /* Before the relation gets a column of this name, which would hide a parameter or a column of another relation, or join a rule's `*`. */
 STATUS bodies_admit_column(Ddl *d, const CatRelation *rel, Str name);
-/* When a composite or row type gains or loses a field: a rule writes the fields of a value by their places. */
-STATUS rules_release_fields(Ddl *d, Oid type);
+/* When a composite or row type gains or loses a field: these statements write the fields of a value by their places. */
+STATUS bodies_release_fields(Ddl *d, Oid type);
 
 #endif

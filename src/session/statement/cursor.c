@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/statement/cursor_layout.h"
 
 Status cursor_find(Session *s, Str name, Portal **out)
 {
@@ -65,6 +66,7 @@ static Status may_lock(Session *s, const AstDeclareCursorStmt *stmt, const Logic
 
 Status cursor_start(Session *s, Portal *p)
 {
+    TRY(cursor_layout_note(s, p));
     TRY(portal_start(s, p));
     if (!p->scrolls || p->exec == NULL) {
         return ST_OK;
@@ -289,6 +291,7 @@ Status fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p)
     TRY(cursor_find(s, stmt->name, &cursor));
     TRY(scroll_if_needed(s, cursor, stmt, to != NULL));
     TRY(cursor->scrolls ? fetch_any(cursor, stmt, to, &n) : fetch_forward(s, cursor, stmt, to, &n));
+    TRY(cursor_layout_update_kept(s, cursor, p));
     (void)snprintf(p->tag, sizeof p->tag, "%s %llu", stmt->is_move ? "MOVE" : "FETCH", (unsigned long long)n);
     return ST_OK;
 }

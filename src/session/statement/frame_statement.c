@@ -6,6 +6,7 @@
 
 #include "session/cluster/distribution.h"
 #include "session/access/authors.h"
+#include "session/statement/cursor_layout.h"
 
 /* ---- arguments ---- */
 
@@ -291,17 +292,17 @@ Status frame_fetch_next(Frame *f, Portal *cursor, FrameCursorRow *out_row)
     const Chunk *chunk = NULL;
     if (cursor->scrolls) {
         uint64_t n = 0;
-        return cursor_fetch_row(f->session, cursor, &(AstFetchStmt){.direction = AST_FETCH_FORWARD, .count = 1},
-                                out_row, &n);
+        return frame_fetch(f, cursor, &(AstFetchStmt){.direction = AST_FETCH_FORWARD, .count = 1}, out_row, &n);
     }
     TRY(portal_pull(f->session, cursor, 1, &chunk));
     *out_row = (FrameCursorRow){chunk, chunk != NULL ? sel_row(chunk->sel, 0) : 0};
-    return ST_OK;
+    return cursor_layout_update_row(f->session, cursor, out_row);
 }
 
 Status frame_fetch(Frame *f, Portal *cursor, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n)
 {
-    return cursor_fetch_row(f->session, cursor, how, out_row, out_n);
+    TRY(cursor_fetch_row(f->session, cursor, how, out_row, out_n));
+    return out_row != NULL ? cursor_layout_update_row(f->session, cursor, out_row) : ST_OK;
 }
 
 void frame_close(Session *s, Portal *cursor)

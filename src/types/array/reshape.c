@@ -9,47 +9,68 @@
 #include "types/array/array.h"
 #include "types/array/record.h"
 
-static Status reshape_array(FnCtx *fx, const RecordReshape *change, const ValueType *t, const StrView *value,
-                            Arena *heap, StrView *out)
+bool layout_has_changed(LayoutChange change)
 {
-    ValueType element = value_type_of(OID_RECORD);
+    const RecordLayout *was = change.was, *now = change.now;
+    if (was == NULL || now == NULL || was == now) {
+        return false;
+    }
+    bool has = was->n != now->n;
+    for (uint32_t i = 0; !has && i < was->n; i++) {
+        has = was->attnums[i] != now->attnums[i] || type_declared(&was->types[i]) != type_declared(&now->types[i]) ||
+              layout_has_changed((LayoutChange){was->inner[i], now->inner[i]});
+    }
+    return has;
+}
+
+uint32_t layout_field(const RecordLayout *layout, int16_t attnum)
+{
+    for (uint32_t i = 0; i < layout->n; i++) {
+        if (layout->attnums[i] == attnum) {
+            return i;
+        }
+    }
+    return RESHAPE_NO_FIELD;
+}
+
+static Status reshape_array(Ctx *cx, LayoutChange change, const StrView *value, Arena *heap, StrView *out)
+{
     ArrayBuilder b;
     ArrayView a;
-    TRY(record_element_type(fx, t, &element));
     array_view(value, &a);
-    array_builder_init(&b, fx->arena, a.elem);
+    array_builder_init(&b, cx->arena, a.elem);
     for (uint32_t i = 0; i < a.n; i++) {
         StrView old, now;
         const bool is_null = array_is_null(&a, i);
         if (!is_null) {
             array_element(&a, i, &old);
-            TRY(record_reshape(fx, change, &element, &old, fx->arena, &now));
+            TRY(record_reshape(cx, change, OID_RECORD, &old, cx->arena, &now));
         }
-        TRY(array_builder_add(&b, is_null ? NULL : &now, false) ? ST_OK : ctx_nomem(fx->cx, sizeof now));
+        TRY(array_builder_add(&b, is_null ? NULL : &now, false) ? ST_OK : ctx_nomem(cx, sizeof now));
     }
-    return array_builder_finish_dims(&b, fx->cx, a.ndim, a.dims, a.lower, heap, out);
+    return array_builder_finish_dims(&b, cx, a.ndim, a.dims, a.lower, heap, out);
 }
 
-static Status put_fields(FnCtx *fx, const RecordReshape *change, const ValueType *t, const StrView *value, StrBuf *out)
+static Status put_fields(Ctx *cx, LayoutChange change, const StrView *value, StrBuf *out)
 {
+    const RecordLayout *was = change.was, *now = change.now;
     RecordWalk walk = record_walk(value);
-    RecordFields fields = {0};
-    TRY(record_type_fields(fx, t, &fields));
-    record_begin(fields.n, false, out);
-    for (uint32_t i = 0; i < fields.n; i++) {
-        const ValueType *declared = &fields.types[i];
+    record_begin(now->n, false, out);
+    for (uint32_t i = 0, next = 0; i < now->n; i++) {
+        const ValueType *declared = &now->types[i];
         RecordField field = {.is_null = true};
-        StrView inner;
-        if (t->domain == change->type && i == change->removed) {
-            (void)record_next(&walk, &field);
+        bool is_there = false;
+        for (; next < was->n && !is_there && was->attnums[next] <= now->attnums[i]; next++) {
+            is_there = record_next(&walk, &field) && was->attnums[next] == now->attnums[i];
         }
-        if (!record_next(&walk, &field) || field.is_null) {
+        if (!is_there || field.is_null) {
             record_put(declared, NULL, NULL, out);
-        } else if (field.type.oid != declared->oid) {
-            return err_set(fx->cx->err, ST_DATATYPE_MISMATCH, "attribute %u of a stored record has the wrong type",
-                           i + 1);
-        } else if (type_is_composite_or_array(declared)) {
-            TRY(record_reshape(fx, change, declared, (const StrView *)(const void *)field.value, fx->arena, &inner));
+        } else if (field.type.oid != declared->oid || was->types[next - 1].domain != declared->domain) {
+            return err_set(cx->err, ST_DATATYPE_MISMATCH, "attribute %u of a record has changed its type", i + 1);
+        } else if (now->inner[i] != NULL && was->inner[next - 1] != NULL) {
+            StrView inner;
+            TRY(record_reshape(cx, (LayoutChange){was->inner[next - 1], now->inner[i]}, declared->oid,
+                               (const StrView *)(const void *)field.value, cx->arena, &inner));
             record_put(&field.type, NULL, &inner, out);
         } else {
             record_put(&field.type, NULL, field.value, out);
@@ -58,20 +79,18 @@ static Status put_fields(FnCtx *fx, const RecordReshape *change, const ValueType
     return ST_OK;
 }
 
-Status record_reshape(FnCtx *fx, const RecordReshape *change, const ValueType *t, const StrView *value, Arena *heap,
-                      StrView *out_value)
+Status record_reshape(Ctx *cx, LayoutChange change, Oid type, const StrView *value, Arena *heap, StrView *out_value)
 {
     StrBuf record;
-    ASSERT(type_holds_records(t->oid));
-    TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_work(fx->cx, value->len)
-                                      : err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
-    if (t->oid != OID_RECORD) {
-        return reshape_array(fx, change, t, value, heap, out_value);
+    ASSERT(type_holds_records(type));
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_work(cx, value->len) : err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    if (type != OID_RECORD) {
+        return reshape_array(cx, change, value, heap, out_value);
     }
-    strbuf_init(&record, fx->cx->budget);
-    Status st = put_fields(fx, change, t, value, &record);
+    strbuf_init(&record, cx->budget);
+    Status st = put_fields(cx, change, value, &record);
     if (st == ST_OK && (record.failed || !heap_str(heap, record.p, record.len, out_value))) {
-        st = ctx_nomem(fx->cx, record.len);
+        st = ctx_nomem(cx, record.len);
     }
     strbuf_done(&record);
     return st;

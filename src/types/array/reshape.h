@@ -1,5 +1,5 @@
 /*
- * types/array/reshape.h: brings stored values up to date after a composite type has gained or lost an attribute.
+ * types/array/reshape.h: brings values up to date after a composite type has gained or lost an attribute.
  *
  * A record has its fields by position (record.h). So the field of a dropped attribute must go, and an added one is appended as NULL.
  */
@@ -15,8 +15,27 @@ typedef struct RecordReshape {
     uint32_t removed; /* the place, from 0, that the dropped field has in the stored values */
 } RecordReshape;
 
-/* `value` has the type `t` as it was before the change: a composite type or an array of one, at any depth. The result lies in `heap`. */
-STATUS record_reshape(FnCtx *fx, const RecordReshape *change, const ValueType *t, const StrView *value, Arena *heap,
-                      StrView *out_value);
+/* The attributes that a composite type had at one moment. An array has the layout of its elements. */
+typedef struct RecordLayout {
+    uint32_t n;
+    const int16_t *attnums; /* ascending, except that 0 stands for one that is gone */
+    const ValueType *types;
+    const struct RecordLayout *const *inner; /* of each field; NULL where it holds no composite values */
+} RecordLayout;
+
+/* NULL stands for a type that has no layout, or no longer exists. */
+typedef struct LayoutChange {
+    const RecordLayout *was, *now;
+} LayoutChange;
+
+bool layout_has_changed(LayoutChange change);
+/* The place of the attribute, or RESHAPE_NO_FIELD. */
+uint32_t layout_field(const RecordLayout *layout, int16_t attnum);
+
+/*
+ * Turns a value of the layout `was` into one of `now`, in `heap`. `type` is OID_RECORD or OID_RECORD_ARRAY.
+ * 42804: an attribute that is not NULL has changed its type.
+ */
+STATUS record_reshape(Ctx *cx, LayoutChange change, Oid type, const StrView *value, Arena *heap, StrView *out_value);
 
 #endif
