@@ -14,7 +14,7 @@ project('rustdb', 'c',
 # The modules, bottom up. Each is a folder of src/ and a static library of its own, and uses only those before it.
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in docs/internals/CONTRIBUTING.md.
 modules = [
-  'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 'storage', 'raft', 'backup', 'access', 'txn',
+  'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'boot', 'arrow', 'lib',
   'replication', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',

@@ -49,6 +49,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
 SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'extension_directory', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
+SECRET |= {'backup_directory', 's3_ca_file', 's3_credentials_file', 's3_endpoint'}
 OWN_INERT = {'auto_explain.log_triggers'}
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
@@ -187,7 +188,23 @@ OWN = [
     ('shutdown_timeout', 'integer', 'sighup', 's', 'Connections and Authentication / Connection Settings',
      'Sets how long running statements may go on when the server is told to stop.', '30', 0, 86400, None),
     ('archive_directory', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
-     'Sets the directory that receives the write-ahead log; empty turns archiving off.', '', 0, 0, None),
+     'Sets the directory or s3:// address that receives the write-ahead log; empty turns archiving off.', '', 0, 0, None),
+    ('backup_directory', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
+     'Sets the directory or s3:// address that receives the scheduled backups.', '', 0, 0, None),
+    ('backup_full_interval', 'integer', 'sighup', 's', 'Write-Ahead Log / Archiving',
+     'Sets the age of the last full backup at which a scheduled backup is full again.', '604800', 0, 2147483647, None),
+    ('backup_retention', 'integer', 'sighup', 's', 'Write-Ahead Log / Archiving',
+     'Sets how far back the scheduled backups and the archive reach; 0 keeps all.', '0', 0, 2147483647, None),
+    ('backup_schedule', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
+     'Sets when the server takes backups, as in a crontab and in UTC; empty is never.', '', 0, 0, None),
+    ('s3_ca_file', 'string', 'sighup', '', 'File Locations',
+     'Sets the file of the certificate authorities for object storage.', '', 0, 0, None),
+    ('s3_credentials_file', 'string', 'sighup', '', 'File Locations',
+     'Sets the file with the access key for object storage.', '', 0, 0, None),
+    ('s3_endpoint', 'string', 'sighup', '', 'File Locations',
+     'Sets the URL of the service behind s3:// addresses.', '', 0, 0, None),
+    ('s3_region', 'string', 'sighup', '', 'File Locations',
+     'Sets the region of the service behind s3:// addresses.', '', 0, 0, None),
     ('direct_io', 'bool', 'postmaster', '', WRITE, 'Reads and writes data files past the page cache of the operating system, where it can.', 'on', 0, 0, None),
     ('io_uring', 'bool', 'postmaster', '', WRITE,
      'Writes batches of pages through io_uring where the kernel allows it, and otherwise through a pool of threads.', 'on', 0, 0, None),

@@ -46,7 +46,7 @@ libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev libl
 libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev zlib1g-dev
 libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
-tzdata
+libcurl4-openssl-dev tzdata
 '
 build_packages="$build_packages $release_packages"
 # The build does without these, so only root is asked for them.

@@ -7,7 +7,7 @@ FROM ${BASE}
 RUN groupadd --system --gid 999 postgres \
     && useradd --system --gid postgres --uid 999 --home-dir /var/lib/postgresql --shell /bin/bash postgres \
     && apt-get -q update \
-    && DEBIAN_FRONTEND=noninteractive apt-get -q install -y --no-install-recommends postgresql-client tzdata xz-utils zstd \
+    && DEBIAN_FRONTEND=noninteractive apt-get -q install -y --no-install-recommends ca-certificates postgresql-client tzdata xz-utils zstd \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb \
     && ln -s /usr/lib/postgresql/*/bin/* /opt/rustdb/bin/rustdb /usr/local/bin \
     && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/run/postgresql \

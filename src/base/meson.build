@@ -14,6 +14,7 @@ base_sources = files(
   'metrics_text.c',
   'relation_tally.c',
   'rng.c',
+  'schedule.c',
   'scrub.c',
   'sort.c',
   'status.c',

@@ -2,7 +2,6 @@ contrib_sources = files(
   'connectby.c',
   'cron/job_table.c',
   'cron/run.c',
-  'cron/schedule.c',
   'cron/scheduler.c',
   'crosstab.c',
   'language.c',

@@ -5,6 +5,7 @@
  */
 #include "audit/record.h"
 #include "base/encoding_name.h"
+#include "base/schedule.h"
 #include "os/net/cidr.h"
 #include "settings/value.h"
 
@@ -160,12 +161,56 @@ static Status check_protocols(const SettingDef *d, Str list, Error *err)
     return st;
 }
 
+/* ---- backups and object storage ---- */
+
+static Status check_schedule(const SettingDef *d, Str text, Error *err)
+{
+    Schedule schedule;
+    if (text.len == 0 || (schedule_parse(text, &schedule) && schedule_next(&schedule, 0) != 0)) {
+        return ST_OK;
+    }
+    Status st = setting_invalid(d, text, err);
+    err_hint(err, "Write the five fields of a crontab, such as \"30 2 * * *\", or @hourly, @daily or @weekly.");
+    return st;
+}
+
+static bool begins_with(Str text, const char *start)
+{
+    return text.len >= strlen(start) && memcmp(text.p, start, strlen(start)) == 0;
+}
+
+/* Views would show a password in a URL. The message does not quote the value either. */
+static Status check_url(const SettingDef *d, Str text, bool has_known_scheme, const char *form, Error *err)
+{
+    if (text.len == 0 || (has_known_scheme && memchr(text.p, '@', text.len) == NULL)) {
+        return ST_OK;
+    }
+    Status st = err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"%s\"", d->name);
+    err_hint(err, "Write %s, without credentials. Those belong into s3_credentials_file.", form);
+    return st;
+}
+
+static Status check_location(const SettingDef *d, Str text, Error *err)
+{
+    const bool is_url = text.len > 0 && text.p[0] != '/' && memmem(text.p, text.len, "://", 3) != NULL;
+    return is_url ? check_url(d, text, begins_with(text, "s3://"), "a path or s3://bucket/folder", err) : ST_OK;
+}
+
+static Status check_endpoint(const SettingDef *d, Str text, Error *err)
+{
+    return check_url(d, text, begins_with(text, "https://") || begins_with(text, "http://"), "https://host:port", err);
+}
+
 /* ---- values that the server cannot do, wherever they come from ---- */
 
 Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err)
 {
     switch ((SettingId)(d - setting_defs)) {
     case SETTING_application_name: return clean_application_name(io_text, canonical, err);
+    case SETTING_archive_directory:
+    case SETTING_backup_directory: return check_location(d, *io_text, err);
+    case SETTING_backup_schedule: return check_schedule(d, *io_text, err);
+    case SETTING_s3_endpoint: return check_endpoint(d, *io_text, err);
     case SETTING_audit: return check_audit(d, *io_text, err);
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);

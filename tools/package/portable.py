@@ -103,7 +103,8 @@ def make_folder(build: pathlib.Path, folder: pathlib.Path) -> None:
     program, library, private = folder / "bin/rustdb", folder / "lib/librustdb.so.0", folder / "lib/rustdb"
     provider = pathlib.Path(output("pkg-config", "--variable=modulesdir", "libcrypto").strip(), "legacy.so")
     version = version_of(build / "rustdb")
-    libraries: dict[str, pathlib.Path] = {}
+    curl = pathlib.Path(output("pkg-config", "--variable=libdir", "libcurl").strip(), "libcurl.so.4")
+    libraries = {curl.name: curl} | libraries_of(curl)  # The program loads it on first use.
     for source, target, to_libraries in (
             (build / "rustdb", program, "/../lib/rustdb"),
             (build / f"librustdb.so.{version}", library, "/rustdb"),

@@ -12,8 +12,8 @@
 #ifndef RDB_CONTRIB_CRON_CRON_H
 #define RDB_CONTRIB_CRON_CRON_H
 
+#include "base/schedule.h"
 #include "base/try.h"
-#include "contrib/cron/schedule.h"
 #include "os/thread.h"
 #include "session/session.h"
 

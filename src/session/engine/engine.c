@@ -151,6 +151,7 @@ void engine_reload(Engine *e)
         engine_audit_reload(e);
         engine_encryption_reload(e);
         engine_feed_reload(e);
+        parts_settings_changed(e);
         log_line(e->log, LOG_INFO, "settings were read again");
     } else {
         log_error(e->log, LOG_ERROR, &err, "reading rustdb.conf again; nothing was changed");
@@ -857,6 +858,17 @@ Status engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out)
     *out = (EngineNames){0};
     Status st = task_begin(cx, e, &t);
     return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), &gate) : st;
+}
+
+Status engine_admin_name(Ctx *cx, Engine *e, const char **out_name)
+{
+    Task t;
+    Lsn gate;
+    CatObject role = {0};
+    TRY(task_begin(cx, e, &t));
+    TRY(task_end(&t, catalog_object(cx, &t.view, CAT_ROLE, OID_ADMIN, &role), &gate));
+    *out_name = arena_strdup(cx->arena, role.name);
+    return *out_name != NULL ? ST_OK : ctx_nomem(cx, sizeof role.name);
 }
 
 const uint8_t *engine_mock_secret(Engine *e)

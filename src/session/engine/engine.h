@@ -62,6 +62,8 @@ Log *engine_log(Engine *e);
 /* The most descriptors that temporary files keep: max_files_per_process, or less under a low limit of open files. */
 uint32_t engine_temp_files_open_max(Engine *e);
 Store *engine_store(Engine *e); /* wal_durable, wal_on_durable, wal_request: for gates */
+/* The present name of the first superuser, in cx->arena. */
+STATUS engine_admin_name(Ctx *cx, Engine *e, const char **out_name);
 
 /* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */
 int64_t engine_setting(Engine *e, const char *name);

@@ -126,6 +126,7 @@ struct Engine {
     EngineStats stats;
     LastLogins last_logins;
     struct BackupRecord *backups;
+    struct BackupScheduler *backup_scheduler; /* NULL unless it serves the home group */
     StatementFirewall firewall;
 
     /* auto_analyze.c */

@@ -35,6 +35,7 @@ typedef struct EnginePart {
 
     Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
     void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
+    void (*settings_changed)(Engine *e);    /* the configuration has been read again */
     void (*session_ends)(Session *s);
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
 } EnginePart;
@@ -48,6 +49,7 @@ void parts_close(Engine *e, bool checkpoint);
 void parts_release(Engine *e);
 STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 void parts_definitions_changed(Engine *e);
+void parts_settings_changed(Engine *e);
 void parts_session_ends(Session *s);
 bool parts_hold_session(const Session *s);
 

@@ -82,6 +82,16 @@ void parts_definitions_changed(Engine *e)
     }
 }
 
+void parts_settings_changed(Engine *e)
+{
+    for (size_t i = 0; i < e->modules->n_parts; i++) {
+        const EnginePart *part = e->modules->parts[i];
+        if (part->settings_changed != NULL) {
+            part->settings_changed(e);
+        }
+    }
+}
+
 void parts_session_ends(Session *s)
 {
     for (size_t i = s->engine->modules->n_parts; i-- > 0;) {

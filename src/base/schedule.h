@@ -1,8 +1,8 @@
 /*
- * contrib/cron/schedule.h: when a job is due: the five fields of crontab(5), a word such as @daily, or "30 seconds".
+ * base/schedule.h: when a job is due: the five fields of crontab(5), a word such as @daily, or "30 seconds".
  */
-#ifndef RDB_CONTRIB_CRON_SCHEDULE_H
-#define RDB_CONTRIB_CRON_SCHEDULE_H
+#ifndef RDB_BASE_SCHEDULE_H
+#define RDB_BASE_SCHEDULE_H
 
 #include "base/str.h"
 
@@ -25,6 +25,8 @@ typedef struct Schedule {
 MUST_CHECK bool schedule_parse(Str text, Schedule *out);
 /* `local_minute` counts the minutes since 1970 on the clock of the schedule's zone. */
 bool schedule_has(const Schedule *schedule, int64_t local_minute);
+/* The first time in the schedule that follows `after_s`, both in seconds since 1970 on that clock; 0 = it has none. */
+int64_t schedule_next(const Schedule *schedule, int64_t after_s);
 
 /* Does it name times of day? Those are kept when the clock changes for daylight saving time. */
 static inline bool schedule_is_fixed(const Schedule *schedule)

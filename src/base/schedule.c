@@ -1,7 +1,7 @@
 /*
- * contrib/cron/schedule.c: see schedule.h.
+ * base/schedule.c: see schedule.h.
  */
-#include "contrib/cron/schedule.h"
+#include "base/schedule.h"
 
 #include <time.h>
 
@@ -147,4 +147,21 @@ bool schedule_has(const Schedule *schedule, int64_t local_minute)
     const bool needs_both = schedule->has_star[FIELD_DAY] || schedule->has_star[FIELD_WEEKDAY];
     return has(schedule, FIELD_MINUTE, now.tm_min) && has(schedule, FIELD_HOUR, now.tm_hour) &&
            has(schedule, FIELD_MONTH, now.tm_mon + 1) && (needs_both ? day && weekday : day || weekday);
+}
+
+int64_t schedule_next(const Schedule *schedule, int64_t after_s)
+{
+    enum { DAY_MINUTES = SECONDS_OF_DAY / 60, DAYS_MAX = 40 * 366 }; /* between two leap days on one weekday */
+    Schedule days = *schedule;
+    if (schedule->interval_s > 0) {
+        return after_s + schedule->interval_s;
+    }
+    days.values[FIELD_MINUTE] = days.values[FIELD_HOUR] = UINT64_MAX;
+    for (int64_t minute = after_s / 60 + 1, end = minute + (int64_t)DAYS_MAX * DAY_MINUTES; minute < end;) {
+        if (schedule_has(schedule, minute)) {
+            return minute * 60;
+        }
+        minute += schedule_has(&days, minute) ? 1 : DAY_MINUTES - minute % DAY_MINUTES;
+    }
+    return 0;
 }

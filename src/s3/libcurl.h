@@ -1,0 +1,27 @@
+/*
+ * s3/libcurl.h: libcurl, loaded on first use. It needs some thirty libraries, which would delay every start of the program.
+ */
+#ifndef RDB_S3_LIBCURL_H
+#define RDB_S3_LIBCURL_H
+
+#include <curl/curl.h>
+
+#include "base/status.h"
+
+#define LIBCURL_FUNCTIONS(F)                                                                                           \
+    F(global_init)                                                                                                     \
+    F(easy_init)                                                                                                       \
+    F(easy_cleanup) F(easy_reset) F(easy_setopt) F(easy_getinfo) F(easy_header) F(easy_strerror) F(multi_init)         \
+        F(multi_cleanup) F(multi_add_handle) F(multi_remove_handle) F(multi_perform) F(multi_poll) F(multi_info_read)  \
+            F(slist_append) F(slist_free_all)
+
+typedef struct Libcurl {
+#define POINTER_TO(name) __typeof__(curl_##name) *(name);
+    LIBCURL_FUNCTIONS(POINTER_TO)
+#undef POINTER_TO
+} Libcurl;
+
+/* The library then stays loaded. Any thread may call it. */
+STATUS libcurl_load(Error *err, Libcurl *out_curl);
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * s3/location.h: a directory, or a folder of a bucket, as a Vfs. Backups and archives are kept in either.
+ *
+ * The Vfs of a bucket can do less than os/file.h says:
+ *  - A file is opened with FILE_READONLY, or with FILE_CREATE to be written from its first byte to its last. file_sync ends the
+ *    writing, and only then does the file appear, whole and in place of an older one.
+ *  - A folder exists while it has a file. Nothing is renamed, locked, truncated or allocated.
+ * Its calls heed the interrupts of the Ctx that opened it, whose budget and `intr` must outlive it.
+ */
+#ifndef RDB_S3_LOCATION_H
+#define RDB_S3_LOCATION_H
+
+#include "os/file.h"
+#include "s3/s3.h"
+
+/* `location` is a path or an s3:// address. `config` NULL: the environment's. Without `create`, a missing one is 58P01. */
+STATUS location_open(Ctx *cx, const S3Config *config, const char *location, bool create, Vfs **out_vfs);
+/* Opens the folder `name` of another Vfs, or that itself for "". A bucket is not asked whether it has the folder. */
+STATUS location_open_folder(Ctx *cx, Vfs *parent, const char *name, bool create, Vfs **out_vfs);
+/* As location_open, with the configuration of `other` if that is a bucket. A bucket is not asked either. */
+STATUS location_open_like(Ctx *cx, Vfs *other, const char *location, Vfs **out_vfs);
+/* Removes a folder with all in it. A missing one is no error. */
+STATUS location_remove_folder(Ctx *cx, Vfs *parent, const char *name);
+
+bool location_is_bucket(const Vfs *vfs);
+
+#endif

@@ -1,0 +1,115 @@
+/*
+ * s3/s3_int.h: what the files of this folder share. See README.md.
+ */
+#ifndef RDB_S3_S3_INT_H
+#define RDB_S3_S3_INT_H
+
+#include <time.h>
+
+#include "base/try.h"
+#include "os/thread.h"
+#include "s3/libcurl.h"
+#include "s3/s3.h"
+
+/* ---- client.c ---- */
+
+/* The multi handle keeps the TCP connection between requests. */
+typedef struct S3Connection {
+    CURL *easy;
+    CURLM *multi;
+    struct S3Connection *next;
+} S3Connection;
+
+struct S3Client {
+    Budget *budget;
+    Libcurl curl;
+    Arena texts;
+    const char *scheme, *host, *path; /* of the endpoint; `host` has the port, and `path` no slash at its end */
+    const char *region, *credentials_file, *ca_file; /* "" = no file */
+    bool is_aws;                                     /* the bucket goes into the name of the host */
+    unsigned attempts;
+    _Atomic uint32_t owners;
+    Mutex mutex; /* RANK_LEAF: `idle` */
+    S3Connection *idle;
+};
+
+S3Client *s3_client_share(S3Client *client); /* it then needs one more s3_client_free */
+STATUS s3_connection_take(Ctx *cx, S3Client *client, S3Connection **out_connection);
+void s3_connection_return(S3Client *client, S3Connection *connection);
+Str s3_variable(const char *name); /* of the environment; empty if it is not set */
+
+/* ---- address.c ---- */
+
+typedef struct S3Address {
+    Str bucket, key;
+} S3Address;
+
+STATUS s3_address_parse(const char *text, Error *err, S3Address *out_address);
+/* Has it only ASCII letters, digits and characters of `others`? */
+bool s3_is_made_of(Str text, const char *others);
+/* Appends the text with the percent escapes that a signature asks for. */
+void s3_escape(Str text, bool keeps_slashes, StrBuf *out);
+
+/* ---- credentials.c ---- */
+
+typedef struct S3Credentials {
+    char id[256], secret[256], token[8192]; /* without an id, requests are not signed */
+} S3Credentials;
+
+/* Each request reads them anew, so that a rotation takes effect at once. `file` may be "". */
+STATUS s3_credentials_read(Ctx *cx, const char *file, S3Credentials *out_credentials);
+
+/* ---- signature.c ---- */
+
+typedef struct S3Signing {
+    const char *method, *host, *path, *query; /* as they are sent */
+    Str body;
+    const char *region;
+    time_t time;
+} S3Signing;
+
+/* Appends the headers of Signature Version 4, each followed by a zero byte. */
+STATUS s3_sign(Ctx *cx, const S3Signing *s, const S3Credentials *credentials, StrBuf *io_headers);
+
+/* ---- answer.c ---- */
+
+typedef struct S3Element S3Element; /* of an XML document; all functions take NULL */
+
+S3Element *s3_xml_parse(Str text); /* the root, or NULL if the text is not well-formed */
+void s3_xml_free(S3Element *root);
+bool s3_xml_is(const S3Element *element, const char *name);
+/* The first child with the name that follows `after`, which may be NULL. */
+const S3Element *s3_xml_child(const S3Element *parent, const char *name, const S3Element *after);
+const char *s3_xml_text(const S3Element *parent, const char *name); /* of that child; "" if there is none */
+/* Keeps an entity tag without its quotes, or "" if it could not be sent back as it is. */
+void s3_etag_keep(const char *text, char out_etag[S3_ETAG_BYTES]);
+
+/* ---- request.c ---- */
+
+enum { S3_PARAMETERS_MAX = 5 };
+
+typedef struct S3Request {
+    const char *method, *address;
+    const char *action; /* for errors: "could not ACTION ADDRESS" */
+    bool is_for_bucket; /* the key is not sent */
+    struct {
+        const char *name, *value; /* one without a value is left out */
+    } query[S3_PARAMETERS_MAX];   /* sorted by name */
+    Str body;
+    char *range; /* gets `range_bytes` of the object, from `range_offset` on */
+    uint64_t range_offset;
+    size_t range_bytes;
+    const char *answer_name; /* of the XML document that means success; NULL = none is expected */
+    bool is_cleanup;         /* one short attempt */
+
+    /* Results. */
+    S3Object object;   /* from the headers */
+    S3Element *answer; /* the caller frees it */
+    bool was_repeated;
+} S3Request;
+
+STATUS s3_request(Ctx *cx, S3Client *client, S3Request *io_request);
+/* 58030: "could not ACTION ADDRESS: cause". */
+Status s3_request_failed(Ctx *cx, const S3Request *request, const char *cause);
+
+#endif

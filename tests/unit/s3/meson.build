@@ -1,0 +1,1 @@
+s3_tests = files('test_forms.c', 'test_service.c')
