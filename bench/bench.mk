@@ -12,7 +12,7 @@ PEER_18 = $(filter $(BUILD)/postgresql-18,$(PG18))
 
 $(BUILD)/postgresql-18:
 	@command -v micromamba >/dev/null || { echo "PostgreSQL 18 is installed with micromamba, which is missing. Or set PG18 to its folder, or to none." >&2; exit 1; }
-	micromamba create -q -y -p "$(abspath $@)" -c conda-forge postgresql=18
+	micromamba create -q -y -p "$(abspath $@)" -c conda-forge postgresql=18 pgvector=0.8
 
 bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, over two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
@@ -49,6 +49,11 @@ bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REP
 bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/shards.py $(BUILD) $(BENCH)
+
+.PHONY: bench-vectors
+bench-vectors: all deps-test $(PEER_18) ## vector indexes beside pgvector and Faiss, 30 minutes: bench/VECTORS.md
+	@tools/install-deps.sh bench
+	bench/vectors.py $(BUILD) $(if $(filter none,$(PG18)),,--pgvector "$(abspath $(PG18))") $(KEPT_DATA) $(BENCH)
 
 .PHONY: bench-small
 bench-small: all deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/SMALL.md

@@ -46,6 +46,7 @@ def main():
         env.update(REDOCLY_TELEMETRY="off", REDOCLY_SUPPRESS_UPDATE_NOTICE="true")
         programs["Redocly on the OpenAPI description"] = [f"{env['NODE_PATH']}/.bin/redocly", "lint", "--format=stylish",
                                                           HERE.parents[1] / "src/http/openapi.json"]
+        programs["pgvector and its clients"] = [HERE / "vector_clients.py", options.program, options.node]
         programs["apache-arrow"] = ["node", HERE / "arrow_node.js"]
         programs["pyarrow and Flight SQL"] = [HERE / "arrow_clients.py", options.program, options.node.with_name("conda-arrow")]
     print(f"1..{len(programs)}")

@@ -164,9 +164,6 @@ static Status element_as_float(RowCall *r, const ArrayView *array, uint32_t i, f
         double f64;
         StrView numeric;
     } element;
-    if (array_is_null(array, i)) {
-        return err_set(r->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "array must not contain nulls");
-    }
     array_element(array, i, &element);
     switch (array->elem_phys) {
     case P_I32: *out = (float)element.i32; break;
@@ -182,6 +179,11 @@ ROW_FN(from_array)
     const ArrayView array = row_array(r, 0);
     if (array.ndim > 1) {
         return err_set(r->cx->err, ST_DATA_EXCEPTION, "array must be 1-D");
+    }
+    for (uint32_t i = 0; array.nulls != NULL && i < array.n; i++) {
+        if (array_is_null(&array, i)) {
+            return err_set(r->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "array must not contain nulls");
+        }
     }
     TRY(embedding_check_dimensions(r->cx->err, r->fx->call->result.oid, array.n, modifier(r)));
     FLOATS(values, array.n);
