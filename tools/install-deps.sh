@@ -43,7 +43,7 @@ build_packages='
 gcc binutils make meson ninja-build pkg-config python3
 libc6-dev libstemmer-dev
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev liblzma-dev libxml2-dev
-libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev zlib1g-dev
+libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev libzip-dev zlib1g-dev
 libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
 libcurl4-openssl-dev tzdata
@@ -56,7 +56,7 @@ clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mol
 openssl postgresql-client python3-psycopg2
 git procps python3-pytest python3-venv
 curl nginx-light python3-h2
-python3-grpcio python3-protobuf
+python3-grpcio python3-protobuf python3-openpyxl python3-xlsxwriter
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter
 '
@@ -82,7 +82,8 @@ test) wanted="$build_packages $deb_packages $dist_packages $test_packages" ;;
 oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;
 distros) wanted='debootstrap git' ;;
-bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench" ;;
+bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
+    python3-faiss python3-psycopg libopenblas0-serial" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
     echo "usage: $0 [console | plugin | deb | dist | test | oracle | docs | distros | bench | applications]" >&2

@@ -1,52 +1,72 @@
 /*
- * import/bytes.c: the bytes of a source in blocks, decompressed if they begin as gzip does (RFC 1952).
+ * import/bytes.c: the content of a file in blocks, unpacked. All blocks of a packed text but the last are full.
  */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 #include <zlib.h>
+#include <zstd.h>
+#include <zstd_errors.h>
 
 #include "base/try.h"
-#include "import/input_int.h"
+#include "import/container/workbook.h"
 
 enum { BLOCK_BYTES = 64 * 1024, GZIP_WINDOW_BITS = 16 + MAX_WBITS };
 
 struct ByteReader {
     Ctx *cx;
-    const ImportSource *source;
-    uint64_t offset, hash;
-    size_t pending; /* bytes of `raw` that were not passed on yet */
-    bool gzipped;
-    bool in_member; /* a gzip file is a series of members, each with a checksum at its end */
+    const Content *content;
+    uint64_t offset, unpacked_bytes, hash;
+    Str input;     /* what the decompressor has left of `raw` */
+    size_t filled; /* bytes of `unpacked` */
+    bool in_frame; /* a compressed file is a series of frames, which gzip calls members */
     z_stream zlib;
+    ZSTD_DCtx *zstd;
+    ZipMember member;
+    SheetReader sheet;
     char raw[BLOCK_BYTES];
-    char inflated[BLOCK_BYTES];
+    char unpacked[BLOCK_BYTES];
 };
 
-static Status read_block(ByteReader *r)
+static Status next_raw(ByteReader *r, Str *out_block)
 {
-    uint64_t left = r->source->bytes - r->offset;
-    r->pending = left < BLOCK_BYTES ? (size_t)left : BLOCK_BYTES;
-    if (r->pending > 0) {
-        TRY(r->source->read(r->source->arg, r->offset, r->raw, r->pending, r->cx->err));
-        r->offset += r->pending;
-        r->hash = XXH3_64bits_withSeed(r->raw, r->pending, r->hash);
-    }
+    const ImportSource *source = r->content->source;
+    const size_t bytes = source->bytes - r->offset < BLOCK_BYTES ? (size_t)(source->bytes - r->offset) : BLOCK_BYTES;
+    TRY(ctx_poll(r->cx));
+    TRY(bytes > 0 ? source->read(source->arg, r->offset, r->raw, bytes, r->cx->err) : ST_OK);
+    r->offset += bytes;
+    *out_block = (Str){r->raw, bytes};
     return ST_OK;
 }
 
-Status bytes_open(Ctx *cx, const ImportSource *source, ByteReader **out_reader)
+static Status start_zstd(ByteReader *r)
+{
+    r->zstd = ZSTD_createDCtx();
+    TRY(r->zstd != NULL ? next_raw(r, &r->input) : ctx_nomem(r->cx, BLOCK_BYTES));
+    const uint64_t stated_bytes = ZSTD_getFrameContentSize(r->input.p, r->input.len);
+    return stated_bytes < ZSTD_CONTENTSIZE_ERROR ? content_check_size(r->content, stated_bytes, r->cx->err) : ST_OK;
+}
+
+static Status start(ByteReader *r)
+{
+    switch (r->content->packing) {
+    case PACKED_GZIP:
+        return inflateInit2(&r->zlib, GZIP_WINDOW_BITS) == Z_OK ? ST_OK : ctx_nomem(r->cx, sizeof r->zlib);
+    case PACKED_ZSTD: return start_zstd(r);
+    case PACKED_ZIP: return zipfile_member_open(&r->member, r->content->archive, r->content->member);
+    case PACKED_SHEET: return sheet_open(&r->sheet, r->content->workbook);
+    default: return ST_OK;
+    }
+}
+
+Status bytes_open(Ctx *cx, const Content *content, ByteReader **out_reader)
 {
     ByteReader *r = mem_alloc0(cx->budget, sizeof *r);
     if (r == NULL) {
         return ctx_nomem(cx, sizeof *r);
     }
     r->cx = cx;
-    r->source = source;
-    Status st = read_block(r);
-    if (st == ST_OK && r->pending >= 2 && memcmp(r->raw, "\x1f\x8b", 2) == 0) {
-        r->gzipped = inflateInit2(&r->zlib, GZIP_WINDOW_BITS) == Z_OK;
-        st = r->gzipped ? ST_OK : ctx_nomem(cx, sizeof r->zlib);
-    }
+    r->content = content;
+    const Status st = start(r);
     if (st != ST_OK) {
         bytes_free(r);
         return st;
@@ -57,76 +77,88 @@ Status bytes_open(Ctx *cx, const ImportSource *source, ByteReader **out_reader)
 
 void bytes_free(ByteReader *r)
 {
-    if (r == NULL) {
-        return;
-    }
-    if (r->gzipped) {
+    if (r != NULL) {
         (void)inflateEnd(&r->zlib);
+        (void)ZSTD_freeDCtx(r->zstd);
+        zipfile_member_done(&r->member);
+        sheet_done(&r->sheet);
+        mem_free(r->cx->budget, r, sizeof *r);
     }
-    mem_free(r->cx->budget, r, sizeof *r);
 }
 
-static Status next_raw(ByteReader *r, Str *out_block)
-{
-    if (r->pending == 0) {
-        TRY(read_block(r));
-    }
-    *out_block = (Str){r->raw, r->pending};
-    r->pending = 0;
-    return ST_OK;
-}
-
-/* Returns ST_END when the input has ended behind a complete member. */
-static Status inflate_some(ByteReader *r)
+static Status step_gzip(ByteReader *r)
 {
     z_stream *z = &r->zlib;
-    if (z->avail_in == 0) {
-        Str raw;
-        TRY(next_raw(r, &raw));
-        z->next_in = (Bytef *)r->raw;
-        z->avail_in = (uInt)raw.len;
-    }
-    if (z->avail_in == 0 && !r->in_member) {
-        return ST_END;
-    }
-    int result = inflate(z, Z_NO_FLUSH);
-    r->in_member = result != Z_STREAM_END;
+    z->next_in = (Bytef *)r->input.p;
+    z->avail_in = (uInt)r->input.len;
+    z->next_out = (Bytef *)r->unpacked + r->filled;
+    z->avail_out = (uInt)(BLOCK_BYTES - r->filled);
+    const int result = inflate(z, Z_NO_FLUSH);
+    r->input = (Str){(const char *)z->next_in, z->avail_in};
+    r->filled = BLOCK_BYTES - z->avail_out;
+    r->in_frame = result != Z_STREAM_END;
     switch (result) {
     case Z_OK: return ST_OK;
     case Z_STREAM_END: (void)inflateReset(z); return ST_OK;
     case Z_MEM_ERROR: return ctx_nomem(r->cx, BLOCK_BYTES);
-    case Z_BUF_ERROR:
-        (void)err_set(r->cx->err, ST_DATA_EXCEPTION, "the gzip file is truncated");
-        err_hint(r->cx->err, "Copy or download it again.");
-        return ST_DATA_EXCEPTION;
+    case Z_BUF_ERROR: return content_fail_truncated(r->cx->err, "gzip");
     default:
         return err_set(r->cx->err, ST_DATA_EXCEPTION, "the gzip file is damaged: %s",
                        z->msg != NULL ? z->msg : "invalid data");
     }
 }
 
-Status bytes_next(ByteReader *r, Str *out_block)
+static Status step_zstd(ByteReader *r)
 {
-    TRY(ctx_poll(r->cx));
-    if (!r->gzipped) {
-        return next_raw(r, out_block);
+    ZSTD_inBuffer in = {r->input.p, r->input.len, 0};
+    ZSTD_outBuffer out = {r->unpacked, BLOCK_BYTES, r->filled};
+    const size_t result = ZSTD_decompressStream(r->zstd, &out, &in);
+    const bool is_stuck = result != 0 && in.size == 0 && out.pos == r->filled;
+    r->input = (Str){r->input.p + in.pos, in.size - in.pos};
+    r->filled = out.pos;
+    r->in_frame = result != 0;
+    switch (ZSTD_getErrorCode(result)) {
+    case ZSTD_error_no_error: return is_stuck ? content_fail_truncated(r->cx->err, "zstd") : ST_OK;
+    case ZSTD_error_memory_allocation: return ctx_nomem(r->cx, BLOCK_BYTES);
+    case ZSTD_error_frameParameter_windowTooLarge:
+        (void)err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the zstd file needs a window of more than 128 MB");
+        err_hint(r->cx->err, "Pipe it in: zstdcat --long=31 FILE | rustdb import - --table NAME");
+        return ST_PROGRAM_LIMIT_EXCEEDED;
+    default: return err_set(r->cx->err, ST_DATA_EXCEPTION, "the zstd file is damaged: %s", ZSTD_getErrorName(result));
     }
-    Status st = ST_OK;
-    r->zlib.next_out = (Bytef *)r->inflated;
-    r->zlib.avail_out = BLOCK_BYTES;
-    while (st == ST_OK && r->zlib.avail_out > 0) {
-        st = inflate_some(r);
+}
+
+static Status decompress(ByteReader *r, Status (*step)(ByteReader *r))
+{
+    for (r->filled = 0; r->filled < BLOCK_BYTES;) {
+        TRY(r->input.len == 0 ? next_raw(r, &r->input) : ctx_poll(r->cx));
+        if (r->input.len == 0 && !r->in_frame) {
+            break;
+        }
+        TRY(step(r));
     }
-    if (st != ST_OK && st != ST_END) {
-        return st;
-    }
-    *out_block = (Str){r->inflated, BLOCK_BYTES - r->zlib.avail_out};
     return ST_OK;
 }
 
-bool bytes_gzipped(const ByteReader *r)
+static Status unpack(ByteReader *r, Str *out_block)
 {
-    return r->gzipped;
+    switch (r->content->packing) {
+    case PACKED_NOT: return next_raw(r, out_block);
+    case PACKED_SHEET: return sheet_next(&r->sheet, out_block);
+    case PACKED_GZIP: TRY(decompress(r, step_gzip)); break;
+    case PACKED_ZSTD: TRY(decompress(r, step_zstd)); break;
+    case PACKED_ZIP: TRY(zipfile_member_read(&r->member, r->unpacked, BLOCK_BYTES, &r->filled)); break;
+    }
+    *out_block = (Str){r->unpacked, r->filled};
+    return ST_OK;
+}
+
+Status bytes_next(ByteReader *r, Str *out_block)
+{
+    TRY(unpack(r, out_block));
+    r->hash = out_block->len > 0 ? XXH3_64bits_withSeed(out_block->p, out_block->len, r->hash) : r->hash;
+    r->unpacked_bytes += out_block->len;
+    return content_check_size(r->content, r->unpacked_bytes, r->cx->err);
 }
 
 uint64_t bytes_hash(const ByteReader *r)

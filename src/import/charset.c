@@ -27,19 +27,21 @@ static Status refuse_binary(Str head, Error *err)
     static const struct {
         const char *magic, *what, *remedy;
     } formats[] = {
-        {"PK\x03\x04", "a ZIP archive or a spreadsheet (.xlsx, .ods)", "Unpack it, or save the sheet as CSV."},
-        {"\xd0\xcf\x11\xe0", "an Excel workbook (.xls)", "Save the sheet as CSV."},
+        {"PK\x03\x04", "a ZIP archive or a workbook that was packed again", "Unpack it first."},
+        {"\x1f\x8b", "compressed twice", "Unpack it first."},
+        {"\xd0\xcf\x11\xe0", "an encrypted workbook, or one in the old format (.xls)",
+         "Save it as .xlsx without a password, or as CSV."},
         {"PAR1\x15", "in the Parquet format", "Export it as CSV or JSON Lines."},
         {"PGDMP\x01", "an archive of pg_dump", "Restore it with pg_restore."},
         {"SQLite format 3", "an SQLite database", "Export its tables as CSV."},
-        {"\x28\xb5\x2f\xfd", "compressed with zstd", "Pipe it in: zstdcat FILE | rustdb import - --table NAME"},
+        {"\x28\xb5\x2f\xfd", "compressed twice", "Unpack it first."},
         {"\xfd\x37zXZ", "compressed with xz", "Pipe it in: xzcat FILE | rustdb import - --table NAME"},
         {"BZh91AY&SY", "compressed with bzip2", "Pipe it in: bzcat FILE | rustdb import - --table NAME"},
     };
     for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
         size_t len = strlen(formats[i].magic);
         if (head.len >= len && memcmp(head.p, formats[i].magic, len) == 0) {
-            (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "the file is %s, not CSV, TSV or JSON Lines", formats[i].what);
+            (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "the file is %s, which cannot be imported", formats[i].what);
             err_hint(err, "%s", formats[i].remedy);
             return ST_FEATURE_NOT_SUPPORTED;
         }
@@ -99,11 +101,11 @@ static Status judge_head(Str head, const char *option, Charset *out_charset, Err
     return ST_OK;
 }
 
-Status charset_begin(Ctx *cx, const ImportSource *source, const char *option, Charset *out_charset)
+Status charset_begin(Ctx *cx, const Content *content, const char *option, Charset *out_charset)
 {
     ByteReader *bytes;
     Str head;
-    TRY(bytes_open(cx, source, &bytes));
+    TRY(bytes_open(cx, content, &bytes));
     Status st = bytes_next(bytes, &head);
     st = st == ST_OK ? judge_head(head, option, out_charset, cx->err) : st;
     bytes_free(bytes);
@@ -186,12 +188,12 @@ static void take_block(Census *c, Str block)
     }
 }
 
-static Status take_census(Ctx *cx, const ImportSource *source, Census *c)
+static Status take_census(Ctx *cx, const Content *content, Census *c)
 {
     ByteReader *bytes;
     Str block = {0};
     Status st;
-    TRY(bytes_open(cx, source, &bytes));
+    TRY(bytes_open(cx, content, &bytes));
     do {
         st = bytes_next(bytes, &block);
         if (st == ST_OK) {
@@ -234,12 +236,12 @@ static Status judge_census(Ctx *cx, const Census *c, Charset *out_charset)
     return ST_OK;
 }
 
-Status charset_detect(Ctx *cx, const ImportSource *source, Charset *out_charset)
+Status charset_detect(Ctx *cx, const Content *content, Charset *out_charset)
 {
     Census c = {.line = 1};
     strbuf_init(&c.piece, cx->budget);
     strbuf_init(&c.sample, cx->budget);
-    Status st = take_census(cx, source, &c);
+    Status st = take_census(cx, content, &c);
     st = st == ST_OK ? judge_census(cx, &c, out_charset) : st;
     strbuf_done(&c.piece);
     strbuf_done(&c.sample);

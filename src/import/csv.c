@@ -45,8 +45,8 @@ static void take_bare(Cursor *c, Field *out_field)
 /* Whether p[0] only says that p[1] is an ordinary character. */
 static inline bool is_escape(const Dialect *d, const char *p, const char *end)
 {
-    return p + 1 < end &&
-           ((p[0] == d->quote && p[1] == d->quote) || (p[0] == d->escape && (p[1] == d->quote || p[1] == d->escape)));
+    return p + 1 < end && ((p[0] == d->quote && p[1] == d->quote) ||
+                           (p[0] == d->escape && (p[1] == d->quote || p[1] == d->escape || d->is_typed)));
 }
 
 static Str unescape(Cursor *c, Str text)
@@ -54,8 +54,9 @@ static Str unescape(Cursor *c, Str text)
     const char *end = text.p + text.len;
     char *begin = c->scratch;
     for (const char *p = text.p; p < end; p++) {
-        p += is_escape(c->dialect, p, end);
-        *c->scratch++ = *p;
+        const bool is_escaped = is_escape(c->dialect, p, end), may_break = is_escaped && c->dialect->is_typed;
+        p += is_escaped;
+        *c->scratch++ = (char)(may_break && *p == 'n' ? '\n' : may_break && *p == 'r' ? '\r' : *p);
     }
     return (Str){begin, (size_t)(c->scratch - begin)};
 }
@@ -98,6 +99,14 @@ static CsvResult take_quoted(Cursor *c, const char *open, Field *out_field)
     return CSV_RECORD;
 }
 
+static FieldKind typed_kind(const Field *field)
+{
+    if (field->kind == FIELD_QUOTED || field->text.len == 0) {
+        return field->kind == FIELD_QUOTED ? FIELD_JSON_STRING : FIELD_BARE;
+    }
+    return field->text.p[0] == 't' || field->text.p[0] == 'f' ? FIELD_JSON_BOOLEAN : FIELD_JSON_NUMBER;
+}
+
 /* NOLINTNEXTLINE(readability-non-const-parameter): `scratch` is written through the cursor. */
 CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record *out_record, CsvSplit *out_split)
 {
@@ -116,6 +125,7 @@ CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record
         } else {
             take_bare(&c, field);
         }
+        field->kind = d->is_typed ? typed_kind(field) : field->kind;
         if (c.p == c.end || *c.p != d->separator) {
             break;
         }

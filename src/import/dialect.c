@@ -93,14 +93,14 @@ static Trial try_separator(Import *im, const Sample *sample, char separator)
 {
     const ImportOptions *o = im->options;
     Dialect d = {separator, (char)(o->quote != 0 ? o->quote : '"'), (char)(o->escape != 0 ? o->escape : IMPORT_NONE),
-                 false};
+                 false, false};
     Trial best = try_dialect(im, sample, d);
     if (o->escape == 0 && best.misquoted > 0) {
-        Trial escaped = try_dialect(im, sample, (Dialect){separator, d.quote, '\\', false});
+        Trial escaped = try_dialect(im, sample, (Dialect){separator, d.quote, '\\', false, false});
         best = escaped.misquoted == 0 ? escaped : best;
     }
     if (o->quote == 0 && best.quoted + best.misquoted == 0) {
-        Trial single = try_dialect(im, sample, (Dialect){separator, '\'', d.escape, false});
+        Trial single = try_dialect(im, sample, (Dialect){separator, '\'', d.escape, false, false});
         bool throughout = single.quoted >= single.regular && single.regular >= best.regular && single.regular > 0;
         best = single.misquoted == 0 && (throughout || single.regular > best.regular) ? single : best;
     }
@@ -160,7 +160,9 @@ Status dialect_detect(Import *im, const Sample *sample, char declared_separator)
 {
     char separator = (char)(im->options->separator != 0 ? im->options->separator : declared_separator);
     Trial t;
-    if (separator != 0) {
+    if (im->content.packing == PACKED_SHEET) {
+        t = try_dialect(im, sample, (Dialect){',', '"', '\\', .is_typed = true});
+    } else if (separator != 0) {
         t = try_separator(im, sample, separator);
     } else {
         TRY(choose_separator(im, sample, &t));

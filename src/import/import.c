@@ -53,6 +53,7 @@ void import_free(Import *im)
         return;
     }
     rows_done(im);
+    content_done(&im->content);
     strbuf_done(&im->data);
     VEC_DONE(&im->findings);
     VEC_DONE(&im->columns);

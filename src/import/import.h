@@ -1,5 +1,5 @@
 /*
- * import/import.h: turns a CSV, TSV or JSON Lines file, as people save it, into a table definition and COPY data.
+ * import/import.h: turns a CSV, TSV, JSON or xlsx file, as people save it, into a table definition and COPY data.
  *
  * Key idea: the file is read twice. import_open surveys all of it and settles encoding, dialect, header and column
  * types, or fails with the option that would settle them. import_next then yields the rows as UTF-8 in COPY's text
@@ -20,7 +20,7 @@ enum {
     IMPORT_RECORD_BYTES_MAX = 64 * 1024 * 1024,
 };
 
-/* The bytes of a file. They are read several times, each time in order from offset 0. */
+/* The bytes of a file. They are read several times, and those of an archive in any order. */
 typedef struct ImportSource {
     const char *name; /* its extension may tell the format; "" if it has no name */
     uint64_t bytes;
@@ -29,7 +29,12 @@ typedef struct ImportSource {
     Status (*read)(void *arg, uint64_t offset, char *out, size_t bytes, Error *err);
 } ImportSource;
 
-typedef enum ImportFormat { IMPORT_FORMAT_DETECT, IMPORT_FORMAT_CSV, IMPORT_FORMAT_JSONL } ImportFormat;
+typedef enum ImportFormat {
+    IMPORT_FORMAT_DETECT,
+    IMPORT_FORMAT_CSV,
+    IMPORT_FORMAT_JSONL,
+    IMPORT_FORMAT_XLSX
+} ImportFormat;
 typedef enum ImportHeader { IMPORT_HEADER_DETECT, IMPORT_HEADER_YES, IMPORT_HEADER_NO } ImportHeader;
 typedef enum ImportDateOrder {
     IMPORT_ORDER_DETECT,
@@ -49,6 +54,9 @@ typedef struct ImportList {
 /* What the user has settled. Zero-initialized, everything is detected. */
 typedef struct ImportOptions {
     ImportFormat format;
+    const char *member, *sheet; /* of a ZIP archive, and of a workbook */
+    bool has_unpack_limit;
+    uint64_t unpack_limit_mb; /* 0 = none */
     const char *encoding;
     char separator, quote; /* ASCII characters other than line ends, or IMPORT_NONE */
     char escape;           /* a backslash, or IMPORT_NONE: a quote within quotes is doubled */
@@ -75,6 +83,7 @@ typedef struct ImportWords {
     const char *format, *encoding, *separator, *quote, *escape, *skip, *units, *footer, *header, *no_header, *pad;
     const char *decimal, *date_order, *keep_empty, *coerce;
     const char *columns, *keep_names, *all_text;
+    const char *member, *sheet, *unpack_limit;
     ImportList nulls, types, ignored;
 } ImportWords;
 

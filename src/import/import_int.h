@@ -46,6 +46,7 @@ typedef struct Quoting {
 typedef struct Rows {
     TextReader text;
     JsonReader *json;
+    JsonLayout layout;
     StrBuf scratch;
     Record record;
     uint64_t count;       /* rows delivered */
@@ -108,8 +109,10 @@ struct Import {
     const ImportOptions *options;
     const ImportTable *table;
     Arena arena;
+    Content content;
     Charset charset;
     bool is_json;
+    JsonLayout layout;
     Shape shape;
     NameSet keys; /* of a JSON file */
     VEC(Column) columns;

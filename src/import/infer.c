@@ -80,7 +80,8 @@ static Status infer_number(Import *im, Column *c, Traits file)
 {
     const Traits t = c->traits;
     const bool whole = !(t & DECIMALS);
-    const bool mark_given = im->options->decimal != 0 && !im->is_json; /* JSON's numbers have their own */
+    const bool mark_given =
+        im->options->decimal != 0 && !im->is_json && !im->shape.dialect.is_typed; /* typed numbers have their own */
     if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
         return keep_as_text(im, c, POINT_TRAITS | COMMA_TRAITS, ", with another decimal mark than other lines");
     }

@@ -24,16 +24,51 @@ static inline const char *plural(uint64_t n)
     return n == 1 ? "" : "s";
 }
 
+/* ---- container/content.c ---- */
+
+typedef enum Packing { PACKED_NOT, PACKED_GZIP, PACKED_ZSTD, PACKED_ZIP, PACKED_SHEET } Packing;
+typedef struct ZipArchive ZipArchive;
+typedef struct Workbook Workbook;
+
+/* What is read of a file: all of it, a member of an archive, or a sheet. */
+typedef struct Content {
+    const ImportSource *source;
+    Packing packing;
+    const char *name;  /* of the file, the member or the sheet */
+    uint64_t limit_mb; /* of what it unpacks to; 0 = none */
+    ZipArchive *archive;
+    uint64_t member;
+    Workbook *workbook;
+} Content;
+
+/* Call content_done even if this fails. */
+STATUS content_open(Content *c, Ctx *cx, const ImportSource *source, const ImportOptions *o);
+void content_done(Content *c);
+STATUS content_check_size(const Content *c, uint64_t bytes, Error *err); /* 54000 beyond the limit */
+STATUS content_fail_truncated(Error *err, const char *format);
+
+enum { CHOICES_SHOWN = 10 };
+
+/* The members or sheets that an option could name. */
+typedef struct Choices {
+    const char *whole, *part, *option; /* for messages */
+    const char *wanted;                /* the option's value, which names none of them; NULL if it is not given */
+    uint64_t n;
+    char list[(CHOICES_SHOWN + 1) * sizeof(Shown)];
+} Choices;
+
+void choices_add(Choices *c, const char *name);
+STATUS choices_check(const Choices *c, Error *err); /* lists them, unless there is one and none was wanted */
+
 /* ---- bytes.c ---- */
 
 typedef struct ByteReader ByteReader;
 
-STATUS bytes_open(Ctx *cx, const ImportSource *source, ByteReader **out_reader);
+STATUS bytes_open(Ctx *cx, const Content *content, ByteReader **out_reader);
 void bytes_free(ByteReader *r);
 /* The next block, decompressed and valid until the next call; empty at the end. */
 STATUS bytes_next(ByteReader *r, Str *out_block);
-bool bytes_gzipped(const ByteReader *r);
-uint64_t bytes_hash(const ByteReader *r); /* of the source as far as it was read */
+uint64_t bytes_hash(const ByteReader *r); /* of the content as far as it was read */
 
 /* ---- charset.c ---- */
 
@@ -47,9 +82,9 @@ typedef struct Charset {
 } Charset;
 
 /* Decides by the option, a byte order mark or the zero bytes of UTF-16. Refuses well-known binary formats by name. */
-STATUS charset_begin(Ctx *cx, const ImportSource *source, const char *option, Charset *out_charset);
+STATUS charset_begin(Ctx *cx, const Content *content, const char *option, Charset *out_charset);
 /* Finds the encoding of a file that is not UTF-8, from all its lines with bytes beyond ASCII. */
-STATUS charset_detect(Ctx *cx, const ImportSource *source, Charset *out_charset);
+STATUS charset_detect(Ctx *cx, const Content *content, Charset *out_charset);
 
 const char *charset_name(const Charset *c);
 
@@ -79,7 +114,7 @@ typedef struct TextReader {
 } TextReader;
 
 /* Call text_done even if this fails. */
-STATUS text_open(TextReader *r, Ctx *cx, const ImportSource *source, const Charset *charset);
+STATUS text_open(TextReader *r, Ctx *cx, const Content *content, const Charset *charset);
 void text_done(TextReader *r);
 /*
  * Widens the window, at least to twice its size where the file allows, and may move it in memory. Fails with 22021 if

@@ -1,5 +1,5 @@
 /*
- * import/jsonl.c: JSON Lines as records. Each line is an object, and each of its keys is a column.
+ * import/jsonl.c: a JSON object as a record. Each of its keys is a column.
  *
  * yajl parses. Numbers, arrays and objects are passed on as the text they have in the file. Python writes NaN and
  * Infinity, which are not JSON, so the parser gets a copy of such a line with digits in their place.
@@ -35,8 +35,7 @@ static int fail(JsonReader *j, const char *what)
 static int fail_not_object(JsonReader *j)
 {
     (void)fail(j, "is not one complete JSON object");
-    err_hint(j->cx->err, "JSON Lines has one object on each line. jq -c . FILE writes other JSON that way, and "
-                         "jq -c '.[]' FILE the elements of an array.");
+    err_hint(j->cx->err, "JSON Lines has one object on each line. jq -c . FILE writes other JSON that way.");
     return 0;
 }
 
@@ -237,7 +236,7 @@ static size_t word_bytes(Str line, size_t at)
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         const size_t len = strlen(words[i]);
         if (at > 0 && at + len < line.len && memcmp(line.p + at, words[i], len) == 0 &&
-            strchr(":[, \t", line.p[at - 1]) != NULL && strchr("]}, \t", line.p[at + len]) != NULL) {
+            strchr(":[, \t\r\n", line.p[at - 1]) != NULL && strchr("]}, \t\r\n", line.p[at + len]) != NULL) {
             return len;
         }
     }
@@ -264,28 +263,23 @@ static const char *with_digits_for_words(JsonReader *j, Str line)
     return copy;
 }
 
-Status jsonl_next(JsonReader *j, TextReader *text, Record *out_record)
+Status jsonl_parse(JsonReader *j, Record *record)
 {
-    do {
-        out_record->line = text->line;
-        TRY(text_line(text, &out_record->raw));
-        out_record->raw = str_trim(out_record->raw);
-    } while (out_record->raw.len == 0);
-    out_record->n = (uint32_t)j->keys->names.n;
-    memset(out_record->fields, 0, out_record->n * sizeof *out_record->fields);
+    record->n = (uint32_t)j->keys->names.n;
+    memset(record->fields, 0, record->n * sizeof *record->fields);
     arena_reset(&j->strings);
-    j->record = out_record;
+    j->record = record;
     j->token_end = 0;
     j->column = UINT32_MAX;
     j->complete = false;
-    const char *line = with_digits_for_words(j, out_record->raw);
+    const char *line = with_digits_for_words(j, record->raw);
     if (line == NULL) {
-        return ctx_nomem(j->cx, out_record->raw.len);
+        return ctx_nomem(j->cx, record->raw.len);
     }
-    yajl_status parsed = yajl_parse(j->parser, (const unsigned char *)line, out_record->raw.len);
+    yajl_status parsed = yajl_parse(j->parser, (const unsigned char *)line, record->raw.len);
     if (parsed == yajl_status_error) {
         fail_syntax(j);
-    } else if (parsed == yajl_status_ok && (!j->complete || j->token_end != out_record->raw.len)) {
+    } else if (parsed == yajl_status_ok && (!j->complete || j->token_end != record->raw.len)) {
         (void)fail_not_object(j);
     }
     return j->status;

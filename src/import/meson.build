@@ -2,6 +2,12 @@ import_sources = files(
   'bytes.c',
   'charset.c',
   'columns.c',
+  'container/cell.c',
+  'container/content.c',
+  'container/part.c',
+  'container/sheet.c',
+  'container/workbook.c',
+  'container/zip.c',
   'convert.c',
   'csv.c',
   'date.c',
@@ -9,6 +15,7 @@ import_sources = files(
   'header.c',
   'import.c',
   'infer.c',
+  'json_rows.c',
   'jsonl.c',
   'legacy.c',
   'names.c',
@@ -25,4 +32,5 @@ import_sources = files(
   'value.c',
 )
 # Not by pkg-config: they would enter rustdb.pc, and the library does not use this module.
-import_deps = [cc.find_library('z'), cc.find_library('yajl'), cc.find_library('icui18n')]
+import_deps = [cc.find_library('z'), cc.find_library('yajl'), cc.find_library('icui18n'), cc.find_library('zip')]
+import_deps += dependency('libxml-2.0', include_type: 'system')

@@ -69,12 +69,16 @@ static Status take_count(const char *text, const char *option, uint64_t max, Err
 static Status take_dialect(const ImportWords *w, Error *err, ImportOptions *o)
 {
     enum { TSV = -1 };
-    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},     {"tsv", TSV},
-                                   {"jsonl", IMPORT_FORMAT_JSONL}, {"ndjson", IMPORT_FORMAT_JSONL},
-                                   {"json", IMPORT_FORMAT_JSONL},  {NULL, 0}};
+    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},
+                                   {"tsv", TSV},
+                                   {"jsonl", IMPORT_FORMAT_JSONL},
+                                   {"ndjson", IMPORT_FORMAT_JSONL},
+                                   {"json", IMPORT_FORMAT_JSONL},
+                                   {"xlsx", IMPORT_FORMAT_XLSX},
+                                   {NULL, 0}};
     static const Word escapes[] = {{"\\", '\\'}, {"backslash", '\\'}, {"none", IMPORT_NONE}, {NULL, 0}};
     int format = IMPORT_FORMAT_DETECT, escape = 0;
-    TRY(take_word(w->format, formats, "--format must be csv, tsv or jsonl", err, &format));
+    TRY(take_word(w->format, formats, "--format must be csv, tsv, json or xlsx", err, &format));
     TRY(take_word(w->escape, escapes, "--escape must be \\, backslash or none", err, &escape));
     TRY(take_character(w->separator, "--separator must be one ASCII character, tab, space or none", err,
                        &o->separator));
@@ -111,6 +115,9 @@ Status import_options_read(const ImportWords *w, Error *err, ImportOptions *out_
     TRY(take_word(w->decimal, marks, "--decimal must be point or comma", err, &mark));
     TRY(take_word(w->date_order, orders, "--date-order must be dmy, mdy or ymd", err, &order));
     ImportOptions o = {
+        .member = w->member,
+        .sheet = w->sheet,
+        .has_unpack_limit = w->unpack_limit != NULL,
         .encoding = w->encoding,
         .decimal = (char)mark,
         .date_order = (ImportDateOrder)order,
@@ -126,6 +133,7 @@ Status import_options_read(const ImportWords *w, Error *err, ImportOptions *out_
     };
     TRY(take_dialect(w, err, &o));
     TRY(take_rows(w, err, &o));
+    TRY(take_count(w->unpack_limit, "--unpack-limit", INT32_MAX, err, &o.unpack_limit_mb));
     *out_options = o;
     return ST_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * import/record_int.h: text as records of fields: delimited (csv.c) or one JSON object on each line (jsonl.c).
+ * import/record_int.h: text as records of fields: delimited (csv.c) or JSON objects (json_rows.c, jsonl.c).
  */
 #ifndef RDB_IMPORT_RECORD_INT_H
 #define RDB_IMPORT_RECORD_INT_H
@@ -11,7 +11,7 @@ typedef enum FieldKind {
     FIELD_NULL, /* JSON's null, or a field that the record lacks */
     FIELD_BARE,
     FIELD_QUOTED,
-    FIELD_JSON_STRING,
+    FIELD_JSON_STRING, /* the cells of a sheet have these kinds too */
     FIELD_JSON_NUMBER, /* also NaN, Infinity and -Infinity, as Python writes them */
     FIELD_JSON_BOOLEAN,
     FIELD_JSON_NESTED,
@@ -37,6 +37,7 @@ typedef struct Record {
 typedef struct Dialect {
     char separator, quote, escape; /* each may be IMPORT_NONE */
     bool spaced;                   /* a space follows each separator and is not part of the next field */
+    bool is_typed; /* a sheet: strings, and only they, stand in quotes, with \n and \r for line breaks */
 } Dialect;
 
 typedef enum CsvResult {
@@ -63,6 +64,15 @@ STATUS csv_next(TextReader *text, const Dialect *d, StrBuf *scratch, Record *out
 uint32_t record_filled(const Record *r); /* fields with more than white space */
 bool record_is_blank(const Record *r);   /* none has */
 
+/* ---- json_rows.c ---- */
+
+/* How the objects follow each other. The last two are states of a pass over an array. */
+typedef enum JsonLayout { JSON_LINES, JSON_INDENTED, JSON_ARRAY, JSON_ARRAY_BEGUN, JSON_ARRAY_ENDED } JsonLayout;
+
+JsonLayout json_layout_of(Str start);
+/* Sets the line and the raw text of the next record; ST_END after the last. */
+STATUS json_next_text(JsonLayout *layout, TextReader *text, Record *out_record);
+
 /* ---- jsonl.c ---- */
 
 typedef struct JsonReader JsonReader;
@@ -70,6 +80,6 @@ typedef struct JsonReader JsonReader;
 /* Field i of each record is the value of key i in `keys`, to which the reader adds the keys that it meets. */
 STATUS jsonl_open(Ctx *cx, NameSet *keys, JsonReader **out_reader);
 void jsonl_free(JsonReader *j);
-STATUS jsonl_next(JsonReader *j, TextReader *text, Record *out_record); /* ST_END after the last */
+STATUS jsonl_parse(JsonReader *j, Record *record); /* sets the fields from the raw text */
 
 #endif

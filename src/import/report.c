@@ -31,10 +31,16 @@ static Status report_encoding(Import *im)
 static Status report_format(Import *im)
 {
     const Dialect *d = &im->shape.dialect;
-    const char *gzip = bytes_gzipped(im->rows.text.bytes) ? ", compressed with gzip" : "";
+    const char *packed = im->content.packing == PACKED_GZIP   ? ", compressed with gzip"
+                         : im->content.packing == PACKED_ZSTD ? ", compressed with zstd"
+                                                              : "";
     char separated[40] = "one column", quoted[48] = "";
     if (im->is_json) {
-        return report_add(im, "format", "JSON Lines%s", gzip);
+        return report_add(im, "format", "%s%s",
+                          im->layout == JSON_LINES   ? "JSON Lines"
+                          : im->layout == JSON_ARRAY ? "a JSON array"
+                                                     : "JSON objects",
+                          packed);
     }
     if (d->separator == '\t') {
         (void)snprintf(separated, sizeof separated, "separated by tabs");
@@ -45,7 +51,7 @@ static Status report_format(Import *im)
         (void)snprintf(quoted, sizeof quoted, ", quoted with %c%s", d->quote,
                        d->escape == '\\' ? ", escaped with \\" : "");
     }
-    return report_add(im, "format", "%s%s%s", separated, quoted, gzip);
+    return report_add(im, "format", "%s%s%s", separated, quoted, packed);
 }
 
 static Status report_start(Import *im)
@@ -74,8 +80,14 @@ static Status report_seen(Import *im, const char *topic, Seen seen, const char *
 Status report_file(Import *im)
 {
     const Rows *r = &im->rows;
-    TRY(report_encoding(im));
-    TRY(report_format(im));
+    const bool is_sheet = im->content.packing == PACKED_SHEET;
+    if (im->content.archive != NULL) {
+        TRY(report_add(im, is_sheet ? "sheet" : "member", "%s", import_show(str_from(im->content.name)).text));
+    }
+    if (!is_sheet) {
+        TRY(report_encoding(im));
+        TRY(report_format(im));
+    }
     TRY(report_start(im));
     TRY(report_seen(im, "left out", r->units, "row", " of units below the header"));
     TRY(report_seen(im, "left out", r->blank, "line", " without values"));

@@ -37,11 +37,12 @@ Status rows_open(Import *im, uint64_t limit)
     Rows *r = &im->rows;
     rows_done(im);
     r->limit = limit;
+    r->layout = im->layout;
     r->record.fields = im->fields;
     r->null_row = (Record){.fields = &r->null_field, .n = 1, .raw = STR_LIT("")};
     r->null_field.text = STR_LIT("");
     strbuf_init(&r->scratch, im->cx->budget);
-    TRY(text_open(&r->text, im->cx, im->source, &im->charset));
+    TRY(text_open(&r->text, im->cx, &im->content, &im->charset));
     if (im->is_json) {
         TRY(jsonl_open(im->cx, &im->keys, &r->json));
     }
@@ -168,10 +169,7 @@ static Status next_in_footer(Import *im)
     if (!im->is_json) {
         TRY(next_delimited(im, &record));
     } else {
-        do {
-            record->line = r->text.line;
-            TRY(text_line(&r->text, &record->raw));
-        } while (str_trim(record->raw).len == 0);
+        TRY(json_next_text(&r->layout, &r->text, record));
     }
     seen_note(&r->footer, record->line);
     return ST_OK;
@@ -185,7 +183,8 @@ Status rows_next(Import *im, const Record **out_record)
         TRY(next_in_footer(im));
     }
     if (im->is_json) {
-        TRY(jsonl_next(r->json, &r->text, record));
+        TRY(json_next_text(&r->layout, &r->text, record));
+        TRY(jsonl_parse(r->json, record));
     } else {
         TRY(next_delimited(im, &record));
         TRY(fit_width(im, record));

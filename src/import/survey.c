@@ -19,15 +19,12 @@ Status survey_add_column(Import *im, Str heading)
 
 static bool has_json_extension(const char *name)
 {
-    static const char *const endings[] = {".jsonl", ".ndjson", ".json", ".jsonl.gz", ".ndjson.gz", ".json.gz"};
-    size_t len = strlen(name);
-    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
-        Str ending = str_from(endings[i]);
-        if (len >= ending.len && str_eq_ascii_nocase(str_from(name + len - ending.len), ending)) {
-            return true;
-        }
+    const char *end = name + strlen(name), *dot = strrchr(name, '.');
+    if (dot != NULL && is_one_of(str_from(dot), ".gz .zst .zstd ")) {
+        end = dot;
+        dot = memrchr(name, '.', (size_t)(end - name));
     }
-    return false;
+    return dot != NULL && is_one_of((Str){dot, (size_t)(end - dot)}, ".jsonl .ndjson .json ");
 }
 
 /* {"key" or [{  */
@@ -57,7 +54,7 @@ static Status fill_sample(TextReader *text)
     for (;;) {
         Str window = text_window(text);
         if (text->last || window.len >= IMPORT_RECORD_BYTES_MAX ||
-            (window.len >= SAMPLE_BYTES && has_records(window))) {
+            (window.len >= SAMPLE_BYTES && (begins_as_json(window) || has_records(window)))) {
             return ST_OK;
         }
         TRY(text_more(text));
@@ -112,22 +109,16 @@ static Status read_start(Import *im, TextReader *text)
     }
     TRY(st == ST_END ? ST_OK : st);
     TRY(fill_sample(text));
-    im->is_json = o->format == IMPORT_FORMAT_DETECT
-                      ? has_json_extension(im->source->name) || begins_as_json(text_window(text))
+    im->is_json = o->format == IMPORT_FORMAT_DETECT && im->content.packing != PACKED_SHEET
+                      ? has_json_extension(im->content.name) || begins_as_json(text_window(text))
                       : o->format == IMPORT_FORMAT_JSONL;
     if (!im->is_json) {
         return detect_table(im, text);
     }
     im->shape.skip = o->skip;
-    const Str start = str_trim(text_window(text));
-    if (start.len > 0 && start.p[0] == '[') {
-        (void)err_set(im->cx->err, ST_FEATURE_NOT_SUPPORTED, "the file is a JSON array, not JSON Lines");
-        err_hint(im->cx->err, "Pipe its elements in: jq -c '.[]' FILE | rustdb import - --table NAME. Before version "
-                              "1.7, jq rounds numbers of more than 15 digits.");
-        return ST_FEATURE_NOT_SUPPORTED;
-    }
+    im->layout = json_layout_of(text_window(text));
     if (delimited_option(o) != NULL) {
-        (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "JSON Lines has no use for %s", delimited_option(o));
+        (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "JSON has no use for %s", delimited_option(o));
         err_hint(im->cx->err, "If the file is not JSON, use --format csv.");
         return ST_INVALID_PARAMETER_VALUE;
     }
@@ -238,7 +229,7 @@ static Status survey_in_charset(Import *im)
     im->columns.n = 0;
     nameset_done(&im->keys);
     nameset_init(&im->keys, im->cx->budget);
-    Status st = text_open(&text, im->cx, im->source, &im->charset);
+    Status st = text_open(&text, im->cx, &im->content, &im->charset);
     st = st == ST_OK ? read_start(im, &text) : st;
     text_done(&text);
     TRY(st);
@@ -250,13 +241,30 @@ static Status survey_in_charset(Import *im)
     return look_at_rows(im);
 }
 
+static Status check_sheet_options(const Import *im)
+{
+    const ImportOptions *o = im->options;
+    const bool is_sheet = im->content.packing == PACKED_SHEET;
+    if (o->format != IMPORT_FORMAT_DETECT && is_sheet != (o->format == IMPORT_FORMAT_XLSX)) {
+        return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "--format is wrong: the file is %s workbook (.xlsx)",
+                       is_sheet ? "a" : "no");
+    }
+    if (is_sheet && (o->encoding != NULL || o->separator != 0 || o->quote != 0 || o->escape != 0)) {
+        return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "a workbook has no use for %s",
+                       o->encoding != NULL ? "--encoding" : delimited_option(o));
+    }
+    return ST_OK;
+}
+
 Status survey_run(Import *im)
 {
-    TRY(charset_begin(im->cx, im->source, im->options->encoding, &im->charset));
+    TRY(content_open(&im->content, im->cx, im->source, im->options));
+    TRY(check_sheet_options(im));
+    TRY(charset_begin(im->cx, &im->content, im->options->encoding, &im->charset));
     Status st = survey_in_charset(im);
     if (st == ST_CHARACTER_NOT_IN_REPERTOIRE && im->charset.assumed) {
         err_clear(im->cx->err);
-        TRY(charset_detect(im->cx, im->source, &im->charset));
+        TRY(charset_detect(im->cx, &im->content, &im->charset));
         st = survey_in_charset(im);
     }
     TRY(st);

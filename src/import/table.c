@@ -2,7 +2,7 @@
  * import/table.c: the table that a file goes into: its name, and its columns if it exists.
  */
 #include "import/input_int.h"
-#include "import/names_int.h"
+#include "import/value_int.h"
 #include "parse/catalog_path.h"
 #include "parse/keywords.h"
 
@@ -12,12 +12,21 @@ static Str without_extension(Str file)
     return dot != NULL && dot > file.p ? (Str){file.p, (size_t)(dot - file.p)} : file;
 }
 
+/* As in orders.csv.zst, where two extensions follow the name, but not in orders.2024.zip. */
+static bool is_packed_again(Str stem, Str extension)
+{
+    const size_t inner_at = without_extension(stem).len;
+    return is_one_of(extension, ".gz .zst .zstd ") ||
+           (is_one_of(extension, ".zip ") &&
+            is_one_of((Str){stem.p + inner_at, stem.len - inner_at}, ".csv .tsv .txt .json .jsonl .ndjson "));
+}
+
 static Status name_from_path(Ctx *cx, const char *path, ImportTable *out_table)
 {
     const char *slash = strrchr(path, '/');
     Str file = str_from(slash != NULL ? slash + 1 : path);
     Str stem = without_extension(file);
-    if (str_eq_ascii_nocase(str_from(stem.p + stem.len), STR_LIT(".gz"))) {
+    if (is_packed_again(stem, str_from(stem.p + stem.len))) {
         stem = without_extension(stem);
     }
     Name name = name_simplified(utf8_valid(stem.p, stem.len, NULL) ? stem : STR_LIT(""));

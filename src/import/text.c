@@ -9,14 +9,14 @@
 #include "base/try.h"
 #include "import/input_int.h"
 
-Status text_open(TextReader *r, Ctx *cx, const ImportSource *source, const Charset *charset)
+Status text_open(TextReader *r, Ctx *cx, const Content *content, const Charset *charset)
 {
     *r = (TextReader){.cx = cx, .charset = charset, .mark_bytes = charset->mark_bytes, .line = 1};
     strbuf_init(&r->buffer, cx->budget);
     if (encoding_needs_conversion(charset->encoding)) {
         converter_init(&r->converter, charset->encoding, cx->budget);
     }
-    return bytes_open(cx, source, &r->bytes);
+    return bytes_open(cx, content, &r->bytes);
 }
 
 void text_done(TextReader *r)

@@ -28,6 +28,7 @@ wire_scripts = [
   'test_http_transport',
   'test_flight',
   'test_import',
+  'test_import_formats',
   'test_index_kill',
   'test_interrupts',
   'test_bulk',

@@ -21,7 +21,7 @@ static void unicode(void **state)
     REFUSES("\xef\xbb\xbfx\n", "byte order mark of UTF-8", "", .options.encoding = "LATIN1");
     REFUSES("name,n\nx\0,1\n", "line 2 has a zero byte", "", NO_OPTIONS);
     REFUSES("x\n", "unknown encoding", "WIN1252", .options.encoding = "morse");
-    REFUSES("PK\x03\x04....", ".xlsx", "as CSV", NO_OPTIONS);
+    REFUSES("PK\x03\x04....", "ZIP file is truncated", "again", NO_OPTIONS);
 }
 
 static void a_surrogate_pair_may_span_two_blocks(void **state)

@@ -148,7 +148,14 @@ static void json_lines(void **state)
     LOADS("{\"a\":NaN,\"b\":\"\\\" NaN \",\"c\":[NaN]}\n{\"a\": -Infinity ,\"c\":[1]}\n{\"a\":Infinity}\n{\"a\":2}\n",
           "a numeric, b text, c text: NaN|\" NaN |[NaN]/-Infinity|~|[1]/Infinity|~|~/2|~|~/", "", NO_OPTIONS);
     REFUSES("{\"a\":1NaN}\n", "not valid JSON", "", NO_OPTIONS);
-    REFUSES("[{\"a\":1}]\n", "is a JSON array", "jq -c '.[]'", NO_OPTIONS);
+    LOADS("[{\"a\":\"}\\\"\"},\r\n {\"b\":\nNaN\n}, {\"b\":1}]\n", "a text, b numeric: }\"|~/~|NaN/~|1/",
+          "a JSON array", NO_OPTIONS);
+    LOADS("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n", "a bigint: 1/2/", "JSON objects", NO_OPTIONS);
+    REFUSES("[{\"a\":1},\n2]", "line 2 has \"2]\" where a JSON object", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1}{\"a\":2}]", "a comma", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1}][{\"a\":2}]", "the end of the file", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1}", "truncated", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1},{\"a\"", "ends within", "", NO_OPTIONS);
     REFUSES("{\"a\":null,\"a\":2}\n", "the key \"a\" twice", "", NO_OPTIONS);
     REFUSES("{\"a\":\"\\ud800x\"}\n", "surrogate", "", NO_OPTIONS);
     REFUSES("{\"a\":\"\\u0000\"}\n", "\\u0000", "", NO_OPTIONS);

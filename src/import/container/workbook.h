@@ -1,0 +1,112 @@
+/*
+ * import/container/workbook.h: an .xlsx workbook (ECMA-376, SpreadsheetML), which is a ZIP archive of XML parts. Private.
+ *
+ * Key idea: a sheet is turned into delimited text with one line for each of its rows, so titles, headers and types are
+ * found as in any other file. Strings and dates stand in quotes and numbers do not, so a cell keeps its type
+ * (Dialect.is_typed). Columns without any value are left out.
+ */
+#ifndef RDB_IMPORT_CONTAINER_WORKBOOK_H
+#define RDB_IMPORT_CONTAINER_WORKBOOK_H
+
+#include "base/map.h"
+#include "import/container/zip.h"
+
+#define WORKBOOK_PART "xl/workbook.xml"
+
+enum { SHEET_COLUMNS_MAX = 16384, SHEET_ROWS_MAX = 16 * 1024 * 1024, WORKBOOK_SHEETS_MAX = 4096 };
+
+/* ---- part.c: a stream of XML elements. Names have no prefixes, and a document type is refused. ---- */
+
+typedef struct Part Part;
+typedef Status PartEvent(Part *p, const char *element);
+
+struct Part {
+    Ctx *cx;
+    PartEvent *begin, *end; /* `end` may be NULL; ST_END from either ends the reading */
+    void *arg;
+    StrBuf text; /* the characters of the elements <v> and <t>, without phonetic guides; the events empty it */
+    bool has_ended;
+
+    ZipMember member;
+    void *parser;
+    const char **attributes;
+    int n_attributes, depth;
+    bool in_text, in_guide;
+    Status status;
+};
+
+/* The first four members are set. Call xlsx_done even if this fails. */
+STATUS xlsx_open(Part *p, ZipArchive *a, const char *path);
+STATUS xlsx_step(Part *p); /* reads a few kilobytes */
+void xlsx_done(Part *p);
+STATUS xlsx_read(Part *p, ZipArchive *a, const char *path);               /* all three, to the end */
+Str xlsx_attribute(const Part *p, const char *name);                      /* during `begin`; empty if there is none */
+STATUS xlsx_fail(const Part *p, const char *what);                        /* says that the workbook is damaged there */
+STATUS xlsx_number(const Part *p, Str text, uint32_t max, uint32_t *out); /* an empty text is 0 */
+
+/* ---- cell.c ---- */
+
+enum { SHOWS_DATE = 1, SHOWS_CLOCK = 2, SHOWS_DURATION = 4 };
+
+/* What a cell's format makes of its number. */
+typedef struct CellStyle {
+    uint8_t shows;
+    uint8_t digits; /* of a format such as 00000, which fills a code up with zeros; otherwise 0 */
+} CellStyle;
+
+CellStyle style_of_code(Str code);
+CellStyle style_of_built_in(uint32_t id);
+void cell_put_string(Str text, StrBuf *out);
+bool cell_put_number(Str text, CellStyle style, bool counts_from_1904, StrBuf *out); /* false if it is none */
+
+/* ---- workbook.c ---- */
+
+typedef struct Sheet {
+    const char *name, *relation;
+    const char *path; /* NULL for a chart */
+    bool is_hidden;
+} Sheet;
+
+struct Workbook {
+    Ctx *cx;
+    ZipArchive *archive;
+    Arena arena;
+    const char *path, *strings_path, *styles_path;
+    bool counts_from_1904;
+    VEC(Sheet) sheets;
+    VEC(CellStyle) styles;
+    StrBuf strings; /* the shared ones, as cell_put_string writes them */
+    VEC(size_t) string_ends;
+    const Sheet *chosen;
+    uint32_t width;                     /* its columns with values */
+    uint16_t places[SHEET_COLUMNS_MAX]; /* of each column among those, from 1; 0 = it has no value */
+};
+
+/* `sheet` is a name, a number from 1, or NULL for the only visible sheet with values. Free it even if this fails. */
+STATUS workbook_open(Ctx *cx, ZipArchive *a, const char *sheet, Workbook **out_workbook);
+void workbook_free(Workbook *w);
+
+/* ---- sheet.c ---- */
+
+typedef enum SheetPass { PASS_FIRST_VALUE, PASS_COLUMNS, PASS_TEXT } SheetPass;
+
+typedef struct SheetReader {
+    Workbook *workbook;
+    SheetPass pass;
+    Part part;
+    StrBuf lines;
+    uint32_t row, column; /* of the current cell, from 1 */
+    uint32_t lines_ended, place;
+    uint32_t style;
+    char type; /* the first letter of the attribute t; 'f' for the text that a formula gave */
+    bool in_data, has_formula, has_value;
+} SheetReader;
+
+STATUS sheet_has_value(Workbook *w, const Sheet *sheet, bool *out_has);
+STATUS sheet_find_columns(Workbook *w); /* of the chosen one */
+/* Starts on the chosen sheet. Call sheet_done even if this fails. */
+STATUS sheet_open(SheetReader *r, Workbook *w);
+STATUS sheet_next(SheetReader *r, Str *out_text); /* valid until the next call; empty at the end */
+void sheet_done(SheetReader *r);
+
+#endif
