@@ -294,6 +294,20 @@ def each_transaction_is_applied_once_across_kills():
         x.expect_equal("journal", "counter")
 
 
+def the_publisher_hears_only_of_durable_commits():
+    with server.Server(PROGRAM, *QUICK, "--set", "wal_writer_delay=10s") as lazy:
+        for mode in "on", "off":
+            with Pair("create table t (n int)", subscriber=lazy) as x:
+                x.subscribe(f"synchronous_commit = {mode}")
+                x.catch_up()
+                mark = value(x.there, "insert into t values (1) returning pg_current_wal_insert_lsn()")
+                told = f"select from pg_replication_slots where confirmed_flush_lsn > '{mark}'"
+                wait_until(lambda c=x.there, sql=told: rows(c, sql), "the publisher has been told")
+                lazy.kill()
+                x.here = lazy.start().connect(database=x.name)
+                assert rows(x.here, "table t") == [["1"]]
+
+
 def a_new_leader_goes_on():
     with cluster.Cluster(PROGRAM, *QUICK) as nodes:
         with Pair(JOURNAL, there="insert into counter values (1, 0)", subscriber=nodes.leader()) as x:
@@ -453,7 +467,7 @@ with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
             a_conflict_stops_and_skip_goes_on, rows_are_applied_with_their_owners_rights,
             no_code_of_an_owner_runs_as_the_superuser,
             refresh_copies_new_tables_and_pause_waits, each_transaction_is_applied_once_across_kills,
-            a_new_leader_goes_on,
+            the_publisher_hears_only_of_durable_commits, a_new_leader_goes_on,
             distributed_tables_are_applied_once_across_a_kill, frozen_rows_change_and_a_dump_has_the_subscription,
             rustdb_publishes_over_tls_and_the_password_stays_secret, an_origin_moves_with_its_transaction,
             origin_none_leaves_out_what_the_publisher_has_received, two_servers_follow_each_other_without_a_loop,

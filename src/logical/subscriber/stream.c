@@ -14,6 +14,7 @@ enum {
     REPORT_US = 200 * 1000, /* how often the publisher hears of progress */
     STORE_US = 1000 * 1000, /* how often a position without changes is stored */
     WAIT_MS = 100,
+    GATHER_US = 500,
     PAUSE_US = 2000,
     CHANGES_PER_LOOK = 1024, /* at the clock, within a transaction */
 };
@@ -36,6 +37,11 @@ typedef struct Follower {
     /* By the monotonic clock: */
     int64_t stored_us, told_us, silent_us;
     uint64_t stored_lsn; /* W3: the publisher is told of no more than this */
+    Lsn stored_gate;     /* stored_lsn is durable once our log is durable up to here */
+    struct {
+        uint64_t lsn;
+        Lsn gate;
+    } earlier; /* values of those two */
 } Follower;
 
 static Status violation(Follower *f, char type)
@@ -93,6 +99,7 @@ static Status commit_group(Follower *f)
     TRY(a->sub.skip_lsn != 0 && a->sub.skip_lsn < f->end_lsn ? forget_skip(f) : ST_OK);
     TRY(origin_store(s, a->origin, f->end_lsn));
     TRY(worker_commit_txn(s));
+    f->stored_gate = wal_end(engine_store(s->engine)); /* an asynchronous commit does not raise the session's gate */
     f->progress.applied_lsn = f->stored_lsn = f->end_lsn;
     f->progress.transactions += f->n_transactions;
     f->progress.changes += (int64_t)f->n_changes;
@@ -116,21 +123,41 @@ static void note_position(Follower *f, uint64_t lsn)
 /* ---- telling the publisher ---- */
 
 /* W3 */
-static Status tell(Follower *f, bool wants_reply)
+static Status send_status(Follower *f, uint64_t durable_lsn, bool wants_reply)
 {
     Session *s = f->session;
     char message[1 + 4 * sizeof(uint64_t) + 1] = {'r'};
-    TRY(wal_wait(&s->cx, engine_store(s->engine), s->own->gate));
     f->told_us = os_monotonic_us();
-    f->progress.reported_lsn = f->stored_lsn;
+    f->progress.reported_lsn = durable_lsn;
     f->progress.reported_us = timestamp_now();
     store_be64(message + 1, f->progress.received_lsn);
-    store_be64(message + 9, f->stored_lsn);
-    store_be64(message + 17, f->stored_lsn);
+    store_be64(message + 9, durable_lsn);
+    store_be64(message + 17, durable_lsn);
     store_be64(message + 25, (uint64_t)f->progress.reported_us);
     message[33] = wants_reply;
     publish_progress(f);
     return client_send(f->attempt->publisher.client, 'd', message, sizeof message, &s->error);
+}
+
+static Status tell(Follower *f, bool wants_reply)
+{
+    Session *s = f->session;
+    TRY(wal_wait(&s->cx, engine_store(s->engine), f->stored_gate));
+    return send_status(f, f->stored_lsn, wants_reply);
+}
+
+/* While changes keep coming the worker does not wait for the disk: it reports an earlier commit, once that is durable. */
+static Status tell_in_passing(Follower *f)
+{
+    Session *s = f->session;
+    if (lsn_lt(wal_durable(engine_store(s->engine)), f->earlier.gate)) {
+        return send_status(f, f->progress.reported_lsn, false);
+    }
+    const uint64_t lsn = f->earlier.lsn > f->progress.reported_lsn ? f->earlier.lsn : f->progress.reported_lsn;
+    f->earlier.lsn = f->stored_lsn;
+    f->earlier.gate = f->stored_gate;
+    wal_request(engine_store(s->engine), f->stored_gate);
+    return send_status(f, lsn, false);
 }
 
 static Status tell_if_due(Follower *f)
@@ -142,7 +169,7 @@ static Status tell_if_due(Follower *f)
         f->in_remote || f->attempt->state == WORKER_PAUSED; /* it does not read the publisher's pings */
     const bool is_due = (has_news && f->is_eager) || ((has_news || is_busy) && since_us >= REPORT_US) ||
                         (interval_us > 0 && since_us >= interval_us);
-    return is_due ? tell(f, false) : ST_OK;
+    return !is_due ? ST_OK : f->is_eager || f->silent_us > 0 ? tell(f, false) : tell_in_passing(f);
 }
 
 /* Between transactions, when nothing more has come or the publisher wants to know. */
@@ -357,6 +384,23 @@ static Status start(Follower *f)
     return tell(f, true);
 }
 
+/*
+ * PostgreSQL sends each message by itself. Reading each at once would cost both sides a wake-up, and a commit would follow
+ * most transactions. So a worker whose input has run out sleeps a moment, unless the publisher may wait for its commit.
+ */
+static Status receive(Follower *f, int wait_ms, Str *out_data)
+{
+    Client *client = f->attempt->publisher.client;
+    if (!f->is_eager && f->silent_us == 0) {
+        const Status st = client_copy_next(client, 0, &f->session->error, out_data);
+        if (st != ST_WOULD_BLOCK) {
+            return st;
+        }
+        os_sleep_us(GATHER_US);
+    }
+    return client_copy_next(client, wait_ms, &f->session->error, out_data);
+}
+
 static Status follow(Follower *f)
 {
     Session *s = f->session;
@@ -365,7 +409,7 @@ static Status follow(Follower *f)
         const int wait_ms = s->txn != NULL && !f->in_remote ? 0 : WAIT_MS;
         Str data = {"", 0};
         TRY(ctx_poll(&s->cx));
-        const Status st = client_copy_next(f->attempt->publisher.client, wait_ms, &s->error, &data);
+        const Status st = receive(f, wait_ms, &data);
         if (st == ST_END) {
             return err_set(&s->error, ST_CONNECTION_FAILURE, "data stream from publisher has ended");
         }
@@ -393,7 +437,8 @@ Status stream_follow(Attempt *a)
                   .session = s,
                   .is_eager = strcmp(a->sub.synchronous_commit, "off") != 0,
                   .end_lsn = a->start_lsn,
-                  .stored_lsn = a->start_lsn};
+                  .stored_lsn = a->start_lsn,
+                  .stored_gate = wal_end(engine_store(s->engine))};
     f.progress = worker_report(a->worker)->stream;
     workers_leave(s->engine);
     f.progress.received_lsn = f.progress.applied_lsn = a->start_lsn;
