@@ -88,6 +88,8 @@ OWN = [
      'leader', 0, 0, 'leader,replica,local,any'),
     ('cluster_key', 'string', 'user', '', CLUSTER,
      'Names a distributed table and a key as TABLE:VALUE; the group that owns the key serves a new connection.', '', 0, 0, None),
+    ('cluster_ship_calls', 'bool', 'user', '', CLUSTER,
+     'Runs a routine in the group that has its rows, if one of its arguments turns out to be their key.', 'on', 0, 0, None),
     ('cluster_single_group', 'bool', 'user', '', CLUSTER,
      'Takes the snapshot of a transaction above READ COMMITTED in one group only, and refuses the others.', 'off', 0, 0, None),
     ('cluster_max_staleness', 'integer', 'user', 'ms', CLUSTER,

@@ -5,8 +5,10 @@
 
 #include "distributed/activity.h"
 #include "distributed/backup/backup.h"
+#include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
+#include "distributed/home/home.h"
 #include "distributed/link/hooks.h"
 #include "distributed/link/shard_locks.h"
 #include "distributed/roster/cluster_sql.h"
@@ -35,6 +37,7 @@ const Distribution DISTRIBUTION = {
     .rest = remote_rest,
     .close_runs = participant_close_runs,
     .note_undo = participant_note_undo,
+    .need_client = call_need_client,
     .place_temporaries = participant_place_temporaries,
     .writes_send = shard_writes_send,
     .writes_settle = shard_writes_settle,
@@ -49,7 +52,12 @@ const Distribution DISTRIBUTION = {
     .admit_client = shard_admit_client,
     .end_by_hand = shard_end_by_hand,
     .signal_elsewhere = activity_signal,
+    .invoke = call_invoke,
     .sys_groups = &shard_sys_groups,
+    .admit_notify = home_admit,
+    .subscribe = home_subscribe,
+    .unsubscribe = home_unsubscribe,
+    .next_notification = home_next_notification,
     .define = define,
     .lock_table = definition_lock_table,
     .write_hooks = &shard_write_hooks,

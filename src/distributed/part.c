@@ -6,6 +6,7 @@
 #include "distributed/backup/backup.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
+#include "distributed/home/home.h"
 #include "distributed/link/hooks.h"
 #include "distributed/move/partitioner.h"
 #include "distributed/move/rows.h"
@@ -15,6 +16,7 @@
 static Status prepare(Engine *e, const EngineOptions *o, Error *err)
 {
     TRY(links_prepare(e, o, err));
+    TRY(home_open(e, err));
     TRY(sequence_ranges_open(e, err));
     return partitioner_new(e, err);
 }
@@ -44,12 +46,19 @@ static Status serve(Ctx *cx, Engine *e)
     return lead(cx, e);
 }
 
+static void interrupt(Engine *e)
+{
+    home_stop(e);
+    decisions_stop(e);
+}
+
 static void close_all(Engine *e, bool checkpoint)
 {
     local_groups_close(e, checkpoint);
     decisions_free(e);
     sequence_ranges_close(e);
     partitioner_free(e);
+    home_close(e);
     links_done(e);
 }
 
@@ -63,6 +72,7 @@ static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 static void session_ends(Session *s)
 {
     if (s->own->coordinator != NULL) {
+        home_session_ends(s);
         remote_done(s);
     }
     move_session_ends(s);
@@ -76,7 +86,7 @@ const EnginePart DISTRIBUTED_PART = {
     .steps[STEP_SERVE] = serve,
     .steps[STEP_PROMOTE] = promote,
     .steps[STEP_LEAD] = lead,
-    .interrupt = decisions_stop,
+    .interrupt = interrupt,
     .stop = partitioner_stop,
     .close = close_all,
     .write_metrics = write_metrics,

@@ -35,6 +35,8 @@ typedef enum CallKind {
     CALL_BACKUP = 13,
     CALL_STATISTICS = 14, /* samples, sizes and counts of a table */
     CALL_ACTIVITY = 15,   /* sessions, locks and signals; from format 4 on */
+    CALL_HOME = 16,       /* advisory locks and notifications; likewise */
+    CALL_ROUTINE = 17,    /* a whole call of a procedure or function; likewise */
     CALL_KINDS
 } CallKind;
 

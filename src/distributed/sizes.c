@@ -13,6 +13,7 @@
 #include "plan/shard/split.h"
 #include "session/core.h"
 #include "distributed/activity.h"
+#include "distributed/home/home.h"
 #include "distributed/backup/backup.h"
 #include "distributed/sequences.h"
 
@@ -135,6 +136,7 @@ const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
                                     .sequence_set = shard_sequence_set,
                                     .sequence_state = shard_sequence_state,
                                     .is_participant = is_participant,
+                                    .advisory = home_advisory,
                                     .relation_sizes = relation_sizes,
                                     .database_sizes = database_sizes,
                                     .flush_archives = group_archives_flush,

@@ -65,6 +65,7 @@ plan_sources = files(
   'shard/fragment.c',
   'shard/part.c',
   'shard/remote_plan.c',
+  'shard/session_functions.c',
   'shard/split.c',
   'shard/spread.c',
   'shard/strays.c',

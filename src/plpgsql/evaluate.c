@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "plpgsql/run.h"
 #include "session/access/firewall.h"
+#include "session/cluster/client_only.h"
 #include "session/trigger/trigger_call.h"
 
 /* ---- binding ---- */
@@ -80,6 +81,7 @@ static Status bind(PlSite *site, AstNode *node, const BindDestination *to)
     pl_site_unbind(site);
     s->cx.arena = &site->arena;
     Status st = node != NULL ? bind_simple_expr(&s->cx, &env, node, to, &e) : ST_OK;
+    e = st == ST_OK && e != NULL && node->tag != AST_COLUMN_REF && participant_checks_expr(s, e) ? NULL : e;
     if (st == ST_OK && e != NULL) {
         st = compile(site, env.registry, e);
     }

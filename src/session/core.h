@@ -141,8 +141,10 @@ struct Plan {
     uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
+    Plan *uncut; /* plan_uncut; NULL = none so far */
     struct PlanDescendants *descendants; /* statement/plan_tables.c */
     bool knows_descendants;
+    bool lacks_uncut; /* plan_uncut has found that there can be none */
     uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */
     Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->rested */
     size_t resting_bytes;
@@ -768,6 +770,7 @@ typedef struct SessionPrivate {
     TempTables temp;
     struct Coordinator *coordinator; /* shard/remote.h; NULL until it first uses another group */
     struct Participant *participant; /* NULL unless it serves the session of another group */
+    uint64_t n_confirmed; /* of Block.n_ended: transactions whose answers need no round of this group */
     struct ShardWrites *shard_writes; /* shard/write/write.h */
     SessionNotify *notify; /* NULL until it first listens or notifies */
 

@@ -6,7 +6,6 @@
  */
 #include <stdio.h>
 
-#include "catalog/shard/whole.h"
 #include "session/notify_queue.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
@@ -65,6 +64,12 @@ static Status attach(Session *s)
     return ST_OK;
 }
 
+/* Home has the queue. A participant hands its notifications to its coordinator. */
+static bool goes_through_home(const Session *s)
+{
+    return session_group(s) != GROUP_HOME && !session_is_participant(s);
+}
+
 /* ---- the session's channels ---- */
 
 static Listening *listening_find(const SessionNotify *n, const char *channel)
@@ -92,17 +97,33 @@ static Status listening_begin(Session *s, const ListenAction *a)
     l->prev = n->last;
     *(n->last != NULL ? &n->last->next : &n->first) = l;
     n->last = l;
-    return ST_OK;
+    return goes_through_home(s) ? distribution(s)->subscribe(s, l->channel) : ST_OK;
 }
 
 static void listening_end(Session *s, Listening *l)
 {
     SessionNotify *n = s->own->notify;
+    if (goes_through_home(s)) {
+        distribution(s)->unsubscribe(s, l->channel);
+    }
     notify_unsubscribe(&l->subscription);
     names_remove(&n->channels, &l->named);
     *(l->prev != NULL ? &l->prev->next : &n->first) = l->next;
     *(l->next != NULL ? &l->next->prev : &n->last) = l->prev;
     mem_free(&s->budget, l, sizeof *l);
+}
+
+Status notify_set_listening(Session *s, Str channel, bool listens)
+{
+    ListenAction a = {.kind = LISTEN_ONE};
+    ASSERT(session_is_participant(s) && channel.len < sizeof a.channel);
+    TRY(attach(s));
+    memcpy(a.channel, channel.p, channel.len);
+    Listening *l = listening_find(s->own->notify, a.channel);
+    if (l != NULL && !listens) {
+        listening_end(s, l);
+    }
+    return l == NULL && listens ? listening_begin(s, &a) : ST_OK;
 }
 
 Status notify_each_channel(Session *s, Status (*fn)(void *arg, Str channel), void *arg)
@@ -128,13 +149,14 @@ Status notify_listen(Session *s, Str channel)
 {
     TRY(replica_refuse(s, "LISTEN"));
     TRY(participant_refuse(s, "execute LISTEN"));
-    TRY(whole_require_home(&s->cx, &s->view, "LISTEN"));
+    TRY(goes_through_home(s) ? distribution(s)->admit_notify(s, "LISTEN") : ST_OK);
     return add_action(s, LISTEN_ONE, channel);
 }
 
 Status notify_unlisten(Session *s, Str channel)
 {
     const SessionNotify *n = s->own->notify;
+    TRY(participant_refuse(s, "execute UNLISTEN"));
     if (n == NULL || (n->first == NULL && n->actions.n == 0)) {
         return ST_OK;
     }
@@ -154,8 +176,7 @@ Status notify_send(Session *s, Str channel, Str payload)
     }
     TRY(replica_refuse(s, "NOTIFY"));
     TRY(sysinfo_refuse_in_live_query(&s->sys, &s->error, "NOTIFY"));
-    /* All listeners are in home. A participant hands its notifications to its coordinator. */
-    TRY(session_is_participant(s) ? ST_OK : whole_require_home(&s->cx, &s->view, "NOTIFY"));
+    TRY(goes_through_home(s) ? distribution(s)->admit_notify(s, "NOTIFY") : ST_OK);
     TRY(attach(s));
     SessionNotify *n = s->own->notify;
     /* Notifications are the engine's memory, which may use the reserve (base/mem.h); a few are always allowed. */
@@ -207,7 +228,7 @@ Status notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str pay
         const size_t channel_len = (uint8_t)text[0];
         TRY(fn(arg, (Str){text + 1, channel_len}, str_from(text + 1 + channel_len)));
     }
-    notify_back_to(s, (NotifyMark){0});
+    notify_back_to(s, (NotifyMark){.n_actions = notify_mark(s).n_actions});
     return ST_OK;
 }
 
@@ -327,11 +348,27 @@ void notify_done(Session *s)
 
 /* ---- receiving ---- */
 
+static bool next_from_home(Session *s, SessionNotification *out)
+{
+    while (distribution(s)->next_notification(s, out)) {
+        if (listening_find(s->own->notify, out->channel) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool session_next_notification(Session *s, SessionNotification *out)
 {
     SessionPrivate *own = s->own;
     Lsn gate;
-    if (LIKELY(own->notify == NULL) || own->block.begun || !notify_take(&own->notify->listener, out, &gate)) {
+    if (LIKELY(own->notify == NULL) || own->block.begun) {
+        return false;
+    }
+    if (goes_through_home(s)) {
+        return next_from_home(s, out);
+    }
+    if (!notify_take(&own->notify->listener, out, &gate)) {
         return false;
     }
     own->gate = lsn_max(own->gate, gate); /* A2 */

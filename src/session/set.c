@@ -12,6 +12,7 @@
 #include "session/access/setting_rights.h"
 #include "session/access/authors.h"
 #include "session/core.h"
+#include "sysinfo/groups.h"
 #include "settings/value.h"
 #include "types/search/config.h"
 
@@ -428,7 +429,7 @@ static Status discard_all(Session *s)
     TRY(session_prevent_block(s, "DISCARD ALL"));
     portals_close_all(s, s->own->running);
     TRY(block_need(s));
-    lock_release_session_all(txn_lock_owner(s->txn));
+    TRY(sysinfo_advisory(&s->cx, &s->sys, &(AdvisoryRequest){.action = ADVISORY_UNLOCK_ALL}, &(bool){false}));
     TRY(session_set(s, STR_LIT("session_authorization"), (Str){0}, false));
     block_note_settings(s);
     TRY(setting_reset_all(s->settings, &s->error));

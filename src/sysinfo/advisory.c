@@ -4,7 +4,6 @@
  */
 #include <stdio.h>
 
-#include "catalog/shard/whole.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -16,21 +15,38 @@ static LockTag tag_of(const SysRow *r)
     return lock_tag_advisory_pair(r->view->database, (uint32_t)sys_i32(r, 0), (uint32_t)sys_i32(r, 1));
 }
 
+Status sysinfo_advisory_here(Ctx *cx, LockOwner *owner, const AdvisoryRequest *q, bool *out_is_done)
+{
+    const LockWait wait = q->action == ADVISORY_TRY ? LOCK_TRY : LOCK_WAIT;
+    Status st = ST_OK;
+    if (q->action == ADVISORY_UNLOCK_ALL) {
+        lock_release_session_all(owner);
+    } else if (q->action == ADVISORY_UNLOCK) {
+        st = lock_release_session(owner, &q->tag, q->mode) ? ST_OK : ST_WOULD_BLOCK;
+    } else {
+        st = q->scope == LOCK_SCOPE_SESSION ? lock_acquire_session(cx, owner, &q->tag, q->mode, wait, -1)
+                                            : lock_acquire(cx, owner, &q->tag, q->mode, wait, -1);
+    }
+    *out_is_done = st == ST_OK;
+    return st == ST_WOULD_BLOCK ? ST_OK : st;
+}
+
+Status sysinfo_advisory(Ctx *cx, SysSession *session, const AdvisoryRequest *q, bool *out_is_done)
+{
+    return session->groups != NULL ? session->groups->advisory(session->arg, cx, q, out_is_done)
+                                   : sysinfo_advisory_here(cx, txn_lock_owner(session->view->txn), q, out_is_done);
+}
+
 static Status acquire(SysRow *r, LockScope scope, LockMode mode, LockWait wait)
 {
-    LockOwner *owner = txn_lock_owner(r->view->txn);
-    LockTag tag = tag_of(r);
+    const AdvisoryRequest request = {wait == LOCK_TRY ? ADVISORY_TRY : ADVISORY_LOCK, scope, mode, tag_of(r)};
+    bool is_granted = false;
     if (sys_follows(r)) { /* it would exclude nobody on the other nodes */
         return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot acquire advisory locks during recovery");
     }
     TRY(scope == LOCK_SCOPE_SESSION ? sysinfo_refuse_in_live_query(r->session, r->cx->err, "pg_advisory_lock()") : ST_OK);
-    TRY(whole_require_home(r->cx, r->view, "an advisory lock"));
-    if (r->session->groups != NULL && r->session->groups->is_participant(r->session->arg)) { /* its client cannot release it */
-        return placement_refuse(r->cx, "Connect with cluster_route = leader.",
-                                "an advisory lock is not supported for a session of another group");
-    }
-    return scope == LOCK_SCOPE_SESSION ? lock_acquire_session(r->cx, owner, &tag, mode, wait, -1)
-                                       : lock_acquire(r->cx, owner, &tag, mode, wait, -1);
+    TRY(sysinfo_advisory(r->cx, r->session, &request, &is_granted));
+    return is_granted ? ST_OK : ST_WOULD_BLOCK;
 }
 
 static Status try_acquire(SysRow *r, LockScope scope, LockMode mode)
@@ -42,8 +58,10 @@ static Status try_acquire(SysRow *r, LockScope scope, LockMode mode)
 
 static Status release(SysRow *r, LockMode mode)
 {
-    LockTag tag = tag_of(r);
-    r->value.b = lock_release_session(txn_lock_owner(r->view->txn), &tag, mode);
+    const AdvisoryRequest request = {ADVISORY_UNLOCK, LOCK_SCOPE_SESSION, mode, tag_of(r)};
+    bool was_held = false;
+    TRY(sysinfo_advisory(r->cx, r->session, &request, &was_held));
+    r->value.b = was_held;
     if (!r->value.b) {
         char message[64];
         (void)snprintf(message, sizeof message, "you don't own a lock of type %s", lock_mode_name(mode));
@@ -104,8 +122,7 @@ SYS_FN(unlock_shared)
 
 SYS_FN(unlock_all)
 {
-    lock_release_session_all(txn_lock_owner(r->view->txn));
-    return ST_OK;
+    return sysinfo_advisory(r->cx, r->session, &(AdvisoryRequest){.action = ADVISORY_UNLOCK_ALL}, &(bool){false});
 }
 
 static const KernelDef kernels[] = {

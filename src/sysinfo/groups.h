@@ -15,6 +15,21 @@ typedef struct SysSizes {
     int64_t indexes;
 } SysSizes;
 
+/* The numbers are sent. */
+typedef enum AdvisoryAction { ADVISORY_LOCK = 1, ADVISORY_TRY, ADVISORY_UNLOCK, ADVISORY_UNLOCK_ALL } AdvisoryAction;
+
+typedef struct AdvisoryRequest {
+    AdvisoryAction action;
+    LockScope scope;
+    LockMode mode;
+    LockTag tag;
+} AdvisoryRequest;
+
+/* Does it for the owner. *out_is_done false: the lock was not free, or not held. */
+STATUS sysinfo_advisory_here(Ctx *cx, LockOwner *owner, const AdvisoryRequest *request, bool *out_is_done);
+/* The same for a session in a transaction, in whichever group has the advisory locks. */
+STATUS sysinfo_advisory(Ctx *cx, SysSession *session, const AdvisoryRequest *request, bool *out_is_done);
+
 /* SysSession.groups; `arg` is the SysSession's. The sequences are permanent, and the caller has locked them. */
 typedef struct SysGroups {
     /* As catalog_sequence_next, catalog_sequence_set and catalog_sequence_state, of the sequence in home. */
@@ -22,6 +37,7 @@ typedef struct SysGroups {
     Status (*sequence_set)(void *arg, Ctx *cx, const CatRelation *rel, int64_t value, bool called);
     Status (*sequence_state)(void *arg, Ctx *cx, const CatRelation *rel, int64_t *out_last, bool *out_called);
     bool (*is_participant)(void *arg);
+    Status (*advisory)(void *arg, Ctx *cx, const AdvisoryRequest *request, bool *out_is_done); /* in home */
     /* Turns the sizes in the own group into those in the cluster. `relation` is `table` or one of its indexes. */
     Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SysSizes *io_sizes);
     Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);

@@ -165,6 +165,7 @@ void sysinfo_seed(SysRandom *random, double seed)
     uint64_t mixed = (uint64_t)(int64_t)((double)((UINT64_C(1) << 52) - 1) * seed);
     random->state[0] = split_mix(&mixed);
     random->state[1] = split_mix(&mixed);
+    random->has_given_seed = true;
 }
 
 SYS_FN(setseed)

@@ -101,6 +101,7 @@ typedef struct SysSequences {
 typedef struct SysRandom {
     uint64_t state[2];
     int64_t uuid_ticks; /* of the last uuidv7(), in 4096ths of a millisecond; the next one has more */
+    bool has_given_seed; /* so the client may count on the very numbers */
 } SysRandom;
 void sysinfo_seed(SysRandom *random, double seed); /* -1 to 1 */
 

@@ -63,6 +63,8 @@ wire_scripts = [
   'test_purge',
   'test_shard_writes',
   'test_shard_callbacks',
+  'test_shard_sessions',
+  'test_shard_calls',
   'test_shard_key_updates',
   'test_replication_login',
   'test_resources',

@@ -172,8 +172,8 @@ def clients_coordinate_in_the_group_of_their_node():
         wait_until(lambda: node.rows("SELECT rustdb_node_id(), pg_is_in_recovery()", cluster_route="any") == here,
                    "a session in the node's group")
         with contextlib.closing(node.connect(cluster_route="any", timeout=PATIENCE_SECONDS)) as session:
-            for sql in ("CREATE TABLE u (k int)", "CREATE TEMP TABLE u (k int)", "LISTEN x", "NOTIFY x",
-                        "SELECT pg_advisory_lock(1)", "ALTER SYSTEM SET work_mem = '8MB'", "TABLE rustdb_nodes"):
+            for sql in ("CREATE TABLE u (k int)", "CREATE TEMP TABLE u (k int)",
+                        "ALTER SYSTEM SET work_mem = '8MB'", "TABLE rustdb_nodes"):
                 assert refusal(session, sql) == "0A000", sql
             for door in (node, c.leader()):
                 with concurrent.futures.ThreadPoolExecutor() as pool:

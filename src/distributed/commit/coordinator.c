@@ -12,6 +12,8 @@
 #include "base/guard.h"
 #include "base/planted.h"
 #include "distributed/commit/commit_int.h"
+#include "distributed/home/home.h"
+#include "distributed/link/confirm.h"
 
 /* Relaxed, both: only the session's thread reads it. */
 static uint32_t mask_interrupts(Session *s)
@@ -64,6 +66,7 @@ static Status take_published(void *arg, GroupId group, Str answer)
 static Status commit_alone(Session *s, const GroupList *group, Lsn *out_gate)
 {
     TRY(wal_wait(&s->cx, engine_store(s->engine), session_gate(s))); /* it may have stored what it has read here */
+    TRY(confirm_before_commit(s));
     TRY(ctx_interrupted(&s->cx));
     const uint32_t masked = mask_interrupts(s);
     const uint64_t least = txn_published(s->engine->txns).v;
@@ -191,7 +194,7 @@ static Status run_phases(Commit *c, Lsn *out_gate)
      * Catalogs and their caches ignore the marks of prepared transactions. So after DDL the coordinator waits for the
      * participants: the client's next session must find the definitions in every group.
      */
-    tell(c, c->row.shared.v, c->defines);
+    tell(c, c->row.shared.v, c->defines || home_is_awaited(s));
     return ST_OK;
 }
 

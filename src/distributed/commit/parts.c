@@ -3,6 +3,7 @@
  */
 #include "base/planted.h"
 #include "distributed/commit/commit_int.h"
+#include "distributed/home/home.h"
 #include "session/two_phase.h"
 
 static void raise_gate(Session *s, Lsn gate)
@@ -33,6 +34,12 @@ static Status read_key(Ctx *cx, Str request, size_t at, DecisionKey *out_key)
     return out_key->coordinator != 0 && out_key->coordinator == word_at(request, at) ? ST_OK : words_invalid(cx);
 }
 
+/* The term is random, so the parts of different coordinators do not meet. */
+static uint64_t part_number(DecisionKey key)
+{
+    return (key.term + key.number) & INT64_MAX;
+}
+
 Status commit_serve_prepare(Session *s, Str request, StrBuf *answer)
 {
     Decisions *d = NULL;
@@ -47,7 +54,11 @@ Status commit_serve_prepare(Session *s, Str request, StrBuf *answer)
     key_to_gid(key, gid);
     const TxnMarking marking = {.least = {word_at(request, 3)},
                                 .defines = s->own->block.defined || s->view.changed.count > 0};
+    TRY(home_notifications_prepare(s, part_number(key)));
     const Status st = two_phase_prepare_marked(s, str_from(gid), &marking, &mark);
+    if (st != ST_OK) {
+        home_part_ended(s->engine, part_number(key));
+    }
     block_abort(s, NULL); /* to its session a prepared transaction is like one that was rolled back */
     TRY(st);
     worker_wake(d, &d->resolver);
@@ -94,7 +105,11 @@ Status part_finish(Ctx *cx, Engine *e, Session *s, DecisionKey key, uint64_t out
     TRY(st);
     /* Relaxed, both: only this thread reads it. */
     const uint32_t masked = atomic_exchange_explicit(&cx->intr_masked, UINT32_MAX, memory_order_relaxed);
+    home_part_ends(e, part_number(key), t);
     st = outcome == DECISION_ABORTED ? txn_abort(cx, t) : commit_claimed(cx, e, s, t, (Ts){outcome});
+    if (st == ST_OK) {
+        home_part_ended(e, part_number(key));
+    }
     atomic_store_explicit(&cx->intr_masked, masked, memory_order_relaxed);
     if (e->links->here == GROUP_HOME) { /* the readers on its followers wait for this record */
         wal_request(engine_store(e), wal_end(engine_store(e)));
@@ -118,7 +133,9 @@ static Status commit_alone(Session *s, const Decisions *d, Str request, StrBuf *
     TRY(words_expect(&s->cx, request, 2, 0));
     TRY(need_transaction(s));
     TRY(txn_raise_published(&s->cx, s->engine->txns, (Ts){word_at(request, 1)}));
+    home_notifications_commit(s);
     TRY(block_commit(s, NULL));
+    home_notifications_end(s);
     TRY(fault_at(&s->cx, d, "committed"));
     return words_append(&s->cx, answer, WORDS(txn_published(s->engine->txns).v));
 }

@@ -28,6 +28,7 @@ enum {
     CALLBACK_LOWERED = 1u << 2,
     CALLBACK_ROWS = 1u << 3,     /* relocated rows follow in place of a statement */
     CALLBACK_FRAGMENT = 1u << 4, /* they are of the coordinator's own statement */
+    CALLBACK_COPIES = 1u << 5,   /* the rows are changes of reference tables, for shard_writes_pass_on */
 };
 
 /* ---- the participant (callback_send.c) ---- */
@@ -40,6 +41,8 @@ STATUS callback_run(Session *s, Portal *portal);
 bool callback_is_allowed(const Session *s);
 /* Lets the coordinator store rows that an UPDATE has taken out of their shards (write/relocate.h). */
 STATUS callback_relocate(Session *s, Str rows);
+/* In home: lets the coordinator send changed rows of reference tables to the other members. */
+STATUS callback_copy(Session *s, Str changes);
 /* At the end of a request: tells the coordinator of a rollback that no callback has told of. */
 STATUS callback_finish(Session *s);
 
@@ -49,6 +52,10 @@ STATUS callback_finish(Session *s);
 STATUS callbacks_serve(Request *r);
 
 /* ---- both ---- */
+
+/* What currval and lastval know, from a participant to its coordinator. */
+void callback_put_sequences(const Session *s, StrBuf *out);
+STATUS callback_take_sequences(Session *s, WireReader *r);
 
 /* What a frame with another role or search path does not restore by itself. */
 typedef struct NamesBefore {

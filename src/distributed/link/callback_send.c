@@ -3,6 +3,7 @@
  */
 #include "base/planted.h"
 #include "bind/ship/ship.h"
+#include "distributed/call/call.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
 #include "settings/undo.h"
@@ -66,6 +67,7 @@ bool callback_is_due(const Session *s, const Portal *portal, const RemoteReach *
 
 void participant_note_undo(Session *s, uint32_t savepoint)
 {
+    call_note_undo(s);
     Calling *c = &s->own->participant->calling;
     c->undone = c->undone == 0 || savepoint < c->undone ? savepoint : c->undone;
 }
@@ -82,7 +84,7 @@ static void put_savepoints(const Session *s, const Calling *c, StrBuf *out)
 }
 
 /* A participant knows only the numbers that it has taken during this statement (sysinfo/sequences.c). */
-static void put_sequences(const Session *s, StrBuf *out)
+void callback_put_sequences(const Session *s, StrBuf *out)
 {
     const SysSequences *taken = &s->sys.sequences;
     const bool is_current = taken->statement_us == s->facts.statement_us;
@@ -107,7 +109,7 @@ static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
     wire_put_u32(out, f->read_only ? f->outer_view.view.command : 0);
     wire_put_u32(out, (uint32_t)s->sys.trigger_depth);
     wire_put_u32(out, f->rows_wanted == 0 || f->rows_wanted > UINT32_MAX ? UINT32_MAX : (uint32_t)f->rows_wanted);
-    put_sequences(s, out);
+    callback_put_sequences(s, out);
     session_state_put_lent_settings(s, 0, out);
     const size_t begin = wire_field_begin(out);
     TRY(ship_put_statement(&s->cx, l, out));
@@ -119,7 +121,7 @@ static Status put_statement(Session *s, const Portal *portal, StrBuf *out)
 typedef struct Callback {
     Portal *portal;
     Str rows;
-    bool is_of_fragment;
+    unsigned row_flags;
 } Callback;
 
 static Status put_callback(Session *s, const Callback *c, StrBuf *out)
@@ -132,7 +134,7 @@ static Status put_callback(Session *s, const Callback *c, StrBuf *out)
     put_savepoints(s, &s->own->participant->calling, out);
     TRY(c->portal != NULL ? put_statement(s, c->portal, out) : ST_OK);
     if (c->rows.len > 0) {
-        wire_put_u8(out, CALLBACK_ROWS | (c->is_of_fragment ? CALLBACK_FRAGMENT : 0u));
+        wire_put_u8(out, CALLBACK_ROWS | c->row_flags);
         strbuf_append(out, c->rows.p, c->rows.len);
     }
     return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
@@ -172,6 +174,7 @@ static Status take_reply(Session *s, Portal *portal, WireReader *r)
             return wire_take_error(r, &s->error);
         }
         if (item == ITEM_DRAWN || item == ITEM_SETTINGS) {
+            TRY(item == ITEM_SETTINGS ? call_need_client(s) : ST_OK);
             TRY(item == ITEM_DRAWN ? take_drawn(s, r) : session_state_borrow_settings(s, r));
             continue;
         }
@@ -207,6 +210,7 @@ static Status call_back(Session *s, Callback c)
     const NamesBefore before = names_before(s);
     Frame *frame = NULL;
     StrBuf message;
+    TRY(call_note_callback(s, c.portal));
     strbuf_init(&message, &s->budget);
     Status st = put_callback(s, &c, &message);
     st = st == ST_OK ? frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE}, &frame) : st;
@@ -226,11 +230,21 @@ bool callback_is_allowed(const Session *s)
     return s->own->participant->calling.is_allowed;
 }
 
-Status callback_relocate(Session *s, Str rows)
+static Status send_rows(Session *s, Str rows, unsigned flags)
 {
     ASSERT(callback_is_allowed(s) && rows.len > 0);
     const bool is_of_fragment = s->own->frame == s->own->participant->calling.changing;
-    return call_back(s, (Callback){.rows = rows, .is_of_fragment = is_of_fragment});
+    return call_back(s, (Callback){.rows = rows, .row_flags = flags | (is_of_fragment ? CALLBACK_FRAGMENT : 0u)});
+}
+
+Status callback_relocate(Session *s, Str rows)
+{
+    return send_rows(s, rows, 0);
+}
+
+Status callback_copy(Session *s, Str changes)
+{
+    return send_rows(s, changes, CALLBACK_COPIES);
 }
 
 Status callback_finish(Session *s)

@@ -11,6 +11,7 @@
 #include "bind/ship/ship.h"
 #include "distributed/link/callback.h"
 #include "distributed/write/relocate.h"
+#include "distributed/write/write.h"
 #include "txn/distributed.h"
 
 typedef struct Serving {
@@ -78,7 +79,7 @@ static Status follow_mirrors(Serving *v, WireReader *r)
 
 /* ---- currval and lastval ---- */
 
-static Status take_sequences(Session *s, WireReader *r)
+Status callback_take_sequences(Session *s, WireReader *r)
 {
     SysSequences *taken = &s->sys.sequences;
     const Oid last = wire_take_u32(r);
@@ -230,7 +231,7 @@ static Status run_called(Serving *v, WireReader *r)
     c.command = wire_take_u32(r);
     c.trigger_depth = (int32_t)wire_take_u32(r);
     c.rows_wanted = wire_take_u32(r);
-    TRY(take_sequences(s, r));
+    TRY(callback_take_sequences(s, r));
     TRY(wire_check(&s->cx, r, c.role != 0 && c.command <= txn_last_command(s->txn) && c.trigger_depth >= 0));
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .role = c.role, .becomes_user = true}, &frame));
     frame->author = c.author;
@@ -246,22 +247,23 @@ static Status run_called(Serving *v, WireReader *r)
     return names_restore(s, &before, frame_pop(frame, st));
 }
 
-/* ---- relocated rows ---- */
+/* ---- relocated rows, and those of reference tables ---- */
 
-static Status store_rows(Session *s, Str rows, bool is_of_fragment)
+static Status store_rows(Session *s, Str rows, unsigned flags)
 {
     TRY(block_statement(s, NULL));
-    TRY(relocated_route(s, rows));
-    return is_of_fragment ? ST_OK : references_settle(s);
+    TRY((flags & CALLBACK_COPIES) != 0 ? shard_writes_pass_on(s, rows) : relocated_route(s, rows));
+    return (flags & CALLBACK_FRAGMENT) != 0 ? ST_OK : references_settle(s);
 }
 
 /* The checks of the coordinator's own statement wait for its end, when all groups have changed their rows. */
 static Status run_relocation(Serving *v, WireReader *r)
 {
-    const bool is_of_fragment = (wire_take_u8(r) & CALLBACK_FRAGMENT) != 0;
+    const unsigned flags = wire_take_u8(r);
+    const bool is_of_fragment = (flags & CALLBACK_FRAGMENT) != 0;
     Frame *frame = NULL;
     TRY(frame_push(v->session, &(FrameOptions){.snapshot = FRAME_VOLATILE, .leaves_events = is_of_fragment}, &frame));
-    TRY(frame_pop(frame, store_rows(v->session, wire_take_rest(r), is_of_fragment)));
+    TRY(frame_pop(frame, store_rows(v->session, wire_take_rest(r), flags)));
     wire_put_u8(&v->reply, ITEM_DONE);
     wire_put_u64(&v->reply, 0);
     return ST_OK;

@@ -3,8 +3,10 @@
  */
 #include "distributed/activity.h"
 #include "distributed/backup/backup.h"
+#include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
+#include "distributed/home/home.h"
 #include "distributed/link/participant_int.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
@@ -29,6 +31,8 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_BACKUP] = backup_serve,
     [CALL_STATISTICS] = sizes_serve,
     [CALL_ACTIVITY] = activity_serve,
+    [CALL_HOME] = home_serve,
+    [CALL_ROUTINE] = call_serve,
 };
 
 CallHandler *call_handler(unsigned kind)
@@ -39,5 +43,5 @@ CallHandler *call_handler(unsigned kind)
 bool call_needs_lead(unsigned kind)
 {
     return kind != CALL_RAISE && kind != CALL_COMMIT && kind != CALL_RESOLVE && kind != CALL_WAITS &&
-           kind != CALL_ACTIVITY;
+           kind != CALL_ACTIVITY && kind != CALL_HOME;
 }

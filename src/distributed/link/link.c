@@ -5,6 +5,7 @@
  * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/home/home.h"
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
 
@@ -87,11 +88,14 @@ void link_left(Link *link)
 /* The participant rolls back. */
 static void hang_up(Link *link)
 {
+    if (link->group == GROUP_HOME) {
+        home_link_ends(link->session);
+    }
     if (link->channel != NULL) {
         link->channel->ops->close(link->channel);
     }
     link->channel = NULL;
-    link->n_requests = link->settings_serial = link->temporaries_digest = link->shown = 0;
+    link->n_requests = link->settings_serial = link->temporaries_digest = link->shown = link->definitions = 0;
     link->slots = (FragmentSlots){0};
     strbuf_reset(&link->steps);
     strbuf_reset(&link->inbox);

@@ -59,6 +59,7 @@ struct Link {
     uint64_t id;         /* by which a cancel request finds the participant */
     uint64_t n_requests; /* 0: the participant has not been greeted */
     uint64_t settings_serial, temporaries_digest, shown;
+    uint64_t definitions; /* ITEM_DEFINITIONS when this engine last confirmed its lead for it; 0 = never */
     FragmentSlots slots;
     StrBuf steps; /* that go with the next message */
     StrBuf inbox;
@@ -86,6 +87,8 @@ struct Link {
 /* How the transaction's snapshot came about, above READ COMMITTED. */
 typedef enum Sharing { SHARING_NONE, SHARING_ALL, SHARING_IMPORTED, SHARING_SINGLE } Sharing;
 
+typedef enum Confirmed { CONFIRMED_NOTHING, CONFIRMED_STATEMENT, CONFIRMED_TRANSACTION } Confirmed;
+
 typedef struct RemoteView RemoteView;
 
 typedef struct ViewHold {
@@ -104,7 +107,9 @@ typedef struct Coordinator {
     FragmentPlans called_plans;
     const void *replans; /* this owner of a view plans again after ST_RETRY, as a portal does */
     uint64_t n_callbacks;
-    uint32_t last_id; /* of views and runs */
+    const struct ObservedCall *observed; /* call/call.h; NULL = none */
+    struct HomeClient *home;             /* home/home.h; NULL in home, and until it is needed */
+    uint32_t last_id;                    /* of views and runs */
 
     /* Of the transaction: */
     VEC(ViewHold) holds;
@@ -113,6 +118,7 @@ typedef struct Coordinator {
     Ts snapshot;     /* TS_NONE under SHARING_SINGLE */
     GroupList asked; /* the groups asked for `snapshot`; under SHARING_SINGLE the one group, once it is known */
     const Portal *last_of_batch; /* session_foresee_batch; only compared */
+    Confirmed confirmed;         /* confirm.h */
     bool has_exported;
     bool is_committed; /* by the only participant, together with its run */
 } Coordinator;
@@ -221,6 +227,12 @@ STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t reque
 void link_join(Link *link, bool uses);
 STATUS link_refuse_spoiled(const Link *link); /* K3: reports the failed request's error if it is unread, else 25P02 */
 
+/* Is the portal a client's, and all that its transaction does, so that a participant may commit for it? */
+bool link_is_whole_transaction(const Session *s, const Portal *portal);
+bool link_is_transaction_empty(const Session *s); /* has it nothing to commit so far, in any group? */
+/* Waits for a request that may commit, and serves its callbacks. 08007 if it is lost. */
+STATUS link_await_commit(Request *r);
+
 /* ---- views (views.c) and runs (runs.c) ---- */
 
 /* How one execution of a statement sees the other groups. */
@@ -235,6 +247,7 @@ struct RemoteView {
     bool is_open;       /* all members were asked, for the functions that the statement calls */
     bool has_one_run;   /* in each group */
     bool may_commit;    /* its only run may commit the transaction */
+    bool confirms;      /* its only run may confirm the answer to the client */
     ShardUse shards;    /* which the statement has locked here */
     uint32_t n_kept;
     struct ViewKept {

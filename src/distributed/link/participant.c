@@ -5,6 +5,7 @@
  * end the transaction. So an error in rows that were computed ahead, and are never read, has no effect.
  */
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/home/home.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
 #include "session/replica/replica.h"
@@ -34,6 +35,7 @@ static Status leave(Participant *p)
     if (s->own->block.begun || s->own->block.state != BLOCK_NONE) {
         block_abort(s, NULL);
     }
+    home_notifications_end(s);
     p->is_joined = p->has_been_called = false;
     spin_lock(&p->lock);
     p->exported = (Ts){0};
@@ -605,6 +607,7 @@ static Status open_session(Participant *p, Ctx *cx, Oid database)
                               .pid = engine_new_pid(p->engine),
                               .owner = p,
                               .interrupted = interrupted,
+                              .notified = home_listener_notified,
                               .internal = true};
     return session_open(cx, p->engine, &o, &p->session);
 }
@@ -698,7 +701,9 @@ static void close_session(Participant *p)
     u64map_done(&p->runs);
     u64map_done(&p->temporaries.hashes);
     strbuf_done(&p->items);
+    home_notifications_end(s);
     session_close(s);
+    home_listener_free(p->engine, p->listener);
 }
 
 /* ST_OK: the channel is spare. */

@@ -12,10 +12,11 @@
 /* What a request knows of its callbacks (callback.h). */
 typedef struct Calling {
     bool is_allowed;
-    bool has_told_savepoints; /* the coordinator has mirrors */
-    size_t first_savepoint;   /* those of the session from here on are the request's own */
-    uint32_t undone;          /* the lowest savepoint that it has rolled back to since the last callback; 0 = none */
-    const Frame *changing;    /* the frame in which the request changes rows; NULL = none */
+    bool has_told_savepoints;    /* the coordinator has mirrors */
+    size_t first_savepoint;      /* those of the session from here on are the request's own */
+    uint32_t undone;             /* the lowest savepoint that it has rolled back to since the last callback; 0 = none */
+    const Frame *changing;       /* the frame in which the request changes rows; NULL = none */
+    struct ShippedCall *shipped; /* call/call.h: the request is one; otherwise NULL */
 } Calling;
 
 typedef struct Participant {
@@ -44,9 +45,11 @@ typedef struct Participant {
     uint64_t settings_serial; /* after the last settings that it was sent */
     FarTemporaries temporaries;
     FragmentPlans plans;
-    bool takes_state; /* false for remote_ask */
+    bool takes_state;              /* false for remote_ask */
+    struct HomeListener *listener; /* home/home.h; NULL unless its coordinator has listened */
 
     /* Of the coordinator's transaction: */
+    struct HeldNotifications *notifications; /* home/home.h; NULL = none */
     bool is_joined;
     bool has_been_called; /* or has called back: only the coordinator can end it */
     uint64_t joined_at;   /* Block.n_ended */
@@ -130,7 +133,9 @@ enum { IDLE_CHANNELS_MAX = 2 * GROUPS_MAX };
 typedef struct Participants {
     Engine *engine;
     Counter *messages, *bytes;
-    _Atomic uint32_t n_barriers; /* moves that may have closed barriers of shards */
+    struct HomeService *home_service; /* home/home.h: in home, */
+    struct HomeClients *home_clients; /* and in the other groups */
+    _Atomic uint32_t n_barriers;      /* moves that may have closed barriers of shards */
 
     Mutex mutex;  /* RANK_SERVER: the next five */
     U64Map all;   /* the participants that have a session, by their addresses */

@@ -6,6 +6,7 @@
  */
 #include "base/planted.h"
 #include "bind/ship/ship.h"
+#include "distributed/link/confirm.h"
 #include "distributed/link/participant_int.h"
 #include "distributed/write/write.h"
 #include "txn/distributed.h"
@@ -443,7 +444,7 @@ static Status end_if_possible(Participant *p, unsigned start_flags)
     if (notify_is_pending(s) || p->has_been_called) { /* by a deferred trigger */
         return ST_OK;
     }
-    TRY(strbuf_reserve(&p->items, 2 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL)
+    TRY(strbuf_reserve(&p->items, 3 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL)
                                                               : ctx_nomem(&s->cx, p->items.len));
     if (commits) {
         p->flags |= ANSWER_COMMITTED;
@@ -477,6 +478,9 @@ static Status serve_piece(Participant *p, ParticipantRun *r, const Start *start,
     } else {
         drop_run(p, r);
         TRY(end_if_possible(p, start_flags));
+    }
+    if ((start_flags & START_CONFIRMS) != 0 && p->has_read_alone && !participant_is_joined(p)) { /* K2 */
+        confirm_put_definitions(p->session, &p->items);
     }
     wire_put_u8(&p->items, ITEM_DONE);
     wire_put_u64(&p->items, changed);

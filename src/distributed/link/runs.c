@@ -8,6 +8,7 @@
 #include "bind/ship/ship.h"
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/link/callback.h"
+#include "distributed/link/confirm.h"
 #include "distributed/write/write.h"
 #include "txn/distributed.h"
 #include "types/user_fn.h"
@@ -207,7 +208,7 @@ static unsigned serving(const RemoteRun *run)
     bool may_call = !run->far.is_harmless && (run->far.calls_users || !is_insert);
     for (uint32_t i = 0; is_insert && i < l->n_relations; i++) {
         const CatRelation *rel = l->relations[i];
-        may_call |= rel->fires.before_row != 0;
+        may_call |= rel->fires.before_row != 0 || (cat_is_reference(rel) && l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE);
         may_call |= !run->far.more_follow &&
                     (rel->fires.after_row != 0 || (rel->n_references > 0 && root->u.modify.conflict != NULL));
     }
@@ -222,13 +223,8 @@ static Status send_waiting_rows(Session *s)
 
 static bool commits(const RemoteRun *run)
 {
-    Session *s = run->view->session;
-    RemoteUse use;
-    if (!run->view->may_commit || run->far.more_follow || !run->fragment->statement->changes) {
-        return false;
-    }
-    remote_use(s, &use);
-    return use.all.n == 0 && txn_id(s->txn).v == 0 && !notify_is_pending(s);
+    return run->view->may_commit && !run->far.more_follow && run->fragment->statement->changes &&
+           link_is_transaction_empty(run->view->session);
 }
 
 static void put_start(const RemoteRun *run, uint32_t slot, unsigned flags, Ts snapshot, uint32_t wanted, StrBuf *out)
@@ -255,36 +251,6 @@ static void put_start(const RemoteRun *run, uint32_t slot, unsigned flags, Ts sn
     }
 }
 
-/* An interrupt is passed on, and the answer tells whether it came in time. */
-static Status await_commit(RemoteRun *run)
-{
-    Session *s = run->view->session;
-    Request *r = &run->far.request;
-    Status st = callbacks_serve(r);
-    st = st == ST_OK ? link_await(r) : st;
-    if (st != ST_OK && r->state == REQUEST_UNDERWAY) {
-        Quiet quiet;
-        quiet_begin(s, &quiet);
-        link_cancel(r->link);
-        (void)!link_await(r);
-        quiet_end(s, &quiet);
-    }
-    if (r->state == REQUEST_LOST) {
-        err_clear(&s->error);
-        st =
-            err_set(&s->error, ST_TRANSACTION_RESOLUTION_UNKNOWN,
-                    "the outcome of the statement is unknown, because the leader of group %u was lost", r->link->group);
-        err_hint(&s->error, "Find out whether it has committed before you repeat it.");
-    } else if ((r->flags & ANSWER_COMMITTED) != 0) {
-        err_clear(&s->error);
-        s->own->coordinator->is_committed = s->own->running->ends_text = true;
-        atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX,
-                              memory_order_relaxed); /* S7; relaxed: own thread reads it */
-        return ST_OK;
-    }
-    return st;
-}
-
 static bool reports_counts(const RemoteRun *run)
 {
     return run->fragment->statement->changes &&
@@ -307,7 +273,8 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     const bool is_keyed =
         run->view->shards.is_keyed && catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
     const unsigned flags = (is_keyed ? START_KEYED : 0u) | (far->more_follow ? START_MORE_FOLLOW : 0u) |
-                           (does_commit ? START_COMMITS : 0u) | (reports_counts(run) ? START_COUNTS : 0u) |
+                           (does_commit ? START_COMMITS : 0u) | (run->view->confirms ? START_CONFIRMS : 0u) |
+                           (reports_counts(run) ? START_COUNTS : 0u) |
                            (run->view->has_one_run && !far->more_follow ? START_ENDS_VIEW : 0u);
     bool is_new = false;
     const uint32_t slot = fragment_slot(&link->slots, run->fragment, &is_new);
@@ -326,7 +293,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     view_note_start(run->view, link);
     far->is_starting = true;
     run->phase = RUN_STARTED;
-    return does_commit ? await_commit(run) : serves != 0 ? callbacks_serve(&far->request) : ST_OK;
+    return does_commit ? link_await_commit(&far->request) : serves != 0 ? callbacks_serve(&far->request) : ST_OK;
 }
 
 static Status send_fetch(RemoteRun *run, uint32_t wanted)
@@ -428,6 +395,7 @@ static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
             TRY(txn_raise_published(cx, run->view->session->engine->txns, (Ts){wire_take_u64(&far->items)}));
             break;
         case ITEM_ERROR: return wire_take_error(&far->items, cx->err);
+        case ITEM_DEFINITIONS: TRY(confirm_take_definitions(far->request.link, &far->items)); break;
         case ITEM_COUNTS: take_counts(run->view->session, &far->items); break;
         case ITEM_DONE:
             run->changed = wire_take_u64(&far->items);

@@ -80,6 +80,12 @@ Status shards_lock_all(Session *s, const CatRelation *rel)
     return acquire(s, &rel->placement->colocation, &tag);
 }
 
+Status shards_lock_one(Session *s, const CatColocation *c, uint32_t number)
+{
+    const LockTag tag = shard_tag(s, number);
+    return acquire(s, c, &tag);
+}
+
 static Status lock_table_shards(Session *s, const CatRelation *rel, const ShardUse *use)
 {
     const CatColocation *c = &rel->placement->colocation;
@@ -87,8 +93,7 @@ static Status lock_table_shards(Session *s, const CatRelation *rel, const ShardU
         return shards_lock_all(s, rel);
     }
     for (uint32_t i = 0; i < use->n && !PLANTED("move_misses_writer"); i++) {
-        const LockTag tag = shard_tag(s, use->numbers[i]);
-        TRY(colocation_has_shard(c, use->numbers[i]) ? acquire(s, c, &tag) : ST_OK);
+        TRY(colocation_has_shard(c, use->numbers[i]) ? shards_lock_one(s, c, use->numbers[i]) : ST_OK);
     }
     return ST_OK;
 }

@@ -37,6 +37,7 @@ void shard_barriers_end(Engine *e);
 
 /* Locks all shards of a distributed table until the transaction ends. `rel` may be out of date afterwards. */
 STATUS shards_lock_all(Session *s, const CatRelation *rel);
+STATUS shards_lock_one(Session *s, const CatColocation *c, uint32_t number);
 /*
  * Locks the shards that the statement uses until the transaction ends. *out_is_current false: the map has changed since the
  * statement was bound, so it must be bound again; the session's kept plans notice that by themselves.

@@ -5,7 +5,9 @@
  * roll back to savepoint K, it returns to its oldest savepoint that it has made while K existed.
  */
 #include "catalog/upgrade/upgrade.h"
-#include "distributed/link/link_int.h"
+#include "distributed/home/home.h"
+#include "distributed/link/callback.h"
+#include "distributed/link/confirm.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
 
@@ -212,10 +214,56 @@ Status remote_before_commit(Session *s, bool *out_is_shared)
         const uint64_t n_callbacks = co->n_callbacks;
         TRY(settle_deferred(s, out_is_shared));
         if (co->n_callbacks == n_callbacks) {
-            return ST_OK;
+            return home_before_commit(s, out_is_shared);
         }
         TRY(references_settle_deferred(s));
     }
+}
+
+/* ---- committing together with a request ---- */
+
+bool link_is_whole_transaction(const Session *s, const Portal *portal)
+{
+    const SessionPrivate *own = s->own;
+    return portal == own->running && (portal->ends_text || portal == own->coordinator->last_of_batch) &&
+           portal->audit.due == 0 && own->block.state == BLOCK_NONE && own->block.statements == 1 &&
+           own->temp.ends.n == 0 && txn_isolation(s->txn) == TXN_READ_COMMITTED;
+}
+
+bool link_is_transaction_empty(const Session *s)
+{
+    RemoteUse use;
+    remote_use(s, &use);
+    return use.all.n == 0 && txn_id(s->txn).v == 0 && !notify_is_pending(s) && !home_has_session_locks(s);
+}
+
+/* An interrupt is passed on, and the answer tells whether it came in time. */
+Status link_await_commit(Request *r)
+{
+    Session *s = r->link->session;
+    Status st = callbacks_serve(r);
+    st = st == ST_OK ? link_await(r) : st;
+    if (st != ST_OK && r->state == REQUEST_UNDERWAY) {
+        Quiet quiet;
+        quiet_begin(s, &quiet);
+        link_cancel(r->link);
+        (void)!link_await(r);
+        quiet_end(s, &quiet);
+    }
+    if (r->state == REQUEST_LOST) {
+        err_clear(&s->error);
+        st =
+            err_set(&s->error, ST_TRANSACTION_RESOLUTION_UNKNOWN,
+                    "the outcome of the statement is unknown, because the leader of group %u was lost", r->link->group);
+        err_hint(&s->error, "Find out whether it has committed before you repeat it.");
+    } else if ((r->flags & ANSWER_COMMITTED) != 0) {
+        err_clear(&s->error);
+        s->own->coordinator->is_committed = s->own->running->ends_text = true;
+        atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX,
+                              memory_order_relaxed); /* S7; relaxed: own thread reads it */
+        return ST_OK;
+    }
+    return st;
 }
 
 /* ---- rolling back ---- */
@@ -301,6 +349,8 @@ void remote_transaction_ended(Session *s, bool committed)
     if (co->is_committed && !committed && s->error.status != ST_OK) {
         report_unknown_outcome(s);
     }
+    home_transaction_ended(s);
+    confirm_transaction_ended(s, committed);
     co->last_command = 0;
     co->sharing = SHARING_NONE;
     co->asked.n = 0;

@@ -8,7 +8,9 @@
 #include "base/planted.h"
 #include "plan/shard/split.h"
 #include "distributed/batch.h"
+#include "distributed/call/call.h"
 #include "distributed/link/callback.h"
+#include "distributed/link/confirm.h"
 #include "feed/capture.h"
 #include "txn/distributed.h"
 
@@ -346,12 +348,9 @@ void session_foresee_batch(Session *s, const Portal *last)
 /* Is the statement its whole transaction, and is its one remote run the only thing that can write or fail? */
 static bool may_commit_with_run(const Session *s, const Plan *p, const void *owner, const RemoteReach *reach)
 {
-    const SessionPrivate *own = s->own;
-    const Portal *portal = own->running;
-    if (portal != owner || !(portal->ends_text || portal == own->coordinator->last_of_batch) ||
-        portal->kind != PORTAL_PLANNED || portal->columns != NULL || portal->audit.due != 0 ||
-        own->block.state != BLOCK_NONE || own->block.statements != 1 || own->temp.ends.n > 0 || reach->writes.n != 1 ||
-        txn_isolation(s->txn) != TXN_READ_COMMITTED) {
+    const Portal *portal = s->own->running;
+    if (portal != owner || !link_is_whole_transaction(s, portal) || portal->kind != PORTAL_PLANNED ||
+        portal->columns != NULL || reach->writes.n != 1) {
         return false;
     }
     for (uint32_t i = 0; i < p->logical->n_relations; i++) {
@@ -413,12 +412,20 @@ static bool reads_remotely_later(const Session *s, const void *owner, const Remo
            reach->reads.v[0] != session_group(s);
 }
 
+/* 0: it uses several, or none. */
+static GroupId only_group(const RemoteReach *reach)
+{
+    const GroupId reader = reach->reads.n > 0 ? reach->reads.v[0] : 0;
+    const GroupId writer = reach->writes.n > 0 ? reach->writes.v[0] : reader;
+    return reach->reads.n <= 1 && reach->writes.n <= 1 && (reader == 0 || reader == writer) ? writer : 0;
+}
+
 /*
  * A participant and a follower learn only the shards: all else in `out_reach` is about talking to other groups. ST_END:
  * the participant's coordinator has run the statement.
  */
 static Status find_reach(Session *s, const Plan *p, const void *owner, const ExecEnv *env, bool reaches_others,
-                         RemoteReach *out_reach)
+                         RemoteReach *out_reach, GroupId *out_only)
 {
     const SplitStatement *split = p->physical->statement->split;
     const ExecRemote here = {.here = session_group(s)};
@@ -426,6 +433,8 @@ static Status find_reach(Session *s, const Plan *p, const void *owner, const Exe
     RemoteReach reach = {0};
     asking.remote = &here;
     TRY(reaches_others || (split != NULL && split->is_cut) ? exec_remote_reach(&asking, p->physical, &reach) : ST_OK);
+    *out_only = only_group(&reach);
+    TRY(call_note_statement(s, p, &reach));
     if (session_is_participant(s) && owner == s->own->live && owner != NULL &&
         callback_is_due(s, s->own->live, &reach)) {
         TRY(callback_run(s, s->own->live));
@@ -449,12 +458,26 @@ static Status lock_shards(Session *s, const Plan *p, const void *owner, const Sh
     return check_map(s, p->logical, shards);
 }
 
+/* All rows that have a bearing on the statement are in this group, so it needs no fragments. */
+static Status run_uncut(Session *s, const void *owner, ExecEnv *env)
+{
+    const Portal *portal = s->own->live;
+    bool has_uncut = false;
+    if (portal != NULL && portal == owner && portal->kind == PORTAL_PLANNED && !portal->statement->takes_rows &&
+        portal->plan == portal->statement->plan && !s->own->statement_log.explains) {
+        TRY(plan_uncut(s, portal->plan, &has_uncut));
+    }
+    env->remote = has_uncut ? &REMOTE_UNNEEDED : env->remote;
+    return ST_OK;
+}
+
 Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env)
 {
     GroupList others;
     RemoteReach reach;
     TRY(find_reachable(s, &others));
-    TRY(find_reach(s, p, owner, env, others.n > 0, &reach));
+    GroupId only = 0;
+    TRY(find_reach(s, p, owner, env, others.n > 0, &reach, &only));
     RemoteView *v = find_callers_view(s, &reach);
     reach.shards.is_keyed &= v == NULL; /* The view tells participants of no shards. */
     TRY(lock_shards(s, p, owner, &reach.shards));
@@ -467,6 +490,10 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     if ((split == NULL || !split->is_cut) && !needs_round) {
         return ST_OK;
     }
+    TRY(only == session_group(s) && reach.shards.is_keyed && !needs_round ? run_uncut(s, owner, env) : ST_OK);
+    if (env->remote == &REMOTE_UNNEEDED) {
+        return ST_OK;
+    }
     if (v != NULL) {
         TRY(hold_view(s, owner, v));
     } else {
@@ -474,6 +501,7 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
         TRY(needs_round ? share(s, v, &reach, &others) : ST_OK);
         v->shards = reach.shards;
         v->has_one_run = !reach.is_open && has_one_run(p->physical);
+        v->confirms = v->has_one_run && only != 0 && s->own->frame->depth == 0 && confirm_may_delegate(s, p);
         v->may_commit = v->has_one_run && may_commit_with_run(s, p, owner, &reach);
     }
     env->remote = &v->ops;

@@ -14,6 +14,10 @@ enum { LINK_FORMAT = 1 };
 enum { FORMAT_OF_SHARD_LOCKS = 4 };
 /* The one that has introduced callbacks, STEP_OPTIONS, START_COUNTS and SAVEPOINT_ONLY_RELEASES. */
 enum { FORMAT_OF_CALLBACKS = 4 };
+/* The one that has introduced CALL_HOME and CALLBACK_COPIES. */
+enum { FORMAT_OF_HOME_CALLS = 4 };
+/* The one that has introduced CALL_ROUTINE and START_CONFIRMS. */
+enum { FORMAT_OF_SHIPPED_CALLS = 4 };
 /* In the count of STEP_SAVEPOINT: it makes no new one. */
 enum { SAVEPOINT_ONLY_RELEASES = 1 << 30 };
 
@@ -64,10 +68,11 @@ typedef enum Item {
     ITEM_DONE = 5,
     ITEM_FAILED_ROW = 6,
     ITEM_ERROR = 7,
-    ITEM_PUBLISHED = 8, /* after a commit */
-    ITEM_COUNTS = 9,    /* of one table, after START_COUNTS */
-    ITEM_DRAWN = 10,    /* in the reply to a callback: the last number that it has taken from a sequence */
-    ITEM_SETTINGS = 11, /* likewise: those that its statement has changed */
+    ITEM_PUBLISHED = 8,    /* after a commit */
+    ITEM_COUNTS = 9,       /* of one table, after START_COUNTS */
+    ITEM_DRAWN = 10,       /* in the reply to a callback: the last number that it has taken from a sequence */
+    ITEM_SETTINGS = 11,    /* likewise: those that its statement has changed */
+    ITEM_DEFINITIONS = 12, /* after START_CONFIRMS */
 } Item;
 
 enum {
@@ -89,6 +94,7 @@ enum {
     START_COMMITS = 1u << 2,   /* it is all that the transaction does */
     START_KEYED = 1u << 3,     /* it uses only the shards that the step lists */
     START_COUNTS = 1u << 4,    /* the answer is to say how many rows it has changed in each table, and how */
+    START_CONFIRMS = 1u << 5,  /* the answer is to spare the coordinator its own round (confirm.h) */
 };
 
 enum { VIEW_OF_TRANSACTION = 0 };

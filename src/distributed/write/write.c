@@ -161,8 +161,25 @@ static Status leave_unsettled(Session *s, ShardWrites *w, GroupId group)
     return VEC_PUSH(&w->unsettled, own) ? ST_OK : ctx_nomem(&s->cx, sizeof own);
 }
 
+/* The message is the count of the members in a byte, their ids, and the request for them. */
+static Status send_rows_to_coordinator(Session *s, ShardWrites *w)
+{
+    StrBuf message;
+    strbuf_init(&message, &s->budget);
+    wire_put_u8(&message, w->members.n);
+    strbuf_append(&message, w->members.v, w->members.n * sizeof *w->members.v);
+    strbuf_append(&message, w->rows.p, w->rows.len);
+    strbuf_reset(&w->rows); /* first, because a callback pushes a frame, which sends what waits */
+    const Status st = message.failed ? ctx_nomem(&s->cx, message.len) : callback_copy(s, strbuf_str(&message));
+    strbuf_done(&message);
+    return st;
+}
+
 static Status send_rows(Session *s, ShardWrites *w)
 {
+    if (session_is_participant(s)) {
+        return send_rows_to_coordinator(s, w);
+    }
     const Status st = remote_call(s, &w->members, CALL_APPLY, CALL_WRITES, strbuf_str(&w->rows), NULL, NULL);
     strbuf_reset(&w->rows);
     return st;
@@ -221,6 +238,11 @@ Status shard_writes_settle(Session *s)
 
 /* ---- the executor's hooks ---- */
 
+static bool reaches_members(const Session *s)
+{
+    return !session_is_participant(s) || callback_is_allowed(s);
+}
+
 static Status opens(void *arg, const CatRelation *rel, GroupId *out_here)
 {
     Session *s = arg;
@@ -228,7 +250,7 @@ static Status opens(void *arg, const CatRelation *rel, GroupId *out_here)
     const bool builds_index = f->options.defines;
     const bool rewrites = builds_index || (f->defines && f->options.internal && !f->options.leaves_events);
     *out_here = rewrites ? 0 : session_group(s);
-    if (rewrites || !cat_is_reference(rel) || (*out_here == GROUP_HOME && !session_is_participant(s))) {
+    if (rewrites || !cat_is_reference(rel) || (*out_here == GROUP_HOME && reaches_members(s))) {
         return ST_OK;
     }
     const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot change reference table \"%s\" from group %u",
@@ -258,13 +280,14 @@ static Status copies(void *arg, bool may_act, StrBuf **out_rows)
     Session *s = arg;
     ShardWrites *w = NULL;
     TRY(need(s, &w));
+    TRY(reaches_members(s) ? ST_OK : participant_refuse(s, "change a reference table"));
     TRY(w->has_members ? ST_OK : lock_members(s, w));
     TRY(w->rows.len >= BATCH_BYTES ? send_rows(s, w) : ST_OK);
-    for (uint32_t i = 0; may_act && i < w->members.n; i++) {
+    for (uint32_t i = 0; may_act && !session_is_participant(s) && i < w->members.n; i++) {
         TRY(leave_unsettled(s, w, w->members.v[i]));
     }
     if (w->members.n > 0 && w->rows.len == 0) {
-        TRY(tell_modes(s, w, &w->members));
+        TRY(session_is_participant(s) ? ST_OK : tell_modes(s, w, &w->members));
         strbuf_putc(&w->rows, APPLY_ROWS);
     }
     *out_rows = w->members.n > 0 ? &w->rows : NULL;
@@ -332,6 +355,24 @@ static Status apply_copies(Session *s, Str changes)
     ExecEnv env = session_exec_env(s);
     env.references = &references;
     return copies_apply(&env, changes);
+}
+
+/* Home's participant holds the members' lock (W3), so its list counts. */
+Status shard_writes_pass_on(Session *s, Str changes)
+{
+    WireReader r = {.left = changes};
+    GroupList members = {0};
+    const unsigned n = wire_take_u8(&r);
+    for (unsigned i = 0; i < n && i < GROUPS_MAX; i++) {
+        group_list_add(&members, wire_take_u32(&r));
+    }
+    TRY(wire_check(&s->cx, &r, members.n == n && r.left.len > 1 && session_group(s) != GROUP_HOME));
+    group_list_remove(&members, session_group(s));
+    for (uint32_t i = 0; i < members.n; i++) {
+        TRY(changes_in(s, members.v[i], true));
+    }
+    TRY(remote_call(s, &members, CALL_APPLY, CALL_WRITES, r.left, NULL, NULL));
+    return apply_copies(s, (Str){r.left.p + 1, r.left.len - 1});
 }
 
 static Status settle_from(Session *s, Str list)

@@ -79,12 +79,18 @@ static bool may_fire_after(const LogicalStatement *l)
     return false;
 }
 
+static bool changes_copies(const LogicalStatement *l)
+{
+    return l->query->root->kind == LOGICAL_MODIFY && cat_is_reference(l->query->root->u.modify.relation);
+}
+
 STATUS shard_change_starts(Op *op, const PhysicalCall *call, GroupId group, bool is_alone, bool *out_waits)
 {
     const ExecEnv *env = op->exec->env;
     const Fragment *fragment = call->fragment;
     bool may_be_refused = false; /* at its end, so no group may commit by itself */
     TRY(seals_once(op, call, &may_be_refused));
+    is_alone &= !changes_copies(fragment->statement);
     *out_waits = fragment->statement->changes && (may_be_refused || has_other_changes(op->exec->plan) ||
                                                   (!is_alone && may_fire_after(fragment->statement)));
     if (!fragment->statement->changes || group == env->remote->here) {

@@ -57,7 +57,7 @@ static bool reads_system_column(const Logical *scan)
     return false;
 }
 
-/* The copies of a reference table have addresses and pasts of their own, and its rows are locked in home. */
+/* The copies of a reference table have addresses and pasts of their own, and its rows are locked and changed in home. */
 static Spread spread_of_reference(const Cutter *c, const Logical *scan, bool is_locked)
 {
     if (is_locked && c->options->here != GROUP_HOME) {
@@ -69,14 +69,12 @@ static Spread spread_of_reference(const Cutter *c, const Logical *scan, bool is_
 static Status cut_scan(Cutter *c, const Logical *l, Part *out)
 {
     const CatRelation *rel = l->u.scan.relation;
-    bool is_locked = false;
     *out = (Part){.spread = spread_of_table(c, rel)};
     for (uint32_t i = 0; i < c->anchors.n; i++) {
         out->anchors += c->anchors.v[i].scan == l;
-        is_locked |= c->anchors.v[i].scan == l && c->anchors.v[i].locks;
     }
     if (cat_is_reference(rel)) {
-        out->spread = spread_of_reference(c, l, is_locked);
+        out->spread = spread_of_reference(c, l, out->anchors > 0);
     }
     estimate_note_scan(c, l);
     for (uint32_t i = 0; out->spread.site == SITE_SHARDS && i < l->columns.n; i++) {

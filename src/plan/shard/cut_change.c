@@ -49,7 +49,7 @@ Status split_expr(Cutter *c, const Part *over, const Expr *e, const Expr **out_e
 
 bool split_is_placed_by(const Cutter *c, const Part *part, const CatRelation *rel, const Expr *key)
 {
-    const Spread table = spread_of_table(c, rel), *s = &part->spread;
+    const Spread table = spread_of_target(c, rel), *s = &part->spread;
     const Key *k = key != NULL && spread_same_shards(s, &table) ? spread_key(s, key) : NULL;
     return (k != NULL && k->is_exact) || (table.site == SITE_GROUP && s->site == SITE_GROUP && table.group == s->group);
 }
@@ -63,7 +63,7 @@ Status split_fits(Cutter *c, const Part *part, const Expr *e, bool *out_fits)
 
 Status split_fed_part(Cutter *c, const CatRelation *rel, const LogicalColumns *columns, uint32_t key, Part **out_part)
 {
-    Part part = {.spread = spread_of_table(c, rel)};
+    Part part = {.spread = spread_of_target(c, rel)};
     Sent *sent;
     TRY(sent_new(c, columns, NULL, key, &sent));
     part.tree = sent->scan;
@@ -191,7 +191,7 @@ static Status cut_merge_join(Cutter *c, const Logical *l, Part *out)
     Pair pair = {.kind = join->u.join.kind};
     Exprs on_target = {0};
     Part source, target;
-    if (l->u.modify.merge->has_source != NULL && site_is_remote(spread_of_table(c, l->u.modify.relation).site)) {
+    if (l->u.modify.merge->has_source != NULL && site_is_remote(spread_of_target(c, l->u.modify.relation).site)) {
         return placement_refuse(
             c->p.cx, "Use a separate UPDATE or DELETE with NOT EXISTS.",
             "WHEN NOT MATCHED BY SOURCE is not supported for \"%s\", whose rows are in other groups",
@@ -220,14 +220,14 @@ Status cut_change(Cutter *c, const Logical *l, Part *out)
 {
     const LogicalModify *m = &l->u.modify;
     const uint32_t n_anchors = c->anchors.n;
-    const bool is_remote = site_is_remote(spread_of_table(c, m->relation).site);
+    const bool is_remote = site_is_remote(spread_of_target(c, m->relation).site);
     if (m->kind == LOGICAL_INSERT && is_remote) {
         *out = (Part){.spread = {.site = SITE_COORDINATOR}};
         return split_insert(c, l, &out->tree);
     }
     if (logical_changes_by_address(m->kind, m->relation)) {
         int16_t attribute;
-        TRY(ADD(c, &c->anchors, ((Anchor){tree_scan_of(l->left, m->row, &attribute), false})));
+        TRY(ADD(c, &c->anchors, ((Anchor){tree_scan_of(l->left, m->row, &attribute)})));
     }
     TRY(m->kind == LOGICAL_MERGE ? cut_merge_join(c, l, out) : cut_settled(c, l->left, &no_conds, out));
     c->anchors.n = n_anchors;

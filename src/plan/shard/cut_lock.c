@@ -45,7 +45,7 @@ Status lock_anchor(Cutter *c, const Logical *lock, const Logical **out_lock)
         const Logical *scan = unlocked_scan(lock->left, lock->u.lock.rows[i], lock->u.lock.modes[i].strength,
                                             is_locked_elsewhere(c, rel));
         if (scan != NULL) {
-            TRY(ADD(c, &c->anchors, ((Anchor){scan, true})));
+            TRY(ADD(c, &c->anchors, ((Anchor){scan})));
             TRY(ADD(c, &modes, lock->u.lock.modes[i]));
             TRY(ADD(c, &rows, lock->u.lock.rows[i]));
             TRY(ADD(c, &relations, rel));

@@ -83,7 +83,6 @@ typedef struct Gathered {
 /* A table whose rows an operator above changes or locks. */
 typedef struct Anchor {
     const Logical *scan;
-    bool locks;
 } Anchor;
 
 typedef struct CteFacts {
@@ -224,6 +223,7 @@ const Logical *tree_scan_of(const Logical *l, ColumnId id, int16_t *out_attribut
 
 /* Where a table's rows are, for a reader. */
 Spread spread_of_table(const Cutter *c, const CatRelation *rel);
+Spread spread_of_target(const Cutter *c, const CatRelation *rel); /* where its rows are changed */
 /* The expression without the casts that leave a value's shard as it is. */
 const Expr *key_operand(const Expr *e);
 const Key *spread_key(const Spread *s, const Expr *e); /* NULL: the expression is no key column */

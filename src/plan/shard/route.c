@@ -185,7 +185,7 @@ Status split_insert(Cutter *c, const Logical *insert, Logical **out_tree)
 {
     Routing r = {.cutter = c, .b = split_builder(c), .insert = &insert->u.modify};
     bool stays = false;
-    ASSERT(insert->kind == LOGICAL_MODIFY && r.insert->kind == LOGICAL_INSERT && !cat_is_reference(r.insert->relation));
+    ASSERT(insert->kind == LOGICAL_MODIFY && r.insert->kind == LOGICAL_INSERT);
     TRY(split_part(c, insert->left, &r.source));
     TRY(stays_in_groups(&r, &stays));
     if (!stays) {

@@ -4,6 +4,7 @@
 #include "base/guard.h"
 #include "plan/sample.h"
 #include "plan/shard/cutter.h"
+#include "plan/shard/session_functions.h"
 #include "types/user_fn.h"
 
 /* ---- what the statement has ---- */
@@ -13,7 +14,8 @@ static Status survey_scan(Cutter *c, const Logical *l)
     const LogicalScan *scan = &l->u.scan;
     const Site site = spread_of_table(c, scan->relation).site;
     const bool is_elsewhere = c->options->rows == SPLIT_ALL && site_is_remote(site);
-    if (scan->cursor != NULL && (is_elsewhere || cat_is_distributed(scan->relation))) {
+    if (scan->cursor != NULL && (is_elsewhere || cat_is_distributed(scan->relation) ||
+                                 site_is_remote(spread_of_target(c, scan->relation).site))) {
         return placement_refuse(c->p.cx, "Fetch the primary key with the cursor, and name it in WHERE.",
                                 "WHERE CURRENT OF is not supported for %s \"%s\"", placement_kind_name(scan->relation),
                                 scan->relation->name);
@@ -41,7 +43,7 @@ static Status survey_node(TreeWalk *w, const Logical *l)
     const bool cuts = c->options->rows == SPLIT_ALL;
     c->survey.may_go_whole &= l->kind != LOGICAL_INPUT;
     if (l->kind == LOGICAL_MODIFY) {
-        c->survey.needs_groups |= cuts && site_is_remote(spread_of_table(c, l->u.modify.relation).site);
+        c->survey.needs_groups |= cuts && site_is_remote(spread_of_target(c, l->u.modify.relation).site);
     }
     for (uint32_t i = 0; l->kind == LOGICAL_LOCK && i < l->u.lock.n; i++) {
         c->survey.needs_groups |= cuts && cat_is_reference(l->u.lock.relations[i]) && c->options->here != GROUP_HOME;
@@ -72,6 +74,9 @@ static void survey_expr(TreeWalk *w, const Expr *e)
     const bool travels = expr_node_travels(c, e);
     c->survey.may_go_whole &= travels;
     if (!travels) {
+        c->split->has_local_functions = true;
+        c->split->calls_routines |= fn == NULL || (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn)));
+        c->split->needs_client |= function_needs_client(c->p.b.registry, fn);
         c->survey.draws |= fn != NULL && (strcmp(fn->name, "nextval") == 0 || strcmp(fn->name, "setval") == 0);
         c->split->is_open |= fn == NULL || reads_under_snapshot(fn);
     }
@@ -82,6 +87,7 @@ static Status survey(Cutter *c)
     const LogicalStatement *s = c->statement;
     for (uint32_t i = 0; i < s->n_relations; i++) {
         const CatPlacement *placement = s->relations[i]->placement;
+        c->split->needs_client |= s->relations[i]->oid < OID_FIRST_NORMAL || s->relations[i]->kind == 'S';
         c->split->rests_on_map |= cat_is_distributed(s->relations[i]) && placement->colocation.groups.n == 1;
         if (placement != NULL && placement->colocation.valid_from.v > c->split->valid_from.v) {
             c->split->valid_from = placement->colocation.valid_from;
@@ -156,6 +162,8 @@ static Status rewrite(Cutter *c, LogicalStatement *io)
     Planner *p = &c->p;
     const uint32_t n = io->next_column;
     TRY(survey(c));
+    /* A function could change a setting that a key depends on, and the ctids of a cut statement name their groups. */
+    c->split->may_run_uncut = !c->split->calls_routines && !c->split->needs_client && c->n_ctids == 0;
     if (!c->survey.needs_groups) {
         c->split->writes_here = !io->read_only;
         if (!c->survey.has_strays) {

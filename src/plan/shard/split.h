@@ -31,6 +31,10 @@ typedef struct SplitStatement {
     bool writes_here;  /* it changes or locks rows */
     bool is_open;      /* see RemoteReach */
     bool rests_on_map; /* its form is right only while certain shards share a group, whatever its keys are */
+    bool has_local_functions; /* whose results depend on more than their arguments and the settings */
+    bool calls_routines;      /* that are not immutable */
+    bool needs_client;        /* see session_functions.h; or it reads a catalog or a sequence */
+    bool may_run_uncut;       /* if its keys name shards of this group alone */
     Ts valid_from;
     const Physical *const *remotes; /* the plan's PHYSICAL_REMOTE and PHYSICAL_ROUTE nodes */
     uint32_t n_remotes;

@@ -25,6 +25,12 @@ Spread spread_of_table(const Cutter *c, const CatRelation *rel)
                           : (Spread){.site = SITE_SHARDS, .relation = rel, .is_divided = true};
 }
 
+Spread spread_of_target(const Cutter *c, const CatRelation *rel)
+{
+    return cat_is_reference(rel) && c->options->here != GROUP_HOME ? in_group(c, rel, GROUP_HOME)
+                                                                   : spread_of_table(c, rel);
+}
+
 bool spread_same_shards(const Spread *a, const Spread *b)
 {
     return a->site == SITE_SHARDS && b->site == SITE_SHARDS &&

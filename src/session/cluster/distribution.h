@@ -12,6 +12,8 @@
 #include "session/core.h"
 #include "sysinfo/groups.h"
 
+struct Invocation;
+
 typedef struct Distribution {
     /* ---- transactions of sessions with own->coordinator ---- */
 
@@ -38,6 +40,7 @@ typedef struct Distribution {
 
     void (*close_runs)(Session *s);                    /* before their transaction ends */
     void (*note_undo)(Session *s, uint32_t savepoint); /* they roll back to the savepoint of this number */
+    Status (*need_client)(Session *s);
     /* Whenever their search path is made: so many of its schemas come before the temporary one. */
     void (*place_temporaries)(Session *s, uint32_t place);
 
@@ -71,7 +74,17 @@ typedef struct Distribution {
      * interrupts that session, but only if *io_role has named its role already.
      */
     Status (*signal_elsewhere)(Session *s, int32_t pid, uint32_t bits, Oid *io_role);
+    /* routine_invoke, by the client's own statement. It may run the routine in another group. */
+    Status (*invoke)(Session *s, const struct Invocation *call);
     const SysGroups *sys_groups;
+
+    /* ---- clients' sessions outside home, whose notifications pass through home ---- */
+
+    Status (*admit_notify)(Session *s, const char *command); /* before LISTEN and NOTIFY */
+    Status (*subscribe)(Session *s, const char *channel);
+    void (*unsubscribe)(Session *s, const char *channel);
+    /* As session_next_notification. It may give one of a channel that the session has left. */
+    bool (*next_notification)(Session *s, SessionNotification *out);
 
     /* ---- all engines ---- */
 
@@ -127,6 +140,21 @@ static inline void remote_plan_ends(Session *s, const void *owner)
     }
 }
 
+/* As env->remote of a portal: it is to execute Plan.uncut. */
+extern const struct ExecRemote REMOTE_UNNEEDED;
+
+/*
+ * Makes p->uncut, the statement's plan over the rows that this group owns, unless it is there. That has the output of
+ * `p`, and lives as long. *out_has false: there is none for this execution.
+ */
+STATUS plan_uncut(Session *s, Plan *p, bool *out_has);
+
+/* Before what only the client's own session can do. In a shipped call it fails, and the coordinator runs the call. */
+static inline Status session_need_client(Session *s)
+{
+    return UNLIKELY(s->own->participant != NULL) ? distribution(s)->need_client(s) : ST_OK;
+}
+
 /* 0A000 in a participant: "cannot <action> ...". */
 STATUS participant_refuse(Session *s, const char *action);
 
@@ -136,6 +164,8 @@ STATUS participant_refuse(Session *s, const char *action);
 void notice_pass_on(Session *s, const char *severity, const Error *notice);
 /* notify.c: gives the notifications of the transaction to `fn`, and forgets them. */
 STATUS notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str payload), void *arg);
+/* LISTEN or UNLISTEN at once, whatever becomes of the transaction. */
+STATUS notify_set_listening(Session *s, Str channel, bool listens);
 /* command.c: runs `run` in the frame of a definition, and has the session forget what it knew of names. */
 STATUS command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg);
 /* For a changed row in a copy of a reference table: the checks and actions of the distributed tables that reference it. */

@@ -1,9 +1,14 @@
 /*
  * session/cluster/groups.c: which group a session runs in, and what is refused there.
  */
+#include "exec/shard/remote.h"
+#include "plan/shard/session_functions.h"
+#include "session/cluster/client_only.h"
 #include "session/cluster/distribution.h"
 #include "session/cluster/group_ops.h"
 #include "session/replica/engine_cluster.h"
+
+const ExecRemote REMOTE_UNNEEDED = {0};
 
 GroupId session_group(const Session *s)
 {
@@ -24,6 +29,11 @@ Status participant_refuse(Session *s, const char *action)
         err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot %s in a trigger or function that runs in a shard", action);
     err_hint(&s->error, "Do it in a statement of its own, or in a statement-level trigger.");
     return st;
+}
+
+bool participant_checks_expr(Session *s, const Expr *e)
+{
+    return session_is_participant(s) && expr_needs_client(&s->engine->registry, e);
 }
 
 Status cluster_require_home(Ctx *cx, const Engine *e, const char *feature)

@@ -5,7 +5,7 @@
 
 #include "catalog/upgrade/upgrade.h"
 #include "session/cluster/cluster_key.h"
-#include "session/core.h"
+#include "session/cluster/distribution.h"
 #include "settings/value.h"
 #include "types/array/array.h"
 #include "txn/shared/follow.h"
@@ -15,10 +15,10 @@ SessionReadState session_read_state(const Session *s)
     const Block *b = &s->own->block;
     const bool has_begun = s->txn != NULL;
     return (SessionReadState){
-        .n_ended = b->n_ended,
+        .n_ended = b->n_ended - s->own->n_confirmed,
         .staleness_us = 1000 * setting_i64(s->settings, SETTING_cluster_max_staleness),
         .has_begun = has_begun,
-        .has_written = has_begun && txn_id(s->txn).v != 0,
+        .has_written = has_begun && (txn_id(s->txn).v != 0 || (b->state == BLOCK_OPEN && session_wrote_remotely(s))),
         .has_failed = b->state == BLOCK_FAILED,
     };
 }

@@ -8,11 +8,11 @@
 #include "session/session.h"
 
 typedef struct SessionReadState {
-    uint64_t n_ended;     /* transactions of the session so far */
+    uint64_t n_ended;     /* transactions of the session so far, but for those that are confirmed already */
     int64_t staleness_us; /* cluster_max_staleness */
     /* Of the open transaction: */
-    bool has_begun; /* it has looked at the database */
-    bool has_written;
+    bool has_begun;   /* it has looked at the database */
+    bool has_written; /* so it cannot commit unless this engine still leads */
     bool has_failed;
 } SessionReadState;
 

@@ -4,6 +4,8 @@
  * Its plan only computes the arguments. That execution is over before the procedure starts, so the procedure may end the
  * transaction.
  */
+#include "plan/shard/split.h"
+#include "session/cluster/distribution.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"
 
@@ -75,6 +77,8 @@ static Status call_procedure(Session *s, Portal *p, CachedRoutine *r, const User
         return ctx_nomem(&s->cx, r->routine.n_inputs * sizeof *args);
     }
     TRY(routine_may_call(s, r));
+    const SplitStatement *split = p->plan->physical->statement->split;
+    TRY(split != NULL && split->needs_client ? session_need_client(s) : ST_OK);
     TRY(compute_arguments(s, p, args));
     TRY(routine_invoke(s, r, args, frame_may_end_transaction(s), &p->arena, &result));
     return u->columns.n > 0 ? keep_outputs(s, p, u, &result) : ST_OK;

@@ -6,6 +6,7 @@
  */
 #include "os/thread.h"
 #include "session/access/authors.h"
+#include "session/cluster/distribution.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"
 
@@ -115,14 +116,22 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
     return st;
 }
 
+Status routine_invoke_here(Session *s, const Invocation *c)
+{
+    RoutineResults results = {.arena = c->arena, .value.is_null = true};
+    RoutineCall call = {.args = c->args, .may_end_transaction = c->may_end_transaction, .results = &results};
+    ASSERT(!c->routine->routine.returns_set);
+    TRY(run(s, c->routine, &call));
+    *c->out_value = results.value;
+    return ST_OK;
+}
+
 Status routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
                       ExprParam *out_value)
 {
-    RoutineResults results = {.arena = arena, .value.is_null = true};
-    ASSERT(!r->routine.returns_set);
-    TRY(run(s, r, &(RoutineCall){.args = args, .may_end_transaction = may_end_transaction, .results = &results}));
-    *out_value = results.value;
-    return ST_OK;
+    const Invocation call = {r, args, may_end_transaction, arena, out_value};
+    return UNLIKELY(s->engine->links != NULL) && s->own->frame->depth == 0 ? distribution(s)->invoke(s, &call)
+                                                                           : routine_invoke_here(s, &call);
 }
 
 typedef struct Firing {

@@ -1,5 +1,5 @@
 /*
- * session/routine/routine_int.h: the session's cache of routines, and what a call collects. Private to session.
+ * session/routine/routine_int.h: the session's cache of routines, and what a call collects. Private to session and distributed.
  */
 #ifndef RDB_SESSION_ROUTINE_INT_H
 #define RDB_SESSION_ROUTINE_INT_H
@@ -16,7 +16,8 @@ typedef struct CachedRoutine {
     bool is_definer;       /* SECURITY DEFINER */
     const char **settings; /* "name=value" */
     uint32_t n_settings;
-    Oid allowed_role; /* the last one that was found to have EXECUTE */
+    Oid allowed_role;            /* the last one that was found to have EXECUTE */
+    struct CallProfile *profile; /* distributed/call, in `arena`; NULL = none */
 } CachedRoutine;
 
 /* ---- cache.c ---- */
@@ -51,6 +52,17 @@ STATUS routine_may_call(Session *s, CachedRoutine *r);
 /* Runs a routine that returns no set; `arena` gets the bytes of the value. */
 STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
                       ExprParam *out_value);
+
+/* The arguments of routine_invoke. */
+typedef struct Invocation {
+    CachedRoutine *routine;
+    const ExprParam *args;
+    bool may_end_transaction;
+    Arena *arena;
+    ExprParam *out_value;
+} Invocation;
+
+STATUS routine_invoke_here(Session *s, const Invocation *call); /* in the session's own group */
 
 /* The arguments of a kernel. */
 typedef struct KernelCall {

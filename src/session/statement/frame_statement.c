@@ -135,12 +135,19 @@ static Status admit(const Frame *f, const Portal *p)
     return admit_if_confined(s, tree);
 }
 
+static bool is_about_session(const AstNode *tree)
+{
+    return tree != NULL && !tree_is_planned(tree) && tree->tag != AST_CALL_STMT && tree->tag != AST_NOTIFY_STMT;
+}
+
 /* Until leave_statement, what the frame plans sees the variables. */
 static Status enter_statement(Frame *f, Statement *st, const FrameVariables *variables, const char *name, Portal **out)
 {
     Session *s = f->session;
     Arena *arena = s->cx.arena;
     ASSERT(f == s->own->frame && f->options.snapshot >= FRAME_AS_CLIENT);
+    TRY(UNLIKELY(s->own->participant != NULL) && (name != NULL || is_about_session(st->tree)) ? session_need_client(s)
+                                                                                              : ST_OK);
     f->variables = variables;
     const Status status = portal_open(s, name, st, NULL, 0, out);
     s->cx.arena = arena;
@@ -272,6 +279,7 @@ bool frame_has_cursor(const Session *s, const char *name)
 Status frame_find_cursor(Session *s, const char *name, Portal **out_cursor)
 {
     Portal *p = (Portal *)(void *)names_find(&s->own->portals, name);
+    TRY(session_need_client(s));
     if (p == NULL || p->columns == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_NAME, "cursor \"%s\" does not exist", name);
     }
@@ -400,6 +408,7 @@ Status frame_end_transaction(Frame *f, bool commit, bool chain)
 {
     Session *s = f->session;
     Block *b = &s->own->block;
+    TRY(session_need_client(s));
     if (!frame_may_end_transaction(s)) {
         return refuse_to_end(f, commit);
     }

@@ -54,6 +54,11 @@ static void list_remove(Session *s, Portal *p)
     }
 }
 
+static Plan *executed_plan(const Portal *p)
+{
+    return UNLIKELY(p->env.remote == &REMOTE_UNNEEDED) ? p->plan->uncut : p->plan;
+}
+
 static void end_execution(Portal *p)
 {
     SessionPrivate *own = p->session->own;
@@ -61,7 +66,7 @@ static void end_execution(Portal *p)
     if (UNLIKELY(p->explained.is_on)) {
         auto_explain_end(p->session, p);
     }
-    plan_end(p->session, p->plan, p->exec, p->broken);
+    plan_end(p->session, executed_plan(p), p->exec, p->broken);
     p->exec = NULL;
     remote_plan_ends(p->session, p);
     if (p->aside) {
@@ -517,7 +522,7 @@ static Status try_begin_planned(Session *s, Portal *p)
     }
     TRY(st);
     return UNLIKELY(s->own->statement_log.explains) ? auto_explain_start(s, p)
-                                                    : plan_start(s, p->plan, &p->env, &p->exec);
+                                                    : plan_start(s, executed_plan(p), &p->env, &p->exec);
 }
 
 static Status begin_planned(Session *s, Portal *p)

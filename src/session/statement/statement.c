@@ -348,12 +348,25 @@ void plans_forget_rested(Session *s)
     free_rested_down_to(s, 0);
 }
 
+/* It shares the bound statement of `p`. */
+static void drop_uncut(Session *s, Plan *p)
+{
+    if (UNLIKELY(p->uncut != NULL)) {
+        exec_free(wake(s, p->uncut));
+        plan_release(p->uncut->physical);
+        mem_free(&s->budget, p->uncut, sizeof *p);
+        p->uncut = NULL;
+    }
+    p->lacks_uncut = false;
+}
+
 void plan_drop(Session *s, Plan *p)
 {
     if (p == NULL || --p->references > 0) {
         return;
     }
     exec_free(wake(s, p));
+    drop_uncut(s, p);
     plan_tables_done(p);
     BindCatalog catalog = bind_catalog(&s->view);
     plan_release(p->physical);
@@ -506,6 +519,35 @@ Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprPa
 Status session_plan_without_values(Session *s, const LogicalStatement *l, PhysicalPlan **out_plan)
 {
     return plan_rows(s, l, SPLIT_OWNED, NULL, true, out_plan);
+}
+
+static bool can_stand_in(const PhysicalPlan *uncut, const PhysicalPlan *cut)
+{
+    bool can = !uncut->wants_params && uncut->n_places == 0 && uncut->output.n == cut->output.n;
+    for (uint32_t i = 0; can && i < cut->output.n; i++) {
+        const ValueType *a = &uncut->root->types[i], *b = &cut->root->types[i];
+        can = a->phys == b->phys && a->scale == b->scale;
+    }
+    return can;
+}
+
+Status plan_uncut(Session *s, Plan *p, bool *out_has)
+{
+    if (p->uncut == NULL && !p->lacks_uncut && p->physical->statement->split->may_run_uncut) {
+        p->uncut = mem_alloc0(&s->budget, sizeof *p);
+        if (p->uncut == NULL) {
+            return ctx_nomem(&s->cx, sizeof *p);
+        }
+        p->uncut->logical = p->logical;
+        const Status st = session_plan_fragment(s, p->logical, NULL, &p->uncut->physical);
+        if (st != ST_OK || !can_stand_in(p->uncut->physical, p->physical)) {
+            drop_uncut(s, p);
+            p->lacks_uncut = st == ST_OK;
+        }
+        TRY(st);
+    }
+    *out_has = p->uncut != NULL && plan_suits(p->uncut->physical, txn_snapshot_ts(s->txn));
+    return ST_OK;
 }
 
 /* What a plan is made for, beside its statement. */

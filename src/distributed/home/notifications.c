@@ -1,0 +1,141 @@
+/*
+ * distributed/home/notifications.c: notifications that wait in home for the commit of their transaction (H3).
+ *
+ * They are in memory only. That loses none, because no listener outlives home's engine.
+ */
+#include "distributed/home/home_int.h"
+#include "session/notify_queue.h"
+
+typedef struct HeldNotifications {
+    NotifyListener sender; /* keeps the database's queue; a prepared part may outlive its participant */
+    NotifyBatch batch;
+} HeldNotifications;
+
+/* Publishes them if their transaction has committed. */
+static void release(Engine *e, HeldNotifications *held)
+{
+    if (held == NULL) {
+        return;
+    }
+    notify_publish(held->batch.queue);
+    notify_batch_withdraw(&held->batch);
+    for (size_t i = 0; i < held->batch.items.n; i++) {
+        notification_free(&e->notify, held->batch.items.v[i]);
+    }
+    VEC_DONE(&held->batch.items);
+    notify_detach(&held->sender);
+    mem_free(&e->budget, held, sizeof *held);
+}
+
+/* ---- of a participant ---- */
+
+static Status fill(Session *s, WireReader *r, NotifyBatch *batch)
+{
+    while (r->left.len > 0) {
+        const Str channel = wire_take_text(r), payload = wire_take_text(r);
+        TRY(wire_check(&s->cx, r,
+                       channel.len > 0 && channel.len < NOTIFY_CHANNEL_BYTES && payload.len < NOTIFY_PAYLOAD_BYTES));
+        Notification *item = VEC_RESERVE(&batch->items, 1)
+                                 ? notification_new(&s->engine->notify, session_origin(s).pid, channel, payload)
+                                 : NULL;
+        if (item == NULL) {
+            return ctx_nomem(&s->cx, payload.len);
+        }
+        batch->items.v[batch->items.n++] = item;
+    }
+    return notify_batch_admit(batch)
+               ? ST_OK
+               : err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "too many notifications in the NOTIFY queue");
+}
+
+Status notifications_hold(Session *s, WireReader *r)
+{
+    Engine *e = s->engine;
+    Participant *p = s->own->participant;
+    TRY(wire_check(&s->cx, r, participant_is_joined(p) && p->notifications == NULL));
+    if (r->left.len == 0) {
+        return ST_OK;
+    }
+    HeldNotifications *held = mem_alloc0(&e->budget, sizeof *held);
+    if (held == NULL) {
+        return ctx_nomem(&s->cx, sizeof *held);
+    }
+    held->sender.pid = engine_new_pid(e);
+    if (!notify_attach(&e->notify, s->view.database, &held->sender)) {
+        mem_free(&e->budget, held, sizeof *held);
+        return ctx_nomem(&s->cx, sizeof *held);
+    }
+    held->batch = (NotifyBatch){.items.budget = &e->budget, .queue = held->sender.queue};
+    p->notifications = held;
+    const Status st = fill(s, r, &held->batch);
+    if (st != ST_OK) {
+        home_notifications_end(s);
+    }
+    return st;
+}
+
+void home_notifications_commit(Session *s)
+{
+    HeldNotifications *held = s->own->participant->notifications;
+    if (held != NULL) {
+        txn_set_commit_note(s->txn, &held->batch);
+    }
+}
+
+void home_notifications_end(Session *s)
+{
+    release(s->engine, s->own->participant->notifications);
+    s->own->participant->notifications = NULL;
+}
+
+/* ---- of a prepared part ---- */
+
+static HeldNotifications *find(Engine *e, uint64_t part, bool removes)
+{
+    HomeService *h = e->participants->home_service;
+    uint64_t address = 0;
+    if (h == NULL) {
+        return NULL;
+    }
+    mutex_lock(&h->mutex);
+    const bool is_found = removes ? u64map_remove(&h->parts, part, &address) : u64map_get(&h->parts, part, &address);
+    mutex_unlock(&h->mutex);
+    return is_found ? (HeldNotifications *)(uintptr_t)address : NULL;
+}
+
+Status home_notifications_prepare(Session *s, uint64_t part)
+{
+    HomeService *h = s->engine->participants->home_service;
+    Participant *p = s->own->participant;
+    TRY(wire_check(&s->cx, &(WireReader){0}, find(s->engine, part, false) == NULL));
+    if (p->notifications == NULL) {
+        return ST_OK;
+    }
+    mutex_lock(&h->mutex);
+    const bool is_kept = u64map_put(&h->parts, part, (uintptr_t)p->notifications);
+    mutex_unlock(&h->mutex);
+    p->notifications = is_kept ? NULL : p->notifications;
+    return is_kept ? ST_OK : ctx_nomem(&s->cx, sizeof part);
+}
+
+void home_part_ends(Engine *e, uint64_t part, Txn *t)
+{
+    HeldNotifications *held = find(e, part, false);
+    if (held != NULL) {
+        txn_set_commit_note(t, &held->batch);
+    }
+}
+
+void home_part_ended(Engine *e, uint64_t part)
+{
+    release(e, find(e, part, true));
+}
+
+void notifications_drop_all(Engine *e)
+{
+    size_t cursor = 0;
+    for (uint64_t part = 0, address = 0;
+         u64map_next(&e->participants->home_service->parts, &cursor, &part, &address);) {
+        release(e, (HeldNotifications *)(uintptr_t)address);
+    }
+}
