@@ -573,6 +573,6 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(mark_inherited(&c));
     TRY(ddl_join_parents(d, q, &parents, c.oid));
     TRY(add_constraints(&c));
-    TRY(ddl_place_new_table(d, c.oid, &q->options));
+    TRY(ddl_place_new_table(d, c.oid, q->partition_bound != NULL ? parents.v[0] : NULL, &q->options));
     return capture_created(d->s, c.oid);
 }

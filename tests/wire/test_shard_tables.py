@@ -71,9 +71,9 @@ def keys_and_tables_must_fit() -> None:
     c.query(f"create table t (k code, v int) {by_k}; create table plain (k code, v int); "
             "create table parts (k code, v int) partition by list (v)")
     for statement in ("create table x () inherits (t)", f"create table x () inherits (plain) {by_k}",
-                      "alter table t inherit plain", "alter table plain inherit t",
-                      "alter table parts attach partition t default"):
+                      "alter table t inherit plain", "alter table plain inherit t"):
         refused(c, statement, "inheritance")
+    refused(c, "alter table parts attach partition t default", "must be distributed as")
     for statement in ("alter table t drop k", "alter table t alter k type text", "drop domain code cascade"):
         refused(c, statement, "the distribution key")
     c.query("alter table t alter v type bigint, add w int; alter table t drop v")

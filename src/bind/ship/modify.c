@@ -138,14 +138,35 @@ static uint32_t member(Ship *s, const Hierarchy *h, Member *m)
     }
     member_number(s, h, &m->parent);
     if (ship_flag(s, m->partitions != NULL)) {
-        const uint32_t n = m->rel->n_children;
-        ship_expect(s, ship_number(s, n, UINT32_MAX) == n && m->rel->partitioning != NULL, "partitioned table");
+        const uint32_t n = (uint32_t)ship_number(s, m->rel->n_children, UINT32_MAX);
+        ship_expect(s, m->rel->partitioning != NULL, "partitioned table");
         uint32_t *partitions = SHIP_ARRAY(s, m->partitions, n);
         for (uint32_t i = 0; i < n && ship_ok(s); i++) {
             member_number(s, h, &partitions[i]);
         }
     }
     return held;
+}
+
+/* Partitions come and go without waiting for their siblings' users, so the receiver may number them otherwise. */
+static void renumber_partitions(Ship *s, Member *members, uint32_t n_members)
+{
+    U64Map by_oid;
+    u64map_init(&by_oid, s->cx->budget);
+    for (uint32_t i = 1; i < n_members && ship_ok(s); i++) {
+        ship_has_memory(s, u64map_put(&by_oid, members[i].rel->oid, i));
+    }
+    for (Member *m = members; m < members + n_members && ship_ok(s); m++) {
+        const uint32_t n = m->rel->partitioning != NULL ? m->rel->n_children : 0;
+        uint32_t *numbers = n > 0 ? ARENA_ARRAY(s->cx->arena, uint32_t, n) : NULL;
+        for (uint32_t i = 0; numbers != NULL && i < n; i++) {
+            uint64_t found = 0;
+            numbers[i] = u64map_get(&by_oid, m->rel->children[i], &found) ? (uint32_t)found : MEMBER_NONE;
+        }
+        ship_has_memory(s, n == 0 || numbers != NULL);
+        m->partitions = numbers;
+    }
+    u64map_done(&by_oid);
 }
 
 static void ancestors(Ship *s, Hierarchy *h)
@@ -155,9 +176,11 @@ static void ancestors(Ship *s, Hierarchy *h)
     for (uint32_t i = 0; i < h->n_ancestors && ship_ok(s); i++) {
         member(s, h, &v[i].table);
         ship_u32(s, &v[i].partition);
-        ship_expect(s,
-                    ship_ok(s) && v[i].table.rel->partitioning != NULL && v[i].partition < v[i].table.rel->n_children,
-                    "partition");
+        if (ship_expect(s, ship_ok(s) && v[i].table.rel->partitioning != NULL, "partition") && s->is_taking) {
+            const CatRelation *child = i > 0 ? v[i - 1].table.rel : h->members[0].rel;
+            v[i].partition = partition_number(v[i].table.rel->partitioning, child->oid); /* see renumber_partitions */
+            ship_expect(s, v[i].partition != PARTITION_NONE, "partition");
+        }
     }
 }
 
@@ -214,6 +237,7 @@ void ship_hierarchy(Ship *s, const Hierarchy **io)
         member_rules(s, h);
     }
     if (s->is_taking && ship_ok(s)) {
+        renumber_partitions(s, members, h->n_members);
         list_storage(s, h);
     }
     ship_shared_end(s, SHARED_HIERARCHY, h);

@@ -90,8 +90,6 @@ static Status add_link(Ctx *cx, CatView *v, Oid child, Oid parent, char dependen
 {
     CatRowSet links;
     const HeapValue oid = cat_oid(child);
-    TRY(placement_refuse_inheritance(cx, v, child));
-    TRY(placement_refuse_inheritance(cx, v, parent));
     TRY(cat_find(cx, v, pg_inherits_relid_seqno_index, &oid, 1, &links));
     const int32_t last = links.n > 0 ? (int32_t)links.rows[links.n - 1].values[pg_inherits_inhseqno].u32 : 0;
     const HeapValue row[] = {oid, cat_oid(parent), cat_int4(last + 1), cat_bool(false)};
@@ -119,6 +117,8 @@ static Status find_link(Ctx *cx, CatView *v, Oid child, Oid parent, CatRow *out)
 
 Status catalog_add_parent(Ctx *cx, CatView *v, Oid child, Oid parent)
 {
+    TRY(placement_refuse_inheritance(cx, v, child));
+    TRY(placement_refuse_inheritance(cx, v, parent));
     return add_link(cx, v, child, parent, 'n');
 }
 

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/shard/placement_int.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/upgrade/upgrade.h"
 #include "types/text/collator.h"
 
 Status placement_refuse(Ctx *cx, const char *hint, const char *fmt, ...)
@@ -75,9 +76,9 @@ Status placement_keep_key(Ctx *cx, CatView *v, Oid table, int16_t attnum, const 
 
 static Status refuse_inheritance(Ctx *cx, const CatRelation *rel)
 {
-    return placement_refuse(cx, "Use a table without partitions and inheritance, or leave it in the home group.",
-                            "%s \"%s\" cannot take part in partitioning or inheritance", placement_kind_name(rel),
-                            rel->name);
+    return placement_refuse(cx, "Use a partitioned distributed table, or leave the table in the home group.",
+                            "%s \"%s\" cannot take part in %sinheritance", placement_kind_name(rel), rel->name,
+                            cat_is_reference(rel) ? "partitioning or " : "");
 }
 
 Status placement_refuse_inheritance(Ctx *cx, CatView *v, Oid relation)
@@ -135,6 +136,34 @@ static Status check_observers(Ctx *cx, const CatRelation *rel)
                                   "distributed table \"%s\" cannot be part of a publication", rel->name);
 }
 
+static bool are_placed_alike(const CatRelation *a, const CatRelation *b)
+{
+    if (!cat_is_distributed(a) || !cat_is_distributed(b)) {
+        return a->placement == NULL && b->placement == NULL;
+    }
+    return a->placement->colocation.id == b->placement->colocation.id && strcmp(key_of(a)->name, key_of(b)->name) == 0;
+}
+
+/* So each group has a whole tree of partitions for its own rows, and plans over it as a single server does. */
+Status placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRelation *partition)
+{
+    return are_placed_alike(partition, parent)
+               ? ST_OK
+               : placement_refuse(cx, "Give both the same key and number of shards, with rustdb_distribute().",
+                                  "partition \"%s\" must be distributed as table \"%s\" is", partition->name,
+                                  parent->name);
+}
+
+static Status check_hierarchy(Ctx *cx, CatView *v, const CatRelation *rel)
+{
+    enum { FORMAT_OF_DISTRIBUTED_PARTITIONS = 4 };
+    if (cat_is_distributed(rel) && (rel->partitioning != NULL || rel->is_partition)) {
+        return catalog_require_format(v->catalog, FORMAT_OF_DISTRIBUTED_PARTITIONS, "partitioned distributed table",
+                                      rel->name, cx->err);
+    }
+    return rel->partitioning != NULL || rel->n_parents > 0 || rel->n_children > 0 ? refuse_inheritance(cx, rel) : ST_OK;
+}
+
 Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
 {
     if (rel->placement == NULL) {
@@ -144,9 +173,7 @@ Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
         return placement_refuse(cx, "Use a permanent table.", "a %s cannot be a %s",
                                 rel->kind == 'r' ? "temporary table" : "materialized view", placement_kind_name(rel));
     }
-    if (rel->partitioning != NULL || rel->n_parents > 0 || rel->n_children > 0) {
-        return refuse_inheritance(cx, rel);
-    }
+    TRY(check_hierarchy(cx, v, rel));
     if (rel->placement->is_reference) {
         return ST_OK;
     }

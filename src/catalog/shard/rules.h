@@ -16,6 +16,8 @@
 STATUS placement_check_key(Ctx *cx, CatView *v, const CatColumn *column);
 /* The table's kind, key, unique and exclusion constraints, triggers and publications. Any table may be asked about. */
 STATUS placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel);
+/* A partition has the key and the shards of its parent, or neither is distributed. */
+STATUS placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRelation *partition);
 /* The foreign keys of any table, and those that reference it. */
 STATUS placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel);
 STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);

@@ -6,6 +6,7 @@
  * mark stays until DETACH ... FINALIZE.
  */
 #include "ddl/partition/hierarchy.h"
+#include "catalog/shard/rules.h"
 #include "ddl/history.h"
 #include "ddl/shard/steps.h"
 #include "ddl/trigger/table_part.h"
@@ -79,6 +80,7 @@ STATUS ddl_attach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
     TRY(ddl_open_table(d, cmd->name, LOCK_ACCESS_EXCLUSIVE, &child));
     TRY(ddl_subtree(d, child, LOCK_ACCESS_EXCLUSIVE, &tables));
     TRY(check_attachable(d, parent, &tables));
+    TRY(placement_check_partition(d->cx, parent, child));
     TRY(ddl_read_bound(d, parent, child->name, cmd->bound, &bound));
     TRY(ddl_adopt_definitions(d, parent, child));
     TRY(ddl_check_partition_rows(d, parent, &bound, &tables));

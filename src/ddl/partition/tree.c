@@ -3,6 +3,9 @@
  */
 #include "ddl/partition/hierarchy.h"
 
+#include "catalog/shard/rules.h"
+#include "ddl/shard/steps.h"
+
 bool ddl_is_child_of(const CatRelation *rel, Oid parent)
 {
     for (uint32_t i = 0; i < rel->n_parents; i++) {
@@ -99,6 +102,8 @@ STATUS ddl_lock_parent(Ddl *d, Oid table)
     if (rel->kind != 'r' || !rel->is_partition) {
         return ST_OK;
     }
+    TRY(cat_is_distributed(rel) && !ddl_replays(d) ? placement_await_move(d->cx, d->v, table)
+                                                   : ST_OK); /* G5 of ddl/shard */
     const LockTag tag = lock_tag_table(d->v->database, rel->parents[0]);
     return lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT, -1);
 }

@@ -5,7 +5,7 @@
  * is one transaction under ACCESS EXCLUSIVE.
  *
  * Two tables with a foreign key between their distribution keys could not be converted one after the other, as the state between
- * breaks the rules. So such tables are converted together.
+ * breaks the rules. So such tables are converted together, and so is a tree of partitions.
  */
 #include "catalog/define/filled.h"
 #include "catalog/objects/rule.h"
@@ -143,10 +143,33 @@ static Status follow_keys(Conversion *c, const CatRelation *child, Converted fro
     return ST_OK;
 }
 
+static Status add_relative(Conversion *c, Converted from, Oid oid)
+{
+    const CatRelation *table = NULL;
+    const CatColumn *key = NULL;
+    uint64_t unused = 0;
+    if (u64map_get(&c->listed, oid, &unused)) {
+        return ST_OK;
+    }
+    TRY(open_owned(c->d, oid, &table));
+    TRY(ddl_distribution_key(c->d, table, str_from(from.table->columns[from.key - 1].name), &key));
+    return add(c, table, key->attnum);
+}
+
+static Status add_partition_tree(Conversion *c, Converted from)
+{
+    TRY(from.table->is_partition ? add_relative(c, from, from.table->parents[0]) : ST_OK);
+    for (uint32_t i = 0; from.table->partitioning != NULL && i < from.table->n_children; i++) {
+        TRY(add_relative(c, from, from.table->children[i]));
+    }
+    return ST_OK;
+}
+
 static Status add_related(Conversion *c)
 {
     for (size_t i = 0; i < c->tables.n; i++) {
         const Converted from = c->tables.v[i];
+        TRY(add_partition_tree(c, from));
         TRY(follow_keys(c, from.table, from));
         for (unsigned r = 0; r < from.table->n_references; r++) {
             const CatRelation *child = NULL;
@@ -212,6 +235,9 @@ static Status check_rules(Ddl *d, Oid oid)
     TRY(ddl_again(d, oid, &table));
     TRY(keep_related(d, table));
     TRY(placement_check_table(d->cx, d->v, table));
+    const CatRelation *parent = NULL;
+    TRY(table->is_partition ? ddl_again(d, table->parents[0], &parent) : ST_OK);
+    TRY(parent != NULL ? placement_check_partition(d->cx, parent, table) : ST_OK);
     TRY(placement_check_foreign_keys(d->cx, d->v, table));
     TRY(placement_check_referrers(d->cx, d->v, table));
     u64map_init(&seen, d->cx->budget);
@@ -303,6 +329,10 @@ static Status list_tables(Conversion *c)
         return placement_refuse(d->cx, "Call rustdb_undistribute() first, in the same transaction if you like.",
                                 "\"%s\" is a %s already", table->name, placement_kind_name(table));
     }
+    if (table->is_partition) {
+        return placement_refuse(d->cx, "Convert its partitioned table.",
+                                "partition \"%s\" must be distributed as its table is", table->name);
+    }
     TRY(add(c, table, key));
     return key != 0 ? add_related(c) : ST_OK;
 }
@@ -321,9 +351,9 @@ static Status convert(Conversion *c)
     for (size_t i = 0; i < c->tables.n; i++) {
         const CatRelation *was = c->tables.v[i].table;
         const char *name = NULL;
-        TRY(others == NULL                 ? ST_OK
-            : c->wish->to == PLACE_IN_HOME ? gather_rows(d, was, others)
-                                           : spread_rows(d, was->oid, others));
+        TRY(others == NULL || was->partitioning != NULL ? ST_OK
+            : c->wish->to == PLACE_IN_HOME              ? gather_rows(d, was, others)
+                                                        : spread_rows(d, was->oid, others));
         TRY(ddl_full_name(d, was, &name));
         TRY(d->s->sys.audit(d->s->sys.arg, AUDIT_ADMIN, str_from(name)));
     }

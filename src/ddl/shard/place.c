@@ -115,7 +115,7 @@ static Status find_some_key(Ddl *d, const CatRelation *rel, const CatColumn **ou
 
 /* ---- statements ---- */
 
-Status ddl_place_new_table(Ddl *d, Oid table, const AstList *options)
+Status ddl_place_new_table(Ddl *d, Oid table, const CatRelation *partitioned, const AstList *options)
 {
     const CatRelation *rel = NULL;
     const CatColumn *key = NULL;
@@ -124,15 +124,20 @@ Status ddl_place_new_table(Ddl *d, Oid table, const AstList *options)
     TRY(read_wish(d, options, &wish));
     TRY(tape_agree(d->cx, d->v, &is_eager, sizeof is_eager));
     TRY(ddl_again(d, table, &rel));
+    if (partitioned != NULL && cat_is_distributed(partitioned) && !wish.is_reference) {
+        wish.key = wish.key.p != NULL ? wish.key : str_from(partitioned->columns[partitioned->placement->key - 1].name);
+        wish.n_shards = wish.has_shards ? wish.n_shards : partitioned->placement->colocation.n_shards;
+    }
     if (wish.key.p != NULL) {
         TRY(ddl_distribution_key(d, rel, wish.key, &key));
-    } else if (is_eager && !wish.has_reference) {
+    } else if (is_eager && !wish.has_reference && partitioned == NULL) {
         TRY(find_some_key(d, rel, &key));
     }
     if (key != NULL || wish.is_reference) {
         TRY(ddl_place(d, table, key, wish.n_shards));
         TRY(ddl_again(d, table, &rel));
     }
+    TRY(partitioned != NULL ? placement_check_partition(d->cx, partitioned, rel) : ST_OK);
     return check_rules(d, rel);
 }
 

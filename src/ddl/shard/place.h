@@ -7,8 +7,11 @@
 #include "catalog/shard/placement.h"
 #include "ddl/ddl_int.h"
 
-/* The last step of CREATE TABLE: places the table as its options or debug_distribute say, and checks the rules. */
-STATUS ddl_place_new_table(Ddl *d, Oid table, const AstList *options);
+/*
+ * The last step of CREATE TABLE: places the table as its options or debug_distribute say, and checks the rules. A
+ * partition follows `partitioned`, which is NULL for other tables.
+ */
+STATUS ddl_place_new_table(Ddl *d, Oid table, const CatRelation *partitioned, const AstList *options);
 /* 0A000 if the options of ALTER TABLE or of a materialized view speak of a placement. */
 STATUS ddl_refuse_placement_options(Ddl *d, char kind, const AstList *options);
 /* After a table has got an index, constraint or trigger: 0A000 if that breaks a rule of catalog/shard/rules.h. */

@@ -2,6 +2,7 @@
  * ddl/shard/texts.c: what makes the text of a statement mean the same in all members (see steps.h).
  */
 #include "ddl/shard/steps.h"
+#include "ddl/partition/hierarchy.h"
 #include "parse/parse.h"
 
 /* ---- temporary relations ---- */
@@ -206,7 +207,7 @@ static Status set_aside(Ddl *d, const CatRelation *rel, const CatRelation *seque
     uint64_t n_rows = 0;
     bool is_called = false;
     TRY(ddl_full_name(d, rel, &name));
-    const char *sql = ddl_text(d, "SELECT pg_catalog.count(*) FROM ONLY %s", name);
+    const char *sql = ddl_text(d, "SELECT pg_catalog.count(*) FROM %s", name);
     TRY(sql != NULL ? remote_query(d->s, io_loan->group, 0, sql, take_count, &n_rows) : ST_OUT_OF_MEMORY);
     TRY(catalog_sequence_state(d->cx, d->v, sequence, &io_loan->last, &is_called));
     io_loan->is_called = is_called;
@@ -226,7 +227,11 @@ Status ddl_lend_numbers(Ddl *d, const CatRelation *rel, int16_t attnum)
     }
     TRY(open_sequence_of(d, rel->oid, attnum, &sequence));
     ASSERT(sequence != NULL);
-    TRY(ddl_replays(d) ? ST_OK : definition_lock_table(d->s, rel, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT));
+    DdlTables tables = {0};
+    TRY(ddl_replays(d) ? ST_OK : ddl_subtree(d, rel, LOCK_ACCESS_EXCLUSIVE, &tables));
+    for (uint32_t i = 0; i < tables.n; i++) {
+        TRY(definition_lock_table(d->s, tables.v[i], LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT));
+    }
     const GroupList *owners = &rel->placement->colocation.groups;
     for (uint32_t i = 0; i < owners->n; i++) {
         Loan loan = {.group = owners->v[i]};

@@ -102,22 +102,28 @@ static Status lock_table_shards(Session *s, const CatRelation *rel, const ShardU
  * Each change of the map raises valid_from, except the first change of a move, which only adds two groups to
  * `with_strays`.
  */
+static bool have_same_map(const CatRelation *a, const CatRelation *b)
+{
+    const CatColocation *x = &a->placement->colocation, *y = &b->placement->colocation;
+    return x->id == y->id && x->valid_from.v == y->valid_from.v && x->with_strays.n == y->with_strays.n;
+}
+
 static Status compare_map(Session *s, const CatRelation *rel, bool *io_is_current)
 {
-    const CatColocation *was = &rel->placement->colocation;
     CatRelation *now = NULL;
     TRY(catalog_relation(&s->cx, &s->view, rel->oid, &now));
-    *io_is_current &= cat_is_distributed(now) && now->placement->colocation.valid_from.v == was->valid_from.v &&
-                      now->placement->colocation.with_strays.n == was->with_strays.n;
+    *io_is_current &= cat_is_distributed(now) && have_same_map(rel, now);
     catalog_release(now);
     return ST_OK;
 }
 
 Status shards_lock(Session *s, const LogicalStatement *l, const ShardUse *use, bool *out_is_current)
 {
+    const CatRelation *last = NULL;
     bool is_current = true;
     for (uint32_t i = 0; i < l->n_relations; i++) {
-        if (cat_is_distributed(l->relations[i])) {
+        if (cat_is_distributed(l->relations[i]) && (last == NULL || !have_same_map(last, l->relations[i]))) {
+            last = l->relations[i];
             TRY(lock_table_shards(s, l->relations[i], use));
             TRY(compare_map(s, l->relations[i], &is_current));
         }

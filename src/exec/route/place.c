@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "txn/deferred.h"
 #include "exec/route/route.h"
+#include "exec/shard/placed_rows.h"
 
 void target_adopt_writer(WriteTarget *t, Writer *w)
 {
@@ -140,6 +141,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     if (w->placed->member == 0 || b->plan->conflict != NULL) {
         return refuse_move(b);
     }
+    TRY(UNLIKELY(w->here != 0) ? placed_check_moved(b) : ST_OK);
     *out_result = TXN_ROW_OK;
     TRY(w->before_events & TRIGGER_DELETE ? fire_before_delete(b, tid, out_result, out_tid) : ST_OK);
     if (*out_result != TXN_ROW_OK || b->skipped) {

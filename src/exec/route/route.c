@@ -213,6 +213,21 @@ static int by_member(const void *left, const void *right, void *arg)
     return (x > y) - (x < y);
 }
 
+/* The RETURNING of a fragment names a column of its input too. */
+static const Chunk *with_input(Routing *r, const Chunk *new_rows)
+{
+    const CatRelation *named = r->h->members[0].rel;
+    for (uint32_t i = 0; i < r->row->ncolumns; i++) {
+        if (i >= named->n_columns) {
+            vec_ref(&r->row->columns[i], &r->in->columns[i - named->n_columns]);
+        } else if (!named->columns[i].dropped) {
+            vec_ref(&r->row->columns[i], &new_rows->columns[i]);
+        }
+    }
+    r->row->count = new_rows->count;
+    return r->row;
+}
+
 static Status deal_new_rows(Routing *r)
 {
     const PhysicalModify *plan = &r->op->node->u.modify;
@@ -225,7 +240,7 @@ static Status deal_new_rows(Routing *r)
     r->in_at += n;
     TRY(batch_compute(b, r->in));
     b->next = b->n;
-    r->rows = b->row;
+    r->rows = plan->returning.n > 0 ? with_input(r, b->row) : b->row;
     for (uint32_t i = 0; i < n && !r->has_stray; i++) {
         uint32_t member;
         r->stray = (uint16_t)batch_number(b, i);

@@ -116,6 +116,20 @@ STATUS placed_check_updated(Batch *b, const HeapValue *old_row, StrBuf **out_row
     return ST_OK;
 }
 
+STATUS placed_check_moved(Batch *b)
+{
+    Writer *w = b->writer;
+    const CatColumn *key = placed_key(w->rel);
+    const HeapValue is = heap_value_of(&b->row->columns[key->attnum - 1], batch_number(b, 0), &key->value_type);
+    HeapValue was = b->old[key->physical];
+    TRY(was.state == HEAP_OVERFLOW ? txn_fetch_overflow(&w->cx, w->env->txn, w->rel->table, &was, &w->scratch) : ST_OK);
+    return is_same_key(w, &was, &is)
+               ? ST_OK
+               : placement_refuse(w->env->cx, "Use two UPDATE statements, or DELETE and INSERT.",
+                                  "a row of distributed table \"%s\" cannot change both its key and its partition",
+                                  w->target->name);
+}
+
 /* The row's own foreign keys are checked in the group that stores it. */
 static STATUS tell_relocated(Batch *b, HeapValue *old_row)
 {

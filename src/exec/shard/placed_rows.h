@@ -17,6 +17,8 @@ STATUS placed_check_inserted(const Batch *b);
 STATUS placed_check_changed(Writer *w, const HeapValue *old_key, const HeapValue *new_key);
 /* Of b->new_values. *out_rows is NULL if the row stays, and otherwise the argument for placed_relocate. */
 STATUS placed_check_updated(Batch *b, const HeapValue *old_row, StrBuf **out_rows);
+/* Before the batch's one row leaves its partition: it must keep its key. */
+STATUS placed_check_moved(Batch *b);
 /* In place of the update: deletes the row, appends its new version to `rows`, and tells keys and triggers of an UPDATE. */
 STATUS placed_relocate(Batch *b, HeapValue *old_row, Tid tid, StrBuf *rows, TxnRowResult *out_result, Tid *out_tid);
 

@@ -1,0 +1,128 @@
+"""Partitioned distributed tables give what partitioned plain tables do.
+
+    tests/wire/test_shard_partitions.py PROGRAM
+"""
+import concurrent.futures
+import contextlib
+import pathlib
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from answers import expect, one, rows  # noqa: E402
+from shard_twins import SMALL, twins  # noqa: E402
+from shards import Shards  # noqa: E402
+
+EVENTS = """create table owners (k int primary key) with (distributed_by = 'k'); insert into owners table probe;
+    create table ev (k int references owners on delete cascade, day int, v text, primary key (k, day))
+        partition by range (day) with (distributed_by = 'k');
+    create table ev1 partition of ev for values from (10) to (20);
+    create table ev2 partition of ev for values from (20) to (30) partition by hash (day);
+    create table ev2a partition of ev2 for values with (modulus 2, remainder 0);
+    create table ev2b partition of ev2 for values with (modulus 2, remainder 1);
+    create table ev3 (gone int, v text, day int not null, k int not null) with (distributed_by = 'k');
+    alter table ev3 drop gone; alter table ev attach partition ev3 for values from (30) to (40);
+    insert into ev select k, day, 'v' || k from probe, generate_series(10, 39, 5) day;"""
+
+
+def same_events(t):
+    t.run("select tableoid::regclass, * from ev order by k, day")
+    t.run(" union all ".join(f"(select {k}, count(*) from ev where k = {k})" for k in range(1, 25)) + " order by 1")
+
+
+def statements_find_shard_and_partition():
+    with twins(db, "changes") as t:
+        t.run(EVENTS)
+        for _ in range(3):
+            for k in range(1, 7):
+                t.run(f"insert into ev values ({k}, 31, 'one') on conflict (k, day) do update set v = ev.v || '+' "
+                      "returning tableoid::regclass, *")
+        t.run("insert into ev select k, 12 + k % 3 * 10 from probe order by k desc returning *")
+        t.run("insert into ev3 (k, day) values (1, 33), (2, 33), (3, 33) returning *")
+        t.run(SMALL + "; copy ev from stdin", b"1\t14\ta\n2\t24\tb\n3\t34\tc\n4\t14\td\n")
+        for k in range(1, 7):
+            t.fails("23514", f"insert into ev values ({k}, 99)")
+            t.fails("23514", f"insert into ev2 values ({k}, 11)")
+            t.fails("23503", f"insert into ev values (-{k}, 11)")
+        t.run("update ev set day = 36, k = k where day = 10; update ev set k = k + 10 where day = 33")
+        t.refuses("update ev set k = k + 1, day = 19 where day = 33", "both its key and its partition")
+        t.run("merge into ev using probe p on ev.k = p.k and day = 31 when matched then update set day = 17 "
+              "when not matched then insert values (p.k, 27)")
+        t.run("select * from ev where day > 20 order by day, k limit 9 for update")
+        t.run("delete from ev where ctid in (select ctid from ev order by day desc, k limit 7)")
+        t.run("delete from owners where k % 5 = 0")
+        t.run("select day, count(*), max(v) from ev join owners using (k) where day < 30 group by 1 order by 1")
+        plan = "\n".join(rows(t.spread, "explain select * from ev where k = 3 and day = 15"))
+        assert "the group of" in plan and "ev1" in plan and "ev3" not in plan, plan
+        same_events(t)
+
+
+def definitions_reach_all_partitions_in_all_groups():
+    with twins(db, "definitions") as t:
+        t.run(EVENTS + """create table rest partition of ev default; create table audit (k int);
+            create table marks (k int, day int, foreign key (k, day) references ev) with (distributed_by = 'k');
+            create function note() returns trigger language plpgsql as
+                $$ begin insert into audit values (new.k); return null; end $$;
+            create trigger note after insert on ev for each row execute function note();
+            insert into ev select k, 50 + k from probe; create index on ev (v)""")
+        for k in range(1, 7):
+            t.fails("23514", f"create table x partition of ev for values from ({50 + k}) to ({51 + k})")
+            t.fails("23503", f"insert into marks values ({k}, 15); alter table ev detach partition ev1")
+        t.run("alter table ev add n serial; select count(distinct n), max(n) from ev")
+        t.run("alter table ev drop n, alter v type varchar(9); drop table marks, rest; truncate ev2a")
+        t.run("alter table ev detach partition ev1 concurrently")
+        t.run("analyze ev; select reltuples from pg_class where oid in ('ev'::regclass, 'ev3'::regclass) order by 1")
+        for sql in ("create table x (like ev); alter table ev attach partition x default",
+                    "create table x partition of ev default with (distributed_by = 'day')",
+                    "create table x partition of ev default with (reference)", "select rustdb_undistribute('ev3')"):
+            t.refuses(sql, "must be distributed as")
+        t.refuses("create unique index on ev (day, v)", "distribution key")
+        t.same("ev1")
+        t.same("audit")
+        same_events(t)
+
+
+def a_partition_may_come_while_a_statement_is_underway():
+    """The groups get the statement when its rows are fetched, and number the partitions otherwise by then."""
+    with twins(db, "underway") as t:
+        t.run(EVENTS + "create table ev0 (like ev) with (distributed_by = 'k')")
+        assert t.behind("alter table ev attach partition ev0 for values from (0) to (10)",
+                        "select * from ev where day = 15 order by k")
+
+
+def a_tree_is_converted_and_dumped_whole():
+    with twins(db, "converted") as t:
+        t.run(EVENTS)
+        placed = "select count(*) from pg_class where relnamespace = 'converted'::regnamespace and reloptions > '{}'"
+        for call, count in (("rustdb_undistribute('ev')", "1"), ("rustdb_distribute('owners', 'k', 5)", "8")):
+            expect(t.spread, f"select {call}; {placed}", count)
+            same_events(t)
+        where = ["-h", db.host, "-p", str(db.port), "-U", "postgres"]
+        dump = subprocess.run(["pg_dump", *where, "-n", "converted"], check=True, capture_output=True).stdout
+        t.spread.query("drop schema converted cascade")
+        subprocess.run(["psql", "-Xqv", "ON_ERROR_STOP=1", *where], input=dump, check=True, stdout=subprocess.DEVNULL)
+        expect(t.spread, placed, "8")
+        same_events(t)
+
+
+def shards_move_under_changes_and_calls():
+    with twins(db, "moves") as t, contextlib.closing(t.another()) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        t.run(EVENTS.replace("'k'", "'k', shards = 3") + """create procedure turn(t int) language sql as
+            $$ update ev set day = 59 - day, v = md5(v) where k = t and day >= 20 $$""")
+        shard = one(c, "select rustdb_shard_of('ev', 1)")
+        for group in (2, 3, 1):
+            c.query(f"select rustdb_move_shard({shard}, {group})")
+            move = pool.submit(c.query, "select rustdb_cluster_wait()")
+            while not move.done():
+                for k in range(1, 7):
+                    t.run(f"call turn({k})")
+            move.result()
+            same_events(t)
+
+
+with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
+    tap.run(statements_find_shard_and_partition, definitions_reach_all_partitions_in_all_groups,
+            a_partition_may_come_while_a_statement_is_underway, a_tree_is_converted_and_dumped_whole,
+            shards_move_under_changes_and_calls)
