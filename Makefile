@@ -162,7 +162,8 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
-	$(NINJA) -C $(BUILD) library
+	$(NINJA) -C $(BUILD) library tests/s3_test_service
+	tests/clients/object_storage.py $(BUILD)
 	tests/lib/test_dist.py $(BUILD) all
 
 format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format

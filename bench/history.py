@@ -36,6 +36,7 @@ FEED_TRANSACTIONS, ROWS_PER_TRANSACTION = (5, 100) if TINY else (1000, 1000)
 SAMPLES = 20 if TINY else 1000  # of a delay
 PROJECTED_ROWS = (1000, 10000) if TINY else (1000000, 10000000)
 TPCB_TABLES = ("pgbench_accounts", "pgbench_branches", "pgbench_tellers", "pgbench_history")
+PAGE_BYTES = 16384
 HISTORY = "history = '1 day'"
 
 
@@ -247,6 +248,41 @@ def backup_speed(build: pathlib.Path) -> Iterator[Figure]:
                          "under 100", max(peaks) < 100)
 
 
+def stored_bytes(folder: str) -> int:
+    """Without holes."""
+    files = (file.stat() for file in pathlib.Path(folder).rglob("*") if file.is_file())
+    return sum(min(file.st_size, 512 * file.st_blocks) for file in files)
+
+
+def changed_share(before: str, after: str) -> float:
+    """Of the pages with content in two plain backups."""
+    used, changed, zeros = 0, 0, bytes(PAGE_BYTES)
+    with open(f"{before}/data", "rb") as old, open(f"{after}/data", "rb") as new:
+        while page := new.read(PAGE_BYTES):
+            used += page != zeros
+            changed += page != (old.read(PAGE_BYTES) or zeros)
+    return changed / used
+
+
+def incremental_backup(build: pathlib.Path) -> Iterator[Figure]:
+    """Evenly spread rows are updated, one for each hundred pages. The pages that have really changed are counted."""
+    for encrypted in False, True:
+        with with_accounts(SCALE, Ours(build, encrypted, freeze_after="-1")) as [db]:
+            def take(name: str, *options: str) -> str:
+                to = f"{db.folder}/{name}"
+                subprocess.run([*backup_command(db, to), "--checkpoint", "new", "--quiet", *options], check=True)
+                return to
+            plain, packed = take("plain"), take("packed", "--compress")
+            pages = 512 * os.stat(f"{plain}/data").st_blocks // PAGE_BYTES
+            db.do(f"update pgbench_accounts set abalance = 1 where aid % {100 * 100000 * SCALE // pages} = 0")
+            size, full = stored_bytes(take("next", "--incremental", packed)), stored_bytes(packed)
+            yield Figure(f"incremental backup{', encrypted,' * encrypted} after "
+                         f"{100 * changed_share(plain, take('after')):.1f} % of the pages have changed: "
+                         f"bytes beside the compressed full one (the plain one has {stored_bytes(plain) / 1e6:.0f} MB)",
+                         f"{100 * size / full:.1f} % ({size / 1e6:.2f} and {full / 1e6:.1f} MB)", "at most 3 %",
+                         size <= 0.03 * full)
+
+
 # ---- feeds ----
 
 EVENT = "create table event (id int primary key, account int, amount int, note text)"
@@ -378,7 +414,8 @@ def projections(build: pathlib.Path) -> Iterator[Figure]:
 
 
 if __name__ == "__main__":
-    main((encryption, key_rotation, capture, backup_under_load, backup_speed, feed_rate, feed_delay, projections),
+    main((encryption, key_rotation, capture, backup_under_load, backup_speed, incremental_backup, feed_rate,
+          feed_delay, projections),
          "Encryption, backup, feeds and projections", "history",
          f"TPC-B has scale {SCALE} and {CLIENTS} clients, and its ratios are of the medians of {LOAD_TURNS} "
          f"alternating turns of {SECONDS} s.\nBeside a backup or a rotation there are {TURNS + 2} turns of "

@@ -24,14 +24,15 @@ def matches(expected, output):
     return re.fullmatch(".*".join(parts), "".join(output.split())) is not None
 
 
-def run(page, server, env=None):
-    """Returns the output of each block."""
+def run(page, server, env=None, before=None):
+    """Returns the output of each block. `before` maps the beginning of a block to a command that runs first."""
     (path,) = DOCS.glob(f"*/{page}")
     blocks = BLOCK.findall(path.read_text(encoding="utf-8"))
     assert blocks, f"{page} has no examples"
     script = "set -e -o pipefail\n"
     for language, text, _ in blocks:
         text = re.sub(r"\b5432\b", str(server.port), text)
+        script += "".join(f"{command}\n" for start, command in (before or {}).items() if text.startswith(start))
         script += text if language == "sh" else f"psql -X -q -v ON_ERROR_STOP=1 <<'END_OF_SQL'\n{text}END_OF_SQL\n"
         script += f"echo '{SEPARATOR}'\n"
     with tempfile.TemporaryDirectory(prefix="rustdb-manual-") as folder:

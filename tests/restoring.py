@@ -1,10 +1,13 @@
 """What the tests of archive and restore share."""
+import contextlib
 import os
 import pathlib
+import re
 import subprocess
 import time
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
+import web
 from damage import Directory
 
 
@@ -53,9 +56,21 @@ class Archiving(Directory):
         until(is_archived)
         return answers[-1]
 
-    def backup(self, name: str) -> pathlib.Path:
+    def encrypt(self) -> None:
+        self.configure(encryption_key_command=f"echo {os.urandom(32).hex()}")
+        self.run("select rustdb_encrypt()")
+        until(lambda: self.value("select pages_left from rustdb_encryption") == "0")
+
+    def metric(self, name: str) -> float:
+        text = web.request(self, "GET", "/metrics", user=None).body.decode()
+        return float(re.findall(f"^{name} (.*)", text, re.MULTILINE)[0])
+
+    def login(self) -> list[str]:
+        return ["--host", self.host, "--port", str(self.port), "-U", "postgres"]
+
+    def backup(self, name: str, *words: Any, status: int = 0) -> pathlib.Path:
         to = pathlib.Path(self.folder, name)
-        rustdb(self.program, "backup", "--host", self.host, "--port", self.port, "-U", "postgres", "--to", to)
+        rustdb(self.program, "backup", *self.login(), "--to", to, *words, status=status)
         return to
 
     def restore(self, backup: pathlib.Path, *words: Any) -> str:
@@ -70,3 +85,17 @@ class Archiving(Directory):
     def stop_and_check(self, *words: Any) -> None:
         assert self.stop() == 0, self.log()
         rustdb(self.program, "check", self.data, *words)
+
+
+@contextlib.contextmanager
+def restored(program: str, backup: Any, *words: Any) -> Iterator[Archiving]:
+    """A running copy, which is checked at the end."""
+    with Archiving(program, "--set", "archive_directory=", "--set", "backup_schedule=") as copy:
+        copy.restore(backup, *words)
+        yield copy.start()
+        copy.stop_and_check()
+
+
+def listed(program: str, series: Any) -> list[tuple[str, ...]]:
+    """Name and kind of each backup."""
+    return [tuple(line.split()[:2]) for line in rustdb(program, "backup", "list", series).splitlines()]

@@ -36,6 +36,15 @@ groups:
           summary: The disk of the data directory is almost full
           description: "{{ $value | humanizePercentage }} is left on {{ $labels.instance }}."
 
+      - alert: RustDBScheduledBackupFails
+        expr: rustdb_backup_schedule_failing > 0
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: Scheduled backups fail, or old ones cannot be removed
+          description: "The log of {{ $labels.instance }} has the cause."
+
       - alert: RustDBArchiveFails
         expr: increase(rustdb_archive_failures_total[1m]) > 0
         for: 5m

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "s3/location.h"
+#include "storage/archive/side_file.h"
 
 enum { FOLDER_NAME_BYTES = 32 };
 
@@ -61,25 +63,15 @@ Status archive_list_groups(Ctx *cx, Vfs *archive, GroupNumbers *io_groups)
 
 /* ---- one group ---- */
 
-/* `folder` is empty, or begins with a slash. */
-static Status open_folder(Ctx *cx, Vfs *parent, const char *folder, Vfs **out_vfs)
-{
-    StrBuf path;
-    strbuf_init(&path, cx->budget);
-    strbuf_printf(&path, "%s%s", vfs_root(parent), folder);
-    const Status st = path.failed ? ctx_nomem(cx, path.len) : vfs_open_dir(cx->budget, path.p, false, cx->err, out_vfs);
-    strbuf_done(&path);
-    return st;
-}
-
 Status backup_read_group_label(Ctx *cx, Vfs *backup, uint32_t group, BackupLabel *out_label)
 {
-    char folder[FOLDER_NAME_BYTES];
-    Vfs *own = NULL;
-    (void)snprintf(folder, sizeof folder, "/" BACKUP_GROUPS_FOLDER "/%u", group);
-    TRY(open_folder(cx, backup, folder, &own));
-    const Status st = backup_label_read(cx, own, out_label);
-    vfs_free(own);
+    char path[FOLDER_NAME_BYTES + sizeof BACKUP_LABEL_FILE];
+    StrBuf text;
+    (void)snprintf(path, sizeof path, BACKUP_GROUPS_FOLDER "/%u/" BACKUP_LABEL_FILE, group);
+    strbuf_init(&text, cx->budget);
+    Status st = side_file_read(cx, backup, path, &text);
+    st = st == ST_OK ? backup_label_parse(strbuf_str(&text), cx->err, out_label) : st;
+    strbuf_done(&text);
     return st;
 }
 
@@ -87,9 +79,9 @@ Status archive_open_group(Ctx *cx, Vfs *archive, uint32_t group, Vfs **out_archi
 {
     char folder[FOLDER_NAME_BYTES];
     bool has_folder = false;
-    (void)snprintf(folder, sizeof folder, "/" ARCHIVE_GROUP_PREFIX "%u", group);
-    TRY(vfs_exists(archive, folder + 1, cx->err, &has_folder));
-    return open_folder(cx, archive, has_folder ? folder : "", out_archive);
+    (void)snprintf(folder, sizeof folder, ARCHIVE_GROUP_PREFIX "%u", group);
+    TRY(vfs_exists(archive, folder, cx->err, &has_folder));
+    return location_open_folder(cx, archive, has_folder ? folder : "", false, out_archive);
 }
 
 Status backup_name_group(Status st, uint32_t group, Error *err)

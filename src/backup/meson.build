@@ -1,12 +1,22 @@
 backup_sources = files(
+  'block_hash.c',
   'checksum.c',
   'groups.c',
   'manifest.c',
+  'packed/chain_open.c',
+  'packed/chain_read.c',
+  'packed/descriptor.c',
+  'packed/files.c',
+  'packed/target.c',
+  'packed/volumes.c',
   'path.c',
+  'plain_target.c',
   'record.c',
+  'retention.c',
+  'series.c',
   'start.c',
   'tar.c',
   'unpack.c',
   'verify.c',
 )
-backup_deps = [dependency('libcrypto'), cc.find_library('yajl')]
+backup_deps = [dependency('libcrypto'), dependency('libzstd'), cc.find_library('yajl')]

@@ -1,118 +1,61 @@
 /*
  * backup/unpack.c: see unpack.h.
- *
- * Large files are written past the page cache, several pieces at a time. So the disk works while the next piece arrives,
- * the final sync has little to do, and a backup on the server's machine displaces nothing.
  */
 #include "backup/unpack.h"
 
-#include "backup/tar.h"
 #include "base/try.h"
-#include "os/vmem.h"
 #include "storage/archive/side_file.h"
-
-#define VERSION_FILE "rustdb.version"
-#define VERSION_FILE_HELD "rustdb.version.new"
-
-enum { PIECE_BYTES = 1 << 20, PIECES = 16 };
 
 struct Unpacker {
     Ctx *cx;
-    Vfs *directory;
-    Manifest received; /* the last of its files is `file` */
-    VEC(TarEntry) folders;
-    bool has_ended, is_finished;
+    UnpackTarget *target;
+    Manifest received;
+    StrBuf manifest;
+    bool has_ended, is_in_manifest;
 
     char header[TAR_BLOCK_BYTES];
     size_t header_bytes;
     size_t padding_bytes; /* still to be skipped */
 
-    File *file; /* NULL between files */
+    bool is_in_file; /* the last of `received` */
     uint64_t file_at;
     Checksum checksum;
-
-    IoQueue *io;
-    char *memory;
-    IoReq writes[PIECES];
-    IoReq *idle[PIECES]; /* the last is being filled */
-    unsigned n_idle;
-    size_t filled_bytes;
 };
-
-static const char *name_on_disk(const char *path)
-{
-    return strcmp(path, VERSION_FILE) == 0 ? VERSION_FILE_HELD : path;
-}
 
 static ManifestFile *current_file(const Unpacker *u)
 {
     return &u->received.files.v[u->received.files.n - 1];
 }
 
-/* ---- writing ---- */
+/* ---- files ---- */
 
-static Status await_idle(Unpacker *u, unsigned n)
+static Status advance(Unpacker *u, uint64_t n)
 {
-    while (u->n_idle < n) {
-        IoReq *done = ioq_next(u->io, true);
-        u->idle[u->n_idle++] = done;
-        TRY(done->status == ST_OK ? ST_OK : ioq_error(done, u->cx->err));
-    }
-    return ST_OK;
-}
-
-static Status write_piece(Unpacker *u)
-{
-    IoReq *req = u->idle[u->n_idle - 1];
-    char *p = req->buf;
-    const size_t len = u->filled_bytes;
-    u->filled_bytes = 0;
-    if (len == 0) {
+    u->file_at += n;
+    if (u->file_at < current_file(u)->bytes) {
         return ST_OK;
     }
-    *req = (IoReq){.op = IO_WRITE, .file = u->file, .buf = p, .len = (uint32_t)len, .offset = u->file_at - len};
-    u->n_idle--;
-    ioq_submit(u->io, req);
-    return await_idle(u, 1);
-}
-
-static Status end_file(Unpacker *u)
-{
-    TRY(write_piece(u));
-    TRY(await_idle(u, PIECES));
-    TRY(file_sync(u->file, u->cx->err));
-    file_close(u->file);
-    u->file = NULL;
+    u->is_in_file = false;
     u->padding_bytes = tar_padding(u->file_at);
+    TRY(u->target->ops->end_file(u->target));
     return checksum_end(&u->checksum, u->cx->err, current_file(u)->checksum);
 }
 
 static Status begin_file(Unpacker *u, const TarEntry *entry)
 {
-    Error *err = u->cx->err;
     ManifestFile file = {.bytes = entry->bytes, .kind = CHECKSUM_CRC32C};
-    const uint32_t flags = FILE_CREATE | FILE_EXCL | (entry->bytes % FILE_ALIGN_MAX == 0 ? FILE_DIRECT : 0);
     memcpy(file.path, entry->path, sizeof file.path);
-    TRY(VEC_RESERVE(&u->received.files, 1) ? ST_OK : ctx_nomem(u->cx, sizeof file));
-    TRY(vfs_open(u->directory, name_on_disk(file.path), flags, err, &u->file));
-    u->received.files.v[u->received.files.n++] = file;
+    TRY(VEC_PUSH(&u->received.files, file) ? ST_OK : ctx_nomem(u->cx, sizeof file));
+    TRY(checksum_begin(&u->checksum, file.kind, u->cx->err));
+    TRY(u->target->ops->begin_file(u->target, entry));
+    u->is_in_file = true;
     u->file_at = 0;
-    TRY(checksum_begin(&u->checksum, file.kind, err));
-    if (file.bytes == 0) {
-        return end_file(u);
-    }
-    /* A server counts on the blocks of its log. */
-    const bool is_log = strncmp(file.path, "wal/", 4) == 0 || strstr(file.path, "/wal/") != NULL;
-    return is_log ? file_allocate(u->file, 0, file.bytes, err) : file_truncate(u->file, file.bytes, err);
+    return advance(u, 0);
 }
 
 static Status make_folder(Unpacker *u, const TarEntry *entry)
 {
-    if (strcmp(entry->path, "pg_wal") == 0 || strcmp(entry->path, "pg_tblspc") == 0) {
-        return ST_OK; /* they are there for pg_basebackup */
-    }
-    TRY(VEC_PUSH(&u->folders, *entry) ? ST_OK : ctx_nomem(u->cx, sizeof *entry));
-    return vfs_mkdir(u->directory, entry->path, u->cx->err);
+    return u->target->ops->make_folder != NULL ? u->target->ops->make_folder(u->target, entry) : ST_OK;
 }
 
 /* ---- the archive: each function takes what it can from the front of *io_bytes ---- */
@@ -126,16 +69,10 @@ static Str take(Str *io_bytes, uint64_t most)
 
 static Status take_contents(Unpacker *u, Str *io_bytes)
 {
-    const uint64_t left = current_file(u)->bytes - u->file_at, room = PIECE_BYTES - u->filled_bytes;
-    const Str taken = take(io_bytes, left < room ? left : room);
+    const Str taken = take(io_bytes, current_file(u)->bytes - u->file_at);
     checksum_add(&u->checksum, taken);
-    memcpy((char *)u->idle[u->n_idle - 1]->buf + u->filled_bytes, taken.p, taken.len);
-    u->filled_bytes += taken.len;
-    u->file_at += taken.len;
-    if (taken.len == left) {
-        return end_file(u);
-    }
-    return taken.len == room ? write_piece(u) : ST_OK;
+    TRY(u->target->ops->add(u->target, taken));
+    return advance(u, taken.len);
 }
 
 static Status take_header(Unpacker *u, Str *io_bytes)
@@ -161,7 +98,7 @@ static Status take_header(Unpacker *u, Str *io_bytes)
 Status unpack_add(Unpacker *u, Str bytes)
 {
     while (bytes.len > 0 && !u->has_ended) {
-        if (u->file != NULL) {
+        if (u->is_in_file) {
             TRY(take_contents(u, &bytes));
         } else if (u->padding_bytes > 0) {
             u->padding_bytes -= take(&bytes, u->padding_bytes).len;
@@ -172,52 +109,101 @@ Status unpack_add(Unpacker *u, Str bytes)
     return ST_OK;
 }
 
-/* A piece begins at an aligned offset, so it has room up to the next one. */
-static void fill_with_zeros(Unpacker *u, size_t n)
-{
-    ASSERT(n <= PIECE_BYTES - u->filled_bytes);
-    memset((char *)u->idle[u->n_idle - 1]->buf + u->filled_bytes, 0, n);
-    u->filled_bytes += n;
-    u->file_at += n;
-}
-
 Status unpack_add_zeros(Unpacker *u, uint64_t n)
 {
-    if (u->file == NULL || n > current_file(u)->bytes - u->file_at) {
+    if (!u->is_in_file || n > current_file(u)->bytes - u->file_at) {
         return err_set(u->cx->err, ST_CORRUPTED, "the backup's archive has a hole outside of its files");
     }
-    const uint64_t end = u->file_at + n, to_aligned = -u->file_at % FILE_ALIGN_MAX;
     checksum_add_zeros(&u->checksum, n);
-    fill_with_zeros(u, (size_t)(n < to_aligned ? n : to_aligned));
-    if (n >= to_aligned) {
-        TRY(write_piece(u));
-        u->file_at = end - end % FILE_ALIGN_MAX;
-        fill_with_zeros(u, (size_t)(end - u->file_at));
+    TRY(u->target->ops->add_zeros(u->target, n));
+    return advance(u, n);
+}
+
+/* ---- messages ---- */
+
+static Status refuse_message(const Unpacker *u)
+{
+    return err_set(u->cx->err, ST_PROTOCOL_VIOLATION, "the server has sent an invalid message");
+}
+
+/* The body is a length, of whole blocks that come next in a file. */
+static Status count_blocks(const Unpacker *u, Str body, size_t *out_n)
+{
+    const uint64_t len = body.len == sizeof len ? load_be64(body.p) : UINT64_MAX;
+    if (u->target->ops->hash_base == NULL || !u->is_in_file || (u->file_at | len) % BACKUP_BLOCK_BYTES != 0 ||
+        len > current_file(u)->bytes - u->file_at || len / BACKUP_BLOCK_BYTES > BLOCKS_ASKED_MAX) {
+        return refuse_message(u);
     }
-    return end == current_file(u)->bytes ? end_file(u) : ST_OK;
+    *out_n = len / BACKUP_BLOCK_BYTES;
+    return ST_OK;
+}
+
+Status unpack_answer(Unpacker *u, Str question, BlockHash out_hashes[BLOCKS_ASKED_MAX], size_t *out_n)
+{
+    TRY(count_blocks(u, question, out_n));
+    return u->target->ops->hash_base(u->target, *out_n, out_hashes);
+}
+
+/* The file's checksum can then only be compared when the backup is verified or restored. */
+static Status keep_base(Unpacker *u, Str body)
+{
+    size_t n = 0;
+    TRY(count_blocks(u, body, &n));
+    TRY(u->target->ops->keep_base(u->target, n));
+    current_file(u)->kind = CHECKSUM_NONE;
+    return advance(u, n * BACKUP_BLOCK_BYTES);
+}
+
+static Status add_to_manifest(Unpacker *u, Str bytes)
+{
+    strbuf_append(&u->manifest, bytes.p, bytes.len);
+    return u->manifest.failed || u->manifest.len > SIDE_FILE_BYTES_MAX ? ctx_nomem(u->cx, u->manifest.len) : ST_OK;
+}
+
+Status unpack_message(Unpacker *u, char kind, Str body)
+{
+    u->is_in_manifest |= kind == 'm';
+    switch (kind) {
+    case 'd': return u->is_in_manifest ? add_to_manifest(u, body) : unpack_add(u, body);
+    case 'z': return body.len == sizeof(uint64_t) ? unpack_add_zeros(u, load_be64(body.p)) : refuse_message(u);
+    case 'k': return keep_base(u, body);
+    default: return ST_OK;
+    }
+}
+
+Str unpack_manifest(const Unpacker *u)
+{
+    return strbuf_str(&u->manifest);
 }
 
 /* ---- beginning and end ---- */
 
-Status unpack_open(Ctx *cx, Vfs *directory, Unpacker **out_unpacker)
+static Status refuse_name(void *arg, const char *name)
+{
+    return strcmp(name, "lost+found") == 0 ? ST_OK : (*(bool *)arg = true, ST_END);
+}
+
+Status backup_require_empty(Vfs *backup, Error *err)
+{
+    bool is_occupied = false;
+    const Status st = vfs_list(backup, "", refuse_name, &is_occupied, err);
+    if (!is_occupied) {
+        return st;
+    }
+    err_clear(err);
+    return err_set(err, ST_FILE_EXISTS, "directory \"%s\" exists but is not empty", vfs_root(backup));
+}
+
+Status unpack_open_target(Ctx *cx, UnpackTarget *target, Unpacker **out_unpacker)
 {
     Unpacker *u = mem_alloc0(cx->budget, sizeof *u);
     if (u == NULL) {
+        target->ops->close(target);
         return ctx_nomem(cx, sizeof *u);
     }
-    *u = (Unpacker){.cx = cx, .directory = directory, .folders.budget = cx->budget};
+    *u = (Unpacker){.cx = cx, .target = target};
     manifest_init(&u->received, cx->budget);
-    u->memory = vmem_alloc(cx->budget, (size_t)PIECES * PIECE_BYTES);
-    const Status st =
-        u->memory != NULL ? ioq_new(directory, PIECES, cx->err, &u->io) : ctx_nomem(cx, (size_t)PIECES * PIECE_BYTES);
-    if (st != ST_OK) {
-        unpack_close(u);
-        return st;
-    }
-    for (; u->n_idle < PIECES; u->n_idle++) {
-        u->writes[u->n_idle].buf = u->memory + (size_t)u->n_idle * PIECE_BYTES;
-        u->idle[u->n_idle] = &u->writes[u->n_idle];
-    }
+    strbuf_init(&u->manifest, cx->budget);
     *out_unpacker = u;
     return ST_OK;
 }
@@ -247,32 +233,7 @@ Status unpack_finish(Unpacker *u, Str manifest_text)
     st = st == ST_OK ? compare_files(u, &manifest) : st;
     manifest_done(&manifest);
     TRY(st);
-    for (size_t i = 0; i < u->folders.n; i++) {
-        TRY(vfs_sync_dir(u->directory, u->folders.v[i].path, err));
-    }
-    TRY(vfs_sync_dir(u->directory, "", err));
-    TRY(side_file_write(u->cx, u->directory, MANIFEST_FILE, manifest_text));
-    TRY(vfs_rename(u->directory, VERSION_FILE_HELD, VERSION_FILE, err));
-    TRY(vfs_sync_dir(u->directory, "", err));
-    u->is_finished = true;
-    return ST_OK;
-}
-
-/* What cannot be removed is harmless by U1, and the caller has an error to report already. */
-static void remove_file(const Unpacker *u, const char *path)
-{
-    const Status ignored = vfs_unlink(u->directory, path, NULL);
-    (void)ignored;
-}
-
-static void remove_files(const Unpacker *u)
-{
-    remove_file(u, VERSION_FILE);
-    remove_file(u, MANIFEST_FILE);
-    remove_file(u, MANIFEST_FILE ".new");
-    for (size_t i = 0; i < u->received.files.n; i++) {
-        remove_file(u, name_on_disk(u->received.files.v[i].path));
-    }
+    return u->target->ops->finish(u->target, manifest_text);
 }
 
 void unpack_close(Unpacker *u)
@@ -280,17 +241,9 @@ void unpack_close(Unpacker *u)
     if (u == NULL) {
         return;
     }
-    Budget *budget = u->cx->budget;
-    ioq_free(u->io);
-    file_close(u->file);
-    if (!u->is_finished && u->received.files.n > 0) {
-        remove_files(u);
-    }
-    if (u->memory != NULL) {
-        vmem_free(budget, u->memory, (size_t)PIECES * PIECE_BYTES);
-    }
+    u->target->ops->close(u->target);
     checksum_done(&u->checksum);
     manifest_done(&u->received);
-    VEC_DONE(&u->folders);
-    mem_free(budget, u, sizeof *u);
+    strbuf_done(&u->manifest);
+    mem_free(u->cx->budget, u, sizeof *u);
 }

@@ -1,5 +1,5 @@
 /*
- * backup/unpack.h: turns the archive of a BASE_BACKUP into a directory.
+ * backup/unpack.h: turns the archive of a BASE_BACKUP into a directory, or hands its files to another target.
  *
  * U1  The directory gets its manifest and its version file only when all other files are durable and match the manifest.
  *     Without the first it does not verify, and without the second no server opens it.
@@ -7,18 +7,47 @@
 #ifndef RDB_BACKUP_UNPACK_H
 #define RDB_BACKUP_UNPACK_H
 
-#include "backup/manifest.h"
+#include "backup/block_hash.h"
+#include "backup/tar.h"
 #include "base/ctx.h"
 #include "os/file.h"
 
 typedef struct Unpacker Unpacker;
+typedef struct UnpackTarget UnpackTarget;
+
+/* The Unpacker has checked that all lengths lie within the file. */
+typedef struct UnpackOps {
+    Status (*make_folder)(UnpackTarget *t, const TarEntry *entry); /* may be NULL */
+    Status (*begin_file)(UnpackTarget *t, const TarEntry *entry);
+    Status (*add)(UnpackTarget *t, Str bytes);
+    Status (*add_zeros)(UnpackTarget *t, uint64_t n);
+    /* For the next blocks: the hashes of the base's, and that they are the base's. NULL: the target can have no base. */
+    Status (*hash_base)(UnpackTarget *t, size_t n_blocks, BlockHash *out_hashes);
+    Status (*keep_base)(UnpackTarget *t, size_t n_blocks);
+    Status (*end_file)(UnpackTarget *t);
+    Status (*finish)(UnpackTarget *t, Str manifest_text);
+    void (*close)(UnpackTarget *t);
+} UnpackOps;
+
+struct UnpackTarget {
+    const UnpackOps *ops;
+};
+
+STATUS backup_require_empty(Vfs *backup, Error *err); /* 58P02 */
 
 /* The directory is empty. All calls take their errors and memory from `cx`, and come from one thread. */
 STATUS unpack_open(Ctx *cx, Vfs *directory, Unpacker **out_unpacker);
+/* It owns the target from now on, also if it fails. */
+STATUS unpack_open_target(Ctx *cx, UnpackTarget *target, Unpacker **out_unpacker);
 /* The next bytes of the tar archive, in pieces of any size. After a failure only unpack_close may follow. */
 STATUS unpack_add(Unpacker *u, Str bytes);
 /* The next `n` bytes of the archive are zeros, and lie within the contents of one file. They are left as a hole. */
 STATUS unpack_add_zeros(Unpacker *u, uint64_t n);
+/* In place of those two: any CopyData of BASE_BACKUP (README.md). It collects the manifest. */
+STATUS unpack_message(Unpacker *u, char kind, Str body);
+Str unpack_manifest(const Unpacker *u);
+/* The answer to the body of a message `q`. */
+STATUS unpack_answer(Unpacker *u, Str question, BlockHash out_hashes[BLOCKS_ASKED_MAX], size_t *out_n);
 /* Compares the files with the manifest and completes the directory, durably. */
 STATUS unpack_finish(Unpacker *u, Str manifest_text);
 /* Removes the files that it has made, unless unpack_finish has succeeded. Empty folders stay. NULL is allowed. */

@@ -25,7 +25,7 @@ typedef struct Verifier {
     const char *prefix; /* of the folder that is being listed */
 } Verifier;
 
-static Status read_manifest(Ctx *cx, Vfs *directory, Manifest *io_manifest)
+Status backup_read_manifest(Ctx *cx, Vfs *directory, Manifest *io_manifest)
 {
     StrBuf text;
     strbuf_init(&text, cx->budget);
@@ -152,11 +152,16 @@ static Status check_names(Verifier *v)
     return vfs_list(v->directory, "wal", check_is_listed, v, v->cx->err);
 }
 
+Status backup_verify_names(Ctx *cx, Vfs *directory, Manifest *io_manifest)
+{
+    TRY(backup_read_manifest(cx, directory, io_manifest));
+    return check_names(&(Verifier){.cx = cx, .directory = directory, .manifest = io_manifest});
+}
+
 Status backup_verify(Ctx *cx, Vfs *directory, BackupProgress *progress, void *arg, Manifest *io_manifest)
 {
     Verifier v = {.cx = cx, .directory = directory, .manifest = io_manifest, .progress = progress, .arg = arg};
-    TRY(read_manifest(cx, directory, io_manifest));
-    TRY(check_names(&v));
+    TRY(backup_verify_names(cx, directory, io_manifest));
     v.total_bytes = manifest_bytes(io_manifest);
     v.piece = vmem_alloc(cx->budget, PIECE_BYTES);
     if (v.piece == NULL) {

@@ -17,5 +17,8 @@ typedef void BackupProgress(void *arg, uint64_t done_bytes, uint64_t total_bytes
  * `cx`. The caller has initialized *io_manifest; after a success it lists the files of the backup.
  */
 STATUS backup_verify(Ctx *cx, Vfs *directory, BackupProgress *progress, void *arg, Manifest *io_manifest);
+/* The same without the contents, for a caller that compares those while it copies them. */
+STATUS backup_verify_names(Ctx *cx, Vfs *directory, Manifest *io_manifest);
+STATUS backup_read_manifest(Ctx *cx, Vfs *directory, Manifest *io_manifest);
 
 #endif

@@ -24,7 +24,8 @@ typedef struct ConnectOptions {
     {"database", 'd', "NAME", "database ($PGDATABASE, else the role's name)", &(o).database, NULL, false},             \
     SERVER_OPTIONS(o)
 #define SERVER_OPTIONS(o)                                                                                              \
-    KEY_FILE_OPTION((o).key_file),                                                                                     \
+    KEY_FILE_OPTION((o).key_file), LOGIN_OPTIONS(o)
+#define LOGIN_OPTIONS(o)                                                                                               \
     {"host", 'h', "HOST", "connects to a server: name, address, or directory of a\n"                                   \
      "Unix socket ($PGHOST, else 127.0.0.1)", &(o).host, NULL, false},                                                 \
     {"port", 'p', "N", "its port ($PGPORT, else 5432)", &(o).port, NULL, false},                                       \

@@ -125,6 +125,12 @@ static void report(void *link, Str name, Str value)
 
 static const LinkOps OPS = {run, cancel, status, close_link};
 
+Client *link_wire_client(Link *link)
+{
+    ASSERT(link->ops == &OPS);
+    return ((WireLink *)link)->client;
+}
+
 Status link_open_wire(const ClientTarget *target, Budget *budget, Error *err, Link **out_link)
 {
     WireLink *l = mem_alloc0(budget, sizeof *l);

@@ -55,8 +55,12 @@ void link_report(Link *l, Str name, Str value)
 /* ---- Ctrl-C ---- */
 
 /* An engine in this process recovers at its next start. */
-static void end_at_once(const Shell *s, int status)
+static void end_at_once(Shell *s, int status)
 {
+    void (*clean_up)(void) = atomic_load(&s->clean_up);
+    if (clean_up != NULL) {
+        clean_up();
+    }
     if (s->has_modes) {
         tcsetattr(STDIN_FILENO, TCSANOW, &s->modes);
     }

@@ -62,6 +62,7 @@ STATUS link_local_again(Link *l, const char *user, const char *database, Error *
 /* The client_encoding of the sessions that link_local_again opens; the name must outlive the link. */
 void link_local_want_encoding(Link *l, const char *name);
 STATUS link_open_wire(const ClientTarget *target, Budget *budget, Error *err, Link **out_link);
+Client *link_wire_client(Link *link); /* of a link to a server */
 
 /* ---- table.c, layout.c: results on paper ---- */
 

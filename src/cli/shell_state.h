@@ -84,6 +84,7 @@ typedef struct Shell {
     Terminal *terminal;   /* NULL: nobody types */
     struct termios modes; /* the terminal's, as found */
     bool has_modes;
+    void (*_Atomic clean_up)(void); /* called before a signal ends the process; may be NULL */
     _Atomic bool connected;
     _Atomic bool busy;      /* Ctrl-C cancels */
     Mutex cancelling;       /* guards the following, and that `link` is there while `busy` */

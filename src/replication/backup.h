@@ -19,6 +19,7 @@ typedef struct BackupOptions {
     bool reports_progress, verifies, is_discarded;
     bool has_manifest, encodes_paths;
     bool is_sparse; /* runs of zeros are sent as their length */
+    bool is_delta;  /* so are runs of pages that the client has */
     ChecksumKind checksum;
     uint32_t max_bytes_per_s; /* 0 = no limit */
 } BackupOptions;

@@ -34,6 +34,11 @@ static Status read_sparse(const ReplOption *option, Error *err, BackupOptions *o
     return repl_option_bool(option, err, &o->is_sparse);
 }
 
+static Status read_delta(const ReplOption *option, Error *err, BackupOptions *o)
+{
+    return repl_option_bool(option, err, &o->is_delta);
+}
+
 /* A backup always has its log, so it never waits for the archive; and there are no tablespaces. */
 static Status read_settled(const ReplOption *option, Error *err, BackupOptions *o)
 {
@@ -129,6 +134,7 @@ static const struct {
     {"max_rate", read_max_rate},
     {"verify_checksums", read_verify},
     {"sparse", read_sparse},
+    {"delta", read_delta},
     {"manifest", read_manifest},
     {"manifest_checksums", read_checksums},
     {"target", read_target},

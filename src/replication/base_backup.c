@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "backup/block_hash.h"
 #include "backup/record.h"
 #include "backup/tar.h"
 #include "base/try.h"
@@ -24,11 +25,13 @@
 #include "storage/copy/store_copy.h"
 #include "storage/seal/keyring.h"
 
-enum { TORN_PAGE_WAIT_US = 1000, PROGRESS_EVERY_US = 250 * 1000, SLICES_PER_S = 8 };
+enum { TORN_PAGE_WAIT_US = 1000, HASHES_WAIT_US = 1000 * 1000, PROGRESS_EVERY_US = 250 * 1000, SLICES_PER_S = 8 };
 enum {
-    BLOCK_BYTES = 64 * 1024,      /* the least run of zeros that is left out */
     SLICE_BYTES_MAX = 256 * 1024, /* it stays in the processor's cache while it is summed, queued and sent */
 };
+
+/* How a run of a file is sent: the letter of its message. */
+typedef enum RunKind { RUN_DATA = 'd', RUN_ZEROS = 'z', RUN_KEPT = 'k' } RunKind;
 
 typedef struct Backup {
     Replication *r;
@@ -44,9 +47,11 @@ typedef struct Backup {
     GroupBackup groups;
     bool is_of_group;  /* that file is a further group's */
     bool has_sent_log; /* home's */
-    Str unsent;        /* of the piece that was read last */
-    StrBuf content;    /* of a small file */
-    int64_t due_us;    /* nothing is sent before */
+    Str piece, unsent; /* what was read last, and the rest of it */
+    bool awaits_hashes;
+    bool client_has[BLOCKS_ASKED_MAX]; /* for each page of the piece */
+    StrBuf content;                    /* of a small file */
+    int64_t due_us;                    /* nothing is sent before */
     BackupPace pace;
     int64_t reported_us;
 } Backup;
@@ -71,12 +76,17 @@ static Status send_tablespaces(Backup *b)
     return repl_send_complete(b->r, "SELECT");
 }
 
+static Status send_length(Backup *b, char kind, uint64_t len)
+{
+    char message[1 + sizeof len] = {kind};
+    store_be64(message + 1, len);
+    return repl_send_data(b->r, (Str){message, sizeof message}, STR_LIT(""));
+}
+
 static Status send_progress(Backup *b)
 {
-    char message[1 + sizeof(uint64_t)] = {'p'};
-    store_be64(message + 1, b->entry.sent_bytes);
     b->reported_us = os_monotonic_us();
-    return repl_send_data(b->r, (Str){message, sizeof message}, STR_LIT(""));
+    return send_length(b, 'p', b->entry.sent_bytes);
 }
 
 static Status send_bytes(Backup *b, Str bytes)
@@ -145,13 +155,15 @@ static Status add_to_file(Backup *b, Str bytes)
     return archive_bytes(b, bytes);
 }
 
-static Status add_hole_to_file(Backup *b, size_t len)
+static Status leave_out_of_file(Backup *b, RunKind kind, Str bytes)
 {
-    char message[1 + sizeof(uint64_t)] = {'z'};
-    store_be64(message + 1, len);
-    checksum_add_zeros(&b->checksum, len);
-    count_sent(b, len);
-    return b->options.is_discarded ? ST_OK : repl_send_data(b->r, (Str){message, sizeof message}, STR_LIT(""));
+    if (kind == RUN_ZEROS) {
+        checksum_add_zeros(&b->checksum, bytes.len);
+    } else {
+        checksum_add(&b->checksum, bytes);
+    }
+    count_sent(b, bytes.len);
+    return b->options.is_discarded ? ST_OK : send_length(b, (char)kind, bytes.len);
 }
 
 static Status end_file(Backup *b)
@@ -252,7 +264,7 @@ static Status start_pages(Backup *b)
     b->pace = backup_pace_begin(os_monotonic_us(), wal_end(b->store));
     TRY(send_position(b, placeholder_position(b->label.start)));
     TRY(send_tablespaces(b));
-    TRY(repl_begin_copy(b->r, REPL_COPY_OUT));
+    TRY(repl_begin_copy(b->r, b->options.is_delta ? REPL_COPY_BOTH : REPL_COPY_OUT));
     TRY(repl_send_data(b->r, STR_LIT("n"), STR_LIT("base.tar\0\0")));
     TRY(archive_header(b, STR_LIT("pg_wal"), 0, true));
     TRY(archive_header(b, STR_LIT("pg_tblspc"), 0, true));
@@ -322,42 +334,80 @@ static bool may_rest(const Backup *b)
     return b->groups.opened.n == 0 && (limit_mb < 0 || store_copy_log_growth(b->copy) < ((uint64_t)limit_mb << 20) / 4);
 }
 
-static bool begins_with_hole(const Backup *b, size_t at)
+/* Of the unsent bytes from `at` to the end of their block. */
+static size_t block_rest(const Backup *b, size_t at)
 {
-    const char *p = b->unsent.p + at;
-    return b->options.is_sparse && b->unsent.len - at >= BLOCK_BYTES && p[0] == '\0' &&
-           memcmp(p, p + 1, BLOCK_BYTES - 1) == 0;
+    const size_t rest = BACKUP_BLOCK_BYTES - (size_t)(b->unsent.p + at - b->piece.p) % BACKUP_BLOCK_BYTES;
+    return rest < b->unsent.len - at ? rest : b->unsent.len - at;
 }
 
-/* The next blocks that are all zeros, or none of which is. */
-static Str next_run(const Backup *b, bool *out_is_hole)
+static RunKind kind_at(const Backup *b, size_t at)
 {
-    const bool is_hole = begins_with_hole(b, 0);
-    size_t len = BLOCK_BYTES;
-    while (len < b->unsent.len && (is_hole || len < SLICE_BYTES_MAX) && begins_with_hole(b, len) == is_hole) {
-        len += BLOCK_BYTES;
+    const char *p = b->unsent.p + at;
+    const size_t block = (size_t)(p - b->piece.p) / BACKUP_BLOCK_BYTES;
+    if (block < BLOCKS_ASKED_MAX && b->client_has[block]) {
+        return RUN_KEPT;
     }
-    *out_is_hole = is_hole;
-    return (Str){b->unsent.p, len < b->unsent.len ? len : b->unsent.len};
+    return b->options.is_sparse && p[0] == '\0' && memcmp(p, p + 1, block_rest(b, at) - 1) == 0 ? RUN_ZEROS : RUN_DATA;
+}
+
+static Str next_run(const Backup *b, RunKind kind)
+{
+    size_t len = block_rest(b, 0);
+    while (len < b->unsent.len && (kind != RUN_DATA || len < SLICE_BYTES_MAX) && kind_at(b, len) == kind) {
+        len += block_rest(b, len);
+    }
+    return (Str){b->unsent.p, len};
 }
 
 /* Time in which the client did not read is no credit for a burst. Holes count for the rate, as they do for progress. */
 static Status send_slice(Backup *b, int64_t now_us)
 {
     const uint32_t rate = b->options.max_bytes_per_s;
-    bool is_hole = false;
-    Str slice = next_run(b, &is_hole);
+    const RunKind kind = kind_at(b, 0);
+    Str slice = next_run(b, kind);
     if (rate != 0) {
         const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
-        slice.len = slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
+        slice.len = kind == RUN_KEPT || slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
         b->due_us = (b->due_us > earliest_us ? b->due_us : earliest_us) + (int64_t)(slice.len * 1000000 / rate);
     } else if (may_rest(b)) {
         b->due_us = backup_pace_next(&b->pace, now_us, wal_end(b->store));
     }
     b->unsent = (Str){b->unsent.p + slice.len, b->unsent.len - slice.len};
-    TRY(is_hole ? add_hole_to_file(b, slice.len) : add_to_file(b, slice));
+    TRY(kind == RUN_DATA ? add_to_file(b, slice) : leave_out_of_file(b, kind, slice));
     return now_us - b->reported_us >= PROGRESS_EVERY_US ? send_progress(b) : ST_OK;
 }
+
+/* ---- DELTA: for each piece of pages, the client tells the hashes of those that it has ---- */
+
+static Status ask_for_hashes(Backup *b)
+{
+    b->piece = b->unsent;
+    memset(b->client_has, 0, sizeof b->client_has);
+    b->awaits_hashes = b->options.is_delta && b->entry.phase == BACKUP_PAGES && b->piece.len > 0 &&
+                       b->piece.len % BACKUP_BLOCK_BYTES == 0 && b->piece.len / BACKUP_BLOCK_BYTES <= BLOCKS_ASKED_MAX;
+    return b->awaits_hashes ? send_length(b, 'q', b->piece.len) : ST_OK;
+}
+
+static Status refuse_answer(const Backup *b)
+{
+    return err_set(b->cx->err, ST_PROTOCOL_VIOLATION, "the client has not sent the hashes that were asked for");
+}
+
+static Status receive_hashes(Replication *r, Str message)
+{
+    Backup *b = r->state;
+    const size_t n = b->piece.len / BACKUP_BLOCK_BYTES;
+    TRY(b->awaits_hashes && message.len == n * sizeof(BlockHash) ? ST_OK : refuse_answer(b));
+    for (size_t i = 0; i < n; i++) {
+        const BlockHash own = block_hash(b->piece.p + i * BACKUP_BLOCK_BYTES);
+        b->client_has[i] = memcmp(&own, message.p + i * sizeof own, sizeof own) == 0;
+    }
+    b->awaits_hashes = false;
+    return ST_OK;
+}
+
+/* ---- a file ---- */
 
 static Status continue_file(Backup *b, ReplNext *out_next)
 {
@@ -375,6 +425,11 @@ static Status continue_file(Backup *b, ReplNext *out_next)
             return ST_OK;
         }
         TRY(st);
+        TRY(ask_for_hashes(b));
+    }
+    if (b->awaits_hashes) {
+        *out_next = (ReplNext){REPL_WAIT, HASHES_WAIT_US};
+        return b->r->client_is_done ? refuse_answer(b) : store_copy_check(b->copy, b->cx->err);
     }
     return b->unsent.len > 0 ? send_slice(b, now_us) : end_file(b);
 }
@@ -474,5 +529,6 @@ const ReplCommandDef REPL_BASE_BACKUP_DEF = {.tag = "BASE_BACKUP",
                                              .state_bytes = sizeof(Backup),
                                              .begin = begin_backup,
                                              .step = step_backup,
+                                             .receive = receive_hashes,
                                              .watch = watch_backup,
                                              .end = end_backup};

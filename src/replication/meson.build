@@ -5,7 +5,9 @@ replication_sources = files(
   'commands.c',
   'logical_slot.c',
   'logical_stream.c',
+  'own_backup.c',
   'parse.c',
   'physical.c',
   'run.c',
+  'scheduled.c',
 )

@@ -3,9 +3,10 @@
  */
 #include "s3/location.h"
 
-#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "os/process.h"
 #include "os/tree.h"
 #include "os/vfs_ops.h"
 #include "s3/s3_int.h"
@@ -201,6 +202,23 @@ static const VfsOps BUCKET_OPS = {.free = bucket_free,
 bool location_is_bucket(const Vfs *vfs)
 {
     return vfs->ops == &BUCKET_OPS;
+}
+
+const char *location_absolute(const Vfs *vfs, char buffer[PATH_MAX])
+{
+    return !location_is_bucket(vfs) && realpath(vfs->root, buffer) != NULL ? buffer : vfs->root;
+}
+
+void location_resolve(Str directory, Str location, StrBuf *out)
+{
+    if (!s3_is_address(location)) {
+        os_resolve_path(directory, location, out);
+        return;
+    }
+    while (location.len > strlen(S3_SCHEME) && location.p[location.len - 1] == '/') {
+        location.len--;
+    }
+    strbuf_append(out, location.p, location.len);
 }
 
 static Status bucket_new(Ctx *cx, S3Client *client, const char *address, Vfs **out_vfs)

@@ -10,6 +10,8 @@
 #ifndef RDB_S3_LOCATION_H
 #define RDB_S3_LOCATION_H
 
+#include <limits.h>
+
 #include "os/file.h"
 #include "s3/s3.h"
 
@@ -23,5 +25,9 @@ STATUS location_open_like(Ctx *cx, Vfs *other, const char *location, Vfs **out_v
 STATUS location_remove_folder(Ctx *cx, Vfs *parent, const char *name);
 
 bool location_is_bucket(const Vfs *vfs);
+/* Its address, or its absolute path, which may lie in `buffer`. */
+const char *location_absolute(const Vfs *vfs, char buffer[PATH_MAX]);
+/* As os_resolve_path. An address only loses the slashes at its end. */
+void location_resolve(Str directory, Str location, StrBuf *out);
 
 #endif

@@ -14,5 +14,6 @@ s3_sources = files(
 s3_deps = [
   dependency('libcrypto'),
   dependency('libxml-2.0', version: '>= 2.9.11', include_type: 'system'),
-  dependency('libcurl', version: '>= 7.85').partial_dependency(compile_args: true), # libcurl.c loads it
+  # libcurl.c loads it, so it is neither linked nor named in rustdb.pc.
+  declare_dependency(dependencies: dependency('libcurl', version: '>= 7.85').partial_dependency(compile_args: true)),
 ]

@@ -5,6 +5,8 @@ wire_scripts = [
   'test_archive',
   'test_audit',
   'test_backup',
+  'test_incremental_backup',
+  'test_restore_table',
   'test_bounds',
   'test_changes',
   'test_cluster_busy',

@@ -43,11 +43,6 @@ def copy_of(folder: pathlib.Path) -> Iterator[pathlib.Path]:
     shutil.rmtree(copy)
 
 
-def metric(server: Archiving, name: str) -> float:
-    text = web.request(server, "GET", "/metrics", user=None).body.decode()
-    return float(re.findall(f"^{name} (.*)", text, re.MULTILINE)[0])
-
-
 def a_dropped_table_comes_back_by_its_xid() -> None:
     xid = origin.value("select xid from rustdb_audit where statement ilike 'drop table%'")
     with restored("--before-xid", xid) as copy:
@@ -199,12 +194,12 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
               "insert into t select i, repeat(md5(i::text), 3000) from generate_series(1, 400) i", "checkpoint")
         until(lambda: s.run("select from pg_stat_archiver "
                             "where last_failed_wal like '%.wal' and last_failed_time > last_archived_time"))
-        assert metric(s, "rustdb_archive_failures_total") > 0 and metric(s, "rustdb_archive_pending_bytes") >= 2**24
+        assert s.metric("rustdb_archive_failures_total") > 0 and s.metric("rustdb_archive_pending_bytes") >= 2**24
         s.kill()
         rustdb(PROGRAM, "check", s.data)
         gate.touch()
         s.start().flush()
-        assert metric(s, "rustdb_archive_pending_bytes") == 0
+        assert s.metric("rustdb_archive_pending_bytes") == 0
         assert sum(file.stat().st_size for file in remote.iterdir()) < 2**23, "the log is not compressed"
         with Archiving(PROGRAM, "--set", "archive_directory=") as copy:
             copy.restore(backup, "--archive", remote)

@@ -126,6 +126,11 @@ consoleTest('backups and the archive are listed', 'Backups', '', async (page) =>
   await page.getByLabel('Base backups').getByRole('row', { name: ODD.shown }).getByText('done').waitFor();
   await button(page, 'Archive now').click();
   await page.getByLabel('Archive of the log').locator('dd code').waitFor();
+  await page.getByText('No backups are scheduled').waitFor();
+  await configure('backup_directory', `${FOLDER}/scheduled`);
+  await configure('backup_schedule', '0 0 29 2 *');
+  await page.getByLabel('Schedule', { exact: true }).getByText('1, with').waitFor();
+  await configure('backup_schedule', '');
   await configure('archive_directory', '');
 });
 

@@ -7,18 +7,17 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "backup/unpack.h"
+#include "backup/packed/packed.h"
 #include "base/try.h"
 #include "cli/backup/backup_int.h"
-#include "storage/archive/side_file.h"
+#include "s3/location.h"
 
 typedef struct Receiver {
     Shell *shell;
     Ctx cx; /* its error is the first failure, ours or the server's */
     Unpacker *unpacker;
-    StrBuf manifest;
-    bool is_in_manifest, is_complete;
-    uint64_t done_bytes, total_bytes;
+    bool is_delta, is_complete;
+    uint64_t total_bytes;
     Progress progress;
 } Receiver;
 
@@ -56,25 +55,26 @@ static void on_problem(void *arg, const char *severity, const Error *e)
     }
 }
 
-static Status take_data(Receiver *r, Str bytes)
+/* With DELTA the copy goes both ways, and the manifest is the last that the server sends. */
+static Status answer(Receiver *r, char kind, Str body)
 {
-    if (r->is_in_manifest) {
-        strbuf_append(&r->manifest, bytes.p, bytes.len);
-        return r->manifest.failed || r->manifest.len > SIDE_FILE_BYTES_MAX ? ctx_nomem(&r->cx, r->manifest.len) : ST_OK;
+    Client *server = link_wire_client(r->shell->link);
+    BlockHash hashes[BLOCKS_ASKED_MAX];
+    size_t n = 0;
+    if (kind != 'q') {
+        return kind == 'm' ? client_send(server, 'c', "", 0, r->cx.err) : ST_OK;
     }
-    r->done_bytes += bytes.len;
-    progress_show(&r->progress, r->done_bytes, r->total_bytes);
-    return unpack_add(r->unpacker, bytes);
+    TRY(unpack_answer(r->unpacker, body, hashes, &n));
+    return client_send(server, 'd', hashes, n * sizeof *hashes, r->cx.err);
 }
 
-static Status take_zeros(Receiver *r, Str count)
+static Status take_message(Receiver *r, char kind, Str body)
 {
-    if (count.len != sizeof(uint64_t)) {
-        return err_set(r->cx.err, ST_PROTOCOL_VIOLATION, "the server has sent an invalid message");
+    TRY(unpack_message(r->unpacker, kind, body));
+    if (kind == 'p' && body.len == sizeof(uint64_t)) {
+        progress_show(&r->progress, load_be64(body.p), r->total_bytes);
     }
-    r->done_bytes += load_be64(count.p);
-    progress_show(&r->progress, r->done_bytes, r->total_bytes);
-    return unpack_add_zeros(r->unpacker, load_be64(count.p));
+    return r->is_delta ? answer(r, kind, body) : ST_OK;
 }
 
 static void on_copy_out(void *arg, Str message)
@@ -83,10 +83,7 @@ static void on_copy_out(void *arg, Str message)
     if (message.len == 0 || r->cx.err->status != ST_OK) {
         return;
     }
-    const char kind = message.p[0];
-    const Str body = {message.p + 1, message.len - 1};
-    r->is_in_manifest |= kind == 'm';
-    if ((kind == 'd' ? take_data(r, body) : kind == 'z' ? take_zeros(r, body) : ST_OK) != ST_OK) {
+    if (take_message(r, message.p[0], (Str){message.p + 1, message.len - 1}) != ST_OK) {
         r->shell->link->ops->cancel(r->shell->link);
     }
 }
@@ -104,13 +101,14 @@ static void on_notification(void *arg, int32_t pid, Str channel, Str payload)
 
 /* ---- the transfer ---- */
 
-static void write_command(const BackupJob *job, StrBuf *out)
+static void write_command(const BackupJob *job, bool is_delta, StrBuf *out)
 {
     strbuf_printf(out, "BASE_BACKUP (PROGRESS, SPARSE, MANIFEST 'yes', CHECKPOINT '%s', VERIFY_CHECKSUMS %d, ",
                   job->checkpoint, job->verifies);
     if (job->max_mb_per_s != 0) {
         strbuf_printf(out, "MAX_RATE %" PRIu64 ", ", job->max_mb_per_s * 1024);
     }
+    strbuf_puts(out, is_delta ? "DELTA, " : "");
     strbuf_puts(out, "LABEL '");
     for (const char *c = job->label; *c != '\0'; c++) {
         strbuf_append(out, *c == '\'' ? "''" : c, *c == '\'' ? 2 : 1);
@@ -124,7 +122,7 @@ static Status transfer(Receiver *r, const BackupJob *job)
     Error *err = r->cx.err;
     StrBuf command;
     strbuf_init(&command, r->cx.budget);
-    write_command(job, &command);
+    write_command(job, r->is_delta, &command);
     statement_begin(r->shell);
     const Status st = command.failed ? ctx_nomem(&r->cx, command.len)
                                      : r->shell->link->ops->run(r->shell->link, strbuf_str(&command), &sink, err);
@@ -135,26 +133,10 @@ static Status transfer(Receiver *r, const BackupJob *job)
     if (!r->is_complete) {
         return err_set(err, ST_PROTOCOL_VIOLATION, "the server has not completed the backup");
     }
-    return unpack_finish(r->unpacker, strbuf_str(&r->manifest));
+    return unpack_finish(r->unpacker, unpack_manifest(r->unpacker));
 }
 
 /* ---- the directory ---- */
-
-static Status refuse_name(void *arg, const char *name)
-{
-    return strcmp(name, "lost+found") == 0 ? ST_OK : (*(bool *)arg = true, ST_END);
-}
-
-static Status check_is_empty(Vfs *backup, Error *err)
-{
-    bool is_occupied = false;
-    const Status st = vfs_list(backup, "", refuse_name, &is_occupied, err);
-    if (!is_occupied) {
-        return st;
-    }
-    err_clear(err);
-    return err_set(err, ST_FILE_EXISTS, "directory \"%s\" exists but is not empty", vfs_root(backup));
-}
 
 /* The directory may be new, so its own name is made durable too. */
 static Status sync_parent(Ctx *cx, const char *directory)
@@ -178,19 +160,51 @@ static Status remove_folder(void *arg, const char *name)
     return ST_OK;
 }
 
+static Status open_packed(Receiver *r, const BackupJob *job, Vfs *backup)
+{
+    UnpackTarget *target = NULL;
+    Vfs *base = NULL;
+    TRY(job->base != NULL ? location_open(&r->cx, NULL, job->base, false, &base) : ST_OK);
+    const Status st = packed_target_new(&r->cx, backup, base, PACKED_VOLUME_BYTES, &target);
+    vfs_free(base);
+    return st == ST_OK ? unpack_open_target(&r->cx, target, &r->unpacker) : st;
+}
+
+/* An earlier release does not know DELTA. It sends all pages, and the same are stored. */
+static Status transfer_changes(Receiver *r, const BackupJob *job)
+{
+    r->is_delta = true;
+    const Status st = transfer(r, job);
+    if (st == ST_OK || r->total_bytes > 0 || strcmp(r->cx.err->sqlstate, status_sqlstate(ST_SYNTAX_ERROR)) != 0) {
+        return st;
+    }
+    err_clear(r->cx.err);
+    r->is_delta = false;
+    return transfer(r, job);
+}
+
+static Status fill(Receiver *r, const BackupJob *job, Vfs *backup)
+{
+    TRY(job->is_packed ? open_packed(r, job, backup) : unpack_open(&r->cx, backup, &r->unpacker));
+    const Status st = job->base != NULL ? transfer_changes(r, job) : transfer(r, job);
+    atomic_store(&r->shell->interrupts, 0); /* so that what was written can be removed */
+    unpack_close(r->unpacker);
+    return st;
+}
+
 static Status fill_directory(Receiver *r, const BackupJob *job, Vfs *backup)
 {
-    TRY(check_is_empty(backup, r->cx.err));
+    TRY(backup_require_empty(backup, r->cx.err));
+    if (location_is_bucket(backup)) {
+        return fill(r, job, backup);
+    }
     vfs_make_private(backup, NULL);
-    TRY(unpack_open(&r->cx, backup, &r->unpacker));
-    const Status st = transfer(r, job);
-    unpack_close(r->unpacker);
+    const Status st = fill(r, job, backup);
     if (st != ST_OK) {
         const Status ignored = vfs_list(backup, "", remove_folder, backup, NULL);
         (void)ignored;
-        return st;
     }
-    return backup_describe(&r->cx, backup, "the backup is complete", r->done_bytes, &r->progress);
+    return st;
 }
 
 void backup_receive(Shell *s, const BackupJob *job)
@@ -198,17 +212,17 @@ void backup_receive(Shell *s, const BackupJob *job)
     Error err;
     Receiver r = {.shell = s, .progress = {.is_quiet = job->is_quiet, .begin_us = os_monotonic_us()}};
     Vfs *backup = NULL;
-    const bool is_new = access(job->directory, F_OK) != 0;
+    const bool is_new = !s3_is_address(str_from(job->directory)) && access(job->directory, F_OK) != 0;
     err_clear(&err);
     ctx_init(&r.cx, &err, &s->budget, NULL);
-    strbuf_init(&r.manifest, &s->budget);
-    Status st = vfs_open_dir(&s->budget, job->directory, true, &err, &backup);
+    r.cx.intr = &s->interrupts; /* the first Ctrl-C makes the count INTR_CANCEL, which ends a wait for a bucket */
+    Status st = location_open(&r.cx, NULL, job->directory, true, &backup);
     if (st == ST_OK) {
         st = is_new ? sync_parent(&r.cx, job->directory) : ST_OK;
         st = st == ST_OK ? fill_directory(&r, job, backup) : st;
         vfs_free(backup);
     }
-    strbuf_done(&r.manifest);
+    st = st == ST_OK ? backup_describe(&r.cx, job->directory, "the backup is complete", &r.progress) : st;
     if (st != ST_OK) {
         if (is_new) {
             (void)rmdir(job->directory); /* it fails harmlessly if something is left */

@@ -2,13 +2,11 @@
  * cli/restore/archive.c: `rustdb archive list`, `verify` and `prune`. None needs a key or a stopped server.
  */
 #include <inttypes.h>
-#include <unistd.h>
 
 #include "backup/groups.h"
-#include "backup/verify.h"
 #include "base/try.h"
 #include "cli/backup/backup_int.h"
-#include "os/signal.h"
+#include "s3/location.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
 
@@ -20,7 +18,7 @@ static const Option options[] = {
      "list: shows the histories, and how far each can be restored\nverify: reads all files, and looks for gaps\n"
      "prune: removes the log that is older than a backup",
      &action, NULL, true},
-    {NULL, 0, "DIR", "the archive; a server may be writing to it", &directory, NULL, true},
+    {NULL, 0, "DIR", "the archive, or its s3:// address; a server may be writing to it", &directory, NULL, true},
     {"backup", 0, "DIR", "for prune: the oldest backup that is kept", &backup_path, NULL, false},
     {"dry-run", 'n', NULL, "for prune: only counts the files", &dry_run, NULL, false},
 };
@@ -31,15 +29,6 @@ const Command archive_command = {
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
-
-/* Signals are blocked in this program, and there is nothing to clean up. */
-static void heed_signals(void)
-{
-    const OsSignal signal = os_signal_wait(0);
-    if (signal == OS_SIGNAL_INTERRUPT || signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_RELOAD) {
-        _exit(signal == OS_SIGNAL_INTERRUPT ? EXIT_INTERRUPTED : EXIT_FAILED);
-    }
-}
 
 /* ---- list and verify ---- */
 
@@ -64,7 +53,6 @@ static void print_history(const ArchivedHistory *h)
 static void files_verified(void *arg, uint64_t done, uint64_t total)
 {
     int64_t *shown_us = arg;
-    heed_signals();
     if (os_monotonic_us() - *shown_us >= PROGRESS_EVERY_US) {
         *shown_us = os_monotonic_us();
         (void)fprintf(stderr, "%" PRIu64 " of %" PRIu64 " files\n", done, total);
@@ -117,24 +105,6 @@ static Status list(Ctx *cx, Vfs *archive, bool verifies)
 
 /* ---- prune ---- */
 
-static void bytes_verified(void *arg, uint64_t done_bytes, uint64_t total_bytes)
-{
-    heed_signals();
-    progress_show(arg, done_bytes, total_bytes);
-}
-
-/* The log before a backup that cannot be restored may be the only way back. */
-static Status verify_backup(Ctx *cx, Vfs *backup)
-{
-    Manifest manifest;
-    Progress progress = {.begin_us = os_monotonic_us()};
-    manifest_init(&manifest, cx->budget);
-    const Status st = backup_verify(cx, backup, bytes_verified, &progress, &manifest);
-    progress_end(&progress);
-    manifest_done(&manifest);
-    return st;
-}
-
 static Status prune_before(Ctx *cx, Vfs *archive, const BackupLabel *label, const char *whose)
 {
     uint64_t files = 0;
@@ -161,7 +131,6 @@ static Status prune_all(Ctx *cx, Vfs *archive, Vfs *backup)
 {
     GroupNumbers groups = {.budget = cx->budget};
     BackupLabel label = {0};
-    TRY(verify_backup(cx, backup));
     TRY(backup_label_read(cx, backup, &label));
     TRY(prune_before(cx, archive, &label, ""));
     Status st = backup_list_groups(cx, backup, &groups);
@@ -172,21 +141,32 @@ static Status prune_all(Ctx *cx, Vfs *archive, Vfs *backup)
     return st;
 }
 
+/* The log before a backup that cannot be restored may be the only way back. */
 static Status prune(Ctx *cx, Vfs *archive)
 {
+    Progress progress = {.begin_us = os_monotonic_us()};
+    Manifest manifest;
     Vfs *backup = NULL;
-    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &backup));
-    const Status st = prune_all(cx, archive, backup);
+    manifest_init(&manifest, cx->budget);
+    Status st = backup_open_verified(cx, backup_path, &progress, &manifest, &backup);
+    st = st == ST_OK ? prune_all(cx, archive, backup) : st;
+    manifest_done(&manifest);
     vfs_free(backup);
+    return st;
+}
+
+static Status act(Ctx *cx)
+{
+    Vfs *archive = NULL;
+    TRY(location_open(cx, NULL, directory, false, &archive));
+    const Status st =
+        strcmp(action, "prune") == 0 ? prune(cx, archive) : list(cx, archive, strcmp(action, "verify") == 0);
+    vfs_free(archive);
     return st;
 }
 
 int archive_main(int argc, char **argv)
 {
-    Budget budget;
-    Error err;
-    Ctx cx;
-    Vfs *archive = NULL;
     const OptionsResult parsed = options_parse(&archive_command, argc, argv);
     if (parsed != OPTIONS_OK) {
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
@@ -198,14 +178,5 @@ int archive_main(int argc, char **argv)
                               "archive --help\n");
         return EXIT_USAGE;
     }
-    err_clear(&err);
-    budget_init(&budget, "archive", NULL, 0, 0);
-    ctx_init(&cx, &err, &budget, NULL);
-    Status st = vfs_open_dir(&budget, directory, false, &err, &archive);
-    if (st == ST_OK) {
-        st = prunes ? prune(&cx, archive) : list(&cx, archive, verifies);
-        vfs_free(archive);
-    }
-    budget_done(&budget);
-    return st == ST_OK ? EXIT_WELL : say_failed("archive", &err);
+    return run_without_server("archive", act);
 }

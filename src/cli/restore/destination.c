@@ -71,6 +71,7 @@ typedef struct Copying {
     uint64_t done_bytes, total_bytes;
     BackupProgress *progress;
     void *arg;
+    Checksum checksum;
 } Copying;
 
 /* Free extents of the data file take no room. */
@@ -78,15 +79,20 @@ static Status copy_content(Ctx *cx, Copying *c, const ManifestFile *listed, File
 {
     const char *slash = strrchr(listed->path, '/');
     const bool is_sparse = strcmp(slash != NULL ? slash + 1 : listed->path, "data") == 0;
+    ManifestFile found = *listed;
+    TRY(checksum_begin(&c->checksum, listed->kind, cx->err));
     TRY(file_truncate(to, listed->bytes, cx->err));
     for (uint64_t at = 0; at < listed->bytes; at += PIECE_BYTES) {
         const size_t len = listed->bytes - at < PIECE_BYTES ? (size_t)(listed->bytes - at) : PIECE_BYTES;
         TRY(file_read(from, c->piece, len, at, cx->err));
+        checksum_add(&c->checksum, (Str){(const char *)c->piece, len});
         const bool is_hole = is_sparse && c->piece[0] == 0 && memcmp(c->piece, c->piece + 1, len - 1) == 0;
         TRY(is_hole ? ST_OK : file_write(to, c->piece, len, at, cx->err));
         c->done_bytes += len;
         c->progress(c->arg, c->done_bytes, c->total_bytes);
     }
+    TRY(checksum_end(&c->checksum, cx->err, found.checksum));
+    TRY(manifest_compare(listed, &found, cx->err)); /* recovery would pass over a torn page without a word */
     return file_sync(to, cx->err);
 }
 
@@ -116,7 +122,7 @@ static Status copy_file(Ctx *cx, Copying *c, const ManifestFile *listed)
 Status destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, BackupProgress *progress,
                         void *arg)
 {
-    Copying c = {backup, d->vfs, mem_alloc(cx->budget, PIECE_BYTES), 0, manifest_bytes(manifest), progress, arg};
+    Copying c = {backup, d->vfs, mem_alloc(cx->budget, PIECE_BYTES), 0, manifest_bytes(manifest), progress, arg, {0}};
     if (c.piece == NULL) {
         return ctx_nomem(cx, PIECE_BYTES);
     }
@@ -124,6 +130,7 @@ Status destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *ma
     for (size_t i = 0; st == ST_OK && i < manifest->files.n; i++) {
         st = copy_file(cx, &c, &manifest->files.v[i]);
     }
+    checksum_done(&c.checksum);
     mem_free(cx->budget, c.piece, PIECE_BYTES);
     return st == ST_OK ? vfs_sync_dir(d->vfs, "", cx->err) : st;
 }

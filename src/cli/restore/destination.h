@@ -17,7 +17,7 @@ typedef struct Destination {
 
 /* `d` is zero before. destination_close is needed after a failure too. */
 STATUS destination_open(Ctx *cx, const char *path, Destination *d);
-/* Copies the files of the manifest, durably. */
+/* Copies the files of the manifest, durably. XX001 if one has another checksum. */
 STATUS destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, BackupProgress *progress,
                         void *arg);
 STATUS destination_finish(Ctx *cx, Destination *d);

@@ -2,17 +2,21 @@
  * cli/restore/restore.c: `rustdb restore`: verify a backup, copy it, and recover the copy to a target.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cli/backup/backup_int.h"
 #include "cli/key_option.h"
+#include "cli/restore/choice.h"
 #include "cli/restore/destination.h"
 #include "cli/restore/groups.h"
 #include "cli/restore/one_group.h"
+#include "cli/restore/table.h"
 #include "os/signal.h"
 #include "os/tree.h"
+#include "s3/location.h"
 #include "distributed/backup/backup.h"
 #include "storage/archive/restore.h"
 #include "storage/archive/side_file.h"
@@ -25,14 +29,19 @@
 
 #define EPOCH_2000_US INT64_C(946684800000000)
 
-enum { SCRATCH_BYTES = 4096 };
+enum { SCRATCH_BYTES = 4096, REMOVALS_MAX = 10 };
 
 static const char *backup_path, *archive_path, *data, *key_file, *to_time, *to_lsn, *before_xid, *history, *quiet;
-static const char *group, *moment;
+static const char *group, *moment, *table, *new_name, *from_database;
+static ConnectOptions server;
 static const Option options[] = {
-    {"backup", 0, "DIR", "the backup, which is only read", &backup_path, NULL, true},
-    {"archive", 0, "DIR", "the archive of the log, which is only read", &archive_path, NULL, false},
-    {"data", 'D', "DIR", "the data directory to make: new or empty", &data, NULL, true},
+    {"backup", 0, "DIR",
+     "a backup, or a folder of backups to choose from; it is\nonly read, and may be s3://bucket/folder", &backup_path,
+     NULL, true},
+    {"archive", 0, "DIR", "the archive of the log, likewise", &archive_path, NULL, false},
+    {"data", 'D', "DIR", "the data directory to make: new or empty", &data, NULL, false},
+    {"table", 't', "NAME", "in place of --data: copies this table into a running server", &table, NULL, false},
+    {"as", 0, "NAME", "for --table: the new table (NAME_restored)", &new_name, NULL, false},
     {"to-time", 0, "T", "restores the commits up to this time, such as\n\"2027-01-05 10:00:00+01\"; UTC without a zone",
      &to_time, NULL, false},
     {"to-lsn", 0, "L", "restores the log up to this position, such as 1/4A0", &to_lsn, NULL, false},
@@ -42,12 +51,16 @@ static const Option options[] = {
     {"moment", 0, "M", "for a further group: what the restore of group 1 has printed", &moment, NULL, false},
     {"key-file", 0, "FILE", "master keys, if the backup or the archive is encrypted", &key_file, NULL, false},
     {"quiet", 'q', NULL, "prints only warnings and errors", &quiet, NULL, false},
+    {"database", 'd', "NAME", "for --table: the server's database, or a URI", &server.database, NULL, false},
+    {"from-database", 0, "NAME", "for --table: the backup's database, if it is another", &from_database, NULL, false},
+    LOGIN_OPTIONS(server),
 };
 const Command restore_command = {
     .name = "restore",
-    .summary = "Makes a data directory of a backup, as of its end or of any later moment.",
+    .summary = "Makes a data directory or a table of a backup, as of its end or of any later moment.",
     .more = "Without a target it restores to the end of the archive. It reaches its target, or exits with 1 and\n"
-            "leaves no data directory. The view rustdb_audit has the time and the xid of each DROP and TRUNCATE.",
+            "leaves no data directory. The view rustdb_audit has the time and the xid of each DROP and TRUNCATE.\n"
+            "--table needs room for the whole restore in $TMPDIR, or else /var/tmp.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
@@ -64,6 +77,7 @@ typedef struct Job {
     GroupId only;         /* 0 = all */
     RestoreMoment moment; /* read for a further group, and made by home */
     GroupList members;    /* the further groups that home has at the target */
+    TableRestore table;   /* with --table */
 } Job;
 
 /* ---- the target ---- */
@@ -130,12 +144,14 @@ static void show_progress(void *arg, uint64_t done_bytes, uint64_t total_bytes)
     progress_show(arg, done_bytes, total_bytes);
 }
 
-static Status verify(Ctx *cx, Job *job)
+/* The contents are compared while they are copied, so that a bucket is read once. */
+static Status open_backup(Ctx *cx, Job *job)
 {
-    Progress progress = begin_step("Verifying the backup");
-    const Status st = backup_verify(cx, job->backup, show_progress, &progress, &job->manifest);
-    progress_end(&progress);
-    TRY(st);
+    TRY(restore_open_backup(cx, backup_path, &job->restore, job->moment.backup_us, &job->backup));
+    TRY(backup_verify_names(cx, job->backup, &job->manifest));
+    if (quiet == NULL) {
+        (void)fprintf(stderr, "Restoring from \"%s\".\n", vfs_root(job->backup));
+    }
     if (job->manifest.files.v[0].kind == CHECKSUM_NONE) {
         (void)fprintf(stderr, "The manifest has no checksums. Run \"rustdb check\" on the result.\n");
     }
@@ -156,7 +172,7 @@ static Status find_groups(Ctx *cx, Job *job)
 static Status copy(Ctx *cx, Job *job)
 {
     const Restore *r = &job->restore;
-    Progress progress = begin_step("Copying the backup");
+    Progress progress = begin_step("Copying and verifying the backup");
     const Status st = destination_copy(cx, &job->destination, job->backup, &job->manifest, show_progress, &progress);
     progress_end(&progress);
     if (st != ST_OK || r->archive == NULL || job->only > GROUP_HOME) {
@@ -188,6 +204,12 @@ static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole
         TRY(restore_further_members(cx, engine, &job->members));
         TRY(require_members(cx, &job->members, &job->further));
     }
+    if (table != NULL) {
+        TRY(restore_further_members(cx, engine, &job->members));
+        TRY(require_members(cx, &job->members, &job->further));
+        (void)begin_step("Copying the table");
+        return table_restore_run(cx, &job->table, engine);
+    }
     TRY(job->only == 0 ? gather(cx, job, engine, out_is_whole) : ST_OK);
     return engine_checkpoint(engine, cx->err); /* engine_close would not tell of a failure */
 }
@@ -195,7 +217,10 @@ static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole
 static Status replay(Ctx *cx, Job *job, const char *directory, Restore *restore, bool has_keys, bool *out_is_whole)
 {
     char key_path[PATH_MAX];
-    const char *const settings[] = {"key_rotation_interval",  "0",
+    const uint32_t skipped =
+        table == NULL; /* a table's server may share the machine, and has taken the configured pool */
+    const char *const settings[] = {"buffer_pool_size",       "256MB",
+                                    "key_rotation_interval",  "0",
                                     "encryption_key_file",    key_file_setting(key_file, key_path),
                                     "encryption_key_command", ""};
     ProgramLog log;
@@ -204,14 +229,14 @@ static Status replay(Ctx *cx, Job *job, const char *directory, Restore *restore,
     program_log_init(&log, quiet != NULL ? LOG_WARNING : LOG_INFO);
     const EngineOptions o = {.dir = directory,
                              .log = &log.log,
-                             .settings = settings,
-                             .n_settings = has_keys ? 3 : 1,
+                             .settings = &settings[(size_t)2 * skipped],
+                             .n_settings = (has_keys ? 4 : 2) - skipped,
                              .must_exist = true,
                              .restore = restore,
                              .leaves_archive = true};
     TRY(engine_open(&o, cx->err, &engine));
     const Status st = after_replay(cx, job, engine, out_is_whole);
-    engine_close(engine, st == ST_OK);
+    engine_close(engine, st == ST_OK && table == NULL);
     return st;
 }
 
@@ -244,14 +269,13 @@ static Status recover_further(Ctx *cx, Job *job)
 
 static Status run(Ctx *cx, Job *job)
 {
-    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &job->backup));
-    TRY(archive_path != NULL ? vfs_open_dir(cx->budget, archive_path, false, cx->err, &job->restore.archive) : ST_OK);
-    TRY(verify(cx, job)); /* recovery would pass over a torn page without a word */
+    TRY(open_backup(cx, job));
+    TRY(archive_path != NULL ? location_open(cx, NULL, archive_path, false, &job->restore.archive) : ST_OK);
     TRY(find_groups(cx, job));
     TRY(destination_open(cx, data, &job->destination));
     TRY(copy(cx, job));
     TRY(job->only > GROUP_HOME ? recover_further(cx, job) : recover(cx, job));
-    return destination_finish(cx, &job->destination);
+    return table != NULL ? ST_OK : destination_finish(cx, &job->destination);
 }
 
 /* ---- with the operator ---- */
@@ -310,9 +334,6 @@ static void watch_signals(void *arg)
 static int run_watched(Ctx *cx, Job *job)
 {
     OsThread *watcher = NULL;
-    if (read_target(cx, &job->restore) != ST_OK || read_group(cx, job) != ST_OK) {
-        return refuse(cx->err, EXIT_USAGE);
-    }
     Status st = os_thread_start("signals", watch_signals, NULL, cx->err, &watcher);
     if (st == ST_OK) {
         st = run(cx, job);
@@ -326,6 +347,90 @@ static int run_watched(Ctx *cx, Job *job)
         restore_moment_print(&job->moment, &job->members);
     }
     return st == ST_OK ? EXIT_WELL : refuse(cx->err, EXIT_FAILED);
+}
+
+/* ---- one table: the restore goes into a temporary directory ---- */
+
+/* The shell passes nothing to its job, or to its clean-up. */
+static struct {
+    Ctx *cx;
+    Job *job;
+    Vfs *parent;
+    char path[PATH_MAX];
+} temporary;
+
+/* After a signal the restore still runs, and may add a file meanwhile. */
+static void remove_temporary(void)
+{
+    for (int attempt = 0; attempt < REMOVALS_MAX; attempt++) {
+        if (vfs_remove_tree(temporary.parent, strrchr(temporary.path, '/') + 1, NULL) == ST_OK) {
+            return;
+        }
+    }
+    (void)fprintf(stderr, "rustdb restore: could not remove \"%s\"\n", temporary.path);
+}
+
+static Status restore_table(Ctx *cx, Job *job, Shell *s)
+{
+    const char *named = getenv("TMPDIR"), *parent = named != NULL && named[0] != '\0' ? named : "/var/tmp";
+    job->table = (TableRestore){.server = link_wire_client(s->link),
+                                .database = from_database != NULL ? from_database : s->database};
+    TRY(table_restore_prepare(cx, &job->table, table, new_name));
+    TRY(vfs_open_dir(cx->budget, parent, false, cx->err, &temporary.parent));
+    (void)snprintf(temporary.path, sizeof temporary.path, "%s/rustdb-restore-XXXXXX", parent);
+    data = mkdtemp(temporary.path);
+    if (data == NULL) {
+        return err_set(cx->err, ST_IO_ERROR, "could not create a directory in \"%s\": %m", parent);
+    }
+    atomic_store(&s->clean_up, remove_temporary);
+    const Status st = run(cx, job);
+    remove_temporary();
+    return st;
+}
+
+static void run_connected(Shell *s)
+{
+    Job *job = temporary.job;
+    s->failed = restore_table(temporary.cx, job, s) != ST_OK;
+    if (s->failed) {
+        (void)refuse(temporary.cx->err, EXIT_FAILED);
+    } else if (quiet == NULL) {
+        printf("table %s is restored as %s, with %" PRIu64 " row%s\n", job->table.old_name, job->table.new_name,
+               job->table.rows, job->table.rows == 1 ? "" : "s");
+        print_commit("last commit restored", job->restore.last_restored);
+        print_commit("first commit left out", job->restore.first_left_out);
+    }
+}
+
+static int run_for_table(Ctx *cx, Job *job)
+{
+    temporary.cx = cx;
+    temporary.job = job;
+    const int status = shell_run_job(&restore_command, &server, run_connected);
+    vfs_free(temporary.parent);
+    memset(&temporary, 0, sizeof temporary);
+    return status;
+}
+
+/* ---- the command line ---- */
+
+static Status read_options(Ctx *cx, Job *job)
+{
+    const char *const for_table[] = {new_name,    from_database,  server.database,    server.host,    server.port,
+                                     server.user, server.sslmode, server.sslrootcert, server.sslcert, server.sslkey};
+    const Status wrong = ST_INVALID_PARAMETER_VALUE;
+    if ((data != NULL) == (table != NULL) || (table != NULL && group != NULL)) {
+        return err_set(cx->err, wrong, "either --data DIR is needed, or --table NAME without --group");
+    }
+    if (data != NULL && s3_is_address(str_from(data))) {
+        return err_set(cx->err, wrong, "a data directory cannot be in a bucket");
+    }
+    for (size_t i = 0; table == NULL && i < ARRAY_LEN(for_table); i++) {
+        TRY(for_table[i] == NULL ? ST_OK
+                                 : err_set(cx->err, wrong, "--as and the options of a connection go with --table"));
+    }
+    TRY(read_target(cx, &job->restore));
+    return read_group(cx, job);
 }
 
 int restore_main(int argc, char **argv)
@@ -351,7 +456,9 @@ int restore_main(int argc, char **argv)
     arena_init(&arena, &budget, SCRATCH_BYTES);
     ctx_init(&cx, &err, &budget, &arena);
     manifest_init(&job.manifest, &budget);
-    const int status = run_watched(&cx, &job);
+    const int status = read_options(&cx, &job) != ST_OK ? refuse(&err, EXIT_USAGE)
+                       : table != NULL                  ? run_for_table(&cx, &job)
+                                                        : run_watched(&cx, &job);
     destination_close(&job.destination);
     VEC_DONE(&job.further);
     manifest_done(&job.manifest);

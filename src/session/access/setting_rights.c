@@ -42,6 +42,9 @@ static bool is_reserved(SettingId id)
     case SETTING_log_timezone:
     case SETTING_metrics_allow:
     case SETTING_protocols: return false;
+    /* These decide which backups are removed. */
+    case SETTING_backup_full_interval:
+    case SETTING_backup_retention:
     /* Only the next start finds out whether these can be served, and an administrator cannot edit the file then. */
     case SETTING_port:
     case SETTING_ssl:

@@ -4,10 +4,11 @@
 #include "session/engine/archiving.h"
 
 #include "backup/groups.h"
+#include "backup/packed/packed.h"
 #include "base/metrics_text.h"
 #include "base/try.h"
 #include "catalog/rights/credentials.h"
-#include "os/process.h"
+#include "s3/location.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
 #include "session/cluster/distribution.h"
@@ -44,12 +45,23 @@ static Status refuse_backup(Engine *e, const EngineOptions *o, Error *err)
     return st;
 }
 
+static Status refuse_packed_backup(Engine *e, Error *err)
+{
+    bool is_packed = false;
+    TRY(vfs_exists(e->vfs, PACKED_DESCRIPTOR_FILE, err, &is_packed));
+    return !is_packed
+               ? ST_OK
+               : err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                         "directory \"%s\" is a packed backup, which needs \"rustdb restore\"", vfs_root(e->vfs));
+}
+
 Status archiving_check_directory(Engine *e, const EngineOptions *o, Error *err)
 {
     bool unfinished = false;
     TRY(vfs_exists(e->vfs, RESTORE_UNFINISHED_FILE, err, &unfinished));
     if (!unfinished || o->restore != NULL) {
         TRY(refuse_recovery_signal(e, err));
+        TRY(refuse_packed_backup(e, err));
         return refuse_backup(e, o, err);
     }
     const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -77,8 +89,8 @@ static Status settle_history(Ctx *cx, Engine *e)
 
 /* ---- settings ---- */
 
-/* A further group has a folder in its node's archive. */
-static void name_archive(const Engine *e, Str named, StrBuf *out)
+/* A further group has a folder in its node's archive. Returns the node's data directory. */
+static Str name_archive(const Engine *e, Str named, StrBuf *out)
 {
     const bool is_replica = e->cluster != NULL && e->cluster->further_group != 0;
     const GroupId group = is_replica ? e->cluster->further_group : e->links != NULL ? e->links->here : GROUP_HOME;
@@ -88,10 +100,11 @@ static void name_archive(const Engine *e, Str named, StrBuf *out)
         ASSERT(last != NULL && (size_t)(last - node.p) >= sizeof BACKUP_GROUPS_FOLDER);
         node.len = (size_t)(last - node.p) - sizeof BACKUP_GROUPS_FOLDER;
     }
-    os_resolve_path(node, named, out);
+    location_resolve(node, named, out);
     if (group != GROUP_HOME && out->len > 0) {
         strbuf_printf(out, "/" ARCHIVE_GROUP_PREFIX "%u", group);
     }
+    return node;
 }
 
 static Status configure(Ctx *cx, Engine *e)
@@ -101,14 +114,17 @@ static Status configure(Ctx *cx, Engine *e)
     StrBuf directory, command;
     strbuf_init(&directory, &e->budget);
     strbuf_init(&command, &e->budget);
-    name_archive(e, named, &directory);
-    strbuf_append(&command, line.p, line.len);
-    if (named.len == 0 && line.len > 0 && e->serves) {
-        log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is not set");
+    S3Config s3 = s3_config_of_settings(e->settings, "");
+    s3.directory = name_archive(e, named, &directory);
+    strbuf_append(&command, line.p, s3_is_address(named) ? 0 : line.len);
+    if ((named.len == 0 || s3_is_address(named)) && line.len > 0 && e->serves) {
+        log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is %s",
+                 named.len == 0 ? "not set" : "a bucket");
     }
     const bool is_further = e->links != NULL && e->links->here != GROUP_HOME;
     const ArchiverConfig config = {.directory = directory.p,
                                    .command = command.p,
+                                   .s3 = s3,
                                    .timeout_us = engine_setting(e, "archive_timeout"),
                                    .may_give_up = e->serves,
                                    .is_folder = is_further};

@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "os/shell.h"
+#include "s3/location.h"
 #include "storage/archive/shipper.h"
 
 enum {
@@ -21,6 +22,7 @@ enum {
 
 typedef struct Settings {
     StrBuf directory, command;
+    S3Config s3;
     int64_t timeout_us;
     bool may_give_up, is_folder;
 } Settings;
@@ -41,6 +43,7 @@ struct Archiver {
     /* The thread's own. */
     Settings settings;
     Shipper shipper;
+    Vfs *bucket; /* kept between rounds, for its connection; may be NULL */
     int64_t due_us, complained_us;
 };
 
@@ -149,6 +152,23 @@ static Status create_parent(Ctx *cx, const StrBuf *path)
     return st;
 }
 
+static void close_bucket(Archiver *a)
+{
+    vfs_free(a->bucket);
+    a->bucket = NULL;
+}
+
+static Status attempt_in_bucket(Ctx *cx, Archiver *a, bool is_new, uint64_t directory)
+{
+    ASSERT(a->settings.command.len == 0);
+    TRY(a->bucket == NULL ? location_open(cx, &a->settings.s3, a->settings.directory.p, is_new, &a->bucket) : ST_OK);
+    const Status st = shipper_round(cx, &a->shipper, a->bucket, directory);
+    if (st != ST_OK) {
+        close_bucket(a);
+    }
+    return st;
+}
+
 static Status attempt(Ctx *cx, Archiver *a)
 {
     const StrBuf *path = &a->settings.directory;
@@ -158,10 +178,13 @@ static Status attempt(Ctx *cx, Archiver *a)
     /* But where a command takes the files away, each node of a cluster may have a directory of its own. */
     const bool is_new = a->store->retention->archive.directory != directory ||
                         (a->store->wal->entries != NULL && a->settings.command.len > 0 && a->shipper.seen_segment == 0);
-    TRY(is_new && a->settings.is_folder && a->settings.command.len > 0 ? create_parent(cx, path) : ST_OK);
-    TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
     a->shipper.files_may_leave = a->settings.command.len > 0;
     a->shipper.finishes_marks = a->shipper.files_may_leave && atomic_load(&a->is_one_of_several);
+    if (s3_is_address(strbuf_str(path))) {
+        return attempt_in_bucket(cx, a, is_new, directory);
+    }
+    TRY(is_new && a->settings.is_folder && a->settings.command.len > 0 ? create_parent(cx, path) : ST_OK);
+    TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
     const Status st = shipper_round(cx, &a->shipper, archive, directory);
     vfs_free(archive);
     return st;
@@ -227,12 +250,15 @@ static void archiver_main(void *arg)
     mutex_lock(&a->mutex);
     while (!a->stop || a->served < a->requests) {
         const uint64_t requests = a->requests;
-        const bool asked = a->served < requests || a->has_new_settings;
-        if (a->has_new_settings) {
+        const bool is_reloaded = a->has_new_settings, asked = a->served < requests || is_reloaded;
+        if (is_reloaded) {
             settings_swap(&a->settings, &a->wanted);
             a->has_new_settings = false;
         }
         mutex_unlock(&a->mutex);
+        if (is_reloaded) {
+            close_bucket(a);
+        }
         take_turn(&cx, a, asked);
         mutex_lock(&a->mutex);
         a->served = requests;
@@ -274,6 +300,8 @@ Status archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config)
     settings_init(&settings, a->store->budget);
     strbuf_puts(&settings.directory, config->directory);
     strbuf_puts(&settings.command, config->command);
+    settings.s3 = config->s3;
+    settings.s3.tries_twice = true; /* an outage shows at once, and the round is repeated */
     settings.timeout_us = config->timeout_us;
     settings.may_give_up = config->may_give_up;
     settings.is_folder = config->is_folder;
@@ -342,6 +370,7 @@ void archiver_free(Archiver *a, bool last_round)
         stop_thread(a, last_round);
     }
     atomic_store(&a->store->retention->archiver, NULL);
+    close_bucket(a);
     settings_done(&a->wanted);
     settings_done(&a->settings);
     cond_done(&a->wake);

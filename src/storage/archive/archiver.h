@@ -1,9 +1,10 @@
 /*
- * storage/archive/archiver.h: the thread that copies the log into a directory, and runs a command for each file.
+ * storage/archive/archiver.h: the thread that copies the log into a directory or a bucket, and runs a command for each file.
  */
 #ifndef RDB_STORAGE_ARCHIVE_ARCHIVER_H
 #define RDB_STORAGE_ARCHIVE_ARCHIVER_H
 
+#include "s3/s3.h"
 #include "storage/archive/side_file.h"
 #include "storage/storage.h"
 
@@ -11,8 +12,9 @@ typedef struct Archiver Archiver;
 
 /* The texts are copied. */
 typedef struct ArchiverConfig {
-    const char *directory; /* absolute; "" = nothing is archived */
-    const char *command;   /* for sh, run in that directory; "" = none */
+    const char *directory; /* absolute, or an s3:// address; "" = nothing is archived */
+    const char *command;   /* for sh, run in that directory; "" = none, as for a bucket */
+    S3Config s3;           /* its texts are not copied, and outlive the archiver */
     int64_t timeout_us;    /* 0 = only full segments, and on request */
     /*
      * While no directory is set, may log that has not been archived yet be recycled? If not, it is kept for a later

@@ -2,6 +2,7 @@
  * storage/archive/shipper.c: one round of archiving. The invariants are in shipper.h.
  */
 #include "base/try.h"
+#include "s3/location.h"
 #include "storage/archive/shipper_int.h"
 #include "storage/archive/text.h"
 
@@ -262,11 +263,24 @@ static Status ship_log(Ctx *cx, Round *r)
     return ST_OK;
 }
 
+/* A bucket cannot rename. A mark that is left over is still true, and pruning removes it. */
+static Status replace_mark(Ctx *cx, Round *r, const ArchiveEntry *mark)
+{
+    const ArchiveEntry older = r->shipper->mark;
+    TRY(side_file_write(cx, r->archive, archive_name(mark).text, STR_LIT("")));
+    r->shipper->mark = *mark;
+    return older.history.v != 0 && older.last != mark->last ? vfs_unlink(r->archive, archive_name(&older).text, cx->err)
+                                                            : ST_OK;
+}
+
 static Status ship_mark(Ctx *cx, Round *r)
 {
     Shipper *sh = r->shipper;
     const ArchiveEntry mark = {ARCHIVE_MARK, store_history(r->store), state_of(r).next, (uint64_t)r->complete_us};
     bool has_older = false;
+    if (location_is_bucket(r->archive)) {
+        return replace_mark(cx, r, &mark);
+    }
     TRY(sh->mark.history.v != 0 ? vfs_exists(r->archive, archive_name(&sh->mark).text, cx->err, &has_older) : ST_OK);
     if (has_older) {
         TRY(vfs_rename(r->archive, archive_name(&sh->mark).text, archive_name(&mark).text, cx->err));

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "s3/location.h"
 
 static Status read_whole(Ctx *cx, File *file, StrBuf *out)
 {
@@ -36,9 +37,9 @@ Status side_file_read(Ctx *cx, Vfs *directory, const char *name, StrBuf *out)
     return st;
 }
 
-static Status write_whole(Ctx *cx, File *file, Str content)
+static Status write_whole(Ctx *cx, File *file, bool is_empty, Str content)
 {
-    TRY(file_truncate(file, 0, cx->err));
+    TRY(is_empty ? ST_OK : file_truncate(file, 0, cx->err));
     TRY(content.len > 0 ? file_write(file, content.p, content.len, 0, cx->err) : ST_OK);
     return file_sync(file, cx->err);
 }
@@ -46,14 +47,15 @@ static Status write_whole(Ctx *cx, File *file, Str content)
 Status side_file_write(Ctx *cx, Vfs *directory, const char *name, Str content)
 {
     char unfinished[SIDE_FILE_NAME_BYTES + sizeof ".new"];
+    const bool is_object = location_is_bucket(directory); /* it appears whole by itself */
     File *file;
     ASSERT(strlen(name) < SIDE_FILE_NAME_BYTES);
     (void)snprintf(unfinished, sizeof unfinished, "%s.new", name);
-    TRY(vfs_open(directory, unfinished, FILE_CREATE, cx->err, &file));
-    const Status st = write_whole(cx, file, content);
+    TRY(vfs_open(directory, is_object ? name : unfinished, FILE_CREATE, cx->err, &file));
+    const Status st = write_whole(cx, file, is_object, content);
     file_close(file);
     TRY(st);
-    TRY(vfs_rename(directory, unfinished, name, cx->err));
+    TRY(is_object ? ST_OK : vfs_rename(directory, unfinished, name, cx->err));
     return vfs_sync_dir(directory, "", cx->err);
 }
 

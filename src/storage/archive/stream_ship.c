@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "s3/location.h"
 #include "storage/archive/shipper_int.h"
 #include "storage/entries/entry_int.h"
 
@@ -72,6 +73,9 @@ Status stream_put(Ctx *cx, Round *r, Str content)
     char own[SIDE_FILE_NAME_BYTES];
     bool exists = false;
     TRY(vfs_exists(r->archive, name.text, cx->err, &exists));
+    if (!exists && location_is_bucket(r->archive)) {
+        return side_file_write(cx, r->archive, name.text, content);
+    }
     if (!exists) { /* under a name of its own: a deposed leader may be writing the same file */
         (void)snprintf(own, sizeof own, "term-%llx",
                        (unsigned long long)entry_log_term_of_store(r->store->wal->entries));

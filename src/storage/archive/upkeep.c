@@ -245,6 +245,17 @@ Status archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_
     return st == ST_OK && !dry_run ? vfs_sync_dir(archive, "", cx->err) : st;
 }
 
+Status archive_prune_own(Ctx *cx, Vfs *archive, const BackupLabel *oldest)
+{
+    Listing l;
+    uint64_t files = 0;
+    Status st = listing_open(cx, archive, &l);
+    st = st == ST_OK ? prune_history(cx, &l, oldest->history, oldest->start, false, &files) : st;
+    st = st == ST_OK ? prune_marks(cx, &l, oldest->history, false, &files) : st;
+    listing_close(&l);
+    return st == ST_OK ? vfs_sync_dir(archive, "", cx->err) : st;
+}
+
 /* ---- the keyring ---- */
 
 /* Generations can be compared within one history. A later history has all the keys of the log before its fork. */

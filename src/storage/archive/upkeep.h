@@ -34,6 +34,8 @@ STATUS archive_verify(Ctx *cx, Vfs *archive, HistoryId id, void (*progress)(void
  * stay, and so does an ancestor's log beyond the fork. With `dry_run` it only counts.
  */
 STATUS archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_run, uint64_t *out_files);
+/* The same, but the log of the ancestors stays too. */
+STATUS archive_prune_own(Ctx *cx, Vfs *archive, const BackupLabel *oldest);
 
 /* Gives the copy of a backup the archive's keyring of a history, unless its own has more keys. Before the store opens. */
 STATUS archive_take_keyring(Ctx *cx, Vfs *archive, HistoryId id, const BackupLabel *label, Vfs *copy);

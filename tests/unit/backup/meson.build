@@ -1,1 +1,1 @@
-backup_tests = files('test_unpack.c')
+backup_tests = files('test_packed.c', 'test_unpack.c')

@@ -8,6 +8,7 @@ import { Dialog } from '../ui/dialog';
 import { Await, Badge, Card, Facts, Failure, Meter, Page, type Tone } from '../ui/layout';
 import { Table } from '../ui/table';
 import { copyText } from '../ui/toast';
+import { BackupSchedule } from './schedule';
 
 interface Backup {
   id: number;
@@ -84,7 +85,7 @@ function BackupList() {
                 ),
               },
               { title: 'By', value: (b) => oneLine(`${b.role} · ${b.client ?? 'local'}`) },
-              { title: 'Size', kind: 'number', value: (b) => b.sent, show: (b) => bytes(b.sent) },
+              { title: 'Read', kind: 'number', value: (b) => b.sent, show: (b) => bytes(b.sent) },
               { title: 'Time', kind: 'number', value: (b) => b.tookMs, show: (b) => duration(b.tookMs) },
             ]}
           />
@@ -172,6 +173,7 @@ export function BackupsPage() {
         </Button>
       }
     >
+      <BackupSchedule />
       <Archive />
       <BackupList />
       {showsHowTo && <HowTo onClose={() => setShowsHowTo(false)} />}

@@ -1,0 +1,48 @@
+/*
+ * backup/packed/chain.h: a backup and its bases, open for reading. Each is a *layer*. One thread at a time uses a chain.
+ */
+#ifndef RDB_BACKUP_PACKED_CHAIN_H
+#define RDB_BACKUP_PACKED_CHAIN_H
+
+#include "backup/packed/format.h"
+#include "backup/packed/volumes.h"
+
+typedef struct LayerFile {
+    IndexFile listed;
+    size_t first_chunk;
+} LayerFile;
+
+typedef struct LayerChunk {
+    IndexChunk listed;
+    uint64_t frame_at, hashes_at;
+} LayerChunk;
+
+typedef struct Layer {
+    Vfs *folder;
+    Descriptor descriptor;
+    StrBuf base;            /* its location when this one was taken */
+    VEC(LayerFile) files;   /* in the order of their paths */
+    VEC(LayerChunk) chunks; /* none in a plain backup */
+    Volumes blocks, hashes;
+    File *plain_file; /* the last that was read; may be NULL */
+} Layer;
+
+typedef struct Chain {
+    VEC(Layer) layers; /* the newest first */
+    struct ZSTD_DCtx_s *zstd;
+    char *unpacked; /* CHUNK_BYTES */
+} Chain;
+
+/* Reads the indexes. `folder` stays the caller's. `chain` is zero before, and needs chain_done after a failure too. */
+STATUS chain_open(Ctx *cx, Vfs *folder, Chain *chain);
+void chain_done(Chain *chain);
+
+/* The number of the layer's files that are sorted before `path`. */
+size_t layer_seek(const Layer *layer, const char *path);
+const LayerFile *layer_find(const Layer *layer, const char *path); /* NULL: it has none */
+
+/* One chunk of a file, as the newest backup has it. What that lacks is zeros, as all of a chain without layers is. */
+STATUS chain_read(Ctx *cx, Chain *chain, const char *path, uint32_t number, char out_bytes[CHUNK_BYTES]);
+STATUS chain_hashes(Ctx *cx, Chain *chain, const char *path, uint32_t number, BlockHash out_hashes[CHUNK_BLOCKS]);
+
+#endif

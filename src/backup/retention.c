@@ -1,0 +1,108 @@
+/*
+ * backup/retention.c: removing the old backups of a series, and the log before them. The invariants are in series.h.
+ */
+#include "backup/groups.h"
+#include "backup/series.h"
+#include "backup/verify.h"
+#include "base/try.h"
+#include "s3/location.h"
+#include "storage/archive/side_file.h"
+#include "storage/archive/upkeep.h"
+
+/* ---- the archive ---- */
+
+static Status prune_group(Ctx *cx, Vfs *archive, Vfs *backup, uint32_t group)
+{
+    BackupLabel label = {0};
+    Vfs *own = NULL;
+    TRY(backup_read_group_label(cx, backup, group, &label));
+    TRY(archive_open_group(cx, archive, group, &own));
+    const Status st = archive_prune_own(cx, own, &label);
+    vfs_free(own);
+    return st;
+}
+
+static Status prune_all_groups(Ctx *cx, Vfs *archive, Vfs *folder, const SeriesEntry *oldest)
+{
+    GroupNumbers groups = {.budget = cx->budget};
+    Vfs *backup = NULL;
+    TRY(archive_prune_own(cx, archive, &oldest->info.label));
+    TRY(series_open_files(cx, folder, oldest, &backup));
+    Status st = backup_list_groups(cx, backup, &groups);
+    for (size_t i = 0; st == ST_OK && i < groups.n; i++) {
+        st = backup_name_group(prune_group(cx, archive, backup, groups.v[i]), groups.v[i], cx->err);
+    }
+    VEC_DONE(&groups);
+    vfs_free(backup);
+    return st;
+}
+
+/* ---- backups ---- */
+
+static Status verify(Ctx *cx, Vfs *folder, const SeriesEntry *entry)
+{
+    Manifest manifest;
+    Vfs *backup = NULL;
+    TRY(series_open_files(cx, folder, entry, &backup));
+    manifest_init(&manifest, cx->budget);
+    const Status st = backup_verify(cx, backup, NULL, NULL, &manifest);
+    manifest_done(&manifest);
+    vfs_free(backup);
+    return st;
+}
+
+/* R4 */
+static Status remove_complete(Ctx *cx, Vfs *folder, const SeriesEntry *entry)
+{
+    Vfs *own = NULL;
+    TRY(location_open_folder(cx, folder, entry->name, false, &own));
+    const Status st = side_file_remove(cx, own, PACKED_DESCRIPTOR_FILE);
+    vfs_free(own);
+    return st == ST_OK ? location_remove_folder(cx, folder, entry->name) : st;
+}
+
+/* A later one may be the work of a node that has taken the lead meanwhile. */
+Status series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, const char *before_name)
+{
+    for (size_t i = 0; i < series->n; i++) {
+        const SeriesEntry *e = &series->v[i];
+        TRY(e->state == SERIES_UNFINISHED && strcmp(e->name, before_name) < 0
+                ? location_remove_folder(cx, folder, e->name)
+                : ST_OK);
+    }
+    return ST_OK;
+}
+
+static bool is_expired(const SeriesEntry *entry, int64_t kept_full_us)
+{
+    return entry->state == SERIES_COMPLETE && entry->info.full_us < kept_full_us;
+}
+
+Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log)
+{
+    const SeriesEntry *needed = series_newest(series, since_us), *oldest_kept = needed; /* R2 */
+    int64_t kept_full_us = INT64_MAX;
+    bool has_expired = false;
+    if (needed == NULL) {
+        return ST_OK;
+    }
+    for (size_t i = series->n; i-- > 0;) {
+        const SeriesEntry *e = &series->v[i];
+        kept_full_us = e >= needed && is_expired(e, kept_full_us) ? e->info.full_us : kept_full_us;
+        has_expired |= is_expired(e, kept_full_us);
+        oldest_kept = e->state == SERIES_COMPLETE && !is_expired(e, kept_full_us) ? e : oldest_kept;
+    }
+    if (!has_expired) {
+        return ST_OK;
+    }
+    TRY(verify(cx, folder, needed)); /* R3 */
+    TRY(archive != NULL ? prune_all_groups(cx, archive, folder, oldest_kept)
+                        : ST_OK); /* first, so that a failure is repeated */
+    for (size_t i = series->n; i-- > 0;) {
+        if (is_expired(&series->v[i], kept_full_us)) {
+            TRY(remove_complete(cx, folder, &series->v[i]));
+            log_line(log, LOG_INFO, "backup \"%s\" has expired, and is removed", series->v[i].name);
+        }
+    }
+    return ST_OK;
+}

@@ -1,0 +1,41 @@
+/*
+ * backup/series.h: a *series* is a folder whose folders are backups. Scheduled ones are named TIME-HISTORY.
+ *
+ * R1  Only scheduled backups of one history expire, and only the log of that history. So a restored copy removes nothing of its original.
+ * R2  The newest backup that has ended before the period of retention stays, with its chain and all later backups.
+ * R3  Nothing expires unless that backup has just been verified.
+ * R4  A backup is removed before its base, and its descriptor first. So whatever is listed as complete can be restored.
+ */
+#ifndef RDB_BACKUP_SERIES_H
+#define RDB_BACKUP_SERIES_H
+
+#include "backup/packed/packed.h"
+
+typedef enum SeriesState { SERIES_COMPLETE, SERIES_UNFINISHED, SERIES_UNREADABLE } SeriesState;
+
+enum { SERIES_NAME_BYTES = 256 };
+
+typedef struct SeriesEntry {
+    char name[SERIES_NAME_BYTES];
+    SeriesState state;
+    BackupInfo info; /* if it is complete */
+} SeriesEntry;
+typedef VEC(SeriesEntry) Series;
+
+void series_name(int64_t time_us, HistoryId history, char out_name[SERIES_NAME_BYTES]);
+
+/*
+ * Replaces the entries by those that the folder has now, the oldest first. Complete ones that were listed before are not read
+ * again. With a history, it lists only the scheduled backups of that; 0 = all backups.
+ */
+STATUS series_list(Ctx *cx, Vfs *folder, HistoryId scheduled_by, Series *io_series);
+/* The newest complete one that has ended at or before the time; NULL = none. */
+const SeriesEntry *series_newest(const Series *series, int64_t until_us);
+STATUS series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **out_files); /* backup_open_files */
+
+/* For the scheduled backups of one history. */
+STATUS series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, const char *before_name);
+/* Removes the backups, and the log of `archive` unless that is NULL, which no restore to `since_us` or later needs. */
+STATUS series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log);
+
+#endif

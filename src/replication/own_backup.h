@@ -1,0 +1,21 @@
+/*
+ * replication/own_backup.h: BASE_BACKUP in a session of the engine's own, with an Unpacker in place of a client.
+ */
+#ifndef RDB_REPLICATION_OWN_BACKUP_H
+#define RDB_REPLICATION_OWN_BACKUP_H
+
+#include "backup/unpack.h"
+#include "session/session.h"
+
+typedef struct OwnBackup {
+    Ctx *cx; /* the unpacker's; it has an arena */
+    Unpacker *unpacker;
+    int32_t pid; /* for the session */
+    bool is_incremental;
+    bool is_recorded; /* result: rustdb_backups has its outcome */
+} OwnBackup;
+
+/* Returns when the backup is stored, and only then does it count as done. */
+STATUS own_backup_run(Engine *e, OwnBackup *io_backup);
+
+#endif

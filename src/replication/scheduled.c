@@ -1,0 +1,478 @@
+/*
+ * replication/scheduled.c: see scheduled.h. One thread, which starts when there is a schedule, takes turns:
+ *
+ *     list the series --> take a backup if one is due --> remove what has expired --> sleep until the next is due
+ */
+#include "replication/scheduled.h"
+
+#include "backup/record.h"
+#include "backup/series.h"
+#include "base/metrics_text.h"
+#include "base/schedule.h"
+#include "base/try.h"
+#include "distributed/backup/backup.h"
+#include "replication/own_backup.h"
+#include "s3/location.h"
+#include "session/cluster/links.h"
+#include "session/engine/engine_int.h"
+#include "storage/archive/side_file.h"
+
+#define VERSION_FILE "rustdb.version"
+#define SECOND_US INT64_C(1000000)
+enum {
+    ARENA_BYTES = 4096,
+    FIRST_RETRY_S = 5,
+    RETRY_S_MAX = 3600,
+    LOOK_S = 10,
+    CLOCK_SKEW_S = 60,
+    STOP_LOOK_US = 10000
+};
+
+/* A restore cannot follow the log beyond a new group, an upgrade or a change of the archive. Each makes a backup due. */
+typedef struct Setup {
+    GroupList further;
+    uint64_t version, archive; /* hashes of the version file and of archive_directory */
+} Setup;
+
+typedef struct BackupScheduler {
+    Engine *engine;
+    Mutex mutex; /* RANK_TASK: down to `has_new_settings` */
+    Cond wake;
+    OsThread *thread;
+    bool leads, has_new_settings;
+    _Atomic uint32_t interrupt; /* set under `mutex` */
+    _Atomic int32_t pid;        /* of the last backup's session */
+    _Atomic bool has_stopped;
+
+    /* Written by the thread alone. Times are microseconds since 1970, 0 = none. */
+    _Atomic int64_t next_us, oldest_us, newest_us;
+    _Atomic uint64_t n_stored, stored_bytes;
+    _Atomic int64_t retry_s; /* 0 = the last turn has succeeded */
+    bool lacks_backup;       /* the one that was due has failed */
+    Series series;
+    Setup covered; /* by the last backup; zero before the first turn has succeeded */
+} BackupScheduler;
+
+typedef struct Turn {
+    BackupScheduler *scheduler;
+    Engine *engine;
+    Ctx cx;
+    Schedule schedule;
+    HistoryId history;
+    Setup setup;
+    Vfs *folder, *archive;
+    bool is_recorded; /* a failure needs no new row in rustdb_backups */
+} Turn;
+
+static SettingValue setting(const Turn *t, SettingId id)
+{
+    return server_setting(t->engine->settings, id);
+}
+
+static Status open_setting(Turn *t, SettingId id, bool create, Vfs **out_vfs)
+{
+    const S3Config config = s3_config_of_settings(t->engine->settings, vfs_root(t->engine->vfs));
+    StrBuf location;
+    strbuf_init(&location, t->cx.budget);
+    location_resolve(config.directory, setting(t, id).s, &location);
+    const Status st = location.failed    ? ctx_nomem(&t->cx, location.len)
+                      : location.len > 0 ? location_open(&t->cx, &config, location.p, create, out_vfs)
+                                         : ST_OK;
+    strbuf_done(&location);
+    return st;
+}
+
+static Status list(Turn *t)
+{
+    BackupScheduler *s = t->scheduler;
+    uint64_t n = 0, bytes = 0;
+    int64_t oldest_us = 0, newest_us = 0;
+    TRY(series_list(&t->cx, t->folder, t->history, &s->series));
+    for (size_t i = 0; i < s->series.n; i++) {
+        if (s->series.v[i].state == SERIES_COMPLETE) {
+            newest_us = s->series.v[i].info.label.stop_us;
+            oldest_us = n++ == 0 ? newest_us : oldest_us;
+            bytes += s->series.v[i].info.stored_bytes;
+        }
+    }
+    atomic_store(&s->n_stored, n);
+    atomic_store(&s->stored_bytes, bytes);
+    atomic_store(&s->oldest_us, oldest_us);
+    atomic_store(&s->newest_us, newest_us);
+    return ST_OK;
+}
+
+/* A backup from a clock that was set wrongly must not suspend the schedule. */
+static const SeriesEntry *last_backup(const Turn *t)
+{
+    return series_newest(&t->scheduler->series, os_wall_us() + CLOCK_SKEW_S * SECOND_US);
+}
+
+static int64_t next_after(const Turn *t, int64_t time_us)
+{
+    return schedule_next(&t->schedule, time_us / SECOND_US) * SECOND_US;
+}
+
+/* ---- changes of the setup ---- */
+
+static Status hash_version(Ctx *cx, Vfs *directory, uint64_t *out_hash)
+{
+    StrBuf text;
+    strbuf_init(&text, cx->budget);
+    const Status st = side_file_read(cx, directory, VERSION_FILE, &text);
+    *out_hash = backup_hash(strbuf_str(&text));
+    strbuf_done(&text);
+    return st;
+}
+
+static Status read_setup(Turn *t)
+{
+    const Str archive = setting(t, SETTING_archive_directory).s;
+    t->setup = (Setup){.archive = archive.len > 0 ? backup_hash(archive) : 0};
+    TRY(restore_further_members(&t->cx, t->engine, &t->setup.further));
+    return hash_version(&t->cx, t->engine->vfs, &t->setup.version);
+}
+
+static bool is_covered(const Setup *now, const Setup *then)
+{
+    for (uint32_t i = 0; i < now->further.n; i++) {
+        if (!group_list_has(&then->further, now->further.v[i])) {
+            return false;
+        }
+    }
+    return now->version == then->version && (now->archive == 0 || now->archive == then->archive);
+}
+
+/* A backup does not say which archive its server had. */
+static Status read_covered(Turn *t, const SeriesEntry *last, Setup *out_setup)
+{
+    GroupNumbers groups = {.budget = t->cx.budget};
+    Setup found = {.archive = t->setup.archive};
+    Vfs *files = NULL;
+    TRY(series_open_files(&t->cx, t->folder, last, &files));
+    Status st = backup_list_groups(&t->cx, files, &groups);
+    for (size_t i = 0; i < groups.n && i < GROUPS_MAX; i++) {
+        group_list_add(&found.further, groups.v[i]);
+    }
+    st = st == ST_OK ? hash_version(&t->cx, files, &found.version) : st;
+    VEC_DONE(&groups);
+    vfs_free(files);
+    TRY(st);
+    *out_setup = found;
+    return ST_OK;
+}
+
+/* A last backup that cannot be read covers nothing. */
+static bool is_due(Turn *t)
+{
+    const SeriesEntry *last = last_backup(t);
+    Setup *covered = &t->scheduler->covered;
+    if (last == NULL || os_wall_us() >= next_after(t, last->info.label.stop_us)) {
+        return true;
+    }
+    if (covered->version == 0 && read_covered(t, last, covered) != ST_OK) {
+        err_clear(t->cx.err);
+    }
+    return !is_covered(&t->setup, covered);
+}
+
+/* ---- one backup ---- */
+
+/* The interval counts from the start of the full backup's minute, so that a weekly one keeps its weekday. */
+static bool may_build_on(const Turn *t, const SeriesEntry *last)
+{
+    const SeriesEntry *full = last != NULL ? series_newest(&t->scheduler->series, last->info.full_us) : NULL;
+    if (full == NULL || last->info.depth >= BACKUP_DEPTH_MAX) {
+        return false;
+    }
+    const int64_t start_s = full->info.label.start_us / SECOND_US,
+                  since_s = start_s - (t->schedule.interval_s > 0 ? 0 : start_s % 60);
+    return os_wall_us() / SECOND_US - since_s < setting(t, SETTING_backup_full_interval).i;
+}
+
+/* *out_target stays NULL if the chain is broken. */
+static Status try_incremental(Turn *t, const SeriesEntry *last, Vfs *own, UnpackTarget **out_target)
+{
+    Vfs *base = NULL;
+    TRY(location_open_folder(&t->cx, t->folder, last->name, false, &base));
+    const Status st = packed_target_new(&t->cx, own, base, PACKED_VOLUME_BYTES, out_target);
+    vfs_free(base);
+    if (st != ST_CORRUPTED && st != ST_FILE_NOT_FOUND) {
+        return st;
+    }
+    log_error(t->engine->log, LOG_WARNING, t->cx.err, "reading the last backup; the next one is full");
+    err_clear(t->cx.err);
+    return ST_OK;
+}
+
+static Status fill_folder(Turn *t, Vfs *own)
+{
+    const SeriesEntry *last = last_backup(t);
+    OwnBackup backup = {.cx = &t->cx, .pid = engine_new_pid(t->engine)};
+    UnpackTarget *target = NULL;
+    TRY(may_build_on(t, last) ? try_incremental(t, last, own, &target) : ST_OK);
+    backup.is_incremental = target != NULL;
+    TRY(target == NULL ? packed_target_new(&t->cx, own, NULL, PACKED_VOLUME_BYTES, &target) : ST_OK);
+    TRY(unpack_open_target(&t->cx, target, &backup.unpacker));
+    atomic_store(&t->scheduler->pid, backup.pid);
+    const Status st = own_backup_run(t->engine, &backup);
+    unpack_close(backup.unpacker);
+    t->is_recorded = backup.is_recorded;
+    return st;
+}
+
+static Status back_up(Turn *t)
+{
+    Vfs *own = NULL;
+    char name[SERIES_NAME_BYTES];
+    bool is_taken = true;
+    for (int64_t time_us = os_wall_us(); is_taken; time_us += SECOND_US) { /* two can begin in one second */
+        series_name(time_us, t->history, name);
+        TRY(vfs_exists(t->folder, name, t->cx.err, &is_taken));
+    }
+    TRY(location_open_folder(&t->cx, t->folder, name, true, &own));
+    const Status st = fill_folder(t, own);
+    if (st == ST_OK) {
+        log_line(t->engine->log, LOG_INFO, "the scheduled backup is stored in \"%s\"", vfs_root(own));
+    }
+    vfs_free(own);
+    return st;
+}
+
+/* ---- a turn ---- */
+
+static Status expire(Turn *t)
+{
+    const int64_t retention_s = setting(t, SETTING_backup_retention).i;
+    if (retention_s == 0) {
+        return ST_OK;
+    }
+    TRY(open_setting(t, SETTING_archive_directory, false, &t->archive));
+    return series_expire(&t->cx, t->folder, &t->scheduler->series, os_wall_us() - retention_s * SECOND_US, t->archive,
+                         t->engine->log);
+}
+
+static Status tidy(Turn *t)
+{
+    const SeriesEntry *last = last_backup(t);
+    TRY(last != NULL ? series_remove_unfinished(&t->cx, t->folder, &t->scheduler->series, last->name) : ST_OK);
+    TRY(expire(t));
+    return list(t);
+}
+
+static Status back_up_if_due(Turn *t)
+{
+    TRY(open_setting(t, SETTING_backup_directory, true, &t->folder));
+    if (t->folder == NULL) {
+        return err_set(t->cx.err, ST_CONFIG_FILE_ERROR, "backup_schedule is set, but backup_directory is not");
+    }
+    TRY(list(t));
+    TRY(read_setup(t));
+    TRY(is_due(t) ? back_up(t) : ST_OK);
+    t->scheduler->covered = t->setup;
+    return list(t);
+}
+
+static void record_failure(Turn *t)
+{
+    const Error *err = t->cx.err;
+    BackupEntry entry = {.phase = BACKUP_CHECKPOINT, .role = OID_ADMIN, .start_us = os_wall_us(), .label = "scheduled"};
+    const char *message = err->message != NULL ? err->message : status_text(err->status);
+    memcpy(entry.error, message, utf8_clip(message, strlen(message), sizeof entry.error - 1));
+    if (backup_record_begin(&t->cx, t->engine->backups, &entry) == ST_OK) {
+        entry.phase = BACKUP_FAILED;
+        entry.stop_us = entry.start_us;
+        backup_record_update(t->engine->backups, &entry);
+    }
+}
+
+/* Returns the time of the next turn. */
+static int64_t work(Turn *t)
+{
+    BackupScheduler *s = t->scheduler;
+    const bool has_backup = back_up_if_due(t) == ST_OK, is_tidy = has_backup && tidy(t) == ST_OK;
+    const SeriesEntry *last = has_backup ? last_backup(t) : NULL;
+    const int64_t now_us = os_wall_us(), due_us = next_after(t, last != NULL ? last->info.label.stop_us : now_us);
+    const int64_t longer_s = atomic_load(&s->retry_s) * 2 + FIRST_RETRY_S,
+                  retry_s = longer_s < RETRY_S_MAX ? longer_s : RETRY_S_MAX;
+    s->lacks_backup = !has_backup;
+    atomic_store(&s->retry_s, is_tidy ? 0 : retry_s);
+    if (is_tidy || atomic_load(&s->interrupt) != 0) {
+        return due_us;
+    }
+    log_error(t->engine->log, LOG_WARNING, t->cx.err,
+              has_backup ? "removing old backups" : "taking the scheduled backup");
+    if (!has_backup && !t->is_recorded) {
+        record_failure(t);
+    }
+    return !has_backup && now_us + retry_s * SECOND_US < due_us ? now_us + retry_s * SECOND_US : due_us;
+}
+
+/* After a failure the pause is kept. */
+static bool has_work(Turn *t)
+{
+    BackupScheduler *s = t->scheduler;
+    return os_wall_us() >= atomic_load(&s->next_us) ||
+           (!s->lacks_backup && read_setup(t) == ST_OK && !is_covered(&t->setup, &s->covered));
+}
+
+static void take_turn(BackupScheduler *s, bool has_new_settings)
+{
+    Turn t = {.scheduler = s, .engine = s->engine, .history = store_history(engine_store(s->engine))};
+    Arena arena;
+    Error err;
+    err_clear(&err);
+    arena_init(&arena, &s->engine->budget, ARENA_BYTES);
+    ctx_init(&t.cx, &err, &s->engine->budget, &arena);
+    t.cx.intr = &s->interrupt;
+    const Str schedule = setting(&t, SETTING_backup_schedule).s;
+    if (schedule.len == 0 || !schedule_parse(schedule, &t.schedule)) {
+        atomic_store(&s->next_us, 0);
+        atomic_store(&s->retry_s, 0);
+    } else if (has_new_settings || has_work(&t)) {
+        atomic_store(&s->next_us, work(&t));
+    }
+    vfs_free(t.archive);
+    vfs_free(t.folder);
+    arena_done(&arena);
+}
+
+static void scheduler_main(void *arg)
+{
+    BackupScheduler *s = arg;
+    mutex_lock(&s->mutex);
+    while (atomic_load(&s->interrupt) == 0) {
+        const bool has_new_settings = s->has_new_settings;
+        s->has_new_settings = false;
+        mutex_unlock(&s->mutex);
+        take_turn(s, has_new_settings);
+        mutex_lock(&s->mutex);
+        const int64_t next_us = atomic_load(&s->next_us), left_us = next_us != 0 ? next_us - os_wall_us() : INT64_MAX;
+        if (!s->has_new_settings && left_us > 0 && atomic_load(&s->interrupt) == 0) {
+            (void)cond_wait_for(&s->wake, &s->mutex, left_us < LOOK_S * SECOND_US ? left_us : LOOK_S * SECOND_US);
+        }
+    }
+    mutex_unlock(&s->mutex);
+    atomic_store(&s->has_stopped, true);
+}
+
+/* ---- EnginePart ---- */
+
+static Status prepare(Ctx *cx, Engine *e)
+{
+    if (!e->serves || !e->has_threads || (e->links != NULL && e->links->here != GROUP_HOME)) {
+        return ST_OK;
+    }
+    BackupScheduler *s = mem_alloc0(&e->budget, sizeof *s);
+    if (s == NULL) {
+        return ctx_nomem(cx, sizeof *s);
+    }
+    s->engine = e;
+    s->series.budget = &e->budget;
+    mutex_init(&s->mutex, RANK_TASK);
+    cond_init(&s->wake);
+    e->backup_scheduler = s;
+    return ST_OK;
+}
+
+static void wake(Engine *e, bool comes_to_lead)
+{
+    BackupScheduler *s = e->backup_scheduler;
+    const bool has_schedule = server_setting(e->settings, SETTING_backup_schedule).s.len > 0;
+    Error err;
+    if (s == NULL) {
+        return;
+    }
+    err_clear(&err);
+    mutex_lock(&s->mutex);
+    s->leads |= comes_to_lead;
+    s->has_new_settings = true;
+    cond_signal(&s->wake);
+    if (s->leads && has_schedule && s->thread == NULL && atomic_load(&s->interrupt) == 0 &&
+        os_thread_start("backups", scheduler_main, s, &err, &s->thread) != ST_OK) {
+        log_error(e->log, LOG_ERROR, &err, "starting the scheduled backups");
+    }
+    mutex_unlock(&s->mutex);
+}
+
+static Status lead(Ctx *cx, Engine *e)
+{
+    (void)cx;
+    wake(e, true);
+    return ST_OK;
+}
+
+static void settings_changed(Engine *e)
+{
+    wake(e, false);
+}
+
+static void stop(Engine *e)
+{
+    BackupScheduler *s = e->backup_scheduler;
+    if (s == NULL) {
+        return;
+    }
+    mutex_lock(&s->mutex);
+    OsThread *thread = s->thread;
+    s->thread = NULL;
+    atomic_store(&s->interrupt, INTR_TERMINATE);
+    cond_signal(&s->wake);
+    mutex_unlock(&s->mutex);
+    if (thread == NULL) {
+        return;
+    }
+    for (; !atomic_load(&s->has_stopped); os_sleep_us(STOP_LOOK_US)) { /* its session may not be listed yet */
+        const int32_t pid = atomic_load(&s->pid);
+        (void)(pid != 0 && engine_interrupt(e, pid, INTR_TERMINATE));
+    }
+    os_thread_join(thread);
+}
+
+static void release(Engine *e)
+{
+    BackupScheduler *s = e->backup_scheduler;
+    if (s != NULL) {
+        VEC_DONE(&s->series);
+        cond_done(&s->wake);
+        mutex_done(&s->mutex);
+        mem_free(&e->budget, s, sizeof *s);
+        e->backup_scheduler = NULL;
+    }
+}
+
+static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
+{
+    BackupScheduler *s = e->backup_scheduler;
+    (void)cx;
+    if (s == NULL) {
+        return ST_OK;
+    }
+    metrics_write_gauge(out, "rustdb_backup_schedule_failing",
+                        "1 if the last scheduled backup, or the removal of old ones, has failed.",
+                        atomic_load(&s->retry_s) != 0);
+    metrics_write_gauge(out, "rustdb_backup_next_timestamp_seconds",
+                        "When the next scheduled backup is due; 0 without one.",
+                        (double)atomic_load(&s->next_us) / 1e6);
+    metrics_write_gauge(out, "rustdb_backups_stored", "Scheduled backups that are kept.",
+                        (double)atomic_load(&s->n_stored));
+    metrics_write_gauge(out, "rustdb_backup_stored_bytes", "Size of the scheduled backups that are kept.",
+                        (double)atomic_load(&s->stored_bytes));
+    metrics_write_gauge(out, "rustdb_backup_oldest_timestamp_seconds",
+                        "The moment of the oldest scheduled backup; 0 without one.",
+                        (double)atomic_load(&s->oldest_us) / 1e6);
+    metrics_write_gauge(out, "rustdb_backup_newest_timestamp_seconds",
+                        "The moment of the newest scheduled backup; 0 without one.",
+                        (double)atomic_load(&s->newest_us) / 1e6);
+    return ST_OK;
+}
+
+const EnginePart SCHEDULED_BACKUPS_PART = {
+    .steps[STEP_START] = prepare,
+    .steps[STEP_SERVE] = lead,
+    .steps[STEP_SETTLED] = lead,
+    .stop = stop,
+    .release = release,
+    .write_metrics = write_metrics,
+    .settings_changed = settings_changed,
+};
