@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "os/ioq_batch.h"
 #include "os/ioq_int.h"
 #include "os/os_int.h"
 
@@ -52,7 +53,7 @@ static void inline_free(IoQueue *q)
     (void)q;
 }
 
-static const IoqBackend INLINE = {"inline", inline_start, inline_collect, inline_free};
+static const IoqBackend INLINE = {"inline", inline_start, inline_collect, inline_free, NULL};
 
 Status ioq_new(Vfs *v, unsigned depth, Error *err, IoQueue **out_queue)
 {
@@ -95,23 +96,34 @@ static void replace_failed_backend(IoQueue *q)
     }
 }
 
-void ioq_submit(IoQueue *q, IoReq *req)
+void ioq_submit_all(IoQueue *q, IoReq *reqs, unsigned n)
 {
-    ASSERT(req->file->vfs == q->vfs);
-    ASSERT(req->op == IO_SYNC || ((uintptr_t)req->buf | req->len | req->offset) % req->file->alignment == 0);
-    ASSERT(req->op != IO_WRITE || !req->file->is_readonly);
+    ASSERT(n <= q->depth);
     if (q->failed) {
         replace_failed_backend(q);
     }
-    while (q->in_flight >= q->depth) {
+    while (q->in_flight + n > q->depth) {
         q->backend->collect(q, true);
     }
-    req->status = ST_OK;
-    req->os_errno = 0;
-    req->done = 0;
-    req->next = NULL;
-    q->in_flight++;
-    q->backend->start(q, req);
+    for (IoReq *req = reqs; req < reqs + n; req++) {
+        ASSERT(req->file->vfs == q->vfs);
+        ASSERT(req->op == IO_SYNC || ((uintptr_t)req->buf | req->len | req->offset) % req->file->alignment == 0);
+        ASSERT(req->op != IO_WRITE || !req->file->is_readonly);
+        req->status = ST_OK;
+        req->os_errno = 0;
+        req->done = 0;
+        req->next = NULL;
+    }
+    unsigned started = q->backend->start_together != NULL ? q->backend->start_together(q, reqs, n) : 0;
+    for (q->in_flight += started; started < n; started++) {
+        q->in_flight++;
+        q->backend->start(q, &reqs[started]);
+    }
+}
+
+void ioq_submit(IoQueue *q, IoReq *req)
+{
+    ioq_submit_all(q, req, 1);
 }
 
 IoReq *ioq_next(IoQueue *q, bool wait)

@@ -13,6 +13,8 @@ typedef struct IoqBackend {
     /* Collects what has finished; with `wait` blocks until at least one has. Called with requests in flight only. */
     void (*collect)(IoQueue *q, bool wait);
     void (*free)(IoQueue *q); /* nothing is in flight */
+    /* Starts the first of these requests together, and returns how many. May be NULL. */
+    unsigned (*start_together)(IoQueue *q, IoReq *reqs, unsigned n);
 } IoqBackend;
 
 /* Used by one thread at a time, so nothing here is locked but the backends' own. */

@@ -180,7 +180,7 @@ static void pool_free(IoQueue *q)
     mem_free(q->vfs->budget, c, c->bytes);
 }
 
-static const IoqBackend POOL = {"threads", pool_start, pool_collect, pool_free};
+static const IoqBackend POOL = {"threads", pool_start, pool_collect, pool_free, NULL};
 
 bool ioq_use_pool(IoQueue *q)
 {

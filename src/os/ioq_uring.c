@@ -48,10 +48,8 @@ static void finish(IoQueue *q, IoReq *req, Status status, int os_errno)
     ioq_finished(q, req);
 }
 
-/* False: the kernel has refused the request. A request's own failure comes as its completion. */
-static bool submit(IoQueue *q, IoReq *req)
+static void prepare(struct io_uring *ring, IoReq *req)
 {
-    struct io_uring *ring = q->state;
     struct io_uring_sqe *sqe = io_uring_get_sqe(ring);
     ASSERT(sqe != NULL); /* the ring has `depth` entries and each is submitted at once */
     unsigned left = req->len - req->done;
@@ -62,17 +60,27 @@ static bool submit(IoQueue *q, IoReq *req)
     case IO_SYNC: io_uring_prep_fsync(sqe, req->file->fd, IORING_FSYNC_DATASYNC); break;
     }
     io_uring_sqe_set_data(sqe, req);
-    int rc = io_uring_submit(ring);
-    for (unsigned i = 0; i < SUBMIT_RETRIES_MAX && (rc == -EINTR || rc == -EAGAIN || rc == -EBUSY); i++) {
-        rc = io_uring_submit(ring);
+}
+
+/* Fewer than n: the kernel has refused the others. A request's own failure comes as its completion. */
+static unsigned submit(IoQueue *q, IoReq *reqs, unsigned n)
+{
+    unsigned taken = 0;
+    for (unsigned i = 0; i < n && !q->failed; i++) {
+        prepare(q->state, &reqs[i]);
     }
-    return rc == 1;
+    for (unsigned retries = 0; taken < n && !q->failed;) {
+        const int rc = io_uring_submit(q->state);
+        const bool may_pass = rc == -EINTR || rc == -EAGAIN || rc == -EBUSY;
+        taken += rc > 0 ? (unsigned)rc : 0;
+        q->failed = rc <= 0 && !(may_pass && retries++ < SUBMIT_RETRIES_MAX);
+    }
+    return taken;
 }
 
 static void uring_start(IoQueue *q, IoReq *req)
 {
-    if (q->failed || !submit(q, req)) {
-        q->failed = true;
+    if (submit(q, req, 1) == 0) {
         ioq_execute(req);
         ioq_finished(q, req);
     }
@@ -136,7 +144,7 @@ static void uring_free(IoQueue *q)
     mem_free(q->vfs->budget, q->state, sizeof(struct io_uring));
 }
 
-static const IoqBackend URING = {"io_uring", uring_start, uring_collect, uring_free};
+static const IoqBackend URING = {"io_uring", uring_start, uring_collect, uring_free, submit};
 
 bool ioq_use_uring(IoQueue *q)
 {

@@ -5,6 +5,8 @@
  */
 #include "storage/read_together.h"
 
+#include "os/ioq_batch.h"
+#include "storage/frozen/frozen.h"
 #include "storage/page_owner.h"
 #include "storage/storage_int.h"
 
@@ -21,7 +23,7 @@ typedef struct Missing {
 
 static void add_if_missing(Store *s, Missing *m, PageId id)
 {
-    if (m->n == m->most || buf_resident(s, id)) {
+    if (m->n == m->most || buf_resident(s, id) || page_is_frozen(s, id)) {
         return;
     }
     unsigned at = m->n;
@@ -56,14 +58,14 @@ static unsigned start_reads(Store *s, IoQueue *io, const Missing *m, IoReq *read
             pool_give_back(f);
             continue;
         }
-        reads[n] = (IoReq){.op = IO_READ,
-                           .file = s->data,
-                           .buf = f->page,
-                           .len = PAGE_BYTES,
-                           .offset = page_number(m->pages[i]) * PAGE_BYTES,
-                           .user = f};
-        ioq_submit(io, &reads[n++]);
+        reads[n++] = (IoReq){.op = IO_READ,
+                             .file = s->data,
+                             .buf = f->page,
+                             .len = PAGE_BYTES,
+                             .offset = page_number(m->pages[i]) * PAGE_BYTES,
+                             .user = f};
     }
+    ioq_submit_all(io, reads, n);
     return n;
 }
 
@@ -86,6 +88,10 @@ static __attribute__((noinline)) void read_missing(Ctx *cx, Store *s, ReadTogeth
     Ctx quiet;
     err_clear(&err);
     ctx_init(&quiet, &err, s->budget, NULL);
+    state->store = s;
+    for (unsigned i = 0; i < ARRAY_LEN(s->pool.idle_reads) && state->io == NULL; i++) {
+        state->io = atomic_exchange(&s->pool.idle_reads[i], NULL);
+    }
     if (state->io == NULL && ioq_new(s->vfs, TOGETHER_MAX, &err, &state->io) != ST_OK) {
         return;
     }
@@ -128,8 +134,18 @@ void object_read_together(Ctx *cx, StoreObject *o, ReadTogether *io_state, const
 
 void read_together_done(ReadTogether *state)
 {
+    for (unsigned i = 0; state->io != NULL && i < ARRAY_LEN(state->store->pool.idle_reads); i++) {
+        state->io = atomic_exchange(&state->store->pool.idle_reads[i], state->io);
+    }
     if (state->io != NULL) {
         ioq_free(state->io);
     }
     *state = (ReadTogether){0};
+}
+
+void read_together_close(Store *s)
+{
+    for (unsigned i = 0; i < ARRAY_LEN(s->pool.idle_reads); i++) {
+        ioq_free(atomic_exchange(&s->pool.idle_reads[i], NULL));
+    }
 }

@@ -11,6 +11,7 @@ enum { TOGETHER_MAX = 64 };
 /* Of one scan; zero at the start. */
 typedef struct ReadTogether {
     struct IoQueue *io; /* NULL until enough pages have been missing */
+    Store *store;       /* that `io` goes back to */
     uint64_t calm_at;   /* 1 + the pool's misses when nothing was missing last */
     uint32_t n_missed;
     uint32_t stride; /* pages that were read ahead last time */
@@ -24,5 +25,6 @@ typedef struct ReadTogether {
  */
 void object_read_together(Ctx *cx, StoreObject *o, ReadTogether *io_state, const PageId *ids, unsigned n);
 void read_together_done(ReadTogether *state); /* it may be used again */
+void read_together_close(Store *s);           /* frees the idle queues */
 
 #endif

@@ -118,6 +118,7 @@ struct BufPool {
     SpinLock orphan_lock[64]; /* RANK_VERSION_TABLE, striped by bucket */
     BufVersions *orphans[ORPHAN_BUCKETS];
     _Atomic uint64_t misses, evictions, writes, waits_for_clean;
+    _Atomic(IoQueue *) idle_reads[4]; /* queues that scans have left for the next ones (read_together.c); or NULL */
     /* By thread number: every fix counts here, and must not fight over a cache line. */
     struct BufHits {
         _Alignas(64) _Atomic uint64_t n;
@@ -214,7 +215,7 @@ typedef struct Frozen {
     uint64_t *unpunched;          /* a bit for each */
     size_t n;
     bool may_have_unpunched;
-    uint64_t group_changes; /* counts the changes of group_pages */
+    uint64_t group_changes; /* counts the changes of group_pages, and the pages that are frozen */
 } Frozen;
 
 typedef struct Space {

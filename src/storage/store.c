@@ -12,6 +12,7 @@
 #include "storage/damage.h"
 #include "storage/entries/entry_int.h"
 #include "storage/frozen/frozen_int.h"
+#include "storage/read_together.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 
@@ -519,6 +520,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     writer_close(s);
     wal_free(borrowed == NULL ? s->wal : NULL);
     encryption_close(s);
+    read_together_close(s);
     pool_close(s);
     marks_done(s);
     file_close(s->data);

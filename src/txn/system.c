@@ -145,9 +145,9 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
     init_fields(ts, vfs, budget, log, config, hooks);
     Status st = open_parts(cx, ts, store, replay, create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
+    st = st == ST_OK ? freezer_start(cx, ts, config->background) : st;
     if (st == ST_OK && config->background) {
         st = os_thread_start("purge", purge_main, ts, cx->err, &ts->purge_thread);
-        st = st == ST_OK ? freezer_start(cx, ts) : st;
     }
     if (st != ST_OK) {
         txn_close(cx, ts, false);

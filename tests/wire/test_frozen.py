@@ -143,6 +143,73 @@ def frozen_rows_change_as_others_do():
         assert_sound(s)
 
 
+def log_bytes(s, sql):
+    before = rows(s, "select pg_current_wal_insert_lsn()")[0][0].decode()
+    rows(s, sql)
+    return int(rows(s, f"select pg_current_wal_insert_lsn() - '{before}'")[0][0])
+
+
+def freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log():
+    total = "select count(*), sum(few) from t"
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        first = log_bytes(s, "vacuum freeze t")
+        frozen_size = size(s)
+        rows(s, "update t set few = 50 where id % 300 = 0")
+        expected, thawed_size = rows(s, total), size(s)
+        s.stop()
+        data = pathlib.Path(s.data, "data")
+        before = data.read_bytes()
+        assert log_bytes(s.start(), "vacuum freeze t") < 1.1 * first
+        assert size(s) < (frozen_size + thawed_size) / 2 and rows(s, total) == expected
+        assert_sound(s)
+
+        # Of the new row groups, only first pages have reached the disk, in places that were unused.
+        after = data.read_bytes()
+        cut = bytearray(before.ljust(len(after), b"\0"))
+        heads = [at for at in range(0, len(after), PAGE_BYTES)
+                 if after[at + TYPE_AT] == GROUP_PAGE and after[at + FLAGS_AT] == 1 and cut[at + TYPE_AT] == 0]
+        assert heads
+        for at in heads:
+            cut[at:at + PAGE_BYTES] = after[at:at + PAGE_BYTES]
+        data.write_bytes(cut)
+        for path in [*pathlib.Path(s.data, "wal").glob("*.wal"), pathlib.Path(s.data, "control")]:
+            path.unlink()
+        assert run("repair", "--yes", s.data).returncode == 0
+        assert rows(s.start(), total) == expected
+        assert_sound(s)
+
+
+def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
+    def pages(sql):
+        plan = json.loads(c.query(f"explain (analyze, buffers, format json) {sql}")[0].rows[0][0])[0]["Plan"]
+        return plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]
+    queries = ["select ctid, * from t where price between 3 and 5 order by id",
+               "select count(*) from t where price = 7", "select note from t where price = 9 or id = 77777 order by id"]
+    with (server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=8MB", "--set", "enable_seqscan=off") as s,
+          contextlib.closing(s.connect()) as c):
+        rows(s, TABLE.replace("60000", "150000") + """; create index on t (price); delete from t where id % 11 = 0;
+            alter table t add later text default 'short', drop day""")
+        expected = [rows(s, q) for q in queries]
+        freeze(s)
+        assert [rows(s, q) for q in queries] == expected
+        assert pages("select count(*) from t where price = 60") < 100
+        assert pages("select sum(few) from t where price = 90") < 3 * 150
+
+        # The cursor has read index entries whose rows are then purged, and their pages frozen.
+        rows(s, "insert into t select i, 1, 500 from generate_series(150001, 190000) i "
+                "order by hashtext(i::text)")
+        with contextlib.closing(s.connect()) as old:
+            old.query("begin isolation level repeatable read; select from t limit 1")
+            rows(s, "delete from t where id > 150000 and id % 5 = 0")
+            c.query("begin; declare k cursor for select 1 from t where id > 150000")
+            found = len(c.query("fetch 1000 from k")[0].rows)
+            old.query("commit")
+        rows(s, "vacuum freeze t")
+        rows(s, "select max(xmin::text) from t where id < 150000")
+        assert found + len(c.query("fetch all from k")[0].rows) == 32000
+
+
 def rows_scanned(s, sql):
     plan = json.loads(rows(s, f"explain (analyze, format json) {sql}")[0][0])[0]["Plan"]
     while "Plans" in plan:
@@ -285,6 +352,9 @@ def followers_freeze_and_thaw_with_the_leader():
         leader, follower = c.leader(), c.followers()[0]
         rows(leader, TABLE)
         freeze(leader)
+        rows(leader, "update t set few = 98 where id % 300 = 0")
+        thawed = size(leader)
+        wait_until(lambda: not rows(leader, "vacuum freeze t") and size(leader) < 0.8 * thawed, "freezing again")
         rows(leader, "update t set few = 99 where id % 5000 = 0")
         expected = leader.rows(DIGEST)
         assert follower.rows(DIGEST, cluster_route="local") == expected
@@ -296,6 +366,8 @@ def followers_freeze_and_thaw_with_the_leader():
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         a_row_group_that_is_partly_written_costs_no_rows,
+        freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log,
+        scattered_rows_beyond_the_pool_need_no_rebuilt_pages,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
         repair_keeps_frozen_rows, a_frozen_table_beyond_the_pool_is_scanned_sooner,

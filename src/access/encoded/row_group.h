@@ -30,6 +30,13 @@ STATUS row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_
 
 Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page); /* a RebuildFn */
 
+/*
+ * Some columns of one row of a scannable page, without rebuilding the page. Strings go to cx->arena. No latch is held.
+ * ST_NOT_FOUND: the page is not scannable.
+ */
+STATUS row_group_fetch(Ctx *cx, StoreObject *o, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
+                       HeapValue *out_values, bool *out_found);
+
 /* ---- scanning ---- */
 
 /*

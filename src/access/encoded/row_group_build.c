@@ -254,14 +254,27 @@ static Status encode_columns(Building *b)
     return st;
 }
 
+enum { RANKS = 4 };
+
+/* A look-up reads the first page anyway. So the skeletons, which it always needs, come first, and short columns before long ones. */
+static unsigned rank_of(const Building *b, unsigned column)
+{
+    const size_t bytes = b->encoded[column].len;
+    return column == skeletons_column(&b->head) ? 0 : bytes < PAGE_BYTES / 2 ? 1 : bytes < LONG_COLUMN_BYTES ? 2 : 3;
+}
+
 static Status put_together(const Building *b, Str *out_bytes)
 {
     const unsigned n = b->head.n_columns + (unsigned)GROUP_EXTRA_COLUMNS;
     size_t end = sizeof b->head + n * sizeof *b->columns;
-    for (unsigned c = 0; c < n; c++) {
-        b->columns[c].offset = (uint32_t)end;
-        b->columns[c].bytes = (uint32_t)b->encoded[c].len;
-        end += (b->encoded[c].len + 7) & ~(size_t)7;
+    for (unsigned rank = 0; rank < RANKS; rank++) {
+        for (unsigned c = 0; c < n; c++) {
+            if (rank_of(b, c) == rank) {
+                b->columns[c].offset = (uint32_t)end;
+                b->columns[c].bytes = (uint32_t)b->encoded[c].len;
+                end += (b->encoded[c].len + 7) & ~(size_t)7;
+            }
+        }
     }
     char *bytes = arena_alloc0(b->arena, end);
     if (bytes == NULL) {

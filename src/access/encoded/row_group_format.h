@@ -3,7 +3,7 @@
  *
  *   RowGroupHead
  *   GroupColumn for each column of the pages, then for the stamps and for the skeletons
- *   the encoded columns (column.h), each at a multiple of 8
+ *   the encoded columns (column.h), in any order, each at a multiple of 8
  *
  * Rows are in the order of pages and slots. A page's *skeleton* is what it has besides values and stamps: the bytes from its HeapHead to
  * the end of its used bitmap, with an empty string area, followed by its generations. The skeletons are a column of strings with one
@@ -17,6 +17,8 @@
 #include "access/heap_int.h"
 
 enum { ROW_GROUP_FORMAT = 1, GROUP_EXTRA_COLUMNS = 2 };
+/* Skipping less of a column does not pay for a further read from the disk. */
+enum { LONG_COLUMN_BYTES = 4 * PAGE_BYTES };
 
 typedef struct RowGroupHead {
     uint64_t pages;
@@ -65,6 +67,9 @@ typedef struct Skeleton {
 /* row_group_read.c. All check what they read, and give ST_CORRUPTED. */
 STATUS row_group_head(Ctx *cx, const GroupReader *group, RowGroupHead *out_head);
 STATUS row_group_column(Ctx *cx, const GroupReader *group, unsigned column, GroupColumn *out_column);
+/* A column of the layout: *out_constant is the value of all rows, or NULL if *out_stored tells where they are. */
+STATUS row_group_describe(Ctx *cx, const GroupReader *group, const RowGroupHead *head, const HeapLayout *layout,
+                          unsigned number, GroupColumn *out_stored, const HeapValue **out_constant);
 /* Copies the column's bytes to `room`, which has COLUMN_SLACK more, and opens them. */
 STATUS row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColumn *column, uint32_t n_rows,
                              uint8_t *room, Arena *arena, ColumnReader **out_reader);

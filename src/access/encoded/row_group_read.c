@@ -1,5 +1,5 @@
 /*
- * access/encoded/row_group_read.c: the parts of a stored row group, and rebuilding a table page from them.
+ * access/encoded/row_group_read.c: the parts of a stored row group, and rebuilding a table page or one row from them.
  *
  * A rebuilt page has the rows, slots, generations, stamps and arrays that it had. Only its strings lie elsewhere, without garbage.
  */
@@ -8,9 +8,6 @@
 #include "base/try.h"
 
 enum { REBUILD_ARENA_BYTES = 96 * 1024 };
-enum {
-    LONG_COLUMN_BYTES = 4 * PAGE_BYTES
-}; /* skipping less of a column does not pay for a further read from the disk */
 
 /* ---- parts ---- */
 
@@ -38,6 +35,22 @@ Status row_group_column(Ctx *cx, const GroupReader *group, unsigned column, Grou
     return out_column->width >= HEAP_W1 && out_column->width <= HEAP_STRING && out_column->bytes <= group->bytes
                ? ST_OK
                : group_damaged(cx, group, "a column of its row group is malformed");
+}
+
+Status row_group_describe(Ctx *cx, const GroupReader *group, const RowGroupHead *head, const HeapLayout *layout,
+                          unsigned number, GroupColumn *out_stored, const HeapValue **out_constant)
+{
+    static const HeapValue null = {.state = HEAP_NULL};
+    ASSERT(number < layout->n_columns);
+    const HeapColumn *column = &layout->columns[number];
+    if (column->dropped || number >= head->n_columns) {
+        *out_constant = column->dropped ? &null : &column->fill;
+        return ST_OK;
+    }
+    TRY(row_group_column(cx, group, number, out_stored));
+    *out_constant = out_stored->is_fill ? &column->fill : NULL;
+    return out_stored->width == column->width ? ST_OK
+                                              : group_damaged(cx, group, "a column is not what its layout says");
 }
 
 Status row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColumn *column, uint32_t n_rows,
@@ -92,7 +105,7 @@ typedef struct Rebuilding {
     const GroupReader *group;
     RowGroupHead head;
     unsigned index;
-    uint8_t *page;
+    uint8_t *page; /* NULL if one row is wanted */
     Arena arena;
     uint32_t column_offset; /* of the one that is being read */
     uint64_t nulls[HEAP_WORDS_MAX];
@@ -120,6 +133,22 @@ static Status read_column(void *arg, uint32_t offset, uint32_t len, uint8_t *out
     return group_read(r->cx, r->group, r->column_offset + offset, len, out_bytes);
 }
 
+/* For n of the column's rows. A column in the first page is read in place. */
+static Status open_rows(Rebuilding *r, const GroupColumn *c, uint32_t n_rows, uint32_t first, uint32_t n,
+                        ColumnReader **out_reader)
+{
+    const Str at_hand = group_first_bytes(r->group);
+    if (c->offset % 8 == 0 && (size_t)c->offset + c->bytes + COLUMN_SLACK <= at_hand.len) {
+        return column_open(r->cx, &r->arena, (Str){at_hand.p + c->offset, c->bytes}, c->width, n_rows, out_reader);
+    }
+    const ColumnSource source = {read_column, r, c->bytes, arena_alloc(&r->arena, c->bytes + (size_t)COLUMN_SLACK)};
+    if (source.room == NULL) {
+        return ctx_nomem(r->cx, c->bytes);
+    }
+    r->column_offset = c->offset;
+    return column_open_rows(r->cx, &r->arena, &source, c->width, n_rows, first, n, out_reader);
+}
+
 /* For the rows of the page. */
 static Status open_column(Rebuilding *r, unsigned column, unsigned width, ColumnReader **out_reader)
 {
@@ -128,24 +157,25 @@ static Status open_column(Rebuilding *r, unsigned column, unsigned width, Column
     if (c.width != width || c.is_fill) {
         return row_group_contradiction(r->cx);
     }
-    const ColumnSource source = {read_column, r, c.bytes, arena_alloc(&r->arena, c.bytes + (size_t)COLUMN_SLACK)};
-    if (source.room == NULL) {
-        return ctx_nomem(r->cx, c.bytes);
-    }
     const bool is_skeleton = column == skeletons_column(&r->head);
     const uint32_t *first_row = &r->head.first_row[r->index];
-    r->column_offset = c.offset;
-    return column_open_rows(r->cx, &r->arena, &source, width, column_rows(&r->head, column),
-                            is_skeleton ? skeleton_row(&r->head, r->index) : first_row[0],
-                            is_skeleton ? 1 : first_row[1] - first_row[0], out_reader);
+    return open_rows(r, &c, column_rows(&r->head, column),
+                     is_skeleton ? skeleton_row(&r->head, r->index) : first_row[0],
+                     is_skeleton ? 1 : first_row[1] - first_row[0], out_reader);
+}
+
+static Status read_skeleton(Rebuilding *r, Skeleton *out_skeleton)
+{
+    ColumnReader *reader = NULL;
+    TRY((r->head.pages >> r->index & 1) != 0 ? ST_OK : row_group_contradiction(r->cx));
+    TRY(open_column(r, skeletons_column(&r->head), HEAP_STRING, &reader));
+    return row_group_skeleton(r->cx, &r->head, reader, r->index, &r->arena, out_skeleton);
 }
 
 static Status put_skeleton(Rebuilding *r)
 {
-    ColumnReader *reader = NULL;
     Skeleton s = {0};
-    TRY(open_column(r, skeletons_column(&r->head), HEAP_STRING, &reader));
-    TRY(row_group_skeleton(r->cx, &r->head, reader, r->index, &r->arena, &s));
+    TRY(read_skeleton(r, &s));
     page_header(r->page)->format = HEAP_FORMAT;
     *heap_head(r->page) = s.head;
     if (!heap_head_ok(r->page) || s.head.strings_start != PAGE_BODY_END || s.head.n_deleted != 0) {
@@ -213,7 +243,7 @@ static Status rebuild(Rebuilding *r)
 {
     TRY(row_group_head(r->cx, r->group, &r->head));
     TRY(read_ahead(r));
-    TRY((r->head.pages >> r->index & 1) != 0 ? put_skeleton(r) : row_group_contradiction(r->cx));
+    TRY(put_skeleton(r));
     for (unsigned c = 0; c < r->head.n_columns; c++) {
         const HeapDir *d = &heap_dir(r->page)[c];
         if (d->offset != 0) {
@@ -237,5 +267,73 @@ Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index,
     arena_init(&r.arena, store_budget(group->store), REBUILD_ARENA_BYTES);
     const Status st = rebuild(&r);
     arena_done(&r.arena);
+    return st;
+}
+
+/* ---- one row ---- */
+
+/* Its number among the rows of its page. False if the slot is free, or has been used again. */
+static bool find_row(const Skeleton *s, Tid tid, uint32_t *out_row)
+{
+    const unsigned slot = tid_slot(tid);
+    if (slot >= s->head.n_slots || (s->used[slot / 8] >> slot % 8 & 1) == 0 ||
+        s->generations[slot] != tid_generation(tid)) {
+        return false;
+    }
+    *out_row = 0;
+    for (unsigned w = 0; w <= slot / 64; w++) {
+        const uint64_t before = w < slot / 64 ? UINT64_MAX : (UINT64_C(1) << slot % 64) - 1;
+        *out_row += (uint32_t)__builtin_popcountll(load_u64(s->used + (size_t)8 * w) & before);
+    }
+    return true;
+}
+
+static Status fetch_value(Rebuilding *r, const HeapLayout *layout, unsigned column, uint32_t row, HeapValue *out_value)
+{
+    GroupColumn stored = {0};
+    const HeapValue *constant = NULL;
+    ColumnReader *reader = NULL;
+    HeapColumnOut out = {.data = out_value->bytes, .nulls = r->nulls};
+    TRY(row_group_describe(r->cx, r->group, &r->head, layout, column, &stored, &constant));
+    *out_value = constant != NULL ? *constant : heap_null();
+    if (constant != NULL) {
+        return ST_OK;
+    }
+    arena_reset(&r->arena);
+    TRY(open_rows(r, &stored, column_rows(&r->head, column), row, 1, &reader));
+    TRY(column_decode(r->cx, reader, row, 1, NULL, &r->arena, &out));
+    out_value->state = out.any_null ? HEAP_NULL : HEAP_PRESENT;
+    HeapView *view = &out_value->view;
+    if (stored.width != HEAP_STRING || view->len <= HEAP_VIEW_INLINE) {
+        return ST_OK;
+    }
+    view->ptr = arena_copy(r->cx->arena, view->ptr, view->len);
+    return view->ptr != NULL ? ST_OK : ctx_nomem(r->cx, view->len);
+}
+
+static Status fetch_row(Rebuilding *r, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
+                        HeapValue *out_values, bool *out_found)
+{
+    Skeleton s = {0};
+    uint32_t row = 0;
+    TRY(row_group_head(r->cx, r->group, &r->head));
+    TRY(read_skeleton(r, &s));
+    *out_found = find_row(&s, tid, &row);
+    for (unsigned i = 0; *out_found && i < n; i++) {
+        TRY(fetch_value(r, layout, columns[i], r->head.first_row[r->index] + row, &out_values[i]));
+    }
+    return ST_OK;
+}
+
+Status row_group_fetch(Ctx *cx, StoreObject *o, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
+                       HeapValue *out_values, bool *out_found)
+{
+    GroupReader group;
+    TRY(group_open_for_page(cx, o, tid_page(tid), &group));
+    Rebuilding r = {.cx = cx, .group = &group, .index = (unsigned)(tid_page(tid).v - group.first_page.v)};
+    arena_init(&r.arena, store_budget(group.store), REBUILD_ARENA_BYTES);
+    const Status st = fetch_row(&r, layout, tid, columns, n, out_values, out_found);
+    arena_done(&r.arena);
+    group_close(&group);
     return st;
 }

@@ -76,17 +76,9 @@ void group_scan_reset(GroupScan *g)
 static Status describe_column(Ctx *cx, const GroupScan *g, const GroupReader *group, uint16_t number,
                               ScanColumn *out_column)
 {
-    static const HeapValue null = {.state = HEAP_NULL};
-    ASSERT(number < g->query.layout->n_columns);
-    const HeapColumn *column = &g->query.layout->columns[number];
-    ScanColumn c = {.number = number, .width = column->width};
-    if (column->dropped || number >= g->head.n_columns) {
-        c.constant = column->dropped ? &null : &column->fill;
-    } else {
-        TRY(row_group_column(cx, group, number, &c.stored));
-        TRY(c.stored.width == c.width ? ST_OK : group_damaged(cx, group, "a column is not what its layout says"));
-        c.constant = c.stored.is_fill ? &column->fill : NULL;
-    }
+    ScanColumn c = {.number = number};
+    TRY(row_group_describe(cx, group, &g->head, g->query.layout, number, &c.stored, &c.constant));
+    c.width = g->query.layout->columns[number].width;
     *out_column = c;
     return ST_OK;
 }

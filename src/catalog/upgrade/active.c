@@ -4,6 +4,7 @@
  */
 #include "base/try.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "txn/freeze/freeze.h"
 
 /* RustDB's own built-in objects get their OIDs in ascending ranges, one for each format. */
 static const struct {
@@ -24,6 +25,15 @@ int catalog_format_of_builtin(Oid oid)
 int catalog_active_format(const Catalog *c)
 {
     return atomic_load(&c->active_format);
+}
+
+void active_format_set(Catalog *c, int format)
+{
+    enum { FORMAT_OF_SPARE_ROW_GROUPS = 4 };
+    atomic_store(&c->active_format, format);
+    if (format >= FORMAT_OF_SPARE_ROW_GROUPS) {
+        txn_allow_freezing_again(c->ts);
+    }
 }
 
 Status catalog_require_format(const Catalog *c, int format, const char *kind, const char *name, Error *err)
@@ -48,7 +58,7 @@ Status catalog_follow_format(Ctx *cx, Catalog *c)
     int newest = 0;
     TRY(catalog_active_format(c) < CATALOG_FORMAT ? history_newest(cx, c, &newest) : ST_OK);
     if (newest > catalog_active_format(c)) {
-        atomic_store(&c->active_format, newest < CATALOG_FORMAT ? newest : CATALOG_FORMAT);
+        active_format_set(c, newest < CATALOG_FORMAT ? newest : CATALOG_FORMAT);
     }
     return ST_OK;
 }

@@ -159,7 +159,7 @@ static Status upgrade(Ctx *cx, Catalog *c, int format)
 {
     bool complete = false;
     TRY(upgrade_catalog(cx, c, format, &complete));
-    atomic_store(&c->active_format, CATALOG_FORMAT);
+    active_format_set(c, CATALOG_FORMAT);
     TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);
     atomic_store(&c->needs_upgrade, !complete);
     return ST_OK;
@@ -170,7 +170,7 @@ static Status open_as_it_is(Ctx *cx, Catalog *c, int format, bool is_current)
     CatView v;
     c->stale_format = is_current ? 0 : format;
     atomic_store(&c->needs_upgrade, !is_current);
-    atomic_store(&c->active_format, format);
+    active_format_set(c, format);
     TRY(internal_begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
     return catalog_follow_format(cx, c);

@@ -39,6 +39,10 @@ STATUS upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete);
 /* The newest format in rdb_upgrade; 0 if the table is empty. */
 STATUS history_newest(Ctx *cx, Catalog *c, int *out_format);
 
+/* ---- active.c ---- */
+
+void active_format_set(Catalog *c, int format);
+
 /* ---- the step to format 4: collations.c ---- */
 
 STATUS drop_needless_collations(Ctx *cx, CatView *v);

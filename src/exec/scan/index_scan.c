@@ -11,6 +11,7 @@
  */
 #include "exec/scan/index_range.h"
 #include "exec/scan/scan.h"
+#include "storage/frozen/frozen.h"
 #include "storage/prefetch.h"
 #include "storage/read_together.h"
 #include "txn/purge/dead_ranges.h"
@@ -176,6 +177,9 @@ static Status start(Op *op, IndexScan *s)
     s->fetched = s->addresses = 0;
     s->pinned = pinned != NULL;
     relation_use(s->map.counts);
+    if (s->map.n == 0 && !s->map.needs_page && s->map.indexed_since == 0) {
+        s->map.indexed_since = store_freeze_clock(object_store(txn_table_object(s->ranges.scan->relation->table)));
+    }
     if (!s->pinned) {
         relation_count_scan(s->counts);
     }
@@ -258,6 +262,7 @@ static bool index_renew(Op *op)
     IndexScan *s = op->state;
     Budget *budget = &op->exec->budget;
     read_together_done(&s->reads);
+    s->map.indexed_since = 0;
     if (s->strings.total_bytes > 0) {
         arena_done(&s->strings);
         arena_init(&s->strings, budget, STRINGS_CHUNK_BYTES);

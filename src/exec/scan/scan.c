@@ -6,6 +6,7 @@
 #include "exec/scan/scan.h"
 #include "plan/shard/row_identity.h"
 #include "txn/fetch_run.h"
+#include "txn/freeze/freeze.h"
 
 static void sort_by_physical(ScanMap *m)
 {
@@ -44,6 +45,7 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
         }
         m.system |= attribute < 0;
         m.stamps |= attribute == ATTRIBUTE_XMIN;
+        m.needs_page |= attribute == ATTRIBUTE_XMIN || attribute == ATTRIBUTE_ROW;
     }
     m.read = m.stamps ? TXN_ALL_COLUMNS : m.read;
     sort_by_physical(&m);
@@ -128,8 +130,13 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
                    ? txn_stamp_seen(e->cx, e->env->txn, r->table, tid, pinned->seen, out_stamp)
                    : st;
     }
-    Status st = txn_fetch_stamped(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_stamp,
-                                  out_found);
+    Status st = m->needs_page || pinned != NULL ? ST_NOT_FOUND
+                                                : txn_fetch_frozen(e->cx, e->env->txn, r->table, &r->shape, tid,
+                                                                   m->indexed_since, m->physical, m->n, m->values, out_found);
+    if (LIKELY(st == ST_NOT_FOUND)) {
+        st = txn_fetch_stamped(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_stamp,
+                               out_found);
+    }
     if (st != ST_OK) {
         *out_found = false;
         return scan_pass_damage(op, st);
@@ -229,8 +236,11 @@ static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid 
 Status scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid *tids, uint32_t n_tids, Arena *strings,
                        Chunk *out, uint32_t *io_rows, uint32_t *out_taken)
 {
+    const bool needs_no_page =
+        m->indexed_since != 0 && page_row_source(object_store(txn_table_object(scan->relation->table)),
+                                                 tid_page(tids[0]), m->indexed_since) == ROW_UNCHANGED;
     uint32_t n = 1;
-    while (n < n_tids && n < FETCH_RUN_ROWS && (n + 1) * m->n <= FETCH_RUN_VALUES &&
+    while (!needs_no_page && n < n_tids && n < FETCH_RUN_ROWS && (n + 1) * m->n <= FETCH_RUN_VALUES &&
            page_eq(tid_page(tids[n]), tid_page(tids[0]))) {
         n++;
     }

@@ -16,6 +16,8 @@ typedef struct ScanMap {
     HeapValue *values;  /* room for one row of them */
     bool system;        /* there are system columns, too; */
     bool stamps;        /* xmin is among them */
+    bool needs_page;    /* for xmin, or since the row will be changed or locked */
+    uint64_t indexed_since; /* for txn_fetch_frozen */
     RelationCounts *counts; /* of the table */
     TxnColumns read;    /* the columns whose change the scan would notice */
 } ScanMap;

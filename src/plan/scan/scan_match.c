@@ -243,11 +243,11 @@ double scan_page_cost(const Scan *s)
                                                        : c->random_page_cost;
 }
 
-/* A look-up decodes all columns of a frozen page. A scan reads a few of them, for 64 pages at once, and keeps no page in the pool. */
+/* A look-up opens each wanted column of a row group for one row, or rebuilds the page. A scan does that once for 64 pages. */
 double scan_rebuild_cost(const Scan *s)
 {
-    enum { REBUILD_PAGES = 100 };
-    return s->rebuilt * REBUILD_PAGES * s->p->settings->seq_page_cost;
+    enum { REBUILD_PAGES = 100, COLUMN_PAGES = 20 };
+    return s->rebuilt * fmin(REBUILD_PAGES, COLUMN_PAGES * (double)s->r->l->columns.n) * s->p->settings->seq_page_cost;
 }
 
 /* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */

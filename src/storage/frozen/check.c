@@ -15,12 +15,28 @@ static const char *judge_head(const uint8_t *page, uint32_t extent, uint32_t sta
     if (!group_head_ok(page) || h->extent != extent || h->start != start) {
         return "names a page that does not begin its row group";
     }
-    if (h->n_parts + 1 != entry->group_pages) {
+    if (h->n_parts + 1 > entry->group_pages) {
         return "miscounts the pages of its row group";
     }
     return entry->used != 0 && (!group_is_whole(h) || (entry->used & ~h->pages) != 0)
                ? "has frozen pages that its row group lacks"
                : NULL;
+}
+
+static Status judge_spare(Ctx *cx, StoreObject *o, uint32_t extent, uint32_t ordinal, uint32_t n_pages,
+                          const char **out_problem)
+{
+    BufFrame *f = NULL;
+    PageId id;
+    bool is_sound = object_page_at(o, ordinal, &id);
+    if (is_sound) {
+        TRY(buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &f));
+        const GroupHead *h = group_head(buf_page(f));
+        is_sound = group_head_ok(buf_page(f)) && h->extent == extent && h->n_parts + 1 == n_pages;
+        buf_unfix(f);
+    }
+    *out_problem = is_sound ? NULL : "miscounts the pages of its row groups";
+    return ST_OK;
 }
 
 static Status judge_extent(Ctx *cx, StoreObject *o, uint32_t start, const char **out_problem)
@@ -41,7 +57,11 @@ static Status judge_extent(Ctx *cx, StoreObject *o, uint32_t start, const char *
     } else {
         TRY(buf_fix(cx, o->store, known.group, o->ref.id, LATCH_SHARED, &f));
         *out_problem = judge_head(buf_page(f), extent, start, &entry);
+        const GroupHead *h = group_head(buf_page(f));
+        const uint32_t spare = h->spare, spare_pages = entry.group_pages - (h->n_parts + 1);
         buf_unfix(f);
+        TRY(*out_problem == NULL && spare_pages > 0 ? judge_spare(cx, o, extent, spare, spare_pages, out_problem)
+                                                    : ST_OK);
     }
     return ST_OK;
 }

@@ -32,6 +32,17 @@ STATUS page_thaw(Ctx *cx, StoreObject *o, PageId id);
 /* For who has a frozen page latched and found no versions: scans may take its rows from the row group (N5). */
 void buf_note_unversioned(const BufFrame *f);
 
+/* Rises whenever a page is frozen, and is never 0. */
+uint64_t store_freeze_clock(Store *s);
+
+typedef enum RowSource {
+    ROW_FROM_PAGE,
+    ROW_FROM_GROUP, /* a hint: rebuilding the page would cost more, and take the frame of another */
+    ROW_UNCHANGED,  /* the page is scannable, and has been frozen ever since the clock showed `since` */
+} RowSource;
+/* Where one row of the page is best read. `since` is 0 if its values are wanted. */
+RowSource page_row_source(Store *s, PageId id, uint64_t since);
+
 typedef struct FrozenCounts {
     uint32_t frozen_pages; /* they take no room on disk */
     uint32_t group_pages;  /* they hold row groups */
@@ -73,6 +84,8 @@ typedef struct GroupIdentity {
  */
 STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
                   uint64_t *out_scannable);
+/* The same for the row group that has this page. ST_NOT_FOUND: the page is not scannable. */
+STATUS group_open_for_page(Ctx *cx, StoreObject *o, PageId id, GroupReader *out_reader);
 /* Before a scan opens them one after the other: fetches the heads of the next row groups into the processor's cache. */
 void groups_prefetch(StoreObject *o, uint32_t start);
 STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
@@ -108,12 +121,12 @@ MUST_CHECK bool object_freezing_begin(StoreObject *o);
 void object_freezing_end(StoreObject *o);
 
 /*
- * Stores the row group of an extent that has none, and freezes those of `pages` that have no versions and no change beyond
- * `as_of`. The bytes describe each page as it was at some time after the log had reached `as_of`.
+ * Stores a row group for an extent, in place of the one that it may have, and freezes those of `pages` that have no versions and no
+ * change beyond `as_of`. The bytes describe each page as it was at some time after the log had reached `as_of`.
  */
 STATUS group_freeze(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes);
-/* Thaws the frozen pages of an extent, and frees its row group if it has one. */
-STATUS group_dissolve(Ctx *cx, StoreObject *o, uint32_t start);
+/* Frees the extent's row groups from which no frozen page is rebuilt. */
+STATUS groups_free_unused(Ctx *cx, StoreObject *o, uint32_t start);
 /* Marks the extent as settled, unless a page is known to have changed beyond `as_of`. */
 STATUS extent_settle(Ctx *cx, StoreObject *o, uint32_t start, Lsn as_of);
 

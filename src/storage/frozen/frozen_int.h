@@ -24,7 +24,7 @@ typedef struct GroupHead {
     uint32_t n_parts; /* other pages written so far */
     uint64_t parts[GROUP_PAGES - 1];
     uint32_t part_ordinals[GROUP_PAGES - 1];
-    uint32_t reserved;
+    uint32_t spare; /* the ordinal of the spare row group's first page, if the entry counts more pages than these */
 } GroupHead;
 STATIC_ASSERT(sizeof(GroupHead) == 840 && offsetof(GroupHead, parts) == 80, "on-disk format");
 enum { GROUP_HEAD_ROOM = PAGE_BODY_END - sizeof(GroupHead) };
@@ -71,8 +71,10 @@ typedef struct FrozenExtent {
     uint64_t scannable;
     PageId group;
     Lsn changed;
-    Lsn punch_after; /* its frozen pages may still have blocks, which go when the log is durable up to here */
+    Lsn punch_after;    /* its frozen pages may still have blocks, which go when the log is durable up to here */
+    uint64_t frozen_at; /* Frozen.group_changes when the last of them was frozen */
     uint8_t group_pages;
+    uint8_t row_reads; /* counts page_row_source's answers ROW_FROM_GROUP, and wraps around */
     bool is_settled, is_mixed;
     bool is_unknown; /* its map is damaged, so any hole may be a frozen page */
 } FrozenExtent;
@@ -114,8 +116,12 @@ Lsn entry_edit_log(StoreOp *op, EntryEdit *edit, LogPage *pages, unsigned n);
 
 /* ---- group.c ---- */
 
+/* The new row group becomes the extent's. An earlier one, whose frozen pages are all among `pages`, becomes the spare. */
 STATUS group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes);
-STATUS group_free(Ctx *cx, StoreObject *o, uint32_t extent);
+/* The first page of the extent's spare row group, or PAGE_NONE. */
+STATUS group_find_spare(Ctx *cx, StoreObject *o, uint32_t extent, PageId *out_head);
+/* Frees the spare row group, or the extent's own if it has neither a spare nor a frozen page. */
+STATUS group_free(Ctx *cx, StoreObject *o, uint32_t extent, PageId head);
 /* Fills a frame that is latched exclusively with a frozen page. */
 STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 
@@ -123,7 +129,7 @@ STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 
 /* Gives the blocks of some frozen pages back. No latch is held. */
 STATUS frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more);
-/* Writes the dirty pages of an extent, so that they no longer depend on its row group (N7). */
+/* Writes the dirty pages of an extent and of row groups, so that no row depends on an earlier row group (N7). */
 STATUS extent_write_pages(Ctx *cx, Store *s, uint32_t extent);
 STATUS page_allocate(Ctx *cx, Store *s, PageId id);
 

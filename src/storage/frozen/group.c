@@ -2,7 +2,7 @@
  * storage/frozen/group.c: the pages that hold a row group: writing, reading and freeing them.
  *
  * Each record takes or gives one page, and changes the list in the first page and the count in the extent's entry with it. So at any
- * cut the entry names all pages of the row group (N3).
+ * cut the entry names all pages of the row group and of its spare (N3).
  */
 #include "storage/frozen/frozen_int.h"
 
@@ -15,7 +15,7 @@ enum { IMAGE_AT = offsetof(PageHeader, object) };
 
 /* The data of REDO_GROUP_PARTS. */
 typedef struct PartChange {
-    uint32_t n_parts; /* afterwards: one more, or one less */
+    uint32_t n_parts; /* afterwards: one more, or one less; the same if `ordinal` is that of a new spare */
     uint32_t ordinal;
     uint64_t id;
 } PartChange;
@@ -65,6 +65,10 @@ Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err)
         return bad_record(err, ref);
     }
     memcpy(&change, ref->data, sizeof change);
+    if (change.n_parts == h->n_parts && group_is_whole(h)) {
+        h->spare = change.ordinal;
+        return ST_OK;
+    }
     const bool adds = change.n_parts == h->n_parts + 1 && !group_is_whole(h);
     if (!adds && (h->n_parts == 0 || change.n_parts != h->n_parts - 1)) {
         return bad_record(err, ref);
@@ -94,10 +98,11 @@ typedef struct Writing {
     uint32_t extent;
     uint8_t *image; /* of the next page */
     uint32_t image_end;
+    PageId head; /* PAGE_NONE until it is written */
 } Writing;
 
-/* `head` is NULL for the first page. */
-static Status log_new_page(Ctx *cx, StoreOp *op, const Writing *w, BufFrame *head)
+/* `head` will name the new page. For a first page it is that of the extent's present row group, or NULL. */
+static Status log_new_page(Ctx *cx, StoreOp *op, Writing *w, BufFrame *head)
 {
     BufFrame *fresh = NULL;
     EntryEdit edit;
@@ -118,24 +123,30 @@ static Status log_new_page(Ctx *cx, StoreOp *op, const Writing *w, BufFrame *hea
         ASSERT(edit.change.entry.group_pages == 0 && edit.change.entry.used == 0);
         entry_set_group(&edit.change.entry, buf_page_id(fresh));
     } else {
-        part.n_parts = group_head(buf_page(head))->n_parts + 1;
+        const GroupHead *h = group_head(buf_page(head));
+        if (w->head.v == 0) { /* each names the other, so that the entry alone decides which is the spare */
+            ASSERT(edit.change.entry.group_pages == h->n_parts + 1);
+            store_u32(w->image + offsetof(GroupHead, spare), h->head.ordinal);
+        }
+        part.n_parts = h->n_parts + (w->head.v != 0);
         part.id = buf_page_id(fresh).v;
         pages[1] = (LogPage){.frame = head, .redo = REDO_GROUP_PARTS, .data = &part, .len = sizeof part};
     }
     edit.change.entry.group_pages++;
     (void)entry_edit_log(op, &edit, pages, head == NULL ? 1 : 2);
+    w->head = w->head.v != 0 ? w->head : buf_page_id(fresh);
     buf_unfix(fresh);
     return ST_OK;
 }
 
-static Status write_page(Ctx *cx, const Writing *w)
+static Status write_page(Ctx *cx, Writing *w)
 {
     StoreObject *o = w->object;
     const OpNeed need = {.wal_bytes = wal_record_bytes(3, PAGE_BYTES + sizeof(PartChange) + sizeof(GroupChange)),
                          .frames = 4,
                          .new_pages = 1,
                          .object = o};
-    const PageId head_id = frozen_get(o->store, w->extent).group;
+    const PageId head_id = w->head.v != 0 ? w->head : frozen_get(o->store, w->extent).group;
     BufFrame *head = NULL;
     StoreOp op;
     TRY(op_begin(cx, o->store, &need, &op));
@@ -159,10 +170,30 @@ static void fill_image(Writing *w, uint32_t at, Str *io_rest)
     *io_rest = (Str){io_rest->p + n, io_rest->len - n};
 }
 
+/* The record freezes the frozen pages once more, so that a follower waits for those that it is rebuilding (N8). */
+static Status switch_group(Ctx *cx, const Writing *w, uint64_t described)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 1};
+    StoreOp op;
+    EntryEdit edit;
+    LogPage pages[1];
+    TRY(op_begin(cx, w->object->store, &need, &op));
+    const Status st = entry_edit_begin(cx, w->object, w->extent, &edit);
+    if (st == ST_OK) {
+        ASSERT((edit.change.entry.used & ~described) == 0);
+        entry_set_group(&edit.change.entry, w->head);
+        edit.change.newly_frozen = edit.change.entry.used;
+        (void)entry_edit_log(&op, &edit, pages, 0);
+    }
+    op_end(&op);
+    return st;
+}
+
 Status group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes)
 {
     Writing w = {.object = o, .extent = object_extent_at(o, start), .image = mem_alloc(cx->budget, PAGE_BYTES)};
-    ASSERT(bytes.len <= GROUP_BYTES_MAX && frozen_get(o->store, w.extent).group.v == 0);
+    const bool replaces = frozen_get(o->store, w.extent).group.v != 0;
+    ASSERT(bytes.len <= GROUP_BYTES_MAX);
     if (w.image == NULL) {
         return ctx_nomem(cx, PAGE_BYTES);
     }
@@ -183,10 +214,28 @@ Status group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn 
         st = write_page(cx, &w);
     }
     mem_free(cx->budget, w.image, PAGE_BYTES);
-    return st;
+    return st == ST_OK && replaces ? switch_group(cx, &w, pages) : st;
 }
 
 /* ---- freeing ---- */
+
+Status group_find_spare(Ctx *cx, StoreObject *o, uint32_t extent, PageId *out_head)
+{
+    const FrozenExtent e = frozen_get(o->store, extent);
+    BufFrame *head = NULL;
+    *out_head = PAGE_NONE;
+    if (e.group.v == 0) {
+        return ST_OK;
+    }
+    TRY(fix_head(cx, o->store, e.group, o->ref.id, extent, LATCH_SHARED, &head));
+    const GroupHead *h = group_head(buf_page(head));
+    const bool is_sound =
+        (e.frozen == 0 || group_is_whole(h)) &&
+        (e.group_pages == h->n_parts + 1 ||
+         (e.group_pages > h->n_parts && object_page_at(o, h->spare, out_head) && !page_eq(*out_head, e.group)));
+    buf_unfix(head);
+    return is_sound ? ST_OK : page_damaged(cx, o->store, e.group, o->ref.id, "its row group's pages are miscounted");
+}
 
 /* `last` is the last page of the row group, which may be `head`. */
 static Status log_freed_page(Ctx *cx, StoreOp *op, uint32_t extent, BufFrame *head, BufFrame *last)
@@ -200,19 +249,20 @@ static Status log_freed_page(Ctx *cx, StoreOp *op, uint32_t extent, BufFrame *he
         op_abandon(op, NULL, 0);
         return st;
     }
-    ASSERT(edit.change.entry.used == 0);
+    const bool is_spare = !page_eq(entry_group(&edit.change.entry), buf_page_id(head));
+    ASSERT(is_spare || edit.change.entry.used == 0);
     const uint16_t len = map_op(blank, MAP_INIT_BLANK, 0, 0, op->object->ref.id.v, 0);
     LogPage pages[3] = {{.frame = last, .redo = REDO_OBJECT_MAP, .flags = WAL_PAGE_INIT, .data = blank, .len = len},
                         {.frame = head, .redo = REDO_GROUP_PARTS, .data = &part, .len = sizeof part}};
     edit.change.entry.group_pages--;
-    if (last == head) {
+    if (last == head && !is_spare) {
         entry_set_group(&edit.change.entry, PAGE_NONE);
     }
     (void)entry_edit_log(op, &edit, pages, last == head ? 1 : 2);
     return ST_OK;
 }
 
-static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_id)
+static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_id, bool *out_has_more)
 {
     const ObjId object = op->object->ref.id;
     BufFrame *head = NULL;
@@ -220,6 +270,7 @@ static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_
     const GroupHead *h = group_head(buf_page(head));
     BufFrame *last = head;
     Status st = ST_OK;
+    *out_has_more = h->n_parts > 0;
     if (h->n_parts > 0) {
         st = buf_fix(cx, op->store, (PageId){h->parts[h->n_parts - 1]}, object, LATCH_EXCLUSIVE, &last);
     }
@@ -233,14 +284,14 @@ static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_
     return st;
 }
 
-Status group_free(Ctx *cx, StoreObject *o, uint32_t extent)
+Status group_free(Ctx *cx, StoreObject *o, uint32_t extent, PageId head)
 {
     const OpNeed need = {
         .wal_bytes = wal_record_bytes(3, 16 + sizeof(PartChange) + sizeof(GroupChange)), .frames = 4, .object = o};
-    for (PageId head = frozen_get(o->store, extent).group; head.v != 0; head = frozen_get(o->store, extent).group) {
+    for (bool has_more = true; has_more;) {
         StoreOp op;
         TRY(op_begin(cx, o->store, &need, &op));
-        const Status st = free_last_page(cx, &op, extent, head);
+        const Status st = free_last_page(cx, &op, extent, head, &has_more);
         op_end(&op);
         TRY(st);
     }
@@ -285,10 +336,9 @@ static void note_pages_in_group(StoreObject *o, const GroupHead *h)
     spin_unlock(&o->lock);
 }
 
-Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
-                  uint64_t *out_scannable)
+static Status open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdentity *io_identity,
+                             GroupReader *out_reader, uint64_t *out_scannable)
 {
-    const uint32_t extent = object_extent_at(o, start);
     const PageId id = frozen_get(o->store, extent).group;
     const bool is_known = io_identity->head.v != 0;
     BufFrame *head = NULL;
@@ -302,11 +352,30 @@ Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
         return ST_NOT_FOUND;
     }
     TRY(reader_on(cx, head, extent, out_reader));
-    if (!is_known) {
-        note_pages_in_group(o, group_head(head->page));
-    }
     *io_identity = (GroupIdentity){id, buf_page_lsn(head)};
     *out_scannable = now.scannable;
+    return ST_OK;
+}
+
+Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
+                  uint64_t *out_scannable)
+{
+    const bool is_known = io_identity->head.v != 0;
+    TRY(open_in_extent(cx, o, object_extent_at(o, start), io_identity, out_reader, out_scannable));
+    if (!is_known) {
+        note_pages_in_group(o, group_head(out_reader->head->page));
+    }
+    return ST_OK;
+}
+
+Status group_open_for_page(Ctx *cx, StoreObject *o, PageId id, GroupReader *out_reader)
+{
+    uint64_t scannable = 0;
+    TRY(open_in_extent(cx, o, extent_of(id), &(GroupIdentity){0}, out_reader, &scannable));
+    if ((scannable & page_bit(id)) == 0) {
+        group_close(out_reader);
+        return ST_NOT_FOUND;
+    }
     return ST_OK;
 }
 
@@ -385,7 +454,7 @@ Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, 
     return ST_OK;
 }
 
-/* The latch of the frozen page keeps its row group (N3). */
+/* The latch of the frozen page keeps its row group (N3, N8). */
 Status group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     BufFrame *head = NULL;

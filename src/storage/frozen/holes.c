@@ -117,12 +117,12 @@ Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
     return st;
 }
 
-static bool is_in_extent(const PageChoice *choice, const PageHeader *header)
+static bool may_hold_rows_of_extent(const PageChoice *choice, const PageHeader *header)
 {
-    return extent_of((PageId){header->id}) == choice->extent;
+    return extent_of((PageId){header->id}) == choice->extent || holds_group(choice, header);
 }
 
 Status extent_write_pages(Ctx *cx, Store *s, uint32_t extent)
 {
-    return writer_write_chosen(cx, s, LSN_MAX, &(PageChoice){.wants = is_in_extent, .extent = extent});
+    return writer_write_chosen(cx, s, LSN_MAX, &(PageChoice){.wants = may_hold_rows_of_extent, .extent = extent});
 }

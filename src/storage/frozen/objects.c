@@ -55,7 +55,7 @@ FrozenCounts object_frozen_counts(StoreObject *o)
     return counts;
 }
 
-/* As they were when a row group last got or lost a page. */
+/* Pages that have thawed may still be counted. */
 static FrozenCounts recent_counts_locked(StoreObject *o)
 {
     Space *sp = &o->store->space;

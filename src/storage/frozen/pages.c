@@ -1,5 +1,5 @@
 /*
- * storage/frozen/pages.c: freezing and thawing single pages.
+ * storage/frozen/pages.c: freezing and thawing pages, and freeing the row groups that they leave.
  */
 #include "storage/frozen/frozen_int.h"
 
@@ -77,14 +77,37 @@ Status page_thaw(Ctx *cx, StoreObject *o, PageId id)
     return st;
 }
 
-Status group_dissolve(Ctx *cx, StoreObject *o, uint32_t start)
+/* ---- row groups that are left ---- */
+
+/* N8. A page that has thawed meanwhile was latched for that. */
+static Status await_rebuilds(Ctx *cx, Store *s, uint32_t extent)
+{
+    for (uint64_t left = frozen_get(s, extent).frozen; left != 0; left &= left - 1) {
+        BufFrame *f = NULL;
+        TRY(buf_fix_versions(cx, s, extent_page(extent, (unsigned)__builtin_ctzll(left)), &f));
+        buf_unfix_versions(f);
+    }
+    return ST_OK;
+}
+
+static Status free_unused(Ctx *cx, StoreObject *o, uint32_t extent, PageId head)
+{
+    if (head.v == 0) {
+        return ST_OK;
+    }
+    TRY(await_rebuilds(cx, o->store, extent));
+    TRY(extent_write_pages(cx, o->store, extent));
+    return group_free(cx, o, extent, head);
+}
+
+Status groups_free_unused(Ctx *cx, StoreObject *o, uint32_t start)
 {
     const uint32_t extent = object_extent_at(o, start);
-    for (uint64_t left = frozen_get(o->store, extent).frozen; left != 0; left &= left - 1) {
-        TRY(page_thaw(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(left))));
-    }
-    TRY(frozen_get(o->store, extent).group.v != 0 ? extent_write_pages(cx, o->store, extent) : ST_OK);
-    return group_free(cx, o, extent);
+    PageId spare = PAGE_NONE;
+    TRY(group_find_spare(cx, o, extent, &spare));
+    TRY(free_unused(cx, o, extent, spare));
+    const FrozenExtent e = frozen_get(o->store, extent);
+    return e.frozen == 0 ? free_unused(cx, o, extent, e.group) : ST_OK;
 }
 
 /* ---- freezing ---- */
@@ -118,12 +141,31 @@ static Status freeze_page(Ctx *cx, StoreObject *o, PageId id, Lsn as_of)
     return st;
 }
 
+/* A repair goes by the newest row group, so the pages that this one lacks are written before it (N7). */
+static Status keep_plain(Ctx *cx, StoreObject *o, uint32_t extent, uint64_t pages)
+{
+    BufFrame *head = NULL;
+    const FrozenExtent e = frozen_get(o->store, extent);
+    if (e.group.v == 0) {
+        return ST_OK;
+    }
+    TRY(buf_fix(cx, o->store, e.group, o->ref.id, LATCH_SHARED, &head));
+    const bool loses_pages = (group_head(buf_page(head))->pages & pages) != 0;
+    buf_unfix(head);
+    for (uint64_t left = e.frozen & pages; left != 0; left &= left - 1) {
+        TRY(page_thaw(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(left))));
+    }
+    return loses_pages ? extent_write_pages(cx, o->store, extent) : ST_OK;
+}
+
 Status group_freeze(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes)
 {
     const uint32_t extent = object_extent_at(o, start);
+    TRY(groups_free_unused(cx, o, start));
+    TRY(keep_plain(cx, o, extent, ~pages));
     TRY(group_write(cx, o, start, pages, as_of, bytes));
-    for (; pages != 0; pages &= pages - 1) {
+    for (pages &= ~frozen_get(o->store, extent).frozen; pages != 0; pages &= pages - 1) {
         TRY(freeze_page(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(pages)), as_of));
     }
-    return ST_OK;
+    return groups_free_unused(cx, o, start);
 }

@@ -3,7 +3,7 @@
  *
  * An extent map that is valid tells it, provided the log is whole. Otherwise the newest row group of the extent does: each of its pages
  * is taken as frozen unless the file has a later state of it. If a crash has left that row group partly written, no hole has been
- * punched for it (N7), and the pages in the file count.
+ * punched for it (N7), and the pages in the file count, with those of the row group that it was to replace.
  */
 #include "storage/frozen/frozen_int.h"
 
@@ -11,11 +11,15 @@
 #include "storage/salvage_int.h"
 #include "storage/seal/page_seal.h"
 
+typedef struct Guess {
+    ExtentEntry entry; /* from the row group whose pages had no change beyond: */
+    uint64_t as_of;
+} Guess;
+
 typedef struct FoundGroup {
     bool is_mapped; /* the extent's map is valid, and has this entry: */
     ExtentEntry mapped;
-    ExtentEntry guessed; /* from the row group whose pages had no change beyond: */
-    uint64_t as_of;
+    Guess newest, previous;
 } FoundGroup;
 
 static size_t found_bytes(const Survey *v)
@@ -44,14 +48,20 @@ void frozen_survey_page(Store *s, const uint8_t *page)
             v->groups[extent].is_mapped = true;
             v->groups[extent].mapped = extent_entry(page, extent);
         }
-    } else if (group_head_ok(page) && h->extent < v->n_extents && h->as_of >= v->groups[h->extent].as_of) {
+    } else if (group_head_ok(page) && h->extent < v->n_extents) {
         FoundGroup *found = &v->groups[h->extent];
-        found->as_of = h->as_of;
-        found->guessed = (ExtentEntry){.owner = h->head.object,
-                                       .used = group_is_whole(h) ? h->pages : 0,
-                                       .state = EXTENT_OWNED,
-                                       .group_pages = (uint8_t)(h->n_parts + 1)};
-        entry_set_group(&found->guessed, (PageId){h->head.id});
+        Guess guess = {.entry = {.owner = h->head.object,
+                                 .used = group_is_whole(h) ? h->pages : 0,
+                                 .state = EXTENT_OWNED,
+                                 .group_pages = (uint8_t)(h->n_parts + 1)},
+                       .as_of = h->as_of};
+        entry_set_group(&guess.entry, (PageId){h->head.id});
+        if (guess.as_of >= found->newest.as_of) {
+            found->previous = found->newest;
+            found->newest = guess;
+        } else if (guess.as_of >= found->previous.as_of) {
+            found->previous = guess;
+        }
     }
 }
 
@@ -64,11 +74,11 @@ static Status read_page(Ctx *cx, Store *s, PageId id, uint8_t *page)
     return file_read(s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err);
 }
 
-/* Is the place of one of the row group's parts still empty, or as it was before? A damaged part may have been written. */
-static Status lacks_part(Ctx *cx, Store *s, const FoundGroup *found, uint8_t *page, bool *out_lacks)
+/* Is the place of one of the row group's parts still empty, as it was before, or used again? A damaged part may have been written. */
+static Status lacks_part(Ctx *cx, Store *s, const Guess *found, uint8_t *page, bool *out_lacks)
 {
     bool lacks = false;
-    TRY(read_page(cx, s, entry_group(&found->guessed), page));
+    TRY(read_page(cx, s, entry_group(&found->entry), page));
     const bool is_readable = page_unseal(s->keyring, page) == UNSEALED_OK && group_head_ok(page);
     const GroupHead head = *group_head(page);
     for (uint32_t i = 0; is_readable && !lacks && i < head.n_parts; i++) {
@@ -76,26 +86,40 @@ static Status lacks_part(Ctx *cx, Store *s, const FoundGroup *found, uint8_t *pa
         TRY(read_page(cx, s, id, page));
         lacks = page_all_zero(page) ||
                 (page_valid(page, id) && page_unseal(s->keyring, page) == UNSEALED_OK &&
-                 (page_header_const(page)->type != PAGE_GROUP || page_header_const(page)->lsn < found->as_of));
+                 (page_header_const(page)->type != PAGE_GROUP || page_header_const(page)->lsn < found->as_of ||
+                  page_header_const(page)->lsn > head.head.lsn));
     }
     *out_lacks = lacks;
     return ST_OK;
 }
 
 /* A page that is damaged may be a later state, so only a hole or an earlier state counts as frozen. */
-static Status leave_out_thawed(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found, uint8_t *page)
+static Status leave_out_thawed(Ctx *cx, Store *s, uint32_t extent, Guess *found, uint8_t *page, bool *out_is_partial)
 {
-    bool is_partial = false;
-    TRY(found->guessed.used != 0 ? lacks_part(cx, s, found, page, &is_partial) : ST_OK);
-    for (uint64_t left = found->guessed.used; left != 0; left &= left - 1) {
+    bool is_partial = true;
+    TRY(found->entry.used != 0 ? lacks_part(cx, s, found, page, &is_partial) : ST_OK);
+    *out_is_partial = is_partial;
+    for (uint64_t left = found->entry.used; left != 0; left &= left - 1) {
         const PageId id = extent_page(extent, (unsigned)__builtin_ctzll(left));
         TRY(read_page(cx, s, id, page));
         const bool is_superseded = !is_partial && page_valid(page, id) && page_header_const(page)->lsn <= found->as_of;
         if (!page_all_zero(page) && !is_superseded) {
-            found->guessed.used &= ~page_bit(id);
+            found->entry.used &= ~page_bit(id);
         }
     }
     return ctx_poll(cx);
+}
+
+static Status guess_entry(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found, uint8_t *page)
+{
+    bool is_partial = false;
+    TRY(leave_out_thawed(cx, s, extent, &found->newest, page, &is_partial));
+    found->mapped = found->newest.entry;
+    if (is_partial && found->previous.entry.owner == found->newest.entry.owner) {
+        TRY(leave_out_thawed(cx, s, extent, &found->previous, page, &is_partial));
+        found->mapped = !is_partial && found->previous.entry.used != 0 ? found->previous.entry : found->mapped;
+    }
+    return ST_OK;
 }
 
 Status frozen_survey_decide(Ctx *cx, Store *s, bool is_log_whole, uint8_t *page)
@@ -104,8 +128,7 @@ Status frozen_survey_decide(Ctx *cx, Store *s, bool is_log_whole, uint8_t *page)
     for (uint32_t extent = 0; extent < v->n_extents; extent++) {
         FoundGroup *found = &v->groups[extent];
         if (!found->is_mapped || !is_log_whole) {
-            TRY(leave_out_thawed(cx, s, extent, found, page));
-            found->mapped = found->guessed;
+            TRY(guess_entry(cx, s, extent, found, page));
         }
         const ExtentEntry *e = &found->mapped;
         if (e->state == EXTENT_OWNED && e->used != 0 && !VEC_PUSH(&v->runs, ((TableRun){e->owner, e->used, extent}))) {

@@ -127,6 +127,7 @@ void frozen_mark(BufFrame *f, Lsn lsn)
     spin_lock(&s->space.lock);
     FrozenExtent *e = &s->space.frozen.extents[extent_of(id)];
     e->frozen |= page_bit(id);
+    e->frozen_at = ++s->space.frozen.group_changes;
     e->scannable |= f->versions == NULL ? page_bit(id) : 0;
     want_punch_locked(&s->space.frozen, extent_of(id), lsn);
     spin_unlock(&s->space.lock);
@@ -150,6 +151,39 @@ void buf_note_unversioned(const BufFrame *f)
     FrozenExtent *e = &s->space.frozen.extents[extent_of(id)];
     e->scannable |= e->frozen & page_bit(id);
     spin_unlock(&s->space.lock);
+}
+
+uint64_t store_freeze_clock(Store *s)
+{
+    spin_lock(&s->space.lock);
+    const uint64_t next = s->space.frozen.group_changes + 1;
+    spin_unlock(&s->space.lock);
+    return next;
+}
+
+static bool pool_is_full(const BufPool *p)
+{
+    return atomic_load_explicit(&p->n_free, memory_order_relaxed) <= pool_frames(p) / 32; /* relaxed: a hint */
+}
+
+/* Now and then a read rebuilds its page all the same, so a page that is read often soon is in the pool. */
+RowSource page_row_source(Store *s, PageId id, uint64_t since)
+{
+    enum { READS_PER_REBUILD = 64 };
+    Frozen *fr = &s->space.frozen;
+    RowSource source = ROW_FROM_PAGE;
+    if ((since == 0 && !pool_is_full(&s->pool)) || page_space(id) != SPACE_MAIN || buf_resident(s, id)) {
+        return source;
+    }
+    spin_lock(&s->space.lock);
+    FrozenExtent *e = extent_of(id) < fr->n ? &fr->extents[extent_of(id)] : NULL;
+    if (e != NULL && (e->scannable & page_bit(id)) != 0) {
+        source = e->frozen_at < since                      ? ROW_UNCHANGED
+                 : ++e->row_reads % READS_PER_REBUILD != 0 ? ROW_FROM_GROUP
+                                                           : ROW_FROM_PAGE;
+    }
+    spin_unlock(&s->space.lock);
+    return source;
 }
 
 /* ---- entries ---- */

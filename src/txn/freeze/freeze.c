@@ -24,6 +24,7 @@ typedef struct Freezer {
     OsThread *thread;
     _Atomic uint32_t intr;
     _Atomic uint32_t wakes; /* rises when the delay changes, and at the stop */
+    _Atomic bool replaces;
     /* The thread's own: */
     Lsn notes[NOTES]; /* a ring */
     uint64_t ticks;
@@ -51,7 +52,15 @@ static int64_t delay_of(TxnSystem *ts)
 static FreezeRule rule_of_now(TxnSystem *ts)
 {
     const Lsn all = {LSN_MAX.v - 1}; /* but pages with versions */
-    return (FreezeRule){.cold = all, .long_cold = all, .everything = delay_of(ts) == FREEZE_EVERYTHING};
+    return (FreezeRule){.cold = all,
+                        .long_cold = all,
+                        .everything = delay_of(ts) == FREEZE_EVERYTHING,
+                        .replaces = atomic_load(&ts->freezer->replaces)};
+}
+
+void txn_allow_freezing_again(TxnSystem *ts)
+{
+    atomic_store(&ts->freezer->replaces, true);
 }
 
 void txn_table_allow_freezing(TxnTable *tb)
@@ -71,6 +80,23 @@ Status txn_enter_group(Ctx *cx, Txn *t, GroupScan *g, const GroupQuery *query, u
     ASSERT(t->snapshot != 0);
     TRY(group_scan_enter(cx, g, query, start, out_pages));
     return snapshot_valid(cx, t->ts, t->snapshot); /* afterwards: it is cancelled before its versions go */
+}
+
+/* An entry names a row in use (N1 of txn), and a page that was frozen before the entry was read has not lost that row since. */
+Status txn_fetch_frozen(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, uint64_t indexed_since,
+                        const uint16_t *columns, unsigned n, HeapValue *out_values, bool *out_found)
+{
+    const RowSource source = page_row_source(t->ts->store, tid_page(tid), indexed_since);
+    if (LIKELY(source == ROW_FROM_PAGE)) {
+        return ST_NOT_FOUND;
+    }
+    ASSERT(t->snapshot != 0 && (indexed_since == 0 || n == 0));
+    *out_found = true;
+    TRY(source == ROW_FROM_GROUP
+            ? row_group_fetch(cx, tb->object, heap_newest(shape), tid, columns, n, out_values, out_found)
+            : ST_OK);
+    ctx_count(cx, COUNT_ROWS_FETCHED, *out_found);
+    return snapshot_valid(cx, t->ts, t->snapshot);
 }
 
 /* ---- passes ---- */
@@ -116,7 +142,9 @@ static void tick(TxnSystem *ts, Freezer *fr)
     ctx_init(&cx, &err, ts->budget, NULL);
     cx.intr = &fr->intr;
     fr->notes[fr->ticks++ % NOTES] = wal_end(ts->store);
-    const FreezeRule aged = {.cold = note_before(fr, TICKS_PER_DELAY), .long_cold = note_before(fr, NOTES - 1)};
+    const FreezeRule aged = {.cold = note_before(fr, TICKS_PER_DELAY),
+                             .long_cold = note_before(fr, NOTES - 1),
+                             .replaces = atomic_load(&fr->replaces)};
     const Status st = run_pass(&cx, ts, delay_of(ts) == FREEZE_EVERYTHING ? rule_of_now(ts) : aged);
     if (st != ST_OK && st != ST_CRASH_SHUTDOWN && st != ST_ADMIN_SHUTDOWN &&
         (fr->said_us == 0 || os_monotonic_us() - fr->said_us >= SAY_EVERY_US)) {
@@ -153,11 +181,13 @@ void txn_set_freeze_delay(TxnSystem *ts, int64_t delay_us)
     }
 }
 
-Status freezer_start(Ctx *cx, TxnSystem *ts)
+Status freezer_start(Ctx *cx, TxnSystem *ts, bool has_thread)
 {
     ts->freezer = mem_alloc0(ts->budget, sizeof *ts->freezer);
-    return ts->freezer != NULL ? os_thread_start("freeze", freezer_main, ts, cx->err, &ts->freezer->thread)
-                               : ctx_nomem(cx, sizeof *ts->freezer);
+    if (ts->freezer == NULL) {
+        return ctx_nomem(cx, sizeof *ts->freezer);
+    }
+    return has_thread ? os_thread_start("freeze", freezer_main, ts, cx->err, &ts->freezer->thread) : ST_OK;
 }
 
 void txn_stop_freezing(TxnSystem *ts)

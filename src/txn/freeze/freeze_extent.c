@@ -104,46 +104,16 @@ static bool is_worth_it(uint64_t pages, uint64_t frozen, size_t bytes, const Fre
                             : count(pages) >= count(frozen) + NEW_PAGES_MIN && bytes <= raw_bytes - raw_bytes / 8;
 }
 
-/* Thawing gives a page a new LSN, and changes nothing else. */
-static Status are_as_copied(Ctx *cx, StoreObject *o, uint32_t start, const uint8_t *const *copies, uint64_t pages,
-                            bool *out_same)
-{
-    const size_t from = offsetof(PageHeader, object);
-    const PageId first = object_extent_view(o, start).first_page;
-    for (*out_same = true; pages != 0 && *out_same; pages &= pages - 1) {
-        const unsigned i = (unsigned)__builtin_ctzll(pages);
-        BufFrame *f = NULL;
-        TRY(buf_fix(cx, object_store(o), (PageId){first.v + i}, object_ref(o).id, LATCH_SHARED, &f));
-        *out_same = memcmp(copies[i] + from, buf_page(f) + from, PAGE_BODY_END - from) == 0;
-        buf_unfix(f);
-    }
-    return ST_OK;
-}
-
-/* An old row group is dissolved only if a trial shows a gain. The trial's bytes are kept, unless a page has changed meanwhile. */
 static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, uint64_t frozen, const FreezeRule *rule,
                      Arena *arena)
 {
     const uint8_t *copies[GROUP_PAGES] = {0};
+    const Lsn as_of = wal_end(object_store(o));
     Str bytes = {0};
-    for (bool is_trial = frozen != 0;; is_trial = false) {
-        bool is_current = false;
-        TRY(is_trial ? ST_OK : group_dissolve(cx, o, start));
-        const Lsn as_of = wal_end(object_store(o));
-        TRY(bytes.len > 0 ? are_as_copied(cx, o, start, copies, pages, &is_current) : ST_OK);
-        if (!is_current) {
-            bytes = (Str){0};
-            arena_reset(arena);
-            TRY(copy_pages(cx, o, start, arena, copies, &pages));
-            TRY(pages != 0 ? row_group_encode(cx, arena, copies, &pages, &bytes) : ST_OK);
-        }
-        if (!is_worth_it(pages, is_trial ? frozen : 0, bytes.len, rule)) {
-            return ST_OK;
-        }
-        if (!is_trial) {
-            return group_freeze(cx, o, start, pages, as_of, bytes);
-        }
-    }
+    TRY(copy_pages(cx, o, start, arena, copies, &pages));
+    TRY(pages != 0 ? row_group_encode(cx, arena, copies, &pages, &bytes) : ST_OK);
+    return is_worth_it(pages, frozen, bytes.len, rule) ? group_freeze(cx, o, start, pages, as_of, bytes)
+                                                       : groups_free_unused(cx, o, start);
 }
 
 static Status freeze_surveyed(Ctx *cx, StoreObject *o, uint32_t start, const Survey *s, uint64_t frozen,
@@ -151,7 +121,7 @@ static Status freeze_surveyed(Ctx *cx, StoreObject *o, uint32_t start, const Sur
 {
     Arena arena;
     if (count(s->takeable) < (rule->everything ? 1 : NEW_PAGES_MIN)) {
-        return frozen == 0 ? group_dissolve(cx, o, start) : ST_OK;
+        return groups_free_unused(cx, o, start);
     }
     arena_init(&arena, cx->budget, ARENA_BYTES);
     const Status st = encode(cx, o, start, s->takeable | frozen, frozen, rule, &arena);
@@ -164,6 +134,9 @@ static Status freeze_if_cold(Ctx *cx, StoreObject *o, uint32_t start, const Free
     const Lsn now = wal_end(object_store(o));
     const ExtentAge age = object_extent_age(o, start);
     Survey s = {0};
+    if (age.frozen != 0 && !rule->replaces) {
+        return ST_OK;
+    }
     TRY(survey(cx, o, start, age.frozen, rule, age.is_mixed ? rule->long_cold : rule->cold, &s));
     const bool is_whole = lsn_le(s.newest, age.is_mixed ? rule->long_cold : rule->cold);
     const bool is_mixed = is_whole ? (int)s.n_mixed * 4 > count(s.takeable) : age.is_mixed;

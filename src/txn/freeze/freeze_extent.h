@@ -11,6 +11,7 @@ typedef struct FreezeRule {
     Lsn long_cold;    /* or beyond this one, if many pages have rows of several transactions */
     bool everything;  /* however little is gained */
     bool looks_again; /* at a settled extent: a page that was dirty before may have changed unnoticed */
+    bool replaces;    /* an extent with frozen pages may get a new row group */
 } FreezeRule;
 
 /* Does nothing if the extent that begins at ordinal `start` is settled or too warm. *out_worked: it has read the extent. */

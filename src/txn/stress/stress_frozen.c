@@ -18,6 +18,7 @@ static bool freezes(const Stress *s)
 void frozen_tune(const Stress *s, TxnSystem *ts)
 {
     txn_stop_freezing(ts);
+    txn_allow_freezing_again(ts);
     txn_set_freeze_delay(ts, freezes(s) ? FREEZE_EVERYTHING : FREEZE_NEVER);
 }
 

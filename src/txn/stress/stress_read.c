@@ -4,6 +4,7 @@
  * What a statement must see of a row: the last own write of an earlier command, otherwise the model's version as of the snapshot.
  */
 #include "txn/snapshot.h"
+#include "txn/freeze/freeze.h"
 #include "txn/stress/stress_int.h"
 #include "txn/purge/dead_ranges.h"
 
@@ -177,8 +178,11 @@ Status fetch_row(Worker *w, StressTable *tb, Tid tid, StressRow *out, bool *out_
     HeapValue v[STRESS_COLUMNS];
     const HeapShape *shape = stress_shape(tb->n_layouts);
     ArenaMark mark = arena_mark(&w->arena);
-    Status st =
-        txn_fetch(&w->cx, w->t, tb->table, shape, tid, ALL_COLUMNS, heap_newest(shape)->n_columns, v, out_found);
+    const unsigned n = heap_newest(shape)->n_columns;
+    Status st = txn_fetch_frozen(&w->cx, w->t, tb->table, shape, tid, 0, ALL_COLUMNS, n, v, out_found);
+    if (st == ST_NOT_FOUND) {
+        st = txn_fetch(&w->cx, w->t, tb->table, shape, tid, ALL_COLUMNS, n, v, out_found);
+    }
     if (st == ST_OK && *out_found) {
         st = row_read(w, tb, v, out);
     }

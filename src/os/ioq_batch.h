@@ -1,0 +1,12 @@
+/*
+ * os/ioq_batch.h: many requests of an I/O queue (file.h) by one system call.
+ */
+#ifndef RDB_OS_IOQ_BATCH_H
+#define RDB_OS_IOQ_BATCH_H
+
+#include "os/file.h"
+
+/* As ioq_submit for each. There are no more than the queue's depth. */
+void ioq_submit_all(IoQueue *q, IoReq *reqs, unsigned n);
+
+#endif
