@@ -98,9 +98,32 @@ def a_table_with_children_knows_who_references_it():
     assert number(b, "select count(*) from child") == 2 and answer(b, "truncate pair") == "0A000"
 
 
+def a_foreign_key_goes_to_the_partition_of_its_key():
+    a.query(f"""create table site (zone text, k int, primary key (k, zone)) partition by list (zone);
+        create table far (gone int, k int not null, zone text not null) partition by hash (k);
+        alter table far drop gone; alter table site attach partition far for values in ('{WORD}');
+        create table far0 partition of far for values with (modulus 2, remainder 0);
+        create table far1 partition of far for values with (modulus 2, remainder 1);
+        create table near partition of site default;
+        insert into site values ('{WORD}', 1), ('{WORD}', 3), ('here', 2);
+        create table visit (k int, zone text, foreign key (zone, k) references site (zone, k));
+        create table wider (k bigint, zone varchar, foreign key (k, zone) references site)""")
+    a.query(f"begin; insert into visit values (3, '{WORD}')")
+    locked = "select relname from pg_locks join pg_class c on c.oid = relation where relname in ('far0', 'far1', 'near')"
+    assert answer(b, locked) == answer(b, "select tableoid::regclass from site where k = 3")
+    assert answer(b, "select from site where k = 3 for update nowait") == "55P03"
+    a.query("commit")
+    for table in ("visit", "wider"):
+        assert answer(a, f"insert into {table} values (1, '{WORD}'), (2, 'here') returning k") == [[b"1"], [b"2"]]
+        for missing in (f"2, '{WORD}'", "1, 'here'"):
+            assert answer(a, f"insert into {table} values ({missing})") == "23503"
+    assert [answer(b, f"delete from site where k = {k}") for k in (1, 2, 3)] == ["23503"] * 3
+
+
 with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
                    "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
     a.query("create extension if not exists pg_stat_statements")
     tap.run(a_new_partition_does_not_read_its_siblings, between_and_in_keep_their_plan,
-            rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it)
+            rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it,
+            a_foreign_key_goes_to_the_partition_of_its_key)

@@ -1,9 +1,12 @@
 /*
  * catalog/partition/load.c: a table's parents, children, partition key and partition bounds, from their rows.
  */
+#include <stdlib.h>
+
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/partition/key_parts.h"
 #include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
 #include "types/array/array.h"
@@ -262,6 +265,28 @@ static void note_referenced_partitions(CatRelation *rel, const U64Map *own)
     }
 }
 
+static int compare_constraints(const void *left, const void *right)
+{
+    const CatConstraint *a = left, *b = right;
+    if (a->for_referenced_partition != b->for_referenced_partition) {
+        return a->for_referenced_partition ? 1 : -1;
+    }
+    return a->for_referenced_partition ? (a->oid > b->oid) - (a->oid < b->oid) : strcmp(a->name, b->name);
+}
+
+const CatConstraint *cat_constraint_by_oid(const CatRelation *rel, Oid oid)
+{
+    for (unsigned i = 0; cat_is_own_constraint(rel, i); i++) {
+        if (rel->constraints[i].oid == oid) {
+            return &rel->constraints[i];
+        }
+    }
+    const CatConstraint part = {.oid = oid, .for_referenced_partition = true};
+    return rel->n_constraints > 0
+               ? bsearch(&part, rel->constraints, rel->n_constraints, sizeof part, compare_constraints)
+               : NULL;
+}
+
 static Status classify_foreign_keys(Ctx *cx, CatRelation *rel)
 {
     U64Map own;
@@ -272,6 +297,7 @@ static Status classify_foreign_keys(Ctx *cx, CatRelation *rel)
     }
     note_referenced_partitions(rel, &own);
     u64map_done(&own);
+    qsort(rel->constraints, rel->n_constraints, sizeof *rel->constraints, compare_constraints);
     return ok ? ST_OK : ctx_nomem(cx, sizeof(uint64_t));
 }
 

@@ -6,19 +6,10 @@
  * - For each partition of the referenced table, the table that the key was declared on has a part which acts when a row
  *   of that partition changes (CatConstraint.for_referenced_partition).
  */
+#include "catalog/partition/key_parts.h"
 #include "ddl/partition/hierarchy.h"
 
 enum { KEYS_MAX = 32 };
-
-static const CatConstraint *constraint_by_oid(const CatRelation *rel, Oid oid)
-{
-    for (uint16_t i = 0; i < rel->n_constraints; i++) {
-        if (rel->constraints[i].oid == oid) {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
-}
 
 /* A partition has all columns of its parent. */
 static void map_columns(const CatRelation *from, const int16_t *attnums, unsigned n, const CatRelation *to,
@@ -195,14 +186,21 @@ STATUS ddl_pass_on_foreign_key(Ddl *d, const CatRelation *table, const CatConstr
     return copy_to_partitions(d, table, c);
 }
 
+/* A new part gets the first free number, as in PostgreSQL. Among many parts, the search for it begins near the end. */
+static unsigned first_number_tried(const CatRelation *parent)
+{
+    enum { TRIED = 32 };
+    return parent->n_children > TRIED ? parent->n_children - TRIED : 0;
+}
+
 STATUS ddl_inherit_foreign_keys(Ddl *d, const CatRelation *parent, Oid partition)
 {
     const CatRelation *other = NULL, *rel = NULL;
     for (uint16_t i = 0; i < parent->n_references; i++) {
         TRY(ddl_open_oid(d, parent->references[i].table, LOCK_SHARE_ROW_EXCLUSIVE, &other));
         TRY(ddl_again(d, partition, &rel));
-        const CatConstraint *c = constraint_by_oid(other, parent->references[i].constraint);
-        TRY(c != NULL ? reference_partition(d, other, c, parent, rel, &(unsigned){0}) : ST_OK);
+        const CatConstraint *c = cat_constraint_by_oid(other, parent->references[i].constraint);
+        TRY(c != NULL ? reference_partition(d, other, c, parent, rel, &(unsigned){first_number_tried(parent)}) : ST_OK);
     }
     for (uint16_t i = 0; i < parent->n_constraints; i++) {
         const CatConstraint *c = &parent->constraints[i];
@@ -245,7 +243,7 @@ static Status open_part(Ddl *d, const CatReference *reference, LockMode mode, co
                         const CatConstraint **out)
 {
     TRY(ddl_open_oid(d, reference->table, mode, out_table));
-    const CatConstraint *c = constraint_by_oid(*out_table, reference->constraint);
+    const CatConstraint *c = cat_constraint_by_oid(*out_table, reference->constraint);
     *out = c != NULL && c->for_referenced_partition ? c : NULL;
     return ST_OK;
 }

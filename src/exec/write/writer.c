@@ -4,6 +4,7 @@
 #include "exec/write/writer.h"
 
 #include "base/try.h"
+#include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
 #include "txn/commit_queue.h"
 #include "txn/deferred.h"
@@ -18,7 +19,7 @@ static void note_references(Writer *w, bool *linked)
     const CatRelation *r = w->rel;
     w->tells_new = w->env->references != NULL && r->has_foreign_key;
     w->tells_old = w->env->references != NULL && r->n_references > 0;
-    for (uint16_t i = 0; i < r->n_constraints && w->tells_new; i++) {
+    for (uint16_t i = 0; w->tells_new && cat_is_own_constraint(r, i); i++) {
         const CatConstraint *c = &r->constraints[i];
         for (uint16_t k = 0; k < c->n_keys && c->type == 'f'; k++) {
             linked[r->columns[c->keys[k] - 1].physical] = true;

@@ -13,6 +13,8 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "catalog/partition/key_parts.h"
+#include "catalog/partition/partition.h"
 #include "catalog/rights/policy.h"
 #include "catalog/shard/placement.h"
 #include "catalog/objects/trigger.h"
@@ -286,6 +288,69 @@ static Status lock_key(Session *s, const CatRelation *parent, const CatIndex *x,
     return ST_OK;
 }
 
+/* The partition that takes the key, or 0 if it takes a query to tell. A unique key has all columns of the partition key. */
+static Status route_key(Session *s, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
+                        const HeapValue *key, Oid *out_partition)
+{
+    const CatPartitioning *p = parent->partitioning;
+    BoundValue values[PARTITION_KEYS_MAX];
+    uint32_t number = PARTITION_NONE;
+    StrBuf scratch;
+    *out_partition = 0;
+    for (uint16_t k = 0; k < p->key.n_keys; k++) {
+        uint16_t i = 0;
+        while (i < c->n_keys && c->ref_keys[i] != p->key.columns[k].attnum) {
+            i++;
+        }
+        if (i == c->n_keys || !same_type(&p->key.columns[k].type, &child->columns[c->keys[i] - 1].value_type)) {
+            return ST_OK;
+        }
+        values[k].kind = BOUND_VALUE;
+        memcpy(&values[k].value, key[i].bytes, phys_bytes((PhysType)p->key.columns[k].type.phys));
+    }
+    strbuf_init(&scratch, &s->budget);
+    const Status st = partition_find(&s->cx, p, values, &scratch, &number);
+    strbuf_done(&scratch);
+    *out_partition = st == ST_OK && number != PARTITION_NONE && !p->partitions[number].detaching ? p->partitions[number].oid : 0;
+    return st;
+}
+
+static const CatIndex *index_below(const CatRelation *partition, Oid parent_index)
+{
+    for (uint16_t i = 0; i < partition->n_indexes; i++) {
+        if (partition->indexes[i].parent == parent_index) {
+            return &partition->indexes[i];
+        }
+    }
+    return NULL;
+}
+
+static Status find_parent(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *key,
+                          bool *out_found);
+
+/* Goes on as if the foreign key referenced the key's partition, whose columns may have other numbers. */
+static Status find_in_partition(Session *s, const CatRelation *child, const CatRelation *parent, const CatIndex *index,
+                                const CatConstraint *c, const HeapValue *key, bool *out_found)
+{
+    int16_t ref_keys[CAT_INDEX_COLUMNS_MAX] = {0};
+    CatConstraint part = {.n_keys = c->n_keys, .keys = c->keys, .ref_keys = ref_keys};
+    CatRelation *partition = NULL;
+    TRY(route_key(s, child, parent, c, key, &part.ref_table));
+    if (part.ref_table == 0 || !os_stack_ok(OS_STACK_RESERVE)) {
+        return ST_OK;
+    }
+    TRY(catalog_open_oid(&s->cx, &s->view, part.ref_table, LOCK_ROW_SHARE, &partition));
+    const CatIndex *below = index_below(partition, index->oid);
+    for (uint16_t k = 0; below != NULL && k < index->n_keys; k++) {
+        for (uint16_t i = 0; i < c->n_keys; i++) {
+            ref_keys[i] = c->ref_keys[i] == index->columns[k].attnum ? below->columns[k].attnum : ref_keys[i];
+        }
+    }
+    part.index = below != NULL ? below->oid : 0;
+    catalog_release(partition);
+    return find_parent(s, child, &part, key, out_found);
+}
+
 /* Locks the referenced row by way of its index. *out_found false: it takes a query to tell. */
 static Status find_parent(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *key,
                           bool *out_found)
@@ -297,9 +362,11 @@ static Status find_parent(Session *s, const CatRelation *child, const CatConstra
     TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
     strbuf_init(&bytes, &s->budget);
     Status st = ST_OK;
-    for (uint16_t i = 0; i < parent->n_indexes && st == ST_OK && parent->partitioning == NULL; i++) {
+    for (uint16_t i = 0; i < parent->n_indexes && st == ST_OK; i++) {
         const CatIndex *x = &parent->indexes[i];
-        if (x->oid == c->index) {
+        if (x->oid == c->index && parent->partitioning != NULL) {
+            st = find_in_partition(s, child, parent, x, c, key, out_found);
+        } else if (x->oid == c->index) {
             st = index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable);
             BTreeBytes k = {(const uint8_t *)bytes.p, (uint32_t)bytes.len};
             st = st == ST_OK && usable ? lock_key(s, parent, x, k, out_found) : st;
@@ -394,16 +461,6 @@ static Status may_have_children(Session *s, const CatRelation *parent, const Cat
     }
     strbuf_done(&bytes);
     return st;
-}
-
-static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)
-{
-    for (uint16_t i = 0; i < rel->n_constraints; i++) {
-        if (rel->constraints[i].oid == oid) {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
 }
 
 /* The look into the index records no read. The row's lock makes up for that, unless a rollback to a savepoint releases it. */
@@ -504,7 +561,7 @@ static Status act_on_references(Session *s, const CatRelation *rel, const HeapVa
             continue;
         }
         TRY(st);
-        const CatConstraint *c = constraint_of(child, rel->references[i].constraint);
+        const CatConstraint *c = cat_constraint_by_oid(child, rel->references[i].constraint);
         const HeapValue *now = c != NULL && fate == ROW_MOVES && !stays_referenced(rel, c, old_row, new_row) ? NULL : new_row;
         const bool is_here = fate != ROW_IS_COPY || cat_is_distributed(child); /* home acts for all others */
         if (c != NULL && is_here && fires(s, c, now != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
@@ -520,10 +577,9 @@ static Status act_on_references(Session *s, const CatRelation *rel, const HeapVa
 static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
 {
     TRY(old_row != NULL ? act_on_references(s, rel, old_row, new_row, ROW_STAYS) : ST_OK);
-    for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
+    for (uint16_t i = 0; new_row != NULL && cat_is_own_constraint(rel, i); i++) {
         const CatConstraint *c = &rel->constraints[i];
-        if (c->type == 'f' && !c->for_referenced_partition &&
-            fires(s, c, old_row != NULL ? CAT_FK_CHECK_UPDATE : CAT_FK_CHECK_INSERT)) {
+        if (c->type == 'f' && fires(s, c, old_row != NULL ? CAT_FK_CHECK_UPDATE : CAT_FK_CHECK_INSERT)) {
             TRY(child_written(s, rel, c, old_row, new_row));
         }
     }
@@ -860,7 +916,7 @@ static Status settle_event(Session *s, const RefEvent *e)
     }
     st = catalog_open_oid(&s->cx, &s->view, e->parent, LOCK_ROW_SHARE, &parent);
     if (st == ST_OK) {
-        const RefWork w = {s, e, child, parent, constraint_of(child, e->constraint)};
+        const RefWork w = {s, e, child, parent, cat_constraint_by_oid(child, e->constraint)};
         st = w.c != NULL ? settle(&w) : ST_OK;
         catalog_release(parent);
     } else if (st == ST_UNDEFINED_TABLE) {
