@@ -4,6 +4,7 @@
 #include "exec/exec_int.h"
 #include "exec/shard/gather.h"
 #include "exec/shard/route.h"
+#include "exec/window/window_hashed.h"
 
 /* clang-format off */
 static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
@@ -48,6 +49,9 @@ const OpClass *op_class(const Physical *node)
     }
     if (node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') {
         return &op_instead;
+    }
+    if (window_is_hashed(node)) {
+        return &op_hashed_window;
     }
     return node->kind == PHYSICAL_INPUT && node->u.transition_table != NULL ? &op_transition_scan : classes[node->kind];
 }

@@ -8,7 +8,9 @@
  * The cache knows nothing of types. Values that are equal in other bits (0 and -0, 'a' and 'a ' as char, 1.0 and 1.00) are several words,
  * and groups_find has given each of them the same group.
  *
- * It is used while groups are few, and given up for the rest of the execution when it has missed more rows than it has found: keys that
+ * Words of few bits are places in an array instead. And where keys come in runs, only the first row of each run is looked up.
+ *
+ * It is used while groups or bits are few, and given up for the rest of the execution when it has missed more rows than it has found: keys that
  * are too long, or that do not come again.
  *
  * Invariants
@@ -16,6 +18,7 @@
  *      table is emptied when a field is widened.
  *  G3  What the table has are groups that exist: it is emptied with them, and GROUP_NONE is never noted.
  */
+#include "base/try.h"
 #include "exec/collect.h"
 
 enum {
@@ -26,6 +29,9 @@ enum {
     FIRST_CREDIT = 8 * VECTOR_SIZE, /* misses while it learns */
     STRING_LEN_BITS = 3,            /* strings of up to 7 bytes */
     WORD_BITS = 64,
+    DIRECT_BITS_MAX = 16,
+    DIRECT_WORK_MEM_MIN = 4 << 20,
+    RUN_ROWS = 16, /* on average, at least */
 };
 
 /* A key's bits in the word: its value, and above that one for NULL if there has been any. */
@@ -46,6 +52,9 @@ struct GroupCache {
     uint64_t slot_words[SLOTS];
     uint32_t slot_groups[SLOTS]; /* GROUP_NONE: empty */
     uint32_t n_words;
+    uint32_t word_bits;
+    uint32_t *direct; /* groups by word; it takes the place of the slots while word_bits <= direct_bits */
+    uint32_t direct_bits;
     uint64_t multiplier; /* 0 when all hashes are to be equal */
     Field fields[WORD_BITS];
     /* Of one call, as long as a vector: */
@@ -136,6 +145,9 @@ static Needs pack_constant(Field f, const Vector *v, uint32_t n, uint64_t *words
 static void empty(GroupCache *c)
 {
     memset(c->slot_groups, 0xff, sizeof c->slot_groups);
+    if (c->direct != NULL) {
+        memset(c->direct, 0xff, sizeof *c->direct << c->direct_bits);
+    }
     c->n_words = 0;
 }
 
@@ -157,9 +169,11 @@ static Packed pack(GroupCache *c, const Vector *const *keys, uint32_t n_keys, co
         same &= wider[k].value_bits == f.value_bits && wider[k].nullable == f.nullable;
         used += (uint32_t)wider[k].value_bits + wider[k].nullable;
         if (needs.too_long || used > WORD_BITS) {
+            c->word_bits = WORD_BITS;
             return PACKED_TOO_LONG;
         }
     }
+    c->word_bits = used;
     if (same) {
         return PACKED;
     }
@@ -180,16 +194,22 @@ static inline size_t slot_for(const GroupCache *c, uint64_t multiplier, uint64_t
     return at;
 }
 
+static bool is_direct(const GroupCache *c)
+{
+    return c->direct != NULL && c->word_bits <= c->direct_bits;
+}
+
 /* Returns how many rows are in c->missed. */
 static inline __attribute__((always_inline)) uint32_t look_up(GroupCache *c, const uint16_t *sel, uint32_t n,
                                                               uint32_t *groups)
 {
     uint64_t *words = c->words;
     uint64_t multiplier = c->multiplier;
+    const uint32_t *direct = is_direct(c) ? c->direct : NULL;
     uint32_t n_missed = 0;
     for (size_t i = 0; i < n; i++) {
         size_t row = sel != NULL ? sel[i] : i;
-        uint32_t group = c->slot_groups[slot_for(c, multiplier, words[i])];
+        uint32_t group = direct != NULL ? direct[words[i]] : c->slot_groups[slot_for(c, multiplier, words[i])];
         groups[row] = group;
         if (UNLIKELY(group == GROUP_NONE)) {
             words[n_missed] = words[i];
@@ -201,6 +221,13 @@ static inline __attribute__((always_inline)) uint32_t look_up(GroupCache *c, con
 
 static void note_missed(GroupCache *c, uint32_t n_missed, const uint32_t *groups)
 {
+    if (is_direct(c)) {
+        for (uint32_t i = 0; i < n_missed; i++) {
+            c->direct[c->words[i]] = groups[c->missed[i]];
+        }
+        c->n_words |= n_missed > 0; /* so that group_cache_clear empties it */
+        return;
+    }
     for (uint32_t i = 0; i < n_missed && c->n_words < WORDS_MAX; i++) {
         size_t at = slot_for(c, c->multiplier, c->words[i]);
         uint32_t group = groups[c->missed[i]];
@@ -243,10 +270,27 @@ void group_cache_clear(Groups *g)
     }
 }
 
+/* Is the array in use, or worth making? */
+static bool direct_pays(const Groups *g)
+{
+    const GroupCache *c = g->cache;
+    return c == NULL || is_direct(c) ||
+           (c->word_bits <= DIRECT_BITS_MAX && g->n_rows >= UINT64_C(1) << c->word_bits &&
+            g->tuples.op->exec->env->work_mem_bytes >= DIRECT_WORK_MEM_MIN);
+}
+
 static bool cache_pays(const Groups *g)
 {
-    return g->n_rows >= ROWS_BEFORE && g->tuples.count <= WORDS_MAX && g->tuples.n_columns <= WORD_BITS &&
-           g->cache_gain > -FIRST_CREDIT;
+    return g->n_rows >= ROWS_BEFORE && (g->tuples.count <= WORDS_MAX || direct_pays(g)) &&
+           g->tuples.n_columns <= WORD_BITS && g->cache_gain > -FIRST_CREDIT;
+}
+
+static STATUS make_direct(Exec *e, GroupCache *c)
+{
+    c->direct_bits = c->word_bits;
+    c->direct = SCRATCH(&e->arena, uint32_t, (size_t)1 << c->direct_bits);
+    empty(c);
+    return c->direct != NULL ? ST_OK : ctx_nomem(e->cx, sizeof *c->direct << c->direct_bits);
 }
 
 static STATUS hash_and_find(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
@@ -260,6 +304,7 @@ static STATUS find_by_words(Groups *g, const Vector *const *keys, const uint16_t
                             uint32_t *groups)
 {
     GroupCache *c = g->cache;
+    TRY(!is_direct(c) && direct_pays(g) ? make_direct(g->tuples.op->exec, c) : ST_OK);
     uint32_t n_missed = sel != NULL ? look_up(c, sel, n, groups) : look_up(c, NULL, n, groups);
     g->cache_gain += (int64_t)(n - n_missed) - n_missed;
     /* groups_find clears these bits only as far as the rows that it is given. */
@@ -271,11 +316,83 @@ static STATUS find_by_words(Groups *g, const Vector *const *keys, const uint16_t
     return st;
 }
 
+/* ---- runs ---- */
+
+typedef struct Runs {
+    uint32_t n;
+    uint16_t rows[VECTOR_SIZE / RUN_ROWS + 2]; /* the first of each */
+    uint32_t ends[VECTOR_SIZE / RUN_ROWS + 2]; /* places in the selection */
+} Runs;
+
+static inline __attribute__((always_inline)) uint32_t run_end_sized(size_t bytes, const char *values, const uint16_t *sel,
+                                                                    uint32_t at, uint32_t end)
+{
+    const char *first = values + sel_row(sel, at) * bytes;
+    while (at < end && memcmp(values + sel_row(sel, at) * bytes, first, bytes) == 0) {
+        at++;
+    }
+    return at;
+}
+
+/* The first place before `end` whose value may differ from that at `at`, or `end`. */
+static uint32_t run_end(const Vector *v, const uint16_t *sel, uint32_t at, uint32_t end)
+{
+    if (v->kind == VEC_CONSTANT) {
+        return end;
+    }
+    switch (v->nulls == NULL ? phys_bytes((PhysType)v->phys) : 0) {
+    case 4: return run_end_sized(4, v->data, sel, at, end);
+    case 8: return run_end_sized(8, v->data, sel, at, end);
+    case 16: return run_end_sized(16, v->data, sel, at, end);
+    default: return at + 1;
+    }
+}
+
+/* False as soon as they prove short. A key is compared only a little beyond where another one changes. */
+static bool find_runs(const Vector *const *keys, uint32_t n_keys, const uint16_t *sel, uint32_t n, Runs *out)
+{
+    enum { STEP_ROWS = 8 * RUN_ROWS };
+    out->n = 0;
+    for (uint32_t at = 0; at < n; at = out->ends[out->n++]) {
+        uint32_t end = n - at < STEP_ROWS ? n : at + STEP_ROWS;
+        if (out->n > 1 + at / RUN_ROWS) {
+            return false;
+        }
+        for (uint32_t k = n_keys; k-- > 0;) {
+            end = run_end(keys[k], sel, at, end);
+        }
+        out->rows[out->n] = (uint16_t)sel_row(sel, at);
+        out->ends[out->n] = end;
+    }
+    return true;
+}
+
+static STATUS find_by_runs(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, const Runs *runs,
+                           uint64_t *hashes, uint32_t *groups)
+{
+    memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
+    TRY(hash_and_find(g, keys, runs->rows, runs->n, hashes, groups));
+    for (uint32_t r = 0, at = 0; r < runs->n; r++) {
+        const uint32_t first = runs->rows[r], group = groups[first], end = runs->ends[r];
+        for (uint32_t i = at; group == GROUP_NONE && i < end; i++) {
+            hashes[sel_row(sel, i)] = hashes[first];
+        }
+        for (; at < end; at++) {
+            groups[sel_row(sel, at)] = group;
+        }
+    }
+    return ST_OK;
+}
+
 Status groups_find_keys(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
                         uint32_t *groups)
 {
     bool pays = cache_pays(g);
+    Runs runs;
     g->n_rows += n;
+    if (n >= 4 * RUN_ROWS && find_runs(keys, g->tuples.n_columns, sel, n, &runs)) {
+        return find_by_runs(g, keys, sel, n, &runs, hashes, groups);
+    }
     if (!pays) {
         return hash_and_find(g, keys, sel, n, hashes, groups);
     }

@@ -168,6 +168,8 @@ static inline __attribute__((always_inline)) uint32_t walk(Groups *g, bool is_la
         const uint64_t tag = tag_of(hashes[row]);
         uint32_t at = table.place[row];
         uint64_t slot = table.slots[at];
+        at = (at + ((slot >> 32 != tag) & (slot != 0))) & mask; /* the first step is hard to foretell */
+        slot = table.slots[at];
         while (slot >> 32 != tag && slot != 0) {
             at = (at + 1) & mask;
             slot = table.slots[at];

@@ -86,6 +86,7 @@ exec_sources = files(
   'window/window_aggregate.c',
   'window/window_buffer.c',
   'window/window_frame.c',
+  'window/window_hashed.c',
   'window/window_value.c',
   'write/again.c',
   'write/batch.c',

@@ -330,6 +330,10 @@ static bool add_values(RowStore *r, RowPage *p, uint32_t column, const Vector *f
         }
         page_has_nulls(p->data)[column] |= (uint8_t)any;
     }
+    if (sel == NULL && from->kind == VEC_FLAT && from->phys != P_STR) {
+        memcpy(to, from->data, n * width);
+        return true;
+    }
     switch (from->phys) {
     case P_STR: return add_strings(r, to, from, sel, n);
     case P_BOOL: ADD_VALUES(uint8_t);

@@ -351,9 +351,13 @@ static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, con
     }
 }
 
-/* Without branches: what is equal is hard to foretell. */
+/* Mostly all are equal, since their hashes are. From the first that is not, there are no branches. */
 #define MATCH_VALUES(T)                                                                                                \
-    for (uint32_t i = 0; i < n; i++) {                                                                                 \
+    while (kept < n && *(const T *)(const void *)(base + (size_t)numbers[rows[kept]] * t->stride) ==                   \
+                           ((const T *)v->data)[rows[kept] & mask]) {                                                  \
+        kept++;                                                                                                        \
+    }                                                                                                                  \
+    for (uint32_t i = kept; i < n; i++) {                                                                              \
         uint16_t row = rows[i];                                                                                        \
         T mine = *(const T *)(const void *)(base + (size_t)numbers[row] * t->stride);                                  \
         bool same = mine == ((const T *)v->data)[row & mask];                                                          \
@@ -364,7 +368,22 @@ static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, con
     }                                                                                                                  \
     break
 
-/* Strings without NULLs. Short ones are mostly the same in every byte of their views, which is enough for any type. */
+/* Up to 32 bytes are compared without a call. False may also mean that the strings are longer. */
+static inline bool have_same_bytes(const StrView *a, const StrView *b)
+{
+    enum { HALF = 16 };
+    if (memcmp(a, b, sizeof *a) == 0) {
+        return true;
+    }
+    const uint32_t len = a->len;
+    if (len != b->len || len <= STRVIEW_INLINE || len > 2 * HALF) {
+        return false;
+    }
+    return len < HALF ? load_u64(a->ptr) == load_u64(b->ptr) && load_u64(a->ptr + len - 8) == load_u64(b->ptr + len - 8)
+                      : memcmp(a->ptr, b->ptr, HALF) == 0 && memcmp(a->ptr + len - HALF, b->ptr + len - HALF, HALF) == 0;
+}
+
+/* Strings without NULLs. Equal ones are mostly the same in every byte, which is enough for any type. */
 static uint32_t match_strings(const Tuples *t, uint32_t column, const Vector *v, const uint32_t *numbers,
                               uint16_t *rows, uint32_t n, uint16_t *misses, uint32_t *io_misses)
 {
@@ -377,7 +396,7 @@ static uint32_t match_strings(const Tuples *t, uint32_t column, const Vector *v,
         uint16_t row = rows[i];
         const StrView *mine = (const StrView *)(const void *)(base + (size_t)numbers[row] * t->stride);
         const StrView *other = (const StrView *)v->data + (row & mask);
-        if (LIKELY(memcmp(mine, other, sizeof *mine) == 0) || value_eq(c, other, mine)) {
+        if (LIKELY(have_same_bytes(mine, other)) || value_eq(c, other, mine)) {
             rows[kept++] = row;
         } else {
             misses[missed++] = row;

@@ -43,7 +43,8 @@ static Status planner_only(Compiler *c, const char *what)
 /* A cast that leaves the bytes alone is no step, so one step may be an argument of several types: oid and regclass. */
 static bool same_step(const Step *a, const Step *b)
 {
-    bool same = a->kind == b->kind && a->nargs == b->nargs && expr_same_node(a->expr, b->expr);
+    bool same = a->kind == b->kind && a->nargs == b->nargs && expr_same_node(a->expr, b->expr) &&
+                (a->expr->kind != EXPR_CALL || a->expr->u.call->call.kernel == b->expr->u.call->call.kernel);
     for (uint32_t i = 0; i < a->nargs && same; i++) {
         same = a->args[i] == b->args[i] &&
                type_declared(&a->expr->args[i]->type) == type_declared(&b->expr->args[i]->type);
@@ -269,30 +270,70 @@ static bool is_epoch(const Expr *e)
            str_eq(strview_str(&unit->u.value->str), STR_LIT("epoch"));
 }
 
-/* Buckets of time and of amounts, floor(x / y), are one call (types/fused.h). */
-static Status fuse(const Compiler *c, const Expr **io)
+/* Replaces *io by a call of one of the kernels of types/fused.h. */
+static Status call_fused(const Compiler *c, FnKernel *kernel, int64_t aux, const Expr *const *args, uint16_t n, const Expr **io)
 {
-    const Expr *quotient = calls(*io, "numeric_floor") ? (*io)->args[0] : NULL;
-    if (quotient == NULL || !calls(quotient, "numeric_div")) {
-        return ST_OK;
-    }
-    const Expr *const *operands = quotient->args;
-    const Expr *args[] = {is_epoch(operands[0]) ? operands[0]->args[1] : operands[0], operands[1]};
     Expr *e = arena_copy(c->arena, *io, sizeof *e);
     ExprCall *call = arena_copy(c->arena, (*io)->u.call, sizeof *call);
-    const Expr **kept = arena_copy(c->arena, args, sizeof args);
+    const Expr **kept = arena_copy(c->arena, args, n * sizeof *args);
     if (e == NULL || call == NULL || kept == NULL) {
         return ctx_nomem(c->cx, sizeof *call);
     }
-    call->call.kernel = k_floor_quotient;
-    call->call.nargs = ARRAY_LEN(args);
-    e->nargs = ARRAY_LEN(args);
-    call->call.args[0] = args[0]->type;
-    call->call.args[1] = args[1]->type;
+    call->call.kernel = kernel;
+    call->call.aux[0] = aux;
+    e->nargs = call->call.nargs = n;
+    for (uint16_t i = 0; i < n; i++) {
+        call->call.args[i] = args[i]->type;
+    }
     e->args = kept;
     e->u.call = call;
     *io = e;
     return ST_OK;
+}
+
+static const Expr *in_own_form(const Expr *e)
+{
+    return e->kind == EXPR_CALL && e->op == EXPR_FORM_REP ? e->args[0] : e;
+}
+
+/* One that is the same for all rows is computed once as it stands. */
+static bool is_product(const Expr *e)
+{
+    return calls(e, "numeric_mul") && !expr_is_row_free(e);
+}
+
+/* A comparison of numerics in the variable form needs neither a product nor a conversion to be made. */
+static Status fuse_comparison(const Compiler *c, const Expr **io)
+{
+    const int64_t orders = calls(*io, "numeric_lt")   ? ORDER_LESS
+                           : calls(*io, "numeric_le") ? ORDER_LESS | ORDER_EQUAL
+                           : calls(*io, "numeric_gt") ? ORDER_GREATER
+                           : calls(*io, "numeric_ge") ? ORDER_GREATER | ORDER_EQUAL
+                                                      : 0;
+    const Expr *a = (*io)->args[0], *b = (*io)->args[1];
+    if (orders != 0 && is_product(b)) {
+        return call_fused(c, k_compare_with_product, orders, (const Expr *[]){in_own_form(a), b->args[0], b->args[1]}, 3, io);
+    }
+    if (orders != 0 && is_product(a)) {
+        return call_fused(c, k_product_compared, orders, (const Expr *[]){a->args[0], a->args[1], in_own_form(b)}, 3, io);
+    }
+    const Expr *args[] = {in_own_form(a), in_own_form(b)};
+    return orders != 0 && (args[0] != a || args[1] != b) ? call_fused(c, k_compare_with_product, orders, args, 2, io) : ST_OK;
+}
+
+/* Buckets of time and of amounts, floor(x / y), are one call, and so are some comparisons. */
+static Status fuse(const Compiler *c, const Expr **io)
+{
+    const Expr *first = (*io)->kind == EXPR_CALL && (*io)->nargs > 0 ? (*io)->args[0] : NULL;
+    if (first == NULL || first->type.oid != OID_NUMERIC || first->type.phys != P_STR) {
+        return ST_OK;
+    }
+    if (calls(*io, "numeric_floor") && calls(first, "numeric_div")) {
+        const Expr *const *operands = first->args;
+        const Expr *args[] = {is_epoch(operands[0]) ? operands[0]->args[1] : operands[0], operands[1]};
+        return call_fused(c, k_floor_quotient, 0, args, 2, io);
+    }
+    return (*io)->nargs == 2 ? fuse_comparison(c, io) : ST_OK;
 }
 
 static Status compile_once(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)

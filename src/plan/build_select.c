@@ -292,6 +292,23 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order,
 /* ---- operators that pass rows on ---- */
 
 /* Conditions that may be tested before duplicates are dropped: any, as equal rows pass or fail together, or those on the keys of ON. */
+/* DISTINCT ON over a large sort that begins with its keys: the sort need not take rows that are behind another of their group. */
+static Status sort_first_of_each(Planner *p, const PhysicalExprs *on, Physical *below)
+{
+    enum { ROWS_MIN = 10000 };
+    PhysicalSort *sort = &below->u.sort;
+    bool suits = below->kind == PHYSICAL_SORT && below->cost.rows >= ROWS_MIN && sort->n_presorted == 0 && sort->top.n == 0 && sort->keys.n > on->n;
+    for (uint32_t i = 0; suits && i < sort->keys.n; i++) {
+        TRY(i < on->n ? expr_equal(sort->keys.exprs[i], on->exprs[i], p->cx->err, &suits) : ST_OK);
+        suits &= (sort->keys.exprs[i]->facts & EXPR_HAS_VOLATILE) == 0;
+    }
+    if (suits) {
+        sort->n_partition = on->n;
+        sort->ranks_wanted = 1;
+    }
+    return ST_OK;
+}
+
 Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const LogicalExprs *on = &r->l->u.distinct.on;
@@ -316,8 +333,11 @@ Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, 
     TRY(build_rel(p, r->left, below, &n));
     order_report(hands_on ? order : NULL, order_served_keys(&through));
     TRY(build_node(p, PHYSICAL_DISTINCT, n, NULL, out));
-    return on->n > 0 ? place_exprs(p, on->v, on->n, &(*out)->u.distinct.keys)
-                     : build_all_columns(p, &r->l->columns, &(*out)->u.distinct.keys);
+    if (on->n == 0) {
+        return build_all_columns(p, &r->l->columns, &(*out)->u.distinct.keys);
+    }
+    TRY(place_exprs(p, on->v, on->n, &(*out)->u.distinct.keys));
+    return sort_first_of_each(p, &(*out)->u.distinct.keys, n);
 }
 
 Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Physical **out)

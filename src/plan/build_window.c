@@ -11,6 +11,7 @@
 #include "expr/pred.h"
 #include "parse/ast.h"
 #include "plan/order.h"
+#include "plan/window_hashed.h"
 
 /* ---- order ---- */
 
@@ -31,8 +32,9 @@ static Status window_order(Planner *p, const LogicalWindow *w, PlanOrder *out)
     return ST_OK;
 }
 
-/* The input of the window in its order, of which `limit` rows will be read (-1: all); p->given says which order that is. */
-static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, Physical **out)
+/* The input of the window in its order, of which `limit` rows will be read (-1: all); p->given says which order that is.
+ * *out_unsorted is what lies below a sort that was made for it, or else the input itself. */
+static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, Physical **out, Physical **out_unsorted)
 {
     PlanOrder mine;
     TRY(window_order(p, &r->l->u.window, &mine));
@@ -41,6 +43,7 @@ static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, 
     p->given = (PlanOrder){0};
     p->order = mine.n > 0 ? &mine : NULL;
     TRY(build_rel(p, r->left, conds, out));
+    *out_unsorted = *out;
     bool is_window =
         r->left->kind == LOGICAL_WINDOW || (r->left->kind == LOGICAL_FILTER && r->left->left->kind == LOGICAL_WINDOW);
     if (mine.n == 0 || mine.served) {
@@ -340,6 +343,20 @@ static Status rows_wanted(Planner *p, const Rel *r, const Exprs *conds, const Pl
     return ST_OK;
 }
 
+/* Small inputs are sorted, so that their rows come in the order that PostgreSQL gives them. */
+static bool is_better_hashed(const Planner *p, const PhysicalWindow *w, double rows)
+{
+    enum { ROWS_MIN = 20000, PARTITION_ROWS_MIN = 8 };
+    bool suits = w->n_order == 0 && !(w->frame & AST_FRAME_NONDEFAULT) && rows >= ROWS_MIN && p->settings->enable_hashagg;
+    for (uint32_t i = 0; suits && i < w->n_calls; i++) {
+        suits = w->calls[i].fn == WINDOW_AGGREGATE && w->calls[i].filter < 0 && agg_takes_any_order(&w->calls[i].aggregate);
+    }
+    for (uint32_t i = 0; suits && i < w->n_partition; i++) {
+        suits = type_is_hashable(w->inputs.exprs[i]->type.oid);
+    }
+    return suits && cost_groups(p, w->inputs.exprs, w->n_partition, rows) * PARTITION_ROWS_MIN <= rows;
+}
+
 Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
@@ -349,15 +366,15 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, w->calls.n);
     Exprs below = {0};
     Exprs inputs = {0};
-    Physical *from;
+    Physical *from = NULL, *unsorted = NULL;
     if (calls == NULL || types == NULL) {
         return plan_nomem(p);
     }
     TRY(build_push_by_keys(p, r, &w->partition, conds, &below));
     double limit;
     TRY(rows_wanted(p, r, conds, order, &limit));
-    TRY(build_sorted(p, r, below, limit, &from));
-    const PlanOrder given = p->given;
+    TRY(build_sorted(p, r, below, limit, &from, &unsorted));
+    PlanOrder given = p->given;
     if (order != NULL) {
         TRY(order_is_prefix(p, order, &given, &order->served));
     }
@@ -380,6 +397,12 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
     x->frame = w->frame;
     x->calls = calls;
     x->n_calls = w->calls.n;
+    const bool spares_sort = from != unsorted && (order == NULL || order->n == 0 || !order->served);
+    if ((spares_sort || x->n_partition == 0) && is_better_hashed(p, x, from->cost.rows)) {
+        x->frame |= WINDOW_FRAME_HASHED;
+        (*out)->left = unsorted;
+        given = spares_sort ? (PlanOrder){0} : given;
+    }
     p->given = given; /* subplans may have windows */
     return build_delivers(p, *out, &columns, types);
 }

@@ -276,6 +276,13 @@ def scaled_estimates_bound_the_work():
                 f"{sql}: {work_of(plan_of(sql, settings))} for {work} with {settings}"
 
 
+def many_rows_of_whole_partitions_are_not_sorted():
+    sql = "select id, sum(amount) over (partition by id % 4000), note from sale"
+    plan = str(rows_of(f"explain {sql}", LOW))
+    assert "HashWindowAgg" in plan and "Sort" not in plan, plan
+    assert sorted(rows_of(sql, f"{LOW}; {FILES}")) == sorted(rows_of(sql, "set local enable_hashagg = off"))
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
@@ -284,4 +291,5 @@ with server.Server(sys.argv[1]) as s:
             subqueries_become_joins, cheap_subqueries_remember_values_that_repeat,
             look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
-            not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work)
+            not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,
+            many_rows_of_whole_partitions_are_not_sorted)

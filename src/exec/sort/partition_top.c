@@ -93,15 +93,17 @@ Status partition_top_narrow(PartitionTop *t, const Vector *const *keys, Chunk *i
     if (!sort_keys_make(&t->order, keys + t->n_partition, &sel, &n)) {
         return ctx_nomem(rows->op->exec->cx, t->order.text.len);
     }
-    for (uint32_t i = 0; i < n; i++) {
+    /* From the last row to the first: where the newest rows are wanted, they beat the others. */
+    for (uint32_t i = n; i-- > 0;) {
         const uint32_t row = sel_row(sel, i), group = t->groups[row];
-        t->sel[kept] = (uint16_t)row;
-        kept += group == GROUP_NONE ||
-                admit((SortEntry *)(void *)(tuple_at(rows, group) + rows->tail_at), t->ranks, t->order.batch[i]);
+        if (group == GROUP_NONE ||
+            admit((SortEntry *)(void *)(tuple_at(rows, group) + rows->tail_at), t->ranks, t->order.batch[i])) {
+            t->sel[n - ++kept] = (uint16_t)row;
+        }
     }
     t->n_seen += n;
     t->n_dropped += n - kept;
-    io_rows->sel = t->sel;
+    io_rows->sel = t->sel + n - kept;
     io_rows->sel_count = kept;
     return ST_OK;
 }

@@ -2,6 +2,7 @@
  * plan/explain/explain_title.c: what PostgreSQL calls our nodes.
  */
 #include "plan/explain/explain_int.h"
+#include "plan/window_hashed.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/shard/route.h"
@@ -73,6 +74,7 @@ Title explain_title(const Physical *n)
     switch (n->kind) {
     case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : name; break;
     case PHYSICAL_BITMAP_SCAN: name = is_tid_scan(n) ? "Tid Scan" : "Bitmap Heap Scan"; break;
+    case PHYSICAL_WINDOW: name = window_is_hashed(n) ? "HashWindowAgg" : name; break;
     case PHYSICAL_SORT: name = n->u.sort.n_presorted > 0 ? "Incremental Sort" : name; break;
     case PHYSICAL_MEMBER_SCAN:
         name = n->u.members->n_scans == 0 ? "Result" : n->u.members->n_keys > 0 ? "Merge Append" : "Append";

@@ -40,16 +40,16 @@ static double joined_rows(LogicalJoinKind kind, double left, double right, doubl
 
 /*
  * A dimension may have many keys beyond the range that the other side uses, as a calendar has. Who filters it asks for keys within that
- * range, so its rows find more partners than their share of all keys says. Returns by what factor.
+ * range, so its rows find more partners than their share of all keys says. Returns by what factor, if at most `rows_max` are left.
  */
-static double used_keys_factor(const Group *g, const Edge *e, uint32_t side)
+static double used_keys_factor(const Group *g, const Edge *e, uint32_t side, double rows_max)
 {
     const Planner *p = g->p;
     const Expr *key = e->cond->args[side], *other = e->cond->args[!side];
     if (key->kind != EXPR_COLUMN || other->kind != EXPR_COLUMN || key->type.phys == P_STR) {
         return 1;
     }
-    const double rows = g->v[join_first(e->sides[side])].plan->cost.rows;
+    const double rows = fmin(rows_max, g->v[join_first(e->sides[side])].plan->cost.rows);
     const Facts keys = facts_of(p, key, rows, false);
     const double used = cost_distinct(p, other, rows), least = fmax(rows, used);
     if (!keys.unique || keys.distinct < 2 * least) {
@@ -67,7 +67,7 @@ static double edge_selectivity(const Group *g, Edge *e)
         }
         double s = join_selectivity(g->p, e->cond, most, most);
         if (e->sides[0] != 0 && join_is_equality(e->cond)) {
-            s *= fmax(used_keys_factor(g, e, 0), used_keys_factor(g, e, 1));
+            s *= fmax(used_keys_factor(g, e, 0, HUGE_VAL), used_keys_factor(g, e, 1, HUGE_VAL));
         }
         for (uint32_t i = 0; i < e->implied.n; i++) {
             s /= fmax(1e-10, cost_selectivity(g->p, e->implied.v[i], most));
@@ -166,6 +166,7 @@ typedef struct Tie {
     uint32_t n_ranges;         /* those of the others that compare the sides by < or > */
     bool has_integer_key;
     double selectivity;        /* of them */
+    double of_others;          /* of the others alone */
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
     bool wants_unmatched;      /* one of those is: a column of the right side IS NULL */
     uint64_t conds;            /* names the join's conditions; equal columns may stand for each other */
@@ -184,10 +185,22 @@ static bool is_integer(const Expr *e)
     return e->kind == EXPR_COLUMN && (e->type.phys == P_I16 || e->type.phys == P_I32 || e->type.phys == P_I64);
 }
 
-static Tie tie(Group *g, uint64_t left, uint64_t right)
+/* A dimension may also be filtered by a join, as the days of some weeks are. It is asked only where many rows depend on it. */
+static double joined_keys_factor(const Group *g, const Edge *e, const JoinTree *dimension, const JoinTree *other)
 {
+    enum { OTHER_ROWS_MIN = 100000 };
+    const uint32_t side = (e->sides[1] & dimension->leaves) != 0;
+    if (other->cost.rows < OTHER_ROWS_MIN || dimension->cost.rows >= g->v[join_first(e->sides[side])].plan->cost.rows) {
+        return 1;
+    }
+    return used_keys_factor(g, e, side, dimension->cost.rows) / used_keys_factor(g, e, side, HUGE_VAL);
+}
+
+static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
+{
+    const uint64_t left = a->leaves, right = b->leaves;
     const Leaf *needy = join_needy(g, right);
-    Tie t = {.kind = needy != NULL ? needy->kind : LOGICAL_INNER, .selectivity = 1, .above = 1};
+    Tie t = {.kind = needy != NULL ? needy->kind : LOGICAL_INNER, .selectivity = 1, .of_others = 1, .above = 1};
     const bool outer = join_is_outer(g, right);
     uint64_t classes = 0;
     Bound bound = {.n = 0};
@@ -204,11 +217,13 @@ static Tie tie(Group *g, uint64_t left, uint64_t right)
         t.selectivity *= edge_selectivity(g, e);
         t.conds += name_of(e->equal != 0 ? e->equal : next + CLASSES_MAX + 1);
         if (join_is_between(e->sides, left, right)) {
+            t.selectivity *= fmax(joined_keys_factor(g, e, a, b), joined_keys_factor(g, e, b, a));
             t.n_keys++;
             t.has_integer_key |= is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]);
             note_bound(&bound, e->cond);
         } else {
             t.n_others++;
+            t.of_others *= edge_selectivity(g, e);
             t.n_ranges += join_is_between(e->ends, left, right);
         }
     }
@@ -484,21 +499,30 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     return skipped * (scan->cost.total * (1 - 1.0 / ENCODED_SPEEDUP) + probing);
 }
 
+/* Pairs with equal keys are compared and put together before the other conditions reject them. A semi or anti join stops at the first partner. */
+static double cost_rejected_pairs(const Choice *c)
+{
+    const double all = c->left->cost.rows * c->right->cost.rows;
+    const double rejected = all * (fmin(1, c->tie.selectivity / fmax(c->tie.of_others, 1e-10)) - c->tie.selectivity);
+    const PlanSettings *s = c->g->p->settings;
+    return c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI ? 0 : rejected * (s->cpu_tuple_cost + (c->tie.n_keys + c->tie.n_others) * s->cpu_operator_cost);
+}
+
 static void consider_hash(const Choice *c)
 {
     const Planner *p = c->g->p;
     const uint32_t n = c->tie.n_keys;
-    const double off = p->settings->enable_hashjoin ? 0 : COST_DISABLED;
+    const double more = cost_rejected_pairs(c) + (p->settings->enable_hashjoin ? 0 : COST_DISABLED);
     if (n == 0) {
         return;
     }
     PhysicalCost cost = join_hash_cost(p, &c->left->cost, &c->right->cost, n);
-    cost.total += off;
+    cost.total += more;
     const bool filters_left = c->tie.kind == LOGICAL_INNER || c->tie.kind == LOGICAL_SEMI;
     consider_saving(c, JOIN_HASH, cost, filters_left ? saved_by_key_filter(c, c->left) : 0);
     if (c->tie.kind != LOGICAL_INNER) { /* which has its turned pair, too */
         cost = join_hash_cost(p, &c->right->cost, &c->left->cost, n);
-        cost.total += off;
+        cost.total += more;
         consider_saving(c, JOIN_HASH_TURNED, cost, saved_by_key_filter(c, c->right));
     }
 }
@@ -530,7 +554,7 @@ static Status consider_merge(const Choice *c)
         TRY(cost_merge_side(c, c->left, &left));
         TRY(cost_merge_side(c, c->right, &right));
         PhysicalCost cost = join_merge_cost(p, &left, &right, c->tie.n_keys);
-        cost.total += p->settings->enable_mergejoin ? 0 : COST_DISABLED;
+        cost.total += cost_rejected_pairs(c) + (p->settings->enable_mergejoin ? 0 : COST_DISABLED);
         consider(c, JOIN_MERGE, cost);
     }
     return ST_OK;
@@ -591,7 +615,7 @@ static double risk_of_all_pairs(const Choice *c)
 Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
 {
     const Planner *p = g->p;
-    Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left->leaves, right->leaves), .io = io};
+    Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left, right), .io = io};
     const bool again = right->method == JOIN_LEAF && join_leaf_restarts(&g->v[join_first(right->leaves)]);
     const LogicalJoinKind like = c.tie.wants_unmatched ? LOGICAL_ANTI : c.tie.kind;
     c.rows = fmax(1, c.tie.above * joined_rows(like, left->cost.rows, right->cost.rows, c.tie.selectivity));

@@ -125,30 +125,39 @@ enum { EXTREME_BLOCK = 64 }; /* a loop of a fixed length becomes vector code */
     static void name(T flip, uint64_t shift, char *base, size_t stride, const uint32_t *group, const T *v,             \
                      const uint16_t *sel, uint32_t n)                                                                  \
     {                                                                                                                  \
-        const uint32_t run = group == NULL ? n : 1;                                                                    \
-        for (uint32_t at = 0; at < n; at += run) {                                                                     \
-            Extreme *s = (Extreme *)(void *)(base + (group != NULL ? group[sel_row(sel, at)] : 0) * stride);           \
-            T best = v[sel_row(sel, at)];                                                                              \
-            if (s->any) {                                                                                              \
-                memcpy(&best, s->value, sizeof best);                                                                  \
-            }                                                                                                          \
-            best = RANK(T, best);                                                                                      \
-            uint32_t i = at;                                                                                           \
-            for (; sel == NULL && i + EXTREME_BLOCK <= at + run; i += EXTREME_BLOCK) {                                 \
-                const T *block = v + i;                                                                                \
-                for (size_t k = 0; k < EXTREME_BLOCK; k++) {                                                           \
-                    const T x = RANK(T, block[k]);                                                                     \
-                    best = x < best ? x : best;                                                                        \
-                }                                                                                                      \
-            }                                                                                                          \
-            for (; i < at + run; i++) {                                                                                \
-                const T x = RANK(T, v[sel_row(sel, i)]);                                                               \
-                best = x < best ? x : best;                                                                            \
-            }                                                                                                          \
-            best = (T)((uint64_t)(best ^ flip) + shift);                                                                \
+        for (uint32_t i = 0; group != NULL && i < n; i++) {                                                            \
+            const uint32_t row = sel_row(sel, i);                                                                      \
+            Extreme *s = (Extreme *)(void *)(base + group[row] * stride);                                              \
+            T best;                                                                                                    \
+            memcpy(&best, s->value, sizeof best);                                                                      \
+            best = (s->any & (RANK(T, best) < RANK(T, v[row]))) ? best : v[row];                                       \
             memcpy(s->value, &best, sizeof best);                                                                      \
             s->any = true;                                                                                             \
         }                                                                                                              \
+        if (group != NULL || n == 0) {                                                                                 \
+            return;                                                                                                    \
+        }                                                                                                              \
+        Extreme *s = (Extreme *)(void *)base;                                                                          \
+        T best = v[sel_row(sel, 0)];                                                                                   \
+        if (s->any) {                                                                                                  \
+            memcpy(&best, s->value, sizeof best);                                                                      \
+        }                                                                                                              \
+        best = RANK(T, best);                                                                                          \
+        uint32_t i = 0;                                                                                                \
+        for (; sel == NULL && i + EXTREME_BLOCK <= n; i += EXTREME_BLOCK) {                                            \
+            const T *block = v + i;                                                                                    \
+            for (size_t k = 0; k < EXTREME_BLOCK; k++) {                                                               \
+                const T x = RANK(T, block[k]);                                                                         \
+                best = x < best ? x : best;                                                                            \
+            }                                                                                                          \
+        }                                                                                                              \
+        for (; i < n; i++) {                                                                                           \
+            const T x = RANK(T, v[sel_row(sel, i)]);                                                                   \
+            best = x < best ? x : best;                                                                                \
+        }                                                                                                              \
+        best = (T)((uint64_t)(best ^ flip) + shift);                                                                   \
+        memcpy(s->value, &best, sizeof best);                                                                          \
+        s->any = true;                                                                                                 \
     }
 INTEGER_EXTREMES(extremes_i16, int16_t)
 INTEGER_EXTREMES(extremes_i32, int32_t)
@@ -164,6 +173,45 @@ static void extreme_rows(const AggCall *c, char *base, size_t stride, const uint
     case P_I32: extremes_i32(flip, 0, base, stride, group, arg->data, sel, n); break;
     default: extremes_i64(flip, c->args[0].oid == OID_NUMERIC, base, stride, group, arg->data, sel, n); break;
     }
+}
+
+/* Can `is_surely_less` tell of most values that they change nothing? */
+static bool has_quick_order(const ValueType *t)
+{
+    return t->oid == OID_FLOAT8 || ((t->oid == OID_TEXT || t->oid == OID_VARCHAR) && collator_order(t->collator) == NULL);
+}
+
+/* Zeros follow the bytes of a short string. */
+static inline bool is_surely_less(PhysType phys, const void *a, const void *b)
+{
+    double x, y;
+    if (phys == P_STR) {
+        return load_be64(strview_ptr(a)) < load_be64(strview_ptr(b));
+    }
+    memcpy(&x, a, sizeof x);
+    memcpy(&y, b, sizeof y);
+    return x < y;
+}
+
+/* agg_update for a flat argument whose type has_quick_order. */
+static inline __attribute__((always_inline)) Status sift_extremes(PhysType phys, FnCtx *fx, const AggCall *c, Arena *arena, char *base,
+                  size_t stride, const uint32_t *group, const Vector *arg, const uint16_t *sel, uint32_t n)
+{
+    const Vector values = *arg;
+    const bool is_max = c->def->what == W_MAX;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        Extreme *s = (Extreme *)(void *)(base + (group != NULL ? group[row] : 0) * stride);
+        const void *v = (const char *)values.data + row * phys_bytes(phys);
+        if (vec_is_null(&values, row) || (s->any && (is_max ? is_surely_less(phys, v, s->value) : is_surely_less(phys, s->value, v)))) {
+            continue;
+        }
+        const Status st = extreme_take(fx, c, arena, s, v);
+        if (UNLIKELY(st != ST_OK)) {
+            return fn_fail(fx, row, st);
+        }
+    }
+    return ST_OK;
 }
 
 static Status extreme_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
@@ -398,13 +446,38 @@ void agg_init(const AggCall *call, char *base, size_t stride, uint32_t n)
     }
 }
 
+/* Neighbouring rows of one group, as buckets of time have them, take the loop for a single state. None of the rows is null. */
+static void update_runs(const AggCall *call, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                        const uint16_t *sel, uint32_t n)
+{
+    enum { RUN_ROWS_MIN = 32 };
+    Vector rest = arg != NULL ? *arg : (Vector){0};
+    for (uint32_t n_short = 0; n > 0 && n_short < 2;) {
+        const uint32_t first = group[sel_row(sel, 0)];
+        uint32_t run = 1;
+        while (run < n && group[sel_row(sel, run)] == first) {
+            run++;
+        }
+        call->def->update_rows(call, base + first * stride, stride, NULL, &rest, sel, run);
+        n_short += run < RUN_ROWS_MIN;
+        n -= run;
+        if (sel != NULL) {
+            sel += run;
+        } else {
+            group += run;
+            rest.data = arg != NULL ? (char *)rest.data + run * phys_bytes((PhysType)rest.phys) : NULL;
+        }
+    }
+    call->def->update_rows(call, base, stride, group, &rest, sel, n);
+}
+
 /* Takes null rows out, some rows at a time. */
 static void update_rows(const AggCall *call, char *base, size_t stride, const uint32_t *group, const Vector *arg,
                         const uint16_t *sel, uint32_t n)
 {
     uint16_t some[256];
     if (arg == NULL || arg->nulls == NULL) {
-        call->def->update_rows(call, base, stride, group, arg, sel, n);
+        (group != NULL && n >= ARRAY_LEN(some) ? update_runs : call->def->update_rows)(call, base, stride, group, arg, sel, n);
         return;
     }
     for (uint32_t at = 0; at < n;) {
@@ -431,7 +504,13 @@ Status agg_update(FnCtx *fx, const AggCall *call, Arena *arena, char *base, size
     if (agg_is_of_products(call)) {
         return agg_product_rows(fx, call, arena, base, stride, group, args, sel, n);
     }
-    for (uint32_t i = 0; i < n; i++) {
+    if (def->update == extreme_update && arg != NULL && arg->kind == VEC_FLAT && has_quick_order(&call->args[0])) {
+        return arg->phys == P_STR ? sift_extremes(P_STR, fx, call, arena, base, stride, group, arg, sel, n)
+                                  : sift_extremes(P_F64, fx, call, arena, base, stride, group, arg, sel, n);
+    }
+    const uint32_t done = call->nargs == 1 ? agg_float_rows(call, base, stride, group, arg, sel, n)
+                                           : agg_pair_rows(call, base, stride, group, args, sel, n);
+    for (uint32_t i = done; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         if (!def->takes_nulls && arg != NULL && vec_is_null(arg, row)) {
             continue;

@@ -86,6 +86,16 @@ const AggDef *agg_pair_find(const char *name);                /* of two numbers:
 uint32_t agg_sum_finalize_plain(const AggCall *c, const char *base, size_t stride, const uint32_t *groups, uint32_t n,
                                 Vector *out);
 
+/*
+ * agg_update for the first rows, as long as they are doubles that cannot make a sum overflow. Each returns how many were, and 0 for a
+ * call of another family.
+ */
+#define AGG_MODERATE 1e100
+uint32_t agg_float_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                        const uint16_t *sel, uint32_t n);
+uint32_t agg_pair_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *const *args,
+                       const uint16_t *sel, uint32_t n);
+
 /* The families of sums that a file lists for each type: var_pop to stddev. */
 #define AGG_STATISTICS(DEF)                                                                                            \
     DEF("var_pop", W_VAR_POP), DEF("var_samp", W_VAR_SAMP), DEF("variance", W_VAR_SAMP), DEF("stddev_pop", W_STD_POP), \

@@ -22,6 +22,17 @@ static Status settle(FnCtx *fx, double *sum, bool finite)
     return finite ? err_set(fx->cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "value out of range: overflow") : ST_OK;
 }
 
+/* The count and the sums have the pair already; `before` is the count without it. */
+static inline void add_deviations(PairSum *s, double x, double y, double before)
+{
+    const double dx = x * s->n - s->sx;
+    const double dy = y * s->n - s->sy;
+    const double scale = 1.0 / (s->n * before);
+    s->sxx += dx * dx * scale;
+    s->syy += dy * dy * scale;
+    s->sxy += dx * dy * scale;
+}
+
 static Status pair_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
                           uint32_t row)
 {
@@ -45,12 +56,7 @@ static Status pair_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state
         s->sxy = isfinite(x) && isfinite(y) ? 0 : NAN;
         return ST_OK;
     }
-    double dx = x * s->n - s->sx;
-    double dy = y * s->n - s->sy;
-    double scale = 1.0 / (s->n * old.n);
-    s->sxx += dx * dx * scale;
-    s->syy += dy * dy * scale;
-    s->sxy += dx * dy * scale;
+    add_deviations(s, x, y, old.n);
     bool finite_x = !isinf(old.sx) && !isinf(x);
     bool finite_y = !isinf(old.sy) && !isinf(y);
     if ((isinf(s->sx) && finite_x) || (isinf(s->sy) && finite_y)) {
@@ -59,6 +65,33 @@ static Status pair_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state
     Status st = settle(fx, &s->sxx, finite_x);
     st = st != ST_OK ? st : settle(fx, &s->syy, finite_y);
     return st != ST_OK ? st : settle(fx, &s->sxy, finite_x && finite_y);
+}
+
+uint32_t agg_pair_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *const *args,
+                       const uint16_t *sel, uint32_t n)
+{
+    if (c->def->update != pair_update || args[0]->kind != VEC_FLAT || args[1]->kind != VEC_FLAT) {
+        return 0;
+    }
+    const Vector ys = *args[0], xs = *args[1];
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        if (vec_is_null(&ys, row) || vec_is_null(&xs, row)) {
+            continue;
+        }
+        PairSum *s = (PairSum *)(void *)(base + (group != NULL ? group[row] : 0) * stride);
+        const double y = ((const double *)ys.data)[row], x = ((const double *)xs.data)[row], before = s->n;
+        if (!(fabs(x) + fabs(y) + fabs(s->sx) + fabs(s->sy) < AGG_MODERATE)) {
+            return i;
+        }
+        s->n += 1;
+        s->sx += x;
+        s->sy += y;
+        if (before > 0) {
+            add_deviations(s, x, y, before);
+        }
+    }
+    return n;
 }
 
 static Status pair_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)

@@ -245,6 +245,10 @@ static Status int_final(FnCtx *fx, const AggCall *c, const void *state, Arena *h
         *(int64_t *)out = (int64_t)s->sum;
         return ST_OK;
     }
+    if (c->def->what == W_SUM && c->result.phys == P_I128) {
+        *(Int128 *)out = s->nans > 0 ? NUM_NAN_I128 : s->sum;
+        return ST_OK;
+    }
     NumSmall small;
     if (s->nans == 0 && small_result(c->def->what, s, scale, &small)) {
         return num_small_to_view(fx->cx, heap, small, out);
@@ -331,6 +335,53 @@ static Status float_update(FnCtx *fx, const AggCall *c, Arena *arena, void *stat
     }
     s->sum = sum;
     return ST_OK;
+}
+
+/* A state stays in registers while its group does. An average has sxx only to overflow with it, to which these values add nothing. */
+static inline __attribute__((always_inline)) uint32_t float_rows(What what, char *base, size_t stride, const uint32_t *group,
+                                                                 const Vector *arg, const uint16_t *sel, uint32_t n)
+{
+    const Vector values = *arg;
+    uint32_t at = group != NULL ? group[sel_row(sel, 0)] : 0, i = 0;
+    FloatSum s = *(FloatSum *)(void *)(base + at * stride);
+    for (; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const double v = ((const double *)values.data)[row];
+        if (values.nulls != NULL && vec_is_null(&values, row)) {
+            continue;
+        }
+        if (group != NULL && group[row] != at) {
+            *(FloatSum *)(void *)(base + at * stride) = s;
+            at = group[row];
+            s = *(FloatSum *)(void *)(base + at * stride);
+        }
+        if (UNLIKELY(!(fabs(v) + fabs(s.sum) < AGG_MODERATE))) {
+            break;
+        }
+        const double before = s.n;
+        s.n += 1;
+        s.sum = what == W_SUM && UNLIKELY(before == 0) ? v : s.sum + v;
+        if (what >= W_VAR_POP && before > 0) {
+            const double t = v * s.n - s.sum;
+            s.sxx += t * t / (s.n * before);
+        }
+    }
+    *(FloatSum *)(void *)(base + at * stride) = s;
+    return i;
+}
+
+uint32_t agg_float_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                        const uint16_t *sel, uint32_t n)
+{
+    if (c->def->update != float_update || arg->phys != P_F64 || arg->kind != VEC_FLAT || n == 0) {
+        return 0;
+    }
+    switch (c->def->what) {
+    case W_SUM:
+        return group == NULL ? float_rows(W_SUM, base, 0, NULL, arg, sel, n) : float_rows(W_SUM, base, stride, group, arg, sel, n);
+    case W_AVG: return float_rows(W_AVG, base, stride, group, arg, sel, n);
+    default: return float_rows(W_VAR_POP, base, stride, group, arg, sel, n);
+    }
 }
 
 static Status float_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)

@@ -325,6 +325,26 @@ static int64_t time_of_day(int64_t local_us)
     return us < 0 ? us + US_PER_DAY : us;
 }
 
+/* Local times that have the same value of some field. Rows mostly come in the order of time, so the next one is often among them. */
+typedef struct Period {
+    uint64_t start, length_us;
+} Period;
+
+/* The minute, hour or day around a time; empty for a smaller unit. */
+static inline Period period_of(Unit unit, int64_t local_us)
+{
+    const int64_t time = time_of_day(local_us), minute = 60 * US_PER_SEC, hour = 60 * minute;
+    return unit < UNIT_MINUTE    ? (Period){0}
+           : unit == UNIT_MINUTE ? (Period){(uint64_t)(local_us - time % minute), (uint64_t)minute}
+           : unit == UNIT_HOUR   ? (Period){(uint64_t)(local_us - time % hour), (uint64_t)hour}
+                                 : (Period){(uint64_t)(local_us - time), US_PER_DAY};
+}
+
+static inline bool period_has(Period p, int64_t local_us)
+{
+    return (uint64_t)local_us - p.start < p.length_us;
+}
+
 /* The fields that queries mostly group by, of a finite local time; false for any other. */
 static inline bool common_field(Unit unit, int64_t local_us, int *out)
 {
@@ -333,8 +353,13 @@ static inline bool common_field(Unit unit, int64_t local_us, int *out)
         *out = (int)(unit == UNIT_HOUR ? time / (3600 * US_PER_SEC) : time / (60 * US_PER_SEC) % 60);
         return true;
     }
+    const int julian = (int)((local_us - time) / US_PER_DAY) + PG_EPOCH_JDATE;
+    if (unit == UNIT_DOW || unit == UNIT_ISODOW) {
+        *out = unit == UNIT_DOW ? julian_weekday(julian) : (julian_weekday(julian) + 6) % 7 + 1;
+        return julian > 0;
+    }
     int year, month, day;
-    julian_to_date((int)((local_us - time) / US_PER_DAY) + PG_EPOCH_JDATE, &year, &month, &day);
+    julian_to_date(julian, &year, &month, &day);
     *out = unit == UNIT_DAY ? day : unit == UNIT_MONTH ? month : unit == UNIT_YEAR ? year : (month - 1) / 3 + 1;
     return year > 0;
 }
@@ -361,20 +386,30 @@ static uint32_t extract_common(const FnCtx *fx, Oid type, const Vector *const *a
         return 0;
     }
     const Unit unit = unit_named(strview_str(args[0]->data));
-    if (unit < (type == OID_DATE ? UNIT_DAY : UNIT_MINUTE) || unit > UNIT_YEAR || unit == UNIT_WEEK) {
+    if (unit < (type == OID_DATE ? UNIT_DAY : UNIT_MINUTE) || unit == UNIT_WEEK ||
+        (unit > UNIT_YEAR && unit != UNIT_DOW && unit != UNIT_ISODOW)) {
         return 0;
     }
+    const void *moments = args[1]->data;
+    const Vector results = *out;
+    Period known = {0};
+    int field = 0;
+    StrView number = {0};
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
-        int64_t local_us;
-        int field;
-        if (!local_time_of(fx, type, args[1]->data, row, &local_us) || !common_field(unit, local_us, &field)) {
-            return i;
+        int64_t local_us = type == OID_TIMESTAMP ? ((const int64_t *)moments)[row] : 0;
+        if (type != OID_TIMESTAMP || !period_has(known, local_us)) {
+            if (!local_time_of(fx, type, moments, row, &local_us) ||
+                (!period_has(known, local_us) && (!common_field(unit, local_us, &field) ||
+                                                  (results.phys != P_F64 && !num_view_small(field, 0, &number))))) {
+                return i;
+            }
+            known = period_of(unit, local_us);
         }
-        if (out->phys == P_F64) {
-            ((double *)out->data)[row] = field;
-        } else if (!num_view_small(field, 0, (StrView *)out->data + row)) {
-            return i;
+        if (results.phys == P_F64) {
+            ((double *)results.data)[row] = field;
+        } else {
+            ((StrView *)results.data)[row] = number;
         }
     }
     return n;
@@ -510,11 +545,18 @@ static Status trunc_rows(FnCtx *fx, Oid type, const Vector *const *args, const u
 {
     Unit unit = UNIT_NONE;
     bool needs_no_calendar = false; /* known from the first row on */
+    Period known = {0};
+    int64_t *results = out->data;
     KERNEL_ARG(int64_t, 1, moment)
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
+        if (period_has(known, moment_data[row & moment_mask])) {
+            results[row] = (int64_t)known.start;
+            continue;
+        }
         if (needs_no_calendar && timestamp_in_range(moment_data[row & moment_mask])) {
-            ((int64_t *)out->data)[row] = trunc_within_day(unit, moment_data[row & moment_mask]);
+            known = period_of(unit, moment_data[row & moment_mask]);
+            results[row] = trunc_within_day(unit, moment_data[row & moment_mask]);
             continue;
         }
         const Str name = strview_str((const StrView *)args[0]->data + (row & vec_mask(args[0])));

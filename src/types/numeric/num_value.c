@@ -226,7 +226,7 @@ bool num_view_small(int64_t coefficient, int scale, StrView *out)
         return false;
     }
     uint64_t magnitude = coefficient < 0 ? -(uint64_t)coefficient : (uint64_t)coefficient;
-    uint64_t whole = magnitude / num_pow10_u32[scale];
+    uint64_t whole = scale == 0 ? magnitude : magnitude / num_pow10_u32[scale];
     uint32_t fraction = (uint32_t)(magnitude - whole * num_pow10_u32[scale]) * num_pow10_u32[NUM_BASE_DIGITS - scale];
     if (whole >= NUM_BASE) {
         return false;
@@ -236,10 +236,8 @@ bool num_view_small(int64_t coefficient, int scale, StrView *out)
     uint32_t n = limbs[0] == 0 ? 0 : limbs[1] == 0 ? 1 : 2;
     uint32_t head = (unsigned)(coefficient < 0 ? NUM_NEG : NUM_POS) << 14 | (unsigned)scale;
     uint32_t weight = whole == 0 && fraction != 0 ? UINT16_MAX : 0;
-    memset(out, 0, sizeof *out);
-    out->len = VIEW_HEAD + n * 4;
-    store_u32(out->inl, head | weight << 16);
-    memcpy(out->inl + VIEW_HEAD, limbs, sizeof limbs);
+    store_u64(out, (VIEW_HEAD + n * 4) | (uint64_t)(head | weight << 16) << 32);
+    store_u64((char *)out + 8, limbs[0] | (uint64_t)limbs[1] << 32);
     return true;
 }
 
