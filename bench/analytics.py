@@ -39,7 +39,7 @@ class Suite:
     data: str
     queries: dict[str, str]
     mean_aim: float
-    worst_aim: float | None = None
+    worst_aim: float
 
 
 def read(name: str) -> str:
@@ -52,13 +52,15 @@ def numbered(name: str) -> dict[str, str]:
 
 
 SUITES = [
-    Suite("tpch", "TPC-H", "tpch", {str(n): sql for n, sql in tpch.queries().items()}, 0.8),
+    Suite("tpch", "TPC-H", "tpch", {str(n): sql for n, sql in tpch.queries().items()}, 0.8, 3),
     Suite("scans", "Scans of lineitem", "tpch", {name: sql for name, (_, sql) in SCANS.items()}, 1.0, 3),
     Suite("weblog", "Web log", "weblog", numbered("weblog.sql"), 1.0, 3),
-    Suite("star", "Star schema", "star", numbered("star.sql"), 1.2, 5),
+    Suite("star", "Star schema", "star", numbered("star.sql"), 1.2, 3),
     Suite("series", "Time series and windows", "series", numbered("series.sql"), 0.8, 3),
+    Suite("groups", "Grouping and joins", "groups", numbered("groups.sql"), 0.7, 3),
 ]
-ROWS = {"weblog": 10_000_000, "star": 3_000_000, "series": 3_000_000}  # at size 1, where TPC-H has scale 1
+# At size 1, where TPC-H has scale 1.
+ROWS = {"weblog": 10_000_000, "star": 3_000_000, "series": 3_000_000, "groups": 1_000_000}
 
 
 class Ours(RustDB):
@@ -195,10 +197,9 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
                f"{a.two * 1e3:.1f} | {b.two * 1e3:.1f} | {ratios[-1][1]:.2f} | "
                f"{ratios[-1][2]:.2f} | {serial:.0%} | {predicted} | {remark} |")
     one, two, speed_up = (statistics.geometric_mean(column) for column in zip(*ratios))
-    worst = f" (aim {suite.worst_aim})" if suite.worst_aim else ""
     yield from ("", f"By geometric mean, one thread takes **{one:.2f}** times DuckDB's CPU time "
-                f"(aim {suite.mean_aim}), and the worst query {max(r[0] for r in ratios):.1f}{worst}. "
-                f"Two threads take **{two:.2f}** times DuckDB's time on two, "
+                f"(aim {suite.mean_aim}), and the worst query {max(r[0] for r in ratios):.1f} "
+                f"(aim {suite.worst_aim}). Two threads take **{two:.2f}** times DuckDB's time on two, "
                 f"and are {speed_up:.2f} times as fast as one.", "")
 
 
@@ -239,7 +240,8 @@ def main() -> int:
             f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with default settings.",
             f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, the "
             f"largest table of the star schema {ROWS['star'] * options.size:,.0f}, "
-            f"and the time series {ROWS['series'] * options.size:,.0f}.",
+            f"the time series {ROWS['series'] * options.size:,.0f}, "
+            f"and the table that is grouped and joined {ROWS['groups'] * options.size:,.0f}.",
             (f"Figures are medians of {options.rounds} runs" if options.rounds > 1 else "Each figure is of one run")
             + " on warm caches; RustDB's on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",
