@@ -15,7 +15,7 @@ project('rustdb', 'c',
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in docs/internals/CONTRIBUTING.md.
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
-  'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
+  'parse', 'types', 'ivf', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'replication', 'boot', 'arrow',
   'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]

@@ -60,6 +60,7 @@ MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Sett
 CONNECTION, SECURITY, AUDIT = ('Connections and Authentication / Connection Settings',
                                'Connections and Authentication / Authentication', 'Reporting and Logging / What to Log')
 STATISTICS, CLUSTER, JOBS = 'Statistics / Monitoring', 'Replication / Cluster', 'Scheduled Jobs'
+NO_SEARCH_LIMIT = 'Has no effect: a vector search always goes on until it has enough rows.'
 OWN = [
     ('protocols', 'string', 'sighup', '', CONNECTION, 'Lists the protocols that are served.', 'postgres,http,websocket,grpc', 0, 0, None),
     ('connection_queue_timeout', 'integer', 'sighup', 'ms', CONNECTION,
@@ -155,6 +156,14 @@ OWN = [
     ('cron.log_run', 'bool', 'sighup', '', JOBS, 'Records each run of a job in cron.job_run_details.', 'on', 0, 0, None),
     ('cron.max_running_jobs', 'integer', 'sighup', '', JOBS, 'Sets how many jobs run at the same time.', '32', 1, 1000, None),
     ('cron.timezone', 'string', 'sighup', '', JOBS, 'Sets the time zone of the schedules of jobs.', 'GMT', 0, 0, None),
+
+    ('hnsw.ef_search', 'integer', 'user', '', CLIENT, 'Trades time for recall in the searches of hnsw indexes.', '40', 1, 1000, None),
+    ('hnsw.iterative_scan', 'enum', 'user', '', CLIENT, NO_SEARCH_LIMIT, 'off', 0, 0, 'off,relaxed_order,strict_order'),
+    ('hnsw.max_scan_tuples', 'integer', 'user', '', CLIENT, NO_SEARCH_LIMIT, '20000', 1, 2147483647, None),
+    ('hnsw.scan_mem_multiplier', 'real', 'user', '', CLIENT, NO_SEARCH_LIMIT, '1', 1, 1000, None),
+    ('ivfflat.iterative_scan', 'enum', 'user', '', CLIENT, NO_SEARCH_LIMIT, 'off', 0, 0, 'off,relaxed_order'),
+    ('ivfflat.max_probes', 'integer', 'user', '', CLIENT, NO_SEARCH_LIMIT, '32768', 1, 32768, None),
+    ('ivfflat.probes', 'integer', 'user', '', CLIENT, 'Trades time for recall in the searches of ivfflat indexes.', '1', 1, 32768, None),
 
     ('pg_trgm.similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operator %.', '0.3', 0, 1, None),
     ('pg_trgm.word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <% and %>.', '0.6', 0, 1, None),

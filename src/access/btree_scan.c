@@ -8,6 +8,7 @@
  * disturb it; and within a batch the interval settles just as well which leaf comes next.
  */
 #include "access/btree_int.h"
+#include "access/btree_payloads.h"
 #include "access/btree_place.h"
 
 /* ---- one leaf ---- */
@@ -17,6 +18,7 @@ typedef struct Span {
     NodeKey end; /* not to be used with end_inf */
     bool end_inf;
     bool backward;
+    bool without_keys;
     Tid only_tid;
 } Span;
 
@@ -44,20 +46,22 @@ static void batch_cut(BTreeBatch *b, BatchMark m)
 }
 
 /* False when it does not fit. */
-static bool batch_add(BTreeBatch *b, const Node *n, const NodeCell *c)
+static bool batch_add(BTreeBatch *b, const Node *n, const NodeCell *c, bool without_key)
 {
     if (b->n == b->max) {
         return false;
     }
     if (b->items != NULL) {
         BTreeBytes prefix = node_prefix(n);
-        uint32_t key_len = prefix.len + c->suffix.len;
+        uint32_t key_len = without_key ? 0 : prefix.len + c->suffix.len;
         if (key_len + c->payload.len > b->bytes_max - b->bytes_used) {
             return false;
         }
         uint8_t *at = b->bytes + b->bytes_used;
-        bytes_copy(at, prefix.p, prefix.len);
-        bytes_copy(at + prefix.len, c->suffix.p, c->suffix.len);
+        if (!without_key) {
+            bytes_copy(at, prefix.p, prefix.len);
+            bytes_copy(at + prefix.len, c->suffix.p, c->suffix.len);
+        }
         bytes_copy(at + key_len, c->payload.p, c->payload.len);
         b->items[b->n] = (BTreeItem){.key_at = b->bytes_used,
                                      .payload_at = b->bytes_used + key_len,
@@ -148,7 +152,7 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
         if (s->only_tid.v != 0 && c.tid != s->only_tid.v) {
             continue;
         }
-        if (!batch_add(b, n, &c)) {
+        if (!batch_add(b, n, &c, s->without_keys)) {
             rest_at_slot(n, &c, out_rest);
             if (s->backward) {
                 out_rest->tid++; /* an end is exclusive, and this entry is still to come */
@@ -298,11 +302,12 @@ Status btree_lookup(Ctx *cx, BTree *t, BTreeBytes key, BTreeBatch *io_batch, boo
     return btree_lookup_from(cx, t, key, TID_NONE, io_batch, out_more);
 }
 
-Status btree_lookup_from(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more)
+static inline Status lookup(Ctx *cx, BTree *t, BTreeBytes key, Tid from, bool without_keys, BTreeBatch *io_batch,
+                            bool *out_more)
 {
     KeyBuf rest;
     LeafEnd end = LEAF_LAST;
-    Span s = {.start = {key.p, key.len, from.v}, .end = {key.p, key.len, UINT64_MAX}};
+    Span s = {.start = {key.p, key.len, from.v}, .end = {key.p, key.len, UINT64_MAX}, .without_keys = without_keys};
     batch_start(io_batch);
     if (key.len > BTREE_ENTRY_MAX) {
         *out_more = false;
@@ -325,6 +330,16 @@ Status btree_lookup_from(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch
         }
         s.start = keybuf_key(&rest);
     }
+}
+
+Status btree_lookup_from(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more)
+{
+    return lookup(cx, t, key, from, false, io_batch, out_more);
+}
+
+Status btree_lookup_payloads(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more)
+{
+    return lookup(cx, t, key, from, true, io_batch, out_more);
 }
 
 /* ---- cursors ---- */

@@ -12,6 +12,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/method/vectors.h"
 #include "catalog/objects/collation.h"
 
 enum { BATCH_ROWS = 128, BATCH_BYTES = 1 << 20, BATCH_ENTRIES = 256 };
@@ -269,7 +270,8 @@ static Status copy_index(Ctx *cx, const Copy *c, const CatIndex *source, const U
     TRY(txn_create_index(cx, c->v->txn, &ref));
     TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, NULL));
     TRY(btree_open(cx, txn_store(c->v->catalog->ts), ref, &tree));
-    const Status st = build_tree(cx, source, moved, tree);
+    const Status st =
+        index_is_vector(source) ? vector_copy(cx, source, moved, tree) : build_tree(cx, source, moved, tree);
     btree_close(tree);
     return st;
 }

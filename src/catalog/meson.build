@@ -29,6 +29,7 @@ catalog_sources = files(
   'method/classes.c',
   'method/entries.c',
   'method/methods.c',
+  'method/vectors.c',
   'statistics/joint_statistics.c',
   'objects/large_object.c',
   'objects/layout.c',

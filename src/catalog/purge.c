@@ -159,7 +159,9 @@ static STATUS whole_row(Ctx *cx, const CatRelation *rel, Txn *t, const TxnPurgeR
     }
     memcpy(*out, row->values, row->n_columns * sizeof **out);
     for (unsigned i = 0; i < rel->n_indexes; i++) {
-        catalog_index_reads(rel, &rel->indexes[i], reads);
+        if (!index_is_vector(&rel->indexes[i])) {
+            catalog_index_reads(rel, &rel->indexes[i], reads);
+        }
     }
     Status st = ST_OK;
     for (unsigned i = 0; st == ST_OK && i < row->n_columns; i++) {
@@ -252,7 +254,7 @@ static Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, 
     const CatRelation *rel = ((Catalog *)arg)->purge_rel;
     Status st = ST_OK;
     for (unsigned i = 0; st == ST_OK && rel != NULL && i < rel->n_indexes; i++) {
-        st = index(index_arg, cx, rel->indexes[i].tree);
+        st = index_is_vector(&rel->indexes[i]) ? ST_OK : index(index_arg, cx, rel->indexes[i].tree);
     }
     return st;
 }

@@ -11,8 +11,9 @@
 #include <stdio.h>
 
 #include "base/rng.h"
+#include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/method/method.h"
+#include "catalog/method/vectors.h"
 #include "txn/prepared/prepared_rows.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
@@ -258,6 +259,28 @@ static Status read_index(TableUnderCheck *t, Ctx *cx)
     return btree_check(cx, t->index->tree, &bc);
 }
 
+/* Codes of rows that are gone are no fault (ivf/ivf.h). */
+static Status check_vectors(TableUnderCheck *t, Ctx *cx, unsigned index)
+{
+    const IndexUnderCheck *x = t->index = &t->indexes[index];
+    BTreeCheck bc = {.arg = t, .report = pass_on, .quiescent = true};
+    uint64_t rows = 0, lacking = 0;
+    TRY(btree_check(cx, x->tree, &bc));
+    Status st = vector_verify(cx, (VectorTable){.txn = t->txn, .keys = &t->keys, .index = index}, &rows, &lacking);
+    if (st == ST_INDEX_CORRUPTED) {
+        pass_on(t, cx->err->message);
+        err_clear(cx->err);
+        st = ST_OK;
+    } else if (st == ST_OK && lacking > 0 && !x->invalid) {
+        problem(t->check,
+                "database \"%s\", table \"%s\": index \"%s\" does not agree with the table: %llu entries for %llu rows",
+                t->database, t->name, x->name, (unsigned long long)(rows - lacking), (unsigned long long)rows);
+    }
+    t->check->entries += rows - lacking;
+    t->index = NULL;
+    return st;
+}
+
 static Status check_index(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
 {
     uint64_t ignored = 0;
@@ -348,7 +371,8 @@ static Status check_table(TableUnderCheck *t, Ctx *cx, Oid database)
                 (unsigned long long)hc.overflow_pages, (unsigned long long)hc.chain_pages);
     }
     for (unsigned i = 0; st == ST_OK && i < t->n_indexes; i++) {
-        st = check_index(t, cx, &t->indexes[i]);
+        const bool is_vector = t->rel != NULL && index_is_vector(&t->rel->indexes[i]);
+        st = is_vector ? check_vectors(t, cx, i) : check_index(t, cx, &t->indexes[i]);
     }
     check->tables++;
     check->indexes += t->n_indexes;

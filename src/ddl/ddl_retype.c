@@ -495,6 +495,7 @@ static Status retype_indexes(Retype *r)
             continue;
         }
         TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, &changed));
+        TRY(index_is_vector(x) ? ddl_check_method(d, r->old->oid, x->oid) : ST_OK);
         if ((changed || reordered) && !r->rewrites) {
             TRY(catalog_reset_index(d->cx, d->v, x->oid));
             TRY(ddl_fill_index(d, r->old->oid, x->oid));

@@ -2,6 +2,7 @@
  * exec/classes.c: which operator runs which kind of node.
  */
 #include "exec/exec_int.h"
+#include "exec/nearest/nearest.h"
 #include "exec/shard/gather.h"
 #include "exec/shard/route.h"
 #include "exec/window/window_hashed.h"
@@ -46,6 +47,9 @@ const OpClass *op_class(const Physical *node)
     ASSERT(node->kind < PHYSICAL_KIND_COUNT);
     if (physical_written_hierarchy(node) != NULL) {
         return &op_route;
+    }
+    if (node->kind == PHYSICAL_INDEX_SCAN && node->u.scan.nearest != NULL) {
+        return &op_nearest_scan;
     }
     if (node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') {
         return &op_instead;

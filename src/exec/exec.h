@@ -61,6 +61,7 @@ typedef struct ExecEnv {
     Ctx *cx;
     Txn *txn;           /* txn_statement has been called */
     bool records_reads; /* for SERIALIZABLE (txn/serial/serial.h) */
+    uint16_t ef_search, probes; /* hnsw.ef_search and ivfflat.probes */
     const Registry *registry;
     const SessionFacts *facts;
     CatView

@@ -54,8 +54,10 @@ STATUS build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
 STATUS build_limit(Planner *p, const Rel *r, Physical **out);
 STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 
-/* build_nearest.c: a LIMIT of `rows` over an order by the distance of texts, with the help of an index; *out NULL: it is none such. */
-STATUS build_nearest(Planner *p, const Rel *limit, double rows, Physical **out);
+/* The keys of a LOGICAL_SORT. */
+STATUS build_order_of(Planner *p, const Logical *sort, PlanOrder *out);
+/* build_nearest.c: fits the scans by distance below *io to that LIMIT, and may put a sort above it. */
+STATUS build_nearest(Planner *p, const Rel *limit, Physical **io);
 
 /* build_window.c */
 /* Moves the conditions that say the same of all rows of `r` with equal keys `by` from `conds` to `below`. */

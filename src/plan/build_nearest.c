@@ -1,133 +1,94 @@
 /*
- * plan/build_nearest.c: ORDER BY a distance of pg_trgm with LIMIT.
+ * plan/build_nearest.c: a LIMIT over scans by distance.
  *
- * Key idea: the index finds the texts that reach the threshold of similarity, and each of those is nearer than all others. So they come
- * first, and the table is read only if they are too few:
- *
- *   Sort (Limit (Append (Sort (rows that are similar), Filter not similar (Sort (all rows)))))
- *
- * The last sort changes no order. It has all rows found in one step, so that a cursor cannot see two values of the threshold.
+ * An approximate scan that is asked for more rows than it has searched for may find one that is nearer than a row which
+ * it has given. Where the LIMIT gets every row of the scan, the scan is told the count, and searches once. Where a join
+ * or the like lies between, the scan gives such a row out of order, and the rows of the LIMIT are sorted again.
  */
+#include "catalog/method/method.h"
 #include "plan/build.h"
 #include "plan/order.h"
-#include "types/extensions/trigram/trigram.h"
+#include "plan/scan/member_scan.h"
+#include "plan/scan/scan_nearest.h"
 
-typedef struct Nearest {
-    const Rel *input; /* of the sort */
-    const Rel *scan;
+typedef struct Limiting {
+    Planner *p;
+    const Rel *limit;
+    bool sorts_again;
+} Limiting;
+
+/* What holds of the nodes from the LIMIT down to here. */
+typedef struct Path {
+    bool keeps_rows;
+    bool bears_disorder;
+} Path;
+
+static bool is_repeatable(const Expr *e)
+{
+    return e == NULL || (e->facts & EXPR_HAS_VOLATILE) == 0;
+}
+
+static Status tell_scan(Limiting *l, const PhysicalScan *scan, Path path)
+{
+    PhysicalNearest *nearest = scan->nearest;
+    if (path.keeps_rows) {
+        TRY(place_expr(l->p, l->limit->count, &nearest->bounds[NEAREST_COUNT]));
+        return l->limit->offset != NULL ? place_expr(l->p, l->limit->offset, &nearest->bounds[NEAREST_OFFSET]) : ST_OK;
+    }
+    nearest->is_sorted_again = path.bears_disorder && index_is_vector(&scan->relation->indexes[scan->index]);
+    l->sorts_again |= nearest->is_sorted_again;
+    return ST_OK;
+}
+
+/* Follows the order down to the scans that give it. */
+static Status find_scans(Limiting *l, const Physical *n, Path path)
+{
+    TRY(plan_deeper(l->p));
+    switch (n->kind) {
+    case PHYSICAL_INDEX_SCAN: return n->u.scan.nearest != NULL ? tell_scan(l, &n->u.scan, path) : ST_OK;
+    case PHYSICAL_MEMBER_SCAN:
+        for (uint32_t i = 0; i < n->u.members->n_scans; i++) {
+            TRY(find_scans(l, n->u.members->scans[i].node, path));
+        }
+        return ST_OK;
+    case PHYSICAL_MERGE_APPEND: TRY(find_scans(l, n->right, path)); return find_scans(l, n->left, path);
+    case PHYSICAL_PROJECT: return find_scans(l, n->left, path);
+    case PHYSICAL_SORT: return n->u.sort.n_presorted > 0 ? find_scans(l, n->left, path) : ST_OK;
+    case PHYSICAL_WINDOW: return find_scans(l, n->left, (Path){.keeps_rows = path.keeps_rows});
+    case PHYSICAL_FILTER:
+    case PHYSICAL_DISTINCT:
+    case PHYSICAL_LOCK_ROWS:
+    case PHYSICAL_NESTED_LOOP:
+    case PHYSICAL_HASH_JOIN: return find_scans(l, n->left, (Path){.bears_disorder = path.bears_disorder});
+    default: return ST_OK;
+    }
+}
+
+/* The ORDER BY of the LIMIT's own query, if its keys can be computed again; otherwise NULL. */
+static const Logical *sort_of(const Rel *limit)
+{
+    const Logical *l = limit->l->left;
+    while (l->kind == LOGICAL_DISTINCT || l->kind == LOGICAL_LOCK) {
+        l = l->left;
+    }
+    bool serves = l->kind == LOGICAL_SORT && !limit->l->u.limit.with_ties;
+    for (uint32_t i = 0; serves && i < l->u.sort.n; i++) {
+        serves = is_repeatable(l->u.sort.keys[i].key);
+    }
+    return serves ? l : NULL;
+}
+
+Status build_nearest(Planner *p, const Rel *limit, Physical **io)
+{
+    const Logical *sort = sort_of(limit);
+    const bool has_count = limit->count != NULL && is_repeatable(limit->count) && is_repeatable(limit->offset);
+    Limiting l = {.p = p, .limit = limit};
     PlanOrder order;
-    const Expr *is_similar;
-    const Expr *enough[2]; /* count and offset */
-} Nearest;
-
-static bool is_fixed(const Expr *e)
-{
-    return e == NULL || (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) == 0;
-}
-
-/* A table with conditions that can be tested twice; NULL: it is something else. */
-static const Rel *table_of(const Rel *r)
-{
-    for (uint32_t i = 0; r->kind == LOGICAL_FILTER && i < r->conds.n; i++) {
-        if (!is_fixed(r->conds.v[i])) {
-            return NULL;
-        }
-    }
-    r = r->kind == LOGICAL_FILTER ? r->left : r;
-    return r->kind == LOGICAL_SCAN && !r->l->u.scan.past && r->l->u.scan.cursor == NULL ? r : NULL;
-}
-
-/* Leaves io->is_similar NULL unless the first key is such a distance, from the least on. */
-static Status find_order(Planner *p, const Logical *sort, Nearest *io)
-{
-    const LogicalSort *by = sort->u.sort.keys;
-    const Expr *first;
-    TRY(place_aliases(p, by->key, &first));
-    const OperRow *similar = first->kind == EXPR_CALL ? trigram_operator_of_distance(first->u.call->oper) : NULL;
-    if (similar == NULL || by->descending || by->nulls_first) {
+    TRY(find_scans(&l, (*io)->left, (Path){.keeps_rows = has_count, .bears_disorder = sort != NULL}));
+    if (!l.sorts_again) {
         return ST_OK;
     }
-    const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, sort->u.sort.n);
-    PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, sort->u.sort.n);
-    if (keys == NULL || order == NULL) {
-        return plan_nomem(p);
-    }
-    for (uint32_t i = 0; i < sort->u.sort.n; i++) {
-        order[i] = (PhysicalSortKey){by[i].descending, by[i].nulls_first};
-        TRY(place_aliases(p, by[i].key, &keys[i]));
-        if (!is_fixed(keys[i])) {
-            return ST_OK;
-        }
-    }
-    io->order.keys = keys;
-    io->order.order = order;
-    io->order.n = sort->u.sort.n;
-    return expr_operator(&p->b, similar, first->args[0], first->args[1], OID_BOOL,
-                         first->u.call->call.args[0].collation, first->location, &io->is_similar);
-}
-
-/* Does an index serve the similarity, while none serves the query's own conditions? */
-static Status index_helps(Planner *p, const Nearest *x, bool *out)
-{
-    Exprs conds = {0};
-    PhysicalCost cost;
-    bool is_served_anyway;
-    TRY(x->input != x->scan ? plan_append(p, &conds, &x->input->conds) : ST_OK);
-    TRY(scan_price(p, x->scan, &conds, NULL, &cost, &is_served_anyway));
-    TRY(PUSH(p, &conds, x->is_similar));
-    TRY(scan_price(p, x->scan, &conds, NULL, &cost, out));
-    *out &= !is_served_anyway;
-    return ST_OK;
-}
-
-/* The nearest of the rows that satisfy `cond` (NULL: of all), as many as the limit can use. */
-static Status build_top(Planner *p, const Nearest *x, const Expr *cond, Physical **out)
-{
-    Exprs conds = {0};
-    TRY(cond != NULL ? PUSH(p, &conds, cond) : ST_OK);
-    p->order = NULL;
-    TRY(build_rel(p, x->input, conds, out));
-    TRY(order_complete(p, &x->order, out));
-    return place_exprs(p, x->enough, x->enough[1] != NULL ? 2 : 1, &(*out)->u.sort.top);
-}
-
-static Status build_similar_first(Planner *p, const Nearest *x, Physical **out)
-{
-    const Expr *differs;
-    Physical *near, *far;
-    TRY(build_top(p, x, x->is_similar, &near));
-    TRY(build_columns(p, &x->scan->l->columns, NULL, &near));
-    TRY(build_top(p, x, NULL, &far));
-    TRY(expr_bool_test(&p->b, x->is_similar, EXPR_IS_NOT_TRUE, &differs));
-    TRY(build_filter(p, &(Exprs){&differs, 1, 1}, &far));
-    TRY(build_columns(p, &x->scan->l->columns, NULL, &far));
-    TRY(build_node(p, PHYSICAL_APPEND, near, far, out));
-    (*out)->ids = far->ids;
-    (*out)->types = far->types;
-    (*out)->n_columns = far->n_columns;
-    cost_node(p, *out);
-    return ST_OK;
-}
-
-Status build_nearest(Planner *p, const Rel *limit, double rows, Physical **out)
-{
-    const Rel *sort = limit->left;
-    bool helps = false;
-    *out = NULL;
-    if (sort->kind != LOGICAL_SORT || rows < 0 || limit->l->u.limit.with_ties || !is_fixed(limit->count) ||
-        !is_fixed(limit->offset) || !p->plan->statement->read_only) {
-        return ST_OK;
-    }
-    Nearest x = {sort->left, table_of(sort->left), {.limit = rows}, NULL, {limit->count, limit->offset}};
-    TRY(x.scan != NULL ? find_order(p, sort->l, &x) : ST_OK);
-    TRY(x.is_similar != NULL ? index_helps(p, &x, &helps) : ST_OK);
-    if (!helps) {
-        return ST_OK;
-    }
-    TRY(build_similar_first(p, &x, out));
-    TRY(build_node(p, PHYSICAL_LIMIT, *out, NULL, out));
-    TRY(place_exprs(p, &limit->count, 1, &(*out)->u.limit.count));
-    TRY(limit->offset != NULL ? place_exprs(p, &limit->offset, 1, &(*out)->u.limit.offset) : ST_OK);
-    cost_node(p, *out);
-    return order_complete(p, &x.order, out);
+    cost_node(p, *io);
+    TRY(build_order_of(p, sort, &order));
+    return order_complete(p, &order, io);
 }

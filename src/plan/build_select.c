@@ -340,9 +340,8 @@ Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, 
     return sort_first_of_each(p, &(*out)->u.distinct.keys, n);
 }
 
-Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Physical **out)
+Status build_order_of(Planner *p, const Logical *l, PlanOrder *out)
 {
-    const Logical *l = r->l;
     uint32_t n_keys = l->u.sort.n;
     PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, n_keys);
     const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, n_keys);
@@ -353,7 +352,14 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Phys
         order[i] = (PhysicalSortKey){l->u.sort.keys[i].descending, l->u.sort.keys[i].nulls_first};
         TRY(place_aliases(p, l->u.sort.keys[i].key, &keys[i]));
     }
-    PlanOrder wanted = {.keys = keys, .order = order, .n = n_keys};
+    *out = (PlanOrder){.keys = keys, .order = order, .n = n_keys};
+    return ST_OK;
+}
+
+Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Physical **out)
+{
+    PlanOrder wanted = {0};
+    TRY(build_order_of(p, r->l, &wanted));
     bool serves = false; /* the order of a subquery, asked for once more */
     TRY(above != NULL ? order_is_prefix(p, above, &wanted, &serves) : ST_OK);
     wanted.limit = above != NULL && serves ? above->limit : -1;
@@ -401,10 +407,6 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
     PlanOrder first = {.limit = limit_rows(r)};
-    TRY(build_nearest(p, r, first.limit, out));
-    if (*out != NULL) {
-        return ST_OK;
-    }
     p->order = &first;
     TRY(build_rel(p, r->left, (Exprs){0}, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
@@ -414,6 +416,7 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     if (r->offset != NULL) {
         TRY(place_exprs(p, &r->offset, 1, &(*out)->u.limit.offset));
     }
+    TRY(build_nearest(p, r, out));
     if (with_ties) {
         return build_ties(p, r->l->left, &(*out)->u.limit.ties);
     }

@@ -8,6 +8,7 @@
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/plan_int.h"
+#include "plan/scan/scan_nearest.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/scan/tid_source.h"
@@ -268,14 +269,32 @@ static Status find_unused(Planner *p, const ExprLayout *columns, bool **out_unus
     return unused != NULL ? ST_OK : plan_nomem(p);
 }
 
-static Status note_recheck_only(Planner *p, const bool *unused, const uint32_t *from, uint32_t n, TidSource *source)
+static Status note_unused(Planner *p, const bool *unused, const uint32_t *from, uint32_t n, const bool **out)
 {
     bool *only = ARENA_ARRAY(p->b.arena, bool, n);
     for (uint32_t i = 0; only != NULL && unused != NULL && i < n; i++) {
         only[i] = unused[from[i]];
     }
-    source->recheck_only = only;
+    *out = only;
     return only != NULL ? ST_OK : plan_nomem(p);
+}
+
+static bool is_same_column(void *arg, ColumnId id)
+{
+    return id == *(const ColumnId *)arg;
+}
+
+/* By the node's columns: the one expression, if there is any, does not read it. */
+static Status find_unread(Planner *p, const Physical *n, const PhysicalExprs *e, const bool **out_unread)
+{
+    bool *unread = ARENA_ARRAY(p->b.arena, bool, n->n_columns);
+    for (uint32_t i = 0; unread != NULL && i < n->n_columns; i++) {
+        bool reads = false;
+        TRY(e->n > 0 ? expr_uses_columns(e->exprs[0], is_same_column, &(ColumnId){n->ids[i]}, p->cx->err, &reads) : ST_OK);
+        unread[i] = !reads;
+    }
+    *out_unread = unread;
+    return unread != NULL ? ST_OK : plan_nomem(p);
 }
 
 static Status lay_scan(Planner *p, Physical *n, Wanted w)
@@ -284,6 +303,10 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     ExprLayout all = layout_of(n);
     uint32_t *from;
     bool *unused = NULL;
+    if (s->nearest != NULL) {
+        TRY(find_unused(p, &all, &unused));
+        TRY(use_exprs(p, &s->nearest->distance));
+    }
     TRY(use_exprs(p, &s->filter));
     TRY(s->source != NULL ? find_unused(p, &all, &unused) : ST_OK);
     TRY(use_exprs(p, &s->recheck));
@@ -295,10 +318,16 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     for (uint32_t i = 0; i < n->n_columns; i++) {
         attributes[i] = s->attributes[from[i]];
     }
-    TRY(s->source != NULL ? note_recheck_only(p, unused, from, n->n_columns, s->source) : ST_OK);
+    TRY(s->source != NULL ? note_unused(p, unused, from, n->n_columns, &s->source->recheck_only) : ST_OK);
     s->attributes = attributes;
     ExprLayout own = layout_of(n);
     TRY(s->source != NULL ? lay_source(p, s->source) : compile(p, &s->bounds, &nothing));
+    if (s->nearest != NULL) {
+        TRY(note_unused(p, unused, from, n->n_columns, &s->nearest->unused));
+        TRY(find_unread(p, n, &s->filter, &s->nearest->not_in_filter));
+        TRY(find_unread(p, n, &s->nearest->distance, &s->nearest->not_in_distance));
+        TRY(compile(p, &s->nearest->distance, &own));
+    }
     TRY(compile(p, &s->recheck, &own));
     return compile(p, &s->filter, &own);
 }
@@ -311,15 +340,15 @@ static Status lay_members(Planner *p, Physical *n, Wanted w)
     uint32_t *from;
     TRY(use_exprs(p, &(PhysicalExprs){.exprs = m->keys, .n = m->n_keys}));
     TRY(keep_used(p, n, &all, w, &from));
-    for (uint32_t k = 0; k < m->n_keys; k++) {
-        m->key_columns[k] = position(n, m->keys[k]->u.column);
-    }
     for (MemberScan *scan = m->scans; scan < m->scans + m->n_scans; scan++) {
         scan->columns = ARENA_ARRAY(p->b.arena, uint32_t, n->n_columns);
         TRY(scan->columns != NULL ? layout(p, &scan->node, (Wanted){0}) : plan_nomem(p));
         for (uint32_t i = 0; i < n->n_columns; i++) {
             scan->columns[i] = position(scan->node, n->ids[i]);
         }
+        const ExprLayout own = layout_of(scan->node);
+        scan->keys = (PhysicalExprs){.exprs = m->keys, .n = m->n_keys};
+        TRY(compile(p, &scan->keys, &own));
     }
     return compile(p, &m->values, &nothing);
 }

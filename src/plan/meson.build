@@ -48,6 +48,7 @@ plan_sources = files(
   'scan/scan_bound.c',
   'scan/scan_match.c',
   'scan/scan_method.c',
+  'scan/scan_nearest.c',
   'selectivity.c',
   'shard/ctids.c',
   'shard/cut.c',

@@ -36,6 +36,30 @@ Status order_is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrde
     return ST_OK;
 }
 
+static ExprVisit find_correlated(void *arg, const Expr *e)
+{
+    *(bool *)arg |= e->kind == EXPR_SUBLINK && ((const LogicalQuery *)e->u.sublink->query)->n_outer > 0;
+    return EXPR_DESCEND;
+}
+
+/*
+ * A select list that computes the distance from the value of a subquery: an index may give that order.
+ * *out stays as it is unless the key is such a column of `l`, and its subqueries run once.
+ */
+static Status distance_below(Planner *p, const Logical *l, const Expr *key, const Expr **out)
+{
+    for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && key->kind == EXPR_COLUMN && i < l->columns.n; i++) {
+        const Expr *e = l->u.project.v[i];
+        bool varies = (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
+        if (l->columns.v[i].id == key->u.column && e->kind == EXPR_CALL &&
+            (e->type.phys == P_F32 || e->type.phys == P_F64)) {
+            TRY(expr_walk(e, find_correlated, &varies, p->cx->err));
+            return varies ? ST_OK : place_aliases(p, e, out);
+        }
+    }
+    return ST_OK;
+}
+
 Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o, PlanOrder *out)
 {
     Exprs keys = {0};
@@ -45,7 +69,9 @@ Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_
         TRY(key != NULL ? place_aliases(p, key, &key) : ST_OK);
         const bool same = key != NULL && key->type.collation == o->keys[i]->type.collation &&
                           !(key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
-        TRY(same ? PUSH(p, &keys, key) : ST_OK);
+        key = same ? key : NULL;
+        TRY(same ? ST_OK : distance_below(p, l, o->keys[i], &key));
+        TRY(key != NULL ? PUSH(p, &keys, key) : ST_OK);
     }
     *out = order_prefix(o, keys.n);
     out->keys = keys.v;

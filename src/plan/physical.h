@@ -100,6 +100,7 @@ typedef struct PhysicalScan {
     const Expr *condition;
     struct TidSource *source; /* BITMAP_SCAN; its condition is `index_condition` and `recheck` */
     /* INDEX_SCAN: */
+    struct PhysicalNearest *nearest; /* the rows come by distance (scan/scan_nearest.h); NULL = by keys */
     uint32_t index; /* relation->indexes[index] */
     bool backward;
     /*

@@ -38,6 +38,8 @@ ExecEnv session_exec_env(Session *s)
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
                      .records_reads = records_reads(s),
+                     .ef_search = (uint16_t)setting_i64(s->settings, SETTING_hnsw_ef_search),
+                     .probes = (uint16_t)setting_i64(s->settings, SETTING_ivfflat_probes),
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,

@@ -11,6 +11,7 @@
  */
 #include <stdio.h>
 
+#include "storage/object_cache.h"
 #include "storage/damage.h"
 #include "storage/follow/follow_int.h"
 
@@ -117,9 +118,28 @@ static StoreObject *object_new(Store *s, ObjectRef ref)
     return o;
 }
 
+ObjectCache *object_cache(StoreObject *o)
+{
+    return atomic_load(&o->cache);
+}
+
+ObjectCache *object_set_cache(StoreObject *o, ObjectCache *cache)
+{
+    ObjectCache *first = NULL;
+    if (atomic_compare_exchange_strong(&o->cache, &first, cache)) {
+        return cache;
+    }
+    cache->free(cache);
+    return first;
+}
+
 static void object_destroy(StoreObject *o)
 {
     Store *s = o->store;
+    ObjectCache *cache = object_cache(o);
+    if (cache != NULL) {
+        cache->free(cache);
+    }
     mem_free(s->budget, o->extents, (size_t)o->cap_extents * sizeof *o->extents);
     VEC_DONE(&o->maps);
     VEC_DONE(&o->unit_max);

@@ -251,6 +251,7 @@ struct StoreObject {
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
     Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups */
     _Atomic bool is_dropped;
+    struct ObjectCache *_Atomic cache; /* object_cache.h; set once */
     SpinLock lock; /* RANK_OBJECT: all below */
     bool may_freeze, starts_with_extent;
     uint32_t group_pages;

@@ -59,7 +59,7 @@ SYS_FN(index_property)
     const Property properties[] = {
         {"clusterable", true, m->clusterable},
         {"index_scan", true, m->index_scan},
-        {"bitmap_scan", true, true},
+        {"bitmap_scan", true, !m->is_vector},
         {"backward_scan", true, m->backward_scan},
     };
     return answer(r, properties, ARRAY_LEN(properties));

@@ -310,8 +310,21 @@ Status txn_fetch_newest(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, T
     return st;
 }
 
-Status txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
-                       unsigned n, HeapValue *out_values, bool *out_found)
+/* The row's page is latched. Rollback and purge free a row's slot before its long values, so those are there. */
+static Status read_long_value(Ctx *cx, TxnTable *tb, HeapValue *io_value)
+{
+    const uint32_t len = io_value->view.len;
+    const PageId ref = {io_value->view.ref};
+    char *bytes = arena_alloc(cx->arena, len);
+    const Status st = bytes != NULL ? long_value_read(cx, overflow_owner(tb->object), ref, len, bytes) : ctx_nomem(cx, len);
+    if (st == ST_OK) {
+        *io_value = heap_string(bytes, len);
+    }
+    return st;
+}
+
+static Status fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
+                          unsigned n, bool whole, HeapValue *out_values, bool *out_found)
 {
     BufFrame *f;
     HeapPage p;
@@ -326,8 +339,23 @@ Status txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Ti
         st = p.packed ? heap_packed_read(cx, t->ts->store, &p, slot, columns, n, out_values)
                       : read_values(cx, &p, slot, &(Version){.exists = true}, columns, n, out_values);
     }
+    for (unsigned i = 0; whole && st == ST_OK && *out_found && i < n; i++) {
+        st = out_values[i].state == HEAP_OVERFLOW ? read_long_value(cx, tb, &out_values[i]) : ST_OK;
+    }
     buf_unfix(f);
     return st;
+}
+
+Status txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
+                       unsigned n, HeapValue *out_values, bool *out_found)
+{
+    return fetch_rival(cx, t, tb, shape, tid, columns, n, false, out_values, out_found);
+}
+
+Status txn_fetch_rival_whole(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
+                             unsigned n, HeapValue *out_values, bool *out_found)
+{
+    return fetch_rival(cx, t, tb, shape, tid, columns, n, true, out_values, out_found);
 }
 
 static Status check_place(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, ChainCheck *out)

@@ -21,6 +21,9 @@ STATUS txn_judge_rival(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRival *out_riv
  */
 STATUS txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                        unsigned n, HeapValue *out_values, bool *out_found);
+/* The same with the overflow values, in cx->arena, whatever becomes of the row. The transaction needs no snapshot. */
+STATUS txn_fetch_rival_whole(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
+                             unsigned n, HeapValue *out_values, bool *out_found);
 /* Waits until the change that made the verdict BTREE_WAIT is committed or undone. */
 STATUS txn_await_rival(Ctx *cx, Txn *t, const TxnRival *rival);
 /*

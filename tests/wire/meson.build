@@ -50,6 +50,7 @@ wire_scripts = [
   'test_memory',
   'test_metrics',
   'test_named_keys',
+  'test_nearest',
   'test_notify',
   'test_overload',
   'test_parallel',

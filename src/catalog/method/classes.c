@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "catalog/method/method.h"
+#include "catalog/method/vectors.h"
 #include "types/extensions/index_classes.h"
 
 /* ---- code ---- */
@@ -55,6 +55,9 @@ const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
 {
     const IndexMethod *method = index_method(opclass->method);
     ASSERT(opclass->method != METHOD_BTREE);
+    if (method != NULL && method->is_vector) {
+        return vector_class(opclass->name);
+    }
     for (size_t i = 0; method != NULL && i < ARRAY_LEN(classes); i++) {
         if (strcmp(classes[i].name, opclass->name) == 0 && strcmp(classes[i].method, method->name) == 0) {
             return classes[i].class;
@@ -64,14 +67,25 @@ const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
 }
 
 /* The source of a user's function may read like the name of a kernel. */
-const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg)
+static const IndexOperator *find_operator(const IndexOperator *operators, uint32_t n, const FnRow *fn,
+                                          unsigned column_arg)
 {
-    for (uint32_t i = 0; fn != NULL && fn == fn_by_oid(fn->oid) && i < class->n_operators; i++) {
-        if (class->operators[i].column_arg == column_arg && strcmp(class->operators[i].src, fn->src) == 0) {
-            return &class->operators[i];
+    for (uint32_t i = 0; fn != NULL && fn == fn_by_oid(fn->oid) && i < n; i++) {
+        if (operators[i].column_arg == column_arg && strcmp(operators[i].src, fn->src) == 0) {
+            return &operators[i];
         }
     }
     return NULL;
+}
+
+const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg)
+{
+    return find_operator(class->operators, class->n_operators, fn, column_arg);
+}
+
+const IndexOperator *index_class_distance(const IndexClass *class, const FnRow *fn, unsigned column_arg)
+{
+    return find_operator(class->distances, class->n_distances, fn, column_arg);
 }
 
 /* ---- rows ---- */

@@ -6,6 +6,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/method/method.h"
 
+enum { LISTS_DEFAULT = 100 };
 enum { SCRATCH_BYTES = 4096, JOINT_HEAD_BYTES_MAX = 2 + JOINT_LEADS_MAX * INDEX_KEY_STORED_MAX };
 STATIC_ASSERT(JOINT_HEAD_BYTES_MAX + INDEX_KEY_STORED_MAX <= BTREE_ENTRY_MAX, "no key is too long for the tree");
 
@@ -54,7 +55,9 @@ Status index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x)
         choose_joint(x, s);
     }
     x->sections = s;
-    return ST_OK;
+    s->is_vector = method != NULL && method->is_vector;
+    s->lists = LISTS_DEFAULT;
+    return s->is_vector ? index_option(cx, v, x->oid, "lists", &s->lists) : ST_OK;
 }
 
 /* ---- collecting ---- */
@@ -169,6 +172,10 @@ static Status sort_keys(Ctx *cx, CatEntries *e)
 Status catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e)
 {
     e->sorted.n = 0;
+    if (index_is_vector(&k->rel->indexes[index])) {
+        e->kind = CAT_KEY_ABSENT;
+        return ST_OK;
+    }
     if (k->rel->indexes[index].sections != NULL) {
         TRY(catalog_index_collect(cx, k, index, row, e));
         return sort_keys(cx, e);

@@ -26,13 +26,16 @@ typedef struct IndexMethod {
     char options; /* names its storage parameters in ddl/ddl_options.c */
     bool can_order, can_unique, can_multi_col, can_exclude, can_include;
     bool clusterable, index_scan, backward_scan, search_nulls, returnable;
-    bool joint; /* its indexes have a joint section */
+    bool joint;     /* its indexes have a joint section */
+    bool is_vector; /* its trees hold lists of codes, and no keys (vectors.h) */
 } IndexMethod;
 
 enum { CLASS_OPERATOR_CLASS = 2616 }; /* pg_opclass */
 
 const IndexMethod *index_method(Oid oid); /* NULL: there is none */
 const IndexMethod *index_method_named(Str name);
+/* Replaces *io_value by the index's integer storage parameter of this name, if it is set. */
+STATUS index_option(Ctx *cx, CatView *v, Oid index, const char *name, uint32_t *io_value);
 
 /* ---- operator classes (classes.c) ---- */
 
@@ -54,6 +57,7 @@ bool opclass_accepts(const CatOpclass *opclass, Oid type);
 const IndexClass *opclass_code(const CatOpclass *opclass, Oid type);
 /* The class's row for a function with the indexed value as this argument. NULL: there is none. */
 const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg);
+const IndexOperator *index_class_distance(const IndexClass *class, const FnRow *fn, unsigned column_arg);
 
 /* ---- entries (entries.c) ---- */
 
@@ -64,7 +68,14 @@ typedef struct CatSections {
     const IndexClass *classes[CAT_INDEX_COLUMNS_MAX];
     uint8_t n_leads; /* 0: there is no joint section */
     uint8_t leads[JOINT_LEADS_MAX], joined;
+    bool is_vector; /* as of its method: rows have no keys */
+    uint32_t lists; /* the option of ivfflat */
 } CatSections;
+
+static inline bool index_is_vector(const CatIndex *x)
+{
+    return x->sections != NULL && x->sections->is_vector;
+}
 
 /* Sets x->sections, on `a`, once the types of the keys are known. */
 STATUS index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x);

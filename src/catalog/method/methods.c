@@ -1,7 +1,11 @@
 /*
  * catalog/method/methods.c: the table of index methods.
  */
+#include <stdlib.h>
+
+#include "base/try.h"
 #include "catalog/method/method.h"
+#include "types/array/array.h"
 #include "types/extensions/extension.h"
 
 /* clang-format off */
@@ -17,6 +21,8 @@ static const IndexMethod methods[] = {
     {"spgist", 4000, 'P', .can_exclude = true, .can_include = true, .index_scan = true, .search_nulls = true,
      .returnable = true},
     {"bloom", OID_BLOOM_METHOD, 'F', .can_multi_col = true},
+    {"hnsw", OID_HNSW_METHOD, 'W', .index_scan = true, .is_vector = true},
+    {"ivfflat", OID_IVFFLAT_METHOD, 'V', .index_scan = true, .is_vector = true},
 };
 /* clang-format on */
 
@@ -38,4 +44,28 @@ const IndexMethod *index_method_named(Str name)
         }
     }
     return NULL;
+}
+
+Status index_option(Ctx *cx, CatView *v, Oid index, const char *name, uint32_t *io_value)
+{
+    const HeapValue key = cat_oid(index);
+    const size_t len = strlen(name);
+    ArrayView options = {0};
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row));
+    if (row.values != NULL && row.values[pg_class_reloptions].state == HEAP_PRESENT) {
+        array_view((const StrView *)(const void *)&row.values[pg_class_reloptions].view, &options);
+    }
+    for (uint32_t i = 0; i < options.n; i++) {
+        StrView option;
+        array_element(&options, i, &option);
+        const char *text = arena_strndup(cx->arena, strview_ptr(&option), option.len);
+        if (text == NULL) {
+            return ctx_nomem(cx, option.len);
+        }
+        if (strncmp(text, name, len) == 0 && text[len] == '=') {
+            *io_value = (uint32_t)strtoul(text + len + 1, NULL, 10);
+        }
+    }
+    return ST_OK;
 }

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/method.h"
 #include "types/array/array.h"
 
 enum { LANGUAGE_INTERNAL = 12, LANGUAGE_SQL = 14, SQL_FUNCTION_COST = 100, FUNCTION_BTHANDLER = 330 };
@@ -179,15 +180,15 @@ static Status add_cast(const Members *m, const CastRow *cast)
     return insert(m, CAT_pg_cast, row, "cast of extension", m->x->name);
 }
 
-static Status add_method(const Members *m)
+static Status add_method(const Members *m, const IndexMethod *method)
 {
     const HeapValue row[] = {
-        [pg_am_oid] = cat_oid(m->x->method),
-        [pg_am_amname] = cat_text(m->x->name),
+        [pg_am_oid] = cat_oid(method->oid),
+        [pg_am_amname] = cat_text(method->name),
         [pg_am_amhandler] = cat_oid(FUNCTION_BTHANDLER),
         [pg_am_amtype] = cat_char('i'),
     };
-    return insert(m, CAT_pg_am, row, "access method", m->x->name);
+    return insert(m, CAT_pg_am, row, "access method", method->name);
 }
 
 static Status add_class(const Members *m, const OpclassRow *c)
@@ -264,7 +265,9 @@ Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
     ADD_EACH(aggregates, add_aggregate)
     ADD_EACH(operators, add_operator)
     ADD_EACH(casts, add_cast)
-    TRY(x->method != 0 ? add_method(&m) : ST_OK);
+    for (size_t i = 0; i < ARRAY_LEN(x->methods) && x->methods[i] != 0; i++) {
+        TRY(add_method(&m, index_method(x->methods[i])));
+    }
     ADD_EACH(classes, add_class)
     ADD_EACH(amops, add_amop)
     return x->dictionary != NULL ? add_dictionary(&m, x->dictionary) : ST_OK;

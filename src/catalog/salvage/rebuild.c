@@ -4,7 +4,7 @@
  * A salvage need not be atomic, so the work is committed and purged in batches and takes bounded memory.
  */
 #include "base/try.h"
-#include "catalog/method/method.h"
+#include "catalog/method/vectors.h"
 #include "catalog/index_state.h"
 #include "catalog/salvage/salvage_int.h"
 
@@ -52,6 +52,12 @@ static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
 {
     for (unsigned i = 0; i < b->rel->n_indexes; i++) {
         if (b->indexes[i].tree == NULL || !b->rel->indexes[i].valid || b->indexes[i].unfilled) {
+            continue;
+        }
+        if (index_is_vector(&b->rel->indexes[i])) {
+            const VectorTable t = {
+                .txn = b->txn, .keys = &b->keys, .index = i, .table = b->table, .tree = b->indexes[i].tree};
+            TRY(vector_insert(cx, t, &row, &tid, 1));
             continue;
         }
         const Status st = catalog_index_entries(cx, &b->keys, i, row, &b->entries);

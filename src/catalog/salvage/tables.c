@@ -40,7 +40,7 @@ static Status count_former_rows(Ctx *cx, const Table *t, uint64_t *out_rows)
         BTreeCheck check = {.report = salvage_ignore_problem};
         ObjectDamage d;
         TRY(salvage_judge(cx, t->salvage->store, x->ref.object, &d));
-        if (x->valid && x->predicate == NULL && !object_is_damaged(&d)) {
+        if (x->valid && x->predicate == NULL && x->sections == NULL && !object_is_damaged(&d)) {
             TRY(btree_check(cx, x->tree, &check));
             *out_rows = check.entries;
         }

@@ -2,6 +2,7 @@
  * ddl/index/method.c: the method and the operator classes that an index definition names, and what tunes its keys.
  */
 #include "catalog/index_state.h"
+#include "catalog/method/vectors.h"
 #include "ddl/index/index.h"
 
 /* ---- methods ---- */
@@ -49,6 +50,24 @@ Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const
     return lacking == NULL
                ? ST_OK
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" does not support %s", name.p, lacking);
+}
+
+Status ddl_check_method(Ddl *d, Oid table, Oid index)
+{
+    enum { M_DEFAULT = 16, EF_CONSTRUCTION_DEFAULT = 64 };
+    uint32_t m = M_DEFAULT, ef_construction = EF_CONSTRUCTION_DEFAULT;
+    const CatRelation *rel = NULL;
+    TRY(ddl_again(d, table, &rel));
+    const CatIndex *x = catalog_index_of(rel, index);
+    if (x == NULL || !index_is_vector(x)) {
+        return ST_OK;
+    }
+    TRY(vector_index_check(d->cx, x));
+    TRY(index_option(d->cx, d->v, index, "m", &m));
+    TRY(index_option(d->cx, d->v, index, "ef_construction", &ef_construction));
+    return ef_construction >= 2 * m
+               ? ST_OK
+               : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "ef_construction must be greater than or equal to 2 * m");
 }
 
 /* ---- operator classes ---- */

@@ -7,6 +7,7 @@
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
  * most, each row with the same chance.
  */
+#include "catalog/method/vectors.h"
 #include "ddl/maintain/analyze.h"
 
 #include <math.h>
@@ -503,4 +504,22 @@ Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
         table_counts_analyzed(d->s, rel->oid, rows, columns->count == 0);
     }
     return st;
+}
+
+/* ---- vector indexes ---- */
+
+typedef struct Polling {
+    Ddl *d;
+    const CatRelation *rel;
+} Polling;
+
+static Status poll_between_lists(void *arg)
+{
+    const Polling *p = arg;
+    return poll(p->d, p->rel);
+}
+
+Status maintain_vectors(Ddl *d, const CatRelation *rel, bool thorough)
+{
+    return vector_vacuum(d->cx, d->v->txn, rel, &(IvfVacuum){thorough, poll_between_lists, &(Polling){d, rel}});
 }

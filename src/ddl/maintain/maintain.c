@@ -213,6 +213,7 @@ static Status run_steps(const Maintenance *m, const CatRelation *rel, const AstN
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(maintain_elsewhere(m, rel, columns));
     TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
+    TRY(maintain_vectors(m->d, rel, m->vacuum));
     if (m->vacuum) {
         table_counts_vacuumed(m->d->s, rel->oid);
     }

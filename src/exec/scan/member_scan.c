@@ -16,6 +16,7 @@ typedef struct Head {
     Op *op;
     const Chunk *rows;
     uint32_t at;
+    OpExprs *keys; /* of `rows`; NULL unless the scans are merged */
 } Head;
 
 typedef struct Members {
@@ -32,6 +33,7 @@ typedef struct Members {
     /* Merging: */
     Head *heap; /* the least row first */
     uint32_t n_heap;
+    OpExprs *keys; /* by scan, each opened when it is first needed */
     Chunk *merged;
 } Members;
 
@@ -45,7 +47,8 @@ static Status members_open(Op *op)
     s->pruning = ARENA_ARRAY(&e->arena, PruneValue, plan->values.n);
     s->chosen = arena_alloc(&e->arena, plan->hierarchy->n_members * sizeof *s->chosen);
     s->heap = arena_alloc(&e->arena, (plan->n_keys > 0 ? plan->n_scans : 0) * sizeof *s->heap);
-    if (s->pruning == NULL || s->chosen == NULL || s->heap == NULL) {
+    s->keys = ARENA_ARRAY(&e->arena, OpExprs, plan->n_keys > 0 ? plan->n_scans : 0);
+    if (s->pruning == NULL || s->keys == NULL || s->chosen == NULL || s->heap == NULL) {
         return ctx_nomem(e->cx, plan->n_scans * sizeof *s->heap);
     }
     TRY(op_exprs_open(op, &plan->values, 1, &s->values));
@@ -145,7 +148,8 @@ static Status read_on(Op *op, Head *head)
     TRY(op_next(head->op, &rows, &answer));
     head->rows = answer == EXEC_OUTPUT ? rows : NULL;
     head->at = 0;
-    return ST_OK;
+    return head->keys != NULL && head->rows != NULL ? op_exprs_eval(head->keys, rows, rows->sel, chunk_rows(rows))
+                                                    : ST_OK;
 }
 
 /* ---- one after the other ---- */
@@ -182,8 +186,8 @@ static bool comes_before(const PhysicalMembers *plan, const Head *a, const Head 
 {
     const uint32_t row_a = sel_row(a->rows->sel, a->at), row_b = sel_row(b->rows->sel, b->at);
     for (uint32_t k = 0; k < plan->n_keys; k++) {
-        const Vector *x = &a->rows->columns[a->scan->columns[plan->key_columns[k]]];
-        const Vector *y = &b->rows->columns[b->scan->columns[plan->key_columns[k]]];
+        const Vector *x = a->keys->values[k];
+        const Vector *y = b->keys->values[k];
         const bool null_a = vec_is_null(x, row_a), null_b = vec_is_null(y, row_b);
         if (null_a != null_b) {
             return null_a == plan->order[k].nulls_first;
@@ -214,6 +218,9 @@ static Status begin_merge(Op *op, Members *s)
     for (; s->next < s->n_chosen; s->next++) {
         Head *head = &s->heap[s->n_heap];
         TRY(begin_scan(op, s, s->chosen[s->next], false, head));
+        head->keys = &s->keys[s->chosen[s->next]];
+        TRY(head->keys->state == NULL ? op_exprs_open(op, &head->scan->keys, head->op->capacity, head->keys) : ST_OK);
+        op_exprs_restart(head->keys);
         TRY(read_on(op, head));
         s->n_heap += head->rows != NULL;
     }
@@ -297,6 +304,9 @@ static void members_end(Op *op)
 {
     Members *s = op->state;
     op_exprs_end(&s->values);
+    for (uint32_t i = 0; s->keys != NULL && s->plan->n_keys > 0 && i < s->plan->n_scans; i++) {
+        op_exprs_end(&s->keys[i]);
+    }
     if (s->merged != NULL) {
         chunk_done(s->merged);
     }

@@ -50,7 +50,8 @@ Status scan_record_table(Op *op, const ScanMap *map, Arena *scratch)
     const PhysicalScan *scan = &op->node->u.scan;
     const HeapPredicate *preds = scan->page;
     uint32_t n_preds = scan->n_page;
-    if (scan->condition != NULL && (scan->condition->facts & (EXPR_HAS_PARAM | EXPR_HAS_EXEC_PARAM)) != 0) {
+    if (scan->condition != NULL &&
+        (scan->nearest != NULL || (scan->condition->facts & (EXPR_HAS_PARAM | EXPR_HAS_EXEC_PARAM)) != 0)) {
         const Expr *rest = NULL;
         HeapPredicate *made = NULL;
         TRY(scan_predicates_now(op, scan->condition, scratch, &made, &n_preds, &rest));

@@ -357,6 +357,10 @@ static STATUS open(Build *b)
     if (st == ST_OK) {
         st = plan_scan(b, env->cx->arena);
     }
+    if (st == ST_OK && index_is_vector(b->index)) {
+        begin_counting(b);
+        return begin_scan(b);
+    }
     if (st == ST_OK && b->index->sections != NULL) {
         return sort_postings(b);
     }
@@ -487,7 +491,7 @@ static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index,
     TxnFresh fresh = txn_fresh_begin(env->txn);
     SYNC_POINT("index.snapshot_taken");
     Status st = GUARDED(env->cx, open(b));
-    st = st == ST_OK ? GUARDED(env->cx, load(b)) : st;
+    st = st == ST_OK ? GUARDED(env->cx, index_is_vector(b->index) ? build_vectors(b) : load(b)) : st;
     st = st == ST_OK && b->index->exclusion != NULL ? GUARDED(env->cx, check_exclusion(b)) : st;
     if (st == ST_OK) {
         *out_snapshot = txn_snapshot_ts(env->txn);

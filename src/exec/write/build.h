@@ -65,4 +65,9 @@ STATUS build_parts_sort(Build *b);
 STATUS build_parts_read(Build *b);
 void build_parts_end(Build *b);
 
+/* ---- build_vectors.c ---- */
+
+/* Adds the rows to a vector index, in which writers may be at work. b->exec has begun. */
+STATUS build_vectors(Build *b);
+
 #endif

@@ -12,6 +12,7 @@
 
 #include "base/sort.h"
 #include "base/try.h"
+#include "catalog/method/vectors.h"
 #include "exec/write/writer.h"
 
 bool write_by_runs(const CatIndex *x)
@@ -102,6 +103,9 @@ static STATUS list_keys(Writer *w, unsigned index, const HeapValue *row, Tid tid
 STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
 {
     enum { ENTRIES_AT_A_TIME = 32 * 1024 };
+    if (index_is_vector(&w->rel->indexes[index])) {
+        return vector_insert(&w->cx, (VectorTable){.txn = w->env->txn, .keys = &w->keys, .index = index}, rows, tids, n);
+    }
     const ArenaMark mark = arena_mark(&w->scratch);
     EntryList list = {.budget = w->cx.budget};
     Status st = ST_OK;

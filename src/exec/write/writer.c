@@ -358,7 +358,7 @@ STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
         for (uint32_t k = 0; k < n; k++) {
             keeps_key &= !reads[changed[k]];
         }
-        deferred[i] = x->ready && x->exclusion == NULL && (!x->unique || keeps_key);
+        deferred[i] = x->ready && x->exclusion == NULL && !index_is_vector(x) && (!x->unique || keeps_key);
     }
     w->deferred = deferred;
     return ST_OK;

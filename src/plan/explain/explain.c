@@ -6,6 +6,7 @@
 #include "os/thread.h"
 #include "plan/explain/explain_int.h"
 #include "plan/scan/member_scan.h"
+#include "plan/scan/scan_nearest.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 
@@ -293,6 +294,7 @@ static Status node_details(Explain *x, const Shown *s)
     switch (n->kind) {
     case PHYSICAL_INDEX_SCAN:
         TRY(explain_condition(x, "Index Cond", n->u.scan.index_condition));
+        TRY(n->u.scan.nearest != NULL ? explain_first(x, "Order By", &n->u.scan.nearest->distance) : ST_OK);
         return explain_condition(x, "Filter", n->u.scan.condition);
     case PHYSICAL_BITMAP_SCAN:
         TRY(explain_condition(x, is_tid_scan(n) ? "TID Cond" : "Recheck Cond", n->u.scan.index_condition));

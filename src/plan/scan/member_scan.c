@@ -154,12 +154,14 @@ static void add_cost(PhysicalCost *to, const PhysicalCost *one, double times)
 
 /* ---- order ---- */
 
-/* Scans are merged by plain columns of their own. */
+/* Scans are merged by plain columns of their own, or under a LIMIT by a call, such as a distance. */
 static bool can_merge(const Scanning *s, const PlanOrder *order)
 {
     for (uint32_t i = 0; order != NULL && i < order->n; i++) {
         const Expr *key = order->keys[i];
-        if (key->kind != EXPR_COLUMN || plan_column(s->p, key->u.column)->producer != s->r->l) {
+        const bool is_call =
+            order->n == 1 && order->limit >= 0 && key->kind == EXPR_CALL && !(key->facts & EXPR_HAS_VOLATILE);
+        if (!is_call && (key->kind != EXPR_COLUMN || plan_column(s->p, key->u.column)->producer != s->r->l)) {
             return false;
         }
     }
@@ -202,15 +204,16 @@ static Status serve_order(Scanning *s, PlanOrder *order, const bool *served)
     for (uint32_t i = 0; order->served && i < m->n_scans; i++) {
         TRY(served[i] ? ST_OK : sort_scan(s->p, order, &m->scans[i].node));
     }
-    if (!order->served || bounds_give_order(s, order)) {
+    if (!order->served || (order->keys[0]->kind == EXPR_COLUMN && bounds_give_order(s, order))) {
         m->backward = order->served && order->order[0].descending;
         return ST_OK;
     }
-    m->keys = order->keys;
+    PhysicalExprs keys;
+    TRY(place_exprs(s->p, order->keys, order->n, &keys));
+    m->keys = keys.exprs;
     m->order = order->order;
     m->n_keys = order->n;
-    m->key_columns = ARENA_ARRAY(s->p->b.arena, uint32_t, order->n);
-    return m->key_columns != NULL ? ST_OK : plan_nomem(s->p);
+    return ST_OK;
 }
 
 /* A member is asked for the whole order or none of it. */

@@ -44,8 +44,9 @@ typedef struct PruneValue {
 
 typedef struct MemberScan {
     Physical *node;
-    uint32_t n_nodes;  /* from node->id on */
-    uint32_t *columns; /* where each column of the MEMBER_SCAN is in the chunks of `node` */
+    uint32_t n_nodes;   /* from node->id on */
+    uint32_t *columns;  /* where each column of the MEMBER_SCAN is in the chunks of `node` */
+    PhysicalExprs keys; /* those of a merge, over the chunks of `node` */
 } MemberScan;
 
 typedef struct PhysicalMembers {
@@ -60,8 +61,7 @@ typedef struct PhysicalMembers {
     bool backward;       /* the last scan is read first */
     uint32_t chunk_rows; /* at most so many rows are wanted in a chunk */
     /* If n_keys is not 0, each scan gives its rows in this order, and the node merges them. */
-    const Expr *const *keys; /* columns */
-    uint32_t *key_columns;   /* their places in the node's chunk */
+    const Expr *const *keys;
     const PhysicalSortKey *order;
     uint32_t n_keys;
 } PhysicalMembers;

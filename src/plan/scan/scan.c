@@ -8,6 +8,7 @@
 
 #include "plan/order.h"
 #include "plan/sample.h"
+#include "plan/scan/scan_nearest.h"
 #include "plan/subplan/subplan.h"
 
 /* ---- costs ---- */
@@ -273,6 +274,12 @@ static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_
         return make_page(p, s->r, io_rest, io);
     }
     scan_index_taken(p, m->index);
+    if (m->nearest != NULL) {
+        io->index = m->number;
+        io->nearest = m->nearest;
+        io->bounds = (PhysicalExprs){.exprs = m->nearest->bounds, .n = NEAREST_BOUNDS};
+        return ST_OK;
+    }
     TRY(whole(p, done, &io->index_condition));
     TRY(scan_make_bounds(p, m, io));
     return is_changed(s->r->l) ? build_condition(p, done, &io->recheck) : ST_OK;

@@ -55,8 +55,9 @@ typedef struct Match {
     uint32_t n_sorted; /* leading keys of the wanted order that the rows come in */
     double part;       /* of the table's rows that the bounds leave */
     PhysicalCost cost;
-    TidSource *source;   /* a bitmap scan; then `index` is NULL, */
-    const bool *covered; /* and source->condition says all that these conditions say */
+    TidSource *source;               /* a bitmap scan; then `index` is NULL, */
+    const bool *covered;             /* and source->condition says all that these conditions say */
+    struct PhysicalNearest *nearest; /* `index` gives the rows by distance */
 } Match;
 
 /* ---- scan_bound.c ---- */
@@ -102,6 +103,10 @@ typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_cove
 /* scan_method.c: the offer of other methods than btree, and a look into their indexes that may correct s->rows_out. */
 TidOffer scan_offer_method;
 STATUS scan_count_keys(Scan *s);
+/* Is this argument of the call key k of m->index? */
+STATUS scan_is_method_key(const Scan *s, const Match *m, uint32_t k, const Expr *call, unsigned arg, bool *out);
+/* scan_nearest.c: scan_match for those methods, whose only order is by distance. */
+STATUS scan_match_nearest(Scan *s, uint32_t number, Match *out, bool *out_useful);
 
 /* The cheapest bitmap scan; out->source NULL: there is none. */
 STATUS scan_bitmap(Scan *s, Match *out);

@@ -343,8 +343,10 @@ Status scan_match_computed(Scan *s, uint32_t number, Match *m, bool *out_usable)
 
 Status scan_match(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
-    *out_useful = s->relation->indexes[number].sections == NULL; /* other methods have no order */
-    TRY(*out_useful ? scan_match_computed(s, number, m, out_useful) : ST_OK);
+    if (s->relation->indexes[number].sections != NULL) {
+        return scan_match_nearest(s, number, m, out_useful);
+    }
+    TRY(scan_match_computed(s, number, m, out_useful));
     if (!*out_useful) {
         return ST_OK;
     }

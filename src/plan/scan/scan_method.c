@@ -32,11 +32,24 @@ static bool is_column(const Expr *e, ColumnId id)
     return e->kind == EXPR_COLUMN && e->u.column == id;
 }
 
-static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Expr *cond, Found *out)
+Status scan_is_method_key(const Scan *s, const Match *m, uint32_t k, const Expr *call, unsigned arg, bool *out)
 {
     const CatKeyColumn *key = &m->index->columns[k];
+    const Expr *column = call->args[arg];
+    *out = false;
+    if ((key->attnum > 0 && s->ids[key->attnum] == 0) ||
+        (key->type.collation != 0 && call->u.call->call.args[arg].collator != key->type.collator)) {
+        return ST_OK;
+    }
+    TRY(key->attnum == 0 ? index_condition(s->p, column, m->keys[k], &column) : ST_OK);
+    *out = is_column(column, key->attnum > 0 ? s->ids[key->attnum] - 1 : INDEX_KEY_COLUMN);
+    return ST_OK;
+}
+
+static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Expr *cond, Found *out)
+{
     const bool any = cond->kind == EXPR_ANY_ALL && cond->op == 0;
-    if ((cond->kind != EXPR_CALL && !any) || cond->nargs != 2 || (key->attnum > 0 && s->ids[key->attnum] == 0)) {
+    if ((cond->kind != EXPR_CALL && !any) || cond->nargs != 2) {
         return ST_OK;
     }
     const FnCall *call = &cond->u.call->call;
@@ -45,13 +58,9 @@ static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Exp
     const Expr *const *args = cond->args;
     for (unsigned arg = 0; arg < (any ? 1U : 2U); arg++) {
         const IndexOperator *known = index_class_operator(m->index->sections->classes[k], fn, arg);
-        const Expr *column = args[arg];
-        if (known == NULL || (args[1 - arg]->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) != 0 ||
-            (key->type.collation != 0 && call->args[arg].collator != key->type.collator)) {
-            continue;
-        }
-        TRY(key->attnum == 0 ? index_condition(s->p, column, m->keys[k], &column) : ST_OK);
-        if (is_column(column, key->attnum > 0 ? s->ids[key->attnum] - 1 : INDEX_KEY_COLUMN)) {
+        bool is_key = known != NULL && (args[1 - arg]->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) == 0;
+        TRY(is_key ? scan_is_method_key(s, m, k, cond, arg, &is_key) : ST_OK);
+        if (is_key) {
             *out = (Found){{k, known->strategy, any}, args[1 - arg], true};
         }
     }

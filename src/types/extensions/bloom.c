@@ -13,5 +13,5 @@ static const OpclassRow classes[] = {
 const Extension bloom_extension = {.name = "bloom",
                                    .version = "1.0",
                                    .comment = "bloom access method - signature file based index",
-                                   .method = OID_BLOOM_METHOD,
+                                   .methods = {OID_BLOOM_METHOD},
                                    LIST(classes)};

@@ -77,6 +77,8 @@ enum {
     OID_VECTOR = EXTENSION_OID(EXTENSION_VECTOR, BLOCK_TYPES),
     OID_HALFVEC = OID_VECTOR + 2,
     OID_SPARSEVEC = OID_VECTOR + 4,
+    OID_HNSW_METHOD = EXTENSION_OID(EXTENSION_VECTOR, BLOCK_METHODS),
+    OID_IVFFLAT_METHOD,
 };
 
 static inline bool oid_is_of_extension(Oid oid)
@@ -102,7 +104,7 @@ typedef struct Extension {
     const char *requires;                  /* as in a control file; NULL = nothing */
     const char *script;                    /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
     const ExtensionDictionary *dictionary; /* NULL = none */
-    Oid method;                            /* an index method of the same name; 0 = none */
+    Oid methods[2];                        /* of indexes; 0 = none */
     const TypeRow *types;
     const TypeOps *const *type_ops; /* one for each pair of a type and its array type */
     const FnRow *functions;         /* `src` names a kernel, or is the body of a function of language SQL */

@@ -184,6 +184,32 @@ static Status shape_search(IndexSearch *s, KeyTest **out_test)
     return ST_OK;
 }
 
+/* ---- distance ---- */
+
+/* From a number to the coordinates that differ from `corner` only in their `free` bits. */
+static double gap(double at, uint64_t corner, uint64_t free)
+{
+    const uint64_t from = corner & ~free, to = corner | free;
+    return fmax(0,
+                fmax(double_of_coordinate(from - (from > 0)) - at, at - double_of_coordinate(to + (to < UINT64_MAX))));
+}
+
+/* The keys between two lie in the rectangle of their common first bits. */
+static double point_least_distance(const void *query, Str low, Str high)
+{
+    const double rounding = 1e-12;
+    const Point at = box_of(OID_POINT, query).low;
+    if (low.len != KEY_HIGH_AT || high.len != KEY_HIGH_AT) {
+        return 0;
+    }
+    const uint64_t x = corner_of(low, X), y = corner_of(low, Y), differ_x = x ^ corner_of(high, X);
+    const uint64_t differ = differ_x | (y ^ corner_of(high, Y));
+    const uint64_t free = differ != 0 ? UINT64_MAX >> __builtin_clzll(differ) : 0;
+    return hypot(gap(at.x, x, differ_x > free / 2 ? free : free / 2), gap(at.y, y, free)) * (1 - rounding);
+}
+
+static const IndexOperator point_distances[] = {{"point_distance", 0, 0}, {"point_distance", 1, 0}};
+
 /* clang-format off */
 static const IndexOperator point_operators[] = {
     {"on_pb", 0, CONTAINED}, {"box_contain_pt", 1, CONTAINED}, {"point_eq", 0, SAME}, {"point_eq", 1, SAME},
@@ -211,6 +237,9 @@ const IndexClass INDEX_CLASS_POINT = {.keys = shape_keys,
                                       .search = shape_search,
                                       .operators = point_operators,
                                       .n_operators = ARRAY_LEN(point_operators),
+                                      .distances = point_distances,
+                                      .n_distances = ARRAY_LEN(point_distances),
+                                      .least_distance = point_least_distance,
                                       .one_key = true};
 const IndexClass INDEX_CLASS_BOX = {.keys = shape_keys,
                                     .search = shape_search,

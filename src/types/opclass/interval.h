@@ -59,4 +59,14 @@ static inline uint64_t coordinate_of_double(double x)
     return isnan(x) ? UINT64_MAX : x < 0 ? middle - distance : middle + distance;
 }
 
+/* The number that has this coordinate, to within a step; infinite for those beyond all numbers. */
+static inline double double_of_coordinate(uint64_t at)
+{
+    const double offset = 0x1p24, infinite = INFINITY;
+    const uint64_t middle = UINT64_C(1) << 63, bits = (at < middle ? middle - at : at - middle) + load_u64(&offset);
+    double shifted = 0;
+    store_u64(&shifted, bits < load_u64(&infinite) ? bits : load_u64(&infinite));
+    return at < middle ? offset - shifted : shifted - offset;
+}
+
 #endif

@@ -129,6 +129,11 @@ typedef struct IndexClass {
     uint32_t n_operators;
     bool one_key;  /* no value has more than one key */
     bool compares; /* the one key is the value's type_key: search is also asked for each IndexComparison */
+    /* The operators by whose results, from the least on, an index can give the rows (exec/nearest/README.md). */
+    const IndexOperator *distances;
+    uint32_t n_distances;
+    /* At most the distance between `query` and any value with a key from `low` to `high`. NULL: keys do not tell. */
+    double (*least_distance)(const void *query, Str low, Str high);
 } IndexClass;
 
 /* Of any type that has a type_key: hash, brin, and the scalar classes of gin and gist. */

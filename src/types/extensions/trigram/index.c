@@ -75,5 +75,18 @@ static const IndexOperator operators[] = {
     {"strict_word_similarity_commutator", 0, TRIGRAM_STRICT_WORD},
 };
 
-const IndexClass INDEX_CLASS_TRIGRAM = {
-    .keys = keys, .search = search, .operators = operators, .n_operators = ARRAY_LEN(operators)};
+static const IndexOperator distances[] = {
+    {"similarity_dist", 0, TRIGRAM_WHOLE},
+    {"similarity_dist", 1, TRIGRAM_WHOLE},
+    {"word_similarity_dist", 1, TRIGRAM_WORD},
+    {"word_similarity_dist_commutator", 0, TRIGRAM_WORD},
+    {"strict_word_similarity_dist", 1, TRIGRAM_STRICT_WORD},
+    {"strict_word_similarity_dist_commutator", 0, TRIGRAM_STRICT_WORD},
+};
+
+const IndexClass INDEX_CLASS_TRIGRAM = {.keys = keys,
+                                        .search = search,
+                                        .operators = operators,
+                                        .n_operators = ARRAY_LEN(operators),
+                                        .distances = distances,
+                                        .n_distances = ARRAY_LEN(distances)};

@@ -226,17 +226,6 @@ static const OperRow operators[] = {
     OPERATOR(10, OID_TEXT, "<->>>", OID_TEXT, OID_FLOAT4, 15, 9),
 };
 
-const OperRow *trigram_operator_of_distance(Oid distance)
-{
-    static const uint8_t pairs[][2] = {{1, 0}, {4, 2}, {5, 3}, {8, 6}, {9, 7}}; /* places in `operators` */
-    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
-        if (operators[pairs[i][0]].oid == distance) {
-            return &operators[pairs[i][1]];
-        }
-    }
-    return NULL;
-}
-
 static const OpclassRow classes[] = {
     OPERATOR_CLASS(0, "gin_trgm_ops", GIN, OID_TEXT, false),
     OPERATOR_CLASS(1, "gist_trgm_ops", GIST, OID_TEXT, false),

@@ -31,7 +31,4 @@ STATUS trigram_set_of_like(FnCtx *fx, Str pattern, Trigrams *out);
 STATUS trigram_set_of_regex(FnCtx *fx, Str pattern, Trigrams *out);
 void trigram_show(uint32_t trigram, StrBuf *out);
 
-/* The operator that compares the measure of a distance operator with its threshold, as % does for <->; NULL: it is no such distance. */
-const OperRow *trigram_operator_of_distance(Oid distance);
-
 #endif

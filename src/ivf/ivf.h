@@ -1,0 +1,119 @@
+/*
+ * ivf/ivf.h: the vector index, an inverted file of quantised codes in a B+tree. README.md has the design.
+ *
+ * Terms
+ *   point      a value as the index sees it: floats, scaled as its metric needs, and rotated
+ *   list       the rows whose points lie around one centroid
+ *   code       a row's TID, and one bit for each dimension of its point minus the list's centroid
+ *   directory  the centroids of all lists, in memory
+ *
+ * Codes belong to no transaction. A code may name a row that is gone, and a row may have several codes. So a search
+ * only proposes rows; its caller decides which of them count, and computes their distances.
+ *
+ * All functions may run side by side on one index. None may be called with a latch held.
+ */
+#ifndef RDB_IVF_IVF_H
+#define RDB_IVF_IVF_H
+
+#include "access/btree.h"
+#include "base/map.h"
+#include "types/func.h"
+
+/* ---- points (space.c) ---- */
+
+enum { IVF_WIDTH_MAX = 4096 };
+
+typedef enum IvfMetric { IVF_L2, IVF_PRODUCT, IVF_COSINE, IVF_L1, IVF_HAMMING, IVF_JACCARD } IvfMetric;
+
+typedef struct IvfSpace {
+    Oid type; /* vector, halfvec, sparsevec or bit */
+    IvfMetric metric;
+    uint32_t dimensions; /* of a value */
+    uint32_t width;      /* floats of a point: a multiple of 32 */
+} IvfSpace;
+
+IvfSpace ivf_space(Oid type, IvfMetric metric, uint32_t dimensions);
+/* Writes `width` floats. False: the value has other dimensions, or no distance to any value (0 under cosine). */
+MUST_CHECK bool ivf_point(const IvfSpace *space, Str value, float *out_point);
+
+/* ---- an index ---- */
+
+/* Needs no closing, and is valid as long as the tree is open. */
+typedef struct Ivf {
+    BTree *tree;
+    IvfSpace space;
+    struct IvfShared *shared;
+} Ivf;
+
+/* An empty tree is an empty index. */
+STATUS ivf_open(Ctx *cx, BTree *tree, IvfSpace space, Ivf *out);
+
+/*
+ * The table, for one thread. `read` gives the point of the row at an address, whether or not any snapshot sees it.
+ * *out_found false: the row is gone for good, or is not to be in the index. With out_point NULL, only whether it is gone.
+ */
+typedef struct IvfRows {
+    Status (*read)(void *arg, Ctx *cx, Tid tid, float *out_point, bool *out_found);
+    void *arg;
+} IvfRows;
+
+/* ---- writing (write.c) ---- */
+
+/* Adds a row that is in the table already. Now and then it also rewrites a few lists, and may wait a second for one. */
+STATUS ivf_insert(Ctx *cx, const Ivf *x, const IvfRows *rows, const float *point, Tid tid);
+
+typedef struct IvfVacuum {
+    bool is_thorough;          /* false: only the lists where a sample finds many */
+    Status (*poll)(void *arg); /* called before each list; a failure ends the work */
+    void *arg;
+} IvfVacuum;
+
+/* Rewrites the lists that name rows which are gone. */
+STATUS ivf_vacuum(Ctx *cx, const Ivf *x, const IvfRows *rows, const IvfVacuum *how);
+
+/* ---- building (build.c) ---- */
+
+typedef Status IvfTask(void *arg, Ctx *cx, const IvfRows *rows, size_t number);
+typedef enum IvfPhase { IVF_TRAINING, IVF_ASSIGNING, IVF_WRITING } IvfPhase;
+
+typedef struct IvfBuild {
+    const Tid *tids; /* of the table's rows, in the order of its pages */
+    size_t n_tids;
+    IvfRows rows;
+    size_t sample_bytes; /* of memory for training */
+    /* Runs the task for each number below n, on any threads. A task that has failed may be run again. */
+    Status (*run)(void *arg, IvfPhase phase, IvfTask *task, void *task_arg, size_t n);
+    void *arg;
+} IvfBuild;
+
+/* Adds lists with these rows, beside those that the index may have. */
+STATUS ivf_build(Ctx *cx, const Ivf *x, const IvfBuild *how);
+
+/* ---- searching (search.c) ---- */
+
+enum { IVF_BATCH_MAX = 64 };
+
+typedef struct IvfSearch {
+    Str query;
+    uint64_t k;
+    double effort; /* above 0; 1 aims at a recall of at least 0.95 */
+    /* Gives the distances of up to IVF_BATCH_MAX rows, and NaN for one that does not count. */
+    Status (*measure)(void *arg, const Tid *tids, uint32_t n, double *out_distances);
+    void *arg;
+    const double *bound; /* the k-th least distance so far, which `measure` keeps; at first the greatest that counts */
+} IvfSearch;
+
+/*
+ * Has rows measured until the k nearest are likely among them, or the index has no more. Statuses: those of `measure`,
+ * and ST_END if the query has no point, or is too long for estimates.
+ */
+STATUS ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search);
+
+/* ---- whole indexes that nobody changes (verify.c) ---- */
+
+/* Adds to io_tids the rows that have a code which fits their point. ST_INDEX_CORRUPTED if a list is malformed. */
+STATUS ivf_verify(Ctx *cx, const Ivf *x, const IvfRows *rows, U64Map *io_tids);
+/* Copies the codes of the rows in `moved`, which maps old TIDs to new ones. */
+STATUS ivf_copy(Ctx *cx, const Ivf *from, const U64Map *moved, const Ivf *to);
+
+#endif

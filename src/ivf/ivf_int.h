@@ -1,0 +1,205 @@
+/*
+ * ivf/ivf_int.h: what the files of the vector index share. Private.
+ */
+#ifndef RDB_IVF_IVF_INT_H
+#define RDB_IVF_IVF_INT_H
+
+#include <math.h>
+#include <stdatomic.h>
+
+#include "base/min_heap.h"
+#include "base/try.h"
+#include "ivf/kernels.h"
+#include "os/thread.h"
+#include "storage/object_cache.h"
+#include "types/extensions/pgvector/distance.h"
+
+enum { IVF_ARENA_BYTES = 64 * 1024 };
+
+/* ---- space.c ---- */
+
+/* Does the distance of two values follow from their points? Otherwise it only tends to rise with that of the points. */
+bool space_is_exact(const IvfSpace *space);
+bool point_may_be_shortened(const float *point, size_t width);
+void point_scale(float *io_point, size_t width, float factor);
+void point_add(float *restrict io_sum, const float *restrict point, size_t width);
+
+/* ---- codes.c ---- */
+
+/* One code by itself. Its first code_bytes are stored. */
+typedef struct Code {
+    Tid tid;
+    float base, scale;
+    uint8_t bits[IVF_WIDTH_MAX / 8];
+} Code;
+STATIC_ASSERT(offsetof(Code, bits) * BLOCK_CODES == sizeof(CodeBlock), "on-disk format");
+
+static inline size_t code_bytes(size_t width)
+{
+    return offsetof(Code, bits) + width / 8;
+}
+
+static inline size_t whole_blocks(size_t n_codes)
+{
+    return (n_codes + BLOCK_CODES - 1) / BLOCK_CODES * BLOCK_CODES;
+}
+
+/* The block that has the code with this number. */
+static inline CodeBlock *block_of(uint8_t *blocks, size_t width, size_t code)
+{
+    return (CodeBlock *)(void *)(blocks + code / BLOCK_CODES * BLOCK_CODES * code_bytes(width));
+}
+
+/* Its estimates are squared distances. */
+void code_of_point(size_t width, const float *point, const float *centroid, Code *out);
+/* Under IVF_PRODUCT its estimates are |q|^2 - 2 <q, point> instead. */
+void code_of_row(const IvfSpace *space, const float *point, const float *centroid, Tid tid, Code *out);
+void code_put(uint8_t *blocks, size_t width, size_t number,
+              const void *code); /* the bytes of a Code, at any alignment */
+void code_get(uint8_t *blocks, size_t width, size_t number, Code *out);
+/*
+ * Prepares results that are `margin` standard deviations below the estimates. Returns the standard deviation of the
+ * estimate for a code whose scale is 1.
+ */
+float probe_init(Probe *probe, size_t width, const float *query, const float *centroid, float margin);
+
+/* ---- stored.c: the tree's entries ---- */
+
+typedef VEC(Tid) Tids;
+
+typedef struct ListSize {
+    uint32_t codes;
+    uint32_t appended; /* of those, since the list was written */
+    uint32_t parts;    /* entries of the tree; 0: the size is not known */
+} ListSize;
+
+/* The codes of one list, all in blocks. Zero at first, but for the budget of `bytes`. */
+typedef struct ListCodes {
+    VEC(uint8_t) bytes;
+    uint8_t *blocks;
+    ListSize size;
+} ListCodes;
+
+STATUS stored_version(Ctx *cx, const Ivf *x, uint64_t *out_version);
+STATUS stored_list_ids(Ctx *cx, const Ivf *x, Tids *out_ids); /* ascending */
+/* *out_found false: the list has been removed. */
+STATUS stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found);
+STATUS stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, bool *out_found);
+STATUS stored_codes(Ctx *cx, const Ivf *x, uint64_t id, ListCodes *io_codes, bool *out_found);
+/* Makes zeroed blocks for so many codes. */
+STATUS list_codes_reset(Ctx *cx, size_t width, size_t n, ListCodes *io_codes);
+
+/* The caller has the write lock. After a failure, stored_repair_locked comes before any other of these. */
+STATUS stored_add_locked(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
+STATUS stored_append_locked(Ctx *cx, const Ivf *x, uint64_t id, const Code *code, ListSize *io_size);
+STATUS stored_remove_locked(Ctx *cx, const Ivf *x, uint64_t id);
+STATUS stored_repair_locked(Ctx *cx, const Ivf *x);
+
+/* ---- directory.c ---- */
+
+/* There is one for each list, whichever directories have it. */
+typedef struct List {
+    uint64_t id;
+    _Atomic uint32_t references;
+    _Atomic bool is_claimed; /* by a thread that rewrites it; set under the write lock */
+    ListSize size;           /* guarded by the write lock */
+    float centroid[];
+} List;
+
+/* Never changes. */
+typedef struct Directory {
+    _Atomic uint32_t references;
+    Arena arena;
+    size_t width;
+    uint64_t version;
+    uint32_t n;
+    List **lists;    /* by ascending id */
+    float *norms;    /* the squares of the centroids' lengths */
+    float *origin;   /* about the mean of the centroids */
+    uint32_t n_new;  /* lists that were added since it was their mean */
+    uint8_t *blocks; /* the codes of the centroids around the origin */
+} Directory;
+
+/* Of one index in one engine. Its two locks are flags, so that the wait for them can be interrupted. */
+typedef struct IvfShared {
+    ObjectCache cache;
+    Budget *budget;
+    size_t width;
+    Mutex mutex; /* RANK_LEAF: the next four */
+    Cond unlocked;
+    bool write_lock, load_lock;
+    Directory *directory; /* the newest; NULL: none yet */
+    bool is_repaired;     /* guarded by the write lock */
+} IvfShared;
+
+/* The directory as the tree has it now. */
+STATUS directory_acquire(Ctx *cx, const Ivf *x, Directory **out_directory);
+/* One of n centroids that belong to no index. */
+STATUS directory_of_centroids(Ctx *cx, size_t width, const float *centroids, uint32_t n, Directory **out_directory);
+void directory_release(Directory *d); /* NULL is allowed */
+
+STATUS ivf_lock(Ctx *cx, const Ivf *x);
+/* Returns `st`, the status of what was done under the write lock. */
+STATUS ivf_unlock(const Ivf *x, Status st);
+
+/* ---- ranking.c ---- */
+
+#define LIST_NONE UINT32_MAX
+
+/*
+ * The place of the list whose centroid is nearest, most likely, if its squared distance is below `limit`.
+ * Otherwise LIST_NONE. `except` may be NULL.
+ */
+uint32_t nearest_list(const Directory *d, const float *point, float limit, const List *except);
+
+/* The lists of a directory by rising distance of their centroids, or by falling inner product. */
+typedef struct Ranking {
+    const Directory *directory;
+    const float *query;
+    bool by_product;
+    MinHeap heap; /* the caller sets its budget, and frees it */
+} Ranking;
+
+STATUS ranking_begin(Ctx *cx, Ranking *r);
+List *ranking_next(Ranking *r); /* NULL at the end */
+
+/* ---- kmeans.c ---- */
+
+typedef struct Clusters {
+    size_t width;
+    const float *points;
+    uint32_t n, k;    /* 1 <= k <= n */
+    uint32_t *labels; /* [n] */
+    float *centroids; /* [k] */
+    uint32_t *sizes;  /* [k] */
+} Clusters;
+
+/* Allocates and fills the three arrays. No cluster is empty. */
+STATUS kmeans(Ctx *cx, Arena *arena, Clusters *io);
+/* Sets sizes and centroids from the labels. That of an empty cluster is 0. */
+void kmeans_update(Clusters *c);
+
+/* ---- rewrite.c ---- */
+
+/* The number of codes that a list should have, in an index of so many lists or rows. */
+uint32_t list_target(size_t n_lists);
+uint32_t list_target_of_rows(size_t n_rows);
+
+typedef struct Rewrite {
+    const Ivf *x;
+    const IvfRows *rows;
+    uint32_t target;
+    const Directory *others; /* rows go to these lists where they are nearer; NULL: they do not */
+    const List *old;         /* but not to this one */
+    List *overdue;           /* result: one of `others` that is due now; NULL: none */
+    uint32_t n_written;      /* result: new lists */
+} Rewrite;
+
+/* Gives each of the rows that still exists a new code, mostly in new lists. */
+STATUS rewrite_rows(Ctx *cx, Rewrite *r, const Tid *tids, size_t n);
+STATUS list_add(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
+/* out_size->codes is 0 if the list takes no code: it is claimed or gone, or has `most` already. */
+STATUS list_append(Ctx *cx, const Ivf *x, List *list, const Code *code, uint32_t most, ListSize *out_size);
+bool list_is_due(ListSize size, uint32_t target);
+
+#endif

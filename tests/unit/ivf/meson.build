@@ -1,0 +1,1 @@
+ivf_tests = files('test_kernels.c')
