@@ -131,6 +131,13 @@ static ArenaChunk *add_small_objects_chunk(Arena *a)
     const bool is_huge = a->chunk_bytes == CHUNK_MAX && a->total_bytes >= HUGE_CHUNKS_FROM;
     return add_chunk(a, &a->head, is_huge ? ALLOCATOR_MAPPED_BYTES : a->chunk_bytes);
 }
+
+/* The unused end of the newest chunk is charged too. Beyond small chunks it stays below a third of the arena. */
+static bool chunks_may_grow(const Arena *a)
+{
+    enum { SMALL_CHUNK_BYTES = 8 * 1024 };
+    return a->chunk_bytes < CHUNK_MAX && (a->chunk_bytes < SMALL_CHUNK_BYTES || a->total_bytes >= 4 * a->chunk_bytes);
+}
 #endif
 
 void *arena_alloc_slow(Arena *a, size_t bytes)
@@ -160,7 +167,7 @@ void *arena_alloc_slow(Arena *a, size_t bytes)
         bump_from(a, c, chunk_data(c) + n);
     }
     /* Large objects count too: an arena that serves them should soon serve them from chunks. */
-    if (p != NULL && chunk_bytes < CHUNK_MAX) {
+    if (p != NULL && chunks_may_grow(a)) {
         a->chunk_bytes = chunk_bytes * 2 < CHUNK_MAX ? chunk_bytes * 2 : CHUNK_MAX;
     }
     return p;

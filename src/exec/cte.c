@@ -19,6 +19,7 @@
 
 #include "base/try.h"
 #include "exec/cte_rows.h"
+#include "exec/resting.h"
 #include "os/thread.h"
 
 typedef struct CteScan CteScan;
@@ -121,6 +122,23 @@ void exec_ctes_end(Exec *e)
         rows_free(e->ctes[i].work);
         rows_free(e->ctes[i].next);
     }
+}
+
+bool exec_ctes_renew(Exec *e)
+{
+    for (uint32_t i = 0; i < e->plan->n_ctes; i++) {
+        ExecCte *c = &e->ctes[i];
+        if (c->last != NULL || c->work != NULL) {
+            return false;
+        }
+        rows_free(c->rows);
+        c->rows = NULL;
+        c->complete = false;
+        if (c->root != NULL) {
+            c->root->wanted = UINT32_MAX;
+        }
+    }
+    return true;
 }
 
 /* ---- reading them ---- */
@@ -433,11 +451,23 @@ static void cte_end(Op *op)
     }
 }
 
+static bool cte_renew(Op *op)
+{
+    CteScan *s = op->state;
+    if (s->now != NULL) {
+        return false;
+    }
+    cte_end(op);
+    *s = (CteScan){0};
+    return true;
+}
+
 const OpClass op_cte_scan = {
     .state_bytes = sizeof(CteScan),
     .open = cte_open,
     .step = cte_step,
     .restart = cte_restart,
+    .renew = cte_renew,
     .end = cte_end,
 };
 

@@ -283,7 +283,7 @@ Status op_restart(Op *top)
 
 bool op_renew_by_restart(Op *op)
 {
-    return op->class->restart(op) == ST_OK;
+    return op->class->restart == NULL || op->class->restart(op) == ST_OK;
 }
 
 /* ---- chunks and expressions of operators ---- */
@@ -604,7 +604,7 @@ void exec_free(Exec *e)
 
 bool exec_rest(Exec *e)
 {
-    if (e->take_times || e->take_pages || e->subplans != NULL || e->ctes != NULL) {
+    if (e->take_times || e->take_pages) {
         return false;
     }
     for (uint32_t i = 0; i < e->n_ops; i++) {
@@ -613,6 +613,9 @@ bool exec_rest(Exec *e)
         if (op->class->renew == NULL || !op->class->renew(op)) {
             return false;
         }
+    }
+    if ((e->subplans != NULL && !exec_subplans_renew(e)) || (e->ctes != NULL && !exec_ctes_renew(e))) {
+        return false;
     }
     budget_trim(&e->budget);
     return budget_used(&e->budget) <= REST_BYTES;

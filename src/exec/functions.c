@@ -102,6 +102,16 @@ static void lockstep_end(Lockstep *l)
     }
 }
 
+/* A function that was not read to its end may hold something of its transaction. */
+static void lockstep_rest(Lockstep *l)
+{
+    for (uint32_t i = 0; i < l->functions->n; i++) {
+        srf_end(l->calls[i].state);
+        l->calls[i].state = NULL;
+        arena_reset(&l->calls[i].arena);
+    }
+}
+
 static FnCtx context(const Op *op, Lockstep *l)
 {
     arena_reset(&l->scratch);
@@ -265,6 +275,13 @@ static Status scan_restart(Op *op)
     return ST_OK;
 }
 
+static bool scan_renew(Op *op)
+{
+    FunctionScan *s = op->state;
+    lockstep_rest(&s->lockstep);
+    return op_renew_by_restart(op);
+}
+
 static void scan_end(Op *op)
 {
     FunctionScan *s = op->state;
@@ -279,6 +296,7 @@ const OpClass op_function_scan = {
     .open = scan_open,
     .step = scan_step,
     .restart = scan_restart,
+    .renew = scan_renew,
     .end = scan_end,
 };
 

@@ -464,4 +464,9 @@ static Status append_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return ST_OK;
 }
 
-const OpClass op_append = {.state_bytes = sizeof(Chunk), .open = append_open, .step = append_step};
+const OpClass op_append = {
+    .state_bytes = sizeof(Chunk),
+    .open = append_open,
+    .step = append_step,
+    .renew = op_renew_by_restart,
+};

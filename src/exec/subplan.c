@@ -17,6 +17,7 @@
 
 #include "base/try.h"
 #include "exec/repeat/answers.h"
+#include "exec/resting.h"
 #include "types/agg/agg.h"
 #include "types/array/array.h"
 
@@ -118,6 +119,36 @@ void exec_subplans_end(Exec *e)
             arena_done(&s->answer_strings);
         }
     }
+}
+
+static void renew(ExecSubplan *s)
+{
+    op_exprs_restart(&s->test);
+    rows_free(s->rows);
+    s->rows = NULL;
+    s->has_last = s->known = s->read = false;
+    s->misses = s->hits = 0;
+    arena_reset(&s->strings);
+    arena_reset(&s->answer_strings);
+    if (s->earlier.op != NULL) {
+        answers_done(&s->earlier);
+        answers_init(&s->earlier, s->root);
+    }
+}
+
+bool exec_subplans_renew(Exec *e)
+{
+    for (uint32_t i = 0; i < e->plan->n_subplans; i++) {
+        ExecSubplan *s = &e->subplans[i];
+        if (s->plan == NULL) {
+            continue;
+        }
+        if (s->plan->hashed || s->root == NULL) {
+            return false;
+        }
+        renew(s);
+    }
+    return !e->subplan_failed;
 }
 
 /* ---- parameters ---- */

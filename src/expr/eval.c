@@ -303,7 +303,7 @@ static Status set_constant(ExprState *s, uint32_t id, const void *value)
     if (st == ST_OK && !vec_set_constant(t->own, value)) {
         st = ctx_nomem(s->cx, value != NULL ? ((const StrView *)value)->len : 0);
     }
-    t->v = t->own;
+    t->v = st == ST_OK ? t->own : NULL;
     return st;
 }
 
@@ -324,7 +324,7 @@ static Status dispatch(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t 
 {
     const Step *t = &s->program->steps[id];
     switch ((StepKind)t->kind) {
-    case STEP_CONST: return set_constant(s, id, t->expr->u.value);
+    case STEP_CONST: return s->steps[id].v != NULL ? ST_OK : set_constant(s, id, t->expr->u.value); /* once for all runs */
     case STEP_COLUMN: break; /* step_eval has it */
     case STEP_PARAM: return eval_param(s, id);
     case STEP_CALL: return eval_call(s, id, sel, n);

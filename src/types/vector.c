@@ -3,7 +3,7 @@
  */
 #include "types/vector.h"
 
-enum { HEAP_CHUNK_BYTES = 4096 };
+enum { HEAP_CHUNK_BYTES = 4096, ONE_ROW_HEAP_CHUNK_BYTES = 640 };
 
 bool vec_init(Vector *v, PhysType phys, uint32_t capacity, Arena *arena)
 {
@@ -14,7 +14,7 @@ bool vec_init(Vector *v, PhysType phys, uint32_t capacity, Arena *arena)
     v->own_data = arena_alloc0(arena, phys_bytes(phys) * capacity);
     v->null_words = arena_alloc0(arena, vec_null_words(capacity) * sizeof(uint64_t));
     v->data = v->own_data;
-    arena_init(&v->heap, arena->budget, HEAP_CHUNK_BYTES);
+    arena_init(&v->heap, arena->budget, capacity == 1 ? ONE_ROW_HEAP_CHUNK_BYTES : HEAP_CHUNK_BYTES);
     return v->own_data != NULL && v->null_words != NULL;
 }
 

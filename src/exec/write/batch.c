@@ -10,7 +10,7 @@
 #include "exec/shard/placed_rows.h"
 #include "txn/deferred.h"
 
-enum { BATCH_ARENA_BYTES = 16 * 1024 };
+enum { BATCH_ARENA_BYTES = 16 * 1024, ONE_ROW_ARENA_BYTES = 2560 };
 
 /* ---- opening ---- */
 
@@ -132,7 +132,7 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
                    .reads_old = reads_old || shows_old || (w->captures && kind != LOGICAL_INSERT),
                    .shows_old = shows_old,
                    .fires_before = fires_before};
-    arena_init(&out->arena, &op->exec->budget, BATCH_ARENA_BYTES);
+    arena_init(&out->arena, &op->exec->budget, rows == 1 ? ONE_ROW_ARENA_BYTES : BATCH_ARENA_BYTES);
     if (w->rel->publishing != NULL && kind != LOGICAL_INSERT) {
         TRY(catalog_may_publish(op->exec->cx, w->rel, kind == LOGICAL_UPDATE ? PUBLISH_UPDATE : PUBLISH_DELETE));
     }

@@ -163,10 +163,17 @@ static Status lock_restart(Op *op)
     return ST_OK;
 }
 
+static bool lock_renew(Op *op)
+{
+    exec_look_end(op);
+    return op_renew_by_restart(op);
+}
+
 const OpClass op_lock_rows = {
     .state_bytes = sizeof(LockRows),
     .open = lock_open,
     .step = lock_step,
     .restart = lock_restart,
+    .renew = lock_renew,
     .end = exec_look_end,
 };

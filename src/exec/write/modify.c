@@ -329,17 +329,22 @@ static Status modify_restart(Op *op)
     return err_set(op->exec->cx->err, ST_INTERNAL, "a part of a plan that changes rows was started twice");
 }
 
-/* A plan that went its normal way: no conflicts, no second looks. */
 static bool modify_renew(Op *op)
 {
     Modify *m = op->state;
-    if (op->node->u.modify.conflict != NULL || m->one_open || op->again != NULL || m->writer.deferred != NULL) {
+    if (m->writer.deferred != NULL) {
         return false;
     }
     m->in = NULL;
     m->begun = false;
     m->changed = 0;
+    exec_look_end(op);
     batch_renew(&m->main);
+    if (m->one.writer != NULL) {
+        batch_renew(&m->one);
+        op_exprs_restart(&m->views);
+        op_exprs_restart(&m->condition);
+    }
     write_rest(&m->writer);
     return true;
 }

@@ -276,7 +276,7 @@ Plan *plan_keep(Plan *p)
 /* ---- executions that rest ---- */
 
 /* A session's resting executions may hold this much, and the larger amount while the engine has memory to spare. */
-enum { RESTED_BYTES_SURE = 256 * 1024, RESTED_BYTES_MAX = 2 * 1024 * 1024 };
+enum { RESTED_BYTES_SURE = 256 * 1024, RESTED_BYTES_MAX = 8 * 1024 * 1024 };
 
 static Exec *wake(Session *s, Plan *p)
 {
