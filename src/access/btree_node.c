@@ -215,10 +215,24 @@ bool node_cmp_entry(const Node *n, uint32_t slot, NodeKey key, int *out)
     return slot_cmp(n, slot, &pr, out);
 }
 
-/* First slot in [lo, hi) whose head is not below. Branch-free: the compiler makes the choice a conditional move. */
+/*
+ * First slot in [lo, hi) whose head is not below. Branch-free: the compiler makes the choice a conditional move. A wide
+ * range is cut into eight parts at a time, so that the cache misses of three halvings overlap.
+ */
 static uint32_t heads_lower_bound(const uint8_t *page, uint32_t lo, uint32_t hi, uint32_t head)
 {
+    enum { PARTS = 8, WIDE_SLOTS = 32 };
     uint32_t len = hi - lo;
+    while (len >= WIDE_SLOTS) {
+        const uint32_t part = len / PARTS;
+        uint32_t below = 0;
+#pragma GCC unroll 8
+        for (uint32_t i = 1; i < PARTS; i++) {
+            below += slot_head(page, lo + i * part - 1) < head;
+        }
+        lo += below * part;
+        len -= (PARTS - 1) * part;
+    }
     while (len > 1) {
         uint32_t half = len / 2;
         lo += slot_head(page, lo + half - 1) < head ? half : 0;
