@@ -71,13 +71,28 @@ static uint32_t take_signals(Connection *c)
     return (uint32_t)atomic_fetch_and_explicit(&c->signals, keep, memory_order_acq_rel) & ~(uint32_t)OWNED;
 }
 
-/* False: there are new signals, and the caller owns it still. */
-static bool let_go(Connection *c)
+bool connection_let_go(Connection *c)
 {
     uint64_t generation = atomic_load_explicit(&c->signals, memory_order_relaxed) & ~(uint64_t)UINT32_MAX;
     uint64_t expected = generation | OWNED;
     return atomic_compare_exchange_strong_explicit(&c->signals, &expected, generation, memory_order_acq_rel,
                                                    memory_order_relaxed);
+}
+
+bool connection_try_own(Connection *c)
+{
+    const uint64_t now = atomic_load_explicit(&c->signals, memory_order_relaxed);
+    return in_use(now) && connection_signal(c, generation_of(now), 0);
+}
+
+uint32_t connection_swap_signals(Connection *c, uint32_t taken, uint32_t given)
+{
+    /* Acquire and release: as in connection_signal. */
+    taken &= (uint32_t)atomic_fetch_and_explicit(&c->signals, ~(uint64_t)taken, memory_order_acq_rel);
+    if (taken != 0 && given != 0) {
+        atomic_fetch_or_explicit(&c->signals, given, memory_order_relaxed); /* relaxed: it is ours */
+    }
+    return taken;
 }
 
 /* ---- slots ---- */
@@ -407,22 +422,6 @@ Status connection_write_socket(Connection *c, const struct iovec *iov, unsigned 
     return tls_is_open(c->tls) ? tls_writev(c->tls, iov, n, err, out_bytes) : net_writev(c->fd, iov, n, err, out_bytes);
 }
 
-static void on_durable(WalWaiter *w, bool durable)
-{
-    Connection *c = (Connection *)(void *)((char *)w - offsetof(Connection, log_waiter));
-    if (!durable) {
-        server_failed(c->server);
-    }
-    connection_poke(c, SIGNAL_DURABLE);
-}
-
-void connection_await_log(Connection *c, Lsn gate)
-{
-    ASSERT(!c->log_pending);
-    c->log_pending = true;
-    wal_on_durable(c->server->store, gate, &c->log_waiter, on_durable);
-}
-
 static void watch_write(Connection *c, bool on)
 {
     Error *err = &c->scratch->err;
@@ -629,6 +628,7 @@ static void note(Connection *c, uint32_t bits)
     c->unwritable &= (bits & SIGNAL_WRITE) == 0;
     c->log_pending &= (bits & SIGNAL_DURABLE) == 0;
     c->terminated |= (bits & SIGNAL_TERMINATE) != 0;
+    c->has_only_reply_left = c->defers_reply = false;
     c->draining |= (bits & SIGNAL_DRAIN) != 0;
     if (UNLIKELY(c->uplink != NULL)) {
         uplink_note(c->uplink, bits);
@@ -708,6 +708,7 @@ static Turn turn(Connection *c, uint32_t bits)
 {
     const bool is_member = c->server->cluster.ops != NULL;
     note(c, bits);
+    bits |= (bits & SIGNAL_RECEIVED) != 0 ? SIGNAL_READ : 0u;
     if (UNLIKELY(is_member)) {
         heed_cluster(c, bits);
     }
@@ -784,7 +785,12 @@ void connection_run(Worker *w, Connection *c)
             give_slot_back(c);
             return;
         }
-        if (let_go(c)) {
+        if (c->defers_reply) {
+            atomic_fetch_or_explicit(&c->signals, SIGNAL_WRITE, memory_order_relaxed); /* we hold the connection */
+            worker_follow(w, c);
+            return;
+        }
+        if (connection_let_go(c)) {
             return;
         }
         worker_queue_followers(w); /* the next turn may be long */

@@ -1,6 +1,7 @@
 net_deps = [dependency('libjwt')]
 net_sources = files(
   'admission.c',
+  'batch_io.c',
   'choose.c',
   'cluster/fence.c',
   'cluster/member.c',
@@ -9,6 +10,7 @@ net_sources = files(
   'connection.c',
   'limits.c',
   'firewall.c',
+  'gate.c',
   'listen.c',
   'login.c',
   'login_report.c',

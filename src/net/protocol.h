@@ -45,6 +45,7 @@ enum {
     SIGNAL_UPLINK = 1u << 13,    /* its uplink can be read or written (cluster/uplink.h) */
     SIGNAL_UNLINK = 1u << 14,    /* the node at the other end of its uplink, or the one that relays it, is gone */
     SIGNAL_EVICT = 1u << 15,     /* a surplus connection yields to a newer one; no protocol sees this */
+    SIGNAL_RECEIVED = 1u << 16,  /* the server may have read a request already; a protocol sees SIGNAL_READ */
 };
 
 /* Why the deadline was set. */
@@ -120,6 +121,8 @@ typedef struct Connection {
     bool ending;         /* closes when all is sent */
     bool draining;
     bool terminated;
+    bool has_only_reply_left; /* from connection_flush_last to the next turn */
+    bool defers_reply;        /* to the end of the batch; from connection_flush_last to the end of the turn */
     WalWaiter log_waiter;
     ThrottleEntry throttle;
 } Connection;
@@ -134,6 +137,12 @@ struct Protocol {
     void (*open)(Connection *c);
     /* Reads, works and flushes as far as it can without waiting for the client or the log. */
     Turn (*turn)(Connection *c, uint32_t signals);
+    /*
+     * Between turns, and without Connection.scratch: where the server may put the next request that it reads, and then how
+     * many bytes it has read. False, or NULL: the turn reads by itself.
+     */
+    bool (*request_room)(Connection *c, char **out_p, size_t *out_room);
+    void (*request_read)(Connection *c, size_t bytes);
     /*
      * For connection_end: queues the error as the last message and closes the sessions. The server closes the socket
      * when all is sent. NULL if the protocol never calls connection_end.
@@ -171,6 +180,11 @@ static inline void err_reuse(Error *err)
 size_t connection_read(Connection *c, char *p, size_t room);
 /* Sends what the log has released; `all`: also asks the log for the rest. True: too much is unsent to make more. */
 bool connection_flush(Connection *c, bool all);
+/*
+ * connection_flush with `all`, at the end of a turn that has answered a client who waits for the answer. The protocol
+ * needs no turn when the reply has left, unless a deadline is set. It may wait for the log; the caller holds no lock.
+ */
+void connection_flush_last(Connection *c);
 /* Takes the status of queueing a reply. A failure breaks the connection, because the stream would be out of step. */
 void connection_sent(Connection *c, Status st);
 

@@ -300,6 +300,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     firewall_init(&s->firewall, engine_settings(s->engine), &s->budget);
     logins_init(&s->logins, &s->budget);
     member_init(s, o->cluster);
+    batch_io_init(s);
     Status st = size_up(s, err);
     engine_set_server_usage(s->engine, limits_usage, s);
     if (st == ST_OK) {
@@ -482,6 +483,7 @@ void server_free(Server *s)
         listeners_close(&s->listen);
     }
     member_done(s);
+    batch_io_done(s);
     net_poller_done(&s->poller);
     rules_put(s, s->rules);
     tls_context_release(s->tls);

@@ -3,7 +3,8 @@
  *
  * Files: server.c (start, stop, host rules, clock), worker.c (threads and seats), watch.c (takes seats
  * from statements that do not give them up), connection.c (slots, signals, bytes in and out), choose.c (which protocol),
- * admission.c (places and pids of sessions), limits.c (how many seats and places), secure.c (TLS), task.c (work without a socket).
+ * admission.c (places and pids of sessions), limits.c (how many seats and places), secure.c (TLS), task.c (work without a socket),
+ * gate.c (replies that wait for the log), batch_io.c (one system call for many sockets).
  *
  * Who may touch a connection. `signals` is its mailbox and its lock: whoever sets OWNED in it, which no two can, owns the connection
  * and everything in it until he clears it. Others only add bits (connection_signal): bytes arrived, the log is durable, a deadline
@@ -28,11 +29,13 @@
 #include "net/firewall.h"
 #include "net/protocol.h"
 #include "net/task.h"
+#include "os/net/ring.h"
 #include "os/thread.h"
 
 enum {
     EVENTS_MAX = 16, /* taken by a worker at once */
     SLOTS_PER_BLOCK = 64,
+    RINGS_MAX = 64,
     SEATS_MAX = 1024,            /* the largest run_tokens */
     TASKS_SPARE = 1024,          /* beyond two for each session, so that a small max_connections still queues a burst */
     SURPLUS_KEPT = 128,          /* clients; the oldest gives way, and as many again may be about to go */
@@ -75,8 +78,14 @@ struct Worker {
     Connection *followers[EVENTS_MAX]; /* woken by the running turn; they join the batch when it has ended */
     uint32_t n_followers;
     uint32_t followed; /* followers since the worker last looked for events */
+    unsigned ring_at;  /* the one of Server.rings that it used last */
     Scratch scratch;
 };
+
+typedef struct SharedRing {
+    _Atomic bool in_use; /* guards `ring` */
+    NetRing *ring;       /* NULL: not made yet */
+} SharedRing;
 
 /* What logins have found out, by login.c. */
 typedef struct Logins {
@@ -153,6 +162,9 @@ struct Server {
     uint32_t worker_count;
     _Atomic uint32_t helping; /* threads on their way to wake or start a worker; raised under the lock */
 
+    _Atomic uint32_t awaiting_log; /* connections whose log waiter is pending */
+    _Atomic bool batches_io; /* until a ring cannot be made or is refused */
+    SharedRing rings[RINGS_MAX];
     Throttle throttle;
     Firewall firewall;
     Logins logins;
@@ -181,10 +193,15 @@ bool workers_exist(Server *s);
 void queue_push(Server *s, Connection *c);
 /* The worker, who has a seat, runs it after what he has already. The caller owns it. */
 void batch_add(Worker *w, Connection *c);
-/* The same for the turn that the worker runs now: `c` runs after the batch, or is queued if the worker has lost it. */
+Connection *batch_take(Worker *w); /* its first; NULL = none */
+/* batch_add for the turn that the worker runs now: `c` runs after the batch, or is queued if the worker has lost it. */
 void worker_follow(Worker *w, Connection *c);
 /* The running connection has more to do: its followers go to the queue. */
 void worker_queue_followers(Worker *w);
+/* During a turn: are more connections likely to follow in its batch? */
+bool worker_has_batch(const Worker *w);
+/* Does no connection wait for a turn, while all other seated workers, at least one, wait for events? */
+bool worker_is_alone(Worker *w);
 /* The clock calls it: tries again to have a worker for each free seat that needs one. */
 void workers_check(Server *s);
 typedef struct WorkersSeen {
@@ -221,6 +238,12 @@ void connection_take_held(Server *s, const HeldClient *held);
 MUST_CHECK bool connection_signal(Connection *c, uint32_t generation, uint32_t bits);
 /* The same, and queues it. */
 void connection_poke(Connection *c, uint32_t bits);
+/* For a thread that gives it no turn. False: another thread owns it. */
+MUST_CHECK bool connection_try_own(Connection *c);
+/* The owner takes those of `taken` that have come and returns them. If there are any, `given` takes their place. */
+uint32_t connection_swap_signals(Connection *c, uint32_t taken, uint32_t given);
+/* False: there are new signals, and the caller owns it still. */
+MUST_CHECK bool connection_let_go(Connection *c);
 Connection *connection_of_key(Server *s, uint64_t key, uint32_t *out_generation);
 /* It has hung up while somebody is at work on it. Any thread. */
 void connection_lost(Connection *c, uint32_t generation);
@@ -238,11 +261,22 @@ STATUS connection_watch(Connection *c, Error *err);
 void connection_give_up(Connection *c);
 /* Writes what the log has released up to `durable`. */
 void connection_write_ready(Connection *c, Lsn durable);
-/* Asks the log for SIGNAL_DURABLE. */
-void connection_await_log(Connection *c, Lsn gate);
 void connections_free(Server *s);
 /* Calls fn for every slot in use; `table` is not held, so they may change. */
 void connections_each(Server *s, void (*fn)(void *arg, Connection *c), void *arg);
+
+/* ---- batch_io.c ---- */
+
+void batch_io_init(Server *s);
+void batch_io_done(Server *s);
+void batch_io_receive(Worker *w); /* the requests of its batch */
+bool batch_io_suits_reply(const Connection *c);
+void batch_io_send(Worker *w); /* such replies at the head of its batch */
+
+/* ---- gate.c ---- */
+
+/* Asks the log for SIGNAL_DURABLE. */
+void connection_await_log(Connection *c, Lsn gate);
 
 /* ---- choose.c ---- */
 

@@ -112,7 +112,7 @@ void batch_add(Worker *w, Connection *c)
     w->last = c;
 }
 
-static Connection *batch_take(Worker *w)
+Connection *batch_take(Worker *w)
 {
     Connection *c = w->first;
     if (c != NULL) {
@@ -180,6 +180,23 @@ static void take_from_queue_locked(Worker *w)
 bool worker_is_wanted(const Worker *w)
 {
     return w->has_more || atomic_load_explicit(&w->server->queued, memory_order_relaxed) > 0;
+}
+
+bool worker_has_batch(const Worker *w)
+{
+    return w->has_more && seat_of(w) == SEAT_LENT;
+}
+
+bool worker_is_alone(Worker *w)
+{
+    Server *s = w->server;
+    if (worker_is_wanted(w) || w->n_followers > 0) {
+        return false;
+    }
+    mutex_lock(&s->queue_lock);
+    const bool is_alone = s->polling > 0 && s->polling + (seat_of(w) != SEAT_NONE) == s->seats_taken;
+    mutex_unlock(&s->queue_lock);
+    return is_alone;
 }
 
 /* ---- seats ---- */
@@ -428,6 +445,7 @@ static void gather(Worker *w)
     for (unsigned i = 0; i < n; i++) {
         add_event(w, &events[i]);
     }
+    batch_io_receive(w);
 }
 
 static void unlink_idle_locked(Worker *w)
@@ -518,6 +536,7 @@ static void worker_main(void *arg)
             if (w->first == NULL) {
                 gather(w);
             }
+            batch_io_send(w);
             Connection *c = batch_take(w);
             if (c != NULL) {
                 run_lent(w, c);

@@ -26,6 +26,7 @@ os_sources = files(
   'sim/sim_vfs.c',
   'sim/simdisk.c',
   'net/notify.c',
+  uring_dep.found() ? 'net/ring.c' : 'net/no_ring.c',
   'net/socket.c',
   'sync.c',
   'temp.c',

@@ -49,6 +49,7 @@ typedef struct PgState {
     bool counted;        /* against max_connections */
     bool skips_password; /* the next message may be a password that nobody has asked for */
     bool only_notified;  /* the last answer has left, and what is being sent are notifications */
+    uint8_t n_ready;     /* ReadyForQuery messages of this turn, counted up to 2 */
 
     Work work;
     Portal *portal;    /* being run; NULL: the next statement is due */

@@ -181,6 +181,17 @@ static bool read_more(Connection *c)
     return n > 0;
 }
 
+static bool request_room(Connection *c, char **out_p, size_t *out_room)
+{
+    ASSERT(!pg(c)->is_fenced);
+    return is_idle(c) && wire_pending_bytes(&pg(c)->in) == 0 && wire_space(&pg(c)->in, NULL, out_p, out_room) == ST_OK;
+}
+
+static void request_read(Connection *c, size_t bytes)
+{
+    wire_filled(&pg(c)->in, bytes);
+}
+
 /* Is it Terminate, or a Query that only begins or ends a block? */
 static bool reads_nothing(const char *message, size_t bytes)
 {
@@ -429,9 +440,17 @@ static void await_client(Connection *c, uint32_t bits)
     atomic_store_explicit(&c->needs_client, needs_client, memory_order_relaxed); /* a late look does no harm */
 }
 
+/* The client then sends no pipeline, and ReadyForQuery has taken all notifications along. */
+static bool has_answered_one_request(const Connection *c)
+{
+    return pg(c)->n_ready == 1 && is_idle(c) && !c->unread && wire_pending_bytes(&pg(c)->in) == 0 &&
+           outq_queued_bytes(&c->out) < SEND_BYTES;
+}
+
 static Turn turn(Connection *c, uint32_t bits)
 {
     bool more = false;
+    pg(c)->n_ready = 0;
     if (bits == SIGNAL_REST) {
         rest(c);
         return TURN_DONE;
@@ -455,7 +474,11 @@ static Turn turn(Connection *c, uint32_t bits)
         return TURN_HELD;
     }
     if (c->fd >= 0) {
-        connection_flush(c, true);
+        if (!more && has_answered_one_request(c)) {
+            connection_flush_last(c);
+        } else {
+            connection_flush(c, true);
+        }
         more |= send_notifications(c);
     }
     if (c->fd >= 0 && !c->ending && !c->broken) {
@@ -469,6 +492,8 @@ const Protocol PGWIRE_PROTOCOL = {
     .state_bytes = sizeof(PgState),
     .open = open_connection,
     .turn = turn,
+    .request_room = request_room,
+    .request_read = request_read,
     .fail = fail_connection,
     .abandon = abandon_connection,
     .refusal = refusal,

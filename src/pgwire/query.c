@@ -61,6 +61,7 @@ static void send_ready(Connection *c)
     connection_sent(
         c, reply_ready(&c->out, session_gate(pg(c)->session), session_status(pg(c)->session), &c->scratch->err));
     order_event(&pg(c)->order, ORDER_READY);
+    pg(c)->n_ready = pg(c)->n_ready == 0 ? 1 : 2;
 }
 
 static void send_tag(Connection *c, const char *tag)

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 #include "storage/follow/follow.h"
+#include "storage/lone_flush.h"
 
 /* ---- what the log reports ---- */
 
@@ -139,9 +140,34 @@ Status wal_wait(Ctx *cx, Store *s, Lsn lsn)
     return is_replayed(s, lsn) ? ST_OK : wal_await(cx, s->wal, lsn);
 }
 
+/* Where others commit too the flusher gathers them. Relaxed, all: either way is right. */
+bool wal_claim_lone_flush(Store *s)
+{
+    Wal *w = s->wal;
+    return w->has_flusher && w->entries == NULL &&
+           atomic_load_explicit(&w->requested, memory_order_relaxed) <= wal_durable_lsn(w).v &&
+           !atomic_exchange_explicit(&w->forcing, true, memory_order_relaxed);
+}
+
+void wal_lone_flush(Store *s, Lsn lsn)
+{
+    Wal *w = s->wal;
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, w->files.budget, NULL);
+    (void)!wal_flush(&cx, w, lsn); /* the flusher waits for room, and a stopped log tells its waiters */
+    atomic_store_explicit(&w->forcing, false, memory_order_relaxed);
+}
+
 Status wal_force(Ctx *cx, Store *s, Lsn lsn)
 {
-    return is_replayed(s, lsn) ? ST_OK : wal_await_flushing(cx, s->wal, lsn);
+    if (lsn_lt(wal_durable(s), lsn) && wal_claim_lone_flush(s)) {
+        ctx_wait_begin(cx, WAIT_LOG);
+        wal_lone_flush(s, lsn);
+        ctx_wait_end(cx);
+    }
+    return wal_wait(cx, s, lsn);
 }
 
 void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))

@@ -129,12 +129,14 @@ void wal_ask_soon(Wal *w, Lsn lsn)
 void wal_kick(Wal *w)
 {
     mutex_lock(&w->wait_mutex);
-    if (w->on_request != NULL) {
+    const bool has_hook = w->on_request != NULL;
+    if (has_hook) {
         w->on_request(w->on_request_arg);
-    } else {
-        cond_signal(&w->flusher_cond);
     }
     mutex_unlock(&w->wait_mutex);
+    if (!has_hook) { /* outside the mutex, at which the woken flusher would sleep again */
+        cond_signal(&w->flusher_cond);
+    }
 }
 
 Status wal_await(Ctx *cx, Wal *w, Lsn lsn)
@@ -154,25 +156,6 @@ Status wal_await(Ctx *cx, Wal *w, Lsn lsn)
     mutex_unlock(&w->wait_mutex);
     ctx_wait_end(cx);
     return lsn_le(lsn, wal_durable_lsn(w)) ? ST_OK : wal_state(w, cx->err);
-}
-
-Status wal_await_flushing(Ctx *cx, Wal *w, Lsn lsn)
-{
-    uint64_t durable = wal_durable_lsn(w).v;
-    if (lsn.v <= durable) {
-        return ST_OK;
-    }
-    /* Where others commit too the flusher gathers them. Relaxed, all: either way is right. */
-    if (w->has_flusher && w->entries == NULL && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
-        !atomic_exchange_explicit(&w->forcing, true, memory_order_relaxed)) {
-        ctx_wait_begin(cx, WAIT_LOG);
-        if (wal_flush(cx, w, lsn) != ST_OK) {
-            err_clear(cx->err); /* the flusher waits for room; of a stopped engine wal_await tells */
-        }
-        ctx_wait_end(cx);
-        atomic_store_explicit(&w->forcing, false, memory_order_relaxed);
-    }
-    return wal_await(cx, w, lsn);
 }
 
 void wal_add_waiter(Wal *w, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
@@ -276,7 +259,7 @@ static void flusher_rest(Wal *w)
             (void)cond_wait_for(&w->flusher_cond, &w->wait_mutex, left_us);
             left_us = until_us - os_monotonic_us();
         }
-        /* Read anew: wal_await_flushing may have served the first request, and those after it have been waiting too. */
+        /* Read anew: wal_lone_flush may have served the first request, and those after it have been waiting too. */
         (void)raise_to(&w->requested, atomic_load_explicit(&w->requested_soon, memory_order_seq_cst));
         return;
     }

@@ -79,7 +79,7 @@ typedef struct Wal {
     _Atomic uint64_t requested;      /* somebody waits for this */
     _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
     _Atomic bool flusher_rests;      /* the flusher sleeps without a timeout; wake it for requested_soon */
-    _Atomic bool forcing;            /* somebody is in wal_force; a hint, flush_mutex is what excludes */
+    _Atomic bool forcing;            /* a lone flush is underway; a hint, flush_mutex is what excludes */
     _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
 
     Mutex flush_mutex;        /* RANK_WAL_FLUSH: one flush at a time; file position, chain, buffer */
@@ -157,11 +157,10 @@ static inline Lsn wal_reserved_lsn(const Wal *w)
 {
     return (Lsn){atomic_load_explicit(&w->reserved, memory_order_seq_cst)};
 }
-/* What wal_request, wal_request_soon, wal_wait, wal_force and wal_on_durable do for a store. */
+/* What wal_request, wal_request_soon, wal_wait and wal_on_durable do for a store. */
 void wal_ask(Wal *w, Lsn lsn);
 void wal_ask_soon(Wal *w, Lsn lsn);
 STATUS wal_await(Ctx *cx, Wal *w, Lsn lsn);
-STATUS wal_await_flushing(Ctx *cx, Wal *w, Lsn lsn);
 void wal_add_waiter(Wal *w, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable));
 void wal_run_waiters(Wal *w);
 void wal_kick(Wal *w);

@@ -52,6 +52,7 @@ wire_scripts = [
   'test_named_keys',
   'test_nearest',
   'test_notify',
+  'test_repeated',
   'test_overload',
   'test_parallel',
   'test_parallel_load',

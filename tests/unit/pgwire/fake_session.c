@@ -17,6 +17,7 @@
 #include "distributed/batch.h"
 #include "session/stats/metrics.h"
 #include "settings/settings.h"
+#include "storage/lone_flush.h"
 
 enum { FAKE_SETTINGS = 32, FAKE_SESSIONS = 4096, FAKE_NAMES = 16 };
 
@@ -87,6 +88,7 @@ Engine *fake_engine_new(void)
     static const FakeSetting defaults[] = {{"max_connections", 100},
                                            {"superuser_reserved_connections", 3},
                                            {"run_tokens", 2},
+                                           {"io_uring", 1},
                                            {"authentication_timeout", 60 * 1000 * 1000}};
     Engine *e = calloc(1, sizeof *e);
     budget_init(&e->budget, "fake", NULL, 0, 0);
@@ -414,6 +416,22 @@ void wal_on_durable(Store *store, Lsn lsn, WalWaiter *w, void (*fn)(WalWaiter *w
     if (!held) {
         fn(w, true);
     }
+}
+
+bool wal_claim_lone_flush(Store *store)
+{
+    (void)store;
+    return true;
+}
+
+/* While the log is held it achieves nothing, like a flush on a full disk. */
+void wal_lone_flush(Store *store, Lsn lsn)
+{
+    Engine *e = (Engine *)(void *)store;
+    mutex_lock(&e->mutex);
+    ASSERT(lsn.v <= e->end);
+    e->durable = e->held || e->failed ? e->durable : e->end;
+    mutex_unlock(&e->mutex);
 }
 
 void fake_engine_hold_log(Engine *e)

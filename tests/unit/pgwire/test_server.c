@@ -388,6 +388,32 @@ static void a_reply_waits_for_the_log(void **state)
     hang_up(&other);
 }
 
+/* The flusher sends some of these replies itself. Other clients have asked for more meanwhile, or have left. */
+static void one_flush_answers_all_who_wait(void **state)
+{
+    enum { CLIENTS = 12 };
+    Fixture *f = *state;
+    static Client clients[CLIENTS];
+    fake_engine_hold_log(f->engine);
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        login(f, &clients[i], "postgres");
+        send_query(&clients[i], "commit");
+        assert_string_equal(reply(&clients[i], 'Z', 5), "!");
+    }
+    send_query(&clients[1], "rows 1");
+    hang_up(&clients[0]);
+    assert_string_equal(reply(&clients[1], 'Z', 20), "!");
+    fake_engine_release_log(f->engine, true);
+    for (unsigned i = 1; i < CLIENTS; i++) {
+        EXPECT(&clients[i], 'Z', "CZ");
+        if (i > 1) {
+            send_query(&clients[i], "rows 1");
+        }
+        EXPECT(&clients[i], 'Z', "TDCZ");
+        hang_up(&clients[i]);
+    }
+}
+
 static void a_failed_log_closes_without_a_reply(void **state)
 {
     Fixture *f = *state;
@@ -840,6 +866,7 @@ int main(void)
         T(results_come_in_the_format_asked_for),
         T(copy_goes_both_ways),
         T(a_reply_waits_for_the_log),
+        T(one_flush_answers_all_who_wait),
         T(a_failed_log_closes_without_a_reply),
         T(long_statements_do_not_hold_up_short_ones),
         T(nobody_can_keep_a_seat),
