@@ -159,6 +159,7 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	JOBS=$(JOBS) tools/build_release.sh 2bcce3b2 $(BUILD)-previous
 	tests/clients/rolling_upgrade.py $(BUILD)-previous/rustdb $(BUILD)/rustdb
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
+	tests/clients/s3_readers.py $(BUILD)
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node

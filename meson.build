@@ -15,8 +15,8 @@ project('rustdb', 'c',
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in docs/internals/CONTRIBUTING.md.
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
-  'parse', 'types', 'ivf', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
-  'distributed', 'logical', 'incremental', 'ddl', 'copy', 'plpgsql', 'contrib', 'import', 'replication', 'boot', 'arrow',
+  'parse', 'types', 'ivf', 'parquet', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
+  'distributed', 'logical', 'incremental', 'ddl', 'import', 'sources', 'copy', 'plpgsql', 'contrib', 'replication', 'boot', 'arrow',
   'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
@@ -100,9 +100,9 @@ foreach module, library : module_libraries
   lower_libraries += library
 endforeach
 rustdb_all = custom_target('rustdb_all',
-  input: [module_libraries['lib']] + lower_libraries + [stemmer_archive],
+  input: [module_libraries['lib'], without_importer] + lower_libraries + [stemmer_archive],
   output: 'rustdb_all.o',
-  command: [find_program('ld'), '-r', '--whole-archive', '@INPUT0@', '--no-whole-archive', '--start-group', '@INPUT@',
+  command: [find_program('ld'), '-r', '--whole-archive', '@INPUT0@', '@INPUT1@', '--no-whole-archive', '--start-group', '@INPUT@',
     '--end-group', '-o', '@OUTPUT@'],
 )
 rustdb_object = custom_target('rustdb_object',

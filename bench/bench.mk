@@ -19,6 +19,7 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD) && bench/cliffs.py $(BUILD))
+	$(if $(BENCH),,bench/files.py $(BUILD))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD) && PG18="$(PG18)" bench/moving.py $(BUILD))
 
@@ -73,6 +74,12 @@ bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minut
 .PHONY: bench-cliffs
 bench-cliffs: all deps-test ## only frozen rows beyond the pool, many partitions and single kernels of it, 3 minutes: bench/CLIFFS.md
 	bench/cliffs.py $(BUILD) $(BENCH)
+
+.PHONY: bench-files
+bench-files: all deps-test ## only Parquet files beside DuckDB of it, 3 minutes: bench/FILES.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/files.py $(BUILD) $(BENCH)
 
 .PHONY: bench-estimates
 bench-estimates: all deps-test ## the same queries with all estimates 1,000 times too low and too high

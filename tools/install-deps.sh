@@ -43,6 +43,7 @@ build_packages='
 gcc binutils make meson ninja-build pkg-config python3
 libc6-dev libstemmer-dev
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev liblzma-dev libxml2-dev
+libbrotli-dev libsnappy-dev
 libcrypt-dev libjwt-dev liblz4-dev libpcre2-dev libsodium-dev libssl-dev libxxhash-dev libyajl-dev libzip-dev zlib1g-dev
 libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler

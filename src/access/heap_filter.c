@@ -5,6 +5,7 @@
 #include "access/heap_int.h"
 #include "access/heap_range.h"
 #include "access/key_filter.h"
+#include "access/value_filter.h"
 
 typedef enum Answer { NO, YES, UNDECIDED } Answer;
 
@@ -275,4 +276,40 @@ unsigned heap_filter(const HeapPage *p, const HeapPredicate *preds, unsigned n, 
         }
     }
     return heap_selection_count(io_sel);
+}
+
+static void filter_views(const HeapPredicate *pred, const HeapView *views, unsigned n, uint64_t *words)
+{
+    for (unsigned w = 0; w < heap_words(n); w++) {
+        for (uint64_t bits = words[w]; bits != 0; bits &= bits - 1) {
+            const unsigned i = (unsigned)__builtin_ctzll(bits);
+            const HeapView *v = &views[w * 64 + i];
+            words[w] ^= (uint64_t)(string_test((StringRef){v, heap_view_ptr(v)}, pred) == NO) << i;
+        }
+    }
+}
+
+void heap_filter_values(const HeapPredicate *pred, unsigned width, const void *values, const uint64_t *nulls,
+                        unsigned n, uint64_t *io_words)
+{
+    uint64_t selected_nulls[HEAP_WORDS_MAX];
+    const unsigned words = heap_words(n);
+    ASSERT(n <= HEAP_SLOTS_MAX);
+    for (unsigned w = 0; w < words; w++) {
+        selected_nulls[w] = nulls != NULL ? io_words[w] & nulls[w] : 0;
+        io_words[w] = pred->test == HEAP_IS_NULL ? selected_nulls[w] : io_words[w] ^ selected_nulls[w];
+    }
+    if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
+        return;
+    }
+    if (width == HEAP_STRING) {
+        filter_views(pred, values, n, io_words);
+    } else if (width == HEAP_W16) {
+        filter_w16(pred, values, n, io_words);
+    } else {
+        filter_fixed(pred, width, values, n, io_words);
+    }
+    for (unsigned w = 0; pred->nulls_pass && w < words; w++) {
+        io_words[w] |= selected_nulls[w];
+    }
 }

@@ -276,6 +276,7 @@ typedef struct Binder {
     Notes *notes; /* NULL: the query is not to become text. Else it is not to be planned either */
     bool writes;  /* changes or locks rows */
     bool changes;
+    bool reads_source;       /* see LogicalStatement */
     bool has_inlined;        /* LogicalStatement.inlines_routine */
     bool inlines;            /* what it binds is to be run, not stored: functions in SQL may give way to their bodies */
     uint32_t volatile_calls; /* of routines, that may be made more than once */

@@ -311,6 +311,7 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     *out = (LogicalStatement){
         .query = q, .params = b->params.v, .n_params = b->params.n, .read_only = !b->writes, .changes = b->changes};
     out->row_by_row = b->volatile_calls + b->changes > 1;
+    out->reads_source = b->reads_source;
     out->inlines_routine = b->has_inlined;
     out->call = b->call;
     if (b->env->is_cursor && root->stmt != NULL && root->stmt->tag == AST_SELECT_STMT) {

@@ -161,7 +161,7 @@ static void put_node(StrBuf *sb, const Logical *l, int depth)
     if (l == NULL || !os_stack_ok(OS_STACK_RESERVE)) {
         return;
     }
-    strbuf_printf(sb, "%*s%s", depth * 2, "", names[l->kind]);
+    strbuf_printf(sb, "%*s%s", depth * 2, "", l->kind == LOGICAL_SOURCE ? "source" : names[l->kind]);
     switch (l->kind) {
     case LOGICAL_SCAN: strbuf_printf(sb, " %s", l->u.scan.alias); break;
     case LOGICAL_VALUES: put_exprs(sb, l->u.values.rows, l->u.values.n_rows * l->columns.n, depth); break;

@@ -13,6 +13,7 @@
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
 #include "bind/sample.h"
+#include "bind/source.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 #include "bind/version_shape.h"
@@ -306,6 +307,7 @@ typedef struct Functions {
     ColumnVec columns;    /* of the operator */
     RangeColumnVec shown; /* of the item: the same, or the fields of records */
     bool has_fields;
+    Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
 } Functions;
 
@@ -426,6 +428,11 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     }
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &e));
     TRY(coerce_known(&b->c, e, &e));
+    if (bind_is_source(b, e)) {
+        return f->r->functions.count > 1 || f->r->ordinality
+                   ? bind_unsupported(b, node->location, "reading files WITH ORDINALITY or beside other functions")
+                   : bind_source(b, s, e, defs, only_name(f, name), &f->source);
+    }
     const UserFn *routine = e->kind == EXPR_SET || e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
     const bool takes_list = routine != NULL && user_fn_has_body(routine) && routine->columns.n == 0 &&
                             e->type.oid == OID_RECORD && e->type.domain == 0;
@@ -531,6 +538,12 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
         TRY(many ? ST_OK : member(b, s, &f, pair));
     }
     s->lateral_active = was;
+    if (f.source.root != NULL) {
+        TRY(item_of_rows(b, s, &f.source, item->name, out_item));
+        TRY(bind_alias(b, *out_item, r->alias, -1));
+        *out = f.source.root;
+        return scope_add(b, s, *out_item);
+    }
     if (r->ordinality) {
         LogicalColumn c = {.type = value_type_of(OID_INT8), .name = "ordinality"};
         TRY(function_column(b, s, &f, c));
@@ -851,8 +864,8 @@ static Status from_item(Binder *b, Scope *s, AstNode *node, ScopeEntries *io, Lo
         TRY(subselect(b, s, (AstRangeSubselect *)node, &item, out));
         break;
     case AST_RANGE_FUNCTION:
-        *out_lateral = true;
         TRY(function(b, s, (AstRangeFunction *)node, &item, out));
+        *out_lateral = (*out)->kind != LOGICAL_SOURCE;
         break;
     case AST_JSON_TABLE:
     case AST_XML_TABLE:

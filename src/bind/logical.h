@@ -70,6 +70,7 @@ typedef enum LogicalKind {
     LOGICAL_MODIFY,    /* INSERT, UPDATE, DELETE, MERGE; produces RETURNING's columns */
     LOGICAL_REMOTE,    /* the rows that a fragment gives in one or more groups (plan/shard); the binder makes none */
     LOGICAL_ROUTE,     /* hands each row of its child to a fragment in the group of its key; the binder makes none */
+    LOGICAL_SOURCE,    /* rows from outside the database, such as those of files (source.h) */
 } LogicalKind;
 
 typedef enum LogicalJoinKind {
@@ -253,6 +254,7 @@ struct Logical {
             uint32_t n_rows;
         } values;
         LogicalFunctions functions;
+        const struct LogicalSource *source;
         struct {
             const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
             uint64_t input_rows;          /* for the planner; 0 = not known */
@@ -358,6 +360,7 @@ typedef struct LogicalStatement {
     /* Its volatile routines can tell in which order rows are changed or other calls are made: a batch is one row. */
     bool row_by_row;
     const LogicalCall *call; /* NULL unless it is a CALL */
+    bool reads_source;          /* it has a LOGICAL_SOURCE, and so is good for one execution only */
     bool inlines_routine;       /* the body of a function of users stands in it */
     bool depends_on_role;       /* the binder has looked at attributes, memberships or privileges of roles */
     const CatRelation *secured; /* the first table whose policies apply; NULL = none */

@@ -37,6 +37,7 @@ bind_sources = files(
   'select.c',
   'setop.c',
   'stored/row_condition.c',
+  'source.c',
   'target.c',
   'transition.c',
   'typename.c',

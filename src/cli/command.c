@@ -720,7 +720,7 @@ static const ShellCommand COMMANDS[] = {
     {"copy", do_copy, "TABLE or (QUERY) from|to FILE",
      "COPY with a file of this machine, stdin, stdout, program 'COMMAND'"},
     {"import", import_in_shell, "FILE [--table NAME] [OPTIONS]",
-     "loads a CSV, TSV, JSON or xlsx file into a new or existing table, and detects how the file is\n"
+     "loads a CSV, TSV, JSON, xlsx or Parquet file into a new or existing table, and detects how the file is\n"
      "written; \\import --help lists the options"},
     {"echo", do_echo, "[TEXT]", "writes a text"},
     {"qecho", do_qecho, "[TEXT]", "writes it where results go"},

@@ -21,12 +21,12 @@ static ConnectOptions connect_to;
 /* \import has the rows above those of the connection. */
 enum { CONNECTION_ROWS = 10 };
 static const Option options[] = {
-    {NULL, 0, "FILE", "CSV, TSV, JSON or xlsx, also in gzip, zstd or ZIP; - = standard input", &given.file, NULL, true},
+    {NULL, 0, "FILE", "text may be in gzip, zstd or ZIP; - = standard input", &given.file, NULL, true},
     {"table", 't', "NAME", "the table: created if there is none, else appended to\n(default: named after the file)",
      &given.table, NULL, false},
     {"dry-run", 'n', NULL, "reads the file and says what it found, but loads nothing", &given.dry_run, NULL, false},
     {"quiet", 'q', NULL, "prints only errors", &given.quiet, NULL, false},
-    {"format", 0, "FORMAT", "csv, tsv, json or xlsx", &given.words.format, NULL, false},
+    {"format", 0, "FORMAT", "csv, tsv, json, xlsx or parquet", &given.words.format, NULL, false},
     {"sheet", 0, "NAME", "the sheet of a workbook, also by its number", &given.words.sheet, NULL, false},
     {"member", 0, "NAME", "the file within a ZIP archive", &given.words.member, NULL, false},
     {"unpack-limit", 0, "MB", "the most that the file may unpack to; 0 = no limit", &given.words.unpack_limit, NULL,
@@ -59,7 +59,7 @@ static const Option options[] = {
     CONNECT_ARGUMENT(connect_to),
 };
 
-static const char SUMMARY[] = "Loads a CSV, TSV, JSON or xlsx file into a new or existing table.";
+static const char SUMMARY[] = "Loads a CSV, TSV, JSON, xlsx or Parquet file into a new or existing table.";
 static const char MORE[] =
     "No option is needed as a rule: encoding, separator, header and column types are detected from the whole file.\n"
     "Where the file is ambiguous, the error names the option that settles it. Either all rows are loaded or none.";

@@ -229,7 +229,7 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
     AstNode *tree = c->from ? (AstNode *)(uintptr_t)&q->node : q->query;
     TRY(copy_read_options(c->s, q, text, &c->o));
     TRY(may_use_files(c, q));
-    c->converts = c->o.format != COPY_BINARY && encoding_needs_conversion(c->o.encoding);
+    c->converts = !copy_is_binary(c) && encoding_needs_conversion(c->o.encoding);
     if (c->converts) {
         converter_init(&c->converter, c->o.encoding, c->s->cx.budget);
     }
@@ -299,7 +299,7 @@ bool copy_uses_client(const Copy *c)
 }
 bool copy_is_binary(const Copy *c)
 {
-    return c->o.format == COPY_BINARY;
+    return c->o.format == COPY_BINARY || c->o.format == COPY_PARQUET;
 }
 uint32_t copy_columns(const Copy *c)
 {
@@ -381,6 +381,9 @@ static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
 
 Status copy_run(Copy *c)
 {
+    if (c->from && c->o.format == COPY_PARQUET) {
+        return copy_finish(c);
+    }
     Budget *budget = c->s->cx.budget;
     Vfs *vfs = NULL;
     File *f = NULL;

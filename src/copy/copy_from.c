@@ -62,7 +62,7 @@ static Status row_error(Copy *c, const char *lines, const CopyRowAt *row_at, uin
     if (row < n_rows) {
         const CopyRowAt *r = &row_at[row];
         Str line = {lines + r->at, r->len};
-        add_context(c, r->line, NULL, st == ST_UNIQUE_VIOLATION || c->o.format == COPY_BINARY ? NULL : &line);
+        add_context(c, r->line, NULL, st == ST_UNIQUE_VIOLATION || copy_is_binary(c) ? NULL : &line);
     }
     return st;
 }
@@ -409,6 +409,9 @@ Status copy_write(Copy *c, const char *data, size_t len)
 {
     CopyFrom *in = &c->in;
     bool binary = c->o.format == COPY_BINARY;
+    if (c->o.format == COPY_PARQUET) {
+        return copy_parquet_receive(c, data, len);
+    }
     while (len > 0 && !in->lines.ended) {
         size_t n = len < PORTION_BYTES ? len : PORTION_BYTES;
         copy_inspect_portion(c, (Str){data, n});
@@ -424,7 +427,9 @@ Status copy_write(Copy *c, const char *data, size_t len)
 Status copy_finish(Copy *c)
 {
     TRY(c->converts && !c->in.lines.ended ? take_portion(c, STR_LIT(""), true) : ST_OK);
-    TRY(c->o.format == COPY_BINARY ? take_tuples(c, true) : take_lines(c, true));
+    TRY(c->o.format == COPY_PARQUET  ? copy_parquet_load(c)
+        : c->o.format == COPY_BINARY ? take_tuples(c, true)
+                                     : take_lines(c, true));
     TRY(copy_ahead_catch_up(c));
     TRY(copy_feed(c));
     if (!c->in.asked) {
@@ -473,6 +478,8 @@ void copy_from_done(Copy *c)
     copy_ahead_done(c);
     copy_skip_done(c);
     chunk_done(&in->rows);
+    temp_free(in->upload);
+    in->upload = NULL;
     strbuf_done(&in->buffer);
     strbuf_done(&in->sent.lines);
     mem_free(c->s->cx.budget, in->scratch, in->scratch_bytes);

@@ -9,7 +9,8 @@
  *   copy_line.c     where lines end, and their fields: text and CSV
  *   copy_skip.c     ON_ERROR ignore: rows that are left out
  *   copy_hint.c     hints and warnings that name why a file does not load as meant
- *   copy_to.c       chunks of a query -> rows of text, CSV, binary
+ *   copy_parquet.c  Parquet files -> chunks
+ *   copy_to.c       chunks of a query -> rows of text, CSV, binary; Parquet
  */
 #ifndef RDB_SESSION_COPY_INT_H
 #define RDB_SESSION_COPY_INT_H
@@ -17,9 +18,11 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "copy/copy.h"
+#include "os/temp.h"
+#include "parquet/writer.h"
 #include "types/text/encoding.h"
 
-typedef enum CopyFormat { COPY_TEXT, COPY_CSV, COPY_BINARY } CopyFormat;
+typedef enum CopyFormat { COPY_TEXT, COPY_CSV, COPY_BINARY, COPY_PARQUET } CopyFormat;
 typedef enum CopyVerbosity { COPY_LOG_DEFAULT, COPY_LOG_VERBOSE, COPY_LOG_SILENT } CopyVerbosity;
 
 typedef struct CopyOptions {
@@ -37,6 +40,10 @@ typedef struct CopyOptions {
     /* Column lists, and whether `*` stands in their place. */
     const AstNames *force_quote, *force_not_null, *force_null;
     bool force_quote_all, force_not_null_all, force_null_all;
+    /* Of Parquet: */
+    ParquetOptions parquet;
+    bool matches_by_position;
+    bool lists_columns; /* the statement does, so the file may have others */
 } CopyOptions;
 STATUS copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOptions *out);
 
@@ -148,6 +155,8 @@ typedef struct CopyFrom {
     Arena batch;       /* scratch of type_in */
     struct CopyAhead *ahead;  /* NULL: no line has been read ahead */
     uint64_t ahead_from_line; /* UINT64_MAX: none is to be */
+    TempFile *upload;         /* Parquet: what the client has sent so far */
+    uint64_t upload_bytes;
 } CopyFrom;
 
 typedef struct CopyTo {
@@ -157,6 +166,8 @@ typedef struct CopyTo {
     const Chunk *chunk;
     uint32_t row;
     bool begun, ended;
+    ParquetWriter *parquet;
+    size_t given; /* Parquet: bytes of `out` */
 } CopyTo;
 
 struct Copy {
@@ -242,6 +253,10 @@ void copy_hint_value(Copy *c, Str line, uint32_t column, Str text);
 void copy_inspect_portion(Copy *c, Str portion); /* every portion of the input, before its conversion */
 void copy_inspect_line(Copy *c, Str line);       /* the first line, header lines, and lines that span several */
 void copy_inspect_end(Copy *c);
+
+/* copy_parquet.c */
+STATUS copy_parquet_receive(Copy *c, const char *data, size_t len);
+STATUS copy_parquet_load(Copy *c); /* feeds all rows of what was received, or of the server's files */
 
 /* copy_binary.c */
 extern const char copy_signature[11];

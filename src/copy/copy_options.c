@@ -63,7 +63,8 @@ static bool is_no(Str w)
 
 static Status read_format(Reader *r, const AstDefElem *e)
 {
-    static const char *const formats[] = {[COPY_TEXT] = "text", [COPY_CSV] = "csv", [COPY_BINARY] = "binary"};
+    static const char *const formats[] = {
+        [COPY_TEXT] = "text", [COPY_CSV] = "csv", [COPY_BINARY] = "binary", [COPY_PARQUET] = "parquet"};
     Str w = word(e);
     for (unsigned i = 0; i < ARRAY_LEN(formats); i++) {
         if (str_eq(w, str_from(formats[i]))) {
@@ -233,6 +234,50 @@ static Status read_option(Reader *r, const AstDefElem *e)
                : fail(r, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
 }
 
+/* ---- Parquet, which has options of its own ---- */
+
+static bool asks_for_parquet(const AstCopyStmt *stmt)
+{
+    bool asks = false;
+    for (uint32_t i = 0; i < stmt->options.count; i++) {
+        const AstDefElem *e = AST_CAST(stmt->options.items[i], DefElem, DEF_ELEM);
+        asks |= str_eq(e->name, STR_LIT("format")) && str_eq(word(e), STR_LIT("parquet"));
+    }
+    return asks;
+}
+
+static Status expect_value(Reader *r, const AstDefElem *e, bool is_valid, const char *values)
+{
+    return is_valid ? ST_OK
+                    : fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE, "argument to option \"%s\" must be %s",
+                           e->name.p, values);
+}
+
+static Status read_parquet_option(Reader *r, const AstDefElem *e)
+{
+    CopyOptions *o = r->o;
+    const bool from = r->stmt->is_from;
+    int64_t rows = 0;
+    if (!from && str_eq(e->name, STR_LIT("compression"))) {
+        return expect_value(r, e, parquet_codec_named(word(e), &o->parquet.codec),
+                            "snappy, zstd, gzip, lz4, brotli or none");
+    }
+    if (!from && str_eq(e->name, STR_LIT("row_group_size"))) {
+        TRY(expect_value(r, e, integer_of(e, &rows) && rows > 0, "a positive number of rows"));
+        o->parquet.group_rows = (uint64_t)rows;
+        return ST_OK;
+    }
+    if (from && str_eq(e->name, STR_LIT("match_by"))) {
+        o->matches_by_position = str_eq_ascii_nocase(word(e), STR_LIT("position"));
+        return expect_value(r, e, o->matches_by_position || str_eq_ascii_nocase(word(e), STR_LIT("name")),
+                            "name or position");
+    }
+    return str_eq(e->name, STR_LIT("format")) || str_eq(e->name, STR_LIT("freeze"))
+               ? read_option(r, e)
+               : fail(r, e->node.location, ST_FEATURE_NOT_SUPPORTED, "COPY %s in the format parquet has no option \"%s\"",
+                      from ? "FROM" : "TO", e->name.p);
+}
+
 /* ---- what goes together ---- */
 
 static Status check_delimiter(Reader *r)
@@ -376,7 +421,11 @@ Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOpti
     Reader r = {.s = s, .text = text, .stmt = stmt, .o = out};
     const Converter *client = session_facts(s)->client_converter;
     r.client_encoding = client != NULL ? client->encoding : ENC_UTF8;
-    *out = (CopyOptions){.format = COPY_TEXT, .encoding = r.client_encoding};
+    *out = (CopyOptions){.format = COPY_TEXT,
+                         .encoding = r.client_encoding,
+                         .parquet = {PARQUET_SNAPPY, PARQUET_GROUP_ROWS},
+                         .lists_columns = stmt->columns.count > 0};
+    const bool is_parquet = asks_for_parquet(stmt);
     for (uint32_t i = 0; i < stmt->options.count; i++) {
         const AstDefElem *e = AST_CAST(stmt->options.items[i], DefElem, DEF_ELEM);
         for (uint32_t k = 0; k < i; k++) {
@@ -384,7 +433,7 @@ Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOpti
                 return fail(&r, e->node.location, ST_SYNTAX_ERROR, "conflicting or redundant options");
             }
         }
-        TRY(read_option(&r, e));
+        TRY(is_parquet ? read_parquet_option(&r, e) : read_option(&r, e));
     }
-    return check_options(&r);
+    return is_parquet ? ST_OK : check_options(&r);
 }

@@ -250,9 +250,34 @@ static Status next_chunk(Copy *c)
     return ST_OK;
 }
 
+/* Parquet has no rows to send. A row group goes out in pieces. */
+static Status read_parquet(Copy *c, Str *out_data)
+{
+    enum { PIECE_BYTES = 512 * 1024 };
+    CopyTo *to = &c->to;
+    if (to->given == to->out.len) {
+        to->given = to->out.len = 0; /* the memory is kept for the next row group */
+    }
+    while (to->out.len == 0 && !to->ended) {
+        if (to->chunk == NULL || to->row == chunk_rows(to->chunk)) {
+            TRY(next_chunk(c));
+            c->rows += to->ended ? 0 : chunk_rows(to->chunk);
+        }
+        TRY(to->ended ? parquet_writer_finish(to->parquet, &to->out)
+                      : parquet_write(to->parquet, to->chunk, &to->row, &to->out));
+    }
+    const size_t left = to->out.len - to->given;
+    *out_data = (Str){to->out.p + to->given, left < PIECE_BYTES ? left : PIECE_BYTES};
+    to->given += out_data->len;
+    return ST_OK;
+}
+
 Status copy_read(Copy *c, Str *out_data)
 {
     CopyTo *to = &c->to;
+    if (to->parquet != NULL) {
+        return read_parquet(c, out_data);
+    }
     strbuf_reset(&to->out);
     *out_data = (Str){"", 0};
     if (to->ended) {
@@ -279,12 +304,26 @@ Status copy_read(Copy *c, Str *out_data)
     return to->out.failed ? ctx_nomem(&c->s->cx, to->out.len) : ST_OK;
 }
 
+static Status open_parquet(Copy *c)
+{
+    Ctx *cx = &c->s->cx;
+    const char **names = ARENA_ARRAY(cx->arena, const char *, c->n_columns);
+    if (names == NULL) {
+        return ctx_nomem(cx, c->n_columns * sizeof *names);
+    }
+    for (uint32_t i = 0; i < c->n_columns; i++) {
+        names[i] = c->columns[i].name;
+    }
+    const RecordFields columns = {c->n_columns, plan_physical(c->plan)->root->types, names};
+    return parquet_writer_new(cx, c->env.facts, &columns, c->o.parquet, &c->to.parquet);
+}
+
 /* From here on the text of NULL is in the encoding of the output. */
 Status copy_to_open(Copy *c)
 {
     Str null = c->o.null;
     if (!c->converts) {
-        return ST_OK;
+        return c->o.format == COPY_PARQUET ? open_parquet(c) : ST_OK;
     }
     TRY(convert_field(c, &null));
     c->o.null = (Str){arena_strndup(c->s->cx.arena, null.p, null.len), null.len};
@@ -293,6 +332,8 @@ Status copy_to_open(Copy *c)
 
 void copy_to_done(Copy *c)
 {
+    parquet_writer_free(c->to.parquet);
+    c->to.parquet = NULL;
     strbuf_done(&c->to.out);
     strbuf_done(&c->to.value);
     strbuf_done(&c->to.converted);

@@ -6,6 +6,7 @@ copy_sources = files(
   'copy_hint.c',
   'copy_line.c',
   'copy_options.c',
+  'copy_parquet.c',
   'copy_skip.c',
   'copy_to.c',
   'copy_value.c',

@@ -16,6 +16,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_MEMBER_SCAN] = &op_member_scan,
     [PHYSICAL_BITMAP_SCAN] = &op_bitmap_scan,
     [PHYSICAL_FUNCTION_SCAN] = &op_function_scan,
+    [PHYSICAL_SOURCE_SCAN] = &op_source_scan,
     [PHYSICAL_CTE_SCAN] = &op_cte_scan,
     [PHYSICAL_WORK_SCAN] = &op_work_scan,
     [PHYSICAL_PAST_SCAN] = &op_past_scan,

@@ -680,6 +680,7 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     }
     to->rows += stats->rows;
     to->loops += stats->loops;
+    to->parts_read += stats->parts_read;
     to->lookups += stats->lookups;
     to->hashed += stats->hashed;
     to->sorted += stats->sorted;

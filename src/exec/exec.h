@@ -152,6 +152,7 @@ typedef struct ExecNodeStats {
     uint64_t rows_rejected;              /* by the predicates that a scan tests on its pages */
     uint64_t rows_failed_recheck;        /* of a scan, whose index or page has left them undecided */
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
+    uint64_t parts_read;                 /* of a source's parts, those that its predicates did not rule out */
     uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
     uint64_t hashed, sorted, swapped;    /* how often a join has changed its method (join/README.md) */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */

@@ -296,6 +296,7 @@ extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */
 extern const OpClass op_member_scan;                             /* member_scan.c */
+extern const OpClass op_source_scan;                             /* source_scan.c */
 extern const OpClass op_past_scan;                               /* past_scan.c */
 extern const OpClass op_route;                                   /* route/route.c */
 extern const OpClass op_bitmap_scan;                             /* bitmap_scan.c */

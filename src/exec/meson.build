@@ -65,6 +65,7 @@ exec_sources = files(
   'scan/scan.c',
   'scan/scan_reads.c',
   'scan/seq_scan.c',
+  'scan/source_scan.c',
   'set_operation.c',
   'shard/change.c',
   'shard/copies.c',

@@ -35,40 +35,16 @@ typedef struct ImportState {
 
 #define AT(field) offsetof(ImportState, field)
 
-/* They have the names of the command's options. */
+/* Those beside the importer's own. They have the names of the command's options. */
 static const struct {
     const char *name;
-    enum { TEXT, SWITCH, LIST } kind;
+    ImportWordKind kind;
     size_t offset;
 } PARAMETERS[] = {
-    {"database", TEXT, AT(database)},
-    {"name", TEXT, AT(name)},
-    {"table", TEXT, AT(table_name)},
-    {"dry-run", SWITCH, AT(dry_run)},
-    {"format", TEXT, AT(words.format)},
-    {"sheet", TEXT, AT(words.sheet)},
-    {"member", TEXT, AT(words.member)},
-    {"unpack-limit", TEXT, AT(words.unpack_limit)},
-    {"encoding", TEXT, AT(words.encoding)},
-    {"separator", TEXT, AT(words.separator)},
-    {"quote", TEXT, AT(words.quote)},
-    {"escape", TEXT, AT(words.escape)},
-    {"skip", TEXT, AT(words.skip)},
-    {"units", TEXT, AT(words.units)},
-    {"footer", TEXT, AT(words.footer)},
-    {"header", SWITCH, AT(words.header)},
-    {"no-header", SWITCH, AT(words.no_header)},
-    {"pad", SWITCH, AT(words.pad)},
-    {"decimal", TEXT, AT(words.decimal)},
-    {"date-order", TEXT, AT(words.date_order)},
-    {"null", LIST, AT(words.nulls)},
-    {"keep-empty", SWITCH, AT(words.keep_empty)},
-    {"columns", TEXT, AT(words.columns)},
-    {"ignore", LIST, AT(words.ignored)},
-    {"keep-names", SWITCH, AT(words.keep_names)},
-    {"type", LIST, AT(words.types)},
-    {"all-text", SWITCH, AT(words.all_text)},
-    {"coerce", SWITCH, AT(words.coerce)},
+    {"database", IMPORT_WORD_TEXT, AT(database)},
+    {"name", IMPORT_WORD_TEXT, AT(name)},
+    {"table", IMPORT_WORD_TEXT, AT(table_name)},
+    {"dry-run", IMPORT_WORD_SWITCH, AT(dry_run)},
 };
 
 /* `capacity` is the number of all parameters. */
@@ -85,22 +61,26 @@ static Status add_to_list(Ctx *cx, ImportList *list, size_t capacity, const char
 
 static Status take_parameter(HttpExchange *x, Str name, Str value, size_t n_parameters)
 {
-    size_t i = 0;
-    while (i < ARRAY_LEN(PARAMETERS) && !str_eq(name, str_from(PARAMETERS[i].name))) {
-        i++;
+    ImportState *s = http_state(x);
+    ImportWordKind kind = IMPORT_WORD_TEXT;
+    void *field = import_find_word(&s->words, name, &kind);
+    for (size_t i = 0; i < ARRAY_LEN(PARAMETERS); i++) {
+        if (str_eq(name, str_from(PARAMETERS[i].name))) {
+            field = (char *)s + PARAMETERS[i].offset;
+            kind = PARAMETERS[i].kind;
+        }
     }
-    if (i == ARRAY_LEN(PARAMETERS)) {
+    if (field == NULL) {
         return err_set(http_error(x), ST_INVALID_PARAMETER_VALUE, "/import has no parameter \"%s\"", name.p);
     }
-    void *field = (char *)http_state(x) + PARAMETERS[i].offset;
-    if (PARAMETERS[i].kind == LIST) {
+    if (kind == IMPORT_WORD_LIST) {
         return add_to_list(http_ctx(x), field, n_parameters, value.p);
     }
     const char **text = field;
     if (*text != NULL) {
         return err_set(http_error(x), ST_INVALID_PARAMETER_VALUE, "the parameter \"%s\" is given twice", name.p);
     }
-    if (PARAMETERS[i].kind == SWITCH && value.len > 0 && !str_eq(value, STR_LIT("true"))) {
+    if (kind == IMPORT_WORD_SWITCH && value.len > 0 && !str_eq(value, STR_LIT("true"))) {
         return err_set(http_error(x), ST_INVALID_PARAMETER_VALUE, "the parameter \"%s\" takes no value but \"true\"",
                        name.p);
     }

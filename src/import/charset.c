@@ -31,7 +31,7 @@ static Status refuse_binary(Str head, Error *err)
         {"\x1f\x8b", "compressed twice", "Unpack it first."},
         {"\xd0\xcf\x11\xe0", "an encrypted workbook, or one in the old format (.xls)",
          "Save it as .xlsx without a password, or as CSV."},
-        {"PAR1\x15", "in the Parquet format", "Export it as CSV or JSON Lines."},
+        {"PAR1\x15", "Parquet that is packed or read as text", "Unpack it, and read it as Parquet."},
         {"PGDMP\x01", "an archive of pg_dump", "Restore it with pg_restore."},
         {"SQLite format 3", "an SQLite database", "Export its tables as CSV."},
         {"\x28\xb5\x2f\xfd", "compressed twice", "Unpack it first."},

@@ -12,7 +12,7 @@ static Name name_of(const Import *im, Str heading)
 
 static bool is_named(const Import *im)
 {
-    return im->is_json || im->shape.has_header || im->options->columns != NULL;
+    return im->is_json || im->parquet != NULL || im->shape.has_header || im->options->columns != NULL;
 }
 
 /* A separator at the end of each line makes a column without heading and values. */
@@ -138,6 +138,21 @@ static Status apply_type(Import *im, const char *option)
     return ST_OK;
 }
 
+/* ImportOptions.only_typed */
+static void keep_typed(Import *im)
+{
+    const ImportList *types = &im->options->types;
+    for (Column *c = im->columns.v; c < im->columns.v + im->columns.n; c++) {
+        for (uint32_t i = 0; i < types->n && !c->type_given; i++) {
+            const char *equals = strrchr(types->v[i], '=');
+            ASSERT(equals != NULL);
+            c->type_given = str_eq((Str){types->v[i], (size_t)(equals - types->v[i])}, str_from(c->name));
+            c->type = c->type_given ? equals + 1 : NULL;
+        }
+        c->ignored |= !c->type_given;
+    }
+}
+
 static Status apply_options(Import *im)
 {
     const ImportOptions *o = im->options;
@@ -152,6 +167,10 @@ static Status apply_options(Import *im)
         TRY(find_column(im, "--ignore", str_from(o->ignored.v[i]), &c));
         c->ignored = true;
         TRY(report_add(im, "left out", "column %s", c->name));
+    }
+    if (o->only_typed) {
+        keep_typed(im);
+        return ST_OK;
     }
     for (uint32_t i = 0; i < o->types.n; i++) {
         TRY(apply_type(im, o->types.v[i]));
@@ -293,7 +312,7 @@ Status columns_bind(Import *im)
     for (size_t i = 0; i < im->columns.n; i++) {
         loaded += !im->columns.v[i].ignored;
     }
-    if (loaded == 0) {
+    if (loaded == 0 && !im->options->only_typed) {
         return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "no column is left to load");
     }
     return im->table->exists ? match_table(im, loaded) : ST_OK;

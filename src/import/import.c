@@ -13,38 +13,52 @@ static const size_t FIELDS_BYTES = (IMPORT_COLUMNS_MAX + 1) * sizeof(Field);
 static Status plan(Import *im)
 {
     ASSERT(im->table->n_columns <= IMPORT_COLUMNS_MAX);
-    im->fields = mem_alloc0(im->cx->budget, FIELDS_BYTES);
-    if (im->fields == NULL) {
-        return ctx_nomem(im->cx, FIELDS_BYTES);
-    }
     TRY(survey_run(im));
     TRY(report_file(im));
     TRY(columns_bind(im));
+    TRY(im->parquet != NULL ? parquet_rows_settle(im) : ST_OK);
     TRY(infer_types(im));
     TRY(report_columns(im));
     rows_done(im);
     return ST_OK;
 }
 
-Status import_open(Ctx *cx, const ImportSource *source, const ImportOptions *options, const ImportTable *table,
-                   Import **out_import)
+/* `survey` is NULL if there has been none. */
+static Status start(const Import *given, const ImportSurvey *survey, const bool *is_wanted, Import **out_import)
 {
+    Ctx *cx = given->cx;
     Import *im = mem_alloc0(cx->budget, sizeof *im);
     if (im == NULL) {
         return ctx_nomem(cx, sizeof *im);
     }
-    *im = (Import){.cx = cx, .source = source, .options = options, .table = table};
+    *im = *given;
     im->columns.budget = im->findings.budget = cx->budget;
     arena_init(&im->arena, cx->budget, 4096);
     nameset_init(&im->keys, cx->budget);
     strbuf_init(&im->data, cx->budget);
-    Status st = plan(im);
+    im->fields = mem_alloc0(cx->budget, FIELDS_BYTES);
+    const Status st = im->fields == NULL ? ctx_nomem(cx, FIELDS_BYTES)
+                      : survey != NULL   ? kept_restore(im, survey, is_wanted)
+                                         : plan(im);
     if (st != ST_OK) {
         import_free(im);
         return st;
     }
     *out_import = im;
     return ST_OK;
+}
+
+Status import_open(Ctx *cx, const ImportSource *source, const ImportOptions *options, const ImportTable *table,
+                   Import **out_import)
+{
+    return start(&(Import){.cx = cx, .source = source, .options = options, .table = table}, NULL, NULL, out_import);
+}
+
+Status import_reopen(Ctx *cx, const ImportSource *source, const ImportSurvey *survey, const bool *is_wanted,
+                     Import **out_import)
+{
+    ASSERT(survey != NULL);
+    return start(&(Import){.cx = cx, .source = source}, survey, is_wanted, out_import);
 }
 
 void import_free(Import *im)
@@ -95,17 +109,22 @@ void import_put_copy(const Import *im, StrBuf *out)
     strbuf_puts(out, " FROM STDIN (ENCODING 'UTF8')");
 }
 
+static Status check_unchanged(const Import *im)
+{
+    uint64_t hash = im->parquet == NULL ? bytes_hash(im->rows.text.bytes) : 0;
+    TRY(im->parquet != NULL ? parquet_rows_hash(im, &hash) : ST_OK);
+    return hash == im->hash ? ST_OK : err_set(im->cx->err, ST_DATA_EXCEPTION, "the file has changed while it was read");
+}
+
 Status import_next(Import *im, Str *out_data)
 {
     const Record *record;
-    Status st = im->rows.text.cx == NULL ? rows_open(im, im->report.rows) : ST_OK;
+    Status st = im->rows.record.fields == NULL ? rows_open(im, im->report.rows) : ST_OK;
     strbuf_reset(&im->data);
     while (st == ST_OK && im->data.len < DATA_BYTES && (st = rows_next(im, &record)) == ST_OK) {
         st = convert_row(im, record, &im->data);
     }
-    if (st == ST_END && bytes_hash(im->rows.text.bytes) != im->hash) {
-        return err_set(im->cx->err, ST_DATA_EXCEPTION, "the file has changed while it was read");
-    }
+    TRY(st == ST_END ? check_unchanged(im) : ST_OK);
     if (st != ST_OK && (st != ST_END || im->data.len == 0)) {
         return st;
     }
@@ -153,7 +172,7 @@ void import_locate_error(Import *im, const Error *copy_error, Error *out_error)
     memcpy(out_error->sqlstate, copy_error->sqlstate, sizeof out_error->sqlstate);
     if (copy_error->detail != NULL) {
         err_detail(out_error, "%s", copy_error->detail);
-    } else {
+    } else if (im->parquet == NULL) {
         err_detail(out_error, "The line is %s.", import_show(record->raw).text);
     }
     if (copy_error->hint != NULL) {

@@ -1,5 +1,5 @@
 /*
- * import/import.h: turns a CSV, TSV, JSON or xlsx file, as people save it, into a table definition and COPY data.
+ * import/import.h: turns a CSV, TSV, JSON, xlsx or Parquet file, as people save it, into a table definition and COPY data.
  *
  * Key idea: the file is read twice. import_open surveys all of it and settles encoding, dialect, header and column
  * types, or fails with the option that would settle them. import_next then yields the rows as UTF-8 in COPY's text
@@ -33,7 +33,8 @@ typedef enum ImportFormat {
     IMPORT_FORMAT_DETECT,
     IMPORT_FORMAT_CSV,
     IMPORT_FORMAT_JSONL,
-    IMPORT_FORMAT_XLSX
+    IMPORT_FORMAT_XLSX,
+    IMPORT_FORMAT_PARQUET
 } ImportFormat;
 typedef enum ImportHeader { IMPORT_HEADER_DETECT, IMPORT_HEADER_YES, IMPORT_HEADER_NO } ImportHeader;
 typedef enum ImportDateOrder {
@@ -71,6 +72,7 @@ typedef struct ImportOptions {
     ImportList nulls;    /* texts that stand for NULL */
     ImportList types;    /* COLUMN=TYPE, for a new table */
     ImportList ignored;  /* columns that are not loaded */
+    bool only_typed;     /* only the columns that `types` names are loaded, as far as the file has them */
     bool all_text;       /* a new table's columns are text unless `types` names them */
     bool keep_names;     /* headings become column names as they are */
     bool keep_empty;     /* an empty field of a text column is '', not NULL */
@@ -87,6 +89,10 @@ typedef struct ImportWords {
     ImportList nulls, types, ignored;
 } ImportWords;
 
+typedef enum ImportWordKind { IMPORT_WORD_TEXT, IMPORT_WORD_SWITCH, IMPORT_WORD_LIST } ImportWordKind;
+/* The field of `w` for an option, by its name on the command line without the leading dashes; NULL if there is none. */
+void *import_find_word(ImportWords *w, Str name, ImportWordKind *out_kind);
+
 /* The options point to the texts of `w`. Fails with 22023 (invalid_parameter_value). */
 STATUS import_options_read(const ImportWords *w, Error *err, ImportOptions *out_options);
 
@@ -94,6 +100,7 @@ typedef struct ImportColumn {
     const char *name;
     const char *type;   /* in SQL; for a domain, its base type */
     const char *remark; /* in a report: how the values are read; may be "" */
+    bool is_empty;      /* in a report: the survey has met no value */
 } ImportColumn;
 
 typedef struct ImportTable {
@@ -139,6 +146,13 @@ STATUS import_open(Ctx *cx, const ImportSource *source, const ImportOptions *opt
                    Import **out_import);
 void import_free(Import *im);
 const ImportReport *import_report(const Import *im);
+
+/* What import_open has settled for a new table and a file that is not Parquet. Immutable; the options must outlive it. */
+typedef struct ImportSurvey ImportSurvey;
+STATUS import_keep_survey(const Import *im, Arena *arena, const ImportSurvey **out_survey);
+/* An import for import_next alone, without another survey. `is_wanted` selects at least one of the report's columns. */
+STATUS import_reopen(Ctx *cx, const ImportSource *source, const ImportSurvey *survey, const bool *is_wanted,
+                     Import **out_import);
 
 void import_put_create(const Import *im, StrBuf *out); /* CREATE TABLE, for a table that does not exist */
 void import_put_copy(const Import *im, StrBuf *out);   /* COPY ... FROM STDIN */

@@ -42,10 +42,13 @@ typedef struct Quoting {
     uint64_t first_line; /* of a field in quotes */
 } Quoting;
 
+typedef struct ParquetPass ParquetPass;
+
 /* One pass over the data rows. */
 typedef struct Rows {
     TextReader text;
     JsonReader *json;
+    ParquetPass *parquet; /* in the place of those two */
     JsonLayout layout;
     StrBuf scratch;
     Record record;
@@ -90,6 +93,7 @@ typedef struct Column {
     Str heading; /* as in the file; empty if there is none */
     const char *name;
     const char *type;
+    const char *stated_type; /* by a Parquet file; otherwise NULL */
     const char *remark;
     bool ignored;
     bool type_given; /* by --type */
@@ -112,6 +116,7 @@ struct Import {
     Content content;
     Charset charset;
     bool is_json;
+    const struct ParquetFile *parquet; /* NULL: the file is text */
     JsonLayout layout;
     Shape shape;
     NameSet keys; /* of a JSON file */
@@ -165,11 +170,27 @@ STATUS rows_open(Import *im, uint64_t limit);
 STATUS rows_next(Import *im, const Record **out_record);
 void rows_done(Import *im);
 
+/* ---- parquet.c ---- */
+
+STATUS parquet_rows_detect(Import *im); /* if the file is Parquet: sets im->parquet, the columns and the number of rows */
+STATUS parquet_rows_settle(Import *im); /* after columns_bind: gives every column a type */
+STATUS parquet_rows_open(Import *im);
+STATUS parquet_rows_next(Import *im, Record *record);
+void parquet_rows_close(Import *im);
+STATUS parquet_rows_hash(const Import *im, uint64_t *out_hash); /* of the end of the footer */
+
+/* ---- kept.c ---- */
+
+STATUS kept_restore(Import *im, const ImportSurvey *s, const bool *is_wanted);
+
 /* ---- survey.c ---- */
 
 /* Reads the whole file. Sets the shape, the columns with their traits, the number of rows and the hash. */
 STATUS survey_run(Import *im);
 STATUS survey_add_column(Import *im, Str heading);
+STATUS survey_values(Import *im); /* only the traits, of columns that are known */
+/* The first option given that only a delimited file can obey, or NULL. */
+const char *survey_delimited_option(const ImportOptions *o);
 
 /* ---- columns.c ---- */
 

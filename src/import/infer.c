@@ -308,6 +308,10 @@ Status infer_types(Import *im)
         if (im->options->columns == NULL && c->heading.len > 0 && !str_eq_ascii_nocase(c->heading, str_from(c->name))) {
             TRY(add_remark(im, c, "from %s", import_show(c->heading).text));
         }
+        if (c->stated_type != NULL && !inferred && strcmp(c->type, c->stated_type) == 0) {
+            c->target = target_of("text"); /* the values go on as they are */
+            continue;
+        }
         if (inferred) {
             TRY(infer_type(im, c, file));
         }

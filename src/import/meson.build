@@ -17,10 +17,12 @@ import_sources = files(
   'infer.c',
   'json_rows.c',
   'jsonl.c',
+  'kept.c',
   'legacy.c',
   'names.c',
   'number.c',
   'options.c',
+  'parquet.c',
   'quoting.c',
   'report.c',
   'rows.c',
@@ -31,6 +33,6 @@ import_sources = files(
   'units.c',
   'value.c',
 )
-# Not by pkg-config: they would enter rustdb.pc, and the library does not use this module.
+# Not by pkg-config: they would enter rustdb.pc, and the static library does not use this module.
 import_deps = [cc.find_library('z'), cc.find_library('yajl'), cc.find_library('icui18n'), cc.find_library('zip')]
 import_deps += dependency('libxml-2.0', include_type: 'system')

@@ -8,6 +8,48 @@
 #include "base/try.h"
 #include "import/input_int.h"
 
+static const struct {
+    const char *name;
+    ImportWordKind kind;
+    size_t offset;
+} OPTIONS[] = {
+    {"format", IMPORT_WORD_TEXT, offsetof(ImportWords, format)},
+    {"sheet", IMPORT_WORD_TEXT, offsetof(ImportWords, sheet)},
+    {"member", IMPORT_WORD_TEXT, offsetof(ImportWords, member)},
+    {"unpack-limit", IMPORT_WORD_TEXT, offsetof(ImportWords, unpack_limit)},
+    {"encoding", IMPORT_WORD_TEXT, offsetof(ImportWords, encoding)},
+    {"separator", IMPORT_WORD_TEXT, offsetof(ImportWords, separator)},
+    {"quote", IMPORT_WORD_TEXT, offsetof(ImportWords, quote)},
+    {"escape", IMPORT_WORD_TEXT, offsetof(ImportWords, escape)},
+    {"skip", IMPORT_WORD_TEXT, offsetof(ImportWords, skip)},
+    {"units", IMPORT_WORD_TEXT, offsetof(ImportWords, units)},
+    {"footer", IMPORT_WORD_TEXT, offsetof(ImportWords, footer)},
+    {"header", IMPORT_WORD_SWITCH, offsetof(ImportWords, header)},
+    {"no-header", IMPORT_WORD_SWITCH, offsetof(ImportWords, no_header)},
+    {"pad", IMPORT_WORD_SWITCH, offsetof(ImportWords, pad)},
+    {"decimal", IMPORT_WORD_TEXT, offsetof(ImportWords, decimal)},
+    {"date-order", IMPORT_WORD_TEXT, offsetof(ImportWords, date_order)},
+    {"null", IMPORT_WORD_LIST, offsetof(ImportWords, nulls)},
+    {"keep-empty", IMPORT_WORD_SWITCH, offsetof(ImportWords, keep_empty)},
+    {"columns", IMPORT_WORD_TEXT, offsetof(ImportWords, columns)},
+    {"ignore", IMPORT_WORD_LIST, offsetof(ImportWords, ignored)},
+    {"keep-names", IMPORT_WORD_SWITCH, offsetof(ImportWords, keep_names)},
+    {"type", IMPORT_WORD_LIST, offsetof(ImportWords, types)},
+    {"all-text", IMPORT_WORD_SWITCH, offsetof(ImportWords, all_text)},
+    {"coerce", IMPORT_WORD_SWITCH, offsetof(ImportWords, coerce)},
+};
+
+void *import_find_word(ImportWords *w, Str name, ImportWordKind *out_kind)
+{
+    for (size_t i = 0; i < ARRAY_LEN(OPTIONS); i++) {
+        if (str_eq(name, str_from(OPTIONS[i].name))) {
+            *out_kind = OPTIONS[i].kind;
+            return (char *)w + OPTIONS[i].offset;
+        }
+    }
+    return NULL;
+}
+
 typedef struct Word {
     const char *text; /* NULL ends a list */
     int value;
@@ -69,16 +111,13 @@ static Status take_count(const char *text, const char *option, uint64_t max, Err
 static Status take_dialect(const ImportWords *w, Error *err, ImportOptions *o)
 {
     enum { TSV = -1 };
-    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},
-                                   {"tsv", TSV},
-                                   {"jsonl", IMPORT_FORMAT_JSONL},
-                                   {"ndjson", IMPORT_FORMAT_JSONL},
-                                   {"json", IMPORT_FORMAT_JSONL},
-                                   {"xlsx", IMPORT_FORMAT_XLSX},
-                                   {NULL, 0}};
+    static const Word formats[] = {{"csv", IMPORT_FORMAT_CSV},         {"tsv", TSV},
+                                   {"jsonl", IMPORT_FORMAT_JSONL},     {"ndjson", IMPORT_FORMAT_JSONL},
+                                   {"json", IMPORT_FORMAT_JSONL},      {"xlsx", IMPORT_FORMAT_XLSX},
+                                   {"parquet", IMPORT_FORMAT_PARQUET}, {NULL, 0}};
     static const Word escapes[] = {{"\\", '\\'}, {"backslash", '\\'}, {"none", IMPORT_NONE}, {NULL, 0}};
     int format = IMPORT_FORMAT_DETECT, escape = 0;
-    TRY(take_word(w->format, formats, "--format must be csv, tsv, json or xlsx", err, &format));
+    TRY(take_word(w->format, formats, "--format must be csv, tsv, json, xlsx or parquet", err, &format));
     TRY(take_word(w->escape, escapes, "--escape must be \\, backslash or none", err, &escape));
     TRY(take_character(w->separator, "--separator must be one ASCII character, tab, space or none", err,
                        &o->separator));

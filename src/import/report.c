@@ -81,6 +81,9 @@ Status report_file(Import *im)
 {
     const Rows *r = &im->rows;
     const bool is_sheet = im->content.packing == PACKED_SHEET;
+    if (im->parquet != NULL) {
+        return report_add(im, "format", "Parquet");
+    }
     if (im->content.archive != NULL) {
         TRY(report_add(im, is_sheet ? "sheet" : "member", "%s", import_show(str_from(im->content.name)).text));
     }
@@ -108,7 +111,7 @@ Status report_columns(Import *im)
     for (size_t i = 0; i < im->columns.n; i++) {
         const Column *c = &im->columns.v[i];
         if (!c->ignored) {
-            columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark};
+            columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark, c->traits == 0};
         }
     }
     im->report.columns = columns;

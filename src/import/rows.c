@@ -13,6 +13,7 @@ void rows_done(Import *im)
         strbuf_done(&r->scratch);
         text_done(&r->text);
     }
+    parquet_rows_close(im);
     *r = (Rows){0};
 }
 
@@ -39,6 +40,9 @@ Status rows_open(Import *im, uint64_t limit)
     r->limit = limit;
     r->layout = im->layout;
     r->record.fields = im->fields;
+    if (im->parquet != NULL) {
+        return parquet_rows_open(im);
+    }
     r->null_row = (Record){.fields = &r->null_field, .n = 1, .raw = STR_LIT("")};
     r->null_field.text = STR_LIT("");
     strbuf_init(&r->scratch, im->cx->budget);
@@ -179,10 +183,12 @@ Status rows_next(Import *im, const Record **out_record)
 {
     Rows *r = &im->rows;
     Record *record = &r->record;
-    while (r->count == r->limit) {
+    while (r->count == r->limit && im->parquet == NULL) {
         TRY(next_in_footer(im));
     }
-    if (im->is_json) {
+    if (im->parquet != NULL) {
+        TRY(parquet_rows_next(im, record));
+    } else if (im->is_json) {
         TRY(json_next_text(&r->layout, &r->text, record));
         TRY(jsonl_parse(r->json, record));
     } else {

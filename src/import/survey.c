@@ -87,8 +87,7 @@ static Status detect_table(Import *im, TextReader *text)
     return st;
 }
 
-/* The first option given that only a delimited file can obey, or NULL. */
-static const char *delimited_option(const ImportOptions *o)
+const char *survey_delimited_option(const ImportOptions *o)
 {
     return o->separator != 0                   ? "--separator"
            : o->quote != 0                     ? "--quote"
@@ -117,8 +116,8 @@ static Status read_start(Import *im, TextReader *text)
     }
     im->shape.skip = o->skip;
     im->layout = json_layout_of(text_window(text));
-    if (delimited_option(o) != NULL) {
-        (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "JSON has no use for %s", delimited_option(o));
+    if (survey_delimited_option(o) != NULL) {
+        (void)err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "JSON has no use for %s", survey_delimited_option(o));
         err_hint(im->cx->err, "If the file is not JSON, use --format csv.");
         return ST_INVALID_PARAMETER_VALUE;
     }
@@ -206,6 +205,12 @@ static Status look_at_rows(Import *im)
     return total_row > 1 && total_row == im->rows.count ? fail_total(im, total_line, &total) : ST_OK;
 }
 
+Status survey_values(Import *im)
+{
+    TRY(rows_open(im, UINT64_MAX));
+    return look_at_rows(im);
+}
+
 /* With --footer, an extra pass counts the rows, by taking them all for the footer. */
 static Status find_row_limit(Import *im, uint64_t *out_limit)
 {
@@ -251,7 +256,7 @@ static Status check_sheet_options(const Import *im)
     }
     if (is_sheet && (o->encoding != NULL || o->separator != 0 || o->quote != 0 || o->escape != 0)) {
         return err_set(im->cx->err, ST_INVALID_PARAMETER_VALUE, "a workbook has no use for %s",
-                       o->encoding != NULL ? "--encoding" : delimited_option(o));
+                       o->encoding != NULL ? "--encoding" : survey_delimited_option(o));
     }
     return ST_OK;
 }
@@ -260,6 +265,10 @@ Status survey_run(Import *im)
 {
     TRY(content_open(&im->content, im->cx, im->source, im->options));
     TRY(check_sheet_options(im));
+    TRY(parquet_rows_detect(im));
+    if (im->parquet != NULL) {
+        return parquet_rows_hash(im, &im->hash);
+    }
     TRY(charset_begin(im->cx, &im->content, im->options->encoding, &im->charset));
     Status st = survey_in_charset(im);
     if (st == ST_CHARACTER_NOT_IN_REPERTOIRE && im->charset.assumed) {

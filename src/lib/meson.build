@@ -8,3 +8,7 @@ lib_sources = files(
 )
 lib_args = ['-DRDB_VERSION="@0@"'.format(meson.project_version())]
 lib_deps = [declare_dependency(include_directories: include_directories('../../include'))] # rustdb.h
+without_importer = static_library('rdb_without_importer', 'without_importer.c',
+  include_directories: include_dirs,
+  gnu_symbol_visibility: 'hidden',
+)

@@ -34,6 +34,7 @@ os_sources = files(
   'thread.c',
   'tree.c',
   'usage.c',
+  'user_file.c',
   'vfs.c',
   'vfs_temporary.c',
   'vmem.c',

@@ -305,6 +305,7 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *orde
     case LOGICAL_ROUTE: return build_route(p, r, out);
     case LOGICAL_WINDOW:
     case LOGICAL_SCAN:
+    case LOGICAL_SOURCE:
     case LOGICAL_FILTER:
     case LOGICAL_JOIN: break;
     }
@@ -413,6 +414,9 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
     p->order = NULL;
     if (r->kind == LOGICAL_SCAN) {
         return (r->l->u.scan.past ? build_past_scan : build_scan)(p, r, &conds, order, out);
+    }
+    if (r->kind == LOGICAL_SOURCE) {
+        return build_source_scan(p, r, &conds, out);
     }
     if (r->kind == LOGICAL_JOIN) {
         return build_join(p, r, &conds, order, out);

@@ -41,6 +41,9 @@ STATUS build_function(Planner *p, const Expr *call, uint32_t n_columns, Exprs *a
 STATUS build_cte_scan(Planner *p, const Rel *r, Physical **out);
 STATUS build_input(Planner *p, const Rel *r, Physical **out);
 
+/* scan/source_scan.c */
+STATUS build_source_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out);
+
 /* build_select.c */
 STATUS build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 STATUS build_set_project(Planner *p, const Rel *r, Physical **out);

@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "bind/source.h"
 #include "os/thread.h"
 #include "plan/facts.h"
 #include "plan/joint.h"
@@ -35,6 +36,16 @@ const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attr
     }
     *out_attribute = c->producer->u.scan.attributes[c->index];
     return c->producer->u.scan.relation;
+}
+
+double cost_base_rows(const Planner *p, const Expr *e)
+{
+    const Logical *l = e->kind == EXPR_COLUMN ? plan_column(p, e->u.column)->producer : NULL;
+    double pages, rows = 0;
+    if (l != NULL && l->kind == LOGICAL_SCAN) {
+        plan_table_size(p, l->u.scan.relation, &pages, &rows);
+    }
+    return l != NULL && l->kind == LOGICAL_SOURCE ? fmax(1, (double)l->u.source->table->n_rows) : rows;
 }
 
 /* get_typavgwidth */
@@ -81,13 +92,9 @@ double cost_groups(const Planner *p, const Expr *const *e, uint32_t keys, double
         n = fmin(n * together, 1e30);
     }
     for (uint32_t i = 0; i < keys; i++) {
-        int16_t attribute;
-        const CatRelation *r = cost_table(p, e[i], &attribute);
         double distinct = joint_has(covered, i) ? 1 : cost_distinct(p, e[i], rows);
-        double pages;
-        if (r != NULL && i == 0) {
-            plan_table_size(p, r, &pages, &all);
-        }
+        const double base_rows = i == 0 ? cost_base_rows(p, e[i]) : 0;
+        all = base_rows > 0 ? base_rows : all;
         most = fmax(most, distinct);
         n = fmin(n * distinct, 1e30);
     }

@@ -45,6 +45,7 @@ static double of_cte(Search *s, const Logical *l, uint32_t index)
 static double of_produced(Search *s, const Expr *column, const Logical *l, uint32_t index)
 {
     switch (l->kind) {
+    case LOGICAL_SOURCE:
     case LOGICAL_SCAN: {
         const Facts f = facts_of(s->p, column, 1, false);
         return f.s != NULL || f.unique ? f.distinct : 0;

@@ -96,13 +96,18 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
         f.unique = attribute_is_ctid(attribute) || is_unique(r, attribute);
         f.s = f.unique && !values ? NULL : statistics_of(p, e, r, attribute);
     }
+    const bool of_source = r == NULL && cost_base_rows(p, e) > 0;
+    if (of_source) {
+        rows = cost_base_rows(p, e);
+        f.s = facts_of_source(p, e->u.column);
+    }
     if (f.s != NULL) {
         f.nulls = f.s->null_fraction;
         view(&f.s->common, &f.common);
         view(&f.s->common_fractions, &f.fractions);
         view(&f.s->histogram, &f.histogram);
     }
-    const double computed = r == NULL ? computed_distinct(p, e, rows) : 0;
+    const double computed = r == NULL && !of_source ? computed_distinct(p, e, rows) : 0;
     f.distinct = fmax(1, computed > 0 ? computed : distinct_values(&f, &e->type, rows));
     return f;
 }

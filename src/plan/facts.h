@@ -26,6 +26,9 @@ typedef struct Facts {
 /* `rows`: of what is not a table's column. `values`: not only how many there are; of a key that is known without looking. */
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values);
 
+/* scan/source_scan.c: what a source estimates of this column of its own; NULL = nothing. */
+const CatStatistics *facts_of_source(const Planner *p, ColumnId id);
+
 /* What has about as many different values as `e`: the argument of a cast that changes no value, or of a change of case. */
 const Expr *facts_as_varied(const Expr *e);
 /* derived.c: the different values of a constant, or of a column that is no table's; 0 = not known. */

@@ -7,6 +7,7 @@
 #include "expr/fold.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
+#include "plan/scan/source_scan.h"
 #include "plan/plan_int.h"
 #include "plan/scan/scan_nearest.h"
 #include "plan/shard/remote_plan.h"
@@ -295,6 +296,15 @@ static Status find_unread(Planner *p, const Physical *n, const PhysicalExprs *e,
     }
     *out_unread = unread;
     return unread != NULL ? ST_OK : plan_nomem(p);
+}
+
+static Status lay_source_scan(Planner *p, Physical *n, Wanted w)
+{
+    const ExprLayout all = layout_of(n);
+    uint32_t *from;
+    TRY(keep_used(p, n, &all, w, &from));
+    n->u.source->columns = from;
+    return ST_OK;
 }
 
 static Status lay_scan(Planner *p, Physical *n, Wanted w)
@@ -951,6 +961,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_BITMAP_SCAN: return lay_scan(p, n, w);
     case PHYSICAL_MEMBER_SCAN: return lay_members(p, n, w);
     case PHYSICAL_PAST_SCAN: return lay_past(p, n, w);
+    case PHYSICAL_SOURCE_SCAN: return lay_source_scan(p, n, w);
     case PHYSICAL_FUNCTION_SCAN: return compile(p, &n->u.functions.args, &nothing);
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN: return lay_cte_scan(p, n, w);

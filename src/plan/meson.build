@@ -49,6 +49,7 @@ plan_sources = files(
   'scan/scan_match.c',
   'scan/scan_method.c',
   'scan/scan_nearest.c',
+  'scan/source_scan.c',
   'selectivity.c',
   'shard/ctids.c',
   'shard/cut.c',

@@ -35,6 +35,7 @@ typedef enum PhysicalKind {
     PHYSICAL_BITMAP_SCAN,   /* a set of TIDs (tid_source.h), then rows in the order of their pages */
     PHYSICAL_MEMBER_SCAN,   /* the scans of a table's partitions or children (member_scan.h) */
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
+    PHYSICAL_SOURCE_SCAN,   /* rows from outside the database (source_scan.h) */
     PHYSICAL_CTE_SCAN,      /* rows of a WITH query that is computed once */
     PHYSICAL_WORK_SCAN,     /* within the step of a PHYSICAL_RECURSIVE: the rows of the last round */
     PHYSICAL_PAST_SCAN,     /* a table as it was, made from the scan below it (past_scan.h) */
@@ -391,6 +392,7 @@ struct Physical {
         PhysicalScan scan;
         struct PhysicalMembers *members;
         struct PhysicalPast *past;
+        struct PhysicalSource *source;
         PhysicalFunctions functions;
         const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {

@@ -294,6 +294,8 @@ double cost_correlation(const Planner *p, ColumnId id);
 /* ---- cost.c ---- */
 /* The table that the expression is a column of; NULL = none. */
 const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attribute);
+/* The rows of the table or source that the expression is a column of; 0 = it is none such. */
+double cost_base_rows(const Planner *p, const Expr *e);
 /* What a method costs more that a setting turns off, as in PostgreSQL: it is taken only when there is no other. */
 #define COST_DISABLED 1e10
 double cost_sort(const Planner *p, double rows, double width);

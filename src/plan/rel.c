@@ -379,7 +379,7 @@ static Status is_closed_table(const Planner *p, const Rel *r, bool *out)
             in.yes &= !(r->conds.v[i]->facts & EXPR_HAS_VOLATILE);
         }
     }
-    *out = in.yes && r->kind == LOGICAL_SCAN;
+    *out = in.yes && (r->kind == LOGICAL_SCAN || r->kind == LOGICAL_SOURCE);
     return ST_OK;
 }
 

@@ -20,7 +20,7 @@ static const Expr *table_column(const Planner *p, const Expr *e)
     while (e->kind == EXPR_COLLATE || (e->kind == EXPR_CALL && e->nargs == 1 && e->op >= EXPR_FORM_CAST_EXPLICIT)) {
         e = e->args[0]; /* expr_index_bound knows which casts do not matter */
     }
-    return cost_table(p, e, &attribute) != NULL ? e : NULL;
+    return cost_table(p, e, &attribute) != NULL || cost_base_rows(p, e) > 0 ? e : NULL;
 }
 
 const Expr *cost_compared_column(const Planner *p, const Expr *e)

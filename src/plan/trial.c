@@ -32,6 +32,7 @@ static bool node_is_repeatable(const Rel *r)
     case LOGICAL_LIMIT: return r->l->u.limit.barrier;
     case LOGICAL_DISTINCT: /* their keys are columns of a project */
     case LOGICAL_SORT:
+    case LOGICAL_SOURCE:
     case LOGICAL_SET_OPERATION: return true;
     default: return false;
     }

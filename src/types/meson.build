@@ -52,6 +52,7 @@ types_sources = files(
   'typmod.c',
   'snapshot.c',
   'srf.c',
+  'table_source.c',
   'uuid.c',
   'vector.c',
   'agg/agg.c',

@@ -33,6 +33,7 @@ struct SrfDef {
     Status (*next_row)(FnCtx *fx, SrfState *state, const void *const **out_values);
     /* Releases what `start` has acquired outside the arena; srf_end calls it. May be NULL. */
     void (*end)(SrfState *state);
+    const struct TableSource *source; /* a call in FROM is a scan of this (table_source.h); NULL = no */
 };
 
 /* Is it called as a set-returning function: one that returns a set, or a single row of several columns? */

@@ -17,6 +17,7 @@ fuzzers = files(
   'lib_fuzz_sql.c',
   'net_fuzz_decode.c',
   'net_fuzz_login.c',
+  'parquet_fuzz_file.c',
   'parse_fuzz_sql.c',
   'peer_fuzz_frames.c',
   'plpgsql_fuzz_body.c',

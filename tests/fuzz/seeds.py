@@ -92,6 +92,8 @@ def main():
         seeds = (bytes([method, 2]) + prefix + data for method in range(8) for data in MESSAGES for prefix in (b"", len(data).to_bytes(5, "big")))
     elif fuzzer == "import_fuzz_file":
         seeds = (bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS)
+    elif fuzzer == "parquet_fuzz_file":
+        seeds = (path.read_bytes() for path in (ROOT / "tests/wire/parquet").glob("*.parquet"))
     elif fuzzer == "audit_fuzz_file":
         seeds = [audit_chain()]
     elif fuzzer == "http_fuzz_connection":

@@ -18,6 +18,8 @@ wire_scripts = [
   'test_cluster_replicas',
   'test_cluster_storage',
   'test_copy_files',
+  'test_parquet',
+  'test_read_text',
   'test_damage',
   'test_definitions_in_use',
   'test_descriptors',

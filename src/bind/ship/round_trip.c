@@ -55,7 +55,7 @@ static Status put_and_take(Ctx *cx, const BindEnv *env, StrBuf *bytes, StrBuf *a
 
 Status ship_round_trip(Ctx *cx, const BindEnv *env, LogicalStatement **io_statement)
 {
-    if (getenv("RDB_SHIP_ALL") == NULL) {
+    if (getenv("RDB_SHIP_ALL") == NULL || (*io_statement)->reads_source) {
         return ST_OK;
     }
     StrBuf bytes, again;

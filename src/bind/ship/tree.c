@@ -261,6 +261,7 @@ static void payload(Ship *s, Logical *l)
         ship_modify(s, &l->u.modify);
         ship_expect(s, l->u.modify.returning.n == l->columns.n, "RETURNING");
         break;
+    case LOGICAL_SOURCE:
     case LOGICAL_REMOTE:
     case LOGICAL_ROUTE: break;
     }
@@ -291,6 +292,10 @@ static void tree(Ship *s, Logical **io)
     }
     if (l->kind == LOGICAL_REMOTE || l->kind == LOGICAL_ROUTE) {
         ship_own_only(s, "a part that itself runs in other groups");
+    }
+    if (l->kind == LOGICAL_SOURCE) {
+        ship_own_only(s, "a function that reads files");
+        return;
     }
     SHIP_UP_TO(s, l->kind, LOGICAL_MODIFY);
     const unsigned children = children_of(l->kind);

@@ -139,6 +139,25 @@ static Status put_definitions(Text *t, const RangeItem *item, const RecordFields
     return ST_OK;
 }
 
+/* The columns are declared by their names in the files, so the view keeps them whatever becomes of the files. */
+static Status put_source(Text *t, const FromNote *n)
+{
+    bool renames = false;
+    strbuf_puts(t->out, "ROWS FROM(");
+    TRY(put_call(t, n->calls[0]));
+    for (uint32_t i = 0; i < n->source_columns->n; i++) {
+        const LogicalColumn *c = &n->source_columns->v[i];
+        strbuf_puts(t->out, i == 0 ? " AS (" : ", ");
+        text_ident(t, c->name);
+        strbuf_putc(t->out, ' ');
+        TRY(expr_deparse_type(t->b->cx, &c->type, t->form->hooks, t->out));
+        renames |= strcmp(c->name, n->item->text->columns[i]) != 0;
+    }
+    strbuf_puts(t->out, "))");
+    put_alias(t, n->item, renames);
+    return ST_OK;
+}
+
 static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n)
 {
     bool lateral = r->lateral;
@@ -228,7 +247,8 @@ static Status put_from_item(Text *t, const void *item)
     switch (node->tag) {
     case AST_RANGE_VAR: return put_range_var(t, (const AstRangeVar *)node, n->item);
     case AST_RANGE_SUBSELECT: return put_subselect(t, (const AstRangeSubselect *)node, n->item);
-    case AST_RANGE_FUNCTION: return put_function(t, (const AstRangeFunction *)node, n);
+    case AST_RANGE_FUNCTION:
+        return n->source_columns != NULL ? put_source(t, n) : put_function(t, (const AstRangeFunction *)node, n);
     case AST_JSON_TABLE:
     case AST_XML_TABLE: return put_table_function(t, node, n->item);
     case AST_TABLE_SAMPLE: return put_sample(t, (const AstTableSample *)node, n);

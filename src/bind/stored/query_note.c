@@ -1,6 +1,7 @@
 /*
  * bind/stored/query_note.c: the notes that the binder takes of a query that is to become text again (query_text.h).
  */
+#include "bind/source.h"
 #include "bind/stored/query_text.h"
 
 static uint64_t key_of(const void *node)
@@ -71,7 +72,9 @@ Status note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
     if (node->tag == AST_JOIN_EXPR) {
         n->condition = ((const AstJoinExpr *)node)->on != NULL ? l->u.join.condition : NULL;
     }
-    if (node->tag == AST_RANGE_FUNCTION) {
+    if (node->tag == AST_RANGE_FUNCTION && l->kind == LOGICAL_SOURCE) {
+        *n = (FromNote){.item = item, .calls = &l->u.source->call, .n_calls = 1, .source_columns = &l->columns};
+    } else if (node->tag == AST_RANGE_FUNCTION) {
         const LogicalExprs *calls = &l->u.functions.calls;
         n->calls = arena_copy(b->c.b.arena, calls->v, calls->n * sizeof *calls->v);
         n->n_calls = calls->n;

@@ -41,6 +41,7 @@ typedef struct FromNote {
     const Expr *condition;
     const Expr *const *calls;
     uint32_t n_calls;
+    const LogicalColumns *source_columns; /* of a call that names a source; otherwise NULL */
 } FromNote;
 
 /* Notes by the address of the syntax node; a sublink's LogicalQuery leads to its syntax node. */

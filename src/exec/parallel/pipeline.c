@@ -10,6 +10,7 @@
 #include "exec/repeat/keyed_scan.h"
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
+#include "plan/scan/source_scan.h"
 
 /* What each worker computes for itself may be this share of the pipeline's work. */
 static const double REPEATED_SHARE_MAX = 0.25;
@@ -92,6 +93,7 @@ static void check_node(Check *c, const Physical *n)
     case PHYSICAL_RESULT: check_exprs(c, &n->u.result.computed); break;
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN: check_scan(c, n); break;
+    case PHYSICAL_SOURCE_SCAN: check_exprs(c, &n->u.source->deferred); break;
     case PHYSICAL_MEMBER_SCAN:
         check_exprs(c, &n->u.members->values);
         for (uint32_t i = 0; i < n->u.members->n_scans && c->safe; i++) {
@@ -168,7 +170,7 @@ bool pipeline_is_repeatable(const Exec *e, const Physical *root)
 static bool is_source(const Physical *node)
 {
     if (node->kind != PHYSICAL_MEMBER_SCAN) {
-        return node->kind == PHYSICAL_SEQ_SCAN;
+        return node->kind == PHYSICAL_SEQ_SCAN || node->kind == PHYSICAL_SOURCE_SCAN;
     }
     const PhysicalMembers *members = node->u.members;
     bool by_pages = members->n_keys == 0 && !members->backward;
@@ -219,7 +221,7 @@ bool pipeline_is_parallel(const Exec *e, const Physical *top)
         return false;
     }
     const Physical *source = top;
-    while (passes_rows_on(source)) {
+    while (passes_rows_on(source) && !keyed_scan_suits(e, source)) {
         source = source->left;
     }
     Check c = {.exec = e, .safe = is_source(source) && !keyed_scan_suits(e, source)};

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "exec/parallel/pipeline.h"
 #include "os/crew.h"
+#include "plan/scan/source_scan.h"
 #include "storage/frozen/frozen.h"
 #include "txn/reader.h"
 
@@ -62,7 +63,9 @@ static Status measure_source(Team *t, uint64_t *out_pages)
     *out_pages = 0;
     for (uint32_t i = 0; i < t->n_members; i++) {
         const Physical *scan = has_members ? member_scan_node(t->source, i) : t->source->node;
-        t->member_pages[i] = object_page_count(txn_table_object(scan->u.scan.relation->table));
+        t->member_pages[i] = scan->kind == PHYSICAL_SOURCE_SCAN
+                                 ? scan->u.source->logical->u.source->table->n_parts
+                                 : object_page_count(txn_table_object(scan->u.scan.relation->table));
         *out_pages += t->member_pages[i];
     }
     return ST_OK;
@@ -97,7 +100,8 @@ static uint32_t first_page_of(const Team *t, uint32_t number)
 static void cut_morsels(Team *t, uint64_t pages)
 {
     const uint64_t even = pages / ((uint64_t)t->n_workers * MORSELS_PER_WORKER);
-    t->morsel_pages = even < 1 ? 1 : even < MORSEL_PAGES_MAX ? (uint32_t)even : MORSEL_PAGES_MAX;
+    const bool has_parts = t->source->class == &op_source_scan; /* one is as much work as many pages */
+    t->morsel_pages = even < 1 || has_parts ? 1 : even < MORSEL_PAGES_MAX ? (uint32_t)even : MORSEL_PAGES_MAX;
     t->morsel_pages -= t->morsel_pages > GROUP_PAGES ? t->morsel_pages % GROUP_PAGES : 0;
     for (uint32_t i = 0; i < t->n_members; i++) {
         t->first_morsel[i] = t->n_morsels;

@@ -49,9 +49,10 @@ static const PhysicalExprs *condition_of(const Physical *node)
     if (node->kind == PHYSICAL_SEQ_SCAN) {
         return node->u.scan.cursor == NULL ? &node->u.scan.filter : NULL;
     }
-    const bool over_cte = node->kind == PHYSICAL_FILTER && !node->u.filter.once &&
-                          node->left->kind == PHYSICAL_CTE_SCAN && node->left->u.cte.inputs.n == 0;
-    return over_cte ? &node->u.filter.condition : NULL;
+    const bool over_same_rows = node->kind == PHYSICAL_FILTER && !node->u.filter.once &&
+                                (node->left->kind == PHYSICAL_SOURCE_SCAN ||
+                                 (node->left->kind == PHYSICAL_CTE_SCAN && node->left->u.cte.inputs.n == 0));
+    return over_same_rows ? &node->u.filter.condition : NULL;
 }
 
 static const Expr *without_relabel(const Expr *e)
@@ -116,7 +117,7 @@ static bool is_read_in_morsels(const Exec *e, const Physical *node)
     while (source != NULL && source->child[0] != NULL) {
         source = source->child[0];
     }
-    return source != NULL && source->node == node;
+    return source != NULL && (source->node == node || source->node == node->left);
 }
 
 /* A serializable transaction records what each run asks for. */

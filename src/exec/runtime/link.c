@@ -114,7 +114,7 @@ static Status follow(Way *w, Op *op, uint32_t column)
         return node->u.scan.attributes[column] > 0 && !is_volatile(&node->u.scan.filter) ? arrive(w, op, column)
                                                                                          : ST_OK;
     }
-    if (op->class == &op_member_scan) {
+    if (op->class == &op_member_scan || op->class == &op_source_scan) {
         return arrive(w, op, column);
     }
     if (op->class == &op_gather || (op->class == &op_filter && !is_volatile(&node->u.filter.condition))) {

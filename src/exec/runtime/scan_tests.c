@@ -7,6 +7,8 @@
  */
 #include "exec/runtime/filter.h"
 
+#include "plan/scan/source_scan.h"
+
 enum {
     FILTERS_MAX = 8,
     TESTS_PER_FILTER = 3, /* both ends of the range, and the set */
@@ -35,8 +37,8 @@ typedef struct ScanTrials {
 
 static size_t trials_bytes(const Op *scan)
 {
-    return sizeof(ScanTrials) +
-           (scan->node->u.scan.n_page + PARAMETER_TESTS_MAX + FILTERS_MAX * TESTS_PER_FILTER) * sizeof(HeapPredicate);
+    const uint32_t n_page = scan->class == &op_source_scan ? 0 : scan->node->u.scan.n_page;
+    return sizeof(ScanTrials) + (n_page + PARAMETER_TESTS_MAX + FILTERS_MAX * TESTS_PER_FILTER) * sizeof(HeapPredicate);
 }
 
 /* A join that changes its method links its filters while the scan runs. */
@@ -90,7 +92,9 @@ static uint32_t make_tests(const Op *scan, const RuntimeLink *link, HeapPredicat
         }
     }
     for (uint32_t i = 0; i < n; i++) {
-        out[i].column = plan->relation->columns[plan->attributes[link->column] - 1].physical;
+        out[i].column = scan->class == &op_source_scan
+                            ? (uint16_t)scan->node->u.source->columns[link->column]
+                            : plan->relation->columns[plan->attributes[link->column] - 1].physical;
     }
     return n;
 }

@@ -11,7 +11,7 @@
 #include "expr/fold.h"
 #include "expr/pred.h"
 
-static Status put_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+Status scan_put_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     const ExprEnv *env = arg;
     if (e->kind != EXPR_PARAM) {
@@ -39,7 +39,7 @@ Status scan_predicates_now(Op *op, const Expr *condition, Arena *arena, HeapPred
 {
     Exec *e = op->exec;
     const ExprBuilder b = {e->cx, arena, e->env->registry};
-    TRY(expr_rewrite(&b, condition, put_parameter, &e->expr, &condition));
+    TRY(expr_rewrite(&b, condition, scan_put_parameter, &e->expr, &condition));
     TRY(expr_fold(&b, NULL, condition, &condition));
     return expr_heap_predicates(&b, condition, &(ExprHeapColumns){physical_column, op}, out_preds, out_n, out_rest);
 }

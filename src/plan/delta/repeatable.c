@@ -31,6 +31,7 @@ static bool operator_repeats(const Logical *l)
 {
     switch (l->kind) {
     case LOGICAL_LIMIT: return l->u.limit.barrier;
+    case LOGICAL_SOURCE:
     case LOGICAL_WINDOW: return false;
     case LOGICAL_AGGREGATE: return columns_repeat(&l->columns, l->u.aggregate.keys.n);
     case LOGICAL_DISTINCT: return l->u.distinct.on.n == 0 && columns_repeat(&l->columns, l->columns.n);

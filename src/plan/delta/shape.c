@@ -367,6 +367,7 @@ static const char *refused_operator(const Shaper *s, const Logical *l)
                : l->u.set_operation.kind == LOGICAL_UNION   ? "UNION without ALL"
                : l->u.set_operation.kind < LOGICAL_EXCEPT   ? "INTERSECT"
                                                             : "EXCEPT";
+    case LOGICAL_SOURCE:
     case LOGICAL_FUNCTIONS: return "a function in FROM";
     case LOGICAL_SET_PROJECT: return "a set-returning function";
     case LOGICAL_WINDOW: return "a window function";

@@ -7,6 +7,7 @@
 #include "plan/explain/explain_int.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_nearest.h"
+#include "plan/scan/source_scan.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 
@@ -303,6 +304,7 @@ static Status node_details(Explain *x, const Shown *s)
     case PHYSICAL_MEMBER_SCAN:
         return explain_keys(x, "Sort Key", &(PhysicalExprs){.exprs = n->u.members->keys, .n = n->u.members->n_keys},
                             n->u.members->n_keys, n->u.members->order, false);
+    case PHYSICAL_SOURCE_SCAN: return explain_condition(x, "Source Filter", n->u.source->condition);
     case PHYSICAL_FILTER: return explain_first(x, "One-Time Filter", &n->u.filter.condition);
     case PHYSICAL_SEQ_SCAN:
         TRY(n->u.scan.cursor != NULL ? explain_current_of(x, n->u.scan.cursor) : ST_OK);
@@ -356,6 +358,10 @@ static void put_methods(Explain *x, const Shown *s)
     put_count(x, "Changes to Hash Join", a.hashed);
     put_count(x, "Changes to Sorted Search", a.sorted);
     put_count(x, "Swaps of Sides", a.swapped);
+    if (s->node->kind == PHYSICAL_SOURCE_SCAN) {
+        put_count(x, "Parts", s->node->u.source->logical->u.source->table->n_parts);
+        put_count(x, "Parts Read", a.parts_read);
+    }
     if (s->node->kind == PHYSICAL_CTE_SCAN && s->filter != NULL) {
         own_actual(x, s->filter, &a);
     }

@@ -31,6 +31,7 @@ typedef struct ExplainActual {
     double rows_removed;               /* by the node's own conditions */
     double rows_failed_recheck;        /* of a scan, whose index or page has left them undecided */
     double runtime_filters;            /* of joins and sorts above a scan, tested on its pages */
+    double parts_read;                 /* of a source */
     double lookups;                    /* loops that a scan has answered from its own hash index */
     double hashed, sorted, swapped;    /* how often a join has changed its method */
     uint32_t workers;                  /* that have shared this scan with the leader */

@@ -1,6 +1,7 @@
 /*
  * plan/explain/explain_put.c: properties of a plan's nodes, in all formats, and expressions in them. Columns are named by what computes them.
  */
+#include "bind/source.h"
 #include "expr/deparse.h"
 #include "os/thread.h"
 #include "plan/explain/explain_int.h"
@@ -48,6 +49,7 @@ static void put_qualifier(const Explain *x, const Logical *l, StrBuf *out)
 {
     const char *alias = l->kind == LOGICAL_SCAN        ? l->u.scan.alias
                         : l->kind == LOGICAL_FUNCTIONS ? l->u.functions.alias
+                        : l->kind == LOGICAL_SOURCE    ? l->u.source->alias
                                                        : NULL;
     if (x->qualify && alias != NULL) {
         catalog_quote(str_from(alias), out);

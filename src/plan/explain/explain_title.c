@@ -5,6 +5,7 @@
 #include "plan/window_hashed.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
+#include "plan/scan/source_scan.h"
 #include "plan/shard/route.h"
 
 static Title join_title(const Physical *n)
@@ -55,6 +56,7 @@ Title explain_title(const Physical *n)
         [PHYSICAL_SEQ_SCAN] = "Seq Scan",
         [PHYSICAL_INDEX_SCAN] = "Index Scan",
         [PHYSICAL_FUNCTION_SCAN] = "Function Scan",
+        [PHYSICAL_SOURCE_SCAN] = "Source Scan",
         [PHYSICAL_CTE_SCAN] = "CTE Scan",
         [PHYSICAL_WORK_SCAN] = "WorkTable Scan",
         [PHYSICAL_PAST_SCAN] = "Past Scan",
@@ -131,6 +133,11 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
     case PHYSICAL_WORK_SCAN:
         *out_key = "CTE Name";
         *out_name = x->plan->ctes[n->u.cte.number].name;
+        break;
+    case PHYSICAL_SOURCE_SCAN:
+        *out_key = "Function Name";
+        *out_alias = n->u.source->logical->u.source->alias;
+        *out_name = n->u.source->logical->u.source->call->u.call->call.fn->name;
         break;
     case PHYSICAL_FUNCTION_SCAN:
         *out_key = "Function Name";

@@ -143,16 +143,13 @@ static double two_tables_selectivity(const Planner *p, const Bound *b, uint32_t 
     const Logical *scans[2] = {NULL, NULL};
     double most = 1;
     for (uint32_t i = 0; i < b->n; i++) {
-        int16_t attribute;
-        double pages, rows;
-        const CatRelation *r = cost_table(p, b->v[i], &attribute);
+        const double rows = cost_base_rows(p, b->v[i]);
         const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
         const Logical **known = &scans[scans[0] != NULL && scans[0] != scan];
-        if (r == NULL || (*known != NULL && *known != scan)) {
+        if (rows == 0 || (*known != NULL && *known != scan)) {
             return 0;
         }
         *known = scan;
-        plan_table_size(p, r, &pages, &rows);
         most = fmax(most, rows);
     }
     return b->n == 2 * n_keys ? 1 / most : 0;

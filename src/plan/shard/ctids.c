@@ -61,7 +61,7 @@ static Status note_node(TreeWalk *w, const Logical *l)
             !holds_tids(&l->columns.v[i].type) ||
             (l->u.scan.attributes[i] == ATTRIBUTE_CTID && spread_of_table(c, l->u.scan.relation).site == SITE_SHARDS);
     }
-    if (l->kind == LOGICAL_FUNCTIONS || l->kind == LOGICAL_INPUT) {
+    if (l->kind == LOGICAL_FUNCTIONS || l->kind == LOGICAL_SOURCE || l->kind == LOGICAL_INPUT) {
         c->widens_ctids &= !any_holds_tids(&l->columns);
     }
     if (l->kind == LOGICAL_MODIFY) {

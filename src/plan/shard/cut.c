@@ -307,6 +307,7 @@ static Status cut_opaque(Cutter *c, const Logical *l, Part *out)
     case LOGICAL_VALUES:
     case LOGICAL_FUNCTIONS: return cut_source(c, l, SITE_ANY, out);
     case LOGICAL_INPUT:
+    case LOGICAL_SOURCE: /* the other nodes may have other files */
     case LOGICAL_CTE_SCAN: return cut_source(c, l, SITE_COORDINATOR, out);
     case LOGICAL_WINDOW: return cut_window(c, l, out);
     case LOGICAL_RECURSIVE: return cut_recursive(c, l, out);

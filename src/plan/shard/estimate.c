@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "bind/source.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
 #include "plan/shard/cutter.h"
@@ -62,6 +63,7 @@ static double leaf_rows(Cutter *c, const Logical *l)
     switch (l->kind) {
     case LOGICAL_SCAN: plan_table_size(&c->p, l->u.scan.relation, &pages, &rows); break;
     case LOGICAL_VALUES: rows = l->u.values.n_rows; break;
+    case LOGICAL_SOURCE: rows = (double)l->u.source->table->n_rows; break;
     case LOGICAL_INPUT: rows = (double)l->u.input_rows; break;
     case LOGICAL_CTE_SCAN: rows = c->cte_facts[l->u.cte_scan.number].rows; break;
     default: break;

@@ -41,7 +41,7 @@ static Status survey_node(TreeWalk *w, const Logical *l)
 {
     Cutter *c = w->c;
     const bool cuts = c->options->rows == SPLIT_ALL;
-    c->survey.may_go_whole &= l->kind != LOGICAL_INPUT;
+    c->survey.may_go_whole &= l->kind != LOGICAL_INPUT && l->kind != LOGICAL_SOURCE;
     if (l->kind == LOGICAL_MODIFY) {
         c->survey.needs_groups |= cuts && site_is_remote(spread_of_target(c, l->u.modify.relation).site);
     }

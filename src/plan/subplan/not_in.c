@@ -21,8 +21,8 @@ static bool may_be_large(const Planner *p, const Logical *l)
         return false;
     }
     if (l->kind != LOGICAL_SCAN) {
-        return l->kind == LOGICAL_CTE_SCAN || l->kind == LOGICAL_FUNCTIONS || may_be_large(p, l->left) ||
-               may_be_large(p, l->right);
+        return l->kind == LOGICAL_CTE_SCAN || l->kind == LOGICAL_FUNCTIONS || l->kind == LOGICAL_SOURCE ||
+               may_be_large(p, l->left) || may_be_large(p, l->right);
     }
     plan_table_size(p, l->u.scan.relation, &pages, &rows);
     return l->u.scan.hierarchy != NULL || rows * ROW_BYTES_MAX > (double)p->settings->work_mem_bytes;

@@ -20,7 +20,7 @@ enum {
 static Status is_harmless_join(Planner *p, const Rel *r, bool *io)
 {
     TRY(plan_deeper(p));
-    *io &= r->kind == LOGICAL_SCAN || r->kind == LOGICAL_FILTER || r->kind == LOGICAL_JOIN;
+    *io &= r->kind == LOGICAL_SCAN || r->kind == LOGICAL_SOURCE || r->kind == LOGICAL_FILTER || r->kind == LOGICAL_JOIN;
     for (uint32_t i = 0; i < r->conds.n && *io; i++) {
         const Expr *e;
         TRY(place_aliases(p, r->conds.v[i], &e));

@@ -40,6 +40,8 @@ typedef struct EnginePart {
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
 } EnginePart;
 
+struct Registry *parts_registry(Engine *e); /* for STEP_REGISTER */
+
 /* Each calls the function of its name in all parts. Those with a status stop at the first failure. */
 STATUS parts_prepare(Engine *e, const EngineOptions *o, Error *err);
 STATUS parts_step(Ctx *cx, Engine *e, EngineStep step);

@@ -112,3 +112,8 @@ bool parts_hold_session(const Session *s)
     }
     return false;
 }
+
+Registry *parts_registry(Engine *e)
+{
+    return &e->registry;
+}

@@ -173,6 +173,7 @@ void explain_actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .loops = (double)n->loops,
                            .rows_removed = (double)(n->rows_removed + n->rows_rejected),
                            .rows_failed_recheck = (double)n->rows_failed_recheck,
+                           .parts_read = (double)n->parts_read,
                            .lookups = (double)n->lookups,
                            .hashed = (double)n->hashed,
                            .sorted = (double)n->sorted,

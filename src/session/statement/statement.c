@@ -796,7 +796,7 @@ static Status plan_lock(Session *s, Plan *p, bool *out_good)
     *out_good = false;
     if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
         (p->has_rules && p->is_replica != session_is_replica(s)) || p->reads_past != as_of_applies(s) ||
-        !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+        p->logical->reads_source || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     bool same;

@@ -19,11 +19,11 @@ function DropZone({ onFile }: { onFile: (file: File | undefined) => void }) {
   return (
     <label class={`drop-zone empty ${isOver ? 'over' : ''}`} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
       <Icon name="upload" />
-      <h3>Drop a CSV, TSV, JSON or xlsx file here, or choose one</h3>
+      <h3>Drop a CSV, TSV, JSON, xlsx or Parquet file here, or choose one</h3>
       <p>Its separator, encoding and column types are detected. You see a preview before anything is written.</p>
       <input
         type="file"
-        accept=".csv,.tsv,.txt,.jsonl,.ndjson,.json,.xlsx,.xlsm,.gz,.zst,.zip,text/csv"
+        accept=".csv,.tsv,.txt,.jsonl,.ndjson,.json,.xlsx,.xlsm,.parquet,.gz,.zst,.zip,text/csv"
         onChange={(event) => onFile(event.currentTarget.files?.[0])}
       />
     </label>

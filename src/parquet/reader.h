@@ -1,0 +1,62 @@
+/*
+ * parquet/reader.h: the rows of an Apache Parquet file as chunks.
+ *
+ * Statuses: ST_BAD_COPY_FILE_FORMAT for a file that is damaged, ST_PROGRAM_LIMIT_EXCEEDED beyond the limits below,
+ * ST_FEATURE_NOT_SUPPORTED, and those of a value that its SQL type cannot hold. No message names the file.
+ */
+#ifndef RDB_PARQUET_READER_H
+#define RDB_PARQUET_READER_H
+
+#include "types/table_source.h"
+
+enum {
+    PARQUET_FOOTER_BYTES_MAX = 256 << 20,
+    PARQUET_PAGE_BYTES_MAX = 512 << 20, /* after decompression and decoding */
+    PARQUET_FIELDS_MAX = 100000,        /* with the nested ones */
+    PARQUET_DEPTH_MAX = 100,
+    PARQUET_DECIMAL_DIGITS_MAX = 300,
+};
+
+typedef struct ParquetInput {
+    uint64_t bytes;
+    size_t read_bytes_min; /* a shorter read costs about as much as one of this length */
+    void *arg;
+    Status (*read)(void *arg, uint64_t offset, char *out, size_t bytes, Error *err); /* all of them, or it fails */
+} ParquetInput;
+
+/* What the footer says. Immutable. */
+typedef struct ParquetFile {
+    RecordFields columns; /* names are distinct, and fit an identifier */
+    uint64_t n_rows;
+    uint32_t n_groups;
+    /* Private: */
+    const struct ParquetField *fields; /* by column */
+    const struct ParquetLeaf *leaves;
+    uint32_t n_leaves;
+    const struct ParquetGroup *groups;
+} ParquetFile;
+
+/* Do these first bytes of a file say that it is Parquet? */
+bool parquet_has_magic(Str head);
+STATUS parquet_describe(Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetFile **out_file);
+/* Has the column the type of a writer that saw nothing but nulls? It is described as text. */
+bool parquet_is_untyped(const ParquetFile *file, uint32_t column);
+
+/* False if the statistics of a row group show that none of its rows passes. */
+bool parquet_group_may_pass(Ctx *cx, const ParquetFile *file, uint32_t group, SourcePredicates predicates);
+/* Widens the range of *io_estimate to the column's values, and adds the number of its nulls to *io_nulls. */
+void parquet_add_statistics(Ctx *cx, const ParquetFile *file, uint32_t column, SourceEstimate *io_estimate,
+                            double *io_nulls);
+/* The distinct values of a column if they repeat often; otherwise 0. May read the header of one page. */
+STATUS parquet_count_distinct(Ctx *cx, const ParquetFile *file, const ParquetInput *input, uint32_t column,
+                              double *out_distinct);
+
+/* These have the contracts of a TableSource, whose parts are the row groups. The input is copied. */
+typedef struct ParquetReader ParquetReader;
+STATUS parquet_reader_new(Ctx *cx, const ParquetFile *file, const ParquetInput *input, const SourceRequest *request,
+                          ParquetReader **out_reader);
+void parquet_reader_seek(ParquetReader *r, uint32_t group);
+STATUS parquet_reader_next(ParquetReader *r, SourcePredicates hints, Chunk **out_chunk);
+void parquet_reader_free(ParquetReader *r); /* NULL is allowed */
+
+#endif

@@ -1,0 +1,145 @@
+/*
+ * parquet/reader_int.h: what the files of the reader share.
+ *
+ * Terms
+ *   field   A node of the schema. The fields at the top are the columns.
+ *   leaf    A field with values. A row group has one *chunk* of pages for each leaf.
+ *   entry   A place in a chunk, with or without a value. Its *definition level* says how many optional or repeated fields above the
+ *           leaf are present, and its *repetition level* which list it continues; 0 begins a row (Melnik et al., Dremel, VLDB 2010).
+ */
+#ifndef RDB_PARQUET_READER_INT_H
+#define RDB_PARQUET_READER_INT_H
+
+#include "parquet/encoding_int.h"
+
+/* A SchemaElement, as the footer has it. */
+typedef struct Element {
+    Str name;
+    Storage storage;
+    Repetition repetition;
+    uint32_t length, n_children;
+    Annotation annotation;
+} Element;
+
+typedef struct ParquetLeaf {
+    Storage storage;
+    uint32_t width; /* of a plain value; 0 for STORAGE_BYTES */
+    Annotation annotation;
+    ValueType type;
+    uint32_t definition_max, repetition_max;
+    bool has_other_order; /* its statistics follow an order that is not known here */
+} ParquetLeaf;
+
+/* FIELD_SHREDDED is a part of a variant, with the children `value` and `typed_value`. A variant also has `metadata`. */
+typedef enum FieldKind { FIELD_LEAF, FIELD_STRUCT, FIELD_LIST, FIELD_MAP, FIELD_VARIANT, FIELD_SHREDDED } FieldKind;
+
+typedef struct ParquetField {
+    Str name;
+    FieldKind kind;
+    uint32_t definition;           /* from this level on it is not null; from the next on a list or map is not empty */
+    uint32_t repetition;           /* of a list or map: the level of its further items */
+    struct ParquetField *children; /* of a list the element, and of a map the key and the value */
+    uint32_t n_children;
+    uint32_t first_leaf, end_leaf;
+} ParquetField;
+
+typedef struct ParquetChunk {
+    uint64_t offset, bytes; /* within the file */
+    uint64_t n_entries;
+    int64_t n_nulls, n_distinct; /* negative = not known */
+    Str min, max;                /* plain values without a length; p NULL = not known */
+    uint32_t codec;
+} ParquetChunk;
+
+typedef struct ParquetGroup {
+    uint64_t n_rows;
+    const ParquetChunk *chunks; /* by leaf */
+} ParquetGroup;
+
+/* ---- schema.c ---- */
+
+/* Sets the columns, fields and leaves of the file. */
+STATUS parquet_read_schema(Ctx *cx, Arena *arena, const Element *elements, uint32_t n, ParquetFile *io_file);
+
+/* ---- value.c ---- */
+
+STATUS parquet_choose_type(Ctx *cx, ParquetLeaf *io_leaf);
+/* Takes n plain values as values of leaf->type. Strings point into the input, or into `heap`. */
+STATUS parquet_convert(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out);
+STATUS parquet_check_text(Ctx *cx, Str text);
+
+/* ---- page.c ---- */
+
+typedef struct ParquetPage {
+    uint32_t type, encoding, n_entries;
+    uint64_t offset; /* of what follows the header */
+    uint32_t bytes, stored_bytes;
+    uint32_t repetitions, definitions; /* of these levels: the encoding, or in a PAGE_OF_DATA_V2 the bytes */
+    uint32_t crc;
+    bool has_crc, is_uncompressed;
+} ParquetPage;
+
+/* The pages of a chunk. */
+typedef struct Pages {
+    Ctx *cx;
+    const ParquetInput *input;
+    const ParquetChunk *chunk;
+    uint64_t next; /* offset of the next header */
+    PageBuffer window;
+    uint64_t window_offset;
+} Pages;
+
+STATUS parquet_next_header(Pages *p, ParquetPage *out_header);
+/* The stored bytes of a page, valid until the next call with `p`. */
+STATUS parquet_fetch_page(Pages *p, const ParquetPage *header, Str *out_stored);
+
+/* ---- column.c ---- */
+
+enum { BATCH_ROOM = VECTOR_SIZE + PACKED_SPARE };
+
+/* Reads the entries of a leaf in batches, none of which spans two pages. A page that is skipped whole is never fetched. */
+typedef struct LeafReader {
+    const ParquetLeaf *leaf;
+    Pages pages;
+    uint64_t chunk_left; /* entries behind the current page */
+    uint64_t to_skip;    /* entries; the caller adds to it */
+    ParquetPage page;
+    uint32_t page_left;
+    bool is_page_open, has_codes;
+    PageBuffer decompressed, decoded;
+    Runs repetition_runs, definition_runs, code_runs;
+    Bytes plain;
+    ParquetPage dictionary_page; /* offset 0: there is none */
+    const void *dictionary;      /* SQL values; NULL until a page needs them */
+    uint32_t n_dictionary;
+    PageBuffer dictionary_bytes, dictionary_values;
+    Arena dictionary_heap;
+    /* The batch: */
+    uint32_t n, at; /* `at` is the caller's */
+    Vector values;
+    bool lacks_values; /* it has only null bits and codes so far */
+    uint32_t codes[BATCH_ROOM], repetitions[BATCH_ROOM];
+    uint32_t definitions[BATCH_ROOM]; /* only if there are nulls */
+} LeafReader;
+
+/* `r` is zeroed. */
+STATUS parquet_leaf_init(LeafReader *r, Ctx *cx, Arena *arena, const ParquetInput *input, const ParquetLeaf *leaf);
+void parquet_leaf_done(LeafReader *r); /* also of one that is only zeroed */
+void parquet_leaf_seek(LeafReader *r, const ParquetChunk *chunk);
+/* Lowers *io_n to the entries that the next batch can have. It is an error if there are none. The last batch becomes invalid. */
+STATUS parquet_leaf_limit(LeafReader *r, uint32_t *io_n);
+STATUS parquet_leaf_read(LeafReader *r, uint32_t n); /* after parquet_leaf_limit */
+void parquet_leaf_look_up(LeafReader *r);            /* ends `lacks_values` */
+
+/* ---- nested.c, variant.c ---- */
+
+/* Arrays or jsonb values of the next n rows. leaves[0] reads field->first_leaf. What fx->arena gets is freed again. */
+STATUS parquet_assemble(FnCtx *fx, const ParquetField *field, LeafReader *leaves, uint32_t n, Vector *out);
+STATUS parquet_skip_rows(LeafReader *r, uint64_t n);
+static inline bool field_is_array(const ParquetField *f)
+{
+    return f->kind == FIELD_LIST && f->children[0].kind == FIELD_LEAF;
+}
+STATUS parquet_variant_to_jsonb(FnCtx *fx, Str metadata, Str value, Str *out);
+
+#endif

@@ -1,0 +1,43 @@
+/*
+ * parquet/writer.h: chunks as the bytes of an Apache Parquet file, from its first to its last. Memory holds one row group.
+ */
+#ifndef RDB_PARQUET_WRITER_H
+#define RDB_PARQUET_WRITER_H
+
+#include "types/func.h"
+
+/* The numbers are those of the format. */
+typedef enum ParquetCodec {
+    PARQUET_UNCOMPRESSED,
+    PARQUET_SNAPPY,
+    PARQUET_GZIP,
+    PARQUET_LZO,
+    PARQUET_BROTLI,
+    PARQUET_LZ4_HADOOP,
+    PARQUET_ZSTD,
+    PARQUET_LZ4,
+} ParquetCodec;
+
+enum { PARQUET_GROUP_ROWS = 60 * VECTOR_SIZE, PARQUET_GROUP_BYTES = 64 << 20 };
+
+typedef struct ParquetOptions {
+    ParquetCodec codec;
+    uint64_t group_rows; /* a row group also ends at PARQUET_GROUP_BYTES before compression */
+} ParquetOptions;
+
+bool parquet_codec_named(Str name, ParquetCodec *out_codec); /* one that can be written */
+
+typedef struct ParquetWriter ParquetWriter;
+
+/* `columns` are the first ones of the chunks; their names must outlive the writer. *out_writer is to be freed after a failure too. */
+STATUS parquet_writer_new(Ctx *cx, const SessionFacts *facts, const RecordFields *columns, ParquetOptions options,
+                          ParquetWriter **out_writer);
+/*
+ * Takes at least one of the selected rows from number *io_row on, and advances that. Appends to `out` when a row group
+ * is full. Fails for a value that the file's type cannot hold.
+ */
+STATUS parquet_write(ParquetWriter *w, const Chunk *chunk, uint32_t *io_row, StrBuf *out);
+STATUS parquet_writer_finish(ParquetWriter *w, StrBuf *out);
+void parquet_writer_free(ParquetWriter *w); /* NULL is allowed */
+
+#endif

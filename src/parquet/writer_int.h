@@ -1,0 +1,63 @@
+/*
+ * parquet/writer_int.h: what the files of the writer share.
+ *
+ * Key idea: a column collects the values of a row group in the plain encoding. Only when all are there does it choose between
+ * that and a dictionary, so no chunk mixes the two.
+ */
+#ifndef RDB_PARQUET_WRITER_INT_H
+#define RDB_PARQUET_WRITER_INT_H
+
+#include "base/map.h"
+#include "parquet/encoding_int.h"
+
+/* The definition levels of a list. Other columns have 0 for NULL and 1 for a value. */
+enum { LEVEL_NULL, LEVEL_EMPTY, LEVEL_NULL_ELEMENT, LEVEL_ELEMENT };
+enum { PAGE_BYTES_WANTED = 1 << 20 };
+
+/* A place in what a column has collected, between two rows. */
+typedef struct PageEnd {
+    size_t entries, values, bytes;
+} PageEnd;
+
+typedef struct ColumnWriter {
+    Str name;
+    bool is_list;
+    ValueType type; /* of a list: that of its elements */
+    Storage storage;
+    uint32_t width; /* of a plain value; 0 for STORAGE_BYTES. A boolean takes a byte until its page is made */
+    Annotation annotation;
+    bool is_printed; /* the file has the type's text */
+    StrBuf plain;
+    size_t n_values;
+    StrBuf definitions, repetitions; /* a byte for each entry */
+    VEC(PageEnd) pages;
+} ColumnWriter;
+
+struct ParquetWriter {
+    Ctx *cx;
+    SessionFacts facts;
+    ParquetOptions options;
+    Arena arena, scratch;
+    ColumnWriter *columns;
+    uint32_t n_columns;
+    uint64_t n_rows, group_rows, n_groups;
+    uint64_t offset;      /* bytes of the file so far */
+    uint64_t plain_bytes; /* the same before compression */
+    StrBuf groups;        /* their part of the footer */
+    /* For one chunk or page at a time: */
+    StrBuf dictionary, page;
+    PageBuffer slots, codes, numbers, compressed;
+};
+
+/* ---- column_values.c ---- */
+
+void parquet_column_choose(ColumnWriter *c, const ValueType *type);
+STATUS parquet_column_add(ParquetWriter *w, ColumnWriter *c, const Vector *v, const uint16_t *rows, uint32_t n);
+
+/* ---- column_writer.c ---- */
+
+STATUS parquet_column_end_page(ParquetWriter *w, ColumnWriter *c, bool only_if_full);
+/* Appends the chunk to `out` and its metadata to w->groups, and empties the column. */
+STATUS parquet_column_flush(ParquetWriter *w, ColumnWriter *c, StrBuf *out);
+
+#endif

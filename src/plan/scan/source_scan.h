@@ -1,0 +1,22 @@
+/*
+ * plan/scan/source_scan.h: the scan of a TableSource. Conditions that the source cannot decide stand in a filter above it.
+ */
+#ifndef RDB_PLAN_SOURCE_SCAN_H
+#define RDB_PLAN_SOURCE_SCAN_H
+
+#include "bind/source.h"
+#include "plan/physical.h"
+
+typedef struct PhysicalSource {
+    const Logical *logical;  /* the LOGICAL_SOURCE */
+    const uint32_t *columns; /* column i of the node is this one of the table */
+    SourcePredicates predicates;
+    const Expr *condition; /* what they were made from, for EXPLAIN; NULL = nothing */
+    /* Conditions of the filter with parameters or stable functions, which give more predicates at the start. Not compiled. */
+    PhysicalExprs deferred;
+} PhysicalSource;
+
+/* ExprHeapColumns.find, with the PhysicalSource as `arg`. */
+bool source_find_column(void *arg, ColumnId id, uint16_t *out_column);
+
+#endif

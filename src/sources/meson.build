@@ -1,0 +1,11 @@
+sources_sources = files(
+  'folder_keys.c',
+  'parquet_format.c',
+  'part.c',
+  'pattern.c',
+  'reader.c',
+  'store.c',
+  'table.c',
+  'text_format.c',
+  'text_options.c',
+)

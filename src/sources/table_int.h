@@ -1,0 +1,90 @@
+/*
+ * sources/table_int.h: a set of files of one format as a SourceTable.
+ *
+ * The table has each column that any file has, then one for each key of a key=value folder, then perhaps `filename`.
+ * Within one file a column is either *stored* or *constant*: NULL, the value of a folder, or the path.
+ */
+#ifndef RDB_SOURCES_TABLE_INT_H
+#define RDB_SOURCES_TABLE_INT_H
+
+#include "sources/store_int.h"
+
+enum { NOT_STORED = UINT16_MAX };
+
+typedef struct TableFile {
+    StoredFile stored;
+    /* Set by the format: */
+    RecordFields columns;
+    const bool *is_untyped; /* by column: it has no values, so it fits any type */
+    uint64_t n_rows;
+    uint32_t n_parts;
+    const void *details;
+    /* Set by the table: */
+    uint32_t first_part;
+    uint16_t *places;     /* by column of the table, up to n_stored: its number in the file, or NOT_STORED */
+    HeapValue *constants; /* by column of the table, from n_stored on */
+} TableFile;
+
+typedef struct FileTable {
+    SourceTable table;
+    const struct FileFormat *format;
+    StorePlace place;
+    TableFile *files;
+    uint32_t n_files;
+    uint32_t n_stored; /* columns */
+} FileTable;
+
+/* As a TableSource, for one file, which the access has chosen. Columns and parts are numbered as in the file. */
+typedef struct FileFormat {
+    Status (*describe)(FnCtx *fx, StoreAccess *a, const void *options, TableFile *io_file);
+    /* Makes *io a type that the reader can also give for a column of type `other`; false: there is none. May be NULL. */
+    bool (*widen)(ValueType *io, const ValueType *other);
+    /* For a column of the table that some file stores. May be NULL. */
+    Status (*estimate)(StoreAccess *a, const FileTable *t, uint32_t column, SourceEstimate *out_estimate);
+    bool (*may_pass)(Ctx *cx, const TableFile *file, uint32_t part, SourcePredicates predicates); /* may be NULL */
+    Status (*open)(StoreAccess *a, const TableFile *file, const SourceRequest *request, void **out_reader);
+    Status (*seek)(void *reader, uint32_t part);
+    Status (*next)(void *reader, SourcePredicates hints, Chunk **out_chunk);
+    void (*close)(void *reader);
+} FileFormat;
+
+static inline uint16_t place_in_file(const FileTable *t, const TableFile *file, uint32_t column)
+{
+    return column < t->n_stored ? file->places[column] : NOT_STORED;
+}
+
+/* ---- table.c ---- */
+
+typedef struct TableCall {
+    const TableSource *source;
+    const FileFormat *format;
+    const void *options; /* of the format */
+    Str path;
+    TempFile *upload; /* in the place of a path */
+    uint64_t upload_bytes;
+    bool with_filename;
+} TableCall;
+
+STATUS file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable **out_table);
+STATUS file_table_estimate(Ctx *cx, const SourceTable *table, uint32_t column, SourceEstimate *out_estimate);
+
+/* ---- folder_keys.c ---- */
+
+/* Takes the next key=value folder off a path. False: there is none. */
+bool folder_next_key(const char **io_path, Str *out_key, Str *out_value);
+/* Sets that constant of each file to the value of its folder with this key, in the narrowest type that takes all. */
+STATUS folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t constant, ValueType *out_type);
+
+/* ---- reader.c: the rest of a TableSource ---- */
+
+STATUS file_table_open(Ctx *cx, const SourceTable *table, const SourceRequest *request, SourceReader **out_reader);
+STATUS file_table_seek(SourceReader *r, uint32_t part, SourcePredicates hints, bool *out_has_rows);
+STATUS file_table_next(SourceReader *r, SourcePredicates hints, Chunk **out_chunk);
+void file_table_close(SourceReader *r);
+
+#define FILE_SOURCE(describe)                                                                                          \
+    {                                                                                                                  \
+        describe, file_table_estimate, file_table_open, file_table_seek, file_table_next, file_table_close             \
+    }
+
+#endif
