@@ -69,11 +69,12 @@ static Status advance(Session *s, SuperuserCall *call)
     return origin_store(s, id, load_u64(call->values[1]));
 }
 
-/* No answer leaves the server before what it has read is durable, so `flush` makes no difference. */
-static Status give_progress(Session *s, Oid id, SuperuserCall *call)
+/* The position may be that of an asynchronous commit. With `flush` the answer waits until that is durable. */
+static Status give_progress(Session *s, Oid id, const bool *flush, SuperuserCall *call)
 {
     OriginProgress progress;
     TRY(catalog_origin_progress(&s->cx, &s->view, id, &progress));
+    txn_raise_gate(s->txn, *flush ? wal_end(engine_store(s->engine)) : LSN_NONE);
     store_u64(call->result, progress.remote_lsn);
     call->is_null = progress.remote_lsn == 0;
     return ST_OK;
@@ -83,7 +84,7 @@ static Status progress(Session *s, SuperuserCall *call)
 {
     Oid id = 0;
     TRY(named(s, call, &id));
-    return give_progress(s, id, call);
+    return give_progress(s, id, call->values[1], call);
 }
 
 /* ---- the session's origin ---- */
@@ -118,7 +119,7 @@ static Status session_progress(Session *s, SuperuserCall *call)
 {
     Oid id = 0;
     TRY(configured(s, &id));
-    return give_progress(s, id, call);
+    return give_progress(s, id, call->values[0], call);
 }
 
 static Status xact_setup(Session *s, SuperuserCall *call)

@@ -447,7 +447,10 @@ def an_origin_moves_with_its_transaction():
     ours.kill()
     c = ours.start().connect()
     assert value(c, "select remote_lsn from pg_replication_origin_status where external_id = 'o'") == "0/10"
-    c.query("select pg_replication_origin_advance('o', '1/0')")
+    c.query("set synchronous_commit = off; select pg_replication_origin_advance('o', '1/0')")
+    c.query("select pg_replication_origin_progress('o', true)")
+    ours.kill()
+    c = ours.start().connect()
     assert value(c, "select pg_replication_origin_progress('o', true)") == "1/0"
     c.query("select pg_replication_origin_drop('o')")
     assert value(c, "select pg_replication_origin_oid('o')") is None
