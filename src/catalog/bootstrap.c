@@ -4,6 +4,7 @@
  * All tables, indexes and rows are made by one transaction. When it is durable, the root file is written: it says where
  * rdb_storage is, and that says where everything else is. So a directory has a root file and a whole catalog, or neither.
  */
+#include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/text/collator.h"
@@ -14,25 +15,30 @@ typedef struct Boot {
     Txn *t;
     const char *admin, *locale;
     CatDatabase *dbs[3]; /* shared, template1, postgres */
-    TableFill *fills[3][CAT_TABLE_COUNT];
+    TableFill *fills[CAT_TABLE_COUNT]; /* of the first two */
 } Boot;
 
 static STATUS insert_row(Boot *b, CatTableNo no, const HeapValue *row)
 {
-    Status st = ST_OK;
-    unsigned from = cat_table_defs[no].shared ? 0 : 1, to = cat_table_defs[no].shared ? 1 : 3;
-    for (unsigned d = from; st == ST_OK && d < to; d++) {
-        TableFill **fill = &b->fills[d][no];
+    if (b->fills[no] == NULL) {
         CatTable *tab;
-        if (*fill == NULL) {
-            st = table_handles(b->cx, b->c, b->dbs[d], no, &tab);
-            st = st == ST_OK ? fill_new(b->cx, b->c, b->t, tab, no, fill) : st;
-        }
-        if (st == ST_OK) {
-            st = fill_add(b->cx, *fill, row);
-        }
+        TRY(table_handles(b->cx, b->c, b->dbs[cat_table_defs[no].shared ? 0 : 1], no, &tab));
+        TRY(fill_new(b->cx, b->c, b->t, tab, no, &b->fills[no]));
     }
-    return st;
+    return fill_add(b->cx, b->fills[no], row);
+}
+
+/* The database postgres gets a copy of template1's table. */
+static STATUS finish_table(Boot *b, CatTableNo no)
+{
+    TableCopy copy = {.catalog = b->c, .txn = b->t, .no = no, .from = &b->dbs[1]->tables[no], .is_own = true};
+    TRY(fill_finish(b->cx, b->fills[no]));
+    if (cat_table_defs[no].shared) {
+        return ST_OK;
+    }
+    TRY(table_handles(b->cx, b->c, b->dbs[2], no, &copy.to));
+    txn_next_command(b->t);
+    return table_copy(b->cx, &copy);
 }
 
 typedef struct BootTable {
@@ -147,13 +153,11 @@ static STATUS fill_all(Boot *b)
         history_row(catalog_new_format(b->c), HISTORY_CREATED, created);
         st = insert_row(b, CAT_rdb_upgrade, created);
     }
-    for (unsigned d = 0; d < 3; d++) {
-        for (unsigned t = 0; t < CAT_TABLE_COUNT; t++) {
-            if (st == ST_OK && b->fills[d][t] != NULL) {
-                st = fill_finish(b->cx, b->fills[d][t]);
-            }
-            fill_free(b->cx, b->fills[d][t]);
+    for (unsigned t = 0; t < CAT_TABLE_COUNT; t++) {
+        if (st == ST_OK && b->fills[t] != NULL) {
+            st = finish_table(b, (CatTableNo)t);
         }
+        fill_free(b->cx, b->fills[t]);
     }
     return st;
 }

@@ -145,6 +145,7 @@ struct Catalog {
     _Atomic uint32_t n_barriers;
     Status (*_Atomic barrier)(Ctx *cx, CatView *v, Oid table);
     FarTempTest *_Atomic far_temp;
+    _Atomic uint64_t digest; /* of builtin_digest; 0 = not computed yet */
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */
 
@@ -211,6 +212,18 @@ STATUS fill_new(Ctx *cx, Catalog *c, Txn *t, CatTable *table, CatTableNo no, Tab
 STATUS fill_add(Ctx *cx, TableFill *f, const HeapValue *values);
 STATUS fill_finish(Ctx *cx, TableFill *f);
 void fill_free(Ctx *cx, TableFill *f);
+/* An entry of the table's index number `index`, for a row that the caller has put into the table. Best in their order. */
+STATUS fill_add_entry(Ctx *cx, TableFill *f, unsigned index, BTreeBytes key, Tid tid);
+
+/* table_copy.c: gives a table that the transaction has created the rows that its snapshot sees in another. */
+typedef struct TableCopy {
+    Catalog *catalog;
+    Txn *txn;
+    CatTableNo no;
+    CatTable *from, *to; /* with their handles */
+    bool is_own;         /* the transaction has created `from` too, and has only inserted into it */
+} TableCopy;
+STATUS table_copy(Ctx *cx, const TableCopy *what);
 
 /* A transaction of the catalog's own, ended by internal_end. */
 STATUS internal_begin(Ctx *cx, Catalog *c, Oid database, CatView *out_view);

@@ -4,7 +4,7 @@
  * Key idea: every object is rows in the catalogs and storage listed in rdb_storage. The copy takes all catalog rows with
  * their OIDs, and then all storage, so it does not need to know the kinds of objects.
  *
- * A TID names a page of the whole store, so pages cannot be copied as they are. Rows are inserted anew. An index is built
+ * A TID names a page of the whole store, so each row gets a new one. Users' rows are inserted anew. An index is built
  * from the template's entries with the new TIDs: no key is computed, whatever the index's method or expressions.
  */
 #include "catalog/database_copy.h"
@@ -25,11 +25,6 @@ typedef struct Copy {
 
 /* ---- catalog tables ---- */
 
-static Status fill_row(void *fill, Ctx *cx, const CatRow *row)
-{
-    return fill_add(cx, fill, row->values);
-}
-
 typedef struct BuiltinFill {
     Ctx *cx;
     TableFill *fill;
@@ -45,7 +40,7 @@ static Status fill_catalog(Ctx *cx, const Copy *c, CatTableNo no, TableFill *fil
 {
     BuiltinFill builtin = {cx, fill};
     const BuiltinRows rows = {cx, c->v->catalog, no, "", fill_builtin_row, &builtin};
-    TRY(c->from != NULL ? cat_scan(cx, c->from, no, fill_row, fill) : builtin_rows(&rows));
+    TRY(builtin_rows(&rows));
     return fill_finish(cx, fill);
 }
 
@@ -56,6 +51,11 @@ static Status copy_catalog(Ctx *cx, const Copy *c, CatTableNo no)
     TableFill *fill = NULL;
     TRY(database_create_table(cx, catalog, c->v->txn, c->to, no));
     TRY(table_handles(cx, catalog, c->to, no, &table));
+    if (c->from != NULL) {
+        TableCopy what = {.catalog = catalog, .txn = c->v->txn, .no = no, .to = table};
+        TRY(table_handles(cx, catalog, c->from->db, no, &what.from));
+        return table_copy(cx, &what);
+    }
     Status st = fill_new(cx, catalog, c->v->txn, table, no, &fill);
     st = st == ST_OK ? fill_catalog(cx, c, no, fill) : st;
     fill_free(cx, fill);

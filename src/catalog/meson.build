@@ -82,6 +82,7 @@ catalog_sources = files(
   'statistics/statistics.c',
   'storage_row.c',
   'table.c',
+  'define/table_copy.c',
   'define/table_fill.c',
   'objects/trigger.c',
   'upgrade/active.c',

@@ -59,6 +59,7 @@ storage_sources = files(
   'object_grow.c',
   'op.c',
   'page.c',
+  'page_copy.c',
   'pool_size.c',
   'read_ahead.c',
   'read_together.c',

@@ -42,6 +42,7 @@ wire_scripts = [
   'test_limits',
   'test_large_objects',
   'test_locales',
+  'test_templates',
   'test_locks',
   'test_partitions',
   'test_log',

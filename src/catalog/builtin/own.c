@@ -114,7 +114,7 @@ static Status function_row(const BuiltinRows *to, const FnRow *fn)
 
 static Status function_rows(const BuiltinRows *to, const OwnFunction *f)
 {
-    const AggRow *agg = agg_row(f->oid);
+    const AggRow *agg = to->table == CAT_pg_aggregate ? agg_row(f->oid) : NULL;
     TRY(to->table == CAT_pg_proc ? function_row(to, fn_by_oid(f->oid)) : ST_OK);
     TRY(agg != NULL ? row(to, CAT_pg_aggregate, "%u|n|0|0|0|0|0|0|0|0|0|f|f|r|r|%u|%u|0|0|0|~|~", f->oid,
                           agg->sort_operator, agg->trans_type)

@@ -220,9 +220,13 @@ static Status digest_row(void *arg, const HeapValue *row)
 }
 
 /* Every start computes this, so the generated rows are hashed as text, without parsing them. */
-Status builtin_digest(Ctx *cx, const Catalog *c, uint64_t *out_digest)
+Status builtin_digest(Ctx *cx, Catalog *c, uint64_t *out_digest)
 {
-    Digest d = {.hash = 0};
+    Digest d = {.hash = atomic_load(&c->digest)};
+    if (d.hash != 0) {
+        *out_digest = d.hash;
+        return ST_OK;
+    }
     for (CatTableNo no = 0; no < CAT_TABLE_COUNT; no++) {
         d = (Digest){&c->shapes[no], hash_definition(d.hash, c, no)};
         TRY(builtin_own_rows(&(BuiltinRows){cx, c, no, generated_admin, digest_row, &d}));
@@ -230,6 +234,7 @@ Status builtin_digest(Ctx *cx, const Catalog *c, uint64_t *out_digest)
     for (size_t i = 0; i < cat_rows_count; i++) {
         d.hash = hash_text(d.hash, (Str){cat_rows_all[i].text, cat_rows_all[i].len});
     }
+    atomic_store(&c->digest, d.hash);
     *out_digest = d.hash;
     return ST_OK;
 }

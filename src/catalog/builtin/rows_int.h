@@ -33,7 +33,7 @@ STATUS builtin_text_rows(const BuiltinRows *to, Str text);
 STATUS builtin_own_rows(const BuiltinRows *to);
 
 /* A hash of the definitions of all catalog tables and of all built-in rows. */
-STATUS builtin_digest(Ctx *cx, const Catalog *c, uint64_t *out_digest);
+STATUS builtin_digest(Ctx *cx, Catalog *c, uint64_t *out_digest);
 /* Extends a hash by some columns of a row: those whose bit is set in `columns`. */
 uint64_t builtin_row_hash(uint64_t hash, const CatShape *shape, const HeapValue *row, uint64_t columns);
 

@@ -6,6 +6,8 @@
 
 #include <stdlib.h>
 
+#include "base/try.h"
+
 enum { FILL_ROWS = 128 };
 
 typedef VEC(BTreeEntry) Entries;
@@ -21,6 +23,7 @@ struct TableFill {
     Arena key_bytes; /* of `entries` */
     StrBuf key;
     Entries entries[CAT_TABLE_INDEXES_MAX];
+    Entries given[CAT_TABLE_INDEXES_MAX]; /* by fill_add_entry; apart, so that they need no sorting */
 };
 
 STATUS fill_new(Ctx *cx, Catalog *c, Txn *t, CatTable *table, CatTableNo no, TableFill **out)
@@ -38,7 +41,7 @@ STATUS fill_new(Ctx *cx, Catalog *c, Txn *t, CatTable *table, CatTableNo no, Tab
     arena_init(&f->key_bytes, cx->budget, PAGE_BYTES);
     strbuf_init(&f->key, cx->budget);
     for (unsigned x = 0; x < ARRAY_LEN(f->entries); x++) {
-        f->entries[x].budget = cx->budget;
+        f->entries[x].budget = f->given[x].budget = cx->budget;
     }
     return ST_OK;
 }
@@ -50,11 +53,23 @@ void fill_free(Ctx *cx, TableFill *f)
     }
     for (unsigned x = 0; x < ARRAY_LEN(f->entries); x++) {
         VEC_DONE(&f->entries[x]);
+        VEC_DONE(&f->given[x]);
     }
     strbuf_done(&f->key);
     arena_done(&f->key_bytes);
     arena_done(&f->row_bytes);
     mem_free(cx->budget, f, sizeof *f);
+}
+
+static STATUS keep_entry(Ctx *cx, TableFill *f, BTreeBytes key, Tid tid, Entries *io_entries)
+{
+    const BTreeEntry e = {.key = {arena_copy(&f->key_bytes, key.p, key.len), key.len}, .tid = tid};
+    return e.key.p != NULL && VEC_PUSH(io_entries, e) ? ST_OK : ctx_nomem(cx, key.len);
+}
+
+STATUS fill_add_entry(Ctx *cx, TableFill *f, unsigned index, BTreeBytes key, Tid tid)
+{
+    return keep_entry(cx, f, key, tid, &f->given[index]);
 }
 
 static STATUS add_entries(Ctx *cx, TableFill *f, const HeapValue *row, Tid tid)
@@ -66,11 +81,8 @@ static STATUS add_entries(Ctx *cx, TableFill *f, const HeapValue *row, Tid tid)
         for (unsigned k = 0; k < d->n_keys; k++) {
             cat_key_append(&s->keys[x][k], &row[s->keys[x][k].physical], &f->key);
         }
-        const uint8_t *bytes = f->key.failed ? NULL : arena_copy(&f->key_bytes, f->key.p, f->key.len);
-        const BTreeEntry e = {.key = {bytes, (uint32_t)f->key.len}, .tid = tid};
-        if (bytes == NULL || !VEC_PUSH(&f->entries[x], e)) {
-            return ctx_nomem(cx, f->key.len);
-        }
+        const BTreeBytes key = {(const uint8_t *)f->key.p, (uint32_t)f->key.len};
+        TRY(f->key.failed ? ctx_nomem(cx, key.len) : keep_entry(cx, f, key, tid, &f->entries[x]));
     }
     return ST_OK;
 }
@@ -120,42 +132,43 @@ static int by_key(const void *a, const void *b)
 }
 
 /* Rows mostly come in the order of their OIDs, which is that of the first index. */
-static bool is_sorted(const Entries *e)
+static void sort_entries(Entries *e)
 {
     size_t i = 1;
     while (i < e->n && by_key(&e->v[i - 1], &e->v[i]) < 0) {
         i++;
     }
-    return i >= e->n;
+    if (i < e->n) {
+        qsort(e->v, e->n, sizeof *e->v, by_key);
+    }
 }
 
-typedef struct Sorted {
-    const Entries *entries;
-    size_t at;
-} Sorted;
+typedef struct Merge {
+    const Entries *a, *b;
+    size_t at_a, at_b;
+} Merge;
 
 static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
 {
-    Sorted *s = arg;
+    Merge *m = arg;
+    const bool has_a = m->at_a < m->a->n, has_b = m->at_b < m->b->n;
     (void)cx;
-    if (s->at == s->entries->n) {
+    if (!has_a && !has_b) {
         return ST_END;
     }
-    *out = s->entries->v[s->at++];
+    const bool takes_a = has_a && (!has_b || by_key(&m->a->v[m->at_a], &m->b->v[m->at_b]) < 0);
+    *out = takes_a ? m->a->v[m->at_a++] : m->b->v[m->at_b++];
     return ST_OK;
 }
 
 STATUS fill_finish(Ctx *cx, TableFill *f)
 {
-    Status st = f->n > 0 ? write_rows(cx, f) : ST_OK;
-    for (unsigned x = 0; st == ST_OK && x < f->catalog->indexes[f->no].n; x++) {
-        Entries *e = &f->entries[x];
-        Sorted s = {.entries = e};
+    TRY(f->n > 0 ? write_rows(cx, f) : ST_OK);
+    for (unsigned x = 0; x < f->catalog->indexes[f->no].n; x++) {
         BTreeBuilt built;
-        if (!is_sorted(e)) {
-            qsort(e->v, e->n, sizeof *e->v, by_key);
-        }
-        st = btree_build(cx, f->table->index[x], next_entry, &s, &built);
+        sort_entries(&f->entries[x]);
+        sort_entries(&f->given[x]);
+        TRY(btree_build(cx, f->table->index[x], next_entry, &(Merge){.a = &f->entries[x], .b = &f->given[x]}, &built));
     }
-    return st;
+    return ST_OK;
 }
