@@ -27,7 +27,7 @@ from duckdb_peer import FOLDER, Answer, DuckDB, agree
 from systems import RustDB
 from pgwire import PgError
 
-QUERY_SECONDS_MAX = 30
+QUERY_SECONDS_MAX = int(os.environ.get("BENCH_QUERY_SECONDS", "30"))  # of elapsed time, so more on a busy machine
 TIMED_OUT = "57014"
 TEXT_FORMAT = "(format csv, delimiter '\t', header false, quote '', nullstr '\\N')"  # COPY's, in DuckDB's words
 
@@ -170,9 +170,13 @@ def measure(ours: Ours, duck: DuckDB, sql: str, options: argparse.Namespace) -> 
     def of_duckdb(threads: int) -> Answer:  # not in turns, because the setting restarts its threads
         duck.query(f"set threads = {threads}")
         return median_of(lambda: duck.query(sql), options.rounds)
-    counts = (1,) if options.one_thread else (1, 2)
-    mine = medians_of([functools.partial(ours.query, sql, threads) for threads in counts], options.rounds)
-    theirs = [of_duckdb(threads) for threads in counts]
+    if options.one_thread:
+        duck.query("set threads = 1")
+        both = medians_of([functools.partial(ours.query, sql, 1), functools.partial(duck.query, sql)], options.rounds)
+        mine, theirs = both[:1], both[1:]
+    else:
+        mine = medians_of([functools.partial(ours.query, sql, threads) for threads in (1, 2)], options.rounds)
+        theirs = [of_duckdb(threads) for threads in (1, 2)]
     a, a2, b, b2 = mine[0], mine[-1], theirs[0], theirs[-1]
     remark = ("not done" if QUERY_SECONDS_MAX in (a.seconds, a2.seconds)
               else "" if agree(a.rows, b.rows) and agree(a2.rows, b.rows) else "**differs**")

@@ -158,6 +158,12 @@ def look_ups_become_a_hash_join():
                 "span) / 200 where shop < 9",
                 "select s.id, code from sale s left join (select * from item where kind not in (select id from span "
                 "where id < 4)) i on i.id = s.item where shop < 9",
+                "select s.id, code from sale s left join item i on i.id = s.item and (kind = 1 or shop in (select id "
+                "from span where id < 4)) where shop < 9",
+                "select s.id, code from sale s left join item i on i.id = s.item and kind < (select count(*) from "
+                "span where id < s.shop) where shop < 9",
+                "select s.id, code from sale s left join item i on i.id = s.item and 8 / (kind + 1) = "
+                "shop where shop < 9",
                 "select s.id, p.shop from sale s left join parts p on p.id = s.id where s.shop < 9"):
         nodes = changes(HASHED, sql, LOW)
         assert any(n.get("Parent Relationship") == "Fallback" for n in nodes) and \

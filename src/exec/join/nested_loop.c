@@ -22,6 +22,7 @@
 #include "exec/join/fallback.h"
 #include "exec/join/merge.h"
 #include "exec/parallel/pipeline.h"
+#include "storage/frozen/frozen.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
 
@@ -306,6 +307,15 @@ static bool runs_by_morsels(const Op *op)
     return shared != NULL;
 }
 
+/* A plan prices all pages as plain ones. Frozen ones are scanned many times as fast. */
+static double work_of_reading(const Physical *n)
+{
+    enum { FROZEN_SPEEDUP = 8 };
+    TxnTable *table = n->kind == PHYSICAL_SEQ_SCAN ? n->u.scan.relation->table : NULL;
+    const double frozen = table != NULL ? object_frozen_share(txn_table_object(table)) : 0;
+    return (n->cost.total + n->cost.rows * HASH_WORK / 2) * (1 - frozen + frozen / FROZEN_SPEEDUP);
+}
+
 /* The work at which the other method pays. Look-ups also go on as long as they are about as many as planned. */
 static double work_of_change(const Op *op, const NestedLoop *s)
 {
@@ -316,11 +326,12 @@ static double work_of_change(const Op *op, const NestedLoop *s)
     }
     const Physical *whole = j->fallback->right;
     const double planned = j->left_rows * (LOOKUP_WORK + op->node->right->cost.rows * FETCH_WORK);
-    if (op->exec->env->shared_pipeline != NULL && !pipeline_is_pure(op->exec, whole)) {
+    const PhysicalExprs *rest = &j->fallback->u.join.condition;
+    const bool has_subquery = rest->n > 0 && (rest->exprs[0]->facts & EXPR_HAS_SUBLINK);
+    if (op->exec->env->shared_pipeline != NULL && (has_subquery || !pipeline_is_pure(op->exec, whole))) {
         return HUGE_VAL;
     }
-    return fmax(whole->cost.total + whole->cost.rows * HASH_WORK / 2,
-                FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
+    return fmax(work_of_reading(whole), FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
 }
 
 static Status sort_kept_rows(Op *op, NestedLoop *s)

@@ -5,6 +5,8 @@
  * fraction of the table's rows. If the right side ends first, they are the first to probe. If the left side does, a stand-in with
  * the sides exchanged builds them; the table's rows probe it, and then the rest of the right side. No row has been given out by then.
  */
+#include <math.h>
+
 #include "base/try.h"
 #include "exec/join/join.h"
 
@@ -13,6 +15,7 @@ enum {
     FULL_ROWS_MIN = 64,
     TABLE_ROWS_FOR_ONE = 8, /* that is read ahead, */
     FULL_ROWS_FOR_ONE = 2,  /* and when the table is about to go to files */
+    ROWS_PER_COST = 20,     /* about half of those that a scan reads, for when its own estimate is in doubt */
     FAR_MORE = 4,           /* than planned */
 };
 
@@ -53,7 +56,8 @@ static Op *source_of(Op *op)
 static double rows_to_read_ahead(const JoinState *s)
 {
     const PhysicalCost *left = &s->op->node->left->cost, *right = &s->op->node->right->cost;
-    const double have = s->table.count, expected = s->doubts_sides && right->rows > have ? right->rows : have;
+    const double have = s->table.count;
+    const double expected = s->doubts_sides ? fmax(have, fmax(right->rows, right->total * ROWS_PER_COST)) : have;
     const bool pays =
         s->doubts_sides || have > FAR_MORE * right->rows || left->startup * TABLE_ROWS_FOR_ONE < right->total;
     return expected >= ROWS_MIN && pays ? expected / TABLE_ROWS_FOR_ONE : 0;

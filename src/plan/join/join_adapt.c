@@ -156,22 +156,27 @@ static Status may_be_read_whole(const Group *g, const Leaf *leaf, bool *out)
     return ST_OK;
 }
 
-/* A hash join computes its keys first. The loop may have kept one that can fail behind another condition. */
-static bool keys_need_no_guard(const JoinKeys *k)
+/* A hash join computes its keys first. The loop may have kept an equality that can fail behind another condition, so that stays one. */
+static Status safe_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out)
 {
-    bool is_safe = true;
-    for (uint32_t i = 0; i < k->left.n; i++) {
-        is_safe &= expr_leaks_no_column(k->left.v[i]) && expr_leaks_no_column(k->right.v[i]);
+    for (uint32_t i = 0; i < conds->n; i++) {
+        const Expr *e = conds->v[i];
+        const bool is_safe = join_may_be_key(e) && !(e->facts & EXPR_HAS_SUBLINK) &&
+                             (conds->n == 1 || (expr_leaks_no_column(e->args[0]) && expr_leaks_no_column(e->args[1])));
+        TRY(join_keys(g, &(Exprs){.v = &e, .n = 1}, is_safe ? left : 0, right, out));
     }
-    return is_safe || k->left.n + k->rest.n == 1;
+    return ST_OK;
 }
 
 /* A statement that locks rows must meet them as planned, and needs to know each row's partners (partners.c). */
 static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *loop)
 {
+    enum { SUBPLANS_MAX = 32 }; /* a subquery in the conditions is planned once more, with all that it has in itself */
     const Planner *p = g->p;
+    const unsigned obstacles =
+        EXPR_HAS_VOLATILE | (loop->u.join.restarts && p->subplans.n < SUBPLANS_MAX ? 0 : EXPR_HAS_SUBLINK);
     return !g->keeps_order && !p->in_trial && p->plan->statement->read_only && p->settings->enable_hashjoin &&
-           !(facts_of_all(conds) & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) && !is_single_row(loop->left);
+           !(facts_of_all(conds) & obstacles) && !is_single_row(loop->left);
 }
 
 Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop)
@@ -186,8 +191,8 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     if (!may) {
         return ST_OK;
     }
-    TRY(join_keys(g, conds, left, right, &keys));
-    if (keys.left.n == 0 || !keys_need_no_guard(&keys)) {
+    TRY(safe_keys(g, conds, left, right, &keys));
+    if (keys.left.n == 0) {
         return ST_OK;
     }
     j->left_rows = loop->left->cost.rows * g->first_part;

@@ -456,11 +456,20 @@ static double price(const Group *g, const PhysicalCost *cost, double saved)
     return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total - saved;
 }
 
+/* Pairs with equal keys are compared and put together before the other conditions reject them. A semi or anti join stops at the first partner. */
+static double cost_rejected_pairs(const Choice *c)
+{
+    const double all = c->left->cost.rows * c->right->cost.rows;
+    const double rejected = all * (fmin(1, c->tie.selectivity / fmax(c->tie.of_others, 1e-10)) - c->tie.selectivity);
+    const PlanSettings *s = c->g->p->settings;
+    return c->tie.n_keys == 0 || c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI ? 0 : rejected * (s->cpu_tuple_cost + (c->tie.n_keys + c->tie.n_others) * s->cpu_operator_cost);
+}
+
 static void consider_saving(const Choice *c, JoinMethod method, PhysicalCost cost, double saved)
 {
     saved += c->left->saved + c->right->saved;
     cost.rows = c->rows;
-    cost.total += c->rows * c->g->p->settings->cpu_tuple_cost;
+    cost.total += c->rows * c->g->p->settings->cpu_tuple_cost + cost_rejected_pairs(c);
     if (c->io->leaves == 0 || price(c->g, &cost, saved) < price(c->g, &c->io->cost, c->io->saved)) {
         *c->io = (JoinTree){.leaves = c->left->leaves | c->right->leaves,
                             .near = c->left->near | c->right->near,
@@ -496,30 +505,21 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     return skipped * (scan->cost.total * (1 - 1.0 / ENCODED_SPEEDUP) + probing);
 }
 
-/* Pairs with equal keys are compared and put together before the other conditions reject them. A semi or anti join stops at the first partner. */
-static double cost_rejected_pairs(const Choice *c)
-{
-    const double all = c->left->cost.rows * c->right->cost.rows;
-    const double rejected = all * (fmin(1, c->tie.selectivity / fmax(c->tie.of_others, 1e-10)) - c->tie.selectivity);
-    const PlanSettings *s = c->g->p->settings;
-    return c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI ? 0 : rejected * (s->cpu_tuple_cost + (c->tie.n_keys + c->tie.n_others) * s->cpu_operator_cost);
-}
-
 static void consider_hash(const Choice *c)
 {
     const Planner *p = c->g->p;
     const uint32_t n = c->tie.n_keys;
-    const double more = cost_rejected_pairs(c) + (p->settings->enable_hashjoin ? 0 : COST_DISABLED);
+    const double off = p->settings->enable_hashjoin ? 0 : COST_DISABLED;
     if (n == 0) {
         return;
     }
     PhysicalCost cost = join_hash_cost(p, &c->left->cost, &c->right->cost, n);
-    cost.total += more;
+    cost.total += off;
     const bool filters_left = c->tie.kind == LOGICAL_INNER || c->tie.kind == LOGICAL_SEMI;
     consider_saving(c, JOIN_HASH, cost, filters_left ? saved_by_key_filter(c, c->left) : 0);
     if (c->tie.kind != LOGICAL_INNER) { /* which has its turned pair, too */
         cost = join_hash_cost(p, &c->right->cost, &c->left->cost, n);
-        cost.total += more;
+        cost.total += off;
         consider_saving(c, JOIN_HASH_TURNED, cost, saved_by_key_filter(c, c->right));
     }
 }
@@ -551,7 +551,7 @@ static Status consider_merge(const Choice *c)
         TRY(cost_merge_side(c, c->left, &left));
         TRY(cost_merge_side(c, c->right, &right));
         PhysicalCost cost = join_merge_cost(p, &left, &right, c->tie.n_keys);
-        cost.total += cost_rejected_pairs(c) + (p->settings->enable_mergejoin ? 0 : COST_DISABLED);
+        cost.total += p->settings->enable_mergejoin ? 0 : COST_DISABLED;
         consider(c, JOIN_MERGE, cost);
     }
     return ST_OK;

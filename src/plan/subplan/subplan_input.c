@@ -15,6 +15,8 @@ enum {
     CALLS_MIN = 32,
     RUNS_PAID_MAX = 8, /* the whole join may cost as much as so many runs */
 };
+/* For fewer calls, whose number may be a wrong estimate. */
+static const double RUNS_RISKED_MAX = 1.1;
 
 /* Rows that an outer value would have kept from a condition now meet it, so it must not be able to fail. */
 static Status is_harmless_join(Planner *p, const Rel *r, bool *io)
@@ -86,6 +88,7 @@ static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
     Planner *p = k->p;
     Outer outer;
     Physical *root = NULL;
+    const double runs = p->calls * p->loops < CALLS_MIN ? RUNS_RISKED_MAX : RUNS_PAID_MAX;
     *out = NULL;
     place_begin(p, &outer, k->join->first, k->join->end, true);
     Status st = build_rel(p, k->join, (Exprs){0}, &root);
@@ -96,7 +99,7 @@ static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
     for (uint32_t i = 0; i < k->columns.n; i++) {
         width += cost_type_width(&k->columns.v[i].type);
     }
-    const bool pays = root->cost.total <= RUNS_PAID_MAX * each->total && cost_spill(p, root->cost.rows, width) == 0;
+    const bool pays = root->cost.total <= runs * each->total && cost_spill(p, root->cost.rows, width) == 0;
     *out = outer.params.n == 0 && pays ? root : NULL;
     return ST_OK;
 }
@@ -124,8 +127,7 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     Rel *r;
     *out = NULL;
     if (link->op != EXPR_SUBLINK_SCALAR || q->n_outer == 0 || q->n_ctes > 0 || each->total < WORTH_COST ||
-        p->calls * p->loops < CALLS_MIN || !subplan_may_plan_again(p, link) || !p->plan->statement->read_only ||
-        p->settings->narrow_reads) {
+        !subplan_may_plan_again(p, link) || !p->plan->statement->read_only || p->settings->narrow_reads) {
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_OUTPUT, &r));
