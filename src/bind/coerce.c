@@ -4,6 +4,7 @@
 #include "bind/coerce.h"
 
 #include "base/try.h"
+#include "catalog/objects/record_domain.h"
 #include "catalog/upgrade/upgrade.h"
 #include "expr/fold.h"
 #include "os/thread.h"
@@ -41,7 +42,7 @@ char type_category(Oid oid)
 
 bool coerce_reads_literal(Oid pseudo_type)
 {
-    return type_holds_records(pseudo_type) || pseudo_type == OID_ANYARRAY;
+    return type_holds_records(pseudo_type) || pseudo_type == OID_ANYARRAY || pseudo_type == OID_VOID;
 }
 
 static bool is_array(Oid oid)
@@ -102,7 +103,7 @@ bool coerce_possible(Oid from, Oid to, CoerceContext context)
         return from == to;
     }
     if (from == OID_UNKNOWN) {
-        return to != OID_VOID && to != OID_INTERNAL;
+        return to != OID_INTERNAL;
     }
     if (target->kind == 'p') {
         return pseudo_accepts(from, to);
@@ -247,6 +248,33 @@ static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to,
     return st == ST_OK ? c->domain(c->param_arg, e, to, EXPR_FORM_CAST_IMPLICIT, location, out) : st;
 }
 
+/* Makes a value of a domain over composite values one of the base type. */
+static Status leave_record_domain(const Coercer *c, const Expr **io)
+{
+    Oid base = 0;
+    if (!type_is_composite_or_array(&(*io)->type)) {
+        return ST_OK;
+    }
+    TRY(catalog_below_domains(c->b.cx, c->view, (*io)->type.domain, &base));
+    return expr_of_composite(&c->b, *io, base, io);
+}
+
+/* To a composite type, an array of one, or a domain over these. */
+static Status to_records(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
+                         int32_t location, const Expr **out)
+{
+    const ValueType made = as_made(to);
+    ValueType base = *to;
+    if (e->kind == EXPR_DOMAIN && e->type.domain == to->domain) {
+        *out = e;
+        return ST_OK;
+    }
+    TRY(catalog_below_domains(c->b.cx, c->view, to->domain, &base.domain));
+    TRY(e->type.domain != base.domain ? leave_record_domain(c, &e) : ST_OK);
+    TRY(to_composite(c, e, &base, context, form, location, out));
+    return base.domain != to->domain ? c->domain(c->param_arg, *out, &made, form, location, out) : ST_OK;
+}
+
 /* First the base type, then the checks. What comes from a column, or was just checked, is of the domain already. */
 static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                         int32_t location, const Expr **out)
@@ -270,7 +298,7 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
         return coerce_by_user_cast(c, of_user, e, to, context, form, location, out);
     }
     if (type_is_composite_or_array(to)) {
-        return to_composite(c, e, to, context, form, location, out);
+        return to_records(c, e, to, context, form, location, out);
     }
     if (e->type.oid == to->oid && type_holds_records(to->oid)) {
         *out = e; /* a cast to record keeps the composite type */
@@ -422,6 +450,9 @@ ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type)
 
 Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what)
 {
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(leave_record_domain(c, &exprs[i]));
+    }
     const ValueType to = coerce_target(exprs, n, type);
     for (uint32_t i = 0; i < n; i++) {
         Status st =
@@ -451,6 +482,7 @@ Status coerce_shared_composite(const Coercer *c, const Expr *const *exprs, uint3
             continue;
         }
         TRY(own != 0 && t->oid != as ? c->counterpart(c->param_arg, t, &own) : ST_OK);
+        TRY(as == OID_RECORD_ARRAY ? catalog_below_domains(c->b.cx, c->view, own, &own) : ST_OK);
         agree = own != 0 && (shared == 0 || shared == own);
         shared = own;
     }

@@ -8,6 +8,7 @@
  */
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
+#include "catalog/objects/record_domain.h"
 #include "types/extensions/extension.h"
 
 struct BoundDomain {
@@ -69,7 +70,7 @@ static Status bind_fields(Binder *b, const ValueType *record, BoundDomain *out)
     for (uint32_t i = 0; i < type.n; i++) {
         ValueType unchecked = type.types[i];
         const Expr *field, *checked;
-        unchecked.domain = type_is_composite(&unchecked) ? unchecked.domain : 0;
+        unchecked.domain = type_is_composite_or_array(&unchecked) ? unchecked.domain : 0;
         if (type.types[i].domain == 0) {
             continue;
         }
@@ -79,6 +80,23 @@ static Status bind_fields(Binder *b, const ValueType *record, BoundDomain *out)
             out->conditions[out->n++] = checked;
         }
     }
+    return ST_OK;
+}
+
+/* The elements of an array of composite values, each as its type takes it. */
+static Status bind_elements(Binder *b, const ValueType *array, BoundDomain *out)
+{
+    ValueType element = value_type_of(OID_RECORD);
+    const Expr *value = NULL;
+    out->domain.of_fields = out->domain.of_elements = true;
+    out->conditions = ARENA_NEW(b->c.b.arena, const Expr *);
+    if (out->conditions == NULL) {
+        return ctx_nomem(b->cx, sizeof *out->conditions);
+    }
+    TRY(bind_counterpart(b, array, &element.domain));
+    TRY(expr_domain_value(&b->c.b, &element, &value));
+    TRY(bind_domain(b, value, &element, EXPR_FORM_CAST_IMPLICIT, -1, &out->conditions[0]));
+    out->n = out->conditions[0] != value;
     return ST_OK;
 }
 
@@ -108,7 +126,7 @@ static Status read_domain(Binder *b, Oid oid, BoundDomain *out)
     return st;
 }
 
-/* record: of a composite type; NULL: a domain, or arrays of one. */
+/* record: of a composite type or an array of one; NULL: a domain, or arrays of one. */
 static Status domain_of(Binder *b, Oid oid, const ValueType *record, const BoundDomain **out)
 {
     for (uint32_t i = 0; i < b->domains.n; i++) {
@@ -123,35 +141,27 @@ static Status domain_of(Binder *b, Oid oid, const ValueType *record, const Bound
         return ctx_nomem(b->cx, sizeof *made);
     }
     *made = (BoundDomain){.oid = oid};
-    TRY(record != NULL ? bind_fields(b, record, made) : read_domain(b, oid, made));
+    TRY(record == NULL              ? read_domain(b, oid, made)
+        : type_is_composite(record) ? bind_fields(b, record, made)
+                                    : bind_elements(b, record, made));
     *out = made;
     return PUSH(b, &b->domains, made);
-}
-
-/* Nothing judges the fields of each element of an array that was read as a whole. */
-static Status unchecked_elements(Binder *b, const ValueType *array, int32_t location)
-{
-    const BoundDomain *d;
-    ValueType element = value_type_of(OID_RECORD);
-    TRY(bind_counterpart(b, array, &element.domain));
-    TRY(domain_of(b, element.domain, &element, &d));
-    return d->n == 0 ? ST_OK : bind_unsupported(b, location, "input of arrays of a composite type that has domains");
 }
 
 Status bind_domain(void *arg, const Expr *value, const ValueType *to, ExprForm form, int32_t location, const Expr **out)
 {
     Binder *b = arg;
     const BoundDomain *d;
-    if (to->oid == OID_RECORD_ARRAY) {
-        *out = value;
-        return unchecked_elements(b, to, location);
-    }
-    TRY(domain_of(b, to->domain, type_is_composite(to) ? to : NULL, &d));
+    ValueType base = *to;
+    const bool of_records = type_is_composite_or_array(to);
+    TRY(of_records ? catalog_below_domains(b->cx, b->c.view, to->domain, &base.domain) : ST_OK);
+    TRY(base.domain != to->domain ? bind_domain(b, value, &base, EXPR_FORM_CAST_IMPLICIT, location, &value) : ST_OK);
+    TRY(domain_of(b, to->domain, of_records && base.domain == to->domain ? to : NULL, &d));
     if (d->domain.of_fields && d->n == 0) {
         *out = value;
         return ST_OK;
     }
-    if (d->array != 0) {
+    if (d->array != 0 && !of_records) {
         ValueType array = *to;
         array.domain = d->array;
         TRY(bind_domain(b, value, &array, EXPR_FORM_CAST_IMPLICIT, location, &value));

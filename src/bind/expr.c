@@ -37,6 +37,8 @@ const char *bind_place_name(BindPlace place)
         [PLACE_DEFAULT] = "DEFAULT expressions",
         [PLACE_INDEX] = "index expressions",
         [PLACE_INDEX_WHERE] = "index predicates",
+        [PLACE_PARTITION_KEY] = "partition key expressions",
+        [PLACE_PARTITION_BOUND] = "partition bound",
         [PLACE_GENERATED] = "column generation expressions",
         [PLACE_TRANSFORM] = "transform expressions",
         [PLACE_CALL] = "CALL arguments",
@@ -419,6 +421,12 @@ Status bind_row_or_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
     return scope_row(b, s, ref, out);
 }
 
+static bool ends_with_star(const AstNode *node)
+{
+    const AstList *path = node->tag == AST_INDIRECTION ? &((const AstIndirection *)node)->path : NULL;
+    return path != NULL && path->count > 0 && path->items[path->count - 1]->tag == AST_STAR;
+}
+
 /* ROW(t.*, 1) has the columns of t as fields. */
 static Status row(Binder *b, Scope *s, const AstRowExpr *e, const Expr **out)
 {
@@ -427,6 +435,10 @@ static Status row(Binder *b, Scope *s, const AstRowExpr *e, const Expr **out)
         AstNode *node = e->args.items[i];
         if (node->tag == AST_COLUMN_REF && ((AstColumnRef *)node)->star) {
             TRY(scope_star(b, s, (AstColumnRef *)node, &fields));
+        } else if (ends_with_star(node)) {
+            AstResTarget all = {.node = {AST_RES_TARGET, node->location}, .value = node};
+            AstNode *item = &all.node;
+            TRY(bind_targets(b, s, &(AstList){&item, 1}, s->place, &fields));
         } else {
             Target t = {0};
             TRY(bind_expr(b, s, node, &t.expr));
@@ -628,8 +640,13 @@ static Status indirection(Binder *b, Scope *s, const AstIndirection *e, const Ex
         if (e->stored && name != NULL && type_is_composite(&x->type)) {
             TRY(bind_stored_field(b, x->type.domain, &name));
         }
+        const Oid composite = type_is_composite(&x->type) && bind_record_item(b, x) == NULL ? x->type.domain : 0;
         TRY(bind_open_record(b, &x));
         const Expr *field = name != NULL ? bind_record_field(b, x, name) : NULL;
+        if (field == NULL && name != NULL && composite != 0) {
+            return bind_error(b, expr_leftmost(x), ST_UNDEFINED_COLUMN, "column \"%s\" not found in data type %s", name,
+                              type_text(composite).s);
+        }
         if (field == NULL && x->type.oid == OID_RECORD) {
             return name == NULL ? bind_unsupported(b, expr_leftmost(x), "row expansion via \"*\" here")
                                 : bind_error(b, expr_leftmost(x), ST_UNDEFINED_COLUMN,

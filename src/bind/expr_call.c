@@ -144,7 +144,8 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
 /* pgjdbc sends the output parameters of {? = call f(?)} as arguments of type void, which PostgreSQL leaves out. */
 static bool is_void_parameter(const AstFuncCall *e, const AstNode *arg, const Expr *bound)
 {
-    return arg->tag == AST_PARAM_REF && bound->type.oid == OID_VOID && !e->within_group;
+    return (arg->tag == AST_PARAM_REF || (arg->tag == AST_TYPE_CAST && ((const AstTypeCast *)arg)->arg->tag == AST_PARAM_REF)) &&
+           bound->type.oid == OID_VOID && !e->within_group;
 }
 
 static Status gather(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *call)
@@ -722,6 +723,20 @@ Status bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs
                : wrong_kind(b, name, out_call, "is not a procedure", "To call a function, use SELECT.");
 }
 
+/* name(row) is (row).name where there is no such function. *out is NULL unless it is that. */
+static Status field_as_call(Binder *b, const AstFuncCall *e, const CallArgs *call, const Expr **out)
+{
+    const Expr *row = call->n == 1 ? call->args[0] : NULL;
+    *out = NULL;
+    if (row == NULL || row->type.oid != OID_RECORD || e->name.count > 1 || call->names[0] != NULL || e->variadic ||
+        e->distinct || e->order_by.count > 0 || e->filter != NULL || e->over != NULL) {
+        return ST_OK;
+    }
+    TRY(bind_open_record(b, &row));
+    *out = bind_record_field(b, row, e->name.items[0].p);
+    return ST_OK;
+}
+
 Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
 {
     CallArgs call;
@@ -741,7 +756,15 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         }
     }
     TRY(find_named_type(b, e, name, &to, &call));
-    TRY(choose_function(b, e, name, &call, &o));
+    const Status chosen = choose_function(b, e, name, &call, &o);
+    if (chosen == ST_UNDEFINED_FUNCTION) {
+        TRY(field_as_call(b, e, &call, out));
+        if (*out != NULL) {
+            err_clear(b->cx->err);
+            return ST_OK;
+        }
+    }
+    TRY(chosen);
     if (o.cast_to != 0) {
         Status st = call.named_type != NULL ? ST_OK : value_type(o.cast_to, -1, b->cx->err, &to);
         if (st != ST_OK) {

@@ -512,6 +512,8 @@ static const char *place_without_subquery(BindPlace place)
     case PLACE_DEFAULT: return "DEFAULT expression";
     case PLACE_INDEX: return "index expression";
     case PLACE_INDEX_WHERE: return "index predicate";
+    case PLACE_PARTITION_KEY: return "partition key expression";
+    case PLACE_PARTITION_BOUND: return "partition bound";
     case PLACE_GENERATED: return "column generation expression";
     case PLACE_TRANSFORM: return "transform expression";
     case PLACE_CALL: return "CALL argument";

@@ -403,12 +403,42 @@ static Status refuse_definitions(Binder *b, const ValueType *first, uint32_t n_c
     if (n_columns == 1 && type_is_composite(first)) {
         return bind_redundant_definitions(b, location);
     }
-    if (n_columns == 1 && first->oid == OID_RECORD) {
-        return bind_unsupported(b, location, "a column definition list for this function");
-    }
     return bind_error(b, location, ST_SYNTAX_ERROR, "a column definition list is %s",
                       n_columns > 1 ? "redundant for a function with OUT parameters"
                                     : "only allowed for functions returning \"record\"");
+}
+
+/* Records of a built-in function. Reading a field checks its type, and a coercion then applies its modifier and domain. */
+static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, const AstList *defs)
+{
+    OpenedRows rows = {.call = e, .value = {.type = e->type, .name = "value"}};
+    BIND_VEC(const char *) names = {0};
+    ExprVec fields = {0};
+    TRY(bind_check_width(b, defs->count));
+    TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
+    TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));
+    for (uint32_t i = 0; i < defs->count; i++) {
+        const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
+        LogicalColumn column = {.name = def->name.p};
+        const Expr *field = NULL;
+        TRY(bind_type_name(b, def->type, &column.type));
+        if (b->notes != NULL) {
+            TRY(function_column(b, s, f, column));
+            continue;
+        }
+        const ValueType stored = value_type_of(column.type.oid);
+        TRY(expr_field(&b->c.b, rows.record, i, &stored, e->location, &field));
+        TRY(coerce_cast(&b->c, field, &column.type, def->node.location, &field));
+        TRY(PUSH(b, &names, column.name));
+        TRY(PUSH(b, &fields, field));
+    }
+    if (b->notes != NULL) {
+        TRY(defs != &f->r->column_defs ? bind_unsupported(b, e->location, "a column definition list within ROWS FROM in a view") : ST_OK);
+        TRY(PUSH(b, &f->widths, defs->count));
+        return PUSH(b, &f->calls, e);
+    }
+    TRY(bind_record(b, fields.v, names.v, fields.n, e->location, &rows.record));
+    return opened_member(b, f, &rows);
 }
 
 /* One member of ROWS FROM: any expression gives a row of one column, a function those of its OUT arguments. */
@@ -454,6 +484,9 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     }
     if (defs->count > 0) {
         n = routine != NULL && routine->columns.n > n ? routine->columns.n : n;
+        if (n == 1 && e->type.oid == OID_RECORD && e->type.domain == 0) {
+            return defined_member(b, s, f, e, defs);
+        }
         return refuse_definitions(b, n == 1 ? &e->type : &types[0], n, defs->items[0]->location);
     }
     if (n == 1 && types[0].oid == OID_RECORD) {

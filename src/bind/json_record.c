@@ -49,7 +49,7 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(expr_field(&b->c.b, record, i, &s->base->args[i]->type, location, &fields[i]));
-        if (type_is_composite(&s->types[i])) {
+        if (type_is_composite_or_array(&s->types[i])) {
             TRY(bind_domain(b, fields[i], &s->types[i], EXPR_FORM_CAST_IMPLICIT, location, &fields[i]));
         }
         TRY(coerce_expr(&b->c, fields[i], &s->types[i], COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, location,
@@ -122,8 +122,8 @@ Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *d
                         : bind_error(b, call->node.location, ST_SYNTAX_ERROR,
                                      "a column definition list is required for functions returning \"record\"");
     }
-    if (b->notes != NULL) {
-        return bind_unsupported(b, call->node.location, "json as rows in a view");
+    if (b->notes != NULL) { /* The text of a query has the call as it was written. */
+        return bind_require_format(b, "json as rows in a view");
     }
     Source src = {.set = kind % 2 != 0, .given = kind < 4 ? OID_JSON : OID_JSONB};
     TRY(source_of(b, s, call, defs, populate, &src));

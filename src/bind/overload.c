@@ -7,6 +7,7 @@
 #include "bind/overload.h"
 
 #include "base/try.h"
+#include "catalog/objects/record_domain.h"
 #include "types/json/sql_json.h"
 
 typedef struct Candidate {
@@ -91,6 +92,12 @@ static Status fits_parameter(const Candidates *c, const Candidate *x, uint32_t i
     TRY(coerce_find_user_cast(c->coercer, given, &wanted, COERCE_IMPLICIT, &cast));
     *io_from = cast != NULL ? x->types[i] : *io_from;
     *out_fits = cast != NULL || !is_composite || !type_is_composite_or_array(given) || given->domain == wanted.domain;
+    if (!*out_fits) {
+        Oid bases[2] = {0};
+        TRY(catalog_below_domains(c->coercer->b.cx, c->coercer->view, given->domain, &bases[0]));
+        TRY(catalog_below_domains(c->coercer->b.cx, c->coercer->view, wanted.domain, &bases[1]));
+        *out_fits = bases[0] == bases[1];
+    }
     return ST_OK;
 }
 
@@ -131,11 +138,17 @@ static void keep_best(Candidates *c, uint32_t (*score)(const Candidate *x, const
     c->n = n;
 }
 
+/* A parameter of a domain is neither an exact match for its base type, nor preferred as that is. */
+static bool takes_domain(const Candidate *x, uint32_t i)
+{
+    return declared_type(x, i) != x->types[i] && !type_holds_records(x->types[i]);
+}
+
 static uint32_t score_exact(const Candidate *x, const Oid *from, uint32_t n)
 {
     uint32_t s = 0;
     for (uint32_t i = 0; i < n; i++) {
-        s += from[i] != OID_UNKNOWN && x->types[i] == from[i];
+        s += from[i] != OID_UNKNOWN && !takes_domain(x, i) && x->types[i] == from[i];
     }
     return s;
 }
@@ -144,7 +157,8 @@ static uint32_t score_preferred(const Candidate *x, const Oid *from, uint32_t n)
 {
     uint32_t s = 0;
     for (uint32_t i = 0; i < n; i++) {
-        s += from[i] != OID_UNKNOWN && (x->types[i] == from[i] || preferred(type_category(from[i]), x->types[i]));
+        s += from[i] != OID_UNKNOWN && !takes_domain(x, i) &&
+             (x->types[i] == from[i] || preferred(type_category(from[i]), x->types[i]));
     }
     return s;
 }
@@ -164,7 +178,7 @@ static bool narrow_by_category(Candidates *c, const Oid *from)
         for (uint32_t k = 0; from[i] == OID_UNKNOWN && k < c->n; k++) {
             const TypeRow *t = type_by_oid(c->v[k].types[i]);
             char here = t != NULL ? t->category : 'X';
-            bool here_pref = t != NULL && t->preferred;
+            bool here_pref = t != NULL && t->preferred && !takes_domain(&c->v[k], i);
             if (cat[i] == 0) {
                 cat[i] = here;
                 pref[i] = here_pref;
@@ -189,7 +203,7 @@ static bool narrow_by_category(Candidates *c, const Oid *from)
                 continue;
             }
             const TypeRow *t = type_by_oid(c->v[k].types[i]);
-            keep = t != NULL && t->category == cat[i] && (!pref[i] || t->preferred);
+            keep = t != NULL && t->category == cat[i] && (!pref[i] || (t->preferred && !takes_domain(&c->v[k], i)));
         }
         if (keep) {
             Candidate x = c->v[k];

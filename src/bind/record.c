@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "bind/routine/routine_int.h"
+#include "catalog/objects/record_domain.h"
 #include "types/srf.h"
 
 Status bind_record(Binder *b, const Expr *const *fields, const char *const *names, uint32_t n, int32_t location,
@@ -278,7 +279,9 @@ Status bind_counterpart(void *arg, const ValueType *t, Oid *out_type)
 {
     Binder *b = arg;
     const BindCatalog *c = b->env->catalog;
-    return (type_is_composite(t) ? c->array_type : c->element_type)(c->arg, b->cx, t->domain, out_type);
+    Oid type = t->domain;
+    TRY(t->oid == OID_RECORD_ARRAY ? catalog_below_domains(b->cx, b->c.view, type, &type) : ST_OK);
+    return (type_is_composite(t) ? c->array_type : c->element_type)(c->arg, b->cx, type, out_type);
 }
 
 /* The fields of ROW(...) are called f1, f2 and so on. */

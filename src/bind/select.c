@@ -778,7 +778,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     Logical *l = NULL;
     const Expr *where, *having;
     if (q->into != NULL) {
-        return bind_unsupported(b, -1, "SELECT INTO");
+        return bind_error(b, q->into->relation->node.location, ST_SYNTAX_ERROR, "SELECT ... INTO is not allowed here");
     }
     for (uint32_t i = 0; i < q->windows.count; i++) {
         TRY(PUSH(b, &s->window_defs, AST_CAST(q->windows.items[i], WindowDef, WINDOW_DEF)));

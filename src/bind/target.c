@@ -187,6 +187,75 @@ Status bind_check_width(Binder *b, uint32_t n)
                : bind_error(b, -1, ST_TOO_MANY_COLUMNS, "target lists can have at most %d entries", ROW_COLUMNS_MAX);
 }
 
+/* ---- sets within sets ---- */
+
+static bool has_set_argument(const Expr *e)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        has |= (e->args[i]->facts & EXPR_HAS_SET) != 0;
+    }
+    return has;
+}
+
+static ExprVisit note_nested_set(void *found, const Expr *e)
+{
+    *(bool *)found |= e->kind == EXPR_SET && has_set_argument(e);
+    return EXPR_DESCEND;
+}
+
+/* A projection below that of the select list. */
+typedef struct InnerSets {
+    ColumnVec columns;
+    ExprVec exprs;
+} InnerSets;
+
+/* Moves the innermost sets of the expression to `inner`, and has that pass on whatever else reads the rows below. */
+static Status move_inner_sets(Binder *b, const Expr *e, InnerSets *inner, const Expr **out)
+{
+    TRY(bind_deeper(b));
+    if (!has_set_argument(e) && (e->kind == EXPR_SET || e->kind == EXPR_COLUMN || (e->facts & EXPR_HAS_SUBLINK) != 0)) {
+        LogicalColumn column = {.type = e->type, .name = "?column?"};
+        TRY(bind_new_column(b, NULL, NULL, column.name, &column.id));
+        TRY(PUSH(b, &inner->columns, column));
+        TRY(PUSH(b, &inner->exprs, e));
+        return expr_column(&b->c.b, column.id, &e->type, e->location, out);
+    }
+    if (e->kind == EXPR_SUBLINK) {
+        return bind_unsupported(b, e->location, "comparing a set with a subquery beside nested sets");
+    }
+    const Expr **args = ARENA_ARRAY(b->c.b.arena, const Expr *, e->nargs + 1U);
+    if (args == NULL) {
+        return ctx_nomem(b->cx, e->nargs * sizeof *args);
+    }
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        TRY(move_inner_sets(b, e->args[i], inner, &args[i]));
+    }
+    *out = e;
+    return e->nargs > 0 ? expr_with_args(&b->c.b, e, args, out) : ST_OK;
+}
+
+/* Sets of equal depth run side by side, the innermost ones first. Each depth but the last becomes a projection above *io_child. */
+static Status unnest_sets(Binder *b, const Expr **io_exprs, uint32_t n, Logical **io_child)
+{
+    for (;;) {
+        InnerSets inner = {0};
+        bool is_nested = false;
+        for (uint32_t i = 0; i < n; i++) {
+            TRY(expr_walk(io_exprs[i], note_nested_set, &is_nested, b->cx->err));
+        }
+        if (!is_nested) {
+            return ST_OK;
+        }
+        for (uint32_t i = 0; i < n; i++) {
+            TRY(move_inner_sets(b, io_exprs[i], &inner, &io_exprs[i]));
+        }
+        TRY(bind_logical(b, LOGICAL_SET_PROJECT, *io_child, NULL, io_child));
+        (*io_child)->columns = (LogicalColumns){inner.columns.v, inner.columns.n};
+        (*io_child)->u.project = (LogicalExprs){inner.exprs.v, inner.exprs.n};
+    }
+}
+
 Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out)
 {
     Logical *l;
@@ -207,6 +276,7 @@ Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out
         TRY(bind_new_column(b, NULL, NULL, t->name, &columns[i].id));
         b->owners.v[columns[i].id].fields = routine_columns_of(b, t->expr);
     }
+    TRY(sets && b->notes == NULL ? unnest_sets(b, exprs, targets->n, &child) : ST_OK);
     TRY(bind_logical(b, sets ? LOGICAL_SET_PROJECT : LOGICAL_PROJECT, child, NULL, &l));
     l->columns = (LogicalColumns){columns, targets->n};
     l->u.project = (LogicalExprs){exprs, targets->n};

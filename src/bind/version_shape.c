@@ -5,6 +5,7 @@
 
 #include "bind/stored/query_text.h"
 #include "catalog/upgrade/upgrade.h"
+#include "types/text/icu_rules.h"
 
 enum { FORMAT_OF_SHAPES = 4 };
 
@@ -40,6 +41,21 @@ typedef struct ColumnChange {
         version, relation, column, after, column, value                                                                \
     }
 
+/* `prefix` begins the names of the catalog's columns. */
+#define BARE_LOCALE(prefix) "split_part(" prefix "iculocale, '" ICU_RULES_MARK "', 1)"
+#define ICU_COLUMNS(relation, prefix)                                                                                  \
+    RETYPE(16, relation, prefix "iculocale", prefix "ctype", BARE_LOCALE(prefix)),                                     \
+        {16,                                                                                                           \
+         relation,                                                                                                     \
+         prefix "icurules",                                                                                            \
+         prefix "iculocale",                                                                                           \
+         prefix "iculocale",                                                                                           \
+         "substring(" prefix "iculocale, '" ICU_RULES_MARK "(.*)')"},                                                  \
+        REMOVE(17, relation, prefix "iculocale"),                                                                      \
+    {                                                                                                                  \
+        17, relation, prefix "locale", prefix "ctype", prefix "iculocale", BARE_LOCALE(prefix)                         \
+    }
+
 /* The time of a scan is not recorded. An update never moves a row to another page. */
 #define TABLE_STATISTICS(relation)                                                                                     \
     UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
@@ -67,13 +83,11 @@ static const ColumnChange CHANGES[] = {
     {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "rustdb_membership_option(roleid, member, true)"},
     {16, "pg_auth_members", "set_option", "inherit_option", NULL, "rustdb_membership_option(roleid, member, false)"},
 
-    UNKNOWN(16, "pg_collation", "collicurules", "colliculocale", "text"),
-    RENAME(17, "pg_collation", "colliculocale", "colllocale", "collctype"),
+    ICU_COLUMNS("pg_collation", "coll"),
 
     RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
 
-    UNKNOWN(16, "pg_database", "daticurules", "daticulocale", "text"),
-    RENAME(17, "pg_database", "daticulocale", "datlocale", "datctype"),
+    ICU_COLUMNS("pg_database", "dat"),
     CONSTANT(17, "pg_database", "dathasloginevt", "datallowconn", "oid", "false"),
 
     {16, "pg_hba_file_rules", "rule_number", "", "line_number", "CASE WHEN error IS NULL THEN line_number END"},

@@ -8,6 +8,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/extension.h"
+#include "catalog/objects/record_domain.h"
 #include "catalog/objects/search.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
@@ -667,6 +668,11 @@ static Status hook_record_fields(void *arg, FnCtx *fx, Oid type, RecordFields *o
     CatComposite c;
     CatObject o;
     Status found = catalog_object(fx->cx, arg, CAT_TYPE, type, &o);
+    if (found == ST_OK && o.oid != 0 && o.kind == 'd') {
+        Oid base = 0;
+        found = catalog_below_domains(fx->cx, arg, type, &base);
+        found = found == ST_OK && base >= OID_FIRST_NORMAL ? catalog_object(fx->cx, arg, CAT_TYPE, base, &o) : found;
+    }
     if (found != ST_OK) {
         return found;
     }

@@ -9,6 +9,7 @@
 #include "catalog/objects/trigger.h"
 #include "copy/copy_int.h"
 #include "distributed/remote.h"
+#include "parse/select_into.h"
 
 enum { FILE_PORTION_BYTES = 256 * 1024 };
 
@@ -145,7 +146,7 @@ static Status check_query(Copy *c, const AstNode *query)
     if (returning != NULL && returning->count == 0) {
         return fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause");
     }
-    return query->tag == AST_SELECT_STMT && ((const AstSelectStmt *)query)->into != NULL
+    return ast_select_into(query) != NULL
                ? fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY (SELECT INTO) is not supported")
                : ST_OK;
 }

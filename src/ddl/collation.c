@@ -2,6 +2,7 @@
  * ddl/collation.c: collations in definitions, and the statements that manage them (see collation.h).
  */
 #include "ddl/collation.h"
+#include "types/text/icu_rules.h"
 
 Status ddl_find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid)
 {
@@ -75,5 +76,26 @@ Status ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_ver
         return ST_OUT_OF_MEMORY;
     }
     *out_version = kept[0] != '\0' ? cat_text(kept) : heap_null();
+    return ST_OK;
+}
+
+Status ddl_set_icu_rules(Ddl *d, Str rules, CollatorSpec *io_spec)
+{
+    Str locale = io_spec->icu_locale;
+    if (icu_take_rules(&locale).p != NULL || rules.p != NULL) {
+        TRY(ddl_require_newest_format(d, "a collation with", "ICU rules"));
+    }
+    if (rules.p == NULL) {
+        return ST_OK;
+    }
+    if (io_spec->provider != PROVIDER_ICU) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                        "ICU rules cannot be specified unless locale provider is ICU");
+    }
+    const char *both = ddl_text(d, "%.*s" ICU_RULES_MARK "%s", (int)locale.len, locale.p, rules.p);
+    if (both == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    io_spec->icu_locale = str_from(both);
     return ST_OK;
 }

@@ -28,6 +28,8 @@ STATUS ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_ver
 
 extern const ObjectClass COLLATION_CLASS;
 STATUS ddl_create_collation(Ddl *d, const AstDefineStmt *q);
+/* Gives the ICU locale these rules in place of those that it has; p NULL leaves them. 42P17 for another provider. */
+STATUS ddl_set_icu_rules(Ddl *d, Str rules, CollatorSpec *io_spec);
 STATUS ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q);
 /* The version to store in place of `recorded`; a notice tells the client. */
 STATUS ddl_refresh_version(Ddl *d, const CollatorSpec *spec, const HeapValue *recorded, HeapValue *out_version);

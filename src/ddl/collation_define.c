@@ -89,6 +89,7 @@ typedef enum Option {
     PROVIDER,
     DETERMINISTIC,
     VERSION,
+    RULES,
     OPTIONS
 } Option;
 
@@ -104,15 +105,12 @@ static Status conflict(Ddl *d, int32_t location, const char *detail)
 static Status sort_options(Ddl *d, const AstList *list, const AstDefElem *out_given[OPTIONS])
 {
     static const char *const names[OPTIONS] = {"from",     "locale",        "lc_collate", "lc_ctype",
-                                               "provider", "deterministic", "version"};
+                                               "provider", "deterministic", "version",    "rules"};
     for (uint32_t i = 0; i < list->count; i++) {
         const AstDefElem *e = AST_CAST(list->items[i], DefElem, DEF_ELEM);
         unsigned k = 0;
         while (k < OPTIONS && !str_eq(e->name, str_from(names[k]))) {
             k++;
-        }
-        if (str_eq(e->name, STR_LIT("rules"))) {
-            return ddl_unsupported(d, e->node.location, "a collation with RULES");
         }
         if (k == OPTIONS) {
             return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "collation attribute \"%s\" not recognized",
@@ -237,12 +235,14 @@ Status ddl_create_collation(Ddl *d, const AstDefineStmt *q)
     const char *encoding = NULL;
     CollatorSpec spec;
     HeapValue version;
-    Str claimed = {0};
+    Str claimed = {0}, rules = {0};
     Oid schema = 0;
     ddl_tag(d->tag, "CREATE COLLATION");
     TRY(ddl_type_schema(d, &q->name, &schema));
     TRY(sort_options(d, &q->definition, given));
     TRY(given[FROM] != NULL ? copied_spec(d, given[FROM], &spec) : given_spec(d, given, &spec));
+    TRY(text_of(d, given[RULES], &rules));
+    TRY(ddl_set_icu_rules(d, rules, &spec));
     TRY(text_of(d, given[VERSION], &claimed));
     TRY(find_namesake(d, name, schema, &encoding));
     if (encoding != NULL && q->if_not_exists) {

@@ -5,6 +5,7 @@
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "ddl/ddl.h"
+#include "ddl/index/operator_class.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/object_class.h"
 #include "ddl/publication/publication.h"
@@ -101,6 +102,8 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_MAPPING_STMT, AlterMappingStmt, ddl_alter_mapping, "ALTER TEXT SEARCH CONFIGURATION", NULL, 0) \
+    X(ALTER_OPERATOR_STMT, AlterOperatorStmt, ddl_alter_operator, "ALTER OPERATOR", NULL, 0) \
+    X(ALTER_OPFAMILY_STMT, AlterOpFamilyStmt, ddl_alter_family, "ALTER OPERATOR FAMILY", NULL, 0) \
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_EVENT_TRIGGER_STMT, AlterEventTriggerStmt, ddl_alter_event_trigger, "ALTER EVENT TRIGGER", NULL, 0) \
     X(ALTER_POLICY_STMT, AlterPolicyStmt, ddl_alter_policy, "ALTER POLICY", NULL, 0) \
@@ -121,6 +124,8 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
     X(CREATE_EVENT_TRIGGER_STMT, CreateEventTriggerStmt, ddl_create_event_trigger, "CREATE EVENT TRIGGER", NULL, 0) \
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
+    X(CREATE_OPCLASS_STMT, CreateOpClassStmt, ddl_create_opclass, "CREATE OPERATOR CLASS", NULL, 0) \
+    X(CREATE_OPFAMILY_STMT, CreateOpFamilyStmt, ddl_create_family, "CREATE OPERATOR FAMILY", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
     X(CREATE_FUNCTION_STMT, CreateFunctionStmt, ddl_create_function, "CREATE FUNCTION", create_function_name, 0) \
     X(CREATE_PUBLICATION_STMT, CreatePublicationStmt, ddl_create_publication, "CREATE PUBLICATION", NULL, 0) \

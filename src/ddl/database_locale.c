@@ -38,7 +38,6 @@ static Status check_libc_locale(Ddl *d, Str name)
 /* *io_spec comes as the template's. */
 static Status apply_options(Ddl *d, const LocaleOptions *o, CollatorSpec *io_spec)
 {
-    TRY(o->icu_rules.p != NULL ? ddl_unsupported(d, -1, "ICU_RULES") : ST_OK);
     if (o->provider.p != NULL && str_eq_ascii_nocase(o->provider, STR_LIT("builtin"))) {
         const Str locale = first_given(o->builtin_locale, o->locale, STR_LIT(""));
         TRY(ddl_check_builtin_locale(d, locale));
@@ -104,6 +103,7 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     const CollatorSpec template = catalog_database_spec(row.values);
     CollatorSpec own = template;
     TRY(apply_options(d, options, &own));
+    TRY(ddl_set_icu_rules(d, options->icu_rules, &own));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &own, &collators[0]));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &template, &collators[1]));
     TRY(is_empty || collators[0] == collators[1] ? ST_OK

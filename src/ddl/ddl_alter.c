@@ -6,7 +6,10 @@
  */
 #include "catalog/define/filled.h"
 #include "catalog/objects/publication.h"
+#include "catalog/objects/record_domain.h"
 #include "ddl/maintain/statistics_define.h"
+#include "ddl/typed_table.h"
+#include "ddl/wrong_kind.h"
 #include "expr/eval.h"
 #include "expr/fold.h"
 #include "parse/parse.h"
@@ -118,8 +121,8 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
 static Status domain_has_a_say(Ddl *d, const CatColumn *c, bool *out)
 {
     CatDomain domain;
-    *out = false;
-    if (type_has_domain(&c->value_type)) {
+    TRY(catalog_has_domain(d->cx, d->v, &c->value_type, out));
+    if (*out) {
         TRY(catalog_domain(d->cx, d->v, c->value_type.domain, &domain));
         *out = domain.default_text != NULL || domain.not_null || domain.n_checks > 0;
     }
@@ -506,6 +509,8 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_DISABLE_ROW_SECURITY:
     case AST_ALTER_FORCE_ROW_SECURITY:
     case AST_ALTER_NO_FORCE_ROW_SECURITY: return ddl_set_row_security(a->d, rel, cmd->kind);
+    case AST_ALTER_ADD_OF: return typed_table_set(a->d, a->oid, AST_CAST(cmd->def, TypeName, TYPE_NAME));
+    case AST_ALTER_DROP_OF: return typed_table_set(a->d, a->oid, NULL);
     case AST_ALTER_DROP_OIDS: return ST_OK; /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
     case AST_ALTER_ENABLE_RULE:
     case AST_ALTER_ENABLE_ALWAYS_RULE:
@@ -593,8 +598,13 @@ static Status alter_sequence(Ddl *d, const CatRelation *rel, const AstList *comm
     TRY(ddl_sequence_owner(d, rel->oid, &owner));
     for (uint32_t i = 0; i < commands->count; i++) {
         const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
+        if (cmd->kind == AST_ALTER_SET_LOGGED || cmd->kind == AST_ALTER_SET_UNLOGGED) {
+            TRY(ddl_again(d, rel->oid, &rel));
+            TRY(ddl_set_persistence(d, rel, cmd->kind == AST_ALTER_SET_LOGGED ? 'p' : 'u'));
+            continue;
+        }
         if (cmd->kind != AST_ALTER_CHANGE_OWNER) {
-            return ddl_unsupported(d, -1, "this form of ALTER TABLE");
+            return ddl_refuse_action(d, rel, cmd->kind);
         }
         if (owner.type != '\0') { /* it has its table's */
             const CatRelation *table = NULL;
@@ -690,11 +700,12 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     if (rel == NULL) {
         return ST_OK;
     }
+    TRY(typed_table_admit(d, rel->oid, &q->commands));
     if (rel->kind == 'i' && !for_index) {
         const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[0], AlterTableCmd, ALTER_TABLE_CMD);
         return cmd->kind == AST_ALTER_ATTACH_PARTITION && index
                    ? ddl_attach_index(d, rel, AST_CAST(cmd->def, PartitionCmd, PARTITION_CMD)->name)
-                   : ddl_unsupported(d, -1, "this form of ALTER INDEX");
+                   : ddl_refuse_action(d, rel, cmd->kind);
     }
     if (rel->kind == 'S') {
         return alter_sequence(d, rel, &q->commands);
@@ -784,6 +795,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", q->new_name.p,
                         rel->name);
     }
+    TRY(typed_table_refuse(d, rel->oid, "rename column of"));
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
     TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
     TRY(bodies_admit_column(d, rel, q->new_name));

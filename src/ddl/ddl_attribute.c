@@ -4,6 +4,8 @@
  * The attributes are columns of the type's relation, which has no rows. Values that tables store have the fields they were written with: so they are
  * rewritten when an attribute is added or dropped (stored_records.h). One that changes its type must not be stored anywhere.
  */
+#include "catalog/objects/record_domain.h"
+#include "ddl/typed_table.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
@@ -67,6 +69,7 @@ static Status holds(Ddl *d, Oid type, Oid whole, bool *io_yes)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(catalog_below_domains(d->cx, d->v, type, &type));
     *io_yes |= type == whole;
     TRY(catalog_object(d->cx, d->v, CAT_TYPE, type, &o));
     if (!*io_yes && o.element != 0 && o.array == 0) {
@@ -222,7 +225,9 @@ STATUS ddl_alter_attributes(Ddl *d, const AstAlterTableStmt *q)
     d->bind.text = NULL; /* PostgreSQL gives no positions here */
     d->bind.text_len = 0;
     for (uint32_t i = 0; i < q->commands.count; i++) {
-        TRY(run(d, relation, AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD), &users));
+        const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD);
+        TRY(run(d, relation, cmd, &users));
+        TRY(typed_tables_follow(d, rel, &cmd->node, cmd->behavior == AST_DROP_CASCADE));
     }
     return touch_users(d, &users);
 }
@@ -241,6 +246,7 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q)
                         rel->name);
     }
     TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
+    TRY(typed_tables_follow(d, rel, &q->node, q->behavior == AST_DROP_CASCADE));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     return touch_users(d, &users);
 }

@@ -169,9 +169,8 @@ STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
     TRY(bind_type(d->cx, &d->bind, q->type, &base));
     const TypeRow *row = type_by_oid(base.oid);
     if (type_is_composite_or_array(&base)) {
-        return ddl_unsupported(d, -1, "a domain over a composite type");
-    }
-    if (row->kind == 'p') {
+        TRY(ddl_require_newest_format(d, "a domain over", "a composite type"));
+    } else if (row->kind == 'p') {
         return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "\"%s\" is not a valid base type for a domain", row->name);
     }
     TRY(ddl_keep_type(d, type_declared(&base)));
@@ -310,7 +309,7 @@ static Status set_default(Ddl *d, const CatObject *o, const ValueType *base, Ast
 
 static Status set_not_null(Ddl *d, const CatObject *o, bool not_null)
 {
-    static const Trial trial = {"value IS NOT NULL", "contains null values", ST_NOT_NULL_VIOLATION, 0};
+    static const Trial trial = {"pg_catalog.num_nulls(value) = 0", "contains null values", ST_NOT_NULL_VIOLATION, 0};
     TRY(not_null ? try_users(d, &trial, o->oid, o->oid, false) : ST_OK);
     return catalog_set_type(d->cx, d->v, o->oid, pg_type_typnotnull, cat_bool(not_null));
 }

@@ -1,6 +1,7 @@
 /*
  * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
  */
+#include "base/sort.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
@@ -230,6 +231,16 @@ static Status drop_schema(Ddl *d, const AstDropStmt *q, const ObjectName *n, Cat
     return ST_OK;
 }
 
+/* There are none, so the name is that of something else or of nothing. */
+static Status drop_foreign_table(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out)
+{
+    bool no_schema = false;
+    TRY(ddl_lookup(d, n->schema, n->name, &out->oid, &no_schema));
+    return out->oid != 0 ? ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a foreign table", n->name.p)
+           : no_schema   ? missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->schema)
+                         : missing(d, q->missing_ok, ST_UNDEFINED_OBJECT, "foreign table", n->name);
+}
+
 /* ---- types ---- */
 
 static Status drop_types(Ddl *d, const AstDropStmt *q)
@@ -260,6 +271,9 @@ STATUS ddl_drop(Ddl *d, const AstDropStmt *q)
         return find_all_and_drop(d, q, drop_relation);
     case AST_OBJECT_INDEX: ddl_tag(d->tag, "DROP INDEX"); return drop_indexes(d, q);
     case AST_OBJECT_SCHEMA: ddl_tag(d->tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
+    case AST_OBJECT_FOREIGN_TABLE:
+        ddl_tag(d->tag, "DROP FOREIGN TABLE");
+        return find_all_and_drop(d, q, drop_foreign_table);
     case AST_OBJECT_TYPE: ddl_tag(d->tag, "DROP TYPE"); return drop_types(d, q);
     case AST_OBJECT_DOMAIN: ddl_tag(d->tag, "DROP DOMAIN"); return drop_types(d, q);
     default:
@@ -331,24 +345,48 @@ static Status add_with_children(Ddl *d, Emptied *e, const CatRelation *rel, bool
     return ST_OK;
 }
 
+static int by_table(const void *a, const void *b, void *unused)
+{
+    (void)unused;
+    return (*(const Oid *)a > *(const Oid *)b) - (*(const Oid *)a < *(const Oid *)b);
+}
+
+/* [rel->n_references], the oldest first. */
+static Status referencing_tables(Ddl *d, const CatRelation *rel, Oid **out)
+{
+    *out = ARENA_ARRAY(d->cx->arena, Oid, rel->n_references + 1U);
+    if (*out == NULL) {
+        return ctx_nomem(d->cx, rel->n_references * sizeof(Oid));
+    }
+    for (uint16_t k = 0; k < rel->n_references; k++) {
+        (*out)[k] = rel->references[k].table;
+    }
+    return sort_array(d->cx, *out, rel->n_references, sizeof(Oid), by_table, NULL);
+}
+
 /* Tables that reference one of them must be emptied with them. */
 static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
 {
     for (size_t i = 0; i < e->n; i++) {
         const CatRelation *rel = e->v[i];
+        Oid *tables = NULL;
+        TRY(referencing_tables(d, rel, &tables));
         for (uint16_t k = 0; k < rel->n_references; k++) {
             const CatRelation *child = NULL;
-            if (is_emptied(e, rel->references[k].table)) {
+            if (is_emptied(e, tables[k])) {
                 continue;
             }
             if (cascade) {
-                TRY(ddl_open_oid(d, rel->references[k].table, LOCK_ACCESS_EXCLUSIVE, &child));
-                session_notice(d->s, "NOTICE", ST_OK, NULL, "truncate cascades to table \"%s\"", child->name);
+                TRY(ddl_open_oid(d, tables[k], LOCK_ACCESS_EXCLUSIVE, &child));
+                const size_t first = e->n;
                 TRY(may_truncate(d, child));
                 TRY(add_with_children(d, e, child, child->partitioning != NULL));
+                for (size_t added = first; added < e->n; added++) {
+                    session_notice(d->s, "NOTICE", ST_OK, NULL, "truncate cascades to table \"%s\"", e->v[added]->name);
+                }
                 continue;
             }
-            TRY(ddl_again(d, rel->references[k].table, &child));
+            TRY(ddl_again(d, tables[k], &child));
             Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                                  "cannot truncate a table referenced in a foreign key constraint");
             err_detail(d->cx->err, "Table \"%s\" references \"%s\".", child->name, rel->name);

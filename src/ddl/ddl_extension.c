@@ -3,56 +3,6 @@
  */
 #include "ddl/extension/extension.h"
 
-/* ---- members ---- */
-
-static Status drop_family_operators(Ddl *d, const HeapValue *family)
-{
-    CatRowSet set;
-    TRY(cat_find(d->cx, d->v, pg_amop_fam_strat_index, &family[pg_opfamily_oid], 1, &set));
-    for (uint32_t i = 0; i < set.n; i++) {
-        TRY(cat_delete(d->cx, d->v, CAT_pg_amop, &set.rows[i]));
-    }
-    return ST_OK;
-}
-
-/* Classes of which only extensions have objects, so that no statement names them. */
-static const ObjectClass member_classes[] = {
-    {.class_id = 2601,
-     .table = CAT_pg_am,
-     .by_oid = pg_am_oid_index,
-     .kinds = {AST_OBJECT_ACCESS_METHOD},
-     .name = pg_am_amname},
-    {.class_id = 2616,
-     .table = CAT_pg_opclass,
-     .by_oid = pg_opclass_oid_index,
-     .kinds = {AST_OBJECT_OPCLASS},
-     .name = pg_opclass_opcname,
-     .schema = pg_opclass_opcnamespace},
-    {.class_id = 2753,
-     .table = CAT_pg_opfamily,
-     .by_oid = pg_opfamily_oid_index,
-     .kinds = {AST_OBJECT_OPFAMILY},
-     .name = pg_opfamily_opfname,
-     .schema = pg_opfamily_opfnamespace,
-     .drop = drop_family_operators},
-    {.class_id = 3764,
-     .table = CAT_pg_ts_template,
-     .by_oid = pg_ts_template_oid_index,
-     .kinds = {AST_OBJECT_TSTEMPLATE},
-     .name = pg_ts_template_tmplname,
-     .schema = pg_ts_template_tmplnamespace},
-};
-
-const ObjectClass *extension_member_class(Oid class_id)
-{
-    for (size_t i = 0; i < ARRAY_LEN(member_classes); i++) {
-        if (member_classes[i].class_id == class_id) {
-            return &member_classes[i];
-        }
-    }
-    return NULL;
-}
-
 /* ---- the class ---- */
 
 Status extension_find_row(Ddl *d, Str name, CatRow *out_row)

@@ -17,14 +17,14 @@ STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out)
         return st;
     }
     out->options = like->options;
-    if (out->from->kind != 'r' && out->from->kind != 'v' && out->from->kind != 'm') {
+    if (out->from->kind != 'r' && out->from->kind != 'v' && out->from->kind != 'm' && out->from->kind != 'c') {
         st = ddl_fail(d, like->relation->node.location, ST_WRONG_OBJECT_TYPE,
                       "relation \"%s\" is invalid in LIKE clause", out->from->name);
         err_detail(d->cx->err, "This operation is not supported for %s.",
                    out->from->kind == 'i' ? "indexes" : "sequences");
         return st;
     }
-    return catalog_may_use(d->cx, d->v, out->from, ACL_SELECT);
+    return out->from->kind == 'c' ? ddl_keep_type(d, out->from->row_type) : catalog_may_use(d->cx, d->v, out->from, ACL_SELECT);
 }
 
 /* ---- columns ---- */

@@ -265,6 +265,12 @@ static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char k
     for (uint32_t i = 0; i < options->count; i++) {
         const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
         Str value;
+        if (kind == 'r' && e->name_space.p == NULL && !reset && str_eq(e->name, STR_LIT("oids"))) {
+            bool has_oids = false;
+            TRY(ddl_option_bool(d, e, &has_oids));
+            TRY(has_oids ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "tables declared WITH OIDS are not supported") : ST_OK);
+            continue;
+        }
         TRY(check_option(d, e, kind, reset, &value));
         for (uint32_t k = 0; !reset && k < i; k++) {
             const AstDefElem *before = AST_CAST(options->items[k], DefElem, DEF_ELEM);

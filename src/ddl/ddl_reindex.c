@@ -9,6 +9,8 @@
 #include "ddl/shard/steps.h"
 #include "session/access/safe_path.h"
 #include "session/in_use.h"
+#include "session/statement/frame_statement.h"
+#include "session/trigger/event_trigger.h"
 
 typedef struct Reindex {
     Ddl *d;
@@ -43,6 +45,17 @@ static Status may_reindex(const Reindex *r, const CatRelation *table)
 
 /* ---- indexes of one table ---- */
 
+/* Tells clients that the storage is another one. Several groups must agree on the number, so there it stays. */
+static Status renumber(Ddl *d, Oid index)
+{
+    Oid node = 0;
+    if (d->v->oid_tape != NULL || ddl_replays(d)) {
+        return ST_OK;
+    }
+    TRY(catalog_new_oid(d->cx, d->v->catalog, &node));
+    return catalog_set_relation(d->cx, d->v, index, pg_class_relfilenode, cat_oid(node));
+}
+
 static Status rebuild_exclusively(const Reindex *r, const CatRelation *table, Oid index)
 {
     Ddl *d = r->d;
@@ -54,6 +67,7 @@ static Status rebuild_exclusively(const Reindex *r, const CatRelation *table, Oi
     }
     ddl_begin_progress(d, SYS_REINDEX, table->oid, index);
     TRY(catalog_reset_index(d->cx, d->v, index));
+    TRY(renumber(d, index));
     TRY(catalog_set_index_state(d->cx, d->v, table->oid, index, CAT_INDEX_VALID));
     TRY(ddl_fill_index(d, table->oid, index));
     TRY(ddl_send_step(d, STEP_REINDEX, table, &index, 1));
@@ -90,6 +104,9 @@ static Status rebuild_indexes(const Reindex *r, const CatRelation *table, const 
 static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)
 {
     SafePath path;
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(event_triggers_note_command(r->d->s, (CatAddress){CLASS_RELATION, indexes[i], 0}));
+    }
     TRY(ddl_begin_maintenance(r->d, table, &path));
     return safe_path_end(r->d->s, &path, rebuild_indexes(r, table, indexes, n));
 }
@@ -149,6 +166,19 @@ static Status rebuild_partitions(const Reindex *r, const CatRelation *table, Oid
     return ST_OK;
 }
 
+static Status rebuild_partitioned(const Reindex *r, const CatRelation *table, Oid index)
+{
+    Str schema;
+    TRY(ddl_schema_text(r->d, table->schema, &schema));
+    const Status st = session_prevent_block(r->d->s, index != 0 ? "REINDEX INDEX" : "REINDEX TABLE");
+    if (st != ST_OK) {
+        frame_error_context(r->d->cx->err, "while reindexing partitioned %s \"%s.%s\"", index != 0 ? "index" : "table",
+                            schema.p, index != 0 ? catalog_index_of(table, index)->name : table->name);
+        return st;
+    }
+    return rebuild_partitions(r, table, index);
+}
+
 /* ---- INDEX, TABLE ---- */
 
 /* Locks the table of the index with this name. ST_UNDEFINED_TABLE, perhaps without a text: one of them does not exist, or no longer. */
@@ -183,8 +213,7 @@ static Status reindex_index(const Reindex *r, const AstRangeVar *rv)
                         "concurrent index creation for exclusion constraints is not supported");
     }
     if (table->partitioning != NULL) {
-        TRY(session_prevent_block(r->d->s, "REINDEX INDEX"));
-        return rebuild_partitions(r, table, index);
+        return rebuild_partitioned(r, table, index);
     }
     return rebuild(r, table, &index, 1);
 }
@@ -208,8 +237,7 @@ static Status reindex_table(const Reindex *r, const AstRangeVar *rv)
     TRY(ddl_open_owned(r->d, rv, table_lock(r), &table));
     TRY(may_reindex(r, table));
     if (table->partitioning != NULL) {
-        TRY(session_prevent_block(r->d->s, "REINDEX TABLE"));
-        return rebuild_partitions(r, table, 0);
+        return rebuild_partitioned(r, table, 0);
     }
     TRY(rebuild_all(r, table, is_concurrent(r, table), &any));
     if (!any && !has_variable_width(table)) {
@@ -251,9 +279,9 @@ static Status reindex_schema(Reindex *r, Str name)
     Ddl *d = r->d;
     CatObject o;
     TRY(session_prevent_block(d->s, "REINDEX SCHEMA"));
+    TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, name, &o));
+    TRY(o.oid != 0 ? ddl_must_own(d, o.oid, o.owner, "schema", o.name) : ST_OK);
     TRY(catalog_schema(d->cx, d->v, name, &r->schema));
-    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, r->schema, &o));
-    TRY(ddl_must_own(d, o.oid, o.owner, "schema", o.name));
     return reindex_each(r);
 }
 

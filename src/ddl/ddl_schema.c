@@ -3,6 +3,7 @@
  */
 #include "catalog/extension/members.h"
 #include "ddl/object_class.h"
+#include "ddl/trigger/table_part.h"
 
 /* The relation with the new schema, where none is written; another is refused. */
 static Status place(Ddl *d, const AstRangeVar *rv, Str schema, AstRangeVar **out)
@@ -32,6 +33,21 @@ static Status create_element(Ddl *d, const AstNode *element, Str schema)
         TRY(place(d, view.view, schema, &view.view));
         return ddl_create_view(d, &view);
     }
+    if (element->tag == AST_CREATE_SEQ_STMT) {
+        AstCreateSeqStmt sequence = *(const AstCreateSeqStmt *)element;
+        TRY(place(d, sequence.sequence, schema, &sequence.sequence));
+        return ddl_create_sequence(d, &sequence);
+    }
+    if (element->tag == AST_CREATE_TRIGGER_STMT) {
+        AstCreateTriggerStmt trigger = *(const AstCreateTriggerStmt *)element;
+        TRY(place(d, trigger.relation, schema, &trigger.relation));
+        return ddl_create_trigger(d, &trigger);
+    }
+    if (element->tag == AST_GRANT_STMT) {
+        TRY(ddl_grant(d, (const AstGrantStmt *)element));
+        ddl_tag(d->tag, "CREATE SCHEMA");
+        return ST_OK;
+    }
     AstIndexStmt index = *(const AstIndexStmt *)element;
     if (index.concurrent) {
         return ddl_fail(d, -1, ST_ACTIVE_SQL_TRANSACTION,
@@ -41,16 +57,11 @@ static Status create_element(Ddl *d, const AstNode *element, Str schema)
     return ddl_create_index(d, &index);
 }
 
-/* Tables first, then what names them. */
+/* All kinds that the grammar allows, each before those that may name it. */
 static Status create_elements(Ddl *d, const AstList *elements, Str schema)
 {
-    static const AstTag order[] = {AST_CREATE_STMT, AST_VIEW_STMT, AST_INDEX_STMT};
-    for (uint32_t i = 0; i < elements->count; i++) {
-        AstTag tag = (AstTag)elements->items[i]->tag;
-        if (tag != order[0] && tag != order[1] && tag != order[2]) {
-            return ddl_unsupported(d, -1, "this element of CREATE SCHEMA");
-        }
-    }
+    static const AstTag order[] = {AST_CREATE_SEQ_STMT, AST_CREATE_STMT,         AST_VIEW_STMT,
+                                   AST_INDEX_STMT,      AST_CREATE_TRIGGER_STMT, AST_GRANT_STMT};
     for (unsigned k = 0; k < ARRAY_LEN(order); k++) {
         for (uint32_t i = 0; i < elements->count; i++) {
             if (elements->items[i]->tag == order[k]) {
@@ -259,8 +270,29 @@ static Status type_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
     return ddl_must_own(d, o.oid, o.owner, "type", o.name);
 }
 
+static Status domain_constraint_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
+{
+    const AstList *parts = &AST_CAST(q->object, NodeList, NODE_LIST)->items;
+    const Str name = AST_CAST(parts->items[1], String, STRING)->text;
+    CatObject domain;
+    CatRow row;
+    TRY(ddl_type_named(d, &AST_CAST(parts->items[0], TypeName, TYPE_NAME)->names, &domain));
+    TRY(ddl_must_own(d, domain.oid, domain.owner, "type", domain.name));
+    TRY(ddl_lock_object(d, CAT_TYPE, domain.oid, LOCK_SHARE_UPDATE_EXCLUSIVE));
+    const HeapValue key[] = {cat_oid(0), cat_oid(domain.oid), cat_str(name)};
+    TRY(cat_find_one(d->cx, d->v, pg_constraint_conrelid_contypid_conname_index, key, ARRAY_LEN(key), &row));
+    if (row.values == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for domain %s does not exist", name.p, domain.name);
+    }
+    *out = (Commented){.class_id = CLASS_CONSTRAINT, .oid = cat_get_oid(&row.values[pg_constraint_oid])};
+    return ST_OK;
+}
+
 static Status find_commented(Ddl *d, const AstCommentStmt *q, Commented *out)
 {
+    if (q->kind == AST_OBJECT_DOMCONSTRAINT) {
+        return domain_constraint_comment(d, q, out);
+    }
     bool relation = q->kind == AST_OBJECT_TABLE || q->kind == AST_OBJECT_INDEX || q->kind == AST_OBJECT_COLUMN ||
                     q->kind == AST_OBJECT_SEQUENCE || q->kind == AST_OBJECT_TABCONSTRAINT ||
                     q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW;

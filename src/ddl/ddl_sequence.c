@@ -8,6 +8,7 @@
 
 #include "catalog/extension/members.h"
 #include "ddl/ddl_int.h"
+#include "ddl/wrong_kind.h"
 
 /* ---- options ---- */
 
@@ -211,7 +212,7 @@ static Status find_owner(Ddl *d, const CatRelation *sequence, const AstNames *na
                       .schema = names->count > 2 ? names->items[names->count - 3] : (Str){0}};
     TRY(ddl_open(d, &rv, LOCK_ACCESS_SHARE, &table));
     if (table->kind != 'r') {
-        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "sequence cannot be owned by relation \"%s\"", table->name);
+        return ddl_refuse_kind(d, table, "sequence cannot be owned by relation");
     }
     if (table->owner != sequence->owner) {
         return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,

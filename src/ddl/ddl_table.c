@@ -10,6 +10,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
+#include "ddl/typed_table.h"
 
 /* ---- column definitions ---- */
 
@@ -313,9 +314,6 @@ typedef struct Create {
 
 static Status refuse_features(Ddl *d, const AstCreateStmt *q)
 {
-    if (q->of_type != NULL) {
-        return ddl_unsupported(d, -1, "CREATE TABLE OF");
-    }
     TRY(ddl_check_tablespace(d, q->tablespace));
     return ddl_check_table_method(d, q->access_method);
 }
@@ -395,7 +393,8 @@ static Status read_element(Create *c, AstNode *n)
 
 static Status inherit_columns(Create *c, const AstCreateStmt *q, const DdlTables *parents)
 {
-    TRY(ddl_merge_columns(c->d, q, parents, &c->columns, &c->n_columns));
+    TRY(q->of_type != NULL ? typed_table_columns(c->d, q->of_type, &c->columns, &c->n_columns)
+                           : ddl_merge_columns(c->d, q, parents, &c->columns, &c->n_columns));
     c->as_new = ARENA_ARRAY(c->d->cx->arena, CatColumnNew, c->n_columns + 1u);
     if (c->as_new == NULL) {
         return ctx_nomem(c->d->cx, c->n_columns * sizeof *c->as_new);
@@ -561,13 +560,14 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     for (uint32_t i = 0; i < q->elements.count; i++) {
         TRY(read_element(&c, q->elements.items[i]));
     }
-    TRY(parents.n > 0 ? inherit_columns(&c, q, &parents) : ST_OK);
+    TRY(parents.n > 0 || q->of_type != NULL ? inherit_columns(&c, q, &parents) : ST_OK);
     TRY(one_primary_key(&c));
     TRY(exists_already(d, q, schema, &exists));
     TRY(catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
     TRY(set_persistence(d, q, c.oid, schema));
     TRY(default_acl_of_relation(d, 'r', c.oid, schema));
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
+    TRY(q->of_type != NULL ? typed_table_set(d, c.oid, q->of_type) : ST_OK);
     TRY(add_defaults(&c));
     TRY(add_generated(&c));
     TRY(mark_inherited(&c));

@@ -162,7 +162,9 @@ STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out)
             TRY(rel->kind == 'c' ? ddl_stored_value(d, rel->row_type, out) : ST_OK);
             *out = cat_is_table(rel) ? a : *out;
         } else if (by[i].type == 'n' && a.class_id != CLASS_FUNCTION) { /* not the type's own relation */
-            *out = a;
+            TRY(a.class_id == CLASS_RELATION ? ddl_again(d, a.oid, &rel) : ST_OK);
+            const bool is_typed_table = rel != NULL && rel->kind == 'r';
+            *out = is_typed_table ? *out : a;
         }
     }
     return ST_OK;

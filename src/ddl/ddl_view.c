@@ -8,6 +8,7 @@
 
 #include "catalog/extension/members.h"
 #include "ddl/collation.h"
+#include "ddl/wrong_kind.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 
@@ -302,35 +303,6 @@ STATUS ddl_create_view(Ddl *d, const AstViewStmt *q)
 
 /* ---- ALTER VIEW ---- */
 
-static const char *action_name(AstAlterKind kind)
-{
-    switch (kind) {
-    case AST_ALTER_ADD_COLUMN: return "ADD COLUMN";
-    case AST_ALTER_DROP_COLUMN: return "DROP COLUMN";
-    case AST_ALTER_SET_NOT_NULL: return "ALTER COLUMN ... SET NOT NULL";
-    case AST_ALTER_DROP_NOT_NULL: return "ALTER COLUMN ... DROP NOT NULL";
-    case AST_ALTER_SET_EXPRESSION: return "ALTER COLUMN ... SET EXPRESSION";
-    case AST_ALTER_ALTER_COLUMN_TYPE: return "ALTER COLUMN ... SET DATA TYPE";
-    case AST_ALTER_ADD_CONSTRAINT: return "ADD CONSTRAINT";
-    case AST_ALTER_DROP_CONSTRAINT: return "DROP CONSTRAINT";
-    case AST_ALTER_VALIDATE_CONSTRAINT: return "VALIDATE CONSTRAINT";
-    case AST_ALTER_ADD_IDENTITY: return "ALTER COLUMN ... ADD IDENTITY";
-    case AST_ALTER_SET_IDENTITY: return "ALTER COLUMN ... SET";
-    case AST_ALTER_DROP_IDENTITY: return "ALTER COLUMN ... DROP IDENTITY";
-    case AST_ALTER_COLUMN_DEFAULT: return "ALTER COLUMN ... SET DEFAULT";
-    case AST_ALTER_SET_OPTIONS: return "ALTER COLUMN ... SET";
-    case AST_ALTER_RESET_OPTIONS: return "ALTER COLUMN ... RESET";
-    case AST_ALTER_ENABLE_TRIG_ALL: return "ENABLE TRIGGER ALL";
-    case AST_ALTER_DISABLE_TRIG_ALL: return "DISABLE TRIGGER ALL";
-    case AST_ALTER_ENABLE_TRIG: return "ENABLE TRIGGER";
-    case AST_ALTER_DISABLE_TRIG: return "DISABLE TRIGGER";
-    case AST_ALTER_ENABLE_ROW_SECURITY: return "ENABLE ROW SECURITY";
-    case AST_ALTER_DISABLE_ROW_SECURITY: return "DISABLE ROW SECURITY";
-    case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
-    case AST_ALTER_SET_ACCESS_METHOD: return "SET ACCESS METHOD";
-    default: return NULL;
-    }
-}
 
 STATUS ddl_view_takes(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
@@ -343,16 +315,11 @@ STATUS ddl_view_takes(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cm
         return ST_OK;
     }
     if (has_rows && (cmd->kind == AST_ALTER_SET_OPTIONS || cmd->kind == AST_ALTER_RESET_OPTIONS ||
+                     cmd->kind == AST_ALTER_SET_STATISTICS || cmd->kind == AST_ALTER_SET_STORAGE ||
+                     cmd->kind == AST_ALTER_SET_COMPRESSION ||
                      cmd->kind == AST_ALTER_CLUSTER_ON || cmd->kind == AST_ALTER_DROP_CLUSTER ||
                      cmd->kind == AST_ALTER_SET_TABLE_SPACE || cmd->kind == AST_ALTER_SET_ACCESS_METHOD)) {
         return ST_OK;
     }
-    const char *action = action_name(cmd->kind);
-    if (action == NULL) {
-        return ddl_unsupported(d, -1, "this form of ALTER VIEW");
-    }
-    Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "ALTER action %s cannot be performed on relation \"%s\"", action,
-                         rel->name);
-    err_detail(d->cx->err, "This operation is not supported for %s.", has_rows ? "materialized views" : "views");
-    return st;
+    return ddl_refuse_action(d, rel, cmd->kind);
 }

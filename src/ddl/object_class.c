@@ -7,6 +7,7 @@
 
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/routine/routine_ddl.h"
+#include "ddl/support_objects.h"
 #include "ddl/text_search.h"
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
@@ -34,6 +35,16 @@ const ObjectClass *const object_classes[] = {
     &LANGUAGE_CLASS,
     &SEARCH_CONFIG_CLASS,
     &DICTIONARY_CLASS,
+    &OPCLASS_CLASS,
+    &OPFAMILY_CLASS,
+    &FAMILY_OPERATOR_CLASS,
+    &FAMILY_FUNCTION_CLASS,
+    &ACCESS_METHOD_CLASS,
+    &SEARCH_PARSER_CLASS,
+    &SEARCH_TEMPLATE_CLASS,
+    &CONVERSION_CLASS,
+    &WRAPPER_CLASS,
+    &FOREIGN_SERVER_CLASS,
     NULL,
 };
 
@@ -57,7 +68,7 @@ const ObjectClass *object_class_of_id(Oid class_id)
     while (*c != NULL && (*c)->class_id != class_id) {
         c++;
     }
-    return *c != NULL ? *c : extension_member_class(class_id);
+    return *c;
 }
 
 const ObjectClass *object_class_of_table(CatTableNo table)
@@ -245,7 +256,7 @@ static void set_tag(Ddl *d, const char *verb, AstObjectKind kind)
     (void)snprintf(d->tag, TAG_BYTES, "%s %s", verb,
                    kind == AST_OBJECT_STATISTIC_EXT ? "statistics" : ast_object_name(kind));
     for (char *c = d->tag; *c != '\0'; c++) {
-        *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
+        *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c == '-' ? ' ' : *c;
     }
 }
 

@@ -48,10 +48,7 @@ typedef struct ObjectClass {
 
 extern const ObjectClass *const object_classes[]; /* ends with NULL */
 extern const ObjectClass LARGE_OBJECT_CLASS;
-
-/* ddl_extension.c. The second is for catalogs in which only extensions make objects; NULL for the others. */
 extern const ObjectClass EXTENSION_CLASS;
-const ObjectClass *extension_member_class(Oid class_id);
 
 /* NULL: such objects have code of their own. */
 const ObjectClass *object_class_of_kind(AstObjectKind kind);

@@ -52,7 +52,8 @@ const OpClass *op_class(const Physical *node)
     if (node->kind == PHYSICAL_INDEX_SCAN && node->u.scan.nearest != NULL) {
         return &op_nearest_scan;
     }
-    if (node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') {
+    if ((node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') ||
+        (node->kind == PHYSICAL_MERGE_INTO && node->u.merge_into.relation->kind == 'v')) {
         return &op_instead;
     }
     if (window_is_hashed(node)) {

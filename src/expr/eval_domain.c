@@ -113,7 +113,7 @@ static Status judge_elements(const ExprDomain *d, const Step *t, ElementCheck *c
     if (st == ST_OK && d->not_null) {
         judge_nulls(&c->column, NULL, c->n, c->rows, f);
     }
-    for (uint32_t i = 0; st == ST_OK && c->n > 0 && i + 1 < t->expr->nargs; i++) {
+    for (uint32_t i = 0; st == ST_OK && !d->of_fields && c->n > 0 && i + 1 < t->expr->nargs; i++) {
         judge(c->answers[i], i, NULL, c->n, c->rows, f);
     }
     vec_reset(&c->column);

@@ -517,13 +517,9 @@ static const char *unsupported_feature(const Node *node)
     case T_ImportForeignSchemaStmt: return "IMPORT FOREIGN SCHEMA";
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
     case T_CreatePLangStmt: return "CREATE LANGUAGE";
-    case T_CreateOpClassStmt: return "CREATE OPERATOR CLASS";
-    case T_CreateOpFamilyStmt: return "CREATE OPERATOR FAMILY";
-    case T_AlterOpFamilyStmt: return "ALTER OPERATOR FAMILY";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
     case T_SecLabelStmt: return "SECURITY LABEL";
-    case T_AlterOperatorStmt: return "ALTER OPERATOR";
     case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";
     default: return NULL;
     }

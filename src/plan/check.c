@@ -125,7 +125,8 @@ static void check_modify(const Physical *n)
 static void check_merge_into(const Physical *n)
 {
     const PhysicalMergeInto *m = &n->u.merge_into;
-    ASSERT(m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW);
+    ASSERT(!logical_changes_by_address(LOGICAL_MERGE, m->relation) ||
+           (m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW));
     check_exprs(&m->on);
     for (const PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
         check_exprs(&w->condition);

@@ -825,10 +825,13 @@ static Status lay_merge_into(Planner *p, Physical *n)
     }
     TRY(use_exprs(p, &m->on));
     TRY(use_exprs(p, &m->has_source));
-    TRY(use(p, m->row));
+    const bool by_address = logical_changes_by_address(LOGICAL_MERGE, m->relation);
+    TRY(by_address ? use(p, m->row) : ST_OK);
     TRY(layout(p, &n->left, (Wanted){0}));
-    TRY(attributes_of(p, n->left, plan_column(p, m->row)->producer, &m->attributes));
-    m->row = position(n->left, m->row);
+    if (by_address) {
+        TRY(attributes_of(p, n->left, plan_column(p, m->row)->producer, &m->attributes));
+        m->row = position(n->left, m->row);
+    }
     ExprLayout from = layout_of(n->left);
     for (PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
         ExprLayout row;

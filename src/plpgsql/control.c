@@ -5,6 +5,7 @@
  */
 #include "base/work.h"
 #include "catalog/objects/layout.h"
+#include "catalog/objects/record_domain.h"
 #include "os/thread.h"
 #include "plpgsql/run.h"
 #include "session/whole_error.h"
@@ -31,8 +32,9 @@ static Status initialize(PlRun *run, const PlVar *var)
     if (var->query != NULL) {
         return pl_assign_text(run, &target, var->name);
     }
-    return type_has_domain(&var->type) ? pl_assign(run, &target, &(PlValue){{.is_null = true}, &run->program->text})
-                                       : ST_OK;
+    return var->type.domain != 0 && !pl_is_record(var)
+               ? pl_assign(run, &target, &(PlValue){{.is_null = true}, &run->program->text})
+               : ST_OK;
 }
 
 static const PlHandler *find_handler(const PlRun *run, const PlStmt *block)
@@ -247,7 +249,8 @@ static Status element_type(PlRun *run, const ValueType *array, ValueType *out)
         return ST_OK;
     }
     (void)frame_bind_env(run->s, &catalog, STR_LIT(""));
-    return catalog.element_type(catalog.arg, &run->s->cx, array->domain, &out->domain);
+    TRY(catalog_below_domains(&run->s->cx, &run->s->view, array->domain, &out->domain));
+    return catalog.element_type(catalog.arg, &run->s->cx, out->domain, &out->domain);
 }
 
 /* Elements [first, first + n) of the array, as one of its last `slice` dimensions. */

@@ -1,6 +1,7 @@
 /*
  * plpgsql/parse_declare.c: variables: their scopes, their declarations and types, and their use as targets.
  */
+#include "catalog/objects/record_domain.h"
 #include "parse/parse.h"
 #include "plpgsql/parser.h"
 
@@ -54,6 +55,7 @@ Status pl_open_level(PlParser *p, const char *label)
 Status pl_composite_shape(Session *s, Arena *arena, Oid type, PlShape *out_shape)
 {
     CatComposite fields;
+    TRY(catalog_below_domains(&s->cx, &s->view, type, &type));
     TRY(catalog_composite(&s->cx, &s->view, arena, type, &fields));
     *out_shape = (PlShape){.composite = type, .n = fields.n, .names = fields.names, .types = fields.types};
     return ST_OK;
@@ -348,6 +350,10 @@ static Status take_variable(PlParser *p, PlVar *var)
     var->is_constant = pl_accept(p, "constant");
     TRY(take_type(p, var));
     TRY(pl_accept(p, "collate") ? take_collation(p, var) : ST_OK);
+    if (var->shape != NULL && var->shape->composite != var->type.domain) { /* Its fields are assigned one by one. */
+        return err_set(&p->s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "a variable of a domain over a composite type is not supported");
+    }
     var->not_null = pl_accept(p, "not");
     TRY(var->not_null ? pl_expect(p, "null") : ST_OK);
     if (pl_accept(p, ":=") || pl_accept(p, "=") || pl_accept(p, "default")) {

@@ -159,7 +159,8 @@ static Status return_outputs(PlRun *run)
     PL_SCRATCH_OR_RETURN(run, values, r->n_outputs);
     for (uint32_t i = 0; i < r->n_outputs; i++) {
         PlValue value = {0};
-        TRY(pl_eval(run, outputs[i], NULL, &value));
+        /* A row variable may be of a domain, which has not judged it yet. */
+        TRY(pl_eval(run, outputs[i], type_is_composite(&r->column_types[i]) ? &r->column_types[i] : NULL, &value));
         values[i] = value.v;
     }
     return routine_return_row(run->s, run->call, values);

@@ -268,7 +268,7 @@ static inline Status pl_convert(PlRun *run, const PlValue *value, const ValueTyp
     const bool fits = from == to || (from->oid == to->oid && from->phys == to->phys && from->scale == to->scale &&
                                      (to->typmod == -1 || to->typmod == from->typmod) &&
                                      (to->domain == 0 || (to->domain == from->domain && !value->v.is_null)));
-    if (fits || (value->v.is_null && !type_has_domain(to))) {
+    if (fits || (value->v.is_null && to->domain == 0)) {
         *out = value->v;
         return ST_OK;
     }

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "parse/select_into.h"
 #include "session/core.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
@@ -30,14 +31,14 @@ bool tree_is_harmless(const Session *s, const AstNode *tree)
 
 bool tree_is_planned(const AstNode *tree)
 {
-    return tree != NULL && ((tree->tag == AST_SELECT_STMT && ((const AstSelectStmt *)tree)->into == NULL) ||
+    return tree != NULL && ((tree->tag == AST_SELECT_STMT && ast_select_into(tree) == NULL) ||
                             tree->tag == AST_INSERT_STMT || tree->tag == AST_UPDATE_STMT ||
                             tree->tag == AST_DELETE_STMT || tree->tag == AST_MERGE_STMT);
 }
 
 bool tree_creates_table_as(const AstNode *tree)
 {
-    return tree->tag == AST_SELECT_STMT ? ((const AstSelectStmt *)tree)->into != NULL
+    return tree->tag == AST_SELECT_STMT ? ast_select_into(tree) != NULL
                                         : tree->tag == AST_CREATE_TABLE_AS_STMT &&
                                               ((const AstCreateTableAsStmt *)tree)->object_kind != AST_OBJECT_MATVIEW;
 }

@@ -1,6 +1,7 @@
 /*
  * session/command_table.c: the statements that the session runs itself, one row each (command.h).
  */
+#include "parse/select_into.h"
 #include "session/core.h"
 #include "session/engine/locks.h"
 #include "settings/value.h"
@@ -17,7 +18,7 @@ static const char *select_name(const AstNode *tree)
     if (select->locking.count > 0) {
         return locking[AST_CAST(select->locking.items[0], LockingClause, LOCKING_CLAUSE)->strength];
     }
-    return select->into != NULL ? "SELECT INTO" : "SELECT";
+    return ast_select_into(&select->node) != NULL ? "SELECT INTO" : "SELECT";
 }
 
 static const char *create_as_name(const AstNode *tree)

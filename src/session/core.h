@@ -743,6 +743,7 @@ typedef struct SessionPrivate {
     } cached[SOURCE_CACHE]; /* sets of SOURCE_WAYS, chosen by hash */
     uint64_t cache_clock;
     uint64_t own_definitions; /* rises with source_cache_clear */
+    Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
     uint64_t unnamed_cursors;
     Str submitted;        /* the text as it came, when it has parameters; in `scratch` */
     SessionValue *values; /* literals of `text` that are parameters; in `scratch` */

@@ -145,12 +145,19 @@ typedef struct Telling {
     void *fn_arg;
 } Telling;
 
+static Str with_semicolon(const Statement *st)
+{
+    const Str whole = st->source->text;
+    const char *end = st->text.p + st->text.len;
+    return (Str){st->text.p, st->text.len + (end >= whole.p && end < whole.p + whole.len && *end == ';')};
+}
+
 static Status tell_statement(void *arg, const Named *n)
 {
     const Telling *t = arg;
     const Statement *st = (const Statement *)(const void *)n;
     const SysStatement row = {.name = str_from(n->name),
-                              .text = st->text,
+                              .text = with_semicolon(st),
                               .prepared_us = st->prepared_us,
                               .params = st->params,
                               .n_params = st->n_params,

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 
 #include "bind/bind.h"
+#include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
+#include "expr/eval.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/portable_hash.h"
 
@@ -33,6 +35,25 @@ static Status parent_of(SysRow *r, Oid oid, Oid *out)
 
 /* ---- definitions ---- */
 
+static Status put_class(SysRow *r, const CatRelation *rel, unsigned i)
+{
+    const CatIndex *key = &rel->partitioning->key;
+    const CatKeyColumn *k = &key->columns[i];
+    const Oid own_type = k->attnum > 0 ? rel->columns[k->attnum - 1].value_type.oid : key->computed->keys[i]->type.oid;
+    CatOpclass opclass, visible;
+    if (!opclass_is_of_user(k->opclass) && own_type == k->type.oid) {
+        return ST_OK;
+    }
+    TRY(catalog_opclass(r->cx, r->view, k->opclass, &opclass));
+    TRY(catalog_opclass_named(r->cx, r->view, opclass.method, 0, str_from(opclass.name), &visible));
+    strbuf_putc(&r->text, ' ');
+    if (visible.oid != opclass.oid) {
+        return sys_put_qualified(r, opclass.schema, str_from(opclass.name), &r->text);
+    }
+    catalog_quote(str_from(opclass.name), &r->text);
+    return ST_OK;
+}
+
 static Status put_key(SysRow *r, const CatRelation *rel)
 {
     const CatPartitioning *p = rel->partitioning;
@@ -50,6 +71,7 @@ static Status put_key(SysRow *r, const CatRelation *rel)
             strbuf_puts(&r->text, " COLLATE ");
             TRY(catalog_collation_text(r->cx, r->view, k->type.collation, &r->text, &found));
         }
+        TRY(put_class(r, rel, i));
     }
     strbuf_putc(&r->text, ')');
     return ST_OK;
@@ -139,6 +161,51 @@ SYS_SQL_FN(get_partition_constraintdef)
 
 enum { FIRST_KEY_ARGUMENT = 3 };
 
+/* Adds the hashes of the arguments, of which CatPartitioning.hashed computes some. */
+static Status add_computed(SysRow *r, const CatPartitioning *p, ExprState *state, uint64_t *io_hash)
+{
+    const CatComputed *computed = p->hashed.computed;
+    ExprValue values[FN_CALL_ARGS] = {0};
+    Vector inputs[FN_CALL_ARGS] = {0};
+    const Vector *hashes[FN_CALL_ARGS];
+    uint64_t null_bit = 1;
+    for (unsigned i = 0; i < computed->n_inputs; i++) {
+        unsigned k = 0;
+        while (p->key.columns[k].attnum != computed->inputs[i] + 1) {
+            k++;
+        }
+        const void *value = r->args[FIRST_KEY_ARGUMENT + k];
+        inputs[i] =
+            (Vector){.phys = p->key.columns[k].type.phys, .capacity = 1, .data = &values[i], .nulls = &null_bit};
+        if (value != NULL) {
+            memcpy(&values[i], value, phys_bytes((PhysType)inputs[i].phys));
+            inputs[i].nulls = NULL;
+        }
+    }
+    TRY(expr_project(state, &(Chunk){.columns = inputs, .ncolumns = computed->n_inputs, .count = 1}, NULL, 1, hashes));
+    for (unsigned k = 0, n = 0; k < p->key.n_keys; k++) {
+        const Vector *hash = p->hashed.columns[k].attnum == 0 ? hashes[n++] : NULL;
+        const void *value = r->args[FIRST_KEY_ARGUMENT + k];
+        if (hash != NULL && !vec_is_null(hash, 0)) {
+            portable_hash_combine(*(const uint64_t *)hash->data, io_hash);
+        } else if (hash == NULL && value != NULL) {
+            TRY(portable_hash_add(r->cx, &r->fx->call->args[FIRST_KEY_ARGUMENT + k], value, io_hash));
+        }
+    }
+    return ST_OK;
+}
+
+static Status hash_by_classes(SysRow *r, const CatPartitioning *p, uint64_t *out_hash)
+{
+    const ExprEnv env = {.facts = r->fx->facts};
+    ExprState *state = NULL;
+    *out_hash = 0;
+    Status st = expr_state_new(r->cx, p->hashed.computed->key_program, &env, 1, r->cx->arena, &state);
+    st = st == ST_OK ? add_computed(r, p, state, out_hash) : st;
+    expr_state_free(state);
+    return st;
+}
+
 static Status hash_arguments(SysRow *r, const CatRelation *rel, uint64_t *io_hash)
 {
     const CatPartitioning *p = rel->partitioning;
@@ -159,7 +226,7 @@ static Status hash_arguments(SysRow *r, const CatRelation *rel, uint64_t *io_has
         }
         TRY(value != NULL ? portable_hash_add(r->cx, given, value, io_hash) : ST_OK);
     }
-    return ST_OK;
+    return p->hashed.n_keys > 0 ? hash_by_classes(r, p, io_hash) : ST_OK;
 }
 
 static Status satisfies_row(SysRow *r)

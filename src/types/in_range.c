@@ -8,6 +8,7 @@
 
 #include "types/datetime/datetime.h"
 #include "types/datetime/datetime_fn.h"
+#include "types/datetime/infinity.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 
@@ -127,20 +128,28 @@ static bool is_negative(const Interval *v)
     return order_of(OID_INTERVAL, v, &zero) < 0;
 }
 
-static Status move(FnCtx *fx, bool is_tz, int64_t base, const Interval *offset, bool minus, int64_t *out)
+/* An infinite offset that leads back from an infinite base reaches every value. */
+static bool reaches_all(int base_infinite, const Interval *offset, bool minus)
+{
+    return interval_infinite(offset) != 0 && base_infinite == (minus ? 1 : -1);
+}
+
+/* The bound is `value` itself where every value is in range. */
+static Status move(FnCtx *fx, bool is_tz, int64_t value, int64_t base, const Interval *offset, bool minus, int64_t *out)
 {
     static const Interval zero = {0};
     Interval back = *offset;
     if (minus && !interval_sub(&zero, offset, &back)) {
         return err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
     }
-    return timestamp_add(fx, is_tz, base, &back, out);
+    *out = value;
+    return reaches_all(timestamp_infinite(base), offset, minus) ? ST_OK : timestamp_add(fx, is_tz, base, &back, out);
 }
 
 #define IN_RANGE_SPAN(name, is_tz)                                                                                     \
     IN_RANGE(                                                                                                          \
         name, int64_t, Interval, int64_t bound = 0;                                                                    \
-        if (is_negative(&offset)) { NEGATIVE_OFFSET(); } FAIL_IF(move(fx, is_tz, base, &offset, minus, &bound));       \
+        if (is_negative(&offset)) { NEGATIVE_OFFSET(); } FAIL_IF(move(fx, is_tz, value, base, &offset, minus, &bound));\
         order = ORDER(value, bound);)
 IN_RANGE_SPAN(k_timestamp_interval, false)
 IN_RANGE_SPAN(k_timestamptz_interval, true)
@@ -148,7 +157,7 @@ IN_RANGE_SPAN(k_timestamptz_interval, true)
 IN_RANGE(
     k_date_interval, int32_t, Interval, int64_t at = 0; int64_t from = 0; int64_t bound = 0;
     if (is_negative(&offset)) { NEGATIVE_OFFSET(); } FAIL_IF(date_to_timestamp(fx, value, &at));
-    FAIL_IF(date_to_timestamp(fx, base, &from)); FAIL_IF(move(fx, false, from, &offset, minus, &bound));
+    FAIL_IF(date_to_timestamp(fx, base, &from)); FAIL_IF(move(fx, false, at, from, &offset, minus, &bound));
     order = ORDER(at, bound);)
 
 /* Of times of day only the offset's time part counts, and midnight is not passed. */
@@ -172,9 +181,10 @@ IN_RANGE(
     order = order_of(OID_TIMETZ, &value, &bound);)
 
 IN_RANGE(
-    k_interval_interval, Interval, Interval, Interval bound; if (is_negative(&offset)) {
+    k_interval_interval, Interval, Interval, Interval bound = value; if (is_negative(&offset)) {
         NEGATIVE_OFFSET();
-    } if (!(minus ? interval_sub(&base, &offset, &bound) : interval_add(&base, &offset, &bound))) {
+    } if (!reaches_all(interval_infinite(&base), &offset, minus) &&
+          !(minus ? interval_sub(&base, &offset, &bound) : interval_add(&base, &offset, &bound))) {
         FAIL(ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
     } order = order_of(OID_INTERVAL, &value, &bound);)
 

@@ -420,7 +420,28 @@ static Status inet_distance(FnCtx *fx, const Inet *x, const Inet *y, int64_t *ou
 KERNEL2(k_distance, StrView, StrView, int64_t, const Inet x = inet_of(&a); const Inet y = inet_of(&b);
         FAIL_IF(inet_distance(fx, &x, &y, &r));)
 
+/* The smallest network that has both. */
+static Status merge(FnCtx *fx, Inet x, Inet y, Arena *heap, StrView *out)
+{
+    uint8_t common = 0;
+    if (x.family != y.family) {
+        return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "cannot merge addresses from different families");
+    }
+    while (common < x.bits && common < y.bits && bit_at(x.address, common) == bit_at(y.address, common)) {
+        common++;
+    }
+    x.bits = common;
+    fill_host(&x, false);
+    return inet_view(&x, heap, out) ? ST_OK : ctx_nomem(fx->cx, sizeof x);
+}
+KERNEL2(k_merge, StrView, StrView, StrView, FAIL_IF(merge(fx, inet_of(&a), inet_of(&b), &out->heap, &r));)
+KERNEL2(k_same_family, StrView, StrView, uint8_t, r = inet_of(&a).family == inet_of(&b).family;)
+KERNEL2(k_larger, StrView, StrView, StrView, r = inet_cmp(&a, &b) > 0 ? a : b;)
+KERNEL2(k_smaller, StrView, StrView, StrView, r = inet_cmp(&a, &b) < 0 ? a : b;)
+
 KERNEL_LIST(inet_kernel_list, K("inetpl", k_inet_plus), K("int8pl_inet(bigint, inet)", k_plus_inet),
+            K("inet_merge", k_merge), K("inet_same_family", k_same_family), K("network_larger", k_larger),
+            K("network_smaller", k_smaller),
             K("inetmi_int8", k_inet_minus), K("inetmi", k_distance), K("inet_set_masklen", k_set_masklen),
             K("cidr_set_masklen", k_cidr_set_masklen), K("cidr_abbrev", k_short), K("inet_abbrev", k_inet_short),
             K("inetnot", k_not), K("inetand", k_and), K("inetor", k_or), {.src = "network_eq", .kernel = k_eq},

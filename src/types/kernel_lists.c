@@ -13,7 +13,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
     ascii_kernel_list, ordered_kernel_list;
 extern const KernelList circle_kernel_list, line_kernel_list, path_kernel_list;
 extern const KernelList sample_kernel_list;
-extern const KernelList typmod_kernel_list;
+extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
@@ -68,6 +68,7 @@ const KernelList *const kernel_lists[] = {
     &part_kernel_list,
     &md5_kernel_list,
     &hashtext_kernel_list,
+    &portable_hash_kernel_list,
     &replace_kernel_list,
     &encode_kernel_list,
     &encoding_kernel_list,
@@ -105,6 +106,7 @@ const KernelList *const kernel_lists[] = {
     &normalize_kernel_list,
     &ascii_kernel_list,
     &ordered_kernel_list,
+    &transition_kernel_list,
     &citext_kernel_list,
     &cube_kernel_list,
     &embedding_kernel_list,

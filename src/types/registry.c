@@ -7,6 +7,7 @@
 
 #include "types/extensions/extension.h"
 #include "types/func.h"
+#include "types/io_functions.h"
 #include "types/kernels.h"
 #include "types/range/range.h"
 #include "types/srf.h"
@@ -492,7 +493,8 @@ static void resolve_functions(Registry *r, bool again)
 {
     for (uint32_t i = 0; i < fn_row_count; i++) {
         if (again || r->fn_kernels[i] == NULL) {
-            r->fn_kernels[i] = *src_slot(r, fn_rows[i].src);
+            const KernelDef *named = *src_slot(r, fn_rows[i].src);
+            r->fn_kernels[i] = named != NULL ? named : r->fn_kernels[i];
         }
     }
 }
@@ -539,6 +541,9 @@ Status registry_init(Registry *r, Budget *budget, Error *err)
         }
     }
     resolve_functions(r, false);
+    for (uint32_t i = 0; i < fn_row_count; i++) {
+        r->fn_kernels[i] = r->fn_kernels[i] != NULL ? r->fn_kernels[i] : io_function_kernel(&fn_rows[i]);
+    }
     return ST_OK;
 }
 

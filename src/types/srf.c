@@ -6,6 +6,7 @@
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
 #include "types/datetime/datetime_fn.h"
+#include "types/datetime/infinity.h"
 #include "types/datetime/timezone.h"
 #include "types/extensions/extension.h"
 #include "types/json/sql_json.h"
@@ -163,6 +164,9 @@ static Status times_start(FnCtx *fx, SrfState *s, const void *const *v)
             return st;
         }
     }
+    if (interval_infinite(&s->times.step) != 0) {
+        return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "step size cannot be infinite");
+    }
     const Interval zero = {0, 0, 0};
     ValueType t = value_type_of(OID_INTERVAL);
     s->times.sign = type_cmp(&t, &s->times.step, &zero);
@@ -279,6 +283,8 @@ static const SrfDef srf_defs[] = {
     {.fn = 3955, .rows = json_elements_rows},
     {.fn = 3969, .rows = json_elements_rows},
     {.fn = 3961, .rows = json_populate_rows},
+    {.fn = 3205, .rows = json_untyped_rows},
+    {.fn = 3491, .rows = json_untyped_rows},
     {.fn = 2947, .rows = snapshot_running_rows},
     {.fn = 5064, .rows = snapshot_running_rows},
     {.fn = 3322, .rows = ts_unnest_rows},

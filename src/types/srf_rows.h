@@ -27,6 +27,7 @@ Status json_keys_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status json_each_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
 /* json_populate.c */
+Status json_untyped_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status json_populate_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
 /* jsonb/access.c, jsonb/path_fn.c */

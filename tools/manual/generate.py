@@ -44,13 +44,14 @@ def statements_page(connection: Connection, folder: str) -> str:
     for line in (HERE / "statements.txt").read_text(encoding="utf-8").splitlines():
         if not line.startswith("#"):
             name, sql = (part.strip() for part in line.split("|", 1))
-            works[name] = is_supported(connection, sql.replace("{folder}", folder))
+            can_exist = works.get(re.sub(r"^(ALTER|DROP)", "CREATE", name), True) or not name
+            works[name] = can_exist and is_supported(connection, sql.replace("{folder}", folder))
     del works[""]
     missing = [name for name in works if not works[name]]
     return f"""# Statements
 
 Of the {len(works)} commands in PostgreSQL 15's reference, {len(works) - len(missing)} work
-and {len(missing)} answer 0A000. {WRITTEN} from one use of each.
+and {len(missing)} answer 0A000, or have no object to act on. {WRITTEN} from one use of each.
 [Not supported](../reference/UNSUPPORTED.md) lists the forms and options that are missing from the commands that work.
 
 ## Not supported

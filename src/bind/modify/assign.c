@@ -5,6 +5,7 @@
  * the first ones made. An INSERT begins with NULL.
  */
 #include "bind/modify/modify_int.h"
+#include "catalog/objects/record_domain.h"
 #include "types/extensions/extension.h"
 #include "types/geometry/geometry.h"
 
@@ -50,6 +51,7 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
     const Expr *inner = old, *value;
     TRY(bind_subscripts(b, d->m->s, old, path, &at, &place));
     part.domain = type_is_composite_or_array(type) ? type->domain : 0;
+    TRY(catalog_below_domains(b->cx, b->c.view, part.domain, &part.domain));
     if (geometry_part(type->oid) != 0) {
         part = value_type_of(geometry_part(type->oid));
     } else if (type->oid == OID_HSTORE) {
@@ -128,8 +130,9 @@ static Status descend(const Descent *d, uint32_t at, const char *name, bool elem
     }
     TRY(path->items[at]->tag == AST_INDICES ? into_array(d, at, name, type, old, out)
                                             : into_record(d, at, name, type, old, out));
-    return d->only_value || !type_has_domain(type) ? ST_OK
-                                                   : bind_domain(b, *out, type, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    bool has_domain = false;
+    TRY(catalog_has_domain(b->cx, b->c.view, type, &has_domain));
+    return d->only_value || !has_domain ? ST_OK : bind_domain(b, *out, type, EXPR_FORM_CAST_IMPLICIT, -1, out);
 }
 
 /* The part of the row that the statement sees; an INSERT has none. */

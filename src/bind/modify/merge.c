@@ -74,15 +74,16 @@ static LogicalJoinKind join_kind(const AstMergeStmt *q)
                                         : LOGICAL_INNER;
 }
 
-static Status watch_source(Modify *m, Logical *join, LogicalMerge *merge)
+/* *out_has_row: has this side of an outer join a row? */
+static Status watch_side(Modify *m, Logical **side, const Expr **out_has_row)
 {
-    RangeItem *source = ARENA_NEW(m->b->c.b.arena, RangeItem);
-    if (source == NULL) {
-        return ctx_nomem(m->b->cx, sizeof *source);
+    RangeItem *item = ARENA_NEW(m->b->c.b.arena, RangeItem);
+    if (item == NULL) {
+        return ctx_nomem(m->b->cx, sizeof *item);
     }
-    *source = (RangeItem){.side = &join->left, .nullable = true};
-    TRY(bind_witness(m->b, m->s, source));
-    return expr_null_test(&m->b->c.b, source->witness, true, &merge->has_source);
+    *item = (RangeItem){.side = side, .nullable = true};
+    TRY(bind_witness(m->b, m->s, item));
+    return expr_null_test(&m->b->c.b, item->witness, true, out_has_row);
 }
 
 /* What the views ask of a row; *out_conditions as of modify_over_views. */
@@ -120,12 +121,14 @@ static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, Logic
     join->u.join.kind = join_kind(q);
     if (join->u.join.kind == LOGICAL_RIGHT || join->u.join.kind == LOGICAL_FULL) {
         TRY(bind_join_side(b, &m->s->names, &join->left, true));
-        TRY(watch_source(m, join, merge));
+        TRY(watch_side(m, &join->left, &merge->has_source));
     }
     ScopeEntry e = {.item = m->target, .table_visible = true, .columns_visible = true};
     TRY(PUSH(b, &m->s->names, e));
-    TRY(scope_system_column(b, m->s, m->table, SYSTEM_ROW, -1, &tid, &found));
-    m->l->u.modify.row = tid->u.column;
+    if (logical_changes_by_address(LOGICAL_MERGE, m->rel)) {
+        TRY(scope_system_column(b, m->s, m->table, SYSTEM_ROW, -1, &tid, &found));
+        m->l->u.modify.row = tid->u.column;
+    }
     TRY(bind_condition(b, m->s, q->on, PLACE_JOIN_ON, "JOIN/ON", &join->u.join.condition));
     return still_in_views(m, &join->u.join.condition);
 }
@@ -154,6 +157,7 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, NewRow *ro
         action->set = m.set.v;
         action->n_set = m.set.n;
     }
+    TRY(m.rel->kind == 'v' && action->kind != LOGICAL_INSERT ? modify_put_old_row(&m) : ST_OK);
     *out = action;
     return ST_OK;
 }
@@ -207,6 +211,22 @@ static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens,
     return check_policies(m, &row, q->returning.count > 0);
 }
 
+/* The rows of a view with INSTEAD OF triggers have no addresses that would tell a match, so each clause's condition tells it. */
+static Status match_by_conditions(Modify *m, LogicalWhen *whens, uint32_t n)
+{
+    const ExprBuilder *b = &m->b->c.b;
+    const Expr *has_target = NULL;
+    TRY(watch_side(m, &m->l->left->right, &has_target));
+    for (LogicalWhen *w = whens; w < whens + n; w++) {
+        const Expr *arms[3] = {has_target};
+        TRY(w->condition == NULL ? expr_const_bool(b, true, &w->condition) : ST_OK);
+        arms[w->matched ? 1 : 2] = w->condition;
+        TRY(expr_const_bool(b, false, &arms[w->matched ? 2 : 1]));
+        TRY(expr_case(b, false, arms, ARRAY_LEN(arms), -1, &w->condition));
+    }
+    return ST_OK;
+}
+
 Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
 {
     Modify m;
@@ -218,10 +238,11 @@ Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
     }
     TRY(check_form(b, q));
     TRY(modify_start(&m, b, parent, q->with, q->relation, privileges_needed(q), LOGICAL_MERGE, &scan));
-    TRY(m.views != NULL ? bind_require_format(b, "MERGE into a view") : ST_OK);
+    TRY(m.views != NULL || m.rel->kind == 'v' ? bind_require_format(b, "MERGE into a view") : ST_OK);
     *merge = (LogicalMerge){.alias = m.target->name, .whens = whens, .n_whens = q->whens.count};
     m.l->u.modify.relation = m.rel;
     m.l->u.modify.merge = merge;
     TRY(join_source(&m, q, scan, merge));
-    return bind_clauses(&m, q, whens, out);
+    TRY(bind_clauses(&m, q, whens, out));
+    return m.rel->kind == 'v' ? match_by_conditions(&m, whens, q->whens.count) : ST_OK;
 }

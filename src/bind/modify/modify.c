@@ -6,6 +6,7 @@
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/row_security.h"
+#include "catalog/objects/record_domain.h"
 
 const CatColumn *modify_column(const Modify *m, Str name)
 {
@@ -120,7 +121,9 @@ static Status default_of(Modify *m, const CatColumn *c, const char *text, const 
     if (c->generated != '\0') {
         return expr_const_null(&m->b->c.b, &c->value_type, out);
     }
-    if (text == NULL && type_has_domain(&c->value_type)) {
+    bool has_domain = false;
+    TRY(catalog_has_domain(m->b->cx, m->b->c.view, &c->value_type, &has_domain));
+    if (text == NULL && has_domain) {
         TRY(bind_domain_default(m->b, c->value_type.domain, &text));
     }
     if (text == NULL) {
@@ -644,7 +647,7 @@ static Status missing_defaults(Modify *m)
     for (uint32_t i = 0; i < m->rel->n_columns; i++) {
         const CatColumn *c = &m->rel->columns[i];
         const char *text = default_text(m, c);
-        bool have = c->dropped || (text == NULL && !type_has_domain(&c->value_type)) || c->generated != '\0';
+        bool have = c->dropped || (text == NULL && c->value_type.domain == 0) || c->generated != '\0';
         for (uint32_t k = 0; k < m->set.n; k++) {
             have |= m->set.v[k].attribute == c->attnum;
         }
@@ -838,7 +841,9 @@ static Status add_default_markers(Modify *m, const ColumnList *columns)
     ASSERT(m->set.n == n);
     for (uint32_t i = 0; i < n; i++) {
         const CatColumn *c = columns->v[i].column;
-        const bool has_default = default_text(m, c) != NULL || type_has_domain(&c->value_type);
+        bool has_default = false;
+        TRY(catalog_has_domain(b->cx, b->c.view, &c->value_type, &has_default));
+        has_default |= default_text(m, c) != NULL;
         const Expr *arms[3] = {NULL, NULL, m->set.v[i].value};
         input[i] = m->l->left->columns.v[i];
         input[n + i] = (LogicalColumn){.type = value_type_of(OID_BOOL), .name = c->name, .attribute = has_default};

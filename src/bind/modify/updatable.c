@@ -210,9 +210,7 @@ static Status refuse_merge(Modify *m, const CatRelation *rel)
 {
     Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
     err_detail(m->b->cx->err, "This operation is not supported for %s.",
-               rel->kind == 'v'   ? "views with INSTEAD OF triggers"
-               : rel->kind == 'm' ? "materialized views"
-                                  : "sequences");
+               rel->kind == 'm' ? "materialized views" : "sequences");
     return st;
 }
 
@@ -254,6 +252,22 @@ static Status open_below(Modify *m, const CatRelation *rel, AclMode want, Logica
     return bind_stored_end(b, outer, st, -1);
 }
 
+/* `want` has the privileges of MERGE's actions. Triggers must carry out all of them, or none. */
+static Status merges_instead(Modify *m, const CatRelation *rel, AclMode want, bool *out_instead)
+{
+    const AclMode actions = want & (ACL_INSERT | ACL_UPDATE | ACL_DELETE);
+    const AclMode triggered = (modify_is_instead(rel, LOGICAL_INSERT) ? ACL_INSERT : 0) |
+                              (modify_is_instead(rel, LOGICAL_UPDATE) ? ACL_UPDATE : 0) |
+                              (modify_is_instead(rel, LOGICAL_DELETE) ? ACL_DELETE : 0);
+    *out_instead = triggered != 0 && (actions & ~triggered) == 0;
+    if (*out_instead || (actions & triggered) == 0) {
+        return ST_OK;
+    }
+    const Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot merge into view \"%s\"", rel->name);
+    err_detail(m->b->cx->err, "MERGE is not supported for views with INSTEAD OF triggers for some actions but not all.");
+    return st;
+}
+
 Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModifyKind kind, Logical **out_scan)
 {
     if (bind_find_transition(m->b, rv) != NULL) {
@@ -262,13 +276,15 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
     }
     TRY(bind_table(m->b, m->s, rv, LOCK_ROW_EXCLUSIVE, want, &m->table, out_scan));
     const CatRelation *rel = m->table->rel;
-    if (kind == LOGICAL_MERGE && rel->kind != 'r' && (rel->kind != 'v' || rel->fires.instead != 0)) {
+    if (kind == LOGICAL_MERGE && rel->kind != 'r' && rel->kind != 'v') {
         return refuse_merge(m, rel);
     }
     if (rel->kind == 'm' && m->views != NULL) {
         return refuse(m, m->views->rel, kind, no_single_table);
     }
-    if (modify_is_instead(rel, kind) || (rel->kind == 'v' && modify_is_replaced(m, rel, kind))) {
+    bool is_instead = modify_is_instead(rel, kind);
+    TRY(kind == LOGICAL_MERGE ? merges_instead(m, rel, want, &is_instead) : ST_OK);
+    if (is_instead || (rel->kind == 'v' && modify_is_replaced(m, rel, kind))) {
         return modify_open_instead(m, rv, kind, out_scan);
     }
     return rel->kind == 'v' ? open_below(m, rel, want, kind, out_scan) : ST_OK;

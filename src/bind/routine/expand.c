@@ -319,8 +319,8 @@ Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32
 
 Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io)
 {
-    const bool must_be_immutable =
-        s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE || s->place == PLACE_GENERATED);
+    const bool must_be_immutable = s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_PARTITION_KEY ||
+                                                 s->place == PLACE_INDEX_WHERE || s->place == PLACE_GENERATED);
     const Expr *body = NULL;
     if ((*io)->row.volatility == 'i' || !(b->inlines || must_be_immutable || b->inlined != NULL)) {
         return ST_OK;

@@ -6,6 +6,7 @@
  * stored by OID: they may be renamed.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/stored/partition.h"
 #include "catalog/upgrade/upgrade.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
@@ -524,20 +525,20 @@ Status bind_argument(Ctx *cx, const BindEnv *env, AstNode *node, uint32_t number
 
 /* ---- indexes ---- */
 
-static Status check_immutable(Binder *b, const Expr *e, bool is_predicate)
+static Status check_immutable(Binder *b, const Expr *e, const char *place)
 {
     bool immutable;
     TRY(is_immutable(b, e, &immutable));
     return immutable ? ST_OK
-                     : bind_error(b, -1, ST_INVALID_OBJECT_DEFINITION, "functions in index %s must be marked IMMUTABLE",
-                                  is_predicate ? "predicate" : "expression");
+                     : bind_error(b, -1, ST_INVALID_OBJECT_DEFINITION, "functions in %s must be marked IMMUTABLE", place);
 }
 
-static Status index_part(Binder *b, const CatRelation *rel, AstNode *node, bool is_predicate, BindDefinition *out)
+static Status index_part(Binder *b, const CatRelation *rel, AstNode *node, BindPlace place, BindDefinition *out)
 {
+    const bool is_predicate = place == PLACE_INDEX_WHERE;
     Scope *s = NULL;
     TRY(table_scope(b, rel, &s));
-    TRY(bind_expr_at(b, s, node, is_predicate ? PLACE_INDEX_WHERE : PLACE_INDEX, &out->expr));
+    TRY(bind_expr_at(b, s, node, place, &out->expr));
     TRY(is_predicate ? coerce_boolean(&b->c, out->expr, "WHERE", &out->expr) : ST_OK);
     out->collation = out->expr->type.collation;
     while (!is_predicate && out->expr->kind == EXPR_COLLATE) {
@@ -557,8 +558,8 @@ Status bind_index_part(Ctx *cx, const BindEnv *env, const CatRelation *rel, AstN
     Frame frame = {0};
     binder_init(&b, cx, env, &frame);
     *out = (BindDefinition){0};
-    Status st = index_part(&b, rel, node, is_predicate, out);
-    st = st == ST_OK ? check_immutable(&b, out->expr, is_predicate) : st;
+    Status st = index_part(&b, rel, node, is_predicate ? PLACE_INDEX_WHERE : PLACE_INDEX, out);
+    st = st == ST_OK ? check_immutable(&b, out->expr, is_predicate ? "index predicate" : "index expression") : st;
     return in_characters(cx, env, st);
 }
 
@@ -648,4 +649,41 @@ Status bind_shown_check(Ctx *cx, const BindEnv *env, const ValueType *value, Str
     Frame frame = {0};
     binder_init(&b, cx, env, &frame);
     return shown(&b, NULL, value, text, pretty, out);
+}
+
+/* ---- partitions ---- */
+
+Status bind_partition_key(Ctx *cx, const BindEnv *env, const CatRelation *rel, AstNode *node, BindDefinition *out)
+{
+    Binder b;
+    Frame frame = {0};
+    binder_init(&b, cx, env, &frame);
+    *out = (BindDefinition){0};
+    Status st = index_part(&b, rel, node, PLACE_PARTITION_KEY, out);
+    st = st == ST_OK ? check_immutable(&b, out->expr, "partition key expression") : st;
+    cx->err->position = 0; /* PostgreSQL gives none here. */
+    return st;
+}
+
+static Status partition_value(Binder *b, const char *name, const ValueType *type, AstNode *node, const Expr **out)
+{
+    Scope *none = scope_new(b, NULL);
+    const Expr *e = NULL;
+    TRY(none != NULL ? bind_expr_at(b, none, node, PLACE_PARTITION_BOUND, &e) : ST_OUT_OF_MEMORY);
+    const Status st = coerce_expr(&b->c, e, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    if (st == ST_NOT_FOUND) {
+        return bind_error(b, node->location, ST_DATATYPE_MISMATCH,
+                          "specified value cannot be cast to type %s for column \"%s\"", type_text(type_declared(type)).s,
+                          name);
+    }
+    return st == ST_OK ? expr_rep(&b->c.b, *out, type, out) : st;
+}
+
+Status bind_partition_value(Ctx *cx, const BindEnv *env, const char *name, const ValueType *type, AstNode *node,
+                            const Expr **out_value)
+{
+    Binder b;
+    Frame frame = {0};
+    binder_init(&b, cx, env, &frame);
+    return in_characters(cx, env, partition_value(&b, name, type, node, out_value));
 }

@@ -127,13 +127,13 @@ static bool all_unnest(const FromNote *n)
 }
 
 /* A column definition list. */
-static Status put_definitions(Text *t, const RangeItem *item, const RecordFields *columns)
+static Status put_definitions(Text *t, const RangeItem *item)
 {
-    for (uint32_t i = 0; i < columns->n; i++) {
+    for (uint32_t i = 0; i < item->n_columns; i++) {
         strbuf_puts(t->out, i == 0 ? "(" : ", ");
         text_ident(t, item->text->columns[i]);
         strbuf_putc(t->out, ' ');
-        TRY(expr_deparse_type(t->b->cx, &columns->types[i], t->form->hooks, t->out));
+        TRY(expr_deparse_type(t->b->cx, &item->columns[i].expr->type, t->form->hooks, t->out));
     }
     strbuf_putc(t->out, ')');
     return ST_OK;
@@ -178,7 +178,7 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
         return ST_OK;
     }
     put_alias(t, n->item, false);
-    return put_definitions(t, n->item, &user_fn(n->calls[0]->u.call->call.fn)->columns);
+    return put_definitions(t, n->item);
 }
 
 static Status put_table_function(Text *t, const AstNode *node, const RangeItem *item)

@@ -6,6 +6,7 @@
  * (typename.c), and becomes a constant again. An attribute that the text reads cannot go: the definition depends on it.
  */
 #include "bind/bind_int.h"
+#include "catalog/objects/record_domain.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
 #include "types/enum.h"
@@ -23,10 +24,11 @@ Status bind_attributes(void *binder, Oid composite, ExprAttributes *out)
 Status bind_note_field(Binder *b, const Expr *field)
 {
     ExprAttributes a;
-    const Oid composite = field->args[0]->type.domain;
+    Oid composite = field->args[0]->type.domain;
     if (composite == 0) { /* a routine's output parameter */
         return ST_OK;
     }
+    TRY(catalog_below_domains(b->cx, b->c.view, composite, &composite));
     TRY(bind_attributes(b, composite, &a));
     const BindField read = {composite, a.numbers[field->u.number]};
     for (uint32_t i = 0; i < b->fields.n; i++) {

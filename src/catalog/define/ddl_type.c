@@ -65,7 +65,7 @@ STATUS catalog_create_domain(Ctx *cx, CatView *v, Oid schema, Str name, const Ca
     TypeNew t = {.schema = schema,
                  .name = name,
                  .kind = 'd',
-                 .category = row->category,
+                 .category = base.oid == OID_RECORD ? 'C' : base.oid == OID_RECORD_ARRAY ? 'A' : row->category,
                  .align = row->align,
                  .storage = row->storage,
                  .delimiter = row->delim,

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/method/vectors.h"
+#include "catalog/method/family.h"
 #include "types/extensions/index_classes.h"
 
 /* ---- code ---- */
@@ -151,4 +152,30 @@ Status catalog_opclass_default(Ctx *cx, CatView *v, Oid method, Oid type, CatOpc
         }
     }
     return ST_OK;
+}
+
+/* ---- members ---- */
+
+static Status find_member(Ctx *cx, CatView *v, Oid opclass, CatIndexNo index, int16_t number, unsigned column, Oid *out)
+{
+    const HeapValue oid = cat_oid(opclass);
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_opclass_oid_index, &oid, 1, &row));
+    if (row.values != NULL) {
+        const HeapValue type = row.values[pg_opclass_opcintype];
+        const HeapValue key[] = {row.values[pg_opclass_opcfamily], type, type, cat_int2(number)};
+        TRY(cat_find_one(cx, v, index, key, ARRAY_LEN(key), &row));
+    }
+    *out = row.values != NULL ? cat_get_oid(&row.values[column]) : 0;
+    return ST_OK;
+}
+
+Status catalog_opclass_operator(Ctx *cx, CatView *v, Oid opclass, int16_t strategy, Oid *out_operator)
+{
+    return find_member(cx, v, opclass, pg_amop_fam_strat_index, strategy, pg_amop_amopopr, out_operator);
+}
+
+Status catalog_opclass_function(Ctx *cx, CatView *v, Oid opclass, int16_t number, Oid *out_function)
+{
+    return find_member(cx, v, opclass, pg_amproc_fam_proc_index, number, pg_amproc_amproc, out_function);
 }

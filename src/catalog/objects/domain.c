@@ -4,9 +4,11 @@
  * The base type of a domain never changes, so a relation may keep its columns' value types; defaults and constraints may, and are read when a
  * statement is bound.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 
 #include "catalog/objects/collation.h"
+#include "catalog/objects/record_domain.h"
 #include "catalog/shard/oid_tape.h"
 #include "os/thread.h"
 #include "types/extensions/extension.h"
@@ -76,11 +78,39 @@ STATUS catalog_value_type(Ctx *cx, CatView *v, Oid oid, int32_t typmod, ValueTyp
     return ST_OK;
 }
 
+Status catalog_below_domains(Ctx *cx, CatView *v, Oid type, Oid *out_base)
+{
+    while (v != NULL && type >= OID_FIRST_NORMAL) {
+        CatObject o;
+        CatRow row;
+        TRY(catalog_object(cx, v, CAT_TYPE, type, &o));
+        if (o.oid == 0 || o.kind != 'd') {
+            break;
+        }
+        TRY(type_row(cx, v, type, &row));
+        type = cat_get_oid(&row.values[pg_type_typbasetype]);
+    }
+    *out_base = type;
+    return ST_OK;
+}
+
+Status catalog_has_domain(Ctx *cx, CatView *v, const ValueType *t, bool *out_has)
+{
+    Oid base = 0;
+    TRY(type_is_composite_or_array(t) ? catalog_below_domains(cx, v, t->domain, &base) : ST_OK);
+    *out_has = base != t->domain;
+    return ST_OK;
+}
+
 STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *out)
 {
     CatObject o;
     CatRelation *rel;
     Status st = catalog_object(cx, v, CAT_TYPE, type, &o);
+    if (st == ST_OK && o.oid != 0 && o.kind == 'd') {
+        TRY(catalog_below_domains(cx, v, type, &type));
+        st = catalog_object(cx, v, CAT_TYPE, type, &o);
+    }
     st = st != ST_OK ? st : o.relation != 0 ? catalog_relation(cx, v, o.relation, &rel) : unsupported(cx, type, "type");
     if (st != ST_OK) {
         return st;
@@ -220,6 +250,7 @@ STATUS catalog_domain(Ctx *cx, CatView *v, Oid type, CatDomain *out)
         return st;
     }
     out->value.domain = 0;  /* whatever it is over: this serves the conditions of all levels */
+    TRY(type_holds_records(out->value.oid) ? catalog_below_domains(cx, v, type, &out->value.domain) : ST_OK);
     out->value.collation = value_type_of(out->value.oid).collation; /* VALUE does not have the domain's */
     out->value.collator = NULL;
     if (out->of_elements) { /* as they lie in arrays */

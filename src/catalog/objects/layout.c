@@ -4,6 +4,7 @@
 #include "catalog/objects/layout.h"
 
 #include "base/try.h"
+#include "catalog/objects/record_domain.h"
 #include "os/thread.h"
 
 typedef struct Reader {
@@ -25,6 +26,12 @@ static void insert_removed(CatComposite *fields, uint32_t at)
     fields->types[at] = value_type_of(OID_UNKNOWN);
 }
 
+static Status find_type(const Reader *r, Oid type, CatObject *out)
+{
+    TRY(catalog_below_domains(r->cx, r->view, type, &type));
+    return catalog_object(r->cx, r->view, CAT_TYPE, type, out);
+}
+
 static Status read_layout(const Reader *r, const ValueType *t, const RecordLayout **out)
 {
     CatObject type = {0};
@@ -34,8 +41,8 @@ static Status read_layout(const Reader *r, const ValueType *t, const RecordLayou
         return ST_OK;
     }
     TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_poll(r->cx) : err_set(r->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
-    TRY(catalog_object(r->cx, r->view, CAT_TYPE, t->domain, &type));
-    TRY(type.oid != 0 && type.element != 0 ? catalog_object(r->cx, r->view, CAT_TYPE, type.element, &type) : ST_OK);
+    TRY(find_type(r, t->domain, &type));
+    TRY(type.oid != 0 && type.element != 0 ? find_type(r, type.element, &type) : ST_OK);
     if (type.oid == 0 || type.relation == 0) {
         return ST_OK;
     }

@@ -104,12 +104,12 @@ static Status put_side(Writing *w, const BoundValue *side, unsigned first, bool 
     return ST_OK;
 }
 
-static Status put_range(Writing *w, const PartitionBound *bound)
+/* Each condition begins with " AND ". */
+static Status put_edges(Writing *w, const PartitionBound *bound)
 {
     const unsigned n = w->p->key.n_keys;
     const BoundValue *lower = bound->values, *upper = bound->values + n;
     unsigned first = 0;
-    TRY(put_not_null(w));
     for (; first + 1 < n && lower[first].kind == BOUND_VALUE && upper[first].kind == BOUND_VALUE &&
            type_cmp(&w->p->key.columns[first].type, &lower[first].value, &upper[first].value) == 0;
          first++) {
@@ -120,13 +120,32 @@ static Status put_range(Writing *w, const PartitionBound *bound)
     return put_side(w, upper, first, false);
 }
 
+static Status put_range(Writing *w, const PartitionBound *bound)
+{
+    TRY(put_not_null(w));
+    return put_edges(w, bound);
+}
+
+/* For keys that are known not to be NULL. */
+static Status put_edges_alone(Writing *w, const PartitionBound *bound)
+{
+    const size_t first = w->out->len, conjunction = strlen(" AND ");
+    TRY(put_edges(w, bound));
+    if (w->out->len < first + conjunction) {
+        strbuf_puts(w->out, "true");
+    } else {
+        memset(w->out->p + first, ' ', conjunction);
+    }
+    return ST_OK;
+}
+
 static Status put_other_ranges(Writing *w)
 {
     strbuf_puts(w->out, "NOT (");
     TRY(put_not_null(w));
     for (uint32_t i = 0; i < w->p->n_bounded; i++) {
         strbuf_puts(w->out, i == 0 ? " AND ((" : ") OR (");
-        TRY(put_range(w, &w->p->partitions[i].bound));
+        TRY(put_edges_alone(w, &w->p->partitions[i].bound));
     }
     strbuf_puts(w->out, ")))");
     return ST_OK;

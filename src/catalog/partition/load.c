@@ -7,9 +7,11 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/partition/key_parts.h"
+#include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
 #include "types/array/array.h"
+#include "types/portable_hash.h"
 
 /* ---- the key ---- */
 
@@ -42,6 +44,64 @@ static Status load_key_columns(Ctx *cx, const CatRelation *rel, const HeapValue 
     return sound ? ST_OK : err_set(cx->err, ST_CORRUPTED, "the partition key of relation %u is damaged", rel->oid);
 }
 
+/* In the form of a stored expression. A NULL is not hashed. */
+static Status put_hash_call(Ctx *cx, CatView *v, Oid opclass, Str column, StrBuf *out)
+{
+    Oid function = 0;
+    TRY(catalog_opclass_function(cx, v, opclass, HASH_EXTENDED_FUNCTION, &function));
+    strbuf_puts(out, out->len > 0 ? ", CASE WHEN " : "CASE WHEN ");
+    catalog_quote(column, out);
+    if (function < OID_FIRST_NORMAL && fn_by_oid(function) != NULL) {
+        strbuf_printf(out, " IS NOT NULL THEN pg_catalog.\"%s\"(", fn_by_oid(function)->name);
+    } else {
+        strbuf_printf(out, " IS NOT NULL THEN pg_catalog.\"#%u\"(", function);
+    }
+    catalog_quote(column, out);
+    strbuf_printf(out, ", %llu) END", (unsigned long long)PARTITION_SEED);
+    return ST_OK;
+}
+
+static Status load_hashed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatPartitioning *p)
+{
+    StrBuf calls;
+    ASSERT(p->key.expressions == NULL);
+    p->hashed = p->key;
+    p->hashed.columns = arena_copy(a, p->key.columns, p->key.n_keys * sizeof *p->key.columns);
+    if (p->hashed.columns == NULL) {
+        return ctx_nomem(cx, sizeof *p->key.columns);
+    }
+    Status st = ST_OK;
+    strbuf_init(&calls, cx->budget);
+    for (CatKeyColumn *k = p->hashed.columns; st == ST_OK && k < p->hashed.columns + p->hashed.n_keys; k++) {
+        if (opclass_is_of_user(k->opclass)) {
+            st = put_hash_call(cx, v, k->opclass, str_from(rel->columns[k->attnum - 1].name), &calls);
+            *k = (CatKeyColumn){0};
+        }
+    }
+    p->hashed.expressions = calls.failed ? NULL : arena_strndup(a, calls.p, calls.len);
+    strbuf_done(&calls);
+    TRY(st);
+    return p->hashed.expressions != NULL ? index_load_computed(cx, v, a, rel, &p->hashed) : ctx_nomem(cx, CAT_NAME_MAX);
+}
+
+/* A built-in class of another type, such as oid_ops for an integer, makes the key one of that type. */
+static Status apply_classes(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatPartitioning *p)
+{
+    bool calls = false;
+    for (CatKeyColumn *k = p->key.columns; k < p->key.columns + p->key.n_keys; k++) {
+        const OpclassRow *built_in = opclass_by_oid(k->opclass);
+        if (built_in != NULL && !opclass_orders(built_in, k->type.oid)) {
+            k->type.oid = built_in->type;
+            k->type.domain = 0;
+            k->type.typmod = -1;
+            p->has_own_rules = true;
+        }
+        calls |= p->strategy == PARTITION_HASH && opclass_is_of_user(k->opclass);
+    }
+    p->has_own_rules |= calls;
+    return calls ? load_hashed(cx, v, a, rel, p) : ST_OK;
+}
+
 static Status load_key(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatPartitioning *p)
 {
     CatRow row;
@@ -64,7 +124,8 @@ static Status load_key(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, Ca
     for (uint16_t i = 0; i < n; i++) {
         TRY(index_key_load_collator(cx, v, &p->key.columns[i]));
     }
-    return index_load_computed(cx, v, a, rel, &p->key);
+    TRY(index_load_computed(cx, v, a, rel, &p->key));
+    return apply_classes(cx, v, a, rel, p);
 }
 
 /* ---- the partitions ---- */

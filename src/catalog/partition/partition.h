@@ -54,6 +54,9 @@ typedef struct PartitionListed {
 typedef struct CatPartitioning {
     char strategy;
     CatIndex key; /* columns, expressions and computed; it has no tree */
+    CatIndex
+        hashed; /* the key, with a call in place of each column that a user's class hashes; all zero if there is none */
+    bool has_own_rules; /* a class hashes or orders otherwise than the column's type, so conditions prune nothing */
     Partition *partitions;
     uint32_t n_partitions;
     uint32_t n_bounded;      /* all but the default partition */
@@ -62,6 +65,12 @@ typedef struct CatPartitioning {
     PartitionListed *listed; /* ascending */
     uint32_t n_listed;
 } CatPartitioning;
+
+/* What partition_find takes the values of. */
+static inline const CatIndex *partition_routing_key(const CatPartitioning *p)
+{
+    return p->hashed.n_keys > 0 ? &p->hashed : &p->key;
+}
 
 /* ---- bound.c ---- */
 

@@ -2,6 +2,7 @@
  * catalog/partition/search.c: which partition takes a key.
  */
 #include "base/try.h"
+#include "catalog/method/family.h"
 #include "catalog/partition/partition.h"
 #include "types/portable_hash.h"
 
@@ -76,22 +77,26 @@ static uint32_t range_with(const CatPartitioning *p, Str key)
     return at < p->n_bounded && str_cmp(p->partitions[at].lower, key) <= 0 ? at : PARTITION_NONE;
 }
 
-static Status find_hashed(Ctx *cx, const CatPartitioning *p, const BoundValue *values, uint32_t *out)
+static Status hash_row(Ctx *cx, const CatPartitioning *p, const BoundValue *values, uint64_t *out_hash)
 {
-    uint64_t row = 0;
+    *out_hash = 0;
     for (unsigned i = 0; i < p->key.n_keys; i++) {
-        if (values[i].kind == BOUND_VALUE) {
-            TRY(portable_hash_add(cx, &p->key.columns[i].type, &values[i].value, &row));
+        if (values[i].kind == BOUND_VALUE && opclass_is_of_user(p->key.columns[i].opclass)) {
+            portable_hash_combine((uint64_t)values[i].value.i64, out_hash);
+        } else if (values[i].kind == BOUND_VALUE) {
+            TRY(portable_hash_add(cx, &p->key.columns[i].type, &values[i].value, out_hash));
         }
     }
-    *out = partition_of_hash(p, row);
     return ST_OK;
 }
 
 Status partition_find(Ctx *cx, const CatPartitioning *p, const BoundValue *values, StrBuf *scratch, uint32_t *out)
 {
     if (p->strategy == PARTITION_HASH) {
-        return find_hashed(cx, p, values, out);
+        uint64_t hash = 0;
+        TRY(hash_row(cx, p, values, &hash));
+        *out = partition_of_hash(p, hash);
+        return ST_OK;
     }
     strbuf_reset(scratch);
     for (unsigned i = 0; i < p->key.n_keys; i++) {

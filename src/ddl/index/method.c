@@ -3,6 +3,7 @@
  */
 #include "catalog/index_state.h"
 #include "catalog/method/vectors.h"
+#include "catalog/method/family.h"
 #include "ddl/index/index.h"
 
 /* ---- methods ---- */
@@ -95,6 +96,7 @@ Status ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key,
         return ST_OK;
     }
     TRY(find_class(d, method, &key->opclass, &opclass));
+    TRY(opclass_is_of_user(opclass.oid) ? ddl_unsupported(d, -1, "an index with a user's operator class") : ST_OK);
     const OpclassRow *order = method->oid == METHOD_BTREE ? opclass_by_oid(opclass.oid) : NULL;
     if (order != NULL ? opclass_orders(order, type) : method->oid != METHOD_BTREE && opclass_accepts(&opclass, type)) {
         *out_class = opclass.oid;

@@ -10,6 +10,7 @@
 #include "ddl/history.h"
 #include "ddl/shard/steps.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/typed_table.h"
 #include "lock/lock_holders.h"
 #include "parse/parse.h"
 
@@ -39,6 +40,7 @@ static Status check_attachable(Ddl *d, const CatRelation *parent, const DdlTable
     if (child->is_partition) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is already a partition", child->name);
     }
+    TRY(typed_table_refuse(d, child->oid, "attach a"));
     if (child->n_parents > 0 || (child->n_children > 0 && child->partitioning == NULL)) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot attach inheritance %s as partition",
                         child->n_parents > 0 ? "child" : "parent");

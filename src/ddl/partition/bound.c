@@ -1,6 +1,7 @@
 /*
  * ddl/partition/bound.c: FOR VALUES: evaluates a bound, and checks it against the other partitions and against rows.
  */
+#include "bind/stored/partition.h"
 #include "ddl/partition/hierarchy.h"
 #include "expr/fold.h"
 
@@ -12,32 +13,18 @@ static Status refuse_columns(void *ddl, AstNode *n)
         return ddl_fail(ddl, n->location, ST_FEATURE_NOT_SUPPORTED,
                         "cannot use column reference in partition bound expression");
     }
-    if (n->tag == AST_SUB_LINK) {
-        return ddl_fail(ddl, n->location, ST_FEATURE_NOT_SUPPORTED, "cannot use subquery in partition bound");
-    }
-    return ast_each_child(n, refuse_columns, ddl);
+    return n->tag != AST_SUB_LINK ? ast_each_child(n, refuse_columns, ddl) : ST_OK;
 }
 
 static Status read_value(Ddl *d, const CatRelation *parent, unsigned key, AstNode *node, BoundValue *out)
 {
     const CatKeyColumn *k = &parent->partitioning->key.columns[key];
-    const CatColumn computed = {
-        .name = parent->name, .type = type_declared(&k->type), .typmod = k->type.typmod, .value_type = k->type};
-    const CatColumn *column = k->attnum > 0 ? &parent->columns[k->attnum - 1] : &computed;
+    const char *name = k->attnum > 0 ? parent->columns[k->attnum - 1].name : "?column?";
     const ExprBuilder b = {d->cx, d->cx->arena, d->exec.registry};
-    BindDefinition def = {0};
     const Expr *value = NULL;
     TRY(refuse_columns(d, node));
-    const Status st = bind_definition(d->cx, &d->bind, NULL, column, node, &def);
-    if (st == ST_DATATYPE_MISMATCH) {
-        char type[TYPE_NAME_BYTES];
-        type_name_text(column->type, type);
-        err_clear(d->cx->err);
-        return ddl_fail(d, node->location, st, "specified value cannot be cast to type %s for column \"%s\"", type,
-                        k->attnum > 0 ? column->name : "?column?");
-    }
-    TRY(st);
-    TRY(expr_fold_now(&b, d->exec.facts, def.expr, &value));
+    TRY(bind_partition_value(d->cx, &d->bind, name, &k->type, node, &value));
+    TRY(expr_fold_now(&b, d->exec.facts, value, &value));
     if (!expr_is_const(value)) {
         return ddl_unsupported(d, node->location, "a volatile partition bound");
     }
@@ -102,6 +89,42 @@ static Status read_edge(Ddl *d, const CatRelation *parent, const AstList *list, 
     return ST_OK;
 }
 
+/* Errors point at the first column in which two edges differ, or at the first of all. */
+static int32_t differing_at(const CatPartitioning *p, const AstList *written, const BoundValue *a, const BoundValue *b)
+{
+    for (unsigned i = 0; i < p->key.n_keys; i++) {
+        if (a[i].kind != b[i].kind ||
+            (a[i].kind == BOUND_VALUE && type_cmp(&p->key.columns[i].type, &a[i].value, &b[i].value) != 0)) {
+            return written->items[i]->location;
+        }
+    }
+    return written->items[0]->location;
+}
+
+/* "(1, MAXVALUE)", in the arena. */
+static Status edge_text(Ddl *d, const CatPartitioning *p, BoundValue *edge, const char **out)
+{
+    const PartitionBound list = {.strategy = PARTITION_LIST, .values = edge, .n_values = p->key.n_keys};
+    FnCtx fx = {.cx = d->cx, .arena = d->cx->arena, .facts = d->exec.facts};
+    StrBuf text;
+    strbuf_init(&text, d->cx->budget);
+    const Status st = partition_bound_text(&fx, p, &list, &text);
+    *out = st == ST_OK ? ddl_text(d, "%s", strchr(text.p, '(')) : NULL;
+    strbuf_done(&text);
+    return st == ST_OK && *out == NULL ? ST_OUT_OF_MEMORY : st;
+}
+
+static Status empty_range(Ddl *d, const CatPartitioning *p, const char *name, const AstList *written, BoundValue *edges)
+{
+    const char *lower = NULL, *upper = NULL;
+    TRY(edge_text(d, p, edges, &lower));
+    TRY(edge_text(d, p, edges + p->key.n_keys, &upper));
+    const Status st = ddl_fail(d, differing_at(p, written, edges, edges + p->key.n_keys), ST_INVALID_OBJECT_DEFINITION,
+                               "empty range bound specified for partition \"%s\"", name);
+    err_detail(d->cx->err, "Specified lower bound %s is greater than or equal to upper bound %s.", lower, upper);
+    return st;
+}
+
 static Status read_range(Ddl *d, const CatRelation *parent, const char *name, const AstPartitionBound *spec,
                          PartitionBound *out)
 {
@@ -118,9 +141,7 @@ static Status read_range(Ddl *d, const CatRelation *parent, const char *name, co
     TRY(read_edge(d, parent, &spec->upper, out->values + n));
     TRY(partition_key_of(d->cx, d->cx->arena, p, out->values, n, &lower));
     TRY(partition_key_of(d->cx, d->cx->arena, p, out->values + n, n, &upper));
-    return str_cmp(lower, upper) < 0 ? ST_OK
-                                     : ddl_fail(d, spec->lower.items[0]->location, ST_INVALID_OBJECT_DEFINITION,
-                                                "empty range bound specified for partition \"%s\"", name);
+    return str_cmp(lower, upper) < 0 ? ST_OK : empty_range(d, p, name, &spec->lower, out->values);
 }
 
 /* ---- HASH ---- */
@@ -139,7 +160,8 @@ static Status read_hash(Ddl *d, const CatPartitioning *p, const AstPartitionBoun
     for (uint32_t i = 0; i < p->n_partitions; i++) {
         const uint32_t other = p->partitions[i].bound.modulus;
         const CatRelation *sibling = NULL;
-        if (other % out->modulus != 0 && out->modulus % other != 0) {
+        const bool is_nearest = i + 1 == p->n_partitions || p->partitions[i + 1].bound.modulus > out->modulus;
+        if (is_nearest && other % out->modulus != 0 && out->modulus % other != 0) {
             TRY(ddl_again(d, p->partitions[i].oid, &sibling));
             const Status st = ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
                                        "every hash partition modulus must be a factor of the next larger modulus");
@@ -153,7 +175,27 @@ static Status read_hash(Ddl *d, const CatPartitioning *p, const AstPartitionBoun
 
 /* ---- the bound among its siblings ---- */
 
-static Status check_overlap(Ddl *d, const CatPartitioning *p, const char *name, int32_t location,
+/* Where the value is written that reaches into the other partition. */
+static Status locate_overlap(Ddl *d, const CatPartitioning *p, const AstPartitionBound *spec,
+                             const PartitionBound *bound, const Partition *other, int32_t *io_location)
+{
+    if (bound->strategy == PARTITION_RANGE) {
+        Str lower = {0};
+        TRY(partition_key_of(d->cx, d->cx->arena, p, bound->values, p->key.n_keys, &lower));
+        *io_location = str_cmp(lower, other->lower) >= 0
+                           ? differing_at(p, &spec->lower, bound->values, other->bound.values)
+                           : differing_at(p, &spec->upper, bound->values + p->key.n_keys, other->bound.values);
+    }
+    uint32_t found = PARTITION_NONE;
+    for (uint32_t i = 0; spec->list.count == bound->n_values && i < bound->n_values && found == PARTITION_NONE; i++) {
+        const PartitionBound one = {.strategy = PARTITION_LIST, .values = &bound->values[i], .n_values = 1};
+        TRY(partition_overlap(d->cx, p, &one, &found));
+        *io_location = spec->list.items[i]->location;
+    }
+    return ST_OK;
+}
+
+static Status check_overlap(Ddl *d, const CatPartitioning *p, const char *name, const AstPartitionBound *spec,
                             const PartitionBound *bound)
 {
     const bool is_default = bound->strategy == PARTITION_DEFAULT;
@@ -163,6 +205,8 @@ static Status check_overlap(Ddl *d, const CatPartitioning *p, const char *name, 
     if (other == PARTITION_NONE) {
         return ST_OK;
     }
+    int32_t location = spec->node.location;
+    TRY(locate_overlap(d, p, spec, bound, &p->partitions[other], &location));
     TRY(ddl_again(d, p->partitions[other].oid, &sibling));
     return ddl_fail(d, location, ST_INVALID_OBJECT_DEFINITION, "partition \"%s\" %s partition \"%s\"", name,
                     is_default ? "conflicts with existing default" : "would overlap", sibling->name);
@@ -190,7 +234,7 @@ STATUS ddl_read_bound(Ddl *d, const CatRelation *parent, const char *name, const
     case PARTITION_HASH: TRY(read_hash(d, p, spec, out)); break;
     default: break;
     }
-    return check_overlap(d, p, name, spec->node.location, out);
+    return check_overlap(d, p, name, spec, out);
 }
 
 /* ---- rows ---- */

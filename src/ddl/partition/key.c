@@ -4,9 +4,13 @@
  * A column that the key reads is recorded as an internal part of its table, so that dropping the column's type drops
  * the table.
  */
+#include "bind/stored/partition.h"
+#include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/routine.h"
 #include "ddl/collation.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/support_objects.h"
 #include "types/portable_hash.h"
 
 enum { HASH_KEYS_MAX = FN_CALL_ARGS - 3 }; /* what satisfies_hash_partition takes after its first arguments */
@@ -17,6 +21,7 @@ typedef struct Key {
     char strategy;
     CatKeyColumn columns[PARTITION_KEYS_MAX];
     const char *expressions;
+    bool calls_hash; /* of a user's class */
 } Key;
 
 static bool is_system_column(Str name)
@@ -70,36 +75,25 @@ static Status read_column(Key *k, const AstPartitionElem *e, CatKeyColumn *out)
     return use_column(k, c->attnum, e->node.location);
 }
 
-static Status bind_key_expression(Key *k, AstNode *node, BindDefinition *out)
-{
-    Ddl *d = k->d;
-    TRY(refuse_system_columns(d, node));
-    const Status st = bind_index_part(d->cx, &d->expressions, k->rel, node, false, out);
-    if (st == ST_INVALID_OBJECT_DEFINITION) {
-        err_clear(d->cx->err);
-        return ddl_fail(d, -1, st, "functions in partition key expression must be marked IMMUTABLE");
-    }
-    return st;
-}
-
 static Status read_expression(Key *k, const AstPartitionElem *e, CatKeyColumn *out)
 {
     Ddl *d = k->d;
     BindDefinition def = {0};
-    TRY(bind_key_expression(k, e->expr, &def));
+    TRY(refuse_system_columns(d, e->expr));
+    TRY(bind_partition_key(d->cx, &d->expressions, k->rel, e->expr, &def));
     *out = (CatKeyColumn){.type = def.expr->type};
     out->type.collation = def.collation != 0 ? def.collation : out->type.collation;
     if (def.expr->kind == EXPR_COLUMN) {
         out->attnum = (int16_t)(def.expr->u.column + 1);
         return use_column(k, out->attnum, e->node.location);
     }
-    if (def.n_attributes == 0) {
-        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "cannot use constant expression as partition key");
-    }
     const TypeRow *type = type_by_oid(out->type.oid);
     if (type != NULL && type->kind == 'p' && out->type.domain == 0) {
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "partition key column %u has pseudo-type %s",
                         (unsigned)(out - k->columns) + 1, type->name);
+    }
+    if (def.n_attributes == 0) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "cannot use constant expression as partition key");
     }
     for (uint32_t i = 0; i < def.n_attributes; i++) {
         TRY(use_column(k, def.attributes[i], e->node.location));
@@ -109,7 +103,62 @@ static Status read_expression(Key *k, const AstPartitionElem *e, CatKeyColumn *o
     return ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, k->rel->oid, 0}, &def);
 }
 
-/* Bounds are compared and rows are hashed by the rules of the type, so only its default operator class will do. */
+/* ---- operator classes ---- */
+
+static Status use_hash_function(Key *k, const CatOpclass *class, const ValueType *type)
+{
+    Ddl *d = k->d;
+    CatAddress function = {CLASS_FUNCTION, 0, 0};
+    const FnRow *fn = NULL;
+    TRY(catalog_opclass_function(d->cx, d->v, class->oid, HASH_EXTENDED_FUNCTION, &function.oid));
+    TRY(function.oid != 0 ? catalog_routine(d->cx, d->v, function.oid, &fn) : ST_OK);
+    if (fn == NULL || fn->volatility != 'i' || fn->kind != 'f' || fn->args[1] != OID_INT8) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                        "operator class \"%s\" of access method hash has no immutable support function 2", class->name);
+    }
+    TRY(type->oid == OID_NUMERIC ? ddl_unsupported(d, -1, "a user's hash function for a numeric key") : ST_OK);
+    k->calls_hash = true;
+    return object_depend(d, (CatAddress){CLASS_RELATION, k->rel->oid, 0}, function);
+}
+
+/* Bounds and unique keys are compared by the rules of the type, so the class must have the type's operators. */
+static Status use_class_of_user(Key *k, const CatOpclass *class, const OpclassRow *standard, const ValueType *type)
+{
+    Ddl *d = k->d;
+    const bool hashes = k->strategy == PARTITION_HASH;
+    for (int16_t strategy = 1; strategy <= (hashes ? 1 : BTREE_STRATEGIES); strategy++) {
+        Oid given = 0;
+        TRY(catalog_opclass_operator(d->cx, d->v, class->oid, strategy, &given));
+        if (given != amop_operator(standard->family, standard->type, standard->type, strategy)) {
+            return ddl_unsupported(d, -1, "a partition key whose operator class has other operators than its type");
+        }
+    }
+    TRY(hashes ? use_hash_function(k, class, type) : ST_OK);
+    return object_depend(d, (CatAddress){CLASS_RELATION, k->rel->oid, 0},
+                         (CatAddress){OPCLASS_CLASS.class_id, class->oid, 0});
+}
+
+static Status use_other_class(Key *k, const OpclassRow *standard, const CatKeyColumn *column)
+{
+    Ddl *d = k->d;
+    char type[TYPE_NAME_BYTES];
+    CatOpclass class;
+    TRY(catalog_opclass(d->cx, d->v, column->opclass, &class));
+    if (!opclass_accepts(&class, column->type.oid)) {
+        type_name_text(column->type.oid, type);
+        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", class.name,
+                        type);
+    }
+    TRY(ddl_require_newest_format(d, "a partition key with the operator class", class.name));
+    if (standard != NULL && opclass_is_of_user(class.oid)) {
+        return use_class_of_user(k, &class, standard, &column->type);
+    }
+    return class.type == OID_OID && class.is_default && k->strategy != PARTITION_HASH
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "a partition key with operator class \"%s\" is not supported", class.name);
+}
+
 static Status choose_class(Key *k, const AstPartitionElem *e, CatKeyColumn *io)
 {
     Ddl *d = k->d;
@@ -117,29 +166,30 @@ static Status choose_class(Key *k, const AstPartitionElem *e, CatKeyColumn *io)
     const bool hashes = k->strategy == PARTITION_HASH;
     const Oid method = hashes ? METHOD_HASH : METHOD_BTREE;
     const char *method_name = hashes ? "hash" : "btree";
-    const OpclassRow *standard = opclass_default(opclass_type(io->type.oid), method), *named = standard;
+    const OpclassRow *standard = opclass_default(opclass_type(io->type.oid), method);
     type_name_text(io->type.oid, type);
     if (e->opclass.count > 0) {
-        const Str name = e->opclass.items[e->opclass.count - 1];
-        named = opclass_by_name(name, method);
-        if (named == NULL) {
-            return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "operator class \"%s\" does not exist for access method \"%s\"",
-                            name.p, method_name);
-        }
-    } else if (standard == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT,
-                        "data type %s has no default operator class for access method \"%s\"", type, method_name);
-    }
-    if (named != standard) {
-        return ddl_unsupported(d, e->node.location, "a partition key with an operator class other than the default");
+        TRY(support_find(d, AST_OBJECT_OPCLASS, str_from(method_name), &e->opclass, false, &io->opclass));
+        TRY(standard == NULL || io->opclass != standard->oid ? use_other_class(k, standard, io) : ST_OK);
+    } else if (standard != NULL) {
+        io->opclass = standard->oid;
+    } else {
+        const Status st =
+            ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "data type %s has no default operator class for access method \"%s\"",
+                     type, method_name);
+        err_hint(d->cx->err,
+                 "You must specify a %s operator class or define a default %s operator class for the data type.",
+                 method_name, method_name);
+        return st;
     }
     if (type_is_composite(&io->type) || (hashes && !portable_hash_knows(&io->type))) {
         return ddl_fail(d, e->node.location, ST_FEATURE_NOT_SUPPORTED, "a %spartition key of type %s is not supported",
                         hashes ? "hash " : "", type);
     }
-    io->opclass = standard->oid;
     return ST_OK;
 }
+
+/* ---- the key ---- */
 
 static Status read_strategy(Ddl *d, const AstPartitionSpec *spec, char *out)
 {
@@ -173,6 +223,9 @@ STATUS ddl_partition_by(Ddl *d, Oid table, const AstPartitionSpec *spec)
             const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, c->type.collation, 0};
             TRY(catalog_depend(d->cx, d->v, (CatAddress){CLASS_RELATION, table, 0}, collation, 'n'));
         }
+    }
+    if (k.calls_hash && k.expressions[0] != '\0') {
+        return ddl_unsupported(d, -1, "a partition key with both expressions and a user's hash function");
     }
     const CatIndexNew key = {
         .columns = k.columns, .n_keys = spec->params.count, .expressions = str_from(k.expressions)};

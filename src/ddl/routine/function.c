@@ -1,6 +1,7 @@
 /*
  * ddl/routine/function.c: CREATE and ALTER of functions and procedures.
  */
+#include "catalog/objects/record_domain.h"
 #include "catalog/rights/parameter.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/upgrade/upgrade.h"
@@ -40,6 +41,16 @@ static Status read_language(Ddl *d, const AstCreateFunctionStmt *q, const AstDef
     return ST_OK;
 }
 
+/* A routine puts its result together from fields, and nothing would check the whole. */
+static Status refuse_record_domain(Ddl *d, Oid type)
+{
+    CatObject base = {0};
+    Oid oid = 0;
+    TRY(catalog_below_domains(d->cx, d->v, type, &oid));
+    TRY(oid != type ? catalog_object(d->cx, d->v, CAT_TYPE, oid, &base) : ST_OK);
+    return base.relation != 0 ? ddl_unsupported(d, -1, "a result of a domain over a composite type") : ST_OK;
+}
+
 static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io)
 {
     Oid type = io->output != 0 ? io->output : q->is_procedure ? OID_VOID : 0;
@@ -54,6 +65,7 @@ static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io
                         "function result type must be %s because of OUT parameters", name);
     }
     io->row[pg_proc_prorettype] = cat_oid(type);
+    TRY(refuse_record_domain(d, type));
     return routine_check_polymorphic(d, io, type, "result");
 }
 

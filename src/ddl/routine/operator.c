@@ -212,7 +212,7 @@ static Status read_hints(Ddl *d, const AstDefElem *const *given, HeapValue *io_r
 {
     static const Oid of_restriction[] = {OID_INTERNAL, OID_OID, OID_INTERNAL, OID_INT4};
     static const Oid of_join[] = {OID_INTERNAL, OID_OID, OID_INTERNAL, OID_INT2, OID_INTERNAL};
-    bool hashes = false, merges = false;
+    bool hashes = io_row[pg_operator_oprcanhash].u8 != 0, merges = io_row[pg_operator_oprcanmerge].u8 != 0;
     CatRow fn;
     if (given[A_RESTRICT] != NULL) {
         TRY(read_function(d, given[A_RESTRICT], of_restriction, ARRAY_LEN(of_restriction), &fn));
@@ -271,6 +271,77 @@ Status ddl_create_operator(Ddl *d, const AstDefineStmt *q)
                                     : ST_OK);
     return given[A_NEGATOR] != NULL ? link_partner(d, given[A_NEGATOR], pg_operator_oprnegate, oid, left, right)
                                     : ST_OK;
+}
+
+/* ---- ALTER OPERATOR ---- */
+
+static Status unchangeable(Ddl *d, const AstDefElem *e)
+{
+    return ddl_fail(d, -1, ST_INVALID_FUNCTION_DEFINITION,
+                    "operator attribute \"%s\" cannot be changed if it has already been set", e->name.p);
+}
+
+/* An estimator that is set to NONE leaves the row at once. */
+static Status sort_changes(Ddl *d, const AstList *options, HeapValue *io_row, const AstDefElem **out_given)
+{
+    for (uint32_t i = 0; i < options->count; i++) {
+        const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
+        const RoutineAttribute *a = ATTRIBUTES;
+        while (a->name != NULL && strcmp(a->name, e->name.p) != 0) {
+            a++;
+        }
+        const bool is_known = a->name != NULL && a->slot != A_SORT;
+        if (!is_known || a->slot == A_LEFT || a->slot == A_RIGHT || a->slot == A_FUNCTION) {
+            return ddl_fail(d, -1, ST_SYNTAX_ERROR, "operator attribute \"%s\" %s", e->name.p,
+                            is_known ? "cannot be changed" : "not recognized");
+        }
+        out_given[a->slot] = e;
+        if (e->arg == NULL && (a->slot == A_RESTRICT || a->slot == A_JOIN)) {
+            io_row[a->slot == A_JOIN ? pg_operator_oprjoin : pg_operator_oprrest] = cat_oid(0);
+            out_given[a->slot] = NULL;
+        }
+    }
+    return ST_OK;
+}
+
+static Status set_partner(Ddl *d, const AstDefElem *e, uint8_t column, const HeapValue *row)
+{
+    const bool commutes = column == pg_operator_oprcom;
+    const Oid left = cat_get_oid(&row[commutes ? pg_operator_oprright : pg_operator_oprleft]);
+    const Oid right = cat_get_oid(&row[commutes ? pg_operator_oprleft : pg_operator_oprright]);
+    AstNames name;
+    Oid other = 0;
+    if (e == NULL) {
+        return ST_OK;
+    }
+    TRY(routine_attribute_name(d, e, &name));
+    TRY(operator_find_named(d, &name, left, right, &other));
+    TRY(cat_get_oid(&row[column]) != 0 && cat_get_oid(&row[column]) != other ? unchangeable(d, e) : ST_OK);
+    return link_partner(d, e, column, cat_get_oid(&row[pg_operator_oid]), left, right);
+}
+
+Status ddl_alter_operator(Ddl *d, const AstAlterOperatorStmt *q)
+{
+    const AstDefElem *given[A_COUNT] = {0};
+    HeapValue row[pg_operator_oprjoin + 1];
+    CatRow old;
+    TRY(ddl_require_newest_format(d, "syntax", "ALTER OPERATOR ... SET"));
+    TRY(object_open_owned(d, AST_OBJECT_OPERATOR, &q->name->node, false, LOCK_ACCESS_EXCLUSIVE, &old));
+    memcpy(row, old.values, sizeof row);
+    TRY(sort_changes(d, &q->options, row, given));
+    TRY(read_hints(d, given, row));
+    TRY(check_attributes(d, given, row[pg_operator_oprkind].u8 == 'b',
+                         cat_get_oid(&row[pg_operator_oprresult]) == OID_BOOL));
+    if (given[A_HASHES] != NULL && row[pg_operator_oprcanhash].u8 < old.values[pg_operator_oprcanhash].u8) {
+        return unchangeable(d, given[A_HASHES]);
+    }
+    if (given[A_MERGES] != NULL && row[pg_operator_oprcanmerge].u8 < old.values[pg_operator_oprcanmerge].u8) {
+        return unchangeable(d, given[A_MERGES]);
+    }
+    session_types_changed(d->s);
+    TRY(cat_update(d->cx, d->v, CAT_pg_operator, &old, row));
+    TRY(set_partner(d, given[A_COMMUTATOR], pg_operator_oprcom, row));
+    return set_partner(d, given[A_NEGATOR], pg_operator_oprnegate, row);
 }
 
 /* ---- the object class ---- */

@@ -18,6 +18,7 @@ STATUS ddl_create_function(Ddl *d, const AstCreateFunctionStmt *q);
 STATUS ddl_alter_function(Ddl *d, const AstAlterFunctionStmt *q);
 STATUS ddl_create_aggregate(Ddl *d, const AstDefineStmt *q);
 STATUS ddl_create_operator(Ddl *d, const AstDefineStmt *q);
+STATUS ddl_alter_operator(Ddl *d, const AstAlterOperatorStmt *q);
 STATUS ddl_create_cast(Ddl *d, const AstCreateCastStmt *q);
 
 /* ---- names.c ---- */

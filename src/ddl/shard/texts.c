@@ -1,6 +1,7 @@
 /*
  * ddl/shard/texts.c: what makes the text of a statement mean the same in all members (see steps.h).
  */
+#include "catalog/objects/record_domain.h"
 #include "ddl/shard/steps.h"
 #include "ddl/partition/hierarchy.h"
 #include "parse/parse.h"
@@ -160,7 +161,9 @@ Status ddl_check_fill(Ddl *d, const CatRelation *rel, const CatColumn *column)
     if (!cat_is_reference(rel) || definition_others(d->s) == NULL || column->generated != '\0') {
         return ST_OK;
     }
-    TRY(type_has_domain(&column->value_type) ? catalog_domain(d->cx, d->v, column->value_type.domain, &domain) : ST_OK);
+    bool has_domain = false;
+    TRY(catalog_has_domain(d->cx, d->v, &column->value_type, &has_domain));
+    TRY(has_domain ? catalog_domain(d->cx, d->v, column->value_type.domain, &domain) : ST_OK);
     const char *text = column->default_text != NULL ? column->default_text : domain.default_text;
     if (text == NULL) {
         return ST_OK;

@@ -55,8 +55,8 @@ Status table_part_lookup(Ddl *d, const TablePart *kind, const AstNode *name, boo
                        kind->word, own.p, written);
         return ST_OK;
     }
-    return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s \"%s\" for table \"%s\" does not exist", kind->word, own.p,
-                    rv.name.p);
+    return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s \"%s\" for %s \"%s\" does not exist", kind->word, own.p,
+                    strcmp(kind->word, "rule") == 0 ? "relation" : "table", rv.name.p);
 }
 
 /* The table may have been dropped meanwhile, and the object with it. */

@@ -43,7 +43,7 @@ static uint16_t named_column(const Hierarchy *h, const Member *m, int attnum)
 static Status open_computed(Router *r, const Member *m, RouteLevel *level)
 {
     Exec *e = r->op->exec;
-    const CatComputed *c = m->rel->partitioning->key.computed;
+    const CatComputed *c = partition_routing_key(m->rel->partitioning)->computed;
     ValueType *types = ARENA_ARRAY(&e->arena, ValueType, c->n_inputs);
     level->inputs = ARENA_ARRAY(&e->arena, uint16_t, c->n_inputs);
     if (types == NULL || level->inputs == NULL) {
@@ -59,7 +59,7 @@ static Status open_computed(Router *r, const Member *m, RouteLevel *level)
 
 static Status open_level(Router *r, uint32_t number, const Member *m)
 {
-    const CatIndex *key = &m->rel->partitioning->key;
+    const CatIndex *key = partition_routing_key(m->rel->partitioning);
     RouteLevel *level = r->levels[number] = ARENA_NEW(&r->op->exec->arena, RouteLevel);
     if (level == NULL) {
         return ctx_nomem(r->op->exec->cx, sizeof *level);
@@ -73,7 +73,7 @@ static Status open_level(Router *r, uint32_t number, const Member *m)
 
 static Status read_key(RouteLevel *level, const Chunk *rows, uint16_t row)
 {
-    const CatIndex *key = &level->rel->partitioning->key;
+    const CatIndex *key = partition_routing_key(level->rel->partitioning);
     const Vector *computed[PARTITION_KEYS_MAX];
     if (level->state != NULL) {
         for (uint32_t i = 0; i < level->view->ncolumns; i++) {
@@ -120,7 +120,7 @@ static bool may_read_key(Router *r, const CatRelation *rel)
 static Status put_key(Router *r, const RouteLevel *level, StrBuf *out)
 {
     Ctx *cx = r->op->exec->cx;
-    const CatIndex *key = &level->rel->partitioning->key;
+    const CatIndex *key = partition_routing_key(level->rel->partitioning);
     FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = r->op->exec->env->facts};
     for (uint16_t k = 0; k < key->n_keys; k++) {
         strbuf_puts(out, k == 0 ? "(" : ", ");
@@ -147,7 +147,7 @@ static Status no_partition(Router *r, const RouteLevel *level)
     TRY(env->view != NULL ? catalog_object(env->cx, env->view, CAT_SCHEMA, level->rel->schema, &schema) : ST_OK);
     const Status st =
         err_set(env->cx->err, ST_CHECK_VIOLATION, "no partition of relation \"%s\" found for row", level->rel->name);
-    if (shows && level->rel->n_children > 0) {
+    if (shows) {
         err_detail(env->cx->err, "Partition key of the failing row contains %s).", r->key.p);
     }
     err_object(env->cx->err, schema.name, level->rel->name, NULL, NULL);

@@ -77,10 +77,9 @@ static bool is_secured(Report *r)
 }
 
 /* Who may change a table need not be allowed to read it. attribute 0: all of it. */
-static bool may_read(Report *r, int16_t attribute)
+static bool may_read(Report *r, const CatRelation *rel, int16_t attribute)
 {
     CatView *v = r->w->env->view;
-    const CatRelation *rel = r->w->rel;
     const CatColumnUse use = {rel->oid, attribute, ACL_SELECT, 0};
     bool may = v == NULL || (attribute == 0 ? catalog_may_use(&r->cx, v, rel, ACL_SELECT)
                                             : catalog_may_use_columns(&r->cx, v, rel, ACL_SELECT, &use, 1, 0)) == ST_OK;
@@ -94,7 +93,7 @@ static bool is_given(const Report *r, int16_t attribute)
     const ExecEnv *env = r->w->env;
     for (uint32_t i = 0; i < env->n_uses; i++) {
         const CatColumnUse *use = &env->uses[i];
-        if (use->table == r->w->rel->oid && use->attribute == attribute &&
+        if (use->table == r->w->target->oid && use->attribute == attribute &&
             (use->mode & (ACL_INSERT | ACL_UPDATE)) != 0) {
             return true;
         }
@@ -117,22 +116,34 @@ static STATUS put_field(Report *r, const CatColumn *c, const HeapValue *value)
     return st;
 }
 
+/* A row is shown by the columns of the table that the statement names, which a partition may have in another order. */
+static const CatColumn *stored_column(const Writer *w, const CatColumn *named)
+{
+    for (const CatColumn *c = w->rel->columns; w->rel != w->target && c < w->rel->columns + w->rel->n_columns; c++) {
+        if (!c->dropped && strcmp(c->name, named->name) == 0) {
+            return c;
+        }
+    }
+    ASSERT(w->rel == w->target);
+    return named;
+}
+
 /* "(1, null, a long te...)"; of some columns alone with their names before: "(a, b) = (1, null)". Empty: none may be shown. */
 static STATUS row_text(Report *r, HeapValue *row)
 {
-    const CatRelation *rel = r->w->rel;
-    bool whole = may_read(r, 0);
+    const CatRelation *rel = r->w->target;
+    bool whole = may_read(r, rel, 0);
     Status st = write_fill(r->w, false, &r->w->scratch, row);
     for (int values = whole; values < 2 && st == ST_OK; values++) {
         uint32_t n = 0;
         for (uint16_t i = 0; i < rel->n_columns && st == ST_OK; i++) {
             const CatColumn *c = &rel->columns[i];
-            if (c->dropped || !(whole || is_given(r, c->attnum) || may_read(r, c->attnum))) {
+            if (c->dropped || !(whole || is_given(r, c->attnum) || may_read(r, rel, c->attnum))) {
                 continue;
             }
             strbuf_puts(&r->text, n > 0 ? ", " : values && !whole ? " = (" : "(");
             if (values) {
-                st = put_field(r, c, &row[c->physical]);
+                st = put_field(r, c, &row[stored_column(r->w, c)->physical]);
             } else {
                 strbuf_puts(&r->text, c->name);
             }
@@ -226,9 +237,9 @@ static bool may_read_key(Report *r, unsigned index)
     if (is_secured(r)) {
         return false;
     }
-    bool may = may_read(r, 0);
+    bool may = may_read(r, r->w->rel, 0);
     for (uint16_t k = 0; !may && k < x->n_keys; k++) {
-        if (x->columns[k].attnum <= 0 || !may_read(r, x->columns[k].attnum)) {
+        if (x->columns[k].attnum <= 0 || !may_read(r, r->w->rel, x->columns[k].attnum)) {
             return false;
         }
     }

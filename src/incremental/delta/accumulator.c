@@ -9,6 +9,7 @@
 
 #include "incremental/delta/delta_int.h"
 #include "types/datetime/datetime.h"
+#include "types/datetime/infinity.h"
 #include "types/money.h"
 #include "types/numeric/num_kernels.h"
 
@@ -162,6 +163,10 @@ static Status span_out_of_range(const AccumulatorEnv *env)
 
 static Status add_span(const AccumulatorEnv *env, Accumulator *a, const Interval *v, int64_t weight)
 {
+    if (interval_infinite(v) != 0) {
+        a->specials[interval_infinite(v) > 0 ? 1 : 2] += weight;
+        return ST_OK;
+    }
     const bool overflows =
         __builtin_add_overflow(a->sum.span.time_us, (Int128)v->time_us * weight, &a->sum.span.time_us) ||
         __builtin_add_overflow(a->sum.span.days, (Int128)v->days * weight, &a->sum.span.days) ||
@@ -234,7 +239,10 @@ static Status sum_result(const AccumulatorEnv *env, AccumulatorDef def, const Ac
         return num_store(env->cx, env->scratch, t, &result, out);
     }
     if (t->oid == OID_INTERVAL) {
-        const Interval sum = {a->sum.span.time_us, a->sum.span.days, a->sum.span.months};
+        const bool up = a->specials[1] > 0, down = a->specials[2] > 0;
+        TRY(up && down ? span_out_of_range(env) : ST_OK);
+        const Interval sum = up || down ? interval_infinity(up - down)
+                                        : (Interval){a->sum.span.time_us, a->sum.span.days, a->sum.span.months};
         Interval result = sum;
         TRY(!averages || interval_divide(&sum, (double)a->count, &result) ? ST_OK : span_out_of_range(env));
         memcpy(out, &result, sizeof result);

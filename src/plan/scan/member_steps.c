@@ -160,7 +160,7 @@ Status members_read_steps(Planner *p, const Logical *scan, const Exprs *conds, P
         return plan_nomem(p);
     }
     for (uint32_t i = 0; i < r.h->n_members && conds->n > 0; i++) {
-        if (r.h->members[i].rel->partitioning != NULL) {
+        if (r.h->members[i].rel->partitioning != NULL && !r.h->members[i].rel->partitioning->has_own_rules) {
             TRY(begin_table(&r, &r.h->members[i]));
             TRY(read_step(&r, conds->v, conds->n, &steps[i]));
         }

@@ -207,6 +207,7 @@ static Status cut_merge_join(Cutter *c, const Logical *l, Part *out)
     }
     TRY(cut_settled(c, join->left, &no_conds, &source));
     TRY(cut_settled(c, join->right, &on_target, &target));
+    TRY(l->u.modify.relation->kind == 'v' ? part_gather(c, &target) : ST_OK); /* its triggers run here */
     *out = target;
     TRY(part_is_remote(&target) ? place_source(c, &l->u.modify, &pair, &source, &target, &out->spread)
                                 : part_gather(c, &source));

@@ -4,6 +4,7 @@
  * A command that the command table marks as a definition is `ddl` unless it is named here, so a new one is audited
  * without further work. DO and DECLARE have no class: the statements inside them run in portals of their own.
  */
+#include "parse/select_into.h"
 #include "session/core.h"
 
 enum {
@@ -71,8 +72,8 @@ static AuditClasses of_tree(Session *s, const AstNode *tree)
     const CommandDef *command = s->engine->commands[tree->tag];
     switch (tree->tag) {
     case AST_SELECT_STMT:
-        return select->into != NULL ? classes_by_tag[AST_CREATE_TABLE_AS_STMT]
-                                    : READ | (has_modifying_with(select) ? WRITE : 0);
+        return ast_select_into(&select->node) != NULL ? classes_by_tag[AST_CREATE_TABLE_AS_STMT]
+                                                      : READ | (has_modifying_with(select) ? WRITE : 0);
     case AST_COPY_STMT: return of_copy(s, (const AstCopyStmt *)tree);
     case AST_EXECUTE_STMT: return of_execute(s, (const AstExecuteStmt *)tree);
     case AST_RENAME_STMT: return ((const AstRenameStmt *)tree)->kind == AST_OBJECT_ROLE ? ROLE : DDL;

@@ -206,7 +206,12 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     TRY(full_target(c, &target));
     insert->relation = target;
     insert->source = c->query;
-    TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, given.n > 0 ? &given : NULL));
+    Oid schema = 0;
+    TRY(catalog_schema(&s->cx, &s->view, target->schema, &schema));
+    TRY(catalog_relation_oid(&s->cx, &s->view, schema, target->name, &s->own->created_as));
+    const Status planned = portal_plan_query_of(s, p, c->of, c->values, &insert->node, given.n > 0 ? &given : NULL);
+    s->own->created_as = 0;
+    TRY(planned);
     Status st = c->shower != NULL ? c->shower->show(c->shower->arg, s, p, true) : run_insert(s, p, out_rows);
     drop_plan(c);
     return st == ST_OK ? references_settle(s) : st;
@@ -235,13 +240,13 @@ static Status take_apart(Session *s, Portal *p, AstNode *tree, CreateAs *out)
 {
     *out = (CreateAs){.s = s, .portal = p, .text = p->statement->source->text, .of = p->statement, .values = p->values};
     if (tree->tag == AST_SELECT_STMT) { /* SELECT ... INTO */
-        AstSelectStmt *query = arena_copy(s->cx.arena, tree, sizeof *query);
-        if (query == NULL) {
-            return ctx_nomem(&s->cx, sizeof *query);
+        TRY(ast_copy(&s->cx, s->cx.arena, tree, &out->query));
+        AstSelectStmt *first = (AstSelectStmt *)out->query;
+        while (first->left != NULL) {
+            first = first->left;
         }
-        out->into = query->into;
-        query->into = NULL;
-        out->query = &query->node;
+        out->into = first->into;
+        first->into = NULL;
         return ST_OK;
     }
     const AstCreateTableAsStmt *stmt = AST_CAST(tree, CreateTableAsStmt, CREATE_TABLE_AS_STMT);

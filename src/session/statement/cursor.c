@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "parse/select_into.h"
 #include "session/core.h"
 #include "session/statement/cursor_layout.h"
 
@@ -84,6 +85,12 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
 {
     Portal *p = NULL;
     bool holds = (stmt->options & AST_CURSOR_HOLD) != 0;
+    const AstIntoClause *into = ast_select_into(stmt->query);
+    if (into != NULL) {
+        const Status st = err_set(&s->error, ST_SYNTAX_ERROR, "SELECT ... INTO is not allowed here");
+        err_position(&s->error, (int32_t)utf8_length(portal_source_text(from).p, (size_t)into->relation->node.location) + 1);
+        return st;
+    }
     if (!holds && s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION,
                        "DECLARE CURSOR can only be used in transaction blocks");

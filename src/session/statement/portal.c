@@ -974,6 +974,10 @@ void *portal_note(Portal *p, size_t bytes)
 Status portal_find(Session *s, const char *name, Portal **out)
 {
     Portal *p = name[0] == '\0' ? s->own->unnamed_portal : (Portal *)(void *)names_find(&s->own->portals, name);
+    if (p == NULL && name[0] != '\0' && s->own->block.state == BLOCK_FAILED) { /* The failure has closed it. */
+        return err_set(&s->error, ST_IN_FAILED_SQL_TRANSACTION,
+                       "current transaction is aborted, commands ignored until end of transaction block");
+    }
     if (p == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_NAME, "portal \"%s\" does not exist", name);
     }

@@ -883,7 +883,7 @@ Status plan_may_run(Session *s, Plan *p)
         TRY(check_populated(s, l->relations[i]));
         TRY(check_restricted(s, l->relations[i]));
         TRY(check_dumped(s, l->relations[i]));
-        TRY(l->wanted[i] != 0 && !refreshed
+        TRY(l->wanted[i] != 0 && !refreshed && l->relations[i]->oid != s->own->created_as
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);
     }

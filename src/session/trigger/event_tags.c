@@ -43,12 +43,22 @@ static const char *const LOCAL_OBJECTS[] = {"ACCESS METHOD",
                                             NULL};
 static const char *const OTHER_OBJECTS[] = {"DATABASE", "EVENT TRIGGER", "ROLE", "TABLESPACE", NULL};
 
-static const char *const FIRING_COMMANDS[] = {
-    "ALTER DEFAULT PRIVILEGES", "ALTER LARGE OBJECT",        "COMMENT", "CREATE TABLE AS", "DROP OWNED",  "GRANT",
-    "IMPORT FOREIGN SCHEMA",    "REFRESH MATERIALIZED VIEW", "REVOKE",  "SECURITY LABEL",  "SELECT INTO", NULL};
+static const char *const FIRING_COMMANDS[] = {"ALTER DEFAULT PRIVILEGES",
+                                              "ALTER LARGE OBJECT",
+                                              "COMMENT",
+                                              "CREATE TABLE AS",
+                                              "DROP OWNED",
+                                              "GRANT",
+                                              "IMPORT FOREIGN SCHEMA",
+                                              "REFRESH MATERIALIZED VIEW",
+                                              "REVOKE",
+                                              "SECURITY LABEL",
+                                              "SELECT INTO",
+                                              "REINDEX",
+                                              NULL};
 static const char *const SILENT_COMMANDS[] = {
-    "ALTER SYSTEM",   "ANALYZE", "CLUSTER",     "COPY",   "DELETE",         "GRANT ROLE", "INSERT", "MERGE",
-    "REASSIGN OWNED", "REINDEX", "REVOKE ROLE", "SELECT", "TRUNCATE TABLE", "UPDATE",     "VACUUM", NULL};
+    "ALTER SYSTEM",   "ANALYZE",     "CLUSTER", "COPY",           "DELETE", "GRANT ROLE", "INSERT", "MERGE",
+    "REASSIGN OWNED", "REVOKE ROLE", "SELECT",  "TRUNCATE TABLE", "UPDATE", "VACUUM",     NULL};
 
 static bool is_among(const char *text, const char *const *list)
 {

@@ -55,6 +55,8 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_type:
     case CAT_pg_proc:
     case CAT_pg_operator:
+    case CAT_pg_opclass:
+    case CAT_pg_opfamily:
     case CAT_pg_cast:
     case CAT_pg_namespace:
     case CAT_pg_extension:
@@ -109,6 +111,17 @@ static Status add_command(EventRun *run, const DdlObject *o)
     return VEC_PUSH(&run->commands, *o) ? ST_OK : ctx_nomem(&run->session->cx, sizeof *o);
 }
 
+Status event_triggers_note_command(Session *s, CatAddress object)
+{
+    EventRun *run = (EventRun *)s->view.observer;
+    if (run == NULL) {
+        return ST_OK;
+    }
+    DdlObject o = {.tag = run->tag};
+    TRY(identify(run, object, &o.is));
+    return o.is.identity != NULL ? add_command(run, &o) : ST_OK;
+}
+
 static bool starts_with(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
@@ -120,11 +133,14 @@ static Oid class_of_tag(const char *tag)
     static const struct {
         const char *start; /* of the words behind the verb */
         CatTableNo table;
-    } classes[] = {{"TABLE", CAT_pg_class},        {"INTO", CAT_pg_class},          {"VIEW", CAT_pg_class},
-                   {"MATERIALIZED", CAT_pg_class}, {"INDEX", CAT_pg_class},         {"SEQUENCE", CAT_pg_class},
-                   {"TYPE", CAT_pg_type},          {"DOMAIN", CAT_pg_type},         {"FUNCTION", CAT_pg_proc},
-                   {"PROCEDURE", CAT_pg_proc},     {"AGGREGATE", CAT_pg_proc},      {"TRIGGER", CAT_pg_trigger},
-                   {"POLICY", CAT_pg_policy},      {"EXTENSION", CAT_pg_extension}, {"SCHEMA", CAT_pg_namespace}};
+    } classes[] = {{"TABLE", CAT_pg_class},      {"INTO", CAT_pg_class},
+                   {"VIEW", CAT_pg_class},       {"MATERIALIZED", CAT_pg_class},
+                   {"INDEX", CAT_pg_class},      {"SEQUENCE", CAT_pg_class},
+                   {"TYPE", CAT_pg_type},        {"DOMAIN", CAT_pg_type},
+                   {"FUNCTION", CAT_pg_proc},    {"PROCEDURE", CAT_pg_proc},
+                   {"AGGREGATE", CAT_pg_proc},   {"TRIGGER", CAT_pg_trigger},
+                   {"POLICY", CAT_pg_policy},    {"EXTENSION", CAT_pg_extension},
+                   {"SCHEMA", CAT_pg_namespace}, {"OPERATOR CLASS", CAT_pg_opclass}};
     const char *words = strchr(tag, ' ');
     for (size_t i = 0; words != NULL && i < ARRAY_LEN(classes); i++) {
         if (starts_with(words + 1, classes[i].start)) {
@@ -245,7 +261,8 @@ static Status is_due(const EventRun *run, const HeapValue *row, const char *even
         return ST_OK;
     }
     TRY(catalog_text_array(&s->cx, &row[pg_event_trigger_evttags], &tags, &n));
-    *out_due = n == 0;
+    /* Triggers that were written for an earlier version do not expect REINDEX. */
+    *out_due = n == 0 && (s->facts.postgres_version >= 17 || strcmp(run->tag, "REINDEX") != 0);
     for (uint32_t i = 0; i < n; i++) {
         *out_due |= strcmp(tags[i], run->tag) == 0;
     }

@@ -33,6 +33,8 @@ STATUS event_triggers_begin(Session *s, const AstNode *tree, const char *tag, Ev
 STATUS event_triggers_end(EventRun *run, Status st);
 /* Before an object is dropped; `original` and `normal` as in DdlObject. */
 STATUS event_triggers_note_dropped(Session *s, CatAddress object, bool original, bool normal);
+/* For a statement that works on many objects: pg_event_trigger_ddl_commands() gets a row for this one. */
+STATUS event_triggers_note_command(Session *s, CatAddress object);
 /* Fires the triggers on login in the transaction of the login, and commits it if there are any. */
 STATUS event_triggers_login(Session *s);
 

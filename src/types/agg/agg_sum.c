@@ -8,6 +8,8 @@
 
 #include "types/agg/agg_int.h"
 #include "types/datetime/datetime.h"
+#include "types/datetime/datetime_fn.h"
+#include "types/datetime/infinity.h"
 #include "types/money.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/num_limbs.h"
@@ -437,13 +439,14 @@ static Status float_final(FnCtx *fx, const AggCall *c, const void *state, Arena 
 typedef struct SpanSum {
     Interval sum;
     int64_t count;
+    bool has_both_infinities; /* fails only at the end: a window also combines states that no frame has together */
 } SpanSum;
 
 static Status span_add(FnCtx *fx, SpanSum *s, const Interval *v, int64_t count)
 {
-    if (__builtin_add_overflow(s->sum.time_us, v->time_us, &s->sum.time_us) ||
-        __builtin_add_overflow(s->sum.days, v->days, &s->sum.days) ||
-        __builtin_add_overflow(s->sum.months, v->months, &s->sum.months)) {
+    if (interval_infinite(&s->sum) * interval_infinite(v) < 0) {
+ s->has_both_infinities = true;
+ } else if (!interval_add(&s->sum, v, &s->sum)) {
         return err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
     }
     s->count += count;
@@ -458,6 +461,7 @@ static Status span_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state
 static Status span_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
 {
     (void)c, (void)arena;
+    ((SpanSum *)into)->has_both_infinities |= ((const SpanSum *)from)->has_both_infinities;
     return span_add(fx, into, &((const SpanSum *)from)->sum, ((const SpanSum *)from)->count);
 }
 static Status span_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
@@ -465,11 +469,9 @@ static Status span_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
     const SpanSum *s = state;
     (void)heap;
     *out_null = s->count == 0;
-    if (s->count == 0 || c->def->what == W_SUM) {
-        *(Interval *)out = s->sum;
-        return ST_OK;
-    }
-    return interval_divide(&s->sum, (double)s->count, out)
+    *(Interval *)out = s->sum;
+    const bool divides = s->count > 0 && c->def->what != W_SUM;
+    return !s->has_both_infinities && (!divides || interval_divide(&s->sum, (double)s->count, out))
                ? ST_OK
                : err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
 }

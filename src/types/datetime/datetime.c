@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "types/datetime/infinity.h"
 #include "types/io.h"
 #include "types/kernels.h"
 #include "types/datetime/timezone.h"
@@ -459,20 +460,18 @@ static bool spells_infinity(Str text)
     return str_eq_ascii_nocase((Str){s.p + sign, s.len - sign}, STR_LIT("infinity"));
 }
 
-/* PostgreSQL 17 stores infinity as values that are finite in 15, and that a table here may hold already. */
 Status interval_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
     (void)heap;
-    const Status st = interval_parse(fx, text, t->typmod, out);
-    if (st != ST_INVALID_DATETIME_FORMAT || !spells_infinity(text)) {
-        return st;
+    if (!spells_infinity(text)) {
+        return interval_parse(fx, text, t->typmod, out);
     }
-    if (fx->facts->postgres_version < 17) {
-        err_detail(fx->cx->err, "Infinite intervals are not supported.");
-        return st;
+    if (fx->facts->has_older_nodes) {
+        return err_set(fx->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "an infinite interval cannot be used until all nodes of the cluster have been upgraded");
     }
-    err_clear(fx->cx->err);
-    return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "an infinite interval is not supported");
+    *(Interval *)out = interval_infinity(str_trim(text).p[0] == '-' ? -1 : 1);
+    return ST_OK;
 }
 
 Status interval_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)

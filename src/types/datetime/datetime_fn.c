@@ -6,6 +6,7 @@
 
 #include "os/thread.h"
 #include "types/datetime/datetime_fn.h"
+#include "types/datetime/infinity.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/datetime/timezone.h"
@@ -63,9 +64,10 @@ static Status move_date(FnCtx *fx, bool is_tz, int32_t months, int32_t days, int
 Status timestamp_add(FnCtx *fx, bool is_tz, int64_t ts, const Interval *span, int64_t *out)
 {
     Error *err = fx->cx->err;
-    if (!timestamp_is_finite(ts)) {
-        *out = ts;
-        return ST_OK;
+    if (UNLIKELY(!timestamp_is_finite(ts) || interval_infinite(span) != 0)) {
+        const int sign = timestamp_infinite(ts) + interval_infinite(span);
+        *out = sign > 0 ? TIMESTAMP_INFINITY : TIMESTAMP_NEG_INFINITY;
+        return sign != 0 ? ST_OK : timestamp_range_error(err);
     }
     /* In two steps: the months may lead into an hour that a change of clocks skips, and the days count from the hour after it. */
     Status st = span->months != 0 ? move_date(fx, is_tz, span->months, 0, &ts) : ST_OK;
@@ -82,8 +84,7 @@ Status timestamp_add(FnCtx *fx, bool is_tz, int64_t ts, const Interval *span, in
 
 static bool interval_neg(const Interval *v, Interval *out)
 {
-    return !__builtin_sub_overflow((int64_t)0, v->time_us, &out->time_us) &&
-           !__builtin_sub_overflow(0, v->days, &out->days) && !__builtin_sub_overflow(0, v->months, &out->months);
+    return interval_sub(&(Interval){0}, v, out);
 }
 
 #define ADD_SPAN(name, is_tz)                                                                                          \
@@ -165,17 +166,32 @@ static bool justify_interval(Interval *v)
     return months >= INT32_MIN && months <= INT32_MAX;
 }
 
+/* Of an operation with an infinite operand. The sign 0 stands for no number, as that of infinity - infinity. */
+static bool infinite_result(int sign, Interval *out)
+{
+    *out = interval_infinity(sign);
+    return sign != 0;
+}
+
+static bool finite_result(Int128 time_us, int64_t days, int64_t months, Interval *out)
+{
+    *out = (Interval){.time_us = (int64_t)time_us, .days = (int32_t)days, .months = (int32_t)months};
+    return out->time_us == time_us && out->days == days && out->months == months && interval_infinite(out) == 0;
+}
+
 bool interval_add(const Interval *a, const Interval *b, Interval *out)
 {
-    return !__builtin_add_overflow(a->time_us, b->time_us, &out->time_us) &&
-           !__builtin_add_overflow(a->days, b->days, &out->days) &&
-           !__builtin_add_overflow(a->months, b->months, &out->months);
+    if (UNLIKELY(interval_infinite(a) != 0 || interval_infinite(b) != 0)) {
+        return infinite_result(interval_infinite(a) + interval_infinite(b), out);
+    }
+    return finite_result((Int128)a->time_us + b->time_us, (int64_t)a->days + b->days, (int64_t)a->months + b->months, out);
 }
 bool interval_sub(const Interval *a, const Interval *b, Interval *out)
 {
-    return !__builtin_sub_overflow(a->time_us, b->time_us, &out->time_us) &&
-           !__builtin_sub_overflow(a->days, b->days, &out->days) &&
-           !__builtin_sub_overflow(a->months, b->months, &out->months);
+    if (UNLIKELY(interval_infinite(a) != 0 || interval_infinite(b) != 0)) {
+        return infinite_result(interval_infinite(a) - interval_infinite(b), out);
+    }
+    return finite_result((Int128)a->time_us - b->time_us, (int64_t)a->days - b->days, (int64_t)a->months - b->months, out);
 }
 
 /* Fractions of months go to days, of days to microseconds, both rounded to microseconds first (PostgreSQL's TSROUND). */
@@ -212,11 +228,32 @@ static bool spread(const Interval *v, double months, double days, double us, Int
 
 static bool interval_mul(const Interval *v, double f, Interval *out)
 {
+    if (interval_infinite(v) != 0) {
+        return infinite_result(interval_infinite(v) * ((f > 0) - (f < 0)), out);
+    }
     return spread(v, v->months * f, v->days * f, (double)v->time_us * f, out);
 }
 bool interval_divide(const Interval *v, double f, Interval *out)
 {
+    if (interval_infinite(v) != 0) {
+        return !isinf(f) && interval_mul(v, f, out);
+    }
     return spread(v, v->months / f, v->days / f, (double)v->time_us / f, out);
+}
+
+/* PostgreSQL 15 and 16 fail where 17 makes an infinite interval of an infinite number or timestamp. */
+static bool makes_infinity(const FnCtx *fx)
+{
+    return fx->facts->postgres_version >= 17 && !fx->facts->has_older_nodes;
+}
+
+static bool interval_times(const FnCtx *fx, const Interval *v, double f, Interval *out)
+{
+    if (!isinf(f) || !makes_infinity(fx)) {
+        return interval_mul(v, f, out);
+    }
+    const ValueType type = value_type_of(OID_INTERVAL);
+    return infinite_result(type_cmp(&type, v, &(Interval){0}) * (f > 0 ? 1 : -1), out);
 }
 
 bool interval_between(const Interval *low, const Interval *high, double part, Interval *out)
@@ -232,29 +269,42 @@ KERNEL2(
 KERNEL2(
     k_interval_mi, Interval, Interval, Interval, if (!interval_sub(&a, &b, &r)) { INTERVAL_FAIL(); })
 KERNEL2(
-    k_interval_mul, Interval, double, Interval, if (!interval_mul(&a, b, &r)) { INTERVAL_FAIL(); })
+    k_interval_mul, Interval, double, Interval, if (!interval_times(fx, &a, b, &r)) { INTERVAL_FAIL(); })
 KERNEL2(
-    k_mul_d_interval, double, Interval, Interval, if (!interval_mul(&b, a, &r)) { INTERVAL_FAIL(); })
+    k_mul_d_interval, double, Interval, Interval, if (!interval_times(fx, &b, a, &r)) { INTERVAL_FAIL(); })
 KERNEL2(
     k_interval_div, Interval, double, Interval,
     if (b == 0) { FAIL(ST_DIVISION_BY_ZERO, "division by zero"); } if (!interval_divide(&a, b, &r)) {
         INTERVAL_FAIL();
     })
 KERNEL1(
-    k_justify_hours, Interval, Interval, r = a; if (!justify_hours(&r)) { INTERVAL_FAIL(); })
+    k_justify_hours, Interval, Interval, r = a;
+    if (interval_infinite(&a) == 0 && !justify_hours(&r)) { INTERVAL_FAIL(); })
 KERNEL1(
-    k_justify_days, Interval, Interval, r = a; if (!justify_days(&r)) { INTERVAL_FAIL(); })
+    k_justify_days, Interval, Interval, r = a;
+    if (interval_infinite(&a) == 0 && !justify_days(&r)) { INTERVAL_FAIL(); })
 KERNEL1(
-    k_justify_interval, Interval, Interval, r = a; if (!justify_interval(&r)) { INTERVAL_FAIL(); })
+    k_justify_interval, Interval, Interval, r = a;
+    if (interval_infinite(&a) == 0 && !justify_interval(&r)) { INTERVAL_FAIL(); })
 
 /* ---- differences ---- */
 
+/* a - b, of which one or both are infinite. */
+static Status infinite_difference(FnCtx *fx, int64_t a, int64_t b, Interval *out)
+{
+    if (!makes_infinity(fx)) {
+        return err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "cannot subtract infinite timestamps");
+    }
+    return infinite_result(timestamp_infinite(a) - timestamp_infinite(b), out)
+               ? ST_OK
+               : err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
+}
+
 KERNEL2(
-    k_timestamp_diff, int64_t, int64_t, Interval, r = (Interval){0, 0, 0};
+    k_timestamp_diff, int64_t, int64_t, Interval, r.time_us = (int64_t)((uint64_t)a - (uint64_t)b);
     if (!timestamp_is_finite(a) || !timestamp_is_finite(b)) {
-        FAIL(ST_DATETIME_FIELD_OVERFLOW, "cannot subtract infinite timestamps");
-    } r.time_us = (int64_t)((uint64_t)a - (uint64_t)b);
-    if (!justify_hours(&r)) { INTERVAL_FAIL(); })
+        FAIL_IF(infinite_difference(fx, a, b, &r));
+    } else if (!justify_hours(&r)) { INTERVAL_FAIL(); })
 KERNEL2(
     k_date_diff, int32_t, int32_t, int32_t,
     if (a == DATE_INFINITY || a == DATE_NEG_INFINITY || b == DATE_INFINITY || b == DATE_NEG_INFINITY) {
@@ -367,16 +417,21 @@ KERNEL2(
             RANGE_FAIL();
         }
     })
-KERNEL2(k_time_pl, int64_t, Interval, int64_t,
-        r = time_of_day((int64_t)((uint64_t)a + (uint64_t)(b.time_us % US_PER_DAY)));)
-KERNEL2(k_time_mi, int64_t, Interval, int64_t,
-        r = time_of_day((int64_t)((uint64_t)a - (uint64_t)(b.time_us % US_PER_DAY)));)
-KERNEL2(k_interval_pl_time, Interval, int64_t, int64_t,
-        r = time_of_day((int64_t)((uint64_t)b + (uint64_t)(a.time_us % US_PER_DAY)));)
-KERNEL2(k_timetz_pl, TimeTz, Interval, TimeTz, r = a; r.time_us = time_of_day(a.time_us + b.time_us % US_PER_DAY);)
-KERNEL2(k_timetz_mi, TimeTz, Interval, TimeTz, r = a; r.time_us = time_of_day(a.time_us - b.time_us % US_PER_DAY);)
-KERNEL2(k_interval_pl_timetz, Interval, TimeTz, TimeTz, r = b;
-        r.time_us = time_of_day(b.time_us + a.time_us % US_PER_DAY);)
+
+static Status move_time(FnCtx *fx, int64_t time_us, int sign, const Interval *span, int64_t *out_us)
+{
+    *out_us = time_of_day(time_us + sign * (span->time_us % US_PER_DAY));
+    return interval_infinite(span) == 0
+               ? ST_OK
+               : err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "cannot %s infinite interval %s time",
+                         sign > 0 ? "add" : "subtract", sign > 0 ? "to" : "from");
+}
+KERNEL2(k_time_pl, int64_t, Interval, int64_t, FAIL_IF(move_time(fx, a, 1, &b, &r));)
+KERNEL2(k_time_mi, int64_t, Interval, int64_t, FAIL_IF(move_time(fx, a, -1, &b, &r));)
+KERNEL2(k_interval_pl_time, Interval, int64_t, int64_t, FAIL_IF(move_time(fx, b, 1, &a, &r));)
+KERNEL2(k_timetz_pl, TimeTz, Interval, TimeTz, r = a; FAIL_IF(move_time(fx, a.time_us, 1, &b, &r.time_us));)
+KERNEL2(k_timetz_mi, TimeTz, Interval, TimeTz, r = a; FAIL_IF(move_time(fx, a.time_us, -1, &b, &r.time_us));)
+KERNEL2(k_interval_pl_timetz, Interval, TimeTz, TimeTz, r = b; FAIL_IF(move_time(fx, b.time_us, 1, &a, &r.time_us));)
 
 /* ---- casts ---- */
 
@@ -394,7 +449,9 @@ KERNEL1(k_timestamptz_timetz, int64_t, TimeTz, int64_t local = 0; int32_t east; 
                                                                        &east, &zone));
         r = ((TimeTz){time_of_day(local), -east, 0});)
 KERNEL1(k_time_interval, int64_t, Interval, r = ((Interval){a, 0, 0});)
-KERNEL1(k_interval_time, Interval, int64_t, r = time_of_day(a.time_us);)
+KERNEL1(
+    k_interval_time, Interval, int64_t, r = time_of_day(a.time_us);
+    if (interval_infinite(&a) != 0) { FAIL(ST_DATETIME_FIELD_OVERFLOW, "cannot convert infinite interval to time"); })
 KERNEL1(k_timetz_time, TimeTz, int64_t, r = a.time_us;)
 KERNEL1(k_time_timetz, int64_t, TimeTz, int64_t local = 0; int32_t east; const char *zone; int64_t today = 0;
         FAIL_IF(to_local(fx, fx->facts->transaction_us, &today)); today = (int64_t)to_date(today) * US_PER_DAY + a;
@@ -541,7 +598,8 @@ static Status zone_interval(FnCtx *fx, const Interval *v, int64_t *out_us)
         strbuf_init(&text, fx->cx->budget);
         interval_text(fx->facts, v, &text);
         Status st = err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE,
-                            "interval time zone \"%s\" must not include months or days", text.p);
+                            "interval time zone \"%s\" must %s", text.p,
+                            interval_infinite(v) != 0 ? "be finite" : "not include months or days");
         strbuf_done(&text);
         return st;
     }
@@ -607,13 +665,18 @@ static void age_parts(int64_t a, int64_t b, Interval *out)
     }
     *out = negative ? (Interval){-us, -days, -months} : (Interval){us, days, months};
 }
-KERNEL2(
-    k_timestamp_age, int64_t, int64_t, Interval, r = ((Interval){0, 0, 0});
-    if (!timestamp_is_finite(a) || !timestamp_is_finite(b)) { RANGE_FAIL(); } age_parts(a, b, &r);)
-KERNEL2(
-    k_timestamptz_age, int64_t, int64_t, Interval, r = ((Interval){0, 0, 0}); int64_t x = 0; int64_t y = 0;
-    if (!timestamp_is_finite(a) || !timestamp_is_finite(b)) { RANGE_FAIL(); } FAIL_IF(to_local(fx, a, &x));
-    FAIL_IF(to_local(fx, b, &y)); age_parts(x, y, &r);)
+
+static Status age(FnCtx *fx, int64_t a, int64_t b, Interval *out)
+{
+    if (!timestamp_is_finite(a) || !timestamp_is_finite(b)) {
+        return makes_infinity(fx) ? infinite_difference(fx, a, b, out) : timestamp_range_error(fx->cx->err);
+    }
+    age_parts(a, b, out);
+    return ST_OK;
+}
+KERNEL2(k_timestamp_age, int64_t, int64_t, Interval, FAIL_IF(age(fx, a, b, &r));)
+KERNEL2(k_timestamptz_age, int64_t, int64_t, Interval, int64_t x = 0; int64_t y = 0; FAIL_IF(to_local(fx, a, &x));
+        FAIL_IF(to_local(fx, b, &y)); FAIL_IF(age(fx, x, y, &r));)
 
 /* ---- now ---- */
 
@@ -647,7 +710,7 @@ KERNEL0(k_timeofday, StrView, FAIL_IF(put_clock(fx, &out->heap, &r));)
 
 KERNEL1(k_isfinite_ts, int64_t, uint8_t, r = timestamp_is_finite(a);)
 KERNEL1(k_isfinite_date, int32_t, uint8_t, r = date_finite(a);)
-KERNEL1(k_isfinite_interval, Interval, uint8_t, r = 1;)
+KERNEL1(k_isfinite_interval, Interval, uint8_t, r = interval_infinite(&a) == 0;)
 
 /* Negative years are BC; inside, 1 BC is year 0, and so it shows in messages. */
 Status date_make(FnCtx *fx, int32_t year, int32_t month, int32_t day, int32_t *out)
@@ -715,8 +778,7 @@ static Status end_after(FnCtx *fx, Oid type, int64_t start, const Interval *span
     if (type != OID_TIME) {
         return timestamp_add(fx, type == OID_TIMESTAMPTZ, start, span, out);
     }
-    *out = time_of_day(start + span->time_us % US_PER_DAY);
-    return ST_OK;
+    return move_time(fx, start, 1, span, out);
 }
 
 /* Of the arguments `first` and the next, which is the other end or a span; `room` takes the end in that case. */

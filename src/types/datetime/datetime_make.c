@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "types/datetime/datetime_fn.h"
+#include "types/datetime/infinity.h"
 #include "types/kernels.h"
 
 static Status make_time(FnCtx *fx, int32_t hour, int32_t minute, double second, int64_t *out)
@@ -144,6 +145,9 @@ static Status date_bin(FnCtx *fx, const Interval *stride, int64_t ts, int64_t or
     }
     if (!timestamp_is_finite(origin)) {
         return err_set(err, ST_DATETIME_FIELD_OVERFLOW, "origin out of range");
+    }
+    if (interval_infinite(stride) != 0) {
+        return err_set(err, ST_DATETIME_FIELD_OVERFLOW, "timestamps cannot be binned into infinite intervals");
     }
     if (stride->months != 0) {
         return err_set(err, ST_FEATURE_NOT_SUPPORTED,

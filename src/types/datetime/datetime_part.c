@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "types/datetime/datetime.h"
+#include "types/datetime/infinity.h"
 #include "types/fused.h"
 #include "types/kernels.h"
 #include "types/numeric/num_small.h"
@@ -245,6 +246,11 @@ static Field of_time(Unit unit, int64_t us, const int32_t *zone_west_s)
 
 static Field of_interval(Unit unit, const Interval *v)
 {
+    if (interval_infinite(v) != 0) {
+        return (Field){.known = of_interval(unit, &(Interval){0}).known,
+                       .is_null = unit < UNIT_YEAR && unit != UNIT_HOUR && unit != UNIT_DAY,
+                       .infinite = interval_infinite(v)};
+    }
     int64_t us = v->time_us;
     int32_t years = v->months / 12, months = v->months % 12;
     switch (unit) {
@@ -616,6 +622,9 @@ static Status trunc_interval(FnCtx *fx, Str name, const Interval *v, Interval *o
         return st;
     }
     *out = *v;
+    if (interval_infinite(v) != 0) {
+        return ST_OK;
+    }
     out->time_us = trunc_time(unit, v->time_us);
     if (unit >= UNIT_MONTH) {
         out->days = 0;

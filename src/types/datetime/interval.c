@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "types/datetime/datetime.h"
+#include "types/datetime/infinity.h"
 #include "types/text/text_format.h"
 
 /* A unit's worth in one of the three parts. */
@@ -156,19 +157,19 @@ static void add_rest(IntervalParser *s, double days)
 }
 
 /* whole + fraction of a unit, added to the parts. */
-static void add_units(IntervalParser *s, const Unit *u, int64_t whole, double fraction)
+static void add_units(IntervalParser *s, const Unit *u, Int128 whole, double fraction)
 {
     s->any = true;
     switch (u->part) {
-    case PART_US: s->us += (Int128)whole * u->factor + (int64_t)rint(fraction * (double)u->factor); return;
+    case PART_US: s->us += whole * u->factor + (int64_t)rint(fraction * (double)u->factor); return;
     case PART_DAYS:
-        s->days += (Int128)whole * u->factor;
+        s->days += whole * u->factor;
         fraction *= (double)u->factor;
         s->days += (int64_t)fraction;
         add_rest(s, fraction - (double)(int64_t)fraction);
         return;
     default:
-        s->months += (Int128)whole * u->factor;
+        s->months += whole * u->factor;
         if (u->factor != 1) {
             s->months += (int64_t)rint(fraction * (double)u->factor);
             return;
@@ -181,15 +182,12 @@ static void add_units(IntervalParser *s, const Unit *u, int64_t whole, double fr
 }
 
 /* Digits; saturates to mark overflow. */
-static int64_t take_digits(IntervalParser *s)
+static Int128 take_digits(IntervalParser *s)
 {
-    int64_t v = 0;
+    Int128 v = 0;
     for (; s->p < s->end && ascii_digit(*s->p); s->p++) {
-        if (v > (INT64_MAX - 9) / 10) {
-            s->overflow = true;
-            continue;
-        }
-        v = v * 10 + (*s->p - '0');
+        s->overflow |= v > INT64_MAX;
+        v = v > INT64_MAX ? v : v * 10 + (*s->p - '0');
     }
     return v;
 }
@@ -222,16 +220,16 @@ static bool skip_unit(IntervalParser *s)
     }
     const Str name = {word, (size_t)(next.p - word)};
     if (name.len == 0 || str_eq_ascii_nocase(name, STR_LIT("ago"))) {
-        return name.len > 0 || s->p == s->end || ascii_space(*s->p);
+        return name.len > 0 || s->p == s->end || ascii_space(*s->p) || *s->p == ',';
     }
     s->p = next.p;
     return find_unit(name) != NULL;
 }
 
 /* hh:mm[:ss[.fff]] from the first number on; mm:ss.fff when there are two parts and a fraction, or the type says so. */
-static bool take_time(IntervalParser *s, int64_t first, int sign)
+static bool take_time(IntervalParser *s, Int128 first, int sign)
 {
-    int64_t part[3] = {first, 0, 0};
+    Int128 part[3] = {first, 0, 0};
     int n = 1;
     while (n < 3 && s->p < s->end && *s->p == ':') {
         s->p++;
@@ -249,7 +247,7 @@ static bool take_time(IntervalParser *s, int64_t first, int sign)
     if (part[1] > 59 || part[2] > 60) {
         s->overflow = true;
     }
-    Int128 us = ((Int128)part[0] * 3600 + (Int128)part[1] * 60 + part[2]) * US_PER_SEC + (int64_t)rint(fraction * 1e6);
+    Int128 us = (part[0] * 3600 + part[1] * 60 + part[2]) * US_PER_SEC + (int64_t)rint(fraction * 1e6);
     s->us += sign * us;
     s->any = true;
     return first_of(s, BITS_TIME) && skip_unit(s);
@@ -284,19 +282,19 @@ static bool bare_unit_here(const IntervalParser *s, Unit *out)
 /* What follows a number decides what it was. */
 static bool take_number(IntervalParser *s, int sign)
 {
-    int64_t whole = s->p < s->end && *s->p == '.' ? 0 : take_digits(s);
+    Int128 whole = s->p < s->end && *s->p == '.' ? 0 : take_digits(s);
     if (s->p < s->end && *s->p == ':') {
         return take_time(s, whole, sign);
     }
     if (s->p + 1 < s->end && *s->p == '-' && ascii_digit(s->p[1])) { /* SQL's years-months */
         s->p++;
-        int64_t months = take_digits(s);
+        Int128 months = take_digits(s);
         if (months > 11) { /* what follows does not matter any more */
             s->overflow = s->any = true;
             s->p = s->end;
             return true;
         }
-        s->months += sign * ((Int128)whole * 12 + months);
+        s->months += sign * (whole * 12 + months);
         s->any = true;
         return first_of(s, BIT_MONTH) && skip_unit(s);
     }
@@ -330,7 +328,7 @@ static bool parse_fields(IntervalParser *s, bool *out_ago)
     *out_ago = false;
     for (skip_blanks(s); s->p < s->end; skip_blanks(s)) {
         int sign = s->all_negative ? -1 : 1;
-        if (*s->p == '@') {
+        if (*s->p == '@' || *s->p == ',') {
             s->p++;
             continue;
         }
@@ -357,7 +355,7 @@ static bool parse_fields(IntervalParser *s, bool *out_ago)
 }
 
 /* Up to three numbers with `between` between them; or, `width` digits, all of them in one. */
-static int take_numbers(IntervalParser *s, char between, size_t width, int64_t out[3])
+static int take_numbers(IntervalParser *s, char between, size_t width, Int128 out[3])
 {
     const char *from = s->p;
     int n = 0;
@@ -374,22 +372,27 @@ static int take_numbers(IntervalParser *s, char between, size_t width, int64_t o
     return n;
 }
 
+/* From the T to the end. */
+static bool take_iso_clock(IntervalParser *s)
+{
+    Int128 v[3];
+    s->p++;
+    const bool has_number = take_numbers(s, ':', 6, v) > 0;
+    s->us += (v[0] * 3600 + v[1] * 60 + v[2]) * US_PER_SEC + (int64_t)rint(take_fraction(s) * 1e6);
+    return has_number && s->p == s->end;
+}
+
 /* P0001-02-03T04:05:06, P00010203T040506: numbers by their place (ISO 8601 4.4.3.3). */
 static bool parse_iso_places(IntervalParser *s)
 {
-    int64_t v[3];
+    Int128 v[3];
     s->p++;
     if (s->p < s->end && *s->p != 'T') {
         s->any = take_numbers(s, '-', 8, v) > 0;
-        s->months = (Int128)v[0] * 12 + v[1];
+        s->months = v[0] * 12 + v[1];
         s->days = v[2];
     }
-    if (s->p < s->end && *s->p == 'T') {
-        s->p++;
-        s->any = take_numbers(s, ':', 6, v) > 0;
-        s->us = ((Int128)v[0] * 3600 + (Int128)v[1] * 60 + v[2]) * US_PER_SEC + (int64_t)rint(take_fraction(s) * 1e6);
-    }
-    return s->any && s->p == s->end;
+    return s->p < s->end && *s->p == 'T' ? take_iso_clock(s) : s->any && s->p == s->end;
 }
 
 static bool has_designators(Str s)
@@ -412,6 +415,9 @@ static bool parse_iso(IntervalParser *s)
     s->p++;
     while (s->p < s->end) {
         if (*s->p == 'T' && !time) {
+            if (!has_designators((Str){s->p, (size_t)(s->end - s->p)}) && s->p + 1 < s->end) {
+                return take_iso_clock(s);
+            }
             time = true;
             s->p++;
             continue;
@@ -423,7 +429,7 @@ static bool parse_iso(IntervalParser *s)
         if (s->p >= s->end || (!ascii_digit(*s->p) && *s->p != '.')) {
             return false;
         }
-        int64_t whole = take_digits(s);
+        Int128 whole = take_digits(s);
         double fraction = take_fraction(s);
         if (s->p >= s->end) {
             return false;
@@ -508,7 +514,7 @@ static int64_t cut_us(int64_t us, int64_t unit)
 
 Status interval_apply_typmod(Error *err, Interval *v, int32_t typmod)
 {
-    if (typmod < 0) {
+    if (typmod < 0 || interval_infinite(v) != 0) {
         return ST_OK;
     }
     int range = (typmod >> 16) & 0x7fff;
@@ -684,6 +690,10 @@ static void standard_text(const Parts *p, StrBuf *sb)
 
 void interval_text(const SessionFacts *facts, const Interval *v, StrBuf *sb)
 {
+    if (interval_infinite(v) != 0) {
+        strbuf_puts(sb, v->months > 0 ? "infinity" : "-infinity");
+        return;
+    }
     Parts p = split(v);
     switch (facts->interval_style) {
     case INTERVALSTYLE_POSTGRES_VERBOSE: verbose_text(&p, sb); break;

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "types/datetime/datetime.h"
+#include "types/datetime/infinity.h"
 #include "types/kernels.h"
 #include "types/text/text_format.h"
 
@@ -475,7 +476,8 @@ KERNEL_FN(k_to_char)
         const void *v = vec_at(args[0], row);
         Str picture = strview_str(vec_at(args[1], row));
         fx->error_row = row;
-        if (picture.len == 0 || (type != OID_INTERVAL && !timestamp_is_finite(*(const int64_t *)v))) {
+        if (picture.len == 0 ||
+            (type == OID_INTERVAL ? interval_infinite(v) : timestamp_infinite(*(const int64_t *)v)) != 0) {
             vec_set_null(out, row);
             continue;
         }

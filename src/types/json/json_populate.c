@@ -330,5 +330,16 @@ Status json_populate_rows(FnCtx *fx, SrfState *state, const void *const *values)
     return st != ST_OK ? st : r.status;
 }
 
+/* With a column definition list, json_to_record and its set are bound as json_populate_record. These are the calls without one. */
+Status json_untyped_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    (void)state, (void)values;
+    const Status st = err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "could not determine row type for result of %s", fx->call->fn->name);
+    err_hint(fx->cx->err, "Call the function in the FROM clause using a column definition list.");
+    return st;
+}
+KERNEL0(k_untyped, StrView, FAIL_IF(json_untyped_rows(fx, NULL, NULL));)
+
 KERNEL_LIST(json_populate_kernel_list, {.src = "json_populate_record", .kernel = k_populate_record},
-            K("jsonb_populate_record", k_populate_record), K("jsonb_populate_record_valid", k_populate_valid))
+            K("jsonb_populate_record", k_populate_record), K("jsonb_populate_record_valid", k_populate_valid),
+            K("json_to_record", k_untyped), K("jsonb_to_record", k_untyped))

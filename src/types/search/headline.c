@@ -4,6 +4,8 @@
  * A cover is a run of tokens that satisfies the query and has a match at both ends. The headline is the best cover,
  * stretched or cut to the wanted number of words, or, with MaxFragments, the best pieces of all covers.
  */
+#include "types/json/json.h"
+#include "types/jsonb/jsonb.h"
 #include "types/search/search.h"
 
 enum { COVER_TOKENS_MIN = 100, COVER_TOKENS_PER_WORD = 10 };
@@ -299,8 +301,63 @@ static Status put_shown(const Headline *h, StrBuf *out)
     return ST_OK;
 }
 
+/* Appends the headline of a text. `asked` has the options and the query. */
+static Status put_headline(TsCall *c, const TsLanguage *language, const Headline *asked, Str text, StrBuf *out)
+{
+    Headline h = *asked;
+    TRY(read_text(c, language, text, &h));
+    if (h.options.fragments_max != 0) {
+        TRY(choose_fragments(&h));
+    } else if (h.options.shows_all) {
+        show(&h, (Span){.last = (int32_t)h.items.n - 1});
+    } else {
+        TRY(choose_passage(&h));
+    }
+    return put_shown(&h, out);
+}
+
+/* `token` is a string of JSON, with its quotes. */
+static Status put_string_headline(TsCall *c, const TsLanguage *language, const Headline *asked, Str token, StrBuf *out)
+{
+    StrView text;
+    StrBuf shown;
+    bool is_null = false;
+    TRY(json_check_surrogates(c->fx->cx, token));
+    TRY(json_give(c->fx, token, true, c->fx->arena, &text, &is_null));
+    strbuf_init(&shown, c->fx->cx->budget);
+    const Status st = put_headline(c, language, asked, strview_str(&text), &shown);
+    json_put_string(strbuf_str(&shown), out);
+    out->failed |= shown.failed;
+    strbuf_done(&shown);
+    return st;
+}
+
+/* The valid document without its blanks, and with a headline in place of each string that is no key. */
+static Status put_json_headlines(TsCall *c, const TsLanguage *language, const Headline *asked, Str json, StrBuf *out)
+{
+    for (const char *p = json.p, *end = p + json.len; p < end; p++) {
+        const char *from = p;
+        if (*p != '"') {
+            strbuf_append(out, p, !ascii_space(*p));
+            continue;
+        }
+        for (p++; *p != '"'; p++) {
+            p += *p == '\\';
+        }
+        const Str token = {from, (size_t)(p + 1 - from)};
+        TRY(ctx_work(c->fx->cx, WORK_CACHE_MISS + token.len));
+        if (json_first((Str){p + 1, (size_t)(end - p - 1)}) == ':') {
+            json_put_again(token, out);
+        } else {
+            TRY(put_string_headline(c, language, asked, token, out));
+        }
+    }
+    return ST_OK;
+}
+
 TS_FUNCTION(headline)
 {
+    const Oid type = c->fx->call->result.oid;
     Headline h = {.fx = c->fx};
     const TsLanguage *language = NULL;
     unsigned text_arg = 0;
@@ -309,17 +366,18 @@ TS_FUNCTION(headline)
     TRY(ts_headline_options(c->fx, c->fx->call->nargs > text_arg + 2 ? ts_arg(c, text_arg + 2) : STR_LIT(""),
                             &h.options));
     TRY(ts_read_query(c->fx, ts_arg(c, text_arg + 1), &h.query));
-    TRY(read_text(c, language, ts_arg(c, text_arg), &h));
-    if (h.options.fragments_max != 0) {
-        TRY(choose_fragments(&h));
-    } else if (h.options.shows_all) {
-        show(&h, (Span){.last = (int32_t)h.items.n - 1});
-    } else {
-        TRY(choose_passage(&h));
+    Str document = ts_arg(c, text_arg);
+    if (type == OID_JSONB) {
+        strbuf_init(&text, c->fx->cx->budget);
+        TRY(ts_give_text(c, jsonb_put(c->fx, document, false, &text), &text));
+        document = c->result;
     }
     strbuf_init(&text, c->fx->cx->budget);
-    return ts_give_text(c, put_shown(&h, &text), &text);
+    TRY(ts_give_text(c, (type == OID_TEXT ? put_headline : put_json_headlines)(c, language, &h, document, &text),
+                     &text));
+    return type == OID_JSONB ? jsonb_parse(c->fx, c->result, &c->result) : ST_OK;
 }
 
-KERNEL_LIST(search_headline_kernel_list, TS_CONFIG_ROWS("ts_headline", k_headline), K("ts_headline_opt", k_headline),
-            K("ts_headline_byid_opt", k_headline))
+#define HEADLINE_ROWS(src) TS_CONFIG_ROWS(src, k_headline), K(src "_opt", k_headline), K(src "_byid_opt", k_headline)
+KERNEL_LIST(search_headline_kernel_list, HEADLINE_ROWS("ts_headline"), HEADLINE_ROWS("ts_headline_json"),
+            HEADLINE_ROWS("ts_headline_jsonb"))

@@ -6,18 +6,22 @@
 #include <unicode/ucasemap.h>
 #include <unicode/ucol.h>
 #include <unicode/uloc.h>
+#include <unicode/ustring.h>
 
 #include "base/map.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "os/thread.h"
+#include "types/text/icu_rules.h"
 
-enum { NAME_BYTES = 256 }; /* of a locale's name, with its zero byte */
+enum { NAME_BYTES = 256 };   /* of a locale's name, with its zero byte */
+enum { RULES_BYTES = 4096 }; /* likewise */
 
 /* A definition in ICU's terms. It has no padding, and unused bytes are zero. */
 typedef struct Definition {
     char order_locale[NAME_BYTES];
     char case_locale[NAME_BYTES];
+    char rules[RULES_BYTES];
     bool has_order, deterministic;
     uint8_t casing;
 } Definition;
@@ -100,11 +104,17 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
     memset(out, 0, sizeof *out);
     out->deterministic = spec->deterministic;
     if (spec->provider == PROVIDER_ICU) {
-        if (spec->icu_locale.len >= NAME_BYTES) {
+        Str locale = spec->icu_locale;
+        const Str rules = icu_take_rules(&locale);
+        if (rules.len >= RULES_BYTES) {
+            return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "ICU rules can have at most %d bytes", RULES_BYTES - 1);
+        }
+        memcpy(out->rules, rules.p != NULL ? rules.p : "", rules.len);
+        if (locale.len >= NAME_BYTES) {
             return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "the name of the ICU locale is too long");
         }
-        for (size_t i = 0; i < spec->icu_locale.len; i++) {
-            out->order_locale[i] = out->case_locale[i] = spec->icu_locale.p[i];
+        for (size_t i = 0; i < locale.len; i++) {
+            out->order_locale[i] = out->case_locale[i] = locale.p[i];
         }
         out->has_order = true;
         out->casing = CASING_FULL;
@@ -140,6 +150,30 @@ static bool is_turkic(const char *locale)
     return locale[0] != '\0' && (strcmp(language, "tr") == 0 || strcmp(language, "az") == 0);
 }
 
+/* The definition's rules come after those of its locale. */
+static UCollator *open_order(Budget *budget, const Definition *d, UErrorCode *io_code)
+{
+    UCollator *of_locale = ucol_open(d->order_locale, io_code), *tailored = NULL;
+    if (d->rules[0] == '\0' || U_FAILURE(*io_code)) {
+        return of_locale;
+    }
+    int32_t n_standard = 0;
+    const UChar *standard = ucol_getRules(of_locale, &n_standard);
+    const size_t bytes = ((size_t)n_standard + RULES_BYTES) * sizeof(UChar);
+    UChar *rules = mem_alloc(budget, bytes);
+    if (rules != NULL) {
+        int32_t n_own = 0;
+        (void)u_memcpy(rules, standard, n_standard);
+        (void)u_strFromUTF8(rules + n_standard, RULES_BYTES, &n_own, d->rules, -1, io_code);
+        tailored = ucol_openRules(rules, n_standard + n_own, UCOL_DEFAULT, UCOL_DEFAULT, NULL, io_code);
+        mem_free(budget, rules, bytes);
+    } else {
+        *io_code = U_MEMORY_ALLOCATION_ERROR;
+    }
+    ucol_close(of_locale);
+    return tailored;
+}
+
 static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, Entry **out_entry)
 {
     UErrorCode code = U_ZERO_ERROR;
@@ -150,7 +184,7 @@ static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, E
     e->definition = *definition;
     const Definition *d = &e->definition;
     e->collator = (Collator){
-        .icu = d->has_order ? ucol_open(d->order_locale, &code) : NULL,
+        .icu = d->has_order ? open_order(budget, d, &code) : NULL,
         .deterministic = d->deterministic,
         .casing = d->casing,
         .turkic = is_turkic(d->case_locale),
@@ -159,8 +193,9 @@ static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, E
     e->collator.case_map = d->casing == CASING_FULL ? ucasemap_open(d->case_locale, 0, &code) : NULL;
     if (U_FAILURE(code)) {
         entry_free(budget, e);
-        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "could not open collator for locale \"%s\": %s",
-                       definition->order_locale, u_errorName(code));
+        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "could not open collator for locale \"%s%s%s\": %s",
+                       definition->order_locale, definition->rules[0] != '\0' ? "\" with rules \"" : "",
+                       definition->rules, u_errorName(code));
     }
     *out_entry = e;
     return ST_OK;

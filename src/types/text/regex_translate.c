@@ -567,7 +567,7 @@ static void basic_step(Translator *t)
 
 /* ---- what stands before it ---- */
 
-/* (?in) at the beginning. The letters are those of the functions' options, but for b and e. */
+/* (?in) at the beginning. The letters are those of the functions' options, but for e. */
 static int embedded(Str *io, RegexFlags *flags)
 {
     size_t at = 2;
@@ -578,7 +578,7 @@ static int embedded(Str *io, RegexFlags *flags)
         if (!regex_option(io->p[at], flags)) {
             return REGEX_BAD_OPTION;
         }
-        flags->syntax = flags->syntax == REGEX_BRE ? REGEX_ERE : flags->syntax;
+        flags->syntax = io->p[at] == 'e' ? REGEX_ERE : flags->syntax;
     }
     if (at == io->len || io->p[at] != ')') {
         return REGEX_BAD_OPTION;

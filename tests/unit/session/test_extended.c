@@ -191,7 +191,7 @@ static void errors_until_sync(void **state)
     SAYS(execute(q, "", 0), "ERROR 22012: division by zero\n");
     SAYS(sync_up(q), "");
     SQL(q, "SELECT a FROM t WHERE a = 9", "SELECT 0\n");
-    /* In a block: failed, and its portals gone. */
+    /* In a block: failed, and its portals with it. */
     SQL(q, "BEGIN", "BEGIN\n");
     SAYS(parse(q, "s", "SELECT a FROM t", NULL, 0), "");
     SAYS(bind(q, "c", "s", NULL, 0), "");
@@ -200,7 +200,8 @@ static void errors_until_sync(void **state)
     assert_int_equal(session_status(q->session), 'E');
     SAYS(bind(q, "", "s", NULL, 0),
          "ERROR 25P02: current transaction is aborted, commands ignored until end of transaction block\n");
-    SAYS(execute(q, "c", 0), "ERROR 34000: portal \"c\" does not exist\n");
+    SAYS(execute(q, "c", 0),
+         "ERROR 25P02: current transaction is aborted, commands ignored until end of transaction block\n");
     SAYS(parse(q, "", "ROLLBACK", NULL, 0), "");
     SAYS(bind(q, "", "", NULL, 0), "");
     SAYS(execute(q, "", 0), "ROLLBACK\n");

@@ -1,0 +1,17 @@
+/*
+ * catalog/objects/record_domain.h: domains over a composite type, or over an array of one.
+ *
+ * ValueType.domain of such a value names the domain, where it otherwise names the composite type. Only the catalog tells the two apart,
+ * and catalog_composite takes both. The name does not prove that the value has been checked: each coercion to the domain checks again.
+ */
+#ifndef RDB_CATALOG_OBJECTS_RECORD_DOMAIN_H
+#define RDB_CATALOG_OBJECTS_RECORD_DOMAIN_H
+
+#include "catalog/catalog.h"
+
+/* The type below all domains, which is `type` itself if that is no domain. `v` may be NULL. */
+STATUS catalog_below_domains(Ctx *cx, CatView *v, Oid type, Oid *out_base);
+/* type_has_domain, also for these domains. */
+STATUS catalog_has_domain(Ctx *cx, CatView *v, const ValueType *t, bool *out_has);
+
+#endif

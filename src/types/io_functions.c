@@ -1,0 +1,61 @@
+/*
+ * types/io_functions.c: see io_functions.h. Three kernels serve all types.
+ */
+#include "types/io_functions.h"
+
+#include "types/kernels.h"
+
+KERNEL_FN(k_input)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        if (fx->call->nargs == 3 && *(const int32_t *)vec_at(args[2], row) >= 0) {
+            FAIL(ST_FEATURE_NOT_SUPPORTED, "calling %s with a type modifier is not supported", fx->call->fn->name);
+        }
+        FAIL_IF(type_in(fx, &fx->call->result, strview_str(vec_at(args[0], row)), &out->heap,
+                        (char *)out->data + row * phys_bytes((PhysType)out->phys)));
+    }
+    return ST_OK;
+}
+
+typedef Status Writer(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb);
+
+static Status written(FnCtx *fx, Writer *writer, const void *value, Arena *heap, StrView *out)
+{
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    Status st = writer(fx, fn_arg_type(fx->call, 0), value, &text);
+    if (st == ST_OK && (text.failed || !heap_str(heap, text.p, text.len, out))) {
+        st = ctx_nomem(fx->cx, text.len);
+    }
+    strbuf_done(&text);
+    return st;
+}
+
+KERNEL0(k_output, StrView, FAIL_IF(written(fx, type_out, vec_at(args[0], row), &out->heap, &r));)
+KERNEL0(k_send, StrView, FAIL_IF(written(fx, type_send, vec_at(args[0], row), &out->heap, &r));)
+
+/* The pseudo-type anyarray names anyarray_out, where arrays have array_out. */
+static bool is_named(const TypeRow *type, const char *named, const FnRow *fn)
+{
+    const size_t prefix = strlen("any");
+    if (type->kind == 'p' && strncmp(named, "any", prefix) == 0) {
+        return strcmp(named + prefix, fn->name) == 0;
+    }
+    return type->phys != P_NONE && strcmp(named, fn->name) == 0;
+}
+
+const KernelDef *io_function_kernel(const FnRow *fn)
+{
+    static const KernelDef input = K("input", k_input), output = K("output", k_output), send = K("send", k_send);
+    if (fn->nargs > 0 && fn->args[0] == OID_CSTRING) {
+        const TypeRow *result = type_by_oid(fn->rettype);
+        return result != NULL && result->kind == 'b' && is_named(result, result->input, fn) ? &input : NULL;
+    }
+    const bool writes = fn->nargs == 1 && (fn->rettype == OID_CSTRING || fn->rettype == OID_BYTEA);
+    const TypeRow *type = writes ? type_by_oid(fn->args[0]) : NULL;
+    return type == NULL                       ? NULL
+           : is_named(type, type->output, fn) ? &output
+           : is_named(type, type->send, fn)   ? &send
+                                              : NULL;
+}
