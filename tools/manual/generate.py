@@ -9,6 +9,7 @@ import argparse
 import dataclasses
 import difflib
 import pathlib
+import re
 import sys
 import textwrap
 from collections.abc import Iterable
