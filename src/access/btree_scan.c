@@ -10,6 +10,7 @@
 #include "access/btree_int.h"
 #include "access/btree_payloads.h"
 #include "access/btree_place.h"
+#include "storage/prefetch.h"
 
 /* ---- one leaf ---- */
 
@@ -206,6 +207,9 @@ static bool collect_optimistic(Ctx *cx, BTree *t, const Span *s, BTreeBatch *b, 
     Node leaf;
     if (!btree_opt_descend(cx, t, span_edge(s), s->backward, 0, &opt, &leaf) || leaf.h.level != 0) {
         return false;
+    }
+    if (s->without_keys) { /* such payloads mostly go on in the next leaf */
+        buf_prefetch(t->store, &(PageId){leaf.h.right}, 1);
     }
     LeafEnd end = leaf_collect(&leaf, s, b, out_rest);
     *out_leaf = (PageId){page_header_const(opt.page)->id};

@@ -78,6 +78,7 @@ typedef struct ListCodes {
     VEC(uint8_t) bytes;
     uint8_t *blocks;
     ListSize size;
+    uint64_t version; /* of a directory that has the list to be read; 0: not known */
 } ListCodes;
 
 STATUS stored_version(Ctx *cx, const Ivf *x, uint64_t *out_version);

@@ -23,7 +23,7 @@ typedef struct Candidate {
 /* What an effort stands for. */
 typedef struct Effort {
     float margin;      /* in standard deviations */
-    double reach;      /* the multiple of the lists with hits */
+    double reach;      /* scales the multiple of the lists with hits */
     double more_lists; /* beyond that */
 } Effort;
 
@@ -45,11 +45,18 @@ typedef struct Searcher {
     MinHeap scratch;
 } Searcher;
 
+/* The constants are fitted to the data of bench/vectors.py, and to normal data with and without clusters. */
 static Effort effort_of(double effort)
 {
-    return (Effort){.margin = (float)fmax(0.5, 2 + 0.3 * log2(effort)),
-                    .reach = 1 + 0.7 * sqrt(effort),
-                    .more_lists = 6 * sqrt(effort)};
+    return (Effort){.margin = (float)fmax(0.3, 1.8 + 0.35 * log2(effort)),
+                    .reach = sqrt(effort),
+                    .more_lists = 9 * pow(effort, 0.75)};
+}
+
+/* Few hits say little about where the next ones are, so the search goes further beyond them. */
+static double multiple_for(const Effort *effort, size_t hits)
+{
+    return 1 + effort->reach * (0.2 + 2.5 / sqrt((double)hits + 1));
 }
 
 /* ---- the limit of estimates ---- */
@@ -98,7 +105,7 @@ static float ranked_limit(Searcher *s)
         rank += s->counted.v[i].lower <= worst;
     }
     s->scratch.n = s->counted.n;
-    rank = (size_t)((double)rank * s->effort.reach * s->effort.reach + ROWS_FOR_A_LIST * s->effort.more_lists);
+    rank = (size_t)((double)rank * (1 + 2 * s->effort.reach) + ROWS_FOR_A_LIST * s->effort.more_lists);
     return rank < s->counted.n ? (float)take_ranked(s, rank) : INFINITY;
 }
 
@@ -107,6 +114,7 @@ static float ranked_limit(Searcher *s)
 static Status rank_lists(Searcher *s)
 {
     s->ranking.directory = s->directory;
+    s->codes.version = s->directory->version;
     return ranking_begin(s->cx, &s->ranking);
 }
 
@@ -234,9 +242,10 @@ static uint32_t lists_wanted(Searcher *s)
             s->scratch.v[s->scratch.n++].priority = -(double)c->list;
         }
     }
+    const double multiple = multiple_for(&s->effort, s->scratch.n);
     const double with_hits =
         s->scratch.n >= s->search->k ? -take_ranked(s, (s->scratch.n - 1) / HITS_FOR_A_LATE_ONE) : s->n_read;
-    return (uint32_t)ceil(with_hits * s->effort.reach + s->effort.more_lists);
+    return (uint32_t)ceil(with_hits * multiple + s->effort.more_lists);
 }
 
 /* The order by inner product does not depend on the query's length. Estimates are best at that of the centroids. */

@@ -11,7 +11,7 @@
 
 enum { SECTION_VERSION, SECTION_MARKS, SECTION_LISTS };
 enum { OF_CENTROID, OF_CODES };
-enum { PART_BYTES = 1984, HEAD_BYTES = 32, BATCH_ENTRIES = 128 };
+enum { PART_BYTES = 3968, HEAD_BYTES = 32, BATCH_ENTRIES = 128 };
 
 typedef struct Key {
     uint8_t bytes[10];
@@ -20,11 +20,24 @@ typedef struct Key {
 
 static const Key VERSION_KEY = {{SECTION_VERSION}, 1}, MARKS_KEY = {{SECTION_MARKS}, 1};
 
+/* The id has no leading zeros, since the tree compares the first four bytes of keys fastest. */
 static Key list_key(uint64_t id, uint8_t what)
 {
-    Key key = {.bytes = {[0] = SECTION_LISTS, [9] = what}, .len = sizeof key.bytes};
-    store_be64(key.bytes + 1, id);
+    const uint32_t zeros = (uint32_t)__builtin_clzll(id | 1) / 8, len = 8 - zeros;
+    Key key = {.bytes = {(uint8_t)(SECTION_LISTS + len)}, .len = len + 2};
+    store_be64(key.bytes + 1, id << 8 * zeros);
+    key.bytes[len + 1] = what;
     return key;
+}
+
+/* 0: it is no key of a list. */
+static uint64_t id_in_key(const uint8_t *key, uint32_t len)
+{
+    uint64_t id = 0;
+    for (uint32_t i = 1; i + 1 < len && key[0] == SECTION_LISTS + len - 2; i++) {
+        id = id << 8 | key[i];
+    }
+    return id;
 }
 
 static BTreeBytes bytes_of(const Key *key)
@@ -86,7 +99,7 @@ Status stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found)
 /* Sets io->bytes and io->size.parts. */
 static Status read_parts(Ctx *cx, const Ivf *x, uint64_t id, uint8_t what, ListCodes *io, bool *out_found)
 {
-    enum { STEP_BYTES = 32 * 1024 };
+    enum { STEP_BYTES = 64 * 1024 };
     const Key key = list_key(id, what);
     Tid tids[BATCH_ENTRIES], last = TID_NONE;
     BTreeItem items[BATCH_ENTRIES];
@@ -104,7 +117,10 @@ static Status read_parts(Ctx *cx, const Ivf *x, uint64_t id, uint8_t what, ListC
         io->size.parts += batch.n;
         last = batch.n > 0 ? tids[batch.n - 1] : last;
     }
-    TRY(stored_has_list(cx, x, id, out_found));
+    uint64_t version = 0; /* it rises before any part goes, and is cheaper to find than the mark */
+    TRY(stored_version(cx, x, &version));
+    *out_found = version == io->version;
+    TRY(*out_found ? ST_OK : stored_has_list(cx, x, id, out_found));
     return *out_found && (last.v != io->size.parts || io->bytes.n < HEAD_BYTES) ? malformed(cx, x, id) : ST_OK;
 }
 
@@ -176,7 +192,7 @@ static Status put_entry(Ctx *cx, const Ivf *x, const Key *key, uint64_t number, 
     TRY(btree_run_begin(cx, &entry, 1, &run));
     TRY(btree_insert(cx, x->tree, TXN_NONE, &run, logged, NULL, &write));
     op_release_undo(object_store(btree_object(x->tree)), write.undo_wal_bytes);
-    return write.done ? ST_OK : malformed(cx, x, key->len > 1 ? load_be64(key->bytes + 1) : number);
+    return write.done ? ST_OK : malformed(cx, x, key->len > 1 ? id_in_key(key->bytes, key->len) : number);
 }
 
 static Status put_parts(Ctx *cx, const Ivf *x, Key key, const void *bytes, size_t len)
@@ -273,10 +289,10 @@ static Status next_stored_id(Ctx *cx, const Ivf *x, uint64_t *io_id)
     const Status st = btree_cursor_next(cx, cursor, &batch);
     btree_cursor_close(cursor);
     TRY(st);
-    if (batch.n > 0 && (item.key_len != from.len || bytes[0] != SECTION_LISTS || load_be64(bytes + 1) <= *io_id)) {
+    if (batch.n > 0 && id_in_key(bytes, item.key_len) <= *io_id) {
         return malformed(cx, x, *io_id + 1);
     }
-    *io_id = batch.n > 0 ? load_be64(bytes + 1) : 0;
+    *io_id = batch.n > 0 ? id_in_key(bytes, item.key_len) : 0;
     return ST_OK;
 }
 

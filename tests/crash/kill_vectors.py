@@ -64,7 +64,7 @@ def every_row_keeps_its_code_through_kills():
 
 
 def repair_rebuilds_a_damaged_index():
-    page_bytes, list_key = 16384, b"\2" + bytes(7) + b"\2\1"
+    page_bytes, list_key = 16384, b"\3\2\1\x18\0"  # the key of the first list's codes, and the length of one
     with Server(PROGRAM, *OPTIONS) as s:
         s.connect().query(f"{SCHEMA.format('')}; {fill(1, 20)}")
         s.stop()
@@ -72,7 +72,7 @@ def repair_rebuilds_a_damaged_index():
         copies.write_bytes(bytes(copies.stat().st_size))
         file = pathlib.Path(s.data, "data")
         data = bytearray(file.read_bytes())
-        (page,) = [at for at in range(0, len(data), page_bytes) if data.count(list_key, at, at + page_bytes) >= 20]
+        (page,) = [at for at in range(0, len(data), page_bytes) if data.count(list_key, at, at + page_bytes) > 10]
         data[page + 200] ^= 1
         file.write_bytes(data)
         assert subprocess.run([PROGRAM, "check", s.data], capture_output=True, check=False).returncode != 0
