@@ -34,7 +34,8 @@ Status backup_read_manifest(Ctx *cx, Vfs *directory, Manifest *io_manifest)
         err_clear(cx->err);
         st = err_set(cx->err, ST_CORRUPTED, "\"%s\" is not a complete backup: file \"" MANIFEST_FILE "\" is missing",
                      vfs_root(directory));
-        err_hint(cx->err, "A directory that a server has opened is no longer a backup.");
+        err_hint(cx->err,
+                 "A directory that a server has opened is no longer a backup. Of a folder of backups, name one.");
     }
     st = st == ST_OK ? manifest_parse(strbuf_str(&text), cx->err, io_manifest) : st;
     strbuf_done(&text);

@@ -8,12 +8,13 @@
 
 #include "base/status.h"
 
-#define LIBCURL_FUNCTIONS(F)                                                                                           \
-    F(global_init)                                                                                                     \
-    F(easy_init)                                                                                                       \
-    F(easy_cleanup) F(easy_reset) F(easy_setopt) F(easy_getinfo) F(easy_header) F(easy_strerror) F(multi_init)         \
-        F(multi_cleanup) F(multi_add_handle) F(multi_remove_handle) F(multi_perform) F(multi_poll) F(multi_info_read)  \
-            F(slist_append) F(slist_free_all)
+/* clang-format off */
+#define LIBCURL_FUNCTIONS(F) \
+    F(global_init) F(slist_append) F(slist_free_all) \
+    F(easy_init) F(easy_cleanup) F(easy_reset) F(easy_setopt) F(easy_getinfo) F(easy_header) F(easy_strerror) \
+    F(multi_init) F(multi_cleanup) F(multi_add_handle) F(multi_remove_handle) F(multi_perform) F(multi_poll) \
+    F(multi_info_read)
+/* clang-format on */
 
 typedef struct Libcurl {
 #define POINTER_TO(name) __typeof__(curl_##name) *(name);

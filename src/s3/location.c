@@ -243,7 +243,7 @@ static Status require_content(Ctx *cx, Vfs *bucket)
 {
     bool exists = false;
     TRY(bucket_exists(bucket, "", cx->err, &exists));
-    return exists ? ST_OK : err_set(cx->err, ST_FILE_NOT_FOUND, "there is nothing in \"%s\"", bucket->root);
+    return exists ? ST_OK : err_set(cx->err, ST_FILE_NOT_FOUND, "there is nothing in \"%s\"", vfs_root(bucket));
 }
 
 Status location_open(Ctx *cx, const S3Config *config, const char *location, bool create, Vfs **out_vfs)

@@ -158,7 +158,8 @@ def an_upload_that_hangs_or_is_killed_leaves_no_backup():
             until(lambda: relay.faults == 1)
             command.send_signal(signal.SIGINT)
             assert command.wait(20) == 130
-        assert uploads() == 0 and "nothing in" in rustdb(PROGRAM, "backup", "list", "s3://vault/killed/by-hand", status=1)
+        assert uploads() == 0
+        assert "nothing in" in rustdb(PROGRAM, "backup", "list", "s3://vault/killed/by-hand", status=1)
         s.configure(backup_directory=backups, backup_schedule="@daily")
         until(lambda: relay.faults == 2)
         assert s.stop(20) == 0 and uploads() == 0
@@ -172,6 +173,17 @@ def an_upload_that_hangs_or_is_killed_leaves_no_backup():
         s.start()
         until(lambda: [kind for _, kind in listed(PROGRAM, backups)] == ["full"])
         assert uploads() == 0
+
+
+def a_writer_whose_folder_was_taken_leaves_it_alone():
+    def take_folder(data):
+        if data.startswith(b"HEAD /vault/taken/unfinished"):
+            for name in "unfinished", "blocks.0":
+                service.request("PUT", f"/vault/taken/{name}", b"of another writer")
+
+    with Relay(take_folder), Archiving(PROGRAM).start() as s:
+        assert "another backup" in rustdb(PROGRAM, "backup", *s.login(), "--to", "s3://vault/taken", status=1)
+        assert service.request("GET", "/vault/taken/blocks.0") == b"of another writer"
 
 
 def refusals_name_their_cause_and_no_secret():
@@ -236,8 +248,8 @@ def a_cluster_with_shards_goes_on_after_a_failover():
         first = [name for name, kind in listed(PROGRAM, backups) if kind == "incremental"][0]
         cluster.leader().rows("insert into t select generate_series(1, 100)")
         follower = cluster.followers()[0]
-        rustdb(PROGRAM, "backup", "-h", follower.host, "-p", follower.port, "-U", "postgres", "-i", f"{backups}/{first}",
-               "--to", "s3://vault/cluster/by-hand")
+        rustdb(PROGRAM, "backup", "-h", follower.host, "-p", follower.port, "-U", "postgres",
+               "-i", f"{backups}/{first}", "--to", "s3://vault/cluster/by-hand")
         with restored(PROGRAM, "s3://vault/cluster/by-hand") as copy:
             assert copy.run(ROWS) == [("100", "5050")]
         cluster.leader().kill()
@@ -282,5 +294,5 @@ with seaweed.Service(seaweed.program(BUILD / "seaweedfs")) as service:
     tap.run(the_client_lists_reads_and_writes, the_manual_brings_a_lost_machine_back,
             cut_connections_and_lost_answers_are_repeated, an_outage_delays_and_shows_and_loses_nothing,
             an_upload_that_hangs_or_is_killed_leaves_no_backup, refusals_name_their_cause_and_no_secret,
-            the_certificate_is_verified, a_cluster_with_shards_goes_on_after_a_failover,
-            what_the_last_release_has_stored_works_from_a_bucket)
+            a_writer_whose_folder_was_taken_leaves_it_alone, the_certificate_is_verified,
+            a_cluster_with_shards_goes_on_after_a_failover, what_the_last_release_has_stored_works_from_a_bucket)

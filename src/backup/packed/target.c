@@ -6,10 +6,11 @@
 
 #include "backup/packed/chain.h"
 #include "base/try.h"
+#include "os/thread.h"
 #include "s3/location.h"
 #include "storage/archive/side_file.h"
 
-/* It keeps a second writer out, and lets a bucket list the folder before the first volume is complete. */
+/* It holds the claim of the writer, and lets a bucket list the folder before the first volume is complete. */
 #define UNFINISHED_FILE "unfinished"
 
 enum { ZSTD_LEVEL = 1, CACHED_CHUNKS = BLOCKS_ASKED_MAX / CHUNK_BLOCKS + 1 };
@@ -24,7 +25,8 @@ typedef struct Packer {
     Volumes blocks, hashes, index;
     StrBuf entries; /* of the index */
     ZSTD_CCtx *zstd;
-    bool has_begun, has_descriptor, is_finished;
+    char claim[16]; /* random */
+    bool has_claim, has_descriptor, is_finished;
 
     IndexFile file;
     size_t entry_at; /* of `file` in `entries` */
@@ -34,6 +36,38 @@ typedef struct Packer {
     uint64_t unsent;                                    /* the blocks of `chunk` that the server has left out */
     char chunk[CHUNK_BYTES], frame[FRAME_BYTES_MAX];
 } Packer;
+
+/* ---- two writers that have both found the folder empty ---- */
+
+static Status claim(Packer *p)
+{
+    File *file = NULL;
+    os_random_bytes(p->claim, sizeof p->claim);
+    TRY(vfs_open(p->folder, UNFINISHED_FILE, FILE_CREATE | (location_is_bucket(p->folder) ? 0 : FILE_EXCL), p->cx->err,
+                 &file));
+    p->has_claim = true;
+    Status st = file_write(file, p->claim, sizeof p->claim, 0, p->cx->err);
+    st = st == ST_OK ? file_sync(file, p->cx->err) : st;
+    file_close(file);
+    return st;
+}
+
+/* In a bucket the later claim replaces the earlier. Its writer must notice that before one of its volumes appears. */
+static Status check_claim(Packer *p)
+{
+    StrBuf found;
+    strbuf_init(&found, p->cx->budget);
+    const Status st = side_file_read(p->cx, p->folder, UNFINISHED_FILE, &found);
+    p->has_claim = st == ST_OK ? str_eq(strbuf_str(&found), (Str){p->claim, sizeof p->claim}) : st != ST_FILE_NOT_FOUND;
+    strbuf_done(&found);
+    if (p->has_claim) {
+        return st;
+    }
+    err_clear(p->cx->err);
+    return err_set(p->cx->err, ST_OBJECT_IN_USE, "another backup has taken \"%s\"", vfs_root(p->folder));
+}
+
+/* ---- a chunk ---- */
 
 /* The server asks for a hash shortly before its block comes. */
 static Status base_hash(Packer *p, uint64_t block, BlockHash *out_hash)
@@ -46,8 +80,6 @@ static Status base_hash(Packer *p, uint64_t block, BlockHash *out_hash)
     *out_hash = p->base_hashes[number % CACHED_CHUNKS][block % CHUNK_BLOCKS];
     return ST_OK;
 }
-
-/* ---- a chunk ---- */
 
 /* P1. Moves the blocks that are to be stored to the front of the chunk. */
 static Status select_blocks(Packer *p, IndexChunk *io_chunk, BlockHash out_hashes[CHUNK_BLOCKS])
@@ -78,6 +110,7 @@ static Status store_blocks(Packer *p, IndexChunk *io_chunk, const BlockHash *has
     const size_t len = ZSTD_compress2(p->zstd, p->frame, sizeof p->frame, p->chunk, n * BACKUP_BLOCK_BYTES);
     TRY(ZSTD_isError(len) ? ctx_nomem(p->cx, CHUNK_BYTES) : ST_OK);
     io_chunk->frame_bytes = (uint32_t)len;
+    TRY(p->blocks.bytes % p->blocks.volume_bytes + len >= p->blocks.volume_bytes ? check_claim(p) : ST_OK);
     TRY(volumes_append(p->cx, &p->blocks, (Str){p->frame, len}));
     return volumes_append(p->cx, &p->hashes, (Str){(const char *)hashes, n * sizeof *hashes});
 }
@@ -202,6 +235,7 @@ static Status finish(UnpackTarget *target, Str manifest_text)
     TRY(begin_file(target, &(TarEntry){.path = MANIFEST_FILE, .bytes = manifest_text.len}));
     TRY(add(target, manifest_text));
     TRY(end_file(target));
+    TRY(check_claim(p));
     TRY(volumes_finish(p->cx, &p->blocks));
     TRY(volumes_finish(p->cx, &p->hashes));
     TRY(volumes_append(p->cx, &p->index, strbuf_str(&p->entries)));
@@ -227,7 +261,7 @@ static Status remove_files(Packer *p)
 static void close_packer(UnpackTarget *target)
 {
     Packer *p = (Packer *)target;
-    if (p->has_begun && !p->is_finished) {
+    if (p->has_claim && !p->is_finished) {
         (void)remove_files(p);
     }
     volumes_done(&p->blocks);
@@ -271,10 +305,8 @@ static Status begin(Packer *p, Vfs *base)
     TRY(p->zstd != NULL ? ST_OK : ctx_nomem(p->cx, CHUNK_BYTES));
     (void)ZSTD_CCtx_setParameter(p->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
     (void)ZSTD_CCtx_setParameter(p->zstd, ZSTD_c_checksumFlag, 1);
-    TRY(base != NULL ? open_base(p, base) : ST_OK);
-    TRY(side_file_write(p->cx, p->folder, UNFINISHED_FILE, STR_LIT("")));
-    p->has_begun = true;
-    return ST_OK;
+    TRY(claim(p));
+    return base != NULL ? open_base(p, base) : ST_OK;
 }
 
 Status packed_target_new(Ctx *cx, Vfs *folder, Vfs *base, uint64_t volume_bytes, UnpackTarget **out_target)
