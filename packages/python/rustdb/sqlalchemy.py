@@ -21,8 +21,11 @@ IS_VERSION_1 = sqlalchemy.__version__.startswith("1.")
 Processor = Callable[[Any], Any] | None
 
 
-class Numeric(types.Numeric):
+class Number:
     """The driver takes both floats and decimals. It gives the column's type, and the model may want the other."""
+
+    asdecimal: Any
+    _effective_decimal_return_scale: Any
 
     def bind_processor(self, dialect: Any) -> Processor:
         return None
@@ -34,7 +37,11 @@ class Numeric(types.Numeric):
         return lambda value: decimal.Decimal(f"{value:.{scale}f}") if isinstance(value, float) else value
 
 
-class Float(Numeric, types.Float):
+class Numeric(Number, types.Numeric):
+    pass
+
+
+class Float(Number, types.Float):
     pass
 
 
