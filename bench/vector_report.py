@@ -16,7 +16,7 @@ Times are the server's CPU time, and ratios are RustDB's to pgvector's. Both get
 memory, and prepared statements with binary vectors. Each index is built once{kept}.
 Searches for the nearest 10 and single inserts are medians of three turns. The time at a recall of 0.95 is interpolated
 between two values of `hnsw.ef_search`, or is that of 10 where 10 is enough. Faiss runs in the benchmark's process,
-with inverted lists of product codes and an exact re-ranking. The data are synthetic:
+with inverted lists of principal components and an exact re-ranking. The data are synthetic:
 [vector_sets.py](vector_sets.py) describes them.
 
 ![Recall against time](VECTORS.svg)

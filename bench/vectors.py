@@ -117,17 +117,17 @@ class Table:
 
 
 def faiss_search(vectors: Floats, queries: Floats) -> Search:
-    """Inverted lists of 4-bit product codes with an exact re-ranking, in this process."""
+    """Inverted lists of up to 128 principal components, with an exact re-ranking."""
     faiss = importlib.import_module("faiss")
     faiss.omp_set_num_threads(1)
     lists, dimensions = int(len(vectors) ** 0.5), vectors.shape[1]
-    index = faiss.index_factory(dimensions, f"IVF{lists},PQ{max(64, dimensions // 8)}x4fs,RFlat")
+    index = faiss.index_factory(dimensions, f"{'PCA128,' if dimensions > 128 else ''}IVF{lists},Flat,RFlat")
     index.train(vectors[::max(1, lists // 40)].copy())
     index.add(vectors)
 
     def search(effort: int) -> tuple[list[list[int]], float]:
-        faiss.extract_index_ivf(index.base_index).nprobe = effort // 2
-        index.k_factor = 4 + effort / 10
+        faiss.extract_index_ivf(index.base_index).nprobe = effort // 5
+        index.k_factor = 2
         before = time.process_time()
         found = [index.search(query[None], NEAREST)[1][0].tolist() for query in queries]
         return found, (time.process_time() - before) / len(queries)
