@@ -3,13 +3,19 @@
  *
  * COPY FROM is an INSERT whose rows are handed in; COPY TO is a SELECT whose rows are written down. So both obey what those obey.
  */
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "parse/parse.h"
 #include "catalog/objects/trigger.h"
 #include "copy/copy_int.h"
 #include "distributed/remote.h"
 #include "parse/select_into.h"
+#include "os/thread.h"
+#include "os/user_file.h"
+#include "s3/s3.h"
 
 enum { FILE_PORTION_BYTES = 256 * 1024 };
 
@@ -239,6 +245,9 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
         if (c->file == NULL) {
             return ctx_nomem(&c->s->cx, q->filename.len);
         }
+        if (s3_is_address(q->filename) && (!c->from || c->o.format != COPY_PARQUET)) {
+            return fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY supports s3:// addresses only for reading Parquet");
+        }
         if (!c->from && c->file[0] != '/') {
             return fail(c, ST_INVALID_NAME, "relative path not allowed for COPY to file");
         }
@@ -380,6 +389,33 @@ static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
                           : ctx_nomem(&c->s->cx, len);
 }
 
+/*
+ * A query may read the very file that it replaces, and half a Parquet file would spoil the queries of its folder. So these go
+ * to a hidden file, which takes the name when it is whole. *out_draft stays NULL for other formats and queries, and for a device.
+ */
+static Status name_draft(Copy *c, const char **out_draft)
+{
+    char target[PATH_MAX];
+    UserFile file;
+    uint64_t number;
+    if (c->from || (c->o.format != COPY_PARQUET && !plan_logical(c->plan)->reads_source) ||
+        user_file_stat(c->file, NULL, &file) == ST_WRONG_OBJECT_TYPE) {
+        return ST_OK;
+    }
+    os_random_bytes(&number, sizeof number);
+    const char *linked = arena_strdup(c->s->cx.arena, realpath(c->file, target) != NULL ? target : c->file);
+    c->file = linked != NULL ? linked : c->file;
+    *out_draft = arena_printf(c->s->cx.arena, ".rustdb-copy-%016" PRIx64, number);
+    return linked != NULL && *out_draft != NULL ? ST_OK : ctx_nomem(&c->s->cx, sizeof target);
+}
+
+static Status write_draft(Copy *c, Vfs *vfs, File *f, char *portion, const char *draft, const char *name)
+{
+    TRY(write_file(c, f, portion));
+    TRY(file_sync(f, &c->s->error));
+    return vfs_rename(vfs, draft, name, &c->s->error);
+}
+
 Status copy_run(Copy *c)
 {
     if (c->from && c->o.format == COPY_PARQUET) {
@@ -388,17 +424,23 @@ Status copy_run(Copy *c)
     Budget *budget = c->s->cx.budget;
     Vfs *vfs = NULL;
     File *f = NULL;
-    const char *name = "";
+    const char *name = "", *draft = NULL;
+    TRY(name_draft(c, &draft));
     char *portion = mem_alloc(budget, FILE_PORTION_BYTES);
     Status st = portion != NULL ? open_folder(c, &name, &vfs) : ctx_nomem(&c->s->cx, FILE_PORTION_BYTES);
     if (st == ST_OK) {
-        st = vfs_open(vfs, name, c->from ? FILE_READONLY : FILE_CREATE, &c->s->error, &f);
+        st = vfs_open(vfs, draft != NULL ? draft : name, c->from ? FILE_READONLY : FILE_CREATE, &c->s->error, &f);
     }
     if (f == NULL && portion != NULL) {
         st = open_error(c, st);
     }
     if (st == ST_OK) {
-        st = c->from ? read_file(c, f, portion) : write_file(c, f, portion);
+        st = c->from         ? read_file(c, f, portion)
+             : draft != NULL ? write_draft(c, vfs, f, portion, draft, name)
+                             : write_file(c, f, portion);
+    }
+    if (st != ST_OK && f != NULL && draft != NULL) {
+        (void)!vfs_unlink(vfs, draft, NULL);
     }
     if (f != NULL) {
         file_close(f);

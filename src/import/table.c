@@ -141,8 +141,8 @@ Status import_table_add(Ctx *cx, ImportTable *table, Str name, Str type)
         return err_set(cx->err, ST_TOO_MANY_COLUMNS, "the table has more than %d columns", IMPORT_COLUMNS_MAX);
     }
     ImportColumn *column = (ImportColumn *)&table->columns[table->n_columns]; /* allocated above */
-    *column = (ImportColumn){arena_strndup(cx->arena, name.p, name.len), arena_strndup(cx->arena, type.p, type.len), "",
-                             false};
+    *column =
+        (ImportColumn){arena_strndup(cx->arena, name.p, name.len), arena_strndup(cx->arena, type.p, type.len), ""};
     if (column->name == NULL || column->type == NULL) {
         return ctx_nomem(cx, name.len + type.len);
     }

@@ -168,6 +168,16 @@ def damage_is_named_and_loads_nothing():
     assert rows(f"SELECT max(i) FROM read_parquet('{folder}/bad')") == ["20000"]  # the damage is in another column
 
 
+def a_file_is_replaced_whole_or_not_at_all():
+    read = write("own/a", "SELECT 1 AS a")
+    (folder / "link").symlink_to(folder / "own/a")
+    write("link", f"SELECT a + 1 AS a FROM {read}")
+    fails("22012", f"COPY (SELECT 1 / (a - 2) FROM {read}) TO '{folder}/own/a' (FORMAT parquet)")
+    db.query(f"COPY (SELECT * FROM {read}) TO '{folder}/own/a'")
+    assert [path.read_text() for path in (folder / "own").iterdir()] == ["2\n"]
+    fails("58P01", f"COPY numbers TO '{folder}/nowhere/a' (FORMAT parquet)", "nowhere/a")
+
+
 def each_execution_sees_the_files_of_its_time():
     read = write("now", "SELECT 1 AS a, 'x' AS b")
     db.query(f"""PREPARE now AS SELECT a FROM {read}; CREATE VIEW now AS SELECT * FROM {read} r (first);
@@ -190,7 +200,7 @@ def each_execution_sees_the_files_of_its_time():
     db.query(f"CREATE MATERIALIZED VIEW restored_kept AS {text.rstrip(';')} WITH NO DATA")
     for sql in (f"SELECT {numbers}", "PREPARE p AS SELECT * FROM read_parquet($1)",
                 f"SELECT * FROM {numbers} WITH ORDINALITY", "SELECT * FROM numbers, read_parquet(name)",
-                "SELECT * FROM read_parquet('gs://bucket/file')"):
+                "SELECT * FROM read_parquet('other://a')"):
         fails("0A000", sql)
 
 
@@ -256,6 +266,6 @@ with Server(sys.argv[1]) as server:
     numbers = write("numbers", NUMBERS, ", ROW_GROUP_SIZE 5000")
     tap.run(files_of_other_writers_are_read, every_type_comes_back, queries_answer_as_over_a_table,
             only_the_row_groups_that_can_match_are_read, folders_and_patterns_make_one_table,
-            copy_matches_and_converts_columns, damage_is_named_and_loads_nothing,
+            copy_matches_and_converts_columns, damage_is_named_and_loads_nothing, a_file_is_replaced_whole_or_not_at_all,
             each_execution_sees_the_files_of_its_time, reading_takes_the_role_for_files, the_importer_takes_parquet,
             shards_and_a_locale)
