@@ -20,7 +20,7 @@ from analytics import TEXT_FORMAT, Ours, medians_of
 from duckdb_peer import Answer, DuckDB, agree
 from figures import TURNS, Figure, main, medians
 
-SCALE = os.environ.get("SCALE", "0.5")
+SCALE = os.environ.get("SCALE", "0.2")
 
 
 def definition(table: str) -> str:
@@ -77,7 +77,7 @@ def queries(build: pathlib.Path) -> Iterator[Figure]:
 
 
 def load_and_write(build: pathlib.Path) -> Iterator[Figure]:
-    """A load ends with a checkpoint. DuckDB has then compressed the rows; RustDB does that later, when they freeze."""
+    """A load ends with a checkpoint. DuckDB has then compressed all rows, and RustDB only those that are frozen."""
     def load(db: Ours | DuckDB, more: list[str]) -> float:
         run(db, definition("lineitem"))
         copy = f"copy lineitem from '{files(build)}/lineitem.parquet' (format parquet)"

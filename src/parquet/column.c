@@ -173,14 +173,20 @@ static Status open_page(LeafReader *r)
 /* Reads n numbers that must be below `end`. */
 static Status read_numbers(LeafReader *r, Runs *runs, uint32_t n, uint32_t end, uint32_t *out)
 {
-    uint32_t max = 0;
+    enum { LANES = PACKED_SPARE / 2 };
+    uint32_t max = 0, lanes[LANES] = {0};
     if (!parquet_runs_read(runs, n, out)) {
         return parquet_damaged(r->pages.cx, "a page has too few levels or codes");
     }
     memset(out + n, 0, PACKED_SPARE * sizeof *out);
-    const size_t whole = ((size_t)n + PACKED_SPARE - 1) / PACKED_SPARE * PACKED_SPARE; /* so the loop is vectorized */
-    for (size_t i = 0; i < whole; i++) {
-        max = out[i] > max ? out[i] : max;
+    for (size_t i = 0; i < n; i += PACKED_SPARE) { /* loops of a fixed length are vectorized */
+        for (size_t k = 0; k < LANES; k++) {
+            const uint32_t greater = out[i + k] > out[i + LANES + k] ? out[i + k] : out[i + LANES + k];
+            lanes[k] = greater > lanes[k] ? greater : lanes[k];
+        }
+    }
+    for (size_t k = 0; k < LANES; k++) {
+        max = lanes[k] > max ? lanes[k] : max;
     }
     return n == 0 || max < end ? ST_OK : parquet_damaged(r->pages.cx, "a level or dictionary code is out of range");
 }

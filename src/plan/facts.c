@@ -636,7 +636,7 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern)
     const uint32_t n = f->histogram.n;
     const bool strings =
         (f->common.n == 0 || f->common.elem_phys == P_STR) && (n == 0 || f->histogram.elem_phys == P_STR);
-    if (f->s == NULL || !strings) {
+    if (f->common.n + n == 0 || !strings) {
         return SELECTIVITY_MATCH;
     }
     Status st = heap_like_compile(p->cx, p->b.arena, pattern, '\\', &like);

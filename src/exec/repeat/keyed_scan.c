@@ -272,7 +272,9 @@ static bool is_worth_keeping(const Op *op, const KeyedScan *s)
 {
     const ExecNodeStats *scanned = &op->child[0]->stats;
     const uint64_t rows_min = op->exec->env->spill_always ? 0 : ROWS_MIN; /* hostile tests have small tables */
-    return s->whole_scans >= SCANS_BEFORE && scanned->rows + scanned->rows_removed >= rows_min * s->whole_scans;
+    const bool decodes = op->node->left != NULL && op->node->left->kind == PHYSICAL_SOURCE_SCAN; /* each scan is dear */
+    return s->whole_scans >= (decodes ? 1 : SCANS_BEFORE) &&
+           scanned->rows + scanned->rows_removed >= rows_min * s->whole_scans;
 }
 
 static Status keyed_step(Op *op, const Chunk *in, ExecAnswer *out_answer)

@@ -362,7 +362,7 @@ static void put_methods(Explain *x, const Shown *s)
         put_count(x, "Parts", s->node->u.source->logical->u.source->table->n_parts);
         put_count(x, "Parts Read", a.parts_read);
     }
-    if (s->node->kind == PHYSICAL_CTE_SCAN && s->filter != NULL) {
+    if ((s->node->kind == PHYSICAL_CTE_SCAN || s->node->kind == PHYSICAL_SOURCE_SCAN) && s->filter != NULL) {
         own_actual(x, s->filter, &a);
     }
     put_count(x, "Loops by Hash Lookup", a.lookups);
