@@ -100,7 +100,6 @@ typedef struct ImportColumn {
     const char *name;
     const char *type;   /* in SQL; for a domain, its base type */
     const char *remark; /* in a report: how the values are read; may be "" */
-    bool is_empty;      /* in a report: the survey has met no value */
 } ImportColumn;
 
 typedef struct ImportTable {
@@ -123,6 +122,7 @@ typedef struct ImportReport {
     uint32_t n_findings;
     const ImportColumn *columns; /* those that are loaded */
     uint32_t n_columns;
+    const bool *is_empty; /* for each of them: the survey has met no value */
 } ImportReport;
 
 typedef struct Import Import;

@@ -105,16 +105,19 @@ Status report_file(Import *im)
 Status report_columns(Import *im)
 {
     ImportColumn *columns = ARENA_ARRAY(&im->arena, ImportColumn, im->columns.n);
-    if (columns == NULL) {
+    bool *is_empty = ARENA_ARRAY(&im->arena, bool, im->columns.n);
+    if (columns == NULL || is_empty == NULL) {
         return ctx_nomem(im->cx, im->columns.n * sizeof *columns);
     }
     for (size_t i = 0; i < im->columns.n; i++) {
         const Column *c = &im->columns.v[i];
         if (!c->ignored) {
-            columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark, c->traits == 0};
+            is_empty[im->report.n_columns] = c->traits == 0;
+            columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark};
         }
     }
     im->report.columns = columns;
+    im->report.is_empty = is_empty;
     im->report.findings = im->findings.v;
     im->report.n_findings = (uint32_t)im->findings.n;
     return ST_OK;

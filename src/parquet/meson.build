@@ -23,4 +23,4 @@ parquet_deps = [
   dependency('snappy'),
   dependency('zlib'),
 ]
-parquet_args = ['-DRDB_PARQUET_VERSION="@0@"'.format(meson.project_version())]
+parquet_args = ['-DRDB_VERSION="@0@"'.format(meson.project_version())]

@@ -225,7 +225,7 @@ Status parquet_writer_finish(ParquetWriter *w, StrBuf *out)
     thrift_put_i64(&file, F_FILE_ROWS, w->n_rows);
     thrift_put_list(&file, F_FILE_GROUPS, THRIFT_STRUCT, w->n_groups);
     strbuf_append(out, w->groups.p, w->groups.len);
-    thrift_put_binary(&file, F_FILE_CREATOR, STR_LIT("RustDB version " RDB_PARQUET_VERSION));
+    thrift_put_binary(&file, F_FILE_CREATOR, STR_LIT("RustDB version " RDB_VERSION));
     thrift_put_list(&file, F_FILE_ORDERS, THRIFT_STRUCT, w->n_columns);
     for (uint32_t i = 0; i < w->n_columns; i++) {
         ThriftWriter order = {.out = out};

@@ -77,7 +77,7 @@ static Status keep_description(FnCtx *fx, const TextOptions *o, const Import *im
     bool ok = types != NULL && names != NULL && is_untyped != NULL;
     for (uint32_t i = 0; ok && i < report->n_columns; i++) {
         types[i] = type_of_column(o, &report->columns[i]);
-        is_untyped[i] = o->declared.n == 0 && report->columns[i].is_empty;
+        is_untyped[i] = o->declared.n == 0 && report->is_empty[i];
         names[i] = arena_strdup(fx->arena, report->columns[i].name);
         ok = names[i] != NULL;
     }
