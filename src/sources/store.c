@@ -120,6 +120,10 @@ static const FileStore upload_store = {.read_bytes_min = 16 << 10, .read = read_
 Status place_of_path(FnCtx *fx, const char *path, StorePlace *out_place)
 {
     const size_t scheme_bytes = strspn(path, "abcdefghijklmnopqrstuvwxyz0123456789");
+    if (fx->cx->session != NULL && session_is_participant(fx->cx->session)) { /* its node may have other files */
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                       "cannot read files in a trigger or function that runs in a shard");
+    }
     if (s3_is_address(str_from(path))) {
         return place_in_s3(fx, out_place);
     }

@@ -263,6 +263,7 @@ def costly_queries_run_on_a_follower() -> None:
                "begin; select count(*) from costly; commit", "select count(*) from costly, pg_class where oid = 1259",
                "select count(*) from (select from costly for share) locked",
                "select count(*) from costly where own(id) > 0"]
+    staying.append(f"select count(*) from costly, read_parquet('{ROOT}/tests/wire/parquet/delta.parquet')")
     with contextlib.closing(s.leader.connect(TimeZone="Asia/Tokyo")) as c:
         c.query("create table costly as select g id, 'v' || g v, "
                 "timestamptz '2020-01-01 20:00+00' + g * interval '1h' as at "

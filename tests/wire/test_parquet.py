@@ -200,7 +200,8 @@ def each_execution_sees_the_files_of_its_time():
     db.query(f"CREATE MATERIALIZED VIEW restored_kept AS {text.rstrip(';')} WITH NO DATA")
     for sql in (f"SELECT {numbers}", "PREPARE p AS SELECT * FROM read_parquet($1)",
                 f"SELECT * FROM {numbers} WITH ORDINALITY", "SELECT * FROM numbers, read_parquet(name)",
-                "SELECT * FROM read_parquet('other://a')"):
+                "SELECT * FROM read_parquet('other://a')",
+                f"CREATE MATERIALIZED VIEW m WITH (incremental) AS SELECT i FROM numbers JOIN {numbers} USING (i)"):
         fails("0A000", sql)
 
 
@@ -256,6 +257,9 @@ def shards_and_a_locale():
         c.query(f"DELETE FROM d WHERE i = 9 AND i IN (SELECT i FROM {numbers})")
         c.query(f"COPY d TO '{folder}/d' (FORMAT parquet)")
         assert rows(f"SELECT count(*) FROM d JOIN read_parquet('{folder}/d') USING (i)", on=c) == ["20008"]
+        c.query(f"""CREATE FUNCTION peek() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM FROM {numbers} LIMIT 1;
+            RETURN NEW; END $$; CREATE TRIGGER peek BEFORE INSERT ON d FOR EACH ROW EXECUTE FUNCTION peek()""")
+        fails("0A000", "INSERT INTO d SELECT generate_series(1, 40)", "cannot read files", on=c)
         words = write("words", "VALUES ('a'), ('C'), ('b')", ", ROW_GROUP_SIZE 1")
         assert rows(f"SELECT * FROM {words} WHERE column1 > 'a' ORDER BY 1", on=c) == ["b", "C"]
 

@@ -102,10 +102,10 @@ static ExprVisit find_hidden_reads(void *arg, const Expr *e)
     return EXPR_DESCEND;
 }
 
-/* Can the result change without an event: by the clock, a catalog, or a table that only a routine reads? */
+/* Can the result change without an event: by the clock, a catalog, a file, or a table that only a routine reads? */
 static Status needs_polling(Live *live, const LogicalStatement *query, bool *out)
 {
-    *out = false;
+    *out = query->reads_source;
     for (uint32_t i = 0; i < query->n_relations; i++) {
         const CatRelation *rel = query->relations[i];
         *out |= rel->oid < OID_FIRST_NORMAL || (rel->kind != 'v' && !delta_can_follow(rel));
