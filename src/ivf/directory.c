@@ -54,13 +54,13 @@ static Directory *directory_new(Budget *budget, size_t width, size_t n)
     return d;
 }
 
-static Status add_list(Ctx *cx, Directory *d, uint64_t id, const float *centroid)
+static Status add_list(Ctx *cx, Directory *d, uint64_t id, const float *centroid, float radius)
 {
     List *list = mem_alloc(d->arena.budget, list_bytes(d->width));
     if (list == NULL) {
         return ctx_nomem(cx, list_bytes(d->width));
     }
-    *list = (List){.id = id, .references = 1};
+    *list = (List){.id = id, .references = 1, .radius = radius};
     memcpy(list->centroid, centroid, d->width * sizeof *centroid);
     d->norms[d->n] = distance_kernels()->dot(centroid, centroid, d->width);
     d->lists[d->n++] = list;
@@ -103,7 +103,7 @@ Status directory_of_centroids(Ctx *cx, size_t width, const float *centroids, uin
         return ctx_nomem(cx, n * code_bytes(width));
     }
     for (uint32_t i = 0; i < n; i++) {
-        const Status st = add_list(cx, d, i, centroids + i * width);
+        const Status st = add_list(cx, d, i, centroids + i * width, 0);
         if (st != ST_OK) {
             directory_release(d);
             return st;
@@ -193,7 +193,7 @@ Status ivf_unlock(const Ivf *x, Status st)
 /* *out_whole false: a list went meanwhile, so those that replace it may not be among the ids. */
 static Status fill(Ctx *cx, const Ivf *x, const Directory *old, const Tids *ids, Directory *d, bool *out_whole)
 {
-    float centroid[IVF_WIDTH_MAX];
+    float centroid[IVF_WIDTH_MAX], radius = 0;
     if (old != NULL) {
         memcpy(d->origin, old->origin, d->width * sizeof *d->origin);
         d->n_new = old->n_new;
@@ -206,8 +206,8 @@ static Status fill(Ctx *cx, const Ivf *x, const Directory *old, const Tids *ids,
     const uint32_t n_shared = d->n; /* new ids are above all old ones */
     for (size_t i = n_shared; i < ids->n; i++) {
         bool found = false;
-        TRY(stored_centroid(cx, x, ids->v[i].v, centroid, &found));
-        TRY(found ? add_list(cx, d, ids->v[i].v, centroid) : ST_OK);
+        TRY(stored_centroid(cx, x, ids->v[i].v, centroid, &radius, &found));
+        TRY(found ? add_list(cx, d, ids->v[i].v, centroid, radius) : ST_OK);
     }
     encode_centroids(d, n_shared);
     *out_whole = d->n == ids->n;

@@ -78,6 +78,7 @@ typedef struct ListCodes {
     VEC(uint8_t) bytes;
     uint8_t *blocks;
     ListSize size;
+    float radius;     /* of a list to be added: the greatest distance of a point from the centroid */
     uint64_t version; /* of a directory that has the list to be read; 0: not known */
 } ListCodes;
 
@@ -85,7 +86,7 @@ STATUS stored_version(Ctx *cx, const Ivf *x, uint64_t *out_version);
 STATUS stored_list_ids(Ctx *cx, const Ivf *x, Tids *out_ids); /* ascending */
 /* *out_found false: the list has been removed. */
 STATUS stored_has_list(Ctx *cx, const Ivf *x, uint64_t id, bool *out_found);
-STATUS stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, bool *out_found);
+STATUS stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, float *out_radius, bool *out_found);
 STATUS stored_codes(Ctx *cx, const Ivf *x, uint64_t id, ListCodes *io_codes, bool *out_found);
 /* Makes zeroed blocks for so many codes. */
 STATUS list_codes_reset(Ctx *cx, size_t width, size_t n, ListCodes *io_codes);
@@ -104,6 +105,7 @@ typedef struct List {
     _Atomic uint32_t references;
     _Atomic bool is_claimed; /* by a thread that rewrites it; set under the write lock */
     ListSize size;           /* guarded by the write lock */
+    float radius;            /* when it was written */
     float centroid[];
 } List;
 
@@ -153,11 +155,12 @@ STATUS ivf_unlock(const Ivf *x, Status st);
  */
 uint32_t nearest_list(const Directory *d, const float *point, float limit, const List *except);
 
-/* The lists of a directory by rising distance of their centroids, or by falling inner product. */
+/* The lists of a directory by rising distance of their centroids, or by the greatest inner product that they promise. */
 typedef struct Ranking {
     const Directory *directory;
     const float *query;
     bool by_product;
+    float spread; /* then: the product of the query with a random direction, as a standard deviation */
     MinHeap heap; /* the caller sets its budget, and frees it */
 } Ranking;
 

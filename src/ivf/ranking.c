@@ -7,6 +7,7 @@
 
 /* In standard deviations of an estimate. A search reads several lists, so their order matters less. */
 static const float NEAREST_MARGIN = 1.5F, RANKING_MARGIN = 1;
+static const float RADIUS_MARGIN = 2; /* in units of Ranking.spread */
 
 enum { STEP_LISTS = 2048 };
 
@@ -69,9 +70,11 @@ uint32_t nearest_list(const Directory *d, const float *point, float limit, const
 /* An item's value is a place in the directory, and has this bit once its priority is no estimate any more. */
 static const uint64_t IS_COMPUTED = UINT64_C(1) << 32;
 
+/* Less the centroid's norm, the distance is |q|^2 - 2 <q, c>. A wide list promises more than its centroid does. */
 static double priority_of(const Ranking *r, uint32_t at, float distance)
 {
-    return r->by_product ? distance - r->directory->norms[at] : distance;
+    const Directory *d = r->directory;
+    return r->by_product ? distance - d->norms[at] - 2 * RADIUS_MARGIN * r->spread * d->lists[at]->radius : distance;
 }
 
 Status ranking_begin(Ctx *cx, Ranking *r)

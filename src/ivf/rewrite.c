@@ -122,8 +122,8 @@ static Status write_cluster(Ctx *cx, Rewrite *r, Group *g, uint32_t label)
     for (size_t i = 0; i < c->n; i++) {
         const float *point = c->points + i * c->width;
         bool is_elsewhere = c->labels[i] != label;
+        const float own = is_elsewhere ? 0 : distance_kernels()->l2_squared(point, centroid, c->width);
         if (!is_elsewhere && r->others != NULL) {
-            const float own = distance_kernels()->l2_squared(point, centroid, c->width);
             TRY(try_move(cx, r, point, g->tids[i], c->sizes[label] < DISSOLVED_BELOW ? INFINITY : own * MOVE_GAIN,
                          &is_elsewhere));
         }
@@ -131,6 +131,7 @@ static Status write_cluster(Ctx *cx, Rewrite *r, Group *g, uint32_t label)
             Code code;
             code_of_row(&r->x->space, point, centroid, g->tids[i], &code);
             code_put(g->codes.blocks, c->width, g->codes.size.codes++, &code);
+            g->codes.radius = fmaxf(g->codes.radius, sqrtf(own));
         }
     }
     r->n_written += g->codes.size.codes > 0;

@@ -11,6 +11,7 @@
 #include "ivf/ivf_int.h"
 
 enum { LISTS_AT_FIRST = 3 };
+static const float SURE_MARGIN = 4; /* in standard deviations */
 
 typedef struct Candidate {
     Tid tid;
@@ -46,8 +47,9 @@ typedef struct Searcher {
 } Searcher;
 
 /* The constants are fitted to the data of bench/vectors.py, and to normal data with and without clusters. */
-static Effort effort_of(double effort)
+static Effort effort_of(IvfMetric metric, double effort)
 {
+    effort *= metric == IVF_PRODUCT ? 1.5 : 1; /* centroids say less about products than about distances */
     return (Effort){.margin = (float)fmax(0.3, 1.8 + 0.35 * log2(effort)),
                     .reach = sqrt(effort),
                     .more_lists = 9 * pow(effort, 0.75)};
@@ -123,7 +125,10 @@ static Status add_candidates(Searcher *s, const List *list)
     const CodeKernels *kernels = code_kernels();
     const size_t width = s->x->space.width, n = s->codes.size.codes;
     const bool is_exact = space_is_exact(&s->x->space);
-    const float limit = is_exact ? exact_limit(s) : INFINITY, margin = is_exact ? s->effort.margin : 1;
+    const float limit = is_exact ? exact_limit(s) : INFINITY;
+    /* With a greatest distance and too few rows within it, no other row would take the place of a missed one. */
+    const bool lacks_rows = limit < INFINITY && s->counted.n < s->search->k;
+    const float margin = !is_exact ? 1 : lacks_rows ? SURE_MARGIN : s->effort.margin;
     float lower[BLOCK_CODES];
     Probe probe;
     if (!VEC_RESERVE(&s->candidates, n) || !VEC_RESERVE(&s->waiting, n)) {
@@ -260,6 +265,7 @@ static void scale_query(Searcher *s)
     const float scale = norm > 0 && usual > 0 ? (float)sqrt(usual / d->n / norm) : 1;
     s->query_scale = isnormal(scale) ? scale : 1;
     s->query_norm = norm * s->query_scale * s->query_scale;
+    s->ranking.spread = (float)sqrt(s->query_norm / fmin(s->x->space.dimensions, s->x->space.width));
     point_scale(s->query, d->width, (float)s->query_scale);
 }
 
@@ -288,7 +294,7 @@ Status ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search)
     Searcher s = {.cx = cx,
                   .x = x,
                   .search = search,
-                  .effort = effort_of(search->effort),
+                  .effort = effort_of(x->space.metric, search->effort),
                   .query = query,
                   .ranking = {.query = query, .by_product = x->space.metric == IVF_PRODUCT, .heap = {.budget = budget}},
                   .codes = {.bytes = {.budget = budget}},

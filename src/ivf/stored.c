@@ -124,12 +124,13 @@ static Status read_parts(Ctx *cx, const Ivf *x, uint64_t id, uint8_t what, ListC
     return *out_found && (last.v != io->size.parts || io->bytes.n < HEAD_BYTES) ? malformed(cx, x, id) : ST_OK;
 }
 
-Status stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, bool *out_found)
+Status stored_centroid(Ctx *cx, const Ivf *x, uint64_t id, float *out_centroid, float *out_radius, bool *out_found)
 {
     ListCodes read = {.bytes = {.budget = cx->budget}};
     Status st = read_parts(cx, x, id, OF_CENTROID, &read, out_found);
-    if (st == ST_OK && read.bytes.n == x->space.width * sizeof(float)) {
-        memcpy(out_centroid, read.bytes.v, read.bytes.n);
+    if (st == ST_OK && read.bytes.n == (1 + x->space.width) * sizeof(float)) {
+        memcpy(out_radius, read.bytes.v, sizeof(float));
+        memcpy(out_centroid, read.bytes.v + sizeof(float), x->space.width * sizeof(float));
     } else if (st == ST_OK && *out_found) {
         st = malformed(cx, x, id);
     }
@@ -178,6 +179,7 @@ Status list_codes_reset(Ctx *cx, size_t width, size_t n, ListCodes *io)
     memset(io->bytes.v, 0, bytes);
     io->blocks = io->bytes.v + HEAD_BYTES;
     io->size = (ListSize){0};
+    io->radius = 0;
     return ST_OK;
 }
 
@@ -250,8 +252,10 @@ Status stored_add_locked(Ctx *cx, const Ivf *x, const float *centroid, ListCodes
     const size_t width = x->space.width, bytes = HEAD_BYTES + whole_blocks(codes->size.codes) * code_bytes(width);
     uint64_t version = 0;
     TRY(stored_version(cx, x, &version));
+    float ball[1 + IVF_WIDTH_MAX] = {codes->radius};
+    memcpy(ball + 1, centroid, width * sizeof *centroid);
     store_u32(codes->bytes.v, codes->size.codes);
-    TRY(put_parts(cx, x, list_key(version + 1, OF_CENTROID), centroid, width * sizeof *centroid));
+    TRY(put_parts(cx, x, list_key(version + 1, OF_CENTROID), ball, (1 + width) * sizeof *ball));
     TRY(put_parts(cx, x, list_key(version + 1, OF_CODES), codes->bytes.v, bytes));
     TRY(put_entry(cx, x, &MARKS_KEY, version + 1, NULL, 0));
     return raise_version(cx, x);

@@ -73,6 +73,7 @@ static Status copy_list(void *arg, Ctx *cx, const Ivf *x, const List *list, List
         }
     }
     codes->size.codes = kept;
+    codes->radius = list->radius;
     return kept > 0 ? list_add(cx, c->to, list->centroid, codes) : ST_OK;
 }
 

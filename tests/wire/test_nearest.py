@@ -43,6 +43,14 @@ def every_operator_class_finds_the_nearest():
         c.query("drop index kind")
 
 
+def the_greatest_products_are_found_among_vectors_of_uneven_length():
+    c.query("select setseed(0); create table uneven as select id, (select array_agg(random_normal(0 * d, size))"
+            " from generate_series(1, 32) d)::vector(32) as v"
+            " from (select id, exp(random_normal()) as size from generate_series(1, 20000) id) sizes;"
+            "create index on uneven using hnsw (v vector_ip_ops)")
+    assert recall(c, queries(c, 20, dimensions=32), "uneven", "v <#> {}") >= AIM
+
+
 def long_and_hashed_vectors_are_found():
     c.query("create table wide (id int, v vector(4096), s sparsevec(1000000));"
             "create index on wide using hnsw (v vector_cosine_ops); create index on wide using hnsw (s sparsevec_ip_ops);"
@@ -210,6 +218,7 @@ with Server(sys.argv[1], "--set", "enable_seqscan=off", "--set", "autovacuum=off
     c.query("analyze t")
     Q = queries(c)
     tap.run(every_operator_class_finds_the_nearest, long_and_hashed_vectors_are_found,
+            the_greatest_products_are_found_among_vectors_of_uneven_length,
             an_index_on_an_empty_table_follows_the_data, filters_neither_shorten_nor_spoil_the_answer,
             rows_that_are_found_late_are_not_lost, the_usual_shapes_of_queries_use_the_index,
             the_planner_takes_an_exact_scan_for_few_rows, special_values_come_where_a_sort_puts_them,
