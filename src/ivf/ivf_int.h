@@ -205,5 +205,7 @@ STATUS list_add(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes);
 /* out_size->codes is 0 if the list takes no code: it is claimed or gone, or has `most` already. */
 STATUS list_append(Ctx *cx, const Ivf *x, List *list, const Code *code, uint32_t most, ListSize *out_size);
 bool list_is_due(ListSize size, uint32_t target);
+/* Does the ranking go by the list's radius, while the point lies well beyond it? Then the list is due too. */
+bool list_is_outgrown(const IvfSpace *space, const List *list, const float *point);
 
 #endif

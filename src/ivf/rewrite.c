@@ -31,6 +31,13 @@ bool list_is_due(ListSize size, uint32_t target)
     return size.appended >= BLOCK_CODES && (4 * size.appended >= size.codes || size.codes >= 2 * target);
 }
 
+bool list_is_outgrown(const IvfSpace *space, const List *list, const float *point)
+{
+    const float reach = 1.25F * list->radius;
+    return space->metric == IVF_PRODUCT &&
+           distance_kernels()->l2_squared(point, list->centroid, space->width) > reach * reach;
+}
+
 /* ---- changes of one list ---- */
 
 Status list_add(Ctx *cx, const Ivf *x, const float *centroid, ListCodes *codes)
@@ -103,7 +110,7 @@ static Status try_move(Ctx *cx, Rewrite *r, const float *point, Tid tid, float l
 {
     const uint32_t at = nearest_list(r->others, point, limit, r->old);
     ListSize size = {0};
-    if (at != LIST_NONE) {
+    if (at != LIST_NONE && !list_is_outgrown(&r->x->space, r->others->lists[at], point)) {
         List *list = r->others->lists[at];
         Code code;
         code_of_row(&r->x->space, point, list->centroid, tid, &code);

@@ -121,7 +121,8 @@ static Status insert_into(Ctx *cx, const Ivf *x, const IvfRows *rows, const Dire
     if (size.codes == 0) {
         return ST_RETRY;
     }
-    return list_is_due(size, list_target(d->n)) ? maintain(cx, x, rows, d, d->lists[at]) : ST_OK;
+    const bool is_due = list_is_due(size, list_target(d->n)) || list_is_outgrown(&x->space, d->lists[at], point);
+    return is_due ? maintain(cx, x, rows, d, d->lists[at]) : ST_OK;
 }
 
 /* After a long wait the row gets a list of its own, which a later rewrite dissolves. */

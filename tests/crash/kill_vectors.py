@@ -30,9 +30,11 @@ def write(c, batches, until, enough):
     for number in batches:
         first, rng = number * BATCH, random.Random(number)
         c.query(f"begin; {fill(first, first + BATCH - 1)}; savepoint s;"
-                f"update t set v = v + v where id between {first} and {first + 5}; {rng.choice(['release', 'rollback to'])} s;"
+                f"update t set v = v + v where id between {first} and {first + 5}; "
+                f"{rng.choice(['release', 'rollback to'])} s;"
                 f"delete from t where id = {first + 9}")
-        assert one(c, f"select id from t order by long <-> (select long from t where id = {first}) limit 1") == str(first)
+        assert one(c, "select id from t order by long <-> "
+                      f"(select long from t where id = {first}) limit 1") == str(first)
         c.query(rng.choice(["commit", "commit", "rollback"]))
         if number >= until:
             enough.set()
@@ -92,7 +94,8 @@ def followers_search_and_take_over():
                 c = follower.connect(cluster_route="local")
                 assert recall(c, queries(c, shift=shift)) >= 0.95
         leader.kill()
-        wait_until(lambda: cluster.leader().rows(fill(4000, 4999, shift=4) + " on conflict do nothing; select 1"), "a write")
+        wait_until(lambda: cluster.leader().rows(fill(4000, 4999, shift=4) + " on conflict do nothing; select 1"),
+                   "a write")
         c = cluster.leader().connect()
         assert recall(c, queries(c, shift=4) + queries(c)) >= 0.95
 

@@ -1,5 +1,6 @@
 """Scans by distance on one server: vector indexes, points and trigrams."""
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -19,7 +20,7 @@ def table(name, count, dimensions=12):
 
 
 def pages_read(sql):
-    return int(next(r[0] for r in rows(c, f"explain (analyze, buffers) {sql}") if "hit=" in r[0]).split("=")[1].split()[0])
+    return int(re.search(r"hit=(\d+)", str(rows(c, f"explain (analyze, buffers) {sql}")))[1])
 
 
 def same(sql, key):
@@ -53,8 +54,10 @@ def the_greatest_products_are_found_among_vectors_of_uneven_length():
 
 def long_and_hashed_vectors_are_found():
     c.query("create table wide (id int, v vector(4096), s sparsevec(1000000));"
-            "create index on wide using hnsw (v vector_cosine_ops); create index on wide using hnsw (s sparsevec_ip_ops);"
-            "insert into wide select id, v || (select array_fill(0, '{4084}')::vector), format('{%s:1,%s:2,%s:%s}/1000000',"
+            "create index on wide using hnsw (v vector_cosine_ops); "
+            "create index on wide using hnsw (s sparsevec_ip_ops);"
+            "insert into wide select id, v || (select array_fill(0, '{4084}')::vector), "
+            "format('{%s:1,%s:2,%s:%s}/1000000',"
             " 1 + id % 7, 5000 + id % 31, 900000 + id % 3, id / 100.0)::sparsevec from t where id <= 300")
     assert recall(c, ["(select v from wide where id = 5)"], "wide", "v <=> {}") >= AIM
     assert recall(c, ["'{3:1,5007:1,900001:1}/1000000'"], "wide", "s <#> {}") >= AIM
@@ -108,12 +111,13 @@ def the_usual_shapes_of_queries_use_the_index():
     same("select id from t order by {} limit 3 for update skip locked", key)
     same("select id, rank() over (order by {0}) from t order by {0} limit 20", key)
     same("select id from t where id <> 7 order by {} limit 5", "v <-> (select v from t where id = 7)")
-    same("select a.id, b.id from t a, lateral (select id from t order by {} limit 2) b where a.id < 9 order by 1, 2", "v <-> a.v")
+    same("select a.id, b.id from t a, lateral (select id from t order by {} limit 2) b where a.id < 9 order by 1, 2",
+         "v <-> a.v")
     for condition in f"{key} < 1.2", f"2 - ({key}) > 0.8", f"{key} <= 0":
         same(f"select id from t where {condition} order by {{}} limit 50", key)
         assert pages_read(f"select id from t where {condition} order by {key} limit 50") < 1500
     c.query("reset hnsw.ef_search")
-    for sql in f"select min({key}) from t", f"select id from t order by {key} desc limit 1", f"select id from t order by {key}":
+    for sql in f"select min({key}) from t", f"table t order by {key} desc limit 1", f"table t order by {key}":
         assert "Order By" not in plan(c, sql)
 
 
@@ -148,14 +152,16 @@ def definitions_and_settings_are_checked():
             "hnsw (v vector_l2_ops) with (m = 40)": "22023", "ivfflat ((mine(v)::vector(3)))": "0A000",
             "ivfflat (v) where mine(v) is null": "0A000"}.items():
         fails(c, f"create index on bad using {definition}", state)
-    for sql in "alter table bad alter v type vector", "set hnsw.ef_search = 1001", "set ivfflat.iterative_scan = strict_order":
+    for sql in ("alter table bad alter v type vector", "set hnsw.ef_search = 1001",
+                "set ivfflat.iterative_scan = strict_order"):
         fails(c, sql, "22023")
     c.query(f"alter table bad alter v type vector(100); insert into bad (v) select {vector(100, 1)}")
 
 
 def partitions_are_merged():
     c.query("create table parts (id int, v vector(12)) partition by hash (id);"
-            + "".join(f"create table part{i} partition of parts for values with (modulus 3, remainder {i});" for i in range(3))
+            + "".join(f"create table part{i} partition of parts for values with (modulus 3, remainder {i});"
+                      for i in range(3))
             + "create index on parts using ivfflat (v) with (lists = 5); insert into parts table t")
     assert recall(c, Q, "parts") >= AIM and recall(c, Q, "parts where id % 40 = 1", tail=", id limit 10") >= AIM
     c.query("set ivfflat.probes = 5")
@@ -172,7 +178,8 @@ def the_index_outlives_changes_of_its_table():
                 f"truncate changed; {fill(1, 500, 'changed')}"):
         c.query(sql)
         assert recall(c, Q[:4], "changed") >= AIM, sql
-    c.query("drop index changed_near; create index on changed using ivfflat (v) where id > 300;" + fill(501, 900, "changed"))
+    c.query("drop index changed_near; create index on changed using ivfflat (v) where id > 300;"
+            + fill(501, 900, "changed"))
     assert recall(c, Q, "changed where id > 300") >= AIM
 
 
@@ -190,14 +197,16 @@ def dumps_and_copies_of_a_database_have_the_index():
     subprocess.check_output(["psql", "-X", "-vON_ERROR_STOP=1", *login, "restored"], input=dump, text=True)
     for name in "copied", "restored":
         assert recall(server.connect(database=name), Q) >= AIM
-    assert one(server.connect(database="restored"), "drop extension vector cascade; select count(*) from pg_am where amname = 'hnsw'") == "0"
+    assert one(server.connect(database="restored"),
+               "drop extension vector cascade; select count(*) from pg_am where amname = 'hnsw'") == "0"
 
 
 def points_and_texts_come_in_exact_order():
     c.query("create extension pg_trgm; create table place as select id, left(md5(id::text), 6) || ' ' || id as name,"
             " point(200 * sin(id), 2 * sin(id * id)) as spot from t;"
             "insert into place select -i, '', '(1,1)' from generate_series(1, 100) i;"
-            "insert into place values (-200, null, null), (-201, 'x', '(NaN,1)'), (-202, 'y', '(-Infinity,0)'), (-203, 'z', '(1e300,0)');"
+            "insert into place values (-200, null, null), (-201, 'x', '(NaN,1)'), "
+            "(-202, 'y', '(-Infinity,0)'), (-203, 'z', '(1e300,0)');"
             "create index on place using gist (name gist_trgm_ops, spot)")
     keys = [f"spot <-> point '{p}'" for p in ("(0,0)", "(1,1)", "(-150,2)", "(1e9,-1e9)", "(NaN,0)")]
     for key in *keys, "name <-> 'c4ca42 1'", "'123' <<-> name", "name <->>> '77'", "name <-> ''":
