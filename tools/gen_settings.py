@@ -280,7 +280,8 @@ def main():
                      s['min_val'], s['max_val'], words, name in REPORT, name not in LIVE,
                      name not in shown_to_all))
     known = {row[0] for row in rows}
-    rows += [(*own, own[0] in REPORT, own[0] in OWN_INERT, own[0] in SECRET) for own in OWN + HIDDEN if own[0] not in known]
+    rows += [(*own, own[0] in REPORT, own[0] in OWN_INERT or own[5] == NO_SEARCH_LIMIT, own[0] in SECRET)
+             for own in OWN + HIDDEN if own[0] not in known]
     rows = [(*r[:7], FIXED[r[0]], FIXED[r[0]], *r[9:]) if r[0] in ('server_version_num', 'block_size') else r for r in rows]
     rows.sort(key=lambda r: r[0].lower())
     contexts = {'superuser-backend': 'SU_BACKEND', 'superuser': 'SUSET'}

@@ -21,6 +21,8 @@ HARMLESS = {
         vacuum_cost_page_hit vacuum_cost_page_miss vacuum_defer_cleanup_age vacuum_failsafe_age vacuum_freeze_min_age
         vacuum_freeze_table_age vacuum_multixact_failsafe_age vacuum_multixact_freeze_min_age
         vacuum_multixact_freeze_table_age"""),
+    "Vector search": ("They would cut a search short, which here goes on until it has enough rows.", """
+        hnsw.iterative_scan hnsw.max_scan_tuples hnsw.scan_mem_multiplier ivfflat.iterative_scan ivfflat.max_probes"""),
     "Planning and execution": ("They would choose another plan for the same result.", """
         constraint_exclusion cursor_tuple_fraction effective_cache_size enable_async_append
         enable_gathermerge enable_indexonlyscan enable_material enable_memoize
