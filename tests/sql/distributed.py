@@ -22,7 +22,8 @@ EXPLAIN = re.compile(r"\s*explain\b", re.IGNORECASE)
 PARENTHESES = re.compile(r"\([^()]*\)")
 OTHER_VALUES = re.compile(r"value \d+ of \d+: |expected \d+ (values|rows)|expected an error, got none")
 EXCUSED = pathlib.Path(__file__).with_suffix(".tsv")
-DISTRIBUTED = "SELECT DISTINCT oid, relname FROM rustdb_shards JOIN pg_class ON oid = table_name WHERE NOT relispartition"
+DISTRIBUTED = """SELECT DISTINCT oid, relname FROM rustdb_shards JOIN pg_class ON oid = table_name
+    WHERE NOT relispartition"""
 KEYS = """SELECT oid, option_value FROM pg_class, pg_options_to_table(reloptions)
     WHERE option_name = 'distributed_by' ORDER BY oid"""
 LEFT_ROLES = "SELECT oid::regrole FROM pg_roles WHERE oid >= 16384"

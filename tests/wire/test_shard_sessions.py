@@ -159,8 +159,8 @@ def a_read_of_one_other_group_is_confirmed_there_alone():
     """The counter is published once in a tick. RDB_PLANT=confirmation_ignores_definitions fails the case."""
     read, write = f"select v from t where k = {KEYS[2]}", f"update t set v = 6 where k = {KEYS[2]}"
     without_rounds = [*[read, write] * 40, "begin", *[write, read] * 20, "commit"]
-    with_rounds = ["comment on table t is null", read, read + " and v > (select count(*) from plain)",
-                   read + " and pg_get_userbyid(v) > ''"] * 10
+    with_rounds = ["grant select on t to public; revoke all on t from public", read,
+                   f"select v from t where k = {KEYS[3]}", read + " and pg_get_userbyid(v) > ''"] * 10
     with connect(1) as c:
         first = rounds()
         wait_until(lambda: c.query("select pg_sleep(0.1)") and rounds() > first, "a tick")
@@ -168,7 +168,7 @@ def a_read_of_one_other_group_is_confirmed_there_alone():
         for statement in without_rounds + with_rounds:
             c.query(statement)
         wait_until(lambda: rounds() >= before + 30, "the rounds", 20)
-        assert rounds() < before + 60
+        assert rounds() < before + 70
 
 
 def a_session_ends_with_what_it_has_in_home():

@@ -117,7 +117,8 @@ static Status serve(Participant *p, const ShippedCall *call, WireReader *r, StrB
     const Oid oid = wire_take_u32(r);
     const Ts least = {wire_take_u64(r)};
     const int64_t uuid_ticks = (int64_t)wire_take_u64(r);
-    TRY(wire_check(&s->cx, r, participant_is_joined(p) && !p->is_nested && s->view.database != 0));
+    TRY(wire_check(&s->cx, r,
+                   participant_is_joined(p) && !p->is_nested && s->view.database != 0 && oid >= OID_FIRST_NORMAL));
     TRY(txn_raise_published(&s->cx, s->engine->txns, least));
     s->sys.random.uuid_ticks = uuid_ticks > s->sys.random.uuid_ticks ? uuid_ticks : s->sys.random.uuid_ticks;
     s->sys.sequences.statement_us = -1; /* The coordinator may have drawn later numbers in the same statement. */
