@@ -205,7 +205,7 @@ static bool is_distinct_on(const ExprVec *on, uint32_t target)
 }
 
 /* ORDER BY may name something else only behind all keys of DISTINCT ON. */
-static Status check_distinct_order(Binder *b, const Targets *t, const SortItems *order, const ExprVec *on)
+static Status check_distinct_order(Binder *b, const AstList *written, const Targets *t, const SortItems *order, const ExprVec *on)
 {
     SortItems leading = {.v = order->v};
     while (leading.n < order->n && is_distinct_on(on, order->v[leading.n].target)) {
@@ -214,7 +214,8 @@ static Status check_distinct_order(Binder *b, const Targets *t, const SortItems 
     for (uint32_t i = 0; i < on->n && leading.n < order->n; i++) {
         const uint32_t target = on->v[i]->u.number;
         if (!is_sorted_by(&leading, target)) {
-            return bind_error(b, expr_leftmost(t->v[target].expr), ST_INVALID_COLUMN_REFERENCE,
+            const AstNode *key = written->items[i];
+            return bind_error(b, key->tag == AST_COLUMN_REF ? key->location : expr_leftmost(t->v[target].expr), ST_INVALID_COLUMN_REFERENCE,
                               "SELECT DISTINCT ON expressions must match initial ORDER BY expressions");
         }
     }
@@ -241,7 +242,7 @@ static Status distinct_on(Binder *b, Scope *s, const AstSelectStmt *q, Targets *
                               "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
         }
     }
-    return check_distinct_order(b, t, order, out);
+    return check_distinct_order(b, &q->distinct, t, order, out);
 }
 
 static Status add_distinct(Binder *b, const AstSelectStmt *q, const ExprVec *on, Rows *io)

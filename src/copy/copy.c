@@ -248,11 +248,11 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
         if (s3_is_address(q->filename) && (!c->from || c->o.format != COPY_PARQUET)) {
             return fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY supports s3:// addresses only for reading Parquet");
         }
-        if (!c->from && c->file[0] != '/') {
-            return fail(c, ST_INVALID_NAME, "relative path not allowed for COPY to file");
-        }
     }
     TRY(q->relation != NULL ? open_relation(c, q, &tree) : check_query(c, tree));
+    if (c->file != NULL && !c->from && c->file[0] != '/') {
+        return fail(c, ST_INVALID_NAME, "relative path not allowed for COPY to file");
+    }
     TRY(plan_new(c->s, tree, text, NULL, 0, &c->plan));
     TRY(plan_may_run(c->s, c->plan));
     TRY(block_may_change(c->s, plan_logical(c->plan), c->from ? "COPY FROM" : tree_command(c->s, tree)));

@@ -212,6 +212,7 @@ static Status relation_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
     if (kind == 'i') {
         TRY(ddl_again(d, rel->index_of, &owned));
     }
+    TRY(part ? ddl_must_own(d, rel->oid, rel->owner, "relation", rel->name) : ST_OK);
     TRY(ddl_own_relation(d, owned));
     *out = (Commented){.class_id = CLASS_RELATION, .oid = rel->oid};
     Str last = names->items[names->count - 1];

@@ -143,6 +143,21 @@ SYS_FN(filenode)
     return row.values == NULL || row.values[pg_class_relkind].u8 == 'v' ? sys_null(r) : ST_OK;
 }
 
+SYS_FN(filenode_relation)
+{
+    enum { DEFAULT_TABLESPACE = 1663 }; /* pg_class has 0 for it */
+    const Oid space = sys_oid(r, 0), node = sys_oid(r, 1);
+    const HeapValue key[] = {cat_oid(space == DEFAULT_TABLESPACE ? 0 : space), cat_oid(node)};
+    CatRow row;
+    TRY(node < OID_FIRST_NORMAL ? sys_find(r, pg_class_oid_index, node, &row)
+                                : cat_find_one(r->cx, r->view, pg_class_tblspc_relfilenode_index, key, 2, &row));
+    if (row.values == NULL || row.values[pg_class_relpersistence].u8 == 't' || row.values[pg_class_relkind].u8 == 'v') {
+        return sys_null(r);
+    }
+    r->value.oid = cat_get_oid(&row.values[pg_class_oid]);
+    return ST_OK;
+}
+
 /* ---- databases ---- */
 
 typedef struct Sum {
@@ -351,6 +366,7 @@ static const KernelDef kernels[] = {
     SYS("pg_column_size", column_size),
     SYS("pg_column_compression", column_compression),
     SYS("pg_relation_filenode", filenode),
+    SYS("pg_filenode_relation", filenode_relation),
     SYS("pg_table_size", relation_size),
     SYS("pg_indexes_size", indexes_size),
     SYS("pg_total_relation_size", total_size),

@@ -162,22 +162,22 @@ static STATUS index_row(Ctx *cx, CatView *v, Oid table, Oid oid, const CatIndexN
 static STATUS index_depends(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid, const CatIndexNew *x)
 {
     bool *reads = ARENA_ARRAY(cx->arena, bool, rel->n_columns + 1u);
-    bool any = false;
+    bool has_plain_column = false;
     if (reads == NULL) {
         return ctx_nomem(cx, rel->n_columns);
     }
     for (unsigned i = 0; i < x->n_columns; i++) {
         reads[x->columns[i].attnum] = true;
+        has_plain_column |= x->columns[i].attnum > 0;
     }
     for (unsigned i = 0; i < x->n_reads; i++) {
         reads[x->reads[i]] = true;
     }
     Status st = ST_OK;
     for (int16_t a = 1; st == ST_OK && a <= rel->n_columns; a++) {
-        any |= reads[a];
         st = reads[a] ? depend_add(cx, v, OID_CLASS_CLASS, oid, 0, OID_CLASS_CLASS, rel->oid, a, 'a') : ST_OK;
     }
-    return st == ST_OK && !any ? depend_add(cx, v, OID_CLASS_CLASS, oid, 0, OID_CLASS_CLASS, rel->oid, 0, 'a') : st;
+    return st == ST_OK && !has_plain_column ? depend_add(cx, v, OID_CLASS_CLASS, oid, 0, OID_CLASS_CLASS, rel->oid, 0, 'a') : st;
 }
 
 static STATUS index_columns(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid, const CatIndexNew *x)

@@ -127,7 +127,11 @@ static Status read_function(Ddl *d, AggregateNew *a, unsigned slot, const ValueT
     AstNames name;
     ValueType result;
     TRY(routine_attribute_name(d, a->given[slot], &name));
-    TRY(bind_function_for(d->cx, &d->bind, &name, types, n, out_fn, &result));
+    const Status st = bind_function_for(d->cx, &d->bind, &name, types, n, out_fn, &result);
+    if (st != ST_OK) {
+        d->cx->err->hint = NULL; /* It advises casts, which a definition cannot have. */
+        return st;
+    }
     a->row[COLUMNS[slot]] = cat_oid((*out_fn)->oid);
     *out_result = type_declared(&result);
     return routine_may_use(d, (*out_fn)->oid);

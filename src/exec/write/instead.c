@@ -229,6 +229,7 @@ static STATUS change_row(Op *op, Instead *s, Action *action, bool *out_skip)
     if (*out_skip) {
         return ST_OK;
     }
+    op->stats.merged[plan->kind]++;
     show_row(s);
     return check_row(action, s);
 }

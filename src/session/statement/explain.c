@@ -17,6 +17,7 @@ typedef struct Options {
     const char *serialize; /* "text" or "binary"; NULL = none */
     bool timing_set, summary_set;
     const char *command; /* what is explained */
+    bool skips_run;      /* ANALYZE of a statement WITH NO DATA */
     bool fills;          /* the plan is the INSERT behind CREATE TABLE AS, of which only the query is shown */
     ExplainFormat format;
 } Options;
@@ -317,6 +318,12 @@ Status explain_list_settings(Session *s, Portal *p, ExplainOptions *show)
     return failed ? ctx_nomem(&s->cx, 0) : ST_OK;
 }
 
+static void never_executed(void *arg, uint32_t node, ExplainActual *out)
+{
+    (void)arg, (void)node;
+    *out = (ExplainActual){0};
+}
+
 static Status show_plan(Session *s, Portal *p, const Options *o, double planning_ms, ExplainPages planning_pages)
 {
     StrBuf sb;
@@ -331,7 +338,8 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
                            .wal = o->wal,
                            .planning_pages = planning_pages,
                            .planning_bytes = o->memory ? p->plan->arena.total_bytes : 0,
-                           .planning_ms = planning_ms};
+                           .planning_ms = planning_ms,
+ .actual = o->skips_run ? never_executed : NULL};
     Status st = o->settings ? explain_list_settings(s, p, &show) : ST_OK;
     st = st == ST_OK && o->analyze ? analyse(s, p, o, &show, &exec) : st;
     strbuf_init(&sb, &s->budget);
@@ -391,6 +399,7 @@ static Status show_create_as(void *arg, Session *s, Portal *p, bool fills)
 {
     Explaining *x = arg;
     x->o.fills = fills;
+    x->o.skips_run = x->o.analyze && !fills;
     x->o.analyze &= fills;
     return show_planned(x, s, p);
 }
