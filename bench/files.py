@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Parquet files beside DuckDB, into bench/FILES.md: bench/files.py BUILD_FOLDER [--only TEXT]
 
-DuckDB writes the TPC-H tables with its defaults, and both systems read those files. SCALE in the environment sets the size.
+DuckDB writes the TPC-H tables with its defaults, and both systems read those files.
+SCALE in the environment sets the size.
 """
 import atexit
 import contextlib
@@ -63,7 +64,8 @@ def beside(work: str, ours: float, theirs: float, aim: float | None = None) -> F
 
 def queries(build: pathlib.Path) -> Iterator[Figure]:
     times = []
-    with both(build) as systems:
+    with both(build) as pair:
+        systems: tuple[Ours | DuckDB, ...] = pair
         for db in systems:
             for table in tpch.TABLES:
                 run(db, f"create view {table} as select * from read_parquet('{files(build)}/{table}.parquet')")
@@ -121,4 +123,5 @@ def memory(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     main([queries, load_and_write, memory], "Parquet files beside DuckDB", "files",
          f"TPC-H has scale {SCALE}, in files that DuckDB has written with Snappy. Times are CPU time on one thread, "
-         f"as medians of {TURNS} turns, in multiples of DuckDB's. The load average was {os.getloadavg()[0]:.0f} before.")
+         f"as medians of {TURNS} turns, in multiples of DuckDB's. "
+         f"The load average was {os.getloadavg()[0]:.0f} before.")

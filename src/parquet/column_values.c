@@ -226,7 +226,7 @@ static Status add_list(ParquetWriter *w, ColumnWriter *c, const StrView *value)
 static Status add_scalars(ParquetWriter *w, ColumnWriter *c, const Vector *v, const uint16_t *rows, uint32_t n)
 {
     uint8_t levels[VECTOR_SIZE];
-    uint16_t present[VECTOR_SIZE];
+    uint16_t present[VECTOR_SIZE] = {0};
     uint32_t n_present = 0;
     const bool is_dense = v->nulls == NULL && v->kind == VEC_FLAT;
     memset(levels, 1, n);

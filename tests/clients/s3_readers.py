@@ -36,7 +36,8 @@ def objects_folders_and_patterns_are_read():
     put("sales/_SUCCESS", "SELECT 1", "FORMAT csv")
     put("sales-other", "SELECT 1", "FORMAT csv")
     db.query("SET force_parallel_mode = on")
-    for path in "sales", "sales/", "sales/*/*.parquet", "**/a.parquet", "sales/year=2024/a.parquet", "sales/year=2024/*":
+    for path in ("sales", "sales/", "sales/*/*.parquet", "**/a.parquet", "sales/year=2024/a.parquet",
+                 "sales/year=2024/*"):
         sql = f"SELECT count(*), max(i) FROM read_parquet('s3://vault/{path}') WHERE year = 2024 AND md5 <> ''"
         assert answer(sql) == "80000|80000", path
     assert answer("CREATE TABLE t (i int, md5 text); COPY t FROM 's3://vault/sales' (FORMAT parquet); "

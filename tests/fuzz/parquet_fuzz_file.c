@@ -53,6 +53,7 @@ static Status read_all(Pass *p)
     const ParquetInput input = {.bytes = p->bytes.len, .arg = &p->bytes, .read = read_range};
     const ParquetFile *file = NULL;
     TRY(parquet_describe(cx, cx->arena, &input, &file));
+    ASSERT(file->columns.n > 0);
     for (uint32_t i = 0; i < file->columns.n; i++) {
         double unused = 0;
         p->columns[i] = i;

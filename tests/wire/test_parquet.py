@@ -270,6 +270,6 @@ with Server(sys.argv[1]) as server:
     numbers = write("numbers", NUMBERS, ", ROW_GROUP_SIZE 5000")
     tap.run(files_of_other_writers_are_read, every_type_comes_back, queries_answer_as_over_a_table,
             only_the_row_groups_that_can_match_are_read, folders_and_patterns_make_one_table,
-            copy_matches_and_converts_columns, damage_is_named_and_loads_nothing, a_file_is_replaced_whole_or_not_at_all,
-            each_execution_sees_the_files_of_its_time, reading_takes_the_role_for_files, the_importer_takes_parquet,
-            shards_and_a_locale)
+            copy_matches_and_converts_columns, damage_is_named_and_loads_nothing,
+            a_file_is_replaced_whole_or_not_at_all, each_execution_sees_the_files_of_its_time,
+            reading_takes_the_role_for_files, the_importer_takes_parquet, shards_and_a_locale)
