@@ -6,7 +6,7 @@
 
 #include "distributed/call/call.h"
 #include "distributed/link/link_int.h"
-#include "session/routine/routine_int.h"
+#include "session/routine/invocation.h"
 
 /* Flags of a request. They mean what START_COMMITS and START_CONFIRMS do. */
 enum { SHIP_COMMITS = 1u << 0, SHIP_CONFIRMS = 1u << 1 };

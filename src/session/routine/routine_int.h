@@ -1,30 +1,14 @@
 /*
- * session/routine/routine_int.h: the session's cache of routines, and what a call collects. Private to session and distributed.
+ * session/routine/routine_int.h: the session's cache of routines, and what a call collects. Private to session.
  */
 #ifndef RDB_SESSION_ROUTINE_INT_H
 #define RDB_SESSION_ROUTINE_INT_H
 
-#include "session/core.h"
-#include "session/routine.h"
+#include "session/routine/invocation.h"
 #include "types/srf.h"
-
-typedef struct CachedRoutine {
-    Routine routine;
-    Arena arena;
-    uint32_t references; /* the cache, and each call that is under way */
-    const Language *language;
-    bool is_definer;       /* SECURITY DEFINER */
-    const char **settings; /* "name=value" */
-    uint32_t n_settings;
-    Oid allowed_role;            /* the last one that was found to have EXECUTE */
-    struct CallProfile *profile; /* distributed/call, in `arena`; NULL = none */
-} CachedRoutine;
 
 /* ---- cache.c ---- */
 
-/* The routine for a call's actual types, or with `call` NULL the trigger function for `table`. The caller releases it. */
-STATUS routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRoutine **out);
-void routine_release(Session *s, CachedRoutine *r); /* NULL is allowed */
 STATUS routine_may_execute(Session *s, CachedRoutine *r);
 void routines_forget_if_stale(Session *s);
 
@@ -46,23 +30,6 @@ typedef struct RoutineResults {
     uint64_t next; /* the member that is read next */
     StrBuf record;
 } RoutineResults;
-
-/* 42501 without the privilege EXECUTE. */
-STATUS routine_may_call(Session *s, CachedRoutine *r);
-/* Runs a routine that returns no set; `arena` gets the bytes of the value. */
-STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
-                      ExprParam *out_value);
-
-/* The arguments of routine_invoke. */
-typedef struct Invocation {
-    CachedRoutine *routine;
-    const ExprParam *args;
-    bool may_end_transaction;
-    Arena *arena;
-    ExprParam *out_value;
-} Invocation;
-
-STATUS routine_invoke_here(Session *s, const Invocation *call); /* in the session's own group */
 
 /* The arguments of a kernel. */
 typedef struct KernelCall {
