@@ -5,6 +5,8 @@
 
 All nodes share the machine, so throughput says nothing. The figures are processor time and messages.
 """
+import collections
+import concurrent.futures
 import contextlib
 import pathlib
 import re
@@ -17,13 +19,19 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 import tpcc
+import tpcc_procedures
 import tpch
 from figures import Figure, main, medians
 from replicas import Node, fill, value
 from systems import RustDB, pgbench
+from pgwire import Connection
 
-SIZES, TURNS, SECONDS, CLIENTS, KEY_CLIENTS = (1, 3, 5), 3, 3, 4, 16
-SCALE, WAREHOUSES, TPCH_SCALE = 2, 5, "0.2"
+TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 3, 4, 16
+SCALE, TPCH_SCALE = 2, "1"
+TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 400  # for each warehouse; of each client in a turn
+TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
+              ("TPC-C as statements, any node", False, False))
+SELECT = "select abalance from pgbench_accounts"
 RESTING_LOAD, REST_SECONDS_MAX = 0.3, 20  # the load is in processors
 TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
              "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
@@ -43,9 +51,9 @@ class Growing(contextlib.ExitStack):
     def new_node(self) -> Node:
         return Node(self.build, buffer_pool_size="512MB", memory_limit="512MB")
 
-    def distribute(self, keys: dict[str, str | None]) -> None:
+    def distribute(self, keys: dict[str, str | None], shards: int = 32) -> None:
         for table, key in keys.items():
-            self.first.do(f"select rustdb_distribute('{table}', '{key}')" if key
+            self.first.do(f"select rustdb_distribute('{table}', '{key}', {shards})" if key
                           else f"select rustdb_replicate_table('{table}')")
 
     def grow_to(self, size: int) -> None:
@@ -63,7 +71,7 @@ class Growing(contextlib.ExitStack):
                 return
 
 
-def messages(node: Node) -> float:
+def messages(node: RustDB) -> float:
     with urllib.request.urlopen(f"http://{node.host}:{node.port}/metrics") as answer:
         text = answer.read().decode()
     return sum(map(float, re.findall(r"^rustdb_shard_messages_total\S* (\S+)", text, re.MULTILINE)))
@@ -74,10 +82,10 @@ class Cost:
     """For one unit of work."""
     busiest_seconds: float
     all_seconds: float
-    requests: float
+    requests: float  # of home
 
 
-def cost_of(nodes: list[Node], work: Callable[[], int]) -> Cost:
+def cost_of(nodes: Sequence[RustDB], work: Callable[[], int]) -> Cost:
     """The median turn, after one that is not counted. `work` returns its number of units."""
     turns = []
     for _ in range(TURNS + 1):
@@ -94,12 +102,11 @@ def transactions(db: RustDB, *arguments: str, clients: int = CLIENTS, settings: 
     return int(re.findall(r"actually processed: (\d+)", output)[0])
 
 
-def growth(work: str, size: int, cost: Cost, alone: Cost, unit: str) -> Figure:
-    scale = {"us": 1e6, "ms": 1e3}[unit]
-    return Figure(f"{work}, {size} node{'s' * (size > 1)}: CPU time of the busiest node and of all; home's requests",
-                  f"{cost.busiest_seconds * scale:,.0f} {unit} "
-                  f"({cost.busiest_seconds / alone.busiest_seconds:.2f} x one node), "
-                  f"{cost.all_seconds * scale:,.0f} {unit}; {cost.requests:.1f}")
+def growth(work: str, size: int, cost: Cost, alone: Cost, aim: float) -> Figure:
+    ratio = cost.busiest_seconds / alone.busiest_seconds
+    return Figure(f"{work}, {size} nodes: CPU time of the busiest node beside one server's; of all",
+                  f"{ratio:.2f} x ({cost.busiest_seconds * 1e3:.2f} and {alone.busiest_seconds * 1e3:.2f} ms); "
+                  f"{cost.all_seconds * 1e3:.2f} ms", f"at most {aim} x", ratio <= aim)
 
 
 # ---- one shard, and moves ----
@@ -145,10 +152,11 @@ def grow_under_load(cluster: Growing, size: int) -> Iterator[Figure]:
     yield Figure(f"{work}: shards moved", f"{moved} of {len(before)}", f"{needed}", moved <= needed)
 
 
-def by_key(statement: str, servers: Sequence[RustDB], settings: str = "") -> Callable[[], float]:
-    """Measures the processor time of all servers for the statement, on random accounts."""
+def by_key(statement: str, servers: Sequence[RustDB], settings: str = "",
+           key: str = f"random(1, {SCALE * 100000})") -> Callable[[], float]:
+    """Measures the processor time of all servers for the statement. Clients connect to the first."""
     script = pathlib.Path(tempfile.mkdtemp(dir=servers[0].folder), "statement.sql")
-    script.write_text(f"\\set aid random(1, {SCALE * 100000})\n{statement} where aid = :aid;\n", encoding="ascii")
+    script.write_text(f"\\set aid {key}\n{statement} where aid = :aid;\n", encoding="ascii")
 
     def run() -> float:
         before = sum(db.cpu_seconds() for db in servers)
@@ -158,17 +166,33 @@ def by_key(statement: str, servers: Sequence[RustDB], settings: str = "") -> Cal
 
 
 def statements(cluster: Growing, single: RustDB) -> Iterator[Figure]:
-    """A third of the accounts are in the coordinator's own group. The table in home shows what replication costs."""
-    select, update = "select abalance from {}", "update {} set abalance = abalance + 1"
-    for work, statement, settings in (("a SELECT by key", select, ""), ("an UPDATE by key", update, ""),
-                                      ("a SELECT that may be 1 s stale", select, "-ccluster_max_staleness=1s")):
-        spread, home, alone = medians([by_key(statement.format("pgbench_accounts"), cluster.nodes, settings),
-                                       by_key(statement.format("in_home"), cluster.nodes, settings),
-                                       by_key(statement.format("pgbench_accounts"), [single])], TURNS)
-        for other, cost in ("a single server's", alone), ("that for a table in home", home):
-            yield Figure(f"{work}, {KEY_CLIENTS} clients: CPU time of all 3 nodes, beside {other}",
-                         f"{spread / cost:.2f} x ({spread * 1e6:.0f} and {cost * 1e6:.0f} us)", "at most 2 x",
-                         spread <= 2 * cost)
+    """Sessions in home find a third of the accounts in their own group."""
+    for work, statement in ("a SELECT", SELECT), ("an UPDATE", "update pgbench_accounts set abalance = abalance + 1"):
+        yield beside(f"{work} by key, from home", 2, by_key(statement, cluster.nodes), by_key(statement, [single]))
+
+
+def beside(work: str, aim: float, *runs: Callable[[], float]) -> Figure:
+    spread, alone = medians(runs, TURNS)
+    return Figure(f"{work}, {KEY_CLIENTS} clients: CPU time of all 3 nodes, beside a single server's",
+                  f"{spread / alone:.2f} x ({spread * 1e6:.0f} and {alone * 1e6:.0f} us)", f"at most {aim} x",
+                  spread <= aim * alone)
+
+
+def reads_at_own_node(cluster: Growing, single: RustDB) -> Iterator[Figure]:
+    """All clients read one account, at the node that leads its group, which is not home."""
+    node = cluster.nodes[1]
+    key = value(node, f"""select min(aid) from generate_series(1, 1000) aid, rustdb_shards
+                          join rustdb_replicas using (group_id) join rustdb_nodes on id = node where role = 'leader'
+                          and address = '{node.address}' and shard = rustdb_shard_of('pgbench_accounts', aid)""")
+    servers = [node, *(other for other in cluster.nodes if other is not node)]
+    for leases, aim in ("on", 1.5), ("off", 3):
+        for server in servers:
+            with contextlib.closing(Connection(server.host, server.port, cluster_route="local")) as c:
+                c.query(f"alter system set cluster_read_leases = {leases}")
+                c.query("select pg_reload_conf()")
+        yield beside(f"a SELECT by key at its own node, leases {leases}", aim,
+                     by_key(SELECT, servers, f"-ccluster_key=pgbench_accounts:{key}", key),
+                     by_key(SELECT, [single], key=key))
 
 
 def fan_out(cluster: Growing) -> Figure:
@@ -180,25 +204,32 @@ def fan_out(cluster: Growing) -> Figure:
                   f"{cost.busiest_seconds * 1e6:,.0f} us, {cost.all_seconds * 1e6:,.0f} us; {cost.requests:.1f}")
 
 
+def wake_ups(nodes: Sequence[Node]) -> collections.Counter[pathlib.Path]:
+    counts: collections.Counter[pathlib.Path] = collections.Counter()
+    for path in (path for node in nodes for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/status")):
+        with contextlib.suppress(OSError):
+            counts[path] = int(re.findall(r"\nvoluntary_ctxt_switches:\s+(\d+)", path.read_text())[0])
+    return counts
+
+
 def idle(cluster: Growing) -> Figure:
-    def rest() -> int:
-        time.sleep(1)
-        return 1
-    cost = cost_of(cluster.nodes, rest)
-    return Figure(f"a second without clients, {len(cluster.nodes)} nodes: CPU time of the busiest node and of all",
-                  f"{cost.busiest_seconds * 1e3:.0f} ms, {cost.all_seconds * 1e3:.0f} ms")
+    before = wake_ups(cluster.nodes)
+    time.sleep(SECONDS)
+    each = (wake_ups(cluster.nodes) - before).total() / SECONDS / len(cluster.nodes)
+    return Figure(f"a second without clients, {len(cluster.nodes)} nodes: wake-ups of a node", f"{each:.0f}",
+                  "at most 100", each <= 100)
 
 
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
         fill(single, SCALE)
-        cluster.first.do("create table in_home as table pgbench_accounts", "alter table in_home add primary key (aid)")
         cluster.distribute({"pgbench_accounts": "aid", "pgbench_tellers": "tid"})
         yield from grow_under_load(cluster, 3)
         cluster.rest()
         yield from (idle(cluster), fan_out(cluster))
         yield from statements(cluster, single)
+        yield from reads_at_own_node(cluster, single)
         yield from grow_under_load(cluster, 5)
         cluster.rest()
         yield from (idle(cluster), fan_out(cluster))
@@ -206,17 +237,59 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
 
 # ---- what limits growth ----
 
-def tpcc_mix(build: pathlib.Path) -> Iterator[Figure]:
-    with Growing(build) as cluster:
-        tpcc.load(cluster.first, WAREHOUSES)
-        cluster.distribute(TPCC_KEYS)
-        arguments = tpcc.arguments(cluster.first.folder, WAREHOUSES)
-        costs = []
-        for size in SIZES:
-            cluster.grow_to(size)
-            cluster.rest()
-            costs.append(cost_of(cluster.nodes, lambda: transactions(cluster.first, *arguments)))
-            yield growth("a transaction of the TPC-C mix", size, costs[-1], costs[0], "us")
+def place_warehouses(cluster: Growing) -> None:
+    """Warehouse n goes to the group that node n leads."""
+    for number, node in enumerate(cluster.nodes, 1):
+        cluster.first.do(f"""select rustdb_move_shard(rustdb_shard_of('warehouse', {number}), group_id)
+                             from rustdb_replicas join rustdb_nodes on id = node
+                             where role = 'leader' and address = '{node.address}'""", "select rustdb_cluster_wait()")
+    if value(cluster.first, "select count(distinct rustdb_shard_of('warehouse', w)) "
+                            f"from generate_series(1, {len(cluster.nodes)}) w") != str(len(cluster.nodes)):
+        raise RuntimeError("two warehouses share a shard")
+
+
+def tpcc_work(servers: Sequence[RustDB], as_procedures: bool, has_key: bool) -> Callable[[], int]:
+    """There is a warehouse for each entry of `servers`. The clients of each entry run as many transactions."""
+    def run(warehouse: int) -> int:
+        db = servers[warehouse - 1]
+        with tempfile.TemporaryDirectory(dir=db.folder) as folder:
+            arguments = (tpcc_procedures if as_procedures else tpcc).arguments(folder, len(servers))
+            for script in pathlib.Path(folder).iterdir() if has_key else ():
+                script.write_text(script.read_text().replace("set w random(1, :warehouses)", f"set w {warehouse}"))
+            option = f"cluster_key=warehouse:{warehouse}" if has_key else "cluster_route=any"
+            pgbench(db, "-n", "-M", "prepared", "-c", str(TPCC_CLIENTS), "-t", str(TPCC_TRANSACTIONS), *arguments,
+                    database=f"dbname=postgres options=-c{option}" if isinstance(db, Node) else "postgres")
+        return TPCC_CLIENTS * TPCC_TRANSACTIONS
+
+    def run_all() -> int:
+        with concurrent.futures.ThreadPoolExecutor(len(servers)) as pool:
+            return sum(pool.map(run, range(1, len(servers) + 1)))
+    return run_all
+
+
+def tpcc_on(build: pathlib.Path, size: int, aims: Sequence[float]) -> Iterator[Figure]:
+    with Growing(build) as cluster, RustDB(build / "rustdb") as single:
+        cluster.grow_to(size)
+        cluster.first.do(*(f"create table {name} ({columns})" for name, columns in tpcc.TABLES.items()))
+        cluster.distribute(TPCC_KEYS, shards=64)  # of 32, warehouses 1 and 2 would share one
+        value(cluster.first, "select rustdb_cluster_wait()")
+        place_warehouses(cluster)
+        cluster.first.do(*tpcc.data(size), *("create index on " + index for index in tpcc.INDEXES))
+        tpcc.load(single, size)
+        for db in (cluster.first, single):
+            tpcc_procedures.create(db)
+        cluster.rest()
+        for (work, as_procedures, has_key), aim in zip(TPCC_KINDS, aims, strict=True):
+            cost = cost_of(cluster.nodes, tpcc_work(cluster.nodes, as_procedures, has_key))
+            yield growth(work, size, cost, cost_of([single], tpcc_work([single] * size, as_procedures, has_key)), aim)
+
+
+def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
+    return tpcc_on(build, 3, (0.6, 0.9, 1.2))
+
+
+def tpcc_on_five(build: pathlib.Path) -> Iterator[Figure]:
+    return tpcc_on(build, 5, (0.4, 0.6, 0.8))
 
 
 def same_rows(ours: list[list[bytes]], theirs: list[list[bytes]]) -> bool:
@@ -239,15 +312,16 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
         subprocess.run([build / "bench/tpch_data", TPCH_SCALE, folder], check=True)
         tpch.load(cluster.first, folder)
         cluster.distribute(TPCH_KEYS)
-        costs = []
-        for size in SIZES:
+        cluster.rest()
+        alone = cost_of(cluster.nodes, run_all)
+        for size, aim in (3, 0.5), (5, 0.35):
             cluster.grow_to(size)
             cluster.rest()
-            costs.append(cost_of(cluster.nodes, run_all))
-            yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, costs[-1], costs[0], "ms")
+            cost = cost_of(cluster.nodes, run_all)
+            yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, cost, alone, aim)
 
 
 if __name__ == "__main__":
-    main([one_shard, tpcc_mix, tpch_queries], "Shards", "shards",
-         "All nodes share them too, and one disk. Clients connect to home's leader. "
+    main([one_shard, tpcc_on_three, tpcc_on_five, tpch_queries], "Shards", "shards",
+         "All nodes share them too, and one disk. Leases are off unless a row names them. "
          "From 3 nodes on, each group has three replicas.")
