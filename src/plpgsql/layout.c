@@ -81,6 +81,7 @@ static Status move_fields(PlRun *run, const PlVar *var, LayoutChange change)
     const PlShape *was = record->shape, *now = NULL;
     const ExprParam whole = record->cell.v;
     ExprParam *values;
+    ASSERT(change.was != NULL && change.now != NULL);
     TRY(pl_present_shape(run, was->composite, &now));
     if (was->n != change.was->n || now->n != change.now->n) {
         return err_set(&run->s->error, ST_DATATYPE_MISMATCH, "the type of variable \"%s\" has changed", var->name);
