@@ -162,6 +162,7 @@ clients: plugin deps-test ## real client libraries and applications against the 
 	tests/clients/s3_readers.py $(BUILD)
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
+	tests/clients/versions.py $(BUILD)/rustdb
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
 	$(NINJA) -C $(BUILD) library tests/s3_test_service
 	tests/clients/object_storage.py $(BUILD)

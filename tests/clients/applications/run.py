@@ -5,6 +5,7 @@
 
 What is downloaded stays in FOLDER. `tools/install-deps.sh applications` installs the rest.
 """
+import collections
 import contextlib
 import gzip
 import os
@@ -28,6 +29,21 @@ RAILS_DIFFERENCES = {  # classes or single tests
     "ForeignTableTest",  # there are no foreign data wrappers
     "test_pk_and_sequence_for_with_collision_pg_class_oid",  # inserts a row into pg_depend that stands for no DDL
 }
+# Patterns for the results of PostgreSQL that RustDB does not give (suites.py).
+SUITE_DIFFERENCES = {
+    "pgtap": [
+        "foreign_table|fdw_privs_are|server_privs_are",  # there are no foreign data wrappers
+        "^extension:",  # the script needs the extension isn
+        "altered_enum",  # reorders labels by UPDATE pg_enum
+        "opclasses_are",  # needs a DEFAULT operator class of its own
+    ],
+    "pg_partman": [],
+    "asyncpg": [
+        "test_unhandled_type_fallback",  # needs the extension isn
+        "test_unknown_type_text_fallback",  # needs a range of citext
+        "test_introspection_retries_after_cache_bust",  # ParameterDescription names the base type of a domain
+    ],
+}
 
 
 def run(*command, **options):
@@ -50,12 +66,12 @@ def unpacked(folder, *packages):
     return folder
 
 
-def upstream_source(folder, package):
+def upstream_source(folder, package, release="$(RELEASE)"):
     """The top folder of the upstream archive of a Debian package. The system's lists of packages stay as they are."""
     if not (folder / "source").exists():
         (folder / "lists/partial").mkdir(parents=True, exist_ok=True)
-        mirrors = run("apt-get", "indextargets", "--format", "deb-src $(REPO_URI) $(RELEASE) main", "Origin: Debian",
-                      "Identifier: Packages")
+        mirrors = run("apt-get", "indextargets", "--format", f"deb-src $(REPO_URI) {release} main",
+                      "Origin: Debian" if release == "$(RELEASE)" else "Label: Debian", "Identifier: Packages")
         (folder / "sources.list").write_text("\n".join(set(mirrors.splitlines())), encoding="utf-8")
         apt = ["apt-get", "-qq", "-o", f"Dir::Etc::SourceList={folder}/sources.list", "-o", "Dir::Etc::SourceParts=-",
                "-o", f"Dir::State::Lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
@@ -133,6 +149,54 @@ def sqlalchemy(scratch):
                env={**os.environ, "PYTHONPATH": str(HERE)})
 
 
+def beside_postgresql(name, source, oracle_options=""):
+    """Runs a suite of suites.py on both servers. What fails on PostgreSQL too does not count."""
+    def results(*wrapper):
+        done = subprocess.run([*wrapper, sys.executable, HERE / "suites.py", name, source], text=True, check=False,
+                              capture_output=True, env={**os.environ, "RDB_ORACLE_OPTIONS": oracle_options})
+        assert done.returncode == 0, done.stderr
+        return collections.Counter(line for line in done.stdout.splitlines() if ": ok" in line), done.stderr
+    (ours, errors), (theirs, _) = results(), results(HERE.parents[2] / "tools/oracle.sh")
+    missed = theirs - ours
+    unknown = [line for line in missed if not any(re.search(known, line) for known in SUITE_DIFFERENCES[name])]
+    assert theirs.total() > 200 and not unknown, "\n".join([errors, *unknown])
+    return f"{theirs.total() - missed.total()} of the {theirs.total()} checks that PostgreSQL passes"
+
+
+def install_extension(folder, source, scripts):
+    """As its Makefile would, which needs PostgreSQL's headers."""
+    control, = source.glob("*.control")
+    version = re.search(r"default_version = '((\d+\.\d+).*)'", control.read_text(encoding="utf-8"))
+    text = "".join(file.read_text(encoding="utf-8") for pattern in scripts for file in sorted(source.glob(pattern)))
+    shutil.copy(control, folder)
+    (folder / f"{control.stem}--{version[1]}.sql").write_text(
+        text.replace("__OS__", "linux").replace("__VERSION__", version[2]), encoding="utf-8")
+
+
+def extension_suite(name):
+    def application(scratch):
+        # Debian's PostgreSQL also looks for extensions below its setting extension_destdir.
+        folder = scratch / "usr/share/postgresql/15/extension"
+        folder.mkdir(parents=True)
+        scratch.chmod(0o755)
+        source = upstream_source(FOLDER / "pgtap", "pgtap", "trixie")
+        install_extension(folder, source, ["sql/pgtap.sql.in"])
+        if name == "pg_partman":
+            source = upstream_source(FOLDER / name, "pg-partman", "trixie")
+            parts = ("types", "tables", "functions", "procedures")
+            install_extension(folder, source, [f"sql/{part}/*.sql" for part in parts])
+        psql(f"alter system set extension_directory = '{folder}'; select pg_reload_conf()")
+        return beside_postgresql(name, source, f"-c extension_destdir={scratch} -c max_locks_per_transaction=1024")
+    return application
+
+
+def asyncpg(_):
+    source = upstream_source(FOLDER / "asyncpg", "asyncpg", "trixie")
+    if not any(source.glob("asyncpg/protocol/*.so")):
+        run(sys.executable, "setup.py", "build_ext", "--inplace", cwd=source)
+    return beside_postgresql("asyncpg", source)
+
+
 def mediawiki(scratch):
     """Installs a wiki, edits a page twice and searches."""
     root = unpacked(FOLDER / "mediawiki", "mediawiki", "mediawiki-classes")
@@ -182,8 +246,9 @@ def zabbix(scratch):
 
 APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
+    **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, mediawiki, zabbix)}}
 
 
 def main():
