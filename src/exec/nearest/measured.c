@@ -207,17 +207,24 @@ static Status measure(Measured *m, const Tid *tids, size_t n, bool from_index)
     return b.n > 0 ? measure_batch(m, &b, from_index) : ST_OK;
 }
 
+/* A row from the index costs several of the pass. While few have passed, the rate so far tells what is to come. */
+static bool is_table_cheaper(const Measured *m)
+{
+    enum { REJECTED_MIN = 4096, TABLE_ROWS_FOR_ONE = 6, REJECTED_FOR_A_KEPT = 16, FORECAST_MAX = 8 };
+    const double rejected = (double)m->n_rejected, kept = (double)m->seen.count - rejected;
+    const double expected = rejected * fmin(FORECAST_MAX, fmax(1, 2 * (double)m->k / (kept + 1)));
+    return rejected > REJECTED_MIN + REJECTED_FOR_A_KEPT * kept && expected * TABLE_ROWS_FOR_ONE > m->plan->table_rows;
+}
+
 Status measured_add(Measured *m, const Tid *tids, size_t n, double *out_distances)
 {
-    enum { REJECTED_MIN = 4096, TABLE_ROWS_FOR_ONE = 6, REJECTED_FOR_A_KEPT = 16 };
     TRY(measure(m, tids, n, true));
     for (size_t i = 0; out_distances != NULL && i < n; i++) {
         uint64_t bits = 0;
         (void)u64map_get(&m->seen, tids[i].v, &bits);
         store_u64(&out_distances[i], bits);
     }
-    const bool are_many = (double)m->n_rejected > REJECTED_MIN + m->plan->table_rows / TABLE_ROWS_FOR_ONE;
-    return are_many && m->n_rejected > REJECTED_FOR_A_KEPT * (m->seen.count - m->n_rejected) ? ST_END : ST_OK;
+    return is_table_cheaper(m) ? ST_END : ST_OK;
 }
 
 /* ---- the pass over the table ---- */
