@@ -10,7 +10,7 @@
  */
 #include "ivf/ivf_int.h"
 
-enum { LISTS_AT_FIRST = 3 };
+enum { LISTS_AT_FIRST = 3, RESTARTS_MAX = 3 };
 static const float SURE_MARGIN = 4; /* in standard deviations */
 
 typedef struct Candidate {
@@ -38,7 +38,7 @@ typedef struct Searcher {
     Directory *directory;
     Ranking ranking;
     U64Map visited; /* ids of lists */
-    uint32_t n_read;
+    uint32_t n_read, n_restarts;
     ListCodes codes;
     VEC(Candidate) candidates;
     MinHeap waiting;        /* places in `candidates`, by `lower` */
@@ -151,7 +151,7 @@ static Status add_candidates(Searcher *s, const List *list)
     return ST_OK;
 }
 
-/* If the list has been replaced, a newer directory has its successors. */
+/* If the list has been replaced, its rows are in new lists, or in some that were read before they came. */
 static Status read_list(Searcher *s, const List *list)
 {
     bool found = false;
@@ -159,6 +159,10 @@ static Status read_list(Searcher *s, const List *list)
     TRY(stored_codes(s->cx, s->x, list->id, &s->codes, &found));
     if (found) {
         return add_candidates(s, list);
+    }
+    if (s->n_restarts++ < RESTARTS_MAX) {
+        u64map_clear(&s->visited);
+        s->counted.n = s->candidates.n = s->waiting.n = s->n_read = 0;
     }
     directory_release(s->directory);
     s->directory = NULL;
