@@ -66,10 +66,14 @@ install: all $(if $(wildcard $(BUILD)/rustdb-raft.so),plugin) ## install program
 	$(MESON) install -C $(BUILD) --no-rebuild $(if $(DESTDIR),--destdir "$(call absolute,$(DESTDIR))")
 	@test -n "$(DESTDIR)" || test "$$(id -u)" != 0 || /sbin/ldconfig # so that programs find the library
 
+# OPTIMIZE=no packages the program as it is, without link-time and profile-guided optimisation.
+OPTIMIZED = $(if $(filter no,$(OPTIMIZE)),,$(BUILD)/optimized/rustdb)
+
 deb: plugin ## build a Debian package: build/rustdb_VERSION_ARCH.deb
 	@tools/install-deps.sh deb
 	$(NINJA) -C $(BUILD) installed
-	@tools/package/build-deb.sh $(BUILD) $(BUILD)
+	$(if $(OPTIMIZED),tools/package/optimize.py $(BUILD) $(JOBS))
+	@tools/package/build-deb.sh $(BUILD) $(BUILD) $(OPTIMIZED)
 
 DIST := $(BUILD)/dist
 
