@@ -218,7 +218,7 @@ OWN = [
      'Sets the region of the service behind s3:// addresses.', '', 0, 0, None),
     ('direct_io', 'bool', 'postmaster', '', WRITE, 'Reads and writes data files past the page cache of the operating system, where it can.', 'on', 0, 0, None),
     ('io_uring', 'bool', 'postmaster', '', WRITE,
-     'Writes batches of pages through io_uring where the kernel allows it, and otherwise through a pool of threads.', 'on', 0, 0, None),
+     'Uses io_uring, where the kernel allows it, for batches of pages and for the sockets of many clients at once.', 'on', 0, 0, None),
     ('log_format', 'enum', 'postmaster', '', LOG, 'Sets the form of log lines.', 'text', 0, 0, 'text,json'),
     ('log_file', 'string', 'postmaster', '', LOG, 'Sets the file that the log is appended to; empty is the standard error output.', '', 0, 0, None),
     ('debug_execution', 'enum', 'suset', '', 'Developer Options',
