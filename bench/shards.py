@@ -182,8 +182,9 @@ def reads_at_own_node(cluster: Growing, single: RustDB) -> Iterator[Figure]:
     """All clients read one account, at the node that leads its group, which is not home."""
     node = cluster.nodes[1]
     key = value(node, f"""select min(aid) from generate_series(1, 1000) aid, rustdb_shards
-                          join rustdb_replicas using (group_id) join rustdb_nodes on id = node where role = 'leader'
-                          and address = '{node.address}' and shard = rustdb_shard_of('pgbench_accounts', aid)""")
+                          join rustdb_replicas r using (group_id) join rustdb_nodes n on id = r.node
+                          where role = 'leader' and n.address = '{node.address}'
+                          and shard = rustdb_shard_of('pgbench_accounts', aid)""")
     servers = [node, *(other for other in cluster.nodes if other is not node)]
     for leases, aim in ("on", 1.5), ("off", 3):
         for server in servers:

@@ -37,7 +37,10 @@ Status confirm_take_definitions(Link *link, WireReader *r)
     Coordinator *co = s->own->coordinator;
     const ShardLinks *links = s->engine->links;
     const uint64_t definitions = wire_take_u64(r);
-    TRY(wire_check(&s->cx, r, definitions != 0 && links->confirm_lead != NULL));
+    if (links->confirm_lead == NULL) {
+        return wire_check(&s->cx, r, false);
+    }
+    TRY(wire_check(&s->cx, r, definitions != 0));
     if (definitions != link->definitions && !PLANTED("confirmation_ignores_definitions")) {
         if (co->is_committed && links->here != GROUP_HOME) { /* Nothing could interrupt a wait for a part in doubt. */
             return ST_OK;
