@@ -479,10 +479,11 @@ Status interval_parse(FnCtx *fx, Str text, int32_t typmod, Interval *out)
                         .minutes_first = range == (RANGE_MINUTE | RANGE_SECOND)};
     bool ago = false;
     /* SQL standard: a leading minus with no other sign negates everything. */
-    if (fx->facts->interval_style == INTERVALSTYLE_SQL_STANDARD && s.len > 0 && s.p[0] == '-') {
+    const Str fields = s.len > 0 && s.p[0] == '@' ? str_trim((Str){s.p + 1, s.len - 1}) : s;
+    if (fx->facts->interval_style == INTERVALSTYLE_SQL_STANDARD && fields.len > 0 && fields.p[0] == '-') {
         p.all_negative = true;
-        for (size_t i = 1; i < s.len; i++) {
-            bool sign = (s.p[i] == '-' || s.p[i] == '+') && !ascii_digit(s.p[i - 1]);
+        for (size_t i = 1; i < fields.len; i++) {
+            bool sign = (fields.p[i] == '-' || fields.p[i] == '+') && !ascii_digit(fields.p[i - 1]);
             p.all_negative = p.all_negative && !sign;
         }
     }
