@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 from bulk import Ours, Theirs
 from figures import Figure, main, medians
-from systems import POOL_MB, System
+from systems import POOL_MB
 
 SMALL_POOL_MB = int(os.environ.get("CLIFFS_POOL_MB", "32"))
 ROWS = SMALL_POOL_MB * 20000
@@ -35,7 +35,7 @@ class FrozenByHand(Ours):
 class Client:
     """A session, and the CPU time of the process that serves it."""
 
-    def __init__(self, db: System) -> None:
+    def __init__(self, db: Ours | Theirs) -> None:
         self.connection = db.session()
         self.connection.query("set synchronous_commit = off")
         self.pid = db.statement_process(self.connection)
@@ -84,7 +84,7 @@ def frozen_rows(build: pathlib.Path) -> Iterator[Figure]:
         "an update of one row": (lambda: f"update parcel set scans = scans + 1 where id = {ids(1)}", ROWS // 1000)}
     with (FrozenByHand(build, SMALL_POOL_MB) as frozen, FrozenByHand(build, SMALL_POOL_MB) as plain,
           Theirs(SMALL_POOL_MB) as theirs):
-        clients = [Client(db) for db in (frozen, plain, theirs)]
+        clients = [Client(frozen), Client(plain), Client(theirs)]
         for client in clients:
             client.seconds(PARCELS)
         first = freezing(clients[0])
@@ -154,7 +154,7 @@ KERNELS = {
 
 def kernels(build: pathlib.Path) -> Iterator[Figure]:
     with FrozenByHand(build, POOL_MB) as ours, Theirs(POOL_MB) as theirs:
-        clients = [Client(db) for db in (ours, theirs)]
+        clients = [Client(ours), Client(theirs)]
         for client in clients:
             client.seconds(["create table reading as select i as id, sqrt(i) as level, timestamp '2024-01-01' + i * "
                             "interval '7 s' as taken from generate_series(1, 200000) i", "vacuum analyze reading"])

@@ -109,7 +109,7 @@ def a_foreign_key_goes_to_the_partition_of_its_key():
         create table visit (k int, zone text, foreign key (zone, k) references site (zone, k));
         create table wider (k bigint, zone varchar, foreign key (k, zone) references site)""")
     a.query(f"begin; insert into visit values (3, '{WORD}')")
-    locked = "select relname from pg_locks join pg_class c on c.oid = relation where relname in ('far0', 'far1', 'near')"
+    locked = "select relname from pg_locks join pg_class on oid = relation where relname in ('far0', 'far1', 'near')"
     assert answer(b, locked) == answer(b, "select tableoid::regclass from site where k = 3")
     assert answer(b, "select from site where k = 3 for update nowait") == "55P03"
     a.query("commit")
