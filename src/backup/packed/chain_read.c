@@ -91,6 +91,10 @@ static Status take_stored(Ctx *cx, const Request *r, Layer *layer, const LayerCh
     if (r->bytes == NULL) {
         TRY(volumes_read(cx, &layer->hashes, chunk->hashes_at, n * sizeof(BlockHash), ahead_bytes, &bytes));
         scatter(bytes, sizeof(BlockHash), chunk->listed.stored, r->missing, (char *)r->hashes);
+        for (uint64_t bits = chunk->listed.stored & r->missing; bits != 0; bits &= bits - 1) {
+            BlockHash *hash = &r->hashes[__builtin_ctzll(bits)];
+            hash->low |= block_hash_eq(*hash, (BlockHash){0}); /* damaged, since no block of zeros is stored */
+        }
         return ST_OK;
     }
     TRY(volumes_read(cx, &layer->blocks, chunk->frame_at, chunk->listed.frame_bytes, ahead_bytes, &bytes));

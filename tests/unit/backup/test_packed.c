@@ -132,6 +132,23 @@ static void use_small_model(void)
     }
 }
 
+static void zeroed_hashes_do_not_stand_for_zeroed_blocks(void **state)
+{
+    Vfs *base = new_folder("hashes", 0), *folder = new_folder("hashes", 1);
+    Descriptor d = {0};
+    StrBuf unused;
+    (void)state;
+    use_small_model();
+    strbuf_init(&unused, &budget);
+    assert_true(pack(base, NULL) == ST_OK && descriptor_read(&cx, base, &d, &unused) == ST_OK);
+    memset(model[1].bytes, 0, BACKUP_BLOCK_BYTES);
+    assert_int_equal(side_file_write(&cx, base, "hashes.0", (Str){model[1].bytes, d.hashes_bytes}), ST_OK);
+    assert_true(pack(folder, base) == ST_OK && compare(folder) == ST_OK);
+    strbuf_done(&unused);
+    vfs_free(folder);
+    vfs_free(base);
+}
+
 static void every_allocation_may_fail(void **state)
 {
     Vfs *base = new_folder("memory", 0), *folder = new_folder("memory", 1);
@@ -265,6 +282,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_backup_of_a_chain_has_its_files),
+        cmocka_unit_test(zeroed_hashes_do_not_stand_for_zeroed_blocks),
         cmocka_unit_test(every_allocation_may_fail),
         cmocka_unit_test(no_power_cut_leaves_what_only_looks_whole),
         cmocka_unit_test(a_changed_index_is_read_or_refused),
