@@ -32,7 +32,8 @@ insert into {ODD} (name, f, day, span, doc, raw, list, i) values
     (E'\\.\n\t\\N€', 'NaN', 'infinity', '-1 day +2 hours', '{{"a": null}}', '\x00ff', '[0:1]={{NULL,NaN}}', 1),
     ('', '-0', '0044-03-04 BC', '-1 day -2 hours', 'null', convert_to(repeat('long', 100000), 'UTF8'), '{{}}', null);
 insert into {ODD} (f) select 1 / i::float8 from generate_series(1, 5000) i;
-create table parts (k int primary key, v int) partition by range (k); create index on parts (v);
+create table parts (k int primary key, v int) partition by range (k) with (distributed_by = 'k');
+create index on parts (v);
 create table low partition of parts for values from (0) to (5); create table high partition of parts default;
 insert into parts select generate_series(1, 10);
 create table moods (m mood)"""
@@ -71,6 +72,7 @@ def partitions_become_one_table_of_the_role_that_asks():
     assert output.count("not restored") == 1, output
     assert s.run("select sum(k), (select tableowner from pg_tables where tablename = 'parts_restored')"
                  " from parts_restored", database="second") == [("55", "clerk")]
+    assert s.run("select from pg_class where 'distributed_by=k' = any(reloptions)", database="second")
 
 
 def a_failure_leaves_nothing():

@@ -31,7 +31,7 @@ static const char CREATION[] =
 
 static const char OPTIONS[] =
     "SELECT ' WITH (' || string_agg(format('%I = %L', option_name, option_value), ', ') || ')'"
-    " FROM t, pg_options_to_table(reloptions) WHERE relkind = 'r'";
+    " FROM t, pg_options_to_table(reloptions) WHERE relkind <> 'm'";
 
 static const char READING[] = "SELECT format('COPY (SELECT * FROM %s %s) TO STDOUT', CASE WHEN relkind <> 'p' THEN "
                               "'ONLY' END, oid::regclass) FROM t";
