@@ -56,6 +56,27 @@ static Status rename_columns(Import *im, Name *names)
     return ST_OK;
 }
 
+static Status note_shared_names(Import *im)
+{
+    Column *first_with[IMPORT_COLUMNS_MAX] = {NULL};
+    NameSet seen;
+    uint32_t n = 0, at = 0;
+    Status st = ST_OK;
+    nameset_init(&seen, im->cx->budget);
+    for (Column *c = im->columns.v; st == ST_OK && c < im->columns.v + im->columns.n; c++) {
+        c->is_named_by_place = c->name[0] == '\0';
+        if (nameset_find(&seen, str_from(c->name), &at)) {
+            ASSERT(at < n);
+            c->is_named_by_place = first_with[at]->is_named_by_place = true;
+        } else {
+            first_with[n++] = c;
+            st = nameset_add(im->cx, &seen, str_from(c->name));
+        }
+    }
+    nameset_done(&seen);
+    return st;
+}
+
 static Status name_columns(Import *im)
 {
     const char *given = im->options->columns;
@@ -70,9 +91,7 @@ static Status name_columns(Import *im)
         names[i] = name_of(im, given == NULL ? im->columns.v[i].heading : STR_LIT(""));
         im->columns.v[i].name = names[i].text;
     }
-    if (given != NULL) {
-        TRY(rename_columns(im, names));
-    }
+    TRY(given != NULL ? rename_columns(im, names) : note_shared_names(im));
     return names_make_unique(im->cx, names, (uint32_t)im->columns.n);
 }
 

@@ -116,6 +116,11 @@ typedef struct ImportFinding {
     const char *text;
 } ImportFinding;
 
+typedef struct ImportHeading {
+    Str text;
+    bool is_named_by_place; /* it gives no name, or the same as another heading, so their order decides */
+} ImportHeading;
+
 typedef struct ImportReport {
     uint64_t rows;
     const ImportFinding *findings;
@@ -123,6 +128,7 @@ typedef struct ImportReport {
     const ImportColumn *columns; /* those that are loaded */
     uint32_t n_columns;
     const bool *is_empty; /* for each of them: the survey has met no value */
+    const ImportHeading *headings;
 } ImportReport;
 
 typedef struct Import Import;

@@ -96,6 +96,7 @@ typedef struct Column {
     const char *stated_type; /* by a Parquet file; otherwise NULL */
     const char *remark;
     bool ignored;
+    bool is_named_by_place;
     bool type_given; /* by --type */
     Target target;
     char decimal;

@@ -57,12 +57,21 @@ static Oid type_of_text(Str value)
     return is_date ? OID_DATE : OID_TEXT;
 }
 
-static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t constant, const ValueType *type)
+static bool has_column(const TableFile *file, Str name)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < file->columns.n && !has; i++) {
+        has = str_eq(str_from(file->columns.names[i]), name);
+    }
+    return has;
+}
+
+static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t column, const ValueType *type)
 {
     for (uint32_t i = 0; i < t->n_files; i++) {
-        HeapValue *to = &t->files[i].constants[constant];
+        HeapValue *to = &t->files[i].constants[column];
         uint64_t value[2] VALUE_ALIGNED = {0};
-        Str text = value_of(t->files[i].stored.path, key);
+        Str text = has_column(&t->files[i], key) ? (Str){0} : value_of(t->files[i].stored.path, key);
         to->state = text.p != NULL ? HEAP_PRESENT : HEAP_NULL;
         if (text.p != NULL) {
             const StoreAccess access = {.cx = fx->cx, .file = &t->files[i].stored};
@@ -74,20 +83,23 @@ static Status read_as(FnCtx *fx, const FileTable *t, Str key, uint32_t constant,
     return ctx_poll(fx->cx);
 }
 
-Status folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t constant, ValueType *out_type)
+Status folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t column, ValueType *io_type)
 {
     Oid type = 0;
+    if (column < t->n_stored) {
+        return read_as(fx, t, key, column, io_type);
+    }
     for (uint32_t i = 0; i < t->n_files; i++) {
         const Str text = value_of(t->files[i].stored.path, key);
         const Oid own = text.p != NULL ? type_of_text(text) : type;
         type = type == 0 || type == own ? own : OID_TEXT;
     }
-    *out_type = value_type_of(type != 0 ? type : OID_TEXT);
-    const Status st = read_as(fx, t, key, constant, out_type);
+    *io_type = value_type_of(type != 0 ? type : OID_TEXT);
+    const Status st = read_as(fx, t, key, column, io_type);
     if (type != OID_DATE || strncmp(status_sqlstate(st), "22", 2) != 0) {
         return st;
     }
     err_clear(fx->cx->err); /* such as 0000-00-00 */
-    *out_type = value_type_of(OID_TEXT);
-    return read_as(fx, t, key, constant, out_type);
+    *io_type = value_type_of(OID_TEXT);
+    return read_as(fx, t, key, column, io_type);
 }

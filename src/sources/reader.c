@@ -64,8 +64,7 @@ void file_table_close(SourceReader *r)
 
 static const HeapValue *constant_of(const SourceReader *r, uint32_t column)
 {
-    static const HeapValue null = {.state = HEAP_NULL};
-    return column < r->t->n_stored ? &null : &r->file->constants[column - r->t->n_stored];
+    return &r->file->constants[column];
 }
 
 /* False: a constant of the file fails one of them. */

@@ -1,7 +1,14 @@
 /*
  * sources/table.c: describes each file, and unites their columns by name.
  */
+#include "import/import.h"
 #include "sources/table_int.h"
+
+/* The headings that have given a column its name. */
+typedef struct Headings {
+    Str first, other; /* p NULL: there is none */
+    bool is_named_by_place;
+} Headings;
 
 typedef struct Builder {
     FnCtx *fx;
@@ -13,6 +20,8 @@ typedef struct Builder {
     const char *names[SOURCE_COLUMNS_MAX];
     ValueType types[SOURCE_COLUMNS_MAX];
     const TableFile *typed_by[SOURCE_COLUMNS_MAX]; /* NULL: no file has values of it so far */
+    Headings headings[SOURCE_COLUMNS_MAX];
+    bool is_key[SOURCE_COLUMNS_MAX]; /* of a folder */
 } Builder;
 
 /* Finds the column, or adds it. Files mostly have their columns in the same order, so the search begins at *io_column. */
@@ -49,6 +58,23 @@ static Status refuse_type(const Builder *b, uint32_t column, const ValueType *ty
     return st;
 }
 
+/* "Type" in one file and "type" in another are one column. If a file has both, they are two, whose values must not mix. */
+static Status check_heading(Builder *b, uint32_t column, const ImportHeading *heading)
+{
+    Headings *h = &b->headings[column];
+    h->first = h->first.p != NULL ? h->first : heading->text;
+    h->other = str_eq(h->first, heading->text) ? h->other : heading->text;
+    h->is_named_by_place |= heading->is_named_by_place;
+    if (h->other.p == NULL || !h->is_named_by_place) {
+        return ST_OK;
+    }
+    (void)err_set(b->fx->cx->err, ST_AMBIGUOUS_COLUMN,
+                  "column \"%s\" would be \"%s\" in one file and \"%s\" in another", b->names[column], h->first.p,
+                  h->other.p);
+    err_hint(b->fx->cx->err, "Give the option \"keep-names\": true, or read these files by separate calls.");
+    return ST_AMBIGUOUS_COLUMN;
+}
+
 static Status add_file(Builder *b, TableFile *file)
 {
     const FileFormat *format = b->call->format;
@@ -57,6 +83,7 @@ static Status add_file(Builder *b, TableFile *file)
     for (uint32_t i = 0, column = 0; i < file->columns.n; i++, column++) {
         const ValueType *type = &file->columns.types[i];
         TRY(column_named(b, str_from(file->columns.names[i]), &column));
+        TRY(file->headings != NULL ? check_heading(b, column, &file->headings[i]) : ST_OK);
         ValueType *common = &b->types[column];
         if (b->typed_by[column] == NULL) {
             *common = *type;
@@ -80,12 +107,13 @@ static Status place_columns(Builder *b, TableFile *file)
     Arena *arena = b->fx->arena;
     ValueType *types = ARENA_ARRAY(arena, ValueType, file->columns.n);
     file->places = ARENA_ARRAY(arena, uint16_t, b->t->n_stored);
-    file->constants = ARENA_ARRAY(arena, HeapValue, b->n - b->t->n_stored);
+    file->constants = ARENA_ARRAY(arena, HeapValue, b->n);
     if (types == NULL || file->places == NULL || file->constants == NULL) {
         return ctx_nomem(b->fx->cx, b->n * sizeof *types);
     }
     for (uint32_t column = 0; column < b->t->n_stored; column++) {
         file->places[column] = NOT_STORED;
+        file->constants[column].state = HEAP_NULL;
     }
     for (uint32_t i = 0, column = 0; i < file->columns.n; i++, column++) {
         TRY(column_named(b, str_from(file->columns.names[i]), &column));
@@ -95,12 +123,11 @@ static Status place_columns(Builder *b, TableFile *file)
     file->columns.types = types;
     if (b->call->with_filename) {
         const HeapView path = heap_view(file->stored.path, (uint32_t)strlen(file->stored.path));
-        file->constants[b->n - 1 - b->t->n_stored] = (HeapValue){.view = path, .state = HEAP_PRESENT};
+        file->constants[b->n - 1] = (HeapValue){.view = path, .state = HEAP_PRESENT};
     }
     return ctx_poll(b->fx->cx);
 }
 
-/* A key that is also a column of the files adds nothing. */
 static Status add_constants(Builder *b)
 {
     FileTable *t = b->t;
@@ -109,6 +136,7 @@ static Status add_constants(Builder *b)
         Str key, value;
         for (const char *path = t->files[i].stored.path; folder_next_key(&path, &key, &value);) {
             TRY(column_named(b, key, &column));
+            b->is_key[column] = true;
         }
     }
     const uint32_t keys_end = b->n;
@@ -119,8 +147,9 @@ static Status add_constants(Builder *b)
     for (uint32_t i = 0; i < t->n_files; i++) {
         TRY(place_columns(b, &t->files[i]));
     }
-    for (column = t->n_stored; column < keys_end; column++) {
-        TRY(folder_read_values(b->fx, t, str_from(b->names[column]), column - t->n_stored, &b->types[column]));
+    for (column = 0; column < keys_end; column++) {
+        TRY(b->is_key[column] ? folder_read_values(b->fx, t, str_from(b->names[column]), column, &b->types[column])
+                              : ST_OK);
     }
     return ST_OK;
 }

@@ -15,14 +15,15 @@ typedef struct TableFile {
     StoredFile stored;
     /* Set by the format: */
     RecordFields columns;
-    const bool *is_untyped; /* by column: it has no values, so it fits any type */
+    const bool *is_untyped;               /* by column: it has no values, so it fits any type */
+    const struct ImportHeading *headings; /* by column; NULL: the names are as in the file */
     uint64_t n_rows;
     uint32_t n_parts;
     const void *details;
     /* Set by the table: */
     uint32_t first_part;
     uint16_t *places;     /* by column of the table, up to n_stored: its number in the file, or NOT_STORED */
-    HeapValue *constants; /* by column of the table, from n_stored on */
+    HeapValue *constants; /* by column of the table, for those that it does not store */
 } TableFile;
 
 typedef struct FileTable {
@@ -72,8 +73,11 @@ STATUS file_table_estimate(Ctx *cx, const SourceTable *table, uint32_t column, S
 
 /* Takes the next key=value folder off a path. False: there is none. */
 bool folder_next_key(const char **io_path, Str *out_key, Str *out_value);
-/* Sets that constant of each file to the value of its folder with this key, in the narrowest type that takes all. */
-STATUS folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t constant, ValueType *out_type);
+/*
+ * Gives each file that lacks the column the value of its folder with this key. If no file stores the column, *io_type becomes the
+ * narrowest type that takes all.
+ */
+STATUS folder_read_values(FnCtx *fx, const FileTable *t, Str key, uint32_t column, ValueType *io_type);
 
 /* ---- reader.c: the rest of a TableSource ---- */
 

@@ -74,16 +74,19 @@ static Status keep_description(FnCtx *fx, const TextOptions *o, const Import *im
     ValueType *types = ARENA_ARRAY(fx->arena, ValueType, report->n_columns);
     const char **names = ARENA_ARRAY(fx->arena, const char *, report->n_columns);
     bool *is_untyped = ARENA_ARRAY(fx->arena, bool, report->n_columns);
-    bool ok = types != NULL && names != NULL && is_untyped != NULL;
+    ImportHeading *headings = arena_copy(fx->arena, report->headings, report->n_columns * sizeof *headings);
+    bool ok = types != NULL && names != NULL && is_untyped != NULL && headings != NULL;
     for (uint32_t i = 0; ok && i < report->n_columns; i++) {
         types[i] = type_of_column(o, &report->columns[i]);
         is_untyped[i] = o->declared.n == 0 && report->is_empty[i];
         names[i] = arena_strdup(fx->arena, report->columns[i].name);
-        ok = names[i] != NULL;
+        headings[i].text.p = arena_strndup(fx->arena, headings[i].text.p, headings[i].text.len);
+        ok = names[i] != NULL && headings[i].text.p != NULL;
     }
     TRY(ok ? import_keep_survey(im, fx->arena, &survey) : ctx_nomem(fx->cx, report->n_columns * sizeof *types));
     io_file->columns = (RecordFields){report->n_columns, types, names};
     io_file->is_untyped = is_untyped;
+    io_file->headings = headings;
     io_file->n_rows = report->rows;
     io_file->n_parts = 1;
     io_file->details = survey;

@@ -62,6 +62,24 @@ def many_files_are_one_table():
     assert answer("SELECT * FROM read_csv('@/set/k=3') AS (other int)").startswith("42703")
 
 
+def a_folder_gives_the_column_that_only_other_files_have():
+    for name, text in ("k=1/a", "id,k\n1,7\n"), ("k=2/a", "id\n2\n"), ("k=3/a", "id,k\n3,\n"), ("z", "id\n4\n"):
+        file(f"mixed/{name}", text)
+    assert answer("SELECT * FROM read_csv('@/mixed')") == [("1", "7"), ("2", "2"), ("3", None), ("4", None)]
+    assert answer("SELECT id FROM read_csv('@/mixed') WHERE k = 2") == [("2",)]
+
+
+def headings_with_one_name_do_not_mix():
+    file("alike/a", '{"$type": "event", "type": "click", "ID": 1}')
+    for text in '{"type": "view"}', '{"type": "view", "$type": "event"}':
+        file("alike/b", text)
+        for declared in "", "AS (type text)":
+            assert answer(f"SELECT type FROM read_json('@/alike') {declared}")[:5] == "42702"
+        assert answer("""SELECT type FROM read_json('@/alike', '{"keep-names": true}')""") == [("click",), ("view",)]
+    file("alike/b", '{"id": 2, "$type": "event", "type": "view"}')
+    assert answer("SELECT id, type_2 FROM read_json('@/alike')") == [("1", "click"), ("2", "view")]
+
+
 def a_view_keeps_its_types_and_rounds_nothing():
     file("c", "code,n\nab,1\n")
     answer("""CREATE VIEW v AS SELECT * FROM read_csv('@/c', '{"header": true}')""")
@@ -82,4 +100,5 @@ def bad_files_and_other_roles_are_refused():
 with Server(sys.argv[1]) as server:
     db = server.connect()
     tap.run(the_form_of_a_file_is_detected, options_settle_what_is_open, many_files_are_one_table,
+            a_folder_gives_the_column_that_only_other_files_have, headings_with_one_name_do_not_mix,
             a_view_keeps_its_types_and_rounds_nothing, bad_files_and_other_roles_are_refused)
