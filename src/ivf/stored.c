@@ -300,10 +300,11 @@ static Status next_stored_id(Ctx *cx, const Ivf *x, uint64_t *io_id)
     return ST_OK;
 }
 
-/* The version rises, since a mark may have come or gone without it. */
+/* A mark may have come or gone without the version. That rises before any part goes, as read_parts expects. */
 Status stored_repair_locked(Ctx *cx, const Ivf *x)
 {
     uint64_t id = 0;
+    TRY(raise_version(cx, x));
     TRY(next_stored_id(cx, x, &id));
     while (id != 0) {
         bool found = false;
@@ -311,5 +312,5 @@ Status stored_repair_locked(Ctx *cx, const Ivf *x)
         TRY(found ? ST_OK : remove_parts(cx, x, id));
         TRY(next_stored_id(cx, x, &id));
     }
-    return raise_version(cx, x);
+    return ST_OK;
 }

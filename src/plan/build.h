@@ -61,6 +61,8 @@ STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Phys
 STATUS build_order_of(Planner *p, const Logical *sort, PlanOrder *out);
 /* build_nearest.c: fits the scans by distance below *io to that LIMIT, and may put a sort above it. */
 STATUS build_nearest(Planner *p, const Rel *limit, Physical **io);
+/* Makes the scans by distance exact whose order a GROUP BY takes. */
+STATUS build_nearest_grouped(Planner *p, const Physical *input);
 
 /* build_window.c */
 /* Moves the conditions that say the same of all rows of `r` with equal keys `by` from `conds` to `below`. */

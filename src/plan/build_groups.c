@@ -196,6 +196,7 @@ static Status build_grouped(Planner *p, const Rel *r, Exprs conds, PlanOrder *or
     }
     p->order = keys.n > 0 && (first_only || !hashes || groups_spill(p, r, &keys)) ? &keys : NULL;
     TRY(build_rel(p, r->left, conds, out));
+    TRY(order_served_keys(&keys) > 0 ? build_nearest_grouped(p, *out) : ST_OK);
     *out_sorted = keys.n > 0 && (order_served_keys(&keys) > 0 || !hashes);
     order_report(*out_sorted && first_only ? order : NULL, served);
     return *out_sorted ? order_complete(p, &keys, out) : ST_OK;

@@ -4,7 +4,10 @@
  * An approximate scan that is asked for more rows than it has searched for may find one that is nearer than a row which
  * it has given. Where the LIMIT gets every row of the scan, the scan is told the count, and searches once. Where a join
  * or the like lies between, the scan gives such a row out of order, and the rows of the LIMIT are sorted again.
+ * Groups must have all their rows, so below them the scan is exact.
  */
+#include <math.h>
+
 #include "catalog/method/method.h"
 #include "plan/build.h"
 #include "plan/order.h"
@@ -13,7 +16,7 @@
 
 typedef struct Limiting {
     Planner *p;
-    const Rel *limit;
+    const Rel *limit; /* NULL: the rows are grouped */
     bool sorts_again;
 } Limiting;
 
@@ -31,11 +34,15 @@ static bool is_repeatable(const Expr *e)
 static Status tell_scan(Limiting *l, const PhysicalScan *scan, Path path)
 {
     PhysicalNearest *nearest = scan->nearest;
+    const bool is_approximate = index_is_vector(&scan->relation->indexes[scan->index]);
+    if (path.keeps_rows || (l->limit == NULL && is_approximate)) {
+        nearest->rows_wanted = INFINITY; /* a count that turns out to be NULL asks for all rows too */
+    }
     if (path.keeps_rows) {
         TRY(place_expr(l->p, l->limit->count, &nearest->bounds[NEAREST_COUNT]));
         return l->limit->offset != NULL ? place_expr(l->p, l->limit->offset, &nearest->bounds[NEAREST_OFFSET]) : ST_OK;
     }
-    nearest->is_sorted_again = path.bears_disorder && index_is_vector(&scan->relation->indexes[scan->index]);
+    nearest->is_sorted_again = path.bears_disorder && is_approximate;
     l->sorts_again |= nearest->is_sorted_again;
     return ST_OK;
 }
@@ -91,4 +98,9 @@ Status build_nearest(Planner *p, const Rel *limit, Physical **io)
     cost_node(p, *io);
     TRY(build_order_of(p, sort, &order));
     return order_complete(p, &order, io);
+}
+
+Status build_nearest_grouped(Planner *p, const Physical *input)
+{
+    return find_scans(&(Limiting){.p = p}, input, (Path){0});
 }

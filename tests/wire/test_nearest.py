@@ -96,6 +96,8 @@ def rows_that_are_found_late_are_not_lost():
             few = ",".join(row[0] for row in rows(c, f"select id from t order by l2_distance(v, {value}) limit 9"))
             assert recall(c, [value], f"t left join other using (id) where coalesce(other.id, 0) in ({few})") == 1
         assert recall(c, Q[:1], tail="limit (select 100000)") == 1
+        assert recall(c, Q[:1], tail="limit (select null::int)") == 1
+        same("select {}, count(*) from t group by 1 order by 1 limit (select 500)", f"v <-> {Q[0]}")
         assert recall(c, Q) < AIM
         c.query("set hnsw.ef_search = 1000")
         assert recall(c, Q) == 1

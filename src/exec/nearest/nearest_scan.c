@@ -67,7 +67,7 @@ static Status start(Op *op, NearestScan *s)
     const Vector *query = s->bounds.values[NEAREST_QUERY];
     const double ceiling = bound_or(s, NEAREST_CEILING, INFINITY), less = bound_or(s, NEAREST_SUBTRAHEND, 0);
     const double rows = bound_or(s, NEAREST_COUNT, m->plan->rows_wanted) + bound_or(s, NEAREST_OFFSET, 0);
-    m->query = vec_is_null(query, 0) ? NULL : vec_at(query, 0);
+    m->query = vec_is_null(query, 0) || rows >= rows_max ? NULL : vec_at(query, 0);        /* NULL: read the table */
     m->ceiling = fmin(INFINITY, ceiling - less + (fabs(ceiling) + fabs(less)) * rounding); /* fmin drops a NaN */
     m->least = -INFINITY;
     return search(op, s, (uint64_t)fmin(rows_max, fmax(rows, index_is_vector(m->index) ? APPROXIMATE_ROWS_MIN : 1)));
