@@ -2,6 +2,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { Client } = require('pg');
+const { SparseVector } = require('pgvector');
 const pgvector = require('pgvector/pg');
 const { cosineDistance, gt } = require('drizzle-orm');
 const { drizzle } = require('drizzle-orm/node-postgres');
@@ -18,7 +19,7 @@ async function withNodePostgres() {
   await pgvector.registerTypes(client);
   await client.query('create table photo(id int, v vector(2), h halfvec(2), s sparsevec(2))');
   await client.query('create index on photo using hnsw (v vector_cosine_ops)');
-  const values = [[0, 1.5], [0, 1.5], new pgvector.SparseVector([0, 1.5])].map(pgvector.toSql);
+  const values = [[0, 1.5], [0, 1.5], new SparseVector([0, 1.5])].map(pgvector.toSql);
   await client.query('insert into photo values (1, $1, $2, $3)', values);
   const [row] = (await client.query('select * from photo order by v <=> $1 limit 1', [values[0]])).rows;
   for (const value of [row.v, row.h, row.s.toArray()]) assert.deepEqual(value, [0, 1.5]);
