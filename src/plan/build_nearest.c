@@ -4,7 +4,7 @@
  * An approximate scan that is asked for more rows than it has searched for may find one that is nearer than a row which
  * it has given. Where the LIMIT gets every row of the scan, the scan is told the count, and searches once. Where a join
  * or the like lies between, the scan gives such a row out of order, and the rows of the LIMIT are sorted again.
- * Groups must have all their rows, so below them the scan is exact.
+ * Where neither is possible, as below groups or a window over a join, the scan is exact.
  */
 #include <math.h>
 
@@ -35,7 +35,7 @@ static Status tell_scan(Limiting *l, const PhysicalScan *scan, Path path)
 {
     PhysicalNearest *nearest = scan->nearest;
     const bool is_approximate = index_is_vector(&scan->relation->indexes[scan->index]);
-    if (path.keeps_rows || (l->limit == NULL && is_approximate)) {
+    if (path.keeps_rows || (is_approximate && !path.bears_disorder)) {
         nearest->rows_wanted = INFINITY; /* a count that turns out to be NULL asks for all rows too */
     }
     if (path.keeps_rows) {

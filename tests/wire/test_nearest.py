@@ -95,6 +95,8 @@ def rows_that_are_found_late_are_not_lost():
         for value in Q:
             few = ",".join(row[0] for row in rows(c, f"select id from t order by l2_distance(v, {value}) limit 9"))
             assert recall(c, [value], f"t left join other using (id) where coalesce(other.id, 0) in ({few})") == 1
+            assert len(rows(c, f"select rank() over (order by v <-> {value}) from t left join other using (id) "
+                               f"where coalesce(other.id, 0) in ({few}) order by v <-> {value} limit 9")) == 9
         assert recall(c, Q[:1], tail="limit (select 100000)") == 1
         assert recall(c, Q[:1], tail="limit (select null::int)") == 1
         same("select {}, count(*) from t group by 1 order by 1 limit (select 500)", f"v <-> {Q[0]}")
