@@ -17,6 +17,7 @@ $(BUILD)/postgresql-18:
 bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and DuckDB, in turns, over two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
+	$(if $(BENCH),,bench/transactions.py $(BUILD) --pg18 "$(PG18)")
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD) && bench/cliffs.py $(BUILD))
 	$(if $(BENCH),,bench/files.py $(BUILD))
@@ -27,8 +28,14 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 bench-short: all deps-test $(PEER_18) ## the headline ratios of it on less data, printed; sized for 15 minutes
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
+	bench/transactions.py $(BUILD) --pg18 "$(PG18)" --turns 3 --only ""
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" --headlines $(BENCH)
 	bench/analytics.py $(BUILD) $(KEPT_DATA) --size 0.2 --rounds 3 --headlines
+
+.PHONY: bench-transactions
+bench-transactions: all deps-test $(PEER_18) ## only pgbench, sysbench, the TPC-C mix and single-row writes of it, 5 minutes: bench/TRANSACTIONS.md
+	@tools/install-deps.sh bench
+	bench/transactions.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench

@@ -29,7 +29,6 @@ import mixed
 import pools
 import report
 import scaling
-import sysbench
 import tpcc
 import tpcc_procedures
 import tpch
@@ -58,7 +57,7 @@ class Size:
 QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000,
              pool_accounts=2, pool_rounds=1, pool_seconds=1)
 BRIEF = Size(rounds=2, seconds=3, accounts=10, warehouses=2, tpch="0.2", rows=400000)
-HEADLINES = re.compile(r"pgbench .*, prepared, 8 clients$|sysbench|TPC-C mix.*(clients|procedures)$|COPY|TPC-H Q|library")
+HEADLINES = re.compile(r"TPC-C mix.*procedures$|COPY|TPC-H Q|library")
 
 
 @dataclass
@@ -111,23 +110,17 @@ def transactions(db, seconds, clients, mode, arguments, database="postgres"):
 def pgbench_suite(size):
     cases = []
     for mode, aim in (("prepared", 1 / 0.35), ("simple", 2.5)):
-        for clients in (8, 32):
+        for clients in (32,) if mode == "prepared" else (8, 32):
             aims = {"CPU us": aim} | ({"p99 ms": 1.0} if (mode, clients) == ("prepared", 32) else {})
             cases.append(Case(f"pgbench select-only, {mode}, {clients} clients",
                               lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, ["-S", "--sampling-rate=0.05"]), aims))
-    for mode, clients in (("prepared", 8), ("prepared", 32), ("simple", 8)):
+    for mode, clients in (("prepared", 32), ("simple", 8)):
         cases.append(Case(f"pgbench TPC-B, {mode}, {clients} clients", lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, []),
                           {"CPU us": 1 / 0.4, "tps": 1.5}))
     for clients in (8, 32):
         cases.append(Case(f"pgbench TPC-B, prepared, {clients} clients, SERIALIZABLE",
                           lambda db, c=clients: transactions(db, size.seconds, c, "prepared", [RETRY], SERIALIZABLE), {"CPU us": 1 / 0.6, "tps": 1.5}))
     return Suite("Small statements", lambda db: load_pgbench(db, size.accounts), cases)
-
-
-def sysbench_suite(size):
-    return Suite("sysbench", lambda db: sysbench.load(db, size.rows),
-                 [Case(f"sysbench {name}, {sysbench.CLIENTS} clients", functools.partial(sysbench.run, name, size.rows, size.seconds), {"CPU us": 1 / most})
-                  for name, most in sysbench.AIMS.items()])
 
 
 def tpcc_suite(size):
@@ -140,7 +133,7 @@ def tpcc_suite(size):
             return transactions(db, size.seconds, 8, "prepared", [RETRY, *scripts.arguments(folder, size.warehouses)], database)
     name, aims = f"TPC-C mix, {size.warehouses} warehouses, 8 clients", {"CPU us": 1 / 0.6, "tps": 1.5}
     return Suite("A mix like TPC-C's", load,
-                 [Case(name, run, aims | {"CPU us": 2.0, "tps": 2.0}), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims),
+                 [Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims),
                   Case(f"{name}, stored procedures", lambda db: run(db, scripts=tpcc_procedures), {"tps": 2.0})])
 
 
@@ -403,7 +396,7 @@ def main():
 
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
-        for suite in (pgbench_suite(size), sysbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
+        for suite in (pgbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
                       mixed_suite(size, files), life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:
