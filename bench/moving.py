@@ -7,12 +7,15 @@ The publisher is PostgreSQL 15 with pgbench's tables.
 RDB_SCALE is pgbench's scale (100). PG18 is where PostgreSQL 18 is installed (BUILD/postgresql-18), or none.
 """
 import contextlib
+import functools
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
 
 import figures
 import systems
@@ -20,8 +23,9 @@ from figures import Figure
 from pgwire import Connection
 
 SCALE = int(os.environ.get("RDB_SCALE", "100"))
-TRANSACTIONS = 2000 * SCALE
-LARGE_ROWS = 100_000 * SCALE
+TRANSACTIONS = 1000 * SCALE
+LARGE_ROWS = 10_000_000
+TURNS = 3
 
 
 class Publisher(systems.PostgreSQL):
@@ -37,10 +41,19 @@ def value(c: Connection, sql: str) -> str:
     return str((c.query(sql)[-1].rows[0][0] or b"").decode())
 
 
-def seconds_until(begin: float, condition: Callable[[], bool]) -> float:
-    while not condition():
+class Took(NamedTuple):
+    seconds: float
+    own_cpu: float
+    publishers_cpu: float
+
+
+def measure(source: Publisher, target: systems.System, statement: str, is_done: str) -> Took:
+    c = target.connect()
+    own, publishers, begin = target.cpu_seconds(), source.cpu_seconds(), time.monotonic()
+    c.query(statement)
+    while value(c, is_done) != "t":
         time.sleep(0.02)
-    return time.monotonic() - begin
+    return Took(time.monotonic() - begin, target.cpu_seconds() - own, source.cpu_seconds() - publishers)
 
 
 @contextlib.contextmanager
@@ -51,49 +64,49 @@ def publisher() -> Iterator[Publisher]:
         yield db
 
 
-def subscribe(source: Publisher, target: systems.System) -> float:
-    """The seconds of the first copy, into tables that have their primary keys."""
-    systems.pgbench(target, "-i", "-I", "tp")
-    target.do("CREATE TABLE marks (n int PRIMARY KEY)")
-    c, begin = target.connect(), time.monotonic()
-    c.query(f"CREATE SUBSCRIPTION s CONNECTION '{address(source)}' PUBLICATION p")
-    return seconds_until(begin, lambda: value(c, "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") == "t")
+def subscribe(source: Publisher, target: systems.System) -> Took:
+    """The first copy, into tables that have their primary keys."""
+    target.do("DROP SUBSCRIPTION IF EXISTS s", "DROP TABLE IF EXISTS marks", "CREATE TABLE marks (n int PRIMARY KEY)")
+    systems.pgbench(target, "-i", "-I", "dtp")
+    took = measure(source, target, f"CREATE SUBSCRIPTION s CONNECTION '{address(source)}' PUBLICATION p"
+                                   f" WITH (slot_name = s{target.port})",
+                   "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel")
+    target.do("CHECKPOINT")
+    return took
 
 
-def apply_backlog(source: Publisher, target: systems.System, write: Callable[[Publisher], object]) -> float:
-    """The seconds in which the target applies what was written while it did not follow."""
-    c = target.connect()
-    c.query("ALTER SUBSCRIPTION s DISABLE")
-    write(source)
+def apply_backlog(source: Publisher, targets: Sequence[systems.System], write: Callable[[], object]) -> list[Took]:
+    """One after the other applies what was written while they did not follow."""
+    for target in targets:
+        target.do("ALTER SUBSCRIPTION s DISABLE")
+    write()
     mark = value(source.connect(), "SET synchronous_commit = on; INSERT INTO marks DEFAULT VALUES RETURNING n")
     time.sleep(5)  # PostgreSQL starts a subscription's worker at most once in this time
-    begin = time.monotonic()
-    c.query("ALTER SUBSCRIPTION s ENABLE")
-    return seconds_until(begin, lambda: value(c, "SELECT max(n) FROM marks") == mark)
+    return [measure(source, target, "ALTER SUBSCRIPTION s ENABLE", f"SELECT max(n) = {mark} FROM marks")
+            for target in targets]
 
 
-def write_transactions(db: Publisher) -> None:
-    systems.pgbench(db, "-n", "-c", "4", "-t", str(TRANSACTIONS // 4))
+def compare(work: str, turns: Sequence[Sequence[Took]]) -> Iterator[Figure]:
+    ours, theirs = (Took(*(statistics.median(column) for column in zip(*of_one))) for of_one in zip(*turns))
+    yield Figure(work, f"{ours.seconds / theirs.seconds:.2f} x of PostgreSQL 18's {theirs.seconds:.1f} s",
+                 "at most 0.5 x", ours.seconds <= theirs.seconds / 2)
+    yield Figure("its CPU time in the subscriber", f"{ours.own_cpu / theirs.own_cpu:.2f} x of {theirs.own_cpu:.1f} s")
+    yield Figure("its CPU time in the publisher",
+                 f"{ours.publishers_cpu / theirs.publishers_cpu:.2f} x of {theirs.publishers_cpu:.1f} s")
 
 
 def copying_and_applying(build: pathlib.Path) -> Iterator[Figure]:
     folder = os.environ.get("PG18") or build / "postgresql-18"
     if folder == "none":
         return
-    seconds = []
-    for make in (lambda: systems.RustDB(build / "rustdb"), lambda: systems.PostgreSQL18(os.path.abspath(folder))):
-        with publisher() as source, make() as target:
-            source.do("CREATE PUBLICATION p FOR ALL TABLES")
-            copied = subscribe(source, target)
-            applied = apply_backlog(source, target, write_transactions)
-            seconds.append((copied, applied))
-    (copied, applied), (their_copied, their_applied) = seconds
-    yield Figure(f"the first copy at scale {SCALE}", f"{copied:.1f} s; PostgreSQL 18: {their_copied:.1f} s",
-                 "half its time", copied <= their_copied / 2)
-    yield Figure(f"applying {TRANSACTIONS:,} of pgbench's transactions",
-                 f"{TRANSACTIONS / applied:,.0f}/s; PostgreSQL 18: {TRANSACTIONS / their_applied:,.0f}/s",
-                 "twice its rate",
-                 applied <= their_applied / 2)
+    with (publisher() as source, systems.RustDB(build / "rustdb") as ours,
+          systems.PostgreSQL18(os.path.abspath(folder)) as theirs):
+        source.do("CREATE PUBLICATION p FOR ALL TABLES")
+        yield from compare(f"the first copy at scale {SCALE}",
+                           [[subscribe(source, target) for target in (ours, theirs)] for _ in range(TURNS)])
+        write = functools.partial(systems.pgbench, source, "-n", "-M", "prepared", "-c4", f"-t{TRANSACTIONS // 4}")
+        yield from compare(f"applying {TRANSACTIONS:,} of pgbench's transactions",
+                           [apply_backlog(source, (ours, theirs), write) for _ in range(TURNS)])
 
 
 class SmallRustDB(systems.RustDB):
@@ -108,7 +121,7 @@ def memory_under_a_large_transaction(build: pathlib.Path) -> Iterator[Figure]:
         source.do("CREATE PUBLICATION p FOR ALL TABLES")
         target.do(f"CREATE SUBSCRIPTION s CONNECTION '{address(source)}' PUBLICATION p WITH (copy_data = false,"
                   " streaming = on)")
-        apply_backlog(source, target, lambda db: db.do(
+        apply_backlog(source, [target], lambda: source.do(
             f"INSERT INTO large SELECT n, md5(n::text) FROM generate_series(1, {LARGE_ROWS}) n"))
         status = pathlib.Path(f"/proc/{target.pid()}/status").read_text(encoding="utf-8")
         peak_mb = int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) // 1024
@@ -125,14 +138,21 @@ def migrating(build: pathlib.Path) -> Iterator[Figure]:
                            stdout=subprocess.DEVNULL, check=True)
             return time.monotonic() - begin
 
+        def cpu_seconds() -> float:
+            commands = os.times()
+            return float(source.cpu_seconds() + target.cpu_seconds() + commands.children_user
+                         + commands.children_system)
+
         yield Figure(f"`migrate start` at scale {SCALE}", f"{step('start'):.1f} s")
         systems.pgbench(source, "-n", "-c", "4", "-T", "2")
         yield Figure("`migrate verify`", f"{step('verify'):.1f} s")
+        before = cpu_seconds()
         pause = step("finish", "--no-verify")
         yield Figure("`migrate finish --no-verify`", f"{pause:.2f} s", "under 1 s", pause < 1)
+        yield Figure("its CPU time, in the command and both servers", f"{cpu_seconds() - before:.2f} s")
 
 
 if __name__ == "__main__":
     figures.main([copying_and_applying, memory_under_a_large_transaction, migrating], "Subscribing and migrating",
                  "moving",
-                 "The publisher is PostgreSQL 15 on the same processors. Each figure is of one run.")
+                 f"The publisher is PostgreSQL 15 on the same processors. Ratios are of the medians of {TURNS} turns.")

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from figures import Figure, main, medians
-from systems import PostgreSQL, RustDB, System
+from systems import PostgreSQL, RustDB, System, thread_seconds
 
 PEER = pathlib.Path(__file__).resolve().with_name("small")
 TURNS = 7
@@ -48,6 +48,10 @@ def first_answer(build: pathlib.Path) -> Iterator[Figure]:
         with make():
             return time.monotonic() - begin
 
+    def cpu_time() -> float:
+        with Temporary(build / "rustdb") as db:
+            return float(thread_seconds(db.pid()))
+
     def of_pglite() -> float:
         return float(subprocess.check_output(["node", PEER / "pglite.mjs"]))
 
@@ -56,17 +60,18 @@ def first_answer(build: pathlib.Path) -> Iterator[Figure]:
     ours, *peers = medians([lambda: of_server(lambda: Temporary(build / "rustdb")), lambda: of_server(Unsynced),
                             of_pglite], TURNS)
     yield Figure("from nothing to the first answer", f"{ours * 1000:.0f} ms", "at most 50 ms", ours <= 0.05)
+    yield Figure("its CPU time", f"{medians([cpu_time], TURNS)[0] * 1000:.0f} ms")
     for name, theirs in zip(("PostgreSQL", "PGlite"), peers):
         yield Figure(f"the same, beside {name}", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.1 x",
                      ours <= theirs / 10)
 
 
 def fresh_copy(build: pathlib.Path) -> Iterator[Figure]:
-    def copy(db: System) -> float:
+    def copy(db: System, clock: Callable[[], float] = time.monotonic) -> float:
         c = db.connect()
-        begin = time.monotonic()
+        begin = clock()
         c.query("create database copy template prepared")
-        took = time.monotonic() - begin
+        took = clock() - begin
         c.query("drop database copy")
         c.close()
         return took
@@ -76,7 +81,9 @@ def fresh_copy(build: pathlib.Path) -> Iterator[Figure]:
             db.do("create database prepared")
             create_tables(db, 100, "prepared")
         ours, theirs = medians([functools.partial(copy, db) for db in (rustdb, postgres)], TURNS)
+        (cpu,) = medians([lambda: copy(rustdb, lambda: float(thread_seconds(rustdb.pid())))], TURNS)
     yield Figure("a fresh copy of 100 tables", f"{ours * 1000:.0f} ms", "at most 20 ms", ours <= 0.02)
+    yield Figure("its CPU time", f"{cpu * 1000:.0f} ms")
     yield Figure("the same, beside PostgreSQL", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.33 x",
                  ours <= theirs / 3)
 
