@@ -124,6 +124,7 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     Arena *a = &op->exec->arena;
     const bool fires_before = (w->before_events & trigger_event_of(kind)) != 0;
     shows_old |= kind != LOGICAL_INSERT && (fires_before || (w->after_events & trigger_event_of(kind)) != 0);
+    shows_old |= kind == LOGICAL_UPDATE && w->placed != NULL; /* the whole row says where it belongs */
     *out = (Batch){.writer = w,
                    .plan = plan,
                    .kind = kind,
