@@ -450,6 +450,14 @@ ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type)
 
 Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what)
 {
+    bool are_alike = true; /* Only then do composite values keep their domain. */
+    for (uint32_t i = 0; i < n; i++) {
+        const ValueType *t = &exprs[i]->type;
+        are_alike &= t->oid == type && type_is_composite(t) && t->domain == exprs[0]->type.domain;
+    }
+    if (are_alike) {
+        return expr_unify(&c->b, exprs, n);
+    }
     for (uint32_t i = 0; i < n; i++) {
         TRY(leave_record_domain(c, &exprs[i]));
     }
