@@ -97,7 +97,7 @@ static Status bind_elements(Binder *b, const ValueType *array, BoundDomain *out)
     TRY(expr_domain_value(&b->c.b, &element, &value));
     TRY(bind_domain(b, value, &element, EXPR_FORM_CAST_IMPLICIT, -1, &out->conditions[0]));
     out->n = out->conditions[0] != value;
-    return ST_OK;
+    return out->n > 0 ? bind_require_format(b, "input of arrays of a composite type that has domains") : ST_OK;
 }
 
 static Status read_domain(Binder *b, Oid oid, BoundDomain *out)

@@ -438,6 +438,7 @@ static Status row(Binder *b, Scope *s, const AstRowExpr *e, const Expr **out)
         } else if (ends_with_star(node)) {
             AstResTarget all = {.node = {AST_RES_TARGET, node->location}, .value = node};
             AstNode *item = &all.node;
+            TRY(bind_require_format(b, "ROW((value).*)"));
             TRY(bind_targets(b, s, &(AstList){&item, 1}, s->place, &fields));
         } else {
             Target t = {0};

@@ -5,10 +5,13 @@
  * level's grouping (group.c) replaces it by a column.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/function_format.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/upgrade/upgrade.h"
+#include "types/io_functions.h"
 #include "types/json/sql_json.h"
+#include "types/kernels.h"
 #include "types/srf.h"
 
 /* ---- arguments ---- */
@@ -659,6 +662,38 @@ Status bind_require_format(Binder *b, const char *syntax)
                : ST_OK;
 }
 
+extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
+
+/* Release 0.2 has these functions in its catalog, but no code for them. */
+static bool has_newer_kernel(const Registry *registry, const FnRow *fn)
+{
+    static const KernelList *const lists[] = {&portable_hash_kernel_list, &transition_kernel_list, &typmod_kernel_list};
+    static const char *const prefixes[] = {"inet_merge",      "inet_same_family", "network_larger",
+                                           "network_smaller", "ts_headline_json", "pg_filenode_relation"};
+    const KernelDef *def = fn->oid < OID_FIRST_NORMAL ? registry_kernel(registry, fn) : NULL;
+    bool has = def != NULL && def == io_function_kernel(fn);
+    for (size_t i = 0; def != NULL && i < ARRAY_LEN(lists); i++) {
+        has |= (uintptr_t)def - (uintptr_t)lists[i]->defs < lists[i]->n * sizeof *def;
+    }
+    for (size_t i = 0; def != NULL && i < ARRAY_LEN(prefixes); i++) {
+        has |= strncmp(fn->src, prefixes[i], strlen(prefixes[i])) == 0;
+    }
+    return has;
+}
+
+Status bind_require_function_format(Binder *b, const FnRow *fn)
+{
+    enum { FORMAT_OF_NEWER_KERNELS = 4 };
+    if (b->stored != 0 || b->c.view == NULL) {
+        return ST_OK;
+    }
+    const Catalog *c = b->c.view->catalog;
+    const bool lacks_kernel =
+        c != NULL && catalog_active_format(c) < FORMAT_OF_NEWER_KERNELS && has_newer_kernel(b->c.b.registry, fn);
+    const int format = lacks_kernel ? FORMAT_OF_NEWER_KERNELS : catalog_format_of_builtin(fn->oid);
+    return catalog_require_format(c, format, "function", fn->name, b->cx->err);
+}
+
 static const char *call_name(Binder *b, const AstFuncCall *e)
 {
     Str last = e->name.items[e->name.count - 1];
@@ -705,11 +740,7 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
         e->args.items[e->args.count - 1]->tag == AST_NAMED_ARG) {
         TRY(bind_require_format(b, "named arguments of the regexp_ functions"));
     }
-    /* Other nodes may have to run the call. Stored text has passed this check already, or is a system view's. */
-    return out->fn != NULL && b->stored == 0 && !e->stored && b->c.view != NULL
-               ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(out->fn->oid), "function",
-                                        out->fn->name, b->cx->err)
-               : ST_OK;
+    return out->fn != NULL && !e->stored ? bind_require_function_format(b, out->fn) : ST_OK;
 }
 
 Status bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out)
@@ -761,7 +792,7 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         TRY(field_as_call(b, e, &call, out));
         if (*out != NULL) {
             err_clear(b->cx->err);
-            return ST_OK;
+            return bind_require_format(b, "field(row)");
         }
     }
     TRY(chosen);

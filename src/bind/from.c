@@ -414,6 +414,7 @@ static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, c
     OpenedRows rows = {.call = e, .value = {.type = e->type, .name = "value"}};
     BIND_VEC(const char *) names = {0};
     ExprVec fields = {0};
+    TRY(bind_require_format(b, "a column definition list for this function"));
     TRY(bind_check_width(b, defs->count));
     TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
     TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));

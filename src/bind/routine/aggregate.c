@@ -2,6 +2,7 @@
  * bind/routine/aggregate.c: the functions of a user's aggregate, for the types of one call and for CREATE AGGREGATE.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/function_format.h"
 #include "bind/routine/authors.h"
 #include "types/range/range.h"
 
@@ -179,6 +180,7 @@ Status bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
                           name->items[name->count - 1].p);
     }
     TRY(no_coercion(&b, o.fn, tried, n));
+    TRY(bind_require_function_format(&b, o.fn));
     TRY(user_fn(o.fn) != NULL ? routine_instance(&b, user_fn(o.fn), call.args, &u) : ST_OK);
     *out_fn = o.fn;
     *out_result = u != NULL ? u->result : value_type_of(o.result);
