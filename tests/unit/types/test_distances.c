@@ -55,7 +55,7 @@ static void halves_widen_exactly_and_round_to_even(void **state)
 {
     enum { GREATEST = 0x7bff, SIGN = 0x8000 };
     (void)state;
-    for (uint16_t half = 0; half < GREATEST; half++) {
+    for (uint16_t half = 0; half != GREATEST; half++) {
         const uint16_t halves[9] = {half, (uint16_t)(half | SIGN), [8] = half};
         const float x = half_to_float(half), middle = (x + half_to_float(half + 1)) / 2;
         float wide[9];

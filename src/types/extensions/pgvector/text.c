@@ -107,7 +107,7 @@ static Status read_elements(Reader *r, Element *out_elements, uint32_t *out_n)
 {
     int64_t n_read = 0;
     do {
-        Element e;
+        Element e = {0};
         TRY(embedding_check_count(r->cx->err, r->type, ++n_read));
         TRY(read_integer(r, &e.index));
         TRY(accept(r, ':') ? read_value(r, &e.value) : refuse(r, NULL));
