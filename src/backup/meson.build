@@ -1,6 +1,7 @@
 backup_sources = files(
   'block_hash.c',
   'checksum.c',
+  'claim.c',
   'groups.c',
   'manifest.c',
   'packed/chain_open.c',

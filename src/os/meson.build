@@ -4,6 +4,7 @@ os_sources = files(
   'net/cidr.c',
   'clock.c',
   'crew.c',
+  'file_id.c',
   'epoch.c',
   'fatal.c',
   'installed.c',

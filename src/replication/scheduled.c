@@ -5,6 +5,7 @@
  */
 #include "replication/scheduled.h"
 
+#include "backup/claim.h"
 #include "backup/record.h"
 #include "backup/series.h"
 #include "base/metrics_text.h"
@@ -25,6 +26,7 @@ enum {
     RETRY_S_MAX = 3600,
     LOOK_S = 10,
     CLOCK_SKEW_S = 60,
+    CLAIM_WAIT_US = 250000,
     STOP_LOOK_US = 10000
 };
 
@@ -61,6 +63,7 @@ typedef struct Turn {
     HistoryId history;
     Setup setup;
     Vfs *folder, *archive;
+    bool is_due;
     bool is_recorded; /* a failure needs no new row in rustdb_backups */
 } Turn;
 
@@ -241,13 +244,35 @@ static Status back_up(Turn *t)
 
 /* ---- a turn ---- */
 
+/* The nodes of a cluster share their folders, and the election decides which one writes. */
+static Status claim_folder(Turn *t, Vfs *folder, const char *subject, bool renews)
+{
+    const Claim claim = {t->engine->vfs, folder, t->history, subject};
+    if (folder == NULL || t->engine->replica != NULL) {
+        return ST_OK;
+    }
+    if (renews) {
+        TRY(claim_renew(&t->cx, &claim));
+        os_sleep_us(CLAIM_WAIT_US); /* copies are due at the same moment; the last to write goes on */
+    }
+    return claim_check(&t->cx, &claim);
+}
+
+static Status claim_archive(Turn *t)
+{
+    TRY(open_setting(t, SETTING_archive_directory, false, &t->archive));
+    return claim_folder(t, t->archive, "archive", t->is_due);
+}
+
 static Status expire(Turn *t)
 {
     const int64_t retention_s = setting(t, SETTING_backup_retention).i;
+    const Status claimed = claim_archive(t); /* also without a retention, since a copy may have one */
     if (retention_s == 0) {
+        err_clear(t->cx.err);
         return ST_OK;
     }
-    TRY(open_setting(t, SETTING_archive_directory, false, &t->archive));
+    TRY(claimed);
     return series_expire(&t->cx, t->folder, &t->scheduler->series, os_wall_us() - retention_s * SECOND_US, t->archive,
                          t->engine->log);
 }
@@ -255,6 +280,7 @@ static Status expire(Turn *t)
 static Status tidy(Turn *t)
 {
     const SeriesEntry *last = last_backup(t);
+    TRY(claim_folder(t, t->folder, "backup", false));
     TRY(last != NULL ? series_remove_unfinished(&t->cx, t->folder, &t->scheduler->series, last->name) : ST_OK);
     TRY(expire(t));
     return list(t);
@@ -268,7 +294,9 @@ static Status back_up_if_due(Turn *t)
     }
     TRY(list(t));
     TRY(read_setup(t));
-    TRY(is_due(t) ? back_up(t) : ST_OK);
+    t->is_due = is_due(t);
+    TRY(claim_folder(t, t->folder, "backup", t->is_due));
+    TRY(t->is_due ? back_up(t) : ST_OK);
     t->scheduler->covered = t->setup;
     return list(t);
 }

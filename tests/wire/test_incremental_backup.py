@@ -9,6 +9,7 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
@@ -171,6 +172,40 @@ def the_schedule_goes_on_and_keeps_what_the_retention_needs():
             assert copy.value("select sum(i) from t") == "10"
 
 
+def a_copy_leaves_the_backups_and_log_of_its_original_alone():
+    def turn(server, **settings):
+        """Starts the server for one turn of its scheduler, and returns whether that has succeeded."""
+        server.start()
+        server.configure(**{"backup_schedule": "0 0 29 2 *", **settings})
+        until(lambda: server.metric("rustdb_backup_next_timestamp_seconds"))
+        failing = server.metric("rustdb_backup_schedule_failing")
+        server.configure(backup_schedule="")
+        assert server.stop() == 0
+        return not failing
+
+    with Archiving(PROGRAM).start_archiving() as s, Archiving(PROGRAM) as copy, Archiving(PROGRAM) as renamed:
+        series = pathlib.Path(s.folder, "series")
+        s.flush()
+        assert s.stop() == 0 and turn(s, backup_directory=series)
+        backups = listed(PROGRAM, series)
+        shutil.copytree(s.data, copy.data)
+        time.sleep(1)  # a backup is due
+        assert not turn(copy, backup_schedule="1 second", backup_retention="1s", backup_full_interval=0)
+        assert "its own backup_directory" in copy.log() and listed(PROGRAM, series) == backups
+        assert not turn(copy, backup_directory=pathlib.Path(copy.folder, "series"))
+        assert "its own archive_directory" in copy.log()
+
+        os.rename(s.data, renamed.data)
+        snapshot = {file: file.read_bytes() for file in pathlib.Path(renamed.data).glob("claim.*")}
+        assert turn(renamed, backup_schedule="1 second") and listed(PROGRAM, series)[1][1] == "incremental"
+        for file, content in snapshot.items():  # the same inode, but from before the last backup
+            file.write_bytes(content)
+        assert not turn(renamed)
+        next(series.glob("owner-of-backup.*")).unlink()
+        assert turn(renamed)
+
+
 tap.run(a_chain_follows_freezing_drops_and_encryption, damage_and_a_wrong_base_are_refused_by_name,
         only_pages_that_the_client_lacks_are_sent, wrong_settings_are_refused_or_reported,
-        the_schedule_goes_on_and_keeps_what_the_retention_needs)
+        the_schedule_goes_on_and_keeps_what_the_retention_needs,
+        a_copy_leaves_the_backups_and_log_of_its_original_alone)
