@@ -9,6 +9,7 @@ KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
 # PG18=dir names an installation of PostgreSQL 18 that the user postgres can read. PG18=none does without.
 PG18 ?= $(BUILD)/postgresql-18
 PEER_18 = $(filter $(BUILD)/postgresql-18,$(PG18))
+VECTOR_BENCH = bench/vectors.py $(BUILD) $(if $(filter none,$(PG18)),,--pgvector "$(abspath $(PG18))") $(KEPT_DATA)
 
 $(BUILD)/postgresql-18:
 	@command -v micromamba >/dev/null || { echo "PostgreSQL 18 is installed with micromamba, which is missing. Or set PG18 to its folder, or to none." >&2; exit 1; }
@@ -20,7 +21,7 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 	$(if $(BENCH),,bench/transactions.py $(BUILD) --pg18 "$(PG18)")
 	bench/bench.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD) && bench/cliffs.py $(BUILD))
-	$(if $(BENCH),,bench/files.py $(BUILD))
+	$(if $(BENCH),,bench/files.py $(BUILD) && $(VECTOR_BENCH))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD) && PG18="$(PG18)" bench/moving.py $(BUILD))
 
@@ -61,7 +62,7 @@ bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARD
 .PHONY: bench-vectors
 bench-vectors: all deps-test $(PEER_18) ## vector indexes beside pgvector and Faiss, 30 minutes: bench/VECTORS.md
 	@tools/install-deps.sh bench
-	bench/vectors.py $(BUILD) $(if $(filter none,$(PG18)),,--pgvector "$(abspath $(PG18))") $(KEPT_DATA) $(BENCH)
+	$(VECTOR_BENCH) $(BENCH)
 
 .PHONY: bench-small
 bench-small: all deps-test ## only the start, copies and size of small databases of it, 4 minutes: bench/SMALL.md

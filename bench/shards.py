@@ -207,7 +207,7 @@ def fan_out(cluster: Growing) -> Figure:
 
 def wake_ups(nodes: Sequence[Node]) -> collections.Counter[pathlib.Path]:
     counts: collections.Counter[pathlib.Path] = collections.Counter()
-    for path in (path for node in nodes for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/status")):
+    for path in (path for node in nodes for path in pathlib.Path(f"/proc/{node.pid()}/task").glob("*/status")):
         with contextlib.suppress(OSError):
             counts[path] = int(re.findall(r"\nvoluntary_ctxt_switches:\s+(\d+)", path.read_text())[0])
     return counts

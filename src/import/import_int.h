@@ -173,7 +173,8 @@ void rows_done(Import *im);
 
 /* ---- parquet.c ---- */
 
-STATUS parquet_rows_detect(Import *im); /* if the file is Parquet: sets im->parquet, the columns and the number of rows */
+STATUS
+parquet_rows_detect(Import *im); /* if the file is Parquet: sets im->parquet, the columns and the number of rows */
 STATUS parquet_rows_settle(Import *im); /* after columns_bind: gives every column a type */
 STATUS parquet_rows_open(Import *im);
 STATUS parquet_rows_next(Import *im, Record *record);

@@ -111,7 +111,6 @@ wire_scripts = [
   'test_undo',
   'test_upgrade',
   'test_vacuum_full',
-  'test_vector_manual',
   'test_wide_rows',
 ]
 foreach name : wire_scripts

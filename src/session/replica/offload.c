@@ -61,8 +61,8 @@ static bool may_go(const Session *s, const Portal *p)
     const PhysicalCost *cost = &p->plan->physical->root->cost;
     const double least = setting_real(s->settings, SETTING_cluster_offload_cost);
     if (least < 0 || cost->total <= least || cost->rows * cost->width > RESULT_BYTES_MAX || !l->read_only ||
-        p->statement->tree->tag != AST_SELECT_STMT || p->columns == NULL || p->columns->n == 0 ||
-        l->reads_source || engine_is_follower(s->engine) || !stands_alone(s, p)) {
+        p->statement->tree->tag != AST_SELECT_STMT || p->columns == NULL || p->columns->n == 0 || l->reads_source ||
+        engine_is_follower(s->engine) || !stands_alone(s, p)) {
         return false;
     }
     for (uint32_t i = 0; i < l->n_relations; i++) {
