@@ -108,11 +108,38 @@ typedef struct Conjuncts {
     Exprs *to;
 } Conjuncts;
 
+/* Is it NULL, or an AND with NULL? Folding has removed what is false. */
+static bool is_null_arm(const Expr *arm)
+{
+    bool is_null = expr_is_null_const(arm);
+    for (uint32_t i = 0; arm->kind == EXPR_AND && i < arm->nargs && !is_null; i++) {
+        is_null = expr_is_null_const(arm->args[i]);
+    }
+    return is_null;
+}
+
+static Status add_conjunct(void *arg, const Expr *e);
+
+/* An arm that is never true selects no row, and would keep the others from using an index. */
+static Status add_disjunction(Conjuncts *c, const Expr *e)
+{
+    Exprs arms = {0};
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        TRY(is_null_arm(e->args[i]) ? ST_OK : PUSH(c->p, &arms, e->args[i]));
+    }
+    if (arms.n == 0 || arms.n == e->nargs) {
+        return or_factor(c->p, e, c->to);
+    }
+    TRY(plan_deeper(c->p));
+    TRY(expr_or(&c->p->b, arms.v, arms.n, &e));
+    return expr_conjuncts(e, add_conjunct, c, c->p->cx->err);
+}
+
 static Status add_conjunct(void *arg, const Expr *e)
 {
-    const Conjuncts *c = arg;
+    Conjuncts *c = arg;
     if (e->kind == EXPR_OR) {
-        return or_factor(c->p, e, c->to);
+        return add_disjunction(c, e);
     }
     return expr_is_true(e) ? ST_OK : PUSH(c->p, c->to, e);
 }

@@ -289,12 +289,42 @@ static void put_rechecked(Explain *x, const Physical *bitmap_scan)
     }
 }
 
+/* The conditions of a scan name its own table only under VERBOSE. */
+static void qualify_names(Explain *x, bool in_scan)
+{
+    x->qualify = x->o->verbose || (x->several && !in_scan);
+}
+
+/* Group keys are written as the input writes them: without further parentheses if it computes them itself. */
+static Status put_distinct_keys(Explain *x, const Physical *n)
+{
+    const Physical *input = n->left;
+    for (uint32_t i = 0; input->kind == PHYSICAL_PROJECT && i < input->n_columns; i++) {
+        if (input->u.project.exprs[i]->kind != EXPR_COLUMN) {
+            x->own = x->plan->columns[input->ids[i]].producer;
+        }
+    }
+    const Status st = explain_keys(x, "Group Key", &n->u.distinct.keys, n->u.distinct.keys.n, NULL, false);
+    x->own = NULL;
+    return st;
+}
+
+static void put_never_true(Explain *x)
+{
+    if (is_text(x)) {
+        explain_indent(x);
+        strbuf_puts(x->out, "One-Time Filter: false\n");
+    } else {
+        explain_text(x, "One-Time Filter", "false");
+    }
+}
+
 static Status node_details(Explain *x, const Shown *s)
 {
     const Physical *n = s->node;
     switch (n->kind) {
     case PHYSICAL_INDEX_SCAN:
-        TRY(explain_condition(x, "Index Cond", n->u.scan.index_condition));
+        TRY(explain_index_condition(x, "Index Cond", n->u.scan.index_condition));
         TRY(n->u.scan.nearest != NULL ? explain_first(x, "Order By", &n->u.scan.nearest->distance) : ST_OK);
         return explain_condition(x, "Filter", n->u.scan.condition);
     case PHYSICAL_BITMAP_SCAN:
@@ -328,10 +358,7 @@ static Status node_details(Explain *x, const Shown *s)
         return n->u.aggregate.grouping_sets != NULL
                    ? put_grouping_sets(x, &n->u.aggregate)
                    : explain_keys(x, "Group Key", &n->u.aggregate.inputs, n->u.aggregate.n_keys, NULL, false);
-    case PHYSICAL_DISTINCT:
-        return n->left->kind == PHYSICAL_SORT
-                   ? ST_OK
-                   : explain_keys(x, "Group Key", &n->u.distinct.keys, n->u.distinct.keys.n, NULL, false);
+    case PHYSICAL_DISTINCT: return n->left->kind == PHYSICAL_SORT ? ST_OK : put_distinct_keys(x, n);
     default: return ST_OK;
     }
 }
@@ -387,7 +414,13 @@ static void put_own_removed(Explain *x, const Physical *n)
 static Status put_conditions(Explain *x, const Shown *s)
 {
     ExplainActual a;
-    TRY(node_details(x, s));
+    if (explain_is_empty_scan(s->node)) {
+        put_never_true(x);
+    } else {
+        qualify_names(x, physical_is_scan(s->node));
+        TRY(node_details(x, s));
+        qualify_names(x, false);
+    }
     if (x->o->actual != NULL) {
         put_own_removed(x, s->node);
     }
@@ -641,8 +674,10 @@ static Status put_source(Explain *x, const TidSource *s, const char *relationshi
         strbuf_putc(x->out, '\n');
         x->indent++;
     }
-    TRY(explain_condition(x, s->kind == TID_SOURCE_CTID ? "TID Cond" : "Index Cond",
-                          s->n_members == 0 && !expr_is_true(s->condition) ? s->condition : NULL));
+    qualify_names(x, true);
+    TRY(explain_index_condition(x, s->kind == TID_SOURCE_CTID ? "TID Cond" : "Index Cond",
+                                s->n_members == 0 && !expr_is_true(s->condition) ? s->condition : NULL));
+    qualify_names(x, false);
     put_usage(x, &counted);
     if (listed) {
         explain_open(x, "Plans", "Plans", '[');
@@ -687,6 +722,12 @@ static Status put_fallback_scan(Explain *x, const Physical *n)
         own_actual(x, n, &a);
     }
     return a.hashed > 0 ? put_node(x, physical_fallback_scan(n), "Fallback", "Fallback") : ST_OK;
+}
+
+static bool shows_children(const Physical *n)
+{
+    return !explain_is_empty_scan(n) &&
+           (n->left != NULL || n->kind == PHYSICAL_MEMBER_SCAN || n->kind == PHYSICAL_REMOTE || shows_source(n));
 }
 
 static Status put_children(Explain *x, const Physical *n)
@@ -767,13 +808,13 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
             break;
         }
     }
-    bool plans = s.node->left != NULL || s.node->kind == PHYSICAL_MEMBER_SCAN || s.node->kind == PHYSICAL_REMOTE || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
+    bool plans = shows_children(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
     if (!is_text(x) && plans) {
         explain_open(x, "Plans", "Plans", '[');
     }
     TRY(first ? put_ctes(x) : ST_OK);
     TRY(put_subplans(x, &subplans, true));
-    TRY(put_children(x, s.node));
+    TRY(shows_children(s.node) ? put_children(x, s.node) : ST_OK);
     TRY(put_subplans(x, &subplans, false));
     if (!is_text(x)) {
         if (plans) {
@@ -920,7 +961,7 @@ Status plan_explain(Ctx *cx, const PhysicalPlan *p, const ExplainOptions *o, Str
         return ctx_nomem(cx, p->n_subplans);
     }
     x.several = count_all_sources(p) > 1;
-    x.qualify = x.several || o->verbose;
+    qualify_names(&x, false);
     if (!is_text(&x)) {
         explain_begin(&x);
         explain_open(&x, "Query", NULL, '{');

@@ -60,6 +60,7 @@ void explain_indent(const Explain *x); /* text */
 STATUS explain_expr(Explain *x, const Expr *e, StrBuf *out);
 /* Properties, in all formats. Nothing is written for none. */
 STATUS explain_condition(Explain *x, const char *label, const Expr *e);
+STATUS explain_index_condition(Explain *x, const char *label, const Expr *e);
 STATUS explain_current_of(Explain *x, const char *cursor);
 STATUS explain_first(Explain *x, const char *label, const PhysicalExprs *e); /* the first of them */
 STATUS explain_columns_of(Explain *x, const char *label, const ColumnId *ids, uint32_t n);
@@ -81,6 +82,8 @@ typedef struct Title {
     const char *strategy, *operation;
     const char *join_type, *command;
 } Title;
+/* Has the planner found that the scan gives no row? It is then shown as a Result without children. */
+bool explain_is_empty_scan(const Physical *n);
 Title explain_title(const Physical *n);
 /* " using i on t x", or its members. */
 STATUS explain_target(Explain *x, const Physical *n);

@@ -99,7 +99,9 @@ static Status param_name(void *arg, const Expr *e, StrBuf *out)
         return ST_OK;
     }
     if (x->plan->exec_columns[e->u.number] != NO_COLUMN) {
-        return put_id(x, x->plan->exec_columns[e->u.number], out);
+        Explain outer = *x;
+        outer.qualify |= x->several; /* also in a scan's conditions: the column is another table's */
+        return put_id(&outer, x->plan->exec_columns[e->u.number], out);
     }
     strbuf_printf(out, "$%u", e->u.number);
     return ST_OK;
@@ -174,20 +176,60 @@ static void property_text(Explain *x, const char *label, const StrBuf *text)
     }
 }
 
-Status explain_condition(Explain *x, const char *label, const Expr *e)
+typedef Status PutExpr(Explain *x, const Expr *e, StrBuf *out);
+
+static Status put_condition(Explain *x, const char *label, PutExpr *put, const Expr *e)
 {
     StrBuf text;
     if (e == NULL) {
         return ST_OK;
     }
     strbuf_init(&text, x->cx->budget);
-    Status st = explain_expr(x, e, &text);
+    Status st = put(x, e, &text);
     x->out->failed |= text.failed;
     if (st == ST_OK) {
         property_text(x, label, &text);
     }
     strbuf_done(&text);
     return st;
+}
+
+Status explain_condition(Explain *x, const char *label, const Expr *e)
+{
+    return put_condition(x, label, explain_expr, e);
+}
+
+/* A test of a boolean column is shown with the key that the index looks up. */
+static Status put_bound(Explain *x, const Expr *e, StrBuf *out)
+{
+    const bool is_test = e->kind == EXPR_BOOL_TEST && (e->op == EXPR_IS_TRUE || e->op == EXPR_IS_FALSE);
+    const Expr *column = is_test || e->kind == EXPR_NOT ? e->args[0] : e;
+    if (column->kind != EXPR_COLUMN) {
+        return explain_expr(x, e, out);
+    }
+    const bool key = is_test ? e->op == EXPR_IS_TRUE : e == column;
+    strbuf_putc(out, '(');
+    TRY(explain_expr(x, column, out));
+    strbuf_puts(out, key ? " = true)" : " = false)");
+    return ST_OK;
+}
+
+static Status put_bounds(Explain *x, const Expr *e, StrBuf *out)
+{
+    if (e->kind != EXPR_AND) {
+        return put_bound(x, e, out);
+    }
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        strbuf_puts(out, i > 0 ? " AND " : "(");
+        TRY(put_bound(x, e->args[i], out));
+    }
+    strbuf_putc(out, ')');
+    return ST_OK;
+}
+
+Status explain_index_condition(Explain *x, const char *label, const Expr *e)
+{
+    return put_condition(x, label, put_bounds, e);
 }
 
 Status explain_current_of(Explain *x, const char *cursor)
@@ -249,7 +291,12 @@ typedef struct Keys {
 static Status put_key(Explain *x, const void *items, uint32_t i, StrBuf *out)
 {
     const Keys *k = items;
-    TRY(explain_expr(x, k->exprs->exprs[i], out));
+    const Expr *e = k->exprs->exprs[i];
+    /* PostgreSQL's sorts compute nothing, so it writes their keys as computed columns of the input. */
+    const bool is_computed = k->order != NULL && expr_without_collate(e)->kind != EXPR_COLUMN;
+    strbuf_puts(out, is_computed ? "(" : "");
+    TRY(explain_expr(x, e, out));
+    strbuf_puts(out, is_computed ? ")" : "");
     if (k->order != NULL) {
         strbuf_puts(out, k->order[i].descending ? " DESC" : "");
         if (k->order[i].nulls_first != k->order[i].descending) {

@@ -48,6 +48,25 @@ static Title distinct_title(const Physical *n)
     return sorted ? (Title){.type = "Unique", .text = "Unique"} : aggregate("Hashed", "HashAggregate");
 }
 
+static bool is_never_true(const Expr *e)
+{
+    bool never = expr_is_false(e) || expr_is_null_const(e);
+    for (uint32_t i = 0; e->kind == EXPR_AND && i < e->nargs && !never; i++) {
+        never = expr_is_false(e->args[i]) || expr_is_null_const(e->args[i]);
+    }
+    return never;
+}
+
+bool explain_is_empty_scan(const Physical *n)
+{
+    if (n->kind == PHYSICAL_MEMBER_SCAN) {
+        return n->u.members->n_scans == 0;
+    }
+    /* build_scan puts such a scan under LIMIT 0, so it never runs. */
+    return n->kind == PHYSICAL_LIMIT && physical_is_scan(n->left) && n->left->u.scan.condition != NULL &&
+           is_never_true(n->left->u.scan.condition);
+}
+
 Title explain_title(const Physical *n)
 {
     static const char *const operations[] = {"Insert", "Update", "Delete"};
@@ -72,15 +91,16 @@ Title explain_title(const Physical *n)
         [PHYSICAL_REMOTE] = "Remote",
         [PHYSICAL_ROUTE] = "Route",
     };
+    if (explain_is_empty_scan(n)) {
+        return (Title){.type = "Result", .text = "Result"};
+    }
     const char *name = names[n->kind];
     switch (n->kind) {
     case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : name; break;
     case PHYSICAL_BITMAP_SCAN: name = is_tid_scan(n) ? "Tid Scan" : "Bitmap Heap Scan"; break;
     case PHYSICAL_WINDOW: name = window_is_hashed(n) ? "HashWindowAgg" : name; break;
     case PHYSICAL_SORT: name = n->u.sort.n_presorted > 0 ? "Incremental Sort" : name; break;
-    case PHYSICAL_MEMBER_SCAN:
-        name = n->u.members->n_scans == 0 ? "Result" : n->u.members->n_keys > 0 ? "Merge Append" : "Append";
-        break;
+    case PHYSICAL_MEMBER_SCAN: name = n->u.members->n_keys > 0 ? "Merge Append" : "Append"; break;
     case PHYSICAL_RESULT: name = n->u.result.n_rows == 1 ? "Result" : "Values Scan"; break;
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:
