@@ -28,7 +28,7 @@
 
 enum {
     TLS_SHAKING_BYTES = 80 * 1024, /* charged for a connection until it is open */
-    TLS_OPEN_BYTES = 20 * 1024,    /* and from then on */
+    TLS_OPEN_BYTES = 26 * 1024,    /* and from then on; OpenSSL 3.5 holds more than 3.0 */
     TLS_CONTEXT_BYTES = 128 * 1024,
     TLS_BINDING_BYTES_MAX = 64,
 };
