@@ -48,7 +48,7 @@ def plot(curves: dict[str, dict[str, Curve]], path: pathlib.Path) -> None:
 
 def write_report(figures: dict[str, list[Figure]], curves: dict[str, dict[str, Curve]], is_kept: bool) -> None:
     path = pathlib.Path(__file__).with_name("VECTORS.md")
-    kept = "; pgvector's builds and their times are kept between runs (`KEEP`)" if is_kept else ""
+    kept = "; pgvector's builds and their times come from an earlier run (`KEEP`)" if is_kept else ""
     lines = ["# Vector indexes beside pgvector and Faiss", "",
              METHOD.format(date=time.strftime("%F"), load=os.getloadavg()[1], kept=kept)]
     for name, rows in figures.items():

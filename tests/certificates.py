@@ -18,7 +18,7 @@ class Authority:
     def __init__(self, folder, name):
         self.folder, self.name = pathlib.Path(folder), name
         self.root, self.key = self.folder / f"{name}.crt", self.folder / f"{name}.key"
-        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", 30,
+        openssl("req", "-x509", "-addext", "keyUsage=critical,keyCertSign,cRLSign", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", 30,
                 "-subj", f"/CN={name}", "-keyout", self.key, "-out", self.root)
 
     def sign(self, name, common_name, alternatives=None, passphrase=None):

@@ -65,6 +65,9 @@ static Status fail(const ZipArchive *a, zip_error_t *error)
     TRY(a->source_status);
     switch (zip_error_code_zip(error)) {
     case ZIP_ER_MEMORY: return ctx_nomem(a->cx, 0);
+#ifdef ZIP_ER_TRUNCATED_ZIP
+    case ZIP_ER_TRUNCATED_ZIP:
+#endif
     case ZIP_ER_NOZIP: return content_fail_truncated(err, "ZIP");
     case ZIP_ER_NOPASSWD:
     case ZIP_ER_ENCRNOTSUPP: (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "the ZIP archive is encrypted"); break;

@@ -74,9 +74,10 @@ REGISTERS(16);
 #define FOLD(sums, count)                                                                                              \
     UNROLLED for (int level = 1; level <= 5; level++)                                                                  \
     {                                                                                                                  \
-        UNROLLED for (int k = 0; k < (count) >> level; k++)                                                            \
+        const int half = (count) >> level;                                                                             \
+        UNROLLED for (int k = 0; k < half; k++)                                                                        \
         {                                                                                                              \
-            (sums)[k] += (sums)[k + ((count) >> level)];                                                               \
+            (sums)[k] += (sums)[k + half];                                                                             \
         }                                                                                                              \
     }
 
