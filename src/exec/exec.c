@@ -570,7 +570,7 @@ uint64_t exec_rows_changed(const Exec *e)
     return e->rows_changed;
 }
 
-static Status end_operators(Exec *e, uint32_t *io_left)
+static Status end_operators(Exec *e, volatile uint32_t *io_left)
 {
     while (*io_left > 0) {
         Op *op = e->order[--*io_left];
@@ -589,7 +589,7 @@ void exec_free(Exec *e)
         return;
     }
     /* If an assertion fails in one operator, the guard's owner remembers it, and the others still close their files. */
-    uint32_t left = e->n_ops;
+    volatile uint32_t left = e->n_ops; /* It is read after the guard has jumped back. */
     do {
         (void)GUARDED(e->cx, end_operators(e, &left));
     } while (left > 0);

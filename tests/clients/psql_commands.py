@@ -34,6 +34,10 @@ def main():
     if "--record" in sys.argv:
         WANTED.write_text(got, encoding="utf-8")
         return 0
+    if ") 15." not in psql("postgres", "--version"):  # Other versions have other layouts, so only errors are compared.
+        errors = [[line for line in text.splitlines() if "error:" in line.lower()] for text in (WANTED.read_text(encoding="utf-8"), got)]
+        print("psql is not version 15; the errors are", errors[1])
+        return errors[0] != errors[1] or "database dump complete" not in got
     differences = list(difflib.unified_diff(WANTED.read_text(encoding="utf-8").splitlines(), got.splitlines(), "PostgreSQL", "here",
                                             lineterm="", n=1))
     print("\n".join(differences[:60]))
