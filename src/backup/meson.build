@@ -20,4 +20,4 @@ backup_sources = files(
   'unpack.c',
   'verify.c',
 )
-backup_deps = [dependency('libcrypto'), dependency('libzstd'), cc.find_library('yajl')]
+backup_deps = [dependency('libcrypto'), dependency('libzstd'), dependency('yajl')]

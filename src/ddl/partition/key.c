@@ -126,9 +126,9 @@ static Status use_class_of_user(Key *k, const CatOpclass *class, const OpclassRo
 {
     Ddl *d = k->d;
     const bool hashes = k->strategy == PARTITION_HASH;
-    for (int16_t strategy = 1; strategy <= (hashes ? 1 : BTREE_STRATEGIES); strategy++) {
+    for (int strategy = 1; strategy <= (hashes ? 1 : BTREE_STRATEGIES); strategy++) {
         Oid given = 0;
-        TRY(catalog_opclass_operator(d->cx, d->v, class->oid, strategy, &given));
+        TRY(catalog_opclass_operator(d->cx, d->v, class->oid, (int16_t)strategy, &given));
         if (given != amop_operator(standard->family, standard->type, standard->type, strategy)) {
             return ddl_unsupported(d, -1, "a partition key whose operator class has other operators than its type");
         }

@@ -45,16 +45,16 @@ typedef struct Participant {
     uint64_t settings_serial; /* after the last settings that it was sent */
     FarTemporaries temporaries;
     FragmentPlans plans;
-    bool takes_state;              /* false for remote_ask */
     struct HomeListener *listener; /* home/home.h; NULL unless its coordinator has listened */
+    bool takes_state;              /* false for remote_ask */
 
     /* Of the coordinator's transaction: */
-    struct HeldNotifications *notifications; /* home/home.h; NULL = none */
     bool is_joined;
-    bool has_been_called; /* or has called back: only the coordinator can end it */
-    uint64_t joined_at;   /* Block.n_ended */
-    U64Map views;         /* by id: ParticipantView */
-    U64Map runs;          /* by id: ParticipantRun */
+    bool has_been_called;                    /* or has called back: only the coordinator can end it */
+    uint64_t joined_at;                      /* Block.n_ended */
+    U64Map views;                            /* by id: ParticipantView */
+    U64Map runs;                             /* by id: ParticipantRun */
+    struct HeldNotifications *notifications; /* home/home.h; NULL = none */
 
     /* Of the request: */
     StrBuf items;
