@@ -199,7 +199,7 @@ def measure(tables: Sequence[Table], out_curves: dict[str, Curve]) -> Iterator[F
     for limit in times[2:]:
         yield Figure("the same, beside Faiss", f"{times[0] / limit:.2f} x of {limit * 1e6:,.0f} us")
     yield default_recall("recall by default", tables, vectors, queries)
-    for every, step in (2, 1), (100, 4), (10000, 10):
+    for every, step in (2, 4), (100, 1), (10000, 10):
         yield default_recall(f"recall under a filter that keeps {100 / every:g} %", tables, vectors,
                              queries[::step], every)
     yield ratio("insert", medians([table.insert for table in tables], TURNS), "us", 1e6, 1 / 3)

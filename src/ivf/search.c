@@ -58,7 +58,7 @@ static Effort effort_of(IvfMetric metric, double effort)
 /* Few hits say little about where the next ones are, so the search goes further beyond them. */
 static double multiple_for(const Effort *effort, size_t hits)
 {
-    return 1 + effort->reach * (0.2 + 2.5 / sqrt((double)hits + 1));
+    return 1 + effort->reach * (0.5 + 2.5 / sqrt((double)hits + 1));
 }
 
 /* ---- the limit of estimates ---- */
