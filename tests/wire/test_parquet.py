@@ -248,6 +248,13 @@ def the_importer_takes_parquet():
     assert rows("SELECT to_regclass('half')") == [""]
 
 
+def statistics_outlast_the_pricing_of_a_join():
+    sql = """SELECT count(*) FROM {0} a JOIN {0} b USING (i) WHERE a.i < 9 AND b.price = (
+        SELECT min(c.price) FROM {0} c, {0} d, {0} e, {0} f
+        WHERE c.i = a.i AND c.k = d.i AND d.k = e.i AND e.k = f.i AND f.name = 'name 1')"""
+    assert rows(sql.format(numbers)) == ["2"]
+
+
 def shards_and_a_locale():
     with Server(sys.argv[1], "--set", "debug_groups=2", locale="en_US.UTF-8") as other:
         c = other.connect()
@@ -272,4 +279,5 @@ with Server(sys.argv[1]) as server:
             only_the_row_groups_that_can_match_are_read, folders_and_patterns_make_one_table,
             copy_matches_and_converts_columns, damage_is_named_and_loads_nothing,
             a_file_is_replaced_whole_or_not_at_all, each_execution_sees_the_files_of_its_time,
-            reading_takes_the_role_for_files, the_importer_takes_parquet, shards_and_a_locale)
+            reading_takes_the_role_for_files, the_importer_takes_parquet,
+            statistics_outlast_the_pricing_of_a_join, shards_and_a_locale)

@@ -53,8 +53,10 @@ const CatStatistics *facts_of_source(const Planner *p, ColumnId id)
     const Column *c = plan_column(p, id);
     KnownColumn *known = &p->known[id];
     if (!known->asked && c->producer->u.source->table->source != NULL && p->statistics != NULL && *p->failed == ST_OK) {
+        Planner lasting = *p; /* While a join is priced, the planner's own arena is a temporary one. */
+        lasting.b.arena = p->cx->arena;
         known->asked = true;
-        *p->failed = ask(p, c->producer->u.source->table, c->index, &known->statistics);
+        *p->failed = ask(&lasting, c->producer->u.source->table, c->index, &known->statistics);
     }
     return known->statistics;
 }
