@@ -180,6 +180,7 @@ def a_copy_leaves_the_backups_and_log_of_its_original_alone():
         until(lambda: server.metric("rustdb_backup_next_timestamp_seconds"))
         failing = server.metric("rustdb_backup_schedule_failing")
         server.configure(backup_schedule="")
+        until(lambda: server.metric("rustdb_backup_next_timestamp_seconds") == 0)  # a stop would cut the next one short
         assert server.stop() == 0
         return not failing
 
