@@ -180,6 +180,20 @@ def freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log():
         assert_sound(s)
 
 
+def freezing_again_notices_each_changed_column():
+    queries = [*QUERIES, "select min(few), max(few), count(few), max(price) from t", "select id from t where few > 6"]
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        freeze(s)
+        for change in "few = nullif(few, 0)", "few = 99, note = upper(note)":
+            rows(s, f"update t set price = price where id % 300 = 0; update t set {change} where id = 28007")
+            expected = [rows(s, q) for q in queries]
+            rows(s, "vacuum freeze t")
+            s.stop()
+            s.start()
+            assert [rows(s, q) for q in queries] == expected
+
+
 def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
     def pages(sql):
         plan = json.loads(c.query(f"explain (analyze, buffers, format json) {sql}")[0].rows[0][0])[0]["Plan"]
@@ -366,7 +380,7 @@ def followers_freeze_and_thaw_with_the_leader():
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         a_row_group_that_is_partly_written_costs_no_rows,
-        freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log,
+        freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log, freezing_again_notices_each_changed_column,
         scattered_rows_beyond_the_pool_need_no_rebuilt_pages,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,

@@ -23,10 +23,11 @@ bool row_group_page_is_dense(const uint8_t *page);
 /*
  * `pages` has copies of an extent's pages by their index; those in *io_taken are ones that row_group_takes. Pages whose columns differ
  * from the others' are taken out of that set. The bytes and all scratch memory come from `arena`. Each column is decoded again and compared.
+ * `previous` is the extent's present row group, or empty. A column whose values have not changed keeps its encoding.
  * ST_CORRUPTED for a page that contradicts itself.
  */
-STATUS row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], uint64_t *io_taken,
-                        Str *out_bytes);
+STATUS row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], Str previous,
+                        uint64_t *io_taken, Str *out_bytes);
 
 Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page); /* a RebuildFn */
 

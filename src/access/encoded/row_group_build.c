@@ -84,6 +84,7 @@ typedef struct Building {
     Ctx *cx;
     Arena *arena;
     const uint8_t *const *pages;
+    Str previous;
     RowGroupHead head;
     GroupColumn *columns;
     Str *encoded;    /* of each */
@@ -199,34 +200,29 @@ static bool views_equal(const HeapView *a, const HeapView *b, uint32_t n)
 }
 
 /* The encoding is about to become the only copy of these values. */
-static Status verify_column(const Building *b, const ColumnValues *values, Str encoded, Arena *scratch)
+static Status compare_column(const Building *b, const ColumnValues *values, Str encoded, Arena *scratch,
+                             bool *out_is_equal)
 {
     const unsigned bytes = heap_width_bytes(values->width);
     uint64_t nulls[HEAP_WORDS_MAX];
     ColumnReader *reader = NULL;
     TRY(column_open(b->cx, scratch, encoded, values->width, values->n, &reader));
-    for (uint32_t row = 0; row < values->n; row += HEAP_SLOTS_MAX) {
+    *out_is_equal = true;
+    for (uint32_t row = 0; *out_is_equal && row < values->n; row += HEAP_SLOTS_MAX) {
         const uint32_t n = values->n - row < HEAP_SLOTS_MAX ? values->n - row : HEAP_SLOTS_MAX;
         const void *wanted = b->values + (size_t)row * bytes;
         HeapColumnOut out = {.data = b->decoded, .nulls = nulls};
         TRY(column_decode(b->cx, reader, row, n, NULL, scratch, &out));
-        if (memcmp(nulls, b->nulls + row / 64, heap_words(n) * sizeof *nulls) != 0 ||
-            !(values->width == HEAP_STRING ? views_equal(wanted, out.data, n)
-                                           : memcmp(wanted, out.data, (size_t)n * bytes) == 0)) {
-            return err_set(b->cx->err, ST_INTERNAL, "an encoded column does not decode to its values");
-        }
+        *out_is_equal = memcmp(nulls, b->nulls + row / 64, heap_words(n) * sizeof *nulls) == 0 &&
+                        (values->width == HEAP_STRING ? views_equal(wanted, out.data, n)
+                                                      : memcmp(wanted, out.data, (size_t)n * bytes) == 0);
     }
     return ST_OK;
 }
 
-static Status encode_column(Building *b, unsigned column, Arena *scratch)
+static Status try_encoding(Building *b, unsigned column, const ColumnValues *values, Str encoded, Arena *scratch,
+                           bool *out_is_equal)
 {
-    GroupColumn *c = &b->columns[column];
-    const ColumnValues values = {
-        .width = c->width, .n = column_rows(&b->head, column), .data = b->values, .nulls = b->nulls};
-    Str encoded = {0};
-    TRY(gather_column(b, column));
-    TRY(column_encode(b->cx, scratch, &values, &encoded, &c->summary));
     char *kept = arena_alloc(b->arena, encoded.len + COLUMN_SLACK);
     if (kept == NULL) {
         return ctx_nomem(b->cx, encoded.len);
@@ -234,7 +230,39 @@ static Status encode_column(Building *b, unsigned column, Arena *scratch)
     memcpy(kept, encoded.p, encoded.len);
     memset(kept + encoded.len, 0, COLUMN_SLACK);
     b->encoded[column] = (Str){kept, encoded.len};
-    return verify_column(b, &values, b->encoded[column], scratch);
+    return compare_column(b, values, b->encoded[column], scratch, out_is_equal);
+}
+
+/* Only a row group with the same number of rows in each page can have the same values. */
+static bool find_previous(const Building *b, unsigned column, GroupColumn *out_old)
+{
+    const size_t at = sizeof b->head + column * sizeof *out_old;
+    if (b->previous.len < at + sizeof *out_old || memcmp(b->previous.p, &b->head, sizeof b->head) != 0) {
+        return false;
+    }
+    memcpy(out_old, b->previous.p + at, sizeof *out_old);
+    return !out_old->is_fill && out_old->width == b->columns[column].width &&
+           (size_t)out_old->offset + out_old->bytes <= b->previous.len;
+}
+
+static Status encode_column(Building *b, unsigned column, Arena *scratch)
+{
+    GroupColumn *c = &b->columns[column], old;
+    const ColumnValues values = {
+        .width = c->width, .n = column_rows(&b->head, column), .data = b->values, .nulls = b->nulls};
+    Str encoded = {0};
+    bool is_equal = false;
+    TRY(gather_column(b, column));
+    if (find_previous(b, column, &old)) {
+        TRY(try_encoding(b, column, &values, (Str){b->previous.p + old.offset, old.bytes}, scratch, &is_equal));
+        if (is_equal) {
+            c->summary = old.summary;
+            return ST_OK;
+        }
+    }
+    TRY(column_encode(b->cx, scratch, &values, &encoded, &c->summary));
+    TRY(try_encoding(b, column, &values, encoded, scratch, &is_equal));
+    return is_equal ? ST_OK : err_set(b->cx->err, ST_INTERNAL, "an encoded column does not decode to its values");
 }
 
 static Status encode_columns(Building *b)
@@ -291,11 +319,11 @@ static Status put_together(const Building *b, Str *out_bytes)
     return ST_OK;
 }
 
-Status row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], uint64_t *io_taken,
-                        Str *out_bytes)
+Status row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], Str previous,
+                        uint64_t *io_taken, Str *out_bytes)
 {
     ASSERT(*io_taken != 0);
-    Building b = {.cx = cx, .arena = arena, .pages = pages, .head.format = ROW_GROUP_FORMAT};
+    Building b = {.cx = cx, .arena = arena, .pages = pages, .previous = previous, .head.format = ROW_GROUP_FORMAT};
     b.head.pages = choose_pages(pages, *io_taken);
     b.head.n_columns = heap_head_const(pages[__builtin_ctzll(b.head.pages)])->n_columns;
     for (unsigned i = 0; i < GROUP_PAGES; i++) {

@@ -94,6 +94,22 @@ static Status copy_pages(Ctx *cx, StoreObject *o, uint32_t start, Arena *arena, 
     return ST_OK;
 }
 
+/* This also brings the row group into the pool at once, for the pages that are rebuilt from it. */
+static Status copy_row_group(Ctx *cx, StoreObject *o, uint32_t start, Arena *arena, Str *out_bytes)
+{
+    GroupReader group;
+    uint64_t scannable = 0;
+    Status st = group_open(cx, o, start, &(GroupIdentity){0}, &group, &scannable);
+    if (st != ST_OK) {
+        return st == ST_NOT_FOUND ? ST_OK : st;
+    }
+    char *copy = arena_alloc(arena, group.bytes);
+    st = copy != NULL ? group_read(cx, &group, 0, group.bytes, copy) : ctx_nomem(cx, group.bytes);
+    *out_bytes = (Str){copy, group.bytes};
+    group_close(&group);
+    return st;
+}
+
 static bool is_worth_it(uint64_t pages, uint64_t frozen, size_t bytes, const FreezeRule *rule)
 {
     const size_t raw_bytes = (size_t)count(pages) * PAGE_BYTES;
@@ -109,9 +125,10 @@ static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, ui
 {
     const uint8_t *copies[GROUP_PAGES] = {0};
     const Lsn as_of = wal_end(object_store(o));
-    Str bytes = {0};
+    Str previous = {0}, bytes = {0};
+    TRY(copy_row_group(cx, o, start, arena, &previous));
     TRY(copy_pages(cx, o, start, arena, copies, &pages));
-    TRY(pages != 0 ? row_group_encode(cx, arena, copies, &pages, &bytes) : ST_OK);
+    TRY(pages != 0 ? row_group_encode(cx, arena, copies, previous, &pages, &bytes) : ST_OK);
     return is_worth_it(pages, frozen, bytes.len, rule) ? group_freeze(cx, o, start, pages, as_of, bytes)
                                                        : groups_free_unused(cx, o, start);
 }
