@@ -8,10 +8,8 @@
 #include "bind/function_format.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
-#include "catalog/upgrade/upgrade.h"
-#include "types/io_functions.h"
+#include "catalog/upgrade/functions.h"
 #include "types/json/sql_json.h"
-#include "types/kernels.h"
 #include "types/srf.h"
 
 /* ---- arguments ---- */
@@ -662,36 +660,11 @@ Status bind_require_format(Binder *b, const char *syntax)
                : ST_OK;
 }
 
-extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
-
-/* Release 0.2 has these functions in its catalog, but no code for them. */
-static bool has_newer_kernel(const Registry *registry, const FnRow *fn)
-{
-    static const KernelList *const lists[] = {&portable_hash_kernel_list, &transition_kernel_list, &typmod_kernel_list};
-    static const char *const prefixes[] = {"inet_merge",      "inet_same_family", "network_larger",
-                                           "network_smaller", "ts_headline_json", "pg_filenode_relation"};
-    const KernelDef *def = fn->oid < OID_FIRST_NORMAL ? registry_kernel(registry, fn) : NULL;
-    bool has = def != NULL && def == io_function_kernel(fn);
-    for (size_t i = 0; def != NULL && i < ARRAY_LEN(lists); i++) {
-        has |= (uintptr_t)def - (uintptr_t)lists[i]->defs < lists[i]->n * sizeof *def;
-    }
-    for (size_t i = 0; def != NULL && i < ARRAY_LEN(prefixes); i++) {
-        has |= strncmp(fn->src, prefixes[i], strlen(prefixes[i])) == 0;
-    }
-    return has;
-}
-
 Status bind_require_function_format(Binder *b, const FnRow *fn)
 {
-    enum { FORMAT_OF_NEWER_KERNELS = 4 };
-    if (b->stored != 0 || b->c.view == NULL) {
-        return ST_OK;
-    }
-    const Catalog *c = b->c.view->catalog;
-    const bool lacks_kernel =
-        c != NULL && catalog_active_format(c) < FORMAT_OF_NEWER_KERNELS && has_newer_kernel(b->c.b.registry, fn);
-    const int format = lacks_kernel ? FORMAT_OF_NEWER_KERNELS : catalog_format_of_builtin(fn->oid);
-    return catalog_require_format(c, format, "function", fn->name, b->cx->err);
+    return b->stored == 0 && b->c.view != NULL
+               ? catalog_require_function(b->c.view->catalog, b->c.b.registry, fn->oid, b->cx->err)
+               : ST_OK;
 }
 
 static const char *call_name(Binder *b, const AstFuncCall *e)

@@ -87,6 +87,7 @@ catalog_sources = files(
   'objects/trigger.c',
   'upgrade/active.c',
   'upgrade/collations.c',
+  'upgrade/functions.c',
   'upgrade/reconcile.c',
   'upgrade/root.c',
   'upgrade/upgrade.c',

@@ -2,6 +2,7 @@
  * ddl/routine/cast.c: CREATE CAST, and casts as an object class. A cast belongs to the owners of its two types.
  */
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
 
 static Status invalid(Ddl *d, const char *message)
@@ -89,6 +90,7 @@ static Status read_function(Ddl *d, const AstObjectWithArgs *name, const ValueTy
         return ddl_fail(d, -1, ST_UNDEFINED_FUNCTION, "function %u was concurrently dropped", *out_oid);
     }
     TRY(catalog_routine_of_row(d->cx, d->v, row.values, &u));
+    TRY(catalog_require_function(d->v->catalog, d->bind.registry, *out_oid, d->cx->err));
     return check_function(d, u, source, target);
 }
 

@@ -4,7 +4,7 @@
 #include "catalog/objects/record_domain.h"
 #include "catalog/rights/parameter.h"
 #include "catalog/shard/oid_tape.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
 #include "session/routine.h"
@@ -185,7 +185,7 @@ static Status check_internal(Ddl *d, const HeapValue *row)
         const FnRow *fn = &known[i];
         const bool has_it = strcmp(fn->src, u->row.src) == 0;
         if (has_it && fits_kernel(u, fn) && !u->switches_context && u->row.kind == 'f') {
-            return ST_OK;
+            return catalog_require_function(d->v->catalog, d->bind.registry, fn->oid, d->cx->err);
         }
         is_known |= has_it;
     }

@@ -5,6 +5,7 @@
  * commutator or negator before it is defined gets a shell: a row without a function, which no expression finds.
  */
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
 
 enum { A_LEFT, A_RIGHT, A_FUNCTION, A_COMMUTATOR, A_NEGATOR, A_RESTRICT, A_JOIN, A_HASHES, A_MERGES, A_SORT, A_COUNT };
@@ -182,6 +183,8 @@ static Status read_function(Ddl *d, const AstDefElem *e, const Oid *types, uint3
     if (out_row->values[pg_proc_prokind].u8 != 'f' || out_row->values[pg_proc_proretset].u8 != 0) {
         return ddl_unsupported(d, -1, "an operator that is not a plain function of one value");
     }
+    TRY(catalog_require_function(d->v->catalog, d->bind.registry, cat_get_oid(&out_row->values[pg_proc_oid]),
+                                 d->cx->err));
     return catalog_may_execute(d->cx, d->v, out_row->values);
 }
 

@@ -1,0 +1,13 @@
+/*
+ * catalog/upgrade/functions.h: built-in functions that a cluster's older nodes cannot run.
+ */
+#ifndef RDB_CATALOG_UPGRADE_FUNCTIONS_H
+#define RDB_CATALOG_UPGRADE_FUNCTIONS_H
+
+#include "catalog/upgrade/upgrade.h"
+#include "types/registry.h"
+
+/* Fails with 55000 if the function is built in, and it or its kernel is newer than the active format. */
+STATUS catalog_require_function(const Catalog *c, const Registry *registry, Oid function, Error *err);
+
+#endif
