@@ -216,7 +216,7 @@ static bool is_doubled(char c)
 static void quote_in_place(StrBuf *sb, size_t start)
 {
     size_t from = sb->len, added = 2;
-    bool needed = false;
+    bool needed = from == start; /* a bound without any text is infinite */
     for (size_t i = start; i < from; i++) {
         needed = needed || ascii_space(sb->p[i]) || strchr("\"\\()[],", sb->p[i]) != NULL;
         added += is_doubled(sb->p[i]) ? 1 : 0;
