@@ -1135,12 +1135,14 @@ Status statement_new(Session *s, Str text, const Oid *types, uint32_t n, Source 
 
 static Status parse_one(Session *s, const char *name, Str text, const Oid *types, uint32_t n, Source **out)
 {
+    if (name[0] == '\0') { /* first, so that a Bind after a failed Parse cannot run the previous statement */
+        session_close_statement(s, "");
+    }
     TRY(statement_new(s, text, types, n, out));
     Statement *st = &(*out)->statements[0];
     if (name[0] != '\0') {
         return statement_add(s, name, st);
     }
-    session_close_statement(s, "");
     s->own->unnamed = st;
     (void)source_hold(st->source);
     return ST_OK;
