@@ -102,6 +102,9 @@ Status copy_binary_row(Copy *c, const char *p, size_t len, bool last, size_t *ou
     if (!c->in.header_seen) {
         return read_header(c, p, len, last, out_next);
     }
+    if (len == 0) { /* the data may end here: some drivers, such as pgx, send no trailer */
+        return ST_WOULD_BLOCK;
+    }
     if (len < 2) {
         return !last ? ST_WOULD_BLOCK : fail_row(c, "unexpected EOF in COPY data");
     }

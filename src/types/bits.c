@@ -172,10 +172,11 @@ Status bits_out(FnCtx *fx, const StrView *v, StrBuf *sb)
 Status bits_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, StrView *out)
 {
     uint8_t *p;
-    int64_t n = bytes.len >= HEAD ? (int32_t)load_be32(bytes.p) : -1;
-    if (n < 0 || bytes.len - HEAD != byte_count(n)) {
+    int64_t n = bytes.len >= HEAD ? (int32_t)load_be32(bytes.p) : 0;
+    if (n < 0) {
         return err_set(fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "invalid length in external bit string");
     }
+    TRY(recv_size(fx->cx->err, bytes, HEAD + byte_count(n)));
     Status st = bits_new(fx, heap, n, &p);
     if (st == ST_OK) {
         copy_bits(p, 0, (Bits){(int32_t)n, (const uint8_t *)bytes.p + HEAD}, 0, n);

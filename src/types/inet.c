@@ -6,6 +6,7 @@
  */
 #include <arpa/inet.h>
 
+#include "base/try.h"
 #include "types/io.h"
 #include "types/kernels.h"
 
@@ -210,11 +211,14 @@ Status inet_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, StrView 
 {
     const uint8_t *p = (const uint8_t *)bytes.p;
     Inet v = {0};
-    if (bytes.len < 4 || (p[0] != 2 && p[0] != 3) || p[3] != (p[0] == 2 ? 4 : 16) || bytes.len != 4u + p[3] ||
-        p[1] > 8 * p[3]) {
+    if (bytes.len < 4) {
+        return recv_size(fx->cx->err, bytes, 4);
+    }
+    if ((p[0] != 2 && p[0] != 3) || p[3] != (p[0] == 2 ? 4 : 16) || p[1] > 8 * p[3]) {
         return err_set(fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "invalid address in external \"%s\" value",
                        t->oid == OID_CIDR ? "cidr" : "inet");
     }
+    TRY(recv_size(fx->cx->err, bytes, 4u + p[3]));
     v.family = p[0] == 2 ? 4 : 6;
     v.bits = p[1];
     memcpy(v.address, p + 4, p[3]);

@@ -5,6 +5,7 @@
 #include "types/array/array.h"
 #include "types/io.h"
 #include "types/array/record.h"
+#include "types/array/sent_type.h"
 #include "types/text/text_format.h"
 
 /* ---- text input ---- */
@@ -401,7 +402,7 @@ static Status recv_head(FnCtx *fx, Str *io, Oid elem, Oid declared, int *out_ndi
     if (flags > 1) {
         return bad_binary(fx, "invalid array flags");
     }
-    if (got != elem && got != declared) {
+    if (sent_type_conflicts(got, elem)) {
         return err_set(fx->cx->err, ST_DATATYPE_MISMATCH,
                        "binary data has array element type %u instead of expected %u", got, declared);
     }
@@ -449,7 +450,7 @@ static Status recv_element(FnCtx *fx, Str *io, const ValueType *elem, ArrayBuild
         return array_builder_add(b, NULL, false) ? ST_OK : ctx_nomem(fx->cx, 0);
     }
     if (len < -1 || (size_t)len > io->len) {
-        return short_message(fx);
+        return bad_binary(fx, "insufficient data left in message");
     }
     Status st = type_recv(fx, elem, (Str){io->p, (size_t)len}, fx->arena, value);
     io->p += len;

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/array/sent_type.h"
 #include "types/enum.h"
 #include "types/io.h"
 #include "types/kernels.h"
@@ -258,7 +259,7 @@ static Status receive_field(Reader *r, const ValueType *t)
     Oid type = load_be32(r->text.p + r->at);
     uint32_t len = load_be32(r->text.p + r->at + 4);
     r->at += 8;
-    if (type != type_declared(t) && type != t->oid) {
+    if (sent_type_conflicts(type, t->oid)) {
         return err_set(r->fx->cx->err, ST_DATATYPE_MISMATCH,
                        "binary data has type %u instead of expected %u in a record column", type, type_declared(t));
     }
@@ -267,7 +268,7 @@ static Status receive_field(Reader *r, const ValueType *t)
         return ST_OK;
     }
     if (len > r->text.len - r->at) {
-        return err_set(r->fx->cx->err, ST_PROTOCOL_VIOLATION, "insufficient data left in message");
+        return err_set(r->fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "insufficient data left in message");
     }
     Status st = type_recv(r->fx, t, (Str){r->text.p + r->at, len}, r->fx->arena, value);
     r->at += len;
@@ -279,7 +280,10 @@ static Status receive_field(Reader *r, const ValueType *t)
 
 static Status receive_record(Reader *r)
 {
-    uint32_t n = r->text.len >= 4 ? load_be32(r->text.p) : UINT32_MAX;
+    if (r->text.len < 4) {
+        return recv_size(r->fx->cx->err, r->text, 4);
+    }
+    uint32_t n = load_be32(r->text.p);
     if (n != r->fields.n) {
         return err_set(r->fx->cx->err, ST_DATATYPE_MISMATCH, "wrong number of columns: %d, expected %u", (int)n,
                        r->fields.n);
