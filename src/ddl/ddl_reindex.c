@@ -188,6 +188,9 @@ static Status open_index(const Reindex *r, const AstRangeVar *rv, const CatRelat
     const CatRelation *index = NULL;
     bool no_schema;
     TRY(ddl_lookup(d, rv->schema, rv->name, out_index, &no_schema));
+    if (no_schema) {
+        return ddl_fail(d, -1, ST_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist", rv->schema.p);
+    }
     TRY(*out_index != 0 ? ddl_again(d, *out_index, &index) : ST_UNDEFINED_TABLE);
     if (index->kind != 'i') {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an index", index->name);
