@@ -294,11 +294,13 @@ OF_TWO(path_sub_pt, GeoPath, Point, StrView, MOVED(difference))
 OF_TWO(path_mul_pt, GeoPath, Point, StrView, MOVED(product))
 OF_TWO(path_div_pt, GeoPath, Point, StrView, MOVED(quotient))
 OF_TWO(on_ppath, Point, GeoPath, uint8_t, VALUE(is_on(c, q, p)))
+OF_TWO(path_contain_pt, GeoPath, Point, uint8_t, VALUE(is_on(c, p, q)))
 OF_TWO(dist_pathp, GeoPath, Point, double, VALUE(edges_to_point(c, p, q)))
 OF_TWO(dist_ppath, Point, GeoPath, double, VALUE(edges_to_point(c, q, p)))
 
 OF_ONE(box_poly, Box, StrView, FAIL_IF(of_box(fx, p, &out->heap, &r));)
 KERNEL2(k_circle_poly, int32_t, StrView, StrView, FAIL_IF(of_circle(fx, a, circle_load(&b), &out->heap, &r));)
+OF_ONE(circle_dodecagon, Circle, StrView, FAIL_IF(of_circle(fx, 12, p, &out->heap, &r));)
 OF_ONE(poly_npoints, GeoPath, int32_t, r = (int32_t)p.n;)
 OF_ONE(poly_path, GeoPath, StrView, COPIED(true))
 OF_ONE(poly_box, GeoPath, StrView, BOX(path_bounds(p)))
@@ -333,5 +335,6 @@ KERNEL_LIST(path_kernel_list,
     ROW(poly_overlap), ROW(poly_contain), ROW(poly_contained), ROW(poly_left), ROW(poly_overleft), ROW(poly_right),
     ROW(poly_overright), ROW(poly_below), ROW(poly_overbelow), ROW(poly_above), ROW(poly_overabove),
     ROW(poly_distance), ROW(poly_contain_pt), ROW(pt_contained_poly), ROW(dist_polyp), ROW(dist_ppoly),
-    ROW(dist_polyc), ROW(dist_cpoly))
+    ROW(dist_polyc), ROW(dist_cpoly), K("path_contain_pt(path, point)", k_path_contain_pt),
+    K("polygon(circle)", k_circle_dodecagon))
 /* clang-format on */
