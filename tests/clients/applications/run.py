@@ -16,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
@@ -43,7 +44,24 @@ SUITE_DIFFERENCES = {
         "test_unknown_type_text_fallback",  # needs a range of citext
         "test_introspection_retries_after_cache_bust",  # ParameterDescription names the base type of a domain
     ],
+    "psycopg": [
+        r"^(input_and_output|column_descriptions): .*'_(positive|code)'",  # arrays of domains have the base type
+        r"^parameter_descriptions: .*, \['(positive|code)'",  # so have parameters
+        r"\('code', ('abcd'|'abc', 'long')",  # and so their cast to a domain cuts them, as it cuts a literal
+        r"json_build_array\(\$1\)",  # takes a parameter without a type
+        r"^column_descriptions: ok - 'timestamptz\(7\)",  # no warning that the precision is reduced
+        "^column_descriptions: ok - 'with ",  # columns of a WITH query name no table
+        "internal_query",  # CONTEXT has the statement instead
+        "password_encryption = md5",  # there are no MD5 passwords
+        r"\('decimal', ('-?inf', True|'binary')",  # PostgreSQL sends infinity with a meaningless scale of 32
+        r"^encodings: .*'hstore\(%b, null\)', True",  # PostgreSQL sends the lengths from before the conversion
+    ],
+    "psycopg_suite": [],
 }
+
+
+class NotOnMirror(AssertionError):
+    """The mirror lists a file that it does not serve."""
 
 
 def run(*command, **options):
@@ -78,7 +96,12 @@ def upstream_source(folder, package, release="$(RELEASE)"):
         run(*apt, "update")
         files = [line.split() for line in run(*apt, "source", "--print-uris", package).splitlines()]
         uri, name, _, checksum = next(file for file in files if ".orig.tar." in file[1])
-        run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
+        try:
+            run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
+        except AssertionError as error:
+            if re.search(r"\s404\s", str(error)):
+                raise NotOnMirror(f"the Debian mirror answers 404 for {name}") from error
+            raise
         run("tar", "-xf", name, "--one-top-level=source", "--strip-components=1", cwd=folder)
     return folder / "source"
 
@@ -197,6 +220,21 @@ def asyncpg(_):
     return beside_postgresql("asyncpg", source)
 
 
+def psycopg(_):
+    """Our own checks, in psycopg_checks/."""
+    return beside_postgresql("psycopg", HERE)
+
+
+def psycopg_suite(_):
+    """The tests that come with the installed version of psycopg 3."""
+    version = run("dpkg-query", "--show", "--showformat=${source:Version}", "python3-psycopg")
+    try:
+        source = upstream_source(FOLDER / f"psycopg-{version}", f"psycopg3={version}")
+    except NotOnMirror as error:
+        raise unittest.SkipTest(error) from error
+    return beside_postgresql("psycopg_suite", source)
+
+
 def mediawiki(scratch):
     """Installs a wiki, edits a page twice and searches."""
     root = unpacked(FOLDER / "mediawiki", "mediawiki", "mediawiki-classes")
@@ -248,7 +286,8 @@ APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, psycopg, psycopg_suite,
+        mediawiki, zabbix)}}
 
 
 def main():
@@ -262,6 +301,8 @@ def main():
             os.environ.update(PGHOST=s.host, PGPORT=str(s.port), PGUSER="postgres", PGDATABASE="application")
             try:
                 verdict, lines = "ok", (APPLICATIONS[name](pathlib.Path(scratch)) or "").splitlines()[-4:]
+            except unittest.SkipTest as reason:
+                verdict, lines, name = "ok", [], f"{name} # SKIP {reason}"
             except AssertionError as error:
                 verdict, lines = "not ok", str(error).splitlines()
                 failed += 1
