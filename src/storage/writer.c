@@ -18,6 +18,7 @@
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
 enum { DW_HEAD_BYTES = 4096, WRITER_IDLE_US = 100000, REPEAT_US = 10000000 };
+enum { WRITER_REST_US = 500000, ROUNDS_BEFORE_REST = 50 }; /* rounds in which the log has not grown */
 STATIC_ASSERT((int)DW_PAGES <= (int)PAGES_SEAL_MAX, "a batch is sealed by one call");
 
 static size_t buffer_bytes(const Writer *wr)
@@ -479,15 +480,20 @@ void writer_main(void *store)
 {
     Store *s = store;
     Writer *wr = &s->writer;
+    Lsn seen = LSN_NONE;
+    uint64_t quiet_rounds = 0;
     mutex_lock(&s->job_mutex);
     while (!atomic_load_explicit(&s->stop, memory_order_acquire)) {
         mutex_unlock(&s->job_mutex);
         bool again = writer_round(&wr->cx, s);
         (void)step_ok(&wr->cx, s, marks_sync_if_due(&wr->cx, s));
         epoch_poll(s->epoch);
+        const Lsn end = wal_end(s);
+        quiet_rounds = again || end.v != seen.v ? 0 : quiet_rounds + 1;
+        seen = end;
         mutex_lock(&s->job_mutex);
         if (!again && !atomic_load_explicit(&s->stop, memory_order_acquire)) {
-            (void)cond_wait_for(&s->writer_cond, &s->job_mutex, WRITER_IDLE_US);
+            (void)cond_wait_for(&s->writer_cond, &s->job_mutex, quiet_rounds < ROUNDS_BEFORE_REST ? WRITER_IDLE_US : WRITER_REST_US);
         }
     }
     mutex_unlock(&s->job_mutex);

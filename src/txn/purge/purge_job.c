@@ -9,7 +9,6 @@
 enum {
     IDLE_TURNS =
         50, /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
-    TURNS_OF_REST = 10, /* after so many turns in which no transaction has ended, it sleeps so many at a time */
     SAY_EVERY_US = 10000000,
     CHUNKS_PER_MB = (1 << 20) / UNDO_CHUNK_BYTES,
 };
@@ -86,7 +85,7 @@ void purge_main(void *arg)
         (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, turns * ts->config.purge_every_us);
         const uint64_t ended = count_ended(ts);
         idle += turns;
-        turns = ended != seen ? 1 : idle >= TURNS_OF_REST ? TURNS_OF_REST : turns;
+        turns = ended != seen ? 1 : 2 * turns < IDLE_TURNS ? 2 * turns : IDLE_TURNS;
         if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }
