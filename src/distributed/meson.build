@@ -42,6 +42,7 @@ distributed_sources = files(
   'link/participants.c',
   'link/runs.c',
   'link/shard_locks.c',
+  'link/snapshot_scope.c',
   'link/temporaries.c',
   'link/transaction.c',
   'link/views.c',

@@ -73,6 +73,7 @@ wire_scripts = [
   'test_shard_callbacks',
   'test_shard_sessions',
   'test_shard_calls',
+  'test_shard_snapshots',
   'test_shard_partitions',
   'test_shard_key_updates',
   'test_replication_login',

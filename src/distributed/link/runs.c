@@ -494,6 +494,7 @@ static Status run_open(void *view, const Fragment *fragment, GroupId group, cons
     Link *link = NULL;
     TRY(lock_unforeseen(v, fragment, rel, shard));
     TRY(group != v->ops.here ? link_get(s, group, &link) : ST_OK);
+    TRY(link != NULL ? snapshot_cover(s, &(GroupList){1, {group}}) : ST_OK);
     if (link != NULL && fragment->bytes.p == NULL) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this statement cannot run in group %u", group);
     }

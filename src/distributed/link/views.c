@@ -124,8 +124,7 @@ static Status take_floor(void *floors, Link *link, Str answer)
     return ST_OK;
 }
 
-/* Afterwards the statement reads at f->greatest here. */
-static Status agree(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
+static Status ask_floors(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
 {
     char step[1 + sizeof(uint32_t)] = {STEP_FLOOR};
     store_u32(step + 1, f->view != NULL ? f->view->id : VIEW_OF_TRANSACTION);
@@ -135,8 +134,15 @@ static Status agree(Session *s, const GroupList *groups, const GroupList *needed
                          .parts = {{step, sizeof step}},
                          .take = take_floor,
                          .arg = f};
-    f->greatest = txn_hold_floor(s->txn);
-    Status st = link_broadcast(s, &b);
+    return link_broadcast(s, &b);
+}
+
+/* Afterwards the statement reads at f->greatest here, which never falls. */
+static Status agree(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
+{
+    const Ts published = txn_hold_floor(s->txn);
+    f->greatest = published.v > f->greatest.v ? published : f->greatest;
+    Status st = ask_floors(s, groups, needed, f);
     st = st == ST_OK ? txn_read_at(&s->cx, s->txn, f->greatest) : st;
     txn_release_floor(s->txn);
     return st;
@@ -156,16 +162,20 @@ static Status find_reachable(Session *s, GroupList *out_groups)
 
 /* ---- the snapshot of a transaction ---- */
 
-static void note_snapshots(const Coordinator *co, const GroupList *groups, LinkSnapshot state)
+static void note_asked(Coordinator *co, const GroupList *asked, const Floors *floors)
 {
+    for (uint32_t i = 0; i < asked->n; i++) {
+        group_list_add(&co->asked, asked->v[i]);
+        group_list_remove(&co->unasked, asked->v[i]);
+    }
     for (size_t i = 0; i < co->links.n; i++) {
-        if (co->links.v[i]->is_joined && group_list_has(groups, co->links.v[i]->group)) {
-            co->links.v[i]->snapshot = state;
+        if (co->links.v[i]->is_joined && group_list_has(&floors->answered, co->links.v[i]->group)) {
+            co->links.v[i]->snapshot = SNAPSHOT_DUE;
         }
     }
 }
 
-Status remote_first_snapshot(Session *s)
+Status remote_first_snapshot(Session *s, const Portal *running)
 {
     Coordinator *co = NULL;
     GroupList others;
@@ -180,11 +190,48 @@ Status remote_first_snapshot(Session *s)
         co->snapshot = (Ts){0};
         return ST_OK;
     }
-    TRY(agree(s, &others, &(GroupList){0}, &floors));
-    co->sharing = SHARING_ALL;
+    const ScopeChoice choice = scope_choose(s, &co->scope, running);
+    const GroupList *asked = choice == SCOPE_ALL ? &others : &co->scope.first;
+    if (choice == SCOPE_PREDICTED) { /* so that earlier commits are unlikely to keep a further group from joining */
+        floors.greatest = txn_now(s->engine->txns);
+    }
+    TRY(agree(s, asked, &(GroupList){0}, &floors));
+    co->sharing = SHARING_AGREED;
     co->snapshot = floors.greatest;
-    co->asked = others;
-    note_snapshots(co, &floors.answered, SNAPSHOT_DUE);
+    co->unasked = others;
+    note_asked(co, asked, &floors);
+    return ST_OK;
+}
+
+static Status refuse_late_group(Session *s)
+{
+    const Status st = err_set(&s->error, ST_SERIALIZATION_FAILURE,
+                              "could not serialize access, because the snapshot does not cover a further group");
+    err_detail(&s->error, "The transaction has taken its snapshot only in the groups of its first statement.");
+    err_hint(&s->error, "Retry the transaction, or set cluster_snapshot_groups to \"all\".");
+    return st;
+}
+
+Status snapshot_cover(Session *s, const GroupList *groups)
+{
+    Coordinator *co = s->own->coordinator;
+    if (co == NULL || co->unasked.n == 0) {
+        return ST_OK;
+    }
+    GroupList late = {0};
+    Floors floors = {.greatest = co->snapshot};
+    for (uint32_t i = 0; i < groups->n; i++) {
+        if (group_list_has(&co->unasked, groups->v[i])) {
+            group_list_add(&late, groups->v[i]);
+            scope_note_use(&co->scope, groups->v[i]);
+        }
+    }
+    TRY(ask_floors(s, &late, NULL, &floors));
+    if (PLANTED("late_group_reads_ahead")) {
+        co->snapshot = floors.greatest;
+    }
+    TRY(floors.greatest.v > co->snapshot.v ? refuse_late_group(s) : ST_OK); /* K10 */
+    note_asked(co, &late, &floors);
     return ST_OK;
 }
 
@@ -195,10 +242,12 @@ Status remote_export_snapshot(Session *s)
     if (co->has_exported || co->sharing == SHARING_SINGLE || s->txn == NULL || !txn_has_exports(s->txn)) {
         return ST_OK;
     }
+    TRY(snapshot_cover(s, &co->unasked));
     co->has_exported = true;
     for (size_t i = 0; i < co->links.n; i++) {
         if (co->links.v[i]->snapshot != SNAPSHOT_NONE) {
             group_list_add(&groups, co->links.v[i]->group);
+            scope_note_use(&co->scope, co->links.v[i]->group);
         }
     }
     const char step = STEP_EXPORT;
