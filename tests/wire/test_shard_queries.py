@@ -123,6 +123,8 @@ def joins_run_in_the_groups_where_that_is_sound():
     SELECT * FROM a JOIN h ON h.id = a.k => dealt: a input
     SELECT * FROM a LEFT JOIN h ON h.id = a.g => all: a input
     SELECT * FROM a JOIN big ON big.id = a.r => all: a
+    SELECT * FROM a, n, big WHERE a.k = big.v AND big.v = n.k => all: a n
+    SELECT * FROM n, n AS m, big WHERE m.k = big.id AND big.id = n.k => all: n; all: n
     SELECT * FROM a JOIN c ON c.k = a.k => all: a; all: c
     SELECT * FROM c JOIN a ON a.k = c.a WHERE c.k = 4 => dealt: a input; one: c
     SELECT * FROM a JOIN (SELECT id FROM r ORDER BY id LIMIT 2) l ON l.id = a.r => all: a input
@@ -166,6 +168,10 @@ def a_correlated_subquery_is_repeated_only_if_that_is_cheaper() -> None:
         sql = f"SELECT id, (SELECT sum(k) FROM sale WHERE item = id AND {condition}) FROM big WHERE id <= {n_outer}"
         assert db.difference(sql) is None
         assert [remote["Actual Loops"] for remote in remotes(db.plan(sql, ", ANALYZE"))] == [runs], sql
+    sql = "SELECT big.id, (SELECT sum(k) FROM sale WHERE item = h.id) FROM big JOIN h ON h.v <= big.v"
+    assert db.difference(sql) is None
+    [remote] = remotes(db.plan(sql, ", ANALYZE"))
+    assert 6 <= remote["Actual Loops"] < 100, "few different outer values"
     db.both("RESET work_mem; DROP TABLE sale")
 
 
