@@ -86,7 +86,7 @@ static Status plan_here(RemoteRun *run, Plan **out_plan)
     Session *s = run->view->session;
     Coordinator *co = s->own->coordinator;
     bool is_new = false;
-    const uint32_t slot = fragment_slot(&co->own_slots, run->fragment, &is_new);
+    const uint32_t slot = fragment_slot(s, &co->own_slots, run->fragment, &is_new);
     if (is_new || co->own_plans.v[slot].bytes == NULL) {
         TRY(fragment_store(s, &co->own_plans, slot, run->fragment->bytes));
     }
@@ -274,7 +274,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
                            (reports_counts(run) ? START_COUNTS : 0u) |
                            (run->view->has_one_run && !far->more_follow ? START_ENDS_VIEW : 0u);
     bool is_new = false;
-    const uint32_t slot = fragment_slot(&link->slots, run->fragment, &is_new);
+    const uint32_t slot = fragment_slot(s, &link->slots, run->fragment, &is_new);
     if (is_new) {
         wire_put_u8(&link->steps, STEP_FRAGMENT);
         wire_put_u8(&link->steps, slot);
