@@ -170,6 +170,7 @@ static Status share(Link *link, Error *err)
     ASSERT(l->poller == NULL);
     TRY(net_poller_init(&l->own_poller, err));
     l->poller = &l->own_poller;
+    tls_keep_buffers(l->tls);
     return net_poller_watch(l->poller, l->fd, (uintptr_t)l, true, true, err);
 }
 
@@ -319,6 +320,7 @@ static Status watch(Endpoint *endpoint, Link *link, Error *err)
     SocketLink *l = (SocketLink *)link;
     TRY(net_poller_watch(&e->polling, l->fd, (uintptr_t)l, true, true, err));
     l->poller = &e->polling;
+    tls_keep_buffers(l->tls);
     link->may_read = true;
     tls_arrived(l->tls, false);
     return ST_OK;

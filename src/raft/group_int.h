@@ -75,6 +75,9 @@ typedef struct Round {
     uint64_t asked_term; /* the term whose leader was asked last; `asked_us` tells when */
     int64_t asked_us;
     WireRead answer;
+    uint32_t reader_count;
+    uint64_t last_index; /* of the log when it began */
+    int64_t ended_us;
 } Round;
 
 /* The state of rest.c. */
@@ -127,6 +130,7 @@ struct RaftGroup {
     _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
     _Atomic bool allows_leases, allows_rest, is_resting;
     _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
+    _Atomic uint32_t reader_count;  /* requests since the last round began */
     _Atomic int64_t lease_until_us; /* by os_boot_us; 0 = no lease */
     _Atomic uint64_t lease_lsn;     /* committed when the lease was won; stored before it */
     RoundWaiters waiters[2];        /* of even and of odd tickets: the open round's, and the next one's */

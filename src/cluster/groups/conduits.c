@@ -8,7 +8,8 @@
 #include "session/cluster/served.h"
 
 enum {
-    CONNECTIONS_MAX = 4, /* to one replica; each is read and encrypted by one thread at a time */
+    CONNECTIONS_MAX = 4,    /* to one replica; each is read and encrypted by one thread at a time */
+    USERS_BEFORE_NEXT = 32, /* on fewer connections, more frames share a write */
     CONNECTING_SLICE_US = 10 * 1000,
 };
 
@@ -102,7 +103,7 @@ static Status choose_locked(Ctx *cx, Groups *g, NodeKey node, GroupId group, Sha
             best = c->mux != NULL && (best == NULL || c->user_count < best->user_count) ? c : best;
         }
     }
-    if (count < CONNECTIONS_MAX && (best == NULL || best->user_count > 0)) {
+    if (count < CONNECTIONS_MAX && (best == NULL || best->user_count >= USERS_BEFORE_NEXT)) {
         best = mem_alloc0(g->budget, sizeof *best);
         if (best == NULL) {
             return ctx_nomem(cx, sizeof *best);
