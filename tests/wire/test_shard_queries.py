@@ -123,8 +123,6 @@ def joins_run_in_the_groups_where_that_is_sound():
     SELECT * FROM a JOIN h ON h.id = a.k => dealt: a input
     SELECT * FROM a LEFT JOIN h ON h.id = a.g => all: a input
     SELECT * FROM a JOIN big ON big.id = a.r => all: a
-    SELECT * FROM a, n, big WHERE a.k = big.v AND big.v = n.k => all: a n
-    SELECT * FROM n, n AS m, big WHERE m.k = big.id AND big.id = n.k => all: n; all: n
     SELECT * FROM a JOIN c ON c.k = a.k => all: a; all: c
     SELECT * FROM c JOIN a ON a.k = c.a WHERE c.k = 4 => dealt: a input; one: c
     SELECT * FROM a JOIN (SELECT id FROM r ORDER BY id LIMIT 2) l ON l.id = a.r => all: a input

@@ -235,57 +235,6 @@ static bool is_looked_up(const Pair *pair, const Logical *tree)
     return false;
 }
 
-/* ---- a.key = x and b.key = x give a.key = b.key, by which a and b meet in the groups ---- */
-
-typedef struct KeyTie {
-    const Expr *key, *other;
-    uint32_t colocation, item; /* of `key` */
-} KeyTie;
-
-/* Does the tie equate a key with a column that is not colocated with it? Equality within one type is transitive. */
-static bool is_key_tie(const Joining *j, const Tie *tie, uint32_t side, KeyTie *out)
-{
-    const Expr *e = tie->cond;
-    uint32_t other_item = 0;
-    if (!is_key_equality(e) || e->args[0]->kind != EXPR_COLUMN || e->args[1]->kind != EXPR_COLUMN ||
-        e->args[0]->type.oid != e->args[1]->type.oid || shard_key_family(e->args[0]->type.oid) == OID_TEXT) {
-        return false;
-    }
-    *out = (KeyTie){.key = e->args[side], .other = e->args[1 - side]};
-    out->colocation = colocation_of_key(j, out->key->u.column, &out->item);
-    return out->colocation != 0 && out->colocation != colocation_of_key(j, out->other->u.column, &other_item);
-}
-
-/* The key must be unique, so that the new join adds no rows. */
-static Status redirect_tie(Joining *j, Tie *tie, uint32_t side)
-{
-    const Pair alone = {.conds = {.v = &tie->cond, .n = 1}};
-    KeyTie a, b;
-    if (!is_key_tie(j, tie, side, &a) || !is_looked_up(&alone, j->items.v[a.item].leaf)) {
-        return ST_OK;
-    }
-    for (uint32_t i = 0; i < 2 * j->ties.n; i++) {
-        if (is_key_tie(j, &j->ties.v[i / 2], i % 2, &b) && b.item != a.item && b.colocation == a.colocation &&
-            b.other->u.column == a.other->u.column) {
-            const Expr *cond = NULL;
-            TRY(key_equality(j->c, a.key, b.key, false, &cond));
-            *tie = cond != NULL ? (Tie){cond, bit(a.item) | bit(b.item)} : *tie;
-            break;
-        }
-    }
-    return ST_OK;
-}
-
-static Status redirect_ties(Joining *j)
-{
-    for (uint32_t i = 0; j->c->anchors.n == 0 && i < 2 * j->ties.n; i++) {
-        TRY(redirect_tie(j, &j->ties.v[i / 2], i % 2));
-    }
-    return ST_OK;
-}
-
-/* ---- the order of joining ---- */
-
 /* From the most wanted way for an item to join a remote one. */
 typedef enum Way { WAY_COLOCATED, WAY_LOOKUP, WAY_SENT, WAY_COPIES, WAY_UNTIED, WAY_COUNT } Way;
 
@@ -381,7 +330,6 @@ Status cut_join(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
         TRY(deal_condition(&j, j.conds.v[i]));
     }
     TRY(imply_values(&j));
-    TRY(redirect_ties(&j));
     for (Item *item = j.items.v; item < j.items.v + j.items.n; item++) {
         TRY(cut(c, item->leaf, &item->conds, &item->part));
     }
