@@ -56,7 +56,7 @@ class Growing(contextlib.ExitStack):
         self.first = self.nodes[0]
 
     def new_node(self) -> Node:
-        return Node(self.build, buffer_pool_size="512MB", memory_limit="512MB")
+        return Node(self.build, buffer_pool_size="2GB", memory_limit="1GB")
 
     def distribute(self, keys: dict[str, str | None], shards: int = 32) -> None:
         for table, key in keys.items():
