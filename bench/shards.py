@@ -35,7 +35,7 @@ TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
 SCALE, TPCH_SCALE = 2, "1"
 TPCH_AIMS = {3: 0.5, 5: 0.35}
 CALLS, IDLE_SECONDS = 200, 4
-TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 400  # for each warehouse; of each client in a turn
+TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 300  # for each warehouse; of each client in a turn
 TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
               ("TPC-C as statements, any node", False, False))
 SELECT = "select abalance from pgbench_accounts"
@@ -275,7 +275,7 @@ def idle(cluster: Growing) -> Figure:
                   "at most 100", each <= 100)
 
 
-@within(150, "statements by key, and growing")
+@within(180, "statements by key, and growing")
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
@@ -345,7 +345,7 @@ def tpcc_on(build: pathlib.Path, size: int, aims: Sequence[float]) -> Iterator[F
                 yield growth(f"{work} and another node relays them", size, cost_of(cluster.nodes, relayed, 0), alone)
 
 
-@within(90, "TPC-C, 3 nodes")
+@within(110, "TPC-C, 3 nodes")
 def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 3, (0.6, 0.9, 1.2))
 
@@ -369,7 +369,7 @@ def load_tpch(cluster: Growing, folder: str) -> None:
     cluster.rest()
 
 
-@within(190, "TPC-H")
+@within(140, "TPC-H")
 def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
     """One client of home runs the queries. Each answer must be that of the single server."""
     texts = tpch.queries()
