@@ -369,15 +369,15 @@ static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, con
     break
 
 /* Up to 32 bytes are compared without a call. False may also mean that the strings are longer. */
-static inline bool have_same_bytes(const StrView *a, const StrView *b)
+static inline __attribute__((always_inline)) bool have_same_bytes(const StrView *a, const StrView *b)
 {
     enum { HALF = 16 };
-    if (memcmp(a, b, sizeof *a) == 0) {
-        return true;
+    const uint32_t len = b->len;
+    if (len <= STRVIEW_INLINE) {
+        return memcmp(a, b, sizeof *a) == 0;
     }
-    const uint32_t len = a->len;
-    if (len != b->len || len <= STRVIEW_INLINE || len > 2 * HALF) {
-        return false;
+    if (len != a->len || len > 2 * HALF) {
+        return len == a->len && a->ptr == b->ptr;
     }
     return len < HALF ? load_u64(a->ptr) == load_u64(b->ptr) && load_u64(a->ptr + len - 8) == load_u64(b->ptr + len - 8)
                       : memcmp(a->ptr, b->ptr, HALF) == 0 && memcmp(a->ptr + len - HALF, b->ptr + len - HALF, HALF) == 0;
@@ -392,10 +392,15 @@ static uint32_t match_strings(const Tuples *t, uint32_t column, const Vector *v,
     uint32_t mask = vec_mask(v);
     uint32_t kept = 0;
     uint32_t missed = *io_misses;
-    for (uint32_t i = 0; i < n; i++) {
+    const size_t stride = t->stride;
+    const StrView *values = v->data;
+    while (kept < n && have_same_bytes((const StrView *)(const void *)(base + numbers[rows[kept]] * stride), &values[rows[kept] & mask])) {
+        kept++; /* as in MATCH_VALUES */
+    }
+    for (uint32_t i = kept; i < n; i++) {
         uint16_t row = rows[i];
-        const StrView *mine = (const StrView *)(const void *)(base + (size_t)numbers[row] * t->stride);
-        const StrView *other = (const StrView *)v->data + (row & mask);
+        const StrView *mine = (const StrView *)(const void *)(base + numbers[row] * stride);
+        const StrView *other = &values[row & mask];
         if (LIKELY(have_same_bytes(mine, other)) || value_eq(c, other, mine)) {
             rows[kept++] = row;
         } else {

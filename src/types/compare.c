@@ -199,7 +199,7 @@ static inline uint64_t fold_words(uint64_t a, uint64_t b)
 }
 
 /* Of 8 bytes or more. One multiplication for 16 bytes; the last words may overlap those before them. */
-static uint64_t hash_bytes(const char *p, size_t len)
+static inline __attribute__((always_inline)) uint64_t hash_bytes(const char *p, size_t len)
 {
     const char *end = p + len;
     const char *last = len > 16 ? end - 16 : p;
@@ -211,7 +211,7 @@ static uint64_t hash_bytes(const char *p, size_t len)
 }
 
 /* A string of up to 12 bytes is its view (V1): one multiplication folds both words. */
-static inline uint64_t hash_string(const StrView *v)
+static inline __attribute__((always_inline)) uint64_t hash_string(const StrView *v)
 {
     uint64_t w[2];
     if (v->len > STRVIEW_INLINE) {

@@ -21,9 +21,16 @@ Status row_group_head(Ctx *cx, const GroupReader *group, RowGroupHead *out_head)
     TRY(group_read(cx, group, 0, sizeof *out_head, out_head));
     bool is_sound = out_head->format == ROW_GROUP_FORMAT && out_head->n_columns <= HEAP_COLUMNS_MAX &&
                     out_head->pages != 0 && out_head->first_row[0] == 0;
-    for (unsigned i = 0; i < GROUP_PAGES; i++) {
+    uint32_t n_filled = 0, n_too_large = 0;
+    for (size_t i = 0; i < GROUP_PAGES; i++) { /* only sums, so that it becomes vector code */
         const uint32_t rows = out_head->first_row[i + 1] - out_head->first_row[i];
-        is_sound &= (rows <= HEAP_SLOTS_MAX) & ((rows > 0) == (out_head->pages >> i & 1));
+        n_filled += rows > 0;
+        n_too_large += rows > HEAP_SLOTS_MAX;
+    }
+    is_sound &= n_too_large == 0 && n_filled == (uint32_t)__builtin_popcountll(out_head->pages);
+    for (uint64_t absent = ~out_head->pages; absent != 0; absent &= absent - 1) {
+        const unsigned i = (unsigned)__builtin_ctzll(absent);
+        is_sound &= out_head->first_row[i + 1] == out_head->first_row[i];
     }
     return is_sound ? ST_OK : group_damaged(cx, group, "the header of its row group contradicts itself");
 }

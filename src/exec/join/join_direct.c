@@ -12,6 +12,7 @@
 enum {
     PLACES_PER_TUPLE = 8,       /* as much memory as slots may take, */
     PLACES_SPARE_MAX = 1 << 17, /* and more where many left rows pay for it */
+    CACHED_PLACES_MAX = 1 << 15,
     AHEAD = 16,
 };
 
@@ -75,7 +76,7 @@ void join_direct_clear(JoinState *s)
     s->direct = (JoinDirect){0};
 }
 
-/* Nothing in the first loop depends on what it reads, so the cache misses of many rows overlap. */
+/* A large index takes two loops. Nothing in the first one depends on what it reads, so the cache misses of many rows overlap. */
 static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d, const Vector *keys, size_t bytes,
                                                               const uint16_t *sel, uint32_t n, uint16_t *out_rows,
                                                               uint32_t *out_next)
@@ -83,6 +84,15 @@ static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d
     const char *values = keys->data;
     const uint32_t mask = vec_mask(keys);
     uint32_t found = 0;
+    if (d.n <= CACHED_PLACES_MAX && sel == NULL && keys->kind == VEC_FLAT) {
+        for (size_t row = 0; row < n; row++) {
+            const uint64_t at = (uint64_t)key_filter_load(values + row * bytes, bytes) - d.min;
+            const uint32_t next = out_next[row] = d.first[at < d.n ? at : d.n];
+            out_rows[found] = (uint16_t)row;
+            found += next != 0;
+        }
+        return found;
+    }
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
         const uint64_t at = (uint64_t)key_filter_load(values + (row & mask) * bytes, bytes) - d.min;

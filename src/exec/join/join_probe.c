@@ -14,7 +14,7 @@
 #include "exec/join/join.h"
 #include "os/thread.h"
 
-enum { SLOTS_MIN = 16, AHEAD = 16, SLOT_BITS = 8, SIFT_TRIAL = 16384 };
+enum { SLOTS_MIN = 16, AHEAD = 16, SLOT_BITS = 8, SIFT_TRIAL = 16384, CACHED_TUPLES_MAX = 16384 };
 
 /* ---- the table ---- */
 
@@ -203,6 +203,35 @@ static uint32_t sift(JoinState *s, uint16_t *rows, uint32_t n)
     return kept;
 }
 
+/* Gives each of the rows its first tuple, and puts those that have one into todo. Returns their number. */
+static uint32_t find_slots(const JoinState *s, const uint16_t *rows, uint32_t n)
+{
+    const JoinBatch b = s->batch; /* copies that the stores below cannot change */
+    const Tuples table = s->table;
+    const uint64_t *slots = s->slots;
+    const uint32_t mask = s->n_slots - 1;
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        cache_prefetch(&slots[(uint32_t)b.hashes[rows[i]] & mask]);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint64_t tag = b.hashes[rows[i]] >> 32;
+        uint32_t at = (uint32_t)b.hashes[rows[i]] & mask;
+        at = (at + ((slots[at] >> 32 != tag) & (slots[at] != 0))) & mask; /* the first step is hard to predict */
+        while ((slots[at] >> 32 ^ tag) * (uint32_t)slots[at] != 0) { /* one branch for both ends of the search */
+            at = (at + 1) & mask;
+        }
+        b.next[rows[i]] = (uint32_t)slots[at];
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t next = b.next[rows[i]];
+        b.todo[found] = rows[i];
+        found += next != 0;
+        cache_prefetch(tuple_at(&table, next - (next != 0)));
+    }
+    return found;
+}
+
 Status join_batch_begin(JoinState *s)
 {
     JoinBatch *b = &s->batch;
@@ -215,24 +244,7 @@ Status join_batch_begin(JoinState *s)
         join_direct_begin(s);
         return ST_OK;
     }
-    uint32_t mask = s->n_slots - 1;
-    uint32_t n = sift(s, s->hits, join_without_nulls(s, b->keys, b->sel, b->n, s->hits));
-    b->n_todo = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        cache_prefetch(&s->slots[(uint32_t)b->hashes[s->hits[i]] & mask]);
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        uint16_t row = s->hits[i];
-        uint64_t hash = b->hashes[row];
-        uint32_t at = (uint32_t)hash & mask;
-        while (s->slots[at] != 0 && s->slots[at] >> 32 != hash >> 32) {
-            at = (at + 1) & mask;
-        }
-        b->next[row] = (uint32_t)s->slots[at];
-        b->todo[b->n_todo] = row;
-        b->n_todo += b->next[row] != 0;
-        cache_prefetch(tuple_at(&s->table, b->next[row] != 0 ? b->next[row] - 1 : 0));
-    }
+    b->n_todo = find_slots(s, s->hits, sift(s, s->hits, join_without_nulls(s, b->keys, b->sel, b->n, s->hits)));
     return ST_OK;
 }
 
@@ -249,9 +261,13 @@ static uint32_t only_round(JoinState *s, uint32_t n_pairs)
     const uint32_t *next = b->next;
     uint32_t *tuples = s->pair_tuples + n_pairs;
     uint16_t *rows = memcpy(s->pair_rows + n_pairs, b->todo, n * sizeof *b->todo);
+    const Tuples table = s->table; /* a copy that the stores below cannot change */
     for (uint32_t i = 0; i < n; i++) {
         tuples[i] = next[rows[i]] - 1;
-        cache_prefetch(tuple_at(&s->table, tuples[i]));
+    }
+    for (uint32_t i = 0; table.count > CACHED_TUPLES_MAX && i < n; i++) {
+        cache_prefetch(tuple_at(&table, tuples[i]));
+        cache_prefetch(tuple_at(&table, tuples[i]) + table.nulls_at - 1);
     }
     b->n_todo = 0;
     return n;

@@ -6,6 +6,7 @@
  */
 #include "storage/frozen/frozen_int.h"
 
+#include "base/cache.h"
 #include "base/try.h"
 #include "storage/damage.h"
 #include "storage/prefetch.h"
@@ -336,6 +337,16 @@ static void note_pages_in_group(StoreObject *o, const GroupHead *h)
     spin_unlock(&o->lock);
 }
 
+/* A count reads nothing else of a row group, so its time is that of these cache misses. */
+static void prefetch_directory(const uint8_t *page)
+{
+    enum { DIRECTORY_BYTES = 384, LINE_BYTES = 64 };
+    cache_prefetch(group_head(page)->part_ordinals);
+    for (size_t at = 0; at < DIRECTORY_BYTES; at += LINE_BYTES) {
+        cache_prefetch(page + sizeof(GroupHead) + at);
+    }
+}
+
 static Status open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdentity *io_identity,
                              GroupReader *out_reader, uint64_t *out_scannable)
 {
@@ -346,6 +357,7 @@ static Status open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIden
         return ST_NOT_FOUND;
     }
     TRY(buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &head));
+    prefetch_directory(head->page);
     const FrozenExtent now = frozen_get(o->store, extent); /* the page may have been freed since the first look */
     if (!page_eq(now.group, id) || now.frozen == 0 || (is_known && buf_page_lsn(head).v != io_identity->lsn.v)) {
         buf_unfix(head);

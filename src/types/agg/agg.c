@@ -130,7 +130,9 @@ enum { EXTREME_BLOCK = 64 }; /* a loop of a fixed length becomes vector code */
             Extreme *s = (Extreme *)(void *)(base + group[row] * stride);                                              \
             T best;                                                                                                    \
             memcpy(&best, s->value, sizeof best);                                                                      \
-            best = (s->any & (RANK(T, best) < RANK(T, v[row]))) ? best : v[row];                                       \
+            /* By a mask, because compilers make a branch of a conditional here, which is hard to predict. */ \
+            const T keeps = (T)(0 - (s->any & (RANK(T, best) < RANK(T, v[row])))); \
+            best = (T)(v[row] ^ ((best ^ v[row]) & keeps));                                       \
             memcpy(s->value, &best, sizeof best);                                                                      \
             s->any = true;                                                                                             \
         }                                                                                                              \

@@ -94,12 +94,24 @@ static inline __attribute__((always_inline)) void sum_rows(const AggCall *c, Int
     for (uint32_t i = 0; i < n; i++) {                                                                                 \
         uint32_t row = sel_row(sel, i);                                                                                \
         IntSum *s = (IntSum *)(void *)(base + group[row] * stride);                                                    \
-        int64_t x = ((const T *)arg->data)[row];                                                                       \
+        int64_t x = ((const T *)values)[row];                                                                          \
         s->sum += (is_nan) ? 0 : x;                                                                                    \
         s->nans += (is_nan);                                                                                           \
         s->count++;                                                                                                    \
     }                                                                                                                  \
     break
+
+static inline __attribute__((always_inline)) void sum_groups(const AggCall *c, char *base, size_t stride, const uint32_t *group, const void *values,
+    const uint16_t *sel, uint32_t n)
+{
+    switch (c->args[0].oid) {
+    case OID_INT2: GROUP_LOOP(int16_t, false);
+    case OID_INT4: GROUP_LOOP(int32_t, false);
+    case OID_MONEY:
+    case OID_INT8: GROUP_LOOP(int64_t, false);
+    default: GROUP_LOOP(int64_t, x == NUM_NAN_I64);
+    }
+}
 
 static void int_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
                      const uint16_t *sel, uint32_t n)
@@ -112,12 +124,10 @@ static void int_rows(const AggCall *c, char *base, size_t stride, const uint32_t
         sum_rows(c, (IntSum *)(void *)base, arg, sel, n);
         return;
     }
-    switch (c->args[0].oid) {
-    case OID_INT2: GROUP_LOOP(int16_t, false);
-    case OID_INT4: GROUP_LOOP(int32_t, false);
-    case OID_MONEY:
-    case OID_INT8: GROUP_LOOP(int64_t, false);
-    default: GROUP_LOOP(int64_t, x == NUM_NAN_I64);
+    if (sel == NULL) {
+        sum_groups(c, base, stride, group, arg->data, NULL, n);
+    } else {
+        sum_groups(c, base, stride, group, arg->data, sel, n);
     }
 }
 
@@ -372,11 +382,55 @@ static inline __attribute__((always_inline)) uint32_t float_rows(What what, char
     return i;
 }
 
+/* One sum of values without NULLs, in their order. A sum that has overflowed never becomes finite again, so one test at the end is enough. */
+static uint32_t float_total(FloatSum *s, const double *values, const uint16_t *sel, uint32_t n)
+{
+    double sum = s->n == 0 ? -0.0 : s->sum; /* -0 leaves the sign of a first zero as it is */
+    for (uint32_t i = 0; sel == NULL && i < n; i++) {
+        sum += values[i];
+    }
+    for (uint32_t i = 0; sel != NULL && i < n; i++) {
+        sum += values[sel[i]];
+    }
+    if (!isfinite(sum)) {
+        return 0;
+    }
+    s->sum = sum;
+    s->n += n;
+    return n;
+}
+
+/* Sums or averages of values without NULLs, whose group changes from row to row. */
+static inline __attribute__((always_inline)) uint32_t float_scatter(What what, char *base, size_t stride, const uint32_t *group,
+    const double *values, const uint16_t *sel, uint32_t n)
+{
+    uint32_t i = 0;
+    for (; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        FloatSum *s = (FloatSum *)(void *)(base + group[row] * stride);
+        const double v = values[row];
+        if (UNLIKELY(!(fabs(v) + fabs(s->sum) < AGG_MODERATE))) {
+            break;
+        }
+        s->sum = what == W_SUM && UNLIKELY(s->n == 0) ? v : s->sum + v;
+        s->n += 1;
+    }
+    return i;
+}
+
 uint32_t agg_float_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
                         const uint16_t *sel, uint32_t n)
 {
     if (c->def->update != float_update || arg->phys != P_F64 || arg->kind != VEC_FLAT || n == 0) {
         return 0;
+    }
+    const bool has_runs = group == NULL || group[sel_row(sel, n / 2)] == group[sel_row(sel, n / 2 - (n > 1))];
+    if (arg->nulls == NULL && c->def->what == W_SUM && group == NULL) {
+        return float_total((FloatSum *)(void *)base, arg->data, sel, n);
+    }
+    if (arg->nulls == NULL && c->def->what <= W_AVG && !has_runs) {
+        return c->def->what == W_SUM ? float_scatter(W_SUM, base, stride, group, arg->data, sel, n)
+                                     : float_scatter(W_AVG, base, stride, group, arg->data, sel, n);
     }
     switch (c->def->what) {
     case W_SUM:
