@@ -32,7 +32,7 @@ static const CatStatistics *statistics_of(const Planner *p, const Expr *column, 
     return k->statistics;
 }
 
-static bool is_unique(const CatRelation *r, int16_t attribute)
+bool facts_is_unique(const CatRelation *r, int16_t attribute)
 {
     for (uint32_t i = 0; i < r->n_indexes; i++) {
         const CatIndex *x = &r->indexes[i];
@@ -93,7 +93,7 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
     if (r != NULL) {
         double pages;
         plan_table_size(p, r, &pages, &rows);
-        f.unique = attribute_is_ctid(attribute) || is_unique(r, attribute);
+        f.unique = attribute_is_ctid(attribute) || facts_is_unique(r, attribute);
         f.s = f.unique && !values ? NULL : statistics_of(p, e, r, attribute);
     }
     const bool of_source = r == NULL && cost_base_rows(p, e) > 0;

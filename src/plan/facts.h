@@ -26,6 +26,8 @@ typedef struct Facts {
 /* `rows`: of what is not a table's column. `values`: not only how many there are; of a key that is known without looking. */
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values);
 
+bool facts_is_unique(const CatRelation *r, int16_t attribute); /* by an index on that column alone */
+
 /* scan/source_scan.c: what a source estimates of this column of its own; NULL = nothing. */
 const CatStatistics *facts_of_source(const Planner *p, ColumnId id);
 

@@ -29,6 +29,7 @@ plan_sources = files(
   'join/join_method.c',
   'join/join_order.c',
   'join/join_price.c',
+  'join/join_risk.c',
   'join/join_unique.c',
   'joint.c',
   'layout.c',

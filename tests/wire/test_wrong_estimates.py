@@ -2,6 +2,7 @@
 
     tests/wire/test_wrong_estimates.py PROGRAM
 """
+import itertools
 import json
 import pathlib
 import sys
@@ -282,6 +283,43 @@ def scaled_estimates_bound_the_work():
                 f"{sql}: {work_of(plan_of(sql, settings))} for {work} with {settings}"
 
 
+def unique_keys_bound_the_estimates():
+    chain = "select from sale s, item a, item b, event e where a.id = s.item and b.id = s.shop and e.id = a.kind"
+    grouped = "select from sale s join (select item from sale group by 1) t on t.item = s.shop"
+    for sql in (chain, grouped):
+        assert plan_of(sql, HIGH)[0]["Plan Rows"] <= 40000, sql
+    each = "select (select sum(amount) from sale where item = i.id) from item i where code = 'c7'"
+    assert work_of(plan_of(each, HIGH)) <= 2 * work_of(plan_of(each))
+
+
+def filters_come_before_joins_that_multiply_rows():
+    for tables in itertools.permutations(("sale a", "sale b", "event e")):
+        sql = (f"select a.id, b.id from span p, {', '.join(tables)} where a.item = p.since and b.item = a.shop and "
+               "e.id = a.id and e.id % 50 = 1 and p.id > 5")
+        most = max(n["Actual Rows"] * n["Actual Loops"] for n in plan_of(sql, LOW))
+        assert most <= 40000, f"{sql}: {most}"
+    assert rows_of(digest(sql), LOW) == rows_of(digest(sql)), sql
+
+
+def a_subquery_waits_for_a_join_that_filters():
+    sql = ("select s.id from sale s join item i on i.code = 'c7' and i.id = s.item + 0 where amount >= "
+           "(select min(amount) from sale where id = s.id)")
+    assert max(n["Actual Loops"] for n in plan_of(sql, HIGH)) < 50
+
+
+def a_fallback_takes_the_filters_of_joins_above():
+    c.query("create table wide as select g as id, g % 4000 as item, g % 1000 as shop from "
+            "generate_series(1, 110000) g; create index on wide (item); analyze wide")
+    sql = ("select w.id from item i join wide w on w.item = i.id where kind < 9 and "
+           "w.shop in (select since from span where id < {} offset 0)")
+    nodes = changes(HASHED, sql.format(30), LOW)
+    assert next(n["Actual Rows"] for n in nodes if n.get("Parent Relationship") == "Fallback") < 10000, nodes
+    again = f"select k, (select sum(id) from ({sql.format('k')}) x) from (values (20), (60), (5)) v (k)"
+    for query in (sql.format(30), again):
+        for settings in (LOW, f"{LOW}; {FILES}", f"{LOW}; {PARALLEL}"):
+            assert rows_of(digest(query), settings) == rows_of(digest(query), NO_LOOPS), query
+
+
 def many_rows_of_whole_partitions_are_not_sorted():
     sql = "select id, sum(amount) over (partition by id % 4000), note from sale"
     plan = str(rows_of(f"explain {sql}", LOW))
@@ -298,4 +336,6 @@ with server.Server(sys.argv[1]) as s:
             look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,
+            unique_keys_bound_the_estimates, filters_come_before_joins_that_multiply_rows,
+            a_subquery_waits_for_a_join_that_filters, a_fallback_takes_the_filters_of_joins_above,
             many_rows_of_whole_partitions_are_not_sorted)

@@ -19,6 +19,7 @@ static Status make_join(Op *loop, Fallback *f, bool repeats)
     if (f->scan != NULL) {
         f->scan->parent = f->join;
         ((JoinState *)f->join->state)->doubts_sides = true;
+        TRY(runtime_filters_fall_back(loop, f->scan));
     }
     /* A hash join keeps its table once it has been restarted. */
     return repeats ? join_stand_in_restart(f->join) : ST_OK;

@@ -54,6 +54,7 @@ typedef struct NestedLoop {
 
     double work, work_max; /* since the method was last changed; and when that is considered next */
     double runs;           /* in that time, less one */
+    double lookups;        /* in that time */
     Fallback fallback;
     Band *band; /* NULL: it was never needed */
     bool is_sorted;
@@ -150,6 +151,7 @@ static Status open_right(Op *op, NestedLoop *s)
     if (!j->restarts) {
         return keep_right(op, s);
     }
+    s->lookups++;
     uint32_t row = sel_row(s->left->sel, s->row);
     for (uint32_t i = 0; i < j->n_params; i++) {
         const Vector *v = &s->left->columns[j->params[i].column];
@@ -307,13 +309,14 @@ static bool runs_by_morsels(const Op *op)
     return shared != NULL;
 }
 
-/* A plan prices all pages as plain ones. Frozen ones are scanned many times as fast. */
+/* A plan prices all pages as plain ones. Frozen ones are scanned many times as fast, and a look-up may have to rebuild them. */
 static double work_of_reading(const Physical *n)
 {
-    enum { FROZEN_SPEEDUP = 8 };
+    enum { FROZEN_SPEEDUP = 32, REBUILD_SLOWDOWN = 8 };
     TxnTable *table = n->kind == PHYSICAL_SEQ_SCAN ? n->u.scan.relation->table : NULL;
     const double frozen = table != NULL ? object_frozen_share(txn_table_object(table)) : 0;
-    return (n->cost.total + n->cost.rows * HASH_WORK / 2) * (1 - frozen + frozen / FROZEN_SPEEDUP);
+    const double rebuilt = table != NULL ? object_rebuilt_share(txn_table_object(table)) : 0;
+    return (n->cost.total + n->cost.rows * HASH_WORK / 2) * (1 - frozen + frozen / FROZEN_SPEEDUP) / (1 + rebuilt * REBUILD_SLOWDOWN);
 }
 
 /* The work at which the other method pays. Look-ups also go on as long as they are about as many as planned. */
@@ -334,6 +337,12 @@ static double work_of_change(const Op *op, const NestedLoop *s)
     return fmax(work_of_reading(whole), FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
 }
 
+/* Look-ups for the rest of the left chunk are sure to come if all rows are wanted, so the loop need not make them to know their work. */
+static double work_at_hand(const Op *op, const NestedLoop *s)
+{
+    return op->wanted == UINT32_MAX && s->lookups > 0 ? s->work / s->lookups * (chunk_rows(s->left) - s->row) : 0;
+}
+
 static Status sort_kept_rows(Op *op, NestedLoop *s)
 {
     TRY(s->band == NULL ? band_open(op, &s->band) : ST_OK);
@@ -346,12 +355,13 @@ static Status consider_change(Op *op, NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
     TRY(j->restarts ? ST_OK : keep_right(op, s));
-    s->work_max = work_of_change(op, s);
-    if (s->work < s->work_max) {
+    const double due = work_of_change(op, s);
+    if (s->work + work_at_hand(op, s) < due) {
+        s->work_max = j->restarts && due < HUGE_VAL ? fmin(due, 2 * s->work) : due;
         return ST_OK;
     }
     const bool repeats = s->runs > 0 || runs_by_morsels(op);
-    s->work = s->runs = 0;
+    s->work = s->runs = s->lookups = 0;
     s->work_max = HUGE_VAL;
     return j->fallback != NULL ? fallback_begin(op, &s->fallback, s->left, s->row, &s->reader, repeats)
                                : sort_kept_rows(op, s);
@@ -551,7 +561,7 @@ static Status loop_restart(Op *op)
 static bool loop_renew(Op *op)
 {
     NestedLoop *s = op->state;
-    s->work = 0;
+    s->work = s->lookups = 0;
     const bool is_plain = s->fallback.join == NULL && s->band == NULL && op_renew_by_restart(op);
     s->runs = 0;
     return is_plain;

@@ -39,6 +39,8 @@ typedef struct RuntimeLink {
 STATUS runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter);
 /* Hands the links of a MEMBER_SCAN on to a member's new operator, whose column columns[i] is its column i. */
 STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *columns, Arena *arena);
+/* Hands the links of a NESTED_LOOP on to the new operators that replace its look-ups. */
+STATUS runtime_filters_fall_back(const Op *loop, Op *scan);
 
 /* Is the scan better read from its end? Only a sort sees the order of its rows then. */
 bool runtime_filters_are_outrun(const Op *scan);

@@ -64,12 +64,8 @@ static Status follow_expr(Way *w, Op *child, const Expr *e)
     return ST_OK;
 }
 
-static Status arrive(Way *w, Op *scan, uint32_t column)
+static Status add_link(Way *w, Op *scan, uint32_t column, double cost)
 {
-    const double cost = scan->node->cost.total - scan->node->cost.startup;
-    if (cost < SCAN_COST_MIN) {
-        return ST_OK;
-    }
     RuntimeLink *link = ARENA_NEW(w->arena, RuntimeLink);
     if (link == NULL) {
         return ctx_nomem(scan->exec->cx, sizeof *link);
@@ -80,6 +76,22 @@ static Status arrive(Way *w, Op *scan, uint32_t column)
     scan->runtime_links = link;
     w->scan_cost += cost;
     return ST_OK;
+}
+
+static Status arrive(Way *w, Op *scan, uint32_t column)
+{
+    const double cost = scan->node->cost.total - scan->node->cost.startup;
+    return cost < SCAN_COST_MIN ? ST_OK : add_link(w, scan, column, cost);
+}
+
+/* A loop keeps a join's link for the large scan that may replace its look-ups. That is rare, so it is worth only a small filter. */
+static Status wait_for_fallback(Way *w, Op *loop, uint32_t column)
+{
+    enum { FALLBACK_COST_MIN = 1000, COUNTED_COST = 100 };
+    const PhysicalJoin *j = &loop->node->u.join;
+    const bool pays =
+        w->widens && j->restarts && j->fallback != NULL && j->fallback->right->cost.total >= FALLBACK_COST_MIN;
+    return pays ? add_link(w, loop, column, COUNTED_COST) : ST_OK;
 }
 
 static Status follow_join(Way *w, Op *op, uint32_t column)
@@ -94,12 +106,13 @@ static Status follow_join(Way *w, Op *op, uint32_t column)
         return passes ? follow(w, op->child[0], at) : ST_OK;
     }
     const bool passes = j->kind == LOGICAL_INNER || j->kind == LOGICAL_RIGHT || j->right_only;
-    if (!passes || op->class != &op_hash_join || op->child[1] == NULL) {
+    if (!passes || op->child[1] == NULL) {
         return ST_OK;
     }
     const bool before = w->link.first_run_only;
     w->link.first_run_only = true;
-    const Status st = follow(w, op->child[1], at - n_left);
+    const Status st =
+        op->class == &op_hash_join ? follow(w, op->child[1], at - n_left) : wait_for_fallback(w, op, column);
     w->link.first_run_only = before;
     return st;
 }
@@ -145,6 +158,18 @@ Status runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *col
     for (const RuntimeLink *link = parent->runtime_links; link != NULL; link = link->next) {
         Way w = {.link = *link, .arena = arena};
         TRY(follow(&w, member, columns[link->column]));
+    }
+    return ST_OK;
+}
+
+Status runtime_filters_fall_back(const Op *loop, Op *scan)
+{
+    const Physical *join = loop->node->u.join.fallback;
+    for (const RuntimeLink *link = loop->runtime_links; link != NULL; link = link->next) {
+        Way w = {.link = *link, .arena = &loop->exec->arena};
+        const uint32_t at = join->u.join.output[link->column];
+        ASSERT(link->first_run_only && at >= join->left->n_columns);
+        TRY(follow(&w, scan, at - join->left->n_columns));
     }
     return ST_OK;
 }

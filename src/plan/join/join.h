@@ -6,6 +6,7 @@
  *   join_order.c   in which order the leaves are joined: by estimates, nothing is built
  *   join_first.c   another order, when only the first rows are wanted
  *   join_price.c   those estimates
+ *   join_risk.c    what an order costs if they are too low
  *   join_method.c  making the nodes
  *   join_adapt.c   what a nested loop may change to while it runs
  *   join_unique.c  left joins that may be dropped
@@ -47,6 +48,7 @@ typedef struct Leaf {
     bool lateral;
     bool for_each_row; /* it has effects for each row of the leaves that it needs */
     Lookup *lookups;
+    double unfiltered; /* its rows before its conditions; set if the group weighs risk */
 } Leaf;
 
 /* Does it run again for each row of the left side? */
@@ -65,6 +67,8 @@ typedef struct Edge {
     uint32_t equal;     /* class of equal columns: one such condition joins two sides, all others follow; 0: none */
     uint32_t skip;      /* number of the first condition behind those of the class that follow here; 0: none do */
     double selectivity; /* < 0: not asked yet */
+    uint64_t unique;    /* with it: those of `sides` whose operand is a unique key of that leaf, */
+    double values;      /* and join_key_values, unless ANALYZE has seen more */
     Exprs implied;      /* what single leaves have been told of it: their rows are fewer already */
     bool done;          /* other conditions say it already */
 } Edge;
@@ -78,6 +82,7 @@ typedef struct Group {
     Arena *scratch; /* for estimates */
     double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
     bool keeps_order;  /* which may also allow only methods that keep the order of their left side */
+    bool weighs_risk;  /* join_risk.c */
 } Group;
 
 typedef enum JoinMethod {
@@ -99,6 +104,9 @@ struct JoinTree {
     const JoinTree *left, *right;
     PhysicalCost cost;
     double saved; /* the part of the cost that scans of frozen pages are spared; it counts for the choice only */
+    double cautious, risk; /* rows, and a price that also counts for the choice only (join_risk.c) */
+    uint64_t once;         /* leaves none of whose rows can come out twice, as unique keys prove */
+    double rows_max;       /* what such keys leave of the estimates of its sides */
 };
 
 /* ---- join.c ---- */
@@ -198,6 +206,18 @@ PhysicalCost join_loop_cost(const Planner *p, const PhysicalCost *left, const Ph
 /* Finds the cheapest way to join two sides that may be joined; *io, when it is another way to have the same leaves, is kept if it costs less. */
 STATUS join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io);
 
+/* ---- join_risk.c ---- */
+
+/* Decides whether the group, whose leaves are built, weighs risk. */
+void join_weigh_leaves(Group *g);
+double join_cautious_leaf(const Group *g, const Leaf *leaf);
+/* Over how many values the rows of an equality's sides are spread at most, by the sizes of tables alone. */
+double join_key_values(const Group *g, const Edge *e);
+/* The risk that a join takes over from one of its sides. */
+double join_risk(const Group *g, const JoinTree *side);
+/* The risk that the method adds. */
+double join_method_risk(const Group *g, JoinMethod method, const JoinTree *left, const JoinTree *right);
+
 /* ---- join_merge.c ---- */
 
 typedef struct JoinKeys {
@@ -232,6 +252,8 @@ STATUS join_make_full(Group *g, const Exprs *conds, Physical **out);
 
 /* The B+tree strategy, 1 for < to 5 for >, of a comparison by its type's own order; 0: it is something else. */
 int join_comparison(const Expr *e);
+/* Does a unique index see to it that there is one row at most, whatever the estimates say? */
+bool join_is_single_row(const Physical *n);
 STATUS join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Exprs *placed, Physical *loop);
 STATUS join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop);
 

@@ -114,11 +114,10 @@ Status join_add_band(Group *g, const JoinTree *t, const Exprs *conds, const Expr
 
 /* ---- fallbacks ---- */
 
-/* Does a unique index see to it that there is one row at most, whatever the estimates say? */
-static bool is_single_row(const Physical *n)
+bool join_is_single_row(const Physical *n)
 {
     for (; n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_FILTER; n = n->left) {
-        if (n->right != NULL && (n->right->kind == PHYSICAL_NESTED_LOOP || !is_single_row(n->right))) {
+        if (n->right != NULL && (n->right->kind == PHYSICAL_NESTED_LOOP || !join_is_single_row(n->right))) {
             return false;
         }
     }
@@ -176,7 +175,7 @@ static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *lo
     const unsigned obstacles =
         EXPR_HAS_VOLATILE | (loop->u.join.restarts && p->subplans.n < SUBPLANS_MAX ? 0 : EXPR_HAS_SUBLINK);
     return !g->keeps_order && !p->in_trial && p->plan->statement->read_only && p->settings->enable_hashjoin &&
-           !(facts_of_all(conds) & obstacles) && !is_single_row(loop->left);
+           !(facts_of_all(conds) & obstacles) && !join_is_single_row(loop->left);
 }
 
 Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop)

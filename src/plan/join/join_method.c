@@ -207,8 +207,19 @@ static Status make_join(Group *g, const JoinTree *t, LogicalJoinKind kind, const
     return join_add_fallback(g, t, conds, *out);
 }
 
+/* Where the estimates are equal, `above` still has fewer rows if it cannot repeat those of the leaf and adds a leaf with conditions. */
+static bool has_fewer_rows(const Group *g, const JoinTree *above, const JoinTree *below, uint64_t leaf)
+{
+    bool filters = false;
+    for (uint64_t rest = above->leaves & ~below->leaves; rest != 0; rest &= rest - 1) {
+        const Leaf *l = &g->v[join_first(rest)];
+        filters |= l->kind != LOGICAL_LEFT && (l->conds.n > 0 || l->rel->conds.n > 0);
+    }
+    return above->cost.rows < below->cost.rows || (above->cost.rows == below->cost.rows && filters && (above->once & leaf) != 0);
+}
+
 /* The sides that are read row by row have no place of their own for them. */
-static const JoinTree *fewest_rows(const JoinTree *t, uint64_t leaf)
+static const JoinTree *fewest_rows(const Group *g, const JoinTree *t, uint64_t leaf)
 {
     const JoinTree *best = t;
     while (t->method != JOIN_LEAF) {
@@ -217,7 +228,7 @@ static const JoinTree *fewest_rows(const JoinTree *t, uint64_t leaf)
             break;
         }
         t = right ? t->right : t->left;
-        best = t->cost.rows <= best->cost.rows ? t : best;
+        best = has_fewer_rows(g, best, t, leaf) ? best : t;
     }
     return best;
 }
@@ -225,7 +236,7 @@ static const JoinTree *fewest_rows(const JoinTree *t, uint64_t leaf)
 void join_place_late(Group *g, const JoinTree *root)
 {
     for (uint32_t i = 0; i < g->n; i++) {
-        g->v[i].late_at = g->v[i].late.n > 0 ? fewest_rows(root, join_bit(i)) : NULL;
+        g->v[i].late_at = g->v[i].late.n > 0 ? fewest_rows(g, root, join_bit(i)) : NULL;
     }
 }
 

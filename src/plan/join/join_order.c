@@ -73,7 +73,7 @@ static void connect(Group *g)
 
 static JoinTree leaf_tree(const Group *g, uint32_t i)
 {
-    return (JoinTree){.leaves = join_bit(i), .near = g->v[i].near, .method = JOIN_LEAF, .cost = g->v[i].plan->cost};
+    return (JoinTree){.leaves = join_bit(i), .near = g->v[i].near, .method = JOIN_LEAF, .cost = g->v[i].plan->cost, .cautious = join_cautious_leaf(g, &g->v[i]), .once = join_leaf_restarts(&g->v[i]) ? 0 : join_bit(i)};
 }
 
 /* Is everything there that the right side needs? (J1) */
@@ -131,6 +131,14 @@ static uint32_t choose_first(const Group *g)
     return best != UINT32_MAX ? best : smallest(g, reach(g, 0));
 }
 
+static bool leaves_fewer_rows(const Group *g, const JoinTree *a, const JoinTree *b)
+{
+    if (a->cost.rows != b->cost.rows) {
+        return a->cost.rows < b->cost.rows;
+    }
+    return a->cost.total + join_risk(g, a) < b->cost.total + join_risk(g, b);
+}
+
 /* The leaf that leaves the fewest rows; `tied` only those that something ties to the others. */
 static Status best_next(Group *g, const JoinTree *have, const JoinTree *leaves, bool tied, JoinTree *out)
 {
@@ -143,8 +151,7 @@ static Status best_next(Group *g, const JoinTree *have, const JoinTree *leaves, 
         }
         TRY(ctx_work(g->p->cx, WORK_NODE + g->edges.n));
         TRY(join_price(g, have, &leaves[i], &t));
-        if (out->leaves == 0 || t.cost.rows < out->cost.rows ||
-            (t.cost.rows == out->cost.rows && t.cost.total < out->cost.total)) {
+        if (out->leaves == 0 || leaves_fewer_rows(g, &t, out)) {
             *out = t;
         }
     }
@@ -180,6 +187,7 @@ Status join_order(Group *g, const JoinTree **out)
     SYNC_POINT("plan.join_order");
     *out = NULL;
     connect(g);
+    join_weigh_leaves(g);
     if (g->n <= LEAVES_EXACT) {
         TRY(all_orders(g, out));
     }

@@ -49,13 +49,39 @@ static double used_keys_factor(const Group *g, const Edge *e, uint32_t side, dou
     if (key->kind != EXPR_COLUMN || other->kind != EXPR_COLUMN || key->type.phys == P_STR) {
         return 1;
     }
+    int16_t attribute;
+    const CatRelation *table = cost_table(p, key, &attribute);
+    if (table == NULL || !facts_is_unique(table, attribute)) {
+        return 1;
+    }
     const double rows = fmin(rows_max, g->v[join_first(e->sides[side])].plan->cost.rows);
     const Facts keys = facts_of(p, key, rows, false);
     const double used = cost_distinct(p, other, rows), least = fmax(rows, used);
-    if (!keys.unique || keys.distinct < 2 * least) {
+    if (keys.distinct < 2 * least) {
         return 1;
     }
     return keys.distinct / fmax(least, keys.distinct * facts_overlap(p, key, other));
+}
+
+/* Is the column one of the leaf's own table, or of its groups? A join within the leaf could repeat the values of any other. */
+static bool is_own_column(const Group *g, uint64_t leaf, const Expr *column)
+{
+    const Rel *r = g->v[join_first(leaf)].rel;
+    return plan_column(g->p, column->u.column)->producer == (r->kind == LOGICAL_FILTER ? r->left : r)->l;
+}
+
+static bool is_unique_key(const Group *g, const Edge *e, uint32_t side)
+{
+    const Expr *key = join_without_relabel(e->cond->args[side]);
+    const Column *c = key->kind == EXPR_COLUMN ? plan_column(g->p, key->u.column) : NULL;
+    if (c == NULL || c->producer == NULL || !is_own_column(g, e->sides[side], key)) {
+        return false;
+    }
+    const Logical *l = c->producer;
+    if (l->kind == LOGICAL_AGGREGATE) {
+        return l->u.aggregate.keys.n == 1 && c->index == 0 && l->u.aggregate.grouping_sets == NULL;
+    }
+    return l->kind == LOGICAL_SCAN && facts_is_unique(l->u.scan.relation, l->u.scan.attributes[c->index]);
 }
 
 static double edge_selectivity(const Group *g, Edge *e)
@@ -67,8 +93,10 @@ static double edge_selectivity(const Group *g, Edge *e)
         }
         double s = join_selectivity(g->p, e->cond, most, most);
         if (e->sides[0] != 0 && join_is_equality(e->cond)) {
+            e->unique = (is_unique_key(g, e, 0) ? e->sides[0] : 0) | (is_unique_key(g, e, 1) ? e->sides[1] : 0);
             s *= fmax(used_keys_factor(g, e, 0, HUGE_VAL), used_keys_factor(g, e, 1, HUGE_VAL));
         }
+        e->values = g->weighs_risk && e->sides[0] != 0 ? fmax(join_key_values(g, e), 1 / fmax(s, 1e-10)) : 1;
         for (uint32_t i = 0; i < e->implied.n; i++) {
             s /= fmax(1e-10, cost_selectivity(g->p, e->implied.v[i], most));
         }
@@ -84,14 +112,16 @@ enum { BOUND_MAX = 16 };
 /* Columns of tables that equalities with the other side bind. */
 typedef struct Bound {
     const Expr *v[BOUND_MAX];
+    uint64_t leaves[BOUND_MAX];
     uint32_t n;
 } Bound;
 
-static void note_bound(Bound *b, const Expr *e)
+static void note_bound(Bound *b, const Edge *e)
 {
     for (uint32_t i = 0; i < 2 && b->n < BOUND_MAX; i++) {
-        b->v[b->n] = e->args[i];
-        b->n += e->args[i]->kind == EXPR_COLUMN;
+        b->v[b->n] = e->cond->args[i];
+        b->leaves[b->n] = e->sides[i];
+        b->n += e->cond->args[i]->kind == EXPR_COLUMN;
     }
 }
 
@@ -108,10 +138,11 @@ static bool binds(const Planner *p, const Bound *b, const Logical *scan, int16_t
 
 /*
  * When all columns of a unique index are bound, a row finds one of the table's rows, not the part that its columns would let through one by one,
- * as if they had nothing to do with each other.
+ * as if they had nothing to do with each other. The leaves that are such tables are added to *io_unique.
  */
-static double unique_selectivity(const Planner *p, const Bound *b)
+static double unique_selectivity(const Group *g, const Bound *b, uint64_t *io_unique)
 {
+    const Planner *p = g->p;
     double least = 0;
     for (uint32_t i = 0; i < b->n; i++) {
         int16_t attribute;
@@ -128,6 +159,7 @@ static double unique_selectivity(const Planner *p, const Bound *b)
                 double rows;
                 plan_table_size(p, r, &pages, &rows);
                 least = fmax(least, 1 / rows);
+                *io_unique |= is_own_column(g, b->leaves[i], b->v[i]) ? b->leaves[i] : 0;
             }
         }
     }
@@ -167,6 +199,8 @@ typedef struct Tie {
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
     bool wants_unmatched;      /* one of those is: a column of the right side IS NULL */
     uint64_t conds;            /* names the join's conditions; equal columns may stand for each other */
+    uint64_t unique; /* leaves of which the equalities bind a unique key */
+    double least; /* the selectivity of the equalities, if each value is found on the other side */
 } Tie;
 
 /* So mixed that sums of them differ. */
@@ -197,10 +231,11 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
 {
     const uint64_t left = a->leaves, right = b->leaves;
     const Leaf *needy = join_needy(g, right);
-    Tie t = {.kind = needy != NULL ? needy->kind : LOGICAL_INNER, .selectivity = 1, .of_others = 1, .above = 1};
+    Tie t = {.kind = needy != NULL ? needy->kind : LOGICAL_INNER, .selectivity = 1, .of_others = 1, .above = 1, .least = 1};
     const bool outer = join_is_outer(g, right);
     uint64_t classes = 0;
-    Bound bound = {.n = 0};
+    Bound bound;
+    bound.n = 0; /* an initializer would clear its arrays for each pair of sides */
     uint32_t next = 0;
     for (Edge *e; (e = join_next_edge(g, left, right, outer, &next, &classes)) != NULL;) {
         if (join_is_above(e, outer) && e->leaves == right && e->cond->kind == EXPR_NULL_TEST && e->cond->op == 0) {
@@ -217,7 +252,9 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
             t.selectivity *= fmax(joined_keys_factor(g, e, a, b), joined_keys_factor(g, e, b, a));
             t.n_keys++;
             t.has_integer_key |= is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]);
-            note_bound(&bound, e->cond);
+            t.unique |= e->unique;
+            t.least /= e->values;
+            note_bound(&bound, e);
         } else {
             t.n_others++;
             t.of_others *= edge_selectivity(g, e);
@@ -225,8 +262,9 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
         }
     }
     if (t.n_keys > 1) {
-        t.selectivity = fmax(t.selectivity, unique_selectivity(g->p, &bound));
-        t.selectivity = fmax(t.selectivity, two_tables_selectivity(g->p, &bound, t.n_keys));
+        const double together = fmax(unique_selectivity(g, &bound, &t.unique), two_tables_selectivity(g->p, &bound, t.n_keys));
+        t.selectivity = fmax(t.selectivity, together);
+        t.least = fmax(t.least, together);
     }
     t.selectivity = t.n_keys + t.n_others > 0 ? cost_scaled(g->p, t.selectivity) : 1;
     return t;
@@ -265,7 +303,8 @@ typedef struct Choice {
     Group *g;
     const JoinTree *left, *right;
     Tie tie;
-    double rows;
+    double rows, risk;
+    double pairs_max; /* with equal keys */
     JoinTree *io;
 } Choice;
 
@@ -451,33 +490,39 @@ static Status lookup(const Choice *c, Leaf *leaf, double loops, bool in_order, c
 /* ---- the choice ---- */
 
 /* What the rows cost that will be read. */
-static double price(const Group *g, const PhysicalCost *cost, double saved)
+static double price(const Group *g, const PhysicalCost *cost, double saved, double risk)
 {
-    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total - saved;
+    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total - saved + risk;
 }
 
 /* Pairs with equal keys are compared and put together before the other conditions reject them. A semi or anti join stops at the first partner. */
 static double cost_rejected_pairs(const Choice *c)
 {
+    if (c->tie.n_keys == 0 || c->tie.n_others == 0 || c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI) {
+        return 0;
+    }
     const double all = c->left->cost.rows * c->right->cost.rows;
     const double rejected = all * (fmin(1, c->tie.selectivity / fmax(c->tie.of_others, 1e-10)) - c->tie.selectivity);
     const PlanSettings *s = c->g->p->settings;
-    return c->tie.n_keys == 0 || c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI ? 0 : rejected * (s->cpu_tuple_cost + (c->tie.n_keys + c->tie.n_others) * s->cpu_operator_cost);
+    return fmin(rejected, c->pairs_max) * (s->cpu_tuple_cost + (c->tie.n_keys + c->tie.n_others) * s->cpu_operator_cost);
 }
 
 static void consider_saving(const Choice *c, JoinMethod method, PhysicalCost cost, double saved)
 {
     saved += c->left->saved + c->right->saved;
+    const double risk = c->g->weighs_risk ? c->risk + join_method_risk(c->g, method, c->left, c->right) : 0;
     cost.rows = c->rows;
     cost.total += c->rows * c->g->p->settings->cpu_tuple_cost + cost_rejected_pairs(c);
-    if (c->io->leaves == 0 || price(c->g, &cost, saved) < price(c->g, &c->io->cost, c->io->saved)) {
-        *c->io = (JoinTree){.leaves = c->left->leaves | c->right->leaves,
-                            .near = c->left->near | c->right->near,
-                            .method = method,
-                            .left = c->left,
-                            .right = c->right,
-                            .cost = cost,
-                            .saved = saved};
+    if (c->io->leaves == 0 || price(c->g, &cost, saved, risk) < price(c->g, &c->io->cost, c->io->saved, c->io->risk)) {
+        JoinTree *t = c->io;
+        t->leaves = c->left->leaves | c->right->leaves;
+        t->near = c->left->near | c->right->near;
+        t->method = method;
+        t->left = c->left;
+        t->right = c->right;
+        t->cost = cost;
+        t->saved = saved;
+        t->risk = risk;
     }
 }
 
@@ -495,9 +540,13 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
     const Planner *p = c->g->p;
     const Physical *scan = probe->method == JOIN_LEAF ? c->g->v[join_first(probe->leaves)].plan : NULL;
-    if (scan == NULL || scan->kind != PHYSICAL_SEQ_SCAN || !c->tie.has_integer_key || c->rows < ROWS_MIN ||
-        p->statistics == NULL || p->statistics->frozen_share == NULL) {
+    if (scan == NULL || scan->kind != PHYSICAL_SEQ_SCAN || !c->tie.has_integer_key) {
         return 0;
+    }
+    if (c->rows < ROWS_MIN || p->statistics == NULL || p->statistics->frozen_share == NULL) {
+        /* On any page, the first key that rejects a row spares it the others. */
+        const double rejected = scan->cost.rows - c->rows;
+        return rejected < ROWS_MIN ? 0 : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
     }
     const double skipped = p->statistics->frozen_share(p->statistics->arg, scan->u.scan.relation) *
                            facts_fraction(1 - c->rows / scan->cost.rows);
@@ -561,7 +610,7 @@ static Status consider_merge(const Choice *c)
 static bool may_pay(const Choice *c, double left_total, double loops)
 {
     const PlanSettings *s = c->g->p->settings;
-    return c->io->leaves == 0 || c->g->first_part < 1 || left_total + loops * 100 * s->cpu_operator_cost < c->io->cost.total;
+    return c->io->leaves == 0 || c->g->first_part < 1 || left_total + loops * 100 * s->cpu_operator_cost - c->left->saved - c->right->saved + c->risk < price(c->g, &c->io->cost, c->io->saved, c->io->risk);
 }
 
 static Status consider_lookups(const Choice *c)
@@ -609,16 +658,50 @@ static double risk_of_all_pairs(const Choice *c)
     return has_choice && c->tie.n_keys == 0 && c->tie.n_others > 0 ? PAIRS * c->g->p->settings->cpu_tuple_cost : 0;
 }
 
+/* A row has one partner at most if the equalities bind a unique key of a leaf whose rows the other side does not repeat. */
+static void bound_by_keys(Choice *c)
+{
+    const JoinTree *a = c->left, *b = c->right;
+    JoinTree *t = c->io;
+    c->pairs_max = HUGE_VAL;
+    if ((c->tie.unique & b->once) != 0 || c->tie.kind == LOGICAL_SEMI || c->tie.kind == LOGICAL_ANTI) {
+        t->once |= a->once;
+        c->pairs_max = a->cost.rows;
+    }
+    if ((c->tie.unique & a->once) != 0) {
+        t->once |= b->once;
+        c->pairs_max = fmin(c->pairs_max, b->cost.rows + (c->tie.kind == LOGICAL_INNER || c->tie.kind == LOGICAL_SEMI ? 0 : a->cost.rows));
+    }
+    t->rows_max = t->leaves == 0 || c->pairs_max < t->rows_max ? c->pairs_max : t->rows_max;
+}
+
+/* A set of leaves has the same rows in whatever order it is joined: the highest estimate of any order, within the lowest bound. */
+static void estimate_rows(Choice *c)
+{
+    const Tie *tie = &c->tie;
+    const JoinTree *a = c->left, *b = c->right;
+    const LogicalJoinKind like = tie->wants_unmatched ? LOGICAL_ANTI : tie->kind;
+    JoinTree *t = c->io;
+    bound_by_keys(c);
+    const double rows = tie->above * joined_rows(like, a->cost.rows, b->cost.rows, tie->selectivity);
+    c->rows = fmax(1, fmin(fmax(rows, t->cost.rows), t->rows_max));
+    t->cost.total -= c->rows < t->cost.rows ? (t->cost.rows - c->rows) * c->g->p->settings->cpu_tuple_cost : 0;
+    t->cost.rows = c->rows;
+    if (c->g->weighs_risk) {
+        const double least = tie->n_keys > 0 ? tie->least : sqrt(tie->selectivity);
+        const double part = c->pairs_max < HUGE_VAL || least > tie->selectivity ? least : tie->selectivity;
+        const double cautious = like == LOGICAL_ANTI ? a->cautious : joined_rows(like, a->cautious, b->cautious, part);
+        t->cautious = cautious > t->cautious ? cautious : t->cautious;
+        c->risk = join_risk(c->g, a) + join_risk(c->g, b);
+    }
+}
+
 Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
 {
     const Planner *p = g->p;
     Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left, right), .io = io};
     const bool again = right->method == JOIN_LEAF && join_leaf_restarts(&g->v[join_first(right->leaves)]);
-    const LogicalJoinKind like = c.tie.wants_unmatched ? LOGICAL_ANTI : c.tie.kind;
-    c.rows = fmax(1, c.tie.above * joined_rows(like, left->cost.rows, right->cost.rows, c.tie.selectivity));
-    if (io->leaves != 0) { /* the same rows, whatever the order: who knows of a unique key knows best */
-        c.rows = io->cost.rows = fmax(c.rows, io->cost.rows);
-    }
+    estimate_rows(&c);
     if (!again && !g->keeps_order) { /* a hash join that goes to files loses the order */
         consider_hash(&c);
         TRY(consider_merge(&c));

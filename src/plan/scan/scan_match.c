@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "plan/facts.h"
+#include "plan/join/join.h"
 #include "plan/scan/scan.h"
 #include "types/text/collator.h"
 
@@ -298,6 +299,26 @@ PhysicalCost scan_tree_cost(const Scan *s, double entries)
     return (PhysicalCost){startup, startup + pages * scan_page_cost(s) + entries * c->cpu_index_tuple_cost, entries, 0};
 }
 
+/*
+ * A subquery compares a key with a unique column of an outer table. Different outer rows then find different rows, so the size of that table
+ * bounds the part that one run reads on average, whatever the statistics say. Some of the outer rows may have more than their share.
+ */
+static double part_for_outer_key(const Planner *p, const Expr *cond)
+{
+    enum { SKEW = 8 };
+    for (uint32_t i = 0; i < 2 && join_is_equality(cond); i++) {
+        const Expr *e = join_without_relabel(cond->args[i]);
+        const bool is_outer = e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXEC && e->u.number < p->param_columns.n;
+        const Expr column = {.kind = EXPR_COLUMN, .u.column = is_outer ? p->param_columns.v[e->u.number] : NO_COLUMN};
+        int16_t attribute = 0;
+        const CatRelation *outer = column.u.column < p->n_columns ? cost_table(p, &column, &attribute) : NULL;
+        if (outer != NULL && facts_is_unique(outer, attribute)) {
+            return SKEW / cost_base_rows(p, &column);
+        }
+    }
+    return 1;
+}
+
 static void cost_index(const Scan *s, Match *m)
 {
     const PlanSettings *c = s->p->settings;
@@ -311,6 +332,9 @@ static void cost_index(const Scan *s, Match *m)
     }
     Exprs bound = {used, n, n};
     m->part = m->one_row ? 1 / s->rows : n > 0 ? cost_scaled(s->p, cost_conditions(s->p, &bound, s->rows)) : 1;
+    for (uint32_t i = 0; i < m->n_used && !m->one_row && s->p->outer != NULL && s->p->outer->subplan; i++) {
+        m->part = fmin(m->part, part_for_outer_key(s->p, used[i]));
+    }
     const double rows = fmax(1, s->rows * m->part);
     m->cost = scan_tree_cost(s, rows);
     m->cost.total += cost_rows_pages(s, m, rows, fmax(1, s->p->loops)) +

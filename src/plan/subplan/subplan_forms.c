@@ -3,6 +3,8 @@
  */
 #include "plan/subplan/subplan.h"
 
+#include <math.h>
+
 /* Subqueries within subqueries double the work at each level. Beyond so many subplans they stay as they are written. */
 enum { SUBPLANS_MAX = 200 };
 
@@ -143,15 +145,17 @@ static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical *
 
 Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out)
 {
-    enum { WORTH_COST = 160, CALLS_MIN = 8 };
+    enum { WORTH_COST = 160, CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
     const LogicalQuery *q = query_of(link);
-    const double calls = p->calls * p->loops;
+    /* The rows of a join are the least certain estimate, and a dear subquery is worth a hash table that costs little more than one run. */
+    const bool is_in_doubt = p->in_join && each->total >= WORTH_COST;
+    const double calls = fmax(p->calls * p->loops, is_in_doubt ? CALLS_IN_DOUBT : 0);
     Exprs lifted = {0};
     Pairs pairs = {0};
     Rel *r;
     *out = NULL;
     if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || calls * each->total < WORTH_COST ||
-        calls < CALLS_MIN || !subplan_may_plan_again(p, link)) {
+        (calls < CALLS_MIN && !is_in_doubt) || !subplan_may_plan_again(p, link)) {
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_ANY, &r));
