@@ -10,6 +10,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import functools
+import math
 import os
 import pathlib
 import re
@@ -121,7 +122,7 @@ def load_generated(ours: Ours, duck: DuckDB, name: str, size: float, files: str)
 def loaded(options: argparse.Namespace, name: str) -> Iterator[tuple[Ours, DuckDB]]:
     with contextlib.ExitStack() as stack:
         root = options.keep or pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="rustdb-bench-")))
-        folder = root / f"{name}-{options.size:g}"
+        folder = root.resolve() / f"{name}-{options.size:g}"
         folder.mkdir(parents=True, exist_ok=True)
         duck = stack.enter_context(DuckDB(folder / "duck.db"))
         ours = stack.enter_context(Ours(options.build, folder / "data", options.set))
@@ -147,13 +148,17 @@ class Timing:
     two: float
 
 
-def medians_of(runs: Sequence[Callable[[], Answer | None]], rounds: int) -> list[Answer]:
+def medians_of(runs: Sequence[Callable[[], Answer | None]], rounds: int, seconds: float = math.inf) -> list[Answer]:
     """The runs take turns, so that a change of the machine's speed meets them alike. The first round is not counted.
 
+    Once the runs have taken `seconds` each, no round begins after the first that is counted.
     If a query takes too long, all count as the limit, and have no rows.
     """
     answers: list[list[Answer]] = [[] for _ in runs]
-    for _ in range(rounds + 1):
+    end = time.monotonic() + seconds * len(runs)
+    for done in range(rounds + 1):
+        if done > 1 and time.monotonic() > end:
+            break
         for run, its in zip(runs, answers):
             if (answer := run()) is None:
                 return [Answer([], QUERY_SECONDS_MAX, QUERY_SECONDS_MAX) for _ in runs]
@@ -167,15 +172,17 @@ def median_of(run: Callable[[], Answer | None], rounds: int) -> Answer:
 
 
 def measure(ours: Ours, duck: DuckDB, sql: str, options: argparse.Namespace) -> tuple[Timing, Timing, str]:
+    limits = options.rounds, options.seconds
+
     def of_duckdb(threads: int) -> Answer:  # not in turns, because the setting restarts its threads
         duck.query(f"set threads = {threads}")
-        return median_of(lambda: duck.query(sql), options.rounds)
+        return medians_of([lambda: duck.query(sql)], *limits)[0]
     if options.one_thread:
         duck.query("set threads = 1")
-        both = medians_of([functools.partial(ours.query, sql, 1), functools.partial(duck.query, sql)], options.rounds)
+        both = medians_of([functools.partial(ours.query, sql, 1), functools.partial(duck.query, sql)], *limits)
         mine, theirs = both[:1], both[1:]
     else:
-        mine = medians_of([functools.partial(ours.query, sql, threads) for threads in (1, 2)], options.rounds)
+        mine = medians_of([functools.partial(ours.query, sql, threads) for threads in (1, 2)], *limits)
         theirs = [of_duckdb(threads) for threads in (1, 2)]
     a, a2, b, b2 = mine[0], mine[-1], theirs[0], theirs[-1]
     remark = ("not done" if QUERY_SECONDS_MAX in (a.seconds, a2.seconds)
@@ -215,6 +222,13 @@ def size_of_lineitem(ours: Ours) -> str:
             f"All TPC-H tables with their indexes take {on_disk} MB of disk blocks.")
 
 
+def method_of(options: argparse.Namespace) -> str:
+    if options.rounds == 1:
+        return "Each figure is of one run on warm caches."
+    fewer = f" A query whose runs have taken {options.seconds:g} s has fewer, and at least one."
+    return f"Figures are medians of {options.rounds} runs on warm caches.{fewer if options.seconds < math.inf else ''}"
+
+
 def main() -> int:
     p = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     p.add_argument("build", type=pathlib.Path)
@@ -222,6 +236,7 @@ def main() -> int:
     p.add_argument("--queries", default="", help="names with commas")
     p.add_argument("--size", type=float, default=1, help="1 is TPC-H's scale 1, 10 million hits and 3 million sales")
     p.add_argument("--rounds", type=int, default=9)
+    p.add_argument("--seconds", type=float, default=math.inf, help="fewer rounds of a query that has taken so long")
     p.add_argument("--one-thread", action="store_true", help="leave out the runs on two threads")
     p.add_argument("--headlines", action="store_true", help="print only the means and the answers that differ")
     p.add_argument("--keep", type=pathlib.Path)
@@ -246,10 +261,10 @@ def main() -> int:
             f"largest table of the star schema {ROWS['star'] * options.size:,.0f}, "
             f"the time series {ROWS['series'] * options.size:,.0f}, "
             f"and the table that is grouped and joined {ROWS['groups'] * options.size:,.0f}.",
-            (f"Figures are medians of {options.rounds} runs" if options.rounds > 1 else "Each figure is of one run")
-            + " on warm caches; RustDB's on one thread and on two take turns.",
+            method_of(options), "RustDB's runs on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",
             "The speed-ups at 16 and 64 processors are computed from it, not measured, and ignore memory bandwidth.",
+            "[README.md](README.md) explains the queries that are slowest beside DuckDB.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))
 
