@@ -320,6 +320,20 @@ def a_fallback_takes_the_filters_of_joins_above():
             assert rows_of(digest(query), settings) == rows_of(digest(query), NO_LOOPS), query
 
 
+def repeated_scans_are_hashed_by_expressions():
+    sql = ("with m as materialized (select * from span) "
+           "select (select sum(id) from {} p where {}) from item where id < 200")
+    for on in ("p.since + 1 = item.id", "nullif(item.id, 13) * 2 = p.till", "'c' || p.since::text = lower(code)",
+               "p.since / 2.0 = item.id::numeric(8, 2)", "coalesce(p.since, 7) = item.id and p.id % 2 = kind % 2"):
+        for table in ("span", "m"):
+            query = sql.format(table, on)
+            assert work_of(plan_of(query)) < 40000, query
+            for settings in ("", FILES, PARALLEL):
+                assert rows_of(query, settings) == rows_of(sql.format(table, f"coalesce({on}, false)")), query
+    guarded = "p.id % 100 <> 0 and 100 / (p.id % 100) = item.id"
+    assert rows_of(sql.format("span", guarded)) == rows_of(sql.format("span", f"coalesce({guarded}, false)"))
+
+
 def many_rows_of_whole_partitions_are_not_sorted():
     sql = "select id, sum(amount) over (partition by id % 4000), note from sale"
     plan = str(rows_of(f"explain {sql}", LOW))
@@ -338,4 +352,4 @@ with server.Server(sys.argv[1]) as s:
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,
             unique_keys_bound_the_estimates, filters_come_before_joins_that_multiply_rows,
             a_subquery_waits_for_a_join_that_filters, a_fallback_takes_the_filters_of_joins_above,
-            many_rows_of_whole_partitions_are_not_sorted)
+            repeated_scans_are_hashed_by_expressions, many_rows_of_whole_partitions_are_not_sorted)

@@ -17,6 +17,7 @@ enum {
 typedef struct Key {
     const Expr *own, *outer; /* the two sides, as the equality takes them */
     uint32_t column, param;
+    bool is_computed; /* the sides are expressions instead; only the first key can be */
 } Key;
 
 typedef enum Phase { SCANS, LOOKS_UP, TOO_LARGE } Phase;
@@ -30,6 +31,8 @@ typedef struct KeyedScan {
     /* From the first lookup on: */
     bool opened;
     OpExprs condition;
+    PhysicalExprs own_side, outer_side; /* of a computed key */
+    OpExprs own, outer;
     Budget budget;
     Tuples rows;
     uint32_t *buckets; /* number + 1 of the first row; 0 = none */
@@ -74,7 +77,45 @@ static bool hash_alike(const ValueType *a, const ValueType *b)
            collator_is_deterministic(a->collator) && collator_is_deterministic(b->collator);
 }
 
-static bool as_key(const Physical *node, const Expr *e, Key *out)
+/* Those of a node's output may be new names. */
+static const ColumnId *ids_of(const Physical *node)
+{
+    return node->left != NULL ? node->left->ids : node->ids;
+}
+
+/* n_columns if the node does not give it. */
+static uint32_t position_of(const Physical *node, ColumnId id)
+{
+    uint32_t at = 0;
+    while (at < node->n_columns && ids_of(node)[at] != id) {
+        at++;
+    }
+    return at;
+}
+
+static bool is_missing(void *arg, ColumnId id)
+{
+    const Physical *node = *(const Physical **)arg;
+    return position_of(node, id) == node->n_columns;
+}
+
+/* Only for the first condition. The scan evaluates that for every row, so its sides neither fail nor see a row where they otherwise would not. */
+static bool as_computed_key(const Physical *node, const Expr *e, Key *out)
+{
+    const bool turned = (e->args[0]->facts & EXPR_HAS_EXEC_PARAM) != 0;
+    const Expr *own = e->args[turned], *outer = e->args[!turned];
+    if ((own->facts & ~(unsigned)(EXPR_HAS_LEAK | EXPR_HAS_PARAM)) != EXPR_HAS_COLUMN ||
+        (outer->facts & (EXPR_HAS_EXEC_PARAM | EXPR_HAS_COLUMN | EXPR_HAS_SUBLINK)) != EXPR_HAS_EXEC_PARAM) {
+        return false;
+    }
+    Error ignored; /* too deep an expression is no key */
+    bool lacks_column = false;
+    err_clear(&ignored);
+    *out = (Key){.own = own, .outer = outer, .is_computed = true};
+    return expr_uses_columns(own, is_missing, (void *)&node, &ignored, &lacks_column) == ST_OK && !lacks_column;
+}
+
+static bool as_key(const Physical *node, const Expr *e, bool is_first, Key *out)
 {
     const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
     if (op == NULL || !op->can_hash || strcmp(op->name, "=") != 0 ||
@@ -84,14 +125,10 @@ static bool as_key(const Physical *node, const Expr *e, Key *out)
     const bool turned = without_relabel(e->args[0])->kind == EXPR_PARAM;
     const Expr *own = without_relabel(e->args[turned]), *outer = without_relabel(e->args[!turned]);
     if (own->kind != EXPR_COLUMN || outer->kind != EXPR_PARAM || outer->op != EXPR_PARAM_EXEC) {
-        return false;
+        return is_first && as_computed_key(node, e, out);
     }
     *out = (Key){.own = e->args[turned], .outer = e->args[!turned], .param = outer->u.number};
-    const ColumnId *ids =
-        node->left != NULL ? node->left->ids : node->ids; /* those of a node's output may be new names */
-    while (out->column < node->n_columns && ids[out->column] != own->u.column) {
-        out->column++;
-    }
+    out->column = position_of(node, own->u.column);
     return out->column < node->n_columns;
 }
 
@@ -103,9 +140,10 @@ static uint32_t find_keys(const Physical *node, Key out_keys[KEYS_MAX])
         return 0;
     }
     const Expr *all = condition->exprs[0];
+    const bool has_page_tests = all->kind == EXPR_AND && (all->facts & EXPR_HAS_PARAM); /* they go before the first */
     uint32_t n = 0;
     for (uint32_t i = 0; i < (all->kind == EXPR_AND ? all->nargs : 1) && n < KEYS_MAX; i++) {
-        n += as_key(node, all->kind == EXPR_AND ? all->args[i] : all, &out_keys[n]);
+        n += as_key(node, all->kind == EXPR_AND ? all->args[i] : all, i == 0 && !has_page_tests, &out_keys[n]);
     }
     return n;
 }
@@ -137,6 +175,16 @@ static Status keyed_open(Op *op)
 
 /* ---- keeping the rows ---- */
 
+static Status open_side(Op *op, const Expr *const *side, PhysicalExprs *out_compiled, OpExprs *out)
+{
+    Exec *e = op->exec;
+    const ExprLayout layout = {ids_of(op->node), op->node->types,
+                               (*side)->facts & EXPR_HAS_COLUMN ? op->node->n_columns : 0};
+    *out_compiled = (PhysicalExprs){.exprs = side, .n = 1};
+    TRY(expr_compile(e->cx, &e->arena, side, 1, &layout, &out_compiled->program));
+    return op_exprs_open(op, out_compiled, e->env->vector_size, out);
+}
+
 static Status open_table(Op *op, KeyedScan *s)
 {
     Exec *e = op->exec;
@@ -150,6 +198,10 @@ static Status open_table(Op *op, KeyedScan *s)
         return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->hashes);
     }
     TRY(op_exprs_open(op, condition_of(node), op->capacity, &s->condition));
+    if (s->keys[0].is_computed) {
+        TRY(open_side(op, &s->keys[0].own, &s->own_side, &s->own));
+        TRY(open_side(op, &s->keys[0].outer, &s->outer_side, &s->outer));
+    }
     TRY(op_new_chunk(op, node->types, node->n_columns, &s->out));
     return tuples_open(&s->rows, op, &s->budget, node->types, node->n_columns, true, 0);
 }
@@ -160,8 +212,11 @@ static Status keep_chunk(KeyedScan *s, const Chunk *in)
     for (uint32_t i = 0; i < in->ncolumns; i++) {
         s->columns[i] = &in->columns[i];
     }
-    for (uint32_t k = 0; k < s->n_keys; k++) {
-        type_hash(&s->keys[k].own->type, s->columns[s->keys[k].column], in->sel, n, k > 0, s->hashes);
+    TRY(n > 0 ? op_exprs_eval(&s->own, in, in->sel, n) : ST_OK);
+    for (uint32_t k = 0; k < s->n_keys && n > 0; k++) {
+        const Key *key = &s->keys[k];
+        type_hash(&key->own->type, key->is_computed ? s->own.values[0] : s->columns[key->column], in->sel, n, k > 0,
+                  s->hashes);
     }
     TRY(tuples_add(&s->rows, s->columns, in->sel, n));
     for (uint32_t i = 0; i < n; i++) {
@@ -220,21 +275,28 @@ static Status keep_rows(Op *op, KeyedScan *s)
 
 /* ---- looking them up ---- */
 
-static void begin_lookup(Op *op, KeyedScan *s)
+static Status begin_lookup(Op *op, KeyedScan *s)
 {
-    bool any_null = false;
-    for (uint32_t k = 0; k < s->n_keys && !any_null; k++) {
+    bool finds_none = s->rows.count == 0; /* without a row, a scan would not evaluate the outer side */
+    if (s->keys[0].is_computed && !finds_none) {
+        op_exprs_restart(&s->outer);
+        TRY(op_exprs_eval(&s->outer, NULL, NULL, 1));
+        finds_none = vec_is_null(s->outer.values[0], 0);
+        type_hash(&s->keys[0].outer->type, s->outer.values[0], NULL, 1, false, &s->hash);
+    }
+    for (uint32_t k = s->keys[0].is_computed; k < s->n_keys && !finds_none; k++) {
         ExprParam *value = &op->exec->exec[s->keys[k].param];
         const ValueType *type = &s->keys[k].outer->type;
         const Vector one = {.phys = type->phys, .kind = VEC_CONSTANT, .capacity = 1, .data = &value->value};
-        any_null = value->is_null;
-        if (!any_null) {
+        finds_none = value->is_null;
+        if (!finds_none) {
             type_hash(type, &one, NULL, 1, k > 0, &s->hash);
         }
     }
-    s->next = any_null ? 0 : s->buckets[s->hash & (s->n_buckets - 1)];
+    s->next = finds_none ? 0 : s->buckets[s->hash & (s->n_buckets - 1)];
     op->child[0]->stats.loops++;
     op->child[0]->stats.lookups++;
+    return ST_OK;
 }
 
 static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
@@ -284,7 +346,7 @@ static Status keyed_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->started = true;
         TRY(s->phase == SCANS && is_worth_keeping(op, s) ? keep_rows(op, s) : ST_OK);
         if (s->phase == LOOKS_UP) {
-            begin_lookup(op, s);
+            TRY(begin_lookup(op, s));
         }
     }
     if (s->phase == LOOKS_UP) {
@@ -320,6 +382,8 @@ static void keyed_end(Op *op)
         return;
     }
     op_exprs_end(&s->condition);
+    op_exprs_end(&s->own);
+    op_exprs_end(&s->outer);
     if (s->out != NULL) {
         chunk_done(s->out);
     }

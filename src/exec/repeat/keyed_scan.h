@@ -4,6 +4,7 @@
  * A correlated subquery or a LATERAL join reads its table again for each outer row. If the scan's condition has `column =
  * outer value` and it has read all rows a few times, it keeps the rows by the hash of those columns. Later runs test the
  * whole condition on the rows of one hash, in the table's order, so they give what the scan would.
+ * In the first condition, either side may be an expression.
  */
 #ifndef RDB_EXEC_REPEAT_KEYED_SCAN_H
 #define RDB_EXEC_REPEAT_KEYED_SCAN_H
