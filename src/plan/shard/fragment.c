@@ -286,7 +286,9 @@ static Status choose_groups(Cutter *c, const Spread *s, Making *m, LogicalRemote
                  : s->driver != NULL   ? REMOTE_OF_INPUT
                                        : REMOTE_ALL;
     if (io->groups == REMOTE_ALL) {
-        io->times = split_table_scale(s->relation, c->options->here);
+        double pages = 0, rows = 0;
+        c->p.statistics->relation(c->p.statistics->arg, s->relation, &pages, &rows);
+        io->times = split_rows_scale(s->relation, c->options->here, rows);
     } else if (io->groups == REMOTE_OF_INPUT) {
         io->input = input_number(m, s->driver);
         ASSERT(io->input < m->inputs.n);
