@@ -102,7 +102,7 @@ cluster-plants: configure-test ## show that each planted bug of a cluster is fou
 shard-tests: configure-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, backups, growth
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(call with_plugin,$(BUILD)-test)
-	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump cluster_groups; do \
+	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump shard_changes cluster_groups; do \
 	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
 	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
 	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb

@@ -74,6 +74,7 @@ wire_scripts = [
   'test_shard_sessions',
   'test_shard_calls',
   'test_shard_snapshots',
+  'test_shard_changes',
   'test_shard_partitions',
   'test_shard_key_updates',
   'test_replication_login',

@@ -11,6 +11,7 @@
 
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
+#include "distributed/link/follower.h"
 
 #define CHANNEL_SERVICE "conduit"
 
@@ -217,7 +218,7 @@ static bool may_pass(Status st)
 static Status refuse_follower(Error *err)
 {
     const Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "a follower cannot use shards of other groups");
-    err_hint(err, "Connect with cluster_route = leader, which is the default.");
+    err_hint(err, "Connect with cluster_route = leader until all nodes are upgraded.");
     return st;
 }
 
@@ -239,7 +240,7 @@ Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Chann
     const Seat *seat = arg;
     Groups *g = seat->groups;
     const int64_t begin_us = os_monotonic_us();
-    if (atomic_load(&seat->term) == 0) {
+    if (atomic_load(&seat->term) == 0 && seat_active_format(seat) < FORMAT_OF_FOLLOWER_READS) {
         return refuse_follower(cx->err);
     }
     for (;;) {

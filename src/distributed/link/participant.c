@@ -350,7 +350,7 @@ static void put_head(Participant *p, bool has_failed, StrBuf *out)
     if (is_joined) {
         flags |= ANSWER_JOINED | (txn_id(s->txn).v != 0 ? ANSWER_WRITTEN : 0u) |
                  (txn_has_reads(s->txn) ? ANSWER_HAS_READS : 0u) |
-                 (check_queue_end(&s->own->deferred.events) > 0 ? ANSWER_DEFERRED : 0u);
+                 (check_queue_end(&s->own->deferred.events) > 0 || capture_has_outbox(s) ? ANSWER_DEFERRED : 0u);
     }
     wire_put_u8(out, flags);
     wire_put_u32(out, is_joined ? txn_last_command(s->txn) : 0);
