@@ -47,12 +47,12 @@ def wait_for_one_row_and_idle(c, key):
 def waiters_hold_up_nobody_and_idle_sessions_keep_no_thread():
     with Cluster(PROGRAM, "--set", "buffer_pool_size=16MB", size=2) as c:
         def repeat(sql):
-            return wait_until(lambda: [c.leader().rows(sql)], sql)[0]
+            return wait_until(lambda: [c.leader().rows(sql)], sql[:80])[0]
         repeat("CREATE TABLE IF NOT EXISTS t (k int PRIMARY KEY, v text) WITH (distributed_by = 'k', shards = 2)")
         (key,), = wait_until(lambda: repeat(FAR_KEY), "a shard in the second group")
         c.settle()
         large = os.urandom(3 << 19).hex()  # several times the credit
-        wait_until(lambda: [c.leader().rows(f"INSERT INTO t VALUES ({key}, '{large}') ON CONFLICT DO NOTHING")], "a row")
+        repeat(f"INSERT INTO t VALUES ({key}, '{large}') ON CONFLICT DO NOTHING")
         assert repeat("SELECT v FROM t") == [(large,)]
         wait_until(lambda: wait_for_one_row_and_idle(c, key), "a run without an election")
 
