@@ -319,7 +319,7 @@ static double work_of_reading(const Physical *n)
     return (n->cost.total + n->cost.rows * HASH_WORK / 2) * (1 - frozen + frozen / FROZEN_SPEEDUP) / (1 + rebuilt * REBUILD_SLOWDOWN);
 }
 
-/* The work at which the other method pays. Look-ups also go on as long as they are about as many as planned. */
+/* The work at which the other method pays. Look-ups also go on as long as they are about as many and as large as planned. */
 static double work_of_change(const Op *op, const NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
@@ -328,7 +328,10 @@ static double work_of_change(const Op *op, const NestedLoop *s)
         return j->fallback != NULL ? rows * HASH_WORK : rows > 2 * BAND_PAGE_ROWS ? rows * SORT_WORK : HUGE_VAL;
     }
     const Physical *whole = j->fallback->right;
-    const double planned = j->left_rows * (LOOKUP_WORK + op->node->right->cost.rows * FETCH_WORK);
+    const PhysicalCost *each = &op->node->right->cost;
+    const bool fetches_far_more =
+        s->work > s->lookups * (LOOKUP_WORK + FAR_MORE * fmax(each->rows * FETCH_WORK, each->total));
+    const double planned = fetches_far_more ? 0 : j->left_rows * (LOOKUP_WORK + each->rows * FETCH_WORK);
     const PhysicalExprs *rest = &j->fallback->u.join.condition;
     const bool has_subquery = rest->n > 0 && (rest->exprs[0]->facts & EXPR_HAS_SUBLINK);
     if (op->exec->env->shared_pipeline != NULL && (has_subquery || !pipeline_is_pure(op->exec, whole))) {
