@@ -138,7 +138,8 @@ static bool take_open_locked(Mux *m, uint64_t number)
         return false;
     }
     m->last_number = number;
-    Conduit *c = m->is_closing ? NULL : conduit_new_locked(m, number);
+    const bool accepts = !m->is_closing && (m->service->accepts == NULL || m->service->accepts(m->service->arg));
+    Conduit *c = accepts ? conduit_new_locked(m, number) : NULL;
     if (c == NULL) {
         return mux_queue_locked(m, MUX_CLOSE, number, 0);
     }

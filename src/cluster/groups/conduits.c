@@ -83,11 +83,20 @@ static bool serve_message(void *arg, Ctx *cx, Conduit *conduit, void *state)
     return st == ST_OK;
 }
 
+/*
+ * A request that a switchover has held back dials again at once, before the deposed engine has withdrawn its service. If it
+ * were sent there and lost, its outcome would count as unknown.
+ */
+static bool is_engine_running(void *seat)
+{
+    return engine_state(((Seat *)seat)->engine, NULL) == ST_OK;
+}
+
 Status conduits_serve(void *seat, Ctx *cx, PeerStream *stream)
 {
     NodeSilence silence;
     TRY(channel_accept_stream(cx, ((Seat *)seat)->groups, stream, &silence));
-    return mux_serve(cx, stream, &(MuxService){serve_message, seat, sizeof(ConduitChannel)});
+    return mux_serve(cx, stream, &(MuxService){serve_message, seat, sizeof(ConduitChannel), is_engine_running});
 }
 
 /* ---- the dialing end ---- */

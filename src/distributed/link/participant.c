@@ -626,6 +626,7 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     TRY(wire_check(cx, r, is_hello));
     TRY(open_session(p, cx, database));
     Session *s = p->session;
+    ASSERT(s != NULL);
     mutex_lock(&p->engine->sessions_mutex); /* for session_origin */
     s->own->participant = p;
     mutex_unlock(&p->engine->sessions_mutex);
@@ -681,6 +682,7 @@ static Status serve_next(Participant *p)
         TRY(ctx_interrupted(cx));
         TRY(wire_is_step(r.left, STEP_BYE) ? ST_END : ST_OK);
     } else if (wire_is_step(r.left, STEP_PING)) {
+        TRY(engine_state(p->engine, cx->err)); /* A deposed engine must not pass the test. */
         return wire_send(cx, p->engine, p->channel, &r.left, 1);
     } else {
         const Status st = serve_hello(p, cx, &r);

@@ -631,7 +631,7 @@ typedef struct Shared {
     Mux *mux;
     int64_t deadline_us;
     _Atomic unsigned waiting, ended, talkers;
-    _Atomic bool is_released;
+    _Atomic bool is_released, refuses;
 } Shared;
 
 static bool is_late(void *shared)
@@ -667,9 +667,14 @@ static bool serve_conduit(void *arg, Ctx *cx, Conduit *c, void *state)
     return stays;
 }
 
+static bool accepts(void *shared)
+{
+    return !atomic_load(&((Shared *)shared)->refuses);
+}
+
 static Status serve_conduits(void *arg, Ctx *cx, PeerStream *stream)
 {
-    return mux_serve(cx, stream, &(MuxService){serve_conduit, arg, sizeof(int)});
+    return mux_serve(cx, stream, &(MuxService){serve_conduit, arg, sizeof(int), accepts});
 }
 
 static bool sends(Ctx *cx, Conduit *c, Str piece)
@@ -739,9 +744,11 @@ static bool each_end_learns_of_a_close(Shared *s, Ctx *cx, Conduit *a, Conduit *
     Conduit *third = NULL;
     OK(conduit_open(cx, s->mux, &third));
     conduit_close(third);
-    return reaches(s, &s->ended, 1) && sends(cx, a, STR_LIT("last")) && sends(cx, a, STR_LIT("close")) &&
-           hears(cx, a, STR_LIT("last")) && !hears(cx, a, STR_LIT("")) && conduit_has_ended(a) &&
-           !conduit_has_ended(b) && echoes(cx, b, STR_LIT("still"));
+    atomic_store(&s->refuses, true);
+    return reaches(s, &s->ended, 1) && conduit_open(cx, s->mux, &third) == ST_CONNECTION_FAILURE &&
+           sends(cx, a, STR_LIT("last")) && sends(cx, a, STR_LIT("close")) && hears(cx, a, STR_LIT("last")) &&
+           !hears(cx, a, STR_LIT("")) && conduit_has_ended(a) && !conduit_has_ended(b) &&
+           echoes(cx, b, STR_LIT("still"));
 }
 
 static void talk(void *shared)
