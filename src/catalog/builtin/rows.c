@@ -108,7 +108,9 @@ static STATUS read_field(TextRows *r, unsigned column, const char **io_at, HeapV
         unescape(r, text);
         text = strbuf_str(&r->field);
         text.p = r->field.failed ? NULL : arena_strndup(cx->arena, text.p, text.len);
-        TRY(text.p != NULL ? ST_OK : ctx_nomem(cx, text.len));
+        if (text.p == NULL) {
+            return ctx_nomem(cx, text.len);
+        }
     }
     r->second = column == 1 ? text : r->second;
     *out_value = heap_null();
