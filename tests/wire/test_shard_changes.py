@@ -83,7 +83,8 @@ def changes_equal_those_of_a_plain_table():
                 *(f"update @ set m = 'glad' where k = {k}" for k in range(1, 7)),
                 "insert into @ select generate_series(15, 25) on conflict (k) do update set v = ''",
                 "begin; update @ set x = 1; savepoint s; delete from @; rollback to s; update @ set x = 2; commit",
-                "begin; update @ set x = 3; savepoint s; alter table @ add y int; update @ set y = 1; rollback to s; end",
+                "begin; update @ set x = 3; savepoint s; alter table @ add y int; update @ set y = 1; "
+                "rollback to s; commit",
                 "update @ set x = 4; alter table @ alter x type int, add z serial; alter table @ drop z; "
                 "update @ set x = 5",
                 "begin; delete from @; rollback",
@@ -287,9 +288,10 @@ class SteppedCluster(Cluster):
 
 
 @contextlib.contextmanager
-def bank_on_nodes():
+def bank_on_nodes(election_timeout="20s"):
     """The consumers are older than the further groups."""
-    with SteppedCluster(PROGRAM, "--set", "buffer_pool_size=16MB", "--set", "cluster_election_timeout=4s") as cluster:
+    settings = "--set", "buffer_pool_size=16MB", "--set", f"cluster_election_timeout={election_timeout}"
+    with SteppedCluster(PROGRAM, *settings) as cluster:
         cluster.leader().rows(f"{BANK}; create publication p for all tables; "
                               f"create materialized view m with (incremental) as {PAIRS}")
         cluster.leader().rows("select rustdb_distribute('account', 'k')")
@@ -302,7 +304,7 @@ def dialers(cluster):
 
 
 def consumers_survive_failovers():
-    with bank_on_nodes() as cluster, Server(PROGRAM) as subscriber:
+    with bank_on_nodes("4s") as cluster, Server(PROGRAM) as subscriber:
         with contextlib.closing(Transfers(*dialers(cluster))) as load:
             subscribe(subscriber, cluster.nodes[1])
             for choose in cluster.leader, lambda: cluster.followers()[-1]:
