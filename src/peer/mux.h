@@ -58,7 +58,7 @@ typedef struct MuxService {
     bool (*serve)(void *arg, Ctx *cx, Conduit *c, void *state);
     void *arg;
     size_t state_bytes;
-    bool (*accepts)(void *arg); /* a new conduit; it must not wait or take a lock. NULL: always */
+    bool (*accepts)(void *arg); /* a new conduit; it may take only locks of RANK_LEAF. NULL: always */
 } MuxService;
 
 /*
