@@ -52,7 +52,9 @@ def builtins(node, **more):
 
 
 def stored_formats(node):
-    return {int(file.read_text(encoding="ascii")) for file in pathlib.Path(node.data).rglob("rustdb.version")}
+    def read():  # fails if the node deletes a replica meanwhile
+        return {int(file.read_text(encoding="ascii")) for file in pathlib.Path(node.data).rglob("rustdb.version")}
+    return wait_until(read, f"the formats of {node}")
 
 
 class Pgbench:
