@@ -9,7 +9,6 @@ raft_sources = files(
   'plugin.c',
   'reads.c',
   'receive.c',
-  'rest.c',
   'send.c',
   'status.c',
   'wire.c',

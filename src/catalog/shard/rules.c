@@ -6,7 +6,6 @@
 #include "base/try.h"
 #include "catalog/shard/placement_int.h"
 #include "catalog/objects/trigger.h"
-#include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
 #include "types/text/collator.h"
 
@@ -121,7 +120,7 @@ static Status check_index(Ctx *cx, const CatRelation *rel, const CatIndex *index
 }
 
 /* Each group would give them only its own rows. */
-static Status check_observers(Ctx *cx, const CatView *v, const CatRelation *rel)
+static Status check_observers(Ctx *cx, const CatRelation *rel)
 {
     for (unsigned i = 0; i < rel->n_triggers; i++) {
         const CatTrigger *t = &rel->triggers[i];
@@ -131,9 +130,9 @@ static Status check_observers(Ctx *cx, const CatView *v, const CatRelation *rel)
                                     rel->name);
         }
     }
-    return rel->publishing == NULL || catalog_active_format(v->catalog) >= FORMAT_OF_GATHERED_CHANGES
+    return rel->publishing == NULL
                ? ST_OK
-               : placement_refuse(cx, "Upgrade all nodes first.",
+               : placement_refuse(cx, "Publish only home tables and reference tables, by naming them.",
                                   "distributed table \"%s\" cannot be part of a publication", rel->name);
 }
 
@@ -182,7 +181,7 @@ Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
     for (unsigned i = 0; i < rel->n_indexes; i++) {
         TRY(check_index(cx, rel, &rel->indexes[i]));
     }
-    return check_observers(cx, v, rel);
+    return check_observers(cx, rel);
 }
 
 /* ---- foreign keys ---- */
