@@ -16,6 +16,7 @@ class Figure:
     result: str
     aim: str = ""
     met: bool = True
+    cause: str = ""  # of a miss; the report has it only then
 
     @property
     def verdict(self) -> str:
@@ -42,13 +43,17 @@ def main(cases: Sequence[Case], title: str, report: str, method: str) -> None:
     options = parser.parse_args()
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
     rows = []
+    causes: dict[str, str] = {}
     for case in cases:
         for f in case(options.build.resolve()) if options.only in case.__name__ else ():
             rows.append(f"| {f.work} | {f.aim} | {f.result} | {f.verdict} |")
             print(rows[-1], flush=True)
+            if f.cause and not f.met:
+                causes.setdefault(f.cause, f"**Missed: {f.work}.** {f.cause}\n")
     if not options.only:
         pathlib.Path(__file__).with_name(f"{report.upper()}.md").write_text("\n".join([
             f"# {title}", "",
             f"Written by `make bench-{report}` on {time.strftime('%F')}. Server and clients share two processors.",
             method, f"[{report}.py]({report}.py) has the method of each.", "",
-            "| work | aim | result | met |", "| --- | ---: | ---: | --- |", *rows, ""]), encoding="utf-8")
+            "| work | aim | result | met |", "| --- | ---: | ---: | --- |", *rows, "", *causes.values()]),
+            encoding="utf-8")

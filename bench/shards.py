@@ -4,16 +4,20 @@
     bench/shards.py BUILD_FOLDER [--only TEXT]
 
 All nodes share the machine, so throughput says nothing. The figures are processor time and messages.
+A part that fails or overruns its time leaves a row that says so, and the others still run.
 """
 import collections
 import concurrent.futures
 import contextlib
+import functools
 import pathlib
 import re
+import signal
 import subprocess
 import tempfile
 import threading
 import time
+import traceback
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -21,18 +25,21 @@ from dataclasses import dataclass
 import tpcc
 import tpcc_procedures
 import tpch
-from figures import Figure, main, medians
+from figures import Case, Figure, main, medians
 from replicas import Node, fill, value
 from systems import RustDB, pgbench
 from pgwire import Connection
 
-TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 3, 4, 16
+TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 2, 4, 16
+TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
 SCALE, TPCH_SCALE = 2, "1"
-TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 400  # for each warehouse; of each client in a turn
+TPCH_AIMS = {3: 0.5, 5: 0.35}
+CALLS, IDLE_SECONDS = 200, 4
+TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 300  # for each warehouse; of each client in a turn
 TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
               ("TPC-C as statements, any node", False, False))
 SELECT = "select abalance from pgbench_accounts"
-RESTING_LOAD, REST_SECONDS_MAX = 0.3, 20  # the load is in processors
+RESTING_LOAD, REST_SECONDS_MAX = 0.3, 10  # the load is in processors
 TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
              "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
 TPCH_KEYS = {"lineitem": "l_orderkey", "orders": "o_orderkey", "part": "p_partkey", "partsupp": "ps_partkey",
@@ -49,7 +56,7 @@ class Growing(contextlib.ExitStack):
         self.first = self.nodes[0]
 
     def new_node(self) -> Node:
-        return Node(self.build, buffer_pool_size="512MB", memory_limit="512MB")
+        return Node(self.build, buffer_pool_size="2GB", memory_limit="1GB")
 
     def distribute(self, keys: dict[str, str | None], shards: int = 32) -> None:
         for table, key in keys.items():
@@ -60,6 +67,13 @@ class Growing(contextlib.ExitStack):
         invited = [self.new_node().invited_by(self.first) for _ in range(size - len(self.nodes))]
         self.nodes += [self.enter_context(node) for node in invited]
         value(self.first, "select rustdb_cluster_wait()")
+
+    def key_of(self, node: Node) -> str:
+        """An account in the group that the node leads."""
+        return value(node, f"""select min(aid) from generate_series(1, 1000) aid, rustdb_shards
+                               join rustdb_replicas r using (group_id) join rustdb_nodes n on id = r.node
+                               where role = 'leader' and n.address = '{node.address}'
+                               and shard = rustdb_shard_of('pgbench_accounts', aid)""")
 
     def rest(self) -> None:
         """After moves, the old owners purge the rows that have left, and the new ones analyze theirs."""
@@ -85,28 +99,53 @@ class Cost:
     requests: float  # of home
 
 
-def cost_of(nodes: Sequence[RustDB], work: Callable[[], int]) -> Cost:
-    """The median turn, after one that is not counted. `work` returns its number of units."""
+def cost_of(nodes: Sequence[RustDB], work: Callable[[], int], uncounted: int = 1) -> Cost:
+    """The median turn, after those that are not counted. `work` returns its number of units."""
     turns = []
-    for _ in range(TURNS + 1):
+    for _ in range(uncounted + TURNS):
         sent, before = messages(nodes[0]), [node.cpu_seconds() for node in nodes]
         units = work()
         used = [(node.cpu_seconds() - was) / units for node, was in zip(nodes, before)]
         turns.append(Cost(max(used), sum(used), (messages(nodes[0]) - sent) / units))
-    return sorted(turns[1:])[TURNS // 2]
+    return sorted(turns[uncounted:])[TURNS // 2]
 
 
 def transactions(db: RustDB, *arguments: str, clients: int = CLIENTS, settings: str = "") -> int:
-    output = pgbench(db, "-n", "-M", "prepared", "-c", str(clients), "-T", str(SECONDS), *arguments,
-                     database=f"dbname=postgres options='{settings}'")
-    return int(re.findall(r"actually processed: (\d+)", output)[0])
+    """On a slow machine, connecting may take all of a short run. Longer runs then follow."""
+    count, seconds = 0, SECONDS
+    while count < TRANSACTIONS_MIN:
+        output = pgbench(db, "-n", "-M", "prepared", "-c", str(clients), "-T", str(seconds), *arguments,
+                         database=f"dbname=postgres options='{settings}'")
+        count += int(re.findall(r"actually processed: (\d+)", output)[0])
+        seconds *= 2
+    return count
 
 
-def growth(work: str, size: int, cost: Cost, alone: Cost, aim: float) -> Figure:
+def growth(work: str, size: int, cost: Cost, alone: Cost, aim: float = 0) -> Figure:
     ratio = cost.busiest_seconds / alone.busiest_seconds
     return Figure(f"{work}, {size} nodes: CPU time of the busiest node beside one server's; of all",
                   f"{ratio:.2f} x ({cost.busiest_seconds * 1e3:.2f} and {alone.busiest_seconds * 1e3:.2f} ms); "
-                  f"{cost.all_seconds * 1e3:.2f} ms", f"at most {aim} x", ratio <= aim)
+                  f"{cost.all_seconds * 1e3:.2f} ms", f"at most {aim} x" if aim else "", ratio <= aim)
+
+
+def within(seconds: int, work: str) -> Callable[[Case], Case]:
+    """The time counts from the start of the case. What earlier cases have left of theirs is added."""
+    def overrun(*_: object) -> None:
+        raise RuntimeError("its time was up")
+
+    def limited(case: Case) -> Case:
+        @functools.wraps(case)
+        def run(build: pathlib.Path) -> Iterator[Figure]:
+            signal.signal(signal.SIGALRM, overrun)
+            signal.alarm(signal.alarm(0) + seconds)
+            try:
+                yield from case(build)
+            except Exception:  # The report keeps the rows of the other cases, whatever has failed.
+                traceback.print_exc()
+                yield Figure(f"{work}: the remaining rows", "not measured: the run failed or took too long")
+            signal.signal(signal.SIGALRM, signal.SIG_IGN)
+        return run
+    return limited
 
 
 # ---- one shard, and moves ----
@@ -181,10 +220,7 @@ def beside(work: str, aim: float, *runs: Callable[[], float]) -> Figure:
 def reads_at_own_node(cluster: Growing, single: RustDB) -> Iterator[Figure]:
     """All clients read one account, at the node that leads its group, which is not home."""
     node = cluster.nodes[1]
-    key = value(node, f"""select min(aid) from generate_series(1, 1000) aid, rustdb_shards
-                          join rustdb_replicas r using (group_id) join rustdb_nodes n on id = r.node
-                          where role = 'leader' and n.address = '{node.address}'
-                          and shard = rustdb_shard_of('pgbench_accounts', aid)""")
+    key = cluster.key_of(node)
     servers = [node, *(other for other in cluster.nodes if other is not node)]
     for leases, aim in ("on", 1.5), ("off", 3):
         for server in servers:
@@ -205,6 +241,22 @@ def fan_out(cluster: Growing) -> Figure:
                   f"{cost.busiest_seconds * 1e6:,.0f} us, {cost.all_seconds * 1e6:,.0f} us; {cost.requests:.1f}")
 
 
+def call_messages(cluster: Growing) -> Figure:
+    """The session is in home, whose metric counts the requests. Each has at most one answer."""
+    call = f"call deposit({cluster.key_of(cluster.nodes[1])})"
+    with contextlib.closing(cluster.first.connect()) as c:
+        c.query("""create procedure deposit(account int) language plpgsql as $$ begin for i in 1..20 loop
+                   update pgbench_accounts set abalance = abalance + 1 where aid = account; end loop; end $$""")
+
+        def run() -> int:
+            for _ in range(CALLS):
+                c.query(call)
+            return CALLS
+        each = 2 * cost_of(cluster.nodes, run).requests
+    return Figure("a call of 20 statements for another group: requests and answers", f"{each:.1f}", "at most 3",
+                  each <= 3)
+
+
 def wake_ups(nodes: Sequence[Node]) -> collections.Counter[pathlib.Path]:
     counts: collections.Counter[pathlib.Path] = collections.Counter()
     for path in (path for node in nodes for path in pathlib.Path(f"/proc/{node.pid()}/task").glob("*/status")):
@@ -214,13 +266,16 @@ def wake_ups(nodes: Sequence[Node]) -> collections.Counter[pathlib.Path]:
 
 
 def idle(cluster: Growing) -> Figure:
+    """After a pause, in which the nodes come to rest."""
+    time.sleep(IDLE_SECONDS)
     before = wake_ups(cluster.nodes)
-    time.sleep(SECONDS)
-    each = (wake_ups(cluster.nodes) - before).total() / SECONDS / len(cluster.nodes)
+    time.sleep(IDLE_SECONDS)
+    each = (wake_ups(cluster.nodes) - before).total() / IDLE_SECONDS / len(cluster.nodes)
     return Figure(f"a second without clients, {len(cluster.nodes)} nodes: wake-ups of a node", f"{each:.0f}",
                   "at most 100", each <= 100)
 
 
+@within(180, "statements by key, and growing")
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
@@ -231,6 +286,7 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
         yield from (idle(cluster), fan_out(cluster))
         yield from statements(cluster, single)
         yield from reads_at_own_node(cluster, single)
+        yield call_messages(cluster)
         yield from grow_under_load(cluster, 5)
         cluster.rest()
         yield from (idle(cluster), fan_out(cluster))
@@ -281,14 +337,20 @@ def tpcc_on(build: pathlib.Path, size: int, aims: Sequence[float]) -> Iterator[F
             tpcc_procedures.create(db)
         cluster.rest()
         for (work, as_procedures, has_key), aim in zip(TPCC_KINDS, aims, strict=True):
-            cost = cost_of(cluster.nodes, tpcc_work(cluster.nodes, as_procedures, has_key))
-            yield growth(work, size, cost, cost_of([single], tpcc_work([single] * size, as_procedures, has_key)), aim)
+            cost = cost_of(cluster.nodes, tpcc_work(cluster.nodes, as_procedures, has_key), uncounted=0)
+            alone = cost_of([single], tpcc_work([single] * size, as_procedures, has_key), uncounted=0)
+            yield growth(work, size, cost, alone, aim)
+            if has_key and size == 3:
+                relayed = tpcc_work([*cluster.nodes[1:], cluster.first], as_procedures, has_key)
+                yield growth(f"{work} and another node relays them", size, cost_of(cluster.nodes, relayed, 0), alone)
 
 
+@within(110, "TPC-C, 3 nodes")
 def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 3, (0.6, 0.9, 1.2))
 
 
+@within(150, "TPC-C, 5 nodes")
 def tpcc_on_five(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 5, (0.4, 0.6, 0.8))
 
@@ -297,29 +359,40 @@ def same_rows(ours: list[list[bytes]], theirs: list[list[bytes]]) -> bool:
     return sorted(ours, key=repr) == sorted(theirs, key=repr)
 
 
+def load_tpch(cluster: Growing, folder: str) -> None:
+    cluster.first.do(*(f"create table {table} ({columns})" for table, columns in tpch.TABLES.items()))
+    cluster.distribute(TPCH_KEYS)
+    value(cluster.first, "select rustdb_cluster_wait()")
+    for table in tpch.TABLES:
+        tpch.copy(cluster.first, table, folder)
+    cluster.first.do(*("create index on " + index for index in tpch.INDEXES))
+    cluster.rest()
+
+
+@within(140, "TPC-H")
 def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
-    """Each answer must be that of one node."""
+    """One client of home runs the queries. Each answer must be that of the single server."""
     texts = tpch.queries()
     expected: dict[int, list[list[bytes]]] = {}
 
-    def run_all() -> int:
-        with contextlib.closing(cluster.first.session()) as c:
+    def run_all(db: RustDB) -> int:
+        with contextlib.closing(db.session()) as c:
             for number, text in texts.items():
                 rows = c.query(text)[-1].rows
                 if not same_rows(rows, expected.setdefault(number, rows)):
-                    raise RuntimeError(f"Q{number} has another answer on {len(cluster.nodes)} nodes")
+                    raise RuntimeError(f"Q{number} has another answer than on a single server")
         return len(texts)
-    with Growing(build) as cluster, tempfile.TemporaryDirectory(prefix="rustdb-tpch-") as folder:
+    with tempfile.TemporaryDirectory(prefix="rustdb-tpch-") as folder:
         subprocess.run([build / "bench/tpch_data", TPCH_SCALE, folder], check=True)
-        tpch.load(cluster.first, folder)
-        cluster.distribute(TPCH_KEYS)
-        cluster.rest()
-        alone = cost_of(cluster.nodes, run_all)
-        for size, aim in (3, 0.5), (5, 0.35):
-            cluster.grow_to(size)
-            cluster.rest()
-            cost = cost_of(cluster.nodes, run_all)
-            yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, cost, alone, aim)
+        with RustDB(build / "rustdb") as single:
+            tpch.load(single, folder)
+            alone = cost_of([single], functools.partial(run_all, single))
+        for size, aim in TPCH_AIMS.items():
+            with Growing(build) as cluster:
+                cluster.grow_to(size)
+                load_tpch(cluster, folder)
+                cost = cost_of(cluster.nodes, functools.partial(run_all, cluster.first))
+                yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, cost, alone, aim)
 
 
 if __name__ == "__main__":

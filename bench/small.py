@@ -14,6 +14,16 @@ from systems import PostgreSQL, RustDB, System, thread_seconds
 
 PEER = pathlib.Path(__file__).resolve().with_name("small")
 TURNS = 7
+START_TURNS = 5  # PGlite takes seconds for each
+
+START = ("About half of the time goes to parsing the built-in catalog rows, inserting them and building their indexes, "
+         "and a fifth to loading the program and its libraries.")
+COPY = ("Two thirds of the time go to the catalogs. Their table pages are copied whole, but their indexes are built "
+        "again, because each row gets a new address.")
+NEW = ("The catalogs take 11 MB, since each of their tables has a header page of 16 kB and each index a root as well. "
+       "The rest is the log that created them, and space that is allocated ahead so that a full disk loses nothing.")
+TABLES = ("An empty table or sequence takes a page of 16 kB and an empty index two, which makes 655 MB. The rest is "
+          "catalog rows, and log segments that are kept for reuse within `max_wal_size`.")
 
 
 class Temporary(RustDB):
@@ -24,10 +34,17 @@ class Temporary(RustDB):
 class Unsynced(PostgreSQL):
     """PostgreSQL as test suites set it up."""
 
-    initdb_options = ("--no-sync",)
+    initdb_options = ("--no-sync", "--auth=trust")
 
     def settings(self) -> dict[str, str]:
         return {"fsync": "off", "full_page_writes": "off"}
+
+
+class Sized(Unsynced):
+    """With the log settings that RustDB has. Syncs change no size."""
+
+    def settings(self) -> dict[str, str]:
+        return {**PostgreSQL.settings(self), "fsync": "off"}
 
 
 def create_tables(db: System, count: int, database: str = "postgres") -> None:
@@ -58,12 +75,12 @@ def first_answer(build: pathlib.Path) -> Iterator[Figure]:
     if not (PEER / "node_modules").exists():
         subprocess.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=PEER, check=True)
     ours, *peers = medians([lambda: of_server(lambda: Temporary(build / "rustdb")), lambda: of_server(Unsynced),
-                            of_pglite], TURNS)
-    yield Figure("from nothing to the first answer", f"{ours * 1000:.0f} ms", "at most 50 ms", ours <= 0.05)
+                            of_pglite], START_TURNS)
+    yield Figure("from nothing to the first answer", f"{ours * 1000:.0f} ms", "at most 50 ms", ours <= 0.05, START)
     yield Figure("its CPU time", f"{medians([cpu_time], TURNS)[0] * 1000:.0f} ms")
     for name, theirs in zip(("PostgreSQL", "PGlite"), peers):
-        yield Figure(f"the same, beside {name}", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.1 x",
-                     ours <= theirs / 10)
+        yield Figure(f"the first answer beside {name}", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms",
+                     "at most 0.1 x", ours <= theirs / 10, START)
 
 
 def fresh_copy(build: pathlib.Path) -> Iterator[Figure]:
@@ -82,23 +99,23 @@ def fresh_copy(build: pathlib.Path) -> Iterator[Figure]:
             create_tables(db, 100, "prepared")
         ours, theirs = medians([functools.partial(copy, db) for db in (rustdb, postgres)], TURNS)
         (cpu,) = medians([lambda: copy(rustdb, lambda: float(thread_seconds(rustdb.pid())))], TURNS)
-    yield Figure("a fresh copy of 100 tables", f"{ours * 1000:.0f} ms", "at most 20 ms", ours <= 0.02)
+    yield Figure("a fresh copy of 100 tables", f"{ours * 1000:.0f} ms", "at most 20 ms", ours <= 0.02, COPY)
     yield Figure("its CPU time", f"{cpu * 1000:.0f} ms")
-    yield Figure("the same, beside PostgreSQL", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.33 x",
-                 ours <= theirs / 3)
+    yield Figure("the copy beside PostgreSQL", f"{ours / theirs:.2f} x of {theirs * 1000:,.0f} ms", "at most 0.33 x",
+                 ours <= theirs / 3, COPY)
 
 
 def size(build: pathlib.Path) -> Iterator[Figure]:
-    with RustDB(build / "rustdb") as rustdb, PostgreSQL() as postgres:
-        for work, count, aim in ("a new directory", 0, 5), ("with 10,000 empty tables", 10000, 200):
+    with RustDB(build / "rustdb") as rustdb, Sized() as postgres:
+        for work, count, aim, cause in ("a new directory", 0, 5, NEW), ("10,000 empty tables", 10000, 200, TABLES):
             for db in rustdb, postgres:
                 create_tables(db, count)
                 db.do("checkpoint")
             ours, theirs = megabytes(rustdb), megabytes(postgres)
-            yield Figure(work, f"{ours:,.0f} MB (PostgreSQL: {theirs:,.0f})", f"at most {aim} MB", ours <= aim)
+            yield Figure(work, f"{ours:,.0f} MB (PostgreSQL: {theirs:,.0f})", f"at most {aim} MB", ours <= aim, cause)
 
 
 if __name__ == "__main__":
     main([first_answer, fresh_copy, size], "Small databases beside PostgreSQL 15 and PGlite", "small",
-         f"Times are medians of {TURNS} turns, of `serve --temporary`, of PostgreSQL without syncs, and of "
-         "PGlite in memory. Each table has a serial primary key. Sizes include the log.")
+         f"Times are medians of {START_TURNS} starts and {TURNS} copies, of `serve --temporary`, of PostgreSQL "
+         "without syncs, and of PGlite in memory. Each table has a serial primary key. Sizes include the log.")

@@ -77,6 +77,9 @@ class Node(Server):
 
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
+        # On a busy machine its threads run on for a while. A node that has ended meanwhile is no child any more.
+        with contextlib.suppress(ChildProcessError):
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)

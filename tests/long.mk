@@ -2,7 +2,7 @@
 
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
         restores damage long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
-        cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants past projections anomalies \
+        cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
         oracle coverage-of-sql corpus corpus-hostile
 
 # Each run of the simulator is a new process, and would spend a third of its time in page faults.
@@ -86,10 +86,11 @@ test-via-follower: all plugin deps-test ## the SQL, isolation and client suites 
 	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
 
-cluster-sim: configure-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1)
+cluster-sim: configure-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1), and a fifth as many with shards
 	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
 	@$(call with_plugin,$(BUILD)-test)
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
+	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 5 + 1)) --shards
 
 cluster-plants: configure-test ## show that each planted bug of a cluster is found within a minute
 	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts
@@ -102,7 +103,7 @@ cluster-plants: configure-test ## show that each planted bug of a cluster is fou
 shard-tests: configure-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, backups, growth
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(call with_plugin,$(BUILD)-test)
-	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump cluster_groups; do \
+	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump shard_changes cluster_groups; do \
 	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
 	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
 	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb
@@ -122,6 +123,13 @@ shard-history: configure-test ## histories across shards with kills at the steps
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)-test/rustdb --shards --level "$$level" --seconds 5 --rounds $$((8 * $${SHARD_MINUTES:-30})) && \
 	    tests/isolation/history/run_cluster.py $(BUILD)-test/rustdb --shards --level "$$level" --rounds 4 --minutes $${SHARD_MINUTES:-30} || exit 1; done
+
+shard-soak: configure-test ## faulted histories while three nodes become five and three again: SHARD_MINUTES (30) with leases, and as long without
+	$(NINJA) -C $(BUILD)-test rustdb tests/isolation/machine_faults.so
+	@$(call with_plugin,$(BUILD)-test)
+	for leases in on off; do \
+	    tests/isolation/history/run_cluster.py $(BUILD)-test/rustdb --shards --set cluster_read_leases=$$leases \
+	        --rounds 5 --minutes $${SHARD_MINUTES:-30} || exit 1; done
 
 shard-plants: configure-test ## show that each planted bug of snapshots and commits across shards is found within a minute
 	$(NINJA) -C $(BUILD)-test rustdb tests/txn_test_shared

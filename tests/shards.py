@@ -3,6 +3,7 @@ import contextlib
 import os
 import re
 
+import web
 from cluster import Cluster
 from server import Server
 
@@ -30,6 +31,19 @@ class Shards(Server):
             new_name = f"{group}.down" if group in down else str(group)
             os.rename(os.path.join(folder, name), os.path.join(folder, new_name))
         return self.start()
+
+
+def requests_of(server, work):
+    """The fewest of three runs, because the server also asks about earlier commits."""
+    def count():
+        text = web.request(server, "GET", "/metrics", user=None).body.decode()
+        return float(re.search(r"^rustdb_shard_messages_total (\S+)", text, re.M)[1])
+
+    def run():
+        before = count()
+        work()
+        return count() - before
+    return min(run() for _ in range(3))
 
 
 @contextlib.contextmanager

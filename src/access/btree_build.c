@@ -35,8 +35,7 @@ typedef struct Level {
     uint32_t n;      /* entries gathered */
     uint32_t sum;    /* bytes of their slots and cells with whole keys */
     KeyBuf low;      /* low fence of the node being gathered */
-    KeyBuf sep;      /* before the newest entry; valid when n >= 2 */
-    KeyBuf next_sep; /* before the entry that arrives */
+    KeyBuf high;     /* a candidate for its high fence */
     Gathered *entries;
     size_t entries_cap;
     uint8_t *bytes;
@@ -95,12 +94,12 @@ static void keybuf_set(KeyBuf *to, NodeKey k)
     to->tid = k.tid;
 }
 
-/* The shortest separator before an entry of a leaf; before a child it is the child's fence. */
-static void separator_before(const Level *l, NodeKey key, KeyBuf *out)
+/* The shortest separator before `key` as entry i of a leaf; before a child it is the child's fence. */
+static void separator_before(const Level *l, uint32_t i, NodeKey key, KeyBuf *out)
 {
     keybuf_set(out, key);
     if (l->level == 0) {
-        BTreeBytes last = key_bytes(l, l->n - 1);
+        BTreeBytes last = key_bytes(l, i - 1);
         uint32_t same = node_common_prefix(last.p, last.len, key.p, key.len);
         if (same < key.len) {
             out->len = same + 1;
@@ -121,7 +120,7 @@ static bool build_page(const Level *l, uint32_t keep, const KeyBuf *high, Object
     if (high != NULL) {
         spec.high = keybuf_key(high);
     }
-    memset(page, 0, PAGE_BYTES);
+    memset(page, 0, PAGE_HEADER_BYTES);
     node_format(page, &spec);
     uint32_t skip = high == NULL ? 0 : shared(&l->low, high);
     for (uint32_t i = 0; i < keep; i++) {
@@ -303,27 +302,34 @@ static Status close_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const Key
     return st;
 }
 
+static Status close_before_newest(Ctx *cx, Builder *b, Level *l)
+{
+    ASSERT(l->n >= 2);
+    const uint32_t newest = l->n - 1;
+    separator_before(l, newest, node_key(key_bytes(l, newest), (Tid){l->entries[newest].tid}), &l->high);
+    return close_node(cx, b, l, newest, &l->high);
+}
+
 /* Recursion: one step a level, at most NODE_LEVEL_MAX. */
 static Status level_add(Ctx *cx, Builder *b, unsigned level, NodeKey key, BTreeBytes payload, PageId child)
 {
-    Level *l;
+    Level *l = NULL;
     Status st = level_at(cx, b, level, &l);
     if (st != ST_OK) {
         return st;
     }
-    if (l->n > 0) {
-        separator_before(l, key, &l->next_sep);
-        uint32_t size = size_with(l, &l->next_sep);
+    /* No separator is longer than its key. */
+    if (l->n > 0 && l->sum + l->low.len + key.len >= BUILD_FILL) {
+        separator_before(l, l->n, key, &l->high);
+        uint32_t size = size_with(l, &l->high);
         if (size > BUILD_CAP) {
-            ASSERT(l->n >= 2);
-            st = close_node(cx, b, l, l->n - 1, &l->sep);
+            st = close_before_newest(cx, b, l);
         } else if (size >= BUILD_FILL) {
-            st = close_node(cx, b, l, l->n, &l->next_sep);
+            st = close_node(cx, b, l, l->n, &l->high);
         }
         if (st != ST_OK) {
             return st;
         }
-        keybuf_set(&l->sep, keybuf_key(&l->next_sep));
     }
     return gather(cx, b, l, key, payload, child);
 }
@@ -362,10 +368,10 @@ static Status add_all(Ctx *cx, Builder *b, BTreeSource source, void *arg)
 static Status finish(Ctx *cx, Builder *b, uint32_t *out_height)
 {
     for (unsigned level = 0;; level++) {
-        Level *l;
+        Level *l = NULL;
         Status st = level_at(cx, b, level, &l);
         if (st == ST_OK && l->n >= 2 && size_with(l, NULL) > NODE_SPACE) {
-            st = close_node(cx, b, l, l->n - 1, &l->sep);
+            st = close_before_newest(cx, b, l);
         }
         if (st != ST_OK) {
             return st;

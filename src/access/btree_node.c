@@ -460,7 +460,9 @@ bool node_insert(uint8_t *page, uint32_t slot, const NodeEntry *e)
         return false;
     }
     Slot s = add_cell(page, e);
-    shift_slots(page, slot, h->count, 1);
+    if (slot < h->count) {
+        shift_slots(page, slot, h->count, 1);
+    }
     slot_write(page, slot, s);
     h->count++;
     return true;

@@ -83,6 +83,7 @@ struct AuditLog {
     bool has_fragment;  /* a failed write may have left bytes beyond file_bytes */
     bool needs_rewrite; /* a sync has failed */
     bool reserve_is_whole;
+    uint64_t reserve_bytes; /* when it was whole last; 0 = not since the start */
 
     Refusals refusals[AUDIT_REFUSAL_KINDS];
     int64_t retention_us;

@@ -2,36 +2,57 @@
  * audit/reserve.c: allocated room that lets records be written on a full disk, so that somebody can log in and free space.
  *
  * The room is a file without content. It is given back in small steps, because any other writer may take what is free.
+ * It grows with the data file, so that a small directory stays small.
  */
 #include "audit/audit_int.h"
 
-enum { RESERVE_BYTES = 4 << 20, STEP_BYTES = 16 << 10 };
+enum { RESERVE_BYTES_MIN = 512 << 10, RESERVE_BYTES_MAX = 4 << 20, DATA_PER_RESERVE = 16, STEP_BYTES = 16 << 10 };
 
 static const char path[] = AUDIT_DIRECTORY "/reserve";
 
-static Status fill(Vfs *vfs)
+/* A power of two; the largest if the size of the data file is unknown. */
+static uint64_t wanted_bytes(Vfs *vfs)
+{
+    uint64_t bytes = RESERVE_BYTES_MAX, data_bytes = 0;
+    File *data = NULL;
+    if (vfs_open(vfs, "data", 0, NULL, &data) == ST_OK && file_size(data, NULL, &data_bytes) == ST_OK) {
+        while (bytes > RESERVE_BYTES_MIN && bytes * DATA_PER_RESERVE > data_bytes) {
+            bytes /= 2;
+        }
+    }
+    file_close(data);
+    return bytes;
+}
+
+static Status fill(Vfs *vfs, uint64_t bytes)
 {
     uint64_t free_bytes;
     File *file;
     TRY(vfs_free_bytes(vfs, NULL, &free_bytes));
-    if (free_bytes < 2 * (uint64_t)RESERVE_BYTES) {
+    if (free_bytes < 2 * (uint64_t)RESERVE_BYTES_MAX) {
         return ST_DISK_FULL; /* the database needs the first room that is made */
     }
     TRY(vfs_mkdir(vfs, AUDIT_DIRECTORY, NULL));
     TRY(vfs_open(vfs, path, FILE_CREATE, NULL, &file));
-    const Status st = file_allocate(file, 0, RESERVE_BYTES, NULL);
+    const Status st = file_allocate(file, 0, bytes, NULL);
     file_close(file);
     return st;
 }
 
 void audit_reserve_fill_locked(AuditLog *log)
 {
-    log->reserve_is_whole = log->reserve_is_whole || fill(log->options.vfs) == ST_OK;
+    Vfs *vfs = log->options.vfs;
+    const uint64_t bytes = log->reserve_bytes < RESERVE_BYTES_MAX ? wanted_bytes(vfs) : RESERVE_BYTES_MAX;
+    if ((!log->reserve_is_whole || bytes > log->reserve_bytes) && fill(vfs, bytes) == ST_OK) {
+        log->reserve_is_whole = true;
+        log->reserve_bytes = bytes;
+    }
 }
 
 bool audit_reserve_release_locked(AuditLog *log, AuditShare share)
 {
-    const uint64_t kept_bytes = share == AUDIT_SHARE_ALL ? 0 : RESERVE_BYTES / 2;
+    const uint64_t whole_bytes = log->reserve_bytes > 0 ? log->reserve_bytes : wanted_bytes(log->options.vfs);
+    const uint64_t kept_bytes = share == AUDIT_SHARE_ALL ? 0 : whole_bytes / 2;
     uint64_t bytes = 0;
     File *file;
     if (share == AUDIT_SHARE_NONE || vfs_open(log->options.vfs, path, 0, NULL, &file) != ST_OK) {

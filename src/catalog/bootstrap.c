@@ -14,50 +14,14 @@ typedef struct Boot {
     Catalog *c;
     Txn *t;
     const char *admin, *locale;
-    CatDatabase *dbs[3]; /* shared, template1, postgres */
-    TableFill *fills[CAT_TABLE_COUNT]; /* of the first two */
+    CatDatabase *dbs[2]; /* shared, postgres; template1 is deferred (define/template.h) */
+    TableFill *fill;     /* of the table that is being filled */
 } Boot;
 
-static STATUS insert_row(Boot *b, CatTableNo no, const HeapValue *row)
+static Status insert_row(void *boot, const HeapValue *row)
 {
-    if (b->fills[no] == NULL) {
-        CatTable *tab;
-        TRY(table_handles(b->cx, b->c, b->dbs[cat_table_defs[no].shared ? 0 : 1], no, &tab));
-        TRY(fill_new(b->cx, b->c, b->t, tab, no, &b->fills[no]));
-    }
-    return fill_add(b->cx, b->fills[no], row);
-}
-
-/* The database postgres gets a copy of template1's table. */
-static STATUS finish_table(Boot *b, CatTableNo no)
-{
-    TableCopy copy = {.catalog = b->c, .txn = b->t, .no = no, .from = &b->dbs[1]->tables[no], .is_own = true};
-    TRY(fill_finish(b->cx, b->fills[no]));
-    if (cat_table_defs[no].shared) {
-        return ST_OK;
-    }
-    TRY(table_handles(b->cx, b->c, b->dbs[2], no, &copy.to));
-    txn_next_command(b->t);
-    return table_copy(b->cx, &copy);
-}
-
-typedef struct BootTable {
-    Boot *b;
-    CatTableNo no;
-} BootTable;
-
-static Status insert_builtin(void *arg, const HeapValue *row)
-{
-    const BootTable *t = arg;
-    return insert_row(t->b, t->no, row);
-}
-
-/* The rows of a text; without one, the table's built-in rows. */
-static STATUS insert_rows(Boot *b, CatTableNo no, const char *text)
-{
-    BootTable table = {b, no};
-    const BuiltinRows to = {b->cx, b->c, no, b->admin, insert_builtin, &table};
-    return text != NULL ? builtin_text_rows(&to, str_from(text)) : builtin_rows(&to);
+    const Boot *b = boot;
+    return fill_add(b->cx, b->fill, row);
 }
 
 static STATUS create_storage(Boot *b, CatDatabase *db)
@@ -119,47 +83,64 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
                        heap_i64(0),
                        heap_null(),
                        heap_null()};
-    return insert_row(n->b, CAT_rdb_storage, row);
+    return insert_row(n->b, row);
 }
 
-static STATUS fill_all(Boot *b)
+static STATUS insert_databases(const Boot *b, const BuiltinRows *to)
 {
     const char *databases =
         arena_printf(b->cx->arena,
                      "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|~|{=c/postgres,postgres=CTc/postgres}\n"
                      "5|postgres|10|6|c|false|true|-1|3|1|1663|%s|%s|~|~|~\n",
                      b->locale, b->locale, b->locale, b->locale);
+    return databases != NULL ? builtin_text_rows(to, str_from(databases)) : ctx_nomem(b->cx, strlen(b->locale));
+}
+
+static STATUS insert_rows(Boot *b, CatTableNo no)
+{
     static const char descriptions[] = "1|1262|default template for new databases\n"
                                        "5|1262|default administrative connection database\n";
-    Status st = databases != NULL ? ST_OK : ctx_nomem(b->cx, strlen(b->locale));
-    for (unsigned d = 0; st == ST_OK && d < 3; d++) {
-        st = create_storage(b, b->dbs[d]);
-    }
-    for (unsigned d = 0; st == ST_OK && d < 3; d++) {
-        NoteStorage n = {b, b->dbs[d]};
-        st = database_each_storage(b->c, b->dbs[d], note_storage, &n);
-    }
-    for (unsigned t = 0; st == ST_OK && t < CAT_TABLE_COUNT; t++) {
-        st = insert_rows(b, (CatTableNo)t, NULL);
-    }
-    if (st == ST_OK) {
-        st = insert_rows(b, CAT_pg_database, databases);
-    }
-    if (st == ST_OK) {
-        st = insert_rows(b, CAT_pg_shdescription, descriptions);
-    }
-    if (st == ST_OK) {
-        HeapValue created[CAT_COLUMNS_MAX];
+    const BuiltinRows to = {b->cx, b->c, no, b->admin, insert_row, b};
+    HeapValue created[CAT_COLUMNS_MAX];
+    TRY(builtin_rows(&to));
+    switch (no) {
+    case CAT_pg_database: return insert_databases(b, &to);
+    case CAT_pg_shdescription: return builtin_text_rows(&to, str_from(descriptions));
+    case CAT_rdb_upgrade:
         history_row(catalog_new_format(b->c), HISTORY_CREATED, created);
-        st = insert_row(b, CAT_rdb_upgrade, created);
-    }
-    for (unsigned t = 0; t < CAT_TABLE_COUNT; t++) {
-        if (st == ST_OK && b->fills[t] != NULL) {
-            st = finish_table(b, (CatTableNo)t);
+        return insert_row(b, created);
+    case CAT_rdb_storage:
+        for (unsigned d = 0; d < ARRAY_LEN(b->dbs); d++) {
+            TRY(database_each_storage(b->c, b->dbs[d], note_storage, &(NoteStorage){b, b->dbs[d]}));
         }
-        fill_free(b->cx, b->fills[t]);
+        return ST_OK;
+    default: return ST_OK;
     }
+}
+
+/* One table after the other, so that each uses the memory of the one before. */
+static STATUS fill_table(Boot *b, CatTableNo no)
+{
+    CatTable *table = NULL;
+    TRY(table_handles(b->cx, b->c, b->dbs[cat_table_defs[no].shared ? 0 : 1], no, &table));
+    TRY(fill_new(b->cx, b->c, b->t, table, no, &b->fill));
+    Status st = insert_rows(b, no);
+    if (st == ST_OK) {
+        st = fill_finish(b->cx, b->fill);
+    }
+    fill_free(b->cx, b->fill);
     return st;
+}
+
+static STATUS fill_all(Boot *b)
+{
+    for (unsigned d = 0; d < ARRAY_LEN(b->dbs); d++) {
+        TRY(create_storage(b, b->dbs[d]));
+    }
+    for (CatTableNo no = 0; no < CAT_TABLE_COUNT; no++) {
+        TRY(fill_table(b, no));
+    }
+    return ST_OK;
 }
 
 static STATUS check_admin(Ctx *cx, const char *admin)
@@ -187,8 +168,8 @@ STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, 
     }
     ASSERT(c->shared == NULL);
     c->ts = ts;
-    static const Oid oids[3] = {0, OID_TEMPLATE1, OID_POSTGRES_DB};
-    for (unsigned d = 0; d < 3; d++) {
+    static const Oid oids[] = {0, OID_POSTGRES_DB};
+    for (unsigned d = 0; d < ARRAY_LEN(b.dbs); d++) {
         b.dbs[d] = mem_alloc0(c->budget, sizeof(CatDatabase));
         if (b.dbs[d] == NULL) {
             st = ctx_nomem(cx, sizeof(CatDatabase));
@@ -216,7 +197,7 @@ STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, 
                                  : root_write(cx, c, rdb_storage);
     }
 out:
-    for (unsigned d = 0; d < 3; d++) {
+    for (unsigned d = 0; d < ARRAY_LEN(b.dbs); d++) {
         database_free(c, b.dbs[d]);
     }
     return st;

@@ -55,7 +55,7 @@ STATUS catalog_exists(Catalog *c, Error *err, bool *out_exists);
 /* Of an existing one, before anything is touched: 0A000 when a later version of the program wrote it. */
 STATUS catalog_check_format(Ctx *cx, Catalog *c);
 /*
- * Creates all catalog tables, indexes and rows of databases template1 and postgres in one transaction, waits for its
+ * Creates all catalog tables, indexes and rows, but for those of template1, in one transaction, waits for its
  * durability and then writes the root file. `admin` is the name of the superuser (OID 10), `locale` that of the databases.
  */
 STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale);

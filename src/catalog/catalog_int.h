@@ -221,7 +221,6 @@ typedef struct TableCopy {
     Txn *txn;
     CatTableNo no;
     CatTable *from, *to; /* with their handles */
-    bool is_own;         /* the transaction has created `from` too, and has only inserted into it */
 } TableCopy;
 STATUS table_copy(Ctx *cx, const TableCopy *what);
 

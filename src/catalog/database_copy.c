@@ -269,6 +269,9 @@ static Status copy_index(Ctx *cx, const Copy *c, const CatIndex *source, const U
     TRY(catalog_check_index_version(cx, source));
     TRY(txn_create_index(cx, c->v->txn, &ref));
     TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, NULL));
+    if (moved->count == 0 && !index_is_vector(source)) {
+        return ST_OK;
+    }
     TRY(btree_open(cx, txn_store(c->v->catalog->ts), ref, &tree));
     const Status st =
         index_is_vector(source) ? vector_copy(cx, source, moved, tree) : build_tree(cx, source, moved, tree);

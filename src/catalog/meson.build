@@ -84,6 +84,7 @@ catalog_sources = files(
   'table.c',
   'define/table_copy.c',
   'define/table_fill.c',
+  'define/template.c',
   'objects/trigger.c',
   'upgrade/active.c',
   'upgrade/collations.c',

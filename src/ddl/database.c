@@ -5,6 +5,7 @@
  * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
  */
 #include "base/encoding_name.h"
+#include "catalog/define/template.h"
 #include "catalog/objects/subscription.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
@@ -324,6 +325,7 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     DatabaseOptions o = {.owner = d->s->role};
     CatSet locale[LOCALE_COLUMNS];
     Oid from, oid;
+    bool is_deferred = false;
     TRY(session_prevent_block(d->s, "CREATE DATABASE"));
     TRY(read_options(d, &q->options, true, &o));
     TRY(may_create_databases(d, "permission denied to create database"));
@@ -331,6 +333,8 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(find_template(d, o.template_name, &from));
     TRY(from != 0 ? keep_template(d, from) : ST_OK);
     TRY(database_choose_locale(d, &o.locale, from != 0 ? from : OID_TEMPLATE1, from == 0, locale));
+    TRY(catalog_is_deferred(d->cx, d->v, from, &is_deferred));
+    from = is_deferred ? 0 : from;
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
     TRY(from != 0 ? feed_copy_database(d->cx, engine_feed(d->s->engine), d->v, from, oid) : ST_OK);
     TRY(projections_copied(d->s, from, oid));

@@ -5,7 +5,9 @@
  */
 #include "ddl/history.h"
 
+#include "catalog/shard/placement.h"
 #include "ddl/partition/hierarchy.h"
+#include "distributed/events/events.h"
 #include "feed/store.h"
 #include "session/feed/feeds.h"
 
@@ -63,6 +65,7 @@ static Status set_window(Ddl *d, const CatRelation *rel, int64_t window_us)
     DdlTables tables;
     int64_t was_us = 0;
     TRY(feed_own_window(d->cx, d->v, rel->oid, &was_us));
+    TRY(cat_is_distributed(rel) ? events_table_defined(d->s, window_us != 0) : ST_OK);
     if ((was_us != 0) != (window_us != 0)) {
         TRY(feed_activate(d->cx, feed));
         TRY(ddl_subtree(d, rel, LOCK_ACCESS_EXCLUSIVE, &tables));

@@ -13,5 +13,7 @@
  * runs it.
  */
 void session_foresee_batch(Session *s, const Portal *last);
+/* Before each session_bind: are that portal's execution and session_end_of_batch known to be all that follows? */
+void session_foresee_bind(Session *s, bool ends_batch);
 
 #endif

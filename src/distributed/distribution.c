@@ -8,6 +8,7 @@
 #include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
+#include "distributed/events/events.h"
 #include "distributed/home/home.h"
 #include "distributed/link/hooks.h"
 #include "distributed/link/shard_locks.h"
@@ -23,11 +24,19 @@ static Status define(Session *s, const char *name, const AstNode *tree, Str text
     return definition_end(&definition, st == ST_OK ? run(s, arg) : st);
 }
 
+/* The changes are gathered last, because deferred triggers may add to them. */
+static Status before_commit(Session *s, bool *out_is_shared)
+{
+    TRY(remote_before_commit(s, out_is_shared));
+    *out_is_shared |= capture_has_outbox(s);
+    return *out_is_shared ? events_gather(s) : ST_OK;
+}
+
 const Distribution DISTRIBUTION = {
     .before_statement = remote_before_statement,
     .has_written = remote_has_written,
     .note_temporaries = remote_note_temporaries,
-    .before_commit = remote_before_commit,
+    .before_commit = before_commit,
     .commit = shard_commit,
     .refuse_prepare = remote_refuse_prepare,
     .roll_back_to = remote_roll_back_to,

@@ -37,6 +37,8 @@ typedef enum CallKind {
     CALL_ACTIVITY = 15,   /* sessions, locks and signals; from format 4 on */
     CALL_HOME = 16,       /* advisory locks and notifications; likewise */
     CALL_ROUTINE = 17,    /* a whole call of a procedure or function; likewise */
+    CALL_EVENTS = 20,     /* changes for home's event store; likewise */
+    CALL_FOLLOWER = 21,   /* locks and positions for a reader on a follower; likewise */
     CALL_KINDS
 } CallKind;
 

@@ -1,6 +1,7 @@
 /*
  * feed/capture.c: encodes changes into batches, and writes those (see capture.h).
  */
+#include "catalog/shard/oid_tape.h"
 #include "feed/capture_int.h"
 
 enum { BATCH_BYTES = 60 * 1024, BATCH_BYTES_KEPT = 4 * BATCH_BYTES, SCRATCH_BYTES = 4096 };
@@ -55,6 +56,12 @@ void feed_capture_free(FeedCapture *c)
 
 /* ---- batches ---- */
 
+Status capture_refuse_large(const FeedCapture *c)
+{
+    return err_set(c->env.cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
+                   "a change is too large for the event store: its old and new row together may have 1 GB");
+}
+
 static Status reserve(FeedCapture *c, size_t bytes)
 {
     StrBuf *batch = &c->batch;
@@ -62,8 +69,7 @@ static Status reserve(FeedCapture *c, size_t bytes)
         return ST_OK;
     }
     if (batch->len + bytes > VALUE_BYTES_MAX) {
-        return err_set(c->env.cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
-                       "a change is too large for the event store: its old and new row together may have 1 GB");
+        return capture_refuse_large(c);
     }
     return strbuf_reserve(batch, bytes) ? ST_OK : ctx_nomem(c->env.cx, batch->len + bytes);
 }
@@ -237,11 +243,17 @@ static Status append_row(FeedCapture *c, const RowSource *s)
     return ST_OK;
 }
 
+/* The rows that a definition rewrites in a member are no changes. */
+static bool forwards(const FeedCapture *c, const CapturedTable *t)
+{
+    return UNLIKELY(t->is_forwarded) && (c->env.view->oid_tape == NULL || !c->env.view->oid_tape->replays);
+}
+
 Status feed_capture_wants(FeedCapture *c, const CatRelation *rel, bool *out_wants)
 {
     const CapturedTable *t = NULL;
     TRY(captured_table(c, rel, false, &t));
-    *out_wants = t->description != NULL;
+    *out_wants = t->description != NULL || forwards(c, t);
     for (size_t i = 0; i < c->unsettled.n; i++) {
         *out_wants &= c->unsettled.v[i].table != rel->oid || (c->unsettled.v[i].flags & CAPTURE_SILENT) == 0;
     }
@@ -253,7 +265,8 @@ Status feed_capture_row(FeedCapture *c, const CatRelation *rel, const HeapValue 
 {
     const CapturedTable *t = NULL;
     TRY(captured_table(c, rel, false, &t));
-    if (t->description == NULL) { /* its last consumer has gone during the statement */
+    TRY(forwards(c, t) ? forward_row(c, rel, old_row, new_row) : ST_OK);
+    if (t->description == NULL) { /* only home wants it, or its last consumer has gone during the statement */
         *c->env.wrote_uncaptured = true;
         return ST_OK;
     }

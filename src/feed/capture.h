@@ -25,10 +25,11 @@ typedef struct CaptureEnv {
     Feed *feed;
     Ctx *cx;
     CatView *view;
-    const _Atomic uint64_t *definitions; /* changes when any session has committed DDL */
-    bool *wrote_uncaptured;              /* the transaction has changed rows without events */
-    Oid (*role)(void *arg);              /* FeedCommit.role */
-    bool (*has_origin)(void *arg);       /* feed_change_has_origin */
+    const _Atomic uint64_t *definitions;      /* changes when any session has committed DDL */
+    bool *wrote_uncaptured;                   /* the transaction has changed rows without events */
+    Oid (*role)(void *arg);                   /* FeedCommit.role */
+    bool (*has_origin)(void *arg);            /* feed_change_has_origin */
+    Status (*forward)(void *arg, Str change); /* forward.h */
     void *arg;
 } CaptureEnv;
 

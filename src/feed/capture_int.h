@@ -22,7 +22,8 @@ typedef struct CapturedTable {
     uint64_t version, serial, definitions, generation;
     Description *description; /* NULL: the table is not captured */
     bool has_history;
-    uint64_t bits; /* table_bit of the table and of its ancestors */
+    bool is_forwarded; /* forward.h */
+    uint64_t bits;     /* table_bit of the table and of its ancestors */
     unsigned n_columns;
     CapturedColumn columns[];
 } CapturedTable;
@@ -66,5 +67,11 @@ void captured_tables_release(FeedCapture *c, bool all);
 
 /* Appends a change without rows. */
 STATUS capture_event(FeedCapture *c, const CapturedTable *t, FeedOp op, unsigned flags);
+STATUS capture_refuse_large(const FeedCapture *c);
+
+/* ---- demand.c, forward.c ---- */
+
+STATUS demand_has_table(const CaptureEnv *env, const CatRelation *rel, bool *out_has);
+STATUS forward_row(FeedCapture *c, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
 
 #endif

@@ -7,7 +7,7 @@
 enum { TABLES_REMEMBERED = 1024 };
 
 typedef struct Reasons {
-    bool history, named, database;
+    bool history, named, database, forwarded;
     bool secured; /* the table or an ancestor has row-level security */
     uint64_t bits;
 } Reasons;
@@ -48,6 +48,8 @@ static Status find_reasons(const FeedCapture *c, const CatRelation *rel, Reasons
         TRY(add_reasons(c, ancestors[i], out));
         TRY(out->database ? note_security(c, ancestors[i], out) : ST_OK);
     }
+    TRY(demand_has_table(env, rel, &out->forwarded));
+    out->history &= !out->forwarded; /* Home keeps it. */
     return ST_OK;
 }
 
@@ -66,6 +68,7 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
         return ctx_nomem(c->env.cx, sizeof *t + n * sizeof *t->columns);
     }
     t->has_history = reasons->history;
+    t->is_forwarded = reasons->forwarded;
     t->bits = reasons->bits;
     t->n_columns = n;
     /* A policy or a row filter may turn an update into an insert, which needs all values. */

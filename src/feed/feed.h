@@ -160,6 +160,7 @@ typedef struct FeedHistory {
      * lies inside the window if that has given way at max_event_store_size.
      */
     Lsn whole_after;
+    Lsn since; /* the end of the log when the oldest of these windows was set */
 } FeedHistory;
 STATUS feed_history(Ctx *cx, Feed *f, CatView *v, Oid table, FeedHistory *out_history);
 

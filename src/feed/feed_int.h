@@ -18,7 +18,7 @@
 #define TS_EPOCH_US INT64_C(946684800000000)
 enum { TS_COUNTER_BITS = 12 };
 
-/* The rows of rdb_horizon that belong to no table, by their `relid`. */
+/* The rows of rdb_horizon that belong to no table, by their `relid`. Number 6 belongs to catalog/shard/whole.c. */
 typedef enum HorizonKey {
     HORIZON_KEPT = 1,
     HORIZON_KEPT_TS,
@@ -45,12 +45,22 @@ struct FeedConsumer {
     uint64_t id;
     _Atomic uint64_t position;
     _Atomic bool lost;
-    Lsn saved; /* the position in its row; LSN_NONE: it has no row. Guarded by Feed.write_mutex */
+    _Atomic bool wants_published; /* forward.h */
+    Lsn saved;                    /* the position in its row; LSN_NONE: it has no row. Guarded by Feed.write_mutex */
     /* Guarded by Feed.mutex. */
     uint32_t references; /* a durable consumer has one for being listed */
     bool listed;
     FeedConsumer *same_hash;
 };
+
+/* A group's copy of home's demand (forward.h). It changes under Feed.mutex. */
+typedef struct Demand {
+    U64Map keys;
+    int64_t fetched_us;
+    _Atomic uint64_t version; /* rises when it becomes unknown */
+    _Atomic bool is_known;
+    _Atomic bool is_in_force; /* it has been fetched at least once */
+} Demand;
 
 struct Feed {
     Budget *budget;
@@ -87,6 +97,7 @@ struct Feed {
     U64Map consumers;            /* id -> FeedConsumer */
     U64Map consumers_by_name;    /* hash -> list */
     U64Map wanted;               /* database and table (0 = all) -> how many consumers */
+    Demand demand;
     FeedWatch *watches;
     _Atomic uint32_t n_watches;
     _Atomic bool is_armed; /* `waiter` is registered with the WAL */

@@ -93,8 +93,9 @@ static Status add_window(Ctx *cx, CatView *v, Oid table, FeedHistory *io)
         return ST_OK;
     }
     TRY(horizon_get(cx, v, v->database, table, &horizon.v));
-    const Lsn whole_after = lsn_max(horizon, (Lsn){row.values[rdb_history_since].u64});
+    const Lsn since = {row.values[rdb_history_since].u64}, whole_after = lsn_max(horizon, since);
     const int64_t window_us = row.values[rdb_history_window_us].i64;
+    io->since = io->window_us == 0 ? since : lsn_min(io->since, since);
     io->whole_after = io->window_us == 0 ? whole_after : lsn_min(io->whole_after, whole_after);
     io->window_us = window_us > io->window_us ? window_us : io->window_us;
     return ST_OK;

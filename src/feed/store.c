@@ -262,6 +262,7 @@ Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
     u64map_init(&f->consumers, f->budget);
     u64map_init(&f->consumers_by_name, f->budget);
     u64map_init(&f->wanted, f->budget);
+    u64map_init(&f->demand.keys, f->budget);
     f->retention = retention_new(f->budget);
     *out_feed = f;
     TRY(f->retention != NULL ? ST_OK : ctx_nomem(cx, sizeof *f));
@@ -346,6 +347,7 @@ void feed_free(Feed *f)
     }
     consumers_done(f);
     descriptions_done(f);
+    u64map_done(&f->demand.keys);
     retention_free(f->retention, f->budget);
     mutex_done(&f->round_mutex);
     mutex_done(&f->write_mutex);

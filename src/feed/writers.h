@@ -1,5 +1,5 @@
 /*
- * feed/writers.h: waiting for the transactions that may have written a table before it was captured. Private.
+ * feed/writers.h: waiting for the transactions that may have written a table before it was captured.
  */
 #ifndef RDB_FEED_WRITERS_H
 #define RDB_FEED_WRITERS_H

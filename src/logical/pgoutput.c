@@ -366,4 +366,4 @@ static void stop(Decoder *d)
     VEC_DONE(&p->truncated);
 }
 
-const OutputPlugin PGOUTPUT_PLUGIN = {"pgoutput", sizeof(Pgoutput), start, changed, commit, stop};
+const OutputPlugin PGOUTPUT_PLUGIN = {"pgoutput", sizeof(Pgoutput), start, changed, commit, stop, true};

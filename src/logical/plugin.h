@@ -17,6 +17,7 @@ typedef struct OutputPlugin {
     Status (*change)(Decoder *d, const FeedChange *change);
     Status (*commit)(Decoder *d);
     void (*stop)(Decoder *d); /* also after a failed `start` */
+    bool sends_only_published;
 } OutputPlugin;
 
 extern const OutputPlugin PGOUTPUT_PLUGIN, TEST_DECODING_PLUGIN;

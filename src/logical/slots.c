@@ -8,7 +8,11 @@
 #include "logical/slots.h"
 
 #include "base/try.h"
+#include "catalog/shard/placement.h"
+#include "distributed/events/events.h"
+#include "feed/forward.h"
 #include "session/audit/audit.h"
+#include "session/cluster/distribution.h"
 #include "session/engine/engine_int.h"
 #include "session/feed/feeds.h"
 #include "logical/plugin.h"
@@ -137,6 +141,9 @@ static Status adopt(void *arg, FeedConsumer *consumer)
         return ctx_nomem(o->cx, sizeof *slot);
     }
     slot->consumer = feed_consumer_hold(consumer);
+    if (plugin->sends_only_published) {
+        feed_consumer_want_published(consumer);
+    }
     mutex_lock(&o->slots->mutex);
     append_locked(slot);
     o->slots->n++;
@@ -341,7 +348,11 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
         err_hint(&s->error, "The output plugins are pgoutput and test_decoding.");
         return ST_FEATURE_NOT_SUPPORTED;
     }
-    if (txn_id(s->txn).v != 0) {
+    if (session_group(s) != GROUP_HOME) {
+        return placement_refuse(&s->cx, "Connect with cluster_route = leader.",
+                                "a replication slot is not supported outside the home group");
+    }
+    if (txn_id(s->txn).v != 0 || session_wrote_remotely(s)) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "cannot create logical replication slot in transaction that has performed writes");
     }
@@ -349,7 +360,10 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
     TRY(slots_drop_orphans(s));
     TRY(add_slot(s, name, plugin, temporary, &slot));
     ASSERT(slot != NULL);
-    const Status st = feed_consumer_start(&s->cx, &s->view, slot->consumer);
+    if (plugin->sends_only_published) {
+        feed_consumer_want_published(slot->consumer);
+    }
+    const Status st = events_start_consumer(s, slot->consumer);
     if (st != ST_OK) {
         slot_discard(s, slot);
         return st;

@@ -5,12 +5,16 @@
  * every transaction is either in the snapshot or in the stream, and none is in both.
  */
 #include "base/try.h"
+#include "catalog/shard/whole.h"
+#include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
 #include "logical/slots.h"
+#include "txn/distributed.h"
 
 struct SlotExport {
     CatView view;
+    Session *session; /* in place of `view`, if the snapshot has to cover other groups */
     char name[TXN_SNAPSHOT_NAME_BYTES];
 };
 
@@ -41,13 +45,57 @@ Status slot_may_use_snapshot(Session *s)
 Status slot_use_snapshot(Session *s, Slot *slot)
 {
     ASSERT(txn_snapshot_ts(s->txn).v == 0);
+    txn_read_in_log_order(s->txn); /* first, so that a snapshot of several groups is aligned */
     TRY(block_statement(s, NULL));
     return move_to_snapshot(s, &s->view, slot);
+}
+
+static Status export_in_groups(Session *holder, Slot *slot, SlotExport *export)
+{
+    block_begin(holder);
+    holder->own->block.isolation = ISOLATION_REPEATABLE_READ;
+    holder->own->block.state = BLOCK_OPEN;
+    TRY(block_need(holder));
+    TRY(session_prepare(holder));
+    TRY(slot_use_snapshot(holder, slot));
+    TRY(txn_export_snapshot(&holder->cx, holder->txn, holder->view.database, export->name));
+    return holder->own->coordinator != NULL ? distribution(holder)->export_snapshot(holder) : ST_OK;
+}
+
+/* Only a session has participants, and the client's own ends its transaction with the command. */
+static Status export_from_session(Session *s, Slot *slot, SlotExport *export)
+{
+    static const char *const settings[][2] = {{"application_name", "slot snapshot"},
+                                              {"as_of", ""},
+                                              {"transaction_timeout", "0"},
+                                              {"idle_in_transaction_session_timeout", "0"}};
+    EngineNames names;
+    TRY(engine_names(&s->cx, s->engine, s->view.database, &names));
+    const SessionOptions options = {.user = names.admin,
+                                    .database = names.database,
+                                    .pid = engine_new_pid(s->engine),
+                                    .internal = true,
+                                    .settings = &settings[0][0],
+                                    .n_settings = ARRAY_LEN(settings),
+                                    .client_address = ""};
+    TRY(session_open(&s->cx, s->engine, &options, &export->session));
+    Session *holder = export->session;
+    session_enter(holder);
+    holder->cx.intr = s->cx.intr; /* The client can cancel its waits. */
+    const Status st = SESSION_GUARDED(holder, export_in_groups(holder, slot, export));
+    holder->cx.intr = &holder->intr;
+    err_copy(&s->error, &holder->error);
+    return session_leave(holder, st);
 }
 
 static Status export_from(Session *s, Slot *slot, SlotExport *export)
 {
     Txn *txn = NULL;
+    bool is_spread = false;
+    TRY(whole_database_is_spread(&s->cx, &s->view, &is_spread));
+    if (is_spread) {
+        return export_from_session(s, slot, export);
+    }
     TRY(catalog_view_init(&s->cx, s->engine->catalog, s->view.database, s->role, &export->view));
     TRY(txn_begin(&s->cx, s->engine->txns, TXN_REPEATABLE_READ, true, 0, &txn));
     catalog_view_begin(&export->view, txn);
@@ -87,6 +135,9 @@ void slot_export_free(Session *s, SlotExport *export)
     ctx_init(&cx, &ignored, &s->budget, NULL);
     if (export->view.txn != NULL) {
         (void)catalog_abort(&cx, &export->view);
+    }
+    if (export->session != NULL) {
+        session_close(export->session);
     }
     catalog_view_done(&export->view);
     mem_free(&s->budget, export, sizeof *export);

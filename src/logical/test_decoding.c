@@ -39,8 +39,8 @@ static Status read_option(Decoder *d, const DecoderOption *option)
 
 static Status require_all_changes(Decoder *d)
 {
-    return whole_require_database(d->cx, &d->session->view, "test_decoding",
-                                  "Use pgoutput, with a publication of home tables and reference tables.");
+    return whole_require_changes(d->cx, &d->session->view, NULL, feed_consumer_position(slot_consumer(d->slot)),
+                                 "test_decoding");
 }
 
 static Status start(Decoder *d, const DecoderOption *options, uint32_t n)
@@ -264,4 +264,4 @@ static Status changed(Decoder *d, const FeedChange *change)
     }
 }
 
-const OutputPlugin TEST_DECODING_PLUGIN = {"test_decoding", sizeof(TestDecoding), start, changed, commit, stop};
+const OutputPlugin TEST_DECODING_PLUGIN = {"test_decoding", sizeof(TestDecoding), start, changed, commit, stop, false};

@@ -7,7 +7,7 @@
  *
  * B1  The worker has its seat, so the batch is its own, and it waits for nothing here.
  * B2  SIGNAL_READ is taken before the socket is read, so no event for later bytes is lost.
- * B3  Only bytes that the log has released are sent (outq_vectors).
+ * B3  Only bytes that the log has released are sent (outq_vectors), and in a cluster the fence too (gate.c).
  */
 #include "net/server_int.h"
 
@@ -21,10 +21,9 @@ typedef struct Transfers {
 
 /* ---- rings ---- */
 
-/* In a cluster, reading and sending pass fences. */
 void batch_io_init(Server *s)
 {
-    atomic_init(&s->batches_io, s->cluster.ops == NULL && engine_setting(s->engine, "io_uring") != 0);
+    atomic_init(&s->batches_io, engine_setting(s->engine, "io_uring") != 0);
 }
 
 void batch_io_done(Server *s)
@@ -73,7 +72,8 @@ static void add_transfer(Transfers *t, Connection *c, void *p, size_t bytes)
 static bool may_batch(const Connection *c)
 {
     return atomic_load_explicit(&c->server->batches_io, memory_order_relaxed) && /* relaxed: either way is right */
-           c->fd >= 0 && c->tls == NULL && c->tunnel == NULL && !c->hung_up && !c->ending && !c->broken;
+           c->fd >= 0 && c->tls == NULL && c->tunnel == NULL && !c->hung_up && !c->ending && !c->broken &&
+           !atomic_load(&c->server->cluster.is_deposed);
 }
 
 /* ---- receiving ---- */
@@ -116,6 +116,7 @@ static void note_sent(Worker *w, Connection *c, size_t bytes)
     outq_consume(&c->out, bytes);
     c->has_only_reply_left = false;
     const bool is_done = outq_queued_bytes(&c->out) == 0;
+    c->is_mid_message = !is_done && (bytes > 0 || c->is_mid_message);
     if (is_done && (connection_swap_signals(c, SIGNAL_WRITE | SIGNAL_DURABLE, 0) & SIGNAL_DURABLE) != 0) {
         c->log_pending = false;
     }

@@ -58,11 +58,18 @@ void connection_await_log(Connection *c, Lsn gate)
     wal_on_durable(c->server->store, gate, &c->log_waiter, on_durable);
 }
 
+/* Only the connection's own turn can pass its fence, so a reply that still waits for anything needs another turn. */
+static bool has_passed_fence(Connection *c, Lsn gate)
+{
+    return !c->log_pending && lsn_le(gate, wal_durable(c->server->store)) && !server_is_deposed(c->server) &&
+           (!c->fence.guards_output || (outq_queued_bytes(&c->out) > 0 && fence_lets_out(c)));
+}
+
 void connection_flush_last(Connection *c)
 {
     Server *s = c->server;
     const Lsn gate = outq_last_gate(&c->out);
-    c->has_only_reply_left = s->cluster.ops == NULL && c->tunnel == NULL && !c->ending;
+    c->has_only_reply_left = c->tunnel == NULL && !c->ending && (s->cluster.ops == NULL || has_passed_fence(c, gate));
     c->defers_reply = worker_has_batch(c->worker) && batch_io_suits_reply(c);
     if (c->defers_reply) {
         return;

@@ -21,6 +21,9 @@ typedef struct VfsOps {
     Status (*free_bytes)(Vfs *v, Error *err, uint64_t *out_bytes);
     Status (*lock)(Vfs *v, const char *path, Error *err, File **out_lock);
     void (*unlock)(File *lock);
+    /* os/tree.h. NULL: the root is a directory of the real file system. */
+    Status (*open_tree)(Vfs *v, const char *path, Error *err, Vfs **out_vfs);
+    Status (*remove_tree)(Vfs *v, const char *path, Error *err);
 
     void (*close)(File *f);
     Status (*size)(File *f, Error *err, uint64_t *out_bytes);

@@ -46,7 +46,7 @@ void peers_withdraw(Peers *p, const char *name)
         service->is_withdrawn = true;
         for (Worker *w = p->workers; w != NULL; w = w->next) {
             if (w->service == service) {
-                atomic_fetch_or(&w->intr, INTR_TERMINATE);
+                worker_interrupt(w);
             }
         }
         while (service->running > 0) {

@@ -44,6 +44,9 @@ typedef struct EndpointOptions {
     bool is_tenant; /* it only watches links that another endpoint has made: `listen` binds no port */
 } EndpointOptions;
 
+typedef unsigned LinkEvents;
+enum { LINK_HAS_BYTES = 1u << 0, LINK_HAS_ROOM = 1u << 1, LINK_HAS_ENDED = 1u << 2 };
+
 struct LinkOps {
     Status (*listen)(Endpoint *e, Error *err);
     /* Waits for a connection, for wake_acceptor or for the timeout. ST_WOULD_BLOCK without a connection. */
@@ -69,6 +72,15 @@ struct LinkOps {
     /* Frees the link, and gives away what it was made of. NULL: that cannot be done. */
     void (*detach)(Link *link, int *out_fd, Tls **out_tls);
     void (*close)(Link *link);
+
+    /* For a link that is not watched: allows the next three on any thread, while another thread reads or writes. */
+    Status (*share)(Link *link, Error *err);
+    /* Waits for a change, for `wake` or for the timeout. Each change and each wake ends the wait of one thread. */
+    LinkEvents (*await_events)(Link *link, int64_t timeout_us);
+    void (*wake)(Link *link);
+    void (*hang_up)(Link *link); /* The other side sees the end. */
+    /* For the thread that reads: passes on what await_events has returned. */
+    void (*note_events)(Link *link, LinkEvents events);
 };
 
 STATUS socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint);

@@ -38,7 +38,8 @@ typedef struct SocketLink {
     Budget *budget;
     int fd;
     Tls *tls;
-    NetPoller *poller; /* that watches it */
+    NetPoller *poller;    /* that watches it */
+    NetPoller own_poller; /* of a shared link */
     ClusterName cluster;
 } SocketLink;
 
@@ -54,6 +55,9 @@ static void close_link(Link *link)
     SocketLink *l = (SocketLink *)link;
     if (l->poller != NULL) {
         net_poller_remove(l->poller, l->fd); /* a child process that is being started may share the socket */
+    }
+    if (l->poller == &l->own_poller) {
+        net_poller_done(l->poller);
     }
     tls_free(l->tls);
     net_close(l->fd);
@@ -156,6 +160,51 @@ static void detach(Link *link, int *out_fd, Tls **out_tls)
     *out_fd = l->fd;
     *out_tls = l->tls;
     mem_free(l->budget, l, sizeof *l);
+}
+
+/* ---- shared links ---- */
+
+static Status share(Link *link, Error *err)
+{
+    SocketLink *l = (SocketLink *)link;
+    ASSERT(l->poller == NULL);
+    TRY(net_poller_init(&l->own_poller, err));
+    l->poller = &l->own_poller;
+    tls_keep_buffers(l->tls);
+    return net_poller_watch(l->poller, l->fd, (uintptr_t)l, true, true, err);
+}
+
+static LinkEvents await_events(Link *link, int64_t timeout_us)
+{
+    NetEvent events[2];
+    unsigned count = 0;
+    uint32_t ready = 0;
+    if (net_poller_wait(((SocketLink *)link)->poller, events, ARRAY_LEN(events), to_ms(timeout_us), NULL, &count) !=
+        ST_OK) {
+        return 0;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        ready |= events[i].key != NET_WAKE_KEY ? events[i].ready : 0;
+    }
+    return ((ready & NET_READ) != 0 ? LINK_HAS_BYTES : 0u) | ((ready & NET_WRITE) != 0 ? LINK_HAS_ROOM : 0u) |
+           ((ready & NET_HANGUP) != 0 ? LINK_HAS_ENDED : 0u);
+}
+
+static void wake_link(Link *link)
+{
+    net_poller_wake(((SocketLink *)link)->poller);
+}
+
+static void hang_up(Link *link)
+{
+    net_shutdown_write(((SocketLink *)link)->fd);
+}
+
+static void note_events(Link *link, LinkEvents events)
+{
+    if (events != 0) {
+        tls_arrived(((SocketLink *)link)->tls, (events & LINK_HAS_ENDED) != 0);
+    }
 }
 
 /* ---- connecting ---- */
@@ -271,6 +320,7 @@ static Status watch(Endpoint *endpoint, Link *link, Error *err)
     SocketLink *l = (SocketLink *)link;
     TRY(net_poller_watch(&e->polling, l->fd, (uintptr_t)l, true, true, err));
     l->poller = &e->polling;
+    tls_keep_buffers(l->tls);
     link->may_read = true;
     tls_arrived(l->tls, false);
     return ST_OK;
@@ -328,6 +378,11 @@ static const LinkOps SOCKET_OPS = {
     .has_ended = has_ended,
     .detach = detach,
     .close = close_link,
+    .share = share,
+    .await_events = await_events,
+    .wake = wake_link,
+    .hang_up = hang_up,
+    .note_events = note_events,
 };
 
 Status socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint)

@@ -155,7 +155,9 @@ bool peers_send(Peers *p, NodeId to, uint8_t kind, const Str *parts, unsigned pa
     const bool is_queued = node != NULL && !node->is_gone && len <= PEER_FRAME_BYTES_MAX &&
                            queued_bytes(node) + len <= PEER_QUEUE_BYTES_MAX && is_reachable(p, node) &&
                            frame_append(&node->outgoing.out, FRAME_DATA, kind, parts, part_count);
-    if (!is_queued) {
+    if (is_queued) {
+        node->outgoing.has_sent = true;
+    } else {
         peers_count(&p->dropped_messages, 1);
     }
     return is_queued;
@@ -220,9 +222,10 @@ static void tend_channel(Peers *p, Node *node, Channel *c, const PeerReceiver *r
     } else if (polled_us - c->spoke_us >= p->config.dead_us / PINGS_PER_DEAD) {
         c->spoke_us = polled_us;
         node->backoff_us = c == &node->outgoing ? 0 : node->backoff_us; /* the connection has lasted */
-        if (c->out.len > 0 || frame_append(&c->out, FRAME_PING, 0, NULL, 0)) {
+        if (c->has_sent || c->out.len > 0 || frame_append(&c->out, FRAME_PING, 0, NULL, 0)) {
             flush_channel(p, node, c);
         }
+        c->has_sent = false;
     }
 }
 

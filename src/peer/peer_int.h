@@ -24,6 +24,7 @@ typedef struct Channel {
     StrBuf in, out;
     size_t written_bytes; /* of `out` */
     int64_t heard_us, spoke_us;
+    bool has_sent; /* a message since `spoke_us`, which makes the next ping needless */
 } Channel;
 
 typedef struct Node {
@@ -124,6 +125,12 @@ struct PeerStream {
 static inline void peers_count(_Atomic uint64_t *counter, uint64_t n)
 {
     atomic_fetch_add_explicit(counter, n, memory_order_relaxed); /* relaxed: statistics */
+}
+
+static inline void worker_interrupt(Worker *w)
+{
+    atomic_fetch_or(&w->intr, INTR_TERMINATE);
+    os_unpark(&w->intr, 1);
 }
 
 /* ---- peers.c ---- */

@@ -265,7 +265,7 @@ static Worker *take_workers_locked(Peers *p, bool takes_all)
     for (Worker **at = &p->workers; *at != NULL;) {
         Worker *w = *at;
         if (w->is_done || takes_all) {
-            atomic_fetch_or(&w->intr, INTR_TERMINATE);
+            worker_interrupt(w);
             *at = w->next;
             w->next = taken;
             taken = w;

@@ -43,6 +43,8 @@ typedef struct Side {
     bool is_closed, is_reset;
     bool is_mute;       /* its host has lost power since the connection was made */
     bool has_room_anew; /* for the watcher */
+    bool is_reported;   /* await_events has told of bytes, and no read has come to their end since */
+    _Atomic bool is_woken;
     Word word;
 } Side;
 
@@ -243,6 +245,10 @@ static Status read_link(Link *link, void *p, size_t room, Error *err, size_t *ou
     }
     link->may_read = readable_at(side) <= now_us;
     link->wants_write = false;
+    if (side->is_reported && !link->may_read) {
+        side->is_reported = false;
+        notify_locked(side);
+    }
     mutex_unlock(&net->mutex);
     return st;
 }
@@ -323,6 +329,56 @@ static void close_link(Link *link)
     mutex_lock(&net->mutex);
     close_locked((Side *)link);
     mutex_unlock(&net->mutex);
+}
+
+/* ---- shared links ---- */
+
+static Status share(Link *link, Error *err)
+{
+    (void)err;
+    ASSERT(((Side *)link)->watcher == NULL);
+    return ST_OK;
+}
+
+static LinkEvents await_events(Link *link, int64_t timeout_us)
+{
+    Side *side = (Side *)link;
+    SimNet *net = side->host->net;
+    const int64_t deadline_us = deadline_after(timeout_us);
+    LinkEvents events = 0;
+    mutex_lock(&net->mutex);
+    for (bool is_waiting = true; is_waiting;) {
+        const uint32_t seen = atomic_load(&side->word);
+        const int64_t ready_us = side->is_reported ? NEVER : readable_at(side);
+        events = (ready_us <= os_monotonic_us() ? LINK_HAS_BYTES : 0u) | (side->has_room_anew ? LINK_HAS_ROOM : 0u);
+        is_waiting = events == 0 && !atomic_exchange(&side->is_woken, false) &&
+                     sleep_locked(net, &side->word, seen, earlier(ready_us, deadline_us));
+    }
+    side->is_reported |= (events & LINK_HAS_BYTES) != 0;
+    side->has_room_anew = false;
+    mutex_unlock(&net->mutex);
+    return events;
+}
+
+static void wake_link(Link *link)
+{
+    Side *side = (Side *)link;
+    atomic_store(&side->is_woken, true);
+    raise_word(&side->word);
+}
+
+static void hang_up(Link *link)
+{
+    SimNet *net = ((Side *)link)->host->net;
+    mutex_lock(&net->mutex);
+    send_locked((Side *)link, STR_LIT(""));
+    mutex_unlock(&net->mutex);
+}
+
+/* A read looks at the packets itself. */
+static void note_events(Link *link, LinkEvents events)
+{
+    (void)link, (void)events;
 }
 
 /* ---- endpoints ---- */
@@ -535,6 +591,11 @@ static const LinkOps SIMNET_OPS = {
     .wait = wait_for_link,
     .has_ended = has_ended,
     .close = close_link,
+    .share = share,
+    .await_events = await_events,
+    .wake = wake_link,
+    .hang_up = hang_up,
+    .note_events = note_events,
 };
 
 Status simnet_endpoint_new(const EndpointOptions *options, Error *err, Endpoint **out_endpoint)
@@ -635,6 +696,10 @@ void simnet_power(SimHost *host, bool is_on)
     for (Side *side = host->net->sides; side != NULL; side = side->next) {
         if (side->host == host && !is_on) {
             side->is_mute = true;
+            if (side->other->host ==
+                host) { /* Its threads still run, and no timeout would end their wait for each other. */
+                reset_side_locked(side);
+            }
         } else if (side->host == host && side->is_mute) {
             reset_side_locked(side);
             reset_side_locked(side->other);

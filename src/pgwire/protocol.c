@@ -157,6 +157,14 @@ static void deadline_passed(Connection *c)
     }
 }
 
+static void request_read(Connection *c, size_t bytes)
+{
+    wire_filled(&pg(c)->in, bytes);
+    if (UNLIKELY(pg(c)->is_fenced) && pg(c)->session != NULL && pg(c)->work != WORK_REPLICATION) {
+        fence_raise_for(c, pg(c)->session);
+    }
+}
+
 /* False: nothing came, or the connection is closed. */
 static bool read_more(Connection *c)
 {
@@ -173,23 +181,15 @@ static bool read_more(Connection *c)
     }
     const size_t n = connection_read(c, p, room);
     if (n > 0) {
-        wire_filled(&pg(c)->in, n);
-        if (UNLIKELY(pg(c)->is_fenced) && pg(c)->session != NULL && pg(c)->work != WORK_REPLICATION) {
-            fence_raise_for(c, pg(c)->session);
-        }
+        request_read(c, n);
     }
     return n > 0;
 }
 
 static bool request_room(Connection *c, char **out_p, size_t *out_room)
 {
-    ASSERT(!pg(c)->is_fenced);
-    return is_idle(c) && wire_pending_bytes(&pg(c)->in) == 0 && wire_space(&pg(c)->in, NULL, out_p, out_room) == ST_OK;
-}
-
-static void request_read(Connection *c, size_t bytes)
-{
-    wire_filled(&pg(c)->in, bytes);
+    return is_idle(c) && c->fence.state != FENCE_ASKED && wire_pending_bytes(&pg(c)->in) == 0 &&
+           wire_space(&pg(c)->in, NULL, out_p, out_room) == ST_OK;
 }
 
 /* Is it Terminate, or a Query that only begins or ends a block? */

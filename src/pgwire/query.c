@@ -369,6 +369,16 @@ static Status note_formats(const Portal *portal, WireInt16s formats, RowFormats 
     return ST_OK;
 }
 
+/* Has the rest of the batch arrived, and does it only describe and execute the unnamed portal? */
+static bool is_lone_execute_next(const WireIn *in)
+{
+    static const char rest[] = {WIRE_DESCRIBE, 0, 0, 0, 6, 'P', 0, WIRE_EXECUTE, 0, 0, 0, 9, 0, 0, 0, 0, 0, WIRE_SYNC};
+    enum { DESCRIBE_BYTES = 7, EXECUTE_BYTES = sizeof rest - DESCRIBE_BYTES };
+    const Str next = wire_pending(in);
+    return (next.len >= sizeof rest && memcmp(next.p, rest, sizeof rest) == 0) ||
+           (next.len >= EXECUTE_BYTES && memcmp(next.p, rest + DESCRIBE_BYTES, EXECUTE_BYTES) == 0);
+}
+
 static Status bind(Connection *c, const WireMsg *m)
 {
     Error *err = &c->scratch->err;
@@ -391,6 +401,7 @@ static Status bind(Connection *c, const WireMsg *m)
         return err->status;
     }
     Portal *portal = NULL;
+    session_foresee_bind(pg(c)->session, m->bind.portal.len == 0 && is_lone_execute_next(&pg(c)->in));
     Status st = session_bind(pg(c)->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
     if (st != ST_OK) {
         return st;

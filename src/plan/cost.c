@@ -23,8 +23,8 @@ void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, 
         p->statistics->relation(p->statistics->arg, r, &pages, &rows);
     }
     const SplitStatement *split = p->plan->statement->split;
-    const double scale = split != NULL && split->is_cut ? split_table_scale(r, split->here) : 1;
-    *out_rows = fmax(1, rows * scale);
+    const double scale = split != NULL && split->is_cut ? split_rows_scale(r, split->here, rows) : 1;
+    *out_rows = fmax(1, rows) * scale;
     *out_pages = fmax(1, pages * scale);
 }
 

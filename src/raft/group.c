@@ -94,8 +94,18 @@ static void heed_requests(RaftGroup *g)
         g->changes |= RAFT_CHANGED_ROLE;
     }
     if (report_is_new) {
-        raft_status_broadcast(g);
+        raft_status_broadcast(g, WIRE_STATE);
     }
+}
+
+/* A broken connection mostly means a dead process. If it does not, PreVote keeps the early campaign harmless. */
+static void tick_library(RaftGroup *g)
+{
+    bool hurries = g->leader != 0 && g->leader == g->gone_leader;
+    for (int i = 0; i < (hurries ? HURRIED_TICKS : 1); i++) {
+        raft_library_command(g, COMMAND_TICK, 0);
+    }
+    raft_library_settle(g);
 }
 
 /*
@@ -109,17 +119,14 @@ static void tick_if_due(RaftGroup *g)
     }
     int64_t interval_us = group_timeout_us(g) / ELECTION_TICKS;
     int64_t late_us = g->now_us - g->tick_due_us;
-    g->tick_due_us = (late_us < interval_us ? g->tick_due_us : g->now_us) + interval_us;
     g->ticks++;
     if (g->leader != 0) {
         g->led_us = g->now_us;
     }
-    /* A broken connection mostly means a dead process. If it does not, PreVote keeps the early campaign harmless. */
-    bool hurries = g->leader != 0 && g->leader == g->gone_leader;
-    for (int i = 0; i < (hurries ? HURRIED_TICKS : 1); i++) {
-        raft_library_command(g, COMMAND_TICK, 0);
+    if (!raft_rest_replaces_tick(g)) {
+        g->tick_due_us = (late_us < interval_us ? g->tick_due_us : g->now_us) + interval_us;
+        tick_library(g);
     }
-    raft_library_settle(g);
     raft_status_tick(g, late_us < interval_us ? 0 : late_us);
     Status status = entry_log_state(g->log, &g->err);
     if (status != ST_OK) {
@@ -139,6 +146,7 @@ static int64_t work(RaftGroup *g)
     tick_if_due(g);
     int64_t reads_due_us = raft_reads_work(g);
     int64_t due_us = raft_lead_work(g);
+    raft_rest_note_work(g);
     raft_announce(g);
     if (reads_due_us < due_us) {
         due_us = reads_due_us;

@@ -85,6 +85,7 @@ enum {
     RAFT_CHANGED_MEMBERS = 1u << 1,
     RAFT_CHANGED_CONDITION = 1u << 2,
     RAFT_CHANGED_REPORT = 1u << 3, /* a peer's report has come, and differs from its last one */
+    RAFT_CHANGED_REST = 1u << 4,   /* a rest has ended */
 };
 
 /* ---- start and stop ---- */
@@ -216,10 +217,16 @@ void raft_allow_leases(RaftGroup *group, bool allows);
  */
 bool raft_read_leased(RaftGroup *group, Lsn *out_lsn);
 
+/* ---- rest ---- */
+
+/* Lets a leader stop the group's ticks while it has no entries and no reads. All members must know WIRE_REST. */
+void raft_allow_rest(RaftGroup *group, bool allows);
+bool raft_is_resting(RaftGroup *group);
+
 /* ---- status and reports ---- */
 
-/* Replaces this replica's report. All members get it soon, and again with each heartbeat. */
-void raft_publish(RaftGroup *group, const void *report, size_t len);
+/* Replaces this replica's report. All members get it with each heartbeat, and an urgent one at once. */
+void raft_publish(RaftGroup *group, const void *report, size_t len, bool is_urgent);
 
 /* One member, which may be this replica. Every node hears from every other, so all fields are known on followers too. */
 typedef struct RaftPeerStatus {

@@ -75,7 +75,18 @@ typedef struct Round {
     uint64_t asked_term; /* the term whose leader was asked last; `asked_us` tells when */
     int64_t asked_us;
     WireRead answer;
+    uint32_t reader_count;
+    uint64_t last_index; /* of the log when it began */
+    int64_t ended_us;
 } Round;
+
+/* The state of rest.c. */
+typedef struct Rest {
+    uint64_t work;     /* a sum of counters, which changes with each entry and read */
+    int64_t active_us; /* when it changed last */
+    int64_t beat_us;   /* when the rest was last begun or continued */
+    bool is_ordered;   /* WIRE_REST has come from the leader since then */
+} Rest;
 
 /* What other threads see and ask for. RaftGroup.mutex guards it. */
 typedef struct Shared {
@@ -117,8 +128,9 @@ struct RaftGroup {
     _Atomic bool is_eligible, is_stopping;
     _Atomic bool has_requests;  /* in `shared` */
     _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
-    _Atomic bool allows_leases;
+    _Atomic bool allows_leases, allows_rest, is_resting;
     _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
+    _Atomic uint32_t reader_count;  /* requests since the last round began */
     _Atomic int64_t lease_until_us; /* by os_boot_us; 0 = no lease */
     _Atomic uint64_t lease_lsn;     /* committed when the lease was won; stored before it */
     RoundWaiters waiters[2];        /* of even and of odd tickets: the open round's, and the next one's */
@@ -158,6 +170,7 @@ struct RaftGroup {
     Link links[RAFT_MEMBERS_MAX]; /* in the order of `members` */
     Lead lead;
     Round round;
+    Rest rest;
     uint64_t read_contexts;
 
     StrBuf inbox;    /* the messages of one poll; a turn's received entries point into it */
@@ -273,9 +286,18 @@ void raft_reads_note_answer(RaftGroup *g, const RaftMessage *heartbeat_answer);
 void raft_reads_abandon_confirmation(RaftGroup *g); /* its requests join the next one */
 void raft_reads_tell_listener(RaftGroup *g, RaftRead read);
 
+/* ---- rest.c ---- */
+
+/* When a tick is due: begins, continues or ends the rest. True: the replica rests, and tick_due_us is set. */
+bool raft_rest_replaces_tick(RaftGroup *g);
+/* Takes WIRE_REST. False: the library must get the heartbeat that the message stands for. */
+bool raft_rest_receive(RaftGroup *g, uint64_t from, uint64_t term);
+void raft_rest_note_work(RaftGroup *g); /* after each pass of the thread */
+void raft_rest_end(RaftGroup *g);       /* may queue commands */
+
 /* ---- status.c ---- */
 
-void raft_status_broadcast(RaftGroup *g);
+void raft_status_broadcast(RaftGroup *g, WireKind kind);
 void raft_status_receive(RaftGroup *g, uint64_t from, const WireState *state);
 /* Once a tick. `lost_us` is how long the thread has not run. */
 void raft_status_tick(RaftGroup *g, int64_t lost_us);

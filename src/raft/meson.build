@@ -9,6 +9,7 @@ raft_sources = files(
   'plugin.c',
   'reads.c',
   'receive.c',
+  'rest.c',
   'send.c',
   'status.c',
   'wire.c',

@@ -13,7 +13,7 @@
 #include "base/try.h"
 #include "raft/group_int.h"
 
-enum { SPARE_DELAY_US = 2000 };
+enum { SPARE_DELAY_US = 2000, GATHER_US = 50, GATHER_READERS_MIN = 4, GATHER_WITHIN_US = 1000 };
 
 /* ---- the leader ---- */
 
@@ -175,6 +175,7 @@ static void end_round_if_answered(RaftGroup *g)
     }
     raft_announce(g); /* a caller that sees this round end must also see an earlier loss of the leadership */
     round->phase = ROUND_NONE;
+    round->ended_us = g->now_us;
     g->counts.read_rounds++;
     RaftRead read = {atomic_load(&g->ticket_begun), round->answer.lsn, round->answer.term, round->begun_us};
     ASSERT(read.ticket >= atomic_load(&g->ticket_ended)); /* G7 */
@@ -195,11 +196,31 @@ static bool round_is_wanted(RaftGroup *g)
     return g->round.phase == ROUND_NONE && atomic_load(&g->ticket_wanted) > atomic_load(&g->ticket_begun);
 }
 
+/*
+ * A round costs as much as several small queries. The readers that the last one has released are about to ask again, so the
+ * next waits a moment for them. Few readers do not wait, and neither does a group whose log grows.
+ */
+static void gather_readers(RaftGroup *g)
+{
+    const Round *last = &g->round;
+    if (last->reader_count + atomic_load(&g->reader_count) > GATHER_READERS_MIN && last->last_index == g->last_index &&
+        g->now_us - last->ended_us < GATHER_WITHIN_US) {
+        peers_flush(g->peers);
+        os_sleep_us(GATHER_US);
+        g->now_us = os_monotonic_us();
+    }
+}
+
 int64_t raft_reads_work(RaftGroup *g)
 {
     end_round_if_answered(g);
     if (round_is_wanted(g)) {
-        g->round = (Round){.phase = ROUND_ASKING, .number = g->round.number + 1, .begun_us = g->now_us};
+        gather_readers(g);
+        g->round = (Round){.phase = ROUND_ASKING,
+                           .number = g->round.number + 1,
+                           .begun_us = g->now_us,
+                           .reader_count = atomic_exchange(&g->reader_count, 0),
+                           .last_index = g->last_index};
         atomic_fetch_add(&g->ticket_begun, 1);
     }
     if (g->round.phase == ROUND_ASKING) {
@@ -219,6 +240,7 @@ RaftTicket raft_read_request(RaftGroup *g)
 {
     RaftTicket ticket = atomic_load(&g->ticket_begun) + 1;
     RaftTicket wanted = atomic_load(&g->ticket_wanted);
+    atomic_fetch_add(&g->reader_count, 1);
     while (wanted < ticket) {
         if (atomic_compare_exchange_weak(&g->ticket_wanted, &wanted, ticket)) {
             /* After an open round the thread looks at ticket_wanted anyway. */

@@ -132,6 +132,16 @@ static void keep_message(RaftGroup *g, uint64_t from, Str payload)
     strbuf_append(&g->inbox, payload.p, payload.len);
 }
 
+static void receive_rest(RaftGroup *g, uint64_t from, const WireState *state)
+{
+    raft_status_receive(g, from, state);
+    if (!raft_rest_receive(g, from, state->term)) {
+        uint8_t bytes[WIRE_MESSAGE_BYTES];
+        wire_put_message(&(RaftMessage){.type = MESSAGE_HEARTBEAT, .term = state->term}, bytes);
+        keep_message(g, from, (Str){(const char *)bytes, sizeof bytes});
+    }
+}
+
 static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
 {
     RaftGroup *g = arg;
@@ -144,13 +154,18 @@ static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
     if (from == 0 || from == g->id) {
         g->counts.messages_refused++;
     } else if (kind == WIRE_MESSAGE) {
+        if (g->role != RAFT_LEADER) {
+            raft_rest_end(g);
+        }
         keep_message(g, from, payload);
     } else if ((kind == WIRE_READ_REQUEST || kind == WIRE_READ_ANSWER) && wire_get_read(payload, &read)) {
         raft_reads_receive(g, from, (WireKind)kind, &read);
     } else if (kind == WIRE_STATE && wire_get_state(payload, &state)) {
         raft_status_receive(g, from, &state);
+    } else if (kind == WIRE_REST && wire_get_state(payload, &state)) {
+        receive_rest(g, from, &state);
     } else {
-        g->counts.messages_refused += kind <= WIRE_STATE; /* others are a later version's */
+        g->counts.messages_refused += kind <= WIRE_REST; /* others are a later version's */
     }
 }
 
@@ -161,6 +176,7 @@ static void on_unreachable(void *arg, NodeId node)
         raft_library_command(g, COMMAND_UNREACHABLE, node);
     } else if (node == g->leader) {
         g->gone_leader = node;
+        raft_rest_end(g);
     }
 }
 

@@ -20,7 +20,7 @@ static void note_locked(RaftGroup *g, uint32_t place, const WireState *state, in
     memcpy(status->report, state->report.p, state->report.len);
 }
 
-void raft_status_broadcast(RaftGroup *g)
+void raft_status_broadcast(RaftGroup *g, WireKind kind)
 {
     uint8_t report[RAFT_REPORT_BYTES_MAX];
     mutex_lock(&g->mutex);
@@ -42,7 +42,7 @@ void raft_status_broadcast(RaftGroup *g)
     Str parts[] = {{(const char *)header, sizeof header}, state.report};
     for (uint32_t i = 0; i < g->members.count; i++) {
         if (g->links[i].id != g->id) {
-            raft_send_bytes(g, g->links[i].id, WIRE_STATE, parts, ARRAY_LEN(parts));
+            raft_send_bytes(g, g->links[i].id, kind, parts, ARRAY_LEN(parts));
         }
     }
 }
@@ -95,8 +95,8 @@ void raft_status_tick(RaftGroup *g, int64_t lost_us)
         *at_us = *at_us + lost_us < g->now_us ? *at_us + lost_us : g->now_us;
     }
     mutex_unlock(&g->mutex);
-    if (g->ticks % HEARTBEAT_TICKS == 1) {
-        raft_status_broadcast(g);
+    if (g->ticks % HEARTBEAT_TICKS == 1 || raft_is_resting(g)) {
+        raft_status_broadcast(g, raft_is_resting(g) && g->role == RAFT_LEADER ? WIRE_REST : WIRE_STATE);
         keep_log(g);
     }
 }
@@ -110,15 +110,17 @@ bool raft_status_answers_locked(RaftGroup *g, uint32_t place, int64_t now_us)
                                                 now_us - heard->at_us < group_timeout_us(g));
 }
 
-void raft_publish(RaftGroup *g, const void *report, size_t len)
+void raft_publish(RaftGroup *g, const void *report, size_t len, bool is_urgent)
 {
     ASSERT(len <= RAFT_REPORT_BYTES_MAX);
     mutex_lock(&g->mutex);
     if (!str_eq((Str){report, len}, (Str){(const char *)g->shared.report, g->shared.report_len})) {
         memcpy(g->shared.report, report, len);
         g->shared.report_len = (uint32_t)len;
-        g->shared.report_is_new = true;
-        raft_request_locked(g);
+        if (is_urgent) {
+            g->shared.report_is_new = true;
+            raft_request_locked(g);
+        }
     }
     mutex_unlock(&g->mutex);
 }

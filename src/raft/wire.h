@@ -12,7 +12,7 @@
 #include "raft/plugin/abi.h"
 
 /* The `kind` of peers_send. */
-typedef enum WireKind { WIRE_MESSAGE = 1, WIRE_READ_REQUEST, WIRE_READ_ANSWER, WIRE_STATE } WireKind;
+typedef enum WireKind { WIRE_MESSAGE = 1, WIRE_READ_REQUEST, WIRE_READ_ANSWER, WIRE_STATE, WIRE_REST } WireKind;
 
 enum {
     WIRE_MESSAGE_BYTES = 52, /* without its entries */

@@ -97,7 +97,7 @@ Status block_statement(Session *s, const Portal *running)
     txn_statement(s->txn);
     const bool is_first = s->own->block.statements++ == 0;
     return UNLIKELY(s->engine->links != NULL) && is_first && txn_isolation(s->txn) != TXN_READ_COMMITTED
-               ? distribution(s)->first_snapshot(s)
+               ? distribution(s)->first_snapshot(s, running)
                : ST_OK;
 }
 

@@ -89,8 +89,9 @@ static bool in_a_hurry(Store *s)
 
 static Status write_all_before(Ctx *cx, Store *s, Lsn begin)
 {
-    uint32_t written = s->writer.max;
-    while (written == s->writer.max || oldest_dirty(s, begin).v < begin.v) {
+    const uint32_t full = s->writer.batch_pages;
+    uint32_t written = full;
+    while (written >= full || oldest_dirty(s, begin).v < begin.v) {
         Status st = writer_batch(cx, s, begin, &written);
         if (st == ST_OK && written == 0) {
             /* What is left is latched, perhaps by somebody who waits for a clean frame: make some, look again. */
@@ -102,7 +103,7 @@ static Status write_all_before(Ctx *cx, Store *s, Lsn begin)
             return st;
         }
         count_own(&s->checkpoint_pages, written);
-        if (written == s->writer.max && !in_a_hurry(s)) {
+        if (written >= full && !in_a_hurry(s)) {
             os_sleep_us(PACE_US);
         }
     }

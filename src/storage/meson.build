@@ -86,6 +86,7 @@ storage_sources = files(
   'wal_end.c',
   'wal_file.c',
   'wal_format.c',
+  'wal_grow.c',
   'wal_life.c',
   'wal_read.c',
   'wal_segment.c',

@@ -45,8 +45,9 @@ static bool disk_covers(Store *s, uint64_t bytes)
 /* Prepares segments until there is disk for the operation. */
 static Status admit_disk(Ctx *cx, Store *s, uint64_t bytes)
 {
-    for (unsigned ahead = 1; !disk_covers(s, bytes); ahead++) {
-        Status st = wal_prepare_segments(cx, s->wal, ahead);
+    for (unsigned ahead = 1; !disk_covers(s, bytes);) {
+        Status st = wal_has_hole(s->wal) ? wal_grow(cx, s->wal, wal_allocated_end(s->wal) + 1)
+                                         : wal_prepare_segments(cx, s->wal, ahead++);
         if (st != ST_OK) {
             if (st == ST_DISK_FULL) {
                 atomic_store_explicit(&s->wal->space_wanted, true, memory_order_release);

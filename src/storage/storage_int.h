@@ -327,6 +327,7 @@ STATIC_ASSERT(sizeof(DwHeader) <= 4096, "on-disk format");
 typedef struct Writer {
     Mutex mutex;     /* RANK_DOUBLEWRITE: one batch at a time */
     uint32_t max;    /* pages in a batch: a sixteenth of the pool, within DW_PAGES_LEAST and DW_PAGES */
+    _Atomic uint32_t batch_pages; /* as many of them as the doublewrite file has room for; only rises, under `mutex` */
     uint8_t *buffer; /* header + `max` pages, aligned */
     BufFrame *frames[DW_PAGES];
     Lsn rec_lsns[DW_PAGES];

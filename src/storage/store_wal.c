@@ -47,6 +47,7 @@ Status store_wal_new(Ctx *cx, Store *s)
     }
     TRY(wal_new(cx, s->vfs, s->budget, s->log, &s->wal));
     s->wal->owner = (WalOwner){s, on_synced_locked, on_failing_locked, on_failed, on_segment_started};
+    s->wal->starts_small = true;
     s->wal->direct_io = s->config.direct_io;
     s->wal->files.segment_bytes = s->config.wal_segment_bytes;
     return ST_OK;

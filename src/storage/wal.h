@@ -60,6 +60,7 @@ typedef struct Wal {
     WalOwner owner;           /* changes only while no flusher runs */
     struct EntryLog *entries; /* NULL on a single server */
     bool direct_io;
+    bool starts_small;            /* its first segment is allocated in steps (wal_grow.c) */
     WalPlace marked;              /* the log is known to have been durable up to here; zero if nothing is known */
     _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: so much is kept in spare segments */
     _Atomic int64_t soon_us;      /* the longest time from wal_ask_soon to the start of a flush */
@@ -107,6 +108,7 @@ typedef struct Wal {
     VEC(WalLive) live;           /* segments with log in use, ascending; guarded by segment_mutex */
     Mutex segment_mutex;         /* RANK_WAL_SEGMENT: held for a few instructions */
     _Atomic uint64_t disk_bytes; /* free in the current and the prepared segments */
+    _Atomic uint64_t hole_bytes; /* not allocated at the end of the current segment; changes under prepare_mutex */
     _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
     _Atomic bool kept_released;  /* wal_release_kept asks for a checkpoint */
     _Atomic bool trims;          /* wal_start_trimming was called */
@@ -185,6 +187,24 @@ static inline WalPlace wal_place(const Wal *w)
 {
     return (WalPlace){atomic_load_explicit(&w->segment, memory_order_relaxed), w->file_pos};
 }
+
+/* wal_grow.c */
+bool wal_segment_grows(const Wal *w, uint64_t number);
+/* For an opening log: if the current segment grows, nothing behind file_pos counts as allocated. */
+void wal_assume_hole(Wal *w);
+static inline bool wal_has_hole(const Wal *w)
+{
+    return atomic_load(&w->hole_bytes) > 0;
+}
+static inline uint64_t wal_allocated_end(const Wal *w)
+{
+    return w->files.segment_bytes - atomic_load(&w->hole_bytes);
+}
+/* Allocates the current segment up to the offset `end`, or all of it. _locked: under prepare_mutex. */
+STATUS wal_grow(Ctx *cx, Wal *w, uint64_t end);
+STATUS wal_grow_locked(Ctx *cx, Wal *w, uint64_t end);
+/* Keeps space ahead of need: as much as has been used, and two spare segments from half a segment on. */
+STATUS wal_prepare_ahead(Ctx *cx, Wal *w);
 
 /* wal_read.c */
 /*

@@ -55,6 +55,12 @@ static Status fill_segment(const Wal *w, File *f, Error *err)
     return st;
 }
 
+static Status allocate_segment(const Wal *w, File *f, Error *err)
+{
+    TRY(file_allocate(f, 0, w->files.segment_bytes, err));
+    return vfs_is_temporary(w->files.vfs) ? ST_OK : fill_segment(w, f, err);
+}
+
 /* From now on the flusher may take the segment behind the newest; it is whole and durable. Caller holds prepare_mutex. */
 static void segment_is_ready(Wal *w)
 {
@@ -77,16 +83,15 @@ static Status prepare_one(Ctx *cx, Wal *w)
         return err_set(cx->err, ST_DISK_FULL, "there is no disk space for another segment of the log");
     }
     w->full_until_us = 0;
+    TRY(note_full(w, wal_grow_locked(cx, w, w->files.segment_bytes))); /* W8 */
     wal_segment_path(newest_segment(w) + 1, path);
     Status st = vfs_open(w->files.vfs, path, FILE_CREATE | (w->direct_io ? FILE_DIRECT : 0), cx->err, &f);
     if (st != ST_OK) {
         return st;
     }
     SYNC_POINT("wal.preparing");
-    st = file_allocate(f, 0, w->files.segment_bytes, cx->err);
-    if (st == ST_OK && !vfs_is_temporary(w->files.vfs)) {
-        st = fill_segment(w, f, cx->err);
-    }
+    st = wal_segment_grows(w, newest_segment(w) + 1) ? file_truncate(f, w->files.segment_bytes, cx->err)
+                                                     : allocate_segment(w, f, cx->err);
     if (st == ST_OK) {
         st = file_sync(f, cx->err);
     }
@@ -269,9 +274,13 @@ static Status write_block(Ctx *cx, Wal *w, uint64_t *io_at, uint64_t end)
     const uint64_t max = (room < WAL_BLOCK_MAX ? room : WAL_BLOCK_MAX) - wal_block_head_bytes(h);
     const uint32_t payload = h->payload_bytes = (uint32_t)(end - *io_at < max ? end - *io_at : max);
     const uint32_t total = wal_block_disk_bytes(h);
+    Status st = wal_grow(cx, w, w->file_pos + total); /* W8 */
+    if (st != ST_OK) {
+        return st == ST_DISK_FULL ? ST_RETRY : st;
+    }
     wal_copy_out(w, *io_at, w->block + wal_block_head_bytes(h), payload);
     wal_block_finish(h, w->keyring, key_id);
-    Status st = file_write(w->file, w->block, total, w->file_pos, cx->err);
+    st = file_write(w->file, w->block, total, w->file_pos, cx->err);
     if (st != ST_OK) {
         return st;
     }
@@ -418,6 +427,7 @@ Status wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at)
         st = cx->err->status;
     }
     if (st == ST_OK) {
+        wal_assume_hole(w);
         st = file_sync(w->file, cx->err);
     }
     if (st == ST_OK) {

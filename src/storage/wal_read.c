@@ -416,6 +416,7 @@ Status wal_start_append(Ctx *cx, Wal *w)
                           w->files.segment_bytes - w->file_pos +
                               prepared * (w->files.segment_bytes - WAL_SEGMENT_HEADER_BYTES),
                           memory_order_release);
+    wal_assume_hole(w);
     return ST_OK;
 }
 

@@ -18,11 +18,29 @@
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
 enum { DW_HEAD_BYTES = 4096, WRITER_IDLE_US = 100000, REPEAT_US = 10000000 };
+enum { WRITER_REST_US = 500000, ROUNDS_BEFORE_REST = 50 }; /* rounds in which the log has not grown */
 STATIC_ASSERT((int)DW_PAGES <= (int)PAGES_SEAL_MAX, "a batch is sealed by one call");
+
+static size_t batch_bytes(uint32_t pages)
+{
+    return DW_HEAD_BYTES + (size_t)pages * PAGE_BYTES;
+}
 
 static size_t buffer_bytes(const Writer *wr)
 {
-    return DW_HEAD_BYTES + (size_t)wr->max * PAGE_BYTES;
+    return batch_bytes(wr->max);
+}
+
+/* A small store has small batches. They stay small while the disk has no room for a larger doublewrite file. */
+static void enlarge_batches_locked(Store *s)
+{
+    enum { SMALL_STORE_BYTES = 32 << 20 };
+    Writer *wr = &s->writer;
+    uint64_t bytes = 0;
+    if (wr->batch_pages < wr->max && file_size(s->data, NULL, &bytes) == ST_OK && bytes >= SMALL_STORE_BYTES &&
+        file_allocate(wr->dw, 0, buffer_bytes(wr), NULL) == ST_OK) {
+        wr->batch_pages = wr->max;
+    }
 }
 
 static uint8_t *copy_of(const Store *s, uint32_t i)
@@ -65,7 +83,7 @@ static void collect_range(Store *s, uint32_t from, uint32_t to, Lsn below, const
 {
     Writer *wr = &s->writer;
     BufPool *p = &s->pool;
-    for (uint32_t i = dirty_next(p, from); i < to && wr->n < wr->max; i = dirty_next(p, i + 1)) {
+    for (uint32_t i = dirty_next(p, from); i < to && wr->n < wr->batch_pages; i = dirty_next(p, i + 1)) {
         if (take_copy(s, &p->frames[i], below, choice)) {
             wr->sweep = i + 1;
         }
@@ -105,7 +123,7 @@ static Status write_doublewrite(Ctx *cx, Store *s)
         h->checksums[i] = page_header_const(copy_of(s, i))->checksum;
     }
     h->checksum = wal_hash(h, offsetof(DwHeader, checksum));
-    Status st = file_write(wr->dw, wr->buffer, DW_HEAD_BYTES + (size_t)wr->n * PAGE_BYTES, 0, cx->err);
+    Status st = file_write(wr->dw, wr->buffer, batch_bytes(wr->n), 0, cx->err);
     return st == ST_OK ? file_sync(wr->dw, cx->err) : st;
 }
 
@@ -219,6 +237,7 @@ static Status batch_and_unlock(Ctx *cx, Store *s, Lsn below, const PageChoice *c
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         st = store_failed_error(s, cx->err);
     } else {
+        enlarge_batches_locked(s);
         collect(s, below, choice);
         st = wr->n > 0 ? write_batch(cx, s, newest_lsn(s)) : ST_OK;
     }
@@ -243,7 +262,8 @@ Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
 
 Status writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choice)
 {
-    for (uint32_t written = s->writer.max; written == s->writer.max;) {
+    const uint32_t full = s->writer.batch_pages;
+    for (uint32_t written = full; written >= full;) {
         mutex_lock(&s->writer.mutex);
         TRY(batch_and_unlock(cx, s, below, choice, &written));
     }
@@ -375,8 +395,9 @@ Status writer_open(Ctx *cx, Store *s)
     if (st == ST_OK) {
         st = file_size(wr->dw, cx->err, &size);
     }
-    if (st == ST_OK && size < buffer_bytes(wr)) {
-        st = file_allocate(wr->dw, 0, buffer_bytes(wr), cx->err);
+    wr->batch_pages = size < buffer_bytes(wr) ? DW_PAGES_LEAST : wr->max;
+    if (st == ST_OK && size < batch_bytes(wr->batch_pages)) {
+        st = file_allocate(wr->dw, 0, batch_bytes(wr->batch_pages), cx->err);
         if (st == ST_OK) {
             st = file_sync(wr->dw, cx->err);
         }
@@ -416,9 +437,10 @@ static bool needs_cleaning(Store *s)
 static Status write_what_is_due(Ctx *cx, Store *s)
 {
     Lsn due = strategy_due(s);
-    uint32_t written = s->writer.max;
+    const uint32_t full = s->writer.batch_pages;
+    uint32_t written = full;
     Status st = ST_OK;
-    while (st == ST_OK && due.v != 0 && written == s->writer.max) {
+    while (st == ST_OK && due.v != 0 && written >= full) {
         st = writer_batch(cx, s, due, &written);
     }
     return st;
@@ -441,14 +463,6 @@ static bool step_ok(Ctx *cx, Store *s, Status st)
     return false;
 }
 
-/* A store that has hardly been used does without spare segments. Admission prepares what an operation needs in any case. */
-static unsigned segments_ahead(Store *s)
-{
-    const uint64_t segment = atomic_load_explicit(&s->wal->segment, memory_order_relaxed); /* relaxed: for a hint */
-    const uint64_t free_bytes = atomic_load_explicit(&s->wal->disk_bytes, memory_order_relaxed);
-    return segment == 1 && free_bytes > s->config.wal_segment_bytes / 2 ? 0 : 2;
-}
-
 /*
  * One turn of everything the page writer does; false when there is no point in another one at once. A step that fails does
  * not keep the others from their turn: on a full disk it is the checkpoint that makes room for the log.
@@ -463,7 +477,7 @@ static bool writer_round(Ctx *cx, Store *s)
     while (ok && written > 0 && needs_cleaning(s)) {
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
-    ok = step_ok(cx, s, wal_prepare_segments(cx, s->wal, segments_ahead(s))) && ok;
+    ok = step_ok(cx, s, wal_prepare_ahead(cx, s->wal)) && ok;
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
@@ -479,15 +493,20 @@ void writer_main(void *store)
 {
     Store *s = store;
     Writer *wr = &s->writer;
+    Lsn seen = LSN_NONE;
+    uint64_t quiet_rounds = 0;
     mutex_lock(&s->job_mutex);
     while (!atomic_load_explicit(&s->stop, memory_order_acquire)) {
         mutex_unlock(&s->job_mutex);
         bool again = writer_round(&wr->cx, s);
         (void)step_ok(&wr->cx, s, marks_sync_if_due(&wr->cx, s));
         epoch_poll(s->epoch);
+        const Lsn end = wal_end(s);
+        quiet_rounds = again || end.v != seen.v ? 0 : quiet_rounds + 1;
+        seen = end;
         mutex_lock(&s->job_mutex);
         if (!again && !atomic_load_explicit(&s->stop, memory_order_acquire)) {
-            (void)cond_wait_for(&s->writer_cond, &s->job_mutex, WRITER_IDLE_US);
+            (void)cond_wait_for(&s->writer_cond, &s->job_mutex, quiet_rounds < ROUNDS_BEFORE_REST ? WRITER_IDLE_US : WRITER_REST_US);
         }
     }
     mutex_unlock(&s->job_mutex);

@@ -3,6 +3,7 @@
  */
 #include "sysinfo/keys/keys.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/registry_batch.h"
 
 Status sysinfo_register(Registry *r, Error *err)
 {
@@ -53,10 +54,9 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_large_object_list,
     };
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        if (lists[i]->n_kernels > 0) {
-            TRY(registry_add_kernels(r, lists[i]->kernels, lists[i]->n_kernels, err));
-        }
+        TRY(registry_enter_kernels(r, lists[i]->kernels, lists[i]->n_kernels, err));
         registry_add_srfs(r, lists[i]->srfs, lists[i]->n_srfs);
     }
+    registry_resolve_kernels(r);
     return ST_OK;
 }

@@ -2,6 +2,7 @@
  * sysinfo/size.c: how much room things take, and sizes as people read them.
  */
 
+#include "catalog/define/template.h"
 #include "storage/frozen/frozen.h"
 #include "storage/page.h"
 #include "sysinfo/groups.h"
@@ -187,11 +188,16 @@ static Status add_tables(void *io_sizes, Ctx *cx, CatView *v)
 Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
 {
     CatView other;
+    bool is_deferred = false;
     *out_sizes = (SysSizes){0};
     if (database == v->database) {
         return add_tables(out_sizes, cx, v);
     }
     TRY(database != 0 ? ST_OK : err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID 0 does not exist"));
+    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
+    if (is_deferred) {
+        return ST_OK;
+    }
     TRY(catalog_view_init(cx, v->catalog, database, v->role, &other));
     other.txn = v->txn;
     const Status st = add_tables(out_sizes, cx, &other);

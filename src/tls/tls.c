@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "tls/tls_int.h"
+#include "tls/tls_node.h"
 #include "os/net/socket.h"
 
 struct Tls {
@@ -334,13 +335,26 @@ bool tls_may_have_more(const Tls *t)
     return !t->empty || SSL_has_pending(t->ssl) == 1;
 }
 
+/* ERR_clear_error frees the texts of all 16 places in the queue, even if it is empty. */
+static void forget_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
+void tls_keep_buffers(Tls *t)
+{
+    SSL_clear_mode(t->ssl, SSL_MODE_RELEASE_BUFFERS);
+}
+
 Status tls_read(Tls *t, void *p, size_t bytes, Error *err, size_t *out_bytes)
 {
     ASSERT(t->open);
     if (t->broken) {
         return ST_END;
     }
-    ERR_clear_error();
+    forget_errors();
     int result = SSL_read_ex(t->ssl, p, bytes, out_bytes);
     return result == 1 ? ST_OK : outcome(t, result, err);
 }
@@ -355,7 +369,7 @@ Status tls_writev(Tls *t, const struct iovec *iov, unsigned n, Error *err, size_
     for (unsigned i = 0; i < n; i++) {
         for (size_t at = 0; at < iov[i].iov_len;) {
             size_t part = 0;
-            ERR_clear_error();
+            forget_errors();
             int result = SSL_write_ex(t->ssl, (const char *)iov[i].iov_base + at, iov[i].iov_len - at, &part);
             if (result != 1) {
                 Status st = outcome(t, result, err);

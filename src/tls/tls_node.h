@@ -42,4 +42,7 @@ bool tls_node_is_foreign(const Tls *t);
 /* The name that the client has asked for (SNI), also after a failed handshake; NULL = none. */
 const char *tls_node_server_name(const Tls *t);
 
+/* For the few connections that are always busy: their 33 kB of buffers are not freed after each record. */
+void tls_keep_buffers(Tls *t);
+
 #endif

@@ -531,9 +531,12 @@ typedef struct SharedCount {
     _Atomic uint32_t n_decided; /* counts the ends of marks; waiters park on it */
     _Atomic uint32_t n_waiting;
     _Atomic uint32_t n_defining; /* marked transactions that have changed definitions */
+    _Atomic uint32_t n_marked;
+    _Atomic uint32_t n_aligning; /* callers of txn_align that delay new marks */
     _Atomic uint32_t n_holds;    /* of commits, which park on it */
     int64_t clock_offset_us;
 } SharedCount;
+void marks_wake(SharedCount *c); /* Those who wait for marks or parts look again. */
 STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
 struct TxnSystem {

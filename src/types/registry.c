@@ -10,6 +10,7 @@
 #include "types/io_functions.h"
 #include "types/kernels.h"
 #include "types/range/range.h"
+#include "types/registry_batch.h"
 #include "types/srf.h"
 
 #define FN_ARGS(...) ((const Oid[]){__VA_ARGS__})
@@ -476,7 +477,7 @@ static bool reserve_kernels(Registry *r, size_t count)
     return true;
 }
 
-static Status enter_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
+Status registry_enter_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
 {
     if (!reserve_kernels(r, r->src_count + n)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -499,10 +500,15 @@ static void resolve_functions(Registry *r, bool again)
     }
 }
 
+void registry_resolve_kernels(Registry *r)
+{
+    resolve_functions(r, true);
+}
+
 STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
 {
     const size_t count_if_all_are_new = r->src_count + n;
-    const Status st = enter_kernels(r, defs, n, err);
+    const Status st = registry_enter_kernels(r, defs, n, err);
     if (st == ST_OK) {
         resolve_functions(r, r->src_count != count_if_all_are_new);
     }
@@ -534,7 +540,7 @@ Status registry_init(Registry *r, Budget *budget, Error *err)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     for (const KernelList *const *list = kernel_lists; *list != NULL; list++) {
-        Status st = enter_kernels(r, (*list)->defs, (*list)->n, err);
+        Status st = registry_enter_kernels(r, (*list)->defs, (*list)->n, err);
         if (st != ST_OK) {
             registry_done(r);
             return st;

@@ -15,14 +15,19 @@
 
 enum { TEXT_BYTES = 1024 };
 
-const char SCHEMA[] = "CREATE TABLE accounts (id int PRIMARY KEY, balance bigint NOT NULL);"
-                      "INSERT INTO accounts SELECT i, 0 FROM generate_series(0, 7) i;"
-                      "CREATE TABLE receipts (id bigint PRIMARY KEY, serial bigserial UNIQUE, payer int, payee int,"
-                      "    amount int);"
-                      "CREATE TABLE ballast (id int, filling text);"
-                      "ALTER TABLE ballast ALTER filling SET STORAGE EXTERNAL;"
-                      "CREATE VIEW shape AS SELECT 0 AS number;";
-STATIC_ASSERT(ACCOUNTS == 8, "as in SCHEMA");
+Status make_tables(Visit *v)
+{
+    const char *with = v->world->has_shards ? "WITH (distributed_by = 'id', shards = 6)" : "";
+    return visit_run(v,
+                     "CREATE TABLE accounts (id int PRIMARY KEY, balance bigint NOT NULL) %s;"
+                     "INSERT INTO accounts SELECT i, 0 FROM generate_series(0, %d) i;"
+                     "CREATE TABLE receipts (id int PRIMARY KEY, serial bigserial %s, payer int, payee int,"
+                     "    amount int) %s;"
+                     "CREATE TABLE ballast (id int, filling text);"
+                     "ALTER TABLE ballast ALTER filling SET STORAGE EXTERNAL;"
+                     "CREATE VIEW shape AS SELECT 0 AS number;",
+                     with, ACCOUNTS - 1, v->world->has_shards ? "" : "UNIQUE", with);
+}
 
 /* ---- visits ---- */
 
@@ -299,14 +304,20 @@ static bool take_turn(Visit *v)
     return choice == 6 ? reshape(v) : choice == 7 ? visit_run(v, "CHECKPOINT") == ST_OK : write_receipt(v);
 }
 
+static bool has_work(const World *w)
+{
+    return !w->are_clients_done && os_monotonic_us() >= w->idle_until_us;
+}
+
 void client_main(void *world)
 {
     World *w = world;
     Visit v;
     visit_init(w, &v);
     while (!w->are_clients_done) {
-        if (visit_begin(&v, draw(w, 2) == 0 ? machine_that_leads(w) : &w->machines[draw(w, MACHINES)])) {
-            for (uint64_t turns = draw(w, 12); turns-- > 0 && !w->are_clients_done && take_turn(&v);) {
+        Machine *m = w->has_shards || draw(w, 2) == 0 ? machine_that_leads(w) : &w->machines[draw(w, MACHINES)];
+        if (has_work(w) && visit_begin(&v, m)) {
+            for (uint64_t turns = draw(w, 12); turns-- > 0 && has_work(w) && take_turn(&v);) {
                 os_park(&v.intr, 0, (int64_t)draw(w, 300) * MS);
             }
             visit_end(&v);
@@ -347,6 +358,13 @@ Status check_contents(Visit *v)
                      " -amount WHEN payee THEN amount END), 0) FROM receipts)"));
     if (v->rows.len > 0) {
         violation(v->world, "the balances of the accounts %s do not match the receipts", v->rows.p);
+    }
+    TRY(visit_run(v, "SELECT serial FROM receipts GROUP BY 1 HAVING count(*) > 1"));
+    if (v->rows.len > 0) {
+        violation(v->world, "the sequence has repeated %s", v->rows.p);
+    }
+    if (v->world->has_shards) { /* Only the leader is asked, so there is nothing to compare. */
+        return ST_OK;
     }
     return visit_run(v, "SELECT (SELECT md5(string_agg(r::text || ctid::text, '' ORDER BY id)) FROM receipts r),"
                         " (SELECT md5(string_agg(a::text || ctid::text, '' ORDER BY id)) FROM accounts a),"

@@ -259,6 +259,27 @@ static void switch_over(World *w)
     call_on(w, "rustdb_switchover", any_member(w));
 }
 
+static void move_shard(World *w)
+{
+    char text[256];
+    (void)snprintf(text, sizeof text,
+                   "SELECT rustdb_move_shard(shard, group_id) FROM (SELECT a.shard, b.group_id"
+                   " FROM rustdb_shards a JOIN rustdb_shards b ON a.group_id <> b.group_id"
+                   " ORDER BY 1, 2 OFFSET %d LIMIT 1) chosen",
+                   (int)draw(w, 40));
+    if (w->has_shards) {
+        run_at_leader(w, text);
+    }
+}
+
+/* The next fault meets groups that rest. */
+static void send_clients_away(World *w)
+{
+    note(w, "the clients are away");
+    w->idle_until_us = os_monotonic_us() + 4 * SECONDS;
+    os_sleep_us(2 * SECONDS);
+}
+
 /* These two wait for a whole cluster: together, or on top of each other, they can rightly cost it its majority for good. */
 static void remove_node(World *w)
 {
@@ -302,7 +323,7 @@ static const struct {
     {isolate, 4},    {block_one_way, 3}, {reset_connections, 1}, {spoil_weather, 2}, {heal_network, 6}, {start_all, 6},
     {crash_one, 5},  {restart_one, 2},   {black_out, 2},         {pause_one, 3},     {jump_clock, 1},   {slow_disk, 2},
     {outrun_one, 2}, {add_node, 2},      {switch_over, 3},       {remove_node, 1},   {destroy_vote, 1}, {settle, 2},
-    {fill_disk, 2},
+    {fill_disk, 2},  {move_shard, 3},    {send_clients_away, 2},
 };
 
 void inflict_fault(World *w)

@@ -19,13 +19,13 @@
 enum { RUN_SECONDS_MAX = 500, ENCRYPTED_ONE_IN = 4, EXIT_USAGE = 2 };
 
 static const char USAGE[] =
-    "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--plant NAME] [--verbose]\n";
+    "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--shards] [--plant NAME] [--verbose]\n";
 
 typedef struct Options {
     uint64_t seed, runs;
     int64_t seconds; /* no run begins after that long; 0 = no limit */
     const char *plant;
-    bool is_verbose;
+    bool has_shards, is_verbose;
 } Options;
 
 /* What a child leaves for its parent. */
@@ -49,6 +49,7 @@ static void run_in_child(Simulator *s, uint64_t seed)
     alarm(RUN_SECONDS_MAX);
     world_init(&w, seed, is_encrypted ? s->key_file : NULL);
     w.first_disk = s->first[is_encrypted].first_disk;
+    w.has_shards = s->options.has_shards;
     w.is_verbose = s->options.is_verbose;
     const unsigned switch_one_in = draw(&w, 2) == 0 ? 10 : 100;
     must(&w, sched_run(seed, switch_one_in, run_world, &w, NULL, &s->result->stats), NULL, "starting the scheduler");
@@ -112,7 +113,8 @@ static bool run_all(Simulator *s)
     bool does_replay = true;
     for (; runs < o->runs && (runs == 0 || has_time(s)); runs++) {
         if (!passes(s, o->seed + runs)) {
-            printf("# to see it: cluster_simulator --seed %" PRIu64 " --verbose\n", o->seed + runs);
+            printf("# to see it: cluster_simulator --seed %" PRIu64 "%s --verbose\n", o->seed + runs,
+                   o->has_shards ? " --shards" : "");
             failures++;
             continue;
         }
@@ -133,9 +135,13 @@ static bool run_all(Simulator *s)
 static bool parse_options(int argc, char **argv, Options *o)
 {
     static const struct option known[] = {
-        {"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
-        {"seconds", required_argument, NULL, 't'}, {"plant", required_argument, NULL, 'p'},
-        {"verbose", no_argument, NULL, 'v'},       {0},
+        {"seed", required_argument, NULL, 's'},
+        {"runs", required_argument, NULL, 'r'},
+        {"seconds", required_argument, NULL, 't'},
+        {"plant", required_argument, NULL, 'p'},
+        {"verbose", no_argument, NULL, 'v'},
+        {"shards", no_argument, NULL, 'g'},
+        {0},
     };
     *o = (Options){.seed = 1, .runs = 1};
     for (int c; (c = getopt_long(argc, argv, "", known, NULL)) != -1;) {
@@ -144,6 +150,7 @@ static bool parse_options(int argc, char **argv, Options *o)
         case 'r': o->runs = strtoull(optarg, NULL, 10); break;
         case 't': o->seconds = strtoll(optarg, NULL, 10); break;
         case 'p': o->plant = optarg; break;
+        case 'g': o->has_shards = true; break;
         case 'v': o->is_verbose = true; break;
         default: return false;
         }
@@ -173,6 +180,7 @@ int main(int argc, char **argv)
     make_key_file(&s);
     for (size_t i = 0; i < ARRAY_LEN(s.first); i++) {
         world_init(&s.first[i], 0, i == 1 ? s.key_file : NULL);
+        s.first[i].has_shards = s.options.has_shards;
         must(&s.first[i], sched_run(0, 100, make_first_disk, &s.first[i], NULL, NULL), NULL, "starting the scheduler");
     }
     return (s.options.plant != NULL ? find_plant(&s) : run_all(&s)) ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -10,3 +10,4 @@ simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'machines.c
   link_args: simulator_spies,
 )
 test('cluster/simulator', simulator, args: ['--runs', '200', '--seconds', '15'], suite: 'cluster', protocol: 'tap', timeout: 600)
+test('cluster/simulator_shards', simulator, args: ['--shards'], suite: 'cluster', protocol: 'tap', timeout: 600)

@@ -70,6 +70,7 @@ void world_init(World *w, uint64_t seed, const char *key_file)
     u64map_init(&w->leader_of_term, &w->hardware);
     u64map_init(&w->term_of_committed, &w->hardware);
     u64map_init(&w->digest_of_entry, &w->hardware);
+    u64map_init(&w->group_of_log, &w->hardware);
     w->sync_us = 100 + (int64_t)draw(w, 5 * MS);
     set(w, "buffer_pool_size", draw(w, 2) == 0 ? "2MB" : "8MB");
     set(w, "max_connections", "20");
@@ -79,6 +80,7 @@ void world_init(World *w, uint64_t seed, const char *key_file)
     set(w, "cluster_drain_timeout", "200ms");
     set(w, "cluster_log_retention", draw(w, 3) == 0 ? "64MB" : "0");
     set(w, "cluster_replicas", draw(w, 4) == 0 ? "5" : "3");
+    set(w, "cluster_read_leases", draw(w, 2) == 0 ? "on" : "off");
     if (key_file != NULL) {
         set(w, "encryption_key_file", key_file);
     }
@@ -102,7 +104,7 @@ void make_first_disk(void *world)
     const EngineOptions options = single_server(w, vfs);
     must(w, engine_open(&options, &v.err, &engine), &v.err, "initialising");
     visit_adopt(&v, engine);
-    must(w, visit_run(&v, "%s", SCHEMA), &v.err, "making the tables");
+    must(w, make_tables(&v), &v.err, "making the tables");
     visit_done(&v);
     engine_close(engine, true);
     vfs_free(vfs);
@@ -189,6 +191,19 @@ static void insist(Visit *v, Machine *m, bool (*action)(Visit *v), const char *w
     }
 }
 
+static bool has_spread(Visit *v)
+{
+    return visit_run(v, "SELECT count(DISTINCT group_id) FROM rustdb_shards") == ST_OK && strcmp(v->rows.p, "3|") == 0;
+}
+
+static void await_spread(World *w)
+{
+    Visit v;
+    visit_init(w, &v);
+    insist(&v, NULL, has_spread, "spread its shards");
+    visit_done(&v);
+}
+
 static void expect_digest(const Visit *v, const Machine *m, StrBuf *digest)
 {
     if (digest->len == 0) {
@@ -241,7 +256,7 @@ static void check_and_stop(World *w)
     insist(&v, NULL, write_receipt, "commit");
     for (Machine *m = w->machines; m < w->machines + MACHINES; m++) {
         if (m->membership == MEMBER) {
-            insist(&v, m, is_contents_checked, "read");
+            insist(&v, w->has_shards ? NULL : m, is_contents_checked, "read");
             expect_digest(&v, m, &digest);
             chosen = chosen == NULL || draw(w, 2) == 0 ? m : chosen;
         }
@@ -250,7 +265,7 @@ static void check_and_stop(World *w)
         machine_stop(m, END_POWER_CUT);
     }
     spies_watch(NULL);
-    if (draw(w, 4) == 0) {
+    if (!w->has_shards && draw(w, 4) == 0) {
         verify_directory(w, chosen, &v, &digest);
     }
     strbuf_done(&digest);
@@ -291,6 +306,9 @@ void run_world(void *world)
         must(w, os_thread_start("client", client_main, w, NULL, &clients[i]), NULL, "starting a thread");
     }
     settle(w);
+    if (w->has_shards) {
+        await_spread(w);
+    }
     if (draw(w, 4) == 0) {
         sched_preempt();
     }

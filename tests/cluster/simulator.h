@@ -71,6 +71,7 @@ typedef enum Outcome { UNKNOWN, ACKNOWLEDGED, ROLLED_BACK } Outcome;
 struct World {
     uint64_t seed;
     bool is_verbose;
+    bool has_shards;           /* accounts and receipts are distributed, so each node leads a group */
     const SimDisk *first_disk; /* a single server with the tables */
     const char *settings[2 * SETTINGS_MAX];
     uint32_t setting_count;
@@ -86,8 +87,10 @@ struct World {
     uint64_t acknowledged_count, read_count;
     uint64_t shape; /* the last number that an acknowledged DDL statement has put into the view `shape` */
     bool is_reshaping, are_clients_done;
+    int64_t idle_until_us; /* the clients do nothing before */
 
     U64Map leader_of_term, term_of_committed, digest_of_entry;
+    U64Map group_of_log; /* by the address of an EntryLog; 0 = home */
 };
 
 /* ---- run.c ---- */
@@ -123,7 +126,7 @@ Machine *machine_that_leads(World *w); /* one that believes so; NULL = none */
 
 /* ---- clients.c ---- */
 
-extern const char SCHEMA[];
+Status make_tables(Visit *v);
 void visit_init(World *w, Visit *v);
 void visit_done(Visit *v);
 /* False if the machine has no engine. The calling thread is on that machine until visit_end. */

@@ -3,6 +3,7 @@
  * index, also of nodes without an engine. They check Raft's safety properties (Ongaro 2014, figure 3.2) and what a restart must keep.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "simulator.h"
 #include "storage/wal_format.h"
@@ -41,6 +42,46 @@ static uint64_t key_of(uint64_t index, uint64_t term)
 {
     return term << 32 | index;
 }
+
+/* ---- what holds in every group; home is 0 here ---- */
+
+static void check_digest(World *w, uint64_t group, const Entry *e)
+{
+    const uint64_t key = group << 56 | key_of(e->index, e->term);
+    const uint64_t digest = e->data.len > 0 ? wal_hash(e->data.p, e->data.len) : 0;
+    uint64_t other = digest;
+    if (u64map_get(&w->digest_of_entry, key, &other) && other != digest) {
+        violation(w, "group %" PRIu64 " has two entries %" PRIu64 " of term %" PRIu64, group, e->index, e->term);
+    }
+    MUST_HAVE(u64map_put(&w->digest_of_entry, key, digest));
+}
+
+/* Returns whether no replica had committed the entry before. */
+static bool check_committed(World *w, uint64_t group, EntryPosition entry)
+{
+    const uint64_t key = group << 56 | entry.index;
+    uint64_t term = 0;
+    if (u64map_get(&w->term_of_committed, key, &term) && term != entry.term) {
+        violation(w, "group %" PRIu64 " has committed entry %" PRIu64 " with the terms %" PRIu64 " and %" PRIu64, group,
+                  entry.index, term, entry.term);
+    }
+    MUST_HAVE(u64map_put(&w->term_of_committed, key, entry.term));
+    return term == 0;
+}
+
+static uint64_t group_of(const EntryLog *log)
+{
+    uint64_t group = 0;
+    return watched != NULL && u64map_get(&watched->group_of_log, (uintptr_t)log, &group) ? group : 0;
+}
+
+static void note_group(const EntryLog *log, const Vfs *vfs)
+{
+    const char *last = strrchr(vfs_root(vfs), '/');
+    MUST_HAVE(u64map_put(&watched->group_of_log, (uintptr_t)log, last != NULL ? strtoull(last + 1, NULL, 10) : 0));
+}
+
+/* ---- the spies ---- */
 
 /* Tiny segments are recycled within a run, and cost little to prepare. */
 Status __wrap_store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *config,
@@ -114,11 +155,15 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
 {
     const Status st = __real_entry_log_open(cx, vfs, budget, sink, config, out_log);
     Machine *m = machine_of(NULL, vfs);
-    if (st != ST_OK || m == NULL) {
+    if (st != ST_OK || watched == NULL) {
         return st;
     }
     for (Machine *former; (former = machine_of(*out_log, NULL)) != NULL;) { /* the address is used again */
         former->entry_log = NULL;
+    }
+    note_group(*out_log, vfs);
+    if (m == NULL) {
+        return ST_OK;
     }
     m->entry_log = *out_log;
     const EntryBounds bounds = entry_log_bounds(*out_log);
@@ -138,15 +183,14 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
 Status __wrap_entry_log_append(Ctx *cx, EntryLog *log, const Entry *entries, size_t n, uint64_t commit)
 {
     Machine *m = machine_of(log, NULL);
+    for (size_t i = 0; (m != NULL || group_of(log) != 0) && i < n; i++) {
+        check_digest(watched, group_of(log), &entries[i]);
+    }
     for (const Entry *e = entries; m != NULL && e < entries + n; e++) {
-        const uint64_t key = key_of(e->index, e->term), digest = e->data.len > 0 ? wal_hash(e->data.p, e->data.len) : 0;
-        uint64_t other = digest, earlier = UINT64_MAX;
-        if (u64map_get(&m->world->digest_of_entry, key, &other) && other != digest) {
-            violation(m->world, "there are two entries %" PRIu64 " of term %" PRIu64, e->index, e->term);
-        }
+        const uint64_t key = key_of(e->index, e->term);
+        uint64_t earlier = UINT64_MAX;
         const uint64_t covered = commit < e->index ? commit : e->index;
         (void)u64map_get(&m->commit_of_entry, key, &earlier);
-        MUST_HAVE(u64map_put(&m->world->digest_of_entry, key, digest));
         MUST_HAVE(u64map_put(&m->commit_of_entry, key, earlier < covered ? earlier : covered));
     }
     return __real_entry_log_append(cx, log, entries, n, commit);
@@ -157,17 +201,11 @@ void __wrap_entry_log_commit(EntryLog *log, uint64_t commit)
     Machine *m = machine_of(log, NULL);
     EntryPosition position;
     __real_entry_log_commit(log, commit);
+    if (group_of(log) != 0 && entry_log_position(log, commit, &position)) {
+        (void)check_committed(watched, group_of(log), position);
+    }
     while (m != NULL && m->compared_index < commit) {
-        uint64_t term = 0;
-        if (!entry_log_position(log, ++m->compared_index, &position)) {
-            continue;
-        }
-        if (u64map_get(&m->world->term_of_committed, position.index, &term) && term != position.term) {
-            violation(m->world, "entry %" PRIu64 " was committed with term %" PRIu64 ", and on m%u with %" PRIu64,
-                      position.index, term, m->number, position.term);
-        }
-        MUST_HAVE(u64map_put(&m->world->term_of_committed, position.index, position.term));
-        if (term == 0) {
+        if (entry_log_position(log, ++m->compared_index, &position) && check_committed(m->world, 0, position)) {
             check_majority(m->world, log, position);
         }
     }

@@ -7,6 +7,7 @@ each position.
 A round takes a few queries. First a transaction at a time is checked against the query itself, and nothing may be
 rebuilt, since a rebuild would hide a wrong delta. Then two clients write until the server is killed, and each position
 that was seen meanwhile is checked against `SET as_of`.
+The first half is repeated over distributed tables, with half as many queries.
 """
 import collections
 import concurrent.futures
@@ -24,6 +25,7 @@ import subscribers  # noqa: E402
 import tap  # noqa: E402
 import web  # noqa: E402
 from server import Server  # noqa: E402
+from shards import Shards  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
 QUERIES = int(sys.argv[2]) if len(sys.argv) > 2 else 24
@@ -226,7 +228,7 @@ def read_to_the_end(live: subscribers.Subscriber) -> list[tuple[str, list[str]]]
     return seen
 
 
-def one_round(server: Server, rng: random.Random, n_queries: int, counts: collections.Counter[str]) -> None:
+def first_half(server: Server, rng: random.Random, n_queries: int) -> tuple[list[str], list[subscribers.Subscriber]]:
     c = server.connect()
     c.query("; ".join(f"DELETE FROM {table} WHERE k % 2 = 1 OR g <> 1" for table in TABLES))
     for _ in range(8):
@@ -238,7 +240,12 @@ def one_round(server: Server, rng: random.Random, n_queries: int, counts: collec
     for live, query in zip(lives, queries):
         follow(c, live, query, ("snapshot",))
     in_lock_step(server, rng, queries, lives)
+    c.close()
+    return queries, lives
 
+
+def one_round(server: Server, rng: random.Random, n_queries: int, counts: collections.Counter[str]) -> None:
+    queries, lives = first_half(server, rng, n_queries)
     with concurrent.futures.ThreadPoolExecutor(len(lives)) as pool:
         readers = [pool.submit(read_to_the_end, live) for live in lives]
         stored = until_killed(server, rng, queries)
@@ -275,4 +282,15 @@ def projections_and_deltas_equal_their_queries() -> None:
         assert check.returncode == 0, check.stdout + check.stderr
 
 
-tap.run(projections_and_deltas_equal_their_queries)
+def so_do_those_over_distributed_tables() -> None:
+    with Shards(sys.argv[1]) as server:
+        c = server.connect()
+        c.query(SCHEMA + "; SELECT rustdb_distribute('a', 'k'), rustdb_distribute('b', 'g')")
+        for seed in range(SEED, SEED + QUERIES // PER_ROUND // 2):
+            print(f"# seed {seed}", flush=True)
+            for number, live in enumerate(first_half(server, random.Random(seed), PER_ROUND)[1]):
+                live.close()
+                c.query(f"DROP MATERIALIZED VIEW v{number}")
+
+
+tap.run(projections_and_deltas_equal_their_queries, so_do_those_over_distributed_tables)

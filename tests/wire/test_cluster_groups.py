@@ -109,14 +109,8 @@ def three_nodes_lead_three_groups_and_outlast_a_kill():
         victim, group = other_leader(c)
         assert f"group {group}: leading in term" in victim.log()
         serves_all_rows(c)
-
-        def is_refused():
-            try:
-                c.followers()[0].rows("SELECT count(*) FROM t", cluster_route="local")
-            except PgError as e:
-                return e.sqlstate == "0A000" and "cluster_route" in e.fields["H"]
-            return False
-        wait_until(is_refused, "a follower's refusal")
+        count = "SELECT count(*) FROM t"
+        wait_until(lambda: c.followers()[0].rows(count, cluster_route="local") == c.leader().rows(count), "a follower")
         victim.kill()
         serves_all_rows(c)
         at_risk = f'rustdb_group_failure_tolerance{{group="{group}"}} 0\n'

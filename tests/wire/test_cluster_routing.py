@@ -377,8 +377,8 @@ def the_loss_of_the_leader_leaves_open_requests_unknown() -> None:
     MADE.clear()
 
 
-def stale_read(plant: str) -> str:
-    """What a leader answers that was paused and replaced, and hears of that no more."""
+def stale_read(plant: str) -> set[str]:
+    """What a leader answers that was paused and replaced, and hears of that no more. Its requests form a batch."""
     with contextlib.ExitStack() as stack:
         cluster = Cluster(PROGRAM, *SMALL, proxied=True)
         os.environ["RDB_PLANT"] = plant
@@ -387,30 +387,34 @@ def stale_read(plant: str) -> str:
         finally:
             del os.environ["RDB_PLANT"]
         old, others = cluster.leader(), cluster.followers()
-        c = stack.enter_context(contextlib.closing(old.connect()))
+        readers = [stack.enter_context(contextlib.closing(old.connect())) for _ in range(8)]
         relayed = stack.enter_context(contextlib.closing(others[0].connect()))
-        c.query("create table t as select 'old' v")
+        readers[0].query("create table t as select 'old' v")
         old.pause()
         cluster.network.separate([old], others)
         relayed.send_query("table t")
         assert refusal(relayed.read_results) == "08007"
         cluster.leader(others).rows("update t set v = 'new'")
-        c.send_query("table t")
+        for c in readers:
+            c.send_query("table t")
         old.resume()
-        try:
-            return str(c.read_results()[0].rows[0][0].decode())
-        except PgError as error:
-            return str(error.sqlstate)
+        answers = set()
+        for c in readers:
+            try:
+                answers.add(str(c.read_results()[0].rows[0][0].decode()))
+            except PgError as error:
+                answers.add(str(error.sqlstate))
+        return answers
 
 
 def a_paused_leader_answers_no_stale_read() -> None:
-    assert stale_read("") in ("08007", "57P01")
+    assert stale_read("") <= {"08007", "57P01"}
 
 
 def the_planted_no_read_index_is_found() -> None:
     if b"no_read_index" not in pathlib.Path(PROGRAM).read_bytes():
         raise tap.Skip("the build has no planted bugs")
-    assert any(stale_read("no_read_index") == "old" for _ in range(5))  # the leader may step down before it reads
+    assert any("old" in stale_read("no_read_index") for _ in range(5))  # the leader may step down before it reads
 
 
 def without_a_majority_every_request_ends() -> None:

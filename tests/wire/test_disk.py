@@ -44,11 +44,51 @@ def fill(folder, leave):
             f.write(bytes(step))
 
 
-def a_full_disk():
+def fill_up(folder):
+    with open(f"{folder}/ballast", "ab", buffering=0) as f, contextlib.suppress(OSError):
+        while True:
+            f.write(bytes(4096))
+
+
+def mount(size):
+    """The folder, or None."""
     folder = tempfile.mkdtemp(prefix="rustdb-full-")
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=250m", "tmpfs", folder], capture_output=True, check=False).returncode != 0:
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", folder], capture_output=True, check=False).returncode != 0:
         os.rmdir(folder)
         print("# no file system can be mounted here: passed over")
+        return None
+    return folder
+
+
+def a_new_directory_is_small_and_outlasts_a_full_disk():
+    if not (folder := mount("64m")):
+        return
+    try:
+        with server.Server(PROGRAM, data=folder) as s:
+            c, other = s.connect(), s.connect()
+            c.query("create table t as select generate_series(1, 2000) a; create table unwanted (); checkpoint")
+            assert shutil.disk_usage(folder).used < 26 << 20
+            other.query("begin; update t set a = 0")
+            fill_up(folder)
+            try:
+                s.connect(database="template1")
+                raise AssertionError("template1 was stored without room")
+            except PgError as e:
+                assert e.sqlstate == "53100", e
+            s.connect().query("drop table unwanted")
+            s.kill()
+            c = s.start().connect()
+            assert c.query("select min(a), count(*) from t")[0].rows == [[b"1", b"2000"]]
+            os.remove(f"{folder}/ballast")
+            s.connect(database="template1").close()
+        check(s)
+    finally:
+        subprocess.run(["umount", folder], check=False)
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+def a_full_disk():
+    if not (folder := mount("250m")):
         return
     try:
         with server.Server(PROGRAM, "--set", "max_wal_size=64MB", "--set", "buffer_pool_size=32MB", data=folder) as s:
@@ -77,9 +117,7 @@ def a_full_disk():
             assert c.status == "E" and state(other, "select count(*) from t") == ""
             c.query("rollback")
             # not a byte is left, and the audit log still records whoever comes to make room
-            with open(f"{folder}/ballast", "ab", buffering=0) as f, contextlib.suppress(OSError):
-                while True:
-                    f.write(bytes(4096))
+            fill_up(folder)
             for _ in range(100):
                 s.connect().close()
             assert state(s.connect(), "drop table unwanted") == ""
@@ -152,4 +190,4 @@ def a_log_that_cannot_be_written():
 if os.getuid() != 0 and "RUSTDB_IN_NAMESPACE" not in os.environ and subprocess.run(["unshare", "-rm", "true"], capture_output=True, check=False).returncode == 0:
     os.environ["RUSTDB_IN_NAMESPACE"] = "1"
     os.execvp("unshare", ["unshare", "-rm", sys.executable, *sys.argv])
-tap.run(a_full_disk, a_log_that_cannot_be_synced, a_log_that_cannot_be_written)
+tap.run(a_new_directory_is_small_and_outlasts_a_full_disk, a_full_disk, a_log_that_cannot_be_synced, a_log_that_cannot_be_written)

@@ -5,7 +5,6 @@
 import contextlib
 import os
 import pathlib
-import re
 import sys
 import tempfile
 from unittest import mock
@@ -13,10 +12,9 @@ from unittest import mock
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-import web  # noqa: E402
 from answers import expect, fails, one  # noqa: E402
 from shard_twins import outcome, twins  # noqa: E402
-from shards import Shards  # noqa: E402
+from shards import Shards, requests_of  # noqa: E402
 
 SCHEMA = """create table line (k int, n int, amount numeric(9, 2) check (amount < 9999), primary key (k, n))
         with (distributed_by = 'k');
@@ -26,19 +24,6 @@ SCHEMA = """create table line (k int, n int, amount numeric(9, 2) check (amount 
     create table rates (rate int) with (reference); insert into rates values (1);
     insert into line select k, n, 0 from probe, generate_series(1, 5) n;"""
 WORK = "for i in 1..5 loop update line set amount = amount + 1 where k = t and n = i; end loop"
-
-
-def requests_of(server, work):
-    """The fewest of three runs, because the server also asks about earlier commits."""
-    def count():
-        text = web.request(server, "GET", "/metrics", user=None).body.decode()
-        return float(re.search(r"^rustdb_shard_messages_total (\S+)", text, re.M)[1])
-
-    def run():
-        before = count()
-        work()
-        return count() - before
-    return min(run() for _ in range(3))
 
 
 @contextlib.contextmanager

@@ -13,7 +13,6 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-import web  # noqa: E402
 from answers import expect, fails, one, rows, start_blocked  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from server import Server  # noqa: E402
@@ -241,14 +240,7 @@ def nothing_takes_a_part_for_the_whole() -> None:
     here, there = key_in(c, "t", 1), key_in(c, "t", 2)
     for writes in f"insert into t values ({here})", f"insert into h values (1); insert into t values ({there})":
         refused(c, f"select rustdb_undo({one(c, writes + '; select txid_current()')})", "distributed over groups")
-    refused(c, "select * from rustdb_changes(array['t'::regclass])", "reading changes")
-    expect(c, "select count(*) > 0 from rustdb_changes(array['h'::regclass])", "t")
     refused(c, "select * from pgstattuple('t')", "pgstattuple")
-    for path in "/live?query=table+parts.t", "/changes?tables=parts.t":
-        assert web.request(SERVER, "GET", path).sqlstate == "0A000", path
-    c.query("select pg_create_logical_replication_slot('all', 'test_decoding', true)")
-    refused(c, "select pg_logical_slot_get_changes('all', null, null)", "test_decoding")
-    c.query("select pg_drop_replication_slot('all')")
     for work, words in (("create table x (k int)", "CREATE TABLE"), ("perform lo_create(0)", "large object"),
                         ("perform rustdb_seal('key', 'x')", "named key"),
                         ("perform rustdb_create_token('postgres', '1h')", "token")):

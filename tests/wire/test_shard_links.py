@@ -128,6 +128,14 @@ def cursors_keep_their_snapshots_and_share_a_conduit():
     assert counts(admin) == [2, 2, 2]
 
 
+def fragments_keep_their_meaning_when_slots_run_out():
+    c = fresh()
+    for i in range(140):
+        c.query(f"PREPARE p{i} AS SELECT max(n + {i}) FROM t")
+    for i in *range(140), *reversed(range(140)):
+        assert value(c, f"EXECUTE p{i}") == str(i)
+
+
 def large_rows_travel_in_pieces():
     c = connect()
     c.query("CREATE TABLE long (k int, v text) WITH (distributed_by = 'k')")
@@ -363,7 +371,8 @@ with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
     placed = [(int(k), int(path[-1]) if "/groups/" in path else 1)
               for k, path in rows(admin, "SELECT k, v FROM probe ORDER BY k")]
     key, other_key = {group: k for k, group in placed}, {group: k for k, group in reversed(placed)}
-    tap.run(savepoints_reach_the_groups_that_were_used_since, a_statement_sees_earlier_commands_and_not_its_own,
+    tap.run(fragments_keep_their_meaning_when_slots_run_out,
+            savepoints_reach_the_groups_that_were_used_since, a_statement_sees_earlier_commands_and_not_its_own,
             cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces,
             a_transaction_has_one_snapshot_and_can_export_it,
             a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,

@@ -166,6 +166,10 @@ def a_correlated_subquery_is_repeated_only_if_that_is_cheaper() -> None:
         sql = f"SELECT id, (SELECT sum(k) FROM sale WHERE item = id AND {condition}) FROM big WHERE id <= {n_outer}"
         assert db.difference(sql) is None
         assert [remote["Actual Loops"] for remote in remotes(db.plan(sql, ", ANALYZE"))] == [runs], sql
+    sql = "SELECT big.id, (SELECT sum(k) FROM sale WHERE item = h.id) FROM big JOIN h ON h.v <= big.v"
+    assert db.difference(sql) is None
+    [remote] = remotes(db.plan(sql, ", ANALYZE"))
+    assert 6 <= remote["Actual Loops"] < 100, "few different outer values"
     db.both("RESET work_mem; DROP TABLE sale")
 
 

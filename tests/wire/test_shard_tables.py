@@ -162,21 +162,12 @@ def features_that_need_all_rows_are_refused_in_both_orders() -> None:
     c = SERVER.connect()
     c.query("create database features")
     c = SERVER.connect(database="features")
-    c.query("create table t (k int primary key); create view v as table t; "
+    c.query("create table t (k int primary key); "
             "create function f() returns trigger language plpgsql as 'begin return null; end'")
     distribute = "select rustdb_distribute('t', 'k')"
-    for feature, words in (("create publication p for table t", "publication"),
-                           ("create publication p for all tables", "publication"),
-                           ("create publication p; alter publication p add tables in schema public", "publication"),
-                           ("create materialized view m with (incremental) as table v", "incremental"),
-                           ("create trigger g after insert on t referencing new table n execute function f()",
-                            "transition tables")):
-        refused(c, f"{feature}; {distribute}", words)
-        refused(c, f"{distribute}; {feature}", words)
-    c.query(f"{distribute}; create schema s; create publication p for tables in schema s")
-    refused(c, "alter table t set schema s", "publication")
-    refused(c, "create table s.x (k int) with (distributed_by = k)", "publication")
-    c.query("create table s.r (k int) with (reference)")
+    feature = "create trigger g after insert on t referencing new table n execute function f()"
+    refused(c, f"{feature}; {distribute}", "transition tables")
+    refused(c, f"{distribute}; {feature}", "transition tables")
 
 
 def concurrent_definitions_cannot_break_the_rules() -> None:
@@ -184,17 +175,11 @@ def concurrent_definitions_cannot_break_the_rules() -> None:
     first, second = SERVER.connect(database="races"), SERVER.connect(database="races")
     first.query("create table r (k int primary key) with (reference); create table t (k int, r int references r)")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        for begun, rival, undo in (("select rustdb_undistribute('r')", "select rustdb_distribute('t', 'k')", ""),
-                                   ("create table d (k int) with (distributed_by = k)",
-                                    "create publication p for all tables", "drop table d"),
-                                   ("create publication p for all tables",
-                                    "create table d (k int) with (distributed_by = k)", "")):
-            first.query("begin; " + begun)
-            waiting = start_blocked(pool, second, rival, first)
-            first.query("commit")
-            error = waiting.exception()
-            assert isinstance(error, PgError) and error.sqlstate == "0A000", (rival, error)
-            first.query(undo)
+        first.query("begin; select rustdb_undistribute('r')")
+        waiting = start_blocked(pool, second, "select rustdb_distribute('t', 'k')", first)
+        first.query("commit")
+        error = waiting.exception()
+        assert isinstance(error, PgError) and error.sqlstate == "0A000", error
 
 
 with server.Server(PROGRAM) as SERVER:

@@ -388,11 +388,14 @@ def analyze_counts_the_rows_of_all_groups() -> None:
         assert t.run(sizes.format("a")) == [[b"2000", b"1500"]]
         estimate = t.spread.query("explain select * from a")[0].rows[0][0].decode()
         assert 1500 < int(re.search(r"rows=(\d+)", estimate)[1]) < 2600, estimate
+        t.spread.query("""create table skewed with (distributed_by = 'k') as select k from generate_series(1, 900), (
+                              select min(v) k from a, rustdb_shards
+                              where group_id = 2 and shard = rustdb_shard_of('a', v)) one; analyze skewed""")
+        assert b"rows=900 " in t.spread.query("explain table skewed")[0].rows[0][0]
 
 
 def readers_of_events_do_not_answer_from_one_group() -> None:
     with twins(db, "events") as t:
-        t.refuses("create materialized view m with (incremental) as select count(*) from probe", "distributed table")
         t.refuses("set as_of = '-1 ms'; select * from probe", "probe")
 
 

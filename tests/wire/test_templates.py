@@ -2,6 +2,7 @@
 
     tests/wire/test_templates.py PROGRAM
 """
+import concurrent.futures
 import contextlib
 import pathlib
 import subprocess
@@ -30,6 +31,12 @@ def catalogs(db, database, change=""):
         return [sorted(rows(c, sql), key=str) for sql in CATALOGS]
 
 
+def stop_and_check(db):
+    db.stop()
+    done = subprocess.run([PROGRAM, "check", db.data], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def copies_equal_their_templates_and_survive_a_crash():
     """An old snapshot keeps the versions of the first copy's template; a restart ends those of the second."""
     with server.Server(PROGRAM) as db:
@@ -45,9 +52,20 @@ def copies_equal_their_templates_and_survive_a_crash():
                 assert catalogs(db.start(), name) == expected, (name, change[:50])
         db.connect(database="second").query("drop function f; drop table t1; create table t3 (id serial primary key)")
         assert catalogs(db, "template1") == expected
-        db.stop()
-        done = subprocess.run([PROGRAM, "check", db.data], capture_output=True, text=True, check=False)
-        assert done.returncode == 0, done.stdout + done.stderr
+        stop_and_check(db)
 
 
-tap.run(copies_equal_their_templates_and_survive_a_crash)
+def template1_is_stored_by_its_first_sessions():
+    size = "select from pg_database where datname = 'template1' and pg_database_size(oid) > 0"
+    with server.Server(PROGRAM) as db:
+        expected = catalogs(db, "postgres", "create role r; drop role r; create database early")
+        db.kill()
+        assert catalogs(db.start(), "early") == expected
+        assert not rows(db.connect(), size)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            assert list(pool.map(catalogs, [db] * 3, ["template1"] * 3)) == [expected] * 3
+        assert rows(db.connect(), size)
+        stop_and_check(db)
+
+
+tap.run(copies_equal_their_templates_and_survive_a_crash, template1_is_stored_by_its_first_sessions)

@@ -16,8 +16,8 @@ typedef struct TextRows {
     const CatShape *shape;
     HeapValue defaults[CAT_COLUMNS_MAX];
     StrBuf field;
-    StrBuf second; /* the row's second column, for the fields that repeat it */
-    StrBuf second_default;
+    Str second; /* the row's second column, for the fields that repeat it */
+    Str second_default;
 } TextRows;
 
 /* The generated privileges name PostgreSQL's superuser. Ours may have another name, so they get his OID instead. */
@@ -33,25 +33,31 @@ static void number_admin(Str acl, StrBuf *out)
     }
 }
 
+static STATUS with_numbered_admin(Ctx *cx, Str *io_acl)
+{
+    StrBuf acl;
+    strbuf_init(&acl, cx->budget);
+    number_admin(*io_acl, &acl);
+    *io_acl = (Str){acl.failed ? NULL : arena_strndup(cx->arena, acl.p, acl.len), acl.len};
+    strbuf_done(&acl);
+    return io_acl->p != NULL ? ST_OK : ctx_nomem(cx, io_acl->len);
+}
+
 static STATUS parse_value(const BuiltinRows *to, unsigned column, Str text, HeapValue *out_value)
 {
     ValueType t = to->catalog->shapes[to->table].types[column];
     FnCtx fx = {.cx = to->cx, .arena = to->cx->arena, .facts = &session_facts_default};
     _Alignas(16) uint8_t value[16] = {0};
-    StrBuf acl;
-    strbuf_init(&acl, to->cx->budget);
     if (t.oid == OID_ACL_ARRAY) {
-        number_admin(text, &acl);
-        text = strbuf_str(&acl);
+        TRY(with_numbered_admin(to->cx, &text));
     } else if (to->table == CAT_pg_authid && column == pg_authid_rolname && str_eq(text, str_from(generated_admin))) {
         text = str_from(to->admin);
-    } else if (type_is_unsigned_i32(t.oid) && t.oid != OID_XID) {
+    } else if (t.oid != OID_OID && type_is_unsigned_i32(t.oid) && t.oid != OID_XID) {
         t = value_type_of(OID_OID);
     } else if (t.oid == OID_PG_NODE_TREE) {
         t = value_type_of(OID_TEXT);
     }
-    Status st = acl.failed ? ctx_nomem(to->cx, acl.len) : type_in(&fx, &t, text, to->cx->arena, value);
-    strbuf_done(&acl);
+    const Status st = type_in(&fx, &t, text, to->cx->arena, value);
     if (st != ST_OK) {
         err_context(to->cx->err, "built-in rows of %s, column %u", cat_table_defs[to->table].name, column + 1);
         return st;
@@ -61,17 +67,17 @@ static STATUS parse_value(const BuiltinRows *to, unsigned column, Str text, Heap
     return ST_OK;
 }
 
-/* One field into r->field; *out_kind: 'v' value, 'n' NULL, 'd' the column's default. Returns where the next one begins. */
-static const char *read_field(TextRows *r, const char *p, char *out_kind)
+static bool ends_field(char c)
 {
-    const char *from = p;
+    return c == '|' || c == '\n';
+}
+
+static void unescape(TextRows *r, Str text)
+{
     strbuf_reset(&r->field);
-    *out_kind = 'v';
-    for (; *p != '|' && *p != '\n'; p++) {
+    for (const char *p = text.p; p < text.p + text.len; p++) {
         if (*p != '\\') {
-            const size_t n = strcspn(p, "|\n\\");
-            strbuf_append(&r->field, p, n);
-            p += n - 1;
+            strbuf_putc(&r->field, *p);
             continue;
         }
         switch (*++p) {
@@ -82,40 +88,52 @@ static const char *read_field(TextRows *r, const char *p, char *out_kind)
         default: strbuf_putc(&r->field, *p); break;
         }
     }
-    if (p == from) {
-        *out_kind = 'd';
-    } else if (p == from + 1 && *from == '~') {
-        *out_kind = 'n';
-    }
-    return p;
 }
 
-static STATUS read_row(TextRows *r, const char **io_at, bool is_defaults, HeapValue *out)
+/* Reads a field that is not empty, and leaves *io_at at its end. */
+static STATUS read_field(TextRows *r, unsigned column, const char **io_at, HeapValue *out_value)
 {
-    const char *p = *io_at;
-    for (unsigned i = 0; i < r->shape->layout.n_columns; i++) {
-        char kind = 'd';
-        if (*p != '\n') {
-            p = read_field(r, p, &kind);
-            p += *p == '|' && i + 1 < r->shape->layout.n_columns;
-        }
-        ASSERT(kind != 'd' || !is_defaults);
-        if (kind == 'd') {
-            out[i] = r->defaults[i];
-        } else if (kind == 'n') {
-            out[i] = heap_null();
-        } else {
-            TRY(r->field.failed ? ctx_nomem(r->to->cx, r->field.len) : ST_OK);
-            TRY(parse_value(r->to, i, strbuf_str(&r->field), &out[i]));
-        }
-        if (i == 1) {
-            const StrBuf *text = kind == 'd' ? &r->second_default : &r->field;
-            StrBuf *to = is_defaults ? &r->second_default : &r->second;
-            strbuf_reset(to);
-            strbuf_append(to, text->p, text->len);
+    Ctx *cx = r->to->cx;
+    Str text = {*io_at, 0};
+    bool has_escapes = false;
+    for (; !ends_field(text.p[text.len]); text.len++) {
+        if (text.p[text.len] == '\\') {
+            has_escapes = true;
+            text.len++;
         }
     }
+    *io_at += text.len;
+    const bool is_null = text.len == 1 && *text.p == '~';
+    if (has_escapes) {
+        unescape(r, text);
+        text = strbuf_str(&r->field);
+        text.p = r->field.failed ? NULL : arena_strndup(cx->arena, text.p, text.len);
+        if (text.p == NULL) {
+            return ctx_nomem(cx, text.len);
+        }
+    }
+    r->second = column == 1 ? text : r->second;
+    *out_value = heap_null();
+    return is_null ? ST_OK : parse_value(r->to, column, text, out_value);
+}
+
+/* An empty field has the column's default. */
+static STATUS read_row(TextRows *r, const char **io_at, bool is_defaults, HeapValue *out)
+{
+    const unsigned n = r->shape->layout.n_columns;
+    const char *p = *io_at;
+    r->second = r->second_default;
+    for (unsigned i = 0; i < n; i++) {
+        if (ends_field(*p)) {
+            ASSERT(!is_defaults);
+            out[i] = r->defaults[i];
+        } else {
+            TRY(read_field(r, i, &p, &out[i]));
+        }
+        p += *p == '|' && i + 1 < n;
+    }
     ASSERT(*p == '\n');
+    r->second_default = is_defaults ? r->second : r->second_default;
     *io_at = p + 1;
     return ST_OK;
 }
@@ -141,12 +159,8 @@ static STATUS text_rows(const BuiltinRows *to, Str text, bool with_defaults)
     TextRows r = {.to = to, .shape = &to->catalog->shapes[to->table]};
     ArenaMark mark = arena_mark(to->cx->arena);
     strbuf_init(&r.field, to->cx->budget);
-    strbuf_init(&r.second, to->cx->budget);
-    strbuf_init(&r.second_default, to->cx->budget);
     Status st = pass_rows(&r, text, with_defaults);
     strbuf_done(&r.field);
-    strbuf_done(&r.second);
-    strbuf_done(&r.second_default);
     arena_rewind(to->cx->arena, mark);
     return st;
 }

@@ -58,7 +58,7 @@ static Status read_page(Ctx *cx, Copying *c, PageId id, uint32_t n_rows, bool *o
     BufFrame *frame = NULL;
     HeapPage p;
     TRY(buf_fix(cx, object_store(from), id, object_ref(from).id, LATCH_SHARED, &frame));
-    const bool is_settled = c->what->is_own || buf_versions(frame) == NULL;
+    const bool is_settled = buf_versions(frame) == NULL;
     memcpy(c->page, buf_page(frame), PAGE_BYTES);
     buf_unfix(frame);
     TRY(heap_open(c->page, c->shape, cx->err, &p));

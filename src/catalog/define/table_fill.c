@@ -10,7 +10,15 @@
 
 enum { FILL_ROWS = 128 };
 
-typedef VEC(BTreeEntry) Entries;
+/* Most keys of catalogs fit the head, which decides most comparisons of the others. */
+typedef struct FillEntry {
+    uint8_t head[12]; /* the first bytes of the key, then zeros */
+    uint32_t len;
+    const uint8_t *whole; /* NULL: the head has it all */
+    Tid tid;
+} FillEntry;
+
+typedef VEC(FillEntry) Entries;
 
 struct TableFill {
     Catalog *catalog;
@@ -63,8 +71,15 @@ void fill_free(Ctx *cx, TableFill *f)
 
 static STATUS keep_entry(Ctx *cx, TableFill *f, BTreeBytes key, Tid tid, Entries *io_entries)
 {
-    const BTreeEntry e = {.key = {arena_copy(&f->key_bytes, key.p, key.len), key.len}, .tid = tid};
-    return e.key.p != NULL && VEC_PUSH(io_entries, e) ? ST_OK : ctx_nomem(cx, key.len);
+    TRY(VEC_PUSH(io_entries, ((FillEntry){.len = key.len, .tid = tid})) ? ST_OK : ctx_nomem(cx, sizeof(FillEntry)));
+    FillEntry *e = &io_entries->v[io_entries->n - 1];
+    if (key.len <= sizeof e->head) {
+        memcpy(e->head, key.p, key.len);
+        return ST_OK;
+    }
+    memcpy(e->head, key.p, sizeof e->head);
+    e->whole = arena_copy(&f->key_bytes, key.p, key.len);
+    return e->whole != NULL ? ST_OK : ctx_nomem(cx, key.len);
 }
 
 STATUS fill_add_entry(Ctx *cx, TableFill *f, unsigned index, BTreeBytes key, Tid tid)
@@ -124,10 +139,20 @@ STATUS fill_add(Ctx *cx, TableFill *f, const HeapValue *values)
     return f->n == FILL_ROWS ? write_rows(cx, f) : ST_OK;
 }
 
-static int by_key(const void *a, const void *b)
+static const uint8_t *key_of(const FillEntry *e)
 {
-    const BTreeEntry *x = a, *y = b;
-    int c = str_cmp((Str){(const char *)x->key.p, x->key.len}, (Str){(const char *)y->key.p, y->key.len});
+    return e->whole != NULL ? e->whole : e->head;
+}
+
+static inline int by_key(const void *a, const void *b)
+{
+    const FillEntry *x = a, *y = b;
+    const size_t at = load_u64(x->head) != load_u64(y->head) ? 0 : sizeof x->head - sizeof(uint64_t);
+    const uint64_t word_x = load_be64(x->head + at), word_y = load_be64(y->head + at);
+    if (word_x != word_y) {
+        return word_x < word_y ? -1 : 1;
+    }
+    const int c = str_cmp((Str){(const char *)key_of(x), x->len}, (Str){(const char *)key_of(y), y->len});
     return c != 0 ? c : (x->tid.v > y->tid.v) - (x->tid.v < y->tid.v);
 }
 
@@ -157,7 +182,8 @@ static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
         return ST_END;
     }
     const bool takes_a = has_a && (!has_b || by_key(&m->a->v[m->at_a], &m->b->v[m->at_b]) < 0);
-    *out = takes_a ? m->a->v[m->at_a++] : m->b->v[m->at_b++];
+    const FillEntry *e = takes_a ? &m->a->v[m->at_a++] : &m->b->v[m->at_b++];
+    *out = (BTreeEntry){.key = {key_of(e), e->len}, .tid = e->tid};
     return ST_OK;
 }
 
@@ -166,6 +192,9 @@ STATUS fill_finish(Ctx *cx, TableFill *f)
     TRY(f->n > 0 ? write_rows(cx, f) : ST_OK);
     for (unsigned x = 0; x < f->catalog->indexes[f->no].n; x++) {
         BTreeBuilt built;
+        if (f->entries[x].n + f->given[x].n == 0) {
+            continue;
+        }
         sort_entries(&f->entries[x]);
         sort_entries(&f->given[x]);
         TRY(btree_build(cx, f->table->index[x], next_entry, &(Merge){.a = &f->entries[x], .b = &f->given[x]}, &built));

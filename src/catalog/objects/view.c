@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/define/template.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/large_object.h"
 #include "catalog/objects/search.h"
@@ -186,6 +187,7 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
     if (*out_db != NULL) {
         return ST_OK;
     }
+    TRY(oid == OID_TEMPLATE1 ? catalog_store_template(cx, c) : ST_OK);
     CatDatabase *db = mem_alloc0(c->budget, sizeof *db);
     if (db == NULL) {
         return ctx_nomem(cx, sizeof *db);

@@ -77,6 +77,8 @@ static Status mend_shared(Ctx *cx, Mending *m)
         TRY(database == 0 || u64map_get(&s->database_names, database, &name) ? ST_OK
                                                                              : restore_database(cx, m, database));
     }
+    /* A deferred template1 had no placement. */
+    TRY(u64map_get(&s->database_names, OID_TEMPLATE1, &name) ? ST_OK : restore_database(cx, m, OID_TEMPLATE1));
     return catalog_skip_oids(cx, &m->view, s->highest_oid);
 }
 

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/shard/placement_int.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
 #include "types/text/collator.h"
 
@@ -120,7 +121,7 @@ static Status check_index(Ctx *cx, const CatRelation *rel, const CatIndex *index
 }
 
 /* Each group would give them only its own rows. */
-static Status check_observers(Ctx *cx, const CatRelation *rel)
+static Status check_observers(Ctx *cx, const CatView *v, const CatRelation *rel)
 {
     for (unsigned i = 0; i < rel->n_triggers; i++) {
         const CatTrigger *t = &rel->triggers[i];
@@ -130,9 +131,9 @@ static Status check_observers(Ctx *cx, const CatRelation *rel)
                                     rel->name);
         }
     }
-    return rel->publishing == NULL
+    return rel->publishing == NULL || catalog_active_format(v->catalog) >= FORMAT_OF_GATHERED_CHANGES
                ? ST_OK
-               : placement_refuse(cx, "Publish only home tables and reference tables, by naming them.",
+               : placement_refuse(cx, "Upgrade all nodes first.",
                                   "distributed table \"%s\" cannot be part of a publication", rel->name);
 }
 
@@ -181,7 +182,7 @@ Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
     for (unsigned i = 0; i < rel->n_indexes; i++) {
         TRY(check_index(cx, rel, &rel->indexes[i]));
     }
-    return check_observers(cx, rel);
+    return check_observers(cx, v, rel);
 }
 
 /* ---- foreign keys ---- */

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/upgrade/upgrade.h"
 
 void catalog_leave_home(Catalog *c)
 {
@@ -49,17 +50,60 @@ Status whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const ch
                : ST_OK;
 }
 
-Status whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint)
+Status whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread)
 {
     const ArenaMark mark = arena_mark(cx->arena);
     GroupList members = {0};
     CatColocation *colocations = NULL;
     uint32_t n = 0;
-    TRY(whole_require_home(cx, v, feature));
     TRY(catalog_member_groups(cx, v, &members));
     TRY(members.n > 1 ? catalog_colocations(cx, v, &colocations, &n) : ST_OK);
     arena_rewind(cx->arena, mark);
-    return n > 0 ? placement_refuse(cx, hint, "%s is not supported in a database with tables distributed over groups",
-                                    feature)
-                 : ST_OK;
+    *out_is_spread = n > 0;
+    return ST_OK;
+}
+
+Status whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint)
+{
+    bool is_spread = false;
+    TRY(whole_require_home(cx, v, feature));
+    TRY(whole_database_is_spread(cx, v, &is_spread));
+    return is_spread ? placement_refuse(
+                           cx, hint, "%s is not supported in a database with tables distributed over groups", feature)
+                     : ST_OK;
+}
+
+/* ---- changes ---- */
+
+/* The row of rdb_horizon with the end of the log when a cluster with several groups was upgraded. */
+enum { HORIZON_UNGATHERED = 6 };
+
+Status whole_note_gathering(Ctx *cx, CatView *v)
+{
+    const Lsn end = wal_end(txn_store(catalog_txns(v->catalog)));
+    const HeapValue row[] = {cat_oid(0), cat_oid(HORIZON_UNGATHERED), heap_i64((int64_t)end.v)};
+    bool has_groups = false;
+    TRY(has_had_other_members(cx, v, &has_groups));
+    return has_groups ? cat_insert(cx, v, CAT_rdb_horizon, row) : ST_OK;
+}
+
+Status whole_require_changes(Ctx *cx, CatView *v, const CatRelation *rel, Lsn since, const char *feature)
+{
+    const HeapValue key[] = {cat_oid(0), cat_oid(HORIZON_UNGATHERED)};
+    const char *hint = "Upgrade all nodes first.";
+    bool has_shards = rel != NULL && cat_is_distributed(rel);
+    TRY(rel == NULL ? whole_database_is_spread(cx, v, &has_shards) : ST_OK);
+    if (has_shards && catalog_active_format(v->catalog) >= FORMAT_OF_GATHERED_CHANGES) {
+        const ArenaMark mark = arena_mark(cx->arena);
+        CatRow upgrade;
+        TRY(cat_find_one(cx, v, rdb_horizon_relation_index, key, ARRAY_LEN(key), &upgrade));
+        const bool is_gathered = upgrade.values == NULL || upgrade.values[rdb_horizon_value].u64 < since.v;
+        arena_rewind(cx->arena, mark);
+        if (is_gathered) {
+            return whole_require_home(cx, v, feature);
+        }
+        hint = rel != NULL ? "Its history is older than the cluster's upgrade. RESET (history), and set it again."
+                           : "The slot is older than the cluster's upgrade. Create it again.";
+    }
+    return rel != NULL ? whole_require_table(cx, v, rel, feature, hint) : whole_require_database(cx, v, feature, hint);
 }

@@ -21,5 +21,17 @@ STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
 STATUS whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const char *feature, const char *hint);
 /* The same for all tables of the database, while there are several members. Cheap while there is one. */
 STATUS whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint);
+/* Does the database have distributed tables, and the cluster several members? */
+STATUS whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread);
+
+/* From this active format on, home records the changes of all groups (distributed/events). */
+enum { FORMAT_OF_GATHERED_CHANGES = 4 };
+/* The step of the upgrade to that format. */
+STATUS whole_note_gathering(Ctx *cx, CatView *v);
+/*
+ * Fails unless this group has all changes of the table, or with NULL of the database, for a history or a consumer that
+ * began at `since`. That is LSN_MAX for one that begins now.
+ */
+STATUS whole_require_changes(Ctx *cx, CatView *v, const CatRelation *rel, Lsn since, const char *feature);
 
 #endif

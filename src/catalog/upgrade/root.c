@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/define/template.h"
 #include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/upgrade_int.h"
 
@@ -158,6 +159,7 @@ Status root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_form
 static Status upgrade(Ctx *cx, Catalog *c, int format)
 {
     bool complete = false;
+    TRY(catalog_store_template(cx, c));
     TRY(upgrade_catalog(cx, c, format, &complete));
     active_format_set(c, CATALOG_FORMAT);
     TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);

@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/datetime/datetime.h"
 
@@ -67,7 +68,7 @@ static Status add_foreign_key_triggers(Ctx *cx, CatView *v)
 
 static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
-    {4, "collations only on types that have them", NULL, drop_needless_collations},
+    {4, "collations only on types that have them", whole_note_gathering, drop_needless_collations},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 

@@ -1,5 +1,7 @@
 /*
- * cluster/groups/channel.c: channels as streams to the service "conduit", which a replica offers while its engine leads.
+ * cluster/groups/channel.c: dialing a group, and the streams to the services that a replica offers while its engine leads.
+ *
+ * Channels share such streams (conduits.c). While the cluster may have nodes of format 3, each has a stream of its own.
  *
  * The dialer's first piece is its NodeKey, and all further ones are the user's. A channel sends no keepalives, since there may be
  * thousands: each end asks the status whether the two nodes still hear each other.
@@ -9,6 +11,7 @@
 
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
+#include "distributed/link/follower.h"
 
 #define CHANNEL_SERVICE "conduit"
 
@@ -18,40 +21,76 @@ enum {
     DIALER_SLICE_US = 50 * 1000,  /* a cancel request must end its wait */
     SERVER_SLICE_US = 250 * 1000, /* this end mostly idles */
     REDIAL_US = 50 * 1000,
-    SERVED_MAX = 7000, /* by one node, which leaves threads for Raft's connections and for clients */
+    FORMAT_OF_CONDUITS = 4,
 };
 
 typedef struct PeerChannel {
     Channel base;
-    Groups *groups;
+    NodeSilence silence;
     PeerStream *stream;
     bool is_dialed; /* and so owns the stream */
-    NodeKey other;
-    const Neighbour *_Atomic neighbour; /* where `other` was last found */
-    int64_t opened_us, silence_us;
     _Atomic bool has_failed;
 } PeerChannel;
 
-static int64_t silence_us(const Groups *g)
+/* ---- streams ---- */
+
+void node_silence_init(NodeSilence *s, Groups *g, NodeKey node)
 {
     const int64_t us = SILENT_AFTER_TIMEOUTS * groups_setting(g, SETTING_cluster_election_timeout);
-    return us > SILENT_AFTER_US_MIN ? us : SILENT_AFTER_US_MIN;
+    *s = (NodeSilence){.groups = g,
+                       .node = node,
+                       .opened_us = os_monotonic_us(),
+                       .limit_us = us > SILENT_AFTER_US_MIN ? us : SILENT_AFTER_US_MIN};
 }
 
-/* ---- either end ---- */
-
-static bool is_silent(void *arg)
+bool node_is_silent(void *silence)
 {
-    PeerChannel *c = arg;
-    const Neighbour *n = atomic_load(&c->neighbour);
-    if (n == NULL || atomic_load(&n->key) != c->other) {
-        n = neighbour_find(c->groups, c->other);
-        atomic_store(&c->neighbour, n);
+    NodeSilence *s = silence;
+    const Neighbour *n = atomic_load(&s->neighbour);
+    if (n == NULL || atomic_load(&n->key) != s->node) {
+        n = neighbour_find(s->groups, s->node);
+        atomic_store(&s->neighbour, n);
     }
     const int64_t mutual_us = n != NULL ? atomic_load(&n->mutual_us) : 0;
-    return n != c->groups->neighbours &&
-           os_monotonic_us() - (mutual_us > c->opened_us ? mutual_us : c->opened_us) > c->silence_us;
+    return n != s->groups->neighbours &&
+           os_monotonic_us() - (mutual_us > s->opened_us ? mutual_us : s->opened_us) > s->limit_us;
 }
+
+Status channel_open_stream(Ctx *cx, NodeSilence *silence, const char *address, GroupId group, const char *service,
+                           PeerStream **out_stream)
+{
+    Groups *g = silence->groups;
+    char own_key[sizeof(NodeKey)];
+    PeerStream *stream = NULL;
+    store_u64(own_key, atomic_load(&g->neighbours[0].key));
+    TRY(peer_hub_open_stream(cx, g->hub, address, group != GROUP_HOME ? group : 0, service, silence->limit_us,
+                             &stream));
+    const Status st = peer_stream_send(cx, stream, &(Str){own_key, sizeof own_key}, 1);
+    if (st != ST_OK) {
+        peer_stream_close(stream);
+        return st;
+    }
+    silence->opened_us = os_monotonic_us();
+    peer_stream_set_timeout(stream, -1);
+    peer_stream_watch(stream, &(PeerWatch){node_is_silent, silence, DIALER_SLICE_US, WAIT_GROUP});
+    *out_stream = stream;
+    return ST_OK;
+}
+
+Status channel_accept_stream(Ctx *cx, Groups *g, PeerStream *stream, NodeSilence *out_silence)
+{
+    Str key = STR_LIT("");
+    TRY(peer_stream_receive(cx, stream, &key));
+    if (key.len < sizeof(NodeKey)) {
+        return err_set(cx->err, ST_PROTOCOL_VIOLATION, "another node has not named itself");
+    }
+    node_silence_init(out_silence, g, load_u64(key.p));
+    peer_stream_set_timeout(stream, -1);
+    peer_stream_watch(stream, &(PeerWatch){node_is_silent, out_silence, SERVER_SLICE_US, WAIT_NONE});
+    return ST_OK;
+}
+
+/* ---- a channel with a stream of its own ---- */
 
 static Status send_piece(Ctx *cx, Channel *channel, const Str *parts, unsigned n_parts)
 {
@@ -82,7 +121,7 @@ static Status receive_piece(Ctx *cx, Channel *channel, Str *out_piece)
 static bool is_broken(Channel *channel)
 {
     PeerChannel *c = (PeerChannel *)channel;
-    return atomic_load(&c->has_failed) || is_silent(c) || peer_stream_has_ended(c->stream);
+    return atomic_load(&c->has_failed) || node_is_silent(&c->silence) || peer_stream_has_ended(c->stream);
 }
 
 static void close_channel(Channel *channel)
@@ -90,23 +129,27 @@ static void close_channel(Channel *channel)
     PeerChannel *c = (PeerChannel *)channel;
     if (c->is_dialed) {
         peer_stream_close(c->stream);
-        mem_free(c->groups->budget, c, sizeof *c);
+        mem_free(c->silence.groups->budget, c, sizeof *c);
     }
 }
 
-static void channel_init(PeerChannel *c, Groups *g, PeerStream *stream, NodeKey other, bool is_dialed)
+static const ChannelOps STREAM_OPS = {send_piece, receive_piece, is_broken, close_channel};
+
+static Status dial_stream(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel)
 {
-    static const ChannelOps ops = {send_piece, receive_piece, is_broken, close_channel};
-    *c = (PeerChannel){.base = {&ops},
-                       .groups = g,
-                       .stream = stream,
-                       .is_dialed = is_dialed,
-                       .other = other,
-                       .opened_us = os_monotonic_us(),
-                       .silence_us = silence_us(g)};
-    peer_stream_set_timeout(stream, -1);
-    peer_stream_watch(stream, &(PeerWatch){is_silent, c, is_dialed ? DIALER_SLICE_US : SERVER_SLICE_US,
-                                           is_dialed ? WAIT_GROUP : WAIT_NONE});
+    PeerChannel *c = mem_alloc(g->budget, sizeof *c);
+    if (c == NULL) {
+        return ctx_nomem(cx, sizeof *c);
+    }
+    *c = (PeerChannel){.base = {&STREAM_OPS}, .is_dialed = true};
+    node_silence_init(&c->silence, g, node_key(address));
+    const Status st = channel_open_stream(cx, &c->silence, address, group, CHANNEL_SERVICE, &c->stream);
+    if (st == ST_OK) {
+        *out_channel = &c->base;
+    } else {
+        close_channel(&c->base);
+    }
+    return st;
 }
 
 /* ---- the leader ---- */
@@ -118,12 +161,10 @@ static void channel_init(PeerChannel *c, Groups *g, PeerStream *stream, NodeKey 
 static Status serve(void *arg, Ctx *cx, PeerStream *stream)
 {
     const Seat *seat = arg;
-    PeerChannel c;
-    Str key = STR_LIT("");
-    if (peer_stream_receive(cx, stream, &key) != ST_OK || key.len < sizeof(NodeKey)) {
+    PeerChannel c = {.base = {&STREAM_OPS}, .stream = stream};
+    if (channel_accept_stream(cx, seat->groups, stream, &c.silence) != ST_OK) {
         return ST_OK;
     }
-    channel_init(&c, seat->groups, stream, load_u64(key.p), false);
     const bool has_room = atomic_fetch_add(&seat->groups->served_count, 1) < SERVED_MAX;
     if (has_room && participant_serve(cx, seat->engine, &c.base) != ST_OK) {
         log_error(engine_log(seat->engine), LOG_DEBUG, cx->err, "serving another group");
@@ -139,10 +180,12 @@ void seat_open_channels(Seat *seat, Peers *peers, Engine *engine)
 {
     seat->engine = engine;
     peers_serve(peers, &(PeerService){.name = CHANNEL_SERVICE, .handler = serve, .arg = seat});
+    peers_serve(peers, &(PeerService){.name = CONDUITS_SERVICE, .handler = conduits_serve, .arg = seat});
 }
 
 void seat_close_channels(Peers *peers)
 {
+    peers_withdraw(peers, CONDUITS_SERVICE);
     peers_withdraw(peers, CHANNEL_SERVICE);
 }
 
@@ -151,9 +194,8 @@ void seat_close_channels(Peers *peers)
 /* ST_WOULD_BLOCK: no leader is known. */
 static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Channel **out_channel)
 {
-    char address[RAFT_ADDRESS_BYTES], own_key[sizeof(NodeKey)];
+    char address[RAFT_ADDRESS_BYTES];
     const ReplicaStatus *replica = NULL;
-    PeerStream *stream = NULL;
     mutex_lock(&g->mutex);
     status_sender_activate_locked(g);
     const Neighbour *leader = groups_leader_locked(g, group, &replica);
@@ -164,18 +206,8 @@ static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Channel **out_chann
     if (leader == NULL) {
         return ST_WOULD_BLOCK;
     }
-    store_u64(own_key, atomic_load(&g->neighbours[0].key));
-    TRY(peer_hub_open_stream(cx, g->hub, address, group != GROUP_HOME ? group : 0, CHANNEL_SERVICE, silence_us(g),
-                             &stream));
-    Status st = peer_stream_send(cx, stream, &(Str){own_key, sizeof own_key}, 1);
-    PeerChannel *c = st == ST_OK ? mem_alloc(g->budget, sizeof *c) : NULL;
-    if (c == NULL) {
-        peer_stream_close(stream);
-        return st == ST_OK ? ctx_nomem(cx, sizeof *c) : st;
-    }
-    channel_init(c, g, stream, node_key(address), true);
-    *out_channel = &c->base;
-    return ST_OK;
+    return atomic_load(&g->active_format) >= FORMAT_OF_CONDUITS ? conduits_dial(cx, g, address, group, out_channel)
+                                                                : dial_stream(cx, g, address, group, out_channel);
 }
 
 static bool may_pass(Status st)
@@ -186,7 +218,7 @@ static bool may_pass(Status st)
 static Status refuse_follower(Error *err)
 {
     const Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "a follower cannot use shards of other groups");
-    err_hint(err, "Connect with cluster_route = leader, which is the default.");
+    err_hint(err, "Connect with cluster_route = leader until all nodes are upgraded.");
     return st;
 }
 
@@ -208,7 +240,7 @@ Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Chann
     const Seat *seat = arg;
     Groups *g = seat->groups;
     const int64_t begin_us = os_monotonic_us();
-    if (atomic_load(&seat->term) == 0) {
+    if (atomic_load(&seat->term) == 0 && seat_active_format(seat) < FORMAT_OF_FOLLOWER_READS) {
         return refuse_follower(cx->err);
     }
     for (;;) {

@@ -94,6 +94,7 @@ Seat *seat_new(Groups *g, GroupId group)
                                   .seat = seat};
     EngineOptions *engine = &seat->options.engine;
     engine->dir = seat->directory;
+    engine->vfs = NULL;
     engine->password = NULL;
     engine->key_home = vfs_root(g->vfs);
     engine->settings = g->settings;
@@ -235,10 +236,12 @@ void seat_tell(Seat *seat, const ReplicaStatus *status)
     ReplicaStatus *own = groups_own_status_locked(g, seat->group);
     if (own != NULL) {
         const bool hurries = is_urgent(own, status);
+        g->has_progressed |= own->flushed.v != status->flushed.v || own->replayed.v != status->replayed.v;
         *own = *status;
         own->group = seat->group;
         if (hurries) {
             status_sender_hurry_locked(g);
+            supervisor_wake(g);
         }
     }
     mutex_unlock(&g->mutex);
@@ -286,6 +289,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     atomic_init(&g->active_format, CATALOG_FORMAT_OLDEST_ACTIVE);
     mutex_init(&g->mutex, RANK_ENGINE);
     mutex_init(&g->servers_mutex, RANK_NONE);
+    mutex_init(&g->connections_mutex, RANK_TASK);
     seat_init(&g->home_seat, g, GROUP_HOME);
     const Status st = prepare(g, err);
     if (st != ST_OK) {
@@ -326,6 +330,7 @@ void groups_free(Groups *g)
     }
     supervisor_stop(g);
     status_sender_stop(g);
+    conduits_tend(g, true);
     peer_hub_free(g->hub);
     for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
         mem_free(g->budget, n->status, n->status != NULL ? sizeof *n->status : 0);
@@ -333,6 +338,7 @@ void groups_free(Groups *g)
     mem_free(g->budget, g->arriving, g->arriving != NULL ? sizeof *g->arriving : 0);
     mem_free(g->budget, (void *)g->settings, g->settings != NULL ? settings_bytes(g) : 0);
     VEC_DONE(&g->rows);
+    mutex_done(&g->connections_mutex);
     mutex_done(&g->servers_mutex);
     mutex_done(&g->mutex);
     mem_free(g->budget, g, sizeof *g);

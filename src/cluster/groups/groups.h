@@ -20,7 +20,7 @@ typedef struct Seat Seat;
 
 /* ---- for home's replica ---- */
 
-/* `options` and `vfs`, which has real files, are those of `home`, and outlive the Groups. */
+/* `options` and `vfs` are those of `home`, and outlive the Groups. */
 STATUS groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error *err, Groups **out_groups);
 /* Starts the replicas that the directory has, without waiting for them. */
 STATUS groups_start(Groups *g, Error *err);
@@ -65,6 +65,7 @@ void seat_close_channels(Peers *peers);
 
 /* ---- for a replica of a further group ---- */
 
+STATUS seat_open_directory(const Seat *seat, Budget *budget, Error *err, Vfs **out_vfs);
 /* Is the node drained, being removed, or stopping? */
 bool seat_shuns_lead(const Seat *seat);
 /* The format that is active in home, or an earlier one while this node does not know. */

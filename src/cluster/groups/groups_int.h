@@ -13,10 +13,12 @@
 #include "settings/settings.h"
 
 #define GROUPS_DIRECTORY "groups"
+#define CONDUITS_SERVICE "conduits"
 
 enum {
     NEIGHBOURS_MAX = 3 * SURVEY_MEMBERS_MAX,
     ORDERS_MAX = 2 * LAYOUT_ORDERS_MAX,
+    SERVED_MAX = 7000, /* threads that serve channels, which leaves some for Raft's connections and for clients */
 };
 
 /* A node, which may be this one. Channels read the atomic fields without the mutex. */
@@ -27,6 +29,16 @@ typedef struct Neighbour {
     uint32_t id;                /* 0 = it is no member of home, as far as this node knows */
     NodeStatus *status;         /* at first only the address */
 } Neighbour;
+
+/* Tells whether the node at the other end of a connection has fallen silent. */
+typedef struct NodeSilence {
+    Groups *groups;
+    NodeKey node;
+    const Neighbour *_Atomic neighbour; /* where it was last found */
+    int64_t opened_us, limit_us;
+} NodeSilence;
+
+typedef struct SharedConnection SharedConnection;
 
 typedef struct OrderQueue {
     uint32_t count;
@@ -70,7 +82,7 @@ struct Groups {
     _Atomic uint32_t node_id, engine_count;
     _Atomic int active_format;
     _Atomic uint64_t home_history; /* 0 until this node has home's data */
-    _Atomic uint32_t served_count; /* channels that end here */
+    _Atomic uint32_t served_count; /* threads that serve channels */
     _Atomic bool is_stopping, is_orderly, is_drained, wants_reload, ends_status_sender, ends_supervisor;
     _Atomic uint32_t supervisor_events, supervisor_intr;
     _Atomic uint32_t status_count; /* rises when a leader may have changed; dialers park on it */
@@ -81,6 +93,9 @@ struct Groups {
     Mutex servers_mutex; /* guards the list; held around calls of servers, so it has no rank */
     Seat *servers;
 
+    Mutex connections_mutex; /* RANK_TASK; guards the list */
+    SharedConnection *connections;
+
     /* The manager's own. */
     VEC(CatGroup) rows;
     uint64_t loaded_changes;
@@ -89,6 +104,7 @@ struct Groups {
     Mutex mutex;                          /* RANK_ENGINE; guards the rest */
     bool is_active;                       /* The cluster has or had further groups. Until then no status is sent. */
     bool has_status;                      /* this node's status is to be sent now, ahead of its schedule */
+    bool has_progressed;                  /* a log of this node has grown since the last status was sent */
     Neighbour neighbours[NEIGHBOURS_MAX]; /* the first is this node */
     OrderQueue inbox, outbox;
     void (*wake_manager)(void *arg);
@@ -162,8 +178,21 @@ void group_server_open(void *seat, Engine *engine, uint64_t term);
 void group_server_reload(void *seat, Engine *engine);
 void group_server_close(void *seat, Engine *engine, NodeClosing how);
 
+/* ---- conduits.c ---- */
+
+PeerHandler conduits_serve; /* its argument is the Seat */
+STATUS conduits_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel);
+/* Keeps the connections going that no thread waits on, and frees the broken ones. */
+void conduits_tend(Groups *g, bool closes_all);
+
 /* ---- channel.c, steer.c, show.c ---- */
 
+void node_silence_init(NodeSilence *s, Groups *g, NodeKey node);
+bool node_is_silent(void *silence); /* any thread; takes no lock */
+/* The two ends of a stream whose waits end when the other node falls silent. The NodeSilence must outlive the waits. */
+STATUS channel_open_stream(Ctx *cx, NodeSilence *silence, const char *address, GroupId group, const char *service,
+                           PeerStream **out_stream);
+STATUS channel_accept_stream(Ctx *cx, Groups *g, PeerStream *stream, NodeSilence *out_silence);
 Status channel_dial(void *seat, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel);
 void steer_fill_links(ShardLinks *io_links);
 extern const ClusterGroupOps GROUP_OPS;

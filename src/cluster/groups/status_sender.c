@@ -9,7 +9,12 @@
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
 
-enum { TELL_EVERY_US = 200 * 1000, DOWN_AFTER_TIMEOUTS = 2, DOWN_AFTER_US_MIN = 1500 * 1000 };
+enum {
+    TELL_EVERY_US = 200 * 1000,
+    IDLE_TELL_EVERY_US = 400 * 1000,
+    DOWN_AFTER_TIMEOUTS = 2,
+    DOWN_AFTER_US_MIN = 1500 * 1000
+};
 /* The kind of a status message says whether the sender hears the receiver. */
 enum { MESSAGE_STATUS_UNHEARD = 1, MESSAGE_STATUS_HEARD = 2, MESSAGE_ORDER = 3 };
 #define STATUS_SENDER_TENANT UINT32_MAX
@@ -164,6 +169,12 @@ static bool names_other_leaders(const NodeStatus *old, const NodeStatus *status)
     return false;
 }
 
+static uint32_t home_key_id(const NodeStatus *status)
+{
+    const ReplicaStatus *home = node_status_replica(status, GROUP_HOME);
+    return home != NULL ? home->key_id : 0;
+}
+
 static void take_status(Groups *g, bool is_heard)
 {
     const int64_t now_us = os_monotonic_us();
@@ -176,6 +187,9 @@ static void take_status(Groups *g, bool is_heard)
         g->has_status |= is_back;
         if (is_back || names_other_leaders(old, g->arriving)) {
             wake_dialers(g);
+        }
+        if (home_key_id(g->arriving) > home_key_id(old)) {
+            supervisor_wake(g);
         }
         n->status = g->arriving;
         n->heard_us = now_us;
@@ -262,11 +276,12 @@ static void run(void *arg)
         const bool is_active = g->is_active;
         if (is_active && (g->has_status || now_us >= due_us)) {
             send_status_locked(g, now_us);
-            g->has_status = false;
-            due_us = now_us + TELL_EVERY_US;
+            due_us = now_us + (g->has_status || g->has_progressed ? TELL_EVERY_US : IDLE_TELL_EVERY_US);
+            g->has_status = g->has_progressed = false;
         }
         send_orders_locked(g);
         mutex_unlock(&g->mutex);
+        conduits_tend(g, false);
         peers_poll(g->peers, is_active ? due_us - now_us : -1, &receiver);
     }
 }

@@ -9,7 +9,8 @@
 #include "storage/seal/encryption.h"
 
 enum {
-    LOOK_EVERY_US = 100 * 1000,
+    LOOK_EVERY_US = 100 * 1000, /* while a replica waits for its start */
+    IDLE_LOOK_EVERY_US = 1000 * 1000,
     RESTART_US = 1000 * 1000,
     RESTART_US_MAX = 30 * 1000 * 1000,
     CHANGE_TIMEOUT_US = 3 * 1000 * 1000,
@@ -316,6 +317,16 @@ static void stop_all(Groups *g)
     }
 }
 
+static int64_t pause_us(const Groups *g)
+{
+    for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
+        if (g->seats[i] != NULL && g->seats[i]->node == NULL) {
+            return LOOK_EVERY_US;
+        }
+    }
+    return atomic_load(&g->engine_count) > 1 ? IDLE_LOOK_EVERY_US : -1;
+}
+
 static void run(void *arg)
 {
     Groups *g = arg;
@@ -333,7 +344,7 @@ static void run(void *arg)
             }
         }
         if (!has_order) {
-            os_park(&g->supervisor_events, seen, atomic_load(&g->engine_count) > 1 ? LOOK_EVERY_US : -1);
+            os_park(&g->supervisor_events, seen, pause_us(g));
         }
     }
     stop_all(g);

@@ -191,7 +191,7 @@ static Status follow(Ctx *cx, Manager *m, Engine *e)
 static int64_t make_pass(Manager *m)
 {
     Engine *e = atomic_load(&m->engine);
-    int64_t pause_us = MANAGER_TICK_US;
+    int64_t pause_us = raft_is_resting(m->group) && engine_is_follower(e) ? IDLE_PASS_US : MANAGER_TICK_US;
     Error err;
     Ctx cx;
     err_clear(&err);
@@ -225,7 +225,8 @@ static void run(void *arg)
         }
         const int64_t left_us = due_us - os_monotonic_us();
         if (left_us > 0 && atomic_load(&m->interrupts) == 0) {
-            os_park(&m->wake_count, asked, left_us < MANAGER_TICK_US ? left_us : MANAGER_TICK_US);
+            os_park(&m->wake_count, asked,
+                    raft_is_resting(m->group) || left_us < MANAGER_TICK_US ? left_us : MANAGER_TICK_US);
         }
     }
 }

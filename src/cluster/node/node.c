@@ -9,6 +9,8 @@
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/node/node_int.h"
 
+enum { RESTING_REPORT_EVERY_US = 500 * 1000 };
+
 /* ---- the thread ---- */
 
 const char *node_phase_name(NodePhase phase)
@@ -103,7 +105,8 @@ static void reload(ClusterNode *node)
 void node_attend(ClusterNode *node, uint32_t seen)
 {
     int64_t wait_us = NODE_REPORT_EVERY_US;
-    if (atomic_exchange(&node->wants_reload, false)) {
+    const bool reloads = atomic_exchange(&node->wants_reload, false);
+    if (reloads) {
         reload(node);
     }
     if (node->group != NULL) {
@@ -111,7 +114,9 @@ void node_attend(ClusterNode *node, uint32_t seen)
         if (os_monotonic_us() - node->watch.published_us >= NODE_REPORT_EVERY_US) {
             node_report(node);
         }
-        wait_us = node->watch.published_us + NODE_REPORT_EVERY_US - os_monotonic_us();
+        const int64_t every_us =
+            raft_is_resting(node->group) && !reloads ? RESTING_REPORT_EVERY_US : NODE_REPORT_EVERY_US;
+        wait_us = node->watch.published_us + every_us - os_monotonic_us();
     }
     os_park(&node->events, seen, wait_us > 0 ? wait_us : 1);
 }
@@ -153,7 +158,8 @@ static Status open_directory(ClusterNode *node, Error *err)
     const EngineOptions *o = &node->options.engine;
     EngineBasics basics = {0};
     node->vfs = o->vfs;
-    TRY(o->vfs != NULL ? ST_OK : vfs_open_data_dir(&node->budget, o->dir, !o->must_exist, err, &node->vfs));
+    TRY(node_is_further(node) ? seat_open_directory(node->seat, &node->budget, err, &node->vfs) : ST_OK);
+    TRY(node->vfs != NULL ? ST_OK : vfs_open_data_dir(&node->budget, o->dir, !o->must_exist, err, &node->vfs));
     node->identity_file = (IdentityFile){.vfs = node->vfs, .budget = &node->budget};
     TRY(engine_basics_read(node_settings_vfs(node), o, &node->budget, err, &basics));
     node->settings = basics.settings;
@@ -193,11 +199,9 @@ static Status check_address(const char *address, Error *err)
     return peer_address_check(address, err);
 }
 
-/* The directories of further groups are real ones. */
 static Status make_groups(ClusterNode *node, Error *err)
 {
-    const bool has_groups = !node_is_further(node) && node->options.engine.vfs == NULL;
-    return has_groups ? groups_new(node, &node->options, node->vfs, err, &node->groups) : ST_OK;
+    return node_is_further(node) ? ST_OK : groups_new(node, &node->options, node->vfs, err, &node->groups);
 }
 
 static Status prepare(ClusterNode *node, Error *err)

@@ -70,7 +70,7 @@ struct ClusterNode {
     File *lock;
     ServerSettings *settings;
     OsThread *thread;
-    Groups *groups; /* NULL on a simulated disk, and for a further group */
+    Groups *groups; /* NULL for a further group */
     Seat *seat;     /* in its own Groups, or in those of the node that it is a part of */
     ReplicaStatus status;
 

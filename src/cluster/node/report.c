@@ -17,6 +17,7 @@ enum {
     CANNOT_WRITE_FOR_US = 30 * 1000 * 1000, /* after the last write that failed */
     ALIVE_TIMEOUTS = 3,   /* a follower that is silent for so many election timeouts is not waited for */
     FORMAT_OF_LEASES = 4, /* a node stores it only when all members run programs that keep promises */
+    FORMAT_OF_REST = 4,
     SHOULD_NOT_LEAD = NODE_CANNOT_WRITE | NODE_IS_STOPPING | NODE_IS_DAMAGED,
 };
 
@@ -181,11 +182,19 @@ static uint32_t own_flags(ClusterNode *node, const RaftState *state, int64_t now
     return flags;
 }
 
+/* The figures of the load change all the time, and can wait for the next heartbeat. */
+static bool is_urgent(const NodeReport *a, const NodeReport *b)
+{
+    return a->phase != b->phase || a->flags != b->flags || a->format != b->format || a->sessions != b->sessions ||
+           a->replayed.v != b->replayed.v || a->oldest_snapshot.v != b->oldest_snapshot.v;
+}
+
 void node_report(ClusterNode *node)
 {
     NodeWatch *w = &node->watch;
     NodeReport *report = &w->report;
     const int64_t now_us = os_monotonic_us();
+    const NodeReport before = *report;
     RaftStatus status;
     raft_status(node->group, &status);
     report->phase = cluster_node_phase(node);
@@ -210,12 +219,13 @@ void node_report(ClusterNode *node)
 
     uint8_t bytes[NODE_REPORT_BYTES];
     node_report_encode(report, bytes);
-    raft_publish(node->group, bytes, sizeof bytes);
+    raft_publish(node->group, bytes, sizeof bytes, is_urgent(&before, report));
     /* A node that would have to recover first leaves the election to one that need not. */
     raft_set_eligible(node->group,
                       (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));
     raft_allow_leases(node->group, server_setting(node->settings, SETTING_cluster_read_leases).i != 0 &&
                                        node->format.stored >= FORMAT_OF_LEASES);
+    raft_allow_rest(node->group, node->format.stored >= FORMAT_OF_REST);
     w->published_us = now_us;
     node_tell_seat(node, &status);
 }

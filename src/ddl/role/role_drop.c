@@ -1,6 +1,7 @@
 /*
  * ddl/role/role_drop.c: DROP ROLE: not while something is its own, in whatever database.
  */
+#include "catalog/define/template.h"
 #include "catalog/rights/membership.h"
 #include "ddl/object_class.h"
 #include "ddl/role/grant_parameter.h"
@@ -103,7 +104,9 @@ static Status note_database(void *arg, Ctx *cx, const CatRow *row)
     Owned *o = arg;
     CatView view;
     Oid oid = cat_get_oid(&row->values[pg_database_oid]);
-    if (oid == o->d->v->database) {
+    bool is_deferred = false;
+    TRY(catalog_is_deferred(cx, o->d->v, oid, &is_deferred));
+    if (is_deferred || oid == o->d->v->database) {
         return ST_OK;
     }
     Str name = cat_get_str(&row->values[pg_database_datname]);

@@ -11,6 +11,8 @@
 #include "catalog/objects/rule.h"
 #include "catalog/objects/projection.h"
 #include "catalog/shard/rules.h"
+#include "catalog/shard/whole.h"
+#include "catalog/upgrade/upgrade.h"
 #include "ddl/history.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
@@ -206,7 +208,7 @@ static Status refuse_projections(Ddl *d, const CatRelation *table, Oid relation,
         TRY(view->kind == 'm' ? catalog_projection(d->cx, d->v, view->oid, &projection)
                               : refuse_projections(d, table, view->oid, io_seen));
         if (projection.view != 0) {
-            return placement_refuse(d->cx, "Use ALTER MATERIALIZED VIEW ... RESET (incremental), and REFRESH it.",
+            return placement_refuse(d->cx, "Upgrade all nodes first.",
                                     "cannot distribute table \"%s\", which incremental materialized view \"%s\" reads",
                                     table->name, view->name);
         }
@@ -241,7 +243,8 @@ static Status check_rules(Ddl *d, Oid oid)
     TRY(placement_check_foreign_keys(d->cx, d->v, table));
     TRY(placement_check_referrers(d->cx, d->v, table));
     u64map_init(&seen, d->cx->budget);
-    const Status st = cat_is_distributed(table) ? refuse_projections(d, table, oid, &seen) : ST_OK;
+    const bool is_gathered = catalog_active_format(d->v->catalog) >= FORMAT_OF_GATHERED_CHANGES;
+    const Status st = cat_is_distributed(table) && !is_gathered ? refuse_projections(d, table, oid, &seen) : ST_OK;
     u64map_done(&seen);
     return st;
 }

@@ -7,6 +7,8 @@
 
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/rules.h"
+#include "distributed/events/events.h"
+#include "session/feed/capture.h"
 
 /* What the options say. ddl_set_options has checked their values. */
 typedef struct Wish {
@@ -65,10 +67,20 @@ static Status lock_publishing(Ddl *d, bool changes_publication)
                         LOCK_WAIT, -1);
 }
 
+static Status announce_shards(Ddl *d, Oid table)
+{
+    const CatRelation *rel = NULL;
+    bool is_captured = false;
+    TRY(ddl_again(d, table, &rel));
+    TRY(capture_is_on(d->s, rel, &is_captured));
+    return events_table_defined(d->s, is_captured);
+}
+
 Status ddl_place(Ddl *d, Oid table, const CatColumn *key, uint32_t n_shards)
 {
     uint32_t colocation = 0;
     TRY(key != NULL ? lock_publishing(d, false) : ST_OK);
+    TRY(key != NULL ? announce_shards(d, table) : ST_OK);
     TRY(key != NULL ? catalog_join_colocation(d->cx, d->v, key->value_type.oid, n_shards, &colocation) : ST_OK);
     return catalog_place_table(d->cx, d->v, table, colocation, key != NULL ? key->attnum : (int16_t)0);
 }

@@ -96,7 +96,8 @@ static Status invoke_in_frame(Session *s, Oid oid, WireReader *r, StrBuf *answer
 
 static bool can_commit(const Session *s, const ShippedCall *call, unsigned flags)
 {
-    return (flags & SHIP_COMMITS) != 0 && call->n_callbacks == 0 && !call->is_given_back && !notify_is_pending(s);
+    return (flags & SHIP_COMMITS) != 0 && call->n_callbacks == 0 && !call->is_given_back && !notify_is_pending(s) &&
+           !capture_has_outbox(s);
 }
 
 static Status commit(Participant *p)

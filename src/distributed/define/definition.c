@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "catalog/shard/placement.h"
+#include "distributed/events/events.h"
 #include "session/core.h"
 #include "distributed/define/request.h"
 #include "distributed/link/shard_locks.h"
@@ -168,6 +169,7 @@ Status definition_begin(Session *s, const char *name, const AstNode *tree, Str t
         }
     }
     TRY(refuse_outside_home(s, name));
+    TRY(events_gather(s)); /* while the tables are as they were when their rows changed */
     return changes_no_definition(tree) ? ST_OK : keep_members(out_definition);
 }
 

@@ -113,7 +113,7 @@ static Status plan_called(Session *s, Str bytes, Plan **out_plan)
     Coordinator *co = s->own->coordinator;
     const Fragment key = {.bytes = bytes, .hash = XXH3_64bits(bytes.p, bytes.len)};
     bool is_new = false;
-    const uint32_t slot = fragment_slot(&co->called_slots, &key, &is_new);
+    const uint32_t slot = fragment_slot(s, &co->called_slots, &key, &is_new);
     TRY(is_new || co->called_plans.v[slot].bytes == NULL ? fragment_store(s, &co->called_plans, slot, bytes) : ST_OK);
     return fragment_plan_whole(s, &co->called_plans, slot, out_plan);
 }

@@ -142,6 +142,7 @@ Status remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned 
     const unsigned serves = (flags & CALL_FIRES_TRIGGERS) != 0 ? link_serving(s) : 0;
     Caller caller = {take, arg};
     TRY(is_outside ? ST_OK : block_need(s));
+    TRY(is_outside || kind == CALL_HOME || kind == CALL_EVENTS ? ST_OK : snapshot_cover(s, groups));
     TRY(is_outside ? ST_OK : list_temporaries(s, kind));
     const Broadcast b = {.groups = groups,
                          .how = is_outside ? SEND_ONCE : SEND_JOINS | SEND_USES | SEND_MAY_WRITE | serves,

@@ -16,8 +16,9 @@ static bool is_lone_statement(const Session *s)
 bool confirm_may_delegate(const Session *s, const Plan *p)
 {
     const SplitStatement *split = p->physical->statement->split;
-    return s->engine->links != NULL && s->engine->links->confirm_lead != NULL && is_lone_statement(s) &&
-           split != NULL && !split->has_local_functions && txn_isolation(s->txn) == TXN_READ_COMMITTED &&
+    return s->engine->links != NULL && s->engine->links->confirm_lead != NULL && !engine_follows(s->engine) &&
+           is_lone_statement(s) && split != NULL && !split->has_local_functions &&
+           txn_isolation(s->txn) == TXN_READ_COMMITTED &&
            setting_i64(s->settings, SETTING_cluster_max_staleness) == 0 &&
            catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHIPPED_CALLS;
 }

@@ -2,17 +2,23 @@
  * distributed/link/fragment_plans.c: the fragments that a session keeps, with their plans.
  */
 #include "bind/ship/ship.h"
+#include "catalog/upgrade/upgrade.h"
 #include "session/planning.h"
 #include "distributed/link/fragment_run.h"
 
-uint32_t fragment_slot(FragmentSlots *slots, const Fragment *f, bool *out_is_new)
+/* The participants of earlier formats have fewer slots. */
+enum { FORMAT_OF_MORE_SLOTS = 4, EARLIER_SLOTS = 64 };
+
+uint32_t fragment_slot(const Session *s, FragmentSlots *slots, const Fragment *f, bool *out_is_new)
 {
+    const bool has_all = catalog_active_format(s->engine->catalog) >= FORMAT_OF_MORE_SLOTS;
+    const uint32_t n_slots = has_all ? (uint32_t)FRAGMENT_SLOTS : (uint32_t)EARLIER_SLOTS;
     uint32_t oldest = 1;
     *out_is_new = true;
     if (f->bytes.len > FRAGMENT_KEPT_BYTES) {
         return 0;
     }
-    for (uint32_t i = 1; i < FRAGMENT_SLOTS; i++) {
+    for (uint32_t i = 1; i < n_slots; i++) {
         if (slots->v[i].hash == f->hash && slots->v[i].len == f->bytes.len) {
             slots->v[i].used = ++slots->clock;
             *out_is_new = false;

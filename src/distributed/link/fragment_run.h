@@ -12,7 +12,7 @@
 /* ---- plans (fragment_plans.c) ---- */
 
 /* Slot 0 is for fragments that are too long to be kept. */
-enum { FRAGMENT_SLOTS = 64, FRAGMENT_KEPT_BYTES = 32 * 1024 };
+enum { FRAGMENT_SLOTS = 128, FRAGMENT_KEPT_BYTES = 32 * 1024 };
 
 /* Which fragments a session has in its slots. The coordinator decides that, also for its participants. */
 typedef struct FragmentSlots {
@@ -25,7 +25,7 @@ typedef struct FragmentSlots {
 /*
  * Returns the fragment's slot. *out_is_new: the fragment was not in that slot yet, and the caller must store it there.
  */
-uint32_t fragment_slot(FragmentSlots *slots, const Fragment *f, bool *out_is_new);
+uint32_t fragment_slot(const Session *s, FragmentSlots *slots, const Fragment *f, bool *out_is_new);
 
 typedef struct FragmentPlans {
     struct StoredFragment {

@@ -6,7 +6,9 @@
 #include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
 #include "distributed/define/definition.h"
+#include "distributed/events/events.h"
 #include "distributed/home/home.h"
+#include "distributed/link/follower.h"
 #include "distributed/link/participant_int.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
@@ -33,6 +35,8 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_ACTIVITY] = activity_serve,
     [CALL_HOME] = home_serve,
     [CALL_ROUTINE] = call_serve,
+    [CALL_EVENTS] = events_serve,
+    [CALL_FOLLOWER] = follower_serve,
 };
 
 CallHandler *call_handler(unsigned kind)

@@ -37,7 +37,7 @@ void participant_place_temporaries(Session *s, uint32_t place);
 
 /* ---- snapshots and executions ---- */
 
-STATUS remote_first_snapshot(Session *s);
+STATUS remote_first_snapshot(Session *s, const Portal *running);
 STATUS remote_import_snapshot(Session *s);
 STATUS remote_export_snapshot(Session *s);
 STATUS remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);

@@ -7,6 +7,7 @@
 #include "distributed/link/fragment_run.h"
 #include "distributed/link/hooks.h"
 #include "distributed/link/session_state.h"
+#include "distributed/link/snapshot_scope.h"
 #include "distributed/link/temporaries.h"
 
 enum { DIAL_PATIENCE_US = 10 * 1000 * 1000 };
@@ -85,7 +86,7 @@ struct Link {
 };
 
 /* How the transaction's snapshot came about, above READ COMMITTED. */
-typedef enum Sharing { SHARING_NONE, SHARING_ALL, SHARING_IMPORTED, SHARING_SINGLE } Sharing;
+typedef enum Sharing { SHARING_NONE, SHARING_AGREED, SHARING_IMPORTED, SHARING_SINGLE } Sharing;
 
 typedef enum Confirmed { CONFIRMED_NOTHING, CONFIRMED_STATEMENT, CONFIRMED_TRANSACTION } Confirmed;
 
@@ -101,6 +102,7 @@ typedef struct Coordinator {
     VEC(Link *) links;
     SettingsHistory settings;
     Temporaries temporaries;
+    SnapshotScope scope;
     FragmentSlots own_slots;
     FragmentPlans own_plans;
     FragmentSlots called_slots; /* the statements of callbacks */
@@ -115,8 +117,9 @@ typedef struct Coordinator {
     VEC(ViewHold) holds;
     uint32_t last_command; /* the highest that a participant has used */
     Sharing sharing;
-    Ts snapshot;     /* TS_NONE under SHARING_SINGLE */
-    GroupList asked; /* the groups asked for `snapshot`; under SHARING_SINGLE the one group, once it is known */
+    Ts snapshot;       /* TS_NONE under SHARING_SINGLE */
+    GroupList asked;   /* the groups asked for `snapshot`; under SHARING_SINGLE the one group, once it is known */
+    GroupList unasked; /* members that were left out of that round, and have not joined since */
     const Portal *last_of_batch; /* session_foresee_batch; only compared */
     Confirmed confirmed;         /* confirm.h */
     bool has_exported;
@@ -255,6 +258,9 @@ struct RemoteView {
         uint64_t joins; /* Link.joins when the participant began to keep the view */
     } kept[GROUPS_MAX];
 };
+
+/* Before the transaction uses these groups: brings those that it has not asked into its snapshot, or fails (K10). */
+STATUS snapshot_cover(Session *s, const GroupList *groups);
 
 void view_release(RemoteView *v);
 void views_release_all(Session *s);

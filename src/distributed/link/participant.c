@@ -8,6 +8,7 @@
 #include "distributed/home/home.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
+#include "session/cluster/served.h"
 #include "session/replica/replica.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
@@ -349,7 +350,7 @@ static void put_head(Participant *p, bool has_failed, StrBuf *out)
     if (is_joined) {
         flags |= ANSWER_JOINED | (txn_id(s->txn).v != 0 ? ANSWER_WRITTEN : 0u) |
                  (txn_has_reads(s->txn) ? ANSWER_HAS_READS : 0u) |
-                 (check_queue_end(&s->own->deferred.events) > 0 ? ANSWER_DEFERRED : 0u);
+                 (check_queue_end(&s->own->deferred.events) > 0 || capture_has_outbox(s) ? ANSWER_DEFERRED : 0u);
     }
     wire_put_u8(out, flags);
     wire_put_u32(out, is_joined ? txn_last_command(s->txn) : 0);
@@ -574,6 +575,9 @@ static void interrupted(void *participant, uint32_t bits)
 {
     Participant *p = participant;
     atomic_fetch_or(&p->intr, bits & (INTR_TERMINATE | INTR_SHUTDOWN));
+    if (atomic_load(&p->intr) != 0 && p->end_channel != NULL) {
+        p->end_channel(p->channel);
+    }
 }
 
 typedef struct Login {
@@ -622,6 +626,7 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     TRY(wire_check(cx, r, is_hello));
     TRY(open_session(p, cx, database));
     Session *s = p->session;
+    ASSERT(s != NULL);
     mutex_lock(&p->engine->sessions_mutex); /* for session_origin */
     s->own->participant = p;
     mutex_unlock(&p->engine->sessions_mutex);
@@ -658,36 +663,42 @@ static void set_idle(Participant *p, bool is_idle)
     spin_unlock(&p->lock);
 }
 
-static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
+/* Once the participant has a session, the watcher passes the caller's interrupts on. */
+static void choose_interrupts(Participant *p)
 {
-    TRY(wire_receive(cx, p->channel, inbox));
-    while (wire_is_step(strbuf_str(inbox), STEP_PING)) {
-        TRY(wire_send(cx, p->engine, p->channel, &(Str){inbox->p, inbox->len}, 1));
-        strbuf_reset(inbox);
-        TRY(wire_receive(cx, p->channel, inbox));
-    }
-    WireReader r = {.left = strbuf_str(inbox)};
-    const Status st = serve_hello(p, cx, &r);
-    TRY(st != ST_OK ? refuse_hello(p, cx, st, head) : ST_OK);
-    cx->intr = p->engine->has_threads ? &p->intr : cx->intr; /* the watcher passes the caller's interrupts on */
-    for (;;) {
-        TRY(serve_message(p, cx, &r, head));
-        arena_reset(&p->session->own->scratch);
-        session_idle(p->session);
-        strbuf_reset(inbox);
-        if (!p->is_joined) {
-            wire_shrink(inbox);
-            wire_shrink(&p->items);
-        }
-        set_idle(p, !p->is_joined);
-        TRY(wire_receive(cx, p->channel, inbox));
+    p->cx->intr = p->session != NULL && p->engine->has_threads ? &p->intr : p->stop;
+}
+
+/* ST_END: the participant is over, and the channel is spare. */
+static Status serve_next(Participant *p)
+{
+    Ctx *cx = p->cx;
+    choose_interrupts(p);
+    strbuf_reset(&p->inbox);
+    TRY(wire_receive(cx, p->channel, &p->inbox));
+    WireReader r = {.left = strbuf_str(&p->inbox)};
+    if (p->session != NULL) {
         set_idle(p, false);
         TRY(ctx_interrupted(cx));
-        r = (WireReader){.left = strbuf_str(inbox)};
-        if (wire_is_step(r.left, STEP_BYE)) {
-            return ST_OK;
-        }
+        TRY(wire_is_step(r.left, STEP_BYE) ? ST_END : ST_OK);
+    } else if (wire_is_step(r.left, STEP_PING)) {
+        TRY(engine_state(p->engine, cx->err)); /* A deposed engine must not pass the test. */
+        return wire_send(cx, p->engine, p->channel, &r.left, 1);
+    } else {
+        const Status st = serve_hello(p, cx, &r);
+        TRY(st != ST_OK ? refuse_hello(p, cx, st, &p->head) : ST_OK);
+        ASSERT(p->session != NULL);
+        choose_interrupts(p);
     }
+    TRY(serve_message(p, cx, &r, &p->head));
+    arena_reset(&p->session->own->scratch);
+    session_idle(p->session);
+    if (!p->is_joined) {
+        wire_shrink(&p->inbox);
+        wire_shrink(&p->items);
+    }
+    set_idle(p, !p->is_joined);
+    return ST_OK;
 }
 
 static void close_session(Participant *p)
@@ -706,42 +717,68 @@ static void close_session(Participant *p)
     home_listener_free(p->engine, p->listener);
 }
 
-/* ST_OK: the channel is spare. */
-static Status serve_one(Ctx *cx, Engine *e, Channel *c)
+/* NULL: no memory. */
+static Participant *participant_new(const ServedChannel *served, const _Atomic uint32_t *stop)
 {
+    Engine *e = served->engine;
     Participant *p = mem_alloc0(&e->budget, sizeof *p);
+    if (p != NULL) {
+        p->engine = e;
+        p->channel = served->channel;
+        p->end_channel = served->end;
+        p->stop = stop;
+        spin_init(&p->lock, RANK_LEAF);
+        strbuf_init(&p->inbox, &e->budget);
+        strbuf_init(&p->head, &e->budget);
+    }
+    return p;
+}
+
+void participant_end(ServedChannel *served)
+{
+    Participant *p = served->participant;
+    if (p == NULL) {
+        return;
+    }
+    if (p->session != NULL) {
+        close_session(p);
+    }
+    strbuf_done(&p->head);
+    strbuf_done(&p->inbox);
+    mem_free(&served->engine->budget, p, sizeof *p);
+    served->participant = NULL;
+}
+
+Status participant_serve_next(Ctx *cx, ServedChannel *served)
+{
+    Engine *e = served->engine;
+    Participant *p = served->participant != NULL ? served->participant : participant_new(served, cx->intr);
+    Ctx own;
     if (p == NULL) {
         return ctx_nomem(cx, sizeof *p);
     }
-    p->engine = e;
-    p->channel = c;
-    p->stop = cx->intr;
-    spin_init(&p->lock, RANK_LEAF);
-    Ctx own;
-    StrBuf inbox, head;
+    ASSERT(e->participants != NULL && p->stop == cx->intr);
+    served->participant = p;
     ctx_init(&own, cx->err, &e->budget, cx->arena);
-    own.intr = cx->intr;
     p->cx = &own;
-    strbuf_init(&inbox, &e->budget);
-    strbuf_init(&head, &e->budget);
-    const Status st = serve(p, &own, &inbox, &head);
-    if (p->session != NULL) {
-        if (cx->err->status == ST_OK) {
+    participants_thread_begins(e->participants);
+    const Status st = serve_next(p);
+    participants_thread_ends(e->participants);
+    p->cx = NULL;
+    if (st != ST_OK) {
+        if (p->session != NULL && cx->err->status == ST_OK) {
             err_copy(cx->err, &p->session->error);
         }
-        close_session(p);
+        participant_end(served);
     }
-    strbuf_done(&head);
-    strbuf_done(&inbox);
-    mem_free(&e->budget, p, sizeof *p);
-    return st;
+    return st == ST_END ? ST_OK : st;
 }
 
 Status participant_serve(Ctx *cx, Engine *e, Channel *c)
 {
+    ServedChannel served = {.engine = e, .channel = c};
     Status st = ST_OK;
-    ASSERT(e->participants != NULL);
-    while ((st = serve_one(cx, e, c)) == ST_OK) {
+    while ((st = participant_serve_next(cx, &served)) == ST_OK) {
         err_clear(cx->err);
     }
     if (st == ST_CONNECTION_FAILURE) { /* as every channel ends */

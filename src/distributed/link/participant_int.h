@@ -23,8 +23,9 @@ typedef struct Participant {
     Engine *engine;
     Ctx *cx; /* for its channel, on which no cancel request ends a wait */
     Channel *channel;
-    const _Atomic uint32_t *stop; /* the interrupts of participant_serve's caller; may be NULL */
-    _Atomic uint32_t intr;        /* ends its wait for a message */
+    void (*end_channel)(Channel *c); /* ServedChannel.end */
+    const _Atomic uint32_t *stop;    /* the interrupts of participant_serve's caller; may be NULL */
+    _Atomic uint32_t intr;           /* ends its wait for a message */
 
     /* Set by STEP_HELLO, before others can find it: */
     Session *session;
@@ -40,7 +41,8 @@ typedef struct Participant {
     Ts exported;                               /* the snapshot that it has exported */
     char export_name[TXN_SNAPSHOT_NAME_BYTES]; /* written before `exported` */
 
-    /* The rest is its own thread's. */
+    /* The rest belongs to the thread that serves it. */
+    StrBuf inbox, head; /* the message, and the beginning of its answer */
     AppliedState applied;
     uint64_t settings_serial; /* after the last settings that it was sent */
     FarTemporaries temporaries;
@@ -136,9 +138,11 @@ typedef struct Participants {
     struct HomeService *home_service; /* home/home.h: in home, */
     struct HomeClients *home_clients; /* and in the other groups */
     _Atomic uint32_t n_barriers;      /* moves that may have closed barriers of shards */
+    _Atomic uint32_t n_threads;       /* in participant_serve_next */
+    _Atomic bool is_watcher_asleep;   /* until it is signalled */
 
     Mutex mutex;  /* RANK_SERVER: the next five */
-    U64Map all;   /* the participants that have a session, by their addresses */
+    U64Map all;   /* the participants that have a session, by its pid */
     U64Map by_id; /* those with an id */
     OsThread *watcher;
     bool stops;
@@ -154,6 +158,9 @@ STATUS participants_new(Engine *e, Error *err);
 void participants_free(Engine *e);
 STATUS participants_add(Participant *p, Error *err);
 void participants_remove(Participant *p);
+/* A thread begins and ends to serve a channel. The watcher sleeps while none does. */
+void participants_thread_begins(Participants *all);
+void participants_thread_ends(Participants *all);
 /* False: there is no participant with this id. */
 bool participants_cancel(Engine *e, uint64_t id, uint64_t request);
 /* The name under which a participant of that group's sessions has exported the snapshot; false: none has. */

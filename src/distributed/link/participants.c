@@ -57,8 +57,8 @@ void participants_free(Engine *e)
 
 static Participant *next_locked(const Participants *all, size_t *io_cursor)
 {
-    uint64_t address = 0, unused = 0;
-    return u64map_next(&all->all, io_cursor, &address, &unused) ? (Participant *)(uintptr_t)address : NULL;
+    uint64_t pid = 0, address = 0;
+    return u64map_next(&all->all, io_cursor, &pid, &address) ? (Participant *)(uintptr_t)address : NULL;
 }
 
 /* ---- the watcher ---- */
@@ -82,9 +82,31 @@ static void watch(void *participants)
                 (void)engine_interrupt(all->engine, p->session->pid, INTR_TERMINATE);
             }
         }
-        (void)cond_wait_for(&all->changed, &all->mutex, all->all.count > 0 ? WATCH_US : -1);
+        atomic_store(&all->is_watcher_asleep, true); /* before the look at n_threads, so that no signal is missed */
+        if (all->all.count == 0 || atomic_load(&all->n_threads) == 0) {
+            cond_wait(&all->changed, &all->mutex);
+        }
+        atomic_store(&all->is_watcher_asleep, false);
+        if (!all->stops) {
+            (void)cond_wait_for(&all->changed, &all->mutex, WATCH_US);
+        }
     }
     mutex_unlock(&all->mutex);
+}
+
+void participants_thread_begins(Participants *all)
+{
+    atomic_fetch_add(&all->n_threads, 1);
+    if (atomic_load(&all->is_watcher_asleep)) {
+        mutex_lock(&all->mutex);
+        cond_signal(&all->changed);
+        mutex_unlock(&all->mutex);
+    }
+}
+
+void participants_thread_ends(Participants *all)
+{
+    atomic_fetch_sub(&all->n_threads, 1);
 }
 
 /* ---- the table ---- */
@@ -98,7 +120,8 @@ static Status add_locked(Participants *all, Participant *p, Error *err)
     if (all->watcher == NULL && all->engine->has_threads) {
         TRY(os_thread_start("participants", watch, all, err, &all->watcher));
     }
-    if (!u64map_reserve(&all->by_id, all->by_id.count + 1) || !u64map_put(&all->all, (uintptr_t)p, 0)) {
+    if (!u64map_reserve(&all->by_id, all->by_id.count + 1) ||
+        !u64map_put(&all->all, (uint32_t)p->session->pid, (uintptr_t)p)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     if (p->id != 0 && !u64map_put(&all->by_id, p->id, (uintptr_t)p)) {
@@ -123,7 +146,7 @@ void participants_remove(Participant *p)
 {
     Participants *all = p->engine->participants;
     mutex_lock(&all->mutex);
-    if (u64map_remove(&all->all, (uintptr_t)p, NULL) && p->id != 0) {
+    if (u64map_remove(&all->all, (uint32_t)p->session->pid, NULL) && p->id != 0) {
         (void)u64map_remove(&all->by_id, p->id, NULL);
     }
     mutex_unlock(&all->mutex);
@@ -177,10 +200,14 @@ void participants_leave(Engine *e, Oid database)
     mutex_lock(&all->mutex);
     for (Participant *p; (p = next_locked(all, &cursor)) != NULL;) {
         spin_lock(&p->lock);
-        if (p->is_idle && p->session->view.database == database) {
+        const bool leaves = p->is_idle && p->session->view.database == database;
+        if (leaves) {
             atomic_fetch_or(&p->intr, INTR_TERMINATE);
         }
         spin_unlock(&p->lock);
+        if (leaves && p->end_channel != NULL) {
+            p->end_channel(p->channel);
+        }
     }
     mutex_unlock(&all->mutex);
 }

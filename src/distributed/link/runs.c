@@ -4,14 +4,12 @@
  * Key idea: an answer is a piece of rows. While the operator reads one piece of a harmless query, the next is underway. A query that
  * locks rows or is volatile is not even started before its rows are asked for.
  */
-#include "bind/functions_used.h"
 #include "bind/ship/ship.h"
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/confirm.h"
 #include "distributed/write/write.h"
 #include "txn/distributed.h"
-#include "types/user_fn.h"
 
 enum { FEED_BYTES = 1 << 20, CHUNK_ARENA_BYTES = 4096 };
 
@@ -22,8 +20,6 @@ typedef struct FarRun {
     Request request;
     uint32_t id;
     uint64_t opened_in; /* Link.joins when the participant opened it; 0: it is not open there */
-    bool is_harmless;   /* computing rows that nobody asks for has no effect */
-    bool calls_users;   /* it calls a function of a user, or a volatile one */
     bool is_starting;   /* the request is its start */
     bool has_counts;    /* its answers have ITEM_COUNTS */
     bool more_follow;
@@ -90,7 +86,7 @@ static Status plan_here(RemoteRun *run, Plan **out_plan)
     Session *s = run->view->session;
     Coordinator *co = s->own->coordinator;
     bool is_new = false;
-    const uint32_t slot = fragment_slot(&co->own_slots, run->fragment, &is_new);
+    const uint32_t slot = fragment_slot(s, &co->own_slots, run->fragment, &is_new);
     if (is_new || co->own_plans.v[slot].bytes == NULL) {
         TRY(fragment_store(s, &co->own_plans, slot, run->fragment->bytes));
     }
@@ -195,7 +191,8 @@ static Status get_ready(RemoteRun *run)
 static void send_steps(RemoteRun *run, unsigned how, const Str *parts, unsigned n_parts)
 {
     FarRun *far = &run->far;
-    link_send(&far->request, how | SEND_JOINS | SEND_USES | (far->is_harmless ? 0u : SEND_MAY_WRITE), parts, n_parts);
+    link_send(&far->request, how | SEND_JOINS | SEND_USES | (run->fragment->is_harmless ? 0u : SEND_MAY_WRITE), parts,
+              n_parts);
     far->opened_in = far->request.link->joins;
 }
 
@@ -205,7 +202,7 @@ static unsigned serving(const RemoteRun *run)
     const LogicalStatement *l = run->fragment->statement;
     const Logical *root = l->query->root;
     const bool is_insert = root->kind == LOGICAL_MODIFY && root->u.modify.kind == LOGICAL_INSERT;
-    bool may_call = !run->far.is_harmless && (run->far.calls_users || !is_insert);
+    bool may_call = !run->fragment->is_harmless && (run->fragment->calls_users || !is_insert);
     for (uint32_t i = 0; is_insert && i < l->n_relations; i++) {
         const CatRelation *rel = l->relations[i];
         may_call |= rel->fires.before_row != 0 || (cat_is_reference(rel) && l->lock_modes[i] >= LOCK_ROW_EXCLUSIVE);
@@ -277,7 +274,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
                            (reports_counts(run) ? START_COUNTS : 0u) |
                            (run->view->has_one_run && !far->more_follow ? START_ENDS_VIEW : 0u);
     bool is_new = false;
-    const uint32_t slot = fragment_slot(&link->slots, run->fragment, &is_new);
+    const uint32_t slot = fragment_slot(s, &link->slots, run->fragment, &is_new);
     if (is_new) {
         wire_put_u8(&link->steps, STEP_FRAGMENT);
         wire_put_u8(&link->steps, slot);
@@ -333,7 +330,7 @@ static Status next_piece(RemoteRun *run, uint32_t wanted)
 {
     FarRun *far = &run->far;
     Request *r = &far->request;
-    const uint32_t asked = far->is_harmless || run->fragment->statement->changes ? UINT32_MAX : wanted;
+    const uint32_t asked = run->fragment->is_harmless || run->fragment->statement->changes ? UINT32_MAX : wanted;
     do {
         if (run->phase == RUN_DUE || (r->state == REQUEST_UNDELIVERED && far->is_starting)) {
             TRY(send_start(run, asked));
@@ -352,7 +349,7 @@ static Status next_piece(RemoteRun *run, uint32_t wanted)
         far->opened_in = far->more_follow ? far->opened_in : 0;
         return ST_OK;
     }
-    return far->is_harmless && !r->link->awaits_answer ? send_fetch(run, asked) : ST_OK;
+    return run->fragment->is_harmless && !r->link->awaits_answer ? send_fetch(run, asked) : ST_OK;
 }
 
 static void take_counts(Session *s, WireReader *items)
@@ -408,27 +405,14 @@ static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
     return take_chunk(run, &far->rows, out_chunk);
 }
 
-static bool is_not_volatile(const FnRow *fn)
-{
-    return fn->volatility != 'v';
-}
-
-static bool is_built_in(const FnRow *fn)
-{
-    return user_fn(fn) == NULL;
-}
-
 static void open_far(RemoteRun *run, Link *link, const CatRelation *rel, uint32_t shard)
 {
     FarRun *far = &run->far;
     Session *s = link->session;
-    const LogicalStatement *l = run->fragment->statement;
     request_init(&far->request, link);
     far->request.rel = rel;
     far->request.shard = shard;
     far->id = coordinator_new_id(s->own->coordinator);
-    far->is_harmless = l->read_only && logical_calls_only(l, is_not_volatile);
-    far->calls_users = !far->is_harmless && !logical_calls_only(l, is_built_in);
     strbuf_init(&far->fed, &s->budget);
     strbuf_init(&far->start, &s->budget);
     strbuf_init(&far->params, &s->budget);
@@ -494,6 +478,7 @@ static Status run_open(void *view, const Fragment *fragment, GroupId group, cons
     Link *link = NULL;
     TRY(lock_unforeseen(v, fragment, rel, shard));
     TRY(group != v->ops.here ? link_get(s, group, &link) : ST_OK);
+    TRY(link != NULL ? snapshot_cover(s, &(GroupList){1, {group}}) : ST_OK);
     if (link != NULL && fragment->bytes.p == NULL) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "this statement cannot run in group %u", group);
     }
@@ -581,7 +566,7 @@ static Status run_start(RemoteRun *run, const RemoteStart *how)
     TRY(ship_put_params(ctx_of(run), l->params, how->params, l->n_params, &far->params));
     TRY(check_buffer(run, &far->params));
     run->phase = RUN_DUE;
-    return far->is_harmless || l->changes ? send_start(run, UINT32_MAX) : ST_OK;
+    return run->fragment->is_harmless || l->changes ? send_start(run, UINT32_MAX) : ST_OK;
 }
 
 static uint64_t run_changed(const RemoteRun *run)

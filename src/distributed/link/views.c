@@ -6,6 +6,8 @@
  * reads one group needs no round: that group takes its own snapshot, and keeps it for the statement's other runs.
  */
 #include "base/planted.h"
+#include "distributed/link/aligned.h"
+#include "distributed/link/follower.h"
 #include "plan/shard/split.h"
 #include "distributed/batch.h"
 #include "distributed/call/call.h"
@@ -13,6 +15,7 @@
 #include "distributed/link/confirm.h"
 #include "feed/capture.h"
 #include "txn/distributed.h"
+#include "txn/shared/align.h"
 
 /* ---- life ---- */
 
@@ -124,8 +127,7 @@ static Status take_floor(void *floors, Link *link, Str answer)
     return ST_OK;
 }
 
-/* Afterwards the statement reads at f->greatest here. */
-static Status agree(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
+static Status ask_floors(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
 {
     char step[1 + sizeof(uint32_t)] = {STEP_FLOOR};
     store_u32(step + 1, f->view != NULL ? f->view->id : VIEW_OF_TRANSACTION);
@@ -135,37 +137,69 @@ static Status agree(Session *s, const GroupList *groups, const GroupList *needed
                          .parts = {{step, sizeof step}},
                          .take = take_floor,
                          .arg = f};
-    f->greatest = txn_hold_floor(s->txn);
-    Status st = link_broadcast(s, &b);
+    return link_broadcast(s, &b);
+}
+
+/* A follower that cannot reach its leader goes on as if the other groups were down. */
+static Status align(Session *s, const GroupList *needed, Floors *f)
+{
+    if (!engine_follows(s->engine)) {
+        return txn_align(&s->cx, s->engine->txns, f->greatest, &f->greatest);
+    }
+    const bool is_needed = follower_needs_others(needed);
+    const Status st = follower_align(s, f->greatest, is_needed, &f->greatest);
+    if (st == ST_OK || is_needed || memcmp(status_sqlstate(st), "08", 2) != 0) {
+        return st;
+    }
+    err_clear(&s->error);
+    f->greatest = txn_published(s->engine->txns);
+    f->answered.n = 0;
+    if (f->view != NULL) {
+        f->view->n_kept = 0;
+    }
+    return ST_OK;
+}
+
+/* Afterwards the statement reads at f->greatest here, which never falls. */
+static Status agree(Session *s, const GroupList *groups, const GroupList *needed, Floors *f)
+{
+    const Ts published = txn_hold_floor(s->txn);
+    f->greatest = published.v > f->greatest.v ? published : f->greatest;
+    Status st = ask_floors(s, groups, needed, f);
+    st = st == ST_OK && txn_needs_alignment(s->txn) ? align(s, needed, f) : st;
     st = st == ST_OK ? txn_read_at(&s->cx, s->txn, f->greatest) : st;
     txn_release_floor(s->txn);
     return st;
 }
 
-/* A participant and a follower reach no other group. */
+/* A participant reaches no other group. */
 static Status find_reachable(Session *s, GroupList *out_groups)
 {
     out_groups->n = 0;
-    if (s->engine->links == NULL || session_is_participant(s) || engine_follows(s->engine)) {
+    if (s->engine->links == NULL || session_is_participant(s)) {
         return ST_OK;
     }
     TRY(catalog_member_groups(&s->cx, &s->view, out_groups));
     group_list_remove(out_groups, session_group(s));
-    return ST_OK;
+    return out_groups->n > 0 && engine_follows(s->engine) ? follower_limit_groups(s, out_groups) : ST_OK;
 }
 
 /* ---- the snapshot of a transaction ---- */
 
-static void note_snapshots(const Coordinator *co, const GroupList *groups, LinkSnapshot state)
+static void note_asked(Coordinator *co, const GroupList *asked, const Floors *floors)
 {
+    for (uint32_t i = 0; i < asked->n; i++) {
+        group_list_add(&co->asked, asked->v[i]);
+        group_list_remove(&co->unasked, asked->v[i]);
+    }
     for (size_t i = 0; i < co->links.n; i++) {
-        if (co->links.v[i]->is_joined && group_list_has(groups, co->links.v[i]->group)) {
-            co->links.v[i]->snapshot = state;
+        if (co->links.v[i]->is_joined && group_list_has(&floors->answered, co->links.v[i]->group)) {
+            co->links.v[i]->snapshot = SNAPSHOT_DUE;
         }
     }
 }
 
-Status remote_first_snapshot(Session *s)
+Status remote_first_snapshot(Session *s, const Portal *running)
 {
     Coordinator *co = NULL;
     GroupList others;
@@ -175,16 +209,53 @@ Status remote_first_snapshot(Session *s)
         return ST_OK;
     }
     TRY(coordinator_get(s, &co));
-    if (setting_on(s->settings, SETTING_cluster_single_group)) {
+    if (setting_on(s->settings, SETTING_cluster_single_group) && !txn_needs_alignment(s->txn)) {
         co->sharing = SHARING_SINGLE;
         co->snapshot = (Ts){0};
         return ST_OK;
     }
-    TRY(agree(s, &others, &(GroupList){0}, &floors));
-    co->sharing = SHARING_ALL;
+    const ScopeChoice choice = txn_needs_alignment(s->txn) ? SCOPE_ALL : scope_choose(s, &co->scope, running);
+    const GroupList *asked = choice == SCOPE_ALL ? &others : &co->scope.first;
+    if (choice == SCOPE_PREDICTED) { /* so that earlier commits are unlikely to keep a further group from joining */
+        floors.greatest = txn_now(s->engine->txns);
+    }
+    TRY(agree(s, asked, &(GroupList){0}, &floors));
+    co->sharing = SHARING_AGREED;
     co->snapshot = floors.greatest;
-    co->asked = others;
-    note_snapshots(co, &floors.answered, SNAPSHOT_DUE);
+    co->unasked = others;
+    note_asked(co, asked, &floors);
+    return ST_OK;
+}
+
+static Status refuse_late_group(Session *s)
+{
+    const Status st = err_set(&s->error, ST_SERIALIZATION_FAILURE,
+                              "could not serialize access, because the snapshot does not cover a further group");
+    err_detail(&s->error, "The transaction has taken its snapshot only in the groups of its first statement.");
+    err_hint(&s->error, "Retry the transaction, or set cluster_snapshot_groups to \"all\".");
+    return st;
+}
+
+Status snapshot_cover(Session *s, const GroupList *groups)
+{
+    Coordinator *co = s->own->coordinator;
+    if (co == NULL || co->unasked.n == 0) {
+        return ST_OK;
+    }
+    GroupList late = {0};
+    Floors floors = {.greatest = co->snapshot};
+    for (uint32_t i = 0; i < groups->n; i++) {
+        if (group_list_has(&co->unasked, groups->v[i])) {
+            group_list_add(&late, groups->v[i]);
+            scope_note_use(&co->scope, groups->v[i]);
+        }
+    }
+    TRY(ask_floors(s, &late, NULL, &floors));
+    if (PLANTED("late_group_reads_ahead")) {
+        co->snapshot = floors.greatest;
+    }
+    TRY(floors.greatest.v > co->snapshot.v ? refuse_late_group(s) : ST_OK); /* K10 */
+    note_asked(co, &late, &floors);
     return ST_OK;
 }
 
@@ -195,10 +266,12 @@ Status remote_export_snapshot(Session *s)
     if (co->has_exported || co->sharing == SHARING_SINGLE || s->txn == NULL || !txn_has_exports(s->txn)) {
         return ST_OK;
     }
+    TRY(snapshot_cover(s, &co->unasked));
     co->has_exported = true;
     for (size_t i = 0; i < co->links.n; i++) {
         if (co->links.v[i]->snapshot != SNAPSHOT_NONE) {
             group_list_add(&groups, co->links.v[i]->group);
+            scope_note_use(&co->scope, co->links.v[i]->group);
         }
     }
     const char step = STEP_EXPORT;
@@ -324,6 +397,15 @@ static Status share(Session *s, RemoteView *v, const RemoteReach *reach, const G
     return ST_OK;
 }
 
+Status remote_view_of_newest(Session *s, const void *owner, const GroupList *needed)
+{
+    GroupList others;
+    RemoteView *v = NULL;
+    TRY(find_reachable(s, &others));
+    TRY(hold_new_view(s, owner, TXN_NEWER_SEEN, &v));
+    return share(s, v, &(RemoteReach){.reads = *needed, .is_open = true}, &others);
+}
+
 /* Is the plan a single chain of operators, exactly one of which calls other groups? Then no fragment starts twice. */
 static bool has_one_run(const PhysicalPlan *plan)
 {
@@ -421,7 +503,7 @@ static GroupId only_group(const RemoteReach *reach)
 }
 
 /*
- * A participant and a follower learn only the shards: all else in `out_reach` is about talking to other groups. ST_END:
+ * A session that reaches no others learns only the shards: all else in `out_reach` is about talking to other groups. ST_END:
  * the participant's coordinator has run the statement.
  */
 static Status find_reach(Session *s, const Plan *p, const void *owner, const ExecEnv *env, bool reaches_others,
@@ -480,6 +562,7 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     TRY(find_reach(s, p, owner, env, others.n > 0, &reach, &only));
     RemoteView *v = find_callers_view(s, &reach);
     reach.shards.is_keyed &= v == NULL; /* The view tells participants of no shards. */
+    TRY(engine_follows(s->engine) ? follower_lock_tables(s, p->logical, &reach.reads) : ST_OK);
     TRY(lock_shards(s, p, owner, &reach.shards));
     env->capture_serial = feed_capture_serial(s->engine->feed); /* A move may have begun to capture meanwhile (V1). */
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;
@@ -499,6 +582,7 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     } else {
         TRY(hold_new_view(s, owner, newer, &v));
         TRY(needs_round ? share(s, v, &reach, &others) : ST_OK);
+        TRY(needs_round && engine_follows(s->engine) ? follower_check_map(s, p->logical) : ST_OK);
         v->shards = reach.shards;
         v->has_one_run = !reach.is_open && has_one_run(p->physical);
         v->confirms = v->has_one_run && only != 0 && s->own->frame->depth == 0 && confirm_may_delegate(s, p);

@@ -78,7 +78,7 @@ typedef enum Item {
 enum {
     ANSWER_JOINED = 1u << 0,    /* the participant is in the transaction */
     ANSWER_WRITTEN = 1u << 1,   /* which has changed or locked rows there */
-    ANSWER_DEFERRED = 1u << 2,  /* and has checks that wait for the commit */
+    ANSWER_DEFERRED = 1u << 2,  /* and has checks or an outbox that wait for the commit */
     ANSWER_SPOILED = 1u << 3,   /* the request has failed, and only a rollback takes back what it has done */
     ANSWER_FINAL = 1u << 4,     /* the run has no more rows */
     ANSWER_FATAL = 1u << 5,     /* the participant ends */

@@ -9,6 +9,7 @@
 #include "feed/format.h"
 #include "session/feed/feeds.h"
 #include "distributed/move/move_int.h"
+#include "txn/shared/align.h"
 
 enum { BATCH_CHANGES = 65536 }; /* that one call looks at, also if none is of the shards */
 
@@ -101,6 +102,8 @@ static Status begin_reading(Session *s, MoveSource *source)
                                  .database = s->view.database,
                                  .tables = source->tables,
                                  .n_tables = source->n_tables};
+    /* In home, such a part may have changes that these shards have brought along from their last group (V1). */
+    TRY(session_group(s) == GROUP_HOME ? txn_await_event_parts(&s->cx, s->engine->txns) : ST_OK);
     TRY(feed_consumer_new(&s->cx, feed, &def, &source->consumer));
     TRY(feed_consumer_start(&s->cx, &s->view, source->consumer));
     TRY(txn_begin(&s->cx, s->engine->txns, TXN_REPEATABLE_READ, true, s->pid, &source->snapshot));

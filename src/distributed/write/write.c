@@ -7,6 +7,7 @@
 
 #include "catalog/shard/placement.h"
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/events/events.h"
 #include "exec/shard/copies.h"
 #include "session/core.h"
 #include "distributed/link/callback.h"
@@ -330,7 +331,9 @@ const ExecShardWrites shard_write_hooks = {.opens = opens,
                                            .copies = copies,
                                            .changes_in = changes_in,
                                            .relocations = relocations,
-                                           .relocated = references_copy_changed};
+                                           .relocated = references_copy_changed,
+                                           .learn_demand = events_learn_demand,
+                                           .note_forwarded = events_note_forwarded};
 
 Status shard_writes_relocate(Session *s, GroupId group, StrBuf *request)
 {

@@ -27,6 +27,10 @@ typedef struct ExecShardWrites {
     Status (*relocations)(void *arg, StrBuf **out_rows);
     /* ExecReferences.changed for such a row: only for the keys that reference it. */
     Status (*relocated)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+    /* Outside home, before the session asks whether a distributed table is captured (feed/forward.h). It may ask home. */
+    Status (*learn_demand)(void *arg);
+    /* The session forwards a change, so home must take part in the commit. */
+    Status (*note_forwarded)(void *arg);
 } ExecShardWrites;
 
 #endif

@@ -224,7 +224,7 @@ Status delta_advance(const DeltaQuery *q, const DeltaEvents *events, RowMap *io_
 bool delta_may_refill(Status st)
 {
     return st != ST_OK && st != ST_QUERY_CANCELED && st != ST_LOCK_NOT_AVAILABLE && st != ST_DEADLOCK_DETECTED &&
-           !session_ends_with(st);
+           st != ST_SERIALIZATION_FAILURE && strncmp(status_sqlstate(st), "08", 2) != 0 && !session_ends_with(st);
 }
 
 /* ---- what is captured ---- */

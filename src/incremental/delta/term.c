@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "distributed/link/aligned.h"
 #include "exec/write/row_hooks.h"
 #include "incremental/delta/delta_int.h"
 #include "session/planning.h"
@@ -126,6 +127,7 @@ static Status run(const Run *r, ExecEnv *env)
     Exec *exec = NULL;
     Arena arena;
     env->triggers = &hooks; /* neither a query nor a materialized view fires triggers */
+    env->remote = aligned_view(r->session);
     TRY(exec_start(env, r->plan, &exec));
     arena_init(&arena, env->cx->budget, ARENA_BYTES);
     const Status st = drain(r, exec, &arena);

@@ -7,6 +7,10 @@
 #include "base/rng.h"
 #include "bind/walk.h"
 #include "catalog/shard/whole.h"
+#include "catalog/upgrade/upgrade.h"
+#include "distributed/events/events.h"
+#include "distributed/link/aligned.h"
+#include "session/cluster/distribution.h"
 #include "session/feed/feeds.h"
 #include "incremental/live/live_int.h"
 #include "types/user_fn.h"
@@ -68,8 +72,7 @@ static Status capture_tables(Live *live, const LogicalStatement *query, bool *ou
     Session *s = live->session;
     FeedConsumerDef def = {.kind = FEED_LIVE, .name = "", .database = s->view.database};
     for (uint32_t i = 0; i < query->n_relations; i++) {
-        TRY(whole_require_table(&s->cx, &s->view, query->relations[i], "a live query",
-                                "Run the query at intervals, or keep the table in the home group."));
+        TRY(whole_require_changes(&s->cx, &s->view, query->relations[i], LSN_MAX, "a live query"));
     }
     TRY(delta_tables(&s->cx, query, 0, &def.tables, &def.n_tables));
     *out_is_new = !delta_consumer_serves(live->consumer, def.tables, def.n_tables);
@@ -79,7 +82,7 @@ static Status capture_tables(Live *live, const LogicalStatement *query, bool *ou
     feed_consumer_release(live->consumer);
     live->consumer = NULL;
     TRY(def.n_tables > 0 ? feed_consumer_new(&s->cx, engine_feed(s->engine), &def, &live->consumer) : ST_OK);
-    return def.n_tables > 0 ? feed_consumer_start(&s->cx, &s->view, live->consumer) : ST_OK;
+    return def.n_tables > 0 ? events_start_consumer(s, live->consumer) : ST_OK;
 }
 
 /* Within the session, any change of a setting or a routine counts. */
@@ -105,7 +108,7 @@ static ExprVisit find_hidden_reads(void *arg, const Expr *e)
 /* Can the result change without an event: by the clock, a catalog, a file, or a table that only a routine reads? */
 static Status needs_polling(Live *live, const LogicalStatement *query, bool *out)
 {
-    *out = query->reads_source;
+    *out |= query->reads_source;
     for (uint32_t i = 0; i < query->n_relations; i++) {
         const CatRelation *rel = query->relations[i];
         *out |= rel->oid < OID_FIRST_NORMAL || (rel->kind != 'v' && !delta_can_follow(rel));
@@ -128,12 +131,13 @@ static Status open_reader(Live *live, Lsn until, FeedReader **out)
     return feed_reader_new(&s->cx, engine_feed(s->engine), &s->view, &query, out);
 }
 
-/* Takes the snapshot. */
-static Status find_position(Live *live, Lsn *out)
+/* Takes the snapshot; in all groups that `query` reads, unless that is NULL. */
+static Status find_position(Live *live, const LogicalStatement *query, Lsn *out)
 {
     Session *s = live->session;
     const Lsn held = live->consumer != NULL ? feed_consumer_position(live->consumer) : LSN_NONE;
     TRY(block_statement(s, NULL));
+    TRY(query != NULL ? aligned_view_begin(s, query) : ST_OK);
     TRY(feed_snapshot_position(&s->cx, engine_feed(s->engine), &s->view, out));
     *out = lsn_max(*out, held);
     return ST_OK;
@@ -150,7 +154,7 @@ static Status skip_commits(Live *live, LiveEvent *io_event, bool *out_is_current
         (live->consumer != NULL && feed_consumer_is_lost(live->consumer))) {
         return ST_OK;
     }
-    Status st = find_position(live, &io_event->lsn);
+    Status st = find_position(live, NULL, &io_event->lsn);
     if (st == ST_OK && live->consumer != NULL && lsn_lt(live->position, io_event->lsn)) {
         st = open_reader(live, io_event->lsn, &reader);
         st = st == ST_OK ? feed_next_commit(&s->cx, &s->view, reader, &commit) : st;
@@ -287,12 +291,16 @@ static Status run_query(Live *live, LiveEvent *io_event)
     DeltaShape *shape = NULL;
     bool has_missed = false;
     TRY(session_prepare(s));
-    TRY(open_portal(live, &p));
+    for (bool is_current = false; !is_current;) { /* again if shards have moved meanwhile */
+        portals_drop(s, 0, NULL);
+        TRY(open_portal(live, &p));
+        TRY(plan_lock_shards(s, p->plan, &is_current));
+    }
     const LogicalStatement *query = p->plan->logical;
     TRY(capture_tables(live, query, &has_missed));
     const RoleShare *share = &s->own->role_share;
     TRY(share->statements_max > 0 && share->turn == TURN_NONE ? role_turn_await(s) : ST_OK);
-    TRY(find_position(live, &io_event->lsn));
+    TRY(find_position(live, query, &io_event->lsn));
     TRY(check_rights_again(s, query));
     TRY(delta_shape(&(ExprBuilder){&s->cx, s->cx.arena, &s->engine->registry}, query, DELTA_IN_SESSION, &shape));
     TRY(live_set_columns(live, shape->obstacle != NULL ? p->columns : &query->query->output));
@@ -302,7 +310,8 @@ static Status run_query(Live *live, LiveEvent *io_event)
     live->wording = wording;
     const uint64_t stamp = stamp_of(live, shape, wording);
     const bool is_same = live->has_result && stamp == live->stamp;
-    live->polls = false;
+    /* Under an older format no event tells that shards have left home, and the query must be refused then. */
+    live->polls = aligned_view(s) != NULL && catalog_active_format(s->view.catalog) < FORMAT_OF_GATHERED_CHANGES;
     TRY(shape->obstacle == NULL ? follow(live, shape, is_same && !has_missed, io_event)
                                 : run_again(live, p->plan, is_same, io_event));
     live->has_result = true;

@@ -1,8 +1,10 @@
 /*
  * incremental/projection/functions.c: rustdb_wait, and the rows of rustdb_projections.
  */
+#include "catalog/shard/whole.h"
 #include "incremental/projection/projection_int.h"
 #include "session/replica/replica_int.h"
+#include "txn/shared/align.h"
 
 enum { OID_GET_PROJECTIONS = 15371, ARENA_BYTES = 4096 };
 
@@ -110,6 +112,7 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
     Standing standing = {0};
     TRY(depth < DELTA_LEAVES_MAX ? ST_OK : err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL));
     TRY(check_maintained(s, rel));
+    TRY(txn_await_event_parts(&s->cx, s->engine->txns));
     TRY(wait_for_sources(s, rel->oid, depth));
     const Lsn wanted = feed_last_position(engine_feed(s->engine));
     TRY(find_standing(s, rel->oid, &p, &standing));
@@ -138,6 +141,7 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
 static Status wait_one(Session *s, Oid view)
 {
     CatRelation *rel = NULL;
+    TRY(whole_require_home(&s->cx, &s->view, "rustdb_wait"));
     Status st = catalog_relation(&s->cx, &s->view, view, &rel);
     if (st == ST_UNDEFINED_TABLE) {
         return err_set(&s->error, st, "relation with OID %u does not exist", view);

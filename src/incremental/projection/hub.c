@@ -5,6 +5,7 @@
 
 #include <limits.h>
 
+#include "catalog/define/template.h"
 #include "session/stats/metrics.h"
 #include "storage/damage.h"
 
@@ -320,7 +321,11 @@ static Status note_databases(void *arg, Ctx *cx, CatView *v)
     TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &databases));
     for (uint32_t i = 0; i < databases.n; i++) {
         const Oid oid = cat_get_oid(&databases.rows[i].values[pg_database_oid]);
-        const Status st = note_database(cx, e, oid, oid, TXN_NONE);
+        bool is_deferred = false;
+        Status st = catalog_is_deferred(cx, v, oid, &is_deferred);
+        if (st == ST_OK && !is_deferred) {
+            st = note_database(cx, e, oid, oid, TXN_NONE);
+        }
         TRY(status_is_damage(st) ? ST_OK : st);
         if (st != ST_OK) { /* One damaged catalog does not keep the other databases from opening. */
             log_error(e->log, LOG_WARNING, cx->err, "looking for projections");

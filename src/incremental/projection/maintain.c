@@ -8,8 +8,10 @@
 
 #include "base/rng.h"
 #include "bind/walk.h"
-#include "catalog/shard/placement.h"
+#include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/events/events.h"
+#include "distributed/link/aligned.h"
 #include "os/thread.h"
 #include "incremental/projection/projection_int.h"
 #include "types/text/collator.h"
@@ -90,7 +92,7 @@ static Status renew_consumer(Work *w)
     /* With its short lock_timeout, a worker would never finish waiting for overlapping writers. */
     const int64_t timeout_us = s->own->lock_timeout_us;
     s->own->lock_timeout_us = s->own->options.internal ? 0 : timeout_us;
-    const Status st = feed_consumer_start(&s->cx, &s->view, w->pass->consumer);
+    const Status st = events_start_consumer(s, w->pass->consumer);
     s->own->lock_timeout_us = timeout_us;
     return st;
 }
@@ -131,6 +133,13 @@ static Status find_position(Session *s, Lsn at_least, Lsn *out)
     TRY(feed_snapshot_position(&s->cx, engine_feed(s->engine), &s->view, &seen));
     *out = lsn_max(seen, at_least);
     return ST_OK;
+}
+
+/* The same for a snapshot by which the query is to run, in all groups. */
+static Status find_shared_position(Work *w, Lsn at_least)
+{
+    TRY(aligned_view_begin(w->session, w->shape->statement));
+    return find_position(w->session, at_least, &w->pass->position);
 }
 
 static Lsn held_position(FeedConsumer *c)
@@ -250,7 +259,7 @@ static Status fill(Work *w)
     TRY(txn_assign_id(&s->cx, s->txn));
     const Lsn held = held_position(w->pass->consumer), filled_at = wal_end(engine_store(s->engine));
     const TxnFresh fresh = txn_fresh_begin(s->txn);
-    Status st = find_position(s, held, &w->pass->position);
+    Status st = find_shared_position(w, held);
     st = st == ST_OK
              ? delta_fill(&(DeltaQuery){s, w->shape, &store, w->rows.type}, &(DeltaSink){view_rows_add, &w->rows})
              : st;
@@ -273,7 +282,7 @@ static Status find_change(Work *w, Lsn after, RowMap *change)
     Session *s = w->session;
     const DeltaStore store = {w, get_state, put_state, each_state};
     DeltaEvents events = {.known_xid = w->stored.filler, .known_before = w->stored.filled_at};
-    TRY(find_position(s, after, &w->pass->position));
+    TRY(find_shared_position(w, after));
     if (w->pass->consumer == NULL || w->pass->position.v == after.v) {
         return ST_OK;
     }
@@ -312,8 +321,9 @@ static Status analyse(Work *w, const LogicalStatement *query)
 {
     Session *s = w->session;
     for (uint32_t i = 0; i < query->n_relations; i++) {
-        if (cat_is_distributed(query->relations[i])) {
-            return placement_refuse(&s->cx, "Use a materialized view without \"incremental\", and REFRESH it.",
+        if (cat_is_distributed(query->relations[i]) &&
+            catalog_active_format(s->view.catalog) < FORMAT_OF_GATHERED_CHANGES) {
+            return placement_refuse(&s->cx, "Upgrade all nodes first.",
                                     "an incremental materialized view cannot use distributed table \"%s\"",
                                     query->relations[i]->name);
         }
@@ -396,6 +406,7 @@ static Status in_frame(Work *w, WorkFn *fn, bool can_be_undone)
     st = st == ST_OK ? bind_query(s, frame, fn != check_only, &source, &query) : st;
     st = st == ST_OK ? analyse(w, plan_logical(query)) : st;
     st = st == ST_OK ? fn(w) : st;
+    aligned_view_end(s);
     view_rows_close(&w->rows);
     plan_drop(s, query);
     source_release(s, source);

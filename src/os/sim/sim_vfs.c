@@ -6,6 +6,8 @@
  * lock is held from the gate to the end of the call.
  */
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -14,6 +16,9 @@
 #include "os/sim/simdisk_int.h"
 #include "os/vfs_int.h"
 
+#define DISK_ROOT "simdisk:"
+
+/* Its root is DISK_ROOT, or a directory below that. */
 typedef struct SimVfs {
     Vfs head;
     SimDisk *disk;
@@ -34,6 +39,26 @@ static SimDisk *disk_of(const Vfs *v)
 static uint32_t inode_of(const File *f)
 {
     return ((const SimFile *)f)->inode;
+}
+
+/* Returns the path from the root of the disk, which lies in `buffer`. */
+static const char *path_on_disk(const Vfs *v, const char *path, char buffer[PATH_MAX])
+{
+    const int len = snprintf(buffer, PATH_MAX, "%s%s%s", v->root + strlen(DISK_ROOT), path[0] != 0 ? "/" : "", path);
+    ASSERT(len < PATH_MAX);
+    return buffer + (len > 0);
+}
+
+static int walk(const Vfs *v, const char *path, uint32_t *out_dir, char out_name[SIM_NAME_BYTES])
+{
+    char buffer[PATH_MAX];
+    return sim_walk(disk_of(v)->state, path_on_disk(v, path, buffer), out_dir, out_name);
+}
+
+static uint32_t look_up(const Vfs *v, const char *path)
+{
+    char buffer[PATH_MAX];
+    return sim_look_up(disk_of(v)->state, path_on_disk(v, path, buffer));
 }
 
 static bool fault_fires(SimDisk *d, SimOpClass ops)
@@ -135,13 +160,14 @@ static Status missing(Error *err, const Vfs *v, const char *path, const char *do
 }
 
 /* Opens or creates under the lock; 0 or an errno. */
-static int open_locked(SimDisk *d, Outcome o, const char *path, uint32_t flags, uint32_t *out_inode)
+static int open_locked(const Vfs *v, Outcome o, const char *path, uint32_t flags, uint32_t *out_inode)
 {
+    SimDisk *d = disk_of(v);
     if (o == DEAD || o == FAULT) {
         return outcome_errno(d, o);
     }
     SimEvent e = {.op = SIM_OP_CREATE};
-    int rc = sim_walk(d->state, path, &e.inode, e.name);
+    int rc = walk(v, path, &e.inode, e.name);
     if (rc != 0) {
         return rc;
     }
@@ -179,7 +205,7 @@ static Status sim_open(Vfs *v, const char *path, uint32_t flags, Error *err, Fil
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     Outcome o = enter(d, SIM_ANY, "sim open");
-    int rc = open_locked(d, o, path, flags, &f->inode);
+    int rc = open_locked(v, o, path, flags, &f->inode);
     uint32_t alignment = d->alignment;
     simdisk_unlock(d);
     if (rc != 0) {
@@ -215,7 +241,7 @@ static Status sim_mkdir(Vfs *v, const char *path, Error *err)
     Outcome o = enter(d, SIM_ANY, "sim mkdir");
     SimEvent e = {.op = SIM_OP_MKDIR};
     uint32_t made;
-    int rc = sim_walk(d->state, path, &e.inode, e.name);
+    int rc = walk(v, path, &e.inode, e.name);
     uint32_t there = rc == 0 ? sim_find(d->state, e.inode, e.name) : SIM_NO_INODE;
     if (o != GOES && o != DIES) {
         rc = outcome_errno(d, o);
@@ -233,8 +259,8 @@ static Status sim_rename_file(Vfs *v, const char *from, const char *to, Error *e
     SimDisk *d = disk_of(v);
     Outcome o = enter(d, SIM_ANY, "sim rename");
     SimEvent e = {.op = SIM_OP_RENAME};
-    int rc = sim_walk(d->state, from, &e.inode, e.name);
-    rc = rc != 0 ? rc : sim_walk(d->state, to, &e.to_dir, e.to_name);
+    int rc = walk(v, from, &e.inode, e.name);
+    rc = rc != 0 ? rc : walk(v, to, &e.to_dir, e.to_name);
     if (o != GOES && o != DIES) {
         rc = outcome_errno(d, o);
     } else if (rc == 0) {
@@ -255,19 +281,31 @@ static Status sim_rename_file(Vfs *v, const char *from, const char *to, Error *e
     return rc == 0 ? ST_OK : failed(err, v, from, "rename file", rc);
 }
 
-static Status sim_unlink(Vfs *v, const char *path, Error *err)
+static int remove_name(Vfs *v, const char *path, bool may_be_dir)
 {
     SimDisk *d = disk_of(v);
     Outcome o = enter(d, SIM_ANY, "sim unlink");
     SimEvent e = {.op = SIM_OP_REMOVE};
-    int rc = sim_walk(d->state, path, &e.inode, e.name);
+    int rc = walk(v, path, &e.inode, e.name);
     if (o != GOES && o != DIES) {
         rc = outcome_errno(d, o);
     } else if (rc == 0) {
         uint32_t inode = sim_find(d->state, e.inode, e.name);
-        rc = inode == SIM_NO_INODE ? ENOENT : sim_inode(d->state, inode)->is_dir ? EISDIR : perform(d, o, &e, NULL);
+        rc = inode == SIM_NO_INODE ? ENOENT : sim_inode(d->state, inode)->is_dir && !may_be_dir ? EISDIR : perform(d, o, &e, NULL);
     }
     simdisk_unlock(d);
+    return rc;
+}
+
+static Status sim_remove_tree(Vfs *v, const char *path, Error *err)
+{
+    int rc = remove_name(v, path, true);
+    return rc == 0 || rc == ENOENT ? ST_OK : failed(err, v, path, "remove", rc);
+}
+
+static Status sim_unlink(Vfs *v, const char *path, Error *err)
+{
+    int rc = remove_name(v, path, false);
     if (rc == ENOENT) {
         return missing(err, v, path, "remove file");
     }
@@ -279,7 +317,7 @@ static Status sim_exists(Vfs *v, const char *path, Error *err, bool *out_exists)
     SimDisk *d = disk_of(v);
     simdisk_lock(d);
     bool is_cut = d->is_cut;
-    bool exists = sim_look_up(d->state, path) != SIM_NO_INODE;
+    bool exists = look_up(v, path) != SIM_NO_INODE;
     simdisk_unlock(d);
     if (is_cut) {
         return failed(err, v, path, "look up", EIO);
@@ -292,7 +330,7 @@ static Status sim_sync_directory(Vfs *v, const char *path, Error *err)
 {
     SimDisk *d = disk_of(v);
     Outcome o = enter(d, SIM_SYNCS, "sim sync directory");
-    SimEvent e = {.op = SIM_OP_SYNC_DIR, .inode = sim_look_up(d->state, path)};
+    SimEvent e = {.op = SIM_OP_SYNC_DIR, .inode = look_up(v, path)};
     int rc = o == GOES ? 0 : outcome_errno(d, o);
     if (o == GOES) {
         bool is_dir = e.inode != SIM_NO_INODE && sim_inode(d->state, e.inode)->is_dir;
@@ -311,7 +349,7 @@ static Status sim_list(Vfs *v, const char *path, Status (*fn)(void *arg, const c
     SimDisk *d = disk_of(v);
     SimEntries names = {.budget = d->budget};
     simdisk_lock(d);
-    uint32_t inode = sim_look_up(d->state, path);
+    uint32_t inode = look_up(v, path);
     bool is_dir = inode != SIM_NO_INODE && sim_inode(d->state, inode)->is_dir;
     int rc = d->is_cut                                                        ? EIO
              : !is_dir                                                        ? ENOENT
@@ -508,6 +546,26 @@ static void sim_vfs_free(Vfs *v)
     mem_free(v->budget, v, sizeof(SimVfs));
 }
 
+static Status new_vfs(SimDisk *d, const VfsOps *ops, const char *root, Error *err, Vfs **out_vfs)
+{
+    SimVfs *v = mem_alloc0(d->budget, sizeof *v);
+    if (v == NULL || !vfs_init_head(&v->head, ops, d->budget, root)) {
+        mem_free(d->budget, v, v == NULL ? 0 : sizeof *v);
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    v->disk = d;
+    *out_vfs = &v->head;
+    return ST_OK;
+}
+
+static Status sim_open_tree(Vfs *v, const char *path, Error *err, Vfs **out_vfs)
+{
+    char root[PATH_MAX];
+    const int len = snprintf(root, sizeof root, "%s/%s", v->root, path);
+    ASSERT(len < PATH_MAX);
+    return new_vfs(disk_of(v), v->ops, root, err, out_vfs);
+}
+
 static const VfsOps SIM_OPS = {
     .free = sim_vfs_free,
     .open = sim_open,
@@ -520,6 +578,8 @@ static const VfsOps SIM_OPS = {
     .free_bytes = sim_free_bytes,
     .lock = sim_lock_file,
     .unlock = sim_unlock_file,
+    .open_tree = sim_open_tree,
+    .remove_tree = sim_remove_tree,
     .close = sim_close,
     .size = sim_size,
     .read = sim_read,
@@ -532,12 +592,5 @@ static const VfsOps SIM_OPS = {
 
 Status simdisk_vfs(SimDisk *d, Error *err, Vfs **out_vfs)
 {
-    SimVfs *v = mem_alloc0(d->budget, sizeof *v);
-    if (v == NULL || !vfs_init_head(&v->head, &SIM_OPS, d->budget, "simdisk:")) {
-        mem_free(d->budget, v, v == NULL ? 0 : sizeof *v);
-        return err_set(err, ST_OUT_OF_MEMORY, NULL);
-    }
-    v->disk = d;
-    *out_vfs = &v->head;
-    return ST_OK;
+    return new_vfs(d, &SIM_OPS, DISK_ROOT, err, out_vfs);
 }

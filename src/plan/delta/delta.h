@@ -79,7 +79,7 @@ STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use
 /* Does the query give the same rows for the same tables at any time, in whatever order it reads them? In doubt not. */
 STATUS delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is);
 
-/* Can the events of a table be captured? Those of a distributed one lie in several groups. */
+/* Can the events of a table be captured? */
 bool delta_can_follow(const CatRelation *rel);
 
 typedef struct DeltaTerms {

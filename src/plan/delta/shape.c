@@ -4,7 +4,6 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "bind/hierarchy.h"
-#include "catalog/shard/placement.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "types/extensions/pgvector/embedding.h"
@@ -139,7 +138,7 @@ static Status add_leaf(const Shaper *s, const DeltaLeaf *leaf)
 
 bool delta_can_follow(const CatRelation *rel)
 {
-    return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p' && !cat_is_distributed(rel);
+    return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p';
 }
 
 static Status add_scan(const Shaper *s, const Logical *l)
@@ -148,7 +147,6 @@ static Status add_scan(const Shaper *s, const Logical *l)
     if (!delta_can_follow(rel)) {
         const char *kind = rel->oid < OID_FIRST_NORMAL ? "system catalog"
                            : rel->persistence == 'u'   ? "unlogged table"
-                           : cat_is_distributed(rel)   ? "distributed table"
                                                        : "temporary table";
         return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, rel->name));
     }

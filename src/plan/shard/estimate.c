@@ -31,6 +31,12 @@ double split_table_scale(const CatRelation *rel, GroupId here)
     return own > 0 ? (double)colocation->n_shards / own : colocation->groups.n;
 }
 
+double split_rows_scale(const CatRelation *rel, GroupId here, double own_rows)
+{
+    const double by_shards = split_table_scale(rel, here), by_rows = rel->stat_rows / fmax(own_rows, 1);
+    return cat_is_distributed(rel) && rel->partitioning == NULL && by_rows > 2 * by_shards ? by_rows : by_shards;
+}
+
 void estimate_note_scan(Cutter *c, const Logical *scan)
 {
     for (uint32_t i = 0; i < scan->columns.n; i++) {

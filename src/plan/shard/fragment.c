@@ -7,8 +7,10 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "bind/functions_used.h"
 #include "bind/ship/ship.h"
 #include "plan/shard/cutter.h"
+#include "types/user_fn.h"
 
 /* ---- what a fragment takes ---- */
 
@@ -209,6 +211,16 @@ static Status make_inputs(Cutter *c, const Making *m, Fragment *io_fragment, Fra
     return ST_OK;
 }
 
+static bool is_not_volatile(const FnRow *fn)
+{
+    return fn->volatility != 'v';
+}
+
+static bool is_built_in(const FnRow *fn)
+{
+    return user_fn(fn) == NULL;
+}
+
 Status fragment_end(Cutter *c, Making *m, FragmentCall *out_call)
 {
     Fragment *fragment = ARENA_NEW(c->p.b.arena, Fragment);
@@ -219,6 +231,8 @@ Status fragment_end(Cutter *c, Making *m, FragmentCall *out_call)
     }
     TRY(make_statement(c, m, &fragment->statement));
     TRY(put_bytes(c, fragment));
+    fragment->is_harmless = fragment->statement->read_only && logical_calls_only(fragment->statement, is_not_volatile);
+    fragment->calls_users = !fragment->is_harmless && !logical_calls_only(fragment->statement, is_built_in);
     TRY(plan_fill(&c->p.b, fragment->statement, c->p.settings, c->p.statistics, plan));
     for (uint32_t i = 0; i < m->values.n; i++) {
         const Expr *e;
@@ -272,7 +286,9 @@ static Status choose_groups(Cutter *c, const Spread *s, Making *m, LogicalRemote
                  : s->driver != NULL   ? REMOTE_OF_INPUT
                                        : REMOTE_ALL;
     if (io->groups == REMOTE_ALL) {
-        io->times = split_table_scale(s->relation, c->options->here);
+        double pages = 0, rows = 0;
+        c->p.statistics->relation(c->p.statistics->arg, s->relation, &pages, &rows);
+        io->times = split_rows_scale(s->relation, c->options->here, rows);
     } else if (io->groups == REMOTE_OF_INPUT) {
         io->input = input_number(m, s->driver);
         ASSERT(io->input < m->inputs.n);

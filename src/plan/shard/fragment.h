@@ -23,8 +23,10 @@ typedef struct Fragment {
     const LogicalStatement *statement;
     const FragmentInput *inputs;
     uint32_t n_inputs;
-    Str bytes;     /* ship_put_statement; p NULL: it can run only in the coordinator's own group */
-    uint64_t hash; /* of `bytes`: a group keeps its plan under it */
+    Str bytes;        /* ship_put_statement; p NULL: it can run only in the coordinator's own group */
+    uint64_t hash;    /* of `bytes`: a group keeps its plan under it */
+    bool is_harmless; /* computing rows that nobody asks for has no effect */
+    bool calls_users; /* it is not harmless, and calls a function of a user */
 } Fragment;
 
 #endif

@@ -47,6 +47,8 @@ STATUS plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
 
 /* The estimated number of the table's rows in the whole cluster, divided by the number in this Raft group. */
 double split_table_scale(const CatRelation *rel, GroupId here);
+/* The same, or more if ANALYZE has counted far more rows in all groups than `own_rows` suggest, as with skewed keys. */
+double split_rows_scale(const CatRelation *rel, GroupId here, double own_rows);
 
 /* ---- what a fragment takes from the coordinator ---- */
 

@@ -104,6 +104,34 @@ static Status make_outside(Cutter *c, Subquery *sub, bool is_exists, bool pulls_
     return ST_OK;
 }
 
+static bool has_outer_columns(const Logical *l, const LogicalQuery *q)
+{
+    bool has = l != NULL;
+    for (uint32_t i = 0; has && i < q->n_outer; i++) {
+        has = columns_find(&l->columns, q->outer[i]) != NO_COLUMN;
+    }
+    return has;
+}
+
+/* The executor remembers a scalar subquery's answers. So the smallest subtree with its outer columns bounds its runs. */
+static Status narrow_to_outer_values(Cutter *c, const LogicalQuery *q, Logical **io_tree)
+{
+    double fewest = 0;
+    for (Logical *l = *io_tree; has_outer_columns(l, q);) {
+        double rows = 0;
+        TRY(estimate_rows(c, l, &rows));
+        if (l == *io_tree || rows < fewest) {
+            fewest = rows;
+            *io_tree = l;
+        }
+        l = l->kind == LOGICAL_REMOTE                       ? ((const Gathered *)l->u.remote)->tree
+            : has_outer_columns(l->left, q)                 ? l->left
+            : l->kind == LOGICAL_JOIN && !l->u.join.lateral ? l->right
+                                                            : NULL;
+    }
+    return ST_OK;
+}
+
 Status subquery_outside(Cutter *c, const Part *over, const Expr *link, const LogicalQuery **out)
 {
     const bool is_exists = link->op == EXPR_SUBLINK_EXISTS;
@@ -114,7 +142,10 @@ Status subquery_outside(Cutter *c, const Part *over, const Expr *link, const Log
         repeats = sub->outside[0] != NULL;
     } else {
         if (sub->original->n_outer > 0) {
-            TRY(estimate_repeating_pays(c, over, sub->original, sub->part.spread.pins != NULL, is_exists, &repeats));
+            const bool remembers = !is_exists && link->nargs == 0 && !link->u.sublink->is_volatile;
+            Part outer = over != NULL ? *over : (Part){0};
+            TRY(remembers ? narrow_to_outer_values(c, sub->original, &outer.tree) : ST_OK);
+            TRY(estimate_repeating_pays(c, &outer, sub->original, sub->part.spread.pins != NULL, is_exists, &repeats));
         }
         TRY(make_outside(c, sub, is_exists, !repeats));
     }

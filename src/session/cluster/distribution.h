@@ -57,7 +57,7 @@ typedef struct Distribution {
     /* ---- engines with links ---- */
 
     /* A transaction above READ COMMITTED has taken its snapshot, or has imported it. */
-    Status (*first_snapshot)(Session *s);
+    Status (*first_snapshot)(Session *s, const Portal *running); /* `running` may be NULL */
     Status (*import_snapshot)(Session *s);
     Status (*view_begin)(Session *s, const Plan *p, const void *owner, TxnNewerRows newer, ExecEnv *env);
     /*

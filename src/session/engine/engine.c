@@ -9,6 +9,7 @@
 
 #include "backup/record.h"
 #include "base/text_file.h"
+#include "catalog/define/template.h"
 #include "session/advice/advice.h"
 #include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
@@ -25,6 +26,7 @@
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
+#include "session/replica/founding.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 #include "settings/conf_file.h"
@@ -395,7 +397,12 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Databa
 {
     Task t;
     Lsn gate;
-    bool any = false;
+    bool any = false, is_deferred = false;
+    TRY(task_begin(cx, e, &t));
+    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), &gate));
+    if (is_deferred) {
+        return ST_OK;
+    }
     Status st = task_begin_in(cx, e, d->oid, &t);
     if (st == ST_OK) {
         st = task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), &gate);
@@ -571,6 +578,7 @@ static Status open_data(Ctx *cx, Engine *e, const EngineOptions *o, bool is_comp
     TRY(is_complete ? ST_OK : initialise(cx, e, o));
     TRY(follows ? catalog_open_following(cx, e->catalog, e->txns) : catalog_open(cx, e->catalog, e->txns));
     TRY(follows ? ST_OK : txn_sweep(cx, e->txns));
+    TRY(follows || e->links == NULL ? ST_OK : catalog_store_template(cx, e->catalog)); /* groups compare all catalogs */
     TRY(engine_feed_open(cx, e));
     TRY(parts_step(cx, e, STEP_OPEN));
     e->is_new = !is_complete;
@@ -742,6 +750,11 @@ Status engine_checkpoint(Engine *e, Error *err)
     Ctx cx;
     ctx_init(&cx, err, &e->budget, NULL);
     return store_checkpoint(&cx, txn_store(e->txns));
+}
+
+Status engine_prepare_founding(Ctx *cx, Engine *e)
+{
+    return catalog_store_template(cx, e->catalog);
 }
 
 Status engine_state(Engine *e, Error *err)

@@ -72,6 +72,14 @@ static Status open_table(Session *s, Oid oid, CatRelation **out_rel)
     return st == ST_UNDEFINED_TABLE ? err_set(&s->error, st, "relation with OID %u does not exist", oid) : st;
 }
 
+static Status require_all_changes(Session *s, const CatRelation *rel)
+{
+    FeedHistory history = {0};
+    TRY(cat_is_distributed(rel) ? feed_history(&s->cx, s->engine->feed, &s->view, rel->oid, &history) : ST_OK);
+    return whole_require_changes(&s->cx, &s->view, rel, history.window_us != 0 ? history.since : LSN_MAX,
+                                 "reading changes");
+}
+
 /* As current_user, also in a foreign key's action, where the view has the rights of a table's owner. */
 static Status check_table(Session *s, GuardedTable *t)
 {
@@ -81,10 +89,7 @@ static Status check_table(Session *s, GuardedTable *t)
     s->view.role = s->role;
     Status st = catalog_may_use_object(&s->cx, &s->view, CAT_SCHEMA, rel->schema, ACL_USAGE);
     st = st == ST_OK ? catalog_may_use(&s->cx, &s->view, rel, ACL_SELECT) : st;
-    st = st == ST_OK ? whole_require_table(&s->cx, &s->view, rel, "reading changes",
-                                           "Each group records only the changes of its own rows. Record changes with a "
-                                           "trigger, or keep the table in the home group.")
-                     : st;
+    st = st == ST_OK ? require_all_changes(s, rel) : st;
     t->is_secured = false;
     st = st == ST_OK && rel->row_security ? catalog_row_security(&s->cx, &s->view, rel, s->role, &t->is_secured) : st;
     s->view.role = outer;

@@ -1,12 +1,15 @@
 /*
  * session/feed/capture.c: the session's side of capture (see capture.h).
  */
+#include "catalog/shard/placement.h"
+#include "feed/forward.h"
 #include "feed/store.h"
 #include "session/core.h"
 #include "session/replica/replica_int.h"
 #include "session/feed/feeds.h"
 #include "session/cluster/distribution.h"
 #include "txn/prepared/prepared.h"
+#include "txn/shared/align.h"
 
 static bool is_in_use(const Session *s)
 {
@@ -31,6 +34,14 @@ static bool has_origin(void *arg)
     return atomic_load(&s->own->origin.id) != 0;
 }
 
+static Status forward(void *arg, Str change)
+{
+    Session *s = arg;
+    const RefEvent event = {.entry = {(const uint8_t *)change.p, (uint32_t)change.len}};
+    TRY(distribution(s)->write_hooks->note_forwarded(s));
+    return check_queue_add(s, &s->own->capture.outbox, &event);
+}
+
 static Status need(Session *s)
 {
     SessionCapture *c = &s->own->capture;
@@ -44,6 +55,7 @@ static Status need(Session *s)
                             .wrote_uncaptured = &c->wrote_uncaptured,
                             .role = client_role,
                             .has_origin = has_origin,
+                            .forward = forward,
                             .arg = s};
     return feed_capture_new(&env, &c->feed);
 }
@@ -62,7 +74,10 @@ Status capture_is_on(Session *s, const CatRelation *rel, bool *out_is_on)
 
 static Status wants(void *arg, const CatRelation *rel, bool *out_wants)
 {
-    return capture_is_on(arg, rel, out_wants);
+    Session *s = arg;
+    TRY(cat_is_distributed(rel) && session_group(s) != GROUP_HOME ? distribution(s)->write_hooks->learn_demand(s)
+                                                                  : ST_OK);
+    return capture_is_on(s, rel, out_wants);
 }
 
 static Status row(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row, Lsn lsn)
@@ -78,11 +93,13 @@ void capture_init(Session *s)
                              .row = row,
                              .wrote_uncaptured = &c->wrote_uncaptured,
                              .shards = distribution(s)->write_hooks};
+    check_queue_init(&c->outbox, &s->budget);
 }
 
 void capture_done(Session *s)
 {
     feed_capture_free(s->own->capture.feed);
+    check_queue_done(&s->own->capture.outbox);
 }
 
 Status session_emit_message(Session *s, bool transactional, Str prefix, Str content, Lsn *out_lsn)
@@ -91,6 +108,33 @@ Status session_emit_message(Session *s, bool transactional, Str prefix, Str cont
     TRY(sysinfo_refuse_in_live_query(&s->sys, &s->error, "pg_logical_emit_message()"));
     TRY(need(s));
     return feed_capture_message(s->own->capture.feed, transactional, prefix, content, out_lsn);
+}
+
+/* ---- changes of other groups ---- */
+
+bool capture_has_outbox(const Session *s)
+{
+    return s->own->capture.taken < check_queue_end(&s->own->capture.outbox);
+}
+
+Status capture_take_outbox(Session *s, size_t bytes, StrBuf *out)
+{
+    SessionCapture *c = &s->own->capture;
+    while (capture_has_outbox(s) && out->len < bytes && !out->failed) {
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        RefEvent event;
+        TRY(check_queue_read(s, &c->outbox, &c->taken, &event));
+        strbuf_append(out, event.entry.p, event.entry.len);
+        arena_rewind(s->cx.arena, mark);
+    }
+    return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
+}
+
+Status capture_forwarded(Session *s, Str changes)
+{
+    TRY(need(s));
+    s->own->capture.wrote_uncaptured = true; /* Those groups may have changed other tables too. */
+    return feed_capture_forwarded(s->own->capture.feed, changes);
 }
 
 /* ---- DDL ---- */
@@ -159,7 +203,8 @@ Status capture_after_definition(Session *s, size_t before, Status st)
 Status capture_mark(Session *s, CaptureMark *out_mark)
 {
     const SessionCapture *c = &s->own->capture;
-    *out_mark = (CaptureMark){.wrote_uncaptured = c->wrote_uncaptured};
+    *out_mark = (CaptureMark){
+        .wrote_uncaptured = c->wrote_uncaptured, .outbox_end = check_queue_end(&c->outbox), .taken = c->taken};
     return c->feed != NULL ? feed_capture_mark(c->feed, &out_mark->feed) : ST_OK;
 }
 
@@ -167,12 +212,26 @@ void capture_back_to(Session *s, const CaptureMark *mark)
 {
     SessionCapture *c = &s->own->capture;
     c->wrote_uncaptured = mark->wrote_uncaptured;
+    c->taken = mark->taken;
+    check_queue_cut(&c->outbox, mark->outbox_end);
     if (c->feed != NULL) {
         feed_capture_back_to(c->feed, &mark->feed);
     }
     if (c->feed != NULL && s->own->block.defined) {
         feed_capture_forget(c->feed);
     }
+}
+
+/* E1 and E4 of distributed/events. Only a user's PREPARE TRANSACTION comes here with an outbox. */
+static Status finish(Session *s, CommitNote *out_note)
+{
+    if (UNLIKELY(capture_has_outbox(s))) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "cannot PREPARE a transaction whose changes another group of the cluster must record");
+    }
+    TRY(feed_capture_finish(s->own->capture.feed, out_note));
+    const bool is_ordered = out_note->n_batches > 0 && s->engine->links != NULL && session_group(s) == GROUP_HOME;
+    return is_ordered ? txn_await_event_parts(&s->cx, s->engine->txns) : ST_OK;
 }
 
 Status capture_before_commit(Session *s)
@@ -182,7 +241,7 @@ Status capture_before_commit(Session *s)
     if (LIKELY(c->feed == NULL) || s->txn == NULL) {
         return ST_OK;
     }
-    TRY(feed_capture_finish(c->feed, &note));
+    TRY(finish(s, &note));
     c->has_events = note.n_batches > 0;
     if (c->has_events) {
         txn_mark_events(s->txn, &note);
@@ -194,7 +253,7 @@ Status capture_before_prepare(Session *s, StrBuf *state)
 {
     FeedCapture *c = s->own->capture.feed;
     CommitNote note = {0};
-    TRY(c != NULL ? feed_capture_finish(c, &note) : ST_OK);
+    TRY(c != NULL ? finish(s, &note) : ST_OK);
     if (note.n_batches > 0) {
         const size_t begin = prepared_section_begin(state, PREPARED_EVENTS);
         prepared_put_u64(state, (uint64_t)note.n_batches << 32 | note.database);
@@ -226,6 +285,8 @@ void capture_end(Session *s, bool committed)
         return;
     }
     feed_capture_end(c->feed);
+    check_queue_cut(&c->outbox, 0);
+    c->taken = 0;
     if (s->own->block.defined) {
         feed_capture_forget(c->feed);
     }

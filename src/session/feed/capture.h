@@ -8,6 +8,7 @@
 
 #include "exec/write/capture_hooks.h"
 #include "feed/capture.h"
+#include "session/constraint/check_queue.h"
 #include "session/session.h"
 
 /* ---- for DDL; the caller holds the lock that its change needs ---- */
@@ -25,12 +26,15 @@ typedef struct SessionCapture {
     ExecCapture hooks;
     FeedCapture *feed;
     bool wrote_uncaptured;
-    bool has_events; /* between capture_before_commit and capture_end */
+    bool has_events;   /* between capture_before_commit and capture_end */
+    CheckQueue outbox; /* forwarded changes (feed/forward.h), each as RefEvent.entry */
+    uint64_t taken;    /* those before this position of it have gone to home */
 } SessionCapture;
 
 typedef struct CaptureMark {
     FeedMark feed;
     bool wrote_uncaptured;
+    uint64_t outbox_end, taken;
 } CaptureMark;
 
 void capture_init(Session *s);
@@ -49,5 +53,14 @@ STATUS capture_before_prepare(Session *s, StrBuf *state);
 void capture_end(Session *s, bool committed);
 /* Before COMMIT PREPARED commits t. If it returns true, feed_committed is due afterwards. */
 bool capture_mark_prepared(Txn *t);
+
+/* ---- for distributed/events ---- */
+
+/* Does the transaction have forwarded changes that have not been taken? It cannot commit or prepare then. */
+bool capture_has_outbox(const Session *s);
+/* Appends the oldest of them, until `out` has at least so many bytes. A rollback to an earlier savepoint puts them back. */
+STATUS capture_take_outbox(Session *s, size_t bytes, StrBuf *out);
+/* In home: feed_capture_forwarded. */
+STATUS capture_forwarded(Session *s, Str changes);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * session/resources/governor.c: a thread that looks at use and at the machine, asks sizing.c, and takes the steps.
  *
- * It looks at the pool ten times a second, because a scan fills it quickly, and at the machine once a second. An engine
+ * It looks at a pool in use ten times a second, because a scan fills it quickly, and at the machine once a second. An engine
  * with fixed sizes has no such thread until a reload changes the pool.
  *
  * The pool and all other memory are charged to one budget, whose limit is their sum.
@@ -21,6 +21,9 @@
 enum {
     LOOK_US = 100 * 1000,
     READ_MACHINE_US = 1000 * 1000,
+    REST_US = 500 * 1000, /* between looks, when the use has not changed for REST_AFTER_US */
+    REST_AFTER_US = 5 * 1000 * 1000,
+    NOTABLE_BYTES = 1 << 20,
     AFTER_PRESSURE_US = 5 * 1000 * 1000, /* the pool does not grow for so long */
     AFTER_FAILURE_US = 60 * 1000 * 1000,
 };
@@ -41,6 +44,8 @@ struct Governor {
     size_t pool_covered; /* R1 */
     const char *pool_reason;
     uint64_t misses_seen;
+    size_t active_bytes; /* in use at `active_us` */
+    int64_t active_us;   /* when a page was last missed, or the use changed notably */
     int64_t no_growth_until_us;
     MemorySize memory;
     ServerUsageFn *server_usage;
@@ -162,6 +167,18 @@ static void step_pool(Governor *g, const Use *use, bool pressure)
     }
 }
 
+static bool is_at_rest(Governor *g, const Use *use)
+{
+    const int64_t now_us = os_monotonic_us();
+    const size_t bytes = use->pool_used_bytes + use->memory_bytes;
+    if (use->misses != g->misses_seen || bytes > g->active_bytes + NOTABLE_BYTES ||
+        bytes + NOTABLE_BYTES < g->active_bytes) {
+        g->active_bytes = bytes;
+        g->active_us = now_us;
+    }
+    return now_us - g->active_us >= REST_AFTER_US;
+}
+
 static void follow_settings(Governor *g)
 {
     const int64_t pool = setting_of(g, SETTING_buffer_pool_size), memory = setting_of(g, SETTING_memory_limit);
@@ -211,11 +228,12 @@ static int64_t look(Governor *g)
     }
     const bool pressure = reads && sizing_under_pressure(&g->state);
     const Use use = use_now(g);
+    const int64_t look_us = is_at_rest(g, &use) ? REST_US : LOOK_US;
     step_memory(g, &use, pressure);
     step_pool(g, &use, pressure);
     const size_t wanted = g->pool_wanted;
     const char *reason = g->pool_reason;
-    const int64_t pause_us = g->pool_is_auto || g->memory_is_auto ? LOOK_US : READ_MACHINE_US;
+    const int64_t pause_us = g->pool_is_auto || g->memory_is_auto ? look_us : READ_MACHINE_US;
     g->pool_covered = wanted > use.pool_bytes ? wanted : use.pool_bytes;
     set_budget(g);
     mutex_unlock(&g->mutex);

@@ -207,6 +207,7 @@ static void publish(Txn *t)
     t->prepared->phase = PHASE_WAITING;
     table->gate = lsn_max(table->gate, end);
     mutex_unlock(&table->mutex);
+    marks_wake(&t->ts->shared);
 }
 
 Status txn_prepare(Ctx *cx, Txn **io_txn, Str gid, uint32_t owner, uint32_t database, const StrBuf *sections)

@@ -9,7 +9,9 @@
 enum {
     IDLE_TURNS =
         50, /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
-    TURNS_OF_REST = 10, /* after so many turns in which no transaction has ended, it sleeps so many at a time */
+    /* While no transaction ends, each sleep is twice the last, up to so many turns: */
+    REST_TURNS = 25,  /* with nothing left */
+    STUCK_TURNS = 10, /* with something left that the last pass could not purge either */
     SAY_EVERY_US = 10000000,
     CHUNKS_PER_MB = (1 << 20) / UNDO_CHUNK_BYTES,
 };
@@ -20,6 +22,7 @@ typedef struct PurgeJob {
     Error err;
     _Atomic uint32_t intr;
     int64_t said_us; /* when the pass began, or last told of its progress */
+    uint64_t left;   /* after the last pass */
 } PurgeJob;
 
 /* Ctx.poll_hook. Relaxed, all: a time, a flag of this thread, and a figure that is only shown. */
@@ -43,6 +46,7 @@ static void watch_clock(void *arg)
 static void job_init(PurgeJob *job, TxnSystem *ts)
 {
     job->ts = ts;
+    job->left = 0;
     atomic_init(&job->intr, 0);
     err_clear(&job->err);
     ctx_init(&job->cx, &job->err, ts->budget, NULL);
@@ -64,6 +68,7 @@ static bool job_run(PurgeJob *job, SweepExtent sweep)
         log_error(job->ts->log, LOG_WARNING, &job->err, "purging");
     }
     err_clear(&job->err);
+    job->left = left;
     return st == ST_OK && left == 0;
 }
 
@@ -78,21 +83,26 @@ void purge_main(void *arg)
 {
     TxnSystem *ts = arg;
     uint64_t seen = UINT64_MAX; /* ended before a pass that left nothing */
+    uint64_t ended = 0;
     unsigned idle = 0, turns = 1;
     PurgeJob job;
     job_init(&job, ts);
     mutex_lock(&ts->job_mutex);
     while (!ts->stop) {
         (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, turns * ts->config.purge_every_us);
-        const uint64_t ended = count_ended(ts);
+        const uint64_t ended_before = ended, left_before = job.left;
+        ended = count_ended(ts);
         idle += turns;
-        turns = ended != seen ? 1 : idle >= TURNS_OF_REST ? TURNS_OF_REST : turns;
+        turns = ended != ended_before ? 1 : 2 * turns < REST_TURNS ? 2 * turns : REST_TURNS;
         if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }
         mutex_unlock(&ts->job_mutex);
         const bool ready = purge_may_run(ts); /* a pass before txn_sweep says nothing of what is left */
         seen = ready && job_run(&job, SWEEP_SLICE) ? ended : UINT64_MAX;
+        if (seen == UINT64_MAX) {
+            turns = !ready || job.left != left_before ? 1 : turns < STUCK_TURNS ? turns : STUCK_TURNS;
+        }
         idle = 0;
         mutex_lock(&ts->job_mutex);
     }

@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "txn/distributed.h"
 #include "txn/replay/replay_int.h"
+#include "txn/shared/align.h"
 
 #define CEILING_LEAD (UINT64_C(500000) << TS_COUNTER_BITS)
 #define TS_MAX (UINT64_MAX - (UINT64_C(1) << 56)) /* leaves room for ceilings and later commits */
@@ -55,6 +56,16 @@ Status txn_raise_published(Ctx *cx, TxnSystem *ts, Ts least)
     }
     publish_at_least(ts, least.v);
     return ST_OK;
+}
+
+void txn_follow_aligned(TxnSystem *ts, Ts aligned)
+{
+    publish_at_least(ts, aligned.v);
+}
+
+bool txn_needs_alignment(const Txn *t)
+{
+    return t->in_log_order || txn_is_follower(t->ts);
 }
 
 /* ---- the ceiling ---- */
@@ -108,6 +119,10 @@ static Status cover(Ctx *cx, TxnSystem *ts, uint64_t value, Lsn *out_gate)
 
 Status txn_reach(Ctx *cx, TxnSystem *ts, Ts least, Lsn *out_gate)
 {
+    if (txn_is_follower(ts) && least.v <= atomic_load(&ts->published)) { /* It publishes only what is durable. */
+        *out_gate = LSN_NONE;
+        return ST_OK;
+    }
     TRY(txn_raise_published(cx, ts, least));
     if (least.v + CEILING_LEAD / 2 <= atomic_load(&ts->shared.durable) || PLANTED("no_ceiling")) {
         *out_gate = LSN_NONE;
@@ -121,6 +136,13 @@ Status txn_fence(Ctx *cx, TxnSystem *ts)
     Lsn end = LSN_NONE;
     TRY(log_ceiling(cx, ts, 0, &end));
     return wal_wait(cx, ts->store, end);
+}
+
+Status txn_reserve_lsns(Ctx *cx, TxnSystem *ts, Lsn *out_first, Lsn *out_end)
+{
+    TRY(log_ceiling(cx, ts, 0, out_end));
+    out_first->v = commit_record_start(*out_end).v + 1; /* Both kinds of record are a header and a timestamp. */
+    return ST_OK;
 }
 
 /* ---- checkpoints and recovery ---- */

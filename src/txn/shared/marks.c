@@ -8,17 +8,24 @@
  */
 #include <limits.h>
 
+#include "base/planted.h"
 #include "base/try.h"
 #include "txn/distributed.h"
-#include "txn/prepared/prepared.h"
+#include "txn/prepared/prepared_int.h"
 #include "txn/serial/read_set.h"
+#include "txn/shared/align.h"
 
 enum { INTERRUPT_LOOK_US = 20000, SECTION_BYTES = 9 };
+/* The longest time for which one attempt of txn_align delays new marks. */
+enum { ALIGN_ATTEMPT_US = 1000 * 1000 };
+
+static Status await_aligners(Ctx *cx, TxnSystem *ts);
 
 /* ---- marking ---- */
 
 static void set_mark(Txn *t, uint64_t mark, bool defines)
 {
+    atomic_fetch_add(&t->ts->shared.n_marked, t->mark == 0);
     t->mark = mark;
     t->marks_definitions = defines;
     if (defines) {
@@ -37,6 +44,7 @@ Status txn_mark(Ctx *cx, Txn *t, const TxnMarking *how, Ts *out_mark)
 {
     TxnSystem *ts = t->ts;
     ASSERT(t->state == TXN_ACTIVE && t->deferred == NULL && !t->is_shared);
+    TRY(await_aligners(cx, ts));
     TRY(txn_raise_published(cx, ts, how->least));
     t->read_only = false;
     TRY(txn_assign_id(cx, t));
@@ -62,6 +70,14 @@ Status txn_commit_at(Ctx *cx, Txn *t, Ts shared)
     return ST_OK;
 }
 
+void marks_wake(SharedCount *c)
+{
+    atomic_fetch_add(&c->n_decided, 1);
+    if (atomic_load(&c->n_waiting) > 0) {
+        os_unpark(&c->n_decided, UINT_MAX);
+    }
+}
+
 void mark_end(Txn *t)
 {
     SharedCount *c = &t->ts->shared;
@@ -70,10 +86,8 @@ void mark_end(Txn *t)
     }
     t->mark = 0;
     t->marks_definitions = false;
-    atomic_fetch_add(&c->n_decided, 1);
-    if (atomic_load(&c->n_waiting) > 0) {
-        os_unpark(&c->n_decided, UINT_MAX);
-    }
+    atomic_fetch_sub(&c->n_marked, 1);
+    marks_wake(c);
 }
 
 void mark_withdraw(Txn *t)
@@ -169,4 +183,91 @@ static Status is_defining(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pen
 Status txn_await_definitions(Ctx *cx, TxnSystem *ts)
 {
     return UNLIKELY(atomic_load(&ts->shared.n_defining) > 0) ? wait_while(cx, ts, is_defining, NULL) : ST_OK;
+}
+
+/* ---- the order of the log (align.h) ---- */
+
+typedef struct EarlierParts {
+    uint64_t marked_by;
+    bool with_events;
+} EarlierParts;
+
+/* A part stays in the table until its commit record is in the log. */
+static Status has_earlier_part(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pending)
+{
+    const EarlierParts *parts = arg;
+    const Prepared *p = NULL;
+    (void)cx;
+    *out_pending = false;
+    mutex_lock(&ts->prepared.mutex);
+    for (size_t cursor = 0; ts->prepared.n_shared > 0 && !*out_pending && (p = prepared_next(ts, &cursor)) != NULL;) {
+        if (p->phase != PHASE_PREPARING && gid_is_shared(p->info.gid)) {
+            const Str mark = prepared_section(p->txn, PREPARED_MARK);
+            *out_pending = mark.len == SECTION_BYTES && load_u64(mark.p) <= parts->marked_by &&
+                           (!parts->with_events || prepared_section(p->txn, PREPARED_EVENTS).len > 0);
+        }
+    }
+    mutex_unlock(&ts->prepared.mutex);
+    return ST_OK;
+}
+
+static Status await_parts(Ctx *cx, TxnSystem *ts, bool with_events)
+{
+    return atomic_load(&ts->shared.n_marked) > 0
+               ? wait_while(cx, ts, has_earlier_part, &(EarlierParts){atomic_load(&ts->published), with_events})
+               : ST_OK;
+}
+
+Status txn_await_event_parts(Ctx *cx, TxnSystem *ts)
+{
+    return PLANTED("events_overtake_parts") ? ST_OK : await_parts(cx, ts, true);
+}
+
+static Status is_aligning(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pending)
+{
+    (void)cx;
+    (void)arg;
+    *out_pending = atomic_load(&ts->shared.n_aligning) > 0;
+    return ST_OK;
+}
+
+/* A mark that slips past only makes txn_align wait longer. */
+static Status await_aligners(Ctx *cx, TxnSystem *ts)
+{
+    return UNLIKELY(atomic_load(&ts->shared.n_aligning) > 0) ? wait_while(cx, ts, is_aligning, NULL) : ST_OK;
+}
+
+static Status has_marks_in_time(Ctx *cx, TxnSystem *ts, const void *until_us, bool *out_pending)
+{
+    (void)cx;
+    *out_pending = atomic_load(&ts->shared.n_marked) > 0 && os_monotonic_us() < *(const int64_t *)until_us;
+    return ST_OK;
+}
+
+/* D9: all earlier distributed transactions have arrived, and all later ones will have higher marks. 0 if there is a mark. */
+static Ts published_without_marks(TxnSystem *ts)
+{
+    const bool ignores_marks = PLANTED("no_alignment");
+    spin_lock(&ts->commit_lock);
+    const Ts published = {atomic_load(&ts->shared.n_marked) == 0 || ignores_marks ? atomic_load(&ts->published) : 0};
+    spin_unlock(&ts->commit_lock);
+    return published;
+}
+
+Status txn_align(Ctx *cx, TxnSystem *ts, Ts least, Ts *out_aligned)
+{
+    TRY(txn_raise_published(cx, ts, least));
+    Ts aligned = published_without_marks(ts);
+    while (aligned.v == 0) {
+        TRY(await_parts(cx, ts, false));
+        const int64_t until_us = os_monotonic_us() + ALIGN_ATTEMPT_US;
+        atomic_fetch_add(&ts->shared.n_aligning, 1);
+        const Status st = wait_while(cx, ts, has_marks_in_time, &until_us);
+        aligned = published_without_marks(ts);
+        atomic_fetch_sub(&ts->shared.n_aligning, 1);
+        marks_wake(&ts->shared);
+        TRY(st);
+    }
+    *out_aligned = aligned;
+    return ST_OK;
 }

@@ -289,6 +289,28 @@ static void the_reserve_is_shared_and_refilled(void **state)
     end(&f);
 }
 
+static void the_reserve_grows_with_the_data(void **state)
+{
+    static const uint64_t data_mb[] = {1, 20, 100}, reserve_kb[] = {512, 1024, 4096};
+    Fixture f;
+    File *data = NULL, *reserve = NULL;
+    uint64_t bytes = 0;
+    (void)state;
+    begin(&f, 0);
+    OK(vfs_open(f.vfs, "data", FILE_CREATE, NULL, &data));
+    OK(audit_log_start(f.log, 0, NULL));
+    OK(vfs_open(f.vfs, "audit/reserve", 0, NULL, &reserve));
+    for (size_t i = 0; i < ARRAY_LEN(data_mb); i++) {
+        OK(file_truncate(data, data_mb[i] << 20, NULL));
+        audit_upkeep(f.log);
+        OK(file_size(reserve, NULL, &bytes));
+        assert_int_equal(bytes, reserve_kb[i] << 10);
+    }
+    file_close(data);
+    file_close(reserve);
+    end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +320,7 @@ int main(void)
         cmocka_unit_test(threads_share_syncs_and_change_files),
         cmocka_unit_test(a_power_cut_at_every_io_of_pruning),
         cmocka_unit_test(a_flood_of_refusals_is_counted),
+        cmocka_unit_test(the_reserve_grows_with_the_data),
         cmocka_unit_test(the_reserve_is_shared_and_refilled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

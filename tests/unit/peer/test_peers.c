@@ -5,11 +5,15 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/planted.h"
+#include "base/rng.h"
 #include "os/sim/sched.h"
 #include "os/sim/simdisk.h"
 #include "os/net/socket.h"
 #include "os/thread.h"
+#include "peer/mux.h"
 #include "peer/peer.h"
 #include "peer/simnet.h"
 #include "tls/tls.h"
@@ -618,6 +622,208 @@ static void test_the_identity_file(void **state)
     budget_done(&budget);
 }
 
+/* ---- conduits ---- */
+
+enum { FLOOD_PIECES = 4, TALKERS = 6 };
+
+typedef struct Shared {
+    World *world;
+    Mux *mux;
+    int64_t deadline_us;
+    _Atomic unsigned waiting, ended, talkers;
+    _Atomic bool is_released, refuses;
+} Shared;
+
+static bool is_late(void *shared)
+{
+    return os_monotonic_us() > ((Shared *)shared)->deadline_us;
+}
+
+static bool reaches(Shared *s, const _Atomic unsigned *counter, unsigned count)
+{
+    while (atomic_load(counter) != count && !is_late(s)) {
+        os_sleep_us(10 * 1000);
+    }
+    return !is_late(s);
+}
+
+/* An echo. "wait" is answered once it is released, "flood" after more than the credit, and "close" never. */
+static bool serve_conduit(void *arg, Ctx *cx, Conduit *c, void *state)
+{
+    Shared *s = arg;
+    Str piece = STR_LIT("");
+    ASSERT(++*(int *)state == 1); /* M4 */
+    bool stays = conduit_receive(cx, c, &piece) == ST_OK && !str_eq(piece, STR_LIT("close"));
+    atomic_fetch_add(&s->waiting, str_eq(piece, STR_LIT("wait")));
+    while (str_eq(piece, STR_LIT("wait")) && !atomic_load(&s->is_released) && ctx_poll(cx) == ST_OK) {
+        os_sleep_us(10 * 1000);
+    }
+    for (int i = 0; stays && str_eq(piece, STR_LIT("flood")) && i < FLOOD_PIECES; i++) {
+        stays = conduit_send(cx, c, &(Str){FILLING, sizeof FILLING}, 1) == ST_OK;
+    }
+    stays = stays && conduit_send(cx, c, &piece, 1) == ST_OK;
+    atomic_fetch_add(&s->ended, !stays);
+    --*(int *)state;
+    return stays;
+}
+
+static bool accepts(void *shared)
+{
+    return !atomic_load(&((Shared *)shared)->refuses);
+}
+
+static Status serve_conduits(void *arg, Ctx *cx, PeerStream *stream)
+{
+    return mux_serve(cx, stream, &(MuxService){serve_conduit, arg, sizeof(int), accepts});
+}
+
+static bool sends(Ctx *cx, Conduit *c, Str piece)
+{
+    const Str halves[] = {{piece.p, piece.len / 2}, {"", 0}, {piece.p + piece.len / 2, piece.len - piece.len / 2}};
+    return conduit_send(cx, c, halves, ARRAY_LEN(halves)) == ST_OK;
+}
+
+static bool hears(Ctx *cx, Conduit *c, Str expected)
+{
+    Str piece;
+    return conduit_receive(cx, c, &piece) == ST_OK && str_eq(piece, expected);
+}
+
+static bool echoes(Ctx *cx, Conduit *c, Str piece)
+{
+    return sends(cx, c, piece) && hears(cx, c, piece);
+}
+
+/* Gives `check` two conduits of one connection. */
+static bool holds(World *w, bool (*check)(Shared *s, Ctx *cx, Conduit *a, Conduit *b))
+{
+    Shared s = {.world = w, .deadline_us = os_monotonic_us() + (w->net != NULL ? 1 : 5) * (int64_t)PATIENCE_US};
+    PeerStream *stream = NULL;
+    Conduit *a = NULL, *b = NULL;
+    peers_serve(w->at[2].peers, &(PeerService){"conduits", serve_conduits, &s, false});
+    OK(peer_stream_open(&w->cx, w->at[1].peers, 2, "conduits", PATIENCE_US, &stream));
+    /* With so long a slice, a lost wake-up ends the connection. */
+    peer_stream_watch(stream, &(PeerWatch){is_late, &s, PATIENCE_US, WAIT_NONE});
+    OK(mux_new(stream, &w->err, &s.mux));
+    peer_stream_close(stream);
+    OK(conduit_open(&w->cx, s.mux, &a));
+    OK(conduit_open(&w->cx, s.mux, &b));
+    const bool has_held = check(&s, &w->cx, a, b) && !is_late(&s);
+    peers_withdraw(w->at[2].peers, "conduits");
+    err_clear(&w->err);
+    ASSERT(!has_held || (!hears(&w->cx, b, STR_LIT("")) && w->err.status == ST_CONNECTION_FAILURE));
+    err_clear(&w->err);
+    conduit_close(a);
+    conduit_close(b);
+    mux_free(s.mux);
+    return has_held;
+}
+
+static bool an_unread_conduit_holds_up_no_other(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+{
+    bool works = sends(cx, a, STR_LIT("flood"));
+    (void)s;
+    for (int i = 0; works && i < 50; i++) {
+        works = echoes(cx, b, STR_LIT("small"));
+    }
+    for (int i = 0; works && i < FLOOD_PIECES; i++) {
+        works = hears(cx, a, (Str){FILLING, sizeof FILLING});
+    }
+    return works && hears(cx, a, STR_LIT("flood"));
+}
+
+static bool a_waiting_conduit_holds_up_no_other(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+{
+    const bool works = sends(cx, a, STR_LIT("wait")) && reaches(s, &s->waiting, 1) && echoes(cx, b, STR_LIT(""));
+    atomic_store(&s->is_released, true);
+    return works && hears(cx, a, STR_LIT("wait"));
+}
+
+static bool each_end_learns_of_a_close(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+{
+    Conduit *third = NULL;
+    OK(conduit_open(cx, s->mux, &third));
+    conduit_close(third);
+    atomic_store(&s->refuses, true);
+    return reaches(s, &s->ended, 1) && conduit_open(cx, s->mux, &third) == ST_CONNECTION_FAILURE &&
+           sends(cx, a, STR_LIT("last")) && sends(cx, a, STR_LIT("close")) && hears(cx, a, STR_LIT("last")) &&
+           !hears(cx, a, STR_LIT("")) && conduit_has_ended(a) && !conduit_has_ended(b) &&
+           echoes(cx, b, STR_LIT("still"));
+}
+
+static void talk(void *shared)
+{
+    enum { WORDS = 40 * 1000 };
+    Shared *s = shared;
+    Conduit *c = NULL;
+    uint64_t *noise = malloc(WORDS * sizeof *noise);
+    Error err;
+    Ctx cx;
+    Rng rng;
+    err_clear(&err);
+    ctx_init(&cx, &err, &s->world->budget, NULL);
+    rng_seed(&rng, s->world->seed * TALKERS + atomic_fetch_add(&s->talkers, 1));
+    for (size_t i = 0; i < WORDS; i++) {
+        noise[i] = rng_next(&rng);
+    }
+    OK(conduit_open(&cx, s->mux, &c));
+    for (int i = 0; i < 40; i++) {
+        ASSERT(echoes(&cx, c, (Str){(char *)noise, rng_below(&rng, i % 4 == 0 ? WORDS * sizeof *noise : 100)}));
+    }
+    conduit_close(c);
+    free(noise);
+}
+
+static bool threads_share_the_connection(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+{
+    OsThread *threads[TALKERS];
+    for (int i = 0; i < TALKERS; i++) {
+        OK(os_thread_start("talker", talk, s, NULL, &threads[i]));
+    }
+    for (int i = 0; i < TALKERS; i++) {
+        os_thread_join(threads[i]);
+    }
+    return echoes(cx, a, STR_LIT("a")) && echoes(cx, b, STR_LIT("b")) && reaches(s, &s->ended, TALKERS);
+}
+
+static const struct {
+    bool (*check)(Shared *s, Ctx *cx, Conduit *a, Conduit *b);
+    const char *plant;
+} CONDUIT_CHECKS[] = {
+    {an_unread_conduit_holds_up_no_other, "credit_is_not_spent"},
+    {a_waiting_conduit_holds_up_no_other, "no_idle_worker"},
+    {each_end_learns_of_a_close, "close_is_ignored"},
+};
+
+static void conduits(World *w)
+{
+    for (size_t i = 0; i < ARRAY_LEN(CONDUIT_CHECKS); i++) {
+        ASSERT(holds(w, CONDUIT_CHECKS[i].check));
+    }
+    ASSERT(holds(w, threads_share_the_connection));
+}
+
+static void planted_conduits(World *w)
+{
+    for (size_t i = 0; i < ARRAY_LEN(CONDUIT_CHECKS); i++) {
+        ASSERT(setenv("RDB_PLANT", CONDUIT_CHECKS[i].plant, 1) == 0);
+        ASSERT(!PLANTED(CONDUIT_CHECKS[i].plant) || !holds(w, CONDUIT_CHECKS[i].check));
+        ASSERT(unsetenv("RDB_PLANT") == 0);
+    }
+}
+
+static void test_conduits(void **state)
+{
+    (void)state;
+    both_ways(conduits);
+}
+
+static void test_planted_faults_of_conduits_are_found(void **state)
+{
+    (void)state;
+    (void)simulate(planted_conduits, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -629,6 +835,8 @@ int main(void)
         cmocka_unit_test(test_a_detached_stream_loses_no_byte),
         cmocka_unit_test(test_tenants_share_a_port),
         cmocka_unit_test(test_a_receive_goes_on_after_an_interrupt),
+        cmocka_unit_test(test_conduits),
+        cmocka_unit_test(test_planted_faults_of_conduits_are_found),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_the_identity_file),
     };

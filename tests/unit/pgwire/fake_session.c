@@ -676,6 +676,12 @@ Status session_end_of_batch(Session *s)
     return ST_OK;
 }
 
+void session_foresee_bind(Session *s, bool ends_batch)
+{
+    (void)s;
+    (void)ends_batch;
+}
+
 void session_foresee_batch(Session *s, const Portal *last)
 {
     (void)s, (void)last;

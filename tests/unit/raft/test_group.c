@@ -254,7 +254,7 @@ static bool has_report(const Replica *r, uint64_t id, const char *text)
 static void every_replica_hears_of_every_other(Rig *rig)
 {
     RaftPeerStatus status;
-    raft_publish(rig->at[2].group, "two", 3);
+    raft_publish(rig->at[2].group, "two", 3, true);
     WAIT_UNTIL(has_report(&rig->at[1], 2, "two") && has_report(&rig->at[2], 2, "two") &&
                has_report(&rig->at[3], 2, "two"));
     replica_crash(&rig->at[2], false);
@@ -456,6 +456,55 @@ static void a_lease_ends_before_the_heir_is_named(Rig *rig)
 
 /* ---- handing over ---- */
 
+static void await_rest(Rig *rig)
+{
+    for (const Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+        raft_allow_rest(r->group, true);
+    }
+    WAIT_UNTIL(raft_is_resting(rig->at[1].group) && raft_is_resting(rig->at[2].group) &&
+               raft_is_resting(rig->at[3].group));
+}
+
+static void an_idle_group_rests_until_it_is_used(Rig *rig)
+{
+    enum { TIMEOUTS = 20, BEATS = 4 * TIMEOUTS + 2 };
+    await_rest(rig);
+    const Replica *leader = rig_leader(rig);
+    const RaftCounts before = counts_of(leader);
+    os_sleep_us(TIMEOUTS * (int64_t)TIMEOUT_US);
+    ASSERT(counts_of(leader).messages_sent - before.messages_sent <= 2 * (uint64_t)BEATS);
+    ASSERT(read_at(rig, rig_follower(rig), TIMEOUT_US / 10) == ST_OK && !raft_is_resting(leader->group));
+    await_rest(rig);
+    rig_write(rig, 3);
+    await_rest(rig);
+    Replica *follower = rig_follower(rig);
+    replica_crash(follower, true);
+    replica_start(follower);
+    await_rest(rig);
+    rig_check_all(rig);
+    ASSERT(counts_of(leader).elections == before.elections);
+}
+
+static bool is_resting_leader_replaced(Rig *rig)
+{
+    await_rest(rig);
+    const Replica *old = rig_leader(rig);
+    simnet_isolate(old->host, true);
+    os_sleep_us(5 * (int64_t)TIMEOUT_US);
+    ASSERT(raft_state(old->group).role != RAFT_LEADER);
+    const bool is_replaced = rig_leader_now(rig) != NULL;
+    simnet_heal(rig->net);
+    return is_replaced;
+}
+
+static void a_leader_that_is_lost_at_rest_is_replaced(Rig *rig)
+{
+    ASSERT(is_resting_leader_replaced(rig));
+    ASSERT(setenv("RDB_PLANT", "rest_outlives_leader", 1) == 0);
+    ASSERT(!PLANTED("rest_outlives_leader") || !is_resting_leader_replaced(rig));
+    ASSERT(unsetenv("RDB_PLANT") == 0);
+}
+
 static void the_lead_is_handed_over_under_load(Rig *rig)
 {
     rig->writes = true;
@@ -621,6 +670,8 @@ int main(void)
         STORY(planted_faults_of_leases_are_found, 3),
         STORY(a_restart_breaks_no_promise, 3),
         STORY(a_lease_ends_before_the_heir_is_named, 3),
+        STORY(an_idle_group_rests_until_it_is_used, 3),
+        STORY(a_leader_that_is_lost_at_rest_is_replaced, 3),
         STORY(the_lead_is_handed_over_under_load, 3),
         STORY(a_leader_resigns_without_an_election_timeout, 3),
         STORY(an_ineligible_replica_leads_only_if_it_must, 3),

@@ -579,6 +579,75 @@ static void a_checkpoint_that_cannot_succeed_is_answered(void **state)
     close_store(f, true);
 }
 
+/* ---- a store that starts small ---- */
+
+static void the_first_segment_grows_and_loses_nothing(void **state)
+{
+    Fixture *f = *state;
+    f->config.wal_segment_bytes = 2 << 20;
+    open_store(f, true);
+    const uint64_t used_at_first = simdisk_used_bytes(f->disk);
+    assert_true(used_at_first < f->config.wal_segment_bytes);
+    for (uint64_t round = 1; atomic_load(&f->store->wal->segment) == 1; round++) {
+        Lsn end = LSN_NONE;
+        for (int i = 0; i < 25; i++) { /* Without admission the flusher has to allocate. */
+            end = round % 2 ? append(f, 16000) : append_undo(f, 16000);
+        }
+        cut_power(f, round);
+        open_store(f, false);
+        assert_int_equal(wal_end(f->store).v, end.v);
+    }
+    assert_false(wal_has_hole(f->store->wal));
+    close_store(f, true);
+}
+
+static void a_small_log_keeps_its_promises_on_a_full_disk(void **state)
+{
+    enum { RECORD_BYTES = 8000 };
+    Fixture *f = *state;
+    const OpNeed need = {.wal_bytes = 64, .undo_wal_bytes = wal_record_bytes(0, RECORD_BYTES)};
+    StoreOp op;
+    unsigned promises = 0;
+    f->config.wal_segment_bytes = 16 << 20;
+    open_store(f, true);
+    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk) + (2 << 20));
+    for (; op_begin(&f->cx, f->store, &need, &op) == ST_OK; promises++) {
+        op_end(&op);
+    }
+    FAILS(f, ST_DISK_FULL, f->err.status);
+    assert_in_range(promises, 100, 250);
+    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
+    close_store(f, false);
+    open_store(f, false); /* Recovery rolls back. */
+    for (; promises > 0; promises--) {
+        append_undo(f, RECORD_BYTES);
+    }
+    OK(f, store_checkpoint(&f->cx, f->store));
+    close_store(f, true);
+}
+
+static void batches_grow_with_the_data_when_the_disk_has_room(void **state)
+{
+    enum { PAGES = 100 };
+    Fixture *f = *state;
+    f->config.pool_bytes = 32 << 20;
+    open_store(f, true);
+    StoreObject *o = open_object(f, make_object(f));
+    for (int i = 0; i < PAGES; i++) {
+        add_page(f, o);
+    }
+    flush(f);
+    OK(f, file_truncate(f->store->data, 32 << 20, &f->err));
+    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
+    OK(f, store_checkpoint(&f->cx, f->store));
+    assert_int_equal(f->store->writer.batch_pages, DW_PAGES_LEAST);
+    simdisk_set_capacity(f->disk, 0);
+    OK(f, store_checkpoint(&f->cx, f->store));
+    assert_true(f->store->writer.batch_pages > PAGES);
+    object_close(o);
+    close_store(f, true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -589,6 +658,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_redo_position_inside_a_dead_tail_is_found, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(every_opening_is_another_incarnation, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(damage_before_a_started_segment_is_not_the_end, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(the_first_segment_grows_and_loses_nothing, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_small_log_keeps_its_promises_on_a_full_disk, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(batches_grow_with_the_data_when_the_disk_has_room, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(segments_are_recycled, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(commits_do_not_wait_for_the_next_segment, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_full_disk_refuses_work_and_lets_it_go_on_later, setup_sim, teardown),
