@@ -53,6 +53,8 @@ typedef struct Lead {
     bool established;
     int64_t next_entry_us;  /* before then, a new entry waits for the last one's commit */
     int64_t notices_due_us; /* 0 = none is held */
+    int64_t entry_us;       /* when the last entry was proposed */
+    int64_t entry_gap_us;   /* between the last two */
     uint64_t confirming;    /* the context of the ReadIndex under way; 0 = none */
     uint32_t helpers;       /* other voters that have answered it */
     /* Set while the library makes heartbeats, if only the last majority is to get them at once. */

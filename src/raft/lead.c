@@ -87,6 +87,8 @@ static bool propose_records(RaftGroup *g)
     atomic_store(&g->wants_records, false);
     entry_log_taken(g->log);
     g->proposal = data;
+    g->lead.entry_gap_us = g->now_us - g->lead.entry_us;
+    g->lead.entry_us = g->now_us;
     raft_library_command(g, COMMAND_PROPOSE, data.len);
     raft_library_settle(g);
     /* An entry that is half full gains little by waiting for more. */

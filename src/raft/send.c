@@ -2,7 +2,8 @@
  * raft/send.c: sends the library's messages, with the entries' data from the log.
  *
  * After each commit the library sends every member an empty append with the new commit index, and each member answers it. That
- * would double the messages of a busy leader. Such a *notice* is held back for a moment, and the next append makes it needless.
+ * would double the messages of a busy leader. Such a *notice* is held back, and the next append makes it needless. It waits longer
+ * if entries have been following each other closely and the member has no readers.
  *
  * For a member that lags, the library makes its whole window of appends at once. Reading them from the disk would hold up commits
  * and heartbeats, so all but the first wait as a *backlog*, of which one append leaves in each pass of the thread.
@@ -13,6 +14,7 @@
 
 enum {
     NOTICE_DELAY_US = 2000,
+    BUSY_NOTICE_DELAY_US = 20 * 1000,
     INELIGIBLE_TIMEOUTS = 3,
     QUEUED_BYTES_MAX = 2 * ENTRY_RECORDS_BYTES, /* beyond it, appends wait in the log instead of in memory */
 };
@@ -172,8 +174,10 @@ static void send_append(RaftGroup *g, Link *link, const RaftMessage *message)
         return;
     }
     link->notice = *message;
-    if (g->lead.notices_due_us == 0) {
-        g->lead.notices_due_us = g->now_us + NOTICE_DELAY_US;
+    const bool expects_append = g->lead.entry_gap_us < BUSY_NOTICE_DELAY_US && g->now_us >= link->urgent_until_us;
+    const int64_t due_us = g->now_us + (expects_append ? BUSY_NOTICE_DELAY_US : NOTICE_DELAY_US);
+    if (g->lead.notices_due_us == 0 || due_us < g->lead.notices_due_us) {
+        g->lead.notices_due_us = due_us;
     }
 }
 

@@ -43,13 +43,13 @@ static void a_lone_voter_commits_and_reads(Rig *rig)
     rig_check_all(rig);
 }
 
-static void a_commit_costs_one_message_for_each_follower(Rig *rig)
+static void count_messages_of_commits(Rig *rig, int64_t write_every_us)
 {
     enum { COMMITS = 200 };
     const Replica *leader = rig_leader(rig);
     const RaftCounts before = counts_of(leader);
     const int64_t begun_us = os_monotonic_us();
-    rig->write_every_us = 100;
+    rig->write_every_us = write_every_us;
     rig_write(rig, COMMITS);
     const RaftCounts after = counts_of(leader);
     const uint64_t heartbeats = (uint64_t)((os_monotonic_us() - begun_us) / (TIMEOUT_US / 10)) + 2;
@@ -59,12 +59,23 @@ static void a_commit_costs_one_message_for_each_follower(Rig *rig)
     rig_check_all(rig);
 }
 
+static void a_commit_costs_one_message_for_each_follower(Rig *rig)
+{
+    count_messages_of_commits(rig, 100);
+}
+
 static void make_disks_fast(Rig *rig)
 {
     for (int id = 1; id <= 3; id++) {
         simdisk_set_latency(rig->at[id].f->disk, 0, 0, 300);
     }
     rig->write_every_us = 100;
+}
+
+static void so_does_a_commit_at_a_moderate_rate(Rig *rig)
+{
+    make_disks_fast(rig);
+    count_messages_of_commits(rig, 6000);
 }
 
 static uint64_t syncs_of_followers(Rig *rig)
@@ -648,6 +659,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(a_lone_voter_commits_and_reads, 1),
         STORY(a_commit_costs_one_message_for_each_follower, 3),
+        STORY(so_does_a_commit_at_a_moderate_rate, 3),
         STORY(the_follower_that_no_commit_needs_gets_batches, 3),
         STORY(a_batch_delays_neither_commits_nor_reads, 3),
         STORY(a_dead_leader_is_replaced, 3),
