@@ -124,6 +124,9 @@ def joins_run_in_the_groups_where_that_is_sound():
     SELECT * FROM a LEFT JOIN h ON h.id = a.g => all: a input
     SELECT * FROM a JOIN big ON big.id = a.r => all: a
     SELECT * FROM a JOIN c ON c.k = a.k => all: a; all: c
+    SELECT * FROM big JOIN a ON a.k = big.v JOIN n ON n.k = big.v => all: a n
+    SELECT * FROM big, n, n AS m WHERE n.k = big.v AND m.k = big.v AND big.id % 99 < 98 => all: n; all: n
+    SELECT * FROM big JOIN a ON a.k = big.v LEFT JOIN n ON n.k = big.v => all: a; all: n
     SELECT * FROM c JOIN a ON a.k = c.a WHERE c.k = 4 => dealt: a input; one: c
     SELECT * FROM a JOIN (SELECT id FROM r ORDER BY id LIMIT 2) l ON l.id = a.r => all: a input
     SELECT * FROM a, LATERAL (SELECT v FROM b WHERE b.k = a.k ORDER BY j DESC LIMIT 1) l => all: a b / limit

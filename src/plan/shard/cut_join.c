@@ -235,6 +235,61 @@ static bool is_looked_up(const Pair *pair, const Logical *tree)
     return false;
 }
 
+/* The condition is `shared = key`: two columns of one type, of which the second is a distribution key. */
+typedef struct KeyTie {
+    const Expr *shared, *key;
+    uint32_t colocation; /* 0: it is no such condition */
+    uint32_t item;       /* of the key */
+} KeyTie;
+
+static KeyTie key_tie_of(const Joining *j, const Expr *e, uint32_t side)
+{
+    KeyTie tie = {0};
+    if (is_key_equality(e) && e->args[0]->kind == EXPR_COLUMN && e->args[1]->kind == EXPR_COLUMN &&
+        e->args[0]->type.oid == e->args[1]->type.oid && e->args[0]->type.collation == e->args[1]->type.collation) {
+        uint32_t other = 0;
+        tie = (KeyTie){.shared = e->args[1 - side], .key = e->args[side]};
+        tie.colocation = colocation_of_key(j, tie.key->u.column, &tie.item);
+        tie.colocation = colocation_of_key(j, tie.shared->u.column, &other) != tie.colocation ? tie.colocation : 0;
+    }
+    return tie;
+}
+
+/* One of the two keys must be unique, or the join of their tables could give far more rows than the whole. */
+static Status tie_to(Joining *j, const KeyTie *first, const Expr **io_cond)
+{
+    for (uint32_t side = 0; side < 2; side++) {
+        const KeyTie second = key_tie_of(j, *io_cond, side);
+        const Expr *direct = NULL;
+        Pair pair = {.kind = LOGICAL_INNER};
+        if (second.colocation != first->colocation || second.item == first->item ||
+            second.shared->u.column != first->shared->u.column) {
+            continue;
+        }
+        TRY(key_equality(j->c, first->key, second.key, false, &direct));
+        TRY(direct != NULL ? ADD(j->c, &pair.conds, direct) : ST_OK);
+        if (is_looked_up(&pair, j->items.v[first->item].leaf) || is_looked_up(&pair, j->items.v[second.item].leaf)) {
+            *io_cond = direct;
+            return ST_OK;
+        }
+    }
+    return ST_OK;
+}
+
+/* `x = a.key AND x = b.key` becomes `x = a.key AND a.key = b.key`, so that colocated a and b join in their groups. */
+static Status tie_colocated_keys(Joining *j)
+{
+    for (uint32_t i = 0; i < j->conds.n; i++) {
+        for (uint32_t side = 0; side < 2; side++) {
+            const KeyTie first = key_tie_of(j, j->conds.v[i], side);
+            for (uint32_t k = i + 1; first.colocation != 0 && k < j->conds.n; k++) {
+                TRY(tie_to(j, &first, &j->conds.v[k]));
+            }
+        }
+    }
+    return ST_OK;
+}
+
 /* From the most wanted way for an item to join a remote one. */
 typedef enum Way { WAY_COLOCATED, WAY_LOOKUP, WAY_SENT, WAY_COPIES, WAY_UNTIED, WAY_COUNT } Way;
 
@@ -326,6 +381,7 @@ Status cut_join(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
         return cut_pair(c, l, conds, out);
     }
     TRY(collect(&j, l, 0));
+    TRY(tie_colocated_keys(&j));
     for (uint32_t i = 0; i < j.conds.n; i++) {
         TRY(deal_condition(&j, j.conds.v[i]));
     }
