@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from shards import Shards  # noqa: E402
-from shard_copies import Copies, answer, remotes  # noqa: E402
+from shard_copies import Copies, answer, nodes, remotes  # noqa: E402
 
 # a, b and n are colocated; c has other shards, s a key of another type; r is a reference table; h and big stay in home.
 SCHEMA = """
@@ -138,6 +138,19 @@ def joins_run_in_the_groups_where_that_is_sound():
     check("""
     SELECT a.k, tmp.v FROM a JOIN tmp ON tmp.id = a.k => dealt: a input
     SELECT t::pg_temp.mood::text FROM a WHERE t IN ('row 1', 'row 2') => all: a""")
+
+
+def a_group_expects_the_rows_that_an_input_joins():
+    def estimate(sql, *kinds):
+        return next(node["Plan Rows"] for node in nodes(db.plan(sql)) if node["Node Type"] in kinds)
+    db.both("""CREATE TABLE line (k int, part int, maker int); CREATE TABLE offer (part int, maker int, name text);
+        INSERT INTO line SELECT i, i % 500, i % 500 * 7 FROM generate_series(1, 6000) i;
+        INSERT INTO offer SELECT i, i * 7, 'kind ' || i % 2 FROM generate_series(1, 400) i""")
+    db.spread.query("SELECT rustdb_distribute('line', 'k')")
+    db.both("ANALYZE line, offer")
+    assert estimate("SELECT * FROM line JOIN offer USING (part, maker)", "Hash Join", "Nested Loop") >= 300
+    assert estimate("""SELECT * FROM line l JOIN offer o ON o.part = l.part
+        AND (o.name = 'kind 0' AND l.k > 9 OR o.name = 'kind 1' AND l.k > 99)""", "Input") >= 300
 
 
 def subqueries_run_beside_their_rows_or_once():
@@ -388,7 +401,7 @@ with Shards(sys.argv[1]) as server:
     tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
             a_cached_plan_finds_its_groups_each_time,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
-            a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
+            a_group_expects_the_rows_that_an_input_joins, a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
             a_change_has_one_transaction_id, what_cannot_be_right_is_refused,

@@ -219,7 +219,10 @@ static Status is_of_leaf(void *arg, const Expr *e, bool *out)
     return ST_OK;
 }
 
-/* What an OR over several leaves says of each of them is tested there. */
+/*
+ * What an OR over several leaves says of each of them is tested there. A fragment's input has passed that test in the coordinator, and
+ * a second one would lower its estimate again.
+ */
 static Status imply_restrictions(Group *g, Edge *edge)
 {
     for (uint64_t rest = edge->leaves; rest != 0; rest &= rest - 1) {
@@ -230,7 +233,7 @@ static Status imply_restrictions(Group *g, Edge *edge)
             TRY(or_restrict(g->p, edge->cond, is_of_leaf, &of, &e));
         }
         if (e != NULL) {
-            TRY(PUSH(g->p, &g->v[i].conds, e));
+            TRY(g->v[i].rel->kind != LOGICAL_INPUT ? PUSH(g->p, &g->v[i].conds, e) : ST_OK);
             TRY(PUSH(g->p, &edge->implied, e));
         }
     }

@@ -168,15 +168,16 @@ static double unique_selectivity(const Group *g, const Bound *b, uint64_t *io_un
 
 /*
  * Several columns of one table that equal those of another one mostly refer to its rows, with or without an index: the larger table has
- * no more combinations of them than rows. 0: they are not of just two tables.
+ * no more combinations of them than rows. A fragment's input counts as a table. 0: they are not of just two tables.
  */
 static double two_tables_selectivity(const Planner *p, const Bound *b, uint32_t n_keys)
 {
     const Logical *scans[2] = {NULL, NULL};
     double most = 1;
     for (uint32_t i = 0; i < b->n; i++) {
-        const double rows = cost_base_rows(p, b->v[i]);
         const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
+        const bool is_input = scan != NULL && scan->kind == LOGICAL_INPUT;
+        const double rows = is_input ? (double)scan->u.input_rows : cost_base_rows(p, b->v[i]);
         const Logical **known = &scans[scans[0] != NULL && scans[0] != scan];
         if (rows == 0 || (*known != NULL && *known != scan)) {
             return 0;
