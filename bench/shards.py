@@ -36,6 +36,7 @@ SCALE, TPCH_SCALE = 2, "1"
 TPCH_AIMS = {3: 0.5, 5: 0.35}
 CALLS, IDLE_SECONDS = 200, 4
 TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 300  # for each warehouse; of each client in a turn
+TPCC_CALLS = 900  # in their place for procedures, whose first calls in a session are not shipped
 TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
               ("TPC-C as statements, any node", False, False))
 SELECT = "select abalance from pgbench_accounts"
@@ -307,6 +308,8 @@ def place_warehouses(cluster: Growing) -> None:
 
 def tpcc_work(servers: Sequence[RustDB], as_procedures: bool, has_key: bool) -> Callable[[], int]:
     """There is a warehouse for each entry of `servers`. The clients of each entry run as many transactions."""
+    count = TPCC_CALLS if as_procedures else TPCC_TRANSACTIONS
+
     def run(warehouse: int) -> int:
         db = servers[warehouse - 1]
         with tempfile.TemporaryDirectory(dir=db.folder) as folder:
@@ -314,9 +317,9 @@ def tpcc_work(servers: Sequence[RustDB], as_procedures: bool, has_key: bool) -> 
             for script in pathlib.Path(folder).iterdir() if has_key else ():
                 script.write_text(script.read_text().replace("set w random(1, :warehouses)", f"set w {warehouse}"))
             option = f"cluster_key=warehouse:{warehouse}" if has_key else "cluster_route=any"
-            pgbench(db, "-n", "-M", "prepared", "-c", str(TPCC_CLIENTS), "-t", str(TPCC_TRANSACTIONS), *arguments,
+            pgbench(db, "-n", "-M", "prepared", "-c", str(TPCC_CLIENTS), "-t", str(count), *arguments,
                     database=f"dbname=postgres options=-c{option}" if isinstance(db, Node) else "postgres")
-        return TPCC_CLIENTS * TPCC_TRANSACTIONS
+        return TPCC_CLIENTS * count
 
     def run_all() -> int:
         with concurrent.futures.ThreadPoolExecutor(len(servers)) as pool:

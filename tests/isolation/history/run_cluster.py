@@ -54,12 +54,12 @@ class Round(run.Round):
     def __init__(self, target, options, number, tick, names):
         super().__init__(target, options, number, tick)
         self.names = names
+        routes = SHARDS_ROUTES if options.shards else ()
+        for client in self.clients if routes else ():
+            client.connect = lambda **more: target.connect(cluster_route=random.choice(routes), **more)
         for client in self.clients[::READERS_ONE_IN]:
             client.only_reads = True
-            if not options.shards:  # with several groups only leaders serve reads
-                client.connect = lambda **more: target.connect(cluster_route=random.choice(READERS_ROUTES), **more)
-        for client in self.clients if options.shards else ():
-            client.connect = lambda **more: target.connect(cluster_route=random.choice(SHARDS_ROUTES), **more)
+            client.connect = lambda **more: target.connect(cluster_route=random.choice(READERS_ROUTES + routes), **more)
 
     def work(self, client):
         transact, most = client.transact, 2 * self.options.rest_ms / 1000
