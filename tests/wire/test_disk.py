@@ -37,6 +37,10 @@ def check(s):
     assert done.returncode == 0, done
 
 
+def dump_all(s):
+    return subprocess.check_output(["pg_dumpall", "-h", s.host, "-p", str(s.port), "-U", "postgres"], text=True)
+
+
 def fill(folder, leave):
     step = 1 << 20  # little at a time: the server writes meanwhile
     with open(f"{folder}/ballast", "ab", buffering=0) as f:
@@ -67,20 +71,16 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
         with server.Server(PROGRAM, data=folder) as s:
             c, other = s.connect(), s.connect()
             c.query("create table t as select generate_series(1, 2000) a; create table unwanted (); checkpoint")
-            assert shutil.disk_usage(folder).used < 26 << 20
+            assert shutil.disk_usage(folder).used < 42 << 20
             other.query("begin; update t set a = 0")
             fill_up(folder)
-            try:
-                s.connect(database="template1")
-                raise AssertionError("template1 was stored without room")
-            except PgError as e:
-                assert e.sqlstate == "53100", e
+            assert "COPY public.t " in dump_all(s)
             s.connect().query("drop table unwanted")
             s.kill()
             c = s.start().connect()
             assert c.query("select min(a), count(*) from t")[0].rows == [[b"1", b"2000"]]
+            assert "COPY public.t " in dump_all(s)
             os.remove(f"{folder}/ballast")
-            s.connect(database="template1").close()
         check(s)
     finally:
         subprocess.run(["umount", folder], check=False)

@@ -7,6 +7,7 @@ import contextlib
 import pathlib
 import subprocess
 import sys
+import tempfile
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "unit/build")]
@@ -55,17 +56,37 @@ def copies_equal_their_templates_and_survive_a_crash():
         stop_and_check(db)
 
 
-def template1_is_stored_by_its_first_sessions():
-    size = "select from pg_database where datname = 'template1' and pg_database_size(oid) > 0"
-    with server.Server(PROGRAM) as db:
+class Temporary(server.Server):
+    def launch(self):
+        with open(f"{self.folder}/log", "ab") as log:
+            self.process = subprocess.Popen(
+                [self.program, "serve", "--temporary", "--port", str(self.port), "--socket", self.folder, *self.locale],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+
+def has_stored_template1(db):
+    return rows(db.connect(), "select from pg_database where datname = 'template1' and pg_database_size(oid) > 0")
+
+
+def a_temporary_server_stores_template1_for_its_first_sessions():
+    with Temporary(PROGRAM) as db:
         expected = catalogs(db, "postgres", "create role r; drop role r; create database early")
-        db.kill()
-        assert catalogs(db.start(), "early") == expected
-        assert not rows(db.connect(), size)
+        assert catalogs(db, "early") == expected
+        assert not has_stored_template1(db)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             assert list(pool.map(catalogs, [db] * 3, ["template1"] * 3)) == [expected] * 3
-        assert rows(db.connect(), size)
-        stop_and_check(db)
+        assert has_stored_template1(db)
 
 
-tap.run(copies_equal_their_templates_and_survive_a_crash, template1_is_stored_by_its_first_sessions)
+def a_backup_of_a_temporary_server_stores_template1_as_it_starts():
+    with Temporary(PROGRAM) as source, tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["pg_basebackup", "-h", source.folder, "-p", str(source.port), "-U", "postgres", "-X", "fetch",
+                        "-D", f"{folder}/data"], check=True)
+        with server.Server(PROGRAM, data=folder) as db:
+            assert has_stored_template1(db)
+            assert catalogs(db, "template1") == catalogs(source, "postgres")
+            stop_and_check(db)
+
+
+tap.run(copies_equal_their_templates_and_survive_a_crash, a_temporary_server_stores_template1_for_its_first_sessions,
+        a_backup_of_a_temporary_server_stores_template1_as_it_starts)

@@ -1,12 +1,13 @@
 /*
- * catalog/define/template.h: template1 takes no space until it is opened.
+ * catalog/define/template.h: a temporary server spends no time on template1 until it is opened.
  *
- * In a new directory template1 is *deferred*: it has its row in pg_database and none in rdb_storage, and stands for the
+ * After bootstrap template1 is *deferred*: it has its row in pg_database and none in rdb_storage, and stands for the
  * built-in objects. The first view of it stores its catalogs. Code that searches all databases for users' objects passes
  * over a deferred one, and so needs no disk space.
  *
  * T1  template1 has all of its catalog tables or none: one transaction stores them.
- * T2  A follower cannot store it, so it is stored before a directory becomes a cluster's. An upgrade stores it first too.
+ * T2  Every server but a temporary one stores it as it starts. pg_dumpall connects to it and must work on a full disk, and
+ *     a follower cannot store it. An upgrade stores it first, since it may meet the backup of a temporary server.
  */
 #ifndef RDB_CATALOG_DEFINE_TEMPLATE_H
 #define RDB_CATALOG_DEFINE_TEMPLATE_H

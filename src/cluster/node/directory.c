@@ -16,7 +16,6 @@
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cluster/node/node_int.h"
-#include "session/replica/founding.h"
 #include "settings/conf_file.h"
 
 #define MARK_FILE "rustdb.member"
@@ -200,20 +199,19 @@ static Status take_lock(ClusterNode *node, Error *err)
 }
 
 /* Initialises, recovers or upgrades the directory, as it needs. A further group begins without keys, and then follows home's. */
-static Status stop_cleanly(Ctx *cx, ClusterNode *node)
+static Status stop_cleanly(ClusterNode *node, Error *err)
 {
     EngineOptions options = node->options.engine;
     Engine *engine = NULL;
     bool has_keyring = false;
     options.vfs = node->vfs;
-    TRY(node_is_further(node) ? vfs_exists(node->vfs, KEYRING_FILE, cx->err, &has_keyring) : ST_OK);
+    TRY(node_is_further(node) ? vfs_exists(node->vfs, KEYRING_FILE, err, &has_keyring) : ST_OK);
     if (node_is_further(node) && !has_keyring) {
         options.n_settings = seat_settings_without_keys(node->seat);
     }
-    TRY(engine_open(&options, cx->err, &engine));
-    const Status st = engine_prepare_founding(cx, engine);
+    TRY(engine_open(&options, err, &engine));
     engine_close(engine, true);
-    return st;
+    return ST_OK;
 }
 
 static Status save_first_identity(ClusterNode *node, Error *err)
@@ -226,7 +224,7 @@ static Status save_first_identity(ClusterNode *node, Error *err)
 
 static Status convert(Ctx *cx, ClusterNode *node)
 {
-    TRY(stop_cleanly(cx, node));
+    TRY(stop_cleanly(node, cx->err));
     TRY(take_lock(node, cx->err));
     /* Both files can be left from a former cluster. */
     TRY(node_remove_file(node->vfs, PEER_REMOVED_FILE, cx->err));
@@ -397,7 +395,7 @@ Status node_force(Ctx *cx, ClusterNode *node)
     TRY(with_log_config(cx, node, dissolve_log));
     if (former.address[0] == '\0' ||
         node_is_further(node)) { /* The next start founds the cluster, with its own address. */
-        return stop_cleanly(cx, node);
+        return stop_cleanly(node, cx->err);
     }
     node->options.address = former.address;
     Status st = peer_identity_found(FOUNDER_ID, cx->err, &node->identity);

@@ -26,7 +26,6 @@
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
-#include "session/replica/founding.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 #include "settings/conf_file.h"
@@ -572,13 +571,24 @@ static Status recover(Ctx *cx, Engine *e, const EngineOptions *o, bool is_comple
     return open_store(cx, e, !is_complete && !has_catalog, o);
 }
 
+/* See T2 of catalog/define/template.h. Damage is reported to the sessions that meet it. */
+static Status store_template(Ctx *cx, Engine *e)
+{
+    const Status st = catalog_store_template(cx, e->catalog);
+    if (!status_is_damage(st)) {
+        return st;
+    }
+    err_clear(cx->err);
+    return ST_OK;
+}
+
 static Status open_data(Ctx *cx, Engine *e, const EngineOptions *o, bool is_complete)
 {
     const bool follows = engine_follows(e); /* then engine_promote does all that writes */
     TRY(is_complete ? ST_OK : initialise(cx, e, o));
     TRY(follows ? catalog_open_following(cx, e->catalog, e->txns) : catalog_open(cx, e->catalog, e->txns));
     TRY(follows ? ST_OK : txn_sweep(cx, e->txns));
-    TRY(follows || e->links == NULL ? ST_OK : catalog_store_template(cx, e->catalog)); /* groups compare all catalogs */
+    TRY(follows || vfs_is_temporary(e->vfs) ? ST_OK : store_template(cx, e));
     TRY(engine_feed_open(cx, e));
     TRY(parts_step(cx, e, STEP_OPEN));
     e->is_new = !is_complete;
@@ -750,11 +760,6 @@ Status engine_checkpoint(Engine *e, Error *err)
     Ctx cx;
     ctx_init(&cx, err, &e->budget, NULL);
     return store_checkpoint(&cx, txn_store(e->txns));
-}
-
-Status engine_prepare_founding(Ctx *cx, Engine *e)
-{
-    return catalog_store_template(cx, e->catalog);
 }
 
 Status engine_state(Engine *e, Error *err)
