@@ -49,16 +49,28 @@ void audit_reserve_fill_locked(AuditLog *log)
     }
 }
 
+/*
+ * What only superusers may use of a file of `bytes`. It is a step more than half of the whole, so that a start on a full disk
+ * can tell the whole from the size. The data file does not tell: it may have filled the disk before the reserve could grow.
+ */
+static uint64_t kept_bytes(const AuditLog *log, uint64_t bytes)
+{
+    uint64_t whole_bytes = log->reserve_bytes > 0 ? log->reserve_bytes : RESERVE_BYTES_MIN;
+    while (whole_bytes < bytes && whole_bytes < RESERVE_BYTES_MAX) {
+        whole_bytes *= 2;
+    }
+    return whole_bytes / 2 + STEP_BYTES;
+}
+
 bool audit_reserve_release_locked(AuditLog *log, AuditShare share)
 {
-    const uint64_t whole_bytes = log->reserve_bytes > 0 ? log->reserve_bytes : wanted_bytes(log->options.vfs);
-    const uint64_t kept_bytes = share == AUDIT_SHARE_ALL ? 0 : whole_bytes / 2;
     uint64_t bytes = 0;
     File *file;
     if (share == AUDIT_SHARE_NONE || vfs_open(log->options.vfs, path, 0, NULL, &file) != ST_OK) {
         return false;
     }
-    const bool released = file_size(file, NULL, &bytes) == ST_OK && bytes >= kept_bytes + STEP_BYTES &&
+    const bool released = file_size(file, NULL, &bytes) == ST_OK &&
+                          bytes >= (share == AUDIT_SHARE_ALL ? 0 : kept_bytes(log, bytes)) + STEP_BYTES &&
                           file_truncate(file, bytes - STEP_BYTES, NULL) == ST_OK;
     file_close(file);
     if (released && log->reserve_is_whole) {

@@ -278,7 +278,7 @@ static void the_reserve_is_shared_and_refilled(void **state)
         assert_int_equal(appends_until_failure(&f, AUDIT_SHARE_NONE), 0);
         for (AuditShare share = AUDIT_SHARE_HALF; share <= AUDIT_SHARE_ALL; share++) {
             const uint64_t n = appends_until_failure(&f, share);
-            assert_in_range(n, 200, 256);
+            assert_in_range(n, 200, 258);
             records += n;
         }
         simdisk_set_capacity(f.disk, 0);
@@ -311,6 +311,28 @@ static void the_reserve_grows_with_the_data(void **state)
     end(&f);
 }
 
+static void a_start_on_a_full_disk_shares_the_reserve_that_it_finds(void **state)
+{
+    Fixture f;
+    File *data = NULL;
+    (void)state;
+    begin(&f, 1 << 20);
+    OK(vfs_open(f.vfs, "data", FILE_CREATE, NULL, &data));
+    OK(file_truncate(data, 20 << 20, NULL));
+    OK(audit_log_start(f.log, 0, NULL));
+    OK(file_truncate(data, 100 << 20, NULL));
+    file_close(data);
+    simdisk_set_capacity(f.disk, simdisk_used_bytes(f.disk));
+    for (int start = 0; start < 2; start++) {
+        close_log(&f);
+        open_log(&f, 1 << 20);
+        OK(audit_log_start(f.log, 0, NULL));
+        assert_int_equal(appends_until_failure(&f, AUDIT_SHARE_HALF) > 0, start == 0);
+    }
+    assert_in_range(appends_until_failure(&f, AUDIT_SHARE_ALL), 50, 70);
+    end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +343,7 @@ int main(void)
         cmocka_unit_test(a_power_cut_at_every_io_of_pruning),
         cmocka_unit_test(a_flood_of_refusals_is_counted),
         cmocka_unit_test(the_reserve_grows_with_the_data),
+        cmocka_unit_test(a_start_on_a_full_disk_shares_the_reserve_that_it_finds),
         cmocka_unit_test(the_reserve_is_shared_and_refilled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
