@@ -203,7 +203,7 @@ static inline uint64_t wal_allocated_end(const Wal *w)
 /* Allocates the current segment up to the offset `end`, or all of it. _locked: under prepare_mutex. */
 STATUS wal_grow(Ctx *cx, Wal *w, uint64_t end);
 STATUS wal_grow_locked(Ctx *cx, Wal *w, uint64_t end);
-/* Keeps space ahead of need: as much as has been used, and two spare segments from half a segment on. */
+/* Keeps space ahead of need: for an eighth of a segment, and two spare segments from two thirds of the first on. */
 STATUS wal_prepare_ahead(Ctx *cx, Wal *w);
 
 /* wal_read.c */

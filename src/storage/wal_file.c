@@ -418,6 +418,7 @@ Status wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at)
 {
     atomic_store_explicit(&w->newest_segment, segment - 1, memory_order_relaxed);
     atomic_store_explicit(&w->segment, segment - 1, memory_order_relaxed);
+    atomic_store(&w->hole_bytes, 0); /* a repair replaces a log that it has opened */
     w->file_pos = w->files.segment_bytes;
     w->chain = 0;
     wal_set_position(w, at);

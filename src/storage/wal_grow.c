@@ -21,7 +21,7 @@ bool wal_segment_grows(const Wal *w, uint64_t number)
  * Either call provides the blocks. The zeros make later syncs quicker (fill_segment), and succeed where a full file system
  * refuses to allocate blocks that the file has already. Nothing is synced: the next start allocates again.
  */
-static Status provide(Wal *w, uint64_t at, uint64_t bytes, Error *err)
+static Status allocate_or_write(Wal *w, uint64_t at, uint64_t bytes, Error *err)
 {
     if (vfs_is_temporary(w->files.vfs)) {
         return file_allocate(w->file, at, bytes, err);
@@ -33,6 +33,16 @@ static Status provide(Wal *w, uint64_t at, uint64_t bytes, Error *err)
     }
     err_clear(err); /* If the disk stays broken, the flusher stops the engine. */
     return ST_OK;
+}
+
+/* A step that meets a full disk keeps nothing: the audit log gives its reserve back in smaller steps, for its own use. */
+static Status provide(Wal *w, uint64_t at, uint64_t bytes, Error *err)
+{
+    const Status st = allocate_or_write(w, at, bytes, err);
+    if (st == ST_DISK_FULL) {
+        (void)!file_punch(w->file, at, bytes, NULL);
+    }
+    return st;
 }
 
 Status wal_grow_locked(Ctx *cx, Wal *w, uint64_t end)
@@ -81,6 +91,7 @@ Status wal_prepare_ahead(Ctx *cx, Wal *w)
     const uint64_t allocated = wal_allocated_end(w);
     const uint64_t free_bytes = atomic_load(&w->disk_bytes);
     const uint64_t used = allocated > free_bytes ? allocated - free_bytes : 0;
-    const bool is_small = atomic_load(&w->segment) == 1 && used < w->files.segment_bytes / 2;
-    return is_small ? wal_grow(cx, w, 2 * used) : wal_prepare_segments(cx, w, SEGMENTS_AHEAD);
+    const bool is_small = atomic_load(&w->segment) == 1 && used < w->files.segment_bytes / 3 * 2;
+    return is_small ? wal_grow(cx, w, used + wal_disk_needed(w, w->files.segment_bytes / 8))
+                    : wal_prepare_segments(cx, w, SEGMENTS_AHEAD);
 }

@@ -11,12 +11,12 @@
 #include "storage/wal.h"
 
 /*
- * Padding of blocks, the switch of segments and checkpoints cost space that no operation reserves: a quarter segment (of its
- * allocated part) and some blocks are kept for them.
+ * Padding of blocks, the switch of segments and checkpoints cost space that no operation reserves: a quarter segment and some
+ * blocks are kept for them. A small log needs as much: each open transaction may end in a flush of its own.
  */
 uint64_t wal_disk_needed(const Wal *w, uint64_t bytes)
 {
-    return bytes + bytes / 8 + wal_allocated_end(w) / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
+    return bytes + bytes / 8 + w->files.segment_bytes / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
 }
 
 static uint64_t usable_bytes(const Wal *w)

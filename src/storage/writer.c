@@ -38,7 +38,7 @@ static void enlarge_batches_locked(Store *s)
     Writer *wr = &s->writer;
     uint64_t bytes = 0;
     if (wr->batch_pages < wr->max && file_size(s->data, NULL, &bytes) == ST_OK && bytes >= SMALL_STORE_BYTES &&
-        file_allocate(wr->dw, 0, buffer_bytes(wr), NULL) == ST_OK) {
+        file_allocate(wr->dw, 0, buffer_bytes(wr), NULL) == ST_OK && file_sync(wr->dw, NULL) == ST_OK) {
         wr->batch_pages = wr->max;
     }
 }
@@ -502,7 +502,8 @@ void writer_main(void *store)
         (void)step_ok(&wr->cx, s, marks_sync_if_due(&wr->cx, s));
         epoch_poll(s->epoch);
         const Lsn end = wal_end(s);
-        quiet_rounds = again || end.v != seen.v ? 0 : quiet_rounds + 1;
+        const bool may_rest = s->config.write_strategy == WRITE_BACK; /* the others have write_behind_us to keep */
+        quiet_rounds = again || !may_rest || end.v != seen.v ? 0 : quiet_rounds + 1;
         seen = end;
         mutex_lock(&s->job_mutex);
         if (!again && !atomic_load_explicit(&s->stop, memory_order_acquire)) {

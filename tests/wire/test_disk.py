@@ -87,6 +87,25 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
         shutil.rmtree(folder, ignore_errors=True)
 
 
+def a_log_that_cannot_grow_leaves_the_audit_log_its_reserve():
+    if not (folder := mount("64m")):
+        return
+    try:
+        with server.Server(PROGRAM, data=folder) as s:
+            c = s.connect()
+            c.query("create table t as select repeat('x', 1000) a")
+            fill_up(folder)
+            while not state(c, "update t set a = repeat(chr(65 + (random() * 25)::int), 1000)"):
+                pass
+            for _ in range(1500):
+                s.connect().close()
+                assert state(c, "update t set a = a") == "53100"
+            assert os.path.getsize(f"{s.data}/audit/reserve") > 0
+    finally:
+        subprocess.run(["umount", folder], check=False)
+        shutil.rmtree(folder, ignore_errors=True)
+
+
 def a_full_disk():
     if not (folder := mount("250m")):
         return
@@ -190,4 +209,5 @@ def a_log_that_cannot_be_written():
 if os.getuid() != 0 and "RUSTDB_IN_NAMESPACE" not in os.environ and subprocess.run(["unshare", "-rm", "true"], capture_output=True, check=False).returncode == 0:
     os.environ["RUSTDB_IN_NAMESPACE"] = "1"
     os.execvp("unshare", ["unshare", "-rm", sys.executable, *sys.argv])
-tap.run(a_new_directory_is_small_and_outlasts_a_full_disk, a_full_disk, a_log_that_cannot_be_synced, a_log_that_cannot_be_written)
+tap.run(a_new_directory_is_small_and_outlasts_a_full_disk, a_log_that_cannot_grow_leaves_the_audit_log_its_reserve,
+        a_full_disk, a_log_that_cannot_be_synced, a_log_that_cannot_be_written)

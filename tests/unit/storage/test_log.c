@@ -610,7 +610,7 @@ static void a_small_log_keeps_its_promises_on_a_full_disk(void **state)
     unsigned promises = 0;
     f->config.wal_segment_bytes = 16 << 20;
     open_store(f, true);
-    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk) + (2 << 20));
+    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk) + (6 << 20));
     for (; op_begin(&f->cx, f->store, &need, &op) == ST_OK; promises++) {
         op_end(&op);
     }
@@ -624,6 +624,75 @@ static void a_small_log_keeps_its_promises_on_a_full_disk(void **state)
     }
     OK(f, store_checkpoint(&f->cx, f->store));
     close_store(f, true);
+}
+
+/* Each flush takes a block, however little it writes. */
+static void a_small_log_has_room_for_a_flush_of_each_open_transaction(void **state)
+{
+    enum { TRANSACTIONS = 1000, END_BYTES = 64 };
+    Fixture *f = *state;
+    const OpNeed need = {.wal_bytes = 64, .undo_wal_bytes = wal_record_bytes(0, END_BYTES)};
+    StoreOp op;
+    f->config.wal_segment_bytes = 16 << 20;
+    open_store(f, true);
+    for (int i = 0; i < TRANSACTIONS; i++) {
+        OK(f, op_begin(&f->cx, f->store, &need, &op));
+        op_end(&op);
+    }
+    simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
+    for (int i = 0; i < TRANSACTIONS; i++) {
+        append_undo(f, END_BYTES);
+        flush(f);
+    }
+    close_store(f, true);
+}
+
+static void write_behind_after_a_pause(void *arg)
+{
+    Fixture *f = arg;
+    f->config.background = true;
+    f->config.write_strategy = WRITE_BEHIND;
+    f->config.write_behind_us = 100000;
+    open_store(f, true);
+    StoreObject *o = open_object(f, make_object(f));
+    const uint32_t page = add_page(f, o);
+    for (unsigned round = 0; round < 5; round++) {
+        os_sleep_us(10000000 + round * 100000);
+        set_cell(f, o, page, 0, round);
+        os_sleep_us(250000);
+        assert_int_equal(atomic_load(&f->store->pool.n_dirty), 0);
+    }
+    object_close(o);
+    close_store(f, true);
+}
+
+static void a_writer_at_rest_keeps_the_delay_of_write_behind(void **state)
+{
+    Fixture *f = *state;
+    SchedStats stats;
+    OK(f, sched_run(1, 1, write_behind_after_a_pause, f, &f->err, &stats));
+}
+
+static void a_larger_doublewrite_file_keeps_its_blocks_in_a_power_cut(void **state)
+{
+    Fixture *f = *state;
+    uint32_t written = 0;
+    f->config.pool_bytes = 32 << 20;
+    open_store(f, true);
+    OK(f, file_truncate(f->store->data, 32 << 20, &f->err));
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        OK(f, file_truncate(f->store->writer.dw, 0, &f->err));
+        close_store(f, false);
+        open_store(f, false);
+        OK(f, writer_batch(&f->cx, f->store, LSN_MAX, &written));
+        cut_power(f, seed);
+        open_store(f, false);
+        const Writer *wr = &f->store->writer;
+        simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
+        OK(f, file_allocate(wr->dw, 0, (uint64_t)wr->batch_pages * PAGE_BYTES, &f->err));
+        simdisk_set_capacity(f->disk, 0);
+    }
+    close_store(f, false);
 }
 
 static void batches_grow_with_the_data_when_the_disk_has_room(void **state)
@@ -660,6 +729,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(damage_before_a_started_segment_is_not_the_end, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(the_first_segment_grows_and_loses_nothing, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_small_log_keeps_its_promises_on_a_full_disk, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_small_log_has_room_for_a_flush_of_each_open_transaction, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_writer_at_rest_keeps_the_delay_of_write_behind, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_larger_doublewrite_file_keeps_its_blocks_in_a_power_cut, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(batches_grow_with_the_data_when_the_disk_has_room, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(segments_are_recycled, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(commits_do_not_wait_for_the_next_segment, setup_sim, teardown),
