@@ -492,6 +492,9 @@ static void clean_stop(Ctx *cx, Store *s)
     if (st != ST_OK) {
         log_error(s->log, LOG_WARNING, cx->err, "the checkpoint at shutdown; the next start recovers");
         err_clear(cx->err);
+    } else if (s->wal->entries == NULL && wal_trim_for_stop(cx, s->wal) != ST_OK) { /* a node's log goes on */
+        log_error(s->log, LOG_WARNING, cx->err, "removing spare segments of the log");
+        err_clear(cx->err);
     }
 }
 

@@ -62,7 +62,7 @@ typedef struct Wal {
     bool direct_io;
     bool starts_small;            /* its first segment is allocated in steps (wal_grow.c) */
     WalPlace marked;              /* the log is known to have been durable up to here; zero if nothing is known */
-    _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: so much is kept in spare segments */
+    _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: at most so much is in spare segments */
     _Atomic int64_t soon_us;      /* the longest time from wal_ask_soon to the start of a flush */
     OsThread *flusher;
     _Atomic bool has_flusher; /* otherwise whoever waits flushes */
@@ -112,6 +112,10 @@ typedef struct Wal {
     _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
     _Atomic bool kept_released;  /* wal_release_kept asks for a checkpoint */
     _Atomic bool trims;          /* wal_start_trimming was called */
+    /* The periods of wal_trim.c. Only the page writer changes them. */
+    _Atomic uint64_t recent_segment; /* current when the period before began; 0 = there was none */
+    uint64_t period_segment;         /* current when this period began; 0 = none has */
+    int64_t period_began_us;
     /* RANK_WAL_PREPARE: one prepares or recycles segments at a time, which takes a while. */
     Mutex prepare_mutex;
     uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
@@ -226,5 +230,9 @@ uint64_t wal_disk_needed(const Wal *w, uint64_t bytes);
 bool wal_wants_spare(Wal *w);
 /* Removes surplus spare segments. The caller holds no lock of the log. */
 STATUS wal_trim(Ctx *cx, Wal *w);
+/* The same for a log that will not grow before the next start. What was promised to prepared transactions stays. */
+STATUS wal_trim_for_stop(Ctx *cx, Wal *w);
+/* Begins another period if the present one has lasted `period_us`; 0 = they have no end. */
+void wal_note_time(Wal *w, int64_t period_us);
 
 #endif

@@ -4,6 +4,9 @@
  * A spare segment is allocated and not started yet. Admission adds spare segments to cover the reserve for rollbacks. When the
  * transactions that needed them have ended, the page writer removes those that the next checkpoint cycle will not use.
  *
+ * A cycle is not expected to use more segments than the log has used recently, which is in the present *period* and the one
+ * before. A period is as long as the time between timed checkpoints. So the segments of a burst go after one to two periods.
+ *
  * W7  Trimming never takes disk space that an admitted operation or a rollback was promised (O3), nor a segment that the flusher
  *     has started. It removes the highest number first and durably, so a crash leaves no gap in the numbers.
  */
@@ -35,7 +38,20 @@ static uint64_t spare_count(const Wal *w)
 static uint64_t spares_of_cycle(const Wal *w)
 {
     uint64_t cycle_bytes = atomic_load_explicit(&w->cycle_bytes, memory_order_relaxed); /* a setting */
-    return cycle_bytes / w->files.segment_bytes + 2;
+    const uint64_t most = cycle_bytes / w->files.segment_bytes;
+    const uint64_t current = atomic_load(&w->segment), since = atomic_load(&w->recent_segment);
+    const uint64_t recent = current > since ? current - since : 0; /* a node's log can be cut back */
+    return (since == 0 || most < recent ? most : recent) + 2;
+}
+
+void wal_note_time(Wal *w, int64_t period_us)
+{
+    const int64_t now_us = os_monotonic_us();
+    if (w->period_segment == 0 || (period_us > 0 && now_us - w->period_began_us >= period_us)) {
+        atomic_store(&w->recent_segment, w->period_segment);
+        w->period_segment = atomic_load(&w->segment);
+        w->period_began_us = now_us;
+    }
 }
 
 /*
@@ -104,12 +120,23 @@ static Status trim_one(Ctx *cx, Wal *w, bool *out_removed)
     return st;
 }
 
-Status wal_trim(Ctx *cx, Wal *w)
+static Status trim(Ctx *cx, Wal *w, uint64_t segments_max)
 {
-    enum { SEGMENTS_MAX = 32 }; /* in one call: the page writer has pages to clean too */
     bool go_on = atomic_load_explicit(&w->trims, memory_order_acquire);
-    for (unsigned i = 0; go_on && i < SEGMENTS_MAX && has_surplus(w); i++) {
+    for (uint64_t i = 0; go_on && i < segments_max && has_surplus(w); i++) {
         TRY(trim_one(cx, w, &go_on));
     }
     return ST_OK;
+}
+
+Status wal_trim(Ctx *cx, Wal *w)
+{
+    enum { SEGMENTS_MAX = 32 }; /* in one call: the page writer has pages to clean too */
+    return trim(cx, w, SEGMENTS_MAX);
+}
+
+Status wal_trim_for_stop(Ctx *cx, Wal *w)
+{
+    atomic_store(&w->recent_segment, atomic_load(&w->segment));
+    return trim(cx, w, spare_count(w));
 }

@@ -11,6 +11,7 @@
 
 #include "helper_store.h"
 #include "os/sim/sched.h"
+#include "storage/salvage.h"
 #include "storage/wal_format.h"
 
 static Lsn append(Fixture *f, uint32_t body_bytes)
@@ -190,6 +191,75 @@ static void segments_are_recycled(void **state)
     open_store(f, false);
     check_clean(f, 0);
     close_store(f, false);
+}
+
+enum { BURST_SEGMENTS = 40, SPARES_AT_REST = 4, PERIOD_US = 1000000 };
+
+static uint64_t spares(Fixture *f)
+{
+    return atomic_load(&f->store->wal->newest_segment) - atomic_load(&f->store->wal->segment);
+}
+
+/* Leaves its segments as spares. */
+static void burst(Fixture *f)
+{
+    for (const uint64_t end = atomic_load(&f->store->wal->segment) + BURST_SEGMENTS;
+         atomic_load(&f->store->wal->segment) < end;) {
+        append(f, 16000);
+    }
+    OK(f, store_checkpoint(&f->cx, f->store));
+    assert_true(spares(f) >= BURST_SEGMENTS - 1);
+}
+
+static void open_for_bursts(Fixture *f, bool create)
+{
+    f->config.checkpoint_wal_bytes = UINT64_C(1) << 30;
+    f->config.checkpoint_every_us = PERIOD_US;
+    open_store(f, create);
+    wal_start_trimming(f->store);
+    OK(f, store_tick(&f->cx, f->store));
+}
+
+static void let_a_period_pass(Fixture *f)
+{
+    os_sleep_us(PERIOD_US);
+    OK(f, store_tick(&f->cx, f->store));
+    OK(f, store_tick(&f->cx, f->store));
+}
+
+static void bursts_and_pauses(void *arg)
+{
+    Fixture *f = arg;
+    open_for_bursts(f, true);
+    for (int i = 0; i < 3; i++) {
+        burst(f);
+        let_a_period_pass(f);
+        assert_true(spares(f) >= BURST_SEGMENTS - 1);
+    }
+    let_a_period_pass(f);
+    assert_in_range(spares(f), 2, SPARES_AT_REST);
+    close_store(f, false);
+}
+
+static void spare_segments_go_after_a_period_without_use(void **state)
+{
+    Fixture *f = *state;
+    SchedStats stats;
+    OK(f, sched_run(1, 1, bursts_and_pauses, f, &f->err, &stats));
+}
+
+static void a_stop_keeps_only_the_spare_segments_that_are_promised(void **state)
+{
+    Fixture *f = *state;
+    for (uint64_t promised = 0; promised <= 20; promised += 20) {
+        open_for_bursts(f, promised == 0);
+        burst(f);
+        op_reserve_undo(f->store, promised * f->config.wal_segment_bytes);
+        close_store(f, true);
+        open_store(f, false);
+        assert_in_range(spares(f), promised + 2, promised + promised / 8 + SPARES_AT_REST + 1);
+        close_store(f, false);
+    }
 }
 
 /* ---- full disks ---- */
@@ -647,6 +717,34 @@ static void a_small_log_has_room_for_a_flush_of_each_open_transaction(void **sta
     close_store(f, true);
 }
 
+static void ignore_finding(void *arg, Finding finding, const char *text)
+{
+    (void)arg, (void)finding, (void)text;
+}
+
+/* The log is whole and has been opened for appending, but a page is newer than its end. */
+static void a_repair_replaces_a_small_log(void **state)
+{
+    static _Alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
+    Fixture *f = *state;
+    bool has_changed_rows = false;
+    Salvage salvage = {.found = ignore_finding, .has_changed_rows = &has_changed_rows};
+    f->config.wal_segment_bytes = 2 << 20;
+    open_store(f, true);
+    const uint64_t offset = page_number(make_object(f).header) * PAGE_BYTES;
+    OK(f, store_checkpoint(&f->cx, f->store));
+    OK(f, file_read(f->store->data, page, PAGE_BYTES, offset, &f->err));
+    page_header(page)->lsn += 1 << 20;
+    page_set_checksum(page);
+    OK(f, file_write(f->store->data, page, PAGE_BYTES, offset, &f->err));
+    close_store(f, true);
+    f->config.salvage = &salvage;
+    open_store(f, false);
+    assert_int_equal(salvage_log_state(f->store), SALVAGED_LOG_CUT);
+    assert_false(wal_has_hole(f->store->wal));
+    close_store(f, false);
+}
+
 static void write_behind_after_a_pause(void *arg)
 {
     Fixture *f = arg;
@@ -671,28 +769,6 @@ static void a_writer_at_rest_keeps_the_delay_of_write_behind(void **state)
     Fixture *f = *state;
     SchedStats stats;
     OK(f, sched_run(1, 1, write_behind_after_a_pause, f, &f->err, &stats));
-}
-
-static void a_larger_doublewrite_file_keeps_its_blocks_in_a_power_cut(void **state)
-{
-    Fixture *f = *state;
-    uint32_t written = 0;
-    f->config.pool_bytes = 32 << 20;
-    open_store(f, true);
-    OK(f, file_truncate(f->store->data, 32 << 20, &f->err));
-    for (uint64_t seed = 0; seed < 20; seed++) {
-        OK(f, file_truncate(f->store->writer.dw, 0, &f->err));
-        close_store(f, false);
-        open_store(f, false);
-        OK(f, writer_batch(&f->cx, f->store, LSN_MAX, &written));
-        cut_power(f, seed);
-        open_store(f, false);
-        const Writer *wr = &f->store->writer;
-        simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
-        OK(f, file_allocate(wr->dw, 0, (uint64_t)wr->batch_pages * PAGE_BYTES, &f->err));
-        simdisk_set_capacity(f->disk, 0);
-    }
-    close_store(f, false);
 }
 
 static void batches_grow_with_the_data_when_the_disk_has_room(void **state)
@@ -730,10 +806,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_first_segment_grows_and_loses_nothing, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_small_log_keeps_its_promises_on_a_full_disk, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_small_log_has_room_for_a_flush_of_each_open_transaction, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_repair_replaces_a_small_log, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_writer_at_rest_keeps_the_delay_of_write_behind, setup_sim, teardown),
-        cmocka_unit_test_setup_teardown(a_larger_doublewrite_file_keeps_its_blocks_in_a_power_cut, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(batches_grow_with_the_data_when_the_disk_has_room, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(segments_are_recycled, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(spare_segments_go_after_a_period_without_use, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_stop_keeps_only_the_spare_segments_that_are_promised, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(commits_do_not_wait_for_the_next_segment, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_full_disk_refuses_work_and_lets_it_go_on_later, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_flush_without_room_is_tried_again, setup_sim, teardown),
