@@ -20,10 +20,13 @@ START = ("About half of the time goes to parsing the built-in catalog rows, inse
          "and a fifth to loading the program and its libraries.")
 COPY = ("Two thirds of the time go to the catalogs. Their table pages are copied whole, but their indexes are built "
         "again, because each row gets a new address.")
-NEW = ("The catalogs take 11 MB, since each of their tables has a header page of 16 kB and each index a root as well. "
-       "The rest is the log that created them, and space that is allocated ahead so that a full disk loses nothing.")
-TABLES = ("An empty table or sequence takes a page of 16 kB and an empty index two, which makes 655 MB. The rest is "
-          "catalog rows, and log segments that are kept for reuse within `max_wal_size`.")
+NEW = ("The data file takes 23 MB, since each catalog table of the two databases has a header page of 16 kB and each "
+       "index a root as well. The log takes 12 MB, of which 7 are allocated ahead. That space and the catalogs of "
+       "`template1` are there so that transactions can end and `pg_dumpall` works on a full disk.")
+TABLES = ("An empty table or sequence takes a page of 16 kB and an empty index two, which makes 655 MB. The catalogs "
+          "take 100 MB. The log takes 200 MB, and shrinks to 50 when the server stops or has been idle for ten "
+          "minutes. Holes in place of the pages' zeros would still leave 300 MB, and a full disk could then refuse "
+          "to take a changed page.")
 
 
 class Temporary(RustDB):
@@ -113,6 +116,11 @@ def size(build: pathlib.Path) -> Iterator[Figure]:
                 db.do("checkpoint")
             ours, theirs = megabytes(rustdb), megabytes(postgres)
             yield Figure(work, f"{ours:,.0f} MB (PostgreSQL: {theirs:,.0f})", f"at most {aim} MB", ours <= aim, cause)
+        for db in rustdb, postgres:
+            db.stop()
+            db.start()
+        yield Figure("the same after a restart",
+                     f"{megabytes(rustdb):,.0f} MB (PostgreSQL: {megabytes(postgres):,.0f})")
 
 
 if __name__ == "__main__":
