@@ -40,6 +40,7 @@ void store_set_checkpoints(Store *s, uint64_t wal_bytes, int64_t every_us, bool 
     atomic_store_explicit(&s->checkpoint_wal_bytes, wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal->cycle_bytes, wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->checkpoint_every_us, every_us, memory_order_relaxed);
+    atomic_store_explicit(&s->wal->period_us, every_us, memory_order_relaxed);
     atomic_store_explicit(&s->log_checkpoints, log, memory_order_relaxed);
 }
 

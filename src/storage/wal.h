@@ -63,6 +63,7 @@ typedef struct Wal {
     bool starts_small;            /* its first segment is allocated in steps (wal_grow.c) */
     WalPlace marked;              /* the log is known to have been durable up to here; zero if nothing is known */
     _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: at most so much is in spare segments */
+    _Atomic int64_t period_us;    /* of wal_trim.c; 0 = a period has no end */
     _Atomic int64_t soon_us;      /* the longest time from wal_ask_soon to the start of a flush */
     OsThread *flusher;
     _Atomic bool has_flusher; /* otherwise whoever waits flushes */
@@ -232,7 +233,7 @@ bool wal_wants_spare(Wal *w);
 STATUS wal_trim(Ctx *cx, Wal *w);
 /* The same for a log that will not grow before the next start. What was promised to prepared transactions stays. */
 STATUS wal_trim_for_stop(Ctx *cx, Wal *w);
-/* Begins another period if the present one has lasted `period_us`; 0 = they have no end. */
-void wal_note_time(Wal *w, int64_t period_us);
+/* Begins another period if the present one has lasted period_us. */
+void wal_note_time(Wal *w);
 
 #endif

@@ -44,8 +44,9 @@ static uint64_t spares_of_cycle(const Wal *w)
     return (since == 0 || most < recent ? most : recent) + 2;
 }
 
-void wal_note_time(Wal *w, int64_t period_us)
+void wal_note_time(Wal *w)
 {
+    const int64_t period_us = atomic_load_explicit(&w->period_us, memory_order_relaxed); /* a setting */
     const int64_t now_us = os_monotonic_us();
     if (w->period_segment == 0 || (period_us > 0 && now_us - w->period_began_us >= period_us)) {
         atomic_store(&w->recent_segment, w->period_segment);

@@ -478,7 +478,7 @@ static bool writer_round(Ctx *cx, Store *s)
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
     ok = step_ok(cx, s, wal_prepare_ahead(cx, s->wal)) && ok;
-    wal_note_time(s->wal, atomic_load_explicit(&s->checkpoint_every_us, memory_order_relaxed)); /* a setting */
+    wal_note_time(s->wal);
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
