@@ -59,6 +59,20 @@ def statements_find_shard_and_partition():
         same_events(t)
 
 
+def a_statement_may_also_name_tables_that_only_home_has() -> None:
+    with twins(db, "beside") as t:
+        t.run("""create table p (k int, n int) partition by range (n) with (distributed_by = 'k');
+                 create table p0 partition of p default; insert into p select g, g from generate_series(1, 30) g;
+                 create temp table wanted as select k from p where n % 2 = 0;
+                 create materialized view m as select k, n from p""")
+        t.run("insert into wanted select k from p where n = 1")
+        assert len(t.run("select * from p join wanted using (k) join m using (k, n) order by 1")) == 16
+        t.run("update p set n = -n from wanted w where w.k = p.k")
+        t.run("insert into p0 select k, 99 from wanted")
+        t.run("create table copied as table p")
+        t.same("copied")
+
+
 def definitions_reach_all_partitions_in_all_groups():
     with twins(db, "definitions") as t:
         t.run(EVENTS + """create table rest partition of ev default; create table audit (k int);
@@ -123,6 +137,7 @@ def shards_move_under_changes_and_calls():
 
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
-    tap.run(statements_find_shard_and_partition, definitions_reach_all_partitions_in_all_groups,
+    tap.run(statements_find_shard_and_partition, a_statement_may_also_name_tables_that_only_home_has,
+            definitions_reach_all_partitions_in_all_groups,
             a_partition_may_come_while_a_statement_is_underway, a_tree_is_converted_and_dumped_whole,
             shards_move_under_changes_and_calls)

@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "bind/functions_used.h"
+#include "bind/hierarchy.h"
 #include "bind/ship/ship.h"
 #include "plan/shard/cutter.h"
 #include "types/user_fn.h"
@@ -76,7 +77,11 @@ Status fragment_note_node(Cutter *c, Making *m, const Logical *l)
         return ST_OK;
     }
     const bool is_scan = l->kind == LOGICAL_SCAN;
-    m->has_hierarchy |= (is_scan ? l->u.scan.hierarchy : l->u.modify.hierarchy) != NULL;
+    const Hierarchy *h = is_scan ? l->u.scan.hierarchy : l->u.modify.hierarchy;
+    m->has_hierarchy |= h != NULL;
+    for (uint32_t i = 0; h != NULL && i < h->n_members + h->n_ancestors; i++) {
+        TRY(ADD(c, &m->relations, i < h->n_members ? h->members[i].rel : h->ancestors[i - h->n_members].table.rel));
+    }
     return ADD(c, &m->relations, is_scan ? l->u.scan.relation : l->u.modify.relation);
 }
 
@@ -111,17 +116,27 @@ Status fragment_begin(Cutter *c, const LogicalQuery *q, Making *out)
 
 /* ---- the statement ---- */
 
-/* A group locks all that the list has. */
+/* The search goes on from the last hit, because both lists have the members of a hierarchy in the same order. */
+static bool names_relation(const Making *m, Oid relation, uint32_t *io_next)
+{
+    for (uint32_t i = 0; i < m->relations.n; i++) {
+        const uint32_t at = (*io_next + i) % m->relations.n;
+        if (m->relations.v[at]->oid == relation) {
+            *io_next = at + 1;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A group locks all that the list has. It may lack the statement's other tables, such as temporary ones. */
 static Status list_relations(Cutter *c, const Making *m, LogicalStatement *io)
 {
     const LogicalStatement *s = c->statement;
     PLAN_VEC(const CatRelation *) relations = {0};
     PLAN_VEC(LockMode) modes = {0};
-    for (uint32_t i = 0; i < s->n_relations; i++) {
-        bool is_named = m->has_hierarchy;
-        for (uint32_t k = 0; k < m->relations.n && !is_named; k++) {
-            is_named = m->relations.v[k]->oid == s->relations[i]->oid;
-        }
+    for (uint32_t i = 0, next = 0; i < s->n_relations; i++) {
+        const bool is_named = names_relation(m, s->relations[i]->oid, &next);
         TRY(is_named ? ADD(c, &relations, s->relations[i]) : ST_OK);
         TRY(is_named ? ADD(c, &modes, s->lock_modes[i]) : ST_OK);
     }
