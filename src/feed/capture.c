@@ -1,7 +1,6 @@
 /*
  * feed/capture.c: encodes changes into batches, and writes those (see capture.h).
  */
-#include "catalog/shard/oid_tape.h"
 #include "feed/capture_int.h"
 
 enum { BATCH_BYTES = 60 * 1024, BATCH_BYTES_KEPT = 4 * BATCH_BYTES, SCRATCH_BYTES = 4096 };
@@ -243,17 +242,11 @@ static Status append_row(FeedCapture *c, const RowSource *s)
     return ST_OK;
 }
 
-/* The rows that a definition rewrites in a member are no changes. */
-static bool forwards(const FeedCapture *c, const CapturedTable *t)
-{
-    return UNLIKELY(t->is_forwarded) && (c->env.view->oid_tape == NULL || !c->env.view->oid_tape->replays);
-}
-
 Status feed_capture_wants(FeedCapture *c, const CatRelation *rel, bool *out_wants)
 {
     const CapturedTable *t = NULL;
     TRY(captured_table(c, rel, false, &t));
-    *out_wants = t->description != NULL || forwards(c, t);
+    *out_wants = t->description != NULL || t->is_forwarded;
     for (size_t i = 0; i < c->unsettled.n; i++) {
         *out_wants &= c->unsettled.v[i].table != rel->oid || (c->unsettled.v[i].flags & CAPTURE_SILENT) == 0;
     }
@@ -265,7 +258,7 @@ Status feed_capture_row(FeedCapture *c, const CatRelation *rel, const HeapValue 
 {
     const CapturedTable *t = NULL;
     TRY(captured_table(c, rel, false, &t));
-    TRY(forwards(c, t) ? forward_row(c, rel, old_row, new_row) : ST_OK);
+    TRY(UNLIKELY(t->is_forwarded) ? forward_row(c, rel, old_row, new_row) : ST_OK);
     if (t->description == NULL) { /* only home wants it, or its last consumer has gone during the statement */
         *c->env.wrote_uncaptured = true;
         return ST_OK;

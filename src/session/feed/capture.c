@@ -72,11 +72,15 @@ Status capture_is_on(Session *s, const CatRelation *rel, bool *out_is_on)
     return feed_capture_wants(s->own->capture.feed, rel, out_is_on);
 }
 
+static bool may_be_forwarded(const Session *s, const CatRelation *rel)
+{
+    return cat_is_distributed(rel) && session_group(s) != GROUP_HOME;
+}
+
 static Status wants(void *arg, const CatRelation *rel, bool *out_wants)
 {
     Session *s = arg;
-    TRY(cat_is_distributed(rel) && session_group(s) != GROUP_HOME ? distribution(s)->write_hooks->learn_demand(s)
-                                                                  : ST_OK);
+    TRY(may_be_forwarded(s, rel) ? distribution(s)->write_hooks->learn_demand(s) : ST_OK);
     return capture_is_on(s, rel, out_wants);
 }
 
@@ -144,9 +148,10 @@ static bool concerns(const Session *s, const CatRelation *rel)
     return is_in_use(s) && cat_is_table(rel) && rel->persistence != 't';
 }
 
+/* A group may learn only during a rewrite that it forwards the table, and must not forward the rewritten rows then. */
 Status capture_alter(Session *s, const CatRelation *rel, unsigned flags)
 {
-    if (!concerns(s, rel)) {
+    if (!concerns(s, rel) && !(may_be_forwarded(s, rel) && (flags & CAPTURE_SILENT) != 0)) {
         return ST_OK;
     }
     TRY(need(s));
