@@ -79,6 +79,7 @@ catalog_sources = files(
   'shard/seed/take.c',
   'shard/seed/temporary.c',
   'shard/whole.c',
+  'statistics/row_sample.c',
   'statistics/statistics.c',
   'storage_row.c',
   'table.c',

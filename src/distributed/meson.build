@@ -74,6 +74,7 @@ distributed_sources = files(
   'roster/roster_tables.c',
   'roster/shards_view.c',
   'roster/views.c',
+  'samples.c',
   'seed.c',
   'sequences.c',
   'sizes.c',

@@ -33,10 +33,11 @@ typedef enum CallKind {
     CALL_SEED = 11,     /* the catalog, for a group that is forming */
     CALL_MOVE = 12,     /* rows of shards that move */
     CALL_BACKUP = 13,
-    CALL_STATISTICS = 14, /* samples, sizes and counts of a table */
+    CALL_STATISTICS = 14, /* sizes of tables and databases */
     CALL_ACTIVITY = 15,   /* sessions, locks and signals; from format 4 on */
     CALL_HOME = 16,       /* advisory locks and notifications; likewise */
     CALL_ROUTINE = 17,    /* a whole call of a procedure or function; likewise */
+    CALL_SAMPLE = 18,     /* rows for ANALYZE, and its results; likewise */
     CALL_EVENTS = 20,     /* changes for home's event store; likewise */
     CALL_FOLLOWER = 21,   /* locks and positions for a reader on a follower; likewise */
     CALL_KINDS

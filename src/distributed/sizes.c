@@ -6,21 +6,15 @@
  */
 #include "distributed/sizes.h"
 
-#include <math.h>
-
 #include "catalog/shard/placement.h"
-#include "catalog/upgrade/upgrade.h"
-#include "plan/shard/split.h"
 #include "session/core.h"
 #include "distributed/activity.h"
 #include "distributed/home/home.h"
 #include "distributed/backup/backup.h"
 #include "distributed/sequences.h"
 
-enum { FORMAT_OF_ANALYZED_SIZES = 4 };
-
-/* The numbers are sent. For SIZE_ANALYZED, SysSizes.table is a number of rows. */
-typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_ANALYZED = 2 } SizeKind;
+/* The numbers are sent. */
+typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1 } SizeKind;
 
 typedef struct SizeRequest {
     uint32_t kind;
@@ -30,17 +24,6 @@ typedef struct SizeRequest {
 static Status malformed(Ctx *cx)
 {
     return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid message about sizes from another group");
-}
-
-/* The catalog has this group's estimate for the whole cluster. */
-static Status own_analyzed(Session *s, Oid table, SysSizes *out_sizes)
-{
-    CatRelation *rel = NULL;
-    TRY(catalog_relation(&s->cx, &s->view, table, &rel));
-    const double scale = split_table_scale(rel, session_group(s));
-    *out_sizes = (SysSizes){.table = llround(fmax(rel->stat_rows, 0) / scale)};
-    catalog_release(rel);
-    return ST_OK;
 }
 
 Status sizes_serve(Session *s, Str request, StrBuf *answer)
@@ -54,7 +37,6 @@ Status sizes_serve(Session *s, Str request, StrBuf *answer)
     switch (asked.kind) {
     case SIZE_RELATION: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
     case SIZE_DATABASE: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
-    case SIZE_ANALYZED: TRY(own_analyzed(s, asked.oid, &sizes)); break;
     default: return malformed(&s->cx);
     }
     strbuf_append(answer, &sizes, sizeof sizes);
@@ -86,23 +68,6 @@ static Status add_groups(Session *s, GroupList groups, SizeRequest request, SysS
     return groups.n == 0 ? ST_OK
                          : remote_call(s, &groups, CALL_STATISTICS, 0, (Str){(const char *)&request, sizeof request},
                                        add_answer, &(Sum){s, io_sizes});
-}
-
-/* The pages grow as the rows do, because the planner multiplies their ratio by the pages of the own group. */
-Status sizes_of_analyzed(Session *s, const CatRelation *rel, bool asks, TableSize *io_size)
-{
-    if (!cat_is_distributed(rel) || s->engine->links == NULL) {
-        return ST_OK;
-    }
-    double rows = round(io_size->rows * split_table_scale(rel, session_group(s)));
-    if (asks && catalog_active_format(s->engine->catalog) >= FORMAT_OF_ANALYZED_SIZES) {
-        SysSizes others = {0};
-        TRY(add_groups(s, rel->placement->colocation.groups, (SizeRequest){SIZE_ANALYZED, rel->oid}, &others));
-        rows = io_size->rows + (double)others.table;
-    }
-    io_size->pages = io_size->rows > 0 ? round(io_size->pages * rows / io_size->rows) : 0;
-    io_size->rows = rows;
-    return ST_OK;
 }
 
 /* Each copy of a reference table counts. */

@@ -9,16 +9,6 @@
 
 extern const SysGroups shard_sys_groups;
 
-/* What ANALYZE has found in a table. */
-typedef struct TableSize {
-    double rows, pages;
-} TableSize;
-/*
- * Turns the size in the own group into that in the cluster. With `asks`, the other groups have just analysed the table
- * too, and tell their rows; otherwise those are estimated from the own share of the shards.
- */
-STATUS sizes_of_analyzed(Session *s, const CatRelation *rel, bool asks, TableSize *io_size);
-
 /* The handler of CALL_STATISTICS. */
 CallHandler sizes_serve;
 

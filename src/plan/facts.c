@@ -9,6 +9,7 @@
 #include "expr/fold.h"
 #include "plan/sample.h"
 #include "plan/scan/members.h"
+#include "plan/shard/split.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
 
@@ -28,6 +29,11 @@ static const CatStatistics *statistics_of(const Planner *p, const Expr *column, 
         k->asked = true;
         k->statistics = h != NULL ? members_statistics(p, h, attribute)
                                   : p->statistics->column(p->statistics->arg, r, attribute);
+        const SplitStatement *split = p->plan->statement->split;
+        if ((split == NULL || !split->is_cut) && *p->failed == ST_OK) { /* as in plan_table_size */
+            const ExprBuilder lasting = {p->cx, p->cx->arena, p->b.registry}; /* p->b's arena may be temporary */
+            *p->failed = split_own_statistics(&lasting, r, attribute, p->statistics->group, &k->statistics);
+        }
     }
     return k->statistics;
 }

@@ -66,6 +66,7 @@ plan_sources = files(
   'shard/finish.c',
   'shard/fit.c',
   'shard/fragment.c',
+  'shard/own_statistics.c',
   'shard/part.c',
   'shard/remote_plan.c',
   'shard/session_functions.c',

@@ -535,6 +535,7 @@ typedef struct PlanStatistics {
     const SessionFacts *facts; /* to guess what stable functions like now() will give; NULL = not at all */
     Ts snapshot;               /* by which the plan will run; TS_NONE: by one that is yet to be taken */
     const ExprParam *params;   /* $1.. of the one execution that the plan is for; NULL = it is for any */
+    uint32_t group;            /* the GroupId of the rows that `relation` counts */
 } PlanStatistics;
 
 /*

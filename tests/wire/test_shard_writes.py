@@ -394,6 +394,28 @@ def analyze_counts_the_rows_of_all_groups() -> None:
         assert b"rows=900 " in t.spread.query("explain table skewed")[0].rows[0][0]
 
 
+def analyze_describes_the_values_of_all_groups() -> None:
+    exact = """select attname, null_frac, avg_width, n_distinct, histogram_bounds,
+                      array(select v || ' ' || f from unnest(most_common_vals::text::text[], most_common_freqs) u(v, f)
+                            order by 1) from pg_stats where schemaname = current_schema order by 1"""
+    with twins(db, "described") as t:
+        t.run("""create table a (gone int, k int, id int, n numeric(8, 2), v text, j json) with (distributed_by = 'k');
+                 alter table a drop gone; insert into a select nullif(g % 60, 7), g, g % 9 / 4.0,
+                     case g % 50 when 0 then repeat(md5(g::text), 400) else md5((g % 60)::text) end, '{}'
+                     from generate_series(1, 3000) g; analyze a""")
+        assert len(t.run(exact)) == 5
+        t.run("""truncate a; alter table a drop v;
+                 insert into a select case when g % 2 = 0 then 5 else g % 200 end, g from generate_series(1, 40000) g;
+                 set default_statistics_target = 20; analyze a""")
+        of = "select {} from pg_stats where schemaname = current_schema and attname = '{}'"
+        assert t.run(of.format("n_distinct, (most_common_vals::text::int[])[1], most_common_freqs[1]::numeric(2, 1)",
+                               "k")) == [[b"100", b"5", b"0.5"]]
+        assert t.run(of.format("n_distinct, correlation > 0.99", "id")) == [[b"-1", b"t"]]
+        for key, rows in (5, 20200), (9, 200), (11, 200), (13, 200):
+            line = t.spread.query(f"explain select * from a where k = {key}")[0].rows[0][0].decode()
+            assert rows / 2 < int(re.search(r"rows=(\d+)", line)[1]) < rows * 2, (key, line)
+
+
 def readers_of_events_do_not_answer_from_one_group() -> None:
     with twins(db, "events") as t:
         t.refuses("set as_of = '-1 ms'; select * from probe", "probe")
@@ -410,5 +432,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             batches_are_deleted_by_ctid,
             joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
-            analyze_counts_the_rows_of_all_groups,
+            analyze_counts_the_rows_of_all_groups, analyze_describes_the_values_of_all_groups,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

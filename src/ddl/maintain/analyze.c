@@ -5,7 +5,8 @@
  * is that of a few columns' values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
  *
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
- * most, each row with the same chance.
+ * most, each row with the same chance. The columns of a distributed table are described from the rows of all groups, but columns together
+ * only from those of the own group.
  */
 #include "catalog/method/vectors.h"
 #include "ddl/maintain/analyze.h"
@@ -13,48 +14,19 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/rng.h"
 #include "base/sort.h"
+#include "catalog/statistics/row_sample.h"
 #include "session/engine/table_counts.h"
 #include "ddl/ddl_int.h"
-#include "distributed/sizes.h"
+#include "distributed/samples.h"
 #include "lock/give_way.h"
+#include "plan/shard/split.h"
 #include "storage/frozen/frozen.h"
 
-enum { ROWS_PER_ENTRY = 300, LONG_BYTES = 1024, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
+enum { ROWS_PER_ENTRY = 300, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
 enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 16 * 1024 * 1024 };
 
-typedef struct Chosen {
-    Tid *tids; /* ascending: in the order of the table */
-    uint32_t n, max;
-    double seen;       /* rows of the pages that were read */
-    double table_rows; /* estimated from them */
-    Arena *scratch;    /* of one page or row */
-} Chosen;
-
 /* ---- which rows ---- */
-
-/* Keeps each of the rows seen so far with the same chance (Vitter's algorithm R). */
-static void offer(Chosen *c, Rng *rng, Tid tid)
-{
-    c->seen++;
-    if (c->n < c->max) {
-        c->tids[c->n++] = tid;
-        return;
-    }
-    uint64_t at = rng_below(rng, (uint64_t)c->seen);
-    if (at < c->max) {
-        c->tids[at] = tid;
-    }
-}
-
-static int compare_tids(const void *a, const void *b, void *arg)
-{
-    (void)arg;
-    const Tid *x = a;
-    const Tid *y = b;
-    return (x->v > y->v) - (x->v < y->v);
-}
 
 /* Nobody waits for an analysis that nobody asked for. */
 static Status poll(Ddl *d, const CatRelation *rel)
@@ -67,47 +39,44 @@ static Status poll(Ddl *d, const CatRelation *rel)
                : ST_OK;
 }
 
-static Status read_page(Ddl *d, const CatRelation *rel, uint32_t page, Rng *rng, Tid *tids, Chosen *io)
+typedef struct Polling {
+    Ddl *d;
+    const CatRelation *rel;
+} Polling;
+
+static Status poll_table(void *arg)
 {
-    uint64_t marks[HEAP_WORDS_MAX];
-    HeapBatch batch = {0};
-    bool more;
-    Arena *outer = d->cx->arena;
-    TRY(poll(d, rel));
-    arena_reset(io->scratch);
-    d->cx->arena = io->scratch;
-    Status st =
-        txn_scan_page(d->cx, d->v->txn, rel->table, &rel->shape, page, NULL, 0, NULL, 0, &batch, tids, marks, &more);
-    d->cx->arena = outer;
-    TRY(st);
-    for (uint32_t i = 0; i < batch.n_rows; i++) {
-        offer(io, rng, tids[i]);
-    }
-    return ST_OK;
+    const Polling *p = arg;
+    return poll(p->d, p->rel);
 }
 
-static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t pages, uint32_t max, Arena *scratch, Chosen *out)
+static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t max, Arena *scratch, RowSample *out)
 {
-    Rng rng;
-    Tid *tids = arena_alloc(d->cx->arena, HEAP_SLOTS_MAX * sizeof *tids);
-    *out = (Chosen){.tids = arena_alloc(d->cx->arena, max * sizeof *out->tids), .max = max, .scratch = scratch};
-    if (tids == NULL || out->tids == NULL) {
-        return ctx_nomem(d->cx, max * sizeof *tids);
-    }
-    rng_seed(&rng, rel->oid);
-    uint32_t wanted = pages < max ? pages : max;
-    uint32_t read = 0;
-    for (uint32_t page = 0; page < pages && read < wanted; page++) {
-        if (rng_below(&rng, pages - page) < wanted - read) { /* as many of the rest as are still wanted */
-            TRY(read_page(d, rel, page, &rng, tids, out));
-            read++;
-        }
-    }
-    if (out->seen > max) { /* otherwise they are in the table's order, which the numbers of reused pages do not tell */
-        TRY(sort_array(d->cx, out->tids, out->n, sizeof *out->tids, compare_tids, NULL));
-    }
-    out->table_rows = read > 0 ? floor(out->seen / read * pages + 0.5) : 0;
-    return ST_OK;
+    return row_sample_choose(&(RowSampling){d->cx, d->v->txn, rel, scratch, poll_table, &(Polling){d, rel}}, max, out);
+}
+
+/* The rows from which single columns are described. */
+typedef struct ColumnRows {
+    RowSample own;
+    OtherRows others; /* none, unless samples_are_gathered */
+    uint32_t max;     /* rows of the sample in all groups */
+    double table_rows;
+    StrBuf found; /* for samples_share */
+} ColumnRows;
+
+/* How many rows of the sample a group with so many rows gives at most. */
+static uint32_t share_of(const ColumnRows *rows, double group_rows)
+{
+    return rows->table_rows <= rows->max ? rows->max
+                                         : (uint32_t)fmax(1, round(rows->max * group_rows / rows->table_rows));
+}
+
+static Status add_other_groups(Ddl *d, const CatRelation *rel, ColumnRows *io)
+{
+    TRY(samples_count(d->s, rel, io->max, &io->others));
+    io->table_rows += io->others.total;
+    const uint32_t own = share_of(io, io->own.table_rows);
+    return own < io->own.n ? choose_rows(d, rel, own, io->own.scratch, &io->own) : ST_OK;
 }
 
 /* ---- columns ---- */
@@ -128,7 +97,7 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
         return ST_OK;
     }
     s->bytes += value_bytes(s->type, v);
-    if (is_string && v->view.len > LONG_BYTES) {
+    if (is_string && v->view.len > SAMPLE_LONG_BYTES) {
         if (s->long_rows != NULL) {
             s->long_rows[s->too_long] = s->rows - 1;
         }
@@ -170,7 +139,7 @@ static Status read_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, Pas
     return ST_OK;
 }
 
-static Status read_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+static Status read_columns(Ddl *d, const CatRelation *rel, const RowSample *rows, Pass *pass)
 {
     Arena *keep = d->cx->arena;
     Status st = ST_OK;
@@ -186,23 +155,12 @@ static Status read_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, P
     return st;
 }
 
-static Status describe_column(Ddl *d, const CatRelation *rel, const CatColumn *c, Sample *s)
-{
-    CatStatistics found;
-    if (s->rows == 0) {
-        return ST_OK;
-    }
-    TRY(analyze_column(d->cx, s, &found));
-    TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
-    return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
-}
-
-static Status read_samples(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+static Status read_samples(Ddl *d, const CatRelation *rel, const RowSample *rows, uint32_t room, Pass *pass)
 {
     for (uint32_t i = 0; i < pass->n; i++) {
-        pass->samples[i].values = arena_alloc(d->cx->arena, rows->n * sizeof(SampleValue));
+        pass->samples[i].values = arena_alloc(d->cx->arena, room * sizeof(SampleValue));
         if (pass->samples[i].values == NULL) {
-            return ctx_nomem(d->cx, rows->n * sizeof(SampleValue));
+            return ctx_nomem(d->cx, room * sizeof(SampleValue));
         }
     }
     TxnFresh fresh = txn_fresh_begin(d->v->txn);
@@ -211,28 +169,104 @@ static Status read_samples(Ddl *d, const CatRelation *rel, const Chosen *rows, P
     return st;
 }
 
-static Status describe(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+/* ---- the values of other groups ---- */
+
+/* Each share may have been rounded up. */
+static uint32_t room_of(const ColumnRows *rows)
 {
-    Status st = read_samples(d, rel, rows, pass);
+    return rows->others.groups.n > 0 ? rows->max + rows->others.groups.n + 1 : rows->own.n;
+}
+
+typedef struct Gathering {
+    Ddl *d;
+    const CatRelation *rel;
+    Arena *keep;
+    Sample *sample;
+    uint32_t room;
+} Gathering;
+
+/* The table may have grown since its rows were counted. */
+static Status take_gathered(void *gathering, HeapValue *value)
+{
+    const Gathering *g = gathering;
+    return g->sample->rows < g->room ? take_value(g->d, g->rel, value, g->keep, g->sample) : ST_OK;
+}
+
+/* Gives the values of one group, from `first` on, their relative places in its table. */
+static void note_places(Sample *s, uint32_t first)
+{
+    for (uint32_t i = first; i < s->n; i++) {
+        s->values[i].row = (uint32_t)((uint64_t)(i - first) * UINT32_MAX / (s->n - first));
+    }
+}
+
+static int compare_places(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    const SampleValue *x = a;
+    const SampleValue *y = b;
+    return (x->row > y->row) - (x->row < y->row);
+}
+
+/* The groups' values are interleaved by their places, so that the correlation is the one that each group has. */
+static Status gather_column(Ddl *d, const CatRelation *rel, const ColumnRows *rows, const CatColumn *c, Sample *s)
+{
+    Gathering g = {d, rel, d->cx->arena, s, room_of(rows)};
+    note_places(s, 0);
+    for (uint32_t i = 0; i < rows->others.groups.n; i++) {
+        const uint32_t first = s->n, wanted = share_of(rows, rows->others.rows[i]);
+        TRY(poll(d, rel));
+        TRY(rows->others.rows[i] > 0 ? samples_fetch(d->s, rel, c, rows->others.groups.v[i], wanted, take_gathered, &g)
+                                     : ST_OK);
+        note_places(s, first);
+    }
+    TRY(sort_array(d->cx, s->values, s->n, sizeof *s->values, compare_places, NULL));
+    for (uint32_t i = 0; i < s->n; i++) {
+        s->values[i].number = i;
+    }
+    return ST_OK;
+}
+
+/* ---- describing columns ---- */
+
+static Status describe_column(Ddl *d, const CatRelation *rel, ColumnRows *rows, const CatColumn *c, Sample *s)
+{
+    const bool is_gathered = rows->others.groups.n > 0;
+    CatStatistics found;
+    TRY(is_gathered ? gather_column(d, rel, rows, c, s) : ST_OK);
+    if (s->rows == 0) {
+        return ST_OK;
+    }
+    TRY(analyze_column(d->cx, s, &found));
+    TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
+    if (is_gathered) {
+        samples_put_statistics(&rows->found, c->attnum, &found);
+    }
+    return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
+}
+
+static Status describe(Ddl *d, const CatRelation *rel, ColumnRows *rows, Pass *pass)
+{
+    Status st = read_samples(d, rel, &rows->own, room_of(rows), pass);
     for (uint32_t i = 0; i < pass->n && st == ST_OK; i++) {
-        st = describe_column(d, rel, pass->columns[i], &pass->samples[i]);
+        st = describe_column(d, rel, rows, pass->columns[i], &pass->samples[i]);
     }
     return st;
 }
 
 /* Reading one column of a packed row costs as much as reading all, so a wide table is read as many at a time as PASS_BYTES hold. */
-static uint32_t pass_width(const CatRelation *rel, const Chosen *rows)
+static uint32_t pass_width(const CatRelation *rel, const ColumnRows *rows)
 {
     if (rel->n_columns <= PASS_COLUMNS_MAX) {
         return 1;
     }
     const double table_bytes = (double)object_page_count(txn_table_object(rel->table)) * PAGE_BYTES;
-    const double per_value = (double)sizeof(SampleValue) + table_bytes / fmax(rows->table_rows, 1) / rel->n_columns;
-    return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + PASS_BYTES / (per_value * (rows->n + 1)));
+    const double per_value = (double)sizeof(SampleValue) + table_bytes / fmax(rows->own.table_rows, 1) / rel->n_columns;
+    return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + PASS_BYTES / (per_value * (room_of(rows) + 1)));
 }
 
 /* Takes up to `width` columns that want statistics, from column *io_next on. */
-static void next_pass(const CatRelation *rel, const Chosen *rows, const uint32_t *targets, uint32_t width,
+static void next_pass(const CatRelation *rel, const ColumnRows *rows, const uint32_t *targets, uint32_t width,
                       uint32_t *io_next, Pass *out_pass)
 {
     uint32_t n = 0;
@@ -327,7 +361,7 @@ static Status compute_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, 
     return ST_OK;
 }
 
-static Status compute_rows(Ddl *d, const CatRelation *rel, const Chosen *rows, Computed *c)
+static Status compute_rows(Ddl *d, const CatRelation *rel, const RowSample *rows, Computed *c)
 {
     Arena *keep = d->cx->arena;
     Status st = catalog_keys_open(d->cx, &c->table, &c->keys);
@@ -345,7 +379,7 @@ static Status compute_rows(Ddl *d, const CatRelation *rel, const Chosen *rows, C
 }
 
 /* An object of one expression has no kinds, and gets the most common values. */
-static Status describe_computed(Ddl *d, const CatRelation *rel, const Chosen *rows, CatJointDefinition of,
+static Status describe_computed(Ddl *d, const CatRelation *rel, const RowSample *rows, CatJointDefinition of,
                                 uint32_t target)
 {
     Computed c = {0};
@@ -371,7 +405,7 @@ static Status describe_computed(Ddl *d, const CatRelation *rel, const Chosen *ro
     return c.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, &of, samples, target) : ST_OK;
 }
 
-static Status describe_joint(Ddl *d, const CatRelation *rel, const Chosen *rows, const CatJointDefinition *of,
+static Status describe_joint(Ddl *d, const CatRelation *rel, const RowSample *rows, const CatJointDefinition *of,
                              uint32_t target)
 {
     Pass pass = {.n = of->n_columns};
@@ -392,7 +426,7 @@ static Status describe_joint(Ddl *d, const CatRelation *rel, const Chosen *rows,
                                .long_rows = ARENA_ARRAY(d->cx->arena, uint32_t, rows->n + 1u)};
         TRY(samples[i]->long_rows != NULL ? ST_OK : ctx_nomem(d->cx, rows->n * sizeof(uint32_t)));
     }
-    TRY(read_samples(d, rel, rows, &pass));
+    TRY(read_samples(d, rel, rows, rows->n, &pass));
     return pass.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, of, samples, target) : ST_OK;
 }
 
@@ -439,20 +473,20 @@ static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *colum
     return ST_OK;
 }
 
-static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, const uint32_t *targets,
-                               const Joints *joints)
+/* `column_rows` is NULL in a participant whose coordinator describes the single columns. */
+static Status describe_columns(Ddl *d, const CatRelation *rel, const RowSample *rows, ColumnRows *column_rows,
+                               const uint32_t *targets, const Joints *joints)
 {
     Arena values;
     Arena *outer = d->cx->arena;
     Status st = ST_OK;
     arena_init(&values, d->cx->budget, ARENA_BYTES);
     d->cx->arena = &values;
-    const uint32_t width = pass_width(rel, rows);
-    for (uint32_t next = 0; st == ST_OK && next < rel->n_columns;) {
+    for (uint32_t next = 0; st == ST_OK && column_rows != NULL && next < rel->n_columns;) {
         Pass pass;
-        next_pass(rel, rows, targets, width, &next, &pass);
+        next_pass(rel, column_rows, targets, pass_width(rel, column_rows), &next, &pass);
         arena_reset(&values);
-        st = pass.n > 0 ? describe(d, rel, rows, &pass) : ST_OK;
+        st = pass.n > 0 ? describe(d, rel, column_rows, &pass) : ST_OK;
     }
     for (uint32_t i = 0; st == ST_OK && i < joints->n; i++) {
         const uint32_t target = joint_target(rel, &joints->objects[i], targets);
@@ -464,62 +498,65 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *row
     return st;
 }
 
-static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *columns, Arena *scratch, double *out_rows)
+/* The pages grow as the rows do, because the planner multiplies their ratio by the pages of the own group. */
+static Status set_sizes(Ddl *d, const CatRelation *rel, double own_rows, double rows)
 {
-    Chosen rows;
+    const double own_pages = object_plain_pages(txn_table_object(rel->table));
+    const double pages = rows == own_rows ? own_pages : own_rows > 0 ? round(own_pages * rows / own_rows) : 0;
+    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, (uint32_t)fmin(pages, INT32_MAX), (float)rows));
+    for (uint32_t i = 0; i < rel->n_indexes; i++) {
+        uint32_t n_pages = 0;
+        TRY(index_pages(d, &rel->indexes[i], &n_pages));
+        TRY(catalog_set_statistics(d->cx, d->v, rel->indexes[i].oid, n_pages, (float)rows));
+    }
+    return ST_OK;
+}
+
+/* The automatic ANALYZE of each group gathers for itself, and writes in no other. */
+static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *columns, Arena *scratch, ColumnRows *io)
+{
+    const bool is_spread = samples_are_gathered(d->s, rel), gathers = is_spread && !session_is_participant(d->s);
+    RowSample rows;
     Joints joints = {0};
     uint32_t most = 1;
     uint32_t *targets = ARENA_ARRAY(d->cx->arena, uint32_t, rel->n_columns + 1u); /* scratch is emptied for each page */
-    uint32_t pages = object_page_count(txn_table_object(rel->table));
     TRY(targets != NULL ? read_targets(d, rel, columns, targets, &most) : ctx_nomem(d->cx, rel->n_columns));
     TRY(catalog_joint_definitions(d->cx, d->v, rel->oid, &joints.objects, &joints.n));
     for (uint32_t i = 0; i < joints.n; i++) {
         const uint32_t target = joint_target(rel, &joints.objects[i], targets);
         most = target > most ? target : most;
     }
-    TxnFresh fresh = txn_fresh_begin(d->v->txn);
-    Status st = choose_rows(d, rel, pages, most * ROWS_PER_ENTRY, scratch, &rows);
-    txn_fresh_end(d->v->txn, fresh);
-    TRY(st);
-    TRY(describe_columns(d, rel, &rows, targets, &joints));
-    TableSize size = {rows.table_rows, object_plain_pages(txn_table_object(rel->table))};
-    TRY(sizes_of_analyzed(d->s, rel, !session_is_automatic(d->s) && !session_is_participant(d->s), &size));
-    *out_rows = size.rows;
-    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, (uint32_t)fmin(size.pages, INT32_MAX), (float)size.rows));
-    for (uint32_t i = 0; i < rel->n_indexes; i++) {
-        TRY(index_pages(d, &rel->indexes[i], &pages));
-        TRY(catalog_set_statistics(d->cx, d->v, rel->indexes[i].oid, pages, (float)size.rows));
+    io->max = most * ROWS_PER_ENTRY;
+    TRY(choose_rows(d, rel, io->max, scratch, &rows));
+    io->own = rows;
+    io->table_rows = rows.table_rows;
+    TRY(gathers ? add_other_groups(d, rel, io) : ST_OK);
+    TRY(describe_columns(d, rel, &rows, is_spread && !gathers ? NULL : io, targets, &joints));
+    TRY(gathers && !session_is_automatic(d->s) ? samples_share(d->s, rel, &io->found) : ST_OK);
+    if (!gathers) {
+        io->table_rows = round(rows.table_rows * split_table_scale(rel, session_group(d->s)));
     }
-    return ST_OK;
+    return set_sizes(d, rel, rows.table_rows, io->table_rows);
 }
 
 Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
 {
     Arena scratch;
     arena_init(&scratch, d->cx->budget, ARENA_BYTES);
-    double rows;
+    ColumnRows rows = {.max = 0};
+    strbuf_init(&rows.found, d->cx->budget);
     Status st = describe_table(d, rel, columns, &scratch, &rows);
+    strbuf_done(&rows.found);
     arena_done(&scratch);
     if (st == ST_OK) {
-        table_counts_analyzed(d->s, rel->oid, rows, columns->count == 0);
+        table_counts_analyzed(d->s, rel->oid, rows.table_rows, columns->count == 0);
     }
     return st;
 }
 
 /* ---- vector indexes ---- */
 
-typedef struct Polling {
-    Ddl *d;
-    const CatRelation *rel;
-} Polling;
-
-static Status poll_between_lists(void *arg)
-{
-    const Polling *p = arg;
-    return poll(p->d, p->rel);
-}
-
 Status maintain_vectors(Ddl *d, const CatRelation *rel, bool thorough)
 {
-    return vector_vacuum(d->cx, d->v->txn, rel, &(IvfVacuum){thorough, poll_between_lists, &(Polling){d, rel}});
+    return vector_vacuum(d->cx, d->v->txn, rel, &(IvfVacuum){thorough, poll_table, &(Polling){d, rel}});
 }

@@ -188,7 +188,7 @@ static Status try_lock_named(const Maintenance *m, const AstRangeVar *rv, bool *
     return st == ST_OK ? try_lock(m, oid, rel->name, LOCK_SHARE_UPDATE_EXCLUSIVE, out_skips) : st;
 }
 
-/* Each group analyses its tables by itself, so the automatic ANALYZE stays where it is. */
+/* Each group has an automatic ANALYZE of its own. */
 static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
     Ddl *d = m->d;

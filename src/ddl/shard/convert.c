@@ -259,7 +259,7 @@ static Status spread_rows(Ddl *d, Oid oid, const GroupList *others)
     TRY(cat_is_reference(table) ? rows_copy(d->s, &(RowSet){.table = oid}, GROUP_HOME, others, &n)
                                 : rows_spread(d->s, oid, table->placement->key, &table->placement->colocation, &n));
     OidTape *tape = d->v->oid_tape;
-    d->v->oid_tape = NULL; /* each group has its own statistics */
+    d->v->oid_tape = NULL; /* statistics are no part of a definition */
     const Status st = n > 0 ? maintain_analyze(d, table) : ST_OK;
     d->v->oid_tape = tape;
     return st;

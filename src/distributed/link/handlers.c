@@ -12,6 +12,7 @@
 #include "distributed/link/participant_int.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
+#include "distributed/samples.h"
 #include "distributed/seed.h"
 #include "distributed/sequences.h"
 #include "distributed/sizes.h"
@@ -35,6 +36,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_ACTIVITY] = activity_serve,
     [CALL_HOME] = home_serve,
     [CALL_ROUTINE] = call_serve,
+    [CALL_SAMPLE] = samples_serve,
     [CALL_EVENTS] = events_serve,
     [CALL_FOLLOWER] = follower_serve,
 };

@@ -1,7 +1,7 @@
 /*
  * plan/shard/estimate.c: how many rows a subtree gives, and which way they should travel.
  *
- * The estimates are the planner's formulas on the own group's statistics; plan_table_size scales a distributed table by that group's share.
+ * The estimates are the planner's formulas on the statistics of all groups; plan_table_size scales a distributed table by the own group's share.
  */
 #include <math.h>
 

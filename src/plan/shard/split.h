@@ -33,6 +33,7 @@ typedef struct SplitStatement {
     bool rests_on_map; /* its form is right only while certain shards share a group, whatever its keys are */
     bool has_local_functions; /* whose results depend on more than their arguments and the settings */
     bool calls_routines;      /* that are not immutable */
+    bool may_run_user_code;   /* also immutable routines, aggregates and the checks of domains, which can read tables */
     bool needs_client;        /* see session_functions.h; or it reads a catalog or a sequence */
     bool may_run_uncut;       /* if its keys name shards of this group alone */
     Ts valid_from;
@@ -49,6 +50,9 @@ STATUS plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
 double split_table_scale(const CatRelation *rel, GroupId here);
 /* The same, or more if ANALYZE has counted far more rows in all groups than `own_rows` suggest, as with skewed keys. */
 double split_rows_scale(const CatRelation *rel, GroupId here, double own_rows);
+/* Narrows the statistics of a column, which may be NULL, from the rows of all groups to those of `here`. */
+STATUS split_own_statistics(const ExprBuilder *b, const CatRelation *rel, int16_t attribute, GroupId here,
+                            const struct CatStatistics **io_statistics);
 
 /* ---- what a fragment takes from the coordinator ---- */
 

@@ -486,6 +486,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .facts = hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
         .snapshot = txn_snapshot_ts(s->txn),
         .params = params,
+        .group = split.here,
     };
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
     PlanSettings settings = s->own->planning;

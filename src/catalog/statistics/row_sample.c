@@ -1,0 +1,91 @@
+/*
+ * catalog/statistics/row_sample.c: see row_sample.h.
+ */
+#include "catalog/statistics/row_sample.h"
+
+#include <math.h>
+
+#include "base/rng.h"
+#include "base/sort.h"
+#include "base/try.h"
+
+/* Keeps each of the rows seen so far with the same chance (Vitter's algorithm R). */
+static void offer(RowSample *s, Rng *rng, Tid tid)
+{
+    s->seen++;
+    if (s->n < s->max) {
+        s->tids[s->n++] = tid;
+        return;
+    }
+    uint64_t at = rng_below(rng, (uint64_t)s->seen);
+    if (at < s->max) {
+        s->tids[at] = tid;
+    }
+}
+
+static int compare_tids(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    const Tid *x = a;
+    const Tid *y = b;
+    return (x->v > y->v) - (x->v < y->v);
+}
+
+static Status read_page(const RowSampling *how, uint32_t page, Rng *rng, Tid *tids, RowSample *io)
+{
+    Ctx *cx = how->cx;
+    uint64_t marks[HEAP_WORDS_MAX];
+    HeapBatch batch = {0};
+    bool more;
+    Arena *outer = cx->arena;
+    TRY(how->poll(how->arg));
+    arena_reset(io->scratch);
+    cx->arena = io->scratch;
+    Status st = txn_scan_page(cx, how->txn, how->rel->table, &how->rel->shape, page, NULL, 0, NULL, 0, &batch, tids,
+                              marks, &more);
+    cx->arena = outer;
+    TRY(st);
+    for (uint32_t i = 0; i < batch.n_rows; i++) {
+        offer(io, rng, tids[i]);
+    }
+    return ST_OK;
+}
+
+static Status choose(const RowSampling *how, RowSample *io)
+{
+    const uint32_t pages = object_page_count(txn_table_object(how->rel->table));
+    const uint32_t wanted = pages < io->max ? pages : io->max;
+    uint32_t read = 0;
+    Rng rng;
+    Tid *tids = arena_alloc(how->cx->arena, HEAP_SLOTS_MAX * sizeof *tids);
+    io->tids = arena_alloc(how->cx->arena, io->max * sizeof *io->tids);
+    if (tids == NULL || io->tids == NULL) {
+        return ctx_nomem(how->cx, io->max * sizeof *tids);
+    }
+    rng_seed(&rng, how->rel->oid);
+    for (uint32_t page = 0; page < pages && read < wanted; page++) {
+        if (rng_below(&rng, pages - page) < wanted - read) { /* as many of the rest as are still wanted */
+            TRY(read_page(how, page, &rng, tids, io));
+            read++;
+        }
+    }
+    if (io->seen >
+        io->max) { /* otherwise they are in the table's order, which the numbers of reused pages do not tell */
+        TRY(sort_array(how->cx, io->tids, io->n, sizeof *io->tids, compare_tids, NULL));
+    }
+    io->table_rows = read > 0 ? floor(io->seen / read * pages + 0.5) : 0;
+    return ST_OK;
+}
+
+Status row_sample_choose(const RowSampling *how, uint32_t max, RowSample *out_sample)
+{
+    RowSample sample = {.max = max, .scratch = how->scratch};
+    ASSERT(max > 0 && how->rel->table != NULL);
+    const TxnFresh fresh = txn_fresh_begin(how->txn);
+    const Status st = choose(how, &sample);
+    txn_fresh_end(how->txn, fresh);
+    if (st == ST_OK) {
+        *out_sample = sample;
+    }
+    return st;
+}

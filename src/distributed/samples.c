@@ -1,0 +1,304 @@
+/*
+ * distributed/samples.c: both ends of CALL_SAMPLE (see samples.h).
+ *
+ * A request begins with its kind 1 and the table's OID 4.
+ *
+ *     COUNT   pages 4. The answer: rows 8
+ *     VALUES  rows 4, attnum 4. The answer: for each row a ValueTag 1, and then a field, a length 4 or nothing
+ *     STORE   for each column its attnum 4, its Figures, and three fields with the arrays
+ */
+#include "distributed/samples.h"
+
+#include <math.h>
+
+#include "catalog/shard/placement.h"
+#include "catalog/statistics/row_sample.h"
+#include "catalog/upgrade/upgrade.h"
+#include "distributed/link/wire.h"
+#include "session/core.h"
+
+enum { FORMAT_OF_SAMPLES = 4, SCRATCH_BYTES = 64 * 1024 };
+
+/* The numbers of both are sent. */
+typedef enum SampleRequest { SAMPLE_COUNT = 1, SAMPLE_VALUES = 2, SAMPLE_STORE = 3 } SampleRequest;
+typedef enum ValueTag { SENT_NULL = 0, SENT_BYTES = 1, SENT_LONG = 2 } ValueTag;
+
+typedef struct Figures {
+    float null_fraction, distinct, correlation;
+    int32_t width;
+    uint32_t has_correlation;
+} Figures;
+STATIC_ASSERT(sizeof(Figures) == 20, "it is sent");
+
+/* ---- asking ---- */
+
+static GroupList other_owners(const Session *s, const CatRelation *rel)
+{
+    GroupList groups = rel->placement->colocation.groups;
+    group_list_remove(&groups, session_group(s));
+    return groups;
+}
+
+bool samples_are_gathered(const Session *s, const CatRelation *rel)
+{
+    return cat_is_distributed(rel) && s->engine->links != NULL &&
+           catalog_active_format(s->engine->catalog) >= FORMAT_OF_SAMPLES &&
+           (session_is_participant(s) || other_owners(s, rel).n > 0);
+}
+
+static Status ask(Session *s, const GroupList *groups, SampleRequest kind, const CatRelation *rel, Str rest,
+                  CallAnswer *take, void *arg)
+{
+    StrBuf request;
+    strbuf_init(&request, &s->budget);
+    wire_put_u8(&request, kind);
+    wire_put_u32(&request, rel->oid);
+    strbuf_append(&request, rest.p, rest.len);
+    const unsigned flags = kind == SAMPLE_STORE ? CALL_WRITES : 0u;
+    const Status st = request.failed ? ctx_nomem(&s->cx, rest.len)
+                                     : remote_call(s, groups, CALL_SAMPLE, flags, strbuf_str(&request), take, arg);
+    strbuf_done(&request);
+    return st;
+}
+
+typedef struct Counting {
+    Ctx *cx;
+    OtherRows others;
+} Counting;
+
+static Status take_count(void *counting, GroupId group, Str answer)
+{
+    Counting *c = counting;
+    WireReader r = {.left = answer};
+    const double rows = (double)wire_take_u64(&r);
+    for (uint32_t i = 0; i < c->others.groups.n; i++) {
+        c->others.rows[i] += c->others.groups.v[i] == group ? rows : 0;
+    }
+    c->others.total += rows;
+    return wire_check(c->cx, &r, true);
+}
+
+Status samples_count(Session *s, const CatRelation *rel, uint32_t n_pages, OtherRows *out_others)
+{
+    Counting c = {.cx = &s->cx, .others.groups = other_owners(s, rel)};
+    TRY(ask(s, &c.others.groups, SAMPLE_COUNT, rel, (Str){(const char *)&n_pages, sizeof n_pages}, take_count, &c));
+    *out_others = c.others;
+    return ST_OK;
+}
+
+typedef struct Fetching {
+    Ctx *cx;
+    PhysType phys;
+    SampledValue *take;
+    void *arg;
+} Fetching;
+
+static Status take_value(const Fetching *f, WireReader *r)
+{
+    const unsigned tag = wire_take_u8(r);
+    const Str bytes = tag == SENT_BYTES ? wire_take_field(r) : STR_LIT("");
+    HeapValue value = {.bytes = {0}, .state = HEAP_PRESENT};
+    bool is_valid = true;
+    if (tag == SENT_NULL) {
+        value = heap_null();
+    } else if (tag == SENT_LONG) {
+        value.view.len = wire_take_u32(r);
+        is_valid = f->phys == P_STR && value.view.len > SAMPLE_LONG_BYTES;
+    } else if (f->phys == P_STR) {
+        value = cat_str(bytes);
+    } else {
+        is_valid = bytes.len == phys_bytes(f->phys);
+        memcpy(value.bytes, is_valid ? bytes.p : "", is_valid ? bytes.len : 0);
+    }
+    TRY(wire_check(f->cx, r, is_valid && tag <= SENT_LONG));
+    return f->take(f->arg, &value);
+}
+
+static Status take_values(void *fetching, GroupId group, Str answer)
+{
+    (void)group;
+    for (WireReader r = {.left = answer}; r.left.len > 0;) {
+        TRY(take_value(fetching, &r));
+    }
+    return ST_OK;
+}
+
+Status samples_fetch(Session *s, const CatRelation *rel, const CatColumn *column, GroupId group, uint32_t n_rows,
+                     SampledValue *take, void *arg)
+{
+    const uint32_t words[] = {n_rows, (uint32_t)column->attnum};
+    Fetching f = {&s->cx, (PhysType)column->value_type.phys, take, arg};
+    return ask(s, &(GroupList){1, {group}}, SAMPLE_VALUES, rel, (Str){(const char *)words, sizeof words}, take_values,
+               &f);
+}
+
+static void put_array(StrBuf *out, const StrView *array)
+{
+    wire_put_field(out, (Str){strview_ptr(array), array->len});
+}
+
+void samples_put_statistics(StrBuf *out, int16_t attnum, const CatStatistics *statistics)
+{
+    const CatStatistics *x = statistics;
+    const Figures figures = {x->null_fraction, x->distinct, x->correlation, x->width, x->has_correlation};
+    wire_put_u32(out, (uint32_t)attnum);
+    wire_put_field(out, (Str){(const char *)&figures, sizeof figures});
+    put_array(out, &x->common);
+    put_array(out, &x->common_fractions);
+    put_array(out, &x->histogram);
+}
+
+Status samples_share(Session *s, const CatRelation *rel, const StrBuf *statistics)
+{
+    const GroupList groups = other_owners(s, rel);
+    TRY(statistics->failed ? ctx_nomem(&s->cx, statistics->len) : ST_OK);
+    return statistics->len > 0 ? ask(s, &groups, SAMPLE_STORE, rel, strbuf_str(statistics), NULL, NULL) : ST_OK;
+}
+
+/* ---- serving ---- */
+
+typedef struct Serving {
+    Session *session;
+    WireReader request;
+    CatRelation *rel;
+    Arena scratch;
+    StrBuf *answer;
+} Serving;
+
+static Status poll_session(void *session)
+{
+    return ctx_poll(&((Session *)session)->cx);
+}
+
+static Status choose_rows(Serving *v, RowSample *out_sample)
+{
+    Session *s = v->session;
+    const uint32_t max = wire_take_u32(&v->request);
+    TRY(wire_check(&s->cx, &v->request, max > 0));
+    return row_sample_choose(&(RowSampling){&s->cx, s->txn, v->rel, &v->scratch, poll_session, s}, max, out_sample);
+}
+
+static Status take_column(Serving *v, const CatColumn **out_column)
+{
+    const uint32_t attnum = wire_take_u32(&v->request);
+    TRY(wire_check(&v->session->cx, &v->request,
+                   attnum >= 1 && attnum <= v->rel->n_columns && !v->rel->columns[attnum - 1].dropped));
+    *out_column = &v->rel->columns[attnum - 1];
+    return ST_OK;
+}
+
+static Status serve_count(Serving *v)
+{
+    RowSample sample = {0};
+    TRY(choose_rows(v, &sample));
+    wire_put_u64(v->answer, (uint64_t)sample.table_rows);
+    return ST_OK;
+}
+
+static Status put_value(Serving *v, const CatColumn *column, Tid tid)
+{
+    Session *s = v->session;
+    const PhysType phys = (PhysType)column->value_type.phys;
+    HeapValue value;
+    bool found = false;
+    TRY(txn_fetch(&s->cx, s->txn, v->rel->table, &v->rel->shape, tid, &column->physical, 1, &value, &found));
+    if (found && value.state == HEAP_NULL) {
+        wire_put_u8(v->answer, SENT_NULL);
+    } else if (found && phys == P_STR && value.view.len > SAMPLE_LONG_BYTES) {
+        wire_put_u8(v->answer, SENT_LONG);
+        wire_put_u32(v->answer, value.view.len);
+    } else if (found) {
+        TRY(value.state == HEAP_OVERFLOW ? txn_fetch_overflow(&s->cx, s->txn, v->rel->table, &value, s->cx.arena)
+                                         : ST_OK);
+        wire_put_u8(v->answer, SENT_BYTES);
+        wire_put_field(v->answer,
+                       phys == P_STR ? cat_get_str(&value) : (Str){(const char *)value.bytes, phys_bytes(phys)});
+    }
+    return ctx_poll(&s->cx);
+}
+
+static Status serve_values(Serving *v)
+{
+    Session *s = v->session;
+    RowSample sample = {0};
+    const CatColumn *column = NULL;
+    TRY(choose_rows(v, &sample));
+    TRY(take_column(v, &column));
+    Status st = ST_OK;
+    Arena *outer = s->cx.arena;
+    const TxnFresh fresh = txn_fresh_begin(s->txn);
+    s->cx.arena = &v->scratch;
+    for (uint32_t i = 0; i < sample.n && st == ST_OK; i++) {
+        arena_reset(&v->scratch);
+        st = put_value(v, column, sample.tids[i]);
+    }
+    s->cx.arena = outer;
+    txn_fresh_end(s->txn, fresh);
+    return st;
+}
+
+static StrView take_array(WireReader *r)
+{
+    const Str bytes = wire_take_field(r);
+    return bytes.len > 0 ? strview_make(bytes.p, (uint32_t)bytes.len) : (StrView){0};
+}
+
+static Status store_column(Serving *v)
+{
+    Session *s = v->session;
+    const CatColumn *column = NULL;
+    CatStatistics x = {0};
+    Figures figures;
+    TRY(take_column(v, &column));
+    const Str bytes = wire_take_field(&v->request);
+    x.common = take_array(&v->request);
+    x.common_fractions = take_array(&v->request);
+    x.histogram = take_array(&v->request);
+    TRY(wire_check(&s->cx, &v->request, bytes.len == sizeof figures));
+    ASSERT(column != NULL);
+    memcpy(&figures, bytes.p, sizeof figures);
+    x.null_fraction = figures.null_fraction;
+    x.distinct = figures.distinct;
+    x.correlation = figures.correlation;
+    x.width = figures.width;
+    x.has_correlation = figures.has_correlation != 0;
+    return catalog_set_column_statistics(&s->cx, &s->view, v->rel, column->attnum, &x);
+}
+
+/* The coordinator's ANALYZE has locked the table here, unless SKIP_LOCKED has found it busy. */
+static Status serve_store(Serving *v, const LockTag *tag)
+{
+    while (v->request.left.len > 0 && lock_held(txn_lock_owner(v->session->txn), tag, LOCK_SHARE_UPDATE_EXCLUSIVE)) {
+        TRY(store_column(v));
+    }
+    return ST_OK;
+}
+
+static Status serve_locked(Serving *v, unsigned kind, Oid table, const LockTag *tag)
+{
+    Session *s = v->session;
+    TRY(catalog_relation(&s->cx, &s->view, table, &v->rel));
+    TRY(wire_check(&s->cx, &v->request, cat_is_distributed(v->rel) && v->rel->table != NULL));
+    switch (kind) {
+    case SAMPLE_COUNT: return serve_count(v);
+    case SAMPLE_VALUES: return serve_values(v);
+    case SAMPLE_STORE: return serve_store(v, tag);
+    default: return wire_check(&s->cx, &v->request, false);
+    }
+}
+
+Status samples_serve(Session *s, Str request, StrBuf *answer)
+{
+    Serving v = {.session = s, .request.left = request, .answer = answer};
+    const unsigned kind = wire_take_u8(&v.request);
+    const Oid table = wire_take_u32(&v.request);
+    TRY(wire_check(&s->cx, &v.request, s->txn != NULL && s->view.database != 0 && table >= OID_FIRST_NORMAL));
+    const LockTag tag = lock_tag_table(s->view.database, table);
+    TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ACCESS_SHARE, LOCK_WAIT, -1));
+    arena_init(&v.scratch, &s->budget, SCRATCH_BYTES);
+    const Status st = serve_locked(&v, kind, table, &tag);
+    arena_done(&v.scratch);
+    catalog_release(v.rel);
+    (void)lock_release(txn_lock_owner(s->txn), &tag, LOCK_ACCESS_SHARE);
+    return st == ST_OK && answer->failed ? ctx_nomem(&s->cx, answer->len) : st;
+}
