@@ -372,6 +372,39 @@ def followers_read_one_snapshot_of_all_groups():
         assert read("select count(note) from account") == [b"%d" % ACCOUNTS]
 
 
+def a_follower_reads_home_beside_a_transaction_in_doubt():
+    with bank_on_nodes() as cluster, connect(home := cluster.leader()) as c, \
+            connect(home, cluster_key=f"account:{(key := key_in(c, 'account', 2))}") as writer, \
+            connect(cluster.followers()[0], cluster_route="local", cluster_max_staleness="1h") as reader:
+        c.query("create function held() returns int stable language plpgsql as 'begin return (table total); end'")
+        wait_until(lambda: rows(reader, "select held()"), "the replay")
+        reader.query("set statement_timeout = '20s'; set default_transaction_isolation = 'repeatable read'")
+        with home.steps.doing("fail", ("finish", HOME), ("resolve", HOME)):
+            writer.query(f"update account set n = 1 where k = {key}")
+            assert value(reader, "table total") == value(reader, "begin; table total") == "0"
+            if not rows(c, "table rustdb_distributed_transactions"):
+                raise tap.Skip("needs a build with slow checks")
+            assert "08006" in refusal(reader.query, f"select from account where k = {key}")
+            reader.query("rollback; begin isolation level read committed")
+            assert value(reader, "select held()") == "0"
+            reader.query("commit; set cluster_single_group = on")
+            assert value(reader, f"select n from account where k = {key}") == "1"
+
+
+def analyze_reaches_the_sessions_of_all_groups():
+    keys = "select n_distinct from pg_stats where tablename = 'wide' and attname = 'k'"
+    with bank_on_nodes() as cluster, connect(cluster.leader()) as c, \
+            connect(cluster.leader(), cluster_key=f"account:{key_in(c, 'account', 2)}") as placed:
+        c.query(f"create table wide (k int) with ({SPREAD}); "
+                "insert into wide select g % 50 from generate_series(1, 2000) g; analyze wide")
+        assert value(c, keys) == value(placed, keys) == "50"
+        placed.query("insert into wide select g % 70 from generate_series(1, 2000) g; analyze wide")
+        assert value(c, keys) == value(placed, keys) == "70"
+        c.query("alter system set autovacuum_naptime = '1s'")
+        c.query("select pg_reload_conf(); insert into wide select g % 90 from generate_series(1, 2000) g")
+        wait_until(lambda: value(c, keys) == "90", "the automatic ANALYZE")
+
+
 def is_found(case, *arguments):
     try:
         case(*arguments)
@@ -400,6 +433,7 @@ CASES = [changes_equal_those_of_a_plain_table, publications_work_in_both_orders,
          a_new_consumer_reaches_all_groups, a_slots_snapshot_meets_its_stream, a_projection_begins_between_two_commits,
          consumers_follow_transfers_and_moves, followers_read_one_snapshot_of_all_groups]
 if CHOSEN:
-    CASES += [a_commit_does_not_overtake_a_part, consumers_survive_failovers, planted_bugs_are_found]
+    CASES += [a_commit_does_not_overtake_a_part, a_follower_reads_home_beside_a_transaction_in_doubt,
+              analyze_reaches_the_sessions_of_all_groups, consumers_survive_failovers, planted_bugs_are_found]
 with shards() as DB:
     tap.run(*(case for case in CASES if CHOSEN in ([], ["all"]) or case.__name__ in CHOSEN))

@@ -2,11 +2,14 @@
 
     tests/wire/test_shard_snapshots.py PROGRAM
 """
+import concurrent.futures
 import contextlib
 import os
 import pathlib
 import struct
 import sys
+import threading
+import time
 from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -16,7 +19,6 @@ from answers import expect, fails, one  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from shards import Shards, requests_of  # noqa: E402
 
-OBSERVED = 32
 SCHEMA = """create table t (k int primary key, n int default 0) with (distributed_by = 'k');
     create table rates (rate int) with (reference); insert into t select generate_series(1, 30);
     create function total() returns bigint language plpgsql as 'begin return (select sum(n) from t); end'"""
@@ -82,18 +84,50 @@ def a_lone_query_asks_only_its_groups():
     expect(c, f"select total() from t where k = {key[2]}", "1")
 
 
-def only_writers_that_have_kept_to_their_groups_leave_others_out():
-    for mode, work, count, begin, covers in (
-            ("auto", add(2), OBSERVED, "begin", False), ("auto", add(2), OBSERVED - 1, "begin", True),
-            ("auto", add(2), OBSERVED, "begin read only", True), ("auto", read(2), OBSERVED, "begin", True),
-            ("auto", add(3), OBSERVED, "begin", True), ("all", add(2), OBSERVED, "begin", True),
-            ("first", "", 0, "begin read only", False)):
+def only_the_setting_first_leaves_out_groups_that_may_be_needed():
+    for mode, covers in ("auto", True), ("all", True), ("first", False):
         c = session(mode)
-        for _ in range(count):
-            c.query(f"begin; {read(2)}; {work}; commit")
+        for _ in range(100):
+            c.query(f"begin; {read(2)}; {add(2)}; commit")
         assert covers_group_3(c, "begin; select 1")
-        assert covers_group_3(c, f"{begin}; {read(2)}") == covers, (mode, work, count, begin)
-        assert covers_group_3(c, f"{begin}; {read(2)}"), "the retry"
+        assert covers_group_3(c, f"begin; {read(2)}") == covers, mode
+        assert covers_group_3(c, f"begin; {read(2)}"), "the retry"
+
+
+def a_users_code_in_a_lone_query_may_read_any_group():
+    db.admin.query(f"""
+        create function known(int) returns bool immutable language plpgsql as
+            'begin perform pg_sleep(0.3); return ({read(3)}) >= 0; end';
+        create function step(bool, int) returns bool language sql as 'select known($2)';
+        create aggregate all_known(int) (sfunc = step, stype = bool);
+        create domain checked as int check (known(value)); create type holder as (v checked)""")
+    c = session()
+    for value in ("known(k)", "all_known(k)", "k::checked > 0", "format('{%s}', k)::checked[] is not null",
+                  "(jsonb_populate_record(null::holder, jsonb_build_object('v', k))).v > 0",
+                  "(select v > 0 from jsonb_to_record(jsonb_build_object('v', k)) as r(v checked))"):
+        c.send_query(f"select {value} from t where k = {key[1]}")
+        time.sleep(0.1)
+        db.admin.query(add(3))
+        assert c.read_results()[0].rows == [[b"t"]], value
+
+
+def a_lone_query_outlasts_moves():
+    def read_on():
+        with contextlib.closing(session()) as c:
+            while not stop.is_set():
+                expect(c, read(2), "0")
+
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        readers = [pool.submit(read_on) for _ in range(2)]
+        try:
+            for group in 3, 1, 2, 3, 2:
+                db.admin.query(f"select rustdb_move_shard(rustdb_shard_of('t', {key[2]}), {group})")
+                db.admin.query("select rustdb_cluster_wait()")
+        finally:
+            stop.set()
+        for reader in readers:
+            reader.result()
 
 
 def joined_late(level, statement):
@@ -145,6 +179,7 @@ def the_planted_bug_shows_half_of_a_transaction():
 
 
 with filled() as db:
-    tap.run(a_lone_query_asks_only_its_groups, only_writers_that_have_kept_to_their_groups_leave_others_out,
+    tap.run(a_lone_query_asks_only_its_groups, only_the_setting_first_leaves_out_groups_that_may_be_needed,
+            a_users_code_in_a_lone_query_may_read_any_group, a_lone_query_outlasts_moves,
             a_group_without_later_commits_joins, every_way_to_a_further_group_is_checked,
             the_planted_bug_shows_half_of_a_transaction)

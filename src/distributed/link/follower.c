@@ -2,7 +2,8 @@
  * distributed/link/follower.c: both ends of CALL_FOLLOWER (see follower.h).
  *
  *     LOCK      the OID of each table 4
- *     POSITION  a timestamp 8, or 0. The answer: an aligned timestamp that is not below it 8, or 0; an LSN 8
+ *     POSITION  a timestamp 8, or 0; whether the follower needs the answer 1.
+ *               The answer: an aligned timestamp that is not below it 8, or 0; an LSN 8
  */
 #include "distributed/link/follower.h"
 
@@ -15,6 +16,8 @@
 
 /* The first byte of a request. The numbers are sent. */
 enum { FOLLOWER_LOCK = 1, FOLLOWER_POSITION = 2 };
+/* How long a reader that may never use another group waits for an aligned timestamp, and then for the replay. */
+enum { UNNEEDED_PATIENCE_US = 2 * 1000 * 1000 };
 
 /* ---- on the follower ---- */
 
@@ -35,27 +38,29 @@ Status follower_check_map(Session *s, const LogicalStatement *l)
     return is_current ? ST_OK : fragment_refuse_moved(s);
 }
 
-static Status replay_to(Session *s, Str answer, Ts *out_aligned)
+static Status replay_to(Session *s, Str answer, bool is_needed, Ts *out_aligned)
 {
     WireReader r = {.left = answer};
     out_aligned->v = wire_take_u64(&r);
     const Lsn lsn = {wire_take_u64(&r)};
     TRY(wire_check(&s->cx, &r, true));
-    const Status st = engine_wait_replayed(&s->cx, s->engine, lsn, DIAL_PATIENCE_US);
+    const int64_t patience_us = is_needed ? (int64_t)DIAL_PATIENCE_US : (int64_t)UNNEEDED_PATIENCE_US;
+    const Status st = engine_wait_replayed(&s->cx, s->engine, lsn, patience_us);
     return st == ST_WOULD_BLOCK ? err_set(&s->error, ST_CONNECTION_FAILURE,
                                           "this follower is too far behind its leader to read shards of other groups")
                                 : st;
 }
 
-static Status catch_up(Session *s, Ts least, int64_t patience_us, Ts *out_aligned)
+static Status catch_up(Session *s, Ts least, bool is_needed, Ts *out_aligned)
 {
-    char request[1 + sizeof(uint64_t)] = {FOLLOWER_POSITION};
+    char request[2 + sizeof(uint64_t)] = {FOLLOWER_POSITION};
     StrBuf answer;
     store_u64(request + 1, least.v);
+    request[1 + sizeof(uint64_t)] = (char)is_needed;
     strbuf_init(&answer, &s->budget);
-    Status st = remote_ask(&s->cx, s->engine, GROUP_HOME, 0, CALL_FOLLOWER, (Str){request, sizeof request}, patience_us,
-                           &answer);
-    st = st == ST_OK ? replay_to(s, strbuf_str(&answer), out_aligned) : st;
+    Status st = remote_ask(&s->cx, s->engine, GROUP_HOME, 0, CALL_FOLLOWER, (Str){request, sizeof request},
+                           is_needed ? DIAL_PATIENCE_US : 0, &answer);
+    st = st == ST_OK ? replay_to(s, strbuf_str(&answer), is_needed, out_aligned) : st;
     strbuf_done(&answer);
     return st;
 }
@@ -63,7 +68,7 @@ static Status catch_up(Session *s, Ts least, int64_t patience_us, Ts *out_aligne
 Status follower_align(Session *s, Ts least, bool is_needed, Ts *out_aligned)
 {
     ASSERT(least.v != 0);
-    TRY(catch_up(s, least, is_needed ? DIAL_PATIENCE_US : 0, out_aligned));
+    TRY(catch_up(s, least, is_needed, out_aligned));
     txn_follow_aligned(s->engine->txns, *out_aligned);
     return ST_OK;
 }
@@ -85,7 +90,7 @@ Status follower_lock_tables(Session *s, const LogicalStatement *l, const GroupLi
     const Status st = request.failed ? ctx_nomem(&s->cx, request.len)
                                      : remote_call(s, groups, CALL_FOLLOWER, 0, strbuf_str(&request), NULL, NULL);
     strbuf_done(&request);
-    return st == ST_OK ? catch_up(s, TS_NONE, DIAL_PATIENCE_US, &none) : st;
+    return st == ST_OK ? catch_up(s, TS_NONE, true, &none) : st;
 }
 
 /* ---- on the leaders ---- */
@@ -104,10 +109,13 @@ static Status serve_position(Session *s, WireReader *r, StrBuf *answer)
 {
     Store *store = engine_store(s->engine);
     Ts aligned = {wire_take_u64(r)};
+    const int64_t patience_us = wire_take_u8(r) != 0 ? ALIGN_WITHOUT_LIMIT : UNNEEDED_PATIENCE_US;
     Lsn gate = LSN_NONE;
     TRY(wire_check(&s->cx, r, true));
     if (aligned.v != 0) {
-        TRY(txn_align(&s->cx, s->engine->txns, aligned, &aligned));
+        const Status st = txn_align(&s->cx, s->engine->txns, aligned, patience_us, &aligned);
+        TRY(st == ST_WOULD_BLOCK ? err_set(&s->error, ST_CONNECTION_FAILURE, "a distributed transaction is in doubt")
+                                 : st);
         TRY(txn_reach(&s->cx, s->engine->txns, aligned, &gate));
         TRY(wal_wait(&s->cx, store, wal_end(store)));
     }

@@ -27,7 +27,7 @@ STATUS follower_limit_groups(Session *s, GroupList *io_others);
 STATUS follower_lock_tables(Session *s, const LogicalStatement *l, const GroupList *groups);
 /*
  * txn_align at home's leader; afterwards this replica can read at that timestamp. Unless it `is_needed`, it does not
- * wait for home to elect a leader.
+ * wait for home to elect a leader, nor long for a transaction in doubt or for the replay, but fails with class 08.
  */
 STATUS follower_align(Session *s, Ts least, bool is_needed, Ts *out_aligned);
 /* After the statement's snapshot has advanced: 40001 if shards have moved, which no lock prevents here. */

@@ -3,22 +3,13 @@
  */
 #include "distributed/link/snapshot_scope.h"
 
+#include "catalog/shard/placement.h"
 #include "distributed/batch.h"
 #include "distributed/link/link_int.h"
 #include "plan/shard/split.h"
 
-enum { OBSERVED_TRANSACTIONS = 32, HISTORY_MAX = 1024 };
-
-/* In the history: a transaction has used a further group. It is final, so that a retry succeeds. */
-#define HAS_SPREAD UINT64_MAX
-
 /* The values of the setting cluster_snapshot_groups. */
 typedef enum ScopeMode { MODE_ALL, MODE_AUTO, MODE_FIRST } ScopeMode;
-
-static ScopeMode mode_of(const Session *s)
-{
-    return (ScopeMode)setting_i64(s->settings, SETTING_cluster_snapshot_groups);
-}
 
 void session_foresee_bind(Session *s, bool ends_batch)
 {
@@ -49,85 +40,54 @@ static bool find_reach(Session *s, const Portal *portal, RemoteReach *out_reach)
     return st == ST_OK;
 }
 
-/* A change may reach further groups through its triggers and foreign keys. */
+/* A change may reach further groups through its triggers and foreign keys, and a user's code may read any table. */
 static bool is_lone_query(const Session *s, const SnapshotScope *scope, const Portal *portal)
 {
+    const SplitStatement *split = portal->plan->physical->statement->split;
     return s->own->block.state == BLOCK_NONE && (portal->ends_text || scope->bind_ends_batch) &&
-           portal->plan->logical->read_only && !portal->plan->physical->statement->split->needs_client;
+           portal->plan->logical->read_only && !split->needs_client && !split->may_run_user_code;
 }
 
-static uint64_t enter_history(SnapshotScope *scope, Statement *statement)
+/* Otherwise a move could make the statement plan again, for a group that was not asked. No lock stops a move on a follower. */
+static Status keep_shards(Session *s, const LogicalStatement *l, const ShardUse *shards, bool *out_will_stay)
 {
-    const uint64_t fingerprint = statement_fingerprint(statement) >> 1 | 1; /* neither 0 nor all ones */
-    uint64_t n_kept = 0;
-    if (!u64map_get(&scope->history, fingerprint, &n_kept) &&
-        (scope->history.count >= HISTORY_MAX || !u64map_put(&scope->history, fingerprint, 0))) {
-        return HAS_SPREAD;
+    if (!engine_follows(s->engine)) {
+        return shards_lock(s, l, shards, out_will_stay);
     }
-    scope->fingerprint = fingerprint;
-    return n_kept;
-}
-
-static void add_groups(GroupList *to, const GroupList *groups)
-{
-    for (uint32_t i = 0; i < groups->n; i++) {
-        group_list_add(to, groups->v[i]);
+    *out_will_stay = true;
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        *out_will_stay &= !cat_is_distributed(l->relations[i]);
     }
+    return ST_OK;
 }
 
-ScopeChoice scope_choose(Session *s, SnapshotScope *scope, const Portal *portal)
+static GroupList other_groups(const Session *s, const RemoteReach *reach)
 {
-    const ScopeMode mode = mode_of(s);
+    GroupList groups = reach->reads;
+    for (uint32_t i = 0; i < reach->writes.n; i++) {
+        group_list_add(&groups, reach->writes.v[i]);
+    }
+    group_list_remove(&groups, session_group(s));
+    return groups;
+}
+
+Status scope_choose(Session *s, SnapshotScope *scope, const Portal *portal, GroupList *out_first,
+                    ScopeChoice *out_choice)
+{
+    const ScopeMode mode = (ScopeMode)setting_i64(s->settings, SETTING_cluster_snapshot_groups);
     RemoteReach reach = {0};
-    ASSERT(scope->first.n == 0 && scope->fingerprint == 0);
-    if (mode == MODE_ALL || portal == NULL || s->own->frame->depth > 0 || s->own->options.internal) {
-        return SCOPE_ALL;
+    const bool knows_reach =
+        portal != NULL && s->own->frame->depth == 0 && !s->own->options.internal && find_reach(s, portal, &reach);
+    ScopeChoice choice = SCOPE_ALL;
+    if (knows_reach && mode != MODE_ALL && is_lone_query(s, scope, portal)) {
+        bool will_stay = false;
+        TRY(keep_shards(s, portal->plan->logical, &reach.shards, &will_stay));
+        choice = will_stay ? SCOPE_CERTAIN : SCOPE_ALL;
+    } else if (knows_reach && mode == MODE_FIRST && reach.shards.is_keyed && !engine_follows(s->engine)) {
+        choice = scope->has_misguessed ? SCOPE_ALL : SCOPE_GUESSED;
+        scope->has_misguessed = false;
     }
-    const bool knows_reach = find_reach(s, portal, &reach);
-    add_groups(&scope->first, &reach.reads);
-    add_groups(&scope->first, &reach.writes);
-    group_list_remove(&scope->first, session_group(s));
-    if (knows_reach && is_lone_query(s, scope, portal)) {
-        return SCOPE_CERTAIN;
-    }
-    const uint64_t n_kept = enter_history(scope, portal->statement);
-    if (n_kept == HAS_SPREAD || (mode == MODE_AUTO && block_is_read_only(s))) {
-        return SCOPE_ALL;
-    }
-    return n_kept >= OBSERVED_TRANSACTIONS || (mode == MODE_FIRST && reach.shards.is_keyed) ? SCOPE_PREDICTED
-                                                                                            : SCOPE_ALL;
-}
-
-/* The transaction changes its entry once. Without memory, the session forgets all that it has observed. */
-static void record(SnapshotScope *scope, uint64_t n_kept)
-{
-    if (!u64map_put(&scope->history, scope->fingerprint, n_kept)) {
-        u64map_clear(&scope->history);
-    }
-    scope->fingerprint = 0;
-}
-
-void scope_note_use(SnapshotScope *scope, GroupId group)
-{
-    if (scope->fingerprint != 0 && !group_list_has(&scope->first, group)) {
-        record(scope, HAS_SPREAD);
-    }
-}
-
-/* Programs are ready to repeat a transaction that writes, but may count on one that only reads never to fail. */
-void scope_note_commit(const Session *s, SnapshotScope *scope)
-{
-    uint64_t n_kept = 0;
-    if (scope->fingerprint != 0 && u64map_get(&scope->history, scope->fingerprint, &n_kept) &&
-        n_kept < OBSERVED_TRANSACTIONS &&
-        (mode_of(s) == MODE_FIRST || txn_id(s->txn).v != 0 || remote_has_written(s))) {
-        record(scope, n_kept + 1);
-    }
-}
-
-void scope_transaction_ended(SnapshotScope *scope)
-{
-    scope->first.n = 0;
-    scope->fingerprint = 0;
-    scope->bind_ends_batch = false;
+    *out_first = other_groups(s, &reach);
+    *out_choice = choice;
+    return ST_OK;
 }

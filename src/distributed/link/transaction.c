@@ -67,7 +67,6 @@ void link_join(Link *link, bool uses)
     }
     if (uses) {
         follow_savepoints(link);
-        scope_note_use(&s->own->coordinator->scope, link->group);
     }
 }
 
@@ -210,12 +209,11 @@ static Status settle_deferred(Session *s, bool *out_is_shared)
 /* The callbacks of those triggers may use further groups, and may defer checks in any. */
 Status remote_before_commit(Session *s, bool *out_is_shared)
 {
-    Coordinator *co = s->own->coordinator;
+    const Coordinator *co = s->own->coordinator;
     for (;;) {
         const uint64_t n_callbacks = co->n_callbacks;
         TRY(settle_deferred(s, out_is_shared));
         if (co->n_callbacks == n_callbacks) {
-            scope_note_commit(s, &co->scope);
             return home_before_commit(s, out_is_shared);
         }
         TRY(references_settle_deferred(s));
@@ -353,7 +351,7 @@ void remote_transaction_ended(Session *s, bool committed)
     }
     home_transaction_ended(s);
     confirm_transaction_ended(s, committed);
-    scope_transaction_ended(&co->scope);
+    co->scope.bind_ends_batch = false;
     co->last_command = 0;
     co->sharing = SHARING_NONE;
     co->asked.n = co->unasked.n = 0;
@@ -395,7 +393,6 @@ void remote_done(Session *s)
     fragment_plans_done(s, &co->called_plans);
     strbuf_done(&co->temporaries.hashes);
     u64map_done(&co->by_group);
-    u64map_done(&co->scope.history);
     VEC_DONE(&co->links);
     VEC_DONE(&co->holds);
     mem_free(&s->budget, co, sizeof *co);

@@ -140,11 +140,11 @@ static Status ask_floors(Session *s, const GroupList *groups, const GroupList *n
     return link_broadcast(s, &b);
 }
 
-/* A follower that cannot reach its leader goes on as if the other groups were down. */
+/* A follower that gets no aligned timestamp in time goes on as if the other groups were down, unless it needs one. */
 static Status align(Session *s, const GroupList *needed, Floors *f)
 {
     if (!engine_follows(s->engine)) {
-        return txn_align(&s->cx, s->engine->txns, f->greatest, &f->greatest);
+        return txn_align(&s->cx, s->engine->txns, f->greatest, ALIGN_WITHOUT_LIMIT, &f->greatest);
     }
     const bool is_needed = follower_needs_others(needed);
     const Status st = follower_align(s, f->greatest, is_needed, &f->greatest);
@@ -202,24 +202,30 @@ static void note_asked(Coordinator *co, const GroupList *asked, const Floors *fl
 Status remote_first_snapshot(Session *s, const Portal *running)
 {
     Coordinator *co = NULL;
-    GroupList others;
+    GroupList others, first;
+    ScopeChoice choice = SCOPE_ALL;
     Floors floors = {0};
     TRY(find_reachable(s, &others));
     if (others.n == 0) {
         return ST_OK;
     }
     TRY(coordinator_get(s, &co));
-    if (setting_on(s->settings, SETTING_cluster_single_group) && !txn_needs_alignment(s->txn)) {
+    const bool follows = engine_follows(s->engine);
+    if (setting_on(s->settings, SETTING_cluster_single_group) && (follows || !txn_needs_alignment(s->txn))) {
         co->sharing = SHARING_SINGLE;
         co->snapshot = (Ts){0};
         return ST_OK;
     }
-    const ScopeChoice choice = txn_needs_alignment(s->txn) ? SCOPE_ALL : scope_choose(s, &co->scope, running);
-    const GroupList *asked = choice == SCOPE_ALL ? &others : &co->scope.first;
-    if (choice == SCOPE_PREDICTED) { /* so that earlier commits are unlikely to keep a further group from joining */
+    TRY(scope_choose(s, &co->scope, running, &first, &choice));
+    if (follows &&
+        choice == SCOPE_CERTAIN) { /* It reads no distributed table, so the replica's own snapshot will do. */
+        return ST_OK;
+    }
+    const GroupList *asked = choice == SCOPE_ALL ? &others : &first;
+    if (choice == SCOPE_GUESSED) { /* so that earlier commits are unlikely to keep a further group from joining */
         floors.greatest = txn_now(s->engine->txns);
     }
-    TRY(agree(s, asked, &(GroupList){0}, &floors));
+    TRY(agree(s, asked, follows ? &first : &(GroupList){0}, &floors));
     co->sharing = SHARING_AGREED;
     co->snapshot = floors.greatest;
     co->unasked = others;
@@ -229,10 +235,11 @@ Status remote_first_snapshot(Session *s, const Portal *running)
 
 static Status refuse_late_group(Session *s)
 {
+    s->own->coordinator->scope.has_misguessed = true;
     const Status st = err_set(&s->error, ST_SERIALIZATION_FAILURE,
                               "could not serialize access, because the snapshot does not cover a further group");
     err_detail(&s->error, "The transaction has taken its snapshot only in the groups of its first statement.");
-    err_hint(&s->error, "Retry the transaction, or set cluster_snapshot_groups to \"all\".");
+    err_hint(&s->error, "Retry the transaction, or set cluster_snapshot_groups to \"auto\".");
     return st;
 }
 
@@ -247,7 +254,6 @@ Status snapshot_cover(Session *s, const GroupList *groups)
     for (uint32_t i = 0; i < groups->n; i++) {
         if (group_list_has(&co->unasked, groups->v[i])) {
             group_list_add(&late, groups->v[i]);
-            scope_note_use(&co->scope, groups->v[i]);
         }
     }
     TRY(ask_floors(s, &late, NULL, &floors));
@@ -271,7 +277,6 @@ Status remote_export_snapshot(Session *s)
     for (size_t i = 0; i < co->links.n; i++) {
         if (co->links.v[i]->snapshot != SNAPSHOT_NONE) {
             group_list_add(&groups, co->links.v[i]->group);
-            scope_note_use(&co->scope, co->links.v[i]->group);
         }
     }
     const char step = STEP_EXPORT;

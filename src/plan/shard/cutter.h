@@ -266,6 +266,7 @@ STATUS fit_expr(Cutter *c, const Part *part, const Expr *e, unsigned how, const 
 /* The same for all expressions of an operator, which is put above the part's tree. */
 STATUS fit_node(Cutter *c, const Part *part, const Logical *l, unsigned how, Logical **out);
 bool expr_node_travels(const Cutter *c, const Expr *e);
+bool expr_node_may_run_user_code(const Expr *e);
 STATUS fit_hoist(Cutter *c, const Expr *e, const Expr **out);
 STATUS fit_columns(Cutter *c, const LogicalColumns *columns, bool *out_travel);
 

@@ -52,6 +52,21 @@ bool expr_node_travels(const Cutter *c, const Expr *e)
     return !has_call(e) || function_travels(c, e->u.call->call.fn);
 }
 
+/* A built-in function that makes values of a user's type, or records, may check domains inside them. */
+bool expr_node_may_run_user_code(const Expr *e)
+{
+    if (e->kind == EXPR_AGGREGATE || e->kind == EXPR_WINDOW) {
+        return user_fn(e->u.aggregate->fn) != NULL;
+    }
+    for (uint32_t i = 0; e->kind == EXPR_SUBLINK && i < e->nargs; i++) {
+        if (user_fn(oper_function(e->u.sublink->opers[i])) != NULL) {
+            return true;
+        }
+    }
+    return has_call(e) &&
+           (user_fn(e->u.call->call.fn) != NULL || e->type.oid >= OID_FIRST_NORMAL || e->type.oid == OID_RECORD);
+}
+
 static bool calls_one_of(const Expr *e, const char *const *names, size_t n)
 {
     const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;

@@ -73,6 +73,7 @@ static void survey_expr(TreeWalk *w, const Expr *e)
     const FnRow *fn = e->kind == EXPR_CALL || e->kind == EXPR_SET ? e->u.call->call.fn : NULL;
     const bool travels = expr_node_travels(c, e);
     c->survey.may_go_whole &= travels;
+    c->split->may_run_user_code |= expr_node_may_run_user_code(e);
     if (!travels) {
         c->split->has_local_functions = true;
         c->split->calls_routines |= fn == NULL || (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn)));

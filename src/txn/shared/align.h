@@ -11,9 +11,11 @@
 
 /*
  * On a leader: finds an aligned timestamp that is published and not below `least`. It waits until no transaction is
- * marked, and delays new marks meanwhile, but not while a part is in doubt.
+ * marked, and delays new marks meanwhile, but not while a part is in doubt. ST_WOULD_BLOCK, with no error recorded: it
+ * has waited for `patience_us`, or a part has been prepared for longer.
  */
-STATUS txn_align(Ctx *cx, TxnSystem *ts, Ts least, Ts *out_aligned);
+#define ALIGN_WITHOUT_LIMIT INT64_C(-1)
+STATUS txn_align(Ctx *cx, TxnSystem *ts, Ts least, int64_t patience_us, Ts *out_aligned);
 /* On a follower that has replayed all that its leader had logged when it reached `aligned`: allows txn_read_at there. */
 void txn_follow_aligned(TxnSystem *ts, Ts aligned);
 /* Must a snapshot that the transaction shares with other groups be aligned? True after txn_read_in_log_order, and on a follower. */

@@ -190,6 +190,7 @@ Status txn_await_definitions(Ctx *cx, TxnSystem *ts)
 typedef struct EarlierParts {
     uint64_t marked_by;
     bool with_events;
+    int64_t until_us; /* the wait ends then; 0 = never */
 } EarlierParts;
 
 /* A part stays in the table until its commit record is in the log. */
@@ -199,6 +200,9 @@ static Status has_earlier_part(Ctx *cx, TxnSystem *ts, const void *arg, bool *ou
     const Prepared *p = NULL;
     (void)cx;
     *out_pending = false;
+    if (parts->until_us != 0 && os_monotonic_us() >= parts->until_us) {
+        return ST_OK;
+    }
     mutex_lock(&ts->prepared.mutex);
     for (size_t cursor = 0; ts->prepared.n_shared > 0 && !*out_pending && (p = prepared_next(ts, &cursor)) != NULL;) {
         if (p->phase != PHASE_PREPARING && gid_is_shared(p->info.gid)) {
@@ -211,16 +215,15 @@ static Status has_earlier_part(Ctx *cx, TxnSystem *ts, const void *arg, bool *ou
     return ST_OK;
 }
 
-static Status await_parts(Ctx *cx, TxnSystem *ts, bool with_events)
+static Status await_parts(Ctx *cx, TxnSystem *ts, bool with_events, int64_t until_us)
 {
-    return atomic_load(&ts->shared.n_marked) > 0
-               ? wait_while(cx, ts, has_earlier_part, &(EarlierParts){atomic_load(&ts->published), with_events})
-               : ST_OK;
+    const EarlierParts parts = {atomic_load(&ts->published), with_events, until_us};
+    return atomic_load(&ts->shared.n_marked) > 0 ? wait_while(cx, ts, has_earlier_part, &parts) : ST_OK;
 }
 
 Status txn_await_event_parts(Ctx *cx, TxnSystem *ts)
 {
-    return PLANTED("events_overtake_parts") ? ST_OK : await_parts(cx, ts, true);
+    return PLANTED("events_overtake_parts") ? ST_OK : await_parts(cx, ts, true, 0);
 }
 
 static Status is_aligning(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pending)
@@ -254,12 +257,24 @@ static Ts published_without_marks(TxnSystem *ts)
     return published;
 }
 
-Status txn_align(Ctx *cx, TxnSystem *ts, Ts least, Ts *out_aligned)
+/* A part whose mark is older than the patience would most likely outlast it again, so the caller need not wait. */
+static Status await_parts_patiently(Ctx *cx, TxnSystem *ts, int64_t patience_us, int64_t until_us)
 {
+    const EarlierParts old = {.marked_by = txn_clock(ts) - ((uint64_t)patience_us << TS_COUNTER_BITS)};
+    bool has_old = false;
+    TRY(has_earlier_part(cx, ts, &old, &has_old));
+    TRY(has_old ? ST_WOULD_BLOCK : await_parts(cx, ts, false, until_us));
+    return os_monotonic_us() < until_us ? ST_OK : ST_WOULD_BLOCK;
+}
+
+Status txn_align(Ctx *cx, TxnSystem *ts, Ts least, int64_t patience_us, Ts *out_aligned)
+{
+    const int64_t began_us = os_monotonic_us();
     TRY(txn_raise_published(cx, ts, least));
     Ts aligned = published_without_marks(ts);
     while (aligned.v == 0) {
-        TRY(await_parts(cx, ts, false));
+        TRY(patience_us == ALIGN_WITHOUT_LIMIT ? await_parts(cx, ts, false, 0)
+                                               : await_parts_patiently(cx, ts, patience_us, began_us + patience_us));
         const int64_t until_us = os_monotonic_us() + ALIGN_ATTEMPT_US;
         atomic_fetch_add(&ts->shared.n_aligning, 1);
         const Status st = wait_while(cx, ts, has_marks_in_time, &until_us);
