@@ -22,7 +22,8 @@ PROGRAM = sys.argv[1]
 SPREAD = "with (distributed_by = k)"
 TABLE = f"create table a (k int, n int default 0, v text) {SPREAD}; alter table a replica identity full"
 PARTITIONED = f"""create table a (k int, n int default 0, v text) partition by range (n) {SPREAD};
-    create table a0 partition of a for values from (0) to (10); create table a1 partition of a for values from (10) to (20);
+    create table a0 partition of a for values from (0) to (10);
+    create table a1 partition of a for values from (10) to (20);
     alter table a replica identity full; alter table a0 replica identity full; alter table a1 replica identity full"""
 FILL = "insert into a (k) select generate_series(1, 24)"
 LONG = "(select string_agg(md5(i::text), '') from generate_series(1, 2000) i)"
@@ -130,24 +131,28 @@ def partitions_come_and_rows_change_them():
 
 def routines_and_triggers_write_for_tables_that_nobody_follows():
     schema = f"""{TABLE}; create table b (k int primary key, n int) {SPREAD}; create table r (k int) with (reference);
-        create function own() returns trigger language plpgsql as 'begin insert into a values (new.k, 1); return new; end';
+        create function own() returns trigger language plpgsql as
+            'begin insert into a values (new.k, 1); return new; end';
         create function far() returns trigger language plpgsql as $$ begin
             begin update a set n = 9; raise 'no'; exception when raise_exception then end;
             update a set n = n + 1 where k = new.k + 1; return new; end $$;
         create constraint trigger late after insert on b initially deferred for each row execute function own();
         create trigger far before update on b for each row execute function far();
         create trigger own after insert on r for each row execute function own();
-        create procedure add(t int) language plpgsql as 'begin insert into b values (t); perform from b where k = t; end';
+        create procedure add(t int) language plpgsql as
+            'begin insert into b values (t); perform from b where k = t; end';
         create procedure twice(t int) language plpgsql as $$ begin update a set n = n + 1 where k = t; commit;
             delete from a where k = t; rollback; update a set n = n + 1 where k = t; end $$;
-        create function noted(t int) returns int language plpgsql as 'begin insert into a values (t, 5); return t; end'"""
+        create function noted(t int) returns int language plpgsql as
+            'begin insert into a values (t, 5); return t; end'"""
     each_consumer_follows(
         schema, *(f"insert into b values ({k})" for k in range(1, 5)), *(f"call add({k})" for k in range(5, 13)),
         *(f"call twice({k})" for k in range(1, 7)), "update b set n = 1", "insert into r select generate_series(1, 9)",
         *(f"select noted({k})" for k in range(1, 7)), "update b set n = noted(k)",
         "declare held cursor with hold for select noted(g) from generate_series(1, 9) g",
         "alter table b alter n type bigint using noted(k)",
-        "begin isolation level serializable; update a set n = 0; create temp table x (); delete from a where k = 3; commit",
+        "begin isolation level serializable; update a set n = 0; create temp table x (); "
+        "delete from a where k = 3; commit",
         "do $$ begin update a set n = 1; begin truncate a; raise 'no'; exception when others then end; end $$")
 
 
@@ -193,7 +198,7 @@ def consumers_see_only_what_their_role_may():
 
 
 def a_dump_brings_its_consumers_along():
-    with fresh(f"{TABLE}; {CONSUMERS[by_feed][0]}; {CONSUMERS[by_slot][0]}; {CONSUMERS[by_projection][0]}; {FILL}") as c:
+    with fresh("; ".join([TABLE, *(setup[0] for setup in CONSUMERS.values()), FILL])) as c:
         c.query("create database restored")
         login = "-h", DB.host, "-p", str(DB.port), "-U", "postgres"
         dump = subprocess.run(["pg_dump", *login, "postgres"], capture_output=True, check=True).stdout

@@ -408,6 +408,7 @@ Status remote_view_of_newest(Session *s, const void *owner, const GroupList *nee
     RemoteView *v = NULL;
     TRY(find_reachable(s, &others));
     TRY(hold_new_view(s, owner, TXN_NEWER_SEEN, &v));
+    ASSERT(v != NULL);
     return share(s, v, &(RemoteReach){.reads = *needed, .is_open = true}, &others);
 }
 

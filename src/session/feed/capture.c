@@ -242,7 +242,7 @@ static Status finish(Session *s, CommitNote *out_note)
 Status capture_before_commit(Session *s)
 {
     SessionCapture *c = &s->own->capture;
-    CommitNote note;
+    CommitNote note = {0};
     if (LIKELY(c->feed == NULL) || s->txn == NULL) {
         return ST_OK;
     }
