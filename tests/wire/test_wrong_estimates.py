@@ -178,6 +178,24 @@ def look_ups_become_a_hash_join():
             "shop < 5) from generate_series(3, 6) k", LOW)
 
 
+def large_look_ups_become_a_hash_join():
+    """The left rows are as many as planned, but each finds far more than the statistics say."""
+    c.query("create table skewed as select g as id, g as k from generate_series(1, 30000) g; create index on skewed (k);"
+            "create table wanted as select g % 3 as k from generate_series(1, 40) g;"
+            "alter table skewed set (autovacuum_enabled = off); analyze skewed, wanted")
+    sql = "select w.k, s.id from wanted w join skewed s on s.k = w.k"
+    assert not any(HASHED in n for n in plan_of(sql))
+    grown = "insert into skewed select g, g % 3 from generate_series(1, 600) g"
+    changes(HASHED, sql, grown, reference_settings=f"{grown}; {NO_LOOPS}")
+
+
+def look_ups_stay_if_the_hash_join_would_have_a_weak_key():
+    for on in ("i.id = s.item + 1", "i.id between s.item and s.item + 1"):
+        sql = f"select s.id, i.code from sale s left join item i on {on} and i.kind = s.shop where s.id > 9"
+        nodes = plan_of(sql, LOW)
+        assert any(n["Node Type"] == "Nested Loop" for n in nodes) and not any(HASHED in n for n in nodes), nodes
+
+
 def order_locks_and_effects_stay_as_planned():
     ordered = "select s.id, i.id from sale s left join item i on i.id = s.item where shop < 9 order by s.id limit 3000"
     assert rows_of(ordered, LOW) == rows_of(ordered, NO_LOOPS)
@@ -347,7 +365,9 @@ with server.Server(sys.argv[1]) as s:
     tap.run(expressions_are_estimated_by_a_sample, estimates_pass_through_with_queries_and_unions,
             first_rows_take_the_right_index,
             subqueries_become_joins, cheap_subqueries_remember_values_that_repeat,
-            look_ups_become_a_hash_join, order_locks_and_effects_stay_as_planned,
+            look_ups_become_a_hash_join, large_look_ups_become_a_hash_join,
+            look_ups_stay_if_the_hash_join_would_have_a_weak_key,
+            order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,
             unique_keys_bound_the_estimates, filters_come_before_joins_that_multiply_rows,

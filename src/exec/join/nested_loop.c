@@ -15,6 +15,7 @@
  *
  * State: left row `row` of chunk `left`; its right side is `open`; of the last right chunk, matches at..n_matches are still to be put out.
  */
+#include <float.h>
 #include <math.h>
 
 #include "base/try.h"
@@ -30,6 +31,7 @@ enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
 static const double LOOKUP_WORK = 2, FETCH_WORK = 0.25;   /* for a left row, and for a row that it finds */
 static const double TURN_WORK = 0.3, PAIR_WORK = 0.008;   /* the same among kept rows */
 static const double HASH_WORK = 0.1, SORT_WORK = 0.4;     /* for a right row */
+static const double HASHED_PAIR_WORK = 0.04;              /* for a pair with equal keys that a hash join tests */
 static const double CHANGE_WORK = 500;                    /* making the operators */
 static const double FAR_MORE = 4;                         /* than planned */
 static const double MATCH_PAIRS = 8; /* where one pair of so many matches, no other method is faster */
@@ -336,6 +338,10 @@ static double work_of_change(const Op *op, const NestedLoop *s)
     const bool has_subquery = rest->n > 0 && (rest->exprs[0]->facts & EXPR_HAS_SUBLINK);
     if (op->exec->env->shared_pipeline != NULL && (has_subquery || !pipeline_is_pure(op->exec, whole))) {
         return HUGE_VAL;
+    }
+    /* The index may serve a condition that is no key of the hash join, and so spare nearly all pairs. Later look-ups may be larger. */
+    if (rest->n > 0 && s->lookups * j->fallback->cost.rows * HASHED_PAIR_WORK > s->work) {
+        return DBL_MAX;
     }
     return fmax(work_of_reading(whole), FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
 }

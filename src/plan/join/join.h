@@ -208,6 +208,8 @@ STATUS join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
 
 /* ---- join_risk.c ---- */
 
+/* The rows of a leaf before its conditions. */
+double join_unfiltered_rows(const Planner *p, const Leaf *leaf);
 /* Decides whether the group, whose leaves are built, weighs risk. */
 void join_weigh_leaves(Group *g);
 double join_cautious_leaf(const Group *g, const Leaf *leaf);

@@ -155,14 +155,21 @@ static Status may_be_read_whole(const Group *g, const Leaf *leaf, bool *out)
     return ST_OK;
 }
 
-/* A hash join computes its keys first. The loop may have kept an equality that can fail behind another condition, so that stays one. */
-static Status safe_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out)
+/*
+ * A hash join computes its keys first. The loop may have kept an equality that can fail behind another condition, so that stays one.
+ * *out_pairs is how many of `right_rows` agree with one left row in the keys.
+ */
+static Status safe_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, double right_rows, JoinKeys *out,
+                        double *out_pairs)
 {
+    *out_pairs = right_rows;
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e = conds->v[i];
+        const uint32_t n_before = out->left.n;
         const bool is_safe = join_may_be_key(e) && !(e->facts & EXPR_HAS_SUBLINK) &&
                              (conds->n == 1 || (expr_leaks_no_column(e->args[0]) && expr_leaks_no_column(e->args[1])));
         TRY(join_keys(g, &(Exprs){.v = &e, .n = 1}, is_safe ? left : 0, right, out));
+        *out_pairs *= out->left.n > n_before ? join_selectivity(g->p, e, right_rows, right_rows) : 1;
     }
     return ST_OK;
 }
@@ -190,11 +197,15 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     if (!may) {
         return ST_OK;
     }
-    TRY(safe_keys(g, conds, left, right, &keys));
+    const double right_rows = looked_up != NULL ? join_unfiltered_rows(g->p, looked_up) : loop->right->cost.rows;
+    double pairs = 0;
+    TRY(safe_keys(g, conds, left, right, right_rows, &keys, &pairs));
     if (keys.left.n == 0) {
         return ST_OK;
     }
     j->left_rows = loop->left->cost.rows * g->first_part;
-    return join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
-                          &j->fallback);
+    TRY(join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
+                       &j->fallback));
+    j->fallback->cost.rows = pairs; /* for one left row, like the cost of a look-up */
+    return ST_OK;
 }

@@ -17,8 +17,7 @@ enum {
 };
 static const double RISK_WEIGHT = 0.2; /* of a row that is expected */
 
-/* The rows of a leaf before its conditions. */
-static double unfiltered_rows(const Planner *p, const Leaf *leaf)
+double join_unfiltered_rows(const Planner *p, const Leaf *leaf)
 {
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     const Physical *n = leaf->plan;
@@ -35,7 +34,7 @@ static double unfiltered_rows(const Planner *p, const Leaf *leaf)
 void join_weigh_leaves(Group *g)
 {
     for (uint32_t i = 0; i < g->n && g->n > 2; i++) {
-        g->v[i].unfiltered = unfiltered_rows(g->p, &g->v[i]);
+        g->v[i].unfiltered = join_unfiltered_rows(g->p, &g->v[i]);
         g->weighs_risk |= g->v[i].unfiltered >= WORTH_ROWS;
     }
 }
