@@ -6,6 +6,7 @@
 
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
+#include "catalog/partition/referencing.h"
 #include "catalog/shard/barrier.h"
 
 /* ---- relations by name ---- */
@@ -107,6 +108,13 @@ STATUS catalog_open_oid_wait(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWa
 {
     Status st = lock_relation(cx, v, oid, mode, wait);
     return st == ST_OK ? catalog_relation(cx, v, oid, out_rel) : st;
+}
+
+STATUS catalog_open_referencing(Ctx *cx, CatView *v, const CatReference *reference, LockMode mode,
+                                CatRelation **out_rel)
+{
+    Status st = lock_relation(cx, v, reference->table, mode, LOCK_WAIT);
+    return st == ST_OK ? referencing_load(cx, v, reference, out_rel) : st;
 }
 
 STATUS catalog_open_relation(Ctx *cx, CatView *v, Str schema, Str name, LockMode mode, CatRelation **out_rel)

@@ -9,6 +9,7 @@
 #include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 #include "catalog/method/method.h"
+#include "catalog/partition/referencing.h"
 #include "catalog/shard/placement_int.h"
 #include "storage/damage.h"
 #include "txn/freeze/freeze.h"
@@ -625,18 +626,18 @@ static void load_view_options(CatRelation *rel, const HeapValue *options)
                                                                            : '\0';
 }
 
-static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
+/* What the relation's row in pg_class says by itself. */
+static STATUS load_class(Load *l, Oid oid, const HeapValue **out_row)
 {
     CatRow row;
-    Load l = {.cx = cx, .v = v, .arena = &e->arena, .rel = &e->rel};
-    CatRelation *rel = l.rel;
-    HeapValue key = cat_oid(e->oid);
-    Status st = cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row);
-    if (st != ST_OK || row.values == NULL) {
-        return st == ST_OK ? ST_UNDEFINED_TABLE : st;
+    CatRelation *rel = l->rel;
+    HeapValue key = cat_oid(oid);
+    TRY(cat_find_one(l->cx, l->v, pg_class_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ST_UNDEFINED_TABLE;
     }
-    const HeapValue *r = row.values;
-    rel->oid = e->oid;
+    const HeapValue *r = *out_row = row.values;
+    rel->oid = oid;
     rel->schema = cat_get_oid(&r[pg_class_relnamespace]);
     rel->owner = cat_get_oid(&r[pg_class_relowner]);
     rel->row_type = cat_get_oid(&r[pg_class_reltype]);
@@ -649,12 +650,20 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     if (rel->kind == 'v') {
         load_view_options(rel, &r[pg_class_reloptions]);
     }
-    l.has_children = r[pg_class_relhassubclass].u8 != 0;
+    l->has_children = r[pg_class_relhassubclass].u8 != 0;
     rel->has_acl = r[pg_class_relacl].state == HEAP_PRESENT;
     /* relaxed: only that two loads differ matters. */
-    rel->version = atomic_fetch_add_explicit(&v->catalog->version, 1, memory_order_relaxed) + 1;
-    st = keep_text(&l, &r[pg_class_relname], &rel->name);
-    st = st == ST_OK ? load_parts(&l, r[pg_class_relnatts].u16) : st;
+    rel->version = atomic_fetch_add_explicit(&l->v->catalog->version, 1, memory_order_relaxed) + 1;
+    return keep_text(l, &r[pg_class_relname], &rel->name);
+}
+
+static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
+{
+    Load l = {.cx = cx, .v = v, .arena = &e->arena, .rel = &e->rel};
+    CatRelation *rel = l.rel;
+    const HeapValue *r = NULL;
+    TRY(load_class(&l, e->oid, &r));
+    Status st = load_parts(&l, r[pg_class_relnatts].u16);
     if (st == ST_OK && r[pg_class_relhastriggers].u8 != 0) {
         st = user_triggers_load(cx, v, l.arena, rel);
     }
@@ -709,4 +718,46 @@ CatRelation *catalog_hold(CatRelation *rel)
 {
     atomic_fetch_add_explicit(&rel->entry->refs, 1, memory_order_relaxed); /* the caller has one */
     return rel;
+}
+
+/* ---- a part of a referencing table ---- */
+
+/* The entry comes with the OID of its one constraint. */
+static Status load_referencing(Ctx *cx, CatView *v, CatEntry *e)
+{
+    Load l = {.cx = cx, .v = v, .arena = &e->arena, .rel = &e->rel};
+    const HeapValue *r = NULL, key = cat_oid(e->rel.constraints->oid);
+    CatRow constraint;
+    TRY(load_class(&l, e->oid, &r));
+    TRY(load_columns(&l, r[pg_class_relnatts].u16));
+    TRY(placement_load(cx, v, l.arena, l.rel, r));
+    TRY(cat_find_one(cx, v, pg_constraint_oid_index, &key, 1, &constraint));
+    l.rel->n_constraints = constraint.values != NULL;
+    return constraint.values != NULL ? load_constraint(&l, constraint.values, l.rel->constraints) : ST_OK;
+}
+
+/* The entry never enters the cache. A table that may have no room for another constraint comes whole, so that they can be counted. */
+STATUS referencing_load(Ctx *cx, CatView *v, const CatReference *reference, CatRelation **out_rel)
+{
+    const HeapValue table = cat_oid(reference->table);
+    uint64_t n_constraints_max = 0;
+    TRY(cat_count_entries(cx, v, pg_constraint_conrelid_contypid_conname_index, &table, 1, &n_constraints_max));
+    if (n_constraints_max >= UINT16_MAX) {
+        return catalog_relation(cx, v, reference->table, out_rel);
+    }
+    CatEntry *e =
+        cache_entry_new(v->catalog, &(CatKey){.kind = ENTRY_RELATION, .database = v->database, .oid = reference->table});
+    if (e == NULL) {
+        return ctx_nomem(cx, sizeof *e);
+    }
+    e->rel.constraints = arena_copy(&e->arena, &(CatConstraint){.oid = reference->constraint}, sizeof(CatConstraint));
+    const Status st = e->rel.constraints != NULL ? load_consistently(cx, v, e, load_referencing)
+                                                 : ctx_nomem(cx, sizeof(CatConstraint));
+    if (st != ST_OK) {
+        cache_release(e);
+        return st;
+    }
+    v->used_temp |= e->rel.persistence == 't';
+    *out_rel = &e->rel;
+    return ST_OK;
 }

@@ -7,6 +7,7 @@
 #include "catalog/extension/members.h"
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
+#include "catalog/partition/referencing.h"
 #include "catalog/shard/oid_tape.h"
 #include "storage/damage.h"
 #include "txn/snapshot.h"
@@ -203,6 +204,8 @@ typedef struct RowList {
     VEC(CatRow) rows;
     Arena tmp; /* what one fetch needs: a page of room for strings */
     uint32_t last; /* of cat_find_last; 0 = all rows, forward */
+    bool only_counts;
+    uint64_t n_entries; /* of the index, whether their rows are visible or not */
 } RowList;
 
 /* Copies the strings of a row read with the scratch arena to where they are to live. */
@@ -268,7 +271,8 @@ static STATUS collect(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, BTr
         if (st != ST_OK || b.n == 0) {
             return st;
         }
-        for (uint32_t i = 0; i < b.n; i++) {
+        list->n_entries += b.n;
+        for (uint32_t i = 0; i < b.n && !list->only_counts; i++) {
             CatRow row;
             bool found;
             st = fetch_row(cx, v, tab, s, tids[i], &list->tmp, &row, &found);
@@ -320,6 +324,16 @@ static STATUS find_rows(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *
     }
     btree_cursor_close(cur);
     strbuf_done(&key);
+    return st;
+}
+
+STATUS cat_count_entries(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, uint64_t *out_n)
+{
+    RowList list = {.only_counts = true};
+    TxnFresh fresh = view_fresh(v);
+    const Status st = find_rows(cx, v, index, keys, n_keys, &list);
+    view_fresh_end(v, fresh);
+    *out_n = list.n_entries;
     return st;
 }
 

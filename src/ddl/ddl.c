@@ -3,11 +3,13 @@
  */
 #include <stdio.h>
 
+#include "catalog/partition/referencing.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
 #include "catalog/upgrade/upgrade.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/in_use.h"
 
@@ -193,6 +195,15 @@ STATUS ddl_open_oid(Ddl *d, Oid oid, LockMode mode, const CatRelation **out)
     TRY(catalog_open_oid(d->cx, d->v, oid, mode, &rel));
     TRY(hold(d, rel, out));
     return rel->placement != NULL ? await_move(d, oid, mode) : ST_OK;
+}
+
+STATUS ddl_open_referencing(Ddl *d, const CatReference *reference, LockMode mode, const CatRelation **out)
+{
+    CatRelation *rel;
+    TRY(await_move(d, reference->table, mode));
+    TRY(catalog_open_referencing(d->cx, d->v, reference, mode, &rel));
+    TRY(hold(d, rel, out));
+    return rel->placement != NULL ? await_move(d, reference->table, mode) : ST_OK;
 }
 
 STATUS ddl_require_newest_format(Ddl *d, const char *kind, const char *name)

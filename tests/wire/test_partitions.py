@@ -41,6 +41,20 @@ def a_new_partition_does_not_read_its_siblings():
     assert early > 0 and max(in_one_transaction, late) < early + 120, (early, in_one_transaction, late)
 
 
+def a_new_referenced_partition_does_not_read_the_keys_to_its_siblings():
+    def pages_for(first, end):
+        for k in range(first, end):
+            a.query(f"select pg_stat_statements_reset(); create table day{k} partition of day for values in ({k})")
+            yield number(a, "select shared_blks_hit from pg_stat_statements where query like 'create table day%'")
+    a.query("create table day (k int primary key) partition by list (k); create table entry (gone int, of_day int); "
+            "alter table entry drop gone, add foreign key (of_day) references day on delete cascade")
+    early, late = min(list(pages_for(1, 40))[-5:]), min(list(pages_for(40, 140))[-5:])
+    assert 0 < late < early + 200, (early, late)
+    assert number(b, "select count(*) from pg_constraint where conname ~ '^entry_of_day_fkey[0-9]+$'") == 139
+    b.query("insert into day values (1), (139); insert into entry values (1), (139); delete from day139")
+    assert answer(a, "table entry") == [[b"1"]] and answer(a, "insert into entry values (139)") == "23503"
+
+
 def between_and_in_keep_their_plan():
     a.query("insert into many select k, 'v' || k from generate_series(10, 1249) k; create table plain as table many")
     for test in ("k between {0} and {0}5", "k in ({0}, 77, '{0}0')", "k not in ({0}, -5) and k between 30 and 50",
@@ -124,6 +138,7 @@ with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
                    "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
     a.query("create extension if not exists pg_stat_statements")
-    tap.run(a_new_partition_does_not_read_its_siblings, between_and_in_keep_their_plan,
+    tap.run(a_new_partition_does_not_read_its_siblings, a_new_referenced_partition_does_not_read_the_keys_to_its_siblings,
+            between_and_in_keep_their_plan,
             rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it,
             a_foreign_key_goes_to_the_partition_of_its_key)

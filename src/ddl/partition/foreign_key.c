@@ -197,7 +197,7 @@ STATUS ddl_inherit_foreign_keys(Ddl *d, const CatRelation *parent, Oid partition
 {
     const CatRelation *other = NULL, *rel = NULL;
     for (uint16_t i = 0; i < parent->n_references; i++) {
-        TRY(ddl_open_oid(d, parent->references[i].table, LOCK_SHARE_ROW_EXCLUSIVE, &other));
+        TRY(ddl_open_referencing(d, &parent->references[i], LOCK_SHARE_ROW_EXCLUSIVE, &other));
         TRY(ddl_again(d, partition, &rel));
         const CatConstraint *c = cat_constraint_by_oid(other, parent->references[i].constraint);
         TRY(c != NULL ? reference_partition(d, other, c, parent, rel, &(unsigned){first_number_tried(parent)}) : ST_OK);

@@ -102,6 +102,8 @@ STATUS ddl_attach_index(Ddl *d, const CatRelation *parent_index, const AstRangeV
 
 /* ---- foreign_key.c ---- */
 
+/* ddl.c: ddl_open_oid by catalog_open_referencing. */
+STATUS ddl_open_referencing(Ddl *d, const CatReference *reference, LockMode mode, const CatRelation **out);
 /* Extends a new foreign key to the partitions of both of its tables. */
 STATUS ddl_pass_on_foreign_key(Ddl *d, const CatRelation *table, const CatConstraint *c);
 /* Extends the foreign keys from and to `parent` to a new partition. */
