@@ -4,6 +4,7 @@
  * Key idea: what a subquery answers depends on its parameters, and those often repeat. So the last parameters are kept with the answer,
  * and it runs again only when they differ; one without parameters runs once in an execution, when a row first needs it.
  * It keeps its earlier answers too (repeat/answers.h), a cheap one only while that pays.
+ * An EXISTS that has spent as much as its hashed form costs changes to that (plan/subplan/reserve.h).
  * Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
  *
  *   EXISTS, scalar, ARRAY        the answer is a value
@@ -18,6 +19,7 @@
 #include "base/try.h"
 #include "exec/repeat/answers.h"
 #include "exec/resting.h"
+#include "plan/subplan/reserve.h"
 #include "types/agg/agg.h"
 #include "types/array/array.h"
 
@@ -45,6 +47,7 @@ struct ExecSubplan {
     uint64_t n_rows;         /* hashed: all of them; ROW: tested so far */
     uint16_t *sel, *missing; /* hashed, [vector_size] */
     const Vector **columns;  /* [n_operands] */
+    Chunk *params;           /* looks at the inputs, for the reserve; NULL: that was never needed */
 };
 typedef struct ExecSubplan ExecSubplan;
 
@@ -579,6 +582,50 @@ static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, c
     return st;
 }
 
+/* ---- EXISTS, by its reserve ---- */
+
+/* The work is in the planner's unit. */
+static bool is_reserve_due(const Exec *e, const ExecSubplan *s)
+{
+    enum { RUNS_MIN = 1000, RUN_WORK = 2, SCAN_TIMES = 2, KEYS_PER_WORK = 10 };
+    const Expr *reserve = subplan_reserve(s->plan);
+    if (reserve == NULL || s->misses < RUNS_MIN) {
+        return false;
+    }
+    const PhysicalCost *whole = &e->plan->subplans[reserve->u.number].root->cost;
+    return (double)s->misses * RUN_WORK >= SCAN_TIMES * whole->total + whole->rows / KEYS_PER_WORK;
+}
+
+static Status open_params(Exec *e, ExecSubplan *s)
+{
+    const PhysicalSubplan *p = s->plan;
+    ValueType *types = ARENA_ARRAY(&e->arena, ValueType, p->n_params);
+    if (types == NULL) {
+        return ctx_nomem(e->cx, p->n_params * sizeof *types);
+    }
+    for (uint32_t i = 0; i < p->n_params; i++) {
+        types[i] = e->plan->exec_params[p->params[i]];
+    }
+    return op_new_view(s->root, types, p->n_params, &s->params);
+}
+
+static Status ask_reserve(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
+                          Vector *out)
+{
+    TRY(s->params == NULL ? open_params(e, s) : ST_OK);
+    for (uint32_t i = 0; i < s->plan->n_params; i++) {
+        vec_ref(&s->params->columns[i], inputs[i]);
+    }
+    s->params->count = sel_bound(sel, n);
+    op_exprs_restart(&s->test);
+    TRY(op_exprs_eval(&s->test, s->params, sel, n));
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        ((uint8_t *)out->data)[row] = *(const uint8_t *)vec_at(s->test.values[0], row);
+    }
+    return ST_OK;
+}
+
 /* ---- the expression's side ---- */
 
 static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector *out, uint32_t row)
@@ -650,8 +697,8 @@ Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, con
     if (st != ST_OK) {
         return st;
     }
-    if (s->plan->hashed) {
-        st = hashed_any(e, s, inputs, sel, n, out, out_row);
+    if (s->plan->hashed || is_reserve_due(e, s)) {
+        st = s->plan->hashed ? hashed_any(e, s, inputs, sel, n, out, out_row) : ask_reserve(e, s, inputs, sel, n, out);
         e->subplan_failed = st != ST_OK;
         return st;
     }

@@ -13,6 +13,7 @@
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/scan/tid_source.h"
+#include "plan/subplan/reserve.h"
 #include "types/user_fn.h"
 
 /* What the parent makes of positions. */
@@ -1049,10 +1050,26 @@ Status layout_tree(Planner *p, Physical **io_root, bool prefix)
     return ST_OK;
 }
 
+static Status layout_of_params(Planner *p, const PhysicalSubplan *s, ExprLayout *out)
+{
+    ColumnId *ids = ARENA_ARRAY(p->b.arena, ColumnId, s->n_params);
+    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, s->n_params);
+    if (ids == NULL || types == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < s->n_params; i++) {
+        ids[i] = p->param_columns.v[s->params[i]];
+        types[i] = p->params.v[s->params[i]];
+    }
+    *out = (ExprLayout){ids, types, s->n_params};
+    return ST_OK;
+}
+
 Status layout_subplan(Planner *p, PhysicalSubplan *s)
 {
     TRY(layout_tree(p, &s->root, !s->hashed));
     ExprLayout rows = layout_of(s->root);
+    TRY(subplan_reserve(s) != NULL ? layout_of_params(p, s, &rows) : ST_OK);
     TRY(compile(p, &s->test, &rows));
     return compile(p, &s->probe, &nothing);
 }

@@ -7,6 +7,7 @@
  */
 #include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
+#include "plan/subplan/reserve.h"
 
 /* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */
 enum { WORTH_PAGES_COST = 100, WORTH_INDEX_COST = 1000 };
@@ -95,6 +96,17 @@ static Status look_at(Look *l, const Physical *n, bool joined)
     return look_at(l, n->right, joined);
 }
 
+static bool is_reserve(const Planner *p, uint32_t number)
+{
+    for (uint32_t i = number + 1; i < p->subplans.n; i++) {
+        const Expr *reserve = subplan_reserve(&p->subplans.v[i]);
+        if (reserve != NULL && reserve->u.number == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
 Status params_decide(Planner *p)
 {
     PhysicalPlan *plan = p->plan;
@@ -105,7 +117,7 @@ Status params_decide(Planner *p)
     }
     TRY(look_at(&l, plan->root, false));
     for (uint32_t i = 0; i < p->subplans.n; i++) {
-        TRY(look_at(&l, p->subplans.v[i].root, false));
+        TRY(p->subplans.v[i].null_is_false && is_reserve(p, i) ? ST_OK : look_at(&l, p->subplans.v[i].root, false));
     }
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(look_at(&l, p->ctes.v[i].root, false));

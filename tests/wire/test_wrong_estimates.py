@@ -196,6 +196,22 @@ def look_ups_stay_if_the_hash_join_would_have_a_weak_key():
         assert any(n["Node Type"] == "Nested Loop" for n in nodes) and not any(HASHED in n for n in nodes), nodes
 
 
+def an_exists_that_runs_often_becomes_hashed():
+    def has_changed(nodes):
+        return any(n.get("Parent Relationship") == "Fallback" and n.get("Alias") == "x" for n in nodes)
+    sql = "select s.id, exists (select from sale x where {}) from sale s join item i on i.id = s.item where kind < {}"
+    for on in ("x.id = s.id * 2 and x.shop > 9", "x.item = nullif(s.id, 77)::bigint",
+               "x.id = s.id + i.kind and x.shop = s.shop"):
+        query = digest(sql.format(on, 9))
+        nodes = plan_of(query, LOW)
+        assert has_changed(nodes) and max(n["Actual Loops"] for n in nodes if n.get("Alias") == "x") < 9000, nodes
+        expected = rows_of(digest(sql.format(f"{on} and x.id + s.id > 0", 9)))
+        for settings in (LOW, f"{LOW}; {FILES}", f"{LOW}; {PARALLEL}"):
+            assert rows_of(query, settings) == expected, query
+        assert not has_changed(plan_of(digest(sql.format(on, "9 and s.id < 50")), LOW))
+        assert not has_changed(plan_of(query, f"set transaction isolation level serializable; {LOW}"))
+
+
 def order_locks_and_effects_stay_as_planned():
     ordered = "select s.id, i.id from sale s left join item i on i.id = s.item where shop < 9 order by s.id limit 3000"
     assert rows_of(ordered, LOW) == rows_of(ordered, NO_LOOPS)
@@ -366,7 +382,7 @@ with server.Server(sys.argv[1]) as s:
             first_rows_take_the_right_index,
             subqueries_become_joins, cheap_subqueries_remember_values_that_repeat,
             look_ups_become_a_hash_join, large_look_ups_become_a_hash_join,
-            look_ups_stay_if_the_hash_join_would_have_a_weak_key,
+            look_ups_stay_if_the_hash_join_would_have_a_weak_key, an_exists_that_runs_often_becomes_hashed,
             order_locks_and_effects_stay_as_planned,
             kept_rows_are_hashed_or_sorted, ranges_are_joined_by_sorting, the_sides_of_a_hash_join_swap,
             not_in_beyond_work_mem_is_a_join, the_nearest_texts_come_from_the_index, scaled_estimates_bound_the_work,

@@ -39,7 +39,9 @@ static void check_subplan(Check *c, const PhysicalSubplan *subplan)
     c->safe &= !subplan->varies;
     *(subplan_is_constant(subplan) ? &c->constants : &c->repeated) +=
         subplan->n_params == 0 ? subplan->root->cost.total : 0;
+    const double repeated = c->repeated; /* a reserve is hashed only by a worker that has spent as much without it */
     check_exprs(c, &subplan->test);
+    c->repeated = repeated;
     check_exprs(c, &subplan->probe);
     check_tree(c, subplan->root);
 }

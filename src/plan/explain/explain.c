@@ -10,6 +10,7 @@
 #include "plan/scan/source_scan.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
+#include "plan/subplan/reserve.h"
 
 /* ---- costs and what has happened ---- */
 
@@ -558,6 +559,19 @@ static Status find_subplans(Subplans *s, const Physical *n)
     }
 }
 
+/* Only one that has taken over is shown. */
+static Status put_reserve(Explain *x, const PhysicalSubplan *sub)
+{
+    const Expr *reserve = subplan_reserve(sub);
+    if (reserve == NULL || x->o->actual == NULL) {
+        return ST_OK;
+    }
+    const Physical *root = x->plan->subplans[reserve->u.number].root;
+    ExplainActual a;
+    own_actual(x, root, &a);
+    return a.loops > 0 ? put_node(x, root, "Fallback", "Fallback") : ST_OK;
+}
+
 /* Those computed once in an execution are PostgreSQL's InitPlans. */
 static Status put_subplans(Explain *x, const Subplans *s, bool once)
 {
@@ -568,6 +582,7 @@ static Status put_subplans(Explain *x, const Subplans *s, bool once)
         if (init == once) {
             (void)snprintf(name, sizeof name, init ? "InitPlan %u (returns $%u)" : "SubPlan %u", s->v[i] + 1, s->v[i]);
             TRY(put_node(x, sub->root, init ? "InitPlan" : "SubPlan", name));
+            TRY(put_reserve(x, sub));
         }
     }
     return ST_OK;

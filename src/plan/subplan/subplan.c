@@ -137,19 +137,28 @@ Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer,
                         out);
 }
 
+static Status keep_in_reserve(Planner *p, const Expr *exists, const Expr *reserve)
+{
+    const Expr **test = arena_copy(p->b.arena, (const void *)&reserve, sizeof *test);
+    p->subplans.v[exists->u.number].test = (PhysicalExprs){.exprs = test, .n = 1};
+    return test != NULL ? ST_OK : plan_nomem(p);
+}
+
 static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
 {
     const LogicalQuery *q = e->u.sublink->query;
     const double calls = p->calls;
     Outer outer = {0};
     Physical *root;
+    const Expr *reserve = NULL;
     TRY(subplan_by_fields(p, e, out));
     if (*out == NULL) {
         TRY(build_query(p, q, &outer, e->op == EXPR_SUBLINK_EXISTS ? NULL : &q->output, &root));
         p->calls = calls;
-        TRY(subplan_hashed_exists(p, e, &root->cost, out));
+        TRY(subplan_hashed_exists(p, e, &root->cost, &outer, out, &reserve));
         TRY(*out == NULL ? subplan_over_kept_input(p, e, &root->cost, out) : ST_OK);
         TRY(*out == NULL ? subplan_of(p, e, root, &outer, out) : ST_OK);
+        TRY(reserve != NULL ? keep_in_reserve(p, *out, reserve) : ST_OK);
     }
     p->calls = calls;
     return ST_OK;

@@ -21,8 +21,12 @@ STATUS subplan_row_test(Planner *p, const Expr *link, const Expr *const *right, 
 bool subplan_may_plan_again(const Planner *p, const Expr *link);
 /* (a, b) > (SELECT x, y ...) as (a, b) > ((SELECT x ...), (SELECT y ...)), which can bound an index. The operands are placed. */
 STATUS subplan_by_fields(Planner *p, const Expr *link, const Expr **out);
-/* EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x, if that costs less than `each` for each of p->calls rows. */
-STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out);
+/*
+ * EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x, if that costs less than `each` for each of p->calls rows.
+ * Otherwise that may be *out_reserve (reserve.h). `each` is of the form as written, which was built inside of `written`.
+ */
+STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
+                             const Expr **out, const Expr **out_reserve);
 /* An OR, not placed yet, with a IN (SELECT ...) in its arms as a = ANY (ARRAY(SELECT ...)), which can bound an index. It comes placed. */
 STATUS subplan_as_lists(Planner *p, const Expr *either, const Expr **out);
 

@@ -143,7 +143,41 @@ static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical *
     return build_columns(p, &(LogicalColumns){columns, keys->n}, NULL, out);
 }
 
-Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out)
+/* A subquery remembers its answers, so it runs very often only for the values of a large table. */
+static bool may_run_often(const Planner *p, const Outer *written)
+{
+    enum { OUTER_ROWS_MIN = 10000 };
+    bool may = false;
+    for (uint32_t i = 0; i < written->params.n && !p->in_trial && !p->settings->narrow_reads; i++) {
+        may |= cost_base_rows(p, written->params.v[i].expr) >= OUTER_ROWS_MIN;
+    }
+    return may;
+}
+
+/* The cost of reading one table does not depend on estimates. */
+static bool reads_one_table(const Rel *r)
+{
+    unsigned facts = 0;
+    for (; r->kind == LOGICAL_FILTER; r = r->left) {
+        for (uint32_t i = 0; i < r->conds.n; i++) {
+            facts |= r->conds.v[i]->facts;
+        }
+    }
+    return r->kind == LOGICAL_SCAN && !r->l->u.scan.past && !(facts & EXPR_HAS_SUBLINK);
+}
+
+static bool is_no_parameter(void *arg, ColumnId id)
+{
+    const Outer *written = *(const Outer **)arg;
+    bool is_none = true;
+    for (uint32_t i = 0; i < written->params.n; i++) {
+        is_none &= written->params.v[i].column != id;
+    }
+    return is_none;
+}
+
+Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Outer *written,
+                             const Expr **out, const Expr **out_reserve)
 {
     enum { WORTH_COST = 160, CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
     const LogicalQuery *q = query_of(link);
@@ -153,15 +187,17 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     Exprs lifted = {0};
     Pairs pairs = {0};
     Rel *r;
-    *out = NULL;
-    if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || calls * each->total < WORTH_COST ||
-        (calls < CALLS_MIN && !is_in_doubt) || !subplan_may_plan_again(p, link)) {
+    bool pays = calls * each->total >= WORTH_COST && (calls >= CALLS_MIN || is_in_doubt);
+    *out = *out_reserve = NULL;
+    if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || !subplan_may_plan_again(p, link) ||
+        !(pays || may_run_often(p, written))) {
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_ANY, &r));
     r = rel_without_trimmings(r);
     TRY(rel_lift_conditions(p, r, &lifted));
-    bool ok = lifted.n > 0;
+    const bool is_reserve = may_run_often(p, written) && reads_one_table(r);
+    bool ok = lifted.n > 0 && (pays || is_reserve);
     for (uint32_t i = 0; i < lifted.n && ok; i++) {
         TRY(add_pair(p, r, lifted.v[i], &pairs, &ok));
     }
@@ -170,23 +206,31 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     }
     Outer outer;
     Physical *root = NULL;
+    const bool wanted_params = p->plan->wants_params;
     place_begin(p, &outer, r->first, r->end, true);
     const Status st = build_keys(p, r, &pairs.inner, &root);
     place_end(p, &outer);
     TRY(st);
     /* A run for one row ends at its first match, if it has one. */
     const double run = each->startup + (each->total - each->startup) * (each->rows > 1 ? 1 / each->rows + 0.1 : 1);
-    if (outer.params.n > 0 || root->cost.total + root->cost.rows * p->settings->cpu_tuple_cost > calls * run / 2) {
+    p->plan->wants_params = pays ? p->plan->wants_params : wanted_params;
+    pays &= root->cost.total + root->cost.rows * p->settings->cpu_tuple_cost <= calls * run / 2;
+    if (outer.params.n > 0 || !(pays || is_reserve)) {
         return ST_OK;
     }
     const ExprSublink any = {.query = q, .opers = pairs.opers.v};
     PhysicalExprs operands;
     TRY(place_exprs(p, pairs.outer.v, pairs.outer.n, &operands));
     TRY(expr_sublink(&p->b, EXPR_SUBLINK_ANY, &any, operands.exprs, operands.n, &link->type, link->location, &link));
-    if (!subplan_may_hash(root, link)) {
+    bool lacks_column = false;
+    for (uint32_t i = 0; i < operands.n && !pays && !lacks_column; i++) {
+        TRY(expr_uses_columns(operands.exprs[i], is_no_parameter, (void *)&written, p->cx->err, &lacks_column));
+    }
+    if (lacks_column || !subplan_may_hash(root, link)) {
         return ST_OK;
     }
-    TRY(subplan_of(p, link, root, &outer, out));
-    p->subplans.v[(*out)->u.number].null_is_false = true;
+    const Expr **hashed = pays ? out : out_reserve;
+    TRY(subplan_of(p, link, root, &outer, hashed));
+    p->subplans.v[(*hashed)->u.number].null_is_false = true;
     return ST_OK;
 }
