@@ -4,6 +4,7 @@
 #include "txn/table_versions.h"
 
 #include "base/try.h"
+#include "txn/replay/replay.h"
 #include "txn/txn_int.h"
 
 Status txn_table_has_versions(Ctx *cx, TxnTable *tb, bool *out_has)
@@ -21,4 +22,30 @@ Status txn_table_has_versions(Ctx *cx, TxnTable *tb, bool *out_has)
     }
     *out_has = has;
     return ST_OK;
+}
+
+/* The counter is read first: a page goes on the sweep list before its version table is freed. */
+VersionsMark txn_versions_mark(const TxnTable *tb)
+{
+    const uint64_t freed = atomic_load(&tb->ts->version_tables_freed);
+    const bool is_known = atomic_load(&tb->ts->deletes_have_versions) && !txn_is_follower(tb->ts);
+    return (VersionsMark){is_known ? freed + 1 : 0};
+}
+
+/*
+ * V5: a page that has no version table now, while none was freed since the mark, had none when the entry was read. The entry then named
+ * a row in use (N1), which had no delete mark (Y2) and was visible to all (V1). A later change of the row is younger than the snapshot.
+ */
+uint64_t txn_seen_by_all(const TxnTable *tb, VersionsMark mark, const Tid *tids, uint32_t n)
+{
+    ASSERT(n <= 64);
+    if (mark.v == 0) {
+        return 0;
+    }
+    SYNC_POINT("versions.after_entries");
+    uint64_t seen = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        seen |= (uint64_t)(atomic_load(versioned_bucket(tb->ts, tid_page(tids[i]))) == 0) << i;
+    }
+    return atomic_load(&tb->ts->version_tables_freed) + 1 == mark.v ? seen : 0;
 }

@@ -539,6 +539,8 @@ typedef struct SharedCount {
 void marks_wake(SharedCount *c); /* Those who wait for marks or parts look again. */
 STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
+enum { VERSIONED_BUCKETS = 8192 };
+
 struct TxnSystem {
     Budget *budget;
     Budget versions_budget;
@@ -620,7 +622,16 @@ struct TxnSystem {
     Undoer undoers[UNDOERS_MAX];
     DeadRanges ranges;
     SharedCount shared;
+    /* For readers that leave pages unread (table_versions.c): */
+    _Atomic bool deletes_have_versions;            /* the sweep list is known to be empty */
+    _Atomic uint64_t version_tables_freed;
+    _Atomic uint32_t versioned[VERSIONED_BUCKETS]; /* version tables, by page */
 };
+
+static inline _Atomic uint32_t *versioned_bucket(TxnSystem *ts, PageId page)
+{
+    return &ts->versioned[page.v % VERSIONED_BUCKETS];
+}
 
 struct TxnTable {
     TxnSystem *ts;

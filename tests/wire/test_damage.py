@@ -268,6 +268,19 @@ def rollback_at_start_passes_over_damaged_pages(d):
     assert d.value(COUNT + " WHERE stock = 0 OR item_label LIKE 'zz%'") == "0"
 
 
+def deleted_rows_of_a_damaged_page_are_not_counted_by_their_entries(d):
+    old = d.start().connect()
+    old.query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+    d.run("DELETE FROM item WHERE id = 1501", "CHECKPOINT")
+    d.kill()
+    break_row(d)
+    for _ in range(2):
+        d.start().run("VACUUM other")
+        error_of(d, "SET enable_seqscan = off", COUNT + " WHERE id BETWEEN 1495 AND 1505")
+        d.stop()
+    d.repair()
+
+
 def prepared_transactions_outlive_damage_elsewhere(d):
     d.start().run("BEGIN; UPDATE item SET stock = 0; PREPARE TRANSACTION 'on item'",
                   "BEGIN; DELETE FROM other; PREPARE TRANSACTION 'on other'")
@@ -398,6 +411,7 @@ TESTS = [
     lost_log_of_a_stopped_server_is_replaced,
     damaged_page_is_named_and_can_be_skipped,
     rollback_at_start_passes_over_damaged_pages,
+    deleted_rows_of_a_damaged_page_are_not_counted_by_their_entries,
     prepared_transactions_outlive_damage_elsewhere,
     damaged_index_stops_neither_purge_nor_reindex,
     maps_and_indexes_are_rebuilt_without_loss,

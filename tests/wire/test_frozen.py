@@ -224,6 +224,40 @@ def scattered_rows_beyond_the_pool_need_no_rebuilt_pages():
         assert found + len(c.query("fetch all from k")[0].rows) == 32000
 
 
+def nodes_of(c, sql):
+    nodes = [json.loads(c.query(f"explain (analyze, buffers, format json) {sql}")[0].rows[0][0])[0]["Plan"]]
+    for node in nodes:
+        nodes += node.get("Plans", [])
+    return nodes
+
+
+def plain_rows_are_counted_from_the_index_alone():
+    count = "select count(*) from t where few = 1"
+
+    def check(c):
+        assert c.query(count)[0].rows == c.query("select count(id) from t where few + 0 = 1")[0].rows
+
+    def reads_index_alone():
+        scan = nodes_of(c, count)[-1]
+        return scan["Shared Hit Blocks"] + scan["Shared Read Blocks"] < 20
+    with server.Server(PROGRAM, *NEVER, "--set", "enable_seqscan=off") as s:
+        rows(s, TABLE.replace("nullif(i % 7, 3)", "i % 400") + "; create index on t (few)")
+        c, old, open_one = s.connect(), s.connect(), s.connect()
+        wait_until(reads_index_alone, "purge to end")
+        old.query("begin isolation level repeatable read; select from t limit 1")
+        open_one.query("begin; insert into t values (0, 1); delete from t where id = 401")
+        c.query("delete from t where id = 20001; update t set few = 1 where id = 30000; insert into t values (-1, 1)")
+        for each in c, old, open_one:
+            check(each)
+        assert reads_index_alone()
+        c.query("delete from t where id % 800 = 1 and id > 1000")
+        s.kill()
+        s.start()
+        c = s.connect()
+        wait_until(lambda: check(c) or reads_index_alone(), "the sweep to end")
+        check(c)
+
+
 def rows_scanned(s, sql):
     plan = json.loads(rows(s, f"explain (analyze, format json) {sql}")[0][0])[0]["Plan"]
     while "Plans" in plan:
@@ -382,6 +416,7 @@ tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend
         a_row_group_that_is_partly_written_costs_no_rows,
         freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log, freezing_again_notices_each_changed_column,
         scattered_rows_beyond_the_pool_need_no_rebuilt_pages,
+        plain_rows_are_counted_from_the_index_alone,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
         repair_keeps_frozen_rows, a_frozen_table_beyond_the_pool_is_scanned_sooner,

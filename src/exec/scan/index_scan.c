@@ -4,11 +4,14 @@
  * Key idea: the index gives addresses, the row's page says whether the snapshot sees it. Nothing more needs to be compared: the indexed
  * columns of an address never change, and an address whose slot has been used again is not found (access/README.md).
  *
+ * Where no column is wanted, a page without versions is not even read (txn/table_versions.h).
+ *
  * A point look-up copies addresses out of one leaf and opens no cursor. A scan remembers its place as a key (btree.h), so between two
  * steps nothing is latched.
  *
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
+#include "base/try.h"
 #include "exec/scan/index_range.h"
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
@@ -16,6 +19,7 @@
 #include "storage/read_together.h"
 #include "txn/purge/dead_ranges.h"
 #include "txn/snapshot.h"
+#include "txn/table_versions.h"
 
 enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
@@ -30,6 +34,7 @@ typedef struct IndexScan {
     BTreeCursor *cursor;
     Tid tids[TIDS]; /* at..n_tids are to be fetched */
     uint32_t at, n_tids;
+    uint64_t visible;    /* bit i: tids[i] is known to be, and its page is not needed */
     uint32_t misses;     /* addresses in a row that led to no row */
     uint32_t next_range; /* ranges done or begun */
     uint32_t rows;       /* of this chunk, at most */
@@ -108,13 +113,18 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
 static void prefetch_pages(const Op *op, IndexScan *s)
 {
     PageId pages[TIDS];
+    uint32_t n = 0;
     for (uint32_t i = 0; i < s->n_tids; i++) {
-        pages[i] = tid_page(s->tids[i]);
+        pages[n] = tid_page(s->tids[i]);
+        n += !bit_at(&s->visible, i);
+    }
+    if (n < 2) {
+        return;
     }
     StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
     const PageMark mark = page_mark(op->exec->cx);
-    buf_prefetch(object_store(table), pages, s->n_tids);
-    object_read_together(op->exec->cx, table, &s->reads, pages, s->n_tids);
+    buf_prefetch(object_store(table), pages, n);
+    object_read_together(op->exec->cx, table, &s->reads, pages, n);
     relation_count_pages(s->map.counts, op->exec->cx, mark);
 }
 
@@ -125,9 +135,15 @@ static Status skip_dead(Op *op, IndexScan *s)
                          s->cursor);
 }
 
+static bool wants_only_addresses(const IndexScan *s)
+{
+    return s->map.n == 0 && !s->map.needs_page;
+}
+
 /* Fills s->tids; none at the end. */
 static Status more_tids(Op *op, IndexScan *s)
 {
+    const TxnTable *table = s->ranges.scan->relation->table;
     Status st = ST_OK;
     s->at = s->n_tids = 0;
     if (s->pinned) { /* has been given */
@@ -140,6 +156,7 @@ static Status more_tids(Op *op, IndexScan *s)
             return ST_OK;
         }
         const PageMark pages = page_mark(op->exec->cx);
+        const VersionsMark versions = wants_only_addresses(s) ? txn_versions_mark(table) : (VersionsMark){0};
         if (s->cursor != NULL) {
             st = s->misses >= DEAD_SKIP_AFTER ? skip_dead(op, s) : ST_OK;
             st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
@@ -154,6 +171,7 @@ static Status more_tids(Op *op, IndexScan *s)
             b.max = TIDS;
             st = begin_range(op, s, &b);
         }
+        s->visible = st == ST_OK && versions.v != 0 ? txn_seen_by_all(table, versions, s->tids, b.n) : 0;
         st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
         s->addresses += s->n_tids;
@@ -174,10 +192,10 @@ static Status start(Op *op, IndexScan *s)
     Status st = ranges_compute(op, &s->ranges);
     s->started = true;
     s->at = s->n_tids = s->next_range = s->misses = 0;
-    s->fetched = s->addresses = 0;
+    s->fetched = s->addresses = s->visible = 0;
     s->pinned = pinned != NULL;
     relation_use(s->map.counts);
-    if (s->map.n == 0 && !s->map.needs_page && s->map.indexed_since == 0) {
+    if (wants_only_addresses(s) && s->map.indexed_since == 0) {
         s->map.indexed_since = store_freeze_clock(object_store(txn_table_object(s->ranges.scan->relation->table)));
     }
     if (!s->pinned) {
@@ -188,6 +206,21 @@ static Status start(Op *op, IndexScan *s)
         s->tids[s->n_tids++] = pinned->tid;
     }
     return st;
+}
+
+/* Takes at least one address. Its row, if there is one, goes behind the *io_rows that the chunk has. */
+static Status fetch_some(Op *op, IndexScan *s, uint32_t *io_rows)
+{
+    const uint32_t before = *io_rows, left = s->n_tids - s->at, room = s->rows - before;
+    const uint32_t most = left < room ? left : room;
+    const Tid *tids = &s->tids[s->at];
+    uint32_t taken = 1;
+    TRY(bit_at(&s->visible, s->at)
+            ? scan_take_unread(op, s->ranges.scan, &s->map, *tids, op->out, io_rows)
+            : scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
+    s->at += taken;
+    s->misses = *io_rows > before ? 0 : s->misses + taken;
+    return ST_OK;
 }
 
 static Status fetch_rows(Op *op, IndexScan *s)
@@ -208,12 +241,7 @@ static Status fetch_rows(Op *op, IndexScan *s)
                 break;
             }
         }
-        const uint32_t before = n, left = s->n_tids - s->at, room = s->rows - n;
-        uint32_t taken;
-        st = scan_fetch_some(op, s->ranges.scan, &s->map, &s->tids[s->at], left < room ? left : room, &s->strings, out, &n,
-                             &taken);
-        s->at += taken;
-        s->misses = n > before ? 0 : s->misses + taken;
+        st = fetch_some(op, s, &n);
     }
     s->n = n;
     s->fetched += n;

@@ -8,6 +8,7 @@
  */
 #include "base/rng.h"
 #include "base/try.h"
+#include "storage/page_owner.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay.h"
 #include "txn/undo/versions_spill.h"
@@ -25,6 +26,7 @@ void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed)
 {
     const uint64_t key = (mix64(page.v) ^ object.id.v) >> 1; /* UINT64_MAX is not a key of U64Map */
     uint64_t at;
+    atomic_store(&ts->deletes_have_versions, false);
     if (u64map_get(&ts->sweep_index, key, &at) && ts->sweep.v[at].page.v == page.v &&
         ts->sweep.v[at].object.id.v == object.id.v) {
         return;
@@ -58,6 +60,7 @@ static void advance(TxnSystem *ts, size_t done)
         ts->sweep_done = ts->sweep_end = 0;
         forget_index(ts);
         if (ts->sweep.n == 0) {
+            atomic_store(&ts->deletes_have_versions, true);
             VEC_DONE(&ts->sweep);
         }
     }
@@ -89,7 +92,23 @@ static Status pass_over(Ctx *cx, TxnSystem *ts, Status st, size_t from, size_t t
 
 /* ---- one page ---- */
 
-/* The slots of a page that are deleted and have no versions. ST_CORRUPTED is no error: the page may be another's by now. */
+/* A page that is another's by now is no error. One that is damaged stays listed, since its deleted rows keep their index entries. */
+static Status unreadable_page(Ctx *cx, TxnSystem *ts, SweepPage sp)
+{
+    Error damage;
+    StoreObject *table = NULL;
+    err_copy(&damage, cx->err);
+    err_clear(cx->err);
+    TRY(object_open(cx, ts->store, sp.object, &table));
+    const bool is_its_own = object_has_page(table, sp.page);
+    object_close(table);
+    if (is_its_own) {
+        err_copy(cx->err, &damage);
+    }
+    return is_its_own ? ST_CORRUPTED : ST_OK;
+}
+
+/* The slots of a page that are deleted and have no versions. */
 static Status dead_slots(Ctx *cx, TxnSystem *ts, SweepPage sp, uint16_t *out_slots, unsigned *out_n)
 {
     BufFrame *f;
@@ -97,8 +116,7 @@ static Status dead_slots(Ctx *cx, TxnSystem *ts, SweepPage sp, uint16_t *out_slo
     *out_n = 0;
     Status st = table_page_fix(cx, ts, sp.page, sp.object.id, LATCH_SHARED, &f);
     if (st == ST_CORRUPTED) {
-        err_clear(cx->err);
-        return ST_OK;
+        return unreadable_page(cx, ts, sp);
     }
     TRY(st);
     if (page_header_const(buf_page(f))->type == PAGE_TABLE) {
@@ -185,6 +203,7 @@ size_t sweep_begin_locked(TxnSystem *ts)
 {
     mutex_lock(&ts->free_mutex);
     const size_t pages = ts->sweep_end = ts->sweep.n;
+    atomic_store(&ts->deletes_have_versions, pages == 0);
     forget_index(ts);
     mutex_unlock(&ts->free_mutex);
     if (pages >= PAGES_WORTH_A_LINE) {

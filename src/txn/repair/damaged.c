@@ -49,6 +49,7 @@ Status damaged_drop_versions(Ctx *cx, TxnSystem *ts, PageId page)
     PageVersions *v = page_versions(f);
     if (v != NULL) {
         while (v->n_deletes > 0) {
+            atomic_store(&ts->deletes_have_versions, false); /* purge will list the page */
             versions_sub_delete(ts, v);
         }
         buf_set_versions(f, NULL);

@@ -134,6 +134,7 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
         }
         v->object = object;
         buf_set_versions(f, &v->base);
+        atomic_fetch_add(versioned_bucket(ts, v->base.page), 1);
         atomic_fetch_add_explicit(&ts->version_tables, 1, memory_order_relaxed);
     }
     TRY(versions_load(cx, ts, v));
@@ -219,6 +220,8 @@ void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot)
 
 void versions_free(TxnSystem *ts, PageVersions *v)
 {
+    atomic_fetch_add(&ts->version_tables_freed, 1); /* first: V5 */
+    atomic_fetch_sub(versioned_bucket(ts, v->base.page), 1);
     carried_free(ts, v);
     versions_free_arrays(ts, v);
     versions_requeue(ts, v);

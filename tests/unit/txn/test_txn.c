@@ -4,6 +4,7 @@
  */
 #include "os/sim/sched.h"
 #include "test_txn_fixture.h"
+#include "txn/table_versions.h"
 
 static void snapshots_see_what_was_committed(void **state)
 {
@@ -366,6 +367,47 @@ static void unreadable_table_is_swept_at_a_later_start(void **state)
     assert_int_equal(entries(f), ROWS - DELETED);
 }
 
+static bool is_seen_by_all(const Fixture *f, Tid tid)
+{
+    return txn_seen_by_all(f->table, txn_versions_mark(f->table), &tid, 1) == 1;
+}
+
+/* V5. The addresses stand for entries that were read after the mark. */
+static void an_entry_alone_shows_a_row_only_if_its_page_has_had_no_versions(void **state)
+{
+    Fixture *f = *state;
+    uint64_t left;
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    const Tid stays = insert(f, t, 1, 1, "x"), purged = insert(f, t, 2, 1, "x"), swept = insert(f, t, 3, 1, "x");
+    assert_false(is_seen_by_all(f, stays));
+    commit(f, t);
+    OK(f, txn_purge(&f->cx, f->ts, &left));
+    assert_true(is_seen_by_all(f, stays));
+
+    t = begin(f, TXN_READ_COMMITTED);
+    const Tid undone = insert(f, t, 4, 1, "x");
+    VersionsMark mark = txn_versions_mark(f->table);
+    OK(f, txn_abort(&f->cx, t));
+    assert_int_equal(txn_seen_by_all(f->table, mark, &undone, 1), 0);
+
+    delete_some(f, &purged, 1);
+    assert_false(is_seen_by_all(f, purged));
+    mark = txn_versions_mark(f->table);
+    OK(f, txn_purge(&f->cx, f->ts, &left));
+    assert_int_equal(txn_seen_by_all(f->table, mark, &purged, 1), 0);
+    assert_true(is_seen_by_all(f, stays));
+
+    delete_some(f, &swept, 1);
+    f->unreadable = true;
+    cut_and_open(f);
+    assert_int_equal(entries(f), 2);
+    assert_false(is_seen_by_all(f, swept));
+    close_system(f, true);
+    f->unreadable = false;
+    open_system(f, false);
+    assert_true(is_seen_by_all(f, stays));
+}
+
 /* Entries whose keys cannot be made again are found by address, all with one look through the index; after a crash too. */
 static void forgotten_keys_leave_no_entries(void **state)
 {
@@ -642,6 +684,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(long_values_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_keys_leave_no_entries, setup, teardown),
         cmocka_unit_test_setup_teardown(unreadable_table_is_swept_at_a_later_start, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_entry_alone_shows_a_row_only_if_its_page_has_had_no_versions, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
         cmocka_unit_test_setup_teardown(a_table_goes_with_a_carried_lock_that_was_rolled_back, setup, teardown),
         cmocka_unit_test(who_acts_on_a_commit_sees_it_afterwards),
