@@ -231,6 +231,36 @@ def nodes_of(c, sql):
     return nodes
 
 
+def repeated_look_ups_beyond_the_pool_become_one_scan():
+    each = "select g, ({}) from generate_series(0, 7999) g order by 1".format
+    queries = [each(subquery) for subquery in (
+        "select sum(few) from t where spread = g and day >= '2021-01-01' and kind <> 'kind 1'",
+        "select string_agg(ctid || kind, '') from (select ctid, kind from t where spread = g and few > 3 "
+        "order by id desc limit 2) newest",
+        "select max(note) from t where spread between g and g + 1 and note like '%77%' and few is distinct from g % 7")]
+    queries.append("select g, t.* from generate_series(0, 7999) g, lateral (select id, few from t where spread = g "
+                   "and (few is null or price > 100) order by id offset 1) t")
+    with (server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=8MB", "--set", "enable_seqscan=off",
+                        "--set", "max_parallel_workers_per_gather=0") as s,
+          contextlib.closing(s.connect()) as c):
+        rows(s, TABLE.replace("60000", "150000").replace("absent uuid", "spread int").replace(
+            "i % 40)", "i % 40), abs(hashtext(i::text)) % 40000") + "; create index on t (spread, id); analyze t")
+        for is_frozen in False, True:
+            if is_frozen:
+                freeze(s)
+            c.query("begin isolation level repeatable read; delete from t where id between 900 and 1200")
+            rows(s, "update t set few = 6 where id between 70000 and 70500; delete from t where id % 20011 = 0")
+            for sql in queries:
+                scan = next(n for n in nodes_of(c, sql) if n["Node Type"] == "Index Scan")
+                assert scan.get("Loops by Hash Lookup", 0) > scan["Actual Loops"] / 2, (sql, scan)
+                got = c.query(sql)[0].rows
+                c.query("savepoint p; set local work_mem = '64kB'")
+                assert not any("Loops by Hash Lookup" in n for n in nodes_of(c, sql)), sql
+                assert got == c.query(sql)[0].rows, sql
+                c.query("rollback to p")
+            c.query("rollback")
+
+
 def plain_rows_are_counted_from_the_index_alone():
     count = "select count(*) from t where few = 1"
 
@@ -415,7 +445,7 @@ def followers_freeze_and_thaw_with_the_leader():
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         a_row_group_that_is_partly_written_costs_no_rows,
         freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log, freezing_again_notices_each_changed_column,
-        scattered_rows_beyond_the_pool_need_no_rebuilt_pages,
+        scattered_rows_beyond_the_pool_need_no_rebuilt_pages, repeated_look_ups_beyond_the_pool_become_one_scan,
         plain_rows_are_counted_from_the_index_alone,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,

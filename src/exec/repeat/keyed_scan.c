@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "base/work.h"
-#include "exec/collect.h"
+#include "exec/repeat/row_hash.h"
 #include "types/text/collator.h"
 
 enum {
@@ -33,10 +33,7 @@ typedef struct KeyedScan {
     OpExprs condition;
     PhysicalExprs own_side, outer_side; /* of a computed key */
     OpExprs own, outer;
-    Budget budget;
-    Tuples rows;
-    uint32_t *buckets; /* number + 1 of the first row; 0 = none */
-    size_t n_buckets;
+    RowHash table;
     uint64_t *hashes;
     uint32_t *numbers;
     const Vector **columns;
@@ -189,8 +186,8 @@ static Status open_table(Op *op, KeyedScan *s)
 {
     Exec *e = op->exec;
     const Physical *node = op->node;
-    budget_init(&s->budget, "repeated scan", &e->budget, 0, BUDGET_QUANTUM);
     s->opened = true;
+    TRY(row_hash_open(&s->table, op));
     s->hashes = SCRATCH(&e->arena, uint64_t, e->env->vector_size);
     s->numbers = SCRATCH(&e->arena, uint32_t, op->capacity);
     s->columns = ARENA_ARRAY(&e->arena, const Vector *, node->n_columns);
@@ -202,13 +199,12 @@ static Status open_table(Op *op, KeyedScan *s)
         TRY(open_side(op, &s->keys[0].own, &s->own_side, &s->own));
         TRY(open_side(op, &s->keys[0].outer, &s->outer_side, &s->outer));
     }
-    TRY(op_new_chunk(op, node->types, node->n_columns, &s->out));
-    return tuples_open(&s->rows, op, &s->budget, node->types, node->n_columns, true, 0);
+    return op_new_chunk(op, node->types, node->n_columns, &s->out);
 }
 
 static Status keep_chunk(KeyedScan *s, const Chunk *in)
 {
-    const uint32_t n = chunk_rows(in), first = s->rows.count;
+    const uint32_t n = chunk_rows(in);
     for (uint32_t i = 0; i < in->ncolumns; i++) {
         s->columns[i] = &in->columns[i];
     }
@@ -218,32 +214,7 @@ static Status keep_chunk(KeyedScan *s, const Chunk *in)
         type_hash(&key->own->type, key->is_computed ? s->own.values[0] : s->columns[key->column], in->sel, n, k > 0,
                   s->hashes);
     }
-    TRY(tuples_add(&s->rows, s->columns, in->sel, n));
-    for (uint32_t i = 0; i < n; i++) {
-        tuple_head(&s->rows, first + i)->hash = s->hashes[sel_row(in->sel, i)];
-    }
-    return ST_OK;
-}
-
-/* From the last row to the first, so that each bucket has its rows in the table's order. */
-static Status link_rows(Op *op, KeyedScan *s)
-{
-    size_t n = 1;
-    while (n < s->rows.count) {
-        n *= 2;
-    }
-    s->buckets = mem_alloc0(&s->budget, n * sizeof *s->buckets);
-    if (s->buckets == NULL) {
-        return ctx_nomem(op->exec->cx, n * sizeof *s->buckets);
-    }
-    s->n_buckets = n;
-    for (uint32_t i = s->rows.count; i-- > 0;) {
-        TRY(ctx_round(op->exec->cx, i));
-        TupleHead *head = tuple_head(&s->rows, i);
-        head->next = s->buckets[head->hash & (n - 1)];
-        s->buckets[head->hash & (n - 1)] = i + 1;
-    }
-    return ST_OK;
+    return row_hash_add(&s->table, s->columns, s->hashes, in->sel, n);
 }
 
 static Status keep_rows(Op *op, KeyedScan *s)
@@ -255,8 +226,7 @@ static Status keep_rows(Op *op, KeyedScan *s)
     Status st = open_table(op, s);
     source->wanted = UINT32_MAX;
     source->skips_filter = true;
-    while (st == ST_OK && answer == EXEC_OUTPUT &&
-           !collect_is_full(op, budget_used(&s->budget), op->exec->env->work_mem_bytes)) {
+    while (st == ST_OK && answer == EXEC_OUTPUT && !row_hash_is_full(&s->table)) {
         st = op_next(source, &in, &answer);
         st = st == ST_OK && in != NULL ? keep_chunk(s, in) : st;
     }
@@ -267,17 +237,17 @@ static Status keep_rows(Op *op, KeyedScan *s)
     TRY(st);
     s->phase = answer == EXEC_DONE ? LOOKS_UP : TOO_LARGE;
     if (s->phase == TOO_LARGE) {
-        tuples_clear(&s->rows);
+        tuples_clear(&s->table.rows);
         return op_restart(op->child[0]);
     }
-    return link_rows(op, s);
+    return row_hash_link(&s->table);
 }
 
 /* ---- looking them up ---- */
 
 static Status begin_lookup(Op *op, KeyedScan *s)
 {
-    bool finds_none = s->rows.count == 0; /* without a row, a scan would not evaluate the outer side */
+    bool finds_none = s->table.rows.count == 0; /* without a row, a scan would not evaluate the outer side */
     if (s->keys[0].is_computed && !finds_none) {
         op_exprs_restart(&s->outer);
         TRY(op_exprs_eval(&s->outer, NULL, NULL, 1));
@@ -293,7 +263,7 @@ static Status begin_lookup(Op *op, KeyedScan *s)
             type_hash(type, &one, NULL, 1, k > 0, &s->hash);
         }
     }
-    s->next = finds_none ? 0 : s->buckets[s->hash & (s->n_buckets - 1)];
+    s->next = finds_none ? 0 : row_hash_first(&s->table, s->hash);
     op->child[0]->stats.loops++;
     op->child[0]->stats.lookups++;
     return ST_OK;
@@ -305,7 +275,7 @@ static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
     uint32_t n = 0;
     for (uint32_t seen = 0; s->next != 0 && n < most; seen++) {
         TRY(ctx_round(op->exec->cx, seen));
-        const TupleHead *head = tuple_head(&s->rows, s->next - 1);
+        const TupleHead *head = tuple_head(&s->table.rows, s->next - 1);
         s->numbers[n] = s->next - 1;
         n += head->hash == s->hash;
         s->next = head->next;
@@ -317,7 +287,7 @@ static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
     Chunk *out = op->out = s->out;
     chunk_reset(out);
     for (uint32_t i = 0; i < out->ncolumns; i++) {
-        tuples_get(&s->rows, i, s->numbers, n, NULL, &out->columns[i]);
+        tuples_get(&s->table.rows, i, s->numbers, n, NULL, &out->columns[i]);
     }
     uint32_t tested = out->count = n;
     TRY(op_exprs_filter(&s->condition, out, NULL, &tested, out->sel_words, &out->sel_count));
@@ -387,9 +357,7 @@ static void keyed_end(Op *op)
     if (s->out != NULL) {
         chunk_done(s->out);
     }
-    tuples_clear(&s->rows);
-    mem_free(&s->budget, s->buckets, s->n_buckets * sizeof *s->buckets);
-    budget_done(&s->budget);
+    row_hash_end(&s->table);
 }
 
 const OpClass op_keyed_scan = {

@@ -12,6 +12,7 @@
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
 #include "base/try.h"
+#include "exec/repeat/kept_table.h"
 #include "exec/scan/index_range.h"
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
@@ -21,7 +22,7 @@
 #include "txn/snapshot.h"
 #include "txn/table_versions.h"
 
-enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
+enum { TIDS = KEPT_TIDS_MAX, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
 enum { SHORT_RANGE_ROWS = 256 }; /* of a chunk: full vectors, here and above, would cost more to make than to fill */
 
@@ -29,6 +30,7 @@ typedef struct IndexScan {
     ScanMap map;
     RelationCounts *counts; /* of the index */
     ReadTogether reads;
+    KeptTable kept;
     ScanFilter filter;
     IndexRanges ranges;
     BTreeCursor *cursor;
@@ -126,6 +128,7 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     buf_prefetch(object_store(table), pages, n);
     object_read_together(op->exec->cx, table, &s->reads, pages, n);
     relation_count_pages(s->map.counts, op->exec->cx, mark);
+    kept_table_count(&s->kept, op->exec->cx, mark, 0);
 }
 
 static Status skip_dead(Op *op, IndexScan *s)
@@ -178,7 +181,7 @@ static Status more_tids(Op *op, IndexScan *s)
         relation_count(s->counts, RELATION_ROWS_READ, s->n_tids);
         relation_count_pages(s->counts, op->exec->cx, pages);
     }
-    if (s->n_tids > 1) {
+    if (s->n_tids > 1 && !s->kept.is_complete) {
         prefetch_pages(op, s);
     }
     return st;
@@ -189,6 +192,8 @@ static Status more_tids(Op *op, IndexScan *s)
 static Status start(Op *op, IndexScan *s)
 {
     ExecPinned *pinned = scan_pinned(op, s->ranges.scan);
+    TRY(kept_table_consider(&s->kept, op, &s->map));
+    op->stats.lookups += s->kept.is_complete;
     Status st = ranges_compute(op, &s->ranges);
     s->started = true;
     s->at = s->n_tids = s->next_range = s->misses = 0;
@@ -214,10 +219,17 @@ static Status fetch_some(Op *op, IndexScan *s, uint32_t *io_rows)
     const uint32_t before = *io_rows, left = s->n_tids - s->at, room = s->rows - before;
     const uint32_t most = left < room ? left : room;
     const Tid *tids = &s->tids[s->at];
+    if (s->kept.is_complete) { /* an address without a row there says nothing of dead rows */
+        kept_table_fetch(&s->kept, tids, most, op->out, io_rows);
+        s->at += most;
+        return ST_OK;
+    }
     uint32_t taken = 1;
+    const PageMark pages = page_mark(op->exec->cx);
     TRY(bit_at(&s->visible, s->at)
             ? scan_take_unread(op, s->ranges.scan, &s->map, *tids, op->out, io_rows)
             : scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
+    kept_table_count(&s->kept, op->exec->cx, pages, taken);
     s->at += taken;
     s->misses = *io_rows > before ? 0 : s->misses + taken;
     return ST_OK;
@@ -290,6 +302,7 @@ static bool index_renew(Op *op)
     IndexScan *s = op->state;
     Budget *budget = &op->exec->budget;
     read_together_done(&s->reads);
+    kept_table_end(&s->kept);
     s->map.indexed_since = 0;
     if (s->strings.total_bytes > 0) {
         arena_done(&s->strings);
@@ -303,6 +316,7 @@ static void index_end(Op *op)
     IndexScan *s = op->state;
     btree_cursor_close(s->cursor);
     read_together_done(&s->reads);
+    kept_table_end(&s->kept);
     ranges_end(&s->ranges);
     scan_filter_end(&s->filter);
     arena_done(&s->strings);
