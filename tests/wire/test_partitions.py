@@ -138,7 +138,7 @@ with server.Server(sys.argv[1], "--set", "max_prepared_transactions=1", "--set",
                    "pg_stat_statements.track_planning=on") as s:
     a, b = s.connect(), s.connect()
     a.query("create extension if not exists pg_stat_statements")
-    tap.run(a_new_partition_does_not_read_its_siblings, a_new_referenced_partition_does_not_read_the_keys_to_its_siblings,
-            between_and_in_keep_their_plan,
+    tap.run(a_new_partition_does_not_read_its_siblings,
+            a_new_referenced_partition_does_not_read_the_keys_to_its_siblings, between_and_in_keep_their_plan,
             rows_find_their_partitions_whatever_was_attached_or_undone, a_table_with_children_knows_who_references_it,
             a_foreign_key_goes_to_the_partition_of_its_key)

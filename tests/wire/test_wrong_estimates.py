@@ -180,7 +180,8 @@ def look_ups_become_a_hash_join():
 
 def large_look_ups_become_a_hash_join():
     """The left rows are as many as planned, but each finds far more than the statistics say."""
-    c.query("create table skewed as select g as id, g as k from generate_series(1, 30000) g; create index on skewed (k);"
+    c.query("create table skewed as select g as id, g as k from generate_series(1, 30000) g;"
+            "create index on skewed (k);"
             "create table wanted as select g % 3 as k from generate_series(1, 40) g;"
             "alter table skewed set (autovacuum_enabled = off); analyze skewed, wanted")
     sql = "select w.k, s.id from wanted w join skewed s on s.k = w.k"
