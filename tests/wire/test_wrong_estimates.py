@@ -179,15 +179,16 @@ def look_ups_become_a_hash_join():
 
 
 def large_look_ups_become_a_hash_join():
-    """The left rows are as many as planned, but each finds far more than the statistics say."""
-    c.query("create table skewed as select g as id, g as k from generate_series(1, 30000) g;"
-            "create index on skewed (k);"
-            "create table wanted as select g % 3 as k from generate_series(1, 40) g;"
-            "alter table skewed set (autovacuum_enabled = off); analyze skewed, wanted")
-    sql = "select w.k, s.id from wanted w join skewed s on s.k = w.k"
-    assert not any(HASHED in n for n in plan_of(sql))
-    grown = "insert into skewed select g, g % 3 from generate_series(1, 600) g"
-    changes(HASHED, sql, grown, reference_settings=f"{grown}; {NO_LOOPS}")
+    """The look-ups take less work in all than was planned, but each finds far more rows than the statistics say."""
+    c.query("create table skewed with (autovacuum_enabled = off) as select g as id, g as k "
+            "from generate_series(1, 30000) g; create index on skewed (k);"
+            "create table wanted as select g % 3 as k from generate_series(1, 6000) g; analyze skewed, wanted")
+    sql = "select w.k, s.id from (select k from wanted limit (select 40)) w left join skewed s on s.k = w.k"
+    by_index = "set local random_page_cost = 0; set local enable_mergejoin = off"
+    nodes = plan_of(digest(sql), by_index)
+    assert any(n["Node Type"] == "Index Scan" for n in nodes) and not any(HASHED in n for n in nodes), nodes
+    grown = "insert into skewed select g, g % 3 from generate_series(1, 1200) g"
+    changes(HASHED, sql, f"{grown}; {by_index}", reference_settings=f"{grown}; {NO_LOOPS}")
 
 
 def look_ups_stay_if_the_hash_join_would_have_a_weak_key():
