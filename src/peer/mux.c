@@ -243,6 +243,15 @@ static void read_locked(Mux *m)
     }
 }
 
+/* M3: a write may notice the end of the connection before anybody has read the last answers. */
+static void read_rest_locked(Mux *m)
+{
+    m->events |= LINK_HAS_ENDED;
+    do {
+        read_locked(m);
+    } while (m->failure == NULL && m->may_read);
+}
+
 static void write_locked(Mux *m)
 {
     size_t len = 0;
@@ -267,6 +276,7 @@ static void write_locked(Mux *m)
             peers_count(&m->peers->sent_bytes, len);
         }
     } else if (st != ST_WOULD_BLOCK) {
+        read_rest_locked(m);
         break_locked(m, "has ended");
     }
 }

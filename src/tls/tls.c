@@ -20,7 +20,8 @@ struct Tls {
     size_t charged_bytes;
     int fd;
     bool open;
-    bool broken; /* nothing more can be said */
+    bool broken;  /* nothing more can be said or heard */
+    bool is_mute; /* the socket has refused a write, but what has arrived before can still be read */
     bool wants_write;
     bool direct;  /* began without asking */
     bool empty;   /* the last read took all there was, and no event has come since */
@@ -204,7 +205,7 @@ void tls_free(Tls *t)
     if (t == NULL) {
         return;
     }
-    if (t->open && !t->broken) {
+    if (t->open && !t->broken && !t->is_mute) {
         ERR_clear_error();
         (void)SSL_shutdown(t->ssl); /* "close notify"; nobody waits for the other side's */
     }
@@ -363,7 +364,7 @@ Status tls_writev(Tls *t, const struct iovec *iov, unsigned n, Error *err, size_
 {
     size_t sent = 0;
     ASSERT(t->open);
-    if (t->broken) {
+    if (t->broken || t->is_mute) {
         return ST_END;
     }
     for (unsigned i = 0; i < n; i++) {
@@ -372,7 +373,8 @@ Status tls_writev(Tls *t, const struct iovec *iov, unsigned n, Error *err, size_
             forget_errors();
             int result = SSL_write_ex(t->ssl, (const char *)iov[i].iov_base + at, iov[i].iov_len - at, &part);
             if (result != 1) {
-                Status st = outcome(t, result, err);
+                t->is_mute = SSL_get_error(t->ssl, result) == SSL_ERROR_SYSCALL;
+                Status st = t->is_mute ? ST_END : outcome(t, result, err);
                 if (st == ST_WOULD_BLOCK && sent > 0) {
                     *out_bytes = sent; /* the next call meets it again */
                     return ST_OK;

@@ -630,7 +630,7 @@ typedef struct Shared {
     World *world;
     Mux *mux;
     int64_t deadline_us;
-    _Atomic unsigned waiting, ended, talkers;
+    _Atomic unsigned waiting, answered, ended, talkers;
     _Atomic bool is_released, refuses;
 } Shared;
 
@@ -662,7 +662,7 @@ static bool serve_conduit(void *arg, Ctx *cx, Conduit *c, void *state)
         stays = conduit_send(cx, c, &(Str){FILLING, sizeof FILLING}, 1) == ST_OK;
     }
     stays = stays && conduit_send(cx, c, &piece, 1) == ST_OK;
-    atomic_fetch_add(&s->ended, !stays);
+    atomic_fetch_add(stays ? &s->answered : &s->ended, 1);
     --*(int *)state;
     return stays;
 }
@@ -751,6 +751,18 @@ static bool each_end_learns_of_a_close(Shared *s, Ctx *cx, Conduit *a, Conduit *
            echoes(cx, b, STR_LIT("still"));
 }
 
+/* The other end answers the first of the writes with a reset, and the next one fails. */
+static bool a_failed_write_loses_no_answer(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+{
+    const bool works = sends(cx, a, STR_LIT("last")) && reaches(s, &s->answered, 1);
+    peers_withdraw(s->world->at[2].peers, "conduits");
+    for (int i = 0; i < 5 && sends(cx, b, STR_LIT("late")); i++) {
+        os_sleep_us(10 * 1000);
+    }
+    err_clear(cx->err);
+    return works && hears(cx, a, STR_LIT("last"));
+}
+
 static void talk(void *shared)
 {
     enum { WORDS = 40 * 1000 };
@@ -800,6 +812,7 @@ static void conduits(World *w)
     for (size_t i = 0; i < ARRAY_LEN(CONDUIT_CHECKS); i++) {
         ASSERT(holds(w, CONDUIT_CHECKS[i].check));
     }
+    ASSERT(holds(w, a_failed_write_loses_no_answer));
     ASSERT(holds(w, threads_share_the_connection));
 }
 
