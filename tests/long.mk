@@ -93,12 +93,14 @@ cluster-sim: configure-test ## whole clusters under the deterministic scheduler 
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 5 + 1)) --shards
 
 cluster-plants: configure-test ## show that each planted bug of a cluster is found within a minute
-	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts
+	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts tests/raft_test_group tests/peer_test_peers
 	@$(call with_plugin,$(BUILD)-test)
 	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
+	$(BUILD)-test/tests/raft_test_group # plants lease_outlives_pause, broken_promise and rest_outlives_leader
+	$(BUILD)-test/tests/peer_test_peers # plants credit_is_not_spent, no_idle_worker and close_is_ignored
 
 shard-tests: configure-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, backups, growth
 	$(NINJA) -C $(BUILD)-test rustdb
@@ -131,10 +133,12 @@ shard-soak: configure-test ## faulted histories while three nodes become five an
 	    tests/isolation/history/run_cluster.py $(BUILD)-test/rustdb --shards --set cluster_read_leases=$$leases \
 	        --rounds 5 --minutes $${SHARD_MINUTES:-30} || exit 1; done
 
-shard-plants: configure-test ## show that each planted bug of snapshots and commits across shards is found within a minute
+shard-plants: configure-test ## show that each planted bug of snapshots, commits, calls and moves across shards is found within a minute
 	$(NINJA) -C $(BUILD)-test rustdb tests/txn_test_shared
 	$(BUILD)-test/tests/txn_test_shared # plants no_ceiling itself
 	/usr/bin/python3 tests/wire/test_shard_commit.py $(BUILD)-test/rustdb plants
+	RDB_CASE=not_repeated /usr/bin/python3 tests/wire/test_shard_calls.py $(BUILD)-test/rustdb # plants call_is_repeated
+	RDB_CASE=planted /usr/bin/python3 tests/wire/test_shard_moves.py $(BUILD)-test/rustdb # move_misses_writer and stale_map
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200

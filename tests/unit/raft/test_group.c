@@ -344,7 +344,6 @@ static void a_leader_can_inherit_its_removal(Rig *rig)
     rig_check_all(rig);
 }
 
-/* The one voter that remains is a majority, so the library would confirm the removed leader's reads without asking it. */
 static void a_leader_that_has_removed_itself_confirms_no_old_read(Rig *rig)
 {
     const Replica *removed = &rig->at[2];
@@ -366,6 +365,37 @@ static void a_leader_that_has_removed_itself_confirms_no_old_read(Rig *rig)
     replica_start(&rig->at[1]);
     rig_write(rig, 3);
     rig_check_all(rig);
+}
+
+static bool has_one_member(const Replica *r)
+{
+    RaftMembers members;
+    raft_members(r->group, &members);
+    return members.count == 1;
+}
+
+/* The one voter that remains is a majority, so the library would confirm the removed leader's reads without asking it. */
+static void a_removed_leader_confirms_no_read_for_a_lone_voter(Rig *rig)
+{
+    Replica *lone = &rig->at[1], *removed = &rig->at[2];
+    Lsn lsn;
+    raft_allow_leases(removed->group, true);
+    rig_check_all(rig);
+    simnet_block(removed->host, lone->host, true);
+    ASSERT(raft_change_members(&rig->cx, lone->group, RAFT_REMOVE, 2, NULL, TIMEOUT_US / 4) ==
+           ST_TRANSACTION_RESOLUTION_UNKNOWN);
+    replica_crash(lone, false);
+    simnet_heal(rig->net);
+    replica_start(lone);
+    raft_set_eligible(lone->group, false);
+    WAIT_UNTIL(has_one_member(removed) && has_one_member(lone));
+    simnet_isolate(removed->host, true);
+    raft_set_eligible(lone->group, true);
+    const RaftState state = raft_state(removed->group);
+    ASSERT(state.condition == RAFT_RUNNING && state.depositions == 1); /* It has led, and still answers. */
+    rig_write(rig, 3);
+    ASSERT(!raft_read_leased(removed->group, &lsn) && read_at(rig, removed, TIMEOUT_US) == ST_CANNOT_CONNECT_NOW);
+    replica_stop(removed);
 }
 
 /* ---- leases ---- */
@@ -450,6 +480,28 @@ static void planted_faults_of_leases_are_found(Rig *rig)
         ASSERT(!PLANTED(plants[i]) || lease_of_isolated_leader_overlaps(rig, false));
         ASSERT(unsetenv("RDB_PLANT") == 0);
     }
+}
+
+/* A slow sync holds the leader's thread, so it counts no ticks and hears of no successor. */
+static bool lease_of_paused_leader_overlaps(Rig *rig)
+{
+    const Replica *old = leader_with_lease(rig);
+    simdisk_set_latency(old->f->disk, 0, 0, 10 * TIMEOUT_US);
+    rig->writes = true;
+    const bool overlaps = lease_overlaps_successor(rig, old);
+    ASSERT(raft_state(old->group).established); /* as far as it knows */
+    rig->writes = false;
+    simdisk_set_latency(old->f->disk, 0, 0, 1000);
+    WAIT_UNTIL(!raft_state(old->group).established);
+    return overlaps;
+}
+
+static void no_lease_outlives_a_pause(Rig *rig)
+{
+    ASSERT(!lease_of_paused_leader_overlaps(rig));
+    ASSERT(setenv("RDB_PLANT", "lease_outlives_pause", 1) == 0);
+    ASSERT(!PLANTED("lease_outlives_pause") || lease_of_paused_leader_overlaps(rig));
+    ASSERT(unsetenv("RDB_PLANT") == 0);
 }
 
 static void a_restart_breaks_no_promise(Rig *rig)
@@ -677,9 +729,11 @@ int main(void)
         STORY(a_change_without_a_majority_has_an_open_outcome, 3),
         STORY(a_leader_can_inherit_its_removal, 3),
         STORY(a_leader_that_has_removed_itself_confirms_no_old_read, 3),
+        STORY(a_removed_leader_confirms_no_read_for_a_lone_voter, 2),
         STORY(a_lease_is_renewed_while_it_is_used, 3),
         STORY(nobody_is_elected_during_a_lease, 3),
         STORY(planted_faults_of_leases_are_found, 3),
+        STORY(no_lease_outlives_a_pause, 3),
         STORY(a_restart_breaks_no_promise, 3),
         STORY(a_lease_ends_before_the_heir_is_named, 3),
         STORY(an_idle_group_rests_until_it_is_used, 3),
