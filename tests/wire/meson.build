@@ -96,6 +96,7 @@ wire_scripts = [
   'test_shard_dump',
   'test_shard_seed',
   'test_shard_sequences',
+  'test_shard_switchover',
   'test_shard_commit',
   'test_shard_tables',
   'test_shard_links',

@@ -115,7 +115,9 @@ static Status exchange(Ctx *cx, Engine *e, Channel *c, bool is_new, const Questi
     TRY(message->failed ? ctx_nomem(cx, message->len) : wire_send(cx, e, c, parts, ARRAY_LEN(parts)));
     *out_is_sent = true;
     strbuf_reset(message);
-    return wire_receive(cx, c, message);
+    TRY(wire_receive(cx, c, message));
+    *out_is_sent = !wire_is_step(strbuf_str(message), STEP_HELD);
+    return *out_is_sent ? ST_OK : err_set(cx->err, ST_CONNECTION_FAILURE, "group %u changes its leader", q->group);
 }
 
 static Status ask_on(Ctx *cx, Engine *e, Channel *c, bool is_new, const Question *q, StrBuf *message, bool *out_is_sent)

@@ -140,12 +140,14 @@ Status remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned 
     const bool is_outside = (flags & CALL_OUTSIDE) != 0, writes = !is_outside && (flags & CALL_WRITES) != 0;
     const char head[] = {STEP_CALL, (char)kind, (char)flags};
     const unsigned serves = (flags & CALL_FIRES_TRIGGERS) != 0 ? link_serving(s) : 0;
+    /* A switchover does not wait for prepared parts, so the next leader may have to reach their timestamp. */
+    const unsigned once = kind != CALL_RAISE ? SEND_ONCE : 0;
     Caller caller = {take, arg};
     TRY(is_outside ? ST_OK : block_need(s));
     TRY(is_outside || kind == CALL_HOME || kind == CALL_EVENTS ? ST_OK : snapshot_cover(s, groups));
     TRY(is_outside ? ST_OK : list_temporaries(s, kind));
     const Broadcast b = {.groups = groups,
-                         .how = is_outside ? SEND_ONCE : SEND_JOINS | SEND_USES | SEND_MAY_WRITE | serves,
+                         .how = is_outside ? once : SEND_JOINS | SEND_USES | SEND_MAY_WRITE | serves,
                          .parts = {{head, sizeof head}, request},
                          .writes = writes,
                          .take = take != NULL ? take_answer : NULL,

@@ -447,10 +447,14 @@ static void transmit(Link *link, const Str *parts, unsigned n_parts)
         all[i + 1] = parts[i];
     }
     quiet_begin(s, &quiet);
-    const bool is_sent = !link->steps.failed && wire_send(&s->cx, s->engine, link->channel, all, n_parts + 1) == ST_OK;
+    const Status st =
+        link->steps.failed ? ST_OUT_OF_MEMORY : wire_send(&s->cx, s->engine, link->channel, all, n_parts + 1);
+    if (st == ST_CONNECTION_FAILURE && link->awaits_answer) {
+        (void)!receive_answer(&s->cx, link); /* The channel has ended, but STEP_HELD may be unread. */
+    }
     quiet_end(s, &quiet);
     strbuf_reset(&link->steps);
-    if (!is_sent) {
+    if (st != ST_OK) {
         hang_up(link);
     }
 }

@@ -48,6 +48,20 @@ static Status leave(Participant *p)
     return ST_OK;
 }
 
+/* Until the message is served, a switchover waits as if the transaction were open. Its end may still have to be confirmed and told. */
+static void owe_answer(Participant *p)
+{
+    if (!p->owes_answer) {
+        p->owes_answer = true;
+        engine_owe_answer(p->engine);
+    }
+}
+
+static bool can_say_held(const Participant *p)
+{
+    return catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+}
+
 static Status serve_begin(Participant *p, WireReader *r)
 {
     Session *s = p->session;
@@ -56,16 +70,16 @@ static Status serve_begin(Participant *p, WireReader *r)
     const bool validates = wire_take_u8(r) != 0;
     TRY(wire_check(&s->cx, r, isolation <= ISOLATION_READ_UNCOMMITTED && p->takes_state));
     TRY(p->is_joined ? leave(p) : ST_OK);
-    const bool can_say_held = catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+    const bool says_held = can_say_held(p);
     session_enter(s);
-    TRY(!can_say_held && session_is_held(s) ? session_await_admission(s) : ST_OK);
+    TRY(!says_held && engine_is_held(p->engine) ? session_await_admission(s) : ST_OK);
     block_begin(s);
     b->isolation = (Isolation)isolation;
     b->read_only = p->applied.is_read_only;
     b->state = BLOCK_OPEN;
     const Status st = block_need(s);
     /* Only now, when a switchover that begins later would see the transaction and wait for it. */
-    p->is_held = can_say_held && session_is_held(s);
+    p->is_held = says_held && engine_is_held(p->engine);
     if (p->is_held) {
         block_abort(s, NULL);
         return ST_CANNOT_CONNECT_NOW;
@@ -74,6 +88,7 @@ static Status serve_begin(Participant *p, WireReader *r)
     if (b->isolation == ISOLATION_SERIALIZABLE && !validates) {
         txn_forgo_validation(s->txn);
     }
+    owe_answer(p);
     p->is_joined = true;
     p->joined_at = b->n_ended;
     return ST_OK;
@@ -308,6 +323,7 @@ static Status serve_request(Participant *p, WireReader *r)
 {
     Session *s = p->session;
     uint64_t request = 0;
+    p->has_begun_request = true;
     TRY(take_request(p, r, &request));
     session_enter(s);
     interrupts_statement_begins(s);
@@ -425,13 +441,31 @@ static bool ends_participant(Participant *p, Status st)
  * Tells the coordinator that a switchover holds the request back (STEP_HELD). If the request merely waited here, it
  * would be lost with the leadership, and the coordinator could not know that it had no effect.
  */
-static Status sit_out_switchover(Participant *p, Ctx *cx)
+static Status say_held(const Participant *p)
 {
     const char step = STEP_HELD;
+    Error ignored;
+    Ctx cx; /* without interrupts, because the participant may have been terminated already */
+    err_clear(&ignored);
+    ctx_init(&cx, &ignored, &p->engine->budget, NULL);
+    return wire_send(&cx, p->engine, p->channel, &(Str){&step, 1}, 1);
+}
+
+static Status sit_out_switchover(Participant *p)
+{
     err_clear(&p->session->error);
-    TRY(wire_send(cx, p->engine, p->channel, &(Str){&step, 1}, 1));
-    (void)!session_await_admission(p->session); /* However the wait ends, the participant ends too. */
+    if (say_held(p) == ST_OK) {
+        (void)!session_await_admission(p->session); /* However the wait ends, the participant ends too. */
+    }
     return ST_CONNECTION_FAILURE;
+}
+
+/* K4: a request may be on its way, or unread, when a deposed engine closes the channel. That request is held too. */
+static void hold_unread_request(const Participant *p)
+{
+    if (engine_is_held(p->engine) && !p->is_held && !p->is_joined && !p->has_begun_request && can_say_held(p)) {
+        (void)!say_held(p);
+    }
 }
 
 static void begin_message(Participant *p)
@@ -447,9 +481,12 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
     Session *s = p->session;
     const Lsn log_end = wal_end(engine_store(p->engine));
     begin_message(p);
+    if (p->is_joined) {
+        owe_answer(p);
+    }
     Status st = SESSION_GUARDED(s, serve_steps(p, r, false));
     if (p->is_held) {
-        return sit_out_switchover(p, cx);
+        return sit_out_switchover(p);
     }
     if (st != ST_OK) {
         p->flags = ANSWER_FATAL;
@@ -690,7 +727,13 @@ static Status serve_next(Participant *p)
         ASSERT(p->session != NULL);
         choose_interrupts(p);
     }
-    TRY(serve_message(p, cx, &r, &p->head));
+    const Status st = serve_message(p, cx, &r, &p->head);
+    if (p->owes_answer) {
+        p->owes_answer = false;
+        engine_note_answered(p->engine);
+    }
+    TRY(st);
+    p->has_begun_request = false;
     arena_reset(&p->session->own->scratch);
     session_idle(p->session);
     if (!p->is_joined) {
@@ -768,6 +811,9 @@ Status participant_serve_next(Ctx *cx, ServedChannel *served)
     if (st != ST_OK) {
         if (p->session != NULL && cx->err->status == ST_OK) {
             err_copy(cx->err, &p->session->error);
+        }
+        if (st != ST_END) {
+            hold_unread_request(p);
         }
         participant_end(served);
     }

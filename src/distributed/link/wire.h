@@ -40,7 +40,7 @@ typedef enum Step {
     /* Each of these is a message of its own. */
     STEP_BYE = 14,  /* ends the participant, and leaves its channel spare */
     STEP_PING = 15, /* comes back on a spare channel */
-    STEP_HELD = 16, /* from a participant, in place of an answer: it has not begun the request, and will hang up */
+    STEP_HELD = 16, /* from a participant, also unasked: it has not begun the next request, and will hang up */
     /* This one ends its message. */
     STEP_RESUME = 17, /* the reply to a callback (callback.h) */
     /* The steps behind this one have one answer together. The first that fails ends the request. */

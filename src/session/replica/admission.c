@@ -43,7 +43,7 @@ static ReplicaUse use_of(const Session *s)
 /*
  * The transactions that a switchover waits for may need other groups to call this one: for a cancel request, a
  * deadlock, a range of a sequence or the end of a part. So participants may log in and begin. A participant that is to
- * join a client's transaction asks session_is_held.
+ * join a client's transaction asks engine_is_held.
  */
 static bool passes_hold(const Session *s)
 {
@@ -102,9 +102,24 @@ void engine_resume_transactions(Engine *e)
     replica_set_admission(e->replica, ADMISSION_OPEN);
 }
 
-bool session_is_held(const Session *s)
+bool engine_is_held(const Engine *e)
 {
-    return s->engine->replica != NULL && atomic_load(&s->engine->replica->admission) != ADMISSION_OPEN;
+    return e->replica != NULL && atomic_load(&e->replica->admission) != ADMISSION_OPEN;
+}
+
+void engine_owe_answer(Engine *e)
+{
+    if (e->replica != NULL) {
+        atomic_fetch_add(&e->replica->owed_count, 1);
+    }
+}
+
+void engine_note_answered(Engine *e)
+{
+    if (e->replica != NULL) {
+        const uint32_t before = atomic_fetch_sub(&e->replica->owed_count, 1);
+        ASSERT(before > 0);
+    }
 }
 
 Status session_await_admission(Session *s)
@@ -167,7 +182,8 @@ static bool has_transactions(Engine *e)
     err_clear(&err);
     ctx_init(&cx, &err, &e->budget, NULL);
     sessions_each(e, note_block, &any);
-    return any || txn_each(&cx, e->txns, note_writer, &any) != ST_OK || any;
+    /* The answers come last, because one is owed before its transaction ends. */
+    return any || txn_each(&cx, e->txns, note_writer, &any) != ST_OK || any || atomic_load(&e->replica->owed_count) > 0;
 }
 
 bool engine_wait_drained(Engine *e, int64_t timeout_us)

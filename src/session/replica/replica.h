@@ -91,8 +91,9 @@ STATUS engine_promote(Engine *e, Lsn log_end, Error *err);
  */
 void engine_hold_transactions(Engine *e);
 /*
- * After engine_hold_transactions: waits until no transaction of a client or a participant, and none that has written, is still open, and
- * until their commits are durable. Prepared transactions do not count, as they survive. False: some were still open after timeout_us.
+ * After engine_hold_transactions: waits until no transaction of a client or a participant, and none that has written, is still open, until
+ * no answer is owed, and until the commits are durable. Prepared transactions do not count, as they survive. False: some were still open after
+ * timeout_us.
  */
 bool engine_wait_drained(Engine *e, int64_t timeout_us);
 void engine_resume_transactions(Engine *e); /* the switchover is given up; it does nothing if none was begun */
@@ -102,13 +103,19 @@ void engine_resume_transactions(Engine *e); /* the switchover is given up; it do
  */
 void engine_watch_transactions(Engine *e);
 bool engine_has_watched_transactions(Engine *e);
+/*
+ * A request may end its transaction before it is answered. Between these two calls a switchover waits for that answer. The
+ * first must be made while the transaction is open.
+ */
+void engine_owe_answer(Engine *e);
+void engine_note_answered(Engine *e);
 
 struct Session;
 /*
- * session_is_held: would a new transaction wait, or fail because the engine is deposed? session_await_admission then
+ * engine_is_held: would a new transaction wait, or fail because the engine is deposed? session_await_admission then
  * waits as that transaction would.
  */
-bool session_is_held(const struct Session *s);
+bool engine_is_held(const Engine *e);
 STATUS session_await_admission(struct Session *s);
 /*
  * From now on no switchover waits for the session's transaction, unless it has written. For a transaction that itself

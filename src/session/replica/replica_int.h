@@ -37,6 +37,7 @@ typedef struct Replica {
     struct EntryLog *log;
     bool leaves_archive;           /* EngineOptions */
     _Atomic uint32_t admission;    /* parked on while it is held */
+    _Atomic uint32_t owed_count;   /* engine_owe_answer */
     LockOwner locks;               /* holds what the leader's transactions have locked, in the scope of a session */
     _Atomic uint64_t last_commit;  /* the timestamp of the last commit that was replayed */
     Counter *conflicts;            /* transactions that were ended for being in the way */
