@@ -61,12 +61,12 @@ typedef struct Participant {
     /* Of the request: */
     StrBuf items;
     unsigned flags;
-    bool has_read;       /* the answer is valid only if this engine is still the leader */
-    bool has_read_alone; /* likewise, but no other group shares the snapshot, so the read may be stale */
-    bool is_held;        /* a switchover has kept it from beginning its transaction */
-    bool has_work;       /* the request has steps, so the answer waits until session_gate is durable */
+    bool has_read;          /* the answer is valid only if this engine is still the leader */
+    bool has_read_alone;    /* likewise, but no other group shares the snapshot, so the read may be stale */
+    bool is_held;           /* a switchover has kept it from beginning its transaction */
+    bool has_work;          /* the request has steps, so the answer waits until session_gate is durable */
     bool has_begun_request; /* and has not answered it, so it may have had an effect */
-    bool owes_answer;    /* engine_owe_answer */
+    bool owes_answer;       /* engine_owe_answer */
     Calling calling;
 
     /* Of the innermost callback: */
