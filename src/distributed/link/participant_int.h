@@ -49,6 +49,8 @@ typedef struct Participant {
     FragmentPlans plans;
     struct HomeListener *listener; /* home/home.h; NULL unless its coordinator has listened */
     bool takes_state;              /* false for remote_ask */
+    bool has_begun_request;        /* and has not answered it, so it may have had an effect */
+    bool owes_answer;              /* engine_owe_answer */
 
     /* Of the coordinator's transaction: */
     bool is_joined;
@@ -61,12 +63,10 @@ typedef struct Participant {
     /* Of the request: */
     StrBuf items;
     unsigned flags;
-    bool has_read;          /* the answer is valid only if this engine is still the leader */
-    bool has_read_alone;    /* likewise, but no other group shares the snapshot, so the read may be stale */
-    bool is_held;           /* a switchover has kept it from beginning its transaction */
-    bool has_work;          /* the request has steps, so the answer waits until session_gate is durable */
-    bool has_begun_request; /* and has not answered it, so it may have had an effect */
-    bool owes_answer;       /* engine_owe_answer */
+    bool has_read;       /* the answer is valid only if this engine is still the leader */
+    bool has_read_alone; /* likewise, but no other group shares the snapshot, so the read may be stale */
+    bool is_held;        /* a switchover has kept it from beginning its transaction */
+    bool has_work;       /* the request has steps, so the answer waits until session_gate is durable */
     Calling calling;
 
     /* Of the innermost callback: */
