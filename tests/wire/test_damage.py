@@ -281,6 +281,22 @@ def deleted_rows_of_a_damaged_page_are_not_counted_by_their_entries(d):
     d.repair()
 
 
+def nor_are_those_of_a_page_that_a_rollback_has_set_aside(d):
+    old, writer = d.start().connect(), d.connect()
+    old.query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+    d.run("DELETE FROM item WHERE id = 1501")
+    writer.query("BEGIN; UPDATE item SET stock = 0 WHERE id = 1500")
+    d.run("CREATE TABLE evicts AS SELECT i, repeat('x', 500) FROM generate_series(1, 100000) i",
+          "UPDATE evicts SET i = -i", "CHECKPOINT")
+    break_row(d)
+    writer.query("ROLLBACK")
+    assert "set aside" in error_of(d, "UPDATE item SET stock = 1 WHERE id = 1500")
+    d.run("CHECKPOINT")
+    d.kill()
+    d.start().run("VACUUM other")
+    error_of(d, "SET enable_seqscan = off", COUNT + " WHERE id BETWEEN 1495 AND 1505")
+
+
 def prepared_transactions_outlive_damage_elsewhere(d):
     d.start().run("BEGIN; UPDATE item SET stock = 0; PREPARE TRANSACTION 'on item'",
                   "BEGIN; DELETE FROM other; PREPARE TRANSACTION 'on other'")
@@ -412,6 +428,7 @@ TESTS = [
     damaged_page_is_named_and_can_be_skipped,
     rollback_at_start_passes_over_damaged_pages,
     deleted_rows_of_a_damaged_page_are_not_counted_by_their_entries,
+    nor_are_those_of_a_page_that_a_rollback_has_set_aside,
     prepared_transactions_outlive_damage_elsewhere,
     damaged_index_stops_neither_purge_nor_reindex,
     maps_and_indexes_are_rebuilt_without_loss,

@@ -59,6 +59,22 @@ Status damaged_drop_versions(Ctx *cx, TxnSystem *ts, PageId page)
     return ST_OK;
 }
 
+Status damaged_list_deletes(Ctx *cx, TxnSystem *ts, PageId page)
+{
+    BufFrame *f;
+    bool failed = false;
+    TRY(buf_fix_versions(cx, ts->store, page, &f));
+    const PageVersions *v = page_versions(f);
+    const ObjectRef table = v != NULL && v->n_deletes > 0 ? v->object : (ObjectRef){0};
+    buf_unfix_versions(f);
+    if (table.id.v != 0) {
+        mutex_lock(&ts->free_mutex);
+        sweep_add(ts, table, page, &failed);
+        mutex_unlock(&ts->free_mutex);
+    }
+    return failed ? ST_OUT_OF_MEMORY : ST_OK;
+}
+
 Status damaged_give_up_page(Ctx *cx, TxnSystem *ts, PageId page, ObjId table)
 {
     ASSERT(status_is_damage(cx->err->status));

@@ -18,6 +18,11 @@ enum { SKIPPED_CHAIN = 1 };
  * version table. If the page can be read, the damage is elsewhere, and its status is returned.
  */
 STATUS damaged_give_up_page(Ctx *cx, TxnSystem *ts, PageId page, ObjId table);
+/*
+ * Precedes that outside of recovery, without the undo mutex. Puts the page on the sweep list if it has deleted rows, since
+ * those keep their index entries (V5). It leaves cx->err as it is.
+ */
+STATUS damaged_list_deletes(Ctx *cx, TxnSystem *ts, PageId page);
 /* Undoing the record has failed. ST_OK: it is safe to leave it out, and the log says that it was. */
 STATUS damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec);
 /*

@@ -358,6 +358,16 @@ static Status rollback_done(Status st, const RollbackCtx *rc, Ctx *cx)
 
 enum { MEMORY_WAIT_US = 2000, MEMORY_TRIES = 5000 };
 
+/* The record is as it was before the attempt, so a checkpoint may see it meanwhile. */
+static Status skip_damaged_locked(Ctx *cx, Undoing *u)
+{
+    Txn *t = u->t;
+    mutex_unlock(&t->undo_mutex);
+    const Status st = undo_is_of_rows(&u->rec) ? damaged_list_deletes(cx, t->ts, undo_page(&u->rec)) : ST_OK;
+    mutex_lock(&t->undo_mutex);
+    return st == ST_OK ? damaged_skip_undo(cx, t, &u->rec) : st;
+}
+
 static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
 {
     Txn *t = u->t;
@@ -368,7 +378,7 @@ static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
     mutex_lock(&t->undo_mutex);
     if (st == ST_OK) {
         st = undo_one(&rc->cx, u);
-        st = status_is_damage(st) ? damaged_skip_undo(&rc->cx, t, &u->rec) : st;
+        st = status_is_damage(st) ? skip_damaged_locked(&rc->cx, u) : st;
     }
     if (st == ST_OK) {
         st = u->rec.type == UNDO_OVERFLOW ? pop_chain(&rc->cx, u, until) : pop(&rc->cx, u);
