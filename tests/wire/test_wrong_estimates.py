@@ -212,6 +212,8 @@ def an_exists_that_runs_often_becomes_hashed():
             assert rows_of(query, settings) == expected, query
         assert not has_changed(plan_of(digest(sql.format(on, "9 and s.id < 50")), LOW))
         assert not has_changed(plan_of(query, f"set transaction isolation level serializable; {LOW}"))
+    for fails_for_an_odd_id in ("1 / (x.id - 1) < 9", "1 / (x.id - 1) = i.kind"):
+        rows_of(digest(sql.format(f"x.id = s.id * 2 and {fails_for_an_odd_id}", 9)), LOW)
 
 
 def order_locks_and_effects_stay_as_planned():

@@ -154,16 +154,25 @@ static bool may_run_often(const Planner *p, const Outer *written)
     return may;
 }
 
-/* The cost of reading one table does not depend on estimates. */
-static bool reads_one_table(const Rel *r)
+/* A reserve computes them for rows that no look-up would have met, so they must not fail. */
+static Status are_harmless(const Planner *p, const Exprs *exprs, bool *io)
 {
-    unsigned facts = 0;
-    for (; r->kind == LOGICAL_FILTER; r = r->left) {
-        for (uint32_t i = 0; i < r->conds.n; i++) {
-            facts |= r->conds.v[i]->facts;
-        }
+    for (uint32_t i = 0; i < exprs->n && *io; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, exprs->v[i], &e));
+        *io = !(e->facts & EXPR_HAS_SUBLINK) && expr_leaks_no_column(e);
     }
-    return r->kind == LOGICAL_SCAN && !r->l->u.scan.past && !(facts & EXPR_HAS_SUBLINK);
+    return ST_OK;
+}
+
+/* Only if it reads one table, because the cost of that does not depend on estimates. */
+static Status may_be_reserve(const Planner *p, const Rel *r, const Exprs *keys, bool *io)
+{
+    for (; r->kind == LOGICAL_FILTER; r = r->left) {
+        TRY(are_harmless(p, &r->conds, io));
+    }
+    *io &= r->kind == LOGICAL_SCAN && !r->l->u.scan.past;
+    return are_harmless(p, keys, io);
 }
 
 static bool is_no_parameter(void *arg, ColumnId id)
@@ -196,12 +205,12 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     TRY(rel_make(p, q->root, REL_ANY, &r));
     r = rel_without_trimmings(r);
     TRY(rel_lift_conditions(p, r, &lifted));
-    const bool is_reserve = may_run_often(p, written) && reads_one_table(r);
-    bool ok = lifted.n > 0 && (pays || is_reserve);
+    bool is_reserve = may_run_often(p, written), ok = lifted.n > 0;
     for (uint32_t i = 0; i < lifted.n && ok; i++) {
         TRY(add_pair(p, r, lifted.v[i], &pairs, &ok));
     }
-    if (!ok) {
+    TRY(may_be_reserve(p, r, &pairs.inner, &is_reserve));
+    if (!ok || !(pays || is_reserve)) {
         return ST_OK;
     }
     Outer outer;
