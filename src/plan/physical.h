@@ -177,7 +177,7 @@ typedef struct PhysicalJoin {
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
      * A HASH_JOIN with the same output, which takes over if far more left rows come than `left_rows`; NULL = none. It has no number, and the
-     * loop's own left child. Its right child is the loop's if that is kept, and otherwise a scan of all rows that are looked up.
+     * loop's own left child. Its right child is the loop's if that is kept, and otherwise a scan of all rows that are looked up. Its cost.rows are the pairs with equal keys for one left row.
      */
     struct Physical *fallback;
     double left_rows;
@@ -469,7 +469,7 @@ typedef struct PhysicalSubplan {
     bool each_row;     /* or for one row, if they come from that operator's rows */
     const uint32_t *operands;
     uint32_t n_operands;
-    PhysicalExprs test; /* ANY, ALL, ROW: one boolean over root's chunk and `operands` */
+    PhysicalExprs test; /* ANY, ALL, ROW: one boolean over root's chunk and `operands`. EXISTS: see subplan/reserve.h */
     /* Uncorrelated ANY whose test is equality: root's rows are hashed by all their columns, operands probe. */
     bool hashed;
     bool null_is_false;  /* `hashed`, in the place of EXISTS: the answer is never NULL */
