@@ -262,7 +262,7 @@ static Status tie_to(Joining *j, const KeyTie *first, const Expr **io_cond)
         const KeyTie second = key_tie_of(j, *io_cond, side);
         const Expr *direct = NULL;
         Pair pair = {.kind = LOGICAL_INNER};
-        if (second.colocation != first->colocation || second.item == first->item ||
+        if (second.colocation == 0 || second.colocation != first->colocation || second.item == first->item ||
             second.shared->u.column != first->shared->u.column) {
             continue;
         }
