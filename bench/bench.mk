@@ -55,7 +55,7 @@ bench-history: all deps-test ## only encryption, backup, feeds and projections o
 bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
 	bench/replicas.py $(BUILD) $(BENCH)
 
-bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
+bench-shards: plugin deps-test ## only the shards of it, 20 minutes: bench/SHARDS.md
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/shards.py $(BUILD) $(BENCH)
 

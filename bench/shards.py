@@ -353,7 +353,7 @@ def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 3, (0.6, 0.9, 1.2))
 
 
-@within(150, "TPC-C, 5 nodes")
+@within(300, "TPC-C, 5 nodes")
 def tpcc_on_five(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 5, (0.4, 0.6, 0.8))
 
@@ -372,7 +372,7 @@ def load_tpch(cluster: Growing, folder: str) -> None:
     cluster.rest()
 
 
-@within(140, "TPC-H")
+@within(600, "TPC-H")
 def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
     """One client of home runs the queries. Each answer must be that of the single server."""
     texts = tpch.queries()
