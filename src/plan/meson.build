@@ -30,6 +30,7 @@ plan_sources = files(
   'join/join_order.c',
   'join/join_price.c',
   'join/join_risk.c',
+  'join/join_stream.c',
   'join/join_unique.c',
   'joint.c',
   'layout.c',

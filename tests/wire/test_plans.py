@@ -180,6 +180,23 @@ def joins_and_sorts_filter_the_scans_below_them() -> None:
     assert any("Runtime Filters" in n for n in plan_of(sql, small)) and rows_of(f"{small}; {sql}") == rows_of(sql)
 
 
+def a_filtered_side_is_built_to_spare_a_subquery_its_work() -> None:
+    """Its rows are wide, so the table of the subquery's few keys would be the smaller one."""
+    tables = """
+        create table seller as select id, id % 25 as area, 'a'::char(200) as a, 'b'::char(100) as b from u;
+        create table area as select id, name from u where id < 25;
+        create table offer as select i % 10000 as seller, i / 4 as part, i % 7 as n from generate_series(0, 39999) i;
+        create table part as select id, id % 10 as kind from u;
+        alter table area add primary key (id); alter table seller add primary key (id);
+        analyze seller, area, offer, part"""
+    nodes = plan_of("""
+        select a, b from seller, area where area = area.id and name = 'u3' and seller.id in
+          (select seller from offer where part in (select id from part where kind < 3)
+             and n > (select min(kind) from part where id = offer.part))""", tables)
+    assert nodes[0]["Actual Rows"] == 100
+    assert [n["Actual Loops"] < 1000 for n in nodes if n["Node Type"] == "Aggregate"] == [True], nodes
+
+
 def with_queries_compute_what_their_readers_want() -> None:
     reads(41, "with w as (select a, rare, count(*) as n from t group by 1, 2) "
               "select x.n, y.n from w x join w y using (rare) where x.a = 3 and y.a = 4")
@@ -226,4 +243,5 @@ with server.Server(sys.argv[1]) as s:
             correlated_subqueries_read_their_tables_a_few_times,
             with_queries_compute_what_their_readers_want, a_correlated_aggregate_joins_once,
             a_dimension_is_filtered_within_the_keys_in_use, several_keys_of_two_tables_belong_together,
-            joins_and_sorts_filter_the_scans_below_them, parameters_are_planned_for_where_they_matter)
+            joins_and_sorts_filter_the_scans_below_them, a_filtered_side_is_built_to_spare_a_subquery_its_work,
+            parameters_are_planned_for_where_they_matter)

@@ -7,6 +7,7 @@
  *   join_first.c   another order, when only the first rows are wanted
  *   join_price.c   those estimates
  *   join_risk.c    what an order costs if they are too low
+ *   join_stream.c  which scan a hash join's keys will filter
  *   join_method.c  making the nodes
  *   join_adapt.c   what a nested loop may change to while it runs
  *   join_unique.c  left joins that may be dropped
@@ -219,6 +220,11 @@ double join_key_values(const Group *g, const Edge *e);
 double join_risk(const Group *g, const JoinTree *side);
 /* The risk that the method adds. */
 double join_method_risk(const Group *g, JoinMethod method, const JoinTree *left, const JoinTree *right);
+
+/* ---- join_stream.c ---- */
+
+/* The sequential scan whose rows stream through `plan` and supply the column `key`; NULL if there is none. */
+const Physical *join_streaming_scan(const Planner *p, const Physical *plan, const Expr *key);
 
 /* ---- join_merge.c ---- */
 

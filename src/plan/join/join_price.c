@@ -194,7 +194,7 @@ typedef struct Tie {
     LogicalJoinKind kind;
     uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
     uint32_t n_ranges;         /* those of the others that compare the sides by < or > */
-    bool has_integer_key;
+    const Edge *integer_key;     /* one of the equalities that compare integer columns; NULL = none */
     double selectivity;        /* of them */
     double of_others;          /* of the others alone */
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
@@ -252,7 +252,7 @@ static Tie tie(Group *g, const JoinTree *a, const JoinTree *b)
         if (join_is_between(e->sides, left, right)) {
             t.selectivity *= fmax(joined_keys_factor(g, e, a, b), joined_keys_factor(g, e, b, a));
             t.n_keys++;
-            t.has_integer_key |= is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]);
+            t.integer_key = is_integer(e->cond->args[0]) && is_integer(e->cond->args[1]) ? e : t.integer_key;
             t.unique |= e->unique;
             t.least /= e->values;
             note_bound(&bound, e);
@@ -532,6 +532,19 @@ static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
     consider_saving(c, method, cost, 0);
 }
 
+/* A hash join's integer keys also reach the scan below a subquery's joins and conditions, which then never see the rejected rows. */
+static double saved_in_subquery(const Choice *c, const JoinTree *probe, const JoinTree *built)
+{
+    const Edge *e = c->tie.integer_key;
+    const Physical *plan = c->g->v[join_first(probe->leaves)].plan;
+    const Physical *scan = join_streaming_scan(c->g->p, plan, e->cond->args[(e->sides[1] & probe->leaves) != 0]);
+    if (scan == NULL) {
+        return 0;
+    }
+    const double above = (plan->cost.total - plan->cost.startup) - (scan->cost.total - scan->cost.startup);
+    return fmax(0, above) * facts_fraction(1 - built->cost.rows * c->tie.selectivity);
+}
+
 /*
  * A scan of frozen pages tests a hash join's integer keys on their encoded form, and decodes only the rows that pass. That takes a small part
  * of what plain pages cost, and of a look-up for each of those rows. Few look-ups stay cheaper than the least such scan.
@@ -540,9 +553,12 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
 {
     enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
     const Planner *p = c->g->p;
-    const Physical *scan = probe->method == JOIN_LEAF ? c->g->v[join_first(probe->leaves)].plan : NULL;
-    if (scan == NULL || scan->kind != PHYSICAL_SEQ_SCAN || !c->tie.has_integer_key) {
+    if (probe->method != JOIN_LEAF || c->tie.integer_key == NULL) {
         return 0;
+    }
+    const Physical *scan = c->g->v[join_first(probe->leaves)].plan;
+    if (scan->kind != PHYSICAL_SEQ_SCAN) {
+        return saved_in_subquery(c, probe, probe == c->left ? c->right : c->left);
     }
     if (c->rows < ROWS_MIN || p->statistics == NULL || p->statistics->frozen_share == NULL) {
         /* On any page, the first key that rejects a row spares it the others. */
