@@ -180,6 +180,15 @@ def joins_and_sorts_filter_the_scans_below_them() -> None:
     assert any("Runtime Filters" in n for n in plan_of(sql, small)) and rows_of(f"{small}; {sql}") == rows_of(sql)
 
 
+def a_frozen_table_is_scanned_for_many_keys_and_searched_for_few() -> None:
+    c.query("create table cold as select i as id, i % 7 as n from generate_series(1, 200000) i")
+    for sql in "alter table cold add primary key (id)", "vacuum freeze cold", "analyze cold":
+        c.query(sql)
+    for keys, node in (20, "Index Scan"), (1500, "Seq Scan"):
+        nodes = plan_of(f"select sum(n) from u join cold on cold.id = u.id where u.id < {keys}")
+        assert [n["Node Type"] for n in nodes if n.get("Relation Name") == "cold"] == [node], nodes
+
+
 def a_filtered_side_is_built_to_spare_a_subquery_its_work() -> None:
     """Its rows are wide, so the table of the subquery's few keys would be the smaller one."""
     tables = """
@@ -244,4 +253,4 @@ with server.Server(sys.argv[1]) as s:
             with_queries_compute_what_their_readers_want, a_correlated_aggregate_joins_once,
             a_dimension_is_filtered_within_the_keys_in_use, several_keys_of_two_tables_belong_together,
             joins_and_sorts_filter_the_scans_below_them, a_filtered_side_is_built_to_spare_a_subquery_its_work,
-            parameters_are_planned_for_where_they_matter)
+            a_frozen_table_is_scanned_for_many_keys_and_searched_for_few, parameters_are_planned_for_where_they_matter)

@@ -547,11 +547,11 @@ static double saved_in_subquery(const Choice *c, const JoinTree *probe, const Jo
 
 /*
  * A scan of frozen pages tests a hash join's integer keys on their encoded form, and decodes only the rows that pass. That takes a small part
- * of what plain pages cost, and of a look-up for each of those rows. Few look-ups stay cheaper than the least such scan.
+ * of what plain pages cost, and of a look-up for each of those rows. Look-ups stay cheaper if they are few, or a tiny part of the table.
  */
 static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
 {
-    enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
+    enum { FEW_ROWS = 1000, ROWS_MIN = 10000, TABLE_PARTS = 200, ENCODED_SPEEDUP = 64 };
     const Planner *p = c->g->p;
     if (probe->method != JOIN_LEAF || c->tie.integer_key == NULL) {
         return 0;
@@ -560,7 +560,8 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     if (scan->kind != PHYSICAL_SEQ_SCAN) {
         return saved_in_subquery(c, probe, probe == c->left ? c->right : c->left);
     }
-    if (c->rows < ROWS_MIN || p->statistics == NULL || p->statistics->frozen_share == NULL) {
+    const bool is_few = c->rows < fmax(FEW_ROWS, fmin(ROWS_MIN, scan->cost.rows / TABLE_PARTS));
+    if (is_few || p->statistics == NULL || p->statistics->frozen_share == NULL) {
         /* On any page, the first key that rejects a row spares it the others. */
         const double rejected = scan->cost.rows - c->rows;
         return rejected < ROWS_MIN ? 0 : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
