@@ -372,19 +372,23 @@ def load_tpch(cluster: Growing, folder: str) -> None:
     cluster.rest()
 
 
-@within(600, "TPC-H")
+@within(800, "TPC-H")
 def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
-    """One client of home runs the queries. Each answer must be that of the single server."""
+    """One client of home runs the queries, and then one of each node. Each answer must be that of the single server."""
     texts = tpch.queries()
     expected: dict[int, list[list[bytes]]] = {}
 
-    def run_all(db: RustDB) -> int:
-        with contextlib.closing(db.session()) as c:
+    def run_all(db: RustDB, **startup: str) -> int:
+        with contextlib.closing(Connection(db.host, db.port, timeout=3600, **startup)) as c:
+            c.query(";".join(db.session_settings))
             for number, text in texts.items():
                 rows = c.query(text)[-1].rows
                 if not same_rows(rows, expected.setdefault(number, rows)):
                     raise RuntimeError(f"Q{number} has another answer than on a single server")
         return len(texts)
+
+    def run_at_each(nodes: Sequence[Node]) -> int:
+        return sum(run_all(node, cluster_route="any") for node in nodes)
     with tempfile.TemporaryDirectory(prefix="rustdb-tpch-") as folder:
         subprocess.run([build / "bench/tpch_data", TPCH_SCALE, folder], check=True)
         with RustDB(build / "rustdb") as single:
@@ -395,7 +399,10 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
                 cluster.grow_to(size)
                 load_tpch(cluster, folder)
                 cost = cost_of(cluster.nodes, functools.partial(run_all, cluster.first))
-                yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, cost, alone, aim)
+                work = f"the mean TPC-H query at scale {TPCH_SCALE}"
+                yield growth(work, size, cost, alone, aim)
+                cost = cost_of(cluster.nodes, functools.partial(run_at_each, cluster.nodes), uncounted=0)
+                yield growth(f"{work}, any node", size, cost, alone)
 
 
 if __name__ == "__main__":
