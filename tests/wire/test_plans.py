@@ -180,6 +180,14 @@ def joins_and_sorts_filter_the_scans_below_them() -> None:
     assert any("Runtime Filters" in n for n in plan_of(sql, small)) and rows_of(f"{small}; {sql}") == rows_of(sql)
 
 
+def rows_that_rank_too_low_are_not_sorted_in_either_direction() -> None:
+    for direction, total in ("asc", 10010001), ("desc", 10029000):
+        sql = f"""select sum(id) from (select id, row_number() over (partition by a order by id {direction}) as n
+                                       from t) r where n = 1"""
+        assert rows_of(f"{NO_INDEXES}; {sql}") == [[str(total).encode()]]
+        assert [n["Actual Rows"] < 1500 for n in plan_of(sql, NO_INDEXES) if n["Node Type"] == "Sort"] == [True]
+
+
 def a_frozen_table_is_scanned_for_many_keys_and_searched_for_few() -> None:
     c.query("create table cold as select i as id, i % 7 as n from generate_series(1, 200000) i")
     for sql in "alter table cold add primary key (id)", "vacuum freeze cold", "analyze cold":
@@ -253,4 +261,5 @@ with server.Server(sys.argv[1]) as s:
             with_queries_compute_what_their_readers_want, a_correlated_aggregate_joins_once,
             a_dimension_is_filtered_within_the_keys_in_use, several_keys_of_two_tables_belong_together,
             joins_and_sorts_filter_the_scans_below_them, a_filtered_side_is_built_to_spare_a_subquery_its_work,
+            rows_that_rank_too_low_are_not_sorted_in_either_direction,
             a_frozen_table_is_scanned_for_many_keys_and_searched_for_few, parameters_are_planned_for_where_they_matter)

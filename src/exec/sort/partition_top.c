@@ -54,12 +54,24 @@ Status partition_top_open(Op *op, const SorterKey *keys, PartitionTop **out_top)
     return sorter_open(&t->order, op, types, 0, all.keys, all.n_packed > 0 ? all.n_packed : 1, 0);
 }
 
-/* False if `entry` is greater than all of the least. Otherwise it is among them afterwards. */
-static bool admit(SortEntry *least, uint32_t ranks, SortEntry entry)
+static SortEntry *least_of(const PartitionTop *t, uint32_t group)
 {
-    const SortEntry complement = ~entry; /* never zero: the row's number is missing */
-    if (complement < least[ranks - 1]) {
-        return false;
+    const Tuples *rows = &t->partitions.tuples;
+    return (SortEntry *)(void *)(tuple_at(rows, group) + rows->tail_at);
+}
+
+/* Is `entry` greater than all of the least? */
+static bool is_behind(const SortEntry *least, uint32_t ranks, SortEntry entry)
+{
+    return ~entry < least[ranks - 1]; /* the complement is never zero: the row's number is missing */
+}
+
+/* Afterwards `entry` is among the least, unless it is behind them. */
+static void admit(SortEntry *least, uint32_t ranks, SortEntry entry)
+{
+    const SortEntry complement = ~entry;
+    if (is_behind(least, ranks, entry)) {
+        return;
     }
     uint32_t at = 0;
     while (least[at] > complement) {
@@ -69,7 +81,6 @@ static bool admit(SortEntry *least, uint32_t ranks, SortEntry entry)
         memmove(least + at + 1, least + at, (ranks - 1 - at) * sizeof *least);
         least[at] = complement;
     }
-    return true;
 }
 
 /* More ranks take more memory for each partition, so their trial is shorter. */
@@ -93,17 +104,21 @@ Status partition_top_narrow(PartitionTop *t, const Vector *const *keys, Chunk *i
     if (!sort_keys_make(&t->order, keys + t->n_partition, &sel, &n)) {
         return ctx_nomem(rows->op->exec->cx, t->order.text.len);
     }
-    /* From the last row to the first: where the newest rows are wanted, they beat the others. */
-    for (uint32_t i = n; i-- > 0;) {
-        const uint32_t row = sel_row(sel, i), group = t->groups[row];
-        if (group == GROUP_NONE ||
-            admit((SortEntry *)(void *)(tuple_at(rows, group) + rows->tail_at), t->ranks, t->order.batch[i])) {
-            t->sel[n - ++kept] = (uint16_t)row;
+    /* All rows of the chunk are admitted before any is judged, so their order does not decide how many are dropped. */
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t group = t->groups[sel_row(sel, i)];
+        if (group != GROUP_NONE) {
+            admit(least_of(t, group), t->ranks, t->order.batch[i]);
         }
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i), group = t->groups[row];
+        t->sel[kept] = (uint16_t)row;
+        kept += group == GROUP_NONE || !is_behind(least_of(t, group), t->ranks, t->order.batch[i]);
     }
     t->n_seen += n;
     t->n_dropped += n - kept;
-    io_rows->sel = t->sel + n - kept;
+    io_rows->sel = t->sel;
     io_rows->sel_count = kept;
     return ST_OK;
 }

@@ -499,8 +499,8 @@ typedef struct SpanSum {
 static Status span_add(FnCtx *fx, SpanSum *s, const Interval *v, int64_t count)
 {
     if (interval_infinite(&s->sum) * interval_infinite(v) < 0) {
- s->has_both_infinities = true;
- } else if (!interval_add(&s->sum, v, &s->sum)) {
+        s->has_both_infinities = true;
+    } else if (!interval_add(&s->sum, v, &s->sum)) {
         return err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "interval out of range");
     }
     s->count += count;
