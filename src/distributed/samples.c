@@ -4,8 +4,10 @@
  * A request begins with its kind 1 and the table's OID 4.
  *
  *     COUNT   pages 4. The answer: rows 8
- *     VALUES  rows 4, attnum 4. The answer: for each row a ValueTag 1, and then a field, a length 4 or nothing
- *     STORE   for each column its attnum 4, its Figures, and three fields with the arrays
+ *     VALUES  rows 4, the number of the first that is wanted 4, are_whole 1, attnums 4 each. The answer: for each row its
+ *             number 4, and for each value a ValueTag 1 and then a field, a length 4 or nothing. It ends at PIECE_BYTES.
+ *     STORE   for each column its attnum 4, its Figures, and three fields with the arrays; for each object of CREATE
+ *             STATISTICS its OID 4, and three fields with its CatJointData
  */
 #include "distributed/samples.h"
 
@@ -17,7 +19,7 @@
 #include "distributed/link/wire.h"
 #include "session/core.h"
 
-enum { FORMAT_OF_SAMPLES = 4, SCRATCH_BYTES = 64 * 1024 };
+enum { FORMAT_OF_SAMPLES = 4, SCRATCH_BYTES = 64 * 1024, PIECE_BYTES = 16 * 1024 * 1024 };
 
 /* The numbers of both are sent. */
 typedef enum SampleRequest { SAMPLE_COUNT = 1, SAMPLE_VALUES = 2, SAMPLE_STORE = 3 } SampleRequest;
@@ -87,13 +89,15 @@ Status samples_count(Session *s, const CatRelation *rel, uint32_t n_pages, Other
 }
 
 typedef struct Fetching {
-    Ctx *cx;
-    PhysType phys;
-    SampledValue *take;
-    void *arg;
+    Session *session;
+    const CatRelation *rel;
+    const SampledColumns *columns;
+    GroupId group;
+    uint32_t n_rows, next;
+    StrBuf request, answer;
 } Fetching;
 
-static Status take_value(const Fetching *f, WireReader *r)
+static Status take_value(Ctx *cx, WireReader *r, PhysType phys, bool is_whole, HeapValue *out_value)
 {
     const unsigned tag = wire_take_u8(r);
     const Str bytes = tag == SENT_BYTES ? wire_take_field(r) : STR_LIT("");
@@ -103,33 +107,76 @@ static Status take_value(const Fetching *f, WireReader *r)
         value = heap_null();
     } else if (tag == SENT_LONG) {
         value.view.len = wire_take_u32(r);
-        is_valid = f->phys == P_STR && value.view.len > SAMPLE_LONG_BYTES;
-    } else if (f->phys == P_STR) {
+        is_valid = !is_whole && phys == P_STR && value.view.len > SAMPLE_LONG_BYTES;
+    } else if (phys == P_STR) {
         value = cat_str(bytes);
     } else {
-        is_valid = bytes.len == phys_bytes(f->phys);
+        is_valid = bytes.len == phys_bytes(phys);
         memcpy(value.bytes, is_valid ? bytes.p : "", is_valid ? bytes.len : 0);
     }
-    TRY(wire_check(f->cx, r, is_valid && tag <= SENT_LONG));
-    return f->take(f->arg, &value);
+    TRY(wire_check(cx, r, is_valid && tag <= SENT_LONG));
+    *out_value = value;
+    return ST_OK;
 }
 
-static Status take_values(void *fetching, GroupId group, Str answer)
+static Status take_row(Fetching *f, WireReader *r)
 {
-    (void)group;
-    for (WireReader r = {.left = answer}; r.left.len > 0;) {
-        TRY(take_value(fetching, &r));
+    Ctx *cx = &f->session->cx;
+    const SampledColumns *c = f->columns;
+    const uint32_t number = wire_take_u32(r);
+    TRY(wire_check(cx, r, number >= f->next && number < f->n_rows));
+    f->next = number + 1;
+    for (uint32_t i = 0; i < c->n; i++) {
+        TRY(take_value(cx, r, (PhysType)c->v[i]->value_type.phys, c->are_whole, &c->values[i]));
     }
     return ST_OK;
 }
 
-Status samples_fetch(Session *s, const CatRelation *rel, const CatColumn *column, GroupId group, uint32_t n_rows,
-                     SampledValue *take, void *arg)
+static Status keep_answer(void *fetching, GroupId group, Str answer)
 {
-    const uint32_t words[] = {n_rows, (uint32_t)column->attnum};
-    Fetching f = {&s->cx, (PhysType)column->value_type.phys, take, arg};
-    return ask(s, &(GroupList){1, {group}}, SAMPLE_VALUES, rel, (Str){(const char *)words, sizeof words}, take_values,
-               &f);
+    Fetching *f = fetching;
+    (void)group;
+    strbuf_reset(&f->answer);
+    strbuf_append(&f->answer, answer.p, answer.len);
+    return f->answer.failed ? ctx_nomem(&f->session->cx, answer.len) : ST_OK;
+}
+
+static Status ask_for_piece(Fetching *f)
+{
+    strbuf_reset(&f->request);
+    wire_put_u32(&f->request, f->n_rows);
+    wire_put_u32(&f->request, f->next);
+    wire_put_u8(&f->request, f->columns->are_whole);
+    for (uint32_t i = 0; i < f->columns->n; i++) {
+        wire_put_u32(&f->request, (uint32_t)f->columns->v[i]->attnum);
+    }
+    TRY(f->request.failed ? ctx_nomem(&f->session->cx, f->request.len) : ST_OK);
+    return ask(f->session, &(GroupList){1, {f->group}}, SAMPLE_VALUES, f->rel, strbuf_str(&f->request), keep_answer, f);
+}
+
+/* The group chooses its sample again for each piece, and gets the same rows unless the table has changed. */
+static Status fetch_pieces(Fetching *f, Status (*take)(void *arg), void *arg)
+{
+    do {
+        TRY(ask_for_piece(f));
+        for (WireReader r = {.left = strbuf_str(&f->answer)}; r.left.len > 0;) {
+            TRY(take_row(f, &r));
+            TRY(take(arg));
+        }
+    } while (f->answer.len >= PIECE_BYTES);
+    return ST_OK;
+}
+
+Status samples_fetch(Session *s, const CatRelation *rel, const SampledColumns *columns, GroupId group, uint32_t n_rows,
+                     Status (*take)(void *arg), void *arg)
+{
+    Fetching f = {.session = s, .rel = rel, .columns = columns, .group = group, .n_rows = n_rows};
+    strbuf_init(&f.request, &s->budget);
+    strbuf_init(&f.answer, &s->budget);
+    const Status st = fetch_pieces(&f, take, arg);
+    strbuf_done(&f.answer);
+    strbuf_done(&f.request);
+    return st;
 }
 
 static void put_array(StrBuf *out, const StrView *array)
@@ -146,6 +193,15 @@ void samples_put_statistics(StrBuf *out, int16_t attnum, const CatStatistics *st
     put_array(out, &x->common);
     put_array(out, &x->common_fractions);
     put_array(out, &x->histogram);
+}
+
+void samples_put_joint(StrBuf *out, Oid object, const CatJointData *data)
+{
+    ASSERT(object >= OID_FIRST_NORMAL);
+    wire_put_u32(out, object);
+    wire_put_field(out, data->distinct);
+    wire_put_field(out, data->dependencies);
+    wire_put_field(out, data->common);
 }
 
 Status samples_share(Session *s, const CatRelation *rel, const StrBuf *statistics)
@@ -178,10 +234,9 @@ static Status choose_rows(Serving *v, RowSample *out_sample)
     return row_sample_choose(&(RowSampling){&s->cx, s->txn, v->rel, &v->scratch, poll_session, s}, max, out_sample);
 }
 
-static Status take_column(Serving *v, const CatColumn **out_column)
+static Status find_column(Serving *v, const WireReader *r, uint32_t attnum, const CatColumn **out_column)
 {
-    const uint32_t attnum = wire_take_u32(&v->request);
-    TRY(wire_check(&v->session->cx, &v->request,
+    TRY(wire_check(&v->session->cx, r,
                    attnum >= 1 && attnum <= v->rel->n_columns && !v->rel->columns[attnum - 1].dropped));
     *out_column = &v->rel->columns[attnum - 1];
     return ST_OK;
@@ -195,24 +250,42 @@ static Status serve_count(Serving *v)
     return ST_OK;
 }
 
-static Status put_value(Serving *v, const CatColumn *column, Tid tid)
+static Status put_value(Serving *v, PhysType phys, bool is_whole, HeapValue value)
 {
     Session *s = v->session;
-    const PhysType phys = (PhysType)column->value_type.phys;
-    HeapValue value;
-    bool found = false;
-    TRY(txn_fetch(&s->cx, s->txn, v->rel->table, &v->rel->shape, tid, &column->physical, 1, &value, &found));
-    if (found && value.state == HEAP_NULL) {
+    if (value.state == HEAP_NULL) {
         wire_put_u8(v->answer, SENT_NULL);
-    } else if (found && phys == P_STR && value.view.len > SAMPLE_LONG_BYTES) {
+    } else if (!is_whole && phys == P_STR && value.view.len > SAMPLE_LONG_BYTES) {
         wire_put_u8(v->answer, SENT_LONG);
         wire_put_u32(v->answer, value.view.len);
-    } else if (found) {
+    } else {
         TRY(value.state == HEAP_OVERFLOW ? txn_fetch_overflow(&s->cx, s->txn, v->rel->table, &value, s->cx.arena)
                                          : ST_OK);
         wire_put_u8(v->answer, SENT_BYTES);
         wire_put_field(v->answer,
                        phys == P_STR ? cat_get_str(&value) : (Str){(const char *)value.bytes, phys_bytes(phys)});
+    }
+    return ST_OK;
+}
+
+/* The rest of the request has the columns. Each is read for itself, as their order in the stored row may be another here. */
+static Status put_row(Serving *v, uint32_t number, Tid tid, bool is_whole)
+{
+    Session *s = v->session;
+    const size_t begin = v->answer->len;
+    wire_put_u32(v->answer, number);
+    for (WireReader r = v->request; r.left.len > 0;) {
+        const CatColumn *column = NULL;
+        HeapValue value;
+        bool found = false;
+        TRY(find_column(v, &r, wire_take_u32(&r), &column));
+        ASSERT(column != NULL);
+        TRY(txn_fetch(&s->cx, s->txn, v->rel->table, &v->rel->shape, tid, &column->physical, 1, &value, &found));
+        if (!found) {
+            v->answer->len = begin;
+            break;
+        }
+        TRY(put_value(v, (PhysType)column->value_type.phys, is_whole, value));
     }
     return ctx_poll(&s->cx);
 }
@@ -221,16 +294,16 @@ static Status serve_values(Serving *v)
 {
     Session *s = v->session;
     RowSample sample = {0};
-    const CatColumn *column = NULL;
     TRY(choose_rows(v, &sample));
-    TRY(take_column(v, &column));
-    Status st = ST_OK;
+    const uint32_t first = wire_take_u32(&v->request);
+    const bool is_whole = wire_take_u8(&v->request) != 0;
+    Status st = wire_check(&s->cx, &v->request, true);
     Arena *outer = s->cx.arena;
     const TxnFresh fresh = txn_fresh_begin(s->txn);
     s->cx.arena = &v->scratch;
-    for (uint32_t i = 0; i < sample.n && st == ST_OK; i++) {
+    for (uint32_t i = first; i < sample.n && st == ST_OK && v->answer->len < PIECE_BYTES; i++) {
         arena_reset(&v->scratch);
-        st = put_value(v, column, sample.tids[i]);
+        st = put_row(v, i, sample.tids[i], is_whole);
     }
     s->cx.arena = outer;
     txn_fresh_end(s->txn, fresh);
@@ -243,13 +316,13 @@ static StrView take_array(WireReader *r)
     return bytes.len > 0 ? strview_make(bytes.p, (uint32_t)bytes.len) : (StrView){0};
 }
 
-static Status store_column(Serving *v)
+static Status store_column(Serving *v, uint32_t attnum)
 {
     Session *s = v->session;
     const CatColumn *column = NULL;
     CatStatistics x = {0};
     Figures figures;
-    TRY(take_column(v, &column));
+    TRY(find_column(v, &v->request, attnum, &column));
     const Str bytes = wire_take_field(&v->request);
     x.common = take_array(&v->request);
     x.common_fractions = take_array(&v->request);
@@ -265,11 +338,29 @@ static Status store_column(Serving *v)
     return catalog_set_column_statistics(&s->cx, &s->view, v->rel, column->attnum, &x);
 }
 
+static Status store_joint(Serving *v, Oid object)
+{
+    Session *s = v->session;
+    CatJointDefinition *objects = NULL;
+    CatJointData data;
+    uint32_t n = 0, i = 0;
+    data.distinct = wire_take_field(&v->request);
+    data.dependencies = wire_take_field(&v->request);
+    data.common = wire_take_field(&v->request);
+    TRY(catalog_joint_definitions(&s->cx, &s->view, v->rel->oid, &objects, &n));
+    while (i < n && objects[i].oid != object) {
+        i++;
+    }
+    TRY(wire_check(&s->cx, &v->request, i < n));
+    return catalog_set_joint_statistics(&s->cx, &s->view, &objects[i], &data);
+}
+
 /* The coordinator's ANALYZE has locked the table here, unless SKIP_LOCKED has found it busy. */
 static Status serve_store(Serving *v, const LockTag *tag)
 {
     while (v->request.left.len > 0 && lock_held(txn_lock_owner(v->session->txn), tag, LOCK_SHARE_UPDATE_EXCLUSIVE)) {
-        TRY(store_column(v));
+        const uint32_t which = wire_take_u32(&v->request);
+        TRY(which >= OID_FIRST_NORMAL ? store_joint(v, which) : store_column(v, which));
     }
     return ST_OK;
 }

@@ -392,17 +392,20 @@ def a_follower_reads_home_beside_a_transaction_in_doubt():
 
 
 def analyze_reaches_the_sessions_of_all_groups():
-    keys = "select n_distinct from pg_stats where tablename = 'wide' and attname = 'k'"
+    def is_described(session, n):
+        return rows(session, """select s.n_distinct, e.n_distinct from pg_stats s join pg_stats_ext e using (tablename)
+                                where tablename = 'wide' and attname = 'k'""") == [[str(n), f'{{"1, -1": {n}}}']]
+
     with bank_on_nodes() as cluster, connect(cluster.leader()) as c, \
             connect(cluster.leader(), cluster_key=f"account:{key_in(c, 'account', 2)}") as placed:
-        c.query(f"create table wide (k int) with ({SPREAD}); "
+        c.query(f"create table wide (k int) with ({SPREAD}); create statistics pairs on k, (k % 2) from wide; "
                 "insert into wide select g % 50 from generate_series(1, 2000) g; analyze wide")
-        assert value(c, keys) == value(placed, keys) == "50"
+        assert is_described(c, 50) and is_described(placed, 50)
         placed.query("insert into wide select g % 70 from generate_series(1, 2000) g; analyze wide")
-        assert value(c, keys) == value(placed, keys) == "70"
+        assert is_described(c, 70) and is_described(placed, 70)
         c.query("alter system set autovacuum_naptime = '1s'")
         c.query("select pg_reload_conf(); insert into wide select g % 90 from generate_series(1, 2000) g")
-        wait_until(lambda: value(c, keys) == "90", "the automatic ANALYZE")
+        wait_until(lambda: is_described(c, 90), "the automatic ANALYZE")
 
 
 def is_found(case, *arguments):

@@ -404,16 +404,32 @@ def analyze_describes_the_values_of_all_groups() -> None:
                      case g % 50 when 0 then repeat(md5(g::text), 400) else md5((g % 60)::text) end, '{}'
                      from generate_series(1, 3000) g; analyze a""")
         assert len(t.run(exact)) == 5
-        t.run("""truncate a; alter table a drop v;
+        t.run("""alter table a rename to kept; create table a (k int, id int) with (distributed_by = 'k');
                  insert into a select case when g % 2 = 0 then 5 else g % 200 end, g from generate_series(1, 40000) g;
                  set default_statistics_target = 20; analyze a""")
-        of = "select {} from pg_stats where schemaname = current_schema and attname = '{}'"
+        of = "select {} from pg_stats where schemaname = current_schema and tablename = 'a' and attname = '{}'"
         assert t.run(of.format("n_distinct, (most_common_vals::text::int[])[1], most_common_freqs[1]::numeric(2, 1)",
                                "k")) == [[b"100", b"5", b"0.5"]]
         assert t.run(of.format("n_distinct, correlation > 0.99", "id")) == [[b"-1", b"t"]]
         for key, rows in (5, 20200), (9, 200), (11, 200), (13, 200):
             line = t.spread.query(f"explain select * from a where k = {key}")[0].rows[0][0].decode()
             assert rows / 2 < int(re.search(r"rows=(\d+)", line)[1]) < rows * 2, (key, line)
+
+
+def statistics_objects_describe_the_rows_of_all_groups() -> None:
+    found = """select statistics_name, n_distinct::text, dependencies::text, most_common_vals::text,
+                      most_common_freqs::text from pg_stats_ext where schemaname = current_schema order by 1"""
+    with twins(db, "joint") as t:
+        t.run("""create table a (gone int, k int, n int, v text, long text) with (distributed_by = 'k');
+                 alter table a drop gone; alter table a alter n type bigint;
+                 create function tail(text) returns text immutable language plpgsql as 'begin return right($1, 1); end';
+                 create statistics of_columns on k, n, v from a; create statistics mixed on k, (n % 4) from a;
+                 create statistics of_long_values on tail(long) from a;
+                 insert into a select g % 30, nullif(g % 6, 1), case g % 50 when 0 then repeat(md5(g::text), 400)
+                     else md5((g % 7)::text) end, repeat('x', 20000) || g % 5 from generate_series(1, 3000) g;
+                 analyze a""")
+        objects = t.run(found)
+        assert len(objects) == 3 and objects[0][1] == b'{"2, -1": 30}', objects[0]
 
 
 def readers_of_events_do_not_answer_from_one_group() -> None:
@@ -433,4 +449,5 @@ with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
             joined_rows_are_locked_in_their_own_groups, joined_rows_that_have_changed_are_tested_again,
             a_merge_counts_each_action_in_every_group,
             analyze_counts_the_rows_of_all_groups, analyze_describes_the_values_of_all_groups,
+            statistics_objects_describe_the_rows_of_all_groups,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

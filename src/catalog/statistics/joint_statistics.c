@@ -293,36 +293,49 @@ Status catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointSt
     return ST_OK;
 }
 
-/* Moves the bytes into a value in cx->arena, NULL if there are none, and empties the buffer. */
-static Status take_value(Ctx *cx, StrBuf *bytes, HeapValue *out)
+/* Moves the bytes into cx->arena, and empties the buffer. */
+static Status take_bytes(Ctx *cx, StrBuf *bytes, Str *out)
 {
     const size_t len = bytes->len;
     const char *copy = len > 0 && !bytes->failed ? arena_copy(cx->arena, bytes->p, len) : NULL;
     const bool failed = bytes->failed || (len > 0 && copy == NULL);
-    *out = copy != NULL ? cat_str((Str){copy, len}) : heap_null();
+    *out = copy != NULL ? (Str){copy, len} : STR_LIT("");
     strbuf_done(bytes);
     strbuf_init(bytes, cx->budget);
     return failed ? ctx_nomem(cx, len) : ST_OK;
 }
 
-Status catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointStatistics *s, const StrView *common)
+Status joint_encode(Ctx *cx, const CatJointStatistics *s, const StrView *common, CatJointData *out_data)
 {
-    HeapValue row[CAT_COLUMNS_MAX] = {[pg_statistic_ext_data_stxoid] = cat_oid(s->of.oid),
-                                      [pg_statistic_ext_data_stxdinherit] = cat_bool(false),
-                                      [pg_statistic_ext_data_stxdexpr] = heap_null()};
     StrBuf bytes;
     strbuf_init(&bytes, cx->budget);
     put_figures(&s->of, s->distinct, s->n_distinct, false, &bytes);
-    TRY(take_value(cx, &bytes, &row[pg_statistic_ext_data_stxdndistinct]));
+    TRY(take_bytes(cx, &bytes, &out_data->distinct));
     put_figures(&s->of, s->dependencies, s->n_dependencies, true, &bytes);
-    TRY(take_value(cx, &bytes, &row[pg_statistic_ext_data_stxddependencies]));
+    TRY(take_bytes(cx, &bytes, &out_data->dependencies));
     for (unsigned i = 0; common != NULL && i < 2 + s->of.n_columns; i++) {
         strbuf_append(&bytes, (const char *)&common[i].len, sizeof common[i].len);
         strbuf_append(&bytes, strview_ptr(&common[i]), common[i].len);
     }
-    TRY(take_value(cx, &bytes, &row[pg_statistic_ext_data_stxdmcv]));
-    TRY(cat_changed_relation(cx, v, s->of.table));
-    TRY(catalog_forget_joint_statistics(cx, v, s->of.oid));
+    return take_bytes(cx, &bytes, &out_data->common);
+}
+
+static HeapValue null_if_empty(Str bytes)
+{
+    return bytes.len > 0 ? cat_str(bytes) : heap_null();
+}
+
+Status catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointDefinition *of, const CatJointData *data)
+{
+    const HeapValue row[CAT_COLUMNS_MAX] = {[pg_statistic_ext_data_stxoid] = cat_oid(of->oid),
+                                            [pg_statistic_ext_data_stxdinherit] = cat_bool(false),
+                                            [pg_statistic_ext_data_stxdndistinct] = null_if_empty(data->distinct),
+                                            [pg_statistic_ext_data_stxddependencies] =
+                                                null_if_empty(data->dependencies),
+                                            [pg_statistic_ext_data_stxdmcv] = null_if_empty(data->common),
+                                            [pg_statistic_ext_data_stxdexpr] = heap_null()};
+    TRY(cat_changed_relation(cx, v, of->table));
+    TRY(catalog_forget_joint_statistics(cx, v, of->oid));
     return cat_insert(cx, v, CAT_pg_statistic_ext_data, row);
 }
 

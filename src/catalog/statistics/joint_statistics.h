@@ -54,6 +54,11 @@ typedef struct CatJointStatistics {
     const struct CatJointStatistics *next; /* of the same table */
 } CatJointStatistics;
 
+/* The same as pg_statistic_ext_data stores it. An empty string stands for NULL. */
+typedef struct CatJointData {
+    Str distinct, dependencies, common;
+} CatJointData;
+
 void joint_read_definition(const HeapValue *row, CatJointDefinition *out);
 /* The objects of a table, in cx->arena. */
 STATUS catalog_joint_definitions(Ctx *cx, CatView *v, Oid table, CatJointDefinition **out, uint32_t *out_n);
@@ -67,8 +72,10 @@ STATUS catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, C
 
 /* The findings for all objects of a table, as a list in cx->arena; NULL = none. */
 STATUS catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointStatistics **out);
-/* Replaces the findings. `common`: 2 + n_columns arrays as a pg_mcv_list has them, in place of s->common; NULL = none. */
-STATUS catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointStatistics *s, const StrView *common);
+/* The result is in cx->arena. `common`: 2 + n_columns arrays as a pg_mcv_list has them, in place of s->common; NULL = none. */
+STATUS joint_encode(Ctx *cx, const CatJointStatistics *s, const StrView *common, CatJointData *out_data);
+/* Replaces the findings. */
+STATUS catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointDefinition *of, const CatJointData *data);
 STATUS catalog_forget_joint_statistics(Ctx *cx, CatView *v, Oid object);
 /* The same for all objects that have this column, or expressions. */
 STATUS catalog_forget_joint_column(Ctx *cx, CatView *v, Oid table, int16_t attnum);

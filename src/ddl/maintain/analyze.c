@@ -5,8 +5,7 @@
  * is that of a few columns' values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
  *
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
- * most, each row with the same chance. The columns of a distributed table are described from the rows of all groups, but columns together
- * only from those of the own group.
+ * most, each row with the same chance. The sample of a distributed table has rows of all groups.
  */
 #include "catalog/method/vectors.h"
 #include "ddl/maintain/analyze.h"
@@ -55,7 +54,7 @@ static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t max, Arena *s
     return row_sample_choose(&(RowSampling){d->cx, d->v->txn, rel, scratch, poll_table, &(Polling){d, rel}}, max, out);
 }
 
-/* The rows from which single columns are described. */
+/* The rows from which columns are described. */
 typedef struct ColumnRows {
     RowSample own;
     OtherRows others; /* none, unless samples_are_gathered */
@@ -120,56 +119,19 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
     return ST_OK;
 }
 
-/* Columns that are read in one pass over the sample. */
+/* One pass over the sample. It reads some columns, and gives their values or those of expressions to `samples`. */
 typedef struct Pass {
-    uint32_t n;
-    const CatColumn *columns[PASS_COLUMNS_MAX];
-    uint16_t physical[PASS_COLUMNS_MAX]; /* ascending */
+    Ddl *d;
+    const CatRelation *rel;
+    const ColumnRows *rows;
+    Arena *keep;
+    SampledColumns read; /* by ascending physical number */
+    uint16_t *physical;  /* of those */
+    CatKeys *keys;       /* The expressions are computed as the keys of an index are. NULL: there are none. */
+    HeapValue *row;      /* their input, by physical number */
+    uint32_t n_rows, n_samples;
     Sample samples[PASS_COLUMNS_MAX];
 } Pass;
-
-static Status read_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, Pass *pass)
-{
-    HeapValue values[PASS_COLUMNS_MAX];
-    bool found;
-    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, pass->physical, pass->n, values, &found));
-    for (uint32_t i = 0; found && i < pass->n; i++) {
-        TRY(take_value(d, rel, &values[i], keep, &pass->samples[i]));
-    }
-    return ST_OK;
-}
-
-static Status read_columns(Ddl *d, const CatRelation *rel, const RowSample *rows, Pass *pass)
-{
-    Arena *keep = d->cx->arena;
-    Status st = ST_OK;
-    d->cx->arena = rows->scratch;
-    for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
-        arena_reset(rows->scratch);
-        st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, rel) : ST_OK;
-        if (st == ST_OK) {
-            st = read_row(d, rel, rows->tids[i], keep, pass);
-        }
-    }
-    d->cx->arena = keep;
-    return st;
-}
-
-static Status read_samples(Ddl *d, const CatRelation *rel, const RowSample *rows, uint32_t room, Pass *pass)
-{
-    for (uint32_t i = 0; i < pass->n; i++) {
-        pass->samples[i].values = arena_alloc(d->cx->arena, room * sizeof(SampleValue));
-        if (pass->samples[i].values == NULL) {
-            return ctx_nomem(d->cx, room * sizeof(SampleValue));
-        }
-    }
-    TxnFresh fresh = txn_fresh_begin(d->v->txn);
-    Status st = read_columns(d, rel, rows, pass);
-    txn_fresh_end(d->v->txn, fresh);
-    return st;
-}
-
-/* ---- the values of other groups ---- */
 
 /* Each share may have been rounded up. */
 static uint32_t room_of(const ColumnRows *rows)
@@ -177,26 +139,120 @@ static uint32_t room_of(const ColumnRows *rows)
     return rows->others.groups.n > 0 ? rows->max + rows->others.groups.n + 1 : rows->own.n;
 }
 
-typedef struct Gathering {
-    Ddl *d;
-    const CatRelation *rel;
-    Arena *keep;
-    Sample *sample;
-    uint32_t room;
-} Gathering;
-
-/* The table may have grown since its rows were counted. */
-static Status take_gathered(void *gathering, HeapValue *value)
+static Status pass_init(Ddl *d, const CatRelation *rel, const ColumnRows *rows, Pass *out_pass)
 {
-    const Gathering *g = gathering;
-    return g->sample->rows < g->room ? take_value(g->d, g->rel, value, g->keep, g->sample) : ST_OK;
+    Arena *arena = d->cx->arena;
+    const uint32_t n = rel->n_columns + 1U;
+    Pass *p = out_pass;
+    *p = (Pass){.d = d,
+                .rel = rel,
+                .rows = rows,
+                .keep = arena,
+                .read = {.v = ARENA_ARRAY(arena, const CatColumn *, n), .values = ARENA_ARRAY(arena, HeapValue, n)},
+                .physical = ARENA_ARRAY(arena, uint16_t, n)};
+    return p->read.v != NULL && p->read.values != NULL && p->physical != NULL ? ST_OK
+                                                                              : ctx_nomem(d->cx, n * sizeof(HeapValue));
 }
 
-/* Gives the values of one group, from `first` on, their relative places in its table. */
-static void note_places(Sample *s, uint32_t first)
+static void add_read(Pass *p, const CatColumn *c)
 {
-    for (uint32_t i = first; i < s->n; i++) {
-        s->values[i].row = (uint32_t)((uint64_t)(i - first) * UINT32_MAX / (s->n - first));
+    ASSERT(p->read.n < p->rel->n_columns && (p->read.n == 0 || p->physical[p->read.n - 1] < c->physical));
+    p->physical[p->read.n] = c->physical;
+    p->read.v[p->read.n++] = c;
+}
+
+/* `is_joint`: the sample is described together with the others. */
+static Status add_sample(Pass *p, const ValueType *type, uint32_t target, bool is_joint)
+{
+    const size_t room = room_of(p->rows) + 1U;
+    ASSERT(p->n_samples < PASS_COLUMNS_MAX);
+    Sample *s = &p->samples[p->n_samples++];
+    *s = (Sample){.type = type,
+                  .table_rows = p->rows->table_rows,
+                  .target = target,
+                  .values = arena_alloc(p->keep, room * sizeof(SampleValue)),
+                  .long_rows = is_joint ? ARENA_ARRAY(p->keep, uint32_t, room) : NULL};
+    return s->values != NULL && (!is_joint || s->long_rows != NULL) ? ST_OK
+                                                                    : ctx_nomem(p->d->cx, room * sizeof(SampleValue));
+}
+
+static Status compute_row(Pass *p, HeapValue *out_values)
+{
+    Ddl *d = p->d;
+    CatKeyKind kind;
+    for (uint32_t i = 0; i < p->read.n; i++) {
+        HeapValue *v = &p->read.values[i];
+        TRY(v->state == HEAP_OVERFLOW ? txn_fetch_overflow(d->cx, d->v->txn, p->rel->table, v, d->cx->arena) : ST_OK);
+        p->row[p->physical[i]] = *v;
+    }
+    return catalog_index_values(d->cx, p->keys, 0, p->row, out_values, &kind);
+}
+
+/* Takes the row that is in Pass.read. cx->arena is the scratch arena. */
+static Status take_row(Pass *p)
+{
+    HeapValue computed[JOINT_COLUMNS_MAX];
+    HeapValue *values = p->keys != NULL ? computed : p->read.values;
+    TRY(p->keys != NULL ? compute_row(p, computed) : ST_OK);
+    for (uint32_t i = 0; i < p->n_samples; i++) {
+        TRY(take_value(p->d, p->rel, &values[i], p->keep, &p->samples[i]));
+    }
+    p->n_rows++;
+    return ST_OK;
+}
+
+static Status read_row(Pass *p, Tid tid)
+{
+    const CatRelation *rel = p->rel;
+    bool found = false;
+    TRY(txn_fetch(p->d->cx, p->d->v->txn, rel->table, &rel->shape, tid, p->physical, p->read.n, p->read.values,
+                  &found));
+    return found ? take_row(p) : ST_OK;
+}
+
+static Status read_own_rows(Pass *p)
+{
+    Ddl *d = p->d;
+    const RowSample *rows = &p->rows->own;
+    const TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    Status st = ST_OK;
+    d->cx->arena = rows->scratch;
+    for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
+        arena_reset(rows->scratch);
+        st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, p->rel) : ST_OK;
+        st = st == ST_OK ? read_row(p, rows->tids[i]) : st;
+    }
+    d->cx->arena = p->keep;
+    txn_fresh_end(d->v->txn, fresh);
+    return st;
+}
+
+/* ---- the rows of other groups ---- */
+
+/* The table may have grown since its rows were counted. */
+static Status take_gathered(void *pass)
+{
+    Pass *p = pass;
+    Ctx *cx = p->d->cx;
+    if (p->n_rows >= room_of(p->rows)) {
+        return ST_OK;
+    }
+    TRY(p->n_rows % ROWS_BETWEEN_POLLS == 0 ? poll(p->d, p->rel) : ST_OK);
+    cx->arena = p->rows->own.scratch;
+    arena_reset(cx->arena);
+    const Status st = take_row(p);
+    cx->arena = p->keep;
+    return st;
+}
+
+/* Numbers the values of one group, whose rows begin at `first`, by their relative places in its table. */
+static void note_places(Pass *p, uint32_t first)
+{
+    for (Sample *s = p->samples; s < p->samples + p->n_samples; s++) {
+        for (uint32_t i = s->n; i > 0 && s->values[i - 1].row >= first; i--) {
+            SampleValue *v = &s->values[i - 1];
+            v->number = (uint32_t)((uint64_t)(v->row - first) * UINT32_MAX / (p->n_rows - first));
+        }
     }
 }
 
@@ -205,53 +261,48 @@ static int compare_places(const void *a, const void *b, void *arg)
     (void)arg;
     const SampleValue *x = a;
     const SampleValue *y = b;
-    return (x->row > y->row) - (x->row < y->row);
+    return (x->number > y->number) - (x->number < y->number);
 }
 
 /* The groups' values are interleaved by their places, so that the correlation is the one that each group has. */
-static Status gather_column(Ddl *d, const CatRelation *rel, const ColumnRows *rows, const CatColumn *c, Sample *s)
+static Status gather_rows(Pass *p)
 {
-    Gathering g = {d, rel, d->cx->arena, s, room_of(rows)};
-    note_places(s, 0);
-    for (uint32_t i = 0; i < rows->others.groups.n; i++) {
-        const uint32_t first = s->n, wanted = share_of(rows, rows->others.rows[i]);
-        TRY(poll(d, rel));
-        TRY(rows->others.rows[i] > 0 ? samples_fetch(d->s, rel, c, rows->others.groups.v[i], wanted, take_gathered, &g)
-                                     : ST_OK);
-        note_places(s, first);
+    const OtherRows *others = &p->rows->others;
+    note_places(p, 0);
+    for (uint32_t i = 0; i < others->groups.n; i++) {
+        const uint32_t first = p->n_rows, wanted = share_of(p->rows, others->rows[i]);
+        TRY(poll(p->d, p->rel));
+        TRY(others->rows[i] > 0
+                ? samples_fetch(p->d->s, p->rel, &p->read, others->groups.v[i], wanted, take_gathered, p)
+                : ST_OK);
+        note_places(p, first);
     }
-    TRY(sort_array(d->cx, s->values, s->n, sizeof *s->values, compare_places, NULL));
-    for (uint32_t i = 0; i < s->n; i++) {
-        s->values[i].number = i;
+    for (Sample *s = p->samples; s < p->samples + p->n_samples; s++) {
+        TRY(sort_array(p->d->cx, s->values, s->n, sizeof *s->values, compare_places, NULL));
+        for (uint32_t i = 0; i < s->n; i++) {
+            s->values[i].number = i;
+        }
     }
     return ST_OK;
+}
+
+static Status read_samples(Pass *p)
+{
+    TRY(read_own_rows(p));
+    return p->rows->others.groups.n > 0 ? gather_rows(p) : ST_OK;
 }
 
 /* ---- describing columns ---- */
 
 static Status describe_column(Ddl *d, const CatRelation *rel, ColumnRows *rows, const CatColumn *c, Sample *s)
 {
-    const bool is_gathered = rows->others.groups.n > 0;
     CatStatistics found;
-    TRY(is_gathered ? gather_column(d, rel, rows, c, s) : ST_OK);
-    if (s->rows == 0) {
-        return ST_OK;
-    }
     TRY(analyze_column(d->cx, s, &found));
     TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
-    if (is_gathered) {
+    if (rows->others.groups.n > 0) {
         samples_put_statistics(&rows->found, c->attnum, &found);
     }
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
-}
-
-static Status describe(Ddl *d, const CatRelation *rel, ColumnRows *rows, Pass *pass)
-{
-    Status st = read_samples(d, rel, &rows->own, room_of(rows), pass);
-    for (uint32_t i = 0; i < pass->n && st == ST_OK; i++) {
-        st = describe_column(d, rel, rows, pass->columns[i], &pass->samples[i]);
-    }
-    return st;
 }
 
 /* Reading one column of a packed row costs as much as reading all, so a wide table is read as many at a time as PASS_BYTES hold. */
@@ -265,25 +316,28 @@ static uint32_t pass_width(const CatRelation *rel, const ColumnRows *rows)
     return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + PASS_BYTES / (per_value * (room_of(rows) + 1)));
 }
 
-/* Takes up to `width` columns that want statistics, from column *io_next on. */
-static void next_pass(const CatRelation *rel, const ColumnRows *rows, const uint32_t *targets, uint32_t width,
-                      uint32_t *io_next, Pass *out_pass)
+/* Describes as many columns that want statistics as one pass takes, from column *io_next on. */
+static Status describe_next(Ddl *d, const CatRelation *rel, ColumnRows *rows, const uint32_t *targets,
+                            uint32_t *io_next)
 {
-    uint32_t n = 0;
-    for (; *io_next < rel->n_columns && n < width; ++*io_next) {
+    Pass pass;
+    TRY(pass_init(d, rel, rows, &pass));
+    for (const uint32_t width = pass_width(rel, rows); *io_next < rel->n_columns && pass.read.n < width; ++*io_next) {
         const CatColumn *c = &rel->columns[*io_next];
         if (targets[*io_next] == 0) {
             continue;
         }
-        if (n > 0 && c->physical < out_pass->physical[n - 1]) {
+        if (pass.read.n > 0 && c->physical < pass.physical[pass.read.n - 1]) {
             break;
         }
-        out_pass->columns[n] = c;
-        out_pass->physical[n] = c->physical;
-        out_pass->samples[n++] =
-            (Sample){.type = &c->value_type, .table_rows = rows->table_rows, .target = targets[*io_next]};
+        add_read(&pass, c);
+        TRY(add_sample(&pass, &c->value_type, targets[*io_next], false));
     }
-    out_pass->n = n;
+    TRY(pass.read.n > 0 ? read_samples(&pass) : ST_OK);
+    for (uint32_t i = 0; i < pass.read.n && pass.n_rows > 0; i++) {
+        TRY(describe_column(d, rel, rows, pass.read.v[i], &pass.samples[i]));
+    }
+    return ST_OK;
 }
 
 /* ---- columns together ---- */
@@ -307,127 +361,98 @@ static uint32_t joint_target(const CatRelation *rel, const CatJointDefinition *o
     return of->target >= 0 ? (uint32_t)of->target : most;
 }
 
-/* The sample of an object with expressions, which are computed as the keys of an index are. */
-typedef struct Computed {
-    CatRelation table;
-    CatKeys keys;
-    uint16_t *physical; /* the columns that are read, ascending */
-    uint32_t n_physical;
-    HeapValue *read, *row; /* in that order, and by physical number */
-    Sample samples[JOINT_COLUMNS_MAX];
-} Computed;
-
-static Status find_inputs(Ddl *d, Computed *c)
+/* `table` is from catalog_joint_as_index. */
+static Status read_inputs(Pass *p, const CatRelation *table)
 {
     uint32_t width = 1;
-    for (uint16_t i = 0; i < c->table.n_columns; i++) {
-        width = c->table.columns[i].dropped || c->table.columns[i].physical < width ? width
-                                                                                    : c->table.columns[i].physical + 1U;
+    for (const CatColumn *c = table->columns; c < table->columns + table->n_columns; c++) {
+        width = c->dropped || c->physical < width ? width : c->physical + 1U;
     }
-    bool *is_read = ARENA_ARRAY(d->cx->arena, bool, width);
-    c->physical = ARENA_ARRAY(d->cx->arena, uint16_t, width);
-    c->read = ARENA_ARRAY(d->cx->arena, HeapValue, width);
-    c->row = ARENA_ARRAY(d->cx->arena, HeapValue, width);
-    if (is_read == NULL || c->physical == NULL || c->read == NULL || c->row == NULL) {
-        return ctx_nomem(d->cx, width * sizeof *c->row);
+    bool *is_read = ARENA_ARRAY(p->keep, bool, width);
+    const CatColumn **by_physical = ARENA_ARRAY(p->keep, const CatColumn *, width);
+    p->row = ARENA_ARRAY(p->keep, HeapValue, width);
+    if (is_read == NULL || by_physical == NULL || p->row == NULL) {
+        return ctx_nomem(p->d->cx, width * sizeof *p->row);
     }
-    catalog_index_reads(&c->table, c->table.indexes, is_read);
+    catalog_index_reads(table, table->indexes, is_read);
+    for (const CatColumn *c = table->columns; c < table->columns + table->n_columns; c++) {
+        if (!c->dropped && is_read[c->physical]) {
+            by_physical[c->physical] = c;
+        }
+    }
     for (uint32_t i = 0; i < width; i++) {
-        c->physical[c->n_physical] = (uint16_t)i;
-        c->n_physical += is_read[i];
+        if (by_physical[i] != NULL) {
+            add_read(p, by_physical[i]);
+        }
     }
+    p->read.are_whole = true;
     return ST_OK;
 }
 
-static Status compute_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, Computed *c)
+/*
+ * The session computes the expressions for the rows of all groups, so no code of users runs in the others. An object of
+ * one expression has no kinds, and gets the most common values.
+ */
+static Status sample_computed(Pass *p, CatJointDefinition *io_of, Sample **out_samples)
 {
-    HeapValue values[JOINT_COLUMNS_MAX];
-    CatKeyKind kind;
-    bool found = false;
-    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, c->physical, c->n_physical, c->read, &found));
-    if (!found) {
-        return ST_OK;
+    Ddl *d = p->d;
+    CatRelation table;
+    CatKeys keys = {0};
+    TRY(catalog_bind_joint(d->cx, d->v, p->rel, io_of));
+    TRY(catalog_joint_as_index(d->cx, d->v, p->rel, io_of, &table));
+    TRY(read_inputs(p, &table));
+    io_of->kinds = io_of->n_columns == 1 ? JOINT_COMMON : io_of->kinds;
+    for (unsigned i = 0; i < io_of->n_columns; i++) {
+        const ValueType *type = &table.indexes->columns[i].type;
+        if (type_compare(type) == NULL) {
+            return ST_OK;
+        }
+        out_samples[i] = &p->samples[i];
+        TRY(add_sample(p, type, 0, true));
     }
-    for (uint32_t i = 0; i < c->n_physical; i++) {
-        TRY(c->read[i].state == HEAP_OVERFLOW
-                ? txn_fetch_overflow(d->cx, d->v->txn, rel->table, &c->read[i], d->cx->arena)
-                : ST_OK);
-        c->row[c->physical[i]] = c->read[i];
-    }
-    TRY(catalog_index_values(d->cx, &c->keys, 0, c->row, values, &kind));
-    for (unsigned i = 0; i < c->table.indexes->n_keys; i++) {
-        TRY(take_value(d, rel, &values[i], keep, &c->samples[i]));
-    }
-    return ST_OK;
-}
-
-static Status compute_rows(Ddl *d, const CatRelation *rel, const RowSample *rows, Computed *c)
-{
-    Arena *keep = d->cx->arena;
-    Status st = catalog_keys_open(d->cx, &c->table, &c->keys);
-    const TxnFresh fresh = txn_fresh_begin(d->v->txn);
-    d->cx->arena = rows->scratch;
-    for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
-        arena_reset(rows->scratch);
-        st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, rel) : ST_OK;
-        st = st == ST_OK ? compute_row(d, rel, rows->tids[i], keep, c) : st;
-    }
-    d->cx->arena = keep;
-    txn_fresh_end(d->v->txn, fresh);
-    catalog_keys_close(&c->keys);
+    Status st = catalog_keys_open(d->cx, &table, &keys);
+    p->keys = &keys;
+    st = st == ST_OK ? read_samples(p) : st;
+    p->keys = NULL;
+    catalog_keys_close(&keys);
     return st;
 }
 
-/* An object of one expression has no kinds, and gets the most common values. */
-static Status describe_computed(Ddl *d, const CatRelation *rel, const RowSample *rows, CatJointDefinition of,
-                                uint32_t target)
+static Status sample_stored(Pass *p, const CatJointDefinition *of, Sample **out_samples)
 {
-    Computed c = {0};
-    Sample *samples[JOINT_COLUMNS_MAX];
-    TRY(catalog_bind_joint(d->cx, d->v, rel, &of));
-    TRY(catalog_joint_as_index(d->cx, d->v, rel, &of, &c.table));
-    TRY(find_inputs(d, &c));
-    of.kinds = of.n_columns == 1 ? JOINT_COMMON : of.kinds;
-    for (unsigned i = 0; i < of.n_columns; i++) {
-        samples[i] = &c.samples[i];
-        *samples[i] = (Sample){.type = &c.table.indexes->columns[i].type,
-                               .table_rows = rows->table_rows,
-                               .values = ARENA_ARRAY(d->cx->arena, SampleValue, rows->n + 1U),
-                               .long_rows = ARENA_ARRAY(d->cx->arena, uint32_t, rows->n + 1U)};
-        if (samples[i]->values == NULL || samples[i]->long_rows == NULL) {
-            return ctx_nomem(d->cx, rows->n * sizeof(SampleValue));
+    const CatColumn *columns = p->rel->columns, *in_order[JOINT_COLUMNS_MAX] = {0}; /* that of the stored row */
+    for (unsigned i = 0; i < of->n_columns; i++) {
+        const CatColumn *c = &columns[of->attnums[i] - 1];
+        unsigned at = 0;
+        for (unsigned k = 0; k < of->n_columns; k++) {
+            at += columns[of->attnums[k] - 1].physical < c->physical;
         }
-        if (type_compare(samples[i]->type) == NULL) {
-            return ST_OK;
-        }
-    }
-    TRY(compute_rows(d, rel, rows, &c));
-    return c.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, &of, samples, target) : ST_OK;
-}
-
-static Status describe_joint(Ddl *d, const CatRelation *rel, const RowSample *rows, const CatJointDefinition *of,
-                             uint32_t target)
-{
-    Pass pass = {.n = of->n_columns};
-    Sample *samples[JOINT_COLUMNS_MAX];
-    if (of->expressions.len > 0) {
-        return describe_computed(d, rel, rows, *of, target);
+        in_order[at] = c;
+        out_samples[i] = &p->samples[at];
     }
     for (unsigned i = 0; i < of->n_columns; i++) {
-        const CatColumn *c = &rel->columns[of->attnums[i] - 1];
-        unsigned at = 0; /* in the order of the stored row */
-        for (unsigned k = 0; k < of->n_columns; k++) {
-            at += rel->columns[of->attnums[k] - 1].physical < c->physical;
-        }
-        pass.physical[at] = c->physical;
-        samples[i] = &pass.samples[at];
-        *samples[i] = (Sample){.type = &c->value_type,
-                               .table_rows = rows->table_rows,
-                               .long_rows = ARENA_ARRAY(d->cx->arena, uint32_t, rows->n + 1u)};
-        TRY(samples[i]->long_rows != NULL ? ST_OK : ctx_nomem(d->cx, rows->n * sizeof(uint32_t)));
+        ASSERT(in_order[i] != NULL);
+        add_read(p, in_order[i]);
+        TRY(add_sample(p, &in_order[i]->value_type, 0, true));
     }
-    TRY(read_samples(d, rel, rows, rows->n, &pass));
-    return pass.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, of, samples, target) : ST_OK;
+    return read_samples(p);
+}
+
+static Status describe_joint(Ddl *d, const CatRelation *rel, ColumnRows *rows, CatJointDefinition of, uint32_t target)
+{
+    Pass pass;
+    Sample *samples[JOINT_COLUMNS_MAX];
+    CatJointData found;
+    TRY(pass_init(d, rel, rows, &pass));
+    TRY(of.expressions.len > 0 ? sample_computed(&pass, &of, samples) : sample_stored(&pass, &of, samples));
+    if (pass.n_rows == 0) {
+        return ST_OK;
+    }
+    TRY(analyze_joint(d->cx, &of, samples, target, &found));
+    if (rows->others.groups.n > 0) {
+        samples_put_joint(&rows->found, of.oid, &found);
+    }
+    return catalog_set_joint_statistics(d->cx, d->v, &of, &found);
 }
 
 /* ---- the table ---- */
@@ -473,25 +498,22 @@ static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *colum
     return ST_OK;
 }
 
-/* `column_rows` is NULL in a participant whose coordinator describes the single columns. */
-static Status describe_columns(Ddl *d, const CatRelation *rel, const RowSample *rows, ColumnRows *column_rows,
-                               const uint32_t *targets, const Joints *joints)
+static Status describe_columns(Ddl *d, const CatRelation *rel, ColumnRows *rows, const uint32_t *targets,
+                               const Joints *joints)
 {
     Arena values;
     Arena *outer = d->cx->arena;
     Status st = ST_OK;
     arena_init(&values, d->cx->budget, ARENA_BYTES);
     d->cx->arena = &values;
-    for (uint32_t next = 0; st == ST_OK && column_rows != NULL && next < rel->n_columns;) {
-        Pass pass;
-        next_pass(rel, column_rows, targets, pass_width(rel, column_rows), &next, &pass);
+    for (uint32_t next = 0; st == ST_OK && next < rel->n_columns;) {
         arena_reset(&values);
-        st = pass.n > 0 ? describe(d, rel, column_rows, &pass) : ST_OK;
+        st = describe_next(d, rel, rows, targets, &next);
     }
     for (uint32_t i = 0; st == ST_OK && i < joints->n; i++) {
         const uint32_t target = joint_target(rel, &joints->objects[i], targets);
         arena_reset(&values);
-        st = target > 0 ? describe_joint(d, rel, rows, &joints->objects[i], target) : ST_OK;
+        st = target > 0 ? describe_joint(d, rel, rows, joints->objects[i], target) : ST_OK;
     }
     d->cx->arena = outer;
     arena_done(&values);
@@ -512,11 +534,13 @@ static Status set_sizes(Ddl *d, const CatRelation *rel, double own_rows, double 
     return ST_OK;
 }
 
-/* The automatic ANALYZE of each group gathers for itself, and writes in no other. */
+/*
+ * The automatic ANALYZE of each group gathers for itself, and writes in no other. A participant only sets the sizes, and
+ * gets the statistics from its coordinator.
+ */
 static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *columns, Arena *scratch, ColumnRows *io)
 {
     const bool is_spread = samples_are_gathered(d->s, rel), gathers = is_spread && !session_is_participant(d->s);
-    RowSample rows;
     Joints joints = {0};
     uint32_t most = 1;
     uint32_t *targets = ARENA_ARRAY(d->cx->arena, uint32_t, rel->n_columns + 1u); /* scratch is emptied for each page */
@@ -527,16 +551,15 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
         most = target > most ? target : most;
     }
     io->max = most * ROWS_PER_ENTRY;
-    TRY(choose_rows(d, rel, io->max, scratch, &rows));
-    io->own = rows;
-    io->table_rows = rows.table_rows;
+    TRY(choose_rows(d, rel, io->max, scratch, &io->own));
+    const double own_rows = io->table_rows = io->own.table_rows;
     TRY(gathers ? add_other_groups(d, rel, io) : ST_OK);
-    TRY(describe_columns(d, rel, &rows, is_spread && !gathers ? NULL : io, targets, &joints));
+    TRY(gathers || !is_spread ? describe_columns(d, rel, io, targets, &joints) : ST_OK);
     TRY(gathers && !session_is_automatic(d->s) ? samples_share(d->s, rel, &io->found) : ST_OK);
     if (!gathers) {
-        io->table_rows = round(rows.table_rows * split_table_scale(rel, session_group(d->s)));
+        io->table_rows = round(own_rows * split_table_scale(rel, session_group(d->s)));
     }
-    return set_sizes(d, rel, rows.table_rows, io->table_rows);
+    return set_sizes(d, rel, own_rows, io->table_rows);
 }
 
 Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)

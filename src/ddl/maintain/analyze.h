@@ -31,7 +31,11 @@ typedef struct Sample {
 STATUS analyze_column(Ctx *cx, Sample *s, CatStatistics *out);
 /* Adds a value of a sample, or NULL, to an array of statistics. */
 STATUS analyze_add_value(Ctx *cx, const ValueType *t, ArrayBuilder *b, const uint64_t value[2]);
-/* Stores what the samples say together: one for each column of the object, all of the same rows and not empty. Sorts the values. */
-STATUS analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *const *samples, uint32_t target);
+/*
+ * What the samples say together: one for each column of the object, all of the same rows and not empty. Sorts the values.
+ * The result is in cx->arena.
+ */
+STATUS analyze_joint(Ctx *cx, const CatJointDefinition *of, Sample *const *samples, uint32_t target,
+                     CatJointData *out_data);
 
 #endif

@@ -259,7 +259,8 @@ static bool allocate(Analysis *a, CatJointStatistics *io)
     return a->pairs != NULL && a->mixed != NULL && io->distinct != NULL && io->dependencies != NULL;
 }
 
-Status analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *const *samples, uint32_t target)
+Status analyze_joint(Ctx *cx, const CatJointDefinition *of, Sample *const *samples, uint32_t target,
+                     CatJointData *out_data)
 {
     CatJointStatistics found = {.of = *of};
     StrView common[2 + JOINT_COLUMNS_MAX];
@@ -281,5 +282,5 @@ Status analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *
     }
     TRY((of->kinds & JOINT_COMMON) != 0 ? choose_common(a, target, &n_common) : ST_OK);
     TRY(n_common > 0 ? put_common(a, n_common, common) : ST_OK);
-    return catalog_set_joint_statistics(cx, v, &found, n_common > 0 ? common : NULL);
+    return joint_encode(cx, &found, n_common > 0 ? common : NULL, out_data);
 }
