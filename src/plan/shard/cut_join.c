@@ -4,6 +4,7 @@
  * First the colocated ones are joined, and reference tables that add no rows. Then what is small is sent to the largest of these sets. The
  * coordinator joins the rest. The order within a fragment, and within the rest, is their planners' business.
  */
+#include "base/sort.h"
 #include "plan/shard/cutter.h"
 
 enum { ITEMS_MAX = 64 };
@@ -235,56 +236,81 @@ static bool is_looked_up(const Pair *pair, const Logical *tree)
     return false;
 }
 
-/* The condition is `shared = key`: two columns of one type, of which the second is a distribution key. */
+/* A condition `shared = key`: two columns of one type, of which the second is a distribution key. */
 typedef struct KeyTie {
-    const Expr *shared, *key;
-    uint32_t colocation; /* 0: it is no such condition */
-    uint32_t item;       /* of the key */
+    const Expr *cond, *key;
+    uint64_t run;  /* the shared column and the key's colocation */
+    uint32_t at;   /* in Joining.conds */
+    uint32_t item; /* of the key */
 } KeyTie;
+typedef PLAN_VEC(KeyTie) KeyTies;
 
-static KeyTie key_tie_of(const Joining *j, const Expr *e, uint32_t side)
+static Status add_key_ties(Joining *j, uint32_t at, KeyTies *io_ties)
 {
-    KeyTie tie = {0};
-    if (is_key_equality(e) && e->args[0]->kind == EXPR_COLUMN && e->args[1]->kind == EXPR_COLUMN &&
-        e->args[0]->type.oid == e->args[1]->type.oid && e->args[0]->type.collation == e->args[1]->type.collation) {
-        uint32_t other = 0;
-        tie = (KeyTie){.shared = e->args[1 - side], .key = e->args[side]};
-        tie.colocation = colocation_of_key(j, tie.key->u.column, &tie.item);
-        tie.colocation = colocation_of_key(j, tie.shared->u.column, &other) != tie.colocation ? tie.colocation : 0;
+    const Expr *e = j->conds.v[at];
+    if (!is_key_equality(e) || e->args[0]->kind != EXPR_COLUMN || e->args[1]->kind != EXPR_COLUMN ||
+        e->args[0]->type.oid != e->args[1]->type.oid || e->args[0]->type.collation != e->args[1]->type.collation) {
+        return ST_OK;
     }
-    return tie;
-}
-
-/* One of the two keys must be unique, or the join of their tables could give far more rows than the whole. */
-static Status tie_to(Joining *j, const KeyTie *first, const Expr **io_cond)
-{
-    for (uint32_t side = 0; side < 2; side++) {
-        const KeyTie second = key_tie_of(j, *io_cond, side);
-        const Expr *direct = NULL;
-        Pair pair = {.kind = LOGICAL_INNER};
-        if (second.colocation == 0 || second.colocation != first->colocation || second.item == first->item ||
-            second.shared->u.column != first->shared->u.column) {
-            continue;
-        }
-        TRY(key_equality(j->c, first->key, second.key, false, &direct));
-        TRY(direct != NULL ? ADD(j->c, &pair.conds, direct) : ST_OK);
-        if (is_looked_up(&pair, j->items.v[first->item].leaf) || is_looked_up(&pair, j->items.v[second.item].leaf)) {
-            *io_cond = direct;
-            return ST_OK;
-        }
+    uint32_t items[2] = {0};
+    const uint32_t colocations[] = {colocation_of_key(j, e->args[0]->u.column, &items[0]),
+                                    colocation_of_key(j, e->args[1]->u.column, &items[1])};
+    for (uint32_t side = 0; side < 2 && colocations[0] != colocations[1]; side++) {
+        const uint64_t run = (uint64_t)e->args[1 - side]->u.column << 32 | colocations[side];
+        TRY(colocations[side] != 0 ? ADD(j->c, io_ties, ((KeyTie){e, e->args[side], run, at, items[side]})) : ST_OK);
     }
     return ST_OK;
 }
 
-/* `x = a.key AND x = b.key` becomes `x = a.key AND a.key = b.key`, so that colocated a and b join in their groups. */
+static int compare_key_ties(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    const KeyTie *x = a, *y = b;
+    return x->run != y->run ? (x->run > y->run) - (x->run < y->run) : (x->at > y->at) - (x->at < y->at);
+}
+
+static bool is_replaced(const Joining *j, const KeyTie *tie)
+{
+    return j->conds.v[tie->at] != tie->cond;
+}
+
+/* One of the two keys must be unique, or the join of their tables could give far more rows than the whole. */
+static Status tie_to(Joining *j, const KeyTie *first, const KeyTie *second)
+{
+    const Expr *direct = NULL;
+    Pair pair = {.kind = LOGICAL_INNER};
+    if (second->item == first->item || is_replaced(j, second)) {
+        return ST_OK;
+    }
+    TRY(key_equality(j->c, first->key, second->key, false, &direct));
+    TRY(direct != NULL ? ADD(j->c, &pair.conds, direct) : ST_OK);
+    if (is_looked_up(&pair, j->items.v[first->item].leaf) || is_looked_up(&pair, j->items.v[second->item].leaf)) {
+        j->conds.v[second->at] = direct;
+    }
+    return ST_OK;
+}
+
+/*
+ * `x = a.key AND x = b.key` becomes `x = a.key AND a.key = b.key`, so that colocated a and b join in their groups. A
+ * condition is compared only with those of its run, and there with one of each item.
+ */
 static Status tie_colocated_keys(Joining *j)
 {
+    KeyTies ties = {0};
+    uint64_t tried = 0; /* items of this run */
     for (uint32_t i = 0; i < j->conds.n; i++) {
-        for (uint32_t side = 0; side < 2; side++) {
-            const KeyTie first = key_tie_of(j, j->conds.v[i], side);
-            for (uint32_t k = i + 1; first.colocation != 0 && k < j->conds.n; k++) {
-                TRY(tie_to(j, &first, &j->conds.v[k]));
-            }
+        TRY(add_key_ties(j, i, &ties));
+    }
+    TRY(sort_array(j->c->p.cx, ties.v, ties.n, sizeof *ties.v, compare_key_ties, NULL));
+    for (uint32_t i = 0; i < ties.n; i++) {
+        const KeyTie *first = &ties.v[i];
+        tried = i > 0 && ties.v[i - 1].run == first->run ? tried : 0;
+        if (is_replaced(j, first) || (tried & bit(first->item)) != 0) {
+            continue;
+        }
+        tried |= bit(first->item);
+        for (uint32_t k = i + 1; k < ties.n && ties.v[k].run == first->run; k++) {
+            TRY(tie_to(j, first, &ties.v[k]));
         }
     }
     return ST_OK;
