@@ -32,6 +32,12 @@ static Status before_commit(Session *s, bool *out_is_shared)
     return *out_is_shared ? events_gather(s) : ST_OK;
 }
 
+static Status end_prepared(Session *s, Txn **io_txn, bool commits)
+{
+    TRY(commits ? events_gather_prepared(s, *io_txn) : ST_OK);
+    return shard_end_prepared(s, io_txn, commits);
+}
+
 const Distribution DISTRIBUTION = {
     .before_statement = remote_before_statement,
     .has_written = remote_has_written,
@@ -60,6 +66,7 @@ const Distribution DISTRIBUTION = {
     .lock_shards_of = shards_lock_all,
     .admit_client = shard_admit_client,
     .end_by_hand = shard_end_by_hand,
+    .end_prepared = end_prepared,
     .signal_elsewhere = activity_signal,
     .invoke = call_invoke,
     .sys_groups = &shard_sys_groups,

@@ -149,7 +149,6 @@ Status two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t)
     }
     if (st != ST_OK) {
         definer_leave(e, defines);
-        prepared_unclaim(t);
         return st;
     }
     announce(&e->type_changes, (did & DID_CHANGE_TYPES) != 0);
@@ -166,20 +165,31 @@ Status two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t)
     return ST_OK;
 }
 
-/* After a failure the transaction is still prepared. */
-static Status audit_outcome(Session *s, Txn *t, bool commits)
+Status two_phase_end_claimed(Session *s, Txn **io_txn, bool commits)
 {
+    Txn *t = *io_txn;
     const Str section = prepared_section(t, PREPARED_SESSION);
-    Status st = audit_finish_prepared(s, section.len > 1 ? (AuditClasses)section.p[1] : 0, txn_id(t), commits);
-    if (st != ST_OK) {
-        prepared_unclaim(t);
-    }
+    TRY(audit_finish_prepared(s, section.len > 1 ? (AuditClasses)section.p[1] : 0, txn_id(t), commits));
+    hold_interrupts(s);
+    TRY(commits ? two_phase_commit_claimed(&s->cx, s->engine, s, t) : ST_OK);
+    *io_txn = NULL;
+    return commits ? ST_OK : txn_abort(&s->cx, t);
+}
+
+/* A transaction of the session carries the changes to home, and the decision. It reads nothing. */
+static Status end_with_home(Session *s, Txn **io_txn, bool commits, const Portal *running)
+{
+    block_begin(s);
+    s->own->block.isolation = ISOLATION_READ_COMMITTED;
+    Status st = block_statement(s, running);
+    st = st == ST_OK ? distribution(s)->end_prepared(s, io_txn, commits) : st;
+    block_abort(s, running);
     return st;
 }
 
 Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running)
 {
-    Txn *t;
+    Txn *t = NULL;
     TRY(replica_refuse(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
     /* The statement's own transaction serves to find out who asks. It ends first, so that nothing is left that could fail afterwards. */
     TRY(session_prepare(s));
@@ -192,10 +202,12 @@ Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running
         return ST_OK;
     }
     Status st = prepared_claim(&s->cx, s->engine->txns, gid, may_finish, s, &t);
-    st = st == ST_OK ? audit_outcome(s, t, commits) : st;
     if (st == ST_OK) {
-        hold_interrupts(s);
-        st = commits ? two_phase_commit_claimed(&s->cx, s->engine, s, t) : txn_abort(&s->cx, t);
+        st = prepared_section(t, PREPARED_OUTBOX).len > 0 ? end_with_home(s, &t, commits, running)
+                                                          : two_phase_end_claimed(s, &t, commits);
+    }
+    if (t != NULL) {
+        prepared_unclaim(t);
     }
     gate_answer(s);
     if (st == ST_OK) {

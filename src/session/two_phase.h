@@ -19,9 +19,11 @@ STATUS two_phase_prepare(Session *s, Str gid, const Portal *keep);
 STATUS two_phase_prepare_marked(Session *s, Str gid, const TxnMarking *marking, Ts *out_mark);
 /*
  * Commits what prepared_claim gave, and tells the sessions. `s` takes over its counts of changed rows, and may be NULL. After a failure
- * the transaction is still prepared.
+ * the transaction is still prepared and claimed.
  */
 STATUS two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t);
+/* Audits, and commits or rolls back a user's claimed transaction in this group. Sets *io_txn to NULL once that has ended. */
+STATUS two_phase_end_claimed(Session *s, Txn **io_txn, bool commits);
 /* COMMIT PREPARED or ROLLBACK PREPARED, as the statement of `running`. */
 STATUS two_phase_finish(Session *s, Str gid, bool commits, const Portal *running);
 

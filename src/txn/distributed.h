@@ -80,6 +80,12 @@ typedef struct TxnMarking {
  * SHARED_GID_PREFIX, or with txn_commit_at, or it aborts; after a failure it must.
  */
 STATUS txn_mark(Ctx *cx, Txn *t, const TxnMarking *how, Ts *out_mark);
+/*
+ * The same for a claimed transaction that a user has prepared, and so has been validated. The mark is not logged. Unless
+ * the transaction commits, txn_unmark_prepared must follow before prepared_unclaim; it does nothing if there is no mark.
+ */
+STATUS txn_mark_prepared(Ctx *cx, Txn *t, Ts *out_mark);
+void txn_unmark_prepared(Txn *t);
 /* Sets the shared timestamp for the commit of a marked transaction. 08P01 if that is below its mark. */
 STATUS txn_commit_at(Ctx *cx, Txn *t, Ts shared);
 /* Has it recorded a read that a commit would have to validate? */

@@ -75,6 +75,7 @@ wire_scripts = [
   'test_shard_calls',
   'test_shard_snapshots',
   'test_shard_changes',
+  'test_shard_prepared',
   'test_shard_consumers',
   'test_shard_partitions',
   'test_shard_key_updates',

@@ -321,7 +321,6 @@ def a_commit_does_not_overtake_a_part():
     with bank_on_nodes() as cluster, connect(home := cluster.leader()) as c, connect(home) as second, \
             connect(home, cluster_key=f"account:{(key := key_in(c, 'account', 2))}") as first:
         add = f"update account set n = n + 1 where k = {key}"
-        assert "cannot PREPARE" in refusal(first.query, f"begin; {add}; prepare transaction 'x'")
         first.query(f"begin isolation level serializable; {add}")
         c.query("update total set n = 1")
         first.query("commit")

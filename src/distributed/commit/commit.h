@@ -33,6 +33,12 @@ STATUS shard_admit_client(Session *s);
  */
 STATUS shard_end_by_hand(Session *s, Str name, bool commits, bool *out_is_found);
 
+/*
+ * two_phase_end_claimed, together with what the session's transaction has written in other groups. If *io_txn is not NULL
+ * afterwards, it is still prepared, and none of those groups commits.
+ */
+STATUS shard_end_prepared(Session *s, Txn **io_txn, bool commits);
+
 void commit_view_register(Registry *registry); /* rustdb_distributed_transactions */
 
 CallHandler commit_serve_prepare, commit_serve_raise, commit_serve_commit, commit_serve_resolve, commit_serve_waits;

@@ -50,6 +50,9 @@ typedef struct DecisionKey {
     uint64_t number;
 } DecisionKey;
 
+/* With this bit the rest of the number is random, and the term is the id of a transaction that a user has prepared. */
+#define KEY_OF_PREPARED (UINT64_C(1) << 62)
+
 void key_to_gid(DecisionKey key, char out_gid[PREPARED_GID_BYTES]);
 bool key_from_gid(const char *gid, DecisionKey *out_key);
 /* What users see. It lacks the coordinator. */
@@ -94,10 +97,11 @@ typedef struct WorkerCtx {
 /* decisions.c */
 /* 57P03 for an engine that does not lead. */
 STATUS decisions_of(Session *s, Decisions **out_decisions);
-/* Around the commit that a session coordinates. */
-STATUS decision_begin(Session *s, Decisions *d, DecisionKey *out_key);
+/* Around the commit that a session coordinates: that of `prepared`, or with TXN_NONE its own. */
+STATUS decision_begin(Session *s, Decisions *d, TxnId prepared, DecisionKey *out_key);
 void decision_end(Decisions *d, DecisionKey key);
 bool decision_is_running(Decisions *d, DecisionKey key);
+bool decision_is_void(const Decisions *d, DecisionKey key); /* C8: its row, if there is one, says nothing */
 STATUS group_state_of(Ctx *cx, CatView *v, GroupId group, GroupState *out_state); /* ACTIVE if it has no row */
 void worker_wake(Decisions *d, Worker *w);
 /* Returns when the worker has been woken since the last call; false: the engine stops. */
@@ -116,6 +120,7 @@ STATUS decision_insert(Ctx *cx, CatView *v, const DecisionRow *row);
 STATUS decision_seek(Ctx *cx, CatView *v, DecisionKey from, DecisionRow *out_row);
 STATUS decision_outcome(Ctx *cx, CatView *v, DecisionKey key, uint64_t *out_outcome); /* never DECISION_OPEN */
 STATUS decision_delete(Ctx *cx, CatView *v, DecisionKey key);
+STATUS decisions_delete_of(Ctx *cx, CatView *v, TxnId prepared);
 
 /* parts.c */
 /* Ends this group's part, if it is still prepared and nobody else is ending it. `s` is the session of `cx`, or NULL. */

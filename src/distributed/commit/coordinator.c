@@ -8,12 +8,14 @@
  * C3  Every participant has reached the shared timestamp before the decision is made.
  * C4  From the moment that a commit may have happened, the only error is 08007.
  * C7  By their timestamps, the decision follows all that precedes a prepared part in its log, and the parts' commits follow the decision.
+ * C8  The decision of a transaction that a user has prepared is void until that has ended, and only its own attempt's is left then.
  */
 #include "base/guard.h"
 #include "base/planted.h"
 #include "distributed/commit/commit_int.h"
 #include "distributed/home/home.h"
 #include "distributed/link/confirm.h"
+#include "session/two_phase.h"
 
 /* Relaxed, both: only the session's thread reads it. */
 static uint32_t mask_interrupts(Session *s)
@@ -87,6 +89,7 @@ static Status commit_alone(Session *s, const GroupList *group, Lsn *out_gate)
 typedef struct Commit {
     Session *s;
     Decisions *decisions;
+    Txn **prepared;    /* that of COMMIT PREPARED; NULL: the session commits its own transaction */
     DecisionRow row;   /* `shared` is the greatest mark so far, */
     GroupId at_shared; /* and this participant has it */
     bool defines;      /* in some participant */
@@ -113,7 +116,8 @@ static Status prepare(Commit *c)
     Session *s = c->s;
     const DecisionKey key = c->row.key;
     ASSERT_SLOW(decision_is_running(c->decisions, key)); /* C2 */
-    TRY(txn_mark(&s->cx, s->txn, &(TxnMarking){.least = TS_NONE}, &c->row.shared));
+    TRY(c->prepared != NULL ? txn_mark_prepared(&s->cx, *c->prepared, &c->row.shared)
+                            : txn_mark(&s->cx, s->txn, &(TxnMarking){.least = TS_NONE}, &c->row.shared));
     TRY(fault_at(&s->cx, c->decisions, "marked"));
     const Str request = WORDS(key.coordinator, key.term, key.number, c->row.shared.v);
     TRY(remote_call(s, &c->row.participants, CALL_PREPARE, CALL_OUTSIDE, request, take_mark, c));
@@ -131,15 +135,27 @@ static Status raise_all(Commit *c)
     return fault_at(&s->cx, c->decisions, "raised");
 }
 
+/* C8. A prepared transaction can take no further row, so the session's own has committed the decision, which is still void. */
+static Status commit_prepared_here(Commit *c, Lsn *out_gate)
+{
+    Session *s = c->s;
+    s->txn = NULL;
+    TRY(fault_at(&s->cx, c->decisions, "void"));
+    TRY(two_phase_end_claimed(s, c->prepared, true));
+    *out_gate = prepared_gate(s->engine->txns);
+    return ST_OK;
+}
+
 /* The timestamp of the commit record is above the shared one, so this group needs no ceiling. */
 static Status decide(Commit *c, Lsn *out_gate)
 {
     Session *s = c->s;
     ASSERT_SLOW(decision_is_running(c->decisions, c->row.key)); /* C2 */
-    TRY(txn_commit_at(&s->cx, s->txn, c->row.shared));
+    TRY(txn_commit_at(&s->cx, c->prepared != NULL ? *c->prepared : s->txn, c->row.shared));
     TRY(decision_insert(&s->cx, &s->view, &c->row));
     txn_set_async_commit(s->txn, false);
-    return catalog_commit(&s->cx, &s->view, out_gate);
+    TRY(catalog_commit(&s->cx, &s->view, out_gate));
+    return c->prepared != NULL ? commit_prepared_here(c, out_gate) : ST_OK;
 }
 
 /* A participant that misses this message asks for the outcome later, so a failure is not reported to the client. */
@@ -198,11 +214,11 @@ static Status run_phases(Commit *c, Lsn *out_gate)
     return ST_OK;
 }
 
-static Status commit_in_phases(Session *s, const GroupList *participants, Lsn *out_gate)
+static Status commit_in_phases(Session *s, const GroupList *participants, Txn **prepared, Lsn *out_gate)
 {
-    Commit c = {.s = s, .row = {.participants = *participants}};
+    Commit c = {.s = s, .prepared = prepared, .row = {.participants = *participants}};
     TRY(decisions_of(s, &c.decisions));
-    TRY(decision_begin(s, c.decisions, &c.row.key));
+    TRY(decision_begin(s, c.decisions, prepared != NULL ? txn_id(*prepared) : TXN_NONE, &c.row.key));
     guard_hold(); /* the participants would wait for ever for a commit that stays running */
     const Status st = run_phases(&c, out_gate);
     guard_release();
@@ -226,5 +242,30 @@ Status shard_commit(Session *s, Lsn *out_gate)
         return commit_alone(s, &parts, out_gate);
     }
     *out_gate = LSN_NONE;
-    return commit_in_phases(s, &parts, out_gate);
+    return commit_in_phases(s, &parts, NULL, out_gate);
+}
+
+/* ---- a transaction that a user has prepared ---- */
+
+static Status delete_void(void *prepared, Ctx *cx, CatView *v)
+{
+    return decisions_delete_of(cx, v, txn_id(prepared));
+}
+
+/* The deletion precedes the end of the transaction in the log, so nobody waits for it to be durable. */
+Status shard_end_prepared(Session *s, Txn **io_txn, bool commits)
+{
+    RemoteUse use;
+    Lsn gate = LSN_NONE;
+    remote_use(s, &use);
+    ASSERT(commits == (use.writers.n > 0) && txn_id(s->txn).v == 0);
+    TRY(engine_transact(&s->cx, s->engine, delete_void, *io_txn, &gate)); /* C8 */
+    if (!commits) {
+        return two_phase_end_claimed(s, io_txn, false);
+    }
+    const Status st = commit_in_phases(s, &use.writers, io_txn, &gate);
+    if (*io_txn != NULL) {
+        txn_unmark_prepared(*io_txn);
+    }
+    return st;
 }

@@ -72,3 +72,14 @@ Status decision_delete(Ctx *cx, CatView *v, DecisionKey key)
     TRY(get(cx, v, key, &row));
     return row.found ? keyed_delete(cx, v, CAT_rdb_decision, &row) : ST_OK;
 }
+
+Status decisions_delete_of(Ctx *cx, CatView *v, TxnId prepared)
+{
+    for (DecisionRow row = {.key = {.term = prepared.v, .number = KEY_OF_PREPARED}};; row.key.number++) {
+        TRY(decision_seek(cx, v, row.key, &row));
+        if (row.key.number == 0 || row.key.term != prepared.v) {
+            return ST_OK;
+        }
+        TRY(decision_delete(cx, v, row.key));
+    }
+}

@@ -3,6 +3,7 @@
  *
  * C2  A number is in `running` from before the first participant hears of it until its decision is committed here or never will be.
  */
+#include "base/planted.h"
 #include "distributed/commit/commit_int.h"
 
 enum { WORKER_ARENA_BYTES = 16 * 1024 };
@@ -159,10 +160,15 @@ static Status unseal(Session *s, Decisions *d)
     return ST_OK;
 }
 
-Status decision_begin(Session *s, Decisions *d, DecisionKey *out_key)
+Status decision_begin(Session *s, Decisions *d, TxnId prepared, DecisionKey *out_key)
 {
+    DecisionKey key = {d->here, prepared.v, 0};
+    if (prepared.v != TXN_NONE.v) { /* Each attempt has its own key, whichever engine has made the earlier ones. */
+        os_random_bytes(&key.number, sizeof key.number);
+        key.number = KEY_OF_PREPARED | key.number >> 3;
+    }
     mutex_lock(&d->mutex);
-    const DecisionKey key = {d->here, d->term, ++d->last_number};
+    key = key.number != 0 ? key : (DecisionKey){d->here, d->term, ++d->last_number};
     const bool is_entered = u64map_put(&d->running, key.number, 0), is_sealed = d->is_sealed;
     mutex_unlock(&d->mutex);
     if (!is_entered) {
@@ -188,10 +194,17 @@ void decision_end(Decisions *d, DecisionKey key)
 bool decision_is_running(Decisions *d, DecisionKey key)
 {
     mutex_lock(&d->mutex);
-    const bool runs =
-        key.term == d->term && key.number <= d->last_number && u64map_get(&d->running, key.number, &(uint64_t){0});
+    const bool may_run = (key.number & KEY_OF_PREPARED) != 0 ? key.number <= INT64_MAX
+                                                             : key.term == d->term && key.number <= d->last_number;
+    const bool runs = may_run && u64map_get(&d->running, key.number, &(uint64_t){0});
     mutex_unlock(&d->mutex);
     return runs;
+}
+
+bool decision_is_void(const Decisions *d, DecisionKey key)
+{
+    return (key.number & KEY_OF_PREPARED) != 0 && prepared_exists(d->engine->txns, (TxnId){key.term}) &&
+           !PLANTED("void_decision_counts");
 }
 
 /* ---- retiring a group ---- */

@@ -81,13 +81,13 @@ Status commit_serve_raise(Session *s, Str request, StrBuf *answer)
 /* The decision is durable, so nobody waits for this record: were it lost, the part would be in doubt and commit again. */
 static Status commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t, Ts shared)
 {
-    const Status st = txn_commit_at(cx, t, shared);
+    txn_set_async_commit(t, true);
+    Status st = txn_commit_at(cx, t, shared);
+    st = st == ST_OK ? two_phase_commit_claimed(cx, e, s, t) : st;
     if (st != ST_OK) {
         prepared_unclaim(t);
         return st;
     }
-    txn_set_async_commit(t, true);
-    TRY(two_phase_commit_claimed(cx, e, s, t));
     /* That bug shows only if this record outlasts the crash. */
     return PLANTED("tell_before_durable") ? txn_fence(cx, e->txns) : ST_OK;
 }

@@ -23,14 +23,24 @@ typedef struct Answering {
     bool is_final; /* some outcome is */
 } Answering;
 
-/* C2: a commit that is no longer running either has its row of rdb_decision already, or never gets one. */
+/*
+ * C2: a commit that is no longer running either has its row of rdb_decision already, or never gets one. C8: a void row is
+ * deleted before its transaction ends. So the three are looked at in this order.
+ */
+static Status find_outcome(Ctx *cx, CatView *v, Decisions *d, DecisionKey key, uint64_t *out_outcome)
+{
+    const bool runs = decision_is_running(d, key);
+    *out_outcome = runs ? DECISION_OPEN : DECISION_ABORTED;
+    return runs || decision_is_void(d, key) ? ST_OK : decision_outcome(cx, v, key, out_outcome);
+}
+
 static Status put_outcomes(void *arg, Ctx *cx, CatView *v)
 {
     Answering *a = arg;
     for (size_t i = 1; i < word_count(a->request); i += 2) {
         const DecisionKey key = {a->decisions->here, word_at(a->request, i), word_at(a->request, i + 1)};
         uint64_t outcome = DECISION_OPEN;
-        TRY(decision_is_running(a->decisions, key) ? ST_OK : decision_outcome(cx, v, key, &outcome));
+        TRY(find_outcome(cx, v, a->decisions, key, &outcome));
         a->is_final |= outcome != DECISION_OPEN;
         TRY(words_append(cx, a->answer, WORDS(outcome)));
     }
@@ -246,12 +256,14 @@ static bool resolve_all(Resolver *r)
 /* ---- deleting decisions ---- */
 
 typedef struct Forgetting {
+    const Decisions *decisions;
     DecisionKey next;
     VEC(DecisionRow) rows; /* ascending; `participants` are those that may still need it */
     GroupList unreachable;
     bool any_left;
 } Forgetting;
 
+/* A void row is left to the session that ends its transaction. */
 static Status read_rows(void *arg, Ctx *cx, CatView *v)
 {
     Forgetting *f = arg;
@@ -261,7 +273,7 @@ static Status read_rows(void *arg, Ctx *cx, CatView *v)
         if (row.key.number == 0) {
             break;
         }
-        TRY(VEC_PUSH(&f->rows, row) ? ST_OK : ctx_nomem(cx, sizeof row));
+        TRY(decision_is_void(f->decisions, row.key) || VEC_PUSH(&f->rows, row) ? ST_OK : ctx_nomem(cx, sizeof row));
         f->next = (DecisionKey){.term = row.key.term, .number = row.key.number + 1};
     }
     return ST_OK;
@@ -344,7 +356,7 @@ static Status forget_some(Resolver *r, Forgetting *f)
 /* Returns whether decisions may be left. */
 static bool forget_all(Resolver *r)
 {
-    Forgetting f = {.rows = {.budget = r->w.cx.budget}};
+    Forgetting f = {.decisions = r->decisions, .rows = {.budget = r->w.cx.budget}};
     Status st;
     do {
         st = forget_some(r, &f);

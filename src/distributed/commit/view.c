@@ -21,6 +21,9 @@ static Status put_decisions(void *arg, Ctx *cx, CatView *v)
         if (row.key.number == 0) {
             return ST_OK;
         }
+        if (decision_is_void(l->decisions, row.key)) {
+            continue;
+        }
         const uint64_t wall_us = row.shared.v >> TS_COUNTER_BITS;
         TRY(words_append(cx, l->out,
                          WORDS(l->decisions->here, row.key.term, row.key.number, true, 0, wall_us, row.shared.v)));

@@ -21,7 +21,7 @@ typedef enum EventsRequest {
     EVENTS_RECORD = 5
 } EventsRequest;
 
-enum { PIECE_BYTES = 1 << 20, ASK_ATTEMPTS = 3 };
+enum { RECORD_HEAD_BYTES = 5, ASK_ATTEMPTS = 3 };
 /* A group that forwards changes fetches the demand again after this time, and so notices that a consumer has gone. */
 enum { DEMAND_AGE_US = 2 * 1000 * 1000 };
 
@@ -137,13 +137,20 @@ Status events_note_forwarded(void *session)
 static Status take_piece(Session *s, StrBuf *out)
 {
     feed_demand_forget(s->engine->feed, DEMAND_AGE_US);
-    return capture_take_outbox(s, PIECE_BYTES, out);
+    return capture_take_outbox(s, OUTBOX_PIECE_BYTES, out);
 }
 
 typedef struct Piece {
     Session *session;
-    StrBuf request; /* EVENTS_RECORD and the changes */
+    StrBuf request; /* EVENTS_RECORD, the author and the changes */
 } Piece;
+
+static void begin_piece(Piece *p, Oid author)
+{
+    strbuf_reset(&p->request);
+    wire_put_u8(&p->request, EVENTS_RECORD);
+    wire_put_u32(&p->request, author);
+}
 
 static Status append_answer(void *piece, GroupId group, Str answer)
 {
@@ -157,9 +164,9 @@ static Status record_piece(Piece *p)
 {
     Session *s = p->session;
     const Str request = strbuf_str(&p->request);
-    ASSERT(request.len > 1);
+    ASSERT(request.len > RECORD_HEAD_BYTES);
     return session_group(s) == GROUP_HOME
-               ? capture_forwarded(s, (Str){request.p + 1, request.len - 1})
+               ? capture_forwarded(s, 0, (Str){request.p + RECORD_HEAD_BYTES, request.len - RECORD_HEAD_BYTES})
                : remote_call(s, &(GroupList){1, {GROUP_HOME}}, CALL_EVENTS, CALL_WRITES, request, NULL, NULL);
 }
 
@@ -185,11 +192,10 @@ static Status gather(Piece *p)
         if (groups.n == 0 && !capture_has_outbox(s)) {
             return ST_OK;
         }
-        strbuf_reset(&p->request);
-        wire_put_u8(&p->request, EVENTS_RECORD);
+        begin_piece(p, 0);
         TRY(capture_has_outbox(s) ? take_piece(s, &p->request) : ST_OK);
         TRY(groups.n > 0 ? remote_call(s, &groups, CALL_EVENTS, 0, (Str){&take, 1}, append_answer, p) : ST_OK);
-        if (p->request.len == 1) { /* They have only deferred checks. */
+        if (p->request.len == RECORD_HEAD_BYTES) { /* They have only deferred checks. */
             return ST_OK;
         }
         TRY(record_piece(p));
@@ -208,6 +214,23 @@ Status events_gather(Session *s)
     Piece piece = {.session = s};
     strbuf_init(&piece.request, &s->budget);
     const Status st = gather(&piece);
+    strbuf_done(&piece.request);
+    return st;
+}
+
+static Status record_prepared(void *piece, Oid author, Str changes)
+{
+    begin_piece(piece, author);
+    TRY(append_answer(piece, 0, changes));
+    return record_piece(piece);
+}
+
+Status events_gather_prepared(Session *s, const Txn *t)
+{
+    Piece piece = {.session = s};
+    ASSERT(session_group(s) != GROUP_HOME);
+    strbuf_init(&piece.request, &s->budget);
+    const Status st = capture_each_prepared(&s->cx, t, record_prepared, &piece);
     strbuf_done(&piece.request);
     return st;
 }
@@ -232,6 +255,13 @@ static Status serve_consumer_start(Session *s, WireReader *r)
     return wait_for_writers(&s->cx, &s->view, tables, (uint32_t)(list.len / sizeof(Oid)));
 }
 
+static Status serve_record(Session *s, WireReader *r)
+{
+    const Oid author = wire_take_u32(r);
+    TRY(wire_check(&s->cx, r, s->txn != NULL && s->view.database != 0 && session_group(s) == GROUP_HOME));
+    return capture_forwarded(s, author, r->left);
+}
+
 Status events_serve(Session *s, Str request, StrBuf *answer)
 {
     WireReader r = {.left = request};
@@ -240,9 +270,7 @@ Status events_serve(Session *s, Str request, StrBuf *answer)
     case EVENTS_FORGET: return serve_forget(s);
     case EVENTS_START: return serve_consumer_start(s, &r);
     case EVENTS_TAKE: return take_piece(s, answer);
-    case EVENTS_RECORD:
-        TRY(wire_check(&s->cx, &r, s->txn != NULL && s->view.database != 0 && session_group(s) == GROUP_HOME));
-        return capture_forwarded(s, r.left);
+    case EVENTS_RECORD: return serve_record(s, &r);
     default: return wire_check(&s->cx, &r, false);
     }
 }

@@ -17,6 +17,8 @@ STATUS events_table_defined(Session *s, bool is_captured);
 
 /* Moves the changes in the outboxes of the transaction to home. Does nothing in a session that uses no other group. */
 STATUS events_gather(Session *s);
+/* The same for the outbox of a claimed prepared transaction, which keeps it. Home joins the session's transaction. */
+STATUS events_gather_prepared(Session *s, const Txn *t);
 
 /* exec/shard/write_hooks.h has the contracts of these. */
 STATUS events_learn_demand(void *session);

@@ -70,6 +70,11 @@ typedef struct Distribution {
     /* COMMIT PREPARED or ROLLBACK PREPARED of a part of a distributed transaction. *out_is_found false: no part has that name. */
     Status (*end_by_hand)(Session *s, Str name, bool commits, bool *out_is_found);
     /*
+     * two_phase_end_claimed for a transaction with changes that home must record. The session is in a transaction at READ
+     * COMMITTED that has done nothing, and the caller rolls back what is left of that.
+     */
+    Status (*end_prepared)(Session *s, Txn **io_txn, bool commits);
+    /*
      * Sets *io_role to the login role of the session that has this pid in another group, or to 0 if there is none. With `bits` it
      * interrupts that session, but only if *io_role has named its role already.
      */

@@ -20,6 +20,9 @@ static bool is_in_use(const Session *s)
 static Oid client_role(void *arg)
 {
     const Session *s = arg;
+    if (s->own->capture.author != 0) {
+        return s->own->capture.author;
+    }
     Oid role = s->role;
     for (const Frame *f = s->own->frame; f != NULL; f = f->parent) {
         role = f->starter != 0 ? f->starter : role;
@@ -134,9 +137,38 @@ Status capture_take_outbox(Session *s, size_t bytes, StrBuf *out)
     return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
 }
 
-Status capture_forwarded(Session *s, Str changes)
+static Status put_outbox(Session *s, StrBuf *state)
+{
+    const size_t section = prepared_section_begin(state, PREPARED_OUTBOX);
+    prepared_put_u64(state, s->role);
+    while (capture_has_outbox(s)) {
+        const size_t begin = state->len;
+        prepared_put_u64(state, 0);
+        TRY(capture_take_outbox(s, begin + OUTBOX_PIECE_BYTES, state));
+        store_u64(state->p + begin, state->len - begin - sizeof(uint64_t));
+    }
+    prepared_section_end(state, section);
+    return ST_OK;
+}
+
+Status capture_each_prepared(Ctx *cx, const Txn *t, Status (*take)(void *arg, Oid author, Str changes), void *arg)
+{
+    const Str saved = prepared_section(t, PREPARED_OUTBOX);
+    size_t at = sizeof(uint64_t);
+    while (at + sizeof(uint64_t) <= saved.len && load_u64(saved.p + at) <= saved.len - at - sizeof(uint64_t)) {
+        const Str changes = {saved.p + at + sizeof(uint64_t), load_u64(saved.p + at)};
+        TRY(take(arg, load_u32(saved.p), changes));
+        at += sizeof(uint64_t) + changes.len;
+    }
+    return at == saved.len ? ST_OK
+                           : err_set(cx->err, ST_CORRUPTED, "the changes of prepared transaction %llu are corrupted",
+                                     (unsigned long long)txn_id(t).v);
+}
+
+Status capture_forwarded(Session *s, Oid author, Str changes)
 {
     TRY(need(s));
+    s->own->capture.author = author;
     s->own->capture.wrote_uncaptured = true; /* Those groups may have changed other tables too. */
     return feed_capture_forwarded(s->own->capture.feed, changes);
 }
@@ -227,13 +259,10 @@ void capture_back_to(Session *s, const CaptureMark *mark)
     }
 }
 
-/* E1 and E4 of distributed/events. Only a user's PREPARE TRANSACTION comes here with an outbox. */
+/* E1 and E4 of distributed/events. */
 static Status finish(Session *s, CommitNote *out_note)
 {
-    if (UNLIKELY(capture_has_outbox(s))) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                       "cannot PREPARE a transaction whose changes another group of the cluster must record");
-    }
+    ASSERT(!capture_has_outbox(s));
     TRY(feed_capture_finish(s->own->capture.feed, out_note));
     const bool is_ordered = out_note->n_batches > 0 && s->engine->links != NULL && session_group(s) == GROUP_HOME;
     return is_ordered ? txn_await_event_parts(&s->cx, s->engine->txns) : ST_OK;
@@ -258,6 +287,7 @@ Status capture_before_prepare(Session *s, StrBuf *state)
 {
     FeedCapture *c = s->own->capture.feed;
     CommitNote note = {0};
+    TRY(capture_has_outbox(s) && !session_is_participant(s) ? put_outbox(s, state) : ST_OK);
     TRY(c != NULL ? finish(s, &note) : ST_OK);
     if (note.n_batches > 0) {
         const size_t begin = prepared_section_begin(state, PREPARED_EVENTS);
@@ -292,6 +322,7 @@ void capture_end(Session *s, bool committed)
     feed_capture_end(c->feed);
     check_queue_cut(&c->outbox, 0);
     c->taken = 0;
+    c->author = 0;
     if (s->own->block.defined) {
         feed_capture_forget(c->feed);
     }

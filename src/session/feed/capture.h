@@ -29,6 +29,7 @@ typedef struct SessionCapture {
     bool has_events;   /* between capture_before_commit and capture_end */
     CheckQueue outbox; /* forwarded changes (feed/forward.h), each as RefEvent.entry */
     uint64_t taken;    /* those before this position of it have gone to home */
+    Oid author;        /* in home: the role that has prepared the forwarded changes; 0 = the current one */
 } SessionCapture;
 
 typedef struct CaptureMark {
@@ -47,7 +48,7 @@ size_t capture_before_definition(const Session *s);
 STATUS capture_after_definition(Session *s, size_t before, Status st);
 STATUS capture_mark(Session *s, CaptureMark *out_mark);
 void capture_back_to(Session *s, const CaptureMark *mark);
-/* No statement may run after these two. The second appends the transaction's section to a prepared state. */
+/* No statement may run after these two. The second appends the transaction's sections to a prepared state. */
 STATUS capture_before_commit(Session *s);
 STATUS capture_before_prepare(Session *s, StrBuf *state);
 void capture_end(Session *s, bool committed);
@@ -56,11 +57,14 @@ bool capture_mark_prepared(Txn *t);
 
 /* ---- for distributed/events ---- */
 
-/* Does the transaction have forwarded changes that have not been taken? It cannot commit or prepare then. */
+/* Does the transaction have forwarded changes that have not been taken? It cannot commit then. */
 bool capture_has_outbox(const Session *s);
 /* Appends the oldest of them, until `out` has at least so many bytes. A rollback to an earlier savepoint puts them back. */
 STATUS capture_take_outbox(Session *s, size_t bytes, StrBuf *out);
-/* In home: feed_capture_forwarded. */
-STATUS capture_forwarded(Session *s, Str changes);
+enum { OUTBOX_PIECE_BYTES = 1 << 20 };
+/* Calls `take` for each piece of the outbox that a claimed transaction had when `author` prepared it. */
+STATUS capture_each_prepared(Ctx *cx, const Txn *t, Status (*take)(void *arg, Oid author, Str changes), void *arg);
+/* In home: feed_capture_forwarded. `author` has prepared the changes; 0: they are the current role's. */
+STATUS capture_forwarded(Session *s, Oid author, Str changes);
 
 #endif

@@ -314,6 +314,14 @@ Lsn prepared_gate(TxnSystem *ts)
     return gate;
 }
 
+bool prepared_exists(TxnSystem *ts, TxnId id)
+{
+    mutex_lock(&ts->prepared.mutex);
+    const bool exists = u64map_get(&ts->prepared.by_id, id.v, &(uint64_t){0});
+    mutex_unlock(&ts->prepared.mutex);
+    return exists;
+}
+
 static int by_id(const void *a, const void *b)
 {
     uint64_t x = ((const PreparedInfo *)a)->id.v, y = ((const PreparedInfo *)b)->id.v;

@@ -27,6 +27,7 @@ typedef enum PreparedTag {
     PREPARED_SESSION = 17, /* session: whether it changed definitions and types */
     PREPARED_COUNTS = 18,  /* session: how many rows it changed in which table */
     PREPARED_EVENTS = 19,  /* session: its CommitNote, if it wrote events */
+    PREPARED_OUTBOX = 20,  /* session: its changes that home must record; from format 4 on */
 } PreparedTag;
 
 /* What is appended to `state` between the two calls is the section's content. Lack of memory shows in txn_prepare. */
@@ -66,6 +67,9 @@ void prepared_unclaim(Txn *t);
  * not exist. To be asked after the call that found it out.
  */
 Lsn prepared_gate(TxnSystem *ts);
+
+/* Is it prepared, and has not ended yet? */
+bool prepared_exists(TxnSystem *ts, TxnId id);
 
 /* Calls fn for all prepared transactions in the order of their ids, with copies and no lock held, until it fails. */
 STATUS prepared_each(Ctx *cx, TxnSystem *ts, Status (*fn)(void *arg, const PreparedInfo *info), void *arg);

@@ -40,6 +40,18 @@ bool txn_has_reads(const Txn *t)
     return reads != NULL && (reads->everything || reads->tables.count > 0 || reads->spans.spans.n > 0);
 }
 
+static Ts publish_mark(Txn *t, bool defines)
+{
+    TxnSystem *ts = t->ts;
+    const uint64_t now = txn_clock(ts);
+    spin_lock(&ts->commit_lock);
+    const uint64_t last = atomic_load(&ts->published), mark = now > last ? now : last + 1;
+    set_mark(t, mark, defines);
+    atomic_store(&ts->published, mark);
+    spin_unlock(&ts->commit_lock);
+    return (Ts){mark};
+}
+
 Status txn_mark(Ctx *cx, Txn *t, const TxnMarking *how, Ts *out_mark)
 {
     TxnSystem *ts = t->ts;
@@ -50,14 +62,36 @@ Status txn_mark(Ctx *cx, Txn *t, const TxnMarking *how, Ts *out_mark)
     TRY(txn_assign_id(cx, t));
     t->is_shared = t->changed = true; /* if not here, then in another group */
     TRY(validation_due(t) ? validate_prepare(cx, t) : ST_OK);
-    const uint64_t now = txn_clock(ts);
-    spin_lock(&ts->commit_lock);
-    const uint64_t last = atomic_load(&ts->published), mark = now > last ? now : last + 1;
-    set_mark(t, mark, how->defines);
-    atomic_store(&ts->published, mark);
-    spin_unlock(&ts->commit_lock);
-    out_mark->v = mark;
+    *out_mark = publish_mark(t, how->defines);
     return ST_OK;
+}
+
+/* D6. A transaction that has passed its validation before this has also committed, and so lies below the mark. */
+static void show_to_validation(Txn *t, bool is_marked)
+{
+    if (t->reads != NULL && t->reads->prepared) {
+        mutex_lock(&t->ts->serial_mutex);
+        t->reads->is_shared = is_marked;
+        mutex_unlock(&t->ts->serial_mutex);
+    }
+}
+
+Status txn_mark_prepared(Ctx *cx, Txn *t, Ts *out_mark)
+{
+    ASSERT(t->state == TXN_ACTIVE && t->prepared != NULL && !t->is_shared && t->mark == 0);
+    TRY(await_aligners(cx, t->ts));
+    show_to_validation(t, true);
+    *out_mark = publish_mark(t, false);
+    return ST_OK;
+}
+
+void txn_unmark_prepared(Txn *t)
+{
+    ASSERT(t->state == TXN_ACTIVE && t->prepared != NULL && !t->is_shared);
+    if (t->mark != 0) {
+        mark_withdraw(t);
+        show_to_validation(t, false);
+    }
 }
 
 Status txn_commit_at(Ctx *cx, Txn *t, Ts shared)
