@@ -532,12 +532,17 @@ static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
     consider_saving(c, method, cost, 0);
 }
 
+static const Expr *integer_key_of(const Choice *c, const JoinTree *side)
+{
+    const Edge *e = c->tie.integer_key;
+    return e->cond->args[(e->sides[1] & side->leaves) != 0];
+}
+
 /* A hash join's integer keys also reach the scan below a subquery's joins and conditions, which then never see the rejected rows. */
 static double saved_in_subquery(const Choice *c, const JoinTree *probe, const JoinTree *built)
 {
-    const Edge *e = c->tie.integer_key;
     const Physical *plan = c->g->v[join_first(probe->leaves)].plan;
-    const Physical *scan = join_streaming_scan(c->g->p, plan, e->cond->args[(e->sides[1] & probe->leaves) != 0]);
+    const Physical *scan = join_streaming_scan(c->g->p, plan, integer_key_of(c, probe));
     if (scan == NULL) {
         return 0;
     }
@@ -545,13 +550,31 @@ static double saved_in_subquery(const Choice *c, const JoinTree *probe, const Jo
     return fmax(0, above) * facts_fraction(1 - built->cost.rows * c->tie.selectivity);
 }
 
+/* Are the rows that the join wants of the scan so few, or so tiny a part, that an index had better find them? */
+static bool suits_lookups(const Choice *c, const Physical *scan, const Expr *key)
+{
+    enum { FEW_ROWS = 1000, MANY_ROWS = 10000, TABLE_PARTS = 200 };
+    if (c->rows >= fmax(FEW_ROWS, fmin(MANY_ROWS, scan->cost.rows / TABLE_PARTS))) {
+        return false;
+    }
+    int16_t attribute;
+    const CatRelation *r = cost_table(c->g->p, key, &attribute);
+    bool may_look_up = r == NULL || scan->cost.rows < MANY_ROWS; /* a small scan saves too little to ask */
+    for (uint32_t i = 0; !may_look_up && i < r->n_indexes; i++) {
+        for (uint32_t k = 0; k < r->indexes[i].n_keys; k++) {
+            may_look_up |= r->indexes[i].columns[k].attnum == attribute;
+        }
+    }
+    return may_look_up;
+}
+
 /*
  * A scan of frozen pages tests a hash join's integer keys on their encoded form, and decodes only the rows that pass. That takes a small part
- * of what plain pages cost, and of a look-up for each of those rows. Look-ups stay cheaper if they are few, or a tiny part of the table.
+ * of what plain pages cost, and of a look-up for each of those rows.
  */
 static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
 {
-    enum { FEW_ROWS = 1000, ROWS_MIN = 10000, TABLE_PARTS = 200, ENCODED_SPEEDUP = 64 };
+    enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
     const Planner *p = c->g->p;
     if (probe->method != JOIN_LEAF || c->tie.integer_key == NULL) {
         return 0;
@@ -560,8 +583,7 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     if (scan->kind != PHYSICAL_SEQ_SCAN) {
         return saved_in_subquery(c, probe, probe == c->left ? c->right : c->left);
     }
-    const bool is_few = c->rows < fmax(FEW_ROWS, fmin(ROWS_MIN, scan->cost.rows / TABLE_PARTS));
-    if (is_few || p->statistics == NULL || p->statistics->frozen_share == NULL) {
+    if (suits_lookups(c, scan, integer_key_of(c, probe)) || p->statistics == NULL || p->statistics->frozen_share == NULL) {
         /* On any page, the first key that rejects a row spares it the others. */
         const double rejected = scan->cost.rows - c->rows;
         return rejected < ROWS_MIN ? 0 : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
