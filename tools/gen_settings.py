@@ -78,6 +78,8 @@ OWN = [
      'Sets how long a follower waits for its leader before it starts an election.', '1000', 100, 60000, None),
     ('cluster_drain_timeout', 'integer', 'sighup', 'ms', CLUSTER,
      'Sets how long running transactions get to end, while new ones wait, before a lead or a shard moves.', '10000', 100, 600000, None),
+    ('cluster_keep_sessions', 'bool', 'sighup', '', CLUSTER,
+     'Lets a move that the cluster starts by itself wait until the group has no sessions.', 'on', 0, 0, None),
     ('cluster_read_leases', 'bool', 'sighup', '', CLUSTER,
      'Lets a leader confirm reads by a lease, which rests on the rate of clocks, in place of messages.', 'off', 0, 0, None),
     ('cluster_replace_after', 'integer', 'sighup', 's', CLUSTER,

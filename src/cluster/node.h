@@ -157,7 +157,8 @@ NodePhase cluster_node_phase(ClusterNode *node);
 /* Raft's id of this node; 0 before it has joined. It changes only while the node has no engine. */
 uint64_t cluster_node_id(ClusterNode *node);
 bool cluster_node_is_removed(ClusterNode *node);
-struct Groups *cluster_node_groups(ClusterNode *node); /* NULL on a simulated disk, and for a further group */
+struct Groups *cluster_node_groups(ClusterNode *node);  /* NULL on a simulated disk, and for a further group */
+bool cluster_node_is_vacating(const ClusterNode *node); /* seat_is_vacating; false without a seat */
 const char *cluster_node_address(const ClusterNode *node);
 Log *cluster_node_log(const ClusterNode *node);
 Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */

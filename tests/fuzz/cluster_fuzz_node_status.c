@@ -11,7 +11,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void plan_with(const NodeStatus *status, LayoutPlan *plan)
 {
     static const CatGroup rows[] = {{2, GROUP_ACTIVE, 1}, {3, GROUP_FORMING, 1}, {4, GROUP_RETIRED, 2}};
-    Layout layout = {.voters_wanted = 3, .groups = rows, .group_count = ARRAY_LEN(rows)};
+    Layout layout = {
+        .voters_wanted = 3, .keeps_sessions = status->count % 2 == 0, .groups = rows, .group_count = ARRAY_LEN(rows)};
     for (uint32_t id = 1; id <= 3; id++) {
         layout.nodes[layout.node_count++] =
             (LayoutNode){id, id, status->address, (NodeStance)(id - 1), true, true, false, status};

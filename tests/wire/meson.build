@@ -100,6 +100,7 @@ wire_scripts = [
   'test_shard_switchover',
   'test_shard_commit',
   'test_shard_tables',
+  'test_shard_leads',
   'test_shard_links',
   'test_shard_queries',
   'test_shard_keys',

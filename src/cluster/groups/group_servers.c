@@ -32,13 +32,13 @@ void group_server_open(void *arg, Engine *engine, uint64_t term)
     if (options.protocols == NULL) {
         return;
     }
-    if (server_start(&options, &err, &seat->server) != ST_OK) {
+    mutex_lock(&g->servers_mutex); /* first, or another node could relay a client whom no count includes */
+    if (server_start(&options, &err, &seat->server) == ST_OK) {
+        seat->next_server = g->servers;
+        g->servers = seat;
+    } else {
         log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients; home's leader serves them instead");
-        return;
     }
-    mutex_lock(&g->servers_mutex);
-    seat->next_server = g->servers;
-    g->servers = seat;
     mutex_unlock(&g->servers_mutex);
 }
 
@@ -73,6 +73,19 @@ void group_server_close(void *arg, Engine *engine, NodeClosing how)
     seat->server = NULL;
 }
 
+/* A client of this node looks at `is_vacating` and joins the server under servers_mutex. The router has a mutex for the others. */
+uint32_t group_server_client_count(Seat *seat)
+{
+    Groups *g = seat->groups;
+    uint32_t count = 0;
+    mutex_lock(&g->servers_mutex);
+    for (const Seat *open = g->servers; open != NULL; open = open->next_server) {
+        count = open == seat ? router_client_count(cluster_node_router(seat->node)) : count;
+    }
+    mutex_unlock(&g->servers_mutex);
+    return count;
+}
+
 /* ---- for home's router ---- */
 
 typedef struct Choice {
@@ -98,7 +111,7 @@ GroupId groups_choose_server(Groups *g, Engine *home)
     Lsn gate;
     mutex_lock(&g->servers_mutex);
     for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
-        if (!server_is_deposed(seat->server)) {
+        if (!server_is_deposed(seat->server) && !seat_is_vacating(seat)) {
             group_list_add(&choice.open, seat->group);
         }
     }
@@ -114,7 +127,8 @@ uint64_t groups_leading_node(Groups *g, GroupId group)
     const ReplicaStatus *replica = NULL;
     mutex_lock(&g->mutex);
     const Neighbour *leader = groups_leader_locked(g, group, &replica);
-    const ReplicaStatus *home = leader != NULL ? node_status_replica(leader->status, GROUP_HOME) : NULL;
+    const ReplicaStatus *home =
+        leader != NULL && !replica->is_vacating ? node_status_replica(leader->status, GROUP_HOME) : NULL;
     const uint64_t node = home != NULL ? home->id : 0;
     mutex_unlock(&g->mutex);
     return node;

@@ -124,6 +124,11 @@ bool seat_shuns_lead(const Seat *seat)
     return atomic_load(&seat->groups->is_drained) || atomic_load(&seat->groups->is_stopping);
 }
 
+bool seat_is_vacating(const Seat *seat)
+{
+    return atomic_load(&seat->is_vacating);
+}
+
 int seat_active_format(const Seat *seat)
 {
     return atomic_load(&seat->groups->active_format);
@@ -219,7 +224,7 @@ ReplicaStatus *groups_own_status_locked(Groups *g, GroupId group)
 static bool is_urgent(const ReplicaStatus *a, const ReplicaStatus *b)
 {
     bool differs = a->id != b->id || a->phase != b->phase || a->leads != b->leads || a->flags != b->flags ||
-                   a->key_id != b->key_id || a->members_index != b->members_index;
+                   a->key_id != b->key_id || a->members_index != b->members_index || a->is_vacating != b->is_vacating;
     for (uint32_t i = 0; !differs && i < b->member_count; i++) {
         differs = a->members[i].is_caught_up != b->members[i].is_caught_up;
     }
@@ -232,13 +237,18 @@ void seat_tell(Seat *seat, const ReplicaStatus *status)
     if (seat->group == GROUP_HOME) {
         atomic_store(&g->is_drained, (status->flags & NODE_IS_STOPPING) != 0);
     }
+    ReplicaStatus told = *status;
+    told.group = seat->group;
+    if (told.leads && seat_active_format(seat) >= FORMAT_OF_VACATING) {
+        told.is_vacating = seat_is_vacating(seat); /* first, so that no client comes after the count (G7) */
+        told.client_count = group_server_client_count(seat);
+    }
     mutex_lock(&g->mutex);
     ReplicaStatus *own = groups_own_status_locked(g, seat->group);
     if (own != NULL) {
-        const bool hurries = is_urgent(own, status);
-        g->has_progressed |= own->flushed.v != status->flushed.v || own->replayed.v != status->replayed.v;
-        *own = *status;
-        own->group = seat->group;
+        const bool hurries = is_urgent(own, &told);
+        g->has_progressed |= own->flushed.v != told.flushed.v || own->replayed.v != told.replayed.v;
+        *own = told;
         if (hurries) {
             status_sender_hurry_locked(g);
             supervisor_wake(g);

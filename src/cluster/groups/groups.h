@@ -40,7 +40,7 @@ void groups_note_history(Groups *g, uint64_t history); /* home's HistoryId */
 
 /* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
 GroupId groups_choose_server(Groups *g, Engine *home);
-/* The id in home of the node that is up and leads the further group; 0 = none is known. */
+/* The id in home of the node that is up, leads the further group and takes clients for it; 0 = none is known. */
 uint64_t groups_leading_node(Groups *g, GroupId group);
 struct Server;
 /* No server closes while `fn` runs. */
@@ -68,6 +68,8 @@ void seat_close_channels(Peers *peers);
 STATUS seat_open_directory(const Seat *seat, Budget *budget, Error *err, Vfs **out_vfs);
 /* Is the node drained, being removed, or stopping? */
 bool seat_shuns_lead(const Seat *seat);
+/* Does it refuse new clients, because its lead is to move or its group to retire? Any thread may ask, also about home's seat. */
+bool seat_is_vacating(const Seat *seat);
 /* The format that is active in home, or an earlier one while this node does not know. */
 int seat_active_format(const Seat *seat);
 /* An id that no member of the group has ever had. */

@@ -60,7 +60,10 @@ struct Seat {
     struct Server *server; /* the replica's thread sets it, while the seat is not among the group servers */
     Seat *next_server;
     _Atomic bool has_ended;
-    uint64_t restored_with; /* the history of home that it was restored with, until it may found its group; else 0 */
+    _Atomic bool is_vacating; /* ORDER_VACATE; only the supervisor changes it */
+    int64_t vacates_until_us; /* unless the order is repeated */
+    bool awaits_clients;      /* it had some at the last such order, and has logged that */
+    uint64_t restored_with;   /* the history of home that it was restored with, until it may found its group; else 0 */
     int64_t start_us, pause_us; /* after a failure: when it is started again, and how long that was put off */
     int64_t quiet_until_us;     /* after a failed order: no other is tried before */
 };
@@ -177,6 +180,8 @@ void supervisor_wake(Groups *g);
 void group_server_open(void *seat, Engine *engine, uint64_t term);
 void group_server_reload(void *seat, Engine *engine);
 void group_server_close(void *seat, Engine *engine, NodeClosing how);
+/* G7. Any thread. The count does not rise if the seat was vacating before the call, and still is. */
+uint32_t group_server_client_count(Seat *seat);
 
 /* ---- conduits.c ---- */
 

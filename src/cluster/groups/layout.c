@@ -2,7 +2,8 @@
  * cluster/groups/layout.c: the next steps from the replicas as they are to the replicas as they should be.
  *
  * Each group is mended by itself, one change at a time. Only when all are in order does one lead or one replica move for the sake of
- * evenness. A replica moves in two independent steps: an additional replica is made, and a surplus one is removed.
+ * evenness. A replica moves in two independent steps: an additional replica is made, and a surplus one is removed. Where there is a
+ * choice of groups, the one whose clients leave soonest moves.
  */
 #include "cluster/groups/layout.h"
 
@@ -132,7 +133,27 @@ static GroupOrder *give(Planner *p, GroupOrderKind kind, GroupId group, const Ho
 static GroupOrder *change(Planner *p, const Group *g, GroupOrderKind kind, uint64_t replica)
 {
     return give(p, kind, g->row->id, g->leader, replica,
-                kind == ORDER_HAND_OVER ? g->state->term : g->state->members_index);
+                kind >= ORDER_HAND_OVER ? g->state->term : g->state->members_index);
+}
+
+static bool awaits_clients(const Group *g)
+{
+    return g->state->is_vacating && g->state->client_count > 0;
+}
+
+/* A group that is being vacated comes before the others that have clients, so that the choice does not change with their numbers. */
+static uint64_t cost_of_vacating(const Group *g)
+{
+    const uint64_t clients = g->leader != NULL ? g->state->client_count : 0;
+    return clients == 0 || g->state->is_vacating ? clients : clients + UINT32_MAX;
+}
+
+/* Moves a lead that could also stay where it is (G7). */
+static void move_lead(Planner *p, const Group *g, const StatusMember *to)
+{
+    const bool keeps_sessions = p->layout->keeps_sessions, was_settled = p->plan->is_settled;
+    (void)change(p, g, keeps_sessions ? ORDER_VACATE : ORDER_HAND_OVER, to->id);
+    p->plan->is_settled = was_settled && keeps_sessions && awaits_clients(g);
 }
 
 static void join(Planner *p, const Group *g, const Host *h)
@@ -202,19 +223,53 @@ static uint32_t fitness_to_retire(const Group *g)
     return g->leader == NULL ? 0 : !stays(g->leader) ? LED_FROM_OUTSIDE : g->leader->leads;
 }
 
+static Group *fitter_to_retire(Group *chosen, Group *g)
+{
+    if (chosen != NULL && fitness_to_retire(g) == fitness_to_retire(chosen)) {
+        return cost_of_vacating(g) <= cost_of_vacating(chosen) ? g : chosen;
+    }
+    return chosen == NULL || fitness_to_retire(g) > fitness_to_retire(chosen) ? g : chosen;
+}
+
+/* G7. The clients of a group lose their sessions when it begins to give up its shards. So they leave before it is named. */
+static void vacate_to_retire(Planner *p, const Group *g)
+{
+    const bool is_vacated = g->leader != NULL && g->state->is_vacating && g->state->client_count == 0;
+    p->plan->nodes.to_retire = is_vacated ? g->row->id : 0;
+    if (g->leader != NULL) {
+        p->plan->nodes.awaits_clients = awaits_clients(g);
+        (void)change(p, g, ORDER_VACATE, g->state->id);
+    }
+}
+
+static void choose_to_retire(Planner *p)
+{
+    Group *chosen = NULL, *chosen_active = NULL;
+    uint32_t active_count = 1; /* home */
+    EACH_GROUP (g, p) {
+        chosen = fitter_to_retire(chosen, g);
+        if (g->row->state == GROUP_ACTIVE) {
+            chosen_active = fitter_to_retire(chosen_active, g);
+            active_count++;
+        }
+    }
+    if (chosen != NULL && has_surplus_group(p)) {
+        p->plan->nodes.to_retire = chosen->row->id;
+        chosen->is_going = true;
+    }
+    if (chosen_active != NULL && active_count > p->plan->nodes.n && p->layout->keeps_sessions) {
+        vacate_to_retire(p, chosen_active);
+    }
+}
+
 static void describe_nodes(Planner *p)
 {
     ShardNodes *nodes = &p->plan->nodes;
-    Group *chosen = NULL;
     bool knows_leaders = true;
     EACH_GROUP (g, p) {
-        chosen = chosen == NULL || fitness_to_retire(g) >= fitness_to_retire(chosen) ? g : chosen;
         knows_leaders &= g->leader != NULL || g->row->state == GROUP_FORMING;
     }
-    if (chosen != NULL && has_surplus_group(p)) {
-        nodes->to_retire = chosen->row->id;
-        chosen->is_going = true;
-    }
+    choose_to_retire(p);
     EACH_HOST (h, p) {
         if (nodes->idle_node == 0 && knows_leaders && stays(h) && h->node->serves && h->leads == 0) {
             nodes->idle_node = h->node->id;
@@ -373,22 +428,27 @@ static const StatusMember *surplus_voter(Planner *p, const Group *g)
     return chosen;
 }
 
-static bool hand_over_or_remove(Planner *p, const Group *g, const Census *c)
+static void hand_over_or_remove(Planner *p, const Group *g, const Census *c)
 {
     const StatusMember *successor = best_successor(p, g);
     const bool has_surplus = c->voters > p->layout->voters_wanted && c->coming == 0;
-    /* A voter may have been added in order to lead, and must not count as the surplus. */
-    if (successor != NULL &&
-        (!may_keep(g, g->leader) || (has_surplus && g->leader->leads > host_at(p, successor->node)->leads + 1))) {
-        return change(p, g, ORDER_HAND_OVER, successor->id) != NULL;
+    if (successor != NULL && !may_keep(g, g->leader)) {
+        (void)change(p, g, ORDER_HAND_OVER, successor->id);
+        return;
     }
     EACH_MEMBER (m, g) {
         if (m->id != g->state->id && !may_keep(g, host_at(p, m->node)) && may_remove(p, m, c)) {
-            return change(p, g, ORDER_REMOVE, m->id) != NULL;
+            (void)change(p, g, ORDER_REMOVE, m->id);
+            return;
         }
     }
     const StatusMember *surplus = has_surplus ? surplus_voter(p, g) : NULL;
-    return surplus != NULL && change(p, g, ORDER_REMOVE, surplus->id) != NULL;
+    /* A voter may have been added in order to lead, and must not count as the surplus. */
+    if (has_surplus && successor != NULL && g->leader->leads > host_at(p, successor->node)->leads + 1) {
+        move_lead(p, g, successor);
+    } else if (surplus != NULL) {
+        (void)change(p, g, ORDER_REMOVE, surplus->id);
+    }
 }
 
 static uint32_t voters_possible(Planner *p)
@@ -420,7 +480,10 @@ static void mend(Planner *p, const Group *g)
         join(p, g, c.free_host);
         p->plan->is_settled = false;
     }
-    if (add_or_promote(p, g) || hand_over_or_remove(p, g, &c) || c.coming > 0 || is_in_motion(p, g)) {
+    if (!add_or_promote(p, g)) {
+        hand_over_or_remove(p, g, &c);
+    }
+    if (c.coming > 0 || is_in_motion(p, g)) {
         p->plan->is_settled = false;
     }
     if (c.voters >= voters_possible(p) && g->state->key_id >= p->layout->key_id) { /* G5 */
@@ -439,41 +502,57 @@ static void found(Planner *p, const Group *g)
 
 /* ---- evenness ---- */
 
-/*
- * Looks for a chain of hand-overs from `from` to a node that leads at least two groups fewer, breadth first, and orders its last
- * link. The chain is shorter in the next pass.
- */
-static bool shift_lead(Planner *p, Host *from)
+/* The last link of a chain of hand-overs, which ends at a node that leads at least two groups fewer than the first. */
+typedef struct Shift {
+    const Group *group; /* NULL = there is no chain */
+    const StatusMember *to;
+    uint32_t link_count;
+} Shift;
+
+/* The length comes first: the shortest chain is then shorter in the next pass, so no lead moves back and forth. */
+static Shift better_shift(Shift best, Shift other)
+{
+    if (best.group != NULL && other.link_count == best.link_count) {
+        return cost_of_vacating(other.group) < cost_of_vacating(best.group) ? other : best;
+    }
+    return best.group == NULL || other.link_count < best.link_count ? other : best;
+}
+
+/* The best of `best` and the chains that begin at `from`, which are found breadth first. */
+static Shift find_shift(Planner *p, Host *from, Shift best)
 {
     Host *queue[ROSTER_NODES_MAX] = {from};
-    bool is_seen[ROSTER_NODES_MAX] = {false};
-    is_seen[from - p->hosts] = true;
+    uint32_t links_to[ROSTER_NODES_MAX] = {0}; /* by host; 0 = not reached yet */
     for (uint32_t at = 0, count = 1; at < count; at++) {
+        const uint32_t link_count = links_to[queue[at] - p->hosts] + 1;
         EACH_GROUP (g, p) {
             EACH_MEMBER (m, g) {
                 Host *h = host_at(p, m->node);
-                if (g->leader != queue[at] || !may_lead(p, g, m) || is_seen[h - p->hosts]) {
+                if (g->leader != queue[at] || !may_lead(p, g, m) || h == from || links_to[h - p->hosts] != 0) {
                     continue;
                 }
                 if (h->leads + 2 <= from->leads) {
-                    return change(p, g, ORDER_HAND_OVER, m->id) != NULL;
+                    best = better_shift(best, (Shift){g, m, link_count});
+                } else {
+                    links_to[h - p->hosts] = link_count;
+                    queue[count++] = h;
                 }
-                is_seen[h - p->hosts] = true;
-                queue[count++] = h;
             }
         }
     }
-    return false;
+    return best;
 }
 
 static bool even_out_leads(Planner *p)
 {
+    Shift best = {0};
     EACH_HOST (h, p) {
-        if (h->leads > 1 && shift_lead(p, h)) {
-            return true;
-        }
+        best = h->leads > 1 ? find_shift(p, h, best) : best;
     }
-    return false;
+    if (best.group != NULL) {
+        move_lead(p, best.group, best.to);
+    }
+    return best.group != NULL;
 }
 
 /*

@@ -26,7 +26,8 @@ typedef struct LayoutNode {
 typedef struct Layout {
     uint32_t voters_wanted;
     NodeKey home_leader;
-    uint32_t key_id; /* of home's data key */
+    uint32_t key_id;     /* of home's data key */
+    bool keeps_sessions; /* G7: a group loses its lead, or is named to retire, only when it has no clients */
     uint32_t node_count, group_count;
     LayoutNode nodes[ROSTER_NODES_MAX];
     const CatGroup *groups; /* rdb_group, by id */
@@ -59,7 +60,7 @@ enum { LAYOUT_ORDERS_MAX = 2 * GROUPS_MAX };
 typedef struct LayoutPlan {
     ShardNodes nodes;
     GroupList replicated; /* ShardLinks.is_replicated */
-    bool is_settled;
+    bool is_settled;      /* also while a lead waits for clients, who may stay for hours */
     NodeHolds holds;
     uint32_t order_count;
     GroupOrder orders[LAYOUT_ORDERS_MAX];

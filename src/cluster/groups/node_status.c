@@ -6,7 +6,7 @@
 #include "peer/peer.h"
 #include "peer/wire.h"
 
-enum { LEADS = 1u << 0, IS_NEW = 1u << 1, IS_CONVERTING = 1u << 2 };
+enum { LEADS = 1u << 0, IS_NEW = 1u << 1, IS_CONVERTING = 1u << 2, IS_VACATING = 1u << 3 };
 enum { IS_VOTER = 1u << 0, IS_CAUGHT_UP = 1u << 1 };
 
 NodeKey node_key(const char *address)
@@ -43,7 +43,8 @@ static void write_replica(const ReplicaStatus *r, StrBuf *out)
     wire_put_u64(out, r->id);
     wire_put_u32(out, r->phase);
     wire_put_u32(out, r->flags);
-    wire_put_u32(out, (r->leads ? LEADS : 0u) | (r->is_new ? IS_NEW : 0u) | (r->is_converting ? IS_CONVERTING : 0u));
+    wire_put_u32(out, (r->leads ? LEADS : 0u) | (r->is_new ? IS_NEW : 0u) | (r->is_converting ? IS_CONVERTING : 0u) |
+                          (r->is_vacating ? IS_VACATING : 0u));
     wire_put_u64(out, r->term);
     wire_put_u64(out, r->flushed.v);
     wire_put_u64(out, r->replayed.v);
@@ -55,6 +56,9 @@ static void write_replica(const ReplicaStatus *r, StrBuf *out)
         wire_put_u64(out, m->id);
         wire_put_u64(out, m->node);
         wire_put_u32(out, (m->is_voter ? IS_VOTER : 0u) | (m->is_caught_up ? IS_CAUGHT_UP : 0u));
+    }
+    if (r->client_count != 0) {
+        wire_put_u32(out, r->client_count);
     }
 }
 
@@ -89,6 +93,7 @@ static bool read_replica(Str bytes, ReplicaStatus *out)
     out->leads = (bits & LEADS) != 0;
     out->is_new = (bits & IS_NEW) != 0;
     out->is_converting = (bits & IS_CONVERTING) != 0;
+    out->is_vacating = (bits & IS_VACATING) != 0;
     out->term = wire_u64(&r);
     out->flushed.v = wire_u64(&r);
     out->replayed.v = wire_u64(&r);
@@ -107,6 +112,7 @@ static bool read_replica(Str bytes, ReplicaStatus *out)
         m->is_caught_up = (own & IS_CAUGHT_UP) != 0;
         r.failed |= !is_id(m->id) || !is_id(m->node);
     }
+    out->client_count = r.rest.len > 0 ? wire_u32(&r) : 0;
     return !r.failed;
 }
 
@@ -145,8 +151,8 @@ bool group_order_read(Str bytes, GroupOrder *out_order)
     order.replica = wire_u64(&r);
     order.as_of = wire_u64(&r);
     wire_name(&r, order.address, sizeof order.address);
-    if (r.failed || kind < ORDER_FOUND || kind > ORDER_HAND_OVER || order.group <= GROUP_HOME ||
-        order.group > INT32_MAX || (kind >= ORDER_ADD && !is_id(order.replica))) {
+    if (r.failed || kind < ORDER_FOUND || kind > ORDER_VACATE || order.group <= GROUP_HOME || order.group > INT32_MAX ||
+        (kind >= ORDER_ADD && !is_id(order.replica))) {
         return false;
     }
     order.kind = (GroupOrderKind)kind;

@@ -24,6 +24,7 @@ static GroupReplica describe_locked(Groups *g, GroupId group, const StatusMember
         out.leads = n == leader;
         out.is_up =
             neighbour_is_up_locked(g, n, os_monotonic_us()) && r->phase >= NODE_WAITING && r->phase < NODE_ENDED;
+        out.awaited_clients = r->is_vacating ? r->client_count : 0;
         out.term = r->term;
         out.flushed = r->flushed;
         out.replayed = r->replayed;

@@ -86,11 +86,23 @@ static LayoutNode describe_locked(Groups *g, const RosterNode *node, const Clust
     return out;
 }
 
+/* An operator who drains or removes a node has asked for the moves that it takes. */
+static bool keeps_sessions(const Groups *g, const Roster *roster)
+{
+    bool is_asked = false;
+    for (const RosterJob *job = roster->jobs; job < roster->jobs + roster->job_count; job++) {
+        is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE);
+    }
+    return !is_asked && atomic_load(&g->active_format) >= FORMAT_OF_VACATING &&
+           server_setting(cluster_node_settings(g->home), SETTING_cluster_keep_sessions).i != 0;
+}
+
 const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSurvey *survey, bool gives_orders)
 {
     LayoutPlan *plan = &g->plan;
     Layout layout = {.voters_wanted = survey->voters_wanted,
                      .home_leader = atomic_load(&g->neighbours[0].key),
+                     .keeps_sessions = keeps_sessions(g, roster),
                      .groups = g->rows.v,
                      .group_count = (uint32_t)g->rows.n};
     mutex_lock(&g->mutex);

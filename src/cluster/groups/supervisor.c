@@ -16,6 +16,7 @@ enum {
     CHANGE_TIMEOUT_US = 3 * 1000 * 1000,
     RETRY_US = 500 * 1000,
     HAND_OVER_RETRY_US = 5 * 1000 * 1000, /* each attempt holds transactions back */
+    VACATE_US = 10 * 1000 * 1000,         /* after the last ORDER_VACATE */
 };
 
 void supervisor_wake(Groups *g)
@@ -208,20 +209,51 @@ static Status change_members(void *arg, Ctx *cx, Engine *engine)
     return raft_change_members(cx, group, kind, order->replica, order->address, CHANGE_TIMEOUT_US);
 }
 
+/* Returns whether the last client has left. No other comes before end_vacating (G7). */
+static bool vacate(Seat *seat)
+{
+    seat->vacates_until_us = os_monotonic_us() + VACATE_US;
+    atomic_store(&seat->is_vacating, true);
+    const uint32_t count = group_server_client_count(seat);
+    if (count > 0 && !seat->awaits_clients) {
+        log_line(seat->options.engine.log, LOG_NOTICE,
+                 "a move waits for the group's sessions to end (%" PRIu32 " now), and new ones go to other groups; "
+                 "cluster_keep_sessions = off at home's leader ends them",
+                 count);
+    }
+    seat->awaits_clients = count > 0;
+    return count == 0;
+}
+
+static void end_vacating(Seat *seat)
+{
+    const bool leads = atomic_load(&seat->term) != 0;
+    if (seat_is_vacating(seat) && (!leads || os_monotonic_us() >= seat->vacates_until_us)) {
+        if (leads && seat->awaits_clients) {
+            log_line(seat->options.engine.log, LOG_NOTICE, "no move waits for the group's sessions any more");
+        }
+        seat->awaits_clients = false;
+        atomic_store(&seat->is_vacating, false);
+    }
+}
+
 static void obey_as_leader(Seat *seat, const GroupOrder *order)
 {
     Error err;
     Ctx cx;
     supervisor_context(seat->groups, &err, &cx);
     if (seat->node == NULL || cluster_node_phase(seat->node) != NODE_LEADING ||
-        os_monotonic_us() < seat->quiet_until_us) {
+        (order->kind >= ORDER_HAND_OVER && atomic_load(&seat->term) != order->as_of)) {
         return;
     }
-    if (order->kind != ORDER_HAND_OVER) {
+    if ((order->kind == ORDER_VACATE && !vacate(seat)) || os_monotonic_us() < seat->quiet_until_us) {
+        return;
+    }
+    if (order->kind < ORDER_HAND_OVER) {
         Change change = {seat, order};
         note_outcome(seat, cluster_node_as_leader(&cx, seat->node, change_members, &change), &err,
                      "changing the members", RETRY_US);
-    } else if (atomic_load(&seat->term) == order->as_of) {
+    } else {
         /* Unless the operator drains or removes this node, the order only serves to spread the leads evenly. */
         const SwitchoverKind kind = seat_shuns_lead(seat) ? SWITCHOVER_PLANNED : SWITCHOVER_OPTIONAL;
         const Status st = cluster_node_switchover(&cx, seat->node, order->replica, kind);
@@ -341,6 +373,9 @@ static void run(void *arg)
         for (size_t i = 0; i < ARRAY_LEN(g->seats) && !atomic_load(&g->is_stopping); i++) {
             if (g->seats[i] != NULL) {
                 tend(g->seats[i], reloads);
+            }
+            if (g->seats[i] != NULL && !has_order) { /* Its next order may wait behind a long one. */
+                end_vacating(g->seats[i]);
             }
         }
         if (!has_order) {

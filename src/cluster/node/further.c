@@ -44,6 +44,11 @@ void node_tell_seat(ClusterNode *node, const RaftStatus *status)
     seat_tell(node->seat, own);
 }
 
+bool cluster_node_is_vacating(const ClusterNode *node)
+{
+    return node->seat != NULL && seat_is_vacating(node->seat);
+}
+
 void node_fill_table(ClusterNode *node)
 {
     node->table = (EngineCluster){.node_id = cluster_node_id(node)};

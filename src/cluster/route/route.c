@@ -122,13 +122,26 @@ static Status await_promotion(Ctx *cx, Router *r)
     return ST_OK;
 }
 
+static bool takes_clients(void *router)
+{
+    return !cluster_node_is_vacating(((Router *)router)->node);
+}
+
+uint32_t router_client_count(Router *r)
+{
+    mutex_lock(&r->server_mutex);
+    const uint32_t count = r->server != NULL ? server_connection_count(r->server) : 0;
+    mutex_unlock(&r->server_mutex);
+    return count;
+}
+
 /* The answer fits the buffer of a new socket, so the mutex is not held for long. */
 static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, ClusterRoute route, Str hello)
 {
     const Str answer = STR_LIT("y");
     ClusterSocket socket = {.fd = -1};
     /* A server that stops still takes cancel requests. */
-    if (r->server == NULL || server_is_deposed(r->server) ||
+    if (r->server == NULL || server_is_deposed(r->server) || !takes_clients(r) ||
         (route != CLUSTER_ROUTE_LOCAL && server_is_draining(r->server))) {
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "node %llu takes no clients now", (unsigned long long)r->self);
     }
@@ -196,6 +209,7 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .attach = attach,
                                     .confirm = confirm,
                                     .choose = balance_choose,
+                                    .takes_clients = takes_clients,
                                     .node_of_pid = balance_node_of_pid,
                                     .each_group_server = each_group_server,
                                     .dial = dial,

@@ -37,6 +37,8 @@ void router_free(Router *r); /* NULL is allowed */
 
 /* For ServerOptions.cluster. It is valid as long as the router. */
 const struct ServerCluster *router_for_server(Router *r);
+/* The connections of that server. They include every client that another node has been told to relay. */
+uint32_t router_client_count(Router *r);
 
 /*
  * The rule for linearizable reads, for a caller that uses sessions without a Server and may block. On a follower, call it after a

@@ -103,7 +103,9 @@ static PartitionTask drain_group(const ShardLayout *layout, const ShardNodes *no
 {
     const GroupList active = groups_in(layout, GROUP_ACTIVE);
     if (nodes->to_retire == 0) {
-        return wait_for("the nodes to name a group that can go");
+        return wait_for(nodes->awaits_clients
+                            ? "the sessions of a group that must go to end; cluster_keep_sessions = off ends them"
+                            : "the nodes to name a group that can go");
     }
     const bool is_named = nodes->to_retire != GROUP_HOME && group_list_has(&active, nodes->to_retire);
     return change_state(layout, is_named ? nodes->to_retire : active.v[active.n - 1], GROUP_DRAINING);

@@ -64,7 +64,8 @@ static Status add_home(const Listing *l)
     ClusterSurvey survey;
     const uint32_t count = cluster_survey(l->engine, &survey) ? survey.count : 0;
     for (const SurveyMember *m = survey.at; m < survey.at + count; m++) {
-        const GroupReplica r = {m->id, m->is_voter, m->id == survey.leader, m->is_up, m->term, m->flushed, m->replayed};
+        const GroupReplica r = {m->id, m->is_voter, m->id == survey.leader, m->is_up, m->term, m->flushed, m->replayed,
+                                0};
         TRY(add_replica(l, GROUP_HOME, &r));
     }
     return ST_OK;
@@ -110,7 +111,7 @@ void cluster_replicas_register(Registry *registry)
 
 /* ---- metrics ---- */
 
-enum { HAS_LEADER, IS_LEADER, VOTERS, TOLERANCE, LAG_BYTES, FAMILIES };
+enum { HAS_LEADER, IS_LEADER, VOTERS, TOLERANCE, LAG_BYTES, AWAITED, FAMILIES };
 
 typedef struct GroupFigures {
     const EngineCluster *cluster;
@@ -126,6 +127,7 @@ static void measure(const GroupSurvey *survey, uint64_t self, double out[FAMILIE
     for (const GroupReplica *r = survey->at; r < survey->at + survey->count; r++) {
         out[HAS_LEADER] += r->leads;
         out[IS_LEADER] += r->leads && r->node == self;
+        out[AWAITED] += r->leads ? r->awaited_clients : 0;
         voters += r->is_voter;
         voters_up += r->is_voter && r->is_up;
         furthest = lsn_max(furthest, r->replayed);
@@ -160,7 +162,9 @@ Status cluster_write_group_metrics(Ctx *cx, Engine *e, StrBuf *out)
         [VOTERS] = {"rustdb_group_voters", "Replicas of the group that vote."},
         [TOLERANCE] = {"rustdb_group_failure_tolerance",
                        "How many more voters of the group may fail; negative if it has no majority."},
-        [LAG_BYTES] = {"rustdb_group_replay_lag_bytes", "How far the slowest replica that is up is behind."}};
+        [LAG_BYTES] = {"rustdb_group_replay_lag_bytes", "How far the slowest replica that is up is behind."},
+        [AWAITED] = {"rustdb_group_awaited_sessions",
+                     "Sessions of the group that must end before its lead moves or it gives up its shards."}};
     GroupFigures f = {.cluster = e->cluster};
     Lsn gate;
     TRY(has_groups(e) ? cluster_read_groups(cx, e, measure_groups, &f, &gate) : ST_OK);

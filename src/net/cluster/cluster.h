@@ -74,6 +74,8 @@ typedef struct ServerCluster {
      * one for `route`. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
      */
     bool (*choose)(void *arg, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
+    /* False: new clients must go to another server, while those who are here stay. */
+    bool (*takes_clients)(void *arg);
     /* The other member that gives out this pid; 0 = none. */
     uint64_t (*node_of_pid)(void *arg, int32_t pid);
     /* Calls `fn`, which must not wait, for the server of each further group that this node leads. */

@@ -212,7 +212,8 @@ bool server_take_over(Server *s, const HandedClient *client)
 {
     const Protocol *protocol = NULL;
     const char *why = NULL;
-    Connection *c = !server_is_draining(s) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
+    const bool is_open = !server_is_draining(s) && s->cluster.ops->takes_clients(s->cluster.ops->arg);
+    Connection *c = is_open ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
     if (c != NULL) {
         begin_serving(c, protocol, client->opening);
     }

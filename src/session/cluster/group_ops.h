@@ -15,6 +15,7 @@ typedef struct GroupReplica {
     bool is_voter, leads, is_up;
     uint64_t term;
     Lsn flushed, replayed;
+    uint32_t awaited_clients; /* of a leader: those who must leave before its lead moves or its group retires */
 } GroupReplica;
 
 typedef struct GroupSurvey {

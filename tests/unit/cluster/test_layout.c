@@ -10,7 +10,7 @@
 #include "base/rng.h"
 #include "cluster/groups/layout.h"
 
-enum { NODES_MAX = 8, IDS_MAX = 64, PASSES_MAX = 600, EVENTS = 14, SEEDS = 60 };
+enum { NODES_MAX = 8, IDS_MAX = 64, PASSES_MAX = 600, EVENTS = 14, SEEDS = 120 };
 
 typedef struct Model {
     Rng rng;
@@ -21,6 +21,7 @@ typedef struct Model {
     unsigned foundings[IDS_MAX], joins;
     uint64_t last_replica;
     uint32_t last_node;
+    bool recycles; /* clients come and go */
 } Model;
 
 /* ---- the model ---- */
@@ -106,6 +107,8 @@ static void take_lead(Model *m, ReplicaStatus *from, const StatusMember *to)
     *next = list;
     next->id = to->id;
     next->term++;
+    next->is_vacating = false;
+    next->client_count = 0;
 }
 
 /* Members that are up learn the leader's list, and some catch up. */
@@ -190,8 +193,12 @@ static void obey(Model *m, const GroupOrder *order)
         delete_replica(m, node, order->group);
         break;
     case ORDER_HAND_OVER:
+    case ORDER_VACATE:
         assert_true(r->leads && r->term == order->as_of && node_status_member(r, order->replica)->is_voter);
-        take_lead(m, r, node_status_member(r, order->replica));
+        r->is_vacating = order->kind == ORDER_VACATE;
+        if (order->replica != r->id && !(r->is_vacating && r->client_count > 0)) {
+            take_lead(m, r, node_status_member(r, order->replica));
+        }
         break;
     default: change_members(m, r, order); break;
     }
@@ -204,6 +211,9 @@ static bool manage_groups(Model *m)
     uint32_t live = 1;
     for (CatGroup *g = m->rows; g < m->rows + m->layout.group_count; g++) {
         if (g->id == nodes->to_retire) {
+            LayoutNode *node = NULL;
+            assert_true(!m->layout.keeps_sessions || g->state != GROUP_ACTIVE ||
+                        leader_of(m, g->id, &node)->client_count == 0); /* G7 */
             g->state = g->state == GROUP_ACTIVE ? GROUP_DRAINING : GROUP_RETIRED;
             return true;
         }
@@ -241,6 +251,19 @@ static bool manage_nodes(Model *m)
     return m->plan.holds.count > 0;
 }
 
+/* A leader that vacates loses a client. The number of any other is arbitrary. */
+static void recycle_clients(Model *m)
+{
+    for (uint32_t i = 0; i < m->layout.group_count; i++) {
+        LayoutNode *node = NULL;
+        ReplicaStatus *r = leader_of(m, m->rows[i].id, &node);
+        if (r != NULL) {
+            r->client_count =
+                r->is_vacating ? r->client_count - (r->client_count > 0) : (uint32_t)rng_below(&m->rng, 4);
+        }
+    }
+}
+
 /* A quarter of the orders is lost. */
 static void settle(Model *m)
 {
@@ -252,6 +275,9 @@ static void settle(Model *m)
         for (uint32_t i = 0; i < m->layout.group_count; i++) {
             elect(m, m->rows[i].id);
         }
+        if (m->recycles) {
+            recycle_clients(m);
+        }
         layout_plan(&m->layout, &m->plan);
         for (uint32_t i = 0; i < m->plan.order_count; i++) {
             if (rng_below(&m->rng, 4) != 0) {
@@ -259,7 +285,7 @@ static void settle(Model *m)
             }
         }
         const bool has_groups_to_do = manage_groups(m);
-        if (!manage_nodes(m) && !has_groups_to_do && m->plan.is_settled) {
+        if (!manage_nodes(m) && !has_groups_to_do && m->plan.is_settled && !(m->recycles && m->plan.order_count > 0)) {
             return;
         }
     }
@@ -362,6 +388,7 @@ static void test_random_changes_end_even(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         Model *m = model_new(seed, 3 + seed % 4, 3);
+        m->recycles = m->layout.keeps_sessions = seed > SEEDS / 2;
         for (unsigned i = 0; i < EVENTS; i++) {
             happen(m);
             settle(m);
@@ -412,6 +439,49 @@ static void test_a_voter_of_a_group_without_a_leader_is_not_locked_out(void **st
     free(m);
 }
 
+/* Of three nodes, the leader of group 2 also leads group 3. */
+static Model *model_with_clients(uint32_t in_second, uint32_t in_third)
+{
+    Model *m = model_new(1, 3, 3);
+    LayoutNode *node = NULL, *idle = NULL;
+    ReplicaStatus *second = leader_of(m, 2, &node), *third = leader_of(m, 3, &idle);
+    take_lead(m, third, node_status_member(third, replica_of(m, node, 3)->id));
+    second->client_count = in_second;
+    leader_of(m, 3, &node)->client_count = in_third;
+    m->layout.keeps_sessions = true;
+    return m;
+}
+
+static void test_a_group_without_clients_moves_first(void **state)
+{
+    (void)state;
+    for (GroupId busy = 2; busy <= 3; busy++) {
+        Model *m = model_with_clients(busy == 2, busy == 3);
+        LayoutNode *node = NULL;
+        const ReplicaStatus *leader = leader_of(m, busy, &node);
+        settle(m);
+        check_even(m);
+        assert_true(leader->leads && !leader->is_vacating);
+        free(m);
+    }
+}
+
+static void test_a_lead_waits_for_clients_and_no_job_for_the_lead(void **state)
+{
+    Model *m = model_with_clients(5, 3);
+    LayoutNode *node = NULL;
+    ReplicaStatus *second = leader_of(m, 2, &node), *third = leader_of(m, 3, &node);
+    (void)state;
+    settle(m);
+    second->client_count = 1;
+    settle(m);
+    assert_true(second->leads && !second->is_vacating && third->leads && third->is_vacating);
+    m->layout.keeps_sessions = false;
+    settle(m);
+    check_even(m);
+    free(m);
+}
+
 static void test_status_survives_the_wire(void **state)
 {
     Model *m = model_new(1, 3, 3);
@@ -421,11 +491,14 @@ static void test_status_survives_the_wire(void **state)
     budget_init(&budget, "test", NULL, 0, 0);
     strbuf_init(&bytes, &budget);
     strbuf_init(&again, &budget);
+    m->status[1].at[0].is_vacating = true;
+    m->status[1].at[0].client_count = 7;
     node_status_write(&m->status[1], &bytes);
     for (size_t len = 0; len <= bytes.len; len++) {
         assert_int_equal(node_status_read((Str){bytes.p, len}, &m->status[0]), len == bytes.len);
     }
     node_status_write(&m->status[0], &again);
+    assert_true(m->status[0].at[0].is_vacating && m->status[0].at[0].client_count == 7);
     assert_true(m->status[0].count == 2 && str_eq(strbuf_str(&bytes), strbuf_str(&again)));
     strbuf_done(&bytes);
     strbuf_done(&again);
@@ -440,6 +513,8 @@ int main(void)
         cmocka_unit_test(test_a_new_leader_of_home_moves_no_data),
         cmocka_unit_test(test_a_group_gets_no_data_before_the_key_of_home),
         cmocka_unit_test(test_a_voter_of_a_group_without_a_leader_is_not_locked_out),
+        cmocka_unit_test(test_a_group_without_clients_moves_first),
+        cmocka_unit_test(test_a_lead_waits_for_clients_and_no_job_for_the_lead),
         cmocka_unit_test(test_status_survives_the_wire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
