@@ -35,6 +35,7 @@ TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
 SCALE, TPCH_SCALE = 2, "1"
 TPCH_AIMS = {3: 0.5, 5: 0.35}
 CALLS, IDLE_SECONDS = 200, 4
+TIDY_SECONDS = 65
 TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 300  # for each warehouse; of each client in a turn
 TPCC_CALLS = 900  # in their place for procedures, whose first calls in a session are not shipped
 TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
@@ -267,8 +268,9 @@ def wake_ups(nodes: Sequence[Node]) -> collections.Counter[pathlib.Path]:
 
 
 def idle(cluster: Growing) -> Figure:
-    """After a pause, in which the nodes come to rest."""
-    time.sleep(IDLE_SECONDS)
+    """After the last work that moves and clients leave behind: the event store deletes the descriptions of a move
+    within 15 seconds, and logins are saved within autovacuum_naptime. A group rests 5 seconds after such a commit."""
+    time.sleep(TIDY_SECONDS)
     before = wake_ups(cluster.nodes)
     time.sleep(IDLE_SECONDS)
     each = (wake_ups(cluster.nodes) - before).total() / IDLE_SECONDS / len(cluster.nodes)
@@ -276,7 +278,7 @@ def idle(cluster: Growing) -> Figure:
                   "at most 100", each <= 100)
 
 
-@within(180, "statements by key, and growing")
+@within(180 + 2 * TIDY_SECONDS, "statements by key, and growing")
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)

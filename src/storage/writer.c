@@ -18,7 +18,7 @@
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
 enum { DW_HEAD_BYTES = 4096, WRITER_IDLE_US = 100000, REPEAT_US = 10000000 };
-enum { WRITER_REST_US = 500000, ROUNDS_BEFORE_REST = 50 }; /* rounds in which the log has not grown */
+enum { WRITER_REST_US = 1000000, ROUNDS_BEFORE_REST = 50 }; /* rounds in which the log has not grown */
 STATIC_ASSERT((int)DW_PAGES <= (int)PAGES_SEAL_MAX, "a batch is sealed by one call");
 
 static size_t batch_bytes(uint32_t pages)

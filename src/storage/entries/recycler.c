@@ -8,7 +8,7 @@
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
 
-enum { IDLE_US = 500000, MARK_EVERY_US = 1000000, REPEAT_US = 10000000, SEGMENTS_AHEAD = 2 };
+enum { MARK_EVERY_US = 1000000, REPEAT_US = 10000000, SEGMENTS_AHEAD = 2 };
 
 void entry_log_keep_from(EntryLog *log, uint64_t index)
 {
@@ -157,7 +157,7 @@ static void recycler_main(void *arg)
         err_clear(&err);
         mutex_lock(&log->mutex);
         if (!log->stop_recycler && log->written.segment == segment) {
-            (void)cond_wait_for(&log->recycler_cond, &log->mutex, IDLE_US);
+            (void)cond_wait_for(&log->recycler_cond, &log->mutex, MARK_EVERY_US); /* a new segment wakes it */
         }
     }
     mutex_unlock(&log->mutex);

@@ -9,9 +9,11 @@
 enum {
     IDLE_TURNS =
         50, /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
-    /* While no transaction ends, each sleep is twice the last, up to so many turns: */
-    REST_TURNS = 25,  /* with nothing left */
-    STUCK_TURNS = 10, /* with something left that the last pass could not purge either */
+    /*
+     * While no transaction ends, each sleep is twice the last, up to IDLE_TURNS. This is the limit if something is left
+     * that the last pass could not purge either.
+     */
+    STUCK_TURNS = 10,
     SAY_EVERY_US = 10000000,
     CHUNKS_PER_MB = (1 << 20) / UNDO_CHUNK_BYTES,
 };
@@ -93,7 +95,7 @@ void purge_main(void *arg)
         const uint64_t ended_before = ended, left_before = job.left;
         ended = count_ended(ts);
         idle += turns;
-        turns = ended != ended_before ? 1 : 2 * turns < REST_TURNS ? 2 * turns : REST_TURNS;
+        turns = ended != ended_before ? 1 : 2 * turns < IDLE_TURNS ? 2 * turns : IDLE_TURNS;
         if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }
