@@ -8,7 +8,7 @@ import subprocess
 from server import Server
 
 PAGE = 16384
-EXTENT_MAP, OBJECT_HEADER, TABLE, INDEX, OVERFLOW = 1, 2, 8, 9, 10
+EXTENT_MAP, OBJECT_HEADER, OBJECT_SLOTS, TABLE, INDEX, OVERFLOW = 1, 2, 7, 8, 9, 10
 Page = collections.namedtuple("Page", "offset object ordinal kind content")
 
 

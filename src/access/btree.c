@@ -7,21 +7,23 @@
  * both ways a page that was given back is never mistaken for a node: nothing that is reached is still given.
  */
 #include "access/btree_int.h"
+#include "base/try.h"
 #include "storage/damage.h"
+#include "storage/object_slot.h"
 
 /* ---- errors ---- */
 
 Status btree_damaged(Ctx *cx, const BTree *t, PageId page, const char *what)
 {
     return err_set(cx->err, ST_INDEX_CORRUPTED, "index page %llu of object %llu is damaged: %s",
-                   (unsigned long long)page.v, (unsigned long long)t->ref.object.id.v, what);
+                   (unsigned long long)page.v, (unsigned long long)t->owner.id.v, what);
 }
 
 /* ---- under latches ---- */
 
 static Status fix_node(Ctx *cx, BTree *t, PageId page, LatchMode mode, BufFrame **out_frame)
 {
-    Status st = buf_fix(cx, t->store, page, t->ref.object.id, mode, out_frame);
+    Status st = buf_fix(cx, t->store, page, t->owner.id, mode, out_frame);
     if (UNLIKELY(st == ST_CORRUPTED)) {
         atomic_store_explicit(&t->unreadable, page.v, memory_order_relaxed); /* relaxed: read by the same thread */
     }
@@ -31,7 +33,7 @@ static Status fix_node(Ctx *cx, BTree *t, PageId page, LatchMode mode, BufFrame 
 Status btree_latch(Ctx *cx, BTree *t, PageId page, unsigned level, LatchMode mode, LatchedNode *out)
 {
     LatchedNode l;
-    if (page.v == 0 || page_space(page) != page_space(t->ref.root)) {
+    if (page.v == 0 || page_space(page) != page_space(btree_root(t))) {
         return btree_damaged(cx, t, page, "a page of another space is named as a node");
     }
     Status st = fix_node(cx, t, page, mode, &l.frame);
@@ -49,13 +51,14 @@ Status btree_latch(Ctx *cx, BTree *t, PageId page, unsigned level, LatchMode mod
 static Status latch_root(Ctx *cx, BTree *t, LatchMode mode, LatchedNode *out)
 {
     LatchedNode l;
-    Status st = fix_node(cx, t, t->ref.root, mode, &l.frame);
+    ASSERT(!page_eq(btree_root(t), BTREE_ROOT_LATER));
+    Status st = fix_node(cx, t, btree_root(t), mode, &l.frame);
     if (st != ST_OK) {
         return st;
     }
     if (!node_load(buf_page(l.frame), &l.node)) {
         buf_unfix(l.frame);
-        return btree_damaged(cx, t, t->ref.root, "not a root");
+        return btree_damaged(cx, t, btree_root(t), "not a root");
     }
     *out = l;
     return ST_OK;
@@ -119,7 +122,7 @@ Status btree_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level
 
 bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level, BufOpt *out_opt, Node *out)
 {
-    if (!buf_opt_begin(t->store, t->ref.root, out_opt)) {
+    if (!buf_opt_begin(t->store, btree_root(t), out_opt)) {
         return false;
     }
     for (unsigned depth = 0; depth <= NODE_LEVEL_MAX; depth++) {
@@ -151,7 +154,7 @@ bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned lev
 static bool is_leaf_for(const BTree *t, NodeKey key, LatchedNode *l)
 {
     const uint8_t *page = buf_page(l->frame);
-    return page_header_const(page)->object == t->ref.object.id.v && node_load(page, &l->node) && l->node.h.level == 0 &&
+    return page_header_const(page)->object == t->owner.id.v && node_load(page, &l->node) && l->node.h.level == 0 &&
            node_covers(&l->node, key, false);
 }
 
@@ -182,7 +185,7 @@ static Status try_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out)
     BufOpt parent;
     Node n;
     uint32_t slot;
-    PageId leaf = t->ref.root;
+    PageId leaf = btree_root(t);
     if (!btree_opt_descend(cx, t, key, false, 1, &parent, &n)) {
         return ST_WOULD_BLOCK;
     }
@@ -238,54 +241,74 @@ static void format_empty(uint8_t *page, ObjectRef object)
     node_format(page, &(NodeSpec){.object_header = object.header.v, .high_inf = true});
 }
 
-static Status log_root(Ctx *cx, StoreOp *op, ObjectRef object, TxnId txn, PageId *out_root)
+static Status log_root(Ctx *cx, StoreOp *op, ObjectRef object, TxnId txn)
 {
     uint8_t page[PAGE_BYTES];
     uint8_t data[INIT_DATA_MAX];
     uint8_t body[INSERT_BODY_BYTES];
     BufFrame *frame;
     uint32_t ordinal;
-    Status st = op_take_page(cx, op, &frame, &ordinal);
-    if (st != ST_OK) {
-        return st;
-    }
+    TRY(op_take_page(cx, op, &frame, &ordinal));
+    ASSERT(ordinal == 0);
     format_empty(page, object);
-    PageId root = buf_page_id(frame);
-    store_u64(body, root.v);
+    store_u64(body, buf_page_id(frame).v);
     LogPage lp = {.frame = frame,
                   .redo = REDO_NODE_INIT,
                   .flags = WAL_PAGE_INIT,
                   .data = data,
                   .len = data_init(data, object.id, ordinal, page)};
+    SYNC_POINT("btree.root.before_log");
     (void)store_log(op, WAL_BTREE_CREATE, 0, txn, &lp, 1, body, sizeof body);
     buf_unfix(frame);
-    *out_root = root;
     return ST_OK;
 }
 
-static Status make_root(Ctx *cx, Store *s, StoreObject *o, TxnId txn, PageId *out_root)
+static Status make_root(Ctx *cx, StoreObject *o, void *txn)
 {
-    uint8_t user[OBJECT_USER_BYTES] = {0};
     OpNeed need = {.wal_bytes = wal_record_bytes(1 + BTREE_SPACE_PAGES, INIT_DATA_BYTES + 256 + BTREE_SPACE_DATA),
                    .frames = 1 + BTREE_SPACE_PAGES,
                    .new_pages = 1,
                    .object = o};
     StoreOp op;
-    Status st = op_begin(cx, s, &need, &op);
-    if (st != ST_OK) {
-        return st;
-    }
-    PageId root;
-    st = log_root(cx, &op, object_ref(o), txn, &root);
+    TRY(op_begin(cx, object_store(o), &need, &op));
+    const Status st = log_root(cx, &op, object_ref(o), *(const TxnId *)txn);
     op_end(&op);
-    if (st == ST_OK) {
-        store_u64(user, root.v);
-        st = object_write_user(cx, o, txn, user);
-    }
-    if (st == ST_OK) {
-        *out_root = root;
-    }
     return st;
+}
+
+bool btree_look_for_root(BTree *t)
+{
+    PageId root;
+    if (!object_page_at(t->object, 0, &root)) {
+        return false;
+    }
+    atomic_store(&t->root, root.v);
+    return true;
+}
+
+/* Like every change of shape, the root stays if the transaction of the first entry rolls back. */
+Status btree_need_root(Ctx *cx, BTree *t)
+{
+    if (!btree_has_root(t)) {
+        TRY(object_make_first_page(cx, t->object, make_root, &TXN_NONE));
+        const bool has_root = btree_look_for_root(t);
+        ASSERT(has_root);
+    }
+    return ST_OK;
+}
+
+/* Programs of format 3 need the root from the start, and look for it in the user area. */
+static Status make_root_at_once(Ctx *cx, StoreObject *o, TxnId txn, PageId *out_root)
+{
+    uint8_t user[OBJECT_USER_BYTES] = {0};
+    PageId root;
+    TRY(make_root(cx, o, &txn));
+    const bool has_root = object_page_at(o, 0, &root);
+    ASSERT(has_root);
+    store_u64(user, root.v);
+    TRY(object_write_user(cx, o, txn, user));
+    *out_root = root;
+    return ST_OK;
 }
 
 Status btree_create(Ctx *cx, Store *s, const BTreeCreate *how, BTreeRef *out_ref, Lsn *out_lsn)
@@ -293,17 +316,16 @@ Status btree_create(Ctx *cx, Store *s, const BTreeCreate *how, BTreeRef *out_ref
     uint8_t user[OBJECT_USER_BYTES] = {0};
     ObjectRef object;
     StoreObject *o;
-    Status st = object_create(cx, s, how->id, how->space, how->wal_type, how->txn, how->body, how->body_len, user,
-                              &object, out_lsn);
-    if (st != ST_OK) {
-        return st;
+    store_u64(user, BTREE_ROOT_LATER.v);
+    TRY(object_create(cx, s, how->id, how->space, how->wal_type, how->txn, how->body, how->body_len, user, &object,
+                      out_lsn));
+    *out_ref = (BTreeRef){.object = object, .root = object_has_slot(object) ? BTREE_ROOT_LATER : PAGE_NONE};
+    if (object_has_slot(object)) {
+        return ST_OK;
     }
-    *out_ref = (BTreeRef){.object = object, .root = PAGE_NONE};
-    st = object_open(cx, s, object, &o);
-    if (st == ST_OK) {
-        st = make_root(cx, s, o, how->txn, &out_ref->root);
-        object_close(o);
-    }
+    TRY(object_open(cx, s, object, &o));
+    const Status st = make_root_at_once(cx, o, how->txn, &out_ref->root);
+    object_close(o);
     return st;
 }
 
@@ -334,7 +356,7 @@ static bool root_is_unreadable(const Ctx *cx, const BTree *t)
     BTreeRef ref;
     err_clear(&err);
     ctx_init(&quiet, &err, cx->budget, NULL);
-    return ref_of_root(&quiet, t->store, t->ref.root, &ref) == ST_CORRUPTED;
+    return ref_of_root(&quiet, t->store, btree_root(t), &ref) == ST_CORRUPTED;
 }
 
 static Status check_root(Ctx *cx, BTree *t)
@@ -344,9 +366,9 @@ static Status check_root(Ctx *cx, BTree *t)
     if (st != ST_OK) {
         return st;
     }
-    if (l.node.h.object_header != t->ref.object.header.v || l.node.h.low_len != 0 || l.node.h.low_tid != 0 ||
+    if (l.node.h.object_header != t->owner.header.v || l.node.h.low_len != 0 || l.node.h.low_tid != 0 ||
         !node_high_inf(&l.node)) {
-        st = btree_damaged(cx, t, t->ref.root, "not a root");
+        st = btree_damaged(cx, t, btree_root(t), "not a root");
     }
     latched_done(&l);
     return st;
@@ -359,9 +381,10 @@ Status btree_open(Ctx *cx, Store *s, BTreeRef ref, BTree **out_tree)
         return ctx_nomem(cx, sizeof *t);
     }
     t->store = s;
-    t->ref = ref;
+    t->owner = ref.object;
+    atomic_init(&t->root, ref.root.v);
     Status st = object_open(cx, s, ref.object, &t->object);
-    if (st == ST_OK) {
+    if (st == ST_OK && btree_has_root(t)) {
         st = check_root(cx, t);
         if (status_is_damage(st) && (store_is_salvaged(s) || root_is_unreadable(cx, t))) {
             err_clear(cx->err);
@@ -390,18 +413,20 @@ static Status pass_over_damage(Ctx *cx, BTree *t, Status st)
         return st;
     }
     return page_set_aside(cx, t->store, (PageId){atomic_load_explicit(&t->unreadable, memory_order_relaxed)},
-                          t->ref.object.id);
+                          t->owner.id);
 }
 
 Status btree_find_root(Ctx *cx, BTree *t)
 {
-    const Status st = t->ref.object.id.v == 0 ? ref_of_root(cx, t->store, t->ref.root, &t->ref) : ST_OK;
-    return st == ST_OK ? check_root(cx, t) : st;
+    BTreeRef ref = btree_ref(t);
+    TRY(ref.object.id.v == 0 ? ref_of_root(cx, t->store, ref.root, &ref) : ST_OK);
+    t->owner = ref.object;
+    return check_root(cx, t);
 }
 
 Status btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn)
 {
-    BTree t = {.store = s, .ref = ref, .unreadable = ref.root.v};
+    BTree t = {.store = s, .owner = ref.object, .root = ref.root.v, .unreadable = ref.root.v};
     BTreeEntry e;
     Status st = btree_find_root(cx, &t);
     if (st != ST_OK) {
@@ -430,7 +455,7 @@ void btree_close(BTree *t)
 
 BTreeRef btree_ref(const BTree *t)
 {
-    return t->ref;
+    return (BTreeRef){t->owner, btree_root(t)};
 }
 
 StoreObject *btree_object(const BTree *t)
@@ -446,6 +471,10 @@ void btree_cross_check(BTree *t, bool on)
 Status btree_stats(Ctx *cx, BTree *t, BTreeStats *out)
 {
     LatchedNode l;
+    if (!btree_has_root(t)) {
+        *out = (BTreeStats){.height = 0, .pages = object_page_count(t->object)};
+        return ST_OK;
+    }
     Status st = latch_root(cx, t, LATCH_SHARED, &l);
     if (st == ST_OK) {
         *out = (BTreeStats){.height = l.node.h.level + 1u, .pages = object_page_count(t->object)};

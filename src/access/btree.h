@@ -45,7 +45,7 @@ typedef struct BTreeEntry {
     BTreeBytes payload;
 } BTreeEntry;
 
-/* What the catalog keeps of a tree. The root page never changes. */
+/* What the catalog keeps of a tree. The root page never changes; `root` may be BTREE_ROOT_LATER (btree_root.h). */
 typedef struct BTreeRef {
     ObjectRef object;
     PageId root;

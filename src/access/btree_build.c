@@ -11,6 +11,7 @@
  */
 #include "access/btree_int.h"
 #include "base/map.h"
+#include "base/try.h"
 #include "os/thread.h"
 
 enum {
@@ -154,12 +155,12 @@ static Status log_new_node(Ctx *cx, Builder *b, Level *l, StoreOp *op)
                              .redo = REDO_NODE_INIT,
                              .flags = WAL_PAGE_INIT,
                              .data = b->data,
-                             .len = data_init(b->data, b->tree->ref.object.id, ordinal, b->page)};
+                             .len = data_init(b->data, b->tree->owner.id, ordinal, b->page)};
         if (left.frame != NULL) {
             pages[n++] =
                 (LogPage){.frame = left.frame, .redo = REDO_NODE_RIGHT, .data = link, .len = data_link(link, id)};
         }
-        store_u64(body, b->tree->ref.root.v);
+        store_u64(body, btree_root(b->tree).v);
         (void)store_log(op, WAL_BTREE_BUILD, 0, TXN_NONE, pages, n, body, sizeof body);
         buf_unfix(frame);
         l->last = id;
@@ -176,8 +177,9 @@ static Status write_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const Key
                    .new_pages = 1,
                    .object = b->tree->object};
     StoreOp op;
-    bool built = build_page(l, keep, high, b->tree->ref.object, b->page);
+    bool built = build_page(l, keep, high, b->tree->owner, b->page);
     ASSERT(built); /* size_with has counted it */
+    TRY(btree_need_root(cx, b->tree));
     Status st = op_begin(cx, b->tree->store, &need, &op);
     if (st != ST_OK) {
         return st;
@@ -199,17 +201,18 @@ static Status write_root(Ctx *cx, Builder *b, const Level *l)
     uint8_t body[INSERT_BODY_BYTES];
     StoreOp op;
     LatchedNode root;
-    bool built = build_page(l, l->n, NULL, b->tree->ref.object, b->page);
+    bool built = build_page(l, l->n, NULL, b->tree->owner, b->page);
     ASSERT(built);
+    TRY(btree_need_root(cx, b->tree));
     Status st = op_begin(cx, b->tree->store, &need, &op);
     if (st != ST_OK) {
         return st;
     }
-    st = btree_latch(cx, b->tree, b->tree->ref.root, 0, LATCH_EXCLUSIVE, &root);
+    st = btree_latch(cx, b->tree, btree_root(b->tree), 0, LATCH_EXCLUSIVE, &root);
     if (st == ST_OK) {
         LogPage lp = {
             .frame = root.frame, .redo = REDO_NODE_REPLACE, .data = b->data, .len = node_pack(b->page, b->data)};
-        store_u64(body, b->tree->ref.root.v);
+        store_u64(body, btree_root(b->tree).v);
         (void)store_log(&op, WAL_BTREE_BUILD, 0, TXN_NONE, &lp, 1, body, sizeof body);
         latched_done(&root);
         b->pages++;
@@ -390,7 +393,7 @@ static Status finish(Ctx *cx, Builder *b, uint32_t *out_height)
 static Status check_empty(Ctx *cx, BTree *t)
 {
     LatchedNode root;
-    Status st = btree_latch(cx, t, t->ref.root, 0, LATCH_SHARED, &root);
+    Status st = btree_latch(cx, t, btree_root(t), 0, LATCH_SHARED, &root);
     if (st != ST_OK) {
         return st;
     }
@@ -408,7 +411,7 @@ Status btree_build(Ctx *cx, BTree *t, BTreeSource source, void *arg, BTreeBuilt 
     }
     b->tree = t;
     b->budget = cx->budget;
-    Status st = check_empty(cx, t);
+    Status st = btree_has_root(t) ? check_empty(cx, t) : ST_OK;
     if (st == ST_OK) {
         st = add_all(cx, b, source, arg);
     }
@@ -418,7 +421,7 @@ Status btree_build(Ctx *cx, BTree *t, BTreeSource source, void *arg, BTreeBuilt 
     if (st == ST_OK) {
         *out = (BTreeBuilt){.entries = b->entries, .pages = b->pages, .height = height};
         if (b->entries == 0) {
-            *out = (BTreeBuilt){.pages = 1, .height = 1};
+            out->pages = out->height = btree_has_root(t);
         }
     }
     for (unsigned i = 0; i < NODE_LEVEL_MAX; i++) {

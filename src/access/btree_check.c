@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "access/btree_int.h"
+#include "storage/object_slot.h"
 
 typedef struct Checker {
     BTree *tree;
@@ -29,7 +30,7 @@ static void problem(Checker *c, PageId page, const char *what)
     c->check->problems++;
     if (c->check->report != NULL) {
         snprintf(text, sizeof text, "index page %llu of object %llu: %s", (unsigned long long)page.v,
-                 (unsigned long long)c->tree->ref.object.id.v, what);
+                 (unsigned long long)c->tree->owner.id.v, what);
         c->check->report(c->check->arg, text);
     }
 }
@@ -151,7 +152,7 @@ static bool check_node(Checker *c, const LatchedNode *l)
     if (what != NULL) {
         problem(c, latched_id(l), what);
     }
-    expect(c, l->node.h.object_header == c->tree->ref.object.header.v, latched_id(l),
+    expect(c, l->node.h.object_header == c->tree->owner.header.v, latched_id(l),
            "it names another object's header");
     NodeKey pos = keybuf_key(&c->pos);
     expect(c, c->check->quiescent ? key_is(node_low(&l->node), pos) : node_covers(&l->node, pos, false), latched_id(l),
@@ -276,7 +277,8 @@ static Status check_user_area(Ctx *cx, Checker *c)
     uint8_t user[OBJECT_USER_BYTES];
     Status st = object_read_user(cx, c->tree->object, user);
     if (st == ST_OK) {
-        expect(c, load_u64(user) == c->tree->ref.root.v, c->tree->ref.root, "the object's header names another root");
+        const PageId named = object_has_slot(c->tree->owner) ? BTREE_ROOT_LATER : btree_root(c->tree);
+        expect(c, load_u64(user) == named.v, object_home(c->tree->owner), "the object's header names another root");
     }
     return st;
 }
@@ -317,7 +319,7 @@ Status btree_check(Ctx *cx, BTree *t, BTreeCheck *check)
     Status st = check_all(cx, c);
     if (st == ST_CORRUPTED || st == ST_INDEX_CORRUPTED) {
         /* A page that cannot be read at all is a finding too; the caller's error object tells more. */
-        problem(c, t->ref.root, "a page of the tree cannot be read");
+        problem(c, btree_root(t), "a page of the tree cannot be read");
     }
     mem_free(c->budget, c->seen, c->seen != NULL ? c->seen_bytes : 0);
     mem_free(c->budget, c, sizeof *c);

@@ -8,16 +8,33 @@
 
 #include "access/btree_node.h"
 #include "access/btree_redo.h"
+#include "access/btree_root.h"
 
 /* Immutable after opening, but for the atomics. */
 struct BTree {
     Store *store;
     StoreObject *object; /* NULL in btree_undo_insert until pages are to be merged */
-    BTreeRef ref;
+    ObjectRef owner;
+    _Atomic uint64_t root; /* BTREE_ROOT_LATER until this handle has met it; then it never changes */
     _Atomic bool cross_check;
     _Atomic uint64_t edge;       /* a hint: the tree's last leaf while entries are appended to it, otherwise 0 */
     _Atomic uint64_t unreadable; /* the page that a descent failed to read last; for btree_undo_insert */
 };
+
+static inline PageId btree_root(const BTree *t)
+{
+    return (PageId){atomic_load(&t->root)};
+}
+
+/* Looks whether somebody has made the root, through this handle or another. */
+bool btree_look_for_root(BTree *t);
+/* Comes before every way down (B12). False: the tree has never had an entry. */
+static inline bool btree_has_root(BTree *t)
+{
+    return LIKELY(!page_eq(btree_root(t), BTREE_ROOT_LATER)) || btree_look_for_root(t);
+}
+/* Makes the root unless there is one. No latch may be held. */
+STATUS btree_need_root(Ctx *cx, BTree *t);
 
 enum {
     BTREE_OPT_ATTEMPTS = 3,
@@ -66,7 +83,7 @@ MUST_CHECK bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, u
 /* Latches the leaf that covers key exclusively; optimistic on the way down, which is saved where entries are appended. */
 STATUS btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out);
 
-/* For a tree without a handle: completes t->ref from its root page, and checks that page. */
+/* For a tree without a handle: completes t->owner from its root page, and checks that page. */
 STATUS btree_find_root(Ctx *cx, BTree *t);
 /* After entries have left the latched leaf, which had `used_before` bytes in use: is btree_tidy due? */
 bool btree_worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_before);

@@ -2,6 +2,7 @@
  * access/btree_node.c: reading and building one node; see btree_node.h for the format.
  */
 #include "access/btree_node.h"
+#include "storage/object_slot.h"
 
 /* ---- keys ---- */
 
@@ -655,7 +656,7 @@ bool node_unpack(const uint8_t *data, uint32_t len, uint8_t *page)
 static const char *fences_problem(const Node *n)
 {
     NodeKey low = node_low(n);
-    if (n->h.reserved != 0 || (n->h.flags & ~NODE_HIGH_INF) != 0 || n->h.object_header >> 40 != 0) {
+    if (n->h.reserved != 0 || (n->h.flags & ~NODE_HIGH_INF) != 0 || n->h.object_header >> ADDRESS_BITS != 0) {
         return "reserved bytes are not zero";
     }
     if (n->h.level > 0 && (n->h.left != 0 || n->h.right != 0)) {

@@ -8,7 +8,7 @@
  *   offset size  field (NodeHeader)
  *       48    8  left           leaf: page of the left sibling, 0 = none; 0 in inner nodes
  *       56    8  right          leaf: page of the right sibling, 0 = none; 0 in inner nodes
- *       64    8  object_header  header page of the owning object: makes a root page enough to open the tree
+ *       64    8  object_header  ObjectRef.header of the owning object: makes a root page enough to open the tree
  *       72    8  low_tid        TID of the low fence, 0 = none
  *       80    8  high_tid       TID of the high fence, 0 = none
  *       88    2  count          entries

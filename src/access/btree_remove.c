@@ -42,10 +42,10 @@ static PageId small_leaf(Ctx *cx, BTree *t, NodeKey key)
     BufOpt opt;
     Node n;
     if (!btree_opt_descend(cx, t, key, false, 0, &opt, &n)) {
-        return t->ref.root;
+        return btree_root(t);
     }
     const PageId leaf = {page_header_const(opt.page)->id};
-    return !buf_opt_valid(&opt) ? t->ref.root : node_used(&n) < NODE_SMALL ? leaf : PAGE_NONE;
+    return !buf_opt_valid(&opt) ? btree_root(t) : node_used(&n) < NODE_SMALL ? leaf : PAGE_NONE;
 }
 
 static void merge_small(Ctx *cx, Removal *r)
@@ -53,7 +53,7 @@ static void merge_small(Ctx *cx, Removal *r)
     PageId merged = PAGE_NONE; /* has taken in all the neighbours that it can */
     for (uint32_t i = 0; i < r->n_small; i++) {
         const PageId leaf = small_leaf(cx, r->tree, r->small[i]);
-        if (leaf.v != 0 && (!page_eq(leaf, merged) || page_eq(leaf, r->tree->ref.root))) {
+        if (leaf.v != 0 && (!page_eq(leaf, merged) || page_eq(leaf, btree_root(r->tree)))) {
             btree_tidy(cx, r->tree, r->small[i]);
             merged = i + 1 < r->n_small ? small_leaf(cx, r->tree, r->small[i]) : PAGE_NONE;
         }
@@ -107,7 +107,7 @@ static void log_removal(Removal *r, NodeKey key)
         .frame = r->leaf.frame, .redo = REDO_LEAF_REMOVE, .data = r->data, .len = remove_data_bytes(r->n)};
     SYNC_POINT("btree.delete.before_log");
     store_u16(r->data, r->leaf.node.h.count);
-    store_u64(body, r->tree->ref.root.v);
+    store_u64(body, btree_root(r->tree).v);
     (void)store_log(&r->op, WAL_BTREE_REMOVE, 0, TXN_NONE, &page, 1, body, sizeof body);
     if (btree_worth_tidying(r->tree, &r->leaf, used)) {
         note_small(r, key);
@@ -185,13 +185,19 @@ static Status remove_listed(Ctx *cx, Removal *r, EntryList *list, size_t *io_at)
 Status btree_remove_listed(Ctx *cx, BTree *t, EntryList *list, size_t *io_at)
 {
     Removal r;
+    if (!btree_has_root(t)) {
+        for (; *io_at < list->entries.n; ++*io_at) {
+            list->entries.v[*io_at].found = false;
+        }
+        return ST_OK;
+    }
     removal_init(&r, t, false);
     return remove_listed(cx, &r, list, io_at);
 }
 
 Status btree_undo_listed(Ctx *cx, Store *s, BTreeRef ref, EntryList *list)
 {
-    BTree t = {.store = s, .ref = ref};
+    BTree t = {.store = s, .owner = ref.object, .root = ref.root.v};
     Removal r;
     size_t at = 0;
     removal_init(&r, &t, true);
@@ -231,7 +237,7 @@ Status btree_remove_by_tid(Ctx *cx, BTree *t, BTreeDoomed *doomed, const void *a
     removal_init(&r, t, false);
     low->len = 0;
     low->tid = 0;
-    for (bool last = false; !last;) {
+    for (bool last = !btree_has_root(t); !last;) {
         TRY(leaf_begin(cx, &r, keybuf_key(low), NODE_COUNT_MAX));
         last = node_high_inf(&r.leaf.node);
         const NodeKey fence = node_high(&r.leaf.node);

@@ -282,6 +282,10 @@ static Status collect(Ctx *cx, BTree *t, const Span *s, BTreeBatch *b, KeyBuf *o
     BatchMark from = batch_mark(b);
     PageId leaf;
     uint64_t lsn;
+    if (!btree_has_root(t)) {
+        *out_end = LEAF_LAST;
+        return ST_OK;
+    }
     for (int i = 0; i < BTREE_OPT_ATTEMPTS; i++) {
         if (collect_optimistic(cx, t, s, b, out_rest, out_end, &leaf, &lsn)) {
             bool check = atomic_load_explicit(&t->cross_check, memory_order_relaxed);
@@ -330,7 +334,7 @@ static inline Status lookup(Ctx *cx, BTree *t, BTreeBytes key, Tid from, bool wi
             return ST_OK;
         }
         if (node_key_cmp(keybuf_key(&rest), s.start) <= 0) {
-            return btree_damaged(cx, t, t->ref.root, "leaves are not in order");
+            return btree_damaged(cx, t, btree_root(t), "leaves are not in order");
         }
         s.start = keybuf_key(&rest);
     }
@@ -483,7 +487,7 @@ static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
             return st;
         }
         if (end == LEAF_DONE && !rest_is_less(c)) {
-            return btree_damaged(cx, c->tree, c->tree->ref.root, "leaves are not in order");
+            return btree_damaged(cx, c->tree, btree_root(c->tree), "leaves are not in order");
         }
         cursor_advance(c, end);
     }

@@ -47,7 +47,7 @@ static void log_shape(BTree *t, StoreOp *op, uint8_t type, const LogPage *pages,
 {
     uint8_t body[INSERT_BODY_BYTES];
     ASSERT(n <= SHAPE_PAGES_MAX);
-    store_u64(body, t->ref.root.v);
+    store_u64(body, btree_root(t).v);
     (void)store_log(op, type, 0, TXN_NONE, pages, n, body, sizeof body);
 }
 
@@ -144,7 +144,7 @@ static Status log_split(Ctx *cx, BTree *t, StoreOp *op, SplitLatches *l, uint32_
                            .redo = REDO_NODE_INIT,
                            .flags = WAL_PAGE_INIT,
                            .data = s->data,
-                           .len = data_init(s->data, t->ref.object.id, ordinal, s->page)};
+                           .len = data_init(s->data, t->owner.id, ordinal, s->page)};
     if (l->beyond.frame != NULL) {
         pages[n++] =
             (LogPage){.frame = l->beyond.frame, .redo = REDO_NODE_LEFT, .data = link, .len = data_link(link, id)};
@@ -231,10 +231,10 @@ static Status log_grow(Ctx *cx, BTree *t, StoreOp *op, LatchedNode *root, Scratc
     PageId right = buf_page_id(frames[1]);
     if (!build_left(n, &s->split, right, s->page) || !build_right(n, &s->split, left, s->other)) {
         op_abandon(op, frames, 2);
-        return btree_damaged(cx, t, t->ref.root, "it cannot be split");
+        return btree_damaged(cx, t, btree_root(t), "it cannot be split");
     }
-    uint32_t left_len = data_init(s->data, t->ref.object.id, ordinals[0], s->page);
-    uint32_t right_len = data_init(s->other_data, t->ref.object.id, ordinals[1], s->other);
+    uint32_t left_len = data_init(s->data, t->owner.id, ordinals[0], s->page);
+    uint32_t right_len = data_init(s->other_data, t->owner.id, ordinals[1], s->other);
     bool built = build_grown_root(n, left, right, keybuf_key(&s->split.separator), s->page);
     ASSERT(built); /* two entries fit any node */
     pages[0] = (LogPage){
@@ -258,11 +258,11 @@ static Status grow_root(Ctx *cx, BTree *t, StoreOp *op, unsigned level, const Wa
     if (st != ST_OK) {
         return st == ST_NOT_FOUND ? ST_OK : st; /* it shrank: the insert starts over anyway */
     }
-    if (page_eq(latched_id(&root), t->ref.root) && !has_room(&root.node, want)) {
+    if (page_eq(latched_id(&root), btree_root(t)) && !has_room(&root.node, want)) {
         if (level + 1 > NODE_LEVEL_MAX) {
             st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "index is too deep");
         } else if (!node_choose_split(&root.node, want->key, want_bytes(&root.node, want), want->bulk, &s->split)) {
-            st = btree_damaged(cx, t, t->ref.root, "it cannot be split");
+            st = btree_damaged(cx, t, btree_root(t), "it cannot be split");
         } else {
             st = log_grow(cx, t, op, &root, s);
         }
@@ -434,7 +434,7 @@ static TidyNext next_after(const BTree *t, const LatchedNode *parent, bool merge
     if (!node_load(buf_page(parent->frame), &n)) {
         return TIDY_NOTHING;
     }
-    if (page_eq(latched_id(parent), t->ref.root)) {
+    if (page_eq(latched_id(parent), btree_root(t))) {
         return n.h.count == 1 ? TIDY_ROOT : merged ? TIDY_AGAIN : TIDY_NOTHING;
     }
     return merged ? TIDY_AGAIN : node_used(&n) < NODE_SMALL ? TIDY_PARENT : TIDY_NOTHING;
@@ -506,7 +506,7 @@ static Status shrink_once(Ctx *cx, BTree *t, Scratch *s, bool *out_done)
     if (st != ST_OK) {
         return st;
     }
-    st = buf_fix(cx, t->store, t->ref.root, t->ref.object.id, LATCH_EXCLUSIVE, &root.frame);
+    st = buf_fix(cx, t->store, btree_root(t), t->owner.id, LATCH_EXCLUSIVE, &root.frame);
     if (st == ST_OK && node_load(buf_page(root.frame), &root.node) && root.node.h.level > 0 && root.node.h.count == 1 &&
         node_cell(&root.node, 0, &c)) {
         st = btree_latch(cx, t, c.child, root.node.h.level - 1u, LATCH_EXCLUSIVE, &child);
@@ -557,7 +557,7 @@ void btree_tidy(Ctx *cx, BTree *t, NodeKey key)
     quiet.owner = cx->owner;
     quiet.wait_begin = cx->wait_begin;
     quiet.wait_end = cx->wait_end;
-    Status st = t->object == NULL ? object_open(&quiet, t->store, t->ref.object, &t->object) : ST_OK;
+    Status st = t->object == NULL ? object_open(&quiet, t->store, t->owner, &t->object) : ST_OK;
     st = st == ST_OK ? tidy(&quiet, t, key, &mem->s) : st;
     if (st != ST_OK && st != ST_DISK_FULL && st != ST_OUT_OF_MEMORY && st != ST_CRASH_SHUTDOWN) {
         log_error(store_log_sink(t->store), LOG_WARNING, &mem->err, "merging index pages");

@@ -6,6 +6,7 @@
  * admission is small and known, and nothing but the unique check is ever done while more than one leaf is latched.
  */
 #include "access/btree_int.h"
+#include "base/try.h"
 
 /* ---- what to write ---- */
 
@@ -244,7 +245,7 @@ static void log_run(BTree *t, StoreOp *op, const LatchedNode *leaf, TxnId txn, c
         return;
     }
     SYNC_POINT("btree.insert.before_log");
-    store_u64(body, t->ref.root.v);
+    store_u64(body, btree_root(t).v);
     LogPage lp = {.frame = leaf->frame, .redo = REDO_LEAF_INSERT, .data = a->data, .len = a->len};
     out->lsn = store_log(op, WAL_BTREE_INSERT, 0, txn, &lp, 1, body, sizeof body);
     out->data_len = a->len;
@@ -303,6 +304,7 @@ Status btree_insert(Ctx *cx, BTree *t, TxnId txn, BTreeRun *io_run, uint8_t data
     Adding a;
     Status st;
     ASSERT(io_run->n > 0);
+    TRY(btree_need_root(cx, t));
     for (;;) {
         a = (Adding){.data = data};
         st = insert_once(cx, t, txn, io_run, unique, &a, &written);
@@ -342,7 +344,7 @@ static Status delete_from(Ctx *cx, BTree *t, StoreOp *op, LatchedNode *leaf, Txn
         return ST_OK;
     }
     SYNC_POINT("btree.delete.before_log");
-    store_u64(body, t->ref.root.v);
+    store_u64(body, btree_root(t).v);
     store_u64(body + 8, how->undoes.v);
     store_u64(body + 16, how->newest.v);
     LogPage lp = {.frame = leaf->frame, .redo = REDO_LEAF_DELETE, .data = data};
@@ -362,7 +364,7 @@ bool btree_worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_
 {
     Node n;
     enum { STEP = NODE_SPACE / 16 };
-    if (page_eq(latched_id(leaf), t->ref.root) || !node_load(buf_page(leaf->frame), &n)) {
+    if (page_eq(latched_id(leaf), btree_root(t)) || !node_load(buf_page(leaf->frame), &n)) {
         return false;
     }
     uint32_t used = node_used(&n);
@@ -373,7 +375,7 @@ Status btree_delete(Ctx *cx, BTree *t, TxnId txn, BTreeBytes key, Tid tid, const
 {
     BTreeWrite written = {0};
     NodeKey k = node_key(key, tid);
-    if (key.len > BTREE_ENTRY_MAX || tid.v == 0) {
+    if (key.len > BTREE_ENTRY_MAX || tid.v == 0 || !btree_has_root(t)) {
         *out = written; /* no such entry can be there */
         return ST_OK;
     }

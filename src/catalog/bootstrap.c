@@ -168,6 +168,7 @@ STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, 
     }
     ASSERT(c->shared == NULL);
     c->ts = ts;
+    storage_format_allow(ts, catalog_new_format(c));
     static const Oid oids[] = {0, OID_POSTGRES_DB};
     for (unsigned d = 0; d < ARRAY_LEN(b.dbs); d++) {
         b.dbs[d] = mem_alloc0(c->budget, sizeof(CatDatabase));

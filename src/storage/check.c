@@ -1,13 +1,15 @@
 /*
  * storage/check.c: the verifier of everything storage owns: extent maps, object maps, page headers and checksums.
  *
- * Finds every object by its header page (they live in shared extents), claims what each object's map names, and compares
+ * Finds every object by its slot or header page (they live in shared extents), claims what each object's map names, and compares
  * the claims with the extent maps in both directions.
  */
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/try.h"
 #include "storage/frozen/frozen_int.h"
+#include "storage/slots_int.h"
 
 typedef struct Claims {
     Store *s;
@@ -114,11 +116,12 @@ static Status check_pages(Ctx *cx, Claims *c, StoreObject *o)
     return st == ST_OK ? frozen_check(cx, o, c->group_pages, report_text, c->check) : st;
 }
 
-static Status claim_dirs(Ctx *cx, Claims *c, StoreObject *o)
+static Status claim_header_and_dirs(Ctx *cx, Claims *c, StoreObject *o)
 {
     BufFrame *f;
-    Status st = buf_fix(cx, c->s, o->ref.header, o->ref.id, LATCH_SHARED, &f);
+    Status st = buf_fix(cx, c->s, object_header(o), o->ref.id, LATCH_SHARED, &f);
     if (st == ST_OK) {
+        claim_shared(c, object_header(o), o->ref.id);
         const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(f);
         for (unsigned i = 0; i < DIRS_MAX; i++) {
             if (h->dirs[i] != 0) {
@@ -137,7 +140,7 @@ static Status check_object(Ctx *cx, Claims *c, ObjectRef ref)
     bool known = c->check->known == NULL || c->check->known(c->check->arg, ref);
     if (!known) {
         report(c->check, "object %llu at page %llu is leaked: nothing names it", (unsigned long long)ref.id.v,
-               (unsigned long long)ref.header.v);
+               (unsigned long long)object_home(ref).v);
     }
     Status st = object_open(cx, c->s, ref, &o);
     if (st == ST_CORRUPTED) {
@@ -148,7 +151,6 @@ static Status check_object(Ctx *cx, Claims *c, ObjectRef ref)
     if (st != ST_OK) {
         return st;
     }
-    claim_shared(c, ref.header, ref.id);
     for (uint32_t i = 0; i < o->n_singles; i++) {
         claim_shared(c, o->singles[i], ref.id);
     }
@@ -158,12 +160,38 @@ static Status check_object(Ctx *cx, Claims *c, ObjectRef ref)
     for (uint32_t i = 0; i < o->n_extents; i++) {
         claim_extent(c, o->extents[i].extent, ref.id);
     }
-    st = claim_dirs(cx, c, o);
+    st = object_header(o).v != 0 ? claim_header_and_dirs(cx, c, o) : ST_OK;
     if (st == ST_OK && known) {
         st = check_pages(cx, c, o);
     }
     object_close(o);
     return st;
+}
+
+/*
+ * The objects that begin in the latched page, which is unlatched first. A header that names a slot is reached from there,
+ * so neither it nor a page of free slots is claimed if T1 or T3 is broken.
+ */
+static Status check_objects_of(Ctx *cx, Claims *c, BufFrame *f)
+{
+    const PageId page = buf_page_id(f);
+    const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(f);
+    ObjectRef refs[PAGE_SLOTS];
+    unsigned n = 0;
+    for (unsigned i = 0; h->head.type == PAGE_OBJECT_SLOTS && i < PAGE_SLOTS; i++) {
+        refs[n] = (ObjectRef){{slots_of(f)->slots[i].object}, slot_address(page, i)};
+        n += refs[n].id.v != 0;
+    }
+    if (n > 0) {
+        claim_shared(c, page, refs[0].id);
+    } else if (h->head.type == PAGE_OBJECT_HEADER && h->slot == 0) {
+        refs[n++] = ref_of_header(h);
+    }
+    buf_unfix(f);
+    for (unsigned i = 0; i < n; i++) {
+        TRY(check_object(cx, c, refs[i]));
+    }
+    return ST_OK;
 }
 
 static Status find_objects(Ctx *cx, Claims *c)
@@ -184,13 +212,8 @@ static Status find_objects(Ctx *cx, Claims *c)
                 st = ST_OK;
                 continue;
             }
-            if (st != ST_OK) {
-                break;
-            }
-            PageHeader h = *page_header_const(buf_page(f));
-            buf_unfix(f);
-            if (h.type == PAGE_OBJECT_HEADER) {
-                st = check_object(cx, c, (ObjectRef){{h.object}, id});
+            if (st == ST_OK) {
+                st = check_objects_of(cx, c, f);
             }
         }
         if (st != ST_OK) {

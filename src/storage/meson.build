@@ -78,6 +78,7 @@ storage_sources = files(
   'seal/page_seal.c',
   'seal/seal.c',
   'seal/side_seal.c',
+  'slots.c',
   'space.c',
   'space_redo.c',
   'store.c',

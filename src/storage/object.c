@@ -11,9 +11,12 @@
  */
 #include <stdio.h>
 
-#include "storage/object_cache.h"
+#include "base/try.h"
 #include "storage/damage.h"
 #include "storage/follow/follow_int.h"
+#include "storage/object_cache.h"
+#include "storage/salvage_int.h"
+#include "storage/slots_int.h"
 
 enum { ID_BATCH = 256 };
 
@@ -112,6 +115,7 @@ static StoreObject *object_new(Store *s, ObjectRef ref)
         mutex_init(&o->load_mutex, RANK_OBJECT_LOAD);
         mutex_init(&o->grow_mutex, RANK_OBJECT_GROW);
         mutex_init(&o->freeze_mutex, RANK_OBJECT_LOAD);
+        mutex_init(&o->first_mutex, RANK_OBJECT_LOAD);
         spin_init(&o->lock, RANK_OBJECT);
         o->maps.budget = o->unit_max.budget = s->budget;
     }
@@ -146,6 +150,7 @@ static void object_destroy(StoreObject *o)
     mutex_done(&o->load_mutex);
     mutex_done(&o->grow_mutex);
     mutex_done(&o->freeze_mutex);
+    mutex_done(&o->first_mutex);
     mem_free(s->budget, o, sizeof *o);
 }
 
@@ -315,7 +320,7 @@ static Status load_unit(Ctx *cx, StoreObject *o, const uint32_t *extents, const 
 static Status load_header(Ctx *cx, StoreObject *o, const ObjectHeaderPage *h)
 {
     if (h->head.type != PAGE_OBJECT_HEADER || h->n_singles > SINGLES_MAX || h->n_extents > HEADER_EXTENTS ||
-        h->n_maps > DIRS_MAX * DIR_MAPS) {
+        h->n_maps > DIRS_MAX * DIR_MAPS || !page_eq(ref_of_header(h).header, o->ref.header)) {
         return bad_map(cx, o);
     }
     UnitMax max = {0};
@@ -372,11 +377,31 @@ static Status load_directory(Ctx *cx, StoreObject *o, PageId dir, uint32_t n_map
     return ST_OK;
 }
 
+/* A salvage takes the header that it has found, so that a damaged page of slots costs only the objects without one. */
+static Status find_header(Ctx *cx, const StoreObject *o, PageId *out_header)
+{
+    BufFrame *f = NULL;
+    const Slot *slot = NULL;
+    *out_header = object_has_slot(o->ref) ? salvage_header_page(o->store, o->ref.id) : o->ref.header;
+    if (object_has_slot(o->ref) && out_header->v == 0) {
+        TRY(slot_fix(cx, o->store, o->ref, LATCH_SHARED, &f, &slot));
+        out_header->v = slot->header;
+        buf_unfix(f);
+    }
+    return ST_OK;
+}
+
 static Status object_load(Ctx *cx, StoreObject *o)
 {
     BufFrame *f;
     uint64_t dirs[DIRS_MAX];
-    Status st = buf_fix(cx, o->store, o->ref.header, o->ref.id, LATCH_SHARED, &f);
+    PageId header = PAGE_NONE;
+    TRY(find_header(cx, o, &header));
+    atomic_store(&o->header, header.v);
+    if (header.v == 0 && object_has_slot(o->ref)) {
+        return load_unit(cx, o, NULL, NULL, 0, (UnitMax){0});
+    }
+    Status st = buf_fix(cx, o->store, header, o->ref.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -573,6 +598,15 @@ Status object_reserve(Ctx *cx, StoreObject *o, unsigned n, uint32_t *out_ordinal
     }
 }
 
+Status object_make_first_page(Ctx *cx, StoreObject *o, Status (*make)(Ctx *cx, StoreObject *o, void *arg), void *arg)
+{
+    PageId first;
+    mutex_lock(&o->first_mutex);
+    const Status st = object_page_at(o, 0, &first) ? ST_OK : make(cx, o, arg);
+    mutex_unlock(&o->first_mutex);
+    return st;
+}
+
 void object_unreserve(StoreObject *o, const uint32_t *ordinals, unsigned n)
 {
     spin_lock(&o->lock);
@@ -630,7 +664,7 @@ PageId object_map_of(StoreObject *o, uint32_t ordinal, uint16_t *out_index)
     uint32_t unit = unit_of(ordinal);
     *out_index = (uint16_t)(ordinal - object_unit_first(unit));
     if (unit == 0) {
-        return o->ref.header;
+        return object_header(o);
     }
     spin_lock(&o->lock);
     PageId page = o->maps.v[unit - 1];
@@ -759,6 +793,9 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
 {
     const unsigned min_class = want->min_class;
     ASSERT(min_class <= SPACE_SECOND_MAX);
+    if (object_header(o).v == 0) {
+        return ST_NOT_FOUND;
+    }
     for (uint32_t u = promising_unit(o, 0, min_class); u != UINT32_MAX; u = promising_unit(o, u + 1, min_class)) {
         uint16_t ignored;
         BufFrame *f;
@@ -828,32 +865,55 @@ void object_note_freed(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space
 
 /* ---- the user area ---- */
 
+/* Latches the page that has the user area. *out_slot is NULL if that is the header, which may just have been made (T2). */
+static Status fix_user(Ctx *cx, StoreObject *o, LatchMode mode, BufFrame **out_frame, const Slot **out_slot)
+{
+    PageId header = object_header(o);
+    if (header.v == 0 && object_has_slot(o->ref)) {
+        TRY(slot_fix(cx, o->store, o->ref, mode, out_frame, out_slot));
+        header.v = (*out_slot)->header;
+        if (header.v == 0) {
+            return ST_OK;
+        }
+        buf_unfix(*out_frame);
+    }
+    *out_slot = NULL;
+    return buf_fix(cx, o->store, header, o->ref.id, mode, out_frame);
+}
+
 Status object_read_user(Ctx *cx, StoreObject *o, void *out_user)
 {
-    BufFrame *f;
-    Status st = buf_fix(cx, o->store, o->ref.header, o->ref.id, LATCH_SHARED, &f);
-    if (st == ST_OK) {
-        memcpy(out_user, ((const ObjectHeaderPage *)(const void *)buf_page(f))->user, OBJECT_USER_BYTES);
-        buf_unfix(f);
+    BufFrame *f = NULL;
+    const Slot *slot = NULL;
+    TRY(fix_user(cx, o, LATCH_SHARED, &f, &slot));
+    memcpy(out_user, slot != NULL ? slot->user : ((const ObjectHeaderPage *)(const void *)buf_page(f))->user,
+           OBJECT_USER_BYTES);
+    buf_unfix(f);
+    return ST_OK;
+}
+
+static Status log_user(Ctx *cx, StoreOp *op, StoreObject *o, TxnId txn, const void *user)
+{
+    uint8_t data[SLOT_DATA_MAX];
+    BufFrame *f = NULL;
+    const Slot *slot = NULL;
+    TRY(fix_user(cx, o, LATCH_EXCLUSIVE, &f, &slot));
+    LogPage change = {.frame = f, .redo = REDO_OBJECT_USER, .data = user, .len = OBJECT_USER_BYTES};
+    if (slot != NULL) {
+        Slot content = {.object = o->ref.id.v};
+        memcpy(content.user, user, sizeof content.user);
+        change = slot_change(f, slot_number(o->ref), &content, data);
     }
-    return st;
+    (void)store_log(op, WAL_SPACE, 0, txn, &change, 1, NULL, 0);
+    buf_unfix(f);
+    return ST_OK;
 }
 
 Status object_write_user(Ctx *cx, StoreObject *o, TxnId txn, const void *user)
 {
-    OpNeed need = {.wal_bytes = wal_record_bytes(1, OBJECT_USER_BYTES), .frames = 1};
     StoreOp op;
-    BufFrame *f;
-    Status st = op_begin(cx, o->store, &need, &op);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = buf_fix(cx, o->store, o->ref.header, o->ref.id, LATCH_EXCLUSIVE, &f);
-    if (st == ST_OK) {
-        LogPage lp = {.frame = f, .redo = REDO_OBJECT_USER, .data = user, .len = OBJECT_USER_BYTES};
-        (void)store_log(&op, WAL_SPACE, 0, txn, &lp, 1, NULL, 0);
-        buf_unfix(f);
-    }
+    TRY(op_begin(cx, o->store, &(OpNeed){.wal_bytes = wal_record_bytes(1, SLOT_DATA_MAX), .frames = 1}, &op));
+    const Status st = log_user(cx, &op, o, txn, user);
     op_end(&op);
     return st;
 }

@@ -1,48 +1,54 @@
 /*
- * storage/object_free.c: giving a dead object's pages back, from the end of its map to its header, one record a step.
+ * storage/object_free.c: giving a dead object's pages back, from the end of its map to its header and its slot,
+ * one record a step.
  *
  * Idempotent over crashes: a step cuts the object's map and frees in the extent map in the same record, so what is left
- * is always a smaller object; when the header page is no longer this object's, all is done.
+ * is always a smaller object; when neither header page nor slot is this object's any longer, all is done.
  *
  * A page's frame is thrown away after the record that frees it (a checkpoint that misses the dirty page then has that record,
  * else a half-freed object could come back with an old map) and before anybody can be given the page: a page of a shared
  * extent while the extent map page is still latched, an extent's pages before it is pending.
  */
+#include "base/try.h"
 #include "storage/frozen/frozen_int.h"
+#include "storage/slots_int.h"
 
 enum { STEP_EXTENTS = 16 };
 
-/* Is the header page still allocated and the object's? Latches it exclusively then. */
-static Status fix_header(Ctx *cx, Store *s, ObjectRef ref, BufFrame **out_frame, bool *out_gone)
+/* The page that is or was the object's header; PAGE_NONE if its slot names none, or is gone. */
+static Status find_header(Ctx *cx, Store *s, ObjectRef ref, PageId *out_header)
 {
-    uint32_t extent = (uint32_t)(page_number(ref.header) / EXTENT_PAGES);
-    unsigned bit = (unsigned)(page_number(ref.header) % EXTENT_PAGES);
-    *out_gone = true;
-    spin_lock(&s->space.lock);
-    bool exists = extent < s->space.n_extents;
-    spin_unlock(&s->space.lock);
-    if (!exists) {
+    BufFrame *slots = NULL;
+    if (!object_has_slot(ref)) {
+        *out_header = ref.header;
         return ST_OK;
     }
-    BufFrame *map;
-    Status st = buf_fix(cx, s, extent_map_page(extent), OBJ_NONE, LATCH_SHARED, &map);
-    if (st != ST_OK) {
-        return st;
+    mutex_lock(&s->slots.mutex);
+    const Status st = slots_fix_if_live(cx, s, object_home(ref), &slots);
+    const Slot *slot = slots != NULL ? slot_find(slots_of(slots), ref) : NULL;
+    out_header->v = slot != NULL ? slot->header : 0;
+    if (slots != NULL) {
+        buf_unfix(slots);
     }
-    ExtentEntry e = extent_entry(buf_page(map), extent);
-    buf_unfix(map);
-    if (e.state != EXTENT_SHARED || (e.used >> bit & 1) == 0) {
-        return ST_OK;
+    mutex_unlock(&s->slots.mutex);
+    return st;
+}
+
+/* Latches the header page exclusively if it is still allocated and the object's. Otherwise *out_frame is NULL. */
+static Status fix_header(Ctx *cx, Store *s, ObjectRef ref, BufFrame **out_frame)
+{
+    PageId page = PAGE_NONE;
+    BufFrame *f = NULL;
+    bool is_allocated = false;
+    TRY(find_header(cx, s, ref, &page));
+    TRY(page.v != 0 ? shared_page_is_allocated(cx, s, page, &is_allocated) : ST_OK);
+    TRY(is_allocated ? buf_fix(cx, s, page, OBJ_NONE, LATCH_EXCLUSIVE, &f) : ST_OK);
+    const PageHeader *h = f != NULL ? page_header_const(buf_page(f)) : NULL;
+    if (h != NULL && (h->object != ref.id.v || h->type != PAGE_OBJECT_HEADER)) {
+        buf_unfix(f);
+        f = NULL;
     }
-    st = buf_fix(cx, s, ref.header, OBJ_NONE, LATCH_EXCLUSIVE, out_frame);
-    if (st != ST_OK) {
-        return st;
-    }
-    const PageHeader *h = page_header_const(buf_page(*out_frame));
-    *out_gone = h->object != ref.id.v || h->type != PAGE_OBJECT_HEADER;
-    if (*out_gone) {
-        buf_unfix(*out_frame);
-    }
+    *out_frame = f;
     return ST_OK;
 }
 
@@ -209,7 +215,57 @@ static int last_dir(const ObjectHeaderPage *h)
     return -1;
 }
 
-/* One step; the header stays latched unless it was the last one. */
+/* ---- the header and the slot ---- */
+
+/* Unlatches the header if it succeeds. The slot stays, without its link (T1). */
+static Status free_header(Ctx *cx, StoreOp *op, ObjectRef ref, BufFrame *header)
+{
+    uint8_t data[SLOT_DATA_MAX];
+    BufFrame *slots = NULL;
+    const Slot *slot = NULL;
+    if (!object_has_slot(ref)) {
+        return free_shared(cx, op, ref.header, NULL, 0, header);
+    }
+    TRY(slot_fix(cx, op->store, ref, LATCH_EXCLUSIVE, &slots, &slot));
+    const LogPage unlink = slot_change(slots, slot_number(ref), &(Slot){.object = ref.id.v}, data);
+    const Status st = free_shared(cx, op, buf_page_id(header), &unlink, 1, header);
+    buf_unfix(slots);
+    return st;
+}
+
+/* The page goes with its last slot (T3). Unlatches it. */
+static Status free_slot_locked(Ctx *cx, StoreOp *op, ObjectRef ref, BufFrame *slots)
+{
+    uint8_t data[SLOT_DATA_MAX];
+    const bool is_last = slots_in_use(slots_of(slots)) == 1;
+    const Status st = is_last ? free_shared(cx, op, object_home(ref), NULL, 0, slots) : ST_OK;
+    if (!is_last) {
+        const LogPage change = slot_change(slots, slot_number(ref), &(Slot){0}, data);
+        (void)store_log(op, WAL_SPACE, 0, TXN_NONE, &change, 1, NULL, 0);
+    }
+    if (!is_last || st != ST_OK) {
+        buf_unfix(slots);
+    }
+    slots_set_room_locked(op->store, object_home(ref), !is_last);
+    return st;
+}
+
+static Status free_slot(Ctx *cx, StoreOp *op, ObjectRef ref)
+{
+    Store *s = op->store;
+    BufFrame *slots = NULL;
+    mutex_lock(&s->slots.mutex);
+    Status st = slots_fix_if_live(cx, s, object_home(ref), &slots);
+    if (slots != NULL && slot_find(slots_of(slots), ref) != NULL) {
+        st = free_slot_locked(cx, op, ref, slots);
+    } else if (slots != NULL) {
+        buf_unfix(slots);
+    }
+    mutex_unlock(&s->slots.mutex);
+    return st;
+}
+
+/* One step of an object that has its header. Unlatches that. */
 static Status step(Ctx *cx, StoreOp *op, ObjectRef ref, BufFrame *header, bool *out_done)
 {
     const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(header);
@@ -223,9 +279,9 @@ static Status step(Ctx *cx, StoreOp *op, ObjectRef ref, BufFrame *header, bool *
     } else if (h->n_singles > 0 && h->n_singles <= SINGLES_MAX) {
         st = free_single(cx, op, header);
     } else {
-        st = free_shared(cx, op, ref.header, NULL, 0, header);
+        st = free_header(cx, op, ref, header);
         if (st == ST_OK) {
-            *out_done = true;
+            *out_done = !object_has_slot(ref);
             return ST_OK;
         }
     }
@@ -238,21 +294,19 @@ Status object_free_step(Ctx *cx, Store *s, ObjectRef ref, bool *out_done)
     OpNeed need = {
         .wal_bytes = wal_record_bytes(4, STEP_EXTENTS * EXTENT_CHANGE_BYTES + 32), .frames = 6, .is_undo = true};
     StoreOp op;
-    BufFrame *header;
-    bool gone;
+    BufFrame *header = NULL;
     *out_done = false;
     object_stop_freezing(s, ref.id);
     Status st = op_begin(cx, s, &need, &op);
     if (st != ST_OK) {
         return st;
     }
-    st = fix_header(cx, s, ref, &header, &gone);
-    if (st == ST_OK) {
-        if (gone) {
-            *out_done = true;
-        } else {
-            st = step(cx, &op, ref, header, out_done);
-        }
+    st = fix_header(cx, s, ref, &header);
+    if (st == ST_OK && header != NULL) {
+        st = step(cx, &op, ref, header, out_done);
+    } else if (st == ST_OK) {
+        st = object_has_slot(ref) ? free_slot(cx, &op, ref) : ST_OK;
+        *out_done = st == ST_OK;
     }
     op_end(&op);
     return st;

@@ -2,68 +2,56 @@
  * storage/object_grow.c: creating objects and giving them pages: singles out of shared extents first, then extents.
  * Each step is one record that changes the extent map and the object's map together: nothing leaks at any cut.
  */
-#include "storage/storage_int.h"
+#include "base/try.h"
+#include "storage/slots_int.h"
 
-/* ---- creation ---- */
+/* ---- a page out of a shared extent ---- */
 
-static Status create_latched(Ctx *cx, StoreOp *op, ObjId id, SharedPage *sp, uint8_t wal_type, TxnId txn,
-                             const void *body, uint32_t body_len, const void *user, Lsn *out_lsn)
+/* Latches what comes before the extent map, calls fix_shared and logs the record. ST_RETRY as from shared_page_latch. */
+typedef Status SharedPageFn(Ctx *cx, StoreOp *op, SharedPage *sp, void *arg);
+
+/* Latches the extent map and the new page. *out_change is the extent map's part of the record. */
+static Status fix_shared(Ctx *cx, Store *s, SharedPage *sp, BufFrame **out_fresh, LogPage *out_change)
 {
-    Store *s = op->store;
-    uint8_t init[8 + OBJECT_USER_BYTES] = {0};
-    BufFrame *header;
-    Status st = buf_fix_new(cx, s, sp->page, &header);
+    TRY(shared_page_latch(cx, s, sp));
+    const Status st = buf_fix_new(cx, s, sp->page, out_fresh);
     if (st != ST_OK) {
+        buf_unfix(sp->map_frame);
         return st;
     }
-    store_u64(init, id.v);
-    if (user != NULL) {
-        memcpy(init + 8, user, OBJECT_USER_BYTES);
-    }
-    uint8_t full[16 + CREATE_BODY_MAX];
-    store_u64(full, id.v);
-    store_u64(full + 8, sp->page.v);
-    if (body_len > 0) {
-        memcpy(full + 16, body, body_len);
-    }
-    LogPage pages[2] = {
-        {.frame = header, .redo = REDO_OBJECT_HEADER, .flags = WAL_PAGE_INIT, .data = init, .len = sizeof init},
-        {.frame = sp->map_frame, .redo = REDO_EXTENT_MAP, .data = sp->change, .len = EXTENT_CHANGE_BYTES},
-    };
-    *out_lsn = store_log(op, wal_type, 0, txn, pages, 2, full, 16 + body_len);
-    buf_unfix(header);
+    *out_change =
+        (LogPage){.frame = sp->map_frame, .redo = REDO_EXTENT_MAP, .data = sp->change, .len = EXTENT_CHANGE_BYTES};
     return ST_OK;
 }
 
-Status object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_type, TxnId txn, const void *body,
-                     uint32_t body_len, const void *user, ObjectRef *out_ref, Lsn *out_lsn)
+static void unfix_shared(SharedPage *sp, BufFrame *fresh)
 {
-    ASSERT(body_len <= CREATE_BODY_MAX);
-    if (space != SPACE_MAIN) {
-        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "unlogged and temporary objects are not supported yet");
+    buf_unfix(fresh);
+    buf_unfix(sp->map_frame);
+}
+
+/* A failed operation keeps no reserve for its undoing. */
+static void end_operation(StoreOp *op, const OpNeed *need, Status st)
+{
+    Store *s = op->store;
+    op_end(op);
+    if (st != ST_OK) {
+        op_release_undo(s, need->undo_wal_bytes);
     }
-    OpNeed need = {.wal_bytes = wal_record_bytes(2, 8 + OBJECT_USER_BYTES + EXTENT_CHANGE_BYTES + 16 + body_len),
-                   .undo_wal_bytes = OBJECT_DROP_UNDO_BYTES,
-                   .frames = 2};
+}
+
+/* Every further round is caused by somebody else's taking the last page of an extent. */
+static Status take_shared(Ctx *cx, Store *s, const OpNeed *need, SharedPageFn *fn, void *arg, PageId *out_page)
+{
     SharedPage sp;
     Status st;
     do {
         StoreOp op;
-        st = shared_page_prepare(cx, s, &sp);
-        if (st != ST_OK) {
-            return st;
-        }
-        st = op_begin(cx, s, &need, &op);
+        TRY(shared_page_prepare(cx, s, &sp));
+        st = op_begin(cx, s, need, &op);
         if (st == ST_OK) {
-            st = shared_page_latch(cx, s, &sp);
-            if (st == ST_OK) {
-                st = create_latched(cx, &op, id, &sp, wal_type, txn, body, body_len, user, out_lsn);
-                buf_unfix(sp.map_frame);
-            }
-            op_end(&op);
-            if (st != ST_OK) {
-                op_release_undo(s, need.undo_wal_bytes);
-            }
+            st = fn(cx, &op, &sp, arg);
+            end_operation(&op, need, st);
         }
         if (st != ST_OK) {
             shared_page_abandon(s, &sp);
@@ -71,9 +59,130 @@ Status object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_ty
     } while (st == ST_RETRY);
     if (st == ST_OK) {
         shared_page_logged(s, &sp);
-        *out_ref = (ObjectRef){id, sp.page};
+        *out_page = sp.page;
     }
     return st;
+}
+
+/* ---- creation ---- */
+
+/* `slot` is PAGE_NONE for an object without one. */
+static LogPage header_change(BufFrame *fresh, ObjId id, const uint8_t *user, PageId slot, uint8_t out[HEADER_DATA_MAX])
+{
+    store_u64(out, id.v);
+    memcpy(out + sizeof id, user, OBJECT_USER_BYTES);
+    store_u64(out + HEADER_DATA_BYTES, slot.v);
+    return (LogPage){.frame = fresh,
+                     .redo = REDO_OBJECT_HEADER,
+                     .flags = WAL_PAGE_INIT,
+                     .data = out,
+                     .len = slot.v != 0 ? HEADER_DATA_MAX : HEADER_DATA_BYTES};
+}
+
+void creation_log(StoreOp *op, Creation *c, PageId address, const LogPage *pages, unsigned n_pages)
+{
+    store_u64(c->body, c->id.v);
+    store_u64(c->body + 8, address.v);
+    c->address = address;
+    c->lsn = store_log(op, c->wal_type, 0, c->txn, pages, n_pages, c->body, c->body_len);
+}
+
+static Status create_as_header(Ctx *cx, StoreOp *op, SharedPage *sp, void *creation)
+{
+    Creation *c = creation;
+    uint8_t data[HEADER_DATA_MAX];
+    BufFrame *fresh = NULL;
+    LogPage pages[2];
+    TRY(fix_shared(cx, op->store, sp, &fresh, &pages[1]));
+    pages[0] = header_change(fresh, c->id, c->user, PAGE_NONE, data);
+    creation_log(op, c, sp->page, pages, ARRAY_LEN(pages));
+    unfix_shared(sp, fresh);
+    return ST_OK;
+}
+
+static Status create_as_first_slot(Ctx *cx, StoreOp *op, SharedPage *sp, void *creation)
+{
+    BufFrame *fresh = NULL;
+    LogPage extent_map;
+    mutex_lock(&op->store->slots.mutex);
+    const Status st = fix_shared(cx, op->store, sp, &fresh, &extent_map);
+    if (st == ST_OK) {
+        slot_take_first_locked(op, creation, fresh, &extent_map);
+        unfix_shared(sp, fresh);
+    }
+    mutex_unlock(&op->store->slots.mutex);
+    return st;
+}
+
+static Status create_as_slot(Ctx *cx, Store *s, const OpNeed *need, Creation *c)
+{
+    StoreOp op;
+    PageId page;
+    TRY(op_begin(cx, s, need, &op));
+    const Status st = slot_take_free(cx, &op, c);
+    end_operation(&op, need, st);
+    return st == ST_NOT_FOUND ? take_shared(cx, s, need, create_as_first_slot, c, &page) : st;
+}
+
+Status object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_type, TxnId txn, const void *body,
+                     uint32_t body_len, const void *user, ObjectRef *out_ref, Lsn *out_lsn)
+{
+    ASSERT(id.v != 0 && body_len <= CREATE_BODY_MAX);
+    if (space != SPACE_MAIN) {
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "unlogged and temporary objects are not supported yet");
+    }
+    Creation c = {.id = id, .wal_type = wal_type, .txn = txn, .body_len = 16 + body_len};
+    if (body_len > 0) {
+        memcpy(c.body + 16, body, body_len);
+    }
+    if (user != NULL) {
+        memcpy(c.user, user, sizeof c.user);
+    }
+    const OpNeed need = {.wal_bytes = wal_record_bytes(2, SLOT_DATA_MAX + EXTENT_CHANGE_BYTES + c.body_len),
+                         .undo_wal_bytes = OBJECT_DROP_UNDO_BYTES,
+                         .frames = 2};
+    STATIC_ASSERT((int)HEADER_DATA_MAX <= (int)SLOT_DATA_MAX, "the admission covers both forms");
+    PageId page;
+    TRY(store_allows_slots(s) ? create_as_slot(cx, s, &need, &c)
+                              : take_shared(cx, s, &need, create_as_header, &c, &page));
+    *out_ref = (ObjectRef){id, c.address};
+    *out_lsn = c.lsn;
+    return ST_OK;
+}
+
+/* ---- the header of an object that has been only a slot ---- */
+
+static Status log_header(Ctx *cx, StoreOp *op, SharedPage *sp, void *object)
+{
+    const StoreObject *o = object;
+    uint8_t header_data[HEADER_DATA_MAX];
+    uint8_t slot_data[SLOT_DATA_MAX];
+    BufFrame *slots = NULL, *fresh = NULL;
+    const Slot *slot = NULL;
+    LogPage pages[3];
+    TRY(slot_fix(cx, op->store, o->ref, LATCH_EXCLUSIVE, &slots, &slot));
+    ASSERT(slot->header == 0);
+    const Status st = fix_shared(cx, op->store, sp, &fresh, &pages[2]);
+    if (st == ST_OK) {
+        const Slot linked = {.object = o->ref.id.v, .header = sp->page.v};
+        pages[0] = header_change(fresh, o->ref.id, slot->user, o->ref.header, header_data);
+        pages[1] = slot_change(slots, slot_number(o->ref), &linked, slot_data);
+        (void)store_log(op, WAL_SPACE, 0, TXN_NONE, pages, ARRAY_LEN(pages), NULL, 0);
+        unfix_shared(sp, fresh);
+    }
+    buf_unfix(slots);
+    return st;
+}
+
+static Status add_header(Ctx *cx, StoreObject *o)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(3, HEADER_DATA_MAX + SLOT_DATA_MAX + EXTENT_CHANGE_BYTES),
+                         .frames = 3};
+    PageId header = PAGE_NONE;
+    TRY(take_shared(cx, o->store, &need, log_header, o, &header));
+    SYNC_POINT("object.header_logged");
+    atomic_store(&o->header, header.v);
+    return ST_OK;
 }
 
 /* ---- one more single page ---- */
@@ -82,60 +191,35 @@ Status object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_ty
  * The record also makes the page blank: an old header of another object, left there, would look alive to the verifier, which
  * finds objects by their header pages.
  */
-static Status log_single(Ctx *cx, StoreOp *op, StoreObject *o, BufFrame *header, SharedPage *sp)
+static Status log_single(Ctx *cx, StoreOp *op, SharedPage *sp, void *object)
 {
-    Store *s = op->store;
+    const StoreObject *o = object;
     uint8_t link[16];
     uint8_t init[16];
-    BufFrame *fresh;
-    Status st = shared_page_latch(cx, s, sp);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = buf_fix_new(cx, s, sp->page, &fresh);
+    BufFrame *header = NULL, *fresh = NULL;
+    LogPage pages[3];
+    TRY(buf_fix(cx, op->store, object_header(o), o->ref.id, LATCH_EXCLUSIVE, &header));
+    const Status st = fix_shared(cx, op->store, sp, &fresh, &pages[2]);
     if (st == ST_OK) {
         uint16_t link_len = map_op(link, MAP_ADD_SINGLE, 0, (uint16_t)o->n_singles, sp->page.v, 0);
         uint16_t init_len = map_op(init, MAP_INIT_BLANK, 0, 0, o->ref.id.v, 0);
-        LogPage pages[3] = {
-            {.frame = fresh, .redo = REDO_OBJECT_MAP, .flags = WAL_PAGE_INIT, .data = init, .len = init_len},
-            {.frame = header, .redo = REDO_OBJECT_MAP, .data = link, .len = link_len},
-            {.frame = sp->map_frame, .redo = REDO_EXTENT_MAP, .data = sp->change, .len = EXTENT_CHANGE_BYTES}};
-        (void)store_log(op, WAL_SPACE, 0, TXN_NONE, pages, 3, NULL, 0);
-        buf_unfix(fresh);
+        pages[0] =
+            (LogPage){.frame = fresh, .redo = REDO_OBJECT_MAP, .flags = WAL_PAGE_INIT, .data = init, .len = init_len};
+        pages[1] = (LogPage){.frame = header, .redo = REDO_OBJECT_MAP, .data = link, .len = link_len};
+        (void)store_log(op, WAL_SPACE, 0, TXN_NONE, pages, ARRAY_LEN(pages), NULL, 0);
+        unfix_shared(sp, fresh);
     }
-    buf_unfix(sp->map_frame);
+    buf_unfix(header);
     return st;
 }
 
 static Status add_single(Ctx *cx, StoreObject *o)
 {
-    Store *s = o->store;
-    OpNeed need = {.wal_bytes = wal_record_bytes(3, EXTENT_CHANGE_BYTES + 32), .frames = 3};
-    StoreOp op;
-    SharedPage sp;
-    BufFrame *header;
-    Status st = shared_page_prepare(cx, s, &sp);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = op_begin(cx, s, &need, &op);
-    if (st != ST_OK) {
-        shared_page_abandon(s, &sp);
-        return st;
-    }
-    st = buf_fix(cx, s, o->ref.header, o->ref.id, LATCH_EXCLUSIVE, &header);
-    if (st == ST_OK) {
-        st = log_single(cx, &op, o, header, &sp);
-        buf_unfix(header);
-    }
-    op_end(&op);
-    if (st == ST_OK) {
-        shared_page_logged(s, &sp);
-        object_note_single(o, sp.page);
-    } else {
-        shared_page_abandon(s, &sp);
-    }
-    return st;
+    const OpNeed need = {.wal_bytes = wal_record_bytes(3, EXTENT_CHANGE_BYTES + 32), .frames = 3};
+    PageId page = PAGE_NONE;
+    TRY(take_shared(cx, o->store, &need, log_single, o, &page));
+    object_note_single(o, page);
+    return ST_OK;
 }
 
 /* ---- one more map page ---- */
@@ -153,7 +237,7 @@ static Status log_new_map(Ctx *cx, StoreOp *op, StoreObject *o, SharedPage *sp, 
     BufFrame *header;
     BufFrame *dir = NULL;
     BufFrame *fresh;
-    Status st = buf_fix(cx, s, o->ref.header, o->ref.id, LATCH_EXCLUSIVE, &header);
+    Status st = buf_fix(cx, s, object_header(o), o->ref.id, LATCH_EXCLUSIVE, &header);
     if (st != ST_OK) {
         return st;
     }
@@ -314,6 +398,10 @@ static Status add_extent(Ctx *cx, StoreObject *o)
 Status object_grow(Ctx *cx, StoreObject *o)
 {
     Status st;
+    if (o->mapless) {
+        return err_set(cx->err, ST_CORRUPTED, "object %llu has lost its page map", (unsigned long long)o->ref.id.v);
+    }
+    TRY(object_header(o).v == 0 ? add_header(cx, o) : ST_OK);
     spin_lock(&o->lock);
     const bool takes_single = o->n_singles < SINGLES_MAX && o->n_extents == 0 && !o->starts_with_extent;
     spin_unlock(&o->lock);

@@ -37,8 +37,9 @@ typedef enum PageType {
     PAGE_OBJECT_HEADER = 2,
     PAGE_OBJECT_MAP = 3,
     PAGE_OBJECT_DIRECTORY = 4,
-    PAGE_BLANK = 5, /* given to an object, not used yet */
-    PAGE_LOST = 6,  /* stands in the place of a damaged page that was set aside (damage.h) */
+    PAGE_BLANK = 5,        /* given to an object, not used yet */
+    PAGE_LOST = 6,         /* stands in the place of a damaged page that was set aside (damage.h) */
+    PAGE_OBJECT_SLOTS = 7, /* object_slot.h */
     PAGE_TABLE = 8,
     PAGE_INDEX = 9,
     PAGE_OVERFLOW = 10,

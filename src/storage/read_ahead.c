@@ -95,7 +95,7 @@ void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
     Run r = {.n = 0};
     const uint32_t share = pool_frames(&s->pool) / POOL_SHARE;
     uint32_t most = share < AHEAD_MAX ? share : AHEAD_MAX;
-    if (ordinal < ra->end || most < FIRST_STEP || page_space(o->ref.header) != SPACE_MAIN) {
+    if (ordinal < ra->end || most < FIRST_STEP || page_space(object_header(o)) != SPACE_MAIN) {
         return;
     }
     ra->pages = ra->pages == 0 ? FIRST_STEP : ra->pages * 2 < most ? ra->pages * 2 : most;

@@ -111,7 +111,7 @@ void object_read_together(Ctx *cx, StoreObject *o, ReadTogether *io_state, const
     const uint64_t calm_at = 1 + atomic_load_explicit(&s->pool.misses, memory_order_relaxed); /* relaxed: a hint */
     const uint32_t share = pool_frames(&s->pool) / POOL_SHARE;
     Missing m;
-    if (io_state->calm_at == calm_at || page_space(o->ref.header) != SPACE_MAIN) {
+    if (io_state->calm_at == calm_at || page_space(object_header(o)) != SPACE_MAIN) {
         return; /* while nobody reads from disk, a scan is spared the look-ups */
     }
     m.n = 0;

@@ -9,6 +9,7 @@
 #include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/page_seal.h"
+#include "storage/slots_int.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES, FINDING_BYTES = 1024 };
 
@@ -35,6 +36,7 @@ Status salvage_begin(Ctx *cx, Store *s)
         return ctx_nomem(cx, sizeof *v);
     }
     u64map_init(&v->newer_by_object, s->budget);
+    u64map_init(&v->addresses, s->budget);
     u64map_init(&v->headers, s->budget);
     u64map_init(&v->first_pages, s->budget);
     v->runs.budget = s->budget;
@@ -56,6 +58,7 @@ void salvage_end(Store *s)
     frozen_survey_end(s);
     mem_free(s->budget, v->newer, v->newer != NULL ? newer_bytes(v) : 0);
     u64map_done(&v->newer_by_object);
+    u64map_done(&v->addresses);
     u64map_done(&v->headers);
     u64map_done(&v->first_pages);
     VEC_DONE(&v->runs);
@@ -122,8 +125,21 @@ static bool note_table_page(Survey *v, const PageHeader *h, uint32_t extent, uin
     return VEC_PUSH(&v->runs, ((TableRun){h->object, bit, extent}));
 }
 
-static bool note_page(Survey *v, const PageHeader *h, Lsn log_end)
+static bool note_slots(Survey *v, const SlotsPage *page)
 {
+    for (unsigned i = 0; i < PAGE_SLOTS; i++) {
+        const uint64_t object = page->slots[i].object;
+        v->highest_object = object > v->highest_object ? object : v->highest_object;
+        if (object != 0 && !u64map_put(&v->addresses, object, slot_address((PageId){page->head.id}, i).v)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool note_page(Survey *v, const uint8_t *page, Lsn log_end)
+{
+    const PageHeader *h = page_header_const(page);
     const uint32_t extent = (uint32_t)(h->id / EXTENT_PAGES);
     const uint64_t bit = UINT64_C(1) << (h->id % EXTENT_PAGES);
     uint64_t newer = 0;
@@ -137,7 +153,11 @@ static bool note_page(Survey *v, const PageHeader *h, Lsn log_end)
         }
     }
     if (h->type == PAGE_OBJECT_HEADER) {
-        return u64map_put(&v->headers, h->object, h->id);
+        return u64map_put(&v->headers, h->object, h->id) &&
+               u64map_put(&v->addresses, h->object, ref_of_header((const void *)page).header.v);
+    }
+    if (h->type == PAGE_OBJECT_SLOTS) {
+        return note_slots(v, (const void *)page);
     }
     return h->type != PAGE_TABLE || note_table_page(v, h, extent, bit);
 }
@@ -148,7 +168,7 @@ static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
         uint8_t *page = buffer + (size_t)i * PAGE_BYTES;
         const bool readable = page_valid(page, extent_page(extent, i)) && page_unseal(s->keyring, page) == UNSEALED_OK;
-        if (readable && !note_page(s->survey, page_header_const(page), wal_end(s))) {
+        if (readable && !note_page(s->survey, page, wal_end(s))) {
             return ctx_nomem(cx, sizeof(TableRun));
         }
         if (readable) {
@@ -264,8 +284,17 @@ const U64Map *salvage_first_pages(const Store *s)
 
 PageId salvage_header_of(const Store *s, ObjId object)
 {
+    PageId address = PAGE_NONE;
+    (void)u64map_get(&s->survey->addresses, object.v, &address.v);
+    return address;
+}
+
+PageId salvage_header_page(const Store *s, ObjId object)
+{
     PageId header = PAGE_NONE;
-    (void)u64map_get(&s->survey->headers, object.v, &header.v);
+    if (s->survey != NULL) {
+        (void)u64map_get(&s->survey->headers, object.v, &header.v);
+    }
     return header;
 }
 

@@ -66,10 +66,10 @@ typedef Status SalvagePageFn(void *arg, Ctx *cx, PageId page);
 STATUS salvage_table_pages(Ctx *cx, Store *s, ObjId object, SalvagePageFn *fn, void *arg);
 /* The page with ordinal 0 of each object that has one of type PAGE_TABLE: object id -> page id. */
 const U64Map *salvage_first_pages(const Store *s);
-PageId salvage_header_of(const Store *s, ObjId object); /* PAGE_NONE: it has no valid one */
+PageId salvage_header_of(const Store *s, ObjId object); /* its ObjectRef.header; PAGE_NONE: not found */
 
 /*
- * Rewrites the extent maps so that they hold exactly the given objects (id -> header page), all undamaged. Afterwards
+ * Rewrites the extent maps so that they hold exactly the given objects (id -> ObjectRef.header), all undamaged. Afterwards
  * the store may only be closed, with a checkpoint.
  */
 STATUS salvage_rebuild_space(Ctx *cx, Store *s, const U64Map *objects);

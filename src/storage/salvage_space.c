@@ -1,10 +1,11 @@
 /*
  * storage/salvage_space.c: the extent maps during a salvage. They are not trusted: they are cleared at its start, and at
- * its end they are made anew from the maps of the objects that are kept.
+ * its end they are made anew from the maps of the objects that are kept. So are the pages of those objects' slots.
  */
 #include "base/try.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
+#include "storage/slots_int.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES };
 
@@ -51,7 +52,8 @@ Status salvage_clear_space(Ctx *cx, Store *s)
 typedef struct Claims {
     ExtentEntry *entries;
     uint32_t n;
-    bool conflict; /* something is claimed twice, or does not exist */
+    bool conflict;     /* something is claimed twice, or does not exist */
+    U64Map slot_pages; /* page -> its SlotsPage, with the objects that are kept */
 } Claims;
 
 static void claim_page(Claims *c, PageId page)
@@ -75,16 +77,47 @@ static void claim_extent(Claims *c, uint32_t extent, ObjId owner)
     c->entries[extent] = (ExtentEntry){.owner = owner.v, .state = EXTENT_OWNED};
 }
 
-static Status claim_all_of(Ctx *cx, Claims *c, const StoreObject *o)
+static Status claim_header(Ctx *cx, Claims *c, const StoreObject *o)
 {
     BufFrame *f;
-    TRY(buf_fix(cx, o->store, o->ref.header, o->ref.id, LATCH_SHARED, &f));
+    TRY(buf_fix(cx, o->store, object_header(o), o->ref.id, LATCH_SHARED, &f));
     const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(f);
     for (uint32_t i = 0; i < o->dirs_made; i++) {
         claim_page(c, (PageId){h->dirs[i]});
     }
     buf_unfix(f);
-    claim_page(c, o->ref.header);
+    claim_page(c, object_header(o));
+    return ST_OK;
+}
+
+/* The old page is read only for an object without a header: it may be damaged. */
+static Status claim_slot(Ctx *cx, Claims *c, StoreObject *o)
+{
+    Budget *budget = o->store->budget;
+    uint64_t at = 0;
+    if (!u64map_get(&c->slot_pages, object_home(o->ref).v, &at)) {
+        SlotsPage *fresh = mem_alloc0(budget, sizeof *fresh);
+        at = (uintptr_t)fresh;
+        if (fresh == NULL || !u64map_put(&c->slot_pages, object_home(o->ref).v, at)) {
+            mem_free(budget, fresh, fresh != NULL ? sizeof *fresh : 0);
+            return ctx_nomem(cx, sizeof *fresh);
+        }
+        claim_page(c, object_home(o->ref));
+    }
+    SlotsPage *page = (SlotsPage *)(uintptr_t)at;
+    if (slot_number(o->ref) >= PAGE_SLOTS || page->slots[slot_number(o->ref)].object != 0) {
+        c->conflict = true;
+        return ST_OK;
+    }
+    Slot *slot = &page->slots[slot_number(o->ref)];
+    *slot = (Slot){.object = o->ref.id.v, .header = object_header(o).v};
+    return slot->header == 0 ? object_read_user(cx, o, slot->user) : ST_OK;
+}
+
+static Status claim_all_of(Ctx *cx, Claims *c, StoreObject *o)
+{
+    TRY(object_has_slot(o->ref) ? claim_slot(cx, c, o) : ST_OK);
+    TRY(object_header(o).v != 0 ? claim_header(cx, c, o) : ST_OK);
     for (uint32_t i = 0; i < o->n_singles; i++) {
         claim_page(c, o->singles[i]);
     }
@@ -113,6 +146,46 @@ static Status claim_objects(Ctx *cx, Store *s, const U64Map *objects, Claims *c)
     return ST_OK;
 }
 
+/* One record for each slot; the first clears the page. */
+static Status log_slots(Ctx *cx, Store *s, PageId id, const SlotsPage *page)
+{
+    uint8_t data[SLOT_DATA_MAX];
+    StoreOp op;
+    BufFrame *f = NULL;
+    TRY(op_begin(cx, s, &(OpNeed){.wal_bytes = PAGE_SLOTS * wal_record_bytes(1, sizeof data), .frames = 1}, &op));
+    const Status st = buf_fix_new(cx, s, id, &f);
+    for (unsigned i = 0; st == ST_OK && i < PAGE_SLOTS; i++) {
+        LogPage change = slot_change(f, i, &page->slots[i], data);
+        change.flags = i == 0 ? WAL_PAGE_INIT : 0;
+        (void)store_log(&op, WAL_SPACE, 0, TXN_NONE, &change, 1, NULL, 0);
+    }
+    if (st == ST_OK) {
+        buf_unfix(f);
+    }
+    op_end(&op);
+    return st;
+}
+
+static Status log_slot_pages(Ctx *cx, Store *s, const Claims *c)
+{
+    size_t cursor = 0;
+    uint64_t id, at;
+    while (u64map_next(&c->slot_pages, &cursor, &id, &at)) {
+        TRY(log_slots(cx, s, (PageId){id}, (const SlotsPage *)(uintptr_t)at));
+    }
+    return ST_OK;
+}
+
+static void slot_pages_done(Store *s, Claims *c)
+{
+    size_t cursor = 0;
+    uint64_t id, at;
+    while (u64map_next(&c->slot_pages, &cursor, &id, &at)) {
+        mem_free(s->budget, (SlotsPage *)(uintptr_t)at, sizeof(SlotsPage));
+    }
+    u64map_done(&c->slot_pages);
+}
+
 /* Extents in use have their blocks (E2), also where the copy of the file was sparse; the others give them back. */
 static Status settle_blocks(Ctx *cx, Store *s, const Claims *c)
 {
@@ -133,7 +206,11 @@ Status salvage_rebuild_space(Ctx *cx, Store *s, const U64Map *objects)
     if (c.entries == NULL) {
         return ctx_nomem(cx, bytes);
     }
+    u64map_init(&c.slot_pages, s->budget);
     Status st = claim_objects(cx, s, objects, &c);
+    if (st == ST_OK) {
+        st = log_slot_pages(cx, s, &c);
+    }
     if (st == ST_OK) {
         st = log_maps(cx, s, c.entries);
     }
@@ -143,6 +220,7 @@ Status salvage_rebuild_space(Ctx *cx, Store *s, const U64Map *objects)
     if (st == ST_OK) {
         st = settle_blocks(cx, s, &c);
     }
+    slot_pages_done(s, &c);
     mem_free(s->budget, c.entries, bytes);
     return st;
 }

@@ -551,6 +551,23 @@ void shared_page_abandon(Store *s, SharedPage *sp)
     }
 }
 
+Status shared_page_is_allocated(Ctx *cx, Store *s, PageId page, bool *out_is_allocated)
+{
+    const uint64_t extent = page_number(page) / EXTENT_PAGES;
+    ExtentEntry e = {.state = EXTENT_FREE};
+    spin_lock(&s->space.lock);
+    const bool exists = extent < s->space.n_extents;
+    spin_unlock(&s->space.lock);
+    if (exists) {
+        BufFrame *map = NULL;
+        TRY(buf_fix(cx, s, extent_map_page((uint32_t)extent), OBJ_NONE, LATCH_SHARED, &map));
+        e = extent_entry(buf_page(map), (uint32_t)extent);
+        buf_unfix(map);
+    }
+    *out_is_allocated = e.state == EXTENT_SHARED && (e.used >> page_number(page) % EXTENT_PAGES & 1) != 0;
+    return ST_OK;
+}
+
 /* ---- on a follower ---- */
 
 /* Allocates from extent `from` to one beyond `extent`, and to the next step of growth within its group if there is room. */

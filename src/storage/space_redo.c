@@ -65,11 +65,13 @@ Status redo_extent_map(const WalPage *ref, uint8_t *page, Error *err)
 
 Status redo_object_header(const WalPage *ref, uint8_t *page, Error *err)
 {
-    if (ref->len != sizeof(uint64_t) + OBJECT_USER_BYTES || (ref->flags & WAL_PAGE_INIT) == 0) {
+    ObjectHeaderPage *h = (ObjectHeaderPage *)(void *)page;
+    if ((ref->len != HEADER_DATA_BYTES && ref->len != HEADER_DATA_MAX) || (ref->flags & WAL_PAGE_INIT) == 0) {
         return bad(err, ref, "bad object header");
     }
     page_init(page, ref->id, (ObjId){load_u64(ref->data)}, ORDINAL_NONE, PAGE_OBJECT_HEADER, 1);
-    memcpy(((ObjectHeaderPage *)(void *)page)->user, ref->data + 8, OBJECT_USER_BYTES);
+    memcpy(h->user, ref->data + 8, OBJECT_USER_BYTES);
+    h->slot = ref->len == HEADER_DATA_MAX ? load_u64(ref->data + HEADER_DATA_BYTES) : 0;
     return ST_OK;
 }
 

@@ -390,7 +390,7 @@ void store_after_commit(Ctx *cx, Store *s);
 
 typedef struct ObjectRef {
     ObjId id;
-    PageId header;
+    PageId header; /* its header page, or the address of its slot (object_slot.h) */
 } ObjectRef;
 
 enum {
@@ -401,13 +401,13 @@ enum {
 /* A new object id: never used before, also after a crash. */
 STATUS object_new_id(Ctx *cx, Store *s, ObjId *out_id);
 /*
- * Creates an object of one header page. The record has the given type and transaction (so that the transaction layer
- * undoes it) and the body [object id 8][header page id 8][body...]. `user` (OBJECT_USER_BYTES) goes into the header.
+ * Creates an object of one slot or header page. The record has the given type and transaction (so that the transaction layer
+ * undoes it) and the body [object id 8][ObjectRef.header 8][body...]. `user` (OBJECT_USER_BYTES) becomes its user area.
  */
 STATUS object_create(Ctx *cx, Store *s, ObjId id, unsigned space, uint8_t wal_type, TxnId txn, const void *body,
                      uint32_t body_len, const void *user, ObjectRef *out_ref, Lsn *out_lsn);
 /*
- * The handle: reference-counted, one per object in memory. ST_CORRUPTED when the header page is not that object's.
+ * The handle: reference-counted, one per object in memory. ST_CORRUPTED when slot or header page is not that object's.
  */
 STATUS object_open(Ctx *cx, Store *s, ObjectRef ref, StoreObject **out_object);
 void object_close(StoreObject *o);
@@ -450,7 +450,7 @@ STATUS object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
 void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
 /* The same, but waits for the map's latch, which is last in the latch order: nobody else may ever tell of this page. */
 void object_note_freed(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
-/* The header's user area (access methods keep roots there); changed by a record of redo kind REDO_OBJECT_USER. */
+/* The object's user area, such as the position of a sequence. A write is one record. */
 STATUS object_read_user(Ctx *cx, StoreObject *o, void *out_user);
 STATUS object_write_user(Ctx *cx, StoreObject *o, TxnId txn, const void *user);
 

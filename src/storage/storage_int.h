@@ -37,6 +37,7 @@ enum {
     REDO_GROUP_PAGE = 7,
     REDO_GROUP_PARTS = 8,
     REDO_PAGE_IMAGE = 9,
+    REDO_OBJECT_SLOT = 10, /* slots.c */
 };
 
 /* ---- frames ---- */
@@ -181,11 +182,18 @@ typedef struct ObjectHeaderPage {
     uint64_t dirs[DIRS_MAX];
     uint32_t extents[HEADER_EXTENTS];
     uint8_t classes[HEADER_EXTENTS * EXTENT_PAGES];
+    uint64_t slot; /* its address; 0: the object has none */
 } ObjectHeaderPage;
 STATIC_ASSERT(sizeof(ObjectHeaderPage) <= PAGE_BODY_END, "on-disk format");
 STATIC_ASSERT(offsetof(ObjectHeaderPage, user) == 64 && offsetof(ObjectHeaderPage, singles) == 192 &&
-                  offsetof(ObjectHeaderPage, dirs) == 480 && offsetof(ObjectHeaderPage, extents) == 992,
+                  offsetof(ObjectHeaderPage, dirs) == 480 && offsetof(ObjectHeaderPage, extents) == 992 &&
+                  offsetof(ObjectHeaderPage, slot) == 16224,
               "on-disk format");
+
+static inline ObjectRef ref_of_header(const ObjectHeaderPage *h)
+{
+    return (ObjectRef){{h->head.object}, {h->slot != 0 ? h->slot : h->head.id}};
+}
 
 typedef struct ObjectMapPage {
     PageHeader head;
@@ -232,6 +240,13 @@ typedef struct Space {
     Frozen frozen;
 } Space;
 
+typedef struct Slots {
+    _Atomic bool are_allowed;
+    Mutex mutex; /* RANK_OBJECT_GROW: taking and freeing slots, and the list below */
+    PageId with_room[256];
+    uint32_t n_with_room;
+} Slots;
+
 enum { OBJECT_NAME_BYTES = 80 };
 
 /* No page of a unit has a higher space class. Indexed by `class >= SPACE_SECOND_MIN`. */
@@ -250,6 +265,8 @@ struct StoreObject {
     Mutex load_mutex;             /* RANK_OBJECT_LOAD */
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
     Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups */
+    Mutex first_mutex;            /* RANK_OBJECT_LOAD: object_make_first_page */
+    _Atomic uint64_t header;      /* its page; 0 while the object is only a slot. Set before any page is noted. */
     _Atomic bool is_dropped;
     struct ObjectCache *_Atomic cache; /* object_cache.h; set once */
     SpinLock lock; /* RANK_OBJECT: all below */
@@ -274,6 +291,11 @@ struct StoreObject {
     VEC(PageId) maps;      /* map pages in order */
     VEC(UnitMax) unit_max; /* per unit, the header first */
 };
+
+static inline PageId object_header(const StoreObject *o)
+{
+    return (PageId){atomic_load(&o->header)};
+}
 
 enum { OBJECT_BUCKETS = 1024 };
 
@@ -390,6 +412,7 @@ struct Store {
     struct Retention *retention;   /* archive/archive_int.h */
     struct Conversion *conversion; /* seal/convert.c */
     Space space;
+    Slots slots;
     Writer writer;
     Marks marks;
     Following following;
@@ -564,6 +587,8 @@ STATUS space_load(Ctx *cx, Store *s);
 STATUS space_load_as_full(Ctx *cx, Store *s, uint32_t n_extents); /* no map is read, and no extent is free */
 void space_done(Store *s);
 Status redo_extent_map(const WalPage *ref, uint8_t *page, Error *err);
+/* Its data: the object's id, the user area, and the address of the slot if there is one. */
+enum { HEADER_DATA_BYTES = sizeof(uint64_t) + OBJECT_USER_BYTES, HEADER_DATA_MAX = HEADER_DATA_BYTES + sizeof(uint64_t) };
 Status redo_object_header(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_object_map(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_object_user(const WalPage *ref, uint8_t *page, Error *err);
@@ -640,5 +665,7 @@ STATUS shared_page_prepare(Ctx *cx, Store *s, SharedPage *out);
 STATUS shared_page_latch(Ctx *cx, Store *s, SharedPage *sp);
 void shared_page_logged(Store *s, SharedPage *sp);
 void shared_page_abandon(Store *s, SharedPage *sp);
+/* Latches the extent map for a moment. */
+STATUS shared_page_is_allocated(Ctx *cx, Store *s, PageId page, bool *out_is_allocated);
 
 #endif

@@ -15,6 +15,7 @@
 #include "storage/read_together.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
+#include "storage/slots_int.h"
 
 void store_config_default(StoreConfig *c)
 {
@@ -148,6 +149,7 @@ static void register_own(Store *s)
     r->redo[REDO_OBJECT_HEADER] = redo_object_header;
     r->redo[REDO_OBJECT_MAP] = redo_object_map;
     r->redo[REDO_OBJECT_USER] = redo_object_user;
+    r->redo[REDO_OBJECT_SLOT] = redo_object_slot;
     r->redo[REDO_PAGE_LOST] = redo_page_lost;
     r->redo[REDO_EXTENT_GROUP] = redo_extent_group;
     r->redo[REDO_GROUP_PAGE] = redo_group_page;
@@ -162,6 +164,7 @@ static void init_locks(Store *s)
     spin_init(&s->id_lock, RANK_LEAF);
     spin_init(&s->names_lock, RANK_LEAF);
     mutex_init(&s->id_mutex, RANK_ENGINE);
+    mutex_init(&s->slots.mutex, RANK_OBJECT_GROW);
     mutex_init(&s->checkpoint_mutex, RANK_CHECKPOINT);
     mutex_init(&s->job_mutex, RANK_TASK);
     mutex_init(&s->space.grow_mutex, RANK_SPACE_GROW);
@@ -534,6 +537,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     epoch_free(s->epoch);
     mutex_done(&s->objects_mutex);
     mutex_done(&s->id_mutex);
+    mutex_done(&s->slots.mutex);
     mutex_done(&s->checkpoint_mutex);
     mutex_done(&s->job_mutex);
     mutex_done(&s->space.grow_mutex);

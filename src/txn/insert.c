@@ -500,7 +500,7 @@ Status txn_create_index(Ctx *cx, Txn *t, BTreeRef *out_ref)
         st = btree_create(cx, t->ts->store, &how, out_ref, &lsn);
         if (out_ref->object.id.v != 0) {
             t->undo_wal += OBJECT_CREATE_UNDO_BYTES;
-            UndoNew n = {.type = UNDO_CREATE, .object = out_ref->object, .moved_to = out_ref->root.v, .lsn = lsn};
+            UndoNew n = {.type = UNDO_CREATE, .object = out_ref->object, .lsn = lsn};
             (void)undo_push(t, &n);
         }
     }

@@ -57,7 +57,7 @@ typedef enum UndoType {
     UNDO_LOCK,         /* aux = strength; logged for prepared transactions only, with moved_to = row_lock_name */
     UNDO_INDEX_INSERT, /* payload: entries (btree_entry_next); moved_to = root; aux = its reserve of log */
     UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number; aux = its reserve of log */
-    UNDO_CREATE,       /* an object; moved_to: the root if it is an index, but not after a restart */
+    UNDO_CREATE,       /* an object */
 } UndoType;
 enum {
     UNDO_DEAD = 1,

@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "encryption_scan.h"
 #include "pool_choice.h"
+#include "storage/object_slot.h"
 #include "storage/seal/encryption.h"
 #include "base/str.h"
 
@@ -797,7 +798,11 @@ static Status open_store(Ctx *cx, Model *m, Vfs *vfs, Budget *budget, const Work
     c.master_keys = m->has_master ? test_master_keys() : c.master_keys;
     memset(&reg, 0, sizeof reg);
     reg.redo[REDO_MODEL] = redo_model;
-    return store_open(cx, vfs, budget, NULL, &c, &reg, true, out_store);
+    const Status st = store_open(cx, vfs, budget, NULL, &c, &reg, true, out_store);
+    if (st == ST_OK && config->seed % 5 < 3) { /* the others make objects as format 3 does */
+        store_allow_slots(*out_store);
+    }
+    return st;
 }
 
 static void open_handles(Worker *w)

@@ -24,6 +24,7 @@ wire_scripts = [
   'test_damage',
   'test_definitions_in_use',
   'test_descriptors',
+  'test_empty_tables',
   'test_encodings',
   'test_encryption',
   'test_event_limit',

@@ -32,6 +32,15 @@ def state(c, query):
         return e.sqlstate
 
 
+def is_refused_by_the_log(c, query):
+    try:
+        c.query(query)
+        return False
+    except PgError as e:
+        assert e.sqlstate == "53100", e
+        return ".wal" in str(e)
+
+
 def check(s):
     done = subprocess.run([PROGRAM, "check", s.data], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done
@@ -71,7 +80,7 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
         with server.Server(PROGRAM, data=folder) as s:
             c, other = s.connect(), s.connect()
             c.query("create table t as select generate_series(1, 2000) a; create table unwanted (); checkpoint")
-            assert shutil.disk_usage(folder).used < 42 << 20
+            assert shutil.disk_usage(folder).used < 36 << 20
             other.query("begin; update t set a = 0")
             fill_up(folder)
             assert "COPY public.t " in dump_all(s)
@@ -95,7 +104,7 @@ def a_log_that_cannot_grow_leaves_the_audit_log_its_reserve():
             c = s.connect()
             c.query("create table t as select repeat('x', 1000) a")
             fill_up(folder)
-            while not state(c, "update t set a = repeat(chr(65 + (random() * 25)::int), 1000)"):
+            while not is_refused_by_the_log(c, "update t set a = a"):  # the data file may be full first, for a while
                 pass
             for _ in range(1500):
                 s.connect().close()

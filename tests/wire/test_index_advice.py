@@ -63,7 +63,7 @@ def the_counts_say_since_when_they_run():
     def is_since_now(then):
         return rows(f"{then}; select counted_since >= now(), index_bytes > 0, command from rustdb_index_advice "
                     "where index_name::text ~ 'Odd'")
-    admin.query('create schema "a b"; create table "a b".t (n int)')
+    admin.query('create schema "a b"; create table "a b".t as select 1 as n')
     assert is_since_now('create index "Odd;" on "a b".t (n)') == [("t", "t", 'DROP INDEX "a b"."Odd;"')]
     assert is_since_now("select")[0][0] == "f" and is_since_now("select pg_stat_reset()")[0][0] == "t"
 

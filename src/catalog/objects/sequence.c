@@ -1,7 +1,7 @@
 /*
  * catalog/objects/sequence.c: sequences: numbers that are given once, to whoever asks, whatever becomes of his transaction.
  *
- * Key idea: a sequence is a relation whose storage object has no pages but its header, and there stands the last number that may have
+ * Key idea: a sequence is a relation whose storage object has no pages. Its user area, called the header here, has the last number that may have
  * been given. Numbers are reserved there a batch ahead and given from memory, so most calls write nothing. The header is changed outside
  * of transactions; what is transactional, such as RESTART, gives the sequence another object.
  *

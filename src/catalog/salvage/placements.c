@@ -5,6 +5,7 @@
  * the table is recognised by its row about itself. A lost row is put together from the table's two indexes, which have
  * the relation and the object under the same row address.
  */
+#include "access/btree_root.h"
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"
@@ -131,7 +132,7 @@ static Status note_relation(void *arg, Ctx *cx, const BTreeEntry *e)
     return u64map_put(&r->relations, e->tid.v, relation_key(database, relid)) ? ST_OK : ctx_nomem(cx, sizeof *e);
 }
 
-/* An index has its root at the start of its header's user area. Tables and sequences have other things there. */
+/* An index has its root, or BTREE_ROOT_LATER, at the start of its user area. Tables and sequences have other things there. */
 static Status find_root(Ctx *cx, Store *store, ObjectRef object, PageId *out_root)
 {
     uint8_t user[OBJECT_USER_BYTES];
@@ -141,6 +142,10 @@ static Status find_root(Ctx *cx, Store *store, ObjectRef object, PageId *out_roo
     Status st = object_read_user(cx, o, user);
     object_close(o);
     TRY(st);
+    if (load_u64(user) == BTREE_ROOT_LATER.v) {
+        *out_root = BTREE_ROOT_LATER;
+        return ST_OK;
+    }
     const PageId root = {load_u64(user) & PAGE_NO_MAX};
     *out_root = PAGE_NONE;
     st = buf_fix(cx, store, root, object.id, LATCH_SHARED, &f);

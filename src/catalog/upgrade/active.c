@@ -4,6 +4,7 @@
  */
 #include "base/try.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "storage/object_slot.h"
 #include "txn/freeze/freeze.h"
 
 /* RustDB's own built-in objects get their OIDs in ascending ranges, one for each format. */
@@ -27,13 +28,21 @@ int catalog_active_format(const Catalog *c)
     return atomic_load(&c->active_format);
 }
 
+void storage_format_allow(TxnSystem *ts, int format)
+{
+    enum { FORMAT_OF_SPARE_ROW_GROUPS = 4, FORMAT_OF_SLOTS = 4 };
+    if (format >= FORMAT_OF_SPARE_ROW_GROUPS) {
+        txn_allow_freezing_again(ts);
+    }
+    if (format >= FORMAT_OF_SLOTS) {
+        store_allow_slots(txn_store(ts));
+    }
+}
+
 void active_format_set(Catalog *c, int format)
 {
-    enum { FORMAT_OF_SPARE_ROW_GROUPS = 4 };
     atomic_store(&c->active_format, format);
-    if (format >= FORMAT_OF_SPARE_ROW_GROUPS) {
-        txn_allow_freezing_again(c->ts);
-    }
+    storage_format_allow(c->ts, format);
 }
 
 Status catalog_require_format(const Catalog *c, int format, const char *kind, const char *name, Error *err)

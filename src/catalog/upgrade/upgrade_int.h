@@ -42,6 +42,8 @@ STATUS history_newest(Ctx *cx, Catalog *c, int *out_format);
 /* ---- active.c ---- */
 
 void active_format_set(Catalog *c, int format);
+/* Lets the layers below write the pages and records of this format. active_format_set does so too. */
+void storage_format_allow(TxnSystem *ts, int format);
 
 /* ---- the step to format 4: collations.c ---- */
 

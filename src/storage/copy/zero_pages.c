@@ -116,7 +116,7 @@ static Status read_header(Ctx *cx, StoreCopy *copy, PageId id, ObjectRef *out_re
     TRY(st);
     const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)buf_page(f);
     if (h->head.type == PAGE_OBJECT_HEADER && h->n_singles <= SINGLES_MAX) {
-        out_ref->id.v = h->head.object;
+        *out_ref = ref_of_header(h);
         for (uint32_t i = 0; i < h->n_singles; i++) {
             ExtentNotes *notes = notes_of(copy, (PageId){h->singles[i]});
             if (notes != NULL) {

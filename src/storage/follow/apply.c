@@ -222,6 +222,8 @@ Status store_replay_settle(Ctx *cx, const StoreReplay *replay, ReplayFreeing *fr
             TRY(settle_extents(cx, &(Freeing){replay->store, freeing, arg}, &replay->pages[i], change));
         } else if (change->redo == REDO_EXTENT_GROUP) {
             TRY(settle_frozen(cx, replay, change));
+        } else if (change->redo == REDO_OBJECT_HEADER) {
+            handle_follow_header(replay->store, change);
         } else if (change->redo == REDO_OBJECT_MAP && !initialises(change)) {
             TRY(handle_follow(cx, replay->store, &replay->pages[i], change));
         }

@@ -15,6 +15,8 @@ STATUS following_recover(Ctx *cx, Store *s, const WalRecord *record);
 
 /* handles.c: applies a REDO_OBJECT_MAP change to the handle of the page's object, if that is open. May be repeated. */
 STATUS handle_follow(Ctx *cx, Store *s, const ReplayedPage *page, const WalPage *change);
+/* The same for a REDO_OBJECT_HEADER change: an object that was only a slot may be open. */
+void handle_follow_header(Store *s, const WalPage *change);
 
 /* look_ahead.c: if a page of the record is not resident, reads it together with those of the next records. No latch is held. */
 void look_ahead_if_missing(Store *s, const WalRecord *record);

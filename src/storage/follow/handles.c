@@ -69,6 +69,17 @@ static Status follow_op(Ctx *cx, StoreObject *o, const ReplayedPage *page, const
     }
 }
 
+void handle_follow_header(Store *s, const WalPage *change)
+{
+    StoreObject *o = object_if_open(s, (ObjId){load_u64(change->data)});
+    if (o != NULL) {
+        mutex_lock(&o->load_mutex);
+        atomic_store(&o->header, change->id.v);
+        mutex_unlock(&o->load_mutex);
+        object_close(o);
+    }
+}
+
 Status handle_follow(Ctx *cx, Store *s, const ReplayedPage *page, const WalPage *change)
 {
     StoreObject *o = object_if_open(s, page->object);

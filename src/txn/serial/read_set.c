@@ -6,6 +6,7 @@
  */
 #include "txn/serial/read_set.h"
 
+#include "access/btree_root.h"
 #include "base/try.h"
 #include "txn/prepared/prepared.h"
 
@@ -56,9 +57,24 @@ static void add_span(ReadSet *reads, PageId object, const BTreeRange *range, Txn
     reads->everything = reads->everything || !spans_add(&reads->spans, object.v, range, columns);
 }
 
+/*
+ * An index without a root yet goes by its header. Undo records that recovery has rebuilt know only the root, so they are
+ * tested against the spans of all such indexes, which stand under BTREE_ROOT_LATER.
+ */
 void txn_read_keys(Txn *t, const BTree *index, const BTreeRange *range)
 {
-    add_span(t->reads, btree_ref(index).root, range, 0);
+    const BTreeRef ref = btree_ref(index);
+    add_span(t->reads, ref.root, range, 0);
+    if (page_eq(ref.root, BTREE_ROOT_LATER)) {
+        add_span(t->reads, ref.object.header, range, 0);
+    }
+}
+
+bool read_set_has_key(const ReadSet *reads, const UndoRec *insert, BTreeBytes key)
+{
+    const uint64_t before_root = insert->object_header != 0 ? insert->object_header : BTREE_ROOT_LATER.v;
+    return spans_find(&reads->spans, insert->moved_to, key) != NULL ||
+           spans_find(&reads->spans, before_root, key) != NULL;
 }
 
 /* Without the generation, which records rebuilt by recovery lack. The slot of a row that was read is not used again meanwhile. */
@@ -218,10 +234,20 @@ bool table_read_matches(const TableRead *table, const HeapValue *values)
 }
 
 /* A new index or a rewritten table showed rows that others will change under another name, which is not known here. */
-void read_set_lose_object(ReadSet *reads, PageId object)
+void read_set_lose_object(Txn *t, ObjectRef object)
 {
-    reads->everything =
-        reads->everything || find_table(reads, object) != NULL || spans_has_object(&reads->spans, object.v);
+    ReadSet *reads = t->reads;
+    Error err;
+    Ctx quiet;
+    StoreObject *o = NULL;
+    PageId root; /* if it is an index */
+    err_clear(&err);
+    ctx_init(&quiet, &err, t->ts->budget, NULL);
+    reads->everything = reads->everything || find_table(reads, object.header) != NULL ||
+                        spans_has_object(&reads->spans, object.header.v) ||
+                        object_open(&quiet, t->ts->store, object, &o) != ST_OK ||
+                        (object_page_at(o, 0, &root) && spans_has_object(&reads->spans, root.v));
+    object_close(o);
 }
 
 /* ---- across a restart; the format is in prepared/README.md ---- */

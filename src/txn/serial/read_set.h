@@ -30,7 +30,7 @@ typedef struct TableRead {
 } TableRead;
 
 /* Belongs to its transaction's thread; from PREPARE on it is constant, and others read it under serial_mutex.
- * A table is named by its header page and an index by its root, as in undo records. */
+ * A table is named by its header page and an index by its root (txn_read_keys), as in undo records. */
 struct ReadSet {
     bool everything; /* any change conflicts, and the fields below are not to be used */
     SpanSet spans;   /* index ranges and rows */
@@ -51,8 +51,10 @@ void read_set_free(TxnSystem *ts, ReadSet *reads);
 const TableRead *read_set_table(const ReadSet *reads, PageId header);
 /* NULL: the row was not read by its address. The spans are sorted. */
 const KeySpan *read_set_row(const ReadSet *reads, PageId header, Tid tid);
+/* Was this key read in the index of an UNDO_INDEX_INSERT? The spans are sorted. */
+bool read_set_has_key(const ReadSet *reads, const UndoRec *insert, BTreeBytes key);
 /* A rollback to a savepoint removes this table or index, which the transaction had created. */
-void read_set_lose_object(ReadSet *reads, PageId object);
+void read_set_lose_object(Txn *t, ObjectRef object);
 /* May a row with these values of the tested columns pass one of the filters? */
 bool table_read_matches(const TableRead *table, const HeapValue *values);
 /* The section of a prepared transaction's state. Filters come back as reads of the whole table. */

@@ -215,7 +215,7 @@ static Status test_entries(Ctx *cx, const Validation *v, const UndoRec *r)
     BTreeBytes left = {undo_payload(r), r->payload_len};
     BTreeEntry entry;
     while (btree_entry_next(&left, &entry)) {
-        TRY(conflict_if(cx, spans_find(&v->reads->spans, r->moved_to, entry.key) != NULL));
+        TRY(conflict_if(cx, read_set_has_key(v->reads, r, entry.key)));
     }
     return ST_OK;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "storage/object_slot.h"
 #include "txn/stress/stress_int.h"
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...)
@@ -459,6 +460,9 @@ static Status sweep(Worker *w)
 void stress_tune(const Stress *s, TxnSystem *ts)
 {
     frozen_tune(s, ts);
+    if (s->config.seed % 5 != 0) { /* the others make objects as format 3 does */
+        store_allow_slots(ts->store);
+    }
     ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
     if (s->config.small_chunks) { /* version tables go to their file too, all the time */
         ts->spill.limit_bytes = 64;

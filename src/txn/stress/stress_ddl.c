@@ -2,8 +2,10 @@
  * txn/stress/stress_ddl.c: tables of the stress workload: handles, hooks of purge, and statements that create, change and drop.
  *
  * What tables there are stands in a catalog, a table like the others, so that it is transactional and found after a crash. A row
- * of it: a = slot and part, b = layouts, c = object, d = header page, the seed of s = root page.
+ * of it: a = slot and part, b = layouts, c = object, d = header page, the seed of s = root page, unless the object has a slot.
  */
+#include "access/btree_root.h"
+#include "storage/object_slot.h"
 #include "txn/stress/stress_int.h"
 
 /* ---- handles ---- */
@@ -430,7 +432,8 @@ void ddl_load_entry(Stress *s, StressTable *tb, const FoundRow *f)
         tb->no_more_columns = true; /* some number may have been used before the crash */
         tb->entry = e;
     } else if (part <= STRESS_INDEXES) {
-        tb->index[part - 1] = (StressIndex){.ref = {ref, {f->row.s_seed}}, .entry = e};
+        const PageId root = object_has_slot(ref) ? BTREE_ROOT_LATER : (PageId){f->row.s_seed};
+        tb->index[part - 1] = (StressIndex){.ref = {ref, root}, .entry = e};
     } else {
         stress_fail(s, "the catalog has a row with key %llu", (unsigned long long)f->row.a);
     }

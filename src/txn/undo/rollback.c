@@ -252,7 +252,7 @@ static Status undo_create(Ctx *cx, Undoing *u)
     object_close(u->offered); /* it may be this one */
     u->offered = NULL;
     if (u->t->reads != NULL && u->t->state == TXN_ACTIVE) {
-        read_set_lose_object(u->t->reads, (PageId){u->rec.moved_to != 0 ? u->rec.moved_to : u->rec.object_header});
+        read_set_lose_object(u->t, object_of(u));
     }
     while (st == ST_OK && !done) {
         st = object_free_step(cx, u->ts->store, object_of(u), &done);

@@ -22,6 +22,7 @@
 #include "os/sim/sched.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
+#include "storage/object_slot.h"
 
 enum { THREADS = 3, STEPS = 260, OPS_MAX = THREADS * STEPS * 2 };
 
@@ -145,6 +146,9 @@ static void scheduled_run(void *arg)
     Changer c[THREADS];
     OK(&run->cx, simdisk_vfs(run->disk, &run->err, &vfs));
     run->store = open_on(&run->cx, &run->root, vfs, true, true);
+    if (run->seed % 2 == 1) { /* the threads then race to make the root */
+        store_allow_slots(run->store);
+    }
     run->tree = bt_new_tree(&run->cx, run->store, &run->ref);
     OK(&run->cx, wal_wait(&run->cx, run->store, wal_end(run->store)));
     run->created_io = simdisk_io_count(run->disk);
@@ -200,7 +204,7 @@ static void check_cut(Run *run, uint64_t io, uint64_t survive_seed)
     OK(&run->cx, simdisk_survivor_at(run->disk, io, survive_seed, &run->err, &disk));
     OK(&run->cx, simdisk_vfs(disk, &run->err, &vfs));
     run->store = open_on(&run->cx, &run->root, vfs, false, false);
-    OK(&run->cx, btree_open_root(&run->cx, run->store, run->ref.root, &run->tree));
+    OK(&run->cx, btree_open(&run->cx, run->store, run->ref, &run->tree));
     BTreeCheck c = {.arg = &set, .entry = add_hash, .quiescent = true};
     OK(&run->cx, btree_check(&run->cx, run->tree, &c));
     if (c.problems != 0 || !is_a_prefix(run, set, durable)) {

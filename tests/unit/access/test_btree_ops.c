@@ -13,8 +13,11 @@
 #include <cmocka.h>
 
 #include "access/btree_redo.h"
+#include "access/btree_remove.h"
+#include "access/btree_root.h"
 #include "btree_model.h"
 #include "os/thread.h"
+#include "storage/object_slot.h"
 
 static BTreeBytes str(const char *s)
 {
@@ -548,6 +551,57 @@ static void the_verifier_finds_damage(void **state)
     assert_true(found >= tried - pages * 2); /* a fence's last bytes may be another fence's business only */
 }
 
+/* ---- without a root ---- */
+
+static bool any_tid(const void *arg, Tid tid)
+{
+    (void)arg, (void)tid;
+    return true;
+}
+
+static Status no_entries(void *arg, Ctx *cx, BTreeEntry *out)
+{
+    (void)arg, (void)cx, (void)out;
+    return ST_END;
+}
+
+static void a_tree_gets_its_root_with_its_first_entry(void **state)
+{
+    BtFix *f = *state;
+    const TestEntry e = {.key = (uint8_t *)"first", .key_len = 5, .tid = {1}};
+    BTreeRef ref;
+    BTreeBuilt built;
+    BTree *writer = NULL;
+    Model m = {0};
+    EntryList list;
+    size_t at = 0;
+    store_allow_slots(f->store);
+    BTree *reader = bt_new_tree(&f->cx, f->store, &ref);
+    OK(&f->cx, btree_open(&f->cx, f->store, ref, &writer));
+    entry_list_init(&list, &f->root);
+    assert_true(entry_list_add(&list, bt_key(&e), e.tid, false));
+
+    OK(&f->cx, btree_build(&f->cx, writer, no_entries, NULL, &built));
+    OK(&f->cx, btree_remove_listed(&f->cx, writer, &list, &at));
+    assert_true(at == 1 && !list.entries.v[0].found);
+    OK(&f->cx, btree_remove_by_tid(&f->cx, writer, any_tid, NULL));
+    assert_false(bt_delete(&f->cx, writer, &e, BTREE_PURGE));
+    bt_expect_equal(&f->cx, reader, &m);
+    assert_int_equal(bt_verify(&f->cx, reader, true).leaf_pages, 0);
+    assert_int_equal(object_page_count(btree_object(reader)), 0);
+    assert_int_equal(btree_ref(reader).root.v, BTREE_ROOT_LATER.v);
+
+    assert_true(bt_insert(&f->cx, writer, &e) && btree_model_insert(&m, &e));
+    bt_expect_equal(&f->cx, reader, &m);
+    assert_int_equal(bt_verify(&f->cx, reader, true).leaf_pages, 1);
+    assert_int_equal(btree_ref(reader).root.v, btree_ref(writer).root.v);
+
+    entry_list_done(&list);
+    btree_model_done(&m);
+    btree_close(writer);
+    btree_close(reader);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -563,6 +617,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(bounds_longer_than_any_key_are_fine, setup, teardown),
         cmocka_unit_test(changes_between_two_steps_are_noticed),
         cmocka_unit_test_setup_teardown(the_verifier_finds_damage, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_tree_gets_its_root_with_its_first_entry, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "catalog/catalog.h"
+#include "catalog/upgrade/upgrade.h"
 #include "os/sim/simdisk.h"
 
 typedef struct Fixture {
@@ -27,6 +28,7 @@ typedef struct Fixture {
     Vfs *vfs;
     Catalog *cat;
     TxnSystem *ts;
+    int kept_format; /* 0: the program's */
 } Fixture;
 
 #define OK(f, call)                                                                                                    \
@@ -66,6 +68,9 @@ static inline Status try_open(Fixture *f, bool create)
     }
     if (st != ST_OK) {
         return st;
+    }
+    if (f->kept_format != 0) {
+        catalog_keep_format(f->cat, f->kept_format);
     }
     TxnHooks hooks = catalog_hooks(f->cat);
     st = txn_open(&f->cx, f->vfs, &f->root, NULL, &sc, &tc, &hooks, create, &f->ts);

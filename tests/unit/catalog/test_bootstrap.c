@@ -2,6 +2,7 @@
  * A fresh directory has PostgreSQL's catalogs, and they are there again after a stop.
  */
 #include "fixture.h"
+#include "storage/object_slot.h"
 
 static uint32_t count_rows(Fixture *f, CatView *v, CatIndexNo index)
 {
@@ -86,12 +87,45 @@ static void an_unknown_database_is_an_error(void **state)
     FAILS(f, ST_INVALID_CATALOG_NAME, catalog_view_init(&f->cx, f->cat, 99999, OID_ADMIN, &v));
 }
 
+static uint32_t count_slots(Fixture *f)
+{
+    U64Map objects;
+    ObjectRef ref;
+    size_t cursor = 0;
+    uint32_t n = 0;
+    u64map_init(&objects, &f->root);
+    OK(f, catalog_known_objects(&f->cx, f->cat, &objects));
+    while (u64map_next(&objects, &cursor, &ref.id.v, &ref.header.v)) {
+        n += object_has_slot(ref);
+    }
+    u64map_done(&objects);
+    return n;
+}
+
+static void slots_wait_for_format_4(void **state)
+{
+    Fixture older = {.kept_format = 3};
+    assert_true(count_slots(*state) > 100);
+    fixture_init(&older);
+    OK(&older, try_open(&older, true));
+    assert_int_equal(count_slots(&older), 0);
+    assert_false(store_allows_slots(txn_store(older.ts)));
+    close_engine(&older, true);
+    older.kept_format = 0;
+    OK(&older, try_open(&older, false));
+    assert_true(store_allows_slots(txn_store(older.ts)));
+    check_store(&older);
+    close_engine(&older, true);
+    fixture_done(&older);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(catalogs_have_postgresql_rows, setup, teardown),
         cmocka_unit_test_setup_teardown(catalogs_describe_themselves, setup, teardown),
         cmocka_unit_test_setup_teardown(catalogs_survive_a_stop, setup, teardown),
+        cmocka_unit_test_setup_teardown(slots_wait_for_format_4, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unknown_database_is_an_error, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
