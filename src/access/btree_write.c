@@ -5,6 +5,7 @@
  * has no room for the first of them is split before, in an operation of its own (btree_shape.c), and the insert starts over: so an insert's
  * admission is small and known, and nothing but the unique check is ever done while more than one leaf is latched.
  */
+#include "access/btree_fill.h"
 #include "access/btree_int.h"
 #include "base/try.h"
 
@@ -297,6 +298,11 @@ static Status insert_once(Ctx *cx, BTree *t, TxnId txn, const BTreeRun *run, BTr
     return st;
 }
 
+void btree_expect_ascending(BTree *t)
+{
+    t->ascends = true;
+}
+
 Status btree_insert(Ctx *cx, BTree *t, TxnId txn, BTreeRun *io_run, uint8_t data[BTREE_RUN_BYTES], BTreeUnique *unique,
                     BTreeWrite *out)
 {
@@ -313,7 +319,7 @@ Status btree_insert(Ctx *cx, BTree *t, TxnId txn, BTreeRun *io_run, uint8_t data
         }
         /* Every round that ends here found the leaf filled by others: somebody makes progress. */
         const BTreeEntry *e = io_run->entries;
-        st = btree_make_room(cx, t, node_key(e->key, e->tid), e->payload.len, io_run->bulk);
+        st = btree_make_room(cx, t, node_key(e->key, e->tid), e->payload.len, io_run->bulk || t->ascends);
         st = st == ST_OK ? ctx_poll(cx) : st;
         if (st != ST_OK) {
             break;

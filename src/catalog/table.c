@@ -4,6 +4,7 @@
  * Everything reads by a snapshot of now (txn_fresh_begin), so that a lookup never finds an index entry whose row has moved
  * away meanwhile: both are judged at the same moment.
  */
+#include "access/btree_fill.h"
 #include "catalog/extension/members.h"
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
@@ -104,6 +105,9 @@ STATUS table_handles(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no, CatTab
                 return st;
             }
             object_set_name(btree_object(tree), "index", name);
+            if (c->shapes[no].keys[x][0].type.oid == OID_OID) { /* new objects have the highest OIDs */
+                btree_expect_ascending(tree);
+            }
             if (!atomic_compare_exchange_strong(&tab->index[x], &none, tree)) {
                 btree_close(tree);
             }

@@ -47,6 +47,13 @@ def a_table_with_its_key_and_sequence_takes_less_than_a_page():
         assert len(list(d.pages())) - before < 500, len(list(d.pages())) - before
 
 
+def catalog_indexes_that_begin_with_an_oid_stay_dense():
+    with Directory(PROGRAM) as d:
+        d.start().run("CREATE EXTENSION pgstattuple", create(1000))
+        density = d.value("SELECT avg_leaf_density FROM pgstatindex('pg_attribute_relid_attnum_index')")
+        assert float(density) > 70, density
+
+
 def the_first_rows_of_many_sessions_meet_in_one_root_and_outlive_a_crash():
     def insert(d):
         with contextlib.closing(d.connect()) as c:
@@ -116,7 +123,7 @@ def a_backup_refuses_a_page_of_slots_that_is_all_zeros():
         assert done.returncode != 0 and "cannot be backed up" in d.log(), done.stderr + d.log()
 
 
-tap.run(a_table_with_its_key_and_sequence_takes_less_than_a_page,
+tap.run(a_table_with_its_key_and_sequence_takes_less_than_a_page, catalog_indexes_that_begin_with_an_oid_stay_dense,
         the_first_rows_of_many_sessions_meet_in_one_root_and_outlive_a_crash,
         serializable_reads_of_an_index_without_a_root_are_remembered, repair_rebuilds_damaged_pages_of_slots,
         a_backup_refuses_a_page_of_slots_that_is_all_zeros)

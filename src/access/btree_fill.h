@@ -1,0 +1,15 @@
+/*
+ * access/btree_fill.h: how full splits leave the nodes of a B+tree.
+ */
+#ifndef RDB_ACCESS_BTREE_FILL_H
+#define RDB_ACCESS_BTREE_FILL_H
+
+#include "access/btree.h"
+
+/*
+ * New keys mostly follow the ones inserted before, in one or a few places of the tree. All inserts through this handle then
+ * split as BTreeRun.bulk does. To be called before other threads have the handle.
+ */
+void btree_expect_ascending(BTree *t);
+
+#endif
