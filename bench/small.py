@@ -20,13 +20,12 @@ START = ("About half of the time goes to parsing the built-in catalog rows, inse
          "and a fifth to loading the program and its libraries.")
 COPY = ("Two thirds of the time go to the catalogs. Their table pages are copied whole, but their indexes are built "
         "again, because each row gets a new address.")
-NEW = ("The data file takes 23 MB, since each catalog table of the two databases has a header page of 16 kB and each "
-       "index a root as well. The log takes 12 MB, of which 7 are allocated ahead. That space and the catalogs of "
-       "`template1` are there so that transactions can end and `pg_dumpall` works on a full disk.")
-TABLES = ("An empty table or sequence takes a page of 16 kB and an empty index two, which makes 655 MB. The catalogs "
-          "take 100 MB. The log takes 200 MB, and shrinks to 50 when the server stops or has been idle for ten "
-          "minutes. Holes in place of the pages' zeros would still leave 300 MB, and a full disk could then refuse "
-          "to take a changed page.")
+NEW = ("The data file takes 17 MB. The built-in catalog rows of the two databases take 6, their indexes 4.5, and the "
+       "header pages of those that have rows 3.4. The log takes 11 MB, of which 5 are allocated ahead. That space and "
+       "the catalogs of `template1` are there so that transactions can end and `pg_dumpall` works on a full disk.")
+TABLES = ("The data file takes 94 MB, nearly all for the catalogs: an empty table, index or sequence takes 144 bytes "
+          "of a shared page. The rest is the log. Creating the tables writes 135 MB of it, whose segments are kept "
+          "for reuse until the server stops or has been idle for ten minutes.")
 
 
 class Temporary(RustDB):
