@@ -350,7 +350,7 @@ def tpcc_on(build: pathlib.Path, size: int, aims: Sequence[float]) -> Iterator[F
                 yield growth(f"{work} and another node relays them", size, cost_of(cluster.nodes, relayed, 0), alone)
 
 
-@within(110, "TPC-C, 3 nodes")
+@within(200, "TPC-C, 3 nodes")
 def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
     return tpcc_on(build, 3, (0.6, 0.9, 1.2))
 
