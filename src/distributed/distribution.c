@@ -32,6 +32,12 @@ static Status before_commit(Session *s, bool *out_is_shared)
     return *out_is_shared ? events_gather(s) : ST_OK;
 }
 
+static Status end_elsewhere(Session *s, Str name, bool commits, bool *out_is_found)
+{
+    TRY(shard_end_by_hand(s, name, commits, out_is_found));
+    return *out_is_found ? ST_OK : shard_end_adopted(s, name, commits, out_is_found);
+}
+
 static Status end_prepared(Session *s, Txn **io_txn, bool commits)
 {
     TRY(commits ? events_gather_prepared(s, *io_txn) : ST_OK);
@@ -65,7 +71,7 @@ const Distribution DISTRIBUTION = {
     .lock_shards = shards_lock_statement,
     .lock_shards_of = shards_lock_all,
     .admit_client = shard_admit_client,
-    .end_by_hand = shard_end_by_hand,
+    .end_elsewhere = end_elsewhere,
     .end_prepared = end_prepared,
     .signal_elsewhere = activity_signal,
     .invoke = call_invoke,

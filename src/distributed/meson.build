@@ -11,6 +11,7 @@ distributed_sources = files(
   'commit/deadlocks.c',
   'commit/decision_rows.c',
   'commit/decisions.c',
+  'commit/draining.c',
   'commit/faults.c',
   'commit/messages.c',
   'commit/parts.c',

@@ -11,6 +11,7 @@
 #include "distributed/activity.h"
 #include "distributed/home/home.h"
 #include "distributed/backup/backup.h"
+#include "distributed/commit/commit.h"
 #include "distributed/sequences.h"
 
 /* The numbers are sent. */
@@ -107,4 +108,5 @@ const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
                                     .flush_archives = group_archives_flush,
                                     .activity = activity_sessions,
                                     .locks = activity_locks,
-                                    .blockers = activity_blockers};
+                                    .blockers = activity_blockers,
+                                    .prepared = shard_each_adopted};

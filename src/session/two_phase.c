@@ -108,9 +108,9 @@ Status two_phase_prepare_marked(Session *s, Str gid, const TxnMarking *marking, 
 
 /* ---- COMMIT PREPARED, ROLLBACK PREPARED ---- */
 
-static Status may_finish(void *arg, Ctx *cx, const PreparedInfo *info)
+Status two_phase_may_finish(void *session, Ctx *cx, const PreparedInfo *info)
 {
-    const Session *s = arg;
+    const Session *s = session;
     Status st = ST_OK;
     if (gid_is_shared(info->gid)) {
         st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "a distributed transaction is finished by its coordinator");
@@ -187,21 +187,10 @@ static Status end_with_home(Session *s, Txn **io_txn, bool commits, const Portal
     return st;
 }
 
-Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running)
+Status two_phase_end(Session *s, Str gid, bool commits, PreparedPermit *permit, void *arg, const Portal *running)
 {
     Txn *t = NULL;
-    TRY(replica_refuse(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
-    /* The statement's own transaction serves to find out who asks. It ends first, so that nothing is left that could fail afterwards. */
-    TRY(session_prepare(s));
-    TRY(block_statement(s, running));
-    TRY(session_prevent_block(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
-    bool is_distributed = false;
-    TRY(s->engine->links != NULL ? distribution(s)->end_by_hand(s, gid, commits, &is_distributed) : ST_OK);
-    TRY(block_commit(s, running));
-    if (is_distributed) {
-        return ST_OK;
-    }
-    Status st = prepared_claim(&s->cx, s->engine->txns, gid, may_finish, s, &t);
+    Status st = prepared_claim(&s->cx, s->engine->txns, gid, permit, arg, &t);
     if (st == ST_OK) {
         st = prepared_section(t, PREPARED_OUTBOX).len > 0 ? end_with_home(s, &t, commits, running)
                                                           : two_phase_end_claimed(s, &t, commits);
@@ -214,4 +203,17 @@ Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running
         ctx_count(&s->cx, commits ? COUNT_COMMITS : COUNT_ROLLBACKS, 1);
     }
     return st;
+}
+
+Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running)
+{
+    TRY(replica_refuse(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
+    /* The statement's own transaction serves to find out who asks. It ends first, so that nothing is left that could fail afterwards. */
+    TRY(session_prepare(s));
+    TRY(block_statement(s, running));
+    TRY(session_prevent_block(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
+    bool is_elsewhere = false;
+    TRY(s->engine->links != NULL ? distribution(s)->end_elsewhere(s, gid, commits, &is_elsewhere) : ST_OK);
+    TRY(block_commit(s, running));
+    return is_elsewhere ? ST_OK : two_phase_end(s, gid, commits, two_phase_may_finish, s, running);
 }

@@ -6,6 +6,7 @@
 
 #include "session/core.h"
 #include "txn/distributed.h"
+#include "txn/prepared/prepared.h"
 
 /* What a commit announces to other sessions. These bits are in the log: in the first byte of PREPARED_SESSION, and in NOTE_ANNOUNCE. */
 enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2, DID_REVOKE = 4 };
@@ -24,6 +25,9 @@ STATUS two_phase_prepare_marked(Session *s, Str gid, const TxnMarking *marking, 
 STATUS two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t);
 /* Audits, and commits or rolls back a user's claimed transaction in this group. Sets *io_txn to NULL once that has ended. */
 STATUS two_phase_end_claimed(Session *s, Txn **io_txn, bool commits);
+PreparedPermit two_phase_may_finish; /* `arg` is the session that asks */
+/* Claims and ends a transaction of this group. The session is outside a transaction; `running` may be NULL. */
+STATUS two_phase_end(Session *s, Str gid, bool commits, PreparedPermit *permit, void *arg, const Portal *running);
 /* COMMIT PREPARED or ROLLBACK PREPARED, as the statement of `running`. */
 STATUS two_phase_finish(Session *s, Str gid, bool commits, const Portal *running);
 

@@ -8,6 +8,7 @@
 #include "catalog/catalog.h"
 #include "lock/lock.h"
 #include "sysinfo/sysinfo.h"
+#include "txn/prepared/prepared.h"
 
 /* In bytes. Of an index, `table` is the index. */
 typedef struct SysSizes {
@@ -47,6 +48,8 @@ typedef struct SysGroups {
     Status (*activity)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysActivity *a), void *fn_arg);
     Status (*locks)(void *arg, Ctx *cx, void (*fn)(void *fn_arg, const LockInfo *info), void *fn_arg);
     Status (*blockers)(void *arg, Ctx *cx, int32_t pid, void (*fn)(void *fn_arg, int32_t blocker_pid), void *fn_arg);
+    /* The prepared transactions of other groups that this session can end. */
+    Status (*prepared)(void *arg, Ctx *cx, PreparedVisit *fn, void *fn_arg);
 } SysGroups;
 
 /* The sizes in the view's group; zeros if there is no such relation. */

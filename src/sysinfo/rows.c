@@ -236,7 +236,8 @@ static Status all_prepared(FnCtx *fx, SrfState *state, const void *const *values
     TxnSystem *ts = catalog_txns(rows.r.view->catalog);
     TRY(prepared_each(fx->cx, ts, add_prepared, &rows));
     txn_raise_gate(rows.r.view->txn, prepared_gate(ts));
-    return ST_OK;
+    const SysSession *s = rows.r.session;
+    return s->groups != NULL ? s->groups->prepared(s->arg, fx->cx, add_prepared, &rows) : ST_OK;
 }
 
 /* ---- pg_prepared_statements, pg_cursors ---- */

@@ -214,6 +214,35 @@ def a_restart_of_all_nodes_keeps_the_changes():
     has_been_added_to(KEYS[9], 1)
 
 
+def home_ends_those_of_a_draining_group():
+    """It comes last, because the group is retired."""
+    committed, rolled_back, uncaptured = KEYS[10:13]
+    await_even_leads()
+    with at_home() as home:
+        home.query("alter role clerk login")
+    with placed(user="clerk") as clerk, placed() as c, at_home() as home:
+        prepare(clerk, committed)
+        prepare(c, rolled_back, "y")
+        c.query(f"begin; insert into u values ({uncaptured}); prepare transaction 'z'")
+        expect(home, "table pg_prepared_xacts")
+        home.query(f"select rustdb_drain_node({leader_of_group().node_id()})")
+    wait_until(lambda: len(CLUSTER.leader().rows("table pg_prepared_xacts")) == 3, "the list in home")
+    with placed(user="clerk") as clerk, placed() as c:
+        expect(c, "select gid, owner from pg_prepared_xacts order by 1", "x|clerk", "y|postgres", "z|postgres")
+        fails(clerk, "commit prepared 'y'", "42501")
+        fails(clerk, "commit prepared 'w'", "42704")
+        clerk.query("commit prepared 'x'")
+        fails(clerk, "commit prepared 'x'", "42704")
+        c.query("rollback prepared 'y'")
+        c.query("commit prepared 'z'")
+    CLUSTER.settle()
+    has_been_added_to(committed, 1)
+    has_been_added_to(rolled_back, 0)
+    with at_home() as home:
+        expect(home, f"select count(*) from u where k = {uncaptured}", "1")
+        expect(home, f"select from rustdb_shards where group_id = {GROUP}")
+
+
 with tempfile.TemporaryDirectory() as FAULTS:
     os.environ["RDB_COMMIT_FAULTS"] = FAULTS
     with Cluster(sys.argv[1], "--set", "buffer_pool_size=16MB", "--set", "cluster_election_timeout=6s") as CLUSTER:
@@ -231,4 +260,4 @@ with tempfile.TemporaryDirectory() as FAULTS:
         tap.run(changes_are_recorded_at_the_commit, many_changes_keep_their_order_and_their_role,
                 a_failed_attempt_leaves_it_prepared, a_rollback_does_not_revive_a_void_decision,
                 others_meet_it_as_a_distributed_commit, a_failover_loses_and_repeats_nothing,
-                a_restart_of_all_nodes_keeps_the_changes)
+                a_restart_of_all_nodes_keeps_the_changes, home_ends_those_of_a_draining_group)

@@ -5,6 +5,7 @@
 #define RDB_DISTRIBUTED_COMMIT_COMMIT_H
 
 #include "distributed/remote.h"
+#include "txn/prepared/prepared.h"
 
 /* Before the first session that may write, in an engine that leads its group. Does nothing without links. */
 STATUS decisions_start(Engine *e, Error *err);
@@ -38,6 +39,14 @@ STATUS shard_end_by_hand(Session *s, Str name, bool commits, bool *out_is_found)
  * afterwards, it is still prepared, and none of those groups commits.
  */
 STATUS shard_end_prepared(Session *s, Txn **io_txn, bool commits);
+
+/*
+ * The transactions that users have prepared in draining groups are *adopted* by the sessions of home's leader. In any
+ * other session these two find none. Both fail with class 08 if a draining group does not answer.
+ */
+STATUS shard_each_adopted(void *session, Ctx *cx, PreparedVisit *fn, void *arg);
+/* COMMIT PREPARED or ROLLBACK PREPARED. *out_is_found false: no draining group has that gid, or home itself has it. */
+STATUS shard_end_adopted(Session *s, Str gid, bool commits, bool *out_is_found);
 
 void commit_view_register(Registry *registry); /* rustdb_distributed_transactions */
 

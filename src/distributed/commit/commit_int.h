@@ -15,8 +15,8 @@
 /* ---- messages ---- */
 
 /* The first word of a request. These numbers are sent. */
-enum { COMMIT_ALONE = 1, COMMIT_PREPARED = 2 };
-enum { RESOLVE_OUTCOMES = 1, RESOLVE_UNFINISHED = 2, RESOLVE_IS_RETIRED = 3, RESOLVE_LIST = 4 };
+enum { COMMIT_ALONE = 1, COMMIT_PREPARED = 2, COMMIT_FOR_CLIENT = 3 };
+enum { RESOLVE_OUTCOMES = 1, RESOLVE_UNFINISHED = 2, RESOLVE_IS_RETIRED = 3, RESOLVE_LIST = 4, RESOLVE_PREPARED = 5 };
 enum { WAITS_NOTICE = 1, WAITS_EDGES = 2, WAITS_CANCEL = 3 };
 /* An outcome is one of these, or the shared timestamp of a commit. */
 enum { DECISION_ABORTED = 0, DECISION_OPEN = 1 };
@@ -140,7 +140,16 @@ STATUS view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out); /* appends this 
 /* Replaces `out` with the rows of any group. Warns the session of `cx` if that does not answer. */
 STATUS view_get_rows(Ctx *cx, const Decisions *d, GroupId group, StrBuf *out, bool *out_answers);
 
+/* coordinator.c: a CALL_COMMIT by which one other group commits. It keeps C4. */
+STATUS commit_by_call(Session *s, const GroupList *group, Str request);
+
+/* draining.c: the answers to RESOLVE_PREPARED and COMMIT_FOR_CLIENT */
+STATUS draining_put_prepared(Ctx *cx, Engine *e, StrBuf *out);
+STATUS draining_serve_end(Session *s, Str request);
+
 /* resolver.c, deadlocks.c */
+/* In home, after a question to `group` has failed with `failure`: clears that error if the group is retired. */
+STATUS forgive_if_retired(Ctx *cx, Engine *e, GroupId group, Status failure);
 void resolver_main(void *decisions);
 void detector_main(void *decisions);
 

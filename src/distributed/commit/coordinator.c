@@ -84,6 +84,18 @@ static Status commit_alone(Session *s, const GroupList *group, Lsn *out_gate)
     return st == ST_OK ? ST_OK : outcome_unknown(s);
 }
 
+Status commit_by_call(Session *s, const GroupList *group, Str request)
+{
+    TRY(ctx_interrupted(&s->cx));
+    const uint32_t masked = mask_interrupts(s);
+    const Status st = remote_call(s, group, CALL_COMMIT, CALL_OUTSIDE, request, NULL, NULL);
+    if (st != ST_OK && !may_follow_commit(st)) {
+        unmask_interrupts(s, masked);
+        return st;
+    }
+    return st == ST_OK ? ST_OK : outcome_unknown(s);
+}
+
 /* ---- two phases ---- */
 
 typedef struct Commit {

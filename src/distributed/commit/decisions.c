@@ -174,7 +174,8 @@ Status decision_begin(Session *s, Decisions *d, TxnId prepared, DecisionKey *out
     if (!is_entered) {
         return ctx_nomem(&s->cx, sizeof(struct U64Slot));
     }
-    const Status st = is_sealed ? unseal(s, d) : ST_OK;
+    /* C5: a prepared transaction keeps its shards in this group, so the group cannot have been found settled. */
+    const Status st = is_sealed && prepared.v == TXN_NONE.v ? unseal(s, d) : ST_OK;
     if (st != ST_OK) {
         decision_end(d, key);
         return st;

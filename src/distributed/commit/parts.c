@@ -148,6 +148,7 @@ Status commit_serve_commit(Session *s, Str request, StrBuf *answer)
     switch (word_at(request, 0)) {
     case COMMIT_ALONE: return commit_alone(s, d, request, answer);
     case COMMIT_PREPARED: return commit_prepared(s, d, request);
+    case COMMIT_FOR_CLIENT: return draining_serve_end(s, request);
     default: return words_invalid(&s->cx);
     }
 }

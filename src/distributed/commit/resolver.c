@@ -96,6 +96,19 @@ static Status is_retired_here(Ctx *cx, Engine *e, GroupId group, bool *out_retir
     return ST_OK;
 }
 
+Status forgive_if_retired(Ctx *cx, Engine *e, GroupId group, Status failure)
+{
+    Error cause;
+    bool is_retired = false;
+    err_copy(&cause, cx->err);
+    err_clear(cx->err);
+    if (is_retired_here(cx, e, group, &is_retired) == ST_OK && is_retired) {
+        return ST_OK;
+    }
+    err_copy(cx->err, &cause);
+    return failure;
+}
+
 static Status answer_is_retired(Ctx *cx, const Answering *a)
 {
     bool is_retired = false;
@@ -114,6 +127,7 @@ Status commit_serve_resolve(Session *s, Str request, StrBuf *answer)
     case RESOLVE_UNFINISHED: return answer_unfinished(&s->cx, &a);
     case RESOLVE_IS_RETIRED: return answer_is_retired(&s->cx, &a);
     case RESOLVE_LIST: return view_put_rows(&s->cx, a.decisions, answer);
+    case RESOLVE_PREPARED: return draining_put_prepared(&s->cx, s->engine, answer);
     default: return words_invalid(&s->cx);
     }
 }

@@ -312,7 +312,7 @@ Status audit_before_prepare(Session *s)
 Status audit_finish_prepared(Session *s, AuditClasses classes, TxnId xid, bool commits)
 {
     uint64_t seq;
-    classes &= AUDIT_CHANGES & enabled(s);
+    classes &= AUDIT_CHANGES & engine_audit_classes(s->engine); /* a client has prepared it, whoever ends it */
     if (classes == 0) {
         return ST_OK;
     }

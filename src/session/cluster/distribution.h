@@ -67,8 +67,11 @@ typedef struct Distribution {
     Status (*lock_shards)(Session *s, const LogicalStatement *l, bool *out_is_current);
     Status (*lock_shards_of)(Session *s, const CatRelation *rel);
     Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
-    /* COMMIT PREPARED or ROLLBACK PREPARED of a part of a distributed transaction. *out_is_found false: no part has that name. */
-    Status (*end_by_hand)(Session *s, Str name, bool commits, bool *out_is_found);
+    /*
+     * COMMIT PREPARED or ROLLBACK PREPARED of the parts of a distributed transaction, or of a user's transaction in a
+     * draining group. *out_is_found false: neither has that name.
+     */
+    Status (*end_elsewhere)(Session *s, Str name, bool commits, bool *out_is_found);
     /*
      * two_phase_end_claimed for a transaction with changes that home must record. The session is in a transaction at READ
      * COMMITTED that has done nothing, and the caller rolls back what is left of that.

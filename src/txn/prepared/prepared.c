@@ -328,7 +328,7 @@ static int by_id(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-Status prepared_each(Ctx *cx, TxnSystem *ts, Status (*fn)(void *arg, const PreparedInfo *info), void *arg)
+Status prepared_each(Ctx *cx, TxnSystem *ts, PreparedVisit *fn, void *arg)
 {
     VEC(PreparedInfo) infos = {.budget = cx->budget};
     size_t cursor = 0;

@@ -71,8 +71,9 @@ Lsn prepared_gate(TxnSystem *ts);
 /* Is it prepared, and has not ended yet? */
 bool prepared_exists(TxnSystem *ts, TxnId id);
 
+typedef Status PreparedVisit(void *arg, const PreparedInfo *info);
 /* Calls fn for all prepared transactions in the order of their ids, with copies and no lock held, until it fails. */
-STATUS prepared_each(Ctx *cx, TxnSystem *ts, Status (*fn)(void *arg, const PreparedInfo *info), void *arg);
+STATUS prepared_each(Ctx *cx, TxnSystem *ts, PreparedVisit *fn, void *arg);
 
 /* ---- for the verifier ---- */
 
