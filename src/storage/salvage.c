@@ -259,6 +259,13 @@ Status salvage_after_redo(Ctx *cx, Store *s)
 
 /* ---- what the survey has found ---- */
 
+void salvage_retire_id(Store *s, ObjId object)
+{
+    spin_lock(&s->id_lock);
+    object_ids_replay(s, object.v + 1);
+    spin_unlock(&s->id_lock);
+}
+
 void salvage_admit_newer(Store *s)
 {
     s->hidden_after = s->hidden_upto = LSN_NONE;

@@ -45,6 +45,8 @@ typedef enum SalvagedLog {
 } SalvagedLog;
 SalvagedLog salvage_log_state(const Store *s);
 
+/* A newer page may name an object that has left no page of its own. No new object gets this id, or a lower one. */
+void salvage_retire_id(Store *s, ObjId object);
 void salvage_admit_newer(Store *s);
 bool salvage_has_newer(const Store *s, ObjId object);
 

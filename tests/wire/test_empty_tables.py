@@ -11,7 +11,7 @@ import sys
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "unit/build")]
 import tap  # noqa: E402
-from damage import OBJECT_SLOTS, PAGE, Directory  # noqa: E402
+from damage import OBJECT_SLOTS, PAGE, TABLE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
 PROGRAM = sys.argv[1]
@@ -109,6 +109,32 @@ def repair_rebuilds_damaged_pages_of_slots():
         stop_and_check(d)
 
 
+def pages_changed_by(d, *statements):
+    """What the statements would write. The directory stays as it is."""
+    before = set(d.pages())
+    with Directory(PROGRAM, like=d) as later:
+        later.start().run(*statements)
+        later.stop()
+        return [page for page in later.pages() if page not in before]
+
+
+def lose_the_log_after(d, written):
+    for page in written:
+        d.overwrite("data", page.offset, page.content)
+    d.overwrite("doublewrite", 0, bytes(512))
+    for name in d.segments():
+        d.path(name).unlink()
+
+
+def repair_gives_out_no_id_that_only_the_catalog_has_seen():
+    with Directory(PROGRAM) as d:
+        d.start().run("CREATE TABLE kept AS SELECT 1 AS n")
+        d.stop()
+        lose_the_log_after(d, [page for page in pages_changed_by(d, create(60)) if page.kind == TABLE])
+        d.repair()
+        assert d.value("SELECT n FROM kept") == "1"
+
+
 def a_backup_refuses_a_page_of_slots_that_is_all_zeros():
     with Directory(PROGRAM) as d:
         d.start().run(create(200))
@@ -126,4 +152,5 @@ def a_backup_refuses_a_page_of_slots_that_is_all_zeros():
 tap.run(a_table_with_its_key_and_sequence_takes_less_than_a_page, catalog_indexes_that_begin_with_an_oid_stay_dense,
         the_first_rows_of_many_sessions_meet_in_one_root_and_outlive_a_crash,
         serializable_reads_of_an_index_without_a_root_are_remembered, repair_rebuilds_damaged_pages_of_slots,
+        repair_gives_out_no_id_that_only_the_catalog_has_seen,
         a_backup_refuses_a_page_of_slots_that_is_all_zeros)

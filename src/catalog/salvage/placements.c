@@ -216,6 +216,7 @@ static Status take_row(void *arg, Ctx *cx, const HeapValue *row, Tid tid)
     CatSalvage *s = arg;
     Placement p = placement_of(row);
     (void)tid;
+    salvage_retire_id(s->store, p.storage.object.id);
     if (placement_find(s, p.database, p.relid) != NULL) {
         return ST_OK;
     }
