@@ -382,7 +382,7 @@ static Status find_header(Ctx *cx, const StoreObject *o, PageId *out_header)
 {
     BufFrame *f = NULL;
     const Slot *slot = NULL;
-    *out_header = object_has_slot(o->ref) ? salvage_header_page(o->store, o->ref.id) : o->ref.header;
+    *out_header = object_has_slot(o->ref) ? salvage_header_page(o->store, o->ref) : o->ref.header;
     if (object_has_slot(o->ref) && out_header->v == 0) {
         TRY(slot_fix(cx, o->store, o->ref, LATCH_SHARED, &f, &slot));
         out_header->v = slot->header;

@@ -37,6 +37,7 @@ Status salvage_begin(Ctx *cx, Store *s)
     }
     u64map_init(&v->newer_by_object, s->budget);
     u64map_init(&v->addresses, s->budget);
+    u64map_init(&v->slot_owners, s->budget);
     u64map_init(&v->headers, s->budget);
     u64map_init(&v->first_pages, s->budget);
     v->runs.budget = s->budget;
@@ -59,6 +60,7 @@ void salvage_end(Store *s)
     mem_free(s->budget, v->newer, v->newer != NULL ? newer_bytes(v) : 0);
     u64map_done(&v->newer_by_object);
     u64map_done(&v->addresses);
+    u64map_done(&v->slot_owners);
     u64map_done(&v->headers);
     u64map_done(&v->first_pages);
     VEC_DONE(&v->runs);
@@ -129,8 +131,10 @@ static bool note_slots(Survey *v, const SlotsPage *page)
 {
     for (unsigned i = 0; i < PAGE_SLOTS; i++) {
         const uint64_t object = page->slots[i].object;
+        const uint64_t address = slot_address((PageId){page->head.id}, i).v;
         v->highest_object = object > v->highest_object ? object : v->highest_object;
-        if (object != 0 && !u64map_put(&v->addresses, object, slot_address((PageId){page->head.id}, i).v)) {
+        if (object != 0 &&
+            !(u64map_put(&v->addresses, object, address) && u64map_put(&v->slot_owners, address, object))) {
             return false;
         }
     }
@@ -296,11 +300,18 @@ PageId salvage_header_of(const Store *s, ObjId object)
     return address;
 }
 
-PageId salvage_header_page(const Store *s, ObjId object)
+static bool may_keep_slot(const Survey *v, ObjectRef ref)
+{
+    uint64_t owner = ref.id.v;
+    (void)u64map_get(&v->slot_owners, ref.header.v, &owner);
+    return owner == ref.id.v && page_number(object_home(ref)) / EXTENT_PAGES < v->n_extents;
+}
+
+PageId salvage_header_page(const Store *s, ObjectRef ref)
 {
     PageId header = PAGE_NONE;
-    if (s->survey != NULL) {
-        (void)u64map_get(&s->survey->headers, object.v, &header.v);
+    if (s->survey != NULL && may_keep_slot(s->survey, ref)) {
+        (void)u64map_get(&s->survey->headers, ref.id.v, &header.v);
     }
     return header;
 }

@@ -20,6 +20,7 @@ typedef struct Survey {
     uint64_t *newer;        /* by extent: a bit for each newer page */
     U64Map newer_by_object; /* how many */
     U64Map addresses;       /* by object: its ObjectRef.header */
+    U64Map slot_owners;     /* by address: the object that the page of slots names there */
     U64Map headers, first_pages;
     VEC(TableRun) runs;        /* ordered by object and extent */
     struct FoundGroup *groups; /* by extent (frozen/salvage.c) */
@@ -34,8 +35,11 @@ void salvage_cut_log(Ctx *cx, Store *s, Lsn end);
 /* After redo: surveys the pages, and starts a new log beyond their LSNs if the old one does not reach them. */
 STATUS salvage_after_redo(Ctx *cx, Store *s);
 void salvage_end(Store *s); /* also if there is none */
-/* PAGE_NONE: the survey has found none, or this is no salvage. */
-PageId salvage_header_page(const Store *s, ObjId object);
+/*
+ * Of an object with a slot. PAGE_NONE: the survey has found none, or this is no salvage. Also if the slot cannot be
+ * given back to the object, because another one has it or the file ends before it: then the object is rebuilt.
+ */
+PageId salvage_header_page(const Store *s, ObjectRef ref);
 bool salvage_page_is_newer(const Store *s, PageId id);
 STATUS salvage_write_all_pages(Ctx *cx, Store *s);
 

@@ -4,7 +4,9 @@
 """
 import concurrent.futures
 import contextlib
+import os
 import pathlib
+import struct
 import subprocess
 import sys
 
@@ -15,6 +17,7 @@ from damage import OBJECT_SLOTS, PAGE, TABLE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
 PROGRAM = sys.argv[1]
+EXTENT = 64 * PAGE
 BY_INDEX = "SET enable_seqscan = off"
 
 
@@ -135,6 +138,34 @@ def repair_gives_out_no_id_that_only_the_catalog_has_seen():
         assert d.value("SELECT n FROM kept") == "1"
 
 
+def repair_keeps_two_tables_that_had_one_slot_in_turn():
+    """The lost log has dropped one and given its slot to the other. One page of the catalog was not written."""
+    with Directory(PROGRAM) as d:
+        d.start().run("CREATE TABLE dropped AS SELECT 1 AS n", create(100), "CREATE TABLE emptied ()")
+        d.stop()
+        changed = pages_changed_by(d, "DROP TABLE dropped", "VACUUM", "TRUNCATE emptied")
+        list_of_storage, = struct.unpack_from("<Q", d.path("catalog.root").read_bytes(), 16)
+        unwritten = min((page for page in changed if page.kind == TABLE and page.object == list_of_storage),
+                        key=lambda page: page.ordinal)
+        lose_the_log_after(d, [page for page in changed if page is not unwritten])
+        d.repair()
+        assert d.value("INSERT INTO emptied DEFAULT VALUES", "SELECT count(*) FROM emptied") == "1"
+
+
+def repair_keeps_a_table_whose_slot_is_beyond_the_end_of_the_file():
+    with Directory(PROGRAM) as d:
+        d.start().run("CREATE SCHEMA filler", *(f"CREATE TABLE filler.t{n} AS SELECT 1 AS n" for n in range(200)))
+        d.stop()
+        d.start().run("CREATE TABLE late (n int)", "DROP SCHEMA filler CASCADE", "VACUUM", "CHECKPOINT",
+                      "INSERT INTO late VALUES (1)")
+        d.stop()
+        slots = max(page.offset for page in d.pages() if page.kind == OBJECT_SLOTS)
+        os.truncate(d.path("data"), slots // EXTENT * EXTENT)
+        d.overwrite("doublewrite", 0, bytes(512))
+        d.repair()
+        assert d.value("SELECT n FROM late") == "1"
+
+
 def a_backup_refuses_a_page_of_slots_that_is_all_zeros():
     with Directory(PROGRAM) as d:
         d.start().run(create(200))
@@ -152,5 +183,6 @@ def a_backup_refuses_a_page_of_slots_that_is_all_zeros():
 tap.run(a_table_with_its_key_and_sequence_takes_less_than_a_page, catalog_indexes_that_begin_with_an_oid_stay_dense,
         the_first_rows_of_many_sessions_meet_in_one_root_and_outlive_a_crash,
         serializable_reads_of_an_index_without_a_root_are_remembered, repair_rebuilds_damaged_pages_of_slots,
-        repair_gives_out_no_id_that_only_the_catalog_has_seen,
+        repair_gives_out_no_id_that_only_the_catalog_has_seen, repair_keeps_two_tables_that_had_one_slot_in_turn,
+        repair_keeps_a_table_whose_slot_is_beyond_the_end_of_the_file,
         a_backup_refuses_a_page_of_slots_that_is_all_zeros)
