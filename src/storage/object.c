@@ -892,6 +892,14 @@ Status object_read_user(Ctx *cx, StoreObject *o, void *out_user)
     return ST_OK;
 }
 
+/* A sequence's state in memory outlives its object, and the file may still have the old content of a freed page. */
+static Status check_allocated(Ctx *cx, StoreObject *o, BufFrame *latched)
+{
+    bool is_allocated = false;
+    TRY(shared_page_is_allocated(cx, o->store, buf_page_id(latched), &is_allocated));
+    return is_allocated ? ST_OK : page_damaged(cx, o->store, buf_page_id(latched), o->ref.id, "it is free");
+}
+
 static Status log_user(Ctx *cx, StoreOp *op, StoreObject *o, TxnId txn, const void *user)
 {
     uint8_t data[SLOT_DATA_MAX];
@@ -904,15 +912,18 @@ static Status log_user(Ctx *cx, StoreOp *op, StoreObject *o, TxnId txn, const vo
         memcpy(content.user, user, sizeof content.user);
         change = slot_change(f, slot_number(o->ref), &content, data);
     }
-    (void)store_log(op, WAL_SPACE, 0, txn, &change, 1, NULL, 0);
+    const Status st = check_allocated(cx, o, f);
+    if (st == ST_OK) {
+        (void)store_log(op, WAL_SPACE, 0, txn, &change, 1, NULL, 0);
+    }
     buf_unfix(f);
-    return ST_OK;
+    return st;
 }
 
 Status object_write_user(Ctx *cx, StoreObject *o, TxnId txn, const void *user)
 {
     StoreOp op;
-    TRY(op_begin(cx, o->store, &(OpNeed){.wal_bytes = wal_record_bytes(1, SLOT_DATA_MAX), .frames = 1}, &op));
+    TRY(op_begin(cx, o->store, &(OpNeed){.wal_bytes = wal_record_bytes(1, SLOT_DATA_MAX), .frames = 2}, &op));
     const Status st = log_user(cx, &op, o, txn, user);
     op_end(&op);
     return st;

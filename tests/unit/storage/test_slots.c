@@ -102,6 +102,28 @@ static void a_slot_is_used_again_and_its_old_name_leads_nowhere(void **state)
     close_store(f, true);
 }
 
+/* The file still has the freed page as the checkpoint wrote it, but a follower's file or a backup may not. */
+static void nothing_is_logged_for_the_page_of_a_freed_object(void **state)
+{
+    Fixture *f = *state;
+    open_store(f, true);
+    for (int has_slot = 0; has_slot < 2; has_slot++) {
+        StoreObject *o = NULL;
+        const ObjectRef gone = make_object(f);
+        OK(f, store_checkpoint(&f->cx, f->store));
+        free_object(f, gone);
+        const Lsn end = wal_end(f->store);
+        OK(f, object_open(&f->cx, f->store, gone, &o));
+        FAILS(f, ST_CORRUPTED, write_number(&f->cx, o, 7));
+        object_close(o);
+        assert_int_equal(wal_end(f->store).v, end.v);
+        store_allow_slots(f->store);
+    }
+    (void)make_object(f);
+    check_clean(f, 1);
+    close_store(f, true);
+}
+
 typedef struct Life {
     ObjectRef ref;
     uint64_t created_io, grown_io, dropped_io;
@@ -274,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(empty_objects_share_pages, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_slot_is_used_again_and_its_old_name_leads_nowhere, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_logged_for_the_page_of_a_freed_object, setup_sim, teardown),
         cmocka_unit_test(a_power_cut_anywhere_loses_and_leaks_nothing),
         cmocka_unit_test_setup_teardown(a_full_disk_refuses_the_header_and_keeps_the_slot, setup_sim, teardown),
         cmocka_unit_test(no_write_of_the_user_area_is_lost_when_it_moves),
