@@ -382,7 +382,7 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
 
     def run_all(db: RustDB, **startup: str) -> int:
         with contextlib.closing(Connection(db.host, db.port, timeout=3600, **startup)) as c:
-            c.query(";".join(db.session_settings))
+            c.query("set max_parallel_workers_per_gather = 0")
             for number, text in texts.items():
                 rows = c.query(text)[-1].rows
                 if not same_rows(rows, expected.setdefault(number, rows)):
