@@ -43,8 +43,7 @@ static bool belongs_to_one_session(const char *path)
     return false;
 }
 
-/* The session that the thread works for; NULL = none. */
-static const GuardOwner *current_owner(void)
+const GuardOwner *guard_current_owner(void)
 {
     for (const Guard *g = guard_thread.innermost; g != NULL; g = g->outer) {
         if (g->cx->guard != NULL) {
@@ -56,7 +55,7 @@ static const GuardOwner *current_owner(void)
 
 static void report(Log *log, LogLevel level, const char *cause)
 {
-    const GuardOwner *owner = current_owner();
+    const GuardOwner *owner = guard_current_owner();
     log = owner != NULL ? owner->log : log;
     log_line(log, level, "%s", cause);
     if (owner != NULL && *owner->statement_len > 0) {
@@ -95,7 +94,7 @@ void guard_assertion_failed(GuardFailure failure)
     char cause[CAUSE_BYTES];
     describe(&failure, cause);
     if (!contained) {
-        if (current_owner() != NULL) {
+        if (guard_current_owner() != NULL) {
             guard_report_fatal(NULL, cause);
         }
         return;

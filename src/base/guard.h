@@ -44,6 +44,8 @@ typedef struct GuardOwner {
     Log *log;              /* NULL = none */
     const char *statement; /* the text that runs, with its passwords hidden */
     const uint32_t *statement_len;
+    struct CodePaths *paths;  /* of its engine (base/code_paths.h); NULL = nobody counts */
+    struct WatchedWork *work; /* the background work that it does at the moment; NULL = none */
     bool contains;        /* false: every failure aborts */
     bool failed;          /* a failure has been contained, */
     GuardFailure failure; /* and this was the first */
@@ -77,6 +79,9 @@ static inline void guard_release(void)
 
 /* The value for GuardOwner.contains: false in builds with slow checks or a sanitizer, which are there to find faults. */
 bool guard_is_enabled(void);
+
+/* The session that the calling thread works for; NULL = none. */
+const GuardOwner *guard_current_owner(void);
 
 /* Replaces the error of cx by that of its owner's failure. Returns ST_ASSERTION_FAILED. */
 Status guard_error(Ctx *cx);

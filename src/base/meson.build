@@ -3,6 +3,7 @@ base_sources = files(
   'arena.c',
   'backtrace.c',
   'check.c',
+  'code_paths.c',
   'ctx.c',
   'distinct_names.c',
   'encoding_name.c',

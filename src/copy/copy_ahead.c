@@ -11,7 +11,9 @@
  *      one by one, when their turn has come. So rows, errors and notices are those of one thread, in the same order.
  *  A3  While lines are ahead, in.rows is empty.
  */
-#include "base/guard.h"
+#include "base/code_paths.h"
+#include "base/helper_ctx.h"
+#include "base/threshold.h"
 #include "copy/copy_int.h"
 #include "os/crew.h"
 #include "types/datetime/timezone.h"
@@ -85,7 +87,9 @@ uint64_t copy_ahead_first_line(const Copy *c)
     for (uint32_t i = 0; may && i < c->n_columns; i++) {
         may = reads_alone(c->columns[i].type.oid) && (c->in.skip.domains == NULL || c->in.skip.domains[i] == NULL);
     }
-    return !may ? UINT64_MAX : c->env.parallel.forced ? 2 : FIRST_LINE;
+    return !may                     ? UINT64_MAX
+           : c->env.parallel.forced ? 2
+                                    : 1 + threshold_scaled(c->env.threshold_divisor, FIRST_LINE - 1);
 }
 
 /* ---- life ---- */
@@ -314,18 +318,14 @@ static void prepare_readers(CopyAhead *a)
     atomic_store_explicit(&a->next_block, 0, memory_order_relaxed); /* relaxed: crew_run orders it */
     for (size_t i = 0; i < ARRAY_LEN(a->readers); i++) {
         Reader *r = &a->readers[i];
-        ctx_init(&r->cx, &r->err, cx->budget, &r->batch);
-        r->cx.intr = cx->intr;
-        if (cx->guard != NULL) {
-            r->guard = *cx->guard;
-            r->cx.guard = &r->guard;
-        }
+        r->cx = helper_ctx(cx, &r->err, &r->batch, &r->guard);
     }
 }
 
 /* Inserts the group that has been read, and reads the full blocks of the other. They change places. */
 static Status run_round(CopyAhead *a)
 {
+    COUNT_PATH(parallel_copy);
     const ExecParallel *parallel = &a->copy->env.parallel;
     Ctx *cx = &a->copy->s->cx;
     const uint32_t helpers = parallel->helpers < a->filling->n_full ? parallel->helpers : a->filling->n_full;

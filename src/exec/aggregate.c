@@ -18,6 +18,7 @@
  */
 #include "exec/aggregate.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/final_groups.h"
 #include "exec/parallel/partial_groups.h"
@@ -127,7 +128,7 @@ static STATUS open_batch(Op *op)
     s->fresh = SCRATCH(a, uint16_t, n);
     s->others = SCRATCH(a, uint16_t, n);
     s->rest = SCRATCH(a, uint16_t, s->node->sorted ? n : 0);
-    s->split = SCRATCH(a, uint16_t, s->plain || n < SPLIT_ROWS_MIN ? 0 : SPLIT_GROUPS * n);
+    s->split = SCRATCH(a, uint16_t, s->plain || n < op_threshold(op, SPLIT_ROWS_MIN) ? 0 : SPLIT_GROUPS * n);
     bool ok = s->rest != NULL && s->split != NULL && s->hashes != NULL && s->group != NULL && s->sel != NULL &&
               s->filtered != NULL && s->numbers != NULL && s->fresh != NULL && s->others != NULL &&
               s->value_hashes != NULL;
@@ -224,6 +225,7 @@ static STATUS find_values_of_worker(AggregateState *s, CallState *c, const uint1
 /* The first row of each value that the table has no row of yet, to s->fresh; those that find no room there go to the sorter. */
 static STATUS take_unseen(Op *op, CallState *c, const uint16_t *sel, uint32_t n, uint32_t *out_n)
 {
+    COUNT_PATH(aggregate_distinct_hashed);
     AggregateState *s = op->state;
     Groups *g = &c->seen;
     groups_limit(g, op->exec->env->work_mem_bytes);
@@ -307,7 +309,8 @@ static STATUS update_call(Op *op, CallState *c, const Vector *const *inputs, con
 /* Are there few groups and many rows? Then the rows of each, in their order, are in s->split. */
 static bool split_rows(AggregateState *s, const uint32_t *group, const uint16_t *sel, uint32_t n, uint32_t room)
 {
-    if (group == NULL || s->groups.tuples.count > SPLIT_GROUPS || n < SPLIT_ROWS_MIN) {
+    if (group == NULL || s->groups.tuples.count > SPLIT_GROUPS ||
+        n < op_threshold(s->groups.tuples.op, SPLIT_ROWS_MIN)) {
         return false;
     }
     uint32_t count[SPLIT_GROUPS] = {0};
@@ -322,6 +325,7 @@ static bool split_rows(AggregateState *s, const uint32_t *group, const uint16_t 
 
 static STATUS update_split(Op *op, CallState *c, const Vector *const *inputs, uint32_t room)
 {
+    COUNT_PATH(aggregate_split);
     AggregateState *s = op->state;
     Status st = ST_OK;
     for (uint32_t g = 0; g < s->groups.tuples.count && st == ST_OK; g++) {
@@ -355,7 +359,7 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
     if (!s->defers_sets) {
         groups_limit(g, op->exec->env->work_mem_bytes);
     }
-    if (s->node->sorted && had >= (op->wanted < SORTED_GROUPS ? op->wanted : SORTED_GROUPS)) {
+    if (s->node->sorted && (had >= op->wanted || had >= op_threshold(op, SORTED_GROUPS))) {
         g->max = had;
     }
     if (s->is_partial && s->has_hashed_calls) { /* find_values_of_worker needs the hash of every row */
@@ -466,6 +470,7 @@ static STATUS add_empty_groups(Op *op)
 /* Calls that wanted their rows in order get them. */
 static STATUS run_sorted_call(Op *op, CallState *c)
 {
+    COUNT_PATH(aggregate_sorted_call);
     AggregateState *s = op->state;
     Status st = sorter_finish(&c->sorter);
     for (Chunk *in = NULL; st == ST_OK;) {
@@ -577,6 +582,7 @@ static void forget_groups(AggregateState *s)
 /* Rows that were put aside are collected as the input was. */
 static STATUS collect_part(Op *op, SpreadPart *part)
 {
+    COUNT_PATH(aggregate_spills);
     AggregateState *s = op->state;
     RowReader reader;
     Status st = rows_read_begin(part->rows[0], &reader);
@@ -646,6 +652,7 @@ Status aggregate_next_groups(Op *op, Chunk **io_chunk)
 /* The groups before them have been given out. The chunk that the rows are of is still there: no other one has been asked for. */
 static STATUS collect_rest(Op *op)
 {
+    COUNT_PATH(aggregate_in_batches);
     AggregateState *s = op->state;
     uint32_t n = s->n_rest;
     forget_groups(s);

@@ -1,8 +1,11 @@
 /*
  * exec/classes.c: which operator runs which kind of node.
  */
+#include "base/code_paths.h"
 #include "exec/exec_int.h"
 #include "exec/nearest/nearest.h"
+#include "exec/parallel/gather.h"
+#include "exec/repeat/keyed_scan.h"
 #include "exec/shard/gather.h"
 #include "exec/shard/route.h"
 #include "exec/window/window_hashed.h"
@@ -60,4 +63,19 @@ const OpClass *op_class(const Physical *node)
         return &op_hashed_window;
     }
     return node->kind == PHYSICAL_INPUT && node->u.transition_table != NULL ? &op_transition_scan : classes[node->kind];
+}
+
+/* A class without a row in code_paths.def fails the assertion of code_path_count. */
+void op_class_count_run(const OpClass *class)
+{
+    static const OpClass *const counted[CODE_PATH_COUNT] = {
+#define OPERATOR(name) [CODE_PATH_op_##name] = &op_##name,
+#define PATH(name)
+#include "base/code_paths.def"
+    };
+    CodePath path = 0;
+    while (path < CODE_PATH_COUNT && counted[path] != class) {
+        path++;
+    }
+    code_path_count(path);
 }

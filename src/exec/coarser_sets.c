@@ -8,6 +8,7 @@
  *  S1  While `defers_sets`, the table has groups of the finest set only, and no row is spilled. So the sets are made before
  *      memory runs out, and later rows are looked up once for each set.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "types/agg/agg_batch.h"
@@ -74,6 +75,7 @@ static Status add_groups(Op *op, uint32_t set, uint32_t first, uint32_t n)
 
 static Status make_set(Op *op, SetGroups *sets, uint32_t set)
 {
+    COUNT_PATH(aggregate_coarser_sets);
     const AggregateState *s = op->state;
     const uint64_t *keys = s->node->grouping_sets;
     const uint32_t size = op->exec->env->vector_size, first = s->groups.tuples.count;

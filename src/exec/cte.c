@@ -17,6 +17,7 @@
  */
 #include "exec/collect.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/cte_rows.h"
 #include "exec/resting.h"
@@ -328,6 +329,7 @@ static void skip_rows(Chunk *page, uint32_t n)
 /* *out is NULL at the end. */
 static Status read_kept(const Op *op, CteScan *s, Chunk **out)
 {
+    COUNT_PATH(cte_kept);
     ExecCte *c = s->cte;
     if (s->n_read == rows_count(c->rows) && !c->complete) {
         c->root->wanted = op->wanted;
@@ -416,6 +418,7 @@ static Status cte_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     Chunk *c = NULL;
     Status st = s->cte == NULL ? cte_start(op, s) : ST_OK;
     if (st == ST_OK && s->direct) {
+        COUNT_PATH(cte_handed_through);
         s->cte->root->wanted = op->wanted;
         st = op_next(s->cte->root, &c, out_answer);
     } else if (st == ST_OK) {

@@ -4,6 +4,7 @@
  * While the keys fit into work_mem, new ones are passed on at once. After that rows with keys that are not among those known are
  * written to files by hash, with their numbers in the input; what is left of them, part by part, is sorted by these numbers.
  */
+#include "base/code_paths.h"
 #include "exec/sort/sorter.h"
 
 /* Columns of rows that are put aside: hash, number, the child's columns, keys. */
@@ -119,6 +120,7 @@ static STATUS add_input(Op *op, const Chunk *in, ExecAnswer *out_answer)
 
 static STATUS add_part(Op *op, const SpreadPart *part)
 {
+    COUNT_PATH(distinct_spills);
     DistinctState *s = op->state;
     RowReader reader;
     Status st = rows_read_begin(part->rows[0], &reader);
@@ -179,6 +181,7 @@ static Status distinct_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 /* Keeps the rows whose keys this worker has not met, and those that its table has no room for. */
 static Status distinct_narrow(Op *copy, const Op *leader, Chunk *io)
 {
+    COUNT_PATH(parallel_distinct_narrows);
     (void)leader;
     DistinctState *s = copy->state;
     const uint32_t n = chunk_rows(io);

@@ -7,6 +7,7 @@
  */
 #include "exec/exec_int.h"
 
+#include "base/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
 #include "exec/parallel/gather.h"
@@ -149,6 +150,9 @@ static void ask(Op *op)
     if (!op->started) {
         op->started = true;
         op->stats.loops++;
+        if (COUNTS_CODE_PATHS) {
+            op_class_count_run(op->class);
+        }
     }
     if (op->exec->take_times) {
         op->asked_us = os_monotonic_us();
@@ -402,6 +406,7 @@ static STATUS eval_before_error(OpExprs *x, const Chunk *in, const uint16_t *sel
         return st;
     }
     err_clear(err);
+    COUNT_PATH(error_put_off);
     *io_n = good;
     return eval_first(x, in, sel, good, out_sel, out_passed);
 }
@@ -632,10 +637,12 @@ bool exec_again(Exec *e, const ExecEnv *env)
     if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
         old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
         old->capture_serial != env->capture_serial || old->parallel.helpers != env->parallel.helpers ||
-        old->parallel.forced != env->parallel.forced || is_after_snapshot(env, e->filled_at)) {
+        old->parallel.forced != env->parallel.forced || old->threshold_divisor != env->threshold_divisor ||
+        is_after_snapshot(env, e->filled_at)) {
         return false;
     }
     take_env(e, env);
+    COUNT_PATH(execution_reused);
     e->rows_changed = 0;
     return true;
 }

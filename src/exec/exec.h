@@ -56,7 +56,10 @@ typedef struct ExecParallel {
     bool forced;                /* whatever the costs are: for tests */
 } ExecParallel;
 
-/* What an execution is given; copied. What it points to lives as long as the run. */
+/*
+ * What an execution is given; copied. What it points to lives as long as the run. Parallel workers inherit every field, so
+ * worker_env (parallel/team.c) must withhold a new one that only the session's thread may use.
+ */
 typedef struct ExecEnv {
     Ctx *cx;
     Txn *txn;           /* txn_statement has been called */
@@ -73,6 +76,7 @@ typedef struct ExecEnv {
     size_t work_mem_bytes;
     size_t work_mem_sure_bytes;          /* of those; more is taken only while memory is plentiful. 0 = all */
     uint32_t vector_size;                /* VECTOR_SIZE; 2 in hostile tests */
+    uint32_t threshold_divisor;          /* base/threshold.h */
     bool all_hashes_equal, spill_always; /* hostile tests */
     Vfs *vfs;                            /* for spill files, in directory "temp", which exists */
     struct TempQuota *temp_quota;        /* what they are charged to (os/temp.h); NULL = no limit */

@@ -18,6 +18,7 @@
 #define RDB_EXEC_EXEC_INT_H
 
 #include "base/relation_tally.h"
+#include "base/threshold.h"
 #include "exec/exec.h"
 #include "txn/serial/serial.h"
 
@@ -135,6 +136,12 @@ struct Exec {
 
 /* An execution of a part of the plan on its own; pins NULL = none. */
 STATUS exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *root, ExecPinned *pins, Exec **out_exec);
+
+/* A size from which the operator works in another way. */
+static inline uint32_t op_threshold(const Op *op, uint32_t size)
+{
+    return threshold_scaled(op->exec->env->threshold_divisor, size);
+}
 
 /* As in PostgreSQL, system catalogs and temporary tables take no part in SERIALIZABLE. */
 static inline bool exec_records_reads(const ExecEnv *env, const CatRelation *rel)
@@ -292,6 +299,7 @@ void exec_ctes_end(Exec *e);
 
 /* The class that runs a node (classes.c); NULL = not built. */
 const OpClass *op_class(const Physical *node);
+void op_class_count_run(const OpClass *class);                   /* base/code_paths.h */
 extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */

@@ -18,6 +18,7 @@
  *      table is emptied when a field is widened.
  *  G3  What the table has are groups that exist: it is emptied with them, and GROUP_NONE is never noted.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 
@@ -281,12 +282,13 @@ static bool direct_pays(const Groups *g)
 
 static bool cache_pays(const Groups *g)
 {
-    return g->n_rows >= ROWS_BEFORE && (g->tuples.count <= WORDS_MAX || direct_pays(g)) &&
+    return g->n_rows >= op_threshold(g->tuples.op, ROWS_BEFORE) && (g->tuples.count <= WORDS_MAX || direct_pays(g)) &&
            g->tuples.n_columns <= WORD_BITS && g->cache_gain > -FIRST_CREDIT;
 }
 
 static STATUS make_direct(Exec *e, GroupCache *c)
 {
+    COUNT_PATH(group_cache_direct);
     c->direct_bits = c->word_bits;
     c->direct = SCRATCH(&e->arena, uint32_t, (size_t)1 << c->direct_bits);
     empty(c);
@@ -303,6 +305,7 @@ static STATUS hash_and_find(Groups *g, const Vector *const *keys, const uint16_t
 static STATUS find_by_words(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
                             uint32_t *groups)
 {
+    COUNT_PATH(group_cache);
     GroupCache *c = g->cache;
     TRY(!is_direct(c) && direct_pays(g) ? make_direct(g->tuples.op->exec, c) : ST_OK);
     uint32_t n_missed = sel != NULL ? look_up(c, sel, n, groups) : look_up(c, NULL, n, groups);
@@ -370,6 +373,7 @@ static bool find_runs(const Vector *const *keys, uint32_t n_keys, const uint16_t
 static STATUS find_by_runs(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, const Runs *runs,
                            uint64_t *hashes, uint32_t *groups)
 {
+    COUNT_PATH(groups_by_runs);
     memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
     TRY(hash_and_find(g, keys, runs->rows, runs->n, hashes, groups));
     for (uint32_t r = 0, at = 0; r < runs->n; r++) {
@@ -403,6 +407,7 @@ Status groups_find_keys(Groups *g, const Vector *const *keys, const uint16_t *se
     Packed packed = pack(g->cache, keys, g->tuples.n_columns, sel, n);
     if (packed == PACKED_WIDENED) {
         packed = pack(g->cache, keys, g->tuples.n_columns, sel, n);
+        COUNT_PATH(group_cache_widened);
         ASSERT(packed == PACKED);
     }
     if (packed == PACKED_TOO_LONG) {

@@ -10,6 +10,7 @@
  * first of them makes the group and all others find it.
  */
 #include "base/cache.h"
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/collect.h"
@@ -101,7 +102,7 @@ static STATUS move_slots(const Groups *g, uint64_t *slots, uint32_t n_slots)
 static STATUS make_room(Groups *g, uint32_t n)
 {
     const uint64_t most = (uint64_t)g->tuples.count + n;
-    const uint64_t need = g->n_slots < SLOTS_DENSE ? most * 2 : most * 8 / 5;
+    const uint64_t need = g->n_slots < op_threshold(g->tuples.op, SLOTS_DENSE) ? most * 2 : most * 8 / 5;
     if (need <= g->n_slots) {
         return ST_OK;
     }
@@ -236,10 +237,11 @@ static STATUS find_in_rounds(Groups *g, const Vector *const *keys, const uint64_
         g->todo[i] = (uint16_t)row;
         g->place[row] = groups_home(tag_of(hashes[row]), g->n_slots);
     }
-    const bool is_large = g->n_slots >= SLOTS_LARGE;
+    const bool is_large = g->n_slots >= op_threshold(g->tuples.op, SLOTS_LARGE);
     while (n > 0) {
         uint32_t n_made;
         uint32_t n_found;
+        COUNT_PATH_IF(groups_large_table, is_large);
         uint32_t count = is_large ? walk(g, true, hashes, n, &n_made, &n_found, groups)
                                   : walk(g, false, hashes, n, &n_made, &n_found, groups);
         st = n_made > 0 ? tuples_add(&g->tuples, keys, g->made, n_made) : ST_OK;
@@ -298,6 +300,7 @@ static bool have_equal_keys(const Groups *g, const Vector *const *keys, uint32_t
 
 Status groups_find_sorted(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint32_t *groups)
 {
+    COUNT_PATH(groups_sorted);
     uint32_t count = g->tuples.count, group = count - 1, n_made = 0;
     ASSERT(g->n_slots == 0);
     memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);

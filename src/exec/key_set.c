@@ -8,6 +8,7 @@
  * Invariant K1: each run has at least twice as many keys as the next one. Whoever writes the table takes in the runs that would
  * break this. So there are never more than log2 of them, and a key is written no more often than that.
  */
+#include "base/code_paths.h"
 #include "exec/sort/sorter.h"
 
 #include <stdlib.h>
@@ -173,6 +174,7 @@ static void drop_repeated(KeySet *s, Chunk *sorted)
 /* The table's keys and those of the runs from `first` on become one run, the last. */
 static STATUS write_run(KeySet *s, uint32_t first)
 {
+    COUNT_PATH(key_set_spills);
     Op *op = s->op;
     KeyRun run = {0};
     Chunk *sorted;

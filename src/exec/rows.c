@@ -12,6 +12,7 @@
  *  W1  Only the last page is written to, and it is in memory until rows_finish.
  *  W2  A page has at most env->vector_size rows.
  */
+#include "base/code_paths.h"
 #include "exec/collect.h"
 
 enum { PAGE_ROWS_FIRST = 64, PAGE_GROWTH = 4, STRINGS_CHUNK_BYTES = 4096 };
@@ -203,6 +204,7 @@ static STATUS write_strings(RowStore *r, RowPage *p, uint32_t column)
 /* W1: called for the last page, when it is full and another one is to follow, or when no more rows come. */
 static STATUS write_page(RowStore *r, RowPage *p)
 {
+    COUNT_PATH(rows_spill);
     Status st = ST_OK;
     if (r->file == NULL) {
         st = spill_create(r->op, &r->file);

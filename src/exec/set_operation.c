@@ -7,6 +7,7 @@
  * Left rows that find no room are written to files by hash, and then the right rows that are not found as well: these parts are worked
  * off afterwards, as the inputs were.
  */
+#include "base/code_paths.h"
 #include "exec/collect.h"
 #include "exec/parallel/shared_counts.h"
 
@@ -95,6 +96,7 @@ static STATUS add_input(Op *op, int side, const Chunk *in)
 
 static STATUS add_part(Op *op, int side, RowStore *rows)
 {
+    COUNT_PATH(set_operation_spills);
     SetState *s = op->state;
     RowReader reader;
     Status st = rows != NULL ? rows_read_begin(rows, &reader) : ST_OK;

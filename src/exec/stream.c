@@ -4,6 +4,7 @@
  * Key idea: nothing is copied. The output chunk looks at the vectors of the input; what is left of its rows is a selection. That is
  * allowed because an input stays valid until the next one is asked for.
  */
+#include "base/code_paths.h"
 #include "exec/collect.h"
 
 /* ---- input that is worked off in parts ---- */
@@ -137,6 +138,7 @@ static Status filter_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 
 static Status filter_narrow(Op *copy, const Op *leader, Chunk *io)
 {
+    COUNT_PATH(parallel_filter_narrows);
     (void)leader;
     FilterState *s = copy->state;
     ASSERT(!copy->node->u.filter.once && s->lasting.state == NULL);

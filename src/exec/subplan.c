@@ -16,6 +16,7 @@
  */
 #include "exec/collect.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/repeat/answers.h"
 #include "exec/resting.h"
@@ -347,6 +348,7 @@ static bool was_answered(const Exec *e, ExecSubplan *s)
     }
     const ExecSubplan *before = &other->subplans[s - e->subplans];
     if (before->known) {
+        COUNT_PATH(subplan_answer_inherited);
         s->answer = before->answer;
         s->known = true;
     }
@@ -443,6 +445,7 @@ static Status keep_rows(Exec *e, ExecSubplan *s)
 
 static Status test_kept(Exec *e, ExecSubplan *s, bool deciding, Answer *io_answer)
 {
+    COUNT_PATH(subplan_kept_rows);
     RowReader reader;
     Chunk *c;
     bool decided = false;
@@ -549,6 +552,7 @@ static Status hash_rows(Exec *e, ExecSubplan *s)
 static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                          Vector *out, uint32_t *out_row)
 {
+    COUNT_PATH(subplan_hashed);
     const PhysicalSubplan *p = s->plan;
     uint8_t *result = out->data;
     *out_row = sel_row(sel, 0);
@@ -589,7 +593,7 @@ static bool is_reserve_due(const Exec *e, const ExecSubplan *s)
 {
     enum { RUNS_MIN = 1000, RUN_WORK = 2, SCAN_TIMES = 2, KEYS_PER_WORK = 10 };
     const Expr *reserve = subplan_reserve(s->plan);
-    if (reserve == NULL || s->misses < RUNS_MIN) {
+    if (reserve == NULL || s->misses < op_threshold(s->root, RUNS_MIN)) {
         return false;
     }
     const PhysicalCost *whole = &e->plan->subplans[reserve->u.number].root->cost;
@@ -612,6 +616,7 @@ static Status open_params(Exec *e, ExecSubplan *s)
 static Status ask_reserve(Exec *e, ExecSubplan *s, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                           Vector *out)
 {
+    COUNT_PATH(subplan_reserve);
     TRY(s->params == NULL ? open_params(e, s) : ST_OK);
     for (uint32_t i = 0; i < s->plan->n_params; i++) {
         vec_ref(&s->params->columns[i], inputs[i]);
@@ -647,8 +652,9 @@ static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector 
 /* The estimate of a run may be far too low, so a cheap one is judged by how often its parameters repeat. */
 static bool is_worth_remembering(const ExecSubplan *s)
 {
-    return s->plan->root->cost.total >= REMEMBERED_COST ||
-           (s->misses >= MISSES_BEFORE_TRIAL && s->misses < MISSES_ON_TRIAL + MISSES_FOR_HIT * s->hits);
+    return s->plan->root->cost.total >= op_threshold(s->root, REMEMBERED_COST) ||
+           (s->misses >= MISSES_BEFORE_TRIAL &&
+            s->misses < op_threshold(s->root, MISSES_ON_TRIAL) + MISSES_FOR_HIT * s->hits);
 }
 
 static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
@@ -657,6 +663,7 @@ static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, u
     const ExprParam *earlier = remembers ? answers_find(&s->earlier, inputs, s->plan->n_params, row) : NULL;
     *(earlier != NULL ? &s->hits : &s->misses) += 1;
     if (earlier != NULL) {
+        COUNT_PATH(subplan_remembered);
         *out = (Answer){.value = earlier->value, .is_null = earlier->is_null};
         return ST_OK;
     }

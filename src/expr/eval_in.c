@@ -4,6 +4,7 @@
  * Key idea: the array's distinct values are taken out once per execution. Few are compared one after the other, more are
  * looked up by hash, with the hash and the equality of the type's default operator classes.
  */
+#include "base/code_paths.h"
 #include "expr/eval_int.h"
 #include "types/array/array.h"
 #include "types/ops.h"
@@ -112,6 +113,7 @@ static bool fill(InSet *set, const ValueType *t, const ArrayView *a)
     if (set->slots == NULL || set->hashes == NULL) {
         return false;
     }
+    COUNT_PATH(in_list_hashed);
     set->hashed = true;
     hash_values(set, t);
     const bool bytes = bytes_decide(t);
@@ -178,6 +180,7 @@ void in_set_free(InSet *set)
 static bool scan_integers(const InSet *set, const ValueType *t, bool all, const Vector *v, const uint16_t *sel,
                           uint32_t n, uint8_t *r)
 {
+    COUNT_PATH(in_list_of_integers);
     if (set->hashed || set->has_null || v->nulls != NULL || !bytes_decide(t)) {
         return false;
     }

@@ -4,6 +4,7 @@
  * Key idea: the pattern is compiled with the program, by the code that also tests it on table pages, so a filter
  * cannot depend on where it runs. Patterns that are a literal with % at its ends need no matcher at all.
  */
+#include "base/code_paths.h"
 #include "expr/eval_int.h"
 
 /* The first four bytes of a value as a number, zero padded (V1 of value.h). */
@@ -25,6 +26,7 @@ static inline bool has_prefix(const StrView *v, const Str *prefix, uint32_t want
 static void match_prefix(const HeapLike *like, uint8_t negated, const Vector *v, const uint16_t *sel, uint32_t n,
                          uint8_t *r)
 {
+    COUNT_PATH(like_prefix);
     const StrView *x = v->data;
     const size_t len = like->text.len < sizeof(uint32_t) ? like->text.len : sizeof(uint32_t);
     uint32_t want = 0;

@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "plan/build.h"
 #include "plan/order.h"
 
@@ -100,6 +101,7 @@ static void add_key_column(void *arg, const Expr *column)
 /* The deciding rows of all calls, one after the other. They are rows of the input, so the calls give over them what they give over all. */
 static Status build_extremes(Planner *p, const Rel *r, Extreme *v, uint32_t n, Physical **out)
 {
+    COUNT_PATH(plan_extremes_by_index);
     KeyColumns k = {.p = p, .r = r};
     for (uint32_t i = 0; i < n; i++) {
         TRY(expr_columns(v[i].key, add_key_column, &k, p->cx->err));

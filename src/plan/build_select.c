@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "plan/build.h"
 #include "plan/order.h"
 #include "types/agg/agg_batch.h"
@@ -142,6 +143,7 @@ Status build_input_expr(Planner *p, const Expr *e, const ValueType *to, Exprs *i
 
 static Status compute_once(Planner *p, const Expr **io)
 {
+    COUNT_PATH(plan_computed_once);
     ColumnId id;
     TRY(plan_new_column(p, &id));
     return expr_once(&p->b, *io, id, io);
@@ -197,6 +199,7 @@ static Status pass_factors(Planner *p, Exprs *inputs, AggCall *call)
         !agg_take_factors(call, &e->args[0]->type, &e->args[1]->type)) {
         return ST_OK;
     }
+    COUNT_PATH(plan_sum_of_products);
     inputs->v[inputs->n - 1] = e->args[0];
     return PUSH(p, inputs, e->args[1]);
 }
@@ -297,13 +300,15 @@ static Status sort_first_of_each(Planner *p, const PhysicalExprs *on, Physical *
 {
     enum { ROWS_MIN = 10000 };
     PhysicalSort *sort = &below->u.sort;
-    bool suits = below->kind == PHYSICAL_SORT && below->cost.rows >= ROWS_MIN && sort->n_presorted == 0 && sort->top.n == 0 && sort->keys.n > on->n;
+    bool suits = below->kind == PHYSICAL_SORT && below->cost.rows >= plan_threshold(p, ROWS_MIN) &&
+                 sort->n_presorted == 0 && sort->top.n == 0 && sort->keys.n > on->n;
     for (uint32_t i = 0; suits && i < sort->keys.n; i++) {
         TRY(i < on->n ? expr_equal(sort->keys.exprs[i], on->exprs[i], p->cx->err, &suits) : ST_OK);
         suits &= (sort->keys.exprs[i]->facts & EXPR_HAS_VOLATILE) == 0;
     }
     if (suits) {
         sort->n_partition = on->n;
+        COUNT_PATH(plan_first_of_each);
         sort->ranks_wanted = 1;
     }
     return ST_OK;

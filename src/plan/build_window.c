@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "expr/pred.h"
 #include "parse/ast.h"
 #include "plan/order.h"
@@ -226,6 +227,7 @@ static Status limit_sort(Planner *p, const LogicalWindow *w, const ExprBound *bo
     }
     ExprValue n = {.i64 = value->type.oid == OID_INT4 ? value->u.value->i32 : value->u.value->i64};
     TRY(expr_const(&p->b, &int8, &n, -1, count));
+    COUNT_PATH(plan_window_limits_sort);
     window->left->u.sort.top = (PhysicalExprs){.exprs = count, .n = 1};
     return ST_OK;
 }
@@ -277,6 +279,7 @@ static Status limit_partitions(Planner *p, const LogicalWindow *w, const ExprBou
     const int64_t ranks = value->type.oid == OID_INT4 ? value->u.value->i32 : value->u.value->i64;
     TRY(ranks >= 1 && ranks <= RANKS_MAX && w->n_order > 0 && looks_back(w) ? is_sorted_for(p, window, &sorted) : ST_OK);
     if (sorted) {
+        COUNT_PATH(plan_window_limits_partitions);
         window->left->u.sort.n_partition = w->partition.n;
         window->left->u.sort.ranks_wanted = (uint32_t)ranks;
     }
@@ -347,7 +350,8 @@ static Status rows_wanted(Planner *p, const Rel *r, const Exprs *conds, const Pl
 static bool is_better_hashed(const Planner *p, const PhysicalWindow *w, double rows)
 {
     enum { ROWS_MIN = 20000, PARTITION_ROWS_MIN = 8 };
-    bool suits = w->n_order == 0 && !(w->frame & AST_FRAME_NONDEFAULT) && rows >= ROWS_MIN && p->settings->enable_hashagg;
+    bool suits = w->n_order == 0 && !(w->frame & AST_FRAME_NONDEFAULT) && rows >= plan_threshold(p, ROWS_MIN) &&
+                 p->settings->enable_hashagg;
     for (uint32_t i = 0; suits && i < w->n_calls; i++) {
         suits = w->calls[i].fn == WINDOW_AGGREGATE && w->calls[i].filter < 0 && agg_takes_any_order(&w->calls[i].aggregate);
     }

@@ -6,6 +6,7 @@
  */
 #include "plan/cte_conditions.h"
 
+#include "base/code_paths.h"
 #include "bind/walk.h"
 #include "expr/fold.h"
 #include "plan/order.h"
@@ -161,6 +162,7 @@ static Status is_plain(Planner *p, const Expr *e, bool *out)
 
 static Status add_column_condition(const Search *s, const LogicalColumn *c, Exprs *to)
 {
+    COUNT_PATH(plan_cte_conditions);
     Planner *p = s->p;
     const Expr *column, *arms[READERS_MAX], *either;
     bool plain;

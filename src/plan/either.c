@@ -2,6 +2,7 @@
  * plan/either.c: conditions with OR. What stands in each of their arms is a condition of its own: (a = b AND x) OR (a = b AND y) joins a and b. And
  * each arm that says something of a table says, with the others, something of it alone, which can be tested before it is joined.
  */
+#include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"
 
@@ -141,6 +142,7 @@ Status or_factor(Planner *p, const Expr *e, Exprs *to)
             TRY(PUSH(p, to, common.v[i]));
         }
     }
+    COUNT_PATH(plan_or_factored);
     TRY(reduced(p, e, is_not_common, &(Common){p, &common}, &rest));
     return rest != NULL ? PUSH(p, to, rest) : ST_OK; /* otherwise one arm says no more than they all do */
 }

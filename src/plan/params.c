@@ -5,8 +5,9 @@
  * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
  * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
  */
-#include "plan/scan/member_scan.h"
+#include "base/code_paths.h"
 #include "plan/plan_int.h"
+#include "plan/scan/member_scan.h"
 #include "plan/subplan/reserve.h"
 
 /* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */
@@ -82,7 +83,8 @@ static Status look_at(Look *l, const Physical *n, bool joined)
         return ST_OK;
     }
     TRY(plan_deeper(l->p));
-    if (physical_is_scan(n) && n->cost.total > (n->kind == PHYSICAL_SEQ_SCAN ? WORTH_PAGES_COST : WORTH_INDEX_COST)) {
+    if (physical_is_scan(n) &&
+        n->cost.total > plan_threshold(l->p, n->kind == PHYSICAL_SEQ_SCAN ? WORTH_PAGES_COST : WORTH_INDEX_COST)) {
         const PhysicalScan *s = &n->u.scan;
         l->scan = n;
         TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_condition, l, l->p->cx->err) : ST_OK);
@@ -122,6 +124,7 @@ Status params_decide(Planner *p)
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(look_at(&l, p->ctes.v[i].root, false));
     }
+    COUNT_PATH_IF(plan_wants_parameters, l.matters);
     plan->wants_params = l.matters;
     return ST_OK;
 }

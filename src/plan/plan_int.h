@@ -17,6 +17,7 @@
 #ifndef RDB_PLAN_PLAN_INT_H
 #define RDB_PLAN_PLAN_INT_H
 
+#include "base/threshold.h"
 #include "base/try.h"
 #include "catalog/statistics/statistics.h"
 #include "expr/pred.h"
@@ -283,6 +284,11 @@ STATUS params_decide(Planner *p);
 /* Of `rows` rows the part for which the condition is true. */
 double cost_selectivity(const Planner *p, const Expr *cond, double rows);
 double cost_conditions(const Planner *p, const Exprs *conds, double rows); /* all of them */
+/* A size from which the planner considers another way. */
+static inline uint32_t plan_threshold(const Planner *p, uint32_t size)
+{
+    return threshold_scaled(p->settings->threshold_divisor, size);
+}
 /* A part of some rows, as debug_estimate_scale has it. */
 double cost_scaled(const Planner *p, double part);
 /* Of all pairs of rows those with equal values. */

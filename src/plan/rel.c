@@ -5,6 +5,7 @@
  * volatile (they would be computed more or less often), and below an outer join only plain columns may pass, because a constant
  * would not become NULL there.
  */
+#include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"
@@ -189,6 +190,7 @@ static bool may_drop(const Planner *p, const Logical *l, RelMode mode)
 
 static Status drop_project(Planner *p, const Logical *l)
 {
+    COUNT_PATH(plan_projection_dropped);
     for (uint32_t i = 0; i < l->u.project.n; i++) {
         plan_column(p, l->columns.v[i].id)->alias = l->u.project.v[i];
     }
@@ -347,6 +349,7 @@ static bool is_join(const Expr *e, const Expr **out_sublink)
 
 static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **io)
 {
+    COUNT_PATH(plan_semi_join);
     const LogicalQuery *q = link->u.sublink->query;
     bool exists = link->op == EXPR_SUBLINK_EXISTS;
     Rel *right;
@@ -424,6 +427,7 @@ static Status merge_lateral(Planner *p, Rel *join)
     TRY(is_closed_table(p, &rest, &is_closed));
     if (is_closed) {
         TRY(plan_append(p, &lifted, &join->conds));
+        COUNT_PATH(plan_lateral_merged);
         *join->right = rest;
         join->conds = lifted;
         join->lateral = false;
@@ -466,6 +470,7 @@ static bool sorts_first(const Logical *l)
 /* The same with the sort below the project. */
 static Status sort_first(Planner *p, const Logical *l, const Logical **out)
 {
+    COUNT_PATH(plan_sort_below_projection);
     const Logical *project = l->left;
     Logical *below = ARENA_NEW(p->b.arena, Logical);
     Logical *above = arena_copy(p->b.arena, project, sizeof *project);

@@ -6,6 +6,7 @@
  */
 #include "plan/sample.h"
 
+#include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/facts.h"
 #include "types/search/search.h"
@@ -186,6 +187,7 @@ static Status evaluate(const Planner *p, const Expr *e, const Expr *column, cons
 
 static void take_sample(const Planner *p, const Expr *e, const Expr *column, Sampled *out)
 {
+    COUNT_PATH(plan_expression_sampled);
     const Facts f = facts_of(p, column, 1, true);
     if (!has_sample(&f, &column->type) || *p->failed != ST_OK) {
         return;
@@ -206,7 +208,7 @@ const Sampled *sample_of(const Planner *p, const Expr *e, double rows)
 {
     Samples *all = p->samples;
     int16_t attribute;
-    const bool may = rows >= ROWS_MIN && p->statistics != NULL && p->statistics->facts != NULL;
+    const bool may = rows >= plan_threshold(p, ROWS_MIN) && p->statistics != NULL && p->statistics->facts != NULL;
     const Expr *column = may ? only_column(p, e) : NULL;
     const CatRelation *table = column != NULL ? cost_table(p, column, &attribute) : NULL;
     if (table == NULL || !type_is_hashable(e->type.oid)) {

@@ -713,6 +713,7 @@ typedef struct SessionPrivate {
     size_t work_mem_bytes; /* under auto, what an operator is sure of */
     bool work_mem_is_auto;
     RoleShare role_share;
+    uint32_t threshold_divisor;
     DebugExecution debug_execution;
     ExecParallel parallel; /* as the settings allow, on a machine with any number of processors */
     PlanSettings planning;

@@ -6,10 +6,11 @@
 #include <stdio.h>
 
 #include "base/rng.h"
+#include "base/threshold.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/upgrade.h"
-#include "session/core.h"
 #include "session/cluster/distribution.h"
+#include "session/core.h"
 #include "session/resources/sizing.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
@@ -65,6 +66,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->cpu_index_tuple_cost = setting_real(v, SETTING_cpu_index_tuple_cost);
     out->cpu_operator_cost = setting_real(v, SETTING_cpu_operator_cost);
     out->estimate_scale = setting_real(v, SETTING_debug_estimate_scale);
+    out->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
     out->work_mem_bytes = s->own->work_mem_is_auto
                               ? (size_t)server_setting_auto(s->engine->settings, SETTING_work_mem) * 1024
                               : s->own->work_mem_bytes;
@@ -140,9 +142,11 @@ void facts_from_settings(Session *s)
     as_of_from_settings(s);
     own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
     own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
+    own->threshold_divisor = (uint32_t)setting_i64(v, SETTING_debug_threshold_divisor);
+    const double worker_cost = setting_real(v, SETTING_parallel_setup_cost);
     own->parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
                                    .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
-                                   .worker_cost = setting_real(v, SETTING_parallel_setup_cost),
+                                   .worker_cost = threshold_scaled_cost(own->threshold_divisor, worker_cost),
                                    .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
     Str application = setting_str(v, SETTING_application_name);

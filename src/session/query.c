@@ -46,6 +46,7 @@ ExecEnv session_exec_env(Session *s)
                      .work_mem_bytes = s->own->work_mem_is_auto ? WORK_MEM_MOST_BYTES : s->own->work_mem_bytes,
                      .work_mem_sure_bytes = s->own->work_mem_is_auto ? s->own->work_mem_bytes : 0,
                      .vector_size = debug == DEBUG_SMALL_VECTORS || debug == DEBUG_ALL ? FEW_ROWS : VECTOR_SIZE,
+                     .threshold_divisor = s->own->threshold_divisor,
                      .all_hashes_equal = debug == DEBUG_EQUAL_HASHES || debug == DEBUG_ALL,
                      .spill_always = debug == DEBUG_FILES || debug == DEBUG_ALL,
                      .vfs = e->vfs,

@@ -290,6 +290,7 @@ static Session *session_new(Engine *e)
     own->guard = (GuardOwner){.log = session_log(s),
                               .statement = own->activity.query,
                               .statement_len = &own->activity.query_len,
+                              .paths = s->engine->stats.paths,
                               .contains = guard_is_enabled()};
     s->cx.guard = &own->guard;
     s->cx.owner = s->cx.session = s;

@@ -64,6 +64,7 @@ wire_scripts = [
   'test_past_histories',
   'test_plans',
   'test_wrong_estimates',
+  'test_thresholds',
   'test_application_features',
   'test_process',
   'test_program',

@@ -6,6 +6,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 
 enum { SCAN_ARENA_BYTES = 256 * 1024, SMALL_ARENA_BYTES = 16 * 1024, EXTREME_ROWS = 2 };
@@ -268,6 +269,7 @@ static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
 
 static void put_extremes(const ScanColumn *c, HeapColumnOut *out)
 {
+    COUNT_PATH(scan_extremes_only);
     static const HeapValue null = {.state = HEAP_NULL};
     const size_t bytes = heap_width_bytes(c->width);
     HeapValue least = heap_i64(0);

@@ -3,6 +3,7 @@
  */
 #include "exec/join/fallback.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 
@@ -40,6 +41,8 @@ Status fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, 
         rows_read_again(kept);
     }
     f->is_active = f->has_rest = true;
+    COUNT_PATH_IF(loop_changes_to_hash, f->scan == NULL);
+    COUNT_PATH_IF(lookups_change_to_hash, f->scan != NULL);
     loop->stats.hashed++;
     return ST_OK;
 }

@@ -13,6 +13,7 @@
  *   PART        left side of a part against a slice               REST
  *   REST        right rows of the table without a partner         next slice, next part, or end
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"
@@ -109,6 +110,7 @@ static STATUS plan_rows(JoinState *s)
 
 static void borrow_table(JoinState *s, const JoinState *lender)
 {
+    COUNT_PATH(parallel_join_probe);
     ASSERT(lender->phase == PROBE && !lender->spilled);
     s->borrows = s->last_slice = true;
     s->phase = PROBE;
@@ -214,6 +216,7 @@ static void clear_filters(JoinState *s)
 /* Rows in s->right_row go to files. */
 static STATUS spill_right(JoinState *s, const uint16_t *sel, uint32_t n)
 {
+    COUNT_PATH(join_spills);
     for (uint32_t i = 0; i < s->n_keys; i++) {
         runtime_keys_add(&s->filters[i], s->right_row[1 + i], sel, n);
     }
@@ -385,6 +388,7 @@ static STATUS spread_side(JoinState *s, const SpreadPart *p, int side)
 
 static STATUS spread_again(JoinState *s, SpreadPart *p)
 {
+    COUNT_PATH(join_spills_again);
     uint64_t n = rows_count(p->rows[1]);
     Status st = spread_side(s, p, 0);
     st = st != ST_OK ? st : spread_side(s, p, 1);
@@ -467,6 +471,7 @@ static void load_marks(JoinState *s)
         s->misses[n] = (uint16_t)i;
         n += !matched;
     }
+    COUNT_PATH_IF(join_in_slices, s->marks != NULL);
     if (s->marks != NULL && !join_gives_all_pairs(s)) { /* the others have been given out, or never will be */
         memcpy(s->part_sel, s->misses, n * sizeof *s->misses);
         b->sel = s->part_sel;
@@ -554,7 +559,8 @@ static uint32_t count_finishing_threads(const JoinState *s)
 {
     const ExecParallel *parallel = &s->op->exec->env->parallel;
     uint32_t helpers = 0;
-    for (uint32_t i = 0; i < s->n_keys && (s->table.count >= SHARED_INDEX_TUPLES_MIN || parallel->forced); i++) {
+    for (uint32_t i = 0;
+         i < s->n_keys && (s->table.count >= op_threshold(s->op, SHARED_INDEX_TUPLES_MIN) || parallel->forced); i++) {
         helpers += helpers < parallel->helpers && runtime_keys_pay(&s->filters[i], s->table.count);
     }
     return 1 + helpers;
@@ -701,6 +707,7 @@ static Status join_restart(Op *op)
     for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
         s->filters[i].run++;
     }
+    COUNT_PATH_IF(join_keeps_table, s->has_kept_table);
     if (s->has_kept_table) {
         s->batch.count = 0;
         begin_probe(s);

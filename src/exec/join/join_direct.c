@@ -4,6 +4,7 @@
  * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
  */
 #include "base/cache.h"
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"
@@ -25,6 +26,7 @@ static bool suits(const JoinState *s)
 /* From the last tuple to the first, so that partners are found in the order they came. */
 static Status link_tuples(Ctx *cx, JoinState *s)
 {
+    COUNT_PATH(join_direct);
     const Tuples *t = &s->table;
     JoinDirect *d = &s->direct;
     const size_t bytes = phys_bytes((PhysType)t->columns[0].type.phys);

@@ -9,6 +9,7 @@
  * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
 #include "base/cache.h"
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"
@@ -180,10 +181,11 @@ static STATUS pairs_room(JoinState *s, uint32_t rows)
  */
 static uint32_t sift(JoinState *s, uint16_t *rows, uint32_t n)
 {
-    if (s->n_probed >= SIFT_TRIAL && s->n_sifted < s->n_probed / 4) {
+    if (s->n_probed >= op_threshold(s->op, SIFT_TRIAL) && s->n_sifted < s->n_probed / 4) {
         return n;
     }
     const uint64_t *hashes = s->batch.hashes;
+    COUNT_PATH(join_sifts_by_bits);
     uint64_t *bits = s->bits;
     uint32_t *passes = s->tuple; /* free until the first round */
     const uint32_t n_slots = s->n_slots;
@@ -196,7 +198,7 @@ static uint32_t sift(JoinState *s, uint16_t *rows, uint32_t n)
         rows[kept] = rows[i];
         kept += passes[i];
     }
-    if (s->n_probed < SIFT_TRIAL) {
+    if (s->n_probed < op_threshold(s->op, SIFT_TRIAL)) {
         s->n_probed += n;
         s->n_sifted += n - kept;
     }
@@ -256,6 +258,7 @@ static bool is_matched(const JoinBatch *b, uint32_t row)
 /* Each row of todo has exactly one partner. */
 static uint32_t only_round(JoinState *s, uint32_t n_pairs)
 {
+    COUNT_PATH(join_unique_keys);
     JoinBatch *b = &s->batch;
     const uint32_t n = b->n_todo;
     const uint32_t *next = b->next;

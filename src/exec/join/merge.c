@@ -6,6 +6,8 @@
  */
 #include "exec/join/merge.h"
 
+#include "base/code_paths.h"
+
 struct Merge {
     Op *op;
     const PhysicalJoin *node;
@@ -295,6 +297,7 @@ static Status leave_group(Merge *m)
 
 Status merge_left(Merge *m, const Chunk *left)
 {
+    COUNT_PATH(merge_join);
     return op_exprs_eval(&m->left_keys, left, left->sel, chunk_rows(left));
 }
 

@@ -18,6 +18,7 @@
 #include <float.h>
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
@@ -32,7 +33,7 @@ static const double LOOKUP_WORK = 2, FETCH_WORK = 0.25;   /* for a left row, and
 static const double TURN_WORK = 0.3, PAIR_WORK = 0.008;   /* the same among kept rows */
 static const double HASH_WORK = 0.1, SORT_WORK = 0.4;     /* for a right row */
 static const double HASHED_PAIR_WORK = 0.04;              /* for a pair with equal keys that a hash join tests */
-static const double CHANGE_WORK = 500;                    /* making the operators */
+static const uint32_t CHANGE_WORK = 500;                  /* making the operators */
 static const double FAR_MORE = 4;                         /* than planned */
 static const double MATCH_PAIRS = 8; /* where one pair of so many matches, no other method is faster */
 
@@ -84,7 +85,7 @@ static Status pair_open(Op *op, NestedLoop *s)
 static double first_work_max(const Op *op)
 {
     const PhysicalJoin *j = &op->node->u.join;
-    return j->fallback != NULL || j->band != NULL ? CHANGE_WORK : HUGE_VAL;
+    return j->fallback != NULL || j->band != NULL ? op_threshold(op, CHANGE_WORK) : HUGE_VAL;
 }
 
 static Status loop_open(Op *op)
@@ -151,8 +152,10 @@ static Status open_right(Op *op, NestedLoop *s)
     }
     s->work += j->restarts ? LOOKUP_WORK : TURN_WORK;
     if (!j->restarts) {
+        COUNT_PATH(loop_over_kept_rows);
         return keep_right(op, s);
     }
+    COUNT_PATH(loop_with_parameters);
     s->lookups++;
     uint32_t row = sel_row(s->left->sel, s->row);
     for (uint32_t i = 0; i < j->n_params; i++) {
@@ -227,6 +230,7 @@ static Status find_matches(Op *op, NestedLoop *s)
 /* The output looks at the left row and the right chunk. */
 static void refer(Op *op, NestedLoop *s)
 {
+    COUNT_PATH(loop_by_reference);
     const Physical *p = op->node;
     uint32_t n_left = p->left->n_columns;
     Chunk *v = s->view;
@@ -327,7 +331,9 @@ static double work_of_change(const Op *op, const NestedLoop *s)
     const PhysicalJoin *j = &op->node->u.join;
     if (!j->restarts) {
         const double rows = (double)rows_count(s->kept);
-        return j->fallback != NULL ? rows * HASH_WORK : rows > 2 * BAND_PAGE_ROWS ? rows * SORT_WORK : HUGE_VAL;
+        return j->fallback != NULL                           ? rows * HASH_WORK
+               : rows > op_threshold(op, 2 * BAND_PAGE_ROWS) ? rows * SORT_WORK
+                                                             : HUGE_VAL;
     }
     const Physical *whole = j->fallback->right;
     const PhysicalCost *each = &op->node->right->cost;
@@ -356,6 +362,7 @@ static Status sort_kept_rows(Op *op, NestedLoop *s)
 {
     TRY(s->band == NULL ? band_open(op, &s->band) : ST_OK);
     TRY(band_sort(s->band, &s->reader, &s->is_sorted));
+    COUNT_PATH_IF(loop_changes_to_sorted, s->is_sorted);
     op->stats.sorted += s->is_sorted;
     return s->is_sorted ? band_left(s->band, s->left) : ST_OK;
 }
@@ -364,7 +371,7 @@ static Status consider_change(Op *op, NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
     TRY(j->restarts ? ST_OK : keep_right(op, s));
-    const double due = work_of_change(op, s);
+    const double due = threshold_scaled_cost(op->exec->env->threshold_divisor, work_of_change(op, s));
     if (s->work + work_at_hand(op, s) < due) {
         s->work_max = j->restarts && due < HUGE_VAL ? fmin(due, 2 * s->work) : due;
         return ST_OK;
@@ -384,7 +391,7 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
     *out_ready = false;
     if (s->at < s->n_matches) {
         s->matched = true;
-        if (s->out->count == 0 && s->at == 0 && s->n_matches >= BY_REFERENCE) {
+        if (s->out->count == 0 && s->at == 0 && s->n_matches >= op_threshold(op, BY_REFERENCE)) {
             refer(op, s);
             *out_ready = true;
             return ST_OK;

@@ -7,6 +7,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 
@@ -60,12 +61,12 @@ static double rows_to_read_ahead(const JoinState *s)
     const double expected = s->doubts_sides ? fmax(have, fmax(right->rows, right->total * ROWS_PER_COST)) : have;
     const bool pays =
         s->doubts_sides || have > FAR_MORE * right->rows || left->startup * TABLE_ROWS_FOR_ONE < right->total;
-    return expected >= ROWS_MIN && pays ? expected / TABLE_ROWS_FOR_ONE : 0;
+    return expected >= op_threshold(s->op, ROWS_MIN) && pays ? expected / TABLE_ROWS_FOR_ONE : 0;
 }
 
 bool join_reads_ahead(JoinState *s, bool is_full)
 {
-    is_full &= s->table.count >= FULL_ROWS_MIN;
+    is_full &= s->table.count >= op_threshold(s->op, FULL_ROWS_MIN);
     const double wanted = is_full ? (double)s->table.count / FULL_ROWS_FOR_ONE : rows_to_read_ahead(s);
     const RowStore *ahead = s->swap != NULL ? s->swap->ahead : NULL;
     if (wanted == 0 || !may_swap(s) ||
@@ -95,6 +96,7 @@ static Status swap_open(JoinState *s)
 
 Status join_keep_ahead(JoinState *s, const Chunk *in)
 {
+    COUNT_PATH(join_reads_ahead);
     TRY(s->swap == NULL ? swap_open(s) : ST_OK);
     JoinSwap *w = s->swap;
     if (w->ahead == NULL) {
@@ -197,6 +199,7 @@ static Status open_turned(JoinState *s)
 
 Status join_swap(JoinState *s)
 {
+    COUNT_PATH(join_swaps_sides);
     TRY(s->swap == NULL ? swap_open(s) : ST_OK);
     JoinSwap *w = s->swap;
     ASSERT(w != NULL);

@@ -3,6 +3,7 @@
  */
 #include "exec/method/key_cursor.h"
 
+#include "base/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -323,6 +324,7 @@ static int by_tid(const void *a, const void *b, void *arg)
 
 static Status sort_rows(KeyReader *r, KeyCursor *c)
 {
+    COUNT_PATH(index_method_sorted);
     c->list.budget = r->cx->budget;
     c->next_sorted = r->sorted;
     r->sorted = c;
@@ -371,6 +373,7 @@ static void seek_in_tids(KeyCursor *c, uint64_t from)
 /* A part that makes the others leap comes first from then on. */
 static Status seek_all_of(KeyReader *r, KeyCursor *c, uint64_t from)
 {
+    COUNT_PATH(index_method_all_of);
     for (uint32_t i = 0; from != PAST_END && i < c->n_parts + c->n_negated;) {
         KeyCursor *part = i < c->n_parts ? c->parts[i] : c->negated[i - c->n_parts];
         TRY(seek(r, part, from));
@@ -393,6 +396,7 @@ static Status seek_all_of(KeyReader *r, KeyCursor *c, uint64_t from)
 /* The parts are kept in the order of their positions; no row before that of the `least`-th can be in enough of them. */
 static Status seek_some_of(KeyReader *r, KeyCursor *c, uint64_t from)
 {
+    COUNT_PATH(index_method_some_of);
     while (from != PAST_END && c->parts[0]->at < from) {
         KeyCursor *part = c->parts[0];
         uint32_t i = 0;

@@ -3,6 +3,7 @@
  */
 #include "exec/method/key_search.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "catalog/method/method.h"
@@ -125,6 +126,7 @@ static bool fits_joint_section(const KeySearch *s)
 /* Takes the tests that it answers out of s->tests. */
 static Status joint_cursor(KeySearch *s, KeyCursor **out_cursor)
 {
+    COUNT_PATH(index_method_joint);
     const CatSections *sections = s->index->sections;
     const size_t room = 1 + (size_t)sections->n_leads * INDEX_KEY_STORED_MAX;
     char *section = arena_alloc(s->cx.arena, room);

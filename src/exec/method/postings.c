@@ -69,7 +69,8 @@ Status postings_open(Op *op, Postings **out_postings)
     }
     *out_postings = p;
     p->cx = e->cx;
-    p->memory_bytes = e->env->work_mem_bytes / 2 < GATHERED_BYTES_MAX ? e->env->work_mem_bytes / 2 : GATHERED_BYTES_MAX;
+    const size_t bytes_max = op_threshold(op, GATHERED_BYTES_MAX);
+    p->memory_bytes = e->env->work_mem_bytes / 2 < bytes_max ? e->env->work_mem_bytes / 2 : bytes_max;
     p->terms.budget = p->slots.budget = p->occurrences.budget = p->rows.budget = p->tids.budget = &e->budget;
     arena_init(&p->keys, &e->budget, ARENA_BYTES);
     strbuf_init(&p->key, &e->budget);

@@ -3,6 +3,7 @@
  */
 #include "exec/method/source.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/method/key_search.h"
 #include "plan/scan/scan_method.h"
@@ -29,6 +30,7 @@ static Status add_to_set(void *set, const Tid *tids, size_t n)
 
 static Status search_index(Op *op, const TidSource *source, MethodSource *s, KeySearch *search, TidSet *io_set)
 {
+    COUNT_PATH(index_method_search);
     const ExecEnv *env = op->exec->env;
     const MethodCondition *conditions = source->search;
     for (uint32_t i = 0; i < source->scan.bounds.n; i++) {

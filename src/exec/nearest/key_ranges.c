@@ -5,6 +5,7 @@
  * distance. The first is read if it has few entries, and else is halved at the first bit in which its keys differ. For
  * points, whose keys are in Z-order, the ranges are the cells of a quadtree. All keys of the class have one length.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/method.h"
 #include "exec/nearest/nearest.h"
@@ -105,6 +106,7 @@ static Status visit(Browser *b, Range r)
 
 Status nearest_by_key_ranges(Measured *m)
 {
+    COUNT_PATH(nearest_key_ranges);
     const uint8_t section = (uint8_t)m->plan->column;
     Exec *e = m->op->exec;
     Tid tids[FEW_ENTRIES];

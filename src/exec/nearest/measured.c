@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/nearest/nearest.h"
 #include "exec/scan/scan_reads.h"
@@ -213,7 +214,8 @@ static bool is_table_cheaper(const Measured *m)
     enum { REJECTED_MIN = 4096, TABLE_ROWS_FOR_ONE = 6, REJECTED_FOR_A_KEPT = 16, FORECAST_MAX = 8 };
     const double rejected = (double)m->n_rejected, kept = (double)m->seen.count - rejected;
     const double expected = rejected * fmin(FORECAST_MAX, fmax(1, 2 * (double)m->k / (kept + 1)));
-    return rejected > REJECTED_MIN + REJECTED_FOR_A_KEPT * kept && expected * TABLE_ROWS_FOR_ONE > m->plan->table_rows;
+    return rejected > op_threshold(m->op, REJECTED_MIN) + REJECTED_FOR_A_KEPT * kept &&
+           expected * TABLE_ROWS_FOR_ONE > m->plan->table_rows;
 }
 
 Status measured_add(Measured *m, const Tid *tids, size_t n, double *out_distances)
@@ -232,6 +234,7 @@ Status measured_add(Measured *m, const Tid *tids, size_t n, double *out_distance
 /* The pages test what they can of the filter. */
 static Status measure_pages(Measured *m, Arena *arena)
 {
+    COUNT_PATH(nearest_reads_table);
     const PhysicalScan *scan = &m->op->node->u.scan;
     const CatRelation *rel = scan->relation;
     const ExecEnv *env = m->op->exec->env;

@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/vectors.h"
 #include "exec/method/key_search.h"
@@ -20,6 +21,7 @@ static Status measure_vectors(void *arg, const Tid *tids, uint32_t n, double *ou
 /* Each setting's default is the effort 1. As in pgvector, probing all `lists` is an exact search. */
 static Status search_vectors(Measured *m)
 {
+    COUNT_PATH(nearest_vectors);
     const double ef_search_default = 40;
     const ExecEnv *env = m->op->exec->env;
     const bool probes = m->index->method == OID_IVFFLAT_METHOD;
@@ -67,6 +69,7 @@ static Status add_similar(Measured *m, double threshold)
 /* The distance is 1 less the similarity. The threshold falls until it takes in the k-th text. */
 static Status search_texts(Measured *m)
 {
+    COUNT_PATH(nearest_texts);
     static const double thresholds[] = {0.5, 0.3, 0.15, 1e-6}, rounding = 1e-6;
     for (size_t i = 0; i < ARRAY_LEN(thresholds); i++) {
         TRY(add_similar(m, fmax(thresholds[i], 1 - m->bound - rounding)));

@@ -226,7 +226,7 @@ static Status search_task(void *arg, Worker *w)
 Status duplicates_drop(Team *t, const DuplicateTable *tables, DuplicateMeet *meet, bool *out_complete)
 {
     Search s = {.tables = tables, .n_tables = t->n_workers, .meet = meet};
-    const uint64_t piece_rows = t->leader->env->parallel.forced ? FORCED_PIECE_ROWS : PIECE_ROWS;
+    const uint64_t piece_rows = t->leader->env->parallel.forced ? FORCED_PIECE_ROWS : op_threshold(t->top, PIECE_ROWS);
     uint64_t n_rows = 0;
     for (uint32_t i = 0; i < s.n_tables; i++) {
         n_rows += tables[i].rows->tuples.count;

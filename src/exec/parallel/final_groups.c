@@ -7,6 +7,7 @@
  */
 #include "exec/parallel/final_groups.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "exec/parallel/sifted_groups.h"
@@ -38,6 +39,7 @@ static bool round_pays(const Op *op)
 
 static Status make_ready(void *arg, Worker *w)
 {
+    COUNT_PATH(parallel_final_groups);
     (void)arg;
     AggregateState *s = w->consumer->state;
     for (s->next_ready = s->n_ready = 0; s->n_ready < READY_CHUNKS && has_groups_left(s); s->n_ready++) {
@@ -81,7 +83,7 @@ static bool is_time_to_sift(const Op *op)
     const AggregateState *s = op->state;
     const bool has_sieve = s->team->workers[0]->consumer->parent != NULL;
     const bool at_once = has_sieve && op->exec->env->parallel.forced && op->parent->class == &op_filter;
-    return has_sieve && s->n_given == (at_once ? 0 : CHUNKS_BEFORE_SIFTING) && !s->gives_alone &&
+    return has_sieve && s->n_given == (at_once ? 0 : op_threshold(op, CHUNKS_BEFORE_SIFTING)) && !s->gives_alone &&
            op->wanted == UINT32_MAX;
 }
 

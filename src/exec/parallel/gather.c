@@ -10,6 +10,7 @@
  */
 #include "exec/parallel/gather.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"
@@ -77,6 +78,7 @@ static Status try_first_rows(void *arg, Worker *w)
 /* *out_lacks is NULL if the first rows need no further value, or fail for another reason. */
 static Status run_trial(Op *op, const PhysicalSubplan **out_lacks)
 {
+    COUNT_PATH(parallel_constants);
     Team *t;
     bool complete;
     *out_lacks = NULL;
@@ -162,11 +164,12 @@ static Status keep_rows(Op *op, Worker *w, const Chunk *rows, Output *out)
     if (atomic_fetch_add_explicit(&g->round_bytes, added, memory_order_relaxed) + added > g->round_bytes_max) {
         team_stop(w->team);
     }
-    return rows_bytes(out->rows) + rows_count(out->rows) > MORSEL_BYTES_MAX ? ST_RETRY : ST_OK;
+    return rows_bytes(out->rows) + rows_count(out->rows) > op_threshold(op, MORSEL_BYTES_MAX) ? ST_RETRY : ST_OK;
 }
 
 static Status run_morsels(void *arg, Worker *w)
 {
+    COUNT_PATH(parallel_rows);
     Op *op = arg;
     Gather *g = op->state;
     for (uint32_t morsel; worker_begin_morsel(w, &morsel);) {
@@ -230,6 +233,7 @@ static Status next_round(Op *op)
     team_offer(t, g->end);
     bool complete;
     TRY(team_run(t, run_morsels, op, &complete));
+    COUNT_PATH_IF(parallel_left_to_leader, !complete);
     g->has_failed = !complete;
     return ST_OK;
 }
@@ -286,7 +290,7 @@ static Status begin(Op *op)
     }
     g->outputs = mem_alloc0(&op->exec->budget, outputs_bytes(g->team));
     g->has_failed = g->outputs == NULL;
-    g->round_bytes_max = collect_allowance(op, 0, (size_t)g->team->n_workers * ROUND_BYTES);
+    g->round_bytes_max = collect_allowance(op, 0, (size_t)g->team->n_workers * op_threshold(op, ROUND_BYTES));
     g->phase = ROUNDS;
     return ST_OK;
 }

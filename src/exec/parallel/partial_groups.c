@@ -19,12 +19,13 @@
  */
 #include "exec/parallel/partial_groups.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
+#include "exec/parallel/duplicates.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/parallel/sifted_groups.h"
-#include "exec/parallel/duplicates.h"
 
 enum { MANY_ROWS = 8192, FORCED_MANY_ROWS = 4, ARENA_BYTES = 4096, GROUP_OVERHEAD_BYTES = 16 };
 
@@ -165,6 +166,7 @@ static Status copy_collected(Op *to, Arena *arena, const AggregateState *from)
 
 static Status merge_by_leader(const Team *t, Op *op)
 {
+    COUNT_PATH(parallel_groups_by_leader);
     Arena arena;
     Status st = ST_OK;
     arena_init(&arena, &op->exec->budget, ARENA_BYTES);
@@ -201,6 +203,7 @@ static Status feed_values(void *arg, Worker *w)
 /* Steps 1 and 2 */
 static Status merge_values(Team *t, Arena *arena, uint32_t call, DuplicateTable *tables, bool *out_complete)
 {
+    COUNT_PATH(parallel_distinct_values);
     for (uint32_t w = 0; w < t->n_workers; w++) {
         const AggregateState *s = state_of(t, w);
         const Groups *values = &s->calls[call].seen;
@@ -246,6 +249,7 @@ static Status combine_states(const Team *t, Op *op)
 
 static Status merge_by_workers(Team *t, Op *op, bool *out_complete)
 {
+    COUNT_PATH(parallel_groups_by_workers);
     const AggregateState *s = op->state;
     Arena arena;
     arena_init(&arena, &op->exec->budget, ARENA_BYTES);
@@ -333,8 +337,9 @@ Status partial_groups_collect(Op *op, Team **out_team)
     bool complete;
     team_offer(t, t->n_morsels);
     Status st = team_run(t, collect_morsels, NULL, &complete);
-    const bool by_workers = !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
-                            count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : MANY_ROWS);
+    const bool by_workers =
+        !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
+        count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : op_threshold(op, MANY_ROWS));
     st = st == ST_OK && complete ? (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op)) : st;
     if (st == ST_OUT_OF_MEMORY) { /* one table may fit where several did not */
         err_clear(op->exec->cx->err);

@@ -16,6 +16,7 @@
 
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
@@ -189,6 +190,7 @@ static bool fits(const Build *b)
 /* Afterwards every morsel has a count and the table has room for all, or *out_complete is false. */
 static Status run_workers(Build *b, bool *out_complete)
 {
+    COUNT_PATH(parallel_join_build);
     Team *t = b->team;
     *out_complete = true;
     while (*out_complete && b->n_counted < t->n_morsels) {

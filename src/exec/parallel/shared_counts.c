@@ -6,6 +6,7 @@
  */
 #include "exec/parallel/shared_counts.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/gather.h"
 
@@ -61,6 +62,7 @@ static Status open_counter(const Op *op, const Groups *groups, const Worker *w, 
 
 static Status count_morsels(void *arg, Worker *w)
 {
+    COUNT_PATH(parallel_set_operation);
     const Groups *groups = arg;
     Counter c;
     TRY(open_counter(groups->tuples.op, groups, w, &c));

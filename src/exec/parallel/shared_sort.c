@@ -6,6 +6,7 @@
  */
 #include "exec/parallel/shared_sort.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/shared_tasks.h"
 
@@ -57,6 +58,7 @@ static Status sort_part(void *arg, Ctx *cx, uint32_t part)
 
 static Status sort_on_threads(Sorter *s, SortEntry *spare, uint32_t n_threads)
 {
+    COUNT_PATH(parallel_sort);
     const ExecParallel *parallel = &s->op->exec->env->parallel;
     SharedSort job = {.sorter = s, .spare = spare, .part_rows = s->n_entries / (n_threads * PARTS_PER_THREAD) + 1};
     TRY(cut_parts(&job, 0, s->n_entries));
@@ -70,7 +72,8 @@ static Status sort_on_threads(Sorter *s, SortEntry *spare, uint32_t n_threads)
 Status shared_sort(Sorter *s, SortEntry *spare)
 {
     const ExecParallel *parallel = &s->op->exec->env->parallel;
-    const uint32_t paid_for = s->n_entries / (parallel->forced ? FORCED_THREAD_ROWS_MIN : THREAD_ROWS_MIN);
+    const uint32_t paid_for =
+        s->n_entries / (parallel->forced ? FORCED_THREAD_ROWS_MIN : op_threshold(s->op, THREAD_ROWS_MIN));
     const uint32_t most = parallel->helpers < THREADS_MAX ? 1 + parallel->helpers : THREADS_MAX;
     const uint32_t n_threads = paid_for < most ? paid_for : most;
     return n_threads > 1 ? sort_on_threads(s, spare, n_threads)

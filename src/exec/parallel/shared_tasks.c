@@ -3,6 +3,7 @@
  */
 #include "exec/parallel/shared_tasks.h"
 
+#include "base/helper_ctx.h"
 #include "base/try.h"
 #include "os/crew.h"
 
@@ -14,6 +15,8 @@ typedef struct Job {
     _Atomic uint32_t next_task;
     _Atomic bool has_failed;
     Error failure; /* of the thread that set has_failed */
+    _Atomic bool has_failed_assertion;
+    GuardOwner guard; /* of the thread that set has_failed_assertion */
 } Job;
 
 /* Relaxed, as all atomics here: crew_run orders what the tasks wrote. The hooks of the leader's Ctx belong to its thread. */
@@ -23,21 +26,22 @@ static void take_tasks(void *arg, uint32_t thread, bool by_caller)
     Job *job = arg;
     const Ctx *leader = job->exec->cx;
     Error err;
-    Ctx cx;
+    GuardOwner guard;
     err_clear(&err);
-    ctx_init(&cx, &err, leader->budget, NULL);
-    cx.intr = leader->intr;
-    atomic_store_explicit(&cx.intr_masked, atomic_load_explicit(&leader->intr_masked, memory_order_relaxed),
-                          memory_order_relaxed);
-    cx.owner = leader->owner;
-    cx.poll_hook = by_caller ? leader->poll_hook : NULL;
+    Ctx cx = helper_ctx(leader, &err, NULL, &guard);
+    if (by_caller) {
+        helper_ctx_borrow_hooks(&cx, leader);
+    }
     Status st = ST_OK;
     while (st == ST_OK && (by_caller || !crew_is_crowded(job->exec->env->parallel.crew))) {
         const uint32_t number = atomic_fetch_add_explicit(&job->next_task, 1, memory_order_relaxed);
         if (number >= job->n_tasks) {
             break;
         }
-        st = job->task(job->arg, &cx, number);
+        st = GUARDED(&cx, job->task(job->arg, &cx, number));
+    }
+    if (guard.failed && !atomic_exchange_explicit(&job->has_failed_assertion, true, memory_order_relaxed)) {
+        job->guard = guard;
     }
     if (st != ST_OK && !atomic_exchange_explicit(&job->has_failed, true, memory_order_relaxed)) {
         err_copy(&job->failure, &err);
@@ -50,6 +54,10 @@ static Status run_on_threads(const Exec *e, uint32_t n_threads, uint32_t n_tasks
     Job job = {.exec = e, .task = task, .arg = arg, .n_tasks = n_tasks};
     crew_run(parallel->crew, parallel->helpers_of_engine, n_threads, take_tasks, &job);
     take_tasks(&job, 0, true); /* what helpers have left who took all turns and then had to make room */
+    if (job.guard.failed) {
+        *e->cx->guard = job.guard;
+        return guard_error(e->cx);
+    }
     if (atomic_load_explicit(&job.has_failed, memory_order_relaxed)) {
         err_copy(e->cx->err, &job.failure);
         return job.failure.status;

@@ -7,6 +7,7 @@
  */
 #include "exec/parallel/sifted_groups.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/aggregate.h"
 #include "exec/parallel/pipeline.h"
@@ -64,11 +65,13 @@ static Status sift_chunk(const Op *leader, Op *copy, uint32_t *io_seen)
 
 static Status sift_own_groups(void *arg, Worker *w)
 {
+    COUNT_PATH(parallel_groups_sifted);
     AggregateState *s = w->consumer->state;
     const uint32_t first = s->at;
     Status st = ST_OK;
-    for (uint32_t seen = 0; st == ST_OK && s->at < s->groups.tuples.count &&
-                            (seen < TRIAL_GROUPS || seen - s->n_sifted <= seen / STAYING_PART_MAX);) {
+    for (uint32_t seen = 0;
+         st == ST_OK && s->at < s->groups.tuples.count &&
+         (seen < op_threshold(w->consumer, TRIAL_GROUPS) || seen - s->n_sifted <= seen / STAYING_PART_MAX);) {
         st = sift_chunk(arg, w->consumer, &seen);
     }
     s->at = first;

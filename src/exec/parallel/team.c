@@ -3,6 +3,7 @@
  */
 #include "exec/parallel/team.h"
 
+#include "base/helper_ctx.h"
 #include "base/try.h"
 #include "exec/parallel/pipeline.h"
 #include "os/crew.h"
@@ -178,6 +179,22 @@ Status worker_next(Worker *w, Chunk **out_chunk)
 
 /* ---- making workers ---- */
 
+/* What only the session's thread may do: record reads, start workers, read the catalog, and call back. */
+static void withhold_session(ExecEnv *env)
+{
+    env->records_reads = false;
+    env->parallel = (ExecParallel){0};
+    env->view = NULL;
+    env->references = NULL;
+    env->triggers = NULL;
+    env->capture = NULL;
+    env->cursor_row = NULL;
+    env->skips_damaged = NULL;
+    env->past = NULL;
+    env->remote = NULL;
+}
+
+/* The leader's environment as a whole, with the worker's own share of what threads cannot use together. */
 static ExecEnv worker_env(Team *t, Worker *w)
 {
     const ExecEnv *env = t->leader->env;
@@ -188,21 +205,15 @@ static ExecEnv worker_env(Team *t, Worker *w)
         const int64_t left = env->temp_quota->limit_bytes - (int64_t)env->temp_quota->used_bytes;
         w->quota.limit_bytes = left > 0 ? left / t->n_workers : 0;
     }
-    return (ExecEnv){.cx = &w->cx,
-                     .txn = w->reader,
-                     .registry = env->registry,
-                     .facts = &t->facts,
-                     .params = env->params,
-                     .n_params = env->n_params,
-                     .work_mem_bytes = env->work_mem_bytes,
-                     .work_mem_sure_bytes = env->work_mem_sure_bytes,
-                     .vector_size = env->vector_size,
-                     .all_hashes_equal = env->all_hashes_equal,
-                     .spill_always = env->spill_always,
-                     .vfs = env->vfs,
-                     .temp_quota = &w->quota,
-                     .tally = &w->relations,
-                     .shared_pipeline = t->top};
+    ExecEnv own = *env;
+    own.cx = &w->cx;
+    own.txn = w->reader;
+    own.facts = &t->facts;
+    own.temp_quota = &w->quota;
+    own.tally = &w->relations;
+    own.shared_pipeline = t->top;
+    withhold_session(&own);
+    return own;
 }
 
 static Status worker_open(Team *t, Worker *w, const Physical *consumer)
@@ -220,6 +231,13 @@ static Status worker_open(Team *t, Worker *w, const Physical *consumer)
     w->source = e->ops[t->source->node->id];
     w->source->runtime_links = t->source->runtime_links;
     return ST_OK;
+}
+
+static void inherit_context(Worker *w)
+{
+    Exec *leader = w->team->leader;
+    w->cx = helper_ctx(leader->cx, &w->err, &w->scratch, &w->guard);
+    w->cx.budget = &leader->budget;
 }
 
 /* Between runs the leader uses the workers' operators, and their errors and figures are its own. */
@@ -241,8 +259,7 @@ static Status add_worker(Team *t, uint32_t number, const Physical *consumer)
     *w = (Worker){.team = t, .number = number, .quota.limit_bytes = -1};
     arena_init(&w->scratch, &leader->budget, ARENA_BYTES);
     relation_tally_init(&w->relations, &leader->budget);
-    ctx_init(&w->cx, leader->cx->err, &leader->budget, &w->scratch);
-    w->cx.intr = leader->cx->intr;
+    inherit_context(w);
     attach_to_leader(w);
     return worker_open(t, w, consumer);
 }
@@ -306,10 +323,7 @@ static void run_task(void *arg, uint32_t number, bool by_caller)
     const Ctx *leader = run->team->leader->cx;
     Worker *w = run->team->workers[number];
     if (by_caller) {
-        w->cx.owner = leader->owner;
-        w->cx.poll_hook = leader->poll_hook;
-        w->cx.wait_begin = leader->wait_begin;
-        w->cx.wait_end = leader->wait_end;
+        helper_ctx_borrow_hooks(&w->cx, leader);
     }
     w->status = GUARDED(&w->cx, run->task(run->arg, w));
     w->cx.poll_hook = w->cx.wait_begin = w->cx.wait_end = NULL;
@@ -323,15 +337,9 @@ static void detach_from_leader(Worker *w)
 {
     const Exec *leader = w->team->leader;
     err_clear(&w->err);
-    w->cx.err = &w->err;
+    inherit_context(w);
     w->tally = (Tally){0};
     w->cx.tally = &w->tally;
-    if (leader->cx->guard != NULL) {
-        w->guard = *leader->cx->guard;
-        w->cx.guard = &w->guard;
-    }
-    atomic_store_explicit(&w->cx.intr_masked, atomic_load_explicit(&leader->cx->intr_masked, memory_order_relaxed),
-                          memory_order_relaxed); /* relaxed: this thread writes both */
     txn_reader_begin(w->reader, leader->env->txn);
 }
 

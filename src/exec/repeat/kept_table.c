@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/rng.h"
 #include "base/try.h"
 #include "exec/repeat/row_hash.h"
@@ -16,7 +17,7 @@ static const double READ_WORK = 10; /* for a page that a fetch reads or rebuilds
 static const double DECODE_WORK =
     1; /* for each page of a row group, from the second on, that a fetch decodes its row from */
 static const double PLAIN_PAGE_WORK = 5, FROZEN_PAGE_WORK = 0.5, KEEP_WORK = 0.04; /* of the scan; the last for a row */
-static const double WORK_MIN = 2000;
+static const uint32_t WORK_MIN = 2000;
 
 enum { ROWS_PER_PAGE = 100 /* of a table without statistics */, PREDICATES_MAX = 16 };
 
@@ -158,12 +159,12 @@ static bool may_keep(const Op *scan, const ScanMap *map)
 }
 
 /* While the pool has room, a page that is read or rebuilt stays there, for later statements too. */
-static bool pages_stay(Store *store)
+static bool pages_stay(const Op *scan, Store *store)
 {
     enum { FREE_PARTS = 32 };
     BufStats pool;
     buf_stats(store, &pool);
-    return pool.free_frames > pool.frames / FREE_PARTS;
+    return pool.free_frames > pool.frames / op_threshold(scan, FREE_PARTS);
 }
 
 /* The rows that have passed the filter so far tell how many would be kept. */
@@ -189,12 +190,13 @@ static double work_so_far(const KeptTable *k)
 Status kept_table_consider(KeptTable *k, Op *scan, const ScanMap *map)
 {
     const double work = work_so_far(k);
-    if (LIKELY(work < WORK_MIN) || work < k->work_max) {
+    if (LIKELY(work < op_threshold(scan, WORK_MIN)) || work < k->work_max) {
         return ST_OK;
     }
     StoreObject *table = txn_table_object(scan->node->u.scan.relation->table);
-    const double due =
-        may_keep(scan, map) && !pages_stay(object_store(table)) ? work_of_keeping(scan, table) : HUGE_VAL;
+    const double due = may_keep(scan, map) && !pages_stay(scan, object_store(table))
+                           ? threshold_scaled_cost(scan->exec->env->threshold_divisor, work_of_keeping(scan, table))
+                           : HUGE_VAL;
     k->work_max = work < due ? fmin(due, 2 * work) : HUGE_VAL;
     return work < due ? ST_OK : read_table(k, scan);
 }
@@ -203,6 +205,7 @@ Status kept_table_consider(KeptTable *k, Op *scan, const ScanMap *map)
 
 void kept_table_fetch(const KeptTable *k, const Tid *tids, uint32_t n_tids, Chunk *out, uint32_t *io_rows)
 {
+    COUNT_PATH(kept_table_lookup);
     ASSERT(k->is_complete && n_tids <= KEPT_TIDS_MAX);
     const RowHash *table = &k->rows->table;
     uint32_t numbers[KEPT_TIDS_MAX], n = 0;

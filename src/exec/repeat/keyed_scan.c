@@ -3,6 +3,7 @@
  */
 #include "exec/repeat/keyed_scan.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/repeat/row_hash.h"
@@ -247,6 +248,7 @@ static Status keep_rows(Op *op, KeyedScan *s)
 
 static Status begin_lookup(Op *op, KeyedScan *s)
 {
+    COUNT_PATH(keyed_scan_lookup);
     bool finds_none = s->table.rows.count == 0; /* without a row, a scan would not evaluate the outer side */
     if (s->keys[0].is_computed && !finds_none) {
         op_exprs_restart(&s->outer);
@@ -303,7 +305,8 @@ static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
 static bool is_worth_keeping(const Op *op, const KeyedScan *s)
 {
     const ExecNodeStats *scanned = &op->child[0]->stats;
-    const uint64_t rows_min = op->exec->env->spill_always ? 0 : ROWS_MIN; /* hostile tests have small tables */
+    const uint64_t rows_min =
+        op->exec->env->spill_always ? 0 : op_threshold(op, ROWS_MIN); /* hostile tests have small tables */
     const bool decodes = op->node->left != NULL && op->node->left->kind == PHYSICAL_SOURCE_SCAN; /* each scan is dear */
     return s->whole_scans >= (decodes ? 1 : SCANS_BEFORE) &&
            scanned->rows + scanned->rows_removed >= rows_min * s->whole_scans;

@@ -4,10 +4,11 @@
  * A move is a DELETE and an INSERT, and fires their row triggers after the BEFORE UPDATE ones. For foreign keys and
  * transition tables it stays an UPDATE.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
-#include "txn/deferred.h"
 #include "exec/route/route.h"
 #include "exec/shard/placed_rows.h"
+#include "txn/deferred.h"
 
 void target_adopt_writer(WriteTarget *t, Writer *w)
 {
@@ -135,6 +136,7 @@ static Status hand_over(Routing *r, const Chunk *rows, uint16_t row, TargetRole 
 
 Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
 {
+    COUNT_PATH(row_changes_partition);
     Writer *w = b->writer;
     Routing *r = w->placed->routing;
     const uint16_t row = (uint16_t)batch_number(b, 0);

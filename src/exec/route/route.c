@@ -6,6 +6,7 @@
  */
 #include "exec/route/route.h"
 
+#include "base/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "txn/deferred.h"
@@ -38,7 +39,9 @@ static void limit_targets(Routing *r)
 {
     Exec *e = r->op->exec;
     const size_t allowed = e->env->work_mem_bytes > TARGETS_BYTES_MIN ? e->env->work_mem_bytes : TARGETS_BYTES_MIN;
-    if (r->n_open > TARGETS_FEW && budget_used(&e->budget) > allowed) {
+    if (r->n_open > op_threshold(r->op, TARGETS_FEW) &&
+        (double)budget_used(&e->budget) > threshold_scaled_cost(e->env->threshold_divisor, (double)allowed)) {
+        COUNT_PATH(partition_writers_closed);
         close_targets(r);
     }
 }

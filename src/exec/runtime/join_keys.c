@@ -3,6 +3,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/runtime/filter.h"
@@ -103,6 +104,9 @@ Status runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *t, uint32_t
     if (has_whole_range(keys)) {
         free_words(keys, t->budget);
     }
+    COUNT_PATH_IF(runtime_keys_range, keys->words == NULL);
+    COUNT_PATH_IF(runtime_keys_bitmap, keys->words != NULL && keys->is_exact);
+    COUNT_PATH_IF(runtime_keys_bloom, !keys->is_exact);
     f->kind = RUNTIME_KEYS;
     return ST_OK;
 }
@@ -138,6 +142,7 @@ void runtime_keys_add(RuntimeFilter *f, const Vector *v, const uint16_t *sel, ui
 
 void runtime_keys_finish(RuntimeFilter *f)
 {
+    COUNT_PATH_IF(runtime_keys_of_spilled, f->keys.words != NULL);
     f->kind = f->keys.words != NULL && f->keys.min <= f->keys.max ? RUNTIME_KEYS : RUNTIME_NOTHING_YET;
 }
 

@@ -6,6 +6,7 @@
  */
 #include "exec/runtime/filter.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/scan/scan_reads.h"
 
@@ -21,6 +22,7 @@ typedef struct Binding {
 
 static Status append(Binding *b, const HeapPredicate *preds, uint32_t n)
 {
+    COUNT_PATH(runtime_parameter_tests);
     ScanTests *t = b->tests;
     const size_t bytes = ((size_t)t->n_fixed + n) * sizeof *preds;
     HeapPredicate *all = arena_alloc(&t->arena, bytes);
@@ -57,8 +59,8 @@ Status scan_tests_start(Op *scan, uint32_t n_pages, ScanTests *t)
     const Expr *filter = plan->filter.n > 0 ? plan->filter.exprs[0] : NULL;
     t->fixed = plan->page;
     t->n_fixed = plan->n_page;
-    t->decide_filter =
-        filter != NULL && (filter->facts & EXPR_HAS_PARAM) != 0 && n_pages >= PAGES_MIN && !scan->skips_filter;
+    t->decide_filter = filter != NULL && (filter->facts & EXPR_HAS_PARAM) != 0 &&
+                       n_pages >= op_threshold(scan, PAGES_MIN) && !scan->skips_filter;
     if (!t->decide_filter) {
         return ST_OK;
     }

@@ -7,6 +7,7 @@
  */
 #include "exec/runtime/filter.h"
 
+#include "base/code_paths.h"
 #include "plan/scan/source_scan.h"
 
 enum {
@@ -76,6 +77,7 @@ static HeapPredicate range_end(HeapTest test, int64_t key, size_t bytes)
 
 static uint32_t make_tests(const Op *scan, const RuntimeLink *link, HeapPredicate out[TESTS_PER_FILTER])
 {
+    COUNT_PATH(runtime_filter_tested);
     const PhysicalScan *plan = &scan->node->u.scan;
     const RuntimeFilter *f = link->filter;
     uint32_t n = 0;
@@ -179,6 +181,7 @@ static void take_sample(Trial *trial, const Chunk *rows)
     if (trial->sampled >= SAMPLE_ROWS / 2) {
         trial->passed_percent = trial->passed * 100 / trial->sampled;
         trial->is_useful = trial->passed_percent <= PASSED_PERCENT_MAX;
+        COUNT_PATH_IF(runtime_filter_given_up, !trial->is_useful);
         trial->chunks_left = trial->is_useful ? CHUNKS_ON : CHUNKS_OFF;
         trial->sampled = trial->passed = 0;
     }

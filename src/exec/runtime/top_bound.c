@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "exec/runtime/filter.h"
 #include "expr/pred.h"
 #include "types/numeric/numeric.h"
@@ -201,7 +202,8 @@ void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const C
         }
     }
     b->n_beaten = 2 * (uint64_t)n_replaced >= (n < top ? n : top) ? b->n_beaten + 1 : 0;
-    b->filter.is_outrun |= b->n_beaten >= OUTRUN_CHUNKS;
+    b->filter.is_outrun |= b->n_beaten >= op_threshold(b->sort, OUTRUN_CHUNKS);
     const bool is_bounded = b->n == b->capacity && make_bound(b, (PhysType)keys[0]->phys, &b->filter.bound);
+    COUNT_PATH_IF(runtime_top_bound, is_bounded);
     b->filter.kind = is_bounded ? RUNTIME_BOUND : RUNTIME_NOTHING_YET;
 }

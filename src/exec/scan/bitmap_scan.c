@@ -158,7 +158,7 @@ static Status fetch_rows(Op *op, BitmapScan *s)
     arena_reset(&s->strings);
     chunk_reset(out);
     memset(s->marks, 0, sizeof s->marks);
-    while (s->n < rows && (s->n == 0 || s->strings.total_bytes < CHUNK_STRINGS_BYTES)) {
+    while (s->n < rows && (s->n == 0 || s->strings.total_bytes < op_threshold(op, CHUNK_STRINGS_BYTES))) {
         Tid tid;
         bool recheck = false, found;
         TRY(next_tid(op, s, &tid, &recheck));

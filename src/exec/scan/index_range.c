@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -207,6 +208,7 @@ static Status sort_spans(Op *op, IndexRanges *r)
 
 static Status add_text_prefix(Op *op, IndexRanges *r, uint32_t at)
 {
+    COUNT_PATH(index_text_prefix);
     if (bound_is_null(r, r->scan->prefix)) {
         return ST_OK;
     }
@@ -221,6 +223,7 @@ static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at);
 
 static Status add_list(Op *op, IndexRanges *r, uint32_t column, Head head)
 {
+    COUNT_PATH(index_list);
     const int32_t number = r->scan->equal[column];
     if (bound_is_null(r, number)) {
         return ST_OK;

@@ -11,6 +11,7 @@
  *
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/repeat/kept_table.h"
 #include "exec/scan/index_range.h"
@@ -133,6 +134,7 @@ static void prefetch_pages(const Op *op, IndexScan *s)
 
 static Status skip_dead(Op *op, IndexScan *s)
 {
+    COUNT_PATH(index_skips_dead);
     s->misses = 0;
     return txn_skip_dead(op->exec->cx, op->exec->env->txn, s->ranges.scan->relation->table, s->ranges.index->tree,
                          s->cursor);
@@ -161,7 +163,7 @@ static Status more_tids(Op *op, IndexScan *s)
         const PageMark pages = page_mark(op->exec->cx);
         const VersionsMark versions = wants_only_addresses(s) ? txn_versions_mark(table) : (VersionsMark){0};
         if (s->cursor != NULL) {
-            st = s->misses >= DEAD_SKIP_AFTER ? skip_dead(op, s) : ST_OK;
+            st = s->misses >= op_threshold(op, DEAD_SKIP_AFTER) ? skip_dead(op, s) : ST_OK;
             st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
             if (st == ST_OK) {
                 record_range(op, s);
@@ -177,6 +179,7 @@ static Status more_tids(Op *op, IndexScan *s)
         s->visible = st == ST_OK && versions.v != 0 ? txn_seen_by_all(table, versions, s->tids, b.n) : 0;
         st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
+        COUNT_PATH_IF(index_only, s->visible != 0);
         s->addresses += s->n_tids;
         relation_count(s->counts, RELATION_ROWS_READ, s->n_tids);
         relation_count_pages(s->counts, op->exec->cx, pages);

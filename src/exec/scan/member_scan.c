@@ -4,6 +4,7 @@
  * The operator of a member's scan is made when the scan is first read. Once the execution holds much memory, each further
  * one gets an arena of its own and is freed when it has ended, so a scan of a thousand partitions needs the memory of few.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/runtime/filter.h"
 #include "plan/scan/member_scan.h"
@@ -60,6 +61,7 @@ static Status members_open(Op *op)
 
 static Status prune(Op *op, Members *s)
 {
+    COUNT_PATH(members_pruned_when_run);
     const PhysicalMembers *plan = s->plan;
     uint32_t n;
     TRY(op_exprs_eval(&s->values, NULL, NULL, 1));
@@ -113,10 +115,11 @@ static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pas
 {
     Exec *e = op->exec;
     const uint32_t vector_size = e->own_env.vector_size;
-    const bool passes = may_pass && e->arena.total_bytes > KEPT_BYTES_MAX;
+    const bool passes = may_pass && e->arena.total_bytes > op_threshold(op, KEPT_BYTES_MAX);
     e->own_env.vector_size = op->capacity;
     const Status st = op_tree_in(e, passes ? &s->arena : NULL, scan->node, out);
     e->own_env.vector_size = vector_size;
+    COUNT_PATH_IF(member_scan_not_kept, passes);
     s->passing = passes && st == ST_OK ? *out : NULL;
     return st != ST_OK ? st : runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
 }
@@ -215,6 +218,7 @@ static void sift_down(Members *s, uint32_t at)
 
 static Status begin_merge(Op *op, Members *s)
 {
+    COUNT_PATH(members_merged);
     for (; s->next < s->n_chosen; s->next++) {
         Head *head = &s->heap[s->n_heap];
         TRY(begin_scan(op, s, s->chosen[s->next], false, head));

@@ -18,9 +18,10 @@
  *  Q4  A fill with strings takes rows from one row group at most: the strings lie in the scan's copy of it.
  *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
-#include "exec/scan/frozen_scan.h"
 #include "exec/runtime/filter.h"
+#include "exec/scan/frozen_scan.h"
 #include "exec/scan/scan.h"
 #include "os/thread.h"
 #include "storage/prefetch.h"
@@ -256,6 +257,7 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
 
 static Status read_frozen(Op *op, SeqScan *s, uint32_t *out_pages, uint32_t *out_rows)
 {
+    COUNT_PATH(scan_frozen);
     const CatRelation *r = op->node->u.scan.relation;
     const GroupQuery query = {.object = txn_table_object(r->table),
                               .layout = heap_newest(&r->shape),
@@ -309,10 +311,10 @@ static Status fill(Op *op, SeqScan *s)
             step = frozen_scan_rowless_run(&s->frozen, s->page, s->n_pages);
             continue;
         }
-        if (s->n_rows > 0 &&
-            (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE || s->heap.total_bytes > OVERFLOW_BYTES ||
-             (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
-             (holds_group && source == SOURCE_NEW_GROUP))) {
+        if (s->n_rows > 0 && (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE ||
+                              s->heap.total_bytes > op_threshold(op, OVERFLOW_BYTES) ||
+                              (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
+                              (holds_group && source == SOURCE_NEW_GROUP))) {
             break;
         }
         SYNC_POINT("scan.page");
@@ -342,6 +344,7 @@ static Status fill(Op *op, SeqScan *s)
 /* Stretches are whole extents, and grow, so that the bound tightens early and reads from disk become long. */
 static void next_stretch(SeqScan *s)
 {
+    COUNT_PATH(scan_from_the_end);
     const uint32_t from = s->end_left > s->stretch_pages ? s->end_left - s->stretch_pages : 0;
     const uint32_t start = from >= GROUP_FIRST_ORDINAL ? group_start(from) : 0;
     s->n_pages = s->end_left;
@@ -387,7 +390,8 @@ static Status fetch_overflow(Op *op, SeqScan *s, uint32_t *io_n)
         if (row < s->overflow_at) {
             continue;
         }
-        if (bytes > OVERFLOW_BYTES) {
+        if (bytes > op_threshold(op, OVERFLOW_BYTES)) {
+            COUNT_PATH(scan_overflow_ends_slice);
             *io_n = row - s->at;
             break;
         }
@@ -406,6 +410,7 @@ static Status fetch_overflow(Op *op, SeqScan *s, uint32_t *io_n)
                 return st;
             }
             memcpy(view, &v.view, sizeof v.view);
+            COUNT_PATH(scan_overflow_values);
             bytes += v.view.len;
         }
     }
@@ -464,6 +469,7 @@ static Status slice(Op *op, SeqScan *s)
 /* The row that the cursor of WHERE CURRENT OF stands on. It may have left its place since the cursor has read it. */
 static Status fetch_current(Op *op, SeqScan *s, bool *out_found)
 {
+    COUNT_PATH(scan_current_of);
     const ExecEnv *env = op->exec->env;
     const PhysicalScan *scan = &op->node->u.scan;
     Tid tid;
@@ -565,6 +571,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     if (s->counted > 0) {
         op->out = s->view;
+        COUNT_PATH(scan_count_only);
         op->out->count = s->counted;
         op->out->sel = NULL;
         s->counted = 0;

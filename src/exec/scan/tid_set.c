@@ -3,6 +3,7 @@
  */
 #include "exec/scan/tid_set.h"
 
+#include "base/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
 #include "txn/snapshot.h"
@@ -57,6 +58,7 @@ static void radix_pass(const Tid *from, Tid *to, size_t n, unsigned shift)
 /* One pass for each byte in which the TIDs differ: three or four for most tables. */
 static Status radix_sort(TidSet *s)
 {
+    COUNT_PATH(bitmap_radix_sort);
     Exec *e = s->op->exec;
     const size_t bytes = s->n * sizeof *s->v;
     Tid *spare = mem_alloc(&e->budget, bytes);
@@ -113,7 +115,9 @@ Status tid_set_sort(TidSet *s)
     if (s->sorted) {
         return ST_OK;
     }
-    TRY(s->n >= RADIX_FROM ? radix_sort(s) : sort_array(s->op->exec->cx, s->v, s->n, sizeof *s->v, compare_tids, NULL));
+    TRY(s->n >= op_threshold(s->op, RADIX_FROM)
+            ? radix_sort(s)
+            : sort_array(s->op->exec->cx, s->v, s->n, sizeof *s->v, compare_tids, NULL));
     compact(s, SIZE_MAX);
     s->sorted = true;
     return ST_OK;
@@ -126,6 +130,7 @@ static Status make_room(TidSet *s)
 {
     TRY(tid_set_sort(s));
     for (size_t most = HEAP_SLOTS_MAX / 2; most > 0 && s->n > s->limit / 2; most /= 2) {
+        COUNT_PATH(bitmap_lossy);
         compact(s, most);
     }
     s->limit = s->n > s->limit / 2 ? 2 * s->n : s->limit;

@@ -3,9 +3,10 @@
  */
 #include "exec/scan/tid_source.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
-#include "exec/scan/index_range.h"
 #include "exec/method/source.h"
+#include "exec/scan/index_range.h"
 #include "os/thread.h"
 #include "storage/page_owner.h"
 #include "txn/purge/page_tids.h"
@@ -74,6 +75,7 @@ static Status add_ctid(Op *op, const CatRelation *rel, uint64_t ctid, TidSet *io
 
 static Status collect_ctid(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
+    COUNT_PATH(bitmap_ctid);
     const CatRelation *rel = source->scan.relation;
     ExprValue value;
     bool is_null;
@@ -122,6 +124,7 @@ static Status open_members(Op *op, const TidSource *source, void *state)
 
 static Status collect_or(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
+    COUNT_PATH(bitmap_or);
     Members *m = state;
     for (uint32_t i = 0; i < source->n_members; i++) {
         TRY(tid_run_collect(op, &m->v[i], io_set));
@@ -132,6 +135,7 @@ static Status collect_or(Op *op, const TidSource *source, void *state, TidSet *i
 /* Once nothing is left, the other members need not be read: a new row would also enter a range that was. */
 static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
+    COUNT_PATH(bitmap_and);
     Members *m = state;
     TidSet all, next;
     tid_set_init(&all, op);

@@ -6,6 +6,7 @@
  */
 #include "exec/shard/gather.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/shard/call.h"
 #include "exec/shard/change.h"
@@ -181,6 +182,7 @@ static Status copy_rows(Op *op, Gather *s, const Stream *from, uint32_t n)
 
 static Status next_in_turn(Op *op, Gather *s, bool *out_has_rows)
 {
+    COUNT_PATH(remote_in_turn);
     for (; s->current < s->groups.n; s->current++) {
         Stream *stream = &s->streams[s->current];
         TRY(fill(op, s, s->current));
@@ -220,6 +222,7 @@ static bool comes_before(const LogicalRemote *l, const Stream *a, const Stream *
 /* A chunk ends where one of a group does: which row comes next depends on that group's next chunk. */
 static Status next_in_order(Op *op, Gather *s, bool *out_has_rows)
 {
+    COUNT_PATH(remote_merged);
     const LogicalRemote *l = plan_of(op)->logical;
     Stream *last = NULL;
     uint32_t n = 0; /* rows of `last` that are taken and not yet copied */

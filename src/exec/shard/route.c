@@ -348,7 +348,7 @@ static STATUS take_input(Route *r)
         TRY(deal(r, r->is_lockstep || r->plan->values.in_turn ? 1 : rows));
     } while (r->at < rows && !r->is_lockstep);
     r->in = r->at < rows ? r->in : NULL;
-    const bool is_full = r->batch_rows >= r->batch_rows_max || r->batch_bytes >= BATCH_BYTES;
+    const bool is_full = r->batch_rows >= r->batch_rows_max || r->batch_bytes >= op_threshold(r->op, BATCH_BYTES);
     return is_full || r->is_single ? start_batch(r, r->is_single) : ST_OK;
 }
 

@@ -7,6 +7,7 @@
  */
 #include "exec/sort/partition_top.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 
 enum { TRIAL_ROWS = 1 << 18, TRIAL_ROWS_MIN = 1 << 15, DROPPED_PART_MIN = 32, WORK_MEM_PART = 2 };
@@ -86,7 +87,8 @@ static void admit(SortEntry *least, uint32_t ranks, SortEntry entry)
 /* More ranks take more memory for each partition, so their trial is shorter. */
 static bool drops_too_few(const PartitionTop *t)
 {
-    return t->n_seen * t->ranks >= TRIAL_ROWS && t->n_seen >= TRIAL_ROWS_MIN &&
+    return t->n_seen * t->ranks >= op_threshold(t->partitions.tuples.op, TRIAL_ROWS) &&
+           t->n_seen >= op_threshold(t->partitions.tuples.op, TRIAL_ROWS_MIN) &&
            t->n_dropped < t->n_seen / DROPPED_PART_MIN;
 }
 
@@ -96,6 +98,7 @@ Status partition_top_narrow(PartitionTop *t, const Vector *const *keys, Chunk *i
     const uint16_t *sel = io_rows->sel;
     uint32_t n = chunk_rows(io_rows), kept = 0;
     if (drops_too_few(t)) {
+        COUNT_PATH(partition_top_given_up);
         groups_clear(&t->partitions);
         return ST_OK;
     }
@@ -116,6 +119,7 @@ Status partition_top_narrow(PartitionTop *t, const Vector *const *keys, Chunk *i
         t->sel[kept] = (uint16_t)row;
         kept += group == GROUP_NONE || !is_behind(least_of(t, group), t->ranks, t->order.batch[i]);
     }
+    COUNT_PATH(partition_top);
     t->n_seen += n;
     t->n_dropped += n - kept;
     io_rows->sel = t->sel;

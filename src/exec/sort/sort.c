@@ -4,9 +4,10 @@
  * An incremental sort gets its rows in the order of the first keys. It sorts and gives out what it has whenever those keys change, so a limit
  * above ends its input early. Rows behind the change wait in the input chunk, which stays valid until the next one is asked for (Z1).
  */
+#include "base/code_paths.h"
 #include "base/try.h"
-#include "exec/sort/partition_top.h"
 #include "exec/runtime/filter.h"
+#include "exec/sort/partition_top.h"
 #include "exec/sort/sorter.h"
 
 enum { BATCH_ROWS = 32 }; /* an incremental sort takes several small groups together */
@@ -140,6 +141,7 @@ static STATUS sort_add(Op *op, const Chunk *in)
 
 static STATUS next_batch(SortState *s)
 {
+    COUNT_PATH(sort_incremental);
     const Chunk *in = s->waiting;
     s->sorter.top -= s->sorter.top != UINT64_MAX ? s->sorter.given : 0;
     sorter_clear(&s->sorter);
@@ -175,6 +177,7 @@ static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 
 static Status sort_narrow(Op *copy, const Op *leader, Chunk *io)
 {
+    COUNT_PATH(parallel_sort_narrows);
     SortState *s = copy->state;
     const Sorter *bounded = &((const SortState *)leader->state)->sorter;
     if (s->ranks != NULL) {

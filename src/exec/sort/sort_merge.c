@@ -7,6 +7,7 @@
  * Runs that are too many to be read at a time are merged into fewer first; when very many wait, while rows still come. That bounds
  * the pages in memory, and the open files.
  */
+#include "base/code_paths.h"
 #include "exec/sort/sorter.h"
 
 enum { RUN_PAGE_BYTES = 32 * 1024, MERGE_MIN = 4, MERGE_MAX = 64, HOSTILE_MERGE = 3, MERGES_WAITING = 4 };
@@ -229,6 +230,7 @@ Status sort_merge_read(Sorter *s, uint32_t *out_n)
 /* The first n runs become one, the last. */
 static STATUS merge_some(Sorter *s, uint32_t n)
 {
+    COUNT_PATH(sort_merges_in_passes);
     SorterRun *into;
     Status st = add_run(s, &into); /* first: it may move the runs */
     st = st != ST_OK ? st : open_runs(s, n);
@@ -260,6 +262,7 @@ static uint32_t merge_width(const Sorter *s)
 
 Status sort_run_write(Sorter *s)
 {
+    COUNT_PATH(sort_spills);
     SorterRun *run;
     Status st = add_run(s, &run);
     s->at = 0;

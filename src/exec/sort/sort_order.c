@@ -7,6 +7,7 @@
  * BORROWED_BYTES_MAX is merged, comparing the bytes.
  */
 #include "base/cache.h"
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/sort/sorter.h"
@@ -49,6 +50,7 @@ static STATUS copy_entries(Ctx *cx, SortEntry *to, const SortEntry *from, uint32
 
 Status sort_deal(Ctx *cx, SortEntry *e, SortEntry *spare, uint32_t n, uint32_t out_from[SORT_BUCKETS + 1], bool *out_dealt)
 {
+    COUNT_PATH(sort_by_radix);
     SortEntry differ = 0;
     bool ascend = true;
     for (uint32_t i = 1; i < n;) {
@@ -115,6 +117,7 @@ static const StrView *rest_of(const Sorter *s, SortEntry e)
 /* Of entries with equal bits, back and forth between e and spare. Comparing strings of megabytes takes its time. */
 static STATUS merge_by_rest(const Sorter *s, Ctx *cx, SortEntry *e, SortEntry *spare, uint32_t n)
 {
+    COUNT_PATH(sort_long_ties);
     SortEntry *from = e;
     SortEntry *to = spare;
     for (uint64_t width = 1; width < n; width *= 2) {

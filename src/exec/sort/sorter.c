@@ -7,9 +7,10 @@
 #include "exec/sort/sorter.h"
 
 #include "base/allocator.h"
+#include "base/cache.h"
+#include "base/code_paths.h"
 #include "exec/parallel/shared_sort.h"
 #include "os/thread.h"
-#include "base/cache.h"
 
 enum { ENTRIES_FIRST = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
 
@@ -168,6 +169,7 @@ static STATUS set_bound(Sorter *s, SortEntry last)
 /* Sorts what there is and keeps the first `top` rows. */
 static STATUS cut_back(Sorter *s)
 {
+    COUNT_PATH(sort_keeps_top);
     uint32_t keep = (uint32_t)s->top;
     Status st = sort_collected(s);
     st = st != ST_OK ? st : set_bound(s, s->entries[keep - 1]);
@@ -243,7 +245,7 @@ Status sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *
     if (is_full(s)) {
         st = sort_collected(s);
         st = st != ST_OK ? st : sort_run_write(s);
-    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + VECTOR_SIZE) {
+    } else if (s->top > 0 && s->top < UINT32_MAX / 4 && s->n_entries >= 2 * s->top + op_threshold(s->op, VECTOR_SIZE)) {
         st = cut_back(s);
     }
     if (st != ST_OK) {

@@ -18,6 +18,7 @@
  */
 #include "exec/window/window.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "parse/ast.h"
@@ -246,6 +247,7 @@ static STATUS make_rows(Op *op, WindowCall *c, WindowSlide *s, uint64_t from)
 /* Adds the rows' state to `into`. */
 static STATUS slide_to(Op *op, WindowCall *c, WindowSlide *s, WindowSpan rows, WindowFold *into)
 {
+    COUNT_PATH(window_slides);
     size_t bytes = c->call->aggregate.state_bytes;
     Status st = ST_OK;
     if (span_is_empty(&rows)) {
@@ -323,6 +325,7 @@ static uint32_t frames_marching(const WindowCall *c, const WindowPlace *p, uint3
 
 static STATUS march(Op *op, WindowCall *c, WindowSpan frame, uint32_t first, uint32_t n, Vector *out)
 {
+    COUNT_PATH(window_marches);
     const AggCall *agg = &c->call->aggregate;
     Arena *arena = &c->aggregate->sum.arena;
     FnCtx fx = function_ctx(op);
@@ -367,6 +370,7 @@ static void repeat(Vector *out, uint32_t first, uint32_t n)
 
 static STATUS aggregate_with_exclusion(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vector *out)
 {
+    COUNT_PATH(window_exclusion);
     const WindowState *s = op->state;
     WindowSpan parts[2][3];
     for (uint32_t i = 0; i < n; i++) {

@@ -4,6 +4,7 @@
  * A RowStore only grows. So when most of its rows are not needed any more, the others move to a second one: each row moves less than once
  * on average, and a window that looks back a few rows needs memory for a few.
  */
+#include "base/code_paths.h"
 #include "exec/window/window.h"
 
 enum { FORGET_CHUNKS = 4 }; /* fewer rows than so many chunks are not worth it */
@@ -66,7 +67,7 @@ Status window_buffer_forget(WindowBuffer *b, uint64_t before)
 {
     uint64_t gone = before - b->first;
     ASSERT(before >= b->first && before <= b->end);
-    if (gone < FORGET_CHUNKS * (uint64_t)b->op->exec->env->vector_size || gone < b->end - before) {
+    if (gone < op_threshold(b->op, FORGET_CHUNKS * b->op->exec->env->vector_size) || gone < b->end - before) {
         return ST_OK;
     }
     Status st = before < b->end ? move_rows(b, before) : ST_OK;
@@ -77,6 +78,7 @@ Status window_buffer_forget(WindowBuffer *b, uint64_t before)
     rows_clear(rows);
     b->rows = b->spare;
     b->spare = rows;
+    COUNT_PATH(window_forgets);
     b->first = before;
     b->version++;
     return ST_OK;

@@ -6,6 +6,7 @@
  */
 #include "exec/window/window_hashed.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
 
@@ -211,6 +212,7 @@ static Status collect_pages(Op *op, HashedWindow *s, RowReader *reader)
 
 static Status collect_part(Op *op, HashedWindow *s, const SpreadPart *part)
 {
+    COUNT_PATH(window_hashed_spills);
     RowReader reader;
     TRY(rows_read_begin(part->rows[0], &reader));
     const Status st = collect_pages(op, s, &reader);

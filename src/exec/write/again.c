@@ -5,6 +5,7 @@
  * each. So whatever conditions and expressions the plan has are applied to the newest version, and nothing here knows them. What the
  * row was joined with is pinned too (plan/partners.c): a table by its TID, anything else by its values.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/exec_int.h"
 
@@ -125,6 +126,7 @@ static STATUS start(Op *op, ExecPinned *pins)
 
 static STATUS look(Op *op, ExecPinned *pins, Chunk **out_row)
 {
+    COUNT_PATH(changed_row_rechecked);
     Chunk *found = NULL;
     ExecAnswer answer = EXEC_DONE;
     Status st = start(op, pins);

@@ -14,6 +14,7 @@
  */
 #include "exec/write/build.h"
 
+#include "base/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
 #include "txn/index_merge.h"
@@ -241,6 +242,7 @@ static STATUS look_at_order(Build *b, bool *out_in_order)
         b->last_tid = last_tid;
         st = b->last.failed ? ctx_nomem(b->env->cx, last.len) : read_keys(b);
     }
+    COUNT_PATH(index_built_without_sort);
     *out_in_order = st == ST_OK;
     return st;
 }

@@ -5,6 +5,7 @@
  * parts as it loads the tree. Expressions and predicates may need the session, so an index that has any is left to the leader,
  * as is the whole table if a worker fails.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/parallel/team.h"
 #include "exec/write/build.h"
@@ -65,6 +66,7 @@ static void report_from(BuildParts *all, const Worker *w, BuildStep step)
 
 static Status sort_part(void *arg, Worker *w)
 {
+    COUNT_PATH(parallel_index_build);
     BuildParts *all = arg;
     Build *part = &all->parts[w->number];
     TRY(open_part(part, all->leader, w));

@@ -8,6 +8,7 @@
  * DO UPDATE locks the row it met, which may be newer than the snapshot (READ COMMITTED; at REPEATABLE READ that is 40001), and changes
  * its newest version. A row that this very command has inserted or changed is not changed again: 21000.
  */
+#include "base/code_paths.h"
 #include "exec/write/modify.h"
 
 /* ---- opening ---- */
@@ -155,6 +156,7 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
 /* At REPEATABLE READ a row that the snapshot does not see must not decide anything. */
 static STATUS do_nothing(Modify *m, Tid tid, bool own)
 {
+    COUNT_PATH(conflict_does_nothing);
     Writer *w = &m->writer;
     bool visible = true;
     if (own || txn_isolation(w->env->txn) == TXN_READ_COMMITTED) {
@@ -243,6 +245,7 @@ static STATUS update_there(Modify *m, Tid tid, TxnRowResult *out_result, bool *o
 /* *out_result neither OK nor SELF: the row went away or changed meanwhile, start over. */
 static STATUS do_update(Modify *m, uint32_t i, Tid tid, TxnRowResult *out_result, bool *out_own_way)
 {
+    COUNT_PATH(conflict_updates);
     Writer *w = &m->writer;
     Batch *b = &m->one;
     Tid to;

@@ -11,10 +11,11 @@
  *  M1  Rows are written in the order of the join, whichever clauses take them: one may free a unique key for the next.
  *  M2  A row is looked at again once at most: it is locked by then.
  */
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/route/route.h"
-#include "exec/write/merge_when.h"
 #include "exec/scan/scan.h"
+#include "exec/write/merge_when.h"
 
 enum { STRINGS_BYTES = 1024 };
 
@@ -193,6 +194,7 @@ static STATUS merge_one(MergeInto *m, const Chunk *in, uint16_t number, Tid tid,
 /* `tid`: where the target's row is now; TID_NONE: it is gone. */
 static STATUS merge_again(MergeInto *m, uint16_t number, Tid tid, bool has_source)
 {
+    COUNT_PATH(merge_rechecked);
     uint32_t matches = 0;
     TRY(m->recheck == NULL ? recheck_open(m) : ST_OK);
     Recheck *r = m->recheck;

@@ -259,7 +259,7 @@ static STATUS next_batch(Modify *m)
     }
     const uint16_t *sel = in->sel != NULL ? in->sel + m->at : m->at > 0 ? b->found : NULL;
     m->at += n;
-    if (m->changed + n > DEFER_AFTER && m->writer.deferred == NULL && may_defer(m)) {
+    if (m->changed + n > op_threshold(m->op, DEFER_AFTER) && m->writer.deferred == NULL && may_defer(m)) {
         TRY(write_defer(&m->writer, &m->op->exec->arena, m->set.physical, m->set.n));
     }
     return prepare(m, b, in, sel, n);

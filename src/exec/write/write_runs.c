@@ -10,7 +10,9 @@
  */
 #include <stdlib.h>
 
+#include "base/code_paths.h"
 #include "base/sort.h"
+#include "base/threshold.h"
 #include "base/try.h"
 #include "catalog/method/vectors.h"
 #include "exec/write/writer.h"
@@ -111,7 +113,8 @@ STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *row
     Status st = ST_OK;
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         st = list_keys(w, index, rows[i], tids[i], n == 1, &list);
-        if (st == ST_OK && list.n > 0 && (list.n >= ENTRIES_AT_A_TIME || i + 1 == n)) {
+        if (st == ST_OK && list.n > 0 &&
+            (list.n >= threshold_scaled(w->env->threshold_divisor, ENTRIES_AT_A_TIME) || i + 1 == n)) {
             st = n > 1 ? sort_array(&w->cx, list.v, list.n, sizeof *list.v, compare_entries, NULL) : ST_OK;
             st = st == ST_OK ? txn_index_insert_many(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table,
                                                      list.v, (uint32_t)list.n, false)
@@ -126,6 +129,7 @@ STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *row
 
 STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint32_t n, bool *out_done)
 {
+    COUNT_PATH(insert_by_runs);
     ArenaMark mark = arena_mark(&w->scratch);
     Status st = ST_OK;
     *out_done = true;

@@ -3,6 +3,7 @@
  */
 #include "exec/write/writer.h"
 
+#include "base/code_paths.h"
 #include "base/try.h"
 #include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
@@ -344,6 +345,7 @@ static STATUS check_exclusion(Writer *w, unsigned index, const HeapValue *row, T
  */
 STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
 {
+    COUNT_PATH(update_defers_entries);
     const CatRelation *rel = w->rel;
     bool *deferred = ARENA_ARRAY(arena, bool, rel->n_indexes + 1u);
     bool *reads = ARENA_ARRAY(arena, bool, w->n_physical + 1u);

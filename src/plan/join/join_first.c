@@ -7,6 +7,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "plan/join/join.h"
 #include "plan/order.h"
 
@@ -72,6 +73,7 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
 
 static Status take_lead(Group *g, PlanOrder *o, Lead *lead)
 {
+    COUNT_PATH(plan_join_for_first_rows);
     Leaf *l = &g->v[lead->leaf];
     if (o->n > 0) {
         lead->order = order_prefix(&lead->order, lead->order.n);
@@ -85,7 +87,8 @@ static Status take_lead(Group *g, PlanOrder *o, Lead *lead)
 Status join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io)
 {
     const JoinTree *all = *io;
-    if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop || all->cost.total < WORTH_COST) {
+    if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop ||
+        all->cost.total < plan_threshold(g->p, WORTH_COST)) {
         return ST_OK;
     }
     Lead best = {.price = cost_in_order(g->p, o, 0, &all->cost), .first_part = 1};

@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
 
@@ -77,6 +78,7 @@ Status join_make_hash(Planner *p, LogicalJoinKind kind, Physical *left, Physical
 static Status hash_join_turned(Planner *p, LogicalJoinKind kind, Physical *left, Physical *right, const JoinKeys *k,
                                Physical **out)
 {
+    COUNT_PATH(plan_hash_join_turned);
     JoinKeys turned = *k;
     turned.left = k->right;
     turned.right = k->left;
@@ -119,6 +121,7 @@ static Status nested_loop(Planner *p, LogicalJoinKind kind, Physical *left, Phys
 static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const Leaf *leaf, const Exprs *conds,
                          Physical **out)
 {
+    COUNT_PATH(plan_index_loop);
     Outer o;
     Rel filter = {
         .kind = LOGICAL_FILTER, .left = (Rel *)(uintptr_t)leaf->rel, .first = leaf->rel->first, .end = leaf->rel->end};
@@ -144,6 +147,7 @@ static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const
 static Status values_loop(Group *g, const Leaf *leaf, Physical *right, const JoinKeys *k, const Exprs *conds,
                           Physical **out)
 {
+    COUNT_PATH(plan_values_loop);
     Physical *values;
     TRY(build_node(g->p, PHYSICAL_DISTINCT, right, NULL, &values));
     values->u.distinct.keys = (PhysicalExprs){.exprs = k->right.v, .n = k->right.n};

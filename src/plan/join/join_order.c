@@ -7,6 +7,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "base/work.h"
 #include "os/thread.h"
 #include "plan/join/join.h"
@@ -194,6 +195,7 @@ Status join_order(Group *g, const JoinTree **out)
     if (*out != NULL && (*out)->leaves != 0) {
         return ST_OK;
     }
+    COUNT_PATH(plan_join_order_greedy);
     const uint32_t first = choose_first(g);
     return join_order_from(g, first, &g->v[first].plan->cost, out);
 }

@@ -222,7 +222,8 @@ static double joined_keys_factor(const Group *g, const Edge *e, const JoinTree *
 {
     enum { OTHER_ROWS_MIN = 100000 };
     const uint32_t side = (e->sides[1] & dimension->leaves) != 0;
-    if (other->cost.rows < OTHER_ROWS_MIN || dimension->cost.rows >= g->v[join_first(e->sides[side])].plan->cost.rows) {
+    if (other->cost.rows < plan_threshold(g->p, OTHER_ROWS_MIN) ||
+        dimension->cost.rows >= g->v[join_first(e->sides[side])].plan->cost.rows) {
         return 1;
     }
     return used_keys_factor(g, e, side, dimension->cost.rows) / used_keys_factor(g, e, side, HUGE_VAL);
@@ -554,12 +555,14 @@ static double saved_in_subquery(const Choice *c, const JoinTree *probe, const Jo
 static bool suits_lookups(const Choice *c, const Physical *scan, const Expr *key)
 {
     enum { FEW_ROWS = 1000, MANY_ROWS = 10000, TABLE_PARTS = 200 };
-    if (c->rows >= fmax(FEW_ROWS, fmin(MANY_ROWS, scan->cost.rows / TABLE_PARTS))) {
+    if (c->rows >= fmax(plan_threshold(c->g->p, FEW_ROWS),
+                        fmin(plan_threshold(c->g->p, MANY_ROWS), scan->cost.rows / TABLE_PARTS))) {
         return false;
     }
     int16_t attribute;
     const CatRelation *r = cost_table(c->g->p, key, &attribute);
-    bool may_look_up = r == NULL || scan->cost.rows < MANY_ROWS; /* a small scan saves too little to ask */
+    bool may_look_up =
+        r == NULL || scan->cost.rows < plan_threshold(c->g->p, MANY_ROWS); /* a small scan saves too little to ask */
     for (uint32_t i = 0; !may_look_up && i < r->n_indexes; i++) {
         for (uint32_t k = 0; k < r->indexes[i].n_keys; k++) {
             may_look_up |= r->indexes[i].columns[k].attnum == attribute;
@@ -586,7 +589,8 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     if (suits_lookups(c, scan, integer_key_of(c, probe)) || p->statistics == NULL || p->statistics->frozen_share == NULL) {
         /* On any page, the first key that rejects a row spares it the others. */
         const double rejected = scan->cost.rows - c->rows;
-        return rejected < ROWS_MIN ? 0 : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
+        return rejected < plan_threshold(p, ROWS_MIN) ? 0
+                                                      : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
     }
     const double skipped = p->statistics->frozen_share(p->statistics->arg, scan->u.scan.relation) *
                            facts_fraction(1 - c->rows / scan->cost.rows);

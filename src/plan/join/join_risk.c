@@ -35,7 +35,7 @@ void join_weigh_leaves(Group *g)
 {
     for (uint32_t i = 0; i < g->n && g->n > 2; i++) {
         g->v[i].unfiltered = join_unfiltered_rows(g->p, &g->v[i]);
-        g->weighs_risk |= g->v[i].unfiltered >= WORTH_ROWS;
+        g->weighs_risk |= g->v[i].unfiltered >= plan_threshold(g->p, WORTH_ROWS);
     }
 }
 

@@ -270,7 +270,8 @@ static Status make_node(Scanning *s, Physical **out)
         add_cost(&n->cost, &m->scans[i].node->cost, part);
         few &= m->scans[i].node->kind == PHYSICAL_INDEX_SCAN && m->scans[i].node->cost.rows <= FEW_ROWS;
     }
-    m->chunk_rows = few || (m->n_keys > 0 && m->n_scans > MANY_SCANS) ? SHORT_CHUNK_ROWS : VECTOR_SIZE;
+    m->chunk_rows =
+        few || (m->n_keys > 0 && m->n_scans > plan_threshold(p, MANY_SCANS)) ? SHORT_CHUNK_ROWS : VECTOR_SIZE;
     m->values.n = m->prunes_when_run ? m->values.n : 0;
     n->cost.rows = fmax(1, n->cost.rows);
     n->ids = ids;

@@ -105,7 +105,8 @@ static Status choose_bitmap(Scan *s, const Exprs *written, double best, Match *i
     Exprs conds = *s->conds;
     Scan wider = *s;
     Match m;
-    for (uint32_t i = 0; i < written->n && best > LISTS_FROM_COST && s->relation->n_indexes > 0; i++) {
+    for (uint32_t i = 0; i < written->n && best > plan_threshold(s->p, LISTS_FROM_COST) && s->relation->n_indexes > 0;
+         i++) {
         const Expr *listed;
         TRY(subplan_as_lists(s->p, written->v[i], &listed));
         TRY(listed != NULL ? PUSH(s->p, &conds, listed) : ST_OK);
@@ -147,7 +148,8 @@ static bool is_worth_sampling(const Scan *s, const Match *m)
 {
     enum { WORTH_COST = 50 };
     const bool is_bounded = m->source != NULL || m->n_used > 0;
-    return m->cost.total > WORTH_COST && s->rare == NULL && s->common == NULL && (s->p->in_join || !is_bounded);
+    return m->cost.total > plan_threshold(s->p, WORTH_COST) && s->rare == NULL && s->common == NULL &&
+           (s->p->in_join || !is_bounded);
 }
 
 static Status choose(Scan *s, const Exprs *written, Match *out)

@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "catalog/method/method.h"
 #include "expr/fold.h"
 #include "plan/sample.h"
@@ -265,6 +266,7 @@ static Status put_parameter(void *arg, const ExprBuilder *b, const Expr *e, cons
 
 static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Found found)
 {
+    COUNT_PATH(plan_index_probed);
     const PlanStatistics *known = s->p->statistics;
     KeyTest *test = NULL;
     if ((found.value->facts & EXPR_HAS_PARAM) != 0 && known->params == NULL) {
@@ -301,7 +303,7 @@ Status scan_count_keys(Scan *s)
 {
     const PlanStatistics *known = s->p->statistics;
     const bool is_limited = s->first_rows >= 0 || (s->order != NULL && s->order->limit >= 0);
-    if (!is_limited || s->rows < PROBE_TABLE_ROWS_MIN || known == NULL || known->facts == NULL) {
+    if (!is_limited || s->rows < plan_threshold(s->p, PROBE_TABLE_ROWS_MIN) || known == NULL || known->facts == NULL) {
         return ST_OK;
     }
     for (uint32_t number = 0; number < s->relation->n_indexes; number++) {

@@ -241,6 +241,8 @@ Status estimate_repeating_pays(Cutter *c, const Part *outer, const LogicalQuery 
     const double pulled = p.rows - p.spared, requests = runs * (is_pinned ? 1 : p.n_groups);
     const bool reads_little = is_pinned || p.looked_up >= p.rows || runs <= FEW_OUTER_ROWS;
     const bool can_keep = is_joined || pulled * KEPT_ROW_BYTES <= (double)c->p.settings->work_mem_bytes;
-    *out = runs <= 1 || (reads_little && requests * REQUEST_ROWS < pulled + p.spared * SPARED_ROW_COST) || !can_keep;
+    *out = runs <= 1 ||
+           (reads_little && requests * plan_threshold(&c->p, REQUEST_ROWS) < pulled + p.spared * SPARED_ROW_COST) ||
+           !can_keep;
     return ST_OK;
 }

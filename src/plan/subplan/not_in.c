@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "base/code_paths.h"
 #include "os/thread.h"
 #include "plan/join/join.h"
 #include "plan/scan/member_scan.h"
@@ -80,6 +81,7 @@ Status not_in_plan(Planner *p, const Expr *cond, NotIn *out)
     p->order = order;
     const double bytes = rows_at_worst(p, rows) * (KEY_OVERHEAD_BYTES + cost_type_width(&rows->types[0]));
     if (outer.params.n == 0 && bytes > (double)p->settings->work_mem_bytes && subplan_may_hash(rows, link)) {
+        COUNT_PATH(plan_not_in_join);
         *out = (NotIn){link->args[0], rows};
     }
     return ST_OK;

@@ -3,6 +3,8 @@
  */
 #include "plan/subplan/subplan.h"
 
+#include "base/code_paths.h"
+
 bool subplan_may_hash(const Physical *root, const Expr *link)
 {
     for (uint32_t i = 0; i < link->nargs; i++) {
@@ -139,6 +141,7 @@ Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer,
 
 static Status keep_in_reserve(Planner *p, const Expr *exists, const Expr *reserve)
 {
+    COUNT_PATH(plan_exists_in_reserve);
     const Expr **test = arena_copy(p->b.arena, (const void *)&reserve, sizeof *test);
     p->subplans.v[exists->u.number].test = (PhysicalExprs){.exprs = test, .n = 1};
     return test != NULL ? ST_OK : plan_nomem(p);

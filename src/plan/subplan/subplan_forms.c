@@ -1,6 +1,7 @@
 /*
  * plan/subplan/subplan_forms.c: other forms of a subquery (see subplan.h). Each plans the subquery once more, so it must have no effects.
  */
+#include "base/code_paths.h"
 #include "plan/subplan/subplan.h"
 
 #include <math.h>
@@ -149,7 +150,7 @@ static bool may_run_often(const Planner *p, const Outer *written)
     enum { OUTER_ROWS_MIN = 10000 };
     bool may = false;
     for (uint32_t i = 0; i < written->params.n && !p->in_trial && !p->settings->narrow_reads; i++) {
-        may |= cost_base_rows(p, written->params.v[i].expr) >= OUTER_ROWS_MIN;
+        may |= cost_base_rows(p, written->params.v[i].expr) >= plan_threshold(p, OUTER_ROWS_MIN);
     }
     return may;
 }
@@ -191,12 +192,12 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     enum { WORTH_COST = 160, CALLS_MIN = 8, CALLS_IN_DOUBT = 3 };
     const LogicalQuery *q = query_of(link);
     /* The rows of a join are the least certain estimate, and a dear subquery is worth a hash table that costs little more than one run. */
-    const bool is_in_doubt = p->in_join && each->total >= WORTH_COST;
+    const bool is_in_doubt = p->in_join && each->total >= plan_threshold(p, WORTH_COST);
     const double calls = fmax(p->calls * p->loops, is_in_doubt ? CALLS_IN_DOUBT : 0);
     Exprs lifted = {0};
     Pairs pairs = {0};
     Rel *r;
-    bool pays = calls * each->total >= WORTH_COST && (calls >= CALLS_MIN || is_in_doubt);
+    bool pays = calls * each->total >= plan_threshold(p, WORTH_COST) && (calls >= CALLS_MIN || is_in_doubt);
     *out = *out_reserve = NULL;
     if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || !subplan_may_plan_again(p, link) ||
         !(pays || may_run_often(p, written))) {
@@ -238,6 +239,7 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     if (lacks_column || !subplan_may_hash(root, link)) {
         return ST_OK;
     }
+    COUNT_PATH_IF(plan_exists_hashed, pays);
     const Expr **hashed = pays ? out : out_reserve;
     TRY(subplan_of(p, link, root, &outer, hashed));
     p->subplans.v[(*hashed)->u.number].null_is_false = true;

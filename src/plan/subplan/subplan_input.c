@@ -7,6 +7,7 @@
  * value's rows in a hash table (exec/repeat/keyed_scan.h). The aggregate still runs for each value, so it sees the rows that it would
  * have seen, also when there are none.
  */
+#include "base/code_paths.h"
 #include "plan/join/join.h"
 #include "plan/subplan/subplan.h"
 
@@ -107,6 +108,7 @@ static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
 /* Makes `root` a WITH query. Its scan delivers the join's columns under their own ids. */
 static Status scan_of_input(const Kept *k, Physical *root, Rel **out)
 {
+    COUNT_PATH(plan_subquery_over_kept_input);
     Planner *p = k->p;
     const LogicalColumns columns = {k->columns.v, k->columns.n};
     Logical *l = ARENA_NEW(p->b.arena, Logical);
@@ -126,8 +128,9 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     const LogicalQuery *q = link->u.sublink->query;
     Rel *r;
     *out = NULL;
-    if (link->op != EXPR_SUBLINK_SCALAR || q->n_outer == 0 || q->n_ctes > 0 || each->total < WORTH_COST ||
-        !subplan_may_plan_again(p, link) || !p->plan->statement->read_only || p->settings->narrow_reads) {
+    if (link->op != EXPR_SUBLINK_SCALAR || q->n_outer == 0 || q->n_ctes > 0 ||
+        each->total < plan_threshold(p, WORTH_COST) || !subplan_may_plan_again(p, link) ||
+        !p->plan->statement->read_only || p->settings->narrow_reads) {
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_OUTPUT, &r));

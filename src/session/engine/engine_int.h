@@ -120,6 +120,7 @@ struct Engine {
 
     EngineCredentials credentials;
 
+    struct CrashWatch *crash_watch;    /* of the background work */
     struct ProjectionHub *projections; /* NULL without threads */
 
     NotifyHub notify;

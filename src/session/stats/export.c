@@ -3,15 +3,16 @@
  * here when somebody asks. docs/operate/MONITORING.md lists them.
  */
 #include "backup/record.h"
+#include "base/code_paths.h"
 #include "base/metrics_text.h"
 #include "os/process.h"
 #include "os/usage.h"
-#include "session/engine/part.h"
 #include "session/core.h"
-#include "session/stats/counts.h"
 #include "session/engine/archiving.h"
+#include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
 #include "session/feed/engine_feed.h"
+#include "session/stats/counts.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -206,6 +207,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     write_events(&e->stats, out);
     metrics_write_registry(out, &e->stats.registry);
+    code_paths_write_metrics(e->stats.paths, out);
     write_tallies(e, out);
     write_sessions(e, out);
     TRY(write_transactions(cx, e, out));

@@ -1,6 +1,7 @@
 /*
  * session/stats/metrics.c: the life of an engine's statistics, and the events that it counts itself.
  */
+#include "base/code_paths.h"
 #include "session/core.h"
 #include "session/stats/counts.h"
 #include "storage/seal/encryption.h"
@@ -86,7 +87,9 @@ Status stats_open(Engine *e, Error *err)
                                       "Tables that statements have read under as_of.");
     e->stats.undos =
         counter_new(&e->stats.registry, "rustdb_undos_total", NULL, "Calls of rustdb_undo that have applied changes.");
-    if (e->stats.durations == NULL || e->stats.past_scans == NULL || e->stats.undos == NULL) {
+    e->stats.paths = COUNTS_CODE_PATHS ? code_paths_new(&e->budget) : NULL;
+    if (e->stats.durations == NULL || e->stats.past_scans == NULL || e->stats.undos == NULL ||
+        (COUNTS_CODE_PATHS && e->stats.paths == NULL)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     e->stats.counted_since_us = e->start_us;
@@ -106,6 +109,7 @@ void stats_done(Engine *e, bool is_clean_stop)
         counts_save(e);
     }
     statement_table_done(&e->stats.statements);
+    code_paths_free(&e->budget, e->stats.paths);
     metrics_done(&e->stats.registry);
 }
 

@@ -18,6 +18,7 @@ typedef struct EngineStats {
     Metrics registry;
     Histogram *durations; /* of statements, in microseconds */
     Counter *past_scans, *undos;
+    struct CodePaths *paths; /* NULL in a build that counts none */
     _Atomic uint64_t logins[CLIENT_PROTOCOLS][LOGIN_OUTCOMES];
     _Atomic uint64_t errors[ERROR_CLASSES];
     StatementTable statements;
