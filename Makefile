@@ -191,4 +191,4 @@ docs: ## build the manual as a web site: build-docs/site/index.html
 clean: ## remove the build directories
 	rm -rf --one-file-system $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(BUILD)-previous $(BUILD)-distros $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
 
-include tests/long.mk bench/bench.mk
+include tests/long.mk tests/hunt/hunt.mk bench/bench.mk

@@ -59,10 +59,6 @@ test('sql/random_partitions', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_partitions.py'), rustdb_program, '--rounds', '12'],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
-test('sql/random_plans', files('../../tools/oracle.sh'),
-  args: [python.full_path(), files('random_plans.py'), rustdb_program, '--rounds', '1'],
-  suite: 'sql', protocol: 'tap', timeout: 900)
-
 # Every type and its special values on every fast path.
 test('sql/matrix', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('matrix/run.py'), rustdb_program],

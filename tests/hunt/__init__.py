@@ -1,0 +1,1 @@
+"""Random SQL on RustDB, compared with PostgreSQL. README.md has the design."""

@@ -1,0 +1,107 @@
+"""Statements that change rows or definitions. No outcome depends on the order in which rows are met."""
+from hunt.grammar import lookups
+from hunt.grammar.columns import COLUMNS, KIND_OF, NAMES, SORTABLE, Scope, values
+from hunt.grammar.queries import Queries
+from hunt.grammar.tables import Table
+from hunt.markup import opt
+
+FUNCTIONS = [
+    "create function note() returns trigger language plpgsql as "
+    "$$begin insert into notes values (tg_op, coalesce(new.id, old.id)); return null; end$$",
+    "create function note_all() returns trigger language plpgsql as "
+    "$$begin insert into notes select tg_op, sum(id) from changed; return null; end$$",
+    "create function bump() returns trigger language plpgsql as "
+    "$$begin if new.id % 13 = 0 then return null; end if; new.b = new.b + 1; return new; end$$"]
+# These make any value fit its column.
+FITTED = {"int": "({})%3000", "numeric": "round(({})::numeric%9999, 2)", "text": "left({}, 30)",
+          "float": "least({}, 9999)", "array": "({})[1:4]"}
+
+
+def target(q: Queries) -> Table:
+    return q.dice.choice([table for table in q.tables if table.cover != "parquet" and table.rows < 5000] or q.tables)
+
+
+def assignments(q: Queries, table: Table, scope: Scope, moves: bool = True) -> str:
+    names = [name for name in [*KIND_OF, *(keys[0] for keys in table.keys * 3)]
+             if name != "id" and (moves or name not in table.unique)]
+    return ", ".join(f"{name} = " + FITTED.get(KIND_OF[name], "{}").format(q.value(scope, KIND_OF[name], 1, .6))
+                     for name in dict.fromkeys(q.dice.sample(names, 2)))
+
+
+def change(q: Queries, table: Table) -> str:
+    dice, name, partner = q.dice, table.name, q.table()
+    own, other, rows = q.scope_of(table, "x"), q.scope_of(partner, "y"), dice.choice([1, 1, 3, 30, 120])
+    few = dice.one(f"x.id = ‹{dice.number()}›", f"x.k = ‹{dice.number()}›",
+                   lambda: f"x.id%5 = ‹{dice.randrange(5)}› and {q.condition(own, 1)}",
+                   lambda: f"(x.id = ‹{dice.number()}› or {q.sublink(lookups.keys_of(q, table)[:1], 1)})",
+                   lambda: lookups.condition(q, table))
+    source = f"(select distinct on (id) * from {partner.name} order by {SORTABLE} limit 150) y"
+    returning = opt(dice.maybe(.5, lambda: f" returning x.id, x.t::text, {q.value(own, 'int', 1)}::int8 c2"))
+
+    def insert(offset: int) -> str:
+        return (f"insert into {name} as x ({NAMES}) select i+‹{offset}›, {values(dice, rows)} "
+                f"from generate_series(1, {rows}) i")
+
+    def upsert() -> str:
+        action = assignments(q, table, own + q.scope_of(table, "excluded"), False)
+        return insert(dice.number()) + (
+            f" on conflict ({', '.join(table.unique)}) do update set {action}{q.where(own, 0, [])}{returning}"
+            if table.has_key and dice.chance(.7) else " on conflict do nothing")
+
+    def update() -> str:
+        return f"update {name} x set {assignments(q, table, own)} where {few}"
+
+    def move() -> str:
+        into = target(q)
+        return f"with gone as (delete from {name} x where {few} returning {NAMES}) " + (
+            f"select count(*) from gone join {name} using (id)" if into is table else
+            f"insert into {into.name} ({NAMES}) select distinct on (id) * from gone order by {SORTABLE} "
+            "on conflict do nothing")
+
+    def merge() -> str:
+        return (f"merge into {table.base} x using {source} on x.id = y.id" +
+                opt(f" when matched and {few} then delete") +
+                opt(f" when matched and {q.condition(own + other, 1)} then update set "
+                    f"{assignments(q, table, own + other)}") +
+                opt(f" when not matched and {q.condition(other)} then insert ({NAMES}) "
+                    f"values ({', '.join('y.' + column for column in COLUMNS)})"))
+
+    return dice.one(
+        lambda: insert(dice.randrange(50_000, 999_000)) + returning, upsert, upsert, move, merge,
+        lambda: update() + returning, lambda: update() + returning, f"delete from {name} x where {few}{returning}",
+        lambda: f"with w as ({update()} returning x.*) select count(*), sum(g), min(t) from w",
+        lambda: f"update {name} x set {assignments(q, table, own + other)} from {source} "
+                f"where y.id = x.{dice.one('k', 'id')}{opt(' and ' + q.condition(own + other))}{returning}",
+        lambda: f"update {name} x set b = x.b+1 from {partner.name} y where {q.tie(own, other)}{returning}",
+        lambda: f"delete from {name} x using {partner.name} y where {opt(few, 'true')} and {q.tie(own, other)}")
+
+
+def reaction(q: Queries, table: Table) -> str:
+    """A trigger, a rule or a constraint."""
+    dice, base, event = q.dice, table.base, q.dice.one("insert", "update", "delete")
+    row, trigger = "old" if event == "delete" else "new", f"create or replace trigger t{dice.randrange(3)}"
+    return dice.one(
+        f"{trigger} after {event} on {base} for each row when ({row}.id%3 = 0) execute function note()",
+        f"{trigger} after {event} on {base} referencing {row} table changed execute function note_all()",
+        f"{trigger} before insert or update on {base} for each row execute function bump()",
+        f"create or replace rule r as on {event} to {base} where {row}.g > 1 do {dice.one('also', 'instead')} "
+        f"insert into notes values ('rule', {row}.id)",
+        f"alter table {base} add check (g <> 33) not valid")
+
+
+def definition(q: Queries) -> str:
+    dice, table = q.dice, target(q)
+    base, number = table.base, dice.randrange(3)
+    if table.partitions and dice.chance(.4):
+        name, bound = dice.choice(list(table.partitions.items()))
+        return dice.one(f"alter table {base} detach partition {name}", f"truncate {name}",
+                        f"alter table {base} attach partition {name} {bound}",
+                        f"drop table {name}; {table.create(name)} partition of {base} {bound}")
+    return dice.one(
+        table.index, table.index, lambda: reaction(q, table), lambda: reaction(q, table), f"analyze {base}",
+        f"drop index if exists ix{dice.randint(1, 15)}", f"reindex table {base}",
+        f"alter table {base} add if not exists e{number} " + dice.one("int default 7", "text default 'a longer default'"),
+        f"alter table {base} drop if exists e{number}", f"drop trigger if exists t{number} on {base}",
+        f"alter table {base} alter " + dice.one("v type text", "b type int8 using b+1", "n type numeric(22,2)"),
+        f"alter table {base} rename b to swap; alter table {base} rename g to b; alter table {base} rename swap to g",
+        f"drop rule if exists r on {base}")
