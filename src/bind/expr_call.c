@@ -8,6 +8,7 @@
 #include "bind/function_format.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
 #include "types/json/sql_json.h"
 #include "types/srf.h"
@@ -655,8 +656,7 @@ Status bind_aggregate_call(Binder *b, Scope *s, const AstFuncCall *e, const char
 Status bind_require_format(Binder *b, const char *syntax)
 {
     return b->stored == 0 && b->c.view != NULL
-               ? catalog_require_format(b->c.view->catalog, catalog_format_of_builtin(PROC_JSON_OBJECT), "syntax",
-                                        syntax, b->cx->err)
+               ? feature_require(b->c.view->catalog, FEATURE_NEWER_SYNTAX, syntax, b->cx->err)
                : ST_OK;
 }
 

@@ -4,9 +4,7 @@
 #include "bind/sample.h"
 
 #include "bind/stored/query_text.h"
-#include "catalog/upgrade/upgrade.h"
-
-enum { FORMAT_OF_SAMPLES = 4 };
+#include "catalog/upgrade/features.h"
 
 static Status read_method(Binder *b, const AstTableSample *sample, bool *out_by_page)
 {
@@ -72,7 +70,7 @@ Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem 
     }
     TRY(read_method(b, sample, &by_page));
     TRY(b->stored == 0 && b->c.view != NULL
-            ? catalog_require_format(b->c.view->catalog, FORMAT_OF_SAMPLES, "clause", "TABLESAMPLE", b->cx->err)
+            ? feature_require(b->c.view->catalog, FEATURE_TABLESAMPLE, "TABLESAMPLE", b->cx->err)
             : ST_OK);
     TRY(bind_once(b, s, sample->args.items[0], OID_FLOAT4, "TABLESAMPLE", &args[PERCENT]));
     TRY(bind_once(b, s, sample->repeatable, OID_FLOAT8, "REPEATABLE", &args[SEED]));

@@ -4,10 +4,8 @@
 #include "bind/version_shape.h"
 
 #include "bind/stored/query_text.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "types/text/icu_rules.h"
-
-enum { FORMAT_OF_SHAPES = 4 };
 
 /* Takes the column away if it is there, and then adds it if it has a value. */
 typedef struct ColumnChange {
@@ -258,8 +256,7 @@ Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem 
         return ST_OK;
     }
     if (b->notes != NULL && b->stored == 0 && b->c.view != NULL) {
-        TRY(catalog_require_format(b->c.view->catalog, FORMAT_OF_SHAPES, "a stored query with a later version of",
-                                   item->rel->name, b->cx->err));
+        TRY(feature_require(b->c.view->catalog, FEATURE_VERSIONED_CATALOGS, item->rel->name, b->cx->err));
     }
     RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, n + changes.n);
     const char **names = ARENA_ARRAY(b->c.b.arena, const char *, n + changes.n);

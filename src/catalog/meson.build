@@ -89,6 +89,7 @@ catalog_sources = files(
   'objects/trigger.c',
   'upgrade/active.c',
   'upgrade/collations.c',
+  'upgrade/features.c',
   'upgrade/functions.c',
   'upgrade/reconcile.c',
   'upgrade/root.c',

@@ -6,13 +6,11 @@
  */
 #include "ddl/catalog_write.h"
 
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/routine/named.h"
 #include "ddl/shard/steps.h"
 #include "parse/parse.h"
 #include "types/enum.h"
-
-enum { FORMAT_OF_REMOVED_LABELS = 4 };
 
 /* One of the rows is NULL for an INSERT or a DELETE. */
 typedef Status Write(Ddl *d, const HeapValue *old, const HeapValue *now);
@@ -258,7 +256,7 @@ static Status remove_label(Ddl *d, const HeapValue *old, const HeapValue *now)
 {
     Label label = {.type = cat_get_oid(&old[pg_enum_enumtypid]), .name = cat_get_str(&old[pg_enum_enumlabel])};
     (void)now;
-    TRY(catalog_require_format(d->v->catalog, FORMAT_OF_REMOVED_LABELS, "DELETE from", "pg_enum", d->cx->err));
+    TRY(feature_require(d->v->catalog, FEATURE_REMOVED_LABELS, "pg_enum", d->cx->err));
     TRY(ddl_lock_object(d, CAT_TYPE, label.type, LOCK_ACCESS_EXCLUSIVE));
     TRY(quoted(d, label.name, true, &label.literal));
     TRY(refuse_users(d, &label, label.type));

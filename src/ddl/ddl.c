@@ -6,7 +6,7 @@
 #include "catalog/partition/referencing.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
@@ -208,7 +208,7 @@ STATUS ddl_open_referencing(Ddl *d, const CatReference *reference, LockMode mode
 
 STATUS ddl_require_newest_format(Ddl *d, const char *kind, const char *name)
 {
-    return catalog_require_format(d->v->catalog, catalog_format_of_builtin(OID_FIRST_NEWER), kind, name, d->cx->err);
+    return catalog_require_format(d->v->catalog, feature_format(FEATURE_NEWER_DDL), kind, name, d->cx->err);
 }
 
 STATUS ddl_again(Ddl *d, Oid oid, const CatRelation **out)

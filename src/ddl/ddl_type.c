@@ -3,7 +3,7 @@
  *
  * Whoever changes or drops a type has its lock; so has, in a weaker mode, who makes a column of it (ddl_keep_type).
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
@@ -14,12 +14,11 @@
 /* Programs of format 3 have no values of these types. */
 static Status require_known_everywhere(Ddl *d, Oid type)
 {
-    enum { FORMAT_OF_SHAPES = 4 };
     const TypeRow *row = type_by_oid(type);
     const Oid plain = row != NULL && row->name[0] == '_' ? type_element(type) : type;
     const bool is_later =
         plain == OID_LINE || plain == OID_LSEG || plain == OID_PATH || plain == OID_POLYGON || plain == OID_CIRCLE;
-    return is_later ? catalog_require_format(d->v->catalog, FORMAT_OF_SHAPES, "type", type_by_oid(plain)->name, d->cx->err)
+    return is_later ? feature_require(d->v->catalog, FEATURE_GEOMETRIC_TYPES, type_by_oid(plain)->name, d->cx->err)
                     : ST_OK;
 }
 

@@ -9,7 +9,7 @@
 #include "catalog/index_state.h"
 #include "catalog/objects/search.h"
 #include "catalog/shard/oid_tape.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/routine/routine_ddl.h"
 #include "types/extensions/extension.h"
 
@@ -207,7 +207,8 @@ static Status create(Ddl *d, const ObjectClass *c, const AstDefineStmt *q, HeapV
     const Str name = q->name.items[q->name.count - 1];
     Oid schema = 0, oid = 0;
     ddl_tag(d->tag, c == &DICTIONARY_CLASS ? "CREATE TEXT SEARCH DICTIONARY" : "CREATE TEXT SEARCH CONFIGURATION");
-    TRY(catalog_require_format(d->v->catalog, FORMAT_OF_SEARCH_OBJECTS, ast_object_name(q->kind), name.p, d->cx->err));
+    TRY(catalog_require_format(d->v->catalog, feature_format(FEATURE_SEARCH_OBJECTS), ast_object_name(q->kind), name.p,
+                               d->cx->err));
     TRY(ddl_type_schema(d, &q->name, &schema));
     TRY(schema == d->v->temp ? ddl_unsupported(d, -1, "a temporary object of text search") : ST_OK);
     TRY(name_is_free(d, q->kind, name, schema));

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/participant_int.h"
 #include "session/replica/replica.h"
 
@@ -269,7 +269,7 @@ static Status list_others(Ctx *cx, Session *s, GroupList *out_groups)
 {
     out_groups->n = 0;
     if (!session_is_participant(s) && !engine_follows(s->engine) &&
-        catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS) {
+        feature_is_active(s->engine->catalog, FEATURE_SHARD_LOCKS)) {
         TRY(catalog_member_groups(cx, &s->view, out_groups));
         group_list_remove(out_groups, session_group(s));
     }

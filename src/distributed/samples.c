@@ -15,11 +15,11 @@
 
 #include "catalog/shard/placement.h"
 #include "catalog/statistics/row_sample.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/wire.h"
 #include "session/core.h"
 
-enum { FORMAT_OF_SAMPLES = 4, SCRATCH_BYTES = 64 * 1024, PIECE_BYTES = 16 * 1024 * 1024 };
+enum { SCRATCH_BYTES = 64 * 1024, PIECE_BYTES = 16 * 1024 * 1024 };
 
 /* The numbers of both are sent. */
 typedef enum SampleRequest { SAMPLE_COUNT = 1, SAMPLE_VALUES = 2, SAMPLE_STORE = 3 } SampleRequest;
@@ -44,7 +44,7 @@ static GroupList other_owners(const Session *s, const CatRelation *rel)
 bool samples_are_gathered(const Session *s, const CatRelation *rel)
 {
     return cat_is_distributed(rel) && s->engine->links != NULL &&
-           catalog_active_format(s->engine->catalog) >= FORMAT_OF_SAMPLES &&
+           feature_is_active(s->engine->catalog, FEATURE_SHARD_SAMPLES) &&
            (session_is_participant(s) || other_owners(s, rel).n > 0);
 }
 

@@ -8,7 +8,7 @@
 #include "base/rng.h"
 #include "base/threshold.h"
 #include "catalog/objects/search.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
@@ -19,7 +19,7 @@ enum { PATH_NAME_BYTES = 256 };
 
 static bool has_older_nodes(const Session *s)
 {
-    return catalog_active_format(s->engine->catalog) < catalog_format_of_builtin(OID_FIRST_NEWER);
+    return !feature_is_active(s->engine->catalog, FEATURE_NEWER_SYNTAX);
 }
 
 void facts_init(Session *s)

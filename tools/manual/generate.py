@@ -161,6 +161,22 @@ def commands_page(program: str) -> str:
     return page
 
 
+def upgrade_page() -> str:
+    """Only the last section is generated."""
+    heading = "\n## What each format introduces\n"
+    written = (ROOT / "docs/operate/UPGRADE.md").read_text(encoding="utf-8").partition(heading)[0]
+    table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
+    features = re.findall(r'(?m)^FEATURE\(\w+, (\d+), (?:NULL|"[^"]*"),\s+"([^"]*)"\)', table)
+    assert len(features) == table.count("\nFEATURE(")
+    return f"""{written}{heading}
+A cluster does without these, or refuses them with 55000, until their format is active.
+`tools/manual/generate.py` writes this list.
+
+| format | feature |
+|--:|---|
+""" + "".join(f"| {number} | {description} |\n" for number, description in features)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
@@ -169,7 +185,8 @@ def main() -> int:
     with server.Server(options.program, "--set", "max_prepared_transactions=1") as running:
         pages = {"docs/sql/STATEMENTS.md": statements_page(running.connect(), running.folder),
                  "docs/reference/MISSING_FUNCTIONS.md": functions_page(running.connect()),
-                 "docs/reference/COMMANDS.md": commands_page(running.program)}
+                 "docs/reference/COMMANDS.md": commands_page(running.program),
+                 "docs/operate/UPGRADE.md": upgrade_page()}
     if not options.check:
         for name, text in pages.items():
             (ROOT / name).write_text(text, encoding="utf-8")

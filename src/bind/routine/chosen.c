@@ -4,11 +4,8 @@
 #include "bind/routine/chosen.h"
 
 #include "bind/routine/routine_int.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "os/thread.h"
-
-/* Earlier programs would show the OID in place of the name. */
-enum { FORMAT_WITH_PINNED_CALLS = 4 };
 
 typedef struct ChosenCall {
     Oid function;
@@ -115,7 +112,7 @@ Status chosen_pin(Ctx *cx, CatView *view, const U64Map *chosen, AstFuncCall *io_
         TRY(call->casts[i] != 0 ? cast_argument(cx, view, call->casts[i], &io_call->args.items[i]) : ST_OK);
     }
     *out_function = call->function;
-    return catalog_active_format(view->catalog) >= FORMAT_WITH_PINNED_CALLS
+    return feature_is_active(view->catalog, FEATURE_PINNED_CALLS)
                ? pin_name(cx, call->function, &io_call->name)
                : function_name(cx, view, call->function, &io_call->name);
 }

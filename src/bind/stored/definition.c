@@ -7,11 +7,9 @@
  */
 #include "bind/routine/routine_int.h"
 #include "bind/stored/partition.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
-
-enum { FORMAT_OF_WHOLE_ROWS = 4 };
 
 /* Positions of the binder are bytes; clients count characters. */
 static Status in_characters(Ctx *cx, const BindEnv *env, Status st)
@@ -314,8 +312,7 @@ static Status stored_row(void *arg, const Expr *row, StrBuf *out, bool *out_done
         return bind_unsupported(b, row->location, "a whole row in the definition of a table with children");
     }
     catalog_quote(STR_LIT(STORED_WHOLE_ROW), out);
-    return catalog_require_format(b->c.view->catalog, FORMAT_OF_WHOLE_ROWS, "a whole row in the definition of",
-                                  item->rel->name, b->cx->err);
+    return feature_require(b->c.view->catalog, FEATURE_WHOLE_ROWS, item->rel->name, b->cx->err);
 }
 
 static Status shown_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)

@@ -4,9 +4,9 @@
 #include "catalog/objects/origin.h"
 
 #include "base/try.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 
-enum { ORIGIN_ID_MAX = 65534, ORIGIN_NAME_BYTES_MAX = 512, ORIGINS_FORMAT = 4 };
+enum { ORIGIN_ID_MAX = 65534, ORIGIN_NAME_BYTES_MAX = 512 };
 
 static HeapValue lsn_value(uint64_t lsn)
 {
@@ -42,7 +42,7 @@ static Status free_id(Ctx *cx, CatView *v, Oid *out_id)
 
 Status catalog_create_origin(Ctx *cx, CatView *v, Str name, Oid *out_id)
 {
-    TRY(catalog_require_format(v->catalog, ORIGINS_FORMAT, "catalog", "pg_replication_origin", cx->err));
+    TRY(feature_require(v->catalog, FEATURE_ORIGINS, "pg_replication_origin", cx->err));
     if (name.len > ORIGIN_NAME_BYTES_MAX) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the name of a replication origin can have at most %d bytes",
                        ORIGIN_NAME_BYTES_MAX);

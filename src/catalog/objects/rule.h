@@ -11,7 +11,6 @@
 
 /* Values of pg_rewrite.ev_type. */
 enum { RULE_SELECT = '1', RULE_UPDATE = '2', RULE_INSERT = '3', RULE_DELETE = '4' };
-enum { FORMAT_OF_RULES = 4 };
 #define RULE_NOTHING "<>" /* in ev_qual and ev_action: there is none */
 
 typedef struct CatRule {

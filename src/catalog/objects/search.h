@@ -10,8 +10,6 @@
 #include "catalog/catalog.h"
 #include "types/search/config.h"
 
-enum { FORMAT_OF_SEARCH_OBJECTS = 4 };
-
 /* The result lasts until the end of the transaction in which a later call has given another. */
 STATUS catalog_search_objects(Ctx *cx, CatView *v, const TsLookup **out_lookup);
 /* Before a row of pg_ts_config, pg_ts_config_map or pg_ts_dict is written. */

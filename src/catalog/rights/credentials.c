@@ -8,7 +8,7 @@
 #include "base/try.h"
 #include "os/thread.h"
 #include "types/datetime/datetime.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "types/json/json.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -285,7 +285,7 @@ Status catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, Str
     TokenKey key = {.id = 0};
     os_random_bytes(claims.id, sizeof claims.id);
     /* Programs of format 3 refuse a token whose row has another expiry than its text. */
-    token_mark(claims.id, order->is_renewable && catalog_active_format(v->catalog) >= 4);
+    token_mark(claims.id, order->is_renewable && feature_is_active(v->catalog, FEATURE_RENEWABLE_TOKENS));
     TRY(catalog_object(cx, v, CAT_ROLE, order->role, &role));
     TRY(check_role(cx, v, order, role.oid != 0 ? role.name : ""));
     TRY(order->origin->by_token ? fit_to_parent(cx, v, order->origin->token, &claims) : ST_OK);

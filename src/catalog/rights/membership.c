@@ -4,16 +4,14 @@
 #include "catalog/rights/membership.h"
 
 #include "base/try.h"
-#include "catalog/upgrade/upgrade.h"
-
-enum { FORMAT_OF_OPTIONS = 4 };
+#include "catalog/upgrade/features.h"
 
 /* Under an earlier format the table has no storage. */
 static Status find(Ctx *cx, CatView *v, Oid role, Oid member, CatRow *out_row)
 {
     const HeapValue key[] = {cat_oid(member), cat_oid(role)};
     *out_row = (CatRow){0};
-    return catalog_active_format(v->catalog) >= FORMAT_OF_OPTIONS
+    return feature_is_active(v->catalog, FEATURE_MEMBERSHIP_OPTIONS)
                ? cat_find_one(cx, v, rdb_membership_member_index, key, ARRAY_LEN(key), out_row)
                : ST_OK;
 }
@@ -44,8 +42,7 @@ Status catalog_set_membership_options(Ctx *cx, CatView *v, Oid role, Oid member,
     if (by_attribute && !options.no_set) {
         return old.values != NULL ? cat_delete(cx, v, CAT_rdb_membership, &old) : ST_OK;
     }
-    TRY(catalog_require_format(v->catalog, FORMAT_OF_OPTIONS, "the membership option",
-                               options.no_set ? "SET" : "INHERIT", cx->err));
+    TRY(feature_require(v->catalog, FEATURE_MEMBERSHIP_OPTIONS, options.no_set ? "SET" : "INHERIT", cx->err));
     return old.values != NULL ? cat_update(cx, v, CAT_rdb_membership, &old, row)
                               : cat_insert(cx, v, CAT_rdb_membership, row);
 }
@@ -70,7 +67,7 @@ static Status refuse_options(Ctx *cx, CatView *v, const CatRow *row)
 Status catalog_check_plain_memberships(Ctx *cx, CatView *v)
 {
     CatRowSet set = {0};
-    TRY(catalog_active_format(v->catalog) >= FORMAT_OF_OPTIONS
+    TRY(feature_is_active(v->catalog, FEATURE_MEMBERSHIP_OPTIONS)
             ? cat_find(cx, v, rdb_membership_member_index, NULL, 0, &set)
             : ST_OK);
     for (uint32_t i = 0; i < set.n; i++) {

@@ -6,8 +6,6 @@
 
 #include "catalog/catalog.h"
 
-enum { FORMAT_OF_PARAMETER_RIGHTS = 4 };
-
 /* The name as pg_parameter_acl has it, in cx->arena. */
 STATUS parameter_acl_name(Ctx *cx, Str name, Str *out_name);
 /* Which of ACL_SET and ACL_ALTER_SYSTEM the role has on the parameter, and which of them it may grant. */

@@ -7,7 +7,7 @@
 #include "catalog/shard/placement_int.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "types/text/collator.h"
 
 Status placement_refuse(Ctx *cx, const char *hint, const char *fmt, ...)
@@ -131,7 +131,7 @@ static Status check_observers(Ctx *cx, const CatView *v, const CatRelation *rel)
                                     rel->name);
         }
     }
-    return rel->publishing == NULL || catalog_active_format(v->catalog) >= FORMAT_OF_GATHERED_CHANGES
+    return rel->publishing == NULL || feature_is_active(v->catalog, FEATURE_GATHERED_CHANGES)
                ? ST_OK
                : placement_refuse(cx, "Upgrade all nodes first.",
                                   "distributed table \"%s\" cannot be part of a publication", rel->name);
@@ -157,10 +157,8 @@ Status placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRe
 
 static Status check_hierarchy(Ctx *cx, CatView *v, const CatRelation *rel)
 {
-    enum { FORMAT_OF_DISTRIBUTED_PARTITIONS = 4 };
     if (cat_is_distributed(rel) && (rel->partitioning != NULL || rel->is_partition)) {
-        return catalog_require_format(v->catalog, FORMAT_OF_DISTRIBUTED_PARTITIONS, "partitioned distributed table",
-                                      rel->name, cx->err);
+        return feature_require(v->catalog, FEATURE_DISTRIBUTED_PARTITIONS, rel->name, cx->err);
     }
     return rel->partitioning != NULL || rel->n_parents > 0 || rel->n_children > 0 ? refuse_inheritance(cx, rel) : ST_OK;
 }

@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 
 void catalog_leave_home(Catalog *c)
 {
@@ -93,7 +93,7 @@ Status whole_require_changes(Ctx *cx, CatView *v, const CatRelation *rel, Lsn si
     const char *hint = "Upgrade all nodes first.";
     bool has_shards = rel != NULL && cat_is_distributed(rel);
     TRY(rel == NULL ? whole_database_is_spread(cx, v, &has_shards) : ST_OK);
-    if (has_shards && catalog_active_format(v->catalog) >= FORMAT_OF_GATHERED_CHANGES) {
+    if (has_shards && feature_is_active(v->catalog, FEATURE_GATHERED_CHANGES)) {
         const ArenaMark mark = arena_mark(cx->arena);
         CatRow upgrade;
         TRY(cat_find_one(cx, v, rdb_horizon_relation_index, key, ARRAY_LEN(key), &upgrade));

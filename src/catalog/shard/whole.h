@@ -24,8 +24,6 @@ STATUS whole_require_database(Ctx *cx, CatView *v, const char *feature, const ch
 /* Does the database have distributed tables, and the cluster several members? */
 STATUS whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread);
 
-/* From this active format on, home records the changes of all groups (distributed/events). */
-enum { FORMAT_OF_GATHERED_CHANGES = 4 };
 /* The step of the upgrade to that format. */
 STATUS whole_note_gathering(Ctx *cx, CatView *v);
 /*

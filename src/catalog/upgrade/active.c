@@ -3,22 +3,24 @@
  * replicas of a group share, while the root file only says what its own replica has verified.
  */
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "storage/object_slot.h"
 #include "txn/freeze/freeze.h"
 
-/* RustDB's own built-in objects get their OIDs in ascending ranges, one for each format. */
+/* RustDB's own built-in objects get their OIDs from one range for each format. A later range is cut out of the
+ * unused OIDs of an earlier one. */
 static const struct {
     int format;
-    Oid first;
-} builtin_ranges[] = {{4, 16000}};
+    Oid first, last;
+} builtin_ranges[] = {{4, 16000, 16383}, {5, 16010, 16079}};
 STATIC_ASSERT(ARRAY_LEN(builtin_ranges) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST_ACTIVE, "one range for each format");
 
 int catalog_format_of_builtin(Oid oid)
 {
     int format = CATALOG_FORMAT_OLDEST_ACTIVE;
-    for (size_t i = 0; i < ARRAY_LEN(builtin_ranges) && oid < OID_FIRST_NORMAL; i++) {
-        format = oid >= builtin_ranges[i].first ? builtin_ranges[i].format : format;
+    for (size_t i = 0; i < ARRAY_LEN(builtin_ranges); i++) {
+        format = oid >= builtin_ranges[i].first && oid <= builtin_ranges[i].last ? builtin_ranges[i].format : format;
     }
     return format;
 }
@@ -30,11 +32,10 @@ int catalog_active_format(const Catalog *c)
 
 void storage_format_allow(TxnSystem *ts, int format)
 {
-    enum { FORMAT_OF_SPARE_ROW_GROUPS = 4, FORMAT_OF_SLOTS = 4 };
-    if (format >= FORMAT_OF_SPARE_ROW_GROUPS) {
+    if (format >= feature_format(FEATURE_SPARE_ROW_GROUPS)) {
         txn_allow_freezing_again(ts);
     }
-    if (format >= FORMAT_OF_SLOTS) {
+    if (format >= feature_format(FEATURE_OBJECT_SLOTS)) {
         store_allow_slots(txn_store(ts));
     }
 }

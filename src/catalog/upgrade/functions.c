@@ -3,10 +3,9 @@
  */
 #include "catalog/upgrade/functions.h"
 
+#include "catalog/upgrade/features.h"
 #include "types/io_functions.h"
 #include "types/kernels.h"
-
-enum { FORMAT_OF_NEWER_KERNELS = 4 };
 
 extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
 
@@ -34,6 +33,7 @@ Status catalog_require_function(const Catalog *c, const Registry *registry, Oid 
     if (fn == NULL) {
         return ST_OK;
     }
-    const int format = has_newer_kernel(registry, fn) ? FORMAT_OF_NEWER_KERNELS : catalog_format_of_builtin(function);
+    const int format =
+        has_newer_kernel(registry, fn) ? feature_format(FEATURE_NEWER_KERNELS) : catalog_format_of_builtin(function);
     return catalog_require_format(c, format, "function", fn->name, err);
 }

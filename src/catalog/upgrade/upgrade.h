@@ -8,7 +8,7 @@
 #include "catalog/catalog.h"
 
 /* The newest format that this program writes, and the oldest that it opens. One number covers all files of a directory. */
-enum { CATALOG_FORMAT = 4, CATALOG_FORMAT_OLDEST = 2 };
+enum { CATALOG_FORMAT = 5, CATALOG_FORMAT_OLDEST = 2 };
 /* The oldest format that this program can keep to, and so the oldest of a cluster that it can be a node of. */
 enum { CATALOG_FORMAT_OLDEST_ACTIVE = 3 };
 
@@ -16,7 +16,7 @@ enum { CATALOG_FORMAT_OLDEST_ACTIVE = 3 };
  * The *active format*: the newest one in which this engine may store or send anything. On a single server it is
  * CATALOG_FORMAT. In a cluster it stays that of the previous release until all nodes run this program, and the built-in
  * objects of later formats have no catalog rows until then. Code that writes a form which format N has introduced asks
- * for `catalog_active_format(c) >= N` first; code that reads takes all forms. The number never falls. Any thread; no
+ * feature_is_active (features.h) first; code that reads takes all forms. The number never falls. Any thread; no
  * waiting.
  */
 int catalog_active_format(const Catalog *c);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
 #include "distributed/link/follower.h"
 
@@ -21,7 +22,6 @@ enum {
     DIALER_SLICE_US = 50 * 1000,  /* a cancel request must end its wait */
     SERVER_SLICE_US = 250 * 1000, /* this end mostly idles */
     REDIAL_US = 50 * 1000,
-    FORMAT_OF_CONDUITS = 4,
 };
 
 typedef struct PeerChannel {
@@ -206,8 +206,9 @@ static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Channel **out_chann
     if (leader == NULL) {
         return ST_WOULD_BLOCK;
     }
-    return atomic_load(&g->active_format) >= FORMAT_OF_CONDUITS ? conduits_dial(cx, g, address, group, out_channel)
-                                                                : dial_stream(cx, g, address, group, out_channel);
+    return atomic_load(&g->active_format) >= feature_format(FEATURE_CONDUITS)
+               ? conduits_dial(cx, g, address, group, out_channel)
+               : dial_stream(cx, g, address, group, out_channel);
 }
 
 static bool may_pass(Status st)
@@ -240,7 +241,7 @@ Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Chann
     const Seat *seat = arg;
     Groups *g = seat->groups;
     const int64_t begin_us = os_monotonic_us();
-    if (atomic_load(&seat->term) == 0 && seat_active_format(seat) < FORMAT_OF_FOLLOWER_READS) {
+    if (atomic_load(&seat->term) == 0 && seat_active_format(seat) < feature_format(FEATURE_FOLLOWER_READS)) {
         return refuse_follower(cx->err);
     }
     for (;;) {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
 #include "cluster/route/route.h"
 
@@ -239,7 +239,7 @@ void seat_tell(Seat *seat, const ReplicaStatus *status)
     }
     ReplicaStatus told = *status;
     told.group = seat->group;
-    if (told.leads && seat_active_format(seat) >= FORMAT_OF_VACATING) {
+    if (told.leads && seat_active_format(seat) >= feature_format(FEATURE_VACATING)) {
         told.is_vacating = seat_is_vacating(seat); /* first, so that no client comes after the count (G7) */
         told.client_count = group_server_client_count(seat);
     }

@@ -11,8 +11,6 @@
 #include "cluster/node.h"
 #include "raft/group.h"
 
-enum { FORMAT_OF_VACATING = 4 };
-
 /* Names a node by its address, which it keeps when it returns under a new id. Neither 0 nor UINT64_MAX. */
 typedef uint64_t NodeKey;
 NodeKey node_key(const char *address);
@@ -37,7 +35,7 @@ typedef struct ReplicaStatus {
     uint64_t members_index; /* of the last committed list of members that it knows; 0 = none, or the founder's */
     uint32_t member_count;
     StatusMember members[RAFT_MEMBERS_MAX];
-    /* Of the leader of a further group, from FORMAT_OF_VACATING. */
+    /* Of the leader of a further group, from FEATURE_VACATING. */
     bool is_vacating;      /* it takes no new clients (ORDER_VACATE) */
     uint32_t client_count; /* connections of its group server; not sent if it is 0 */
 } ReplicaStatus;
@@ -71,7 +69,7 @@ typedef enum GroupOrderKind {
     ORDER_HAND_OVER = 8,
     /*
      * Take no new clients while this order is repeated, and hand over to `replica` when the last one has left. If `replica` is
-     * the leader itself, the lead stays. From FORMAT_OF_VACATING.
+     * the leader itself, the lead stays. From FEATURE_VACATING.
      */
     ORDER_VACATE = 9,
 } GroupOrderKind;

@@ -2,6 +2,7 @@
  * cluster/groups/steer.c: the part of the manager's pass that is about groups, and what the partition manager learns from it.
  */
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
 
 /* ---- a pass ---- */
@@ -93,7 +94,7 @@ static bool keeps_sessions(const Groups *g, const Roster *roster)
     for (const RosterJob *job = roster->jobs; job < roster->jobs + roster->job_count; job++) {
         is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE);
     }
-    return !is_asked && atomic_load(&g->active_format) >= FORMAT_OF_VACATING &&
+    return !is_asked && atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
            server_setting(cluster_node_settings(g->home), SETTING_cluster_keep_sessions).i != 0;
 }
 

@@ -6,9 +6,8 @@
  * group has no keys in its identity.
  */
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
-
-enum { FORMAT_OF_SEALED_IDENTITY = 4 };
 
 typedef Status KeysAction(IdentityFile *file, const MasterKeys *masters, Error *err);
 
@@ -45,7 +44,7 @@ Status node_choose_seal(ClusterNode *node, Error *err)
 
 static Status change_seal(ClusterNode *node, IdentityFile *next, Error *err)
 {
-    if (node->format.stored >= FORMAT_OF_SEALED_IDENTITY) {
+    if (node->format.stored >= feature_format(FEATURE_SEALED_IDENTITY)) {
         keyring_master_seal(entry_log_keyring(node->entry_log), &next->seal);
     }
     if (memcmp(&next->seal, &node->identity_file.seal, sizeof next->seal) != 0) {

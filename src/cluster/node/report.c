@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/node/node_int.h"
 #include "cluster/node/report_format.h"
 #include "os/sim/sched.h"
@@ -15,9 +15,7 @@
 enum {
     MEASURE_EVERY_US = 1000 * 1000,
     CANNOT_WRITE_FOR_US = 30 * 1000 * 1000, /* after the last write that failed */
-    ALIVE_TIMEOUTS = 3,   /* a follower that is silent for so many election timeouts is not waited for */
-    FORMAT_OF_LEASES = 4, /* a node stores it only when all members run programs that keep promises */
-    FORMAT_OF_REST = 4,
+    ALIVE_TIMEOUTS = 3, /* a follower that is silent for so many election timeouts is not waited for */
     SHOULD_NOT_LEAD = NODE_CANNOT_WRITE | NODE_IS_STOPPING | NODE_IS_DAMAGED,
 };
 
@@ -224,8 +222,8 @@ void node_report(ClusterNode *node)
     raft_set_eligible(node->group,
                       (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));
     raft_allow_leases(node->group, server_setting(node->settings, SETTING_cluster_read_leases).i != 0 &&
-                                       node->format.stored >= FORMAT_OF_LEASES);
-    raft_allow_rest(node->group, node->format.stored >= FORMAT_OF_REST);
+                                       node->format.stored >= feature_format(FEATURE_LEASES));
+    raft_allow_rest(node->group, node->format.stored >= feature_format(FEATURE_IDLE_GROUPS));
     w->published_us = now_us;
     node_tell_seat(node, &status);
 }

@@ -3,7 +3,7 @@
  */
 #include "catalog/extension/members.h"
 #include "catalog/objects/extension.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
 #include "ddl/routine/named.h"
 #include "ddl/shard/steps.h"
@@ -57,7 +57,7 @@ Status ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt 
     CatAddress object;
     CatRow extension;
     Oid owning = 0;
-    TRY(catalog_require_format(d->v->catalog, FORMAT_OF_SCRIPTS, "statement", "ALTER EXTENSION", d->cx->err));
+    TRY(feature_require(d->v->catalog, FEATURE_EXTENSION_SCRIPTS, "ALTER EXTENSION", d->cx->err));
     TRY(extension_open(d, q->name, LOCK_EXCLUSIVE, &extension));
     if (oid_of(&extension) < OID_FIRST_NORMAL) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "changing the built-in extension %s is not supported",

@@ -7,9 +7,6 @@
 #include "catalog/extension/available.h"
 #include "ddl/object_class.h"
 
-/* The format of the data directory that scripts and the step that writes a row need. */
-enum { FORMAT_OF_SCRIPTS = 4 };
-
 /* ---- row.c ---- */
 
 /* An extension's row of pg_extension, and what it depends on. */

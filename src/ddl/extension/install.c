@@ -3,7 +3,7 @@
  *
  * Both walk a path of versions. For each they find the prerequisites, write the row of pg_extension and run the script.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
 #include "os/thread.h"
 #include "session/statement/script.h"
@@ -24,7 +24,7 @@ Status extension_find_control(Ddl *d, Str name, ExtensionControl *out)
     TRY(script_directory(d->s, d->cx, &directory));
     TRY(extension_control(d->cx, directory, name, out));
     if (out->name != NULL) {
-        const int format = out->built_in != NULL ? out->built_in->format : FORMAT_OF_SCRIPTS;
+        const int format = out->built_in != NULL ? out->built_in->format : feature_format(FEATURE_EXTENSION_SCRIPTS);
         return catalog_require_format(d->v->catalog, format, "extension", out->name, d->cx->err);
     }
     const Status st =

@@ -5,7 +5,7 @@
  * a definition of its own. So they need no extension directory.
  */
 #include "catalog/objects/extension.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
 #include "ddl/shard/steps.h"
 
@@ -112,7 +112,7 @@ static Status read_configuration(Ddl *d, const ExtensionRow *x, Configuration *o
 /* A group of an earlier format runs the statement's text. Only the extensions that it knows get this far then. */
 Status extension_write_row(Ddl *d, ExtensionRow *io)
 {
-    const bool sends_step = catalog_active_format(d->v->catalog) >= FORMAT_OF_SCRIPTS && !ddl_replays(d);
+    const bool sends_step = feature_is_active(d->v->catalog, FEATURE_EXTENSION_SCRIPTS) && !ddl_replays(d);
     Configuration configuration = {0};
     TRY(io->oid != 0 ? read_configuration(d, io, &configuration) : ST_OK);
     TRY(sends_step ? agree(d, io, &configuration) : ST_OK);

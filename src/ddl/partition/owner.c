@@ -8,10 +8,8 @@
  */
 #include "catalog/objects/trigger.h"
 #include "catalog/rights/role_rights.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
-
-enum { FORMAT_OF_RULE = 4 }; /* every group runs a definition, and a node of an earlier release would keep the owner */
 
 /* What a new table gets with its columns. One that is attached has its own. */
 static bool has_code_in_columns(const CatRelation *rel)
@@ -50,7 +48,7 @@ STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new
     RoleStanding of_parent, of_child;
     CatObject role;
     Oid owner = parent->owner;
-    if (catalog_active_format(d->v->catalog) < FORMAT_OF_RULE ||
+    if (!feature_is_active(d->v->catalog, FEATURE_CHILD_OWNERS) ||
         !(has_code_for_partitions(parent) || (is_new && has_code_in_columns(parent)))) {
         return ST_OK;
     }

@@ -7,10 +7,8 @@
 #include "ddl/publication/subscription.h"
 
 #include "catalog/objects/origin.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "session/origin.h"
-
-enum { SUBSCRIPTIONS_FORMAT = 4 };
 
 /* ---- the class ---- */
 
@@ -293,7 +291,7 @@ Status ddl_create_subscription(Ddl *d, const AstCreateSubscriptionStmt *q)
     TRY(settle_options(d, &sub, &o));
     TRY(o.create_slot ? session_prevent_block(d->s, "CREATE SUBSCRIPTION ... WITH (create_slot = true)") : ST_OK);
     TRY(session_must_be_superuser(d->s, "must be superuser to create subscriptions"));
-    TRY(catalog_require_format(d->v->catalog, SUBSCRIPTIONS_FORMAT, "subscription", sub.name, d->cx->err));
+    TRY(feature_require(d->v->catalog, FEATURE_SUBSCRIPTIONS, sub.name, d->cx->err));
     TRY(check_name(d, NULL, q->name, 0));
     TRY(publisher_check_connection(sub.connection, d->cx->err));
     TRY(change_publications(d, &sub, &q->publications, AST_SUBSCRIPTION_SET));

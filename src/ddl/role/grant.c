@@ -8,7 +8,7 @@
 
 #include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/object_class.h"
 #include "ddl/role/grant_parameter.h"
 #include "ddl/shard/steps.h"
@@ -152,8 +152,7 @@ static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
         const Str name = cat_get_str(&language.values[c->name]);
         return ddl_fail(g->d, -1, ST_WRONG_OBJECT_TYPE, "language \"%.*s\" is not trusted", (int)name.len, name.p);
     }
-    TRY(c == &LANGUAGE_CLASS ? catalog_require_format(g->d->v->catalog, FORMAT_OF_PARAMETER_RIGHTS, "a privilege on a",
-                                                      "LANGUAGE", g->d->cx->err)
+    TRY(c == &LANGUAGE_CLASS ? feature_require(g->d->v->catalog, FEATURE_LANGUAGE_RIGHTS, "LANGUAGE", g->d->cx->err)
                              : ST_OK);
     if (oid < OID_FIRST_NORMAL && !c->any_oid && c != &LANGUAGE_CLASS) {
         return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a built-in %s is not supported",

@@ -7,7 +7,7 @@
 
 #include "catalog/rights/parameter.h"
 #include "catalog/shard/oid_tape.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "settings/value.h"
 
 static Str name_in(const AstNode *node)
@@ -102,8 +102,7 @@ Status grant_on_parameters(Ddl *d, const AstGrantStmt *q)
     for (uint32_t i = 0; i < q->objects.count; i++) {
         Str name;
         TRY(parameter_acl_name(d->cx, name_in(q->objects.items[i]), &name));
-        TRY(catalog_require_format(d->v->catalog, FORMAT_OF_PARAMETER_RIGHTS, "a privilege on parameter", name.p,
-                                   d->cx->err));
+        TRY(feature_require(d->v->catalog, FEATURE_PARAMETER_RIGHTS, name.p, d->cx->err));
         TRY(grant_on(d, &terms, name));
     }
     return ST_OK;

@@ -2,7 +2,7 @@
  * ddl/role/role_member.c: which roles belong to which: GRANT and REVOKE of roles, and the same said in CREATE ROLE.
  */
 #include "catalog/rights/membership.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/role/role_int.h"
 
 static Status role_name(Ddl *d, Oid oid, const char **out)
@@ -159,7 +159,7 @@ static Status change_options(Ddl *d, const MemberOptions *o, Oid role, Oid membe
     CatObject m;
     TRY(catalog_membership_options(d->cx, d->v, role, member, &options));
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, member, &m));
-    const bool can_store = catalog_active_format(d->v->catalog) >= catalog_format_of_builtin(OID_FIRST_NEWER);
+    const bool can_store = feature_is_active(d->v->catalog, FEATURE_MEMBERSHIP_OPTIONS);
     if ((o->inherit || o->no_inherit) && (can_store || o->inherit != m.inherit)) {
         options.inherits = o->inherit ? INHERITS_ALWAYS : INHERITS_NEVER;
     }

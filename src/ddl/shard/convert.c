@@ -12,7 +12,7 @@
 #include "catalog/objects/projection.h"
 #include "catalog/shard/rules.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/history.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
@@ -243,7 +243,7 @@ static Status check_rules(Ddl *d, Oid oid)
     TRY(placement_check_foreign_keys(d->cx, d->v, table));
     TRY(placement_check_referrers(d->cx, d->v, table));
     u64map_init(&seen, d->cx->budget);
-    const bool is_gathered = catalog_active_format(d->v->catalog) >= FORMAT_OF_GATHERED_CHANGES;
+    const bool is_gathered = feature_is_active(d->v->catalog, FEATURE_GATHERED_CHANGES);
     const Status st = cat_is_distributed(table) && !is_gathered ? refuse_projections(d, table, oid, &seen) : ST_OK;
     u64map_done(&seen);
     return st;

@@ -6,7 +6,7 @@
 #include "catalog/objects/rule.h"
 
 #include "bind/modify/rewrite.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/routine/named.h"
 #include "ddl/trigger/table_part.h"
 
@@ -113,7 +113,7 @@ static Status open_relation(Ddl *d, const AstRuleStmt *q, const CatRelation **ou
     }
     TRY(ddl_own_relation(d, *out));
     TRY(ddl_may_run_as_owner(d, *out));
-    return catalog_require_format(d->v->catalog, FORMAT_OF_RULES, "rule", q->name.p, d->cx->err);
+    return feature_require(d->v->catalog, FEATURE_RULES, q->name.p, d->cx->err);
 }
 
 /* Parts [0, q->actions.count) are the actions, and the next is the condition. Appends the text of one. */

@@ -4,7 +4,7 @@
  * Key idea: the session observes a few calls of a routine. An argument that hashes to the shard of most of their
  * statements is its key. A wrong choice costs only time, and is given up.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/call/call_int.h"
 #include "distributed/link/participant_int.h"
 #include "plan/shard/split.h"
@@ -203,7 +203,7 @@ static bool may_ship(Session *s)
     return portal != NULL && portal->plan != NULL && portal->plan->logical->n_relations == 0 &&
            setting_on(s->settings, SETTING_cluster_ship_calls) && !own->options.internal && !own->temp.used &&
            !own->block.defined && !own->as_of.is_set && !s->sys.random.has_given_seed && !is_watched(s) &&
-           !engine_follows(s->engine) && catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHIPPED_CALLS;
+           !engine_follows(s->engine) && feature_is_active(s->engine->catalog, FEATURE_SHIPPED_CALLS);
 }
 
 Status call_invoke(Session *s, const Invocation *call)

@@ -7,7 +7,7 @@
  * C9  Some session can reach each prepared transaction. Home says that one does not exist only if all draining groups say so.
  */
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/commit/commit_int.h"
 #include "session/two_phase.h"
 
@@ -122,7 +122,7 @@ static Status list_draining(Ctx *cx, Session *s, GroupList *out_groups)
     CatGroup *groups = NULL;
     uint32_t n = 0;
     const bool adopts = session_group(s) == GROUP_HOME && !engine_follows(s->engine) &&
-                        catalog_active_format(s->engine->catalog) >= FORMAT_OF_GATHERED_CHANGES;
+                        feature_is_active(s->engine->catalog, FEATURE_GATHERED_CHANGES);
     TRY(adopts ? catalog_groups(cx, &s->view, &groups, &n) : ST_OK);
     out_groups->n = 0;
     for (uint32_t i = 0; i < n; i++) {

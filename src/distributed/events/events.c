@@ -5,7 +5,7 @@
 
 #include "base/planted.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/link_int.h"
 #include "distributed/link/participant_int.h"
 #include "feed/forward.h"
@@ -27,7 +27,7 @@ enum { DEMAND_AGE_US = 2 * 1000 * 1000 };
 
 static bool is_active(const Session *s)
 {
-    return catalog_active_format(s->engine->catalog) >= FORMAT_OF_GATHERED_CHANGES;
+    return feature_is_active(s->engine->catalog, FEATURE_GATHERED_CHANGES);
 }
 
 /* ---- the demand ---- */
@@ -239,8 +239,7 @@ Status events_gather_prepared(Session *s, const Txn *t)
 
 static Status serve_forget(Session *s)
 {
-    TRY(catalog_require_format(s->engine->catalog, FORMAT_OF_GATHERED_CHANGES, "feature", "changes of shards",
-                               &s->error));
+    TRY(feature_require(s->engine->catalog, FEATURE_GATHERED_CHANGES, "changes of shards", &s->error));
     feed_demand_forget(s->engine->feed, 0);
     return ST_OK;
 }

@@ -3,7 +3,7 @@
  */
 #include "base/planted.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/home/home_int.h"
 #include "distributed/link/link_int.h"
 
@@ -18,7 +18,7 @@ Status home_admit(Session *s, const char *feature)
 {
     Coordinator *co = NULL;
     ASSERT(session_group(s) != GROUP_HOME && !session_is_participant(s));
-    if (catalog_active_format(s->engine->catalog) < FORMAT_OF_HOME_CALLS) {
+    if (!feature_is_active(s->engine->catalog, FEATURE_HOME_CALLS)) {
         return whole_require_home(&s->cx, &s->view, feature);
     }
     TRY(coordinator_get(s, &co));

@@ -4,7 +4,7 @@
 #include "distributed/link/confirm.h"
 
 #include "base/planted.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "plan/shard/split.h"
 #include "txn/distributed.h"
 
@@ -20,7 +20,7 @@ bool confirm_may_delegate(const Session *s, const Plan *p)
            is_lone_statement(s) && split != NULL && !split->has_local_functions &&
            txn_isolation(s->txn) == TXN_READ_COMMITTED &&
            setting_i64(s->settings, SETTING_cluster_max_staleness) == 0 &&
-           catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHIPPED_CALLS;
+           feature_is_active(s->engine->catalog, FEATURE_SHIPPED_CALLS);
 }
 
 /* In this order, because a definition is committed before it is counted. */

@@ -8,7 +8,7 @@
 #include "distributed/link/follower.h"
 
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/link_int.h"
 #include "session/replica/replica.h"
 #include "txn/distributed.h"
@@ -24,7 +24,7 @@ enum { UNNEEDED_PATIENCE_US = 2 * 1000 * 1000 };
 Status follower_limit_groups(Session *s, GroupList *io_others)
 {
     bool is_spread = false;
-    if (s->view.database != 0 && catalog_active_format(s->engine->catalog) >= FORMAT_OF_FOLLOWER_READS) {
+    if (s->view.database != 0 && feature_is_active(s->engine->catalog, FEATURE_FOLLOWER_READS)) {
         TRY(whole_database_is_spread(&s->cx, &s->view, &is_spread));
     }
     io_others->n = is_spread ? io_others->n : 0;

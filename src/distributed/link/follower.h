@@ -10,9 +10,6 @@
 
 #include "distributed/remote.h"
 
-/* The active format that has introduced CALL_FOLLOWER. */
-enum { FORMAT_OF_FOLLOWER_READS = 4 };
-
 static inline bool follower_needs_others(const GroupList *groups)
 {
     return groups->n > (group_list_has(groups, GROUP_HOME) ? 1u : 0u);

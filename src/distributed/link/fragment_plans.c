@@ -2,16 +2,16 @@
  * distributed/link/fragment_plans.c: the fragments that a session keeps, with their plans.
  */
 #include "bind/ship/ship.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "session/planning.h"
 #include "distributed/link/fragment_run.h"
 
 /* The participants of earlier formats have fewer slots. */
-enum { FORMAT_OF_MORE_SLOTS = 4, EARLIER_SLOTS = 64 };
+enum { EARLIER_SLOTS = 64 };
 
 uint32_t fragment_slot(const Session *s, FragmentSlots *slots, const Fragment *f, bool *out_is_new)
 {
-    const bool has_all = catalog_active_format(s->engine->catalog) >= FORMAT_OF_MORE_SLOTS;
+    const bool has_all = feature_is_active(s->engine->catalog, FEATURE_MORE_PLAN_SLOTS);
     const uint32_t n_slots = has_all ? (uint32_t)FRAGMENT_SLOTS : (uint32_t)EARLIER_SLOTS;
     uint32_t oldest = 1;
     *out_is_new = true;

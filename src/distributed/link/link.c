@@ -4,7 +4,7 @@
  * Key idea: a link has at most one request underway (K1). Whoever needs the link first takes that answer and hands it to its
  * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/link_int.h"
 #include "txn/distributed.h"
@@ -484,7 +484,7 @@ static void put_session_state(Link *link)
 
 unsigned link_serving(const Session *s)
 {
-    return catalog_active_format(s->engine->catalog) >= FORMAT_OF_CALLBACKS ? SEND_SERVES : 0;
+    return feature_is_active(s->engine->catalog, FEATURE_CALLBACKS) ? SEND_SERVES : 0;
 }
 
 static void put_options(Link *link, unsigned how)

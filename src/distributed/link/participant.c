@@ -4,7 +4,7 @@
  * Key idea: a participant undoes nothing by itself. After a failed request it waits for the coordinator to name the savepoint, or to
  * end the transaction. So an error in rows that were computed ahead, and are never read, has no effect.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/participant_int.h"
@@ -59,7 +59,7 @@ static void owe_answer(Participant *p)
 
 static bool can_say_held(const Participant *p)
 {
-    return catalog_active_format(p->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+    return feature_is_active(p->engine->catalog, FEATURE_SHARD_LOCKS);
 }
 
 static Status serve_begin(Participant *p, WireReader *r)

@@ -5,7 +5,7 @@
  * locks rows or is volatile is not even started before its rows are asked for.
  */
 #include "bind/ship/ship.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/confirm.h"
 #include "distributed/write/write.h"
@@ -251,7 +251,7 @@ static void put_start(const RemoteRun *run, uint32_t slot, unsigned flags, Ts sn
 static bool reports_counts(const RemoteRun *run)
 {
     return run->fragment->statement->changes &&
-           catalog_active_format(run->view->session->engine->catalog) >= FORMAT_OF_CALLBACKS;
+           feature_is_active(run->view->session->engine->catalog, FEATURE_CALLBACKS);
 }
 
 static Status send_start(RemoteRun *run, uint32_t wanted)
@@ -267,8 +267,7 @@ static Status send_start(RemoteRun *run, uint32_t wanted)
     TRY(get_ready(run));
     TRY(view_admit(run->view, &far->request, &snapshot));
     const size_t open_len = far->steps.len;
-    const bool is_keyed =
-        run->view->shards.is_keyed && catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS;
+    const bool is_keyed = run->view->shards.is_keyed && feature_is_active(s->engine->catalog, FEATURE_SHARD_LOCKS);
     const unsigned flags = (is_keyed ? START_KEYED : 0u) | (far->more_follow ? START_MORE_FOLLOW : 0u) |
                            (does_commit ? START_COMMITS : 0u) | (run->view->confirms ? START_CONFIRMS : 0u) |
                            (reports_counts(run) ? START_COUNTS : 0u) |

@@ -4,7 +4,7 @@
  * Key idea: a participant hears of a savepoint only when it is next used, and of all that were made since its last use as one. To
  * roll back to savepoint K, it returns to its oldest savepoint that it has made while K existed.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/callback.h"
 #include "distributed/link/confirm.h"
@@ -40,7 +40,7 @@ static void follow_savepoints(Link *link)
     while (n > 0 && !has_savepoint_in(b, n > 1 ? made[n - 2] : 0, made[n - 1])) { /* all that led there are released */
         n--;
     }
-    if (!is_new && (n == link->savepoints.n || catalog_active_format(s->engine->catalog) < FORMAT_OF_CALLBACKS)) {
+    if (!is_new && (n == link->savepoints.n || !feature_is_active(s->engine->catalog, FEATURE_CALLBACKS))) {
         return;
     }
     link->savepoints.n = n;

@@ -10,14 +10,6 @@
 #include "session/cluster/links.h"
 
 enum { LINK_FORMAT = 1 };
-/* The active format that has introduced STEP_HELD, START_KEYED, CALL_ACTIVITY and the locks of shards. */
-enum { FORMAT_OF_SHARD_LOCKS = 4 };
-/* The one that has introduced callbacks, STEP_OPTIONS, START_COUNTS and SAVEPOINT_ONLY_RELEASES. */
-enum { FORMAT_OF_CALLBACKS = 4 };
-/* The one that has introduced CALL_HOME and CALLBACK_COPIES. */
-enum { FORMAT_OF_HOME_CALLS = 4 };
-/* The one that has introduced CALL_ROUTINE and START_CONFIRMS. */
-enum { FORMAT_OF_SHIPPED_CALLS = 4 };
 /* In the count of STEP_SAVEPOINT: it makes no new one. */
 enum { SAVEPOINT_ONLY_RELEASES = 1 << 30 };
 

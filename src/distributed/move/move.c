@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "base/planted.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/link/wire.h"
 #include "distributed/move/partitioner_int.h"
 #include "distributed/move/place.h"
@@ -446,7 +446,7 @@ Status partitioner_move_shards(Partitioner *p, Session *s, const PartitionTask *
     Move m = {.partitioner = p,
               .session = s,
               .task = task,
-              .locks_shards = catalog_active_format(s->engine->catalog) >= FORMAT_OF_SHARD_LOCKS,
+              .locks_shards = feature_is_active(s->engine->catalog, FEATURE_SHARD_LOCKS),
               .watch_us = PATIENCE_US_MIN};
     (void)snprintf(m.what, sizeof m.what, "%u shard%s from group %u to group %u", task->n_shards,
                    task->n_shards == 1 ? "" : "s", task->from, task->to);

@@ -6,7 +6,7 @@
 #include "distributed/write/write.h"
 
 #include "catalog/shard/placement.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "exec/shard/copies.h"
 #include "session/core.h"
@@ -14,7 +14,7 @@
 #include "distributed/remote.h"
 #include "distributed/write/relocate.h"
 
-enum { BATCH_BYTES = 1024 * 1024, FORMAT_OF_EVENT_MARKS = 4, FORMAT_OF_RELOCATIONS = 4 };
+enum { BATCH_BYTES = 1024 * 1024 };
 
 typedef enum ApplyKind {
     APPLY_ROWS = 1,        /* changes of reference tables (copies.h) */
@@ -156,7 +156,7 @@ static Status leave_unsettled(Session *s, ShardWrites *w, GroupId group)
     if (at > 0 && w->unsettled.v[at - 1].level >= own.level) {
         return ST_OK;
     }
-    if (at > 0 && catalog_active_format(s->engine->catalog) >= FORMAT_OF_EVENT_MARKS) {
+    if (at > 0 && feature_is_active(s->engine->catalog, FEATURE_EVENT_MARKS)) {
         TRY(remote_call(s, &(GroupList){1, {group}}, CALL_APPLY, 0, (Str){mark, 1}, take_mark, &own.from));
     }
     return VEC_PUSH(&w->unsettled, own) ? ST_OK : ctx_nomem(&s->cx, sizeof own);
@@ -313,7 +313,7 @@ static Status relocations(void *arg, StrBuf **out_rows)
         *out_rows = NULL;
         return ST_OK;
     }
-    if (catalog_active_format(s->engine->catalog) < FORMAT_OF_RELOCATIONS) {
+    if (!feature_is_active(s->engine->catalog, FEATURE_RELOCATIONS)) {
         return placement_refuse(&s->cx, "Upgrade all nodes first.",
                                 "cannot change a distribution key while the cluster has an older format");
     }

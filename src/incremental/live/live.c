@@ -7,7 +7,7 @@
 #include "base/rng.h"
 #include "bind/walk.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
 #include "session/cluster/distribution.h"
@@ -311,7 +311,7 @@ static Status run_query(Live *live, LiveEvent *io_event)
     const uint64_t stamp = stamp_of(live, shape, wording);
     const bool is_same = live->has_result && stamp == live->stamp;
     /* Under an older format no event tells that shards have left home, and the query must be refused then. */
-    live->polls = aligned_view(s) != NULL && catalog_active_format(s->view.catalog) < FORMAT_OF_GATHERED_CHANGES;
+    live->polls = aligned_view(s) != NULL && !feature_is_active(s->view.catalog, FEATURE_GATHERED_CHANGES);
     TRY(shape->obstacle == NULL ? follow(live, shape, is_same && !has_missed, io_event)
                                 : run_again(live, p->plan, is_same, io_event));
     live->has_result = true;

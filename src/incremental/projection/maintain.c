@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "bind/walk.h"
 #include "catalog/shard/whole.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
 #include "os/thread.h"
@@ -321,8 +321,7 @@ static Status analyse(Work *w, const LogicalStatement *query)
 {
     Session *s = w->session;
     for (uint32_t i = 0; i < query->n_relations; i++) {
-        if (cat_is_distributed(query->relations[i]) &&
-            catalog_active_format(s->view.catalog) < FORMAT_OF_GATHERED_CHANGES) {
+        if (cat_is_distributed(query->relations[i]) && !feature_is_active(s->view.catalog, FEATURE_GATHERED_CHANGES)) {
             return placement_refuse(&s->cx, "Upgrade all nodes first.",
                                     "an incremental materialized view cannot use distributed table \"%s\"",
                                     query->relations[i]->name);
@@ -337,7 +336,7 @@ static Status analyse(Work *w, const LogicalStatement *query)
         return st;
     }
     TRY(w->shape->needs_format_4
-            ? catalog_require_format(s->view.catalog, 4, "the query of incremental view", w->view->name, &s->error)
+            ? feature_require(s->view.catalog, FEATURE_MORE_INCREMENTAL_QUERIES, w->view->name, &s->error)
             : ST_OK);
     TRY(stamp_functions(w, query->query));
     return delta_tables(&s->cx, query, w->view->oid, &w->tables, &w->n_tables);

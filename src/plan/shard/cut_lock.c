@@ -4,7 +4,7 @@
  * A row is locked in its group, above the joins and conditions that a second look at it runs again. To lock rows in an order, the groups first
  * name their candidates, which locks nothing; the coordinator merges them and runs the locking query for one candidate after the other.
  */
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
 
@@ -131,8 +131,7 @@ static Status carry(Cutter *c, Logical **io, ColumnId row, int16_t attribute, co
 
 bool lock_has_snapshot_ctid(const CatView *view)
 {
-    enum { FORMAT_OF_CTID_KINDS = 4 };
-    return catalog_active_format(view->catalog) >= FORMAT_OF_CTID_KINDS;
+    return feature_is_active(view->catalog, FEATURE_CTID_KINDS);
 }
 
 /* A key stays with a row that another transaction moves; its ctid does not. */

@@ -3,7 +3,7 @@
  */
 #include "session/replica/reads.h"
 
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
 #include "settings/value.h"
@@ -81,9 +81,8 @@ static Status read_stored(Ctx *cx, CatView *v, Oid database, Oid role, RoutingSe
 /* A client that has not logged in learns nothing of a failure. Its session warns it afterwards. */
 static void find_group(Ctx *cx, CatView *v, Oid database, RoutingSearch *s)
 {
-    enum { FORMAT_OF_CLUSTER_KEY = 4 };
     const Str key = s->asked_key.p != NULL ? s->asked_key : s->stored_key;
-    if (key.len > 0 && database != 0 && catalog_active_format(v->catalog) >= FORMAT_OF_CLUSTER_KEY &&
+    if (key.len > 0 && database != 0 && feature_is_active(v->catalog, FEATURE_CLUSTER_KEY) &&
         cluster_key_group(cx, v, database, key, &s->found.group) != ST_OK) {
         err_clear(cx->err);
     }

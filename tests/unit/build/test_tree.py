@@ -71,7 +71,18 @@ def every_unit_test_folder_is_built():
     fail_on(problems)
 
 
+def formats_stand_in_one_table() -> None:
+    """Code names a row of features.def. It compares the active format with no number or constant of its own."""
+    own_number = r"(?!CATALOG_FORMAT)[A-Z1-9]"
+    pattern = re.compile(rf"\bFORMAT_(OF|WITH)_\w+|(active_format(\([^()]*\)|\))?|format\.stored)\s+([<>]=?|[!=]=)\s+"
+                         rf"{own_number}|catalog_require_format\([^(),]*,\s+{own_number}")
+    fail_on([f"{path.relative_to(ROOT)}: {found[0]}: add a row to src/catalog/upgrade/features.def instead"
+             for module in MODULES for path in sources(module)
+             for found in pattern.finditer(path.read_text(encoding="utf-8"))])
+
+
 tap.run(
+    formats_stand_in_one_table,
     folders_are_modules,
     modules_include_only_below,
     every_source_is_built,

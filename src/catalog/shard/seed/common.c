@@ -5,7 +5,7 @@
 #include <xxhash.h>
 
 #include "catalog/shard/seed/seed_int.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 
 /* ---- tables and databases ---- */
 
@@ -49,7 +49,8 @@ SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
     if (cat_table_defs[table].shared != (database == 0)) {
         return SEED_LEFT;
     }
-    if (table == CAT_rdb_membership && catalog_active_format(c) < 4) { /* The other group may run release 0.2. */
+    if (table == CAT_rdb_membership &&
+        !feature_is_active(c, FEATURE_MEMBERSHIP_OPTIONS)) { /* The other group may run release 0.2. */
         return SEED_LEFT;
     }
     return database == 0 ? of_shared_table(table) : of_database_table(table);
