@@ -37,13 +37,18 @@ SANITIZED_TEST_ARGS = $(TEST_ARGS) --suite unit --timeout-multiplier 5
 # Test builds are -O1: enough to be fast, little enough for exact stack traces, which need no more than the line tables of -g1.
 ASAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=address,undefined $(FAST_LINK)
 TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
+# What compiles fastest, for programs that run little.
+QUICK_SETUP := -Doptimization=0 -Dc_args=-g1 -Dslow_checks=enabled $(FAST_LINK)
+
+# The commits of the releases from which a running cluster is upgraded, newest first.
+RELEASES := 3061e359 2bcce3b2
 
 # The sanitizers of these compilers cannot place their shadow in a very random address space (vm.mmap_rnd_bits 32).
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
 .PHONY: all console plugin install deb dist python-package node-package image distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
-        test-all test-rest hostile ci-more asan clang clients format lint lint-all docs clean
+        test-all test-rest hostile ci-more asan-programs asan clang-program clang previous-release clients format lint lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -139,29 +144,41 @@ test: build-tests ## build with slow checks and run the short tests of every par
 
 test-all: test test-rest ## and all others: long scripts, the browser, the package, random comparisons, rare conditions
 
-test-rest: build-tests ### the tests that `make test` leaves out
+previous-release: build-tests
+	if git cat-file -e $(firstword $(RELEASES)); then JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) \
+	    tools/build_release.sh $(firstword $(RELEASES)) $(BUILD)-test/previous $(QUICK_SETUP); fi
+
+test-rest: build-tests previous-release ### the tests that `make test` leaves out
 	@$(RUN_TESTS) $(BUILD)-test --long --num-processes $$(($(JOBS) + 1))
 
 hostile: configure-test ### the SQL tests again under rare conditions: a tiny pool, equal hashes, crashes and others
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite hostile
 
-ci-more: lint-all all clang asan test-rest ## what CI runs after `make test`: linters, builds by gcc and clang, sanitizers, the other tests
+# The prerequisites install and fetch all that the steps share.
+ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: the other tests, sanitizers, linters, the release build
+	@tools/steps.sh 'previous-release test-rest' 'asan-programs clang-program'; first=$$?; \
+	    tools/steps.sh 'clang asan' 'lint-all all' && exit $$first
 
-asan: deps-test ### unit tests and the sweep of the catalogs under the address and undefined-behaviour sanitizers
+asan-programs: deps-test
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
 	$(NINJA) -C $(BUILD)-asan
 	@$(call with_plugin,$(BUILD)-asan)
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan --suite sweep --verbose
 
-clang: deps-test $(WITH_CONSOLE) ### build with clang, which warns about other things than gcc, and needs no optimisation for that
-	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(FAST_LINK) $(CONSOLE_SETUP)
-	$(NINJA) -C $(BUILD)-clang
+asan: asan-programs ### under the address and undefined-behaviour sanitizers: unit tests, SQL files, a hunt, the sweep of the catalogs, the fuzzers' seeds
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures --suite sweep --suite fuzz --suite sanitized
 
-clients: plugin deps-test ## real client libraries and applications against the server, and a rolling upgrade from the last release
-	JOBS=$(JOBS) tools/build_release.sh 2bcce3b2 $(BUILD)-previous
-	tests/clients/rolling_upgrade.py $(BUILD)-previous/rustdb $(BUILD)/rustdb
+clang-program: deps-test $(WITH_CONSOLE)
+	CC=clang $(CONFIGURE) $(BUILD)-clang $(QUICK_SETUP) -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)
+	$(NINJA) -C $(BUILD)-clang rustdb
+
+clang: clang-program ### build with clang, which warns about other things than gcc, and run the isolation specifications under its thread sanitizer
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-clang --no-rebuild --timeout-multiplier 3 isolation/specs
+
+clients: plugin deps-test ## real client libraries and applications against the server, and rolling upgrades from earlier releases
+	for release in $(RELEASES); do \
+	    JOBS=$(JOBS) tools/build_release.sh $$release $(BUILD)-previous/$$release && \
+	    tests/clients/rolling_upgrade.py $(BUILD)-previous/$$release/rustdb $(BUILD)/rustdb || exit 1; done
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	tests/clients/s3_readers.py $(BUILD)
 	@tools/install-deps.sh applications
@@ -182,6 +199,7 @@ lint: deps-test $(NODE_MODULES) ## run the linters on the files that differ from
 
 lint-all: deps-test $(NODE_MODULES) ### clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go vet; tsc, eslint and prettier
 	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh check
+	@web/node_modules/.bin/tsc --noEmit --strict --target es2022 --lib es2022 --module node16 tests/lib/node_types.ts
 	@cd web && npm run --silent lint
 
 docs: ## build the manual as a web site: build-docs/site/index.html
@@ -189,6 +207,6 @@ docs: ## build the manual as a web site: build-docs/site/index.html
 	tools/manual/build_site.py $(BUILD)-docs
 
 clean: ## remove the build directories
-	rm -rf --one-file-system $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-docs $(BUILD)-previous $(BUILD)-distros $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
+	rm -rf --one-file-system $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(BUILD)-coverage $(BUILD)-docs $(BUILD)-previous $(BUILD)-distros $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules
 
 include tests/long.mk tests/hunt/hunt.mk bench/bench.mk

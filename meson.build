@@ -72,6 +72,12 @@ if fuzz
 endif
 add_project_arguments(args, language: 'c')
 
+covered = get_option('covered') == 'all' ? modules : get_option('covered').split()
+foreach module : covered
+  assert(module in modules, 'there is no module ' + module)
+endforeach
+add_project_link_arguments(covered == [] ? [] : ['--coverage'], language: 'c')
+
 common_deps = [dependency('threads'), cc.find_library('m')]
 
 subdir('tools/pg_query')

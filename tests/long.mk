@@ -3,7 +3,7 @@
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
         restores damage long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
-        oracle coverage-of-sql corpus corpus-hostile
+        oracle coverage-of-sql corpus corpus-hostile hostile-each coverage release-check
 
 # Each run of the simulator is a new process, and would spend a third of its time in page faults.
 FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
@@ -166,3 +166,32 @@ corpus: all deps-test ## the test files in ../shared/corpus over the wire and th
 corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configuration
 	status=0; for how in small_pool small_vectors equal_hashes files parallel crashes; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how --queries 20000 $(BUILD)/rustdb $(CORPUS) || status=1; done; exit $$status
+
+hostile-each: configure-test ## the SQL tests under each rare condition alone
+	$(NINJA) -C $(BUILD)-test rustdb
+	for how in small_pool small_vectors equal_hashes files parallel frozen crashes shipped; do \
+	    echo "# $$how"; tests/sql/run.py --hostile $$how $(BUILD)-test/rustdb || exit 1; done
+
+coverage: deps-test ## line and branch coverage of MODULES (all) by TESTS (those of `make test`); by file in build-coverage/coverage.txt
+	$(CONFIGURE) $(BUILD)-coverage $(QUICK_SETUP) "-Dcovered=$(or $(MODULES),all)"
+	$(NINJA) -C $(BUILD)-coverage $(if $(TESTS),rustdb)
+	@$(call with_plugin,$(BUILD)-coverage)
+	@find $(BUILD)-coverage -name '*.gcda' -delete
+	@$(RUN_TESTS) $(BUILD)-coverage $(or $(TESTS),--short) $(TEST_ARGS) --timeout-multiplier 5; status=$$?; \
+	    tools/branch_coverage.py $(BUILD)-coverage && exit $$status
+
+# The lengths of the long runs in `make release-check`, unless the environment has others.
+SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECONDS=60 REPLAY_SECONDS=60 CRASH_SECONDS=30 \
+    KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
+    CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100
+RELEASE_STEPS := clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
+    kill-changes subscriber restores damage long-reader history past projections cluster-failover cluster-history \
+    test-via-follower cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants \
+    corpus coverage
+
+release-check: ## what a release needs beyond CI: real clients, short forms of the long runs, coverage; STEPS picks some
+	@for log in $(wildcard soak.log kill.log history.log); do echo "Move $$log away: its run would only resume."; exit 1; done
+	@export RDB_STEP_TIMES=$$(mktemp); \
+	    env $(foreach form,$(SHORT_FORMS),$(if $($(firstword $(subst =, ,$(form)))),,$(form))) \
+	        tools/steps.sh '$(or $(STEPS),$(RELEASE_STEPS))'; status=$$?; \
+	    cat "$$RDB_STEP_TIMES"; rm -f "$$RDB_STEP_TIMES"; exit $$status

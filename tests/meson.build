@@ -1,6 +1,6 @@
 # All tests speak TAP. cmocka_env makes cmocka do so, and leaves crashes to the sanitizers, which print more.
 cmocka_env = environment({'CMOCKA_MESSAGE_OUTPUT': 'TAP'})
-cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1')
+cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1:detect_stack_use_after_return=1')
 cmocka_env.prepend('UBSAN_OPTIONS', 'print_stacktrace=1')
 cmocka_env.prepend('TSAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:second_deadlock_stack=1')
 cmocka_dep = declare_dependency(
@@ -47,13 +47,16 @@ foreach suite : ['crash', 'isolation', 'sql', 'wire', 'lib', 'clients', 'failure
 endforeach
 
 # Fuzzers: tests/fuzz/meson.build sets fuzzers = files('<module>_fuzz_<what>.c', ...), each with a LLVMFuzzerTestOneInput.
-if fuzz and fs.exists('fuzz/meson.build')
+# Without libFuzzer they only replay inputs.
+if fuzz or sanitize.contains('address')
   subdir('fuzz')
   foreach source : fuzzers
-    executable(fs.stem(source), source,
+    program = executable(fs.stem(source), source, fuzz ? [] : fuzz_replay,
       include_directories: [test_include_dirs, library_include],
       dependencies: engine_dep,
-      link_args: '-fsanitize=fuzzer',
+      link_args: fuzz ? ['-fsanitize=fuzzer'] : [],
     )
+    test('fuzz' / fs.stem(source), python, args: [files('fuzz/run_seeds.py'), program],
+      suite: 'fuzz', protocol: 'tap', env: cmocka_env, timeout: 300, priority: 1)
   endforeach
 endif

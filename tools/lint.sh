@@ -81,9 +81,12 @@ fi
 c_flags+=(-isystem subprojects/libpg_query-*/src/postgres/include)
 
 # Headers are checked as sources of their own, which also shows that each includes what it uses.
+# Many files go in batches, because starting clang-tidy costs a sixth of checking a file.
 # shellcheck disable=SC2317 # called through each
 tidy() {
-    printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -I {} clang-tidy --quiet {} -- -xc "${c_flags[@]}" 2>&1 |
+    printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
+    printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n $(($# / 100 + 1)) \
+        clang-tidy --quiet -p "$generated" 2>&1 |
         { grep -v ' generated\.$' || true; }
     return "${PIPESTATUS[1]}"
 }

@@ -8,7 +8,7 @@
 Meson runs the programs and keeps their TAP output; this adds up the cases in it. The last line is
 `N passed, N failed[, N skipped]`. Exit status 1 when a case or a program failed, or when nothing ran.
 With RDB_TEST_TALLY in the environment the three numbers are also appended to that file, and with RDB_TEST_FAILURES
-the failed cases and their reasons to that one.
+the failed cases and their reasons to that one. With RDB_LISTED_SKIPS_ONLY a skip fails unless tests/skips.txt lists it.
 """
 
 import fnmatch
@@ -21,6 +21,8 @@ import sys
 
 MESON = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
 LONG_TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests/long.txt"
+LISTED_SKIPS = LONG_TESTS.with_name("skips.txt")
+SKIP = re.compile(r"^(?:(?:ok|1\.\.0)\b[^#\n]*# *skip|not ok\b[^#\n]*# *(?:skip|todo))\b *(.*)", re.I | re.M)
 PLAN = re.compile(r"1\.\.(\d+)")
 CASE = re.compile(r"(not )?ok\b[^#]*(?:#\s*(skip|todo)\b)?", re.IGNORECASE)
 
@@ -64,6 +66,14 @@ def failed_cases(output: str, most: int = 5, lines_each: int = 8) -> list[str]:
     return found
 
 
+def unlisted_skips(name: str, output: str, skipped: int, listed_text: str) -> list[str]:
+    """Those of a program's `skipped` cases that match no pattern of skips.txt, each as "TEST: REASON"."""
+    patterns = [line for line in listed_text.splitlines() if not line.startswith("#")]
+    reasons = (SKIP.findall(output) + ["no reason is given"] * skipped)[:skipped]
+    skips = [f"{name}: {reason}" for reason in reasons]
+    return [skip for skip in skips if not any(fnmatch.fnmatchcase(skip, pattern) for pattern in patterns)]
+
+
 def summary(passed, failed, skipped):
     return f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")
 
@@ -90,16 +100,21 @@ def main(build_dir, meson_args):
 
     totals = [0, 0, 0]
     times = []
+    listed = LISTED_SKIPS.read_text(encoding="utf-8") if os.environ.get("RDB_LISTED_SKIPS_ONLY") else "*"
     explained = False  # why meson's own status is not 0
     if os.path.exists(log):
         with open(log, encoding="utf-8") as lines:
             for line in lines:
                 run = json.loads(line)
-                times.append((run["duration"], run["name"].split(" / ")[-1]))
+                name = run["name"].split(" / ")[-1]
+                times.append((run["duration"], name))
                 counts = count_program(run.get("stdout", ""), run["result"], run["returncode"])
+                unlisted = unlisted_skips(name, run.get("stdout", ""), counts[2], listed)
+                counts = counts[0], counts[1] + len(unlisted), counts[2] - len(unlisted)
                 totals = [total + count for total, count in zip(totals, counts)]
                 if counts[1]:
                     reasons = failed_cases(run.get("stdout", "")) or run.get("stderr", "").splitlines()[-8:]
+                    reasons += [f"tests/skips.txt does not list the skip {skip}" for skip in unlisted]
                     report = "\n".join([f"FAILED {run['name']}: {summary(*counts)} ({run['result']})", *reasons])
                     print(report)
                     if failures := os.environ.get("RDB_TEST_FAILURES"):

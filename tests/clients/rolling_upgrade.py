@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """A running cluster of the previous release is upgraded node by node under pgbench. Speaks TAP.
 
-    tests/clients/rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM
+    tests/clients/rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM [short]
 
-tools/build_release.sh makes the old program. Each program needs its rustdb-raft.so.
+tools/build_release.sh makes the old program. Each program needs its rustdb-raft.so. `short` runs the first case only.
 """
 import contextlib
 import os
@@ -261,11 +261,17 @@ def describe(program):
                 set(rows(FUNCTIONS)), {view for view, in rows(VIEWS)})
 
 
+IS_SHORT = sys.argv[3:] == ["short"]
+if IS_SHORT and not os.path.exists(OLD):
+    print("1..0 # SKIP the previous release is not built: `make previous-release` needs the git history")
+    sys.exit(0)
 OLD_FORMAT, OLD_BUILTINS, old_functions, old_views = describe(OLD)
 NEW_FORMAT, NEW_BUILTINS, new_functions, new_views = describe(NEW)
 NEW_FUNCTIONS = [row for row in new_functions if row[0] not in {oid for oid, _, _ in old_functions}]
 NEW_VIEWS = sorted(new_views - old_views)
-assert NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
+assert IS_SHORT or NEW_FORMAT > OLD_FORMAT, "the new program has no new format"
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
-tap.run(an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
-        an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
+CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows]
+if OLD_FORMAT == 3:  # later releases know authors
+    CASES.append(an_old_node_does_not_take_an_author_for_the_owner_of_an_index)
+tap.run(*(CASES[:1] if IS_SHORT else CASES))

@@ -22,4 +22,4 @@ test('failures/test_shared', python, args: [files('test_shared.py'), rustdb_prog
 
 # Under a sanitizer the whole sweep; otherwise every seventh statement of it.
 test('failures/sweep', python, args: [files('sweep.py'), rustdb_program, '--every', sanitized ? '1' : '7'],
-  suite: 'sweep', protocol: 'tap', env: cmocka_env, timeout: 900)
+  suite: 'sweep', protocol: 'tap', env: cmocka_env, timeout: 900, priority: 2)

@@ -1,3 +1,4 @@
+fuzz_replay = files('replay.c')
 fuzzers = files(
   'arrow_fuzz_reader.c',
   'audit_fuzz_file.c',

@@ -54,7 +54,7 @@ def the_links_of_its_manual_lead_somewhere():
 
 
 def all_parts_have_the_version_of_the_release_notes():
-    version = re.search(r"^## (.*)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)[1]
+    version = re.search(r"^## (\d\S*)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)[1]
     assert run(usr / "bin/rustdb", "--version") == f"rustdb {version}\n"
     assert run("dpkg-deb", "--field", package, "Version").strip() == version
     library = ctypes.CDLL(str(next(usr.rglob("librustdb.so.0"))))

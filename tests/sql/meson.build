@@ -1,20 +1,18 @@
 # sqllogictest files over the wire; their answers are PostgreSQL 15's (tools/slt_record.py).
-test('sql/files', python, args: [files('run.py'), rustdb_program], suite: 'sql', protocol: 'tap', timeout: 900, priority: 2)
+test('sql/files', python, args: [files('run.py'), rustdb_program],
+  suite: ['sql', 'sanitized'], protocol: 'tap', env: cmocka_env, timeout: 900, priority: 2)
 
 # The same files with the same answers in-process, through the library.
 if not sanitized # their runtime must be the first library, and here it would come after Python
   test('sql/files_in_process', python, args: [files('run.py'), rustdb_shared], suite: 'sql', protocol: 'tap', timeout: 900)
 endif
 
-# And under conditions that are rare.
-foreach how : ['small_pool', 'small_vectors', 'equal_hashes', 'files', 'parallel', 'frozen', 'crashes']
-  test('sql/files_with_' + how, python, args: [files('run.py'), rustdb_program, '--hostile', how],
-    suite: 'hostile', protocol: 'tap', timeout: 900)
+# And under conditions that are rare, two at a time. `make hostile-each` tries each alone.
+foreach how : [['small_vectors', 'small_pool'], ['equal_hashes', 'frozen'], ['files', 'crashes'], ['parallel', 'shipped']]
+  test('sql/files_with_' + '_and_'.join(how), python,
+    args: [files('run.py'), rustdb_program, '--hostile', how[0], '--hostile', how[1]],
+    suite: 'hostile', protocol: 'tap', timeout: 1800, priority: 1)
 endforeach
-
-# With every statement turned into bytes and back, as for another group (src/bind/ship).
-test('sql/files_shipped', python, args: [files('run.py'), rustdb_program], env: ['RDB_SHIP_ALL=1'],
-  suite: 'hostile', protocol: 'tap', timeout: 900)
 
 # A tenth of the test files from elsewhere, where they are at hand.
 corpus = meson.project_source_root() / '..' / 'shared' / 'corpus'

@@ -6,7 +6,8 @@ directory: a crash fails one file, and the next one recovers from it.
 
 --hostile makes the server work under conditions that are rare, with the same answers: small_pool, small_vectors, equal_hashes, files (in place of memory), parallel,
 frozen (all rows are encoded after each commit), or crashes: kill -9 after every 50th record, as far as nothing is lost with a session;
-or distributed (tables are spread over three groups; distributed.py says what may then differ).
+shipped (every statement is turned into bytes and back, as for another group), or distributed (tables are spread over three groups; distributed.py says what may then differ).
+It can be given several times.
 
 --every N runs each N-th file; --queries N as many queries, spread over all files, with all statements before them. Records of files from elsewhere that cannot pass yet are listed in left_out.tsv.
 """
@@ -38,6 +39,7 @@ HOSTILE = {
     "parallel": ["force_parallel_mode=on"],
     "frozen": ["freeze_after=0"],
     "crashes": [],
+    "shipped": [],
     "distributed": ["debug_groups=3", "debug_distribute=on"],
 }
 
@@ -85,16 +87,28 @@ def run_here(runner, path):
         return runner.run_file(str(path), slt.find_known(str(path), LEFT_OUT)), said.getvalue()
 
 
+def last_words(server):
+    return server.sanitizer_report() or server.log().splitlines()[-20:]
+
+
+def run_served(server, runner, path):
+    """A crash fails one file, and the next one gets a new process."""
+    try:
+        return run_here(runner, path)
+    except slt.PgError as error:
+        return False, str(error)
+    except OSError:
+        server.kill()
+        said = "\n".join(["the server has ended, or does not answer:", *last_words(server)])
+        pathlib.Path(server.folder, "log").unlink()
+        server.start()
+        return False, said
+
+
 def run_distributed(server, stride, path, pauses):
     """What a file that has passed says is why it ended early."""
     runner = DistributedRunner(options_for(server, stride), dict(pauses))
-    try:
-        ok, said = run_here(runner, path)
-    except OSError:
-        server.kill()
-        said = "\n".join(["the server has ended, or does not answer:", *server.log().splitlines()[-12:]])
-        server.start()
-        return False, said
+    ok, said = run_served(server, runner, path)
     if ok and len(runner.pauses) > len(pauses):
         return run_distributed(server, stride, path, runner.pauses)
     return ok, f"{SKIP}{runner.refusal}" if ok and runner.refusal else said
@@ -112,23 +126,30 @@ def target(program, hostile, stride):
         with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
             yield lambda path: run_apart([*how, "--library", os.path.abspath(program), "--data", folder + "/data"], path)
         return
-    with suite_server(program, *(o for s in HOSTILE.get(hostile, []) for o in ("--set", s))) as s:
-        if hostile == "crashes":
-            yield lambda path: run_here(CrashingRunner(options_for(s, stride), s), path)
-        elif hostile == "distributed":
+    if "shipped" in hostile:
+        os.environ["RDB_SHIP_ALL"] = "1"
+    with suite_server(program, *(o for name in hostile for s in HOSTILE[name] for o in ("--set", s))) as s:
+        if "crashes" in hostile:
+            yield lambda path: run_served(s, CrashingRunner(options_for(s, stride), s), path)
+        elif "distributed" in hostile:
             yield lambda path: run_distributed(s, stride, path, {})
         else:
-            yield lambda path: run_apart([*how, "--host", s.host, "--port", str(s.port)], path)
+            yield lambda path: run_served(s, slt.Runner(options_for(s, stride)), path)
+        if s.stop() != 0 or s.sanitizer_report():  # leaks are reported at the end
+            sys.exit("\n".join(["the server did not stop cleanly:", *last_words(s)]))
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("program")
     parser.add_argument("files", nargs="*", default=[HERE])
-    parser.add_argument("--hostile", choices=HOSTILE)
+    parser.add_argument("--hostile", choices=HOSTILE, action="append", default=[])
     parser.add_argument("--every", type=int, default=1)
     parser.add_argument("--queries", type=int)
     options = parser.parse_args()
+    for rivals in {"small_vectors", "equal_hashes", "files"}, {"crashes", "distributed"}:
+        if len(rivals.intersection(options.hostile)) > 1:
+            parser.error(f"{', '.join(sorted(rivals))} exclude each other")
     if not all(pathlib.Path(f).exists() for f in options.files):
         print("1..0 # SKIP there is no", *options.files)
         return 0

@@ -118,13 +118,14 @@ wire_scripts = [
   'test_tokens',
   'test_transcripts',
   'test_undo',
-  'test_upgrade',
   'test_vacuum_full',
   'test_wide_rows',
 ]
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
+test('wire/test_upgrade', python, args: [files('test_upgrade.py'), rustdb_program], depends: rustdb_shared,
+  suite: 'wire', protocol: 'tap', timeout: 1200, priority: 1)
 # One backup, with its check and a start from it: the short form of test_backup.
 test('wire/test_backup_example', python, args: [files('test_backup.py'), rustdb_program], env: ['RDB_CASE=manual'],
   suite: 'wire', protocol: 'tap', timeout: 600)

@@ -458,7 +458,10 @@ def keys_may_change_meanwhile() -> None:
 
 
 def a_directory_of_an_earlier_release_is_backed_up() -> None:
-    for archive in sorted((ROOT.parent / "shared/compat").glob("*/killed.tar.zst")):
+    archives = sorted((ROOT.parent / "shared/compat").glob("*/killed.tar.zst"))
+    if not archives:
+        raise tap.Skip("there is no ../shared/compat")
+    for archive in archives:
         with Directory(PROGRAM) as old, Directory(PROGRAM, "--set", "buffer_pool_size=32MB") as copy:
             succeeds("tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", old.folder)
             with old.path("hba.conf").open("a") as rules:

@@ -128,9 +128,9 @@ def wrong_command_lines_are_refused() -> None:
 # ---- founding ----
 
 def a_directory_of_the_last_release_founds_a_cluster() -> None:
-    archives = sorted((ROOT.parent / "shared/compat").glob("*/*.tar.zst"))
+    archives = sorted((ROOT.parent / "shared/compat").glob("a8aeede/*.tar.zst"))  # the release without clusters
     if not archives:
-        raise tap.Skip("no ../shared/compat")
+        raise tap.Skip("there is no ../shared/compat")
     for archive in archives:
         with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
             subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", folder], check=True)

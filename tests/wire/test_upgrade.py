@@ -22,7 +22,7 @@ from cluster import Cluster, wait_until  # noqa: E402
 from server import Server  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
-FORMAT_2, FORMAT_3 = (ROOT.parent / "shared/compat" / release for release in ("a8aeede", "2bcce3b2"))
+FORMAT_2, FORMAT_3, FORMAT_4 = (ROOT.parent / "shared/compat" / name for name in ("a8aeede", "2bcce3b2", "3061e359"))
 STORED_PEERS = [f"127.0.0.1:{port}" for port in (26971, 26972, 26973)]
 
 # What a dump has that only RustDB knows, and that whoever moves to PostgreSQL takes out.
@@ -138,9 +138,9 @@ def unpacked(*names):
 
 
 @contextlib.contextmanager
-def stored_ports():
+def stored_ports(release=FORMAT_3):
     """The stored nodes keep their addresses, so two runs of this test take turns."""
-    with open(FORMAT_3 / "check.py", "rb") as file:
+    with open(release / "check.py", "rb") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield
 
@@ -198,12 +198,20 @@ def format_3_cluster_is_dumped():
             its_dump_loads(nodes[0], target.leader())
 
 
-def format_3_passes_its_own_check():
-    with stored_ports():
-        done = subprocess.run([sys.executable, FORMAT_3 / "check.py", PROGRAM], capture_output=True, text=True,
-                              check=False)
+def passes_its_own_check(release):
+    with stored_ports(release):
+        done = subprocess.run([sys.executable, release / "check.py", PROGRAM], capture_output=True, text=True,
+                              check=False, env=os.environ | {"RUSTDB_CHECKOUT": str(ROOT)})
     print("#", done.stdout.splitlines()[-1])
     assert done.returncode == 0, "\n".join(line for line in done.stdout.splitlines() if not line.startswith("ok"))
+
+
+def format_3_passes_its_own_check():
+    passes_its_own_check(FORMAT_3)
+
+
+def format_4_passes_its_own_check():
+    passes_its_own_check(FORMAT_4)
 
 
 if not FORMAT_2.exists():
@@ -214,4 +222,4 @@ with Server(PROGRAM) as fresh:
 tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("killed"),
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
-        format_3_passes_its_own_check)
+        format_3_passes_its_own_check, format_4_passes_its_own_check)

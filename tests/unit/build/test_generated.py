@@ -14,18 +14,26 @@ import tempfile
 import tap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+DRIFT_LINES_MAX = 12
+STAMP = re.compile(r"\|*\{pg_attver=\d+\}")  # of the columns of views, in some minor versions
+POSITIONS = ("function_names.def", "operator_names.def")  # one more function changes all their lines
 
 
-def need_same_oracle():
-    """Minor versions of PostgreSQL differ in a few functions and settings."""
+def is_same_oracle():
     rows = (ROOT / "src/catalog/gen/rows/sql_implementation_info.def").read_text(encoding="utf-8")
     wanted = int(re.search(r"DBMS VERSION\|\|15\.(\d+)", rows)[1])
-    found = int(subprocess.check_output(["psql", "-XAtc", "show server_version_num"])) % 10000
-    if found != wanted:
-        raise tap.Skip(f"the files were made from PostgreSQL 15.{wanted}, and this is 15.{found}")
+    return int(subprocess.check_output(["psql", "-XAtc", "show server_version_num"])) % 10000 == wanted
 
 
-def check(generator, output, prints=False, reads=()):
+def beyond_drift(generator, ours, written):
+    """Minor versions of PostgreSQL differ in a few rows. None of them is one that the generator names, or RustDB's."""
+    different = sorted({STAMP.sub("", line) for line in ours} ^ {STAMP.sub("", line) for line in written})
+    named = set(re.findall(r'"(\w+_\w+)"', (ROOT / "tools" / generator).read_text(encoding="utf-8")))
+    return [line for line in different if len(different) > DRIFT_LINES_MAX or "rustdb" in line.lower()
+            or named.intersection(re.findall(r"\b[a-z]\w+", line)[:1])]
+
+
+def check(generator, output, prints=False, reads=(), is_exact=True):
     """`output` is a file or a folder; the generator writes it, or prints it."""
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
         copy = pathlib.Path(folder)
@@ -42,18 +50,19 @@ def check(generator, output, prints=False, reads=()):
         for path in written:
             name = path.relative_to(copy)
             lines = [file.read_text(encoding="utf-8").splitlines() for file in (ROOT / name, path)]
-            difference = "\n".join(list(difflib.unified_diff(*lines, n=0, lineterm=""))[:10])
+            if is_exact:
+                difference = "\n".join(list(difflib.unified_diff(*lines, n=0, lineterm=""))[:10])
+            else:
+                difference = "" if path.name in POSITIONS else "\n".join(beyond_drift(generator, *lines)[:10])
             assert not difference, f"{name} is not what tools/{generator} writes:\n{difference}"
 
 
 def catalog():
-    need_same_oracle()
-    check("gen_catalog.py", "src/catalog/gen")
+    check("gen_catalog.py", "src/catalog/gen", is_exact=is_same_oracle())
 
 
 def types():
-    need_same_oracle()
-    check("gen_types.py", "src/types/gen")
+    check("gen_types.py", "src/types/gen", is_exact=is_same_oracle())
 
 
 def search_data():
@@ -61,8 +70,7 @@ def search_data():
 
 
 def settings():
-    need_same_oracle()
-    check("gen_settings.py", "src/settings/settings.def")
+    check("gen_settings.py", "src/settings/settings.def", is_exact=is_same_oracle())
 
 
 def encoding_exceptions():

@@ -6,7 +6,7 @@ import sys
 import tap
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../../tools"))
-from run_tests import count_program, failed_cases, summary  # noqa: E402
+from run_tests import count_program, failed_cases, summary, unlisted_skips  # noqa: E402
 
 
 def check(expected, output, result, returncode=0):
@@ -44,6 +44,15 @@ def names_the_failed_cases():
     assert failed_cases(output, lines_each=2) == ["not ok 2 - b", "# why", "not ok 4 - d", "# 0", "# 7", "# 8"]
 
 
+def finds_the_skips_that_are_not_listed():
+    listed = "# a comment\n\na/*: no disk\n"
+    output = "1..4\nok 1 - x # SKIP no disk\nok 2 # SKIP no net\nnot ok 3 # TODO later\nok 4\n"
+    assert unlisted_skips("a/t", output, 3, listed) == ["a/t: no net", "a/t: later"]
+    assert unlisted_skips("a/t", "1..0 # SKIP no disk\n", 1, listed) == []
+    assert unlisted_skips("b/t", "1..0 # SKIP no disk\n", 1, listed) == ["b/t: no disk"]
+    assert unlisted_skips("a/t", "1..0\n", 1, listed) == ["a/t: no reason is given"]
+
+
 def writes_the_plain_line():
     assert summary(3, 0, 0) == "3 passed, 0 failed"
     assert summary(3, 1, 2) == "3 passed, 1 failed, 2 skipped"
@@ -56,5 +65,6 @@ tap.run(
     counts_failure_after_the_last_case,
     ignores_other_output,
     names_the_failed_cases,
+    finds_the_skips_that_are_not_listed,
     writes_the_plain_line,
 )
