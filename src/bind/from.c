@@ -106,7 +106,11 @@ static Status check_recursion(Binder *b, const AstRangeVar *rv, const CatRelatio
 static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *rel, Rows *out)
 {
     AstStmtList *list;
-    const ViewChain chain = {b->views, rel->oid};
+    ViewChain *chain = ARENA_NEW(b->c.b.arena, ViewChain); /* policies keep it, and are bound after the statement */
+    if (chain == NULL) {
+        return ctx_nomem(b->cx, sizeof *chain);
+    }
+    *chain = (ViewChain){b->views, rel->oid};
     if (rel->view_text == NULL) {
         return bind_unsupported(b, rv->node.location, "this view");
     }
@@ -118,10 +122,10 @@ static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *re
     Oid outer = bind_stored_begin(b, reader);
     Notes *notes = b->notes; /* what stands in a view is no part of the text */
     b->notes = NULL;
-    b->views = &chain;
+    b->views = chain;
     Status st = parse_sql(&parse_stored, b->cx, rel->view_text, strlen(rel->view_text), &list);
     st = st != ST_OK ? st : bind_select(b, NULL, list->items[0].stmt, true, out);
-    b->views = chain.up;
+    b->views = chain->up;
     b->notes = notes;
     b->author = author;
     return bind_stored_end(b, outer, st, rv->node.location);

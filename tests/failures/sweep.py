@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Uses every type, cast, operator, function and aggregate that the server's own catalogs list, built or not.
 
-    tests/failures/sweep.py PROGRAM [--every N] [--seed N] [--long-calls N] [--only PART]
+    tests/failures/sweep.py PROGRAM [--every N] [--seed N] [--long-calls N] [--extreme-calls N] [--only PART]
 
 The statements run as a plain role, in many positions and with NULL and edge values. Any answer is right except a
 crash, a hang, an internal error (class XX) or the report of a sanitizer. Nothing here names what is built: the values
@@ -10,6 +10,7 @@ of a type are those of TEXTS that it accepts, so a new type or function is swept
 import argparse
 import collections
 import itertools
+import math
 import pathlib
 import random
 import sys
@@ -18,6 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests")]
 import server  # noqa: E402
 from sweep_client import UNBUILT, Client  # noqa: E402
+from sweep_extremes import EXTREMES, STAND_INS, SYNTAX, WORDS  # noqa: E402
 from sweep_positions import (AGGREGATE_CALLS, CALLS, LONG_ARRAYS, LONG_TEXTS, OPERATOR_USES, PAIRS,  # noqa: E402
                              POSITIONS, STORED, TEXTS)
 
@@ -31,6 +33,7 @@ SETUP = """
     insert into sample select g, repeat('b', 20 + g) from generate_series(1, 9) g; analyze sample"""
 CALLS_PER_FUNCTION = 14
 LONG_TIMEOUT_MS = 100
+EXTREMES_TIMEOUT_MS = 5000
 CANCELED = "57014"
 
 Type = collections.namedtuple("Type", "oid name short kind element is_system_row length")
@@ -46,9 +49,9 @@ def as_element(text):
 
 
 class Sweep:
-    def __init__(self, client, every, seed, long_calls):
+    def __init__(self, client, every, seed, long_calls, extreme_calls):
         self.client, self.every, self.random = client, every, random.Random(seed)
-        self.long_calls = long_calls
+        self.long_calls, self.extreme_calls = long_calls, extreme_calls
         self.counts = {}
         self.types = self.read_types()
         self.texts = {}  # OID of a type -> the texts that it accepts
@@ -263,6 +266,41 @@ class Sweep:
                                          v=self.columns(types)))
         self.counts["aggregates and window functions"] = len(functions)
 
+    def combine(self, query, types, words=None):
+        """Runs SELECT `query` for the combinations of extreme values. The server loops, which is many times faster."""
+        values = [words if words and t == "text" else EXTREMES[t] for t in types]
+        if math.prod(map(len, values)) <= self.extreme_calls:
+            rows = list(itertools.product(*values))
+        else:
+            rows = [[self.random.choice(texts) for texts in values] for _ in range(self.extreme_calls)]
+        columns = [quoted("{" + ",".join(map(as_element, texts)) + "}") for texts in zip(*rows)]
+        operands = [f'r.c{i}::"{t}"' for i, t in enumerate(types)]
+        self.run(f"""do $do$ /* {query.format(*types)} */ declare r record; begin
+            for r in select {', '.join(f'unnest({texts}::text[]) c{i}' for i, texts in enumerate(columns))} loop
+                begin perform {query.format(*operands)} limit 3;
+                exception when internal_error then raise; when others then null; end;
+            end loop; end $do$""")
+
+    def part_extremes(self):
+        """An overflow often needs two particular values, which random pairs miss. Operators are functions too."""
+        self.client.run(f"set statement_timeout = {EXTREMES_TIMEOUT_MS}")
+        for t, texts in EXTREMES.items():
+            for text in texts:
+                if self.client.run(f'select {quoted(text)}::"{t}"') is None:
+                    self.client.finds[f"no value of {t}"].append(text)
+        for name, kind, arguments in self.catalog("""
+                select proname, prokind, proargtypes from pg_proc
+                where pronamespace = 'pg_catalog'::regnamespace and prokind in ('f', 'a') and provolatile <> 'v'
+                      and pronargs > 0 and not proleakproof order by oid"""):
+            declared = [self.types[int(oid)].short.strip('"') for oid in arguments.split()]
+            types = [STAND_INS.get(t, t) for t in declared]
+            if all(t in EXTREMES for t in types):
+                call = f'"{name}"({", ".join(["{}"] * len(types))})::text'
+                self.combine(call + " from generate_series(1, 3)" * (kind == "a"), types, WORDS.get(name))
+        for query, types in SYNTAX:
+            self.combine(query, types)
+        self.client.run("reset statement_timeout")
+
     def long_values(self, t):
         """Expressions that read them from a table, so that the time of a call is not spent on making them."""
         if t.element != 0 and self.types[t.element].short not in ("int4", "text", "float8", "aclitem"):
@@ -329,6 +367,7 @@ def main():
     parser.add_argument("--every", type=int, default=1, help="run only about every n-th statement")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--long-calls", type=int, default=2, help="calls of each function with long values")
+    parser.add_argument("--extreme-calls", type=int, default=300, help="and with extreme values, at most")
     parser.add_argument("--only", choices=PARTS, action="append")
     options = parser.parse_args()
     parts = options.only or PARTS
@@ -337,7 +376,7 @@ def main():
                        "--set", "log_min_messages=notice", "--set", "log_min_error_statement=panic") as s:
         s.connect().query(SETUP)
         client = Client(s)
-        sweep = Sweep(client, options.every, options.seed, options.long_calls)
+        sweep = Sweep(client, options.every, options.seed, options.long_calls, options.extreme_calls)
         failed = report(1, "input", client.finds)
         for number, part in enumerate(parts, 2):
             before = client.outcomes["succeeded"]

@@ -200,7 +200,7 @@ static double round_micro(double v)
     return rint(v * 1e6) / 1e6;
 }
 
-static bool spread(const Interval *v, double months, double days, double us, Interval *out)
+static bool spread(double months, double days, double us, Interval *out)
 {
     if (isnan(months) || months > INT32_MAX || months < INT32_MIN || isnan(days) || days > INT32_MAX ||
         days < INT32_MIN) {
@@ -212,18 +212,13 @@ static bool spread(const Interval *v, double months, double days, double us, Int
     month_days = round_micro(month_days);
     double seconds = (days - out->days + month_days - (double)(int64_t)month_days) * 86400;
     seconds = round_micro(seconds);
-    if (fabs(seconds) >= 86400) {
-        out->days += (int32_t)(seconds / 86400);
-        seconds -= (double)((int64_t)(seconds / 86400) * 86400);
-    }
-    out->days += (int32_t)month_days;
+    const int64_t carried_days = (int64_t)(seconds / 86400);
+    seconds -= (double)(carried_days * 86400);
     double total = rint(us + seconds * 1e6);
     if (isnan(total) || total >= 9223372036854775808.0 || total < -9223372036854775808.0) {
         return false;
     }
-    out->time_us = (int64_t)total;
-    (void)v;
-    return true;
+    return finite_result((int64_t)total, out->days + carried_days + (int64_t)month_days, out->months, out);
 }
 
 static bool interval_mul(const Interval *v, double f, Interval *out)
@@ -231,14 +226,14 @@ static bool interval_mul(const Interval *v, double f, Interval *out)
     if (interval_infinite(v) != 0) {
         return infinite_result(interval_infinite(v) * ((f > 0) - (f < 0)), out);
     }
-    return spread(v, v->months * f, v->days * f, (double)v->time_us * f, out);
+    return spread(v->months * f, v->days * f, (double)v->time_us * f, out);
 }
 bool interval_divide(const Interval *v, double f, Interval *out)
 {
     if (interval_infinite(v) != 0) {
         return !isinf(f) && interval_mul(v, f, out);
     }
-    return spread(v, v->months / f, v->days / f, (double)v->time_us / f, out);
+    return spread(v->months / f, v->days / f, (double)v->time_us / f, out);
 }
 
 /* PostgreSQL 15 and 16 fail where 17 makes an infinite interval of an infinite number or timestamp. */
