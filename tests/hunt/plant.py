@@ -28,7 +28,8 @@ class Copy:
         self.run("tools/configure.sh", "build-dev", *SETUP)
 
     def run(self, *command: str) -> None:
-        subprocess.run(command, cwd=self.folder, check=True, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        subprocess.run(command, cwd=self.folder, check=True, text=True,
+                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def build(self, name: str) -> pathlib.Path:
         self.run("ninja", "--quiet", f"-j{self.jobs}", "-C", "build-dev", "rustdb")

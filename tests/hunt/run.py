@@ -28,7 +28,9 @@ def step_as_sql(step: Step) -> str:
     text = render(step.text, True)
     if step.action in (Action.RESTORE, Action.CHECK):
         return f"-- {step.action} {text}"
-    return "/* second session */ " * step.session + (f"begin; {text}; rollback" if step.action == Action.TRIAL else text)
+    if step.action == Action.TRIAL:
+        return f"-- tried and rolled back: {text}"
+    return "/* second session */ " * step.session + text
 
 
 def as_sql(title: str, script: Script, failure: Failure) -> str:

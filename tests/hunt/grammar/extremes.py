@@ -38,9 +38,9 @@ UNCHECKED = ["{interval} * {float8}", "{float8} * {interval}", "{interval} / {fl
 
 
 def edge(dice: Dice, type_name: str) -> str:
-    if type_name == "interval":
+    if type_name == "interval":  # The very last is infinity here, as from PostgreSQL 17 on.
         months, days = (dice.choice([0, 1, -1, 2**31 - 1, -2**31]) for _ in range(2))
-        return f"('{months} mon {days} day {dice.choice([0, 0, 1, 2**63 - 1, 1 - 2**63])} us'::interval)"
+        return f"('{months} mon {days} day {dice.choice([0, 0, 1, 2**63 - 9, 9 - 2**63])} us'::interval)"
     type_name = dice.choice(NUMBERS) if type_name == "number" else type_name
     return f"('{dice.choice(EDGES[type_name])}'::{type_name})"
 

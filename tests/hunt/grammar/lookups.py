@@ -88,4 +88,5 @@ def lookups(q: Queries) -> str:
         f"select {listed}, {dice.one('rank()', 'count(*)', 'cume_dist()')} over (order by {order}) {rest}"
         f"{dice.one(end, whole)}",
         f"select * from (select {listed}, row_number() over (order by {order}) n {rest}) q where n between 3 and ‹9›",
-        f"select count(*) from (select 1 {rest}{q.limit()}) q", f"select {select_list(extremes or ['count(*)'])} {rest}")
+        f"select count(*) from (select 1 {rest}{q.limit()}) q",
+        f"select {select_list(extremes or ['count(*)'])} {rest}")

@@ -49,8 +49,9 @@ class Round:
         yield Step(Action.CONTROL, "set synchronous_commit = off; set hunt.value = 0")
         yield from (Step(Action.APPLY, text) for text in PRELUDE)
         yield Step(Action.CONTROL, sides("set debug_threshold_divisor = 1000"))
+        shards = "debug_groups=3" in self.server_settings
         for number, rows in enumerate(sizes):
-            self.tables.append(Table(self.dice, f"t{number}", rows, "debug_groups=3" in self.server_settings, permanent))
+            self.tables.append(Table(self.dice, f"t{number}", rows, shards, permanent))
             yield from self.tables[-1].steps()
         yield Step(Action.CONTROL, sides("reset debug_threshold_divisor"))
 
