@@ -10,7 +10,7 @@ from hunt.steps import Failure
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SECONDS_MAX = 900
 COMPANIONS = {
-    "statements": "--rounds=1", "values": "--queries=500", "partitions": "--rounds=2", "routines": "--rounds=5",
+    "statements": "--rounds=1", "values": "--values-only", "partitions": "--rounds=2", "routines": "--rounds=5",
     "shards": "--rounds=1", "json": "--queries=1000", "ranges": "--queries=1000", "search": "--queries=1000",
     "small_types": "--queries=1000", "extensions": "--queries=300", "wide": "--rounds=1",
 }

@@ -162,6 +162,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--queries", type=int, default=2000)
     parser.add_argument("--kind", choices=KINDS)
+    parser.add_argument("--values-only", action="store_true", help="of errors, only crashes and XX000 count: the servers accept different odd spellings of times")
     options = parser.parse_args()
     rng = random.Random(options.seed)
     values = Values(rng)
@@ -186,6 +187,8 @@ def main():
                 ours = here.connect()
                 ours.query("set statement_timeout = '5s'; set client_min_messages = error")
                 ours.query(styles)
+            if options.values_only and "error" in (want[0], have[0]) and have[1] not in ("crash", "XX000"):
+                continue
             if want[:2] != have[:2] and not is_known(query, want, have):
                 differing += 1
                 print(f"{styles};\n{query}\n    PostgreSQL {want}\n    here       {have}", flush=True)

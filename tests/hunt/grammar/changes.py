@@ -38,13 +38,13 @@ def change(q: Queries, table: Table) -> str:
     source = f"(select distinct on (id) * from {partner.name} order by {SORTABLE} limit 150) y"
     returning = opt(dice.maybe(.5, lambda: f" returning x.id, x.t::text, {q.value(own, 'int', 1)}::int8 c2"))
 
-    def insert(offset: int) -> str:
-        return (f"insert into {name} as x ({NAMES}) select i+‹{offset}›, {values(dice, rows)} "
+    def insert(into: str, offset: int) -> str:
+        return (f"insert into {into} as x ({NAMES}) select i+‹{offset}›, {values(dice, rows)} "
                 f"from generate_series(1, {rows}) i")
 
     def upsert() -> str:
         action = assignments(q, table, own + q.scope_of(table, "excluded"), False)
-        return insert(dice.number()) + (
+        return insert(table.base, dice.number()) + (
             f" on conflict ({', '.join(table.unique)}) do update set {action}{q.where(own, 0, [])}{returning}"
             if table.has_key and dice.chance(.7) else " on conflict do nothing")
 
@@ -67,7 +67,7 @@ def change(q: Queries, table: Table) -> str:
                     f"values ({', '.join('y.' + column for column in COLUMNS)})"))
 
     return dice.one(
-        lambda: insert(dice.randrange(50_000, 999_000)) + returning, upsert, upsert, move, merge,
+        lambda: insert(name, dice.randrange(50_000, 999_000)) + returning, upsert, upsert, move, merge,
         lambda: update() + returning, lambda: update() + returning, f"delete from {name} x where {few}{returning}",
         lambda: f"with w as ({update()} returning x.*) select count(*), sum(g), min(t) from w",
         lambda: f"update {name} x set {assignments(q, table, own + other)} from {source} "
@@ -80,6 +80,8 @@ def reaction(q: Queries, table: Table) -> str:
     """A trigger, a rule or a constraint."""
     dice, base, event = q.dice, table.base, q.dice.one("insert", "update", "delete")
     row, trigger = "old" if event == "delete" else "new", f"create or replace trigger t{dice.randrange(3)}"
+    if table.cover in ("view", "barrier") and event == "insert":
+        return f"{trigger} instead of insert on {table.name} for each row execute function note()"
     return dice.one(
         f"{trigger} after {event} on {base} for each row when ({row}.id%3 = 0) execute function note()",
         f"{trigger} after {event} on {base} referencing {row} table changed execute function note_all()",

@@ -170,7 +170,7 @@ class Queries(Expressions):
             outputs, tail = self.grouped(kinds, scope, depth)
         else:
             tail, windows = "", self.advanced("window", .1)
-            outputs = [self.window_call(scope, kind) if windows and dice.chance(.6) else
+            outputs = [self.window_call(scope + outer, kind) if windows and dice.chance(.6) else
                        self.value(scope + (outer if dice.chance(.1) else []), kind, depth) for kind in kinds]
             if kinds[0] == "int" and self.advanced("set function", .03):
                 outputs[0] = self.fill(dice.one("unnest({array})", "generate_series(1, {int}%3)"), scope)

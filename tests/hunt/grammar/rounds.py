@@ -2,7 +2,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import changes, expressions, extremes, guards, lookups, shapes
+from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, shapes
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -14,9 +14,10 @@ READS: dict[str, Callable[[Queries], str]] = {
     "general": shapes.general, "scans": shapes.scans, "joins": shapes.joins, "rescans": shapes.rescans,
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
+    "idioms": idioms.idioms,
 }
-FAMILIES = {"general": 20, "scans": 10, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
-            "lookups": 15, "guards": 7, "effects": 3, "extremes": 2, "locks": 2, "changes": 8}
+FAMILIES = {"general": 20, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
+            "lookups": 15, "guards": 7, "effects": 3, "extremes": 2, "locks": 2, "idioms": 18, "changes": 8}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"debug_groups": (.2, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {

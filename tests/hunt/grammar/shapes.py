@@ -84,7 +84,12 @@ def layer(q: Queries, below: str, kinds: list[str], directions: list[str]) -> st
     if dice.chance(.25):
         item, right = q.scan()
         source += opt(f" {dice.maybe(.5, 'left ', 'left ', 'right ')}join {item} on {q.tie(scope, right)}")
-    source += opt(dice.maybe(.5, lambda: " where " + q.condition(scope), lambda: " where " + q.sublink(scope, 0)))
+    item, right = q.scan()
+    test = dice.maybe(
+        .55, lambda: q.condition(scope), lambda: q.sublink(scope, 0),
+        f"{q.column(scope, 'int')} {dice.maybe(.7, 'not ')}in (select id*3 from {item})",
+        lambda: f"{last} >= (select {q.window_call(dice.choice([scope, right]), 'int')} from {item} where id = 1)")
+    source += opt(test and f" where {test}")
     window = dice.one("", f"order by {prefix}", f"order by {prefix}", f"partition by {keys[0]}",
                       f"partition by {keys[0]} order by {ordered[-1]}")
     call = dice.one("rank()", "count(*)", f"max({last})")
