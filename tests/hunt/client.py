@@ -3,7 +3,7 @@ import dataclasses
 import select
 from collections.abc import Iterable
 
-import psycopg2
+import psycopg2  # type: ignore[import]
 from psycopg2 import extensions
 
 SILENCE_SECONDS_MAX = 180

@@ -125,9 +125,13 @@ class Hunt:
         return not failed
 
 
+def absolute(path: str) -> str:
+    return os.path.abspath(path)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", type=os.path.abspath)
+    parser.add_argument("program", type=absolute)
     parser.add_argument("--seed", type=int, default=1, metavar="N")
     length = parser.add_mutually_exclusive_group()
     length.add_argument("--seconds", type=float)
@@ -138,7 +142,7 @@ def main() -> int:
     parser.add_argument("--family", action="append", choices=rounds.FAMILIES, help="only trials of these families")
     parser.add_argument("--minimise", type=float, default=60, metavar="SECONDS", help="the time for each failure")
     parser.add_argument("--out", type=pathlib.Path, metavar="FOLDER", help="keeps the script of each failure")
-    parser.add_argument("--baseline", type=os.path.abspath, metavar="PROGRAM", help="ignores failures that it has too")
+    parser.add_argument("--baseline", type=absolute, metavar="PROGRAM", help="ignores failures that it has too")
     parser.add_argument("--stop", action="store_true", help="ends after the first round that fails")
     parser.add_argument("--verbose", action="store_true", help="shows each statement that is not judged")
     # A report must end the server, so that the statement that caused it fails.

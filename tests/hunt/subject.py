@@ -28,20 +28,20 @@ def command_failure(kind: str, *command: str) -> Failure | None:
 class Subject:
     def __init__(self, program: str, settings: tuple[str, ...]) -> None:
         self.server = Server(program, *(word for setting in settings for word in ("--set", setting)))
-        self.server.__enter__()
+        self.process = self.server.__enter__().process
         self.sessions = [self.connect("postgres") for _ in range(2)]
 
     def connect(self, database: str) -> Client:
         return Client(self.server.host, self.server.port, database, self.server.folder)
 
     def is_usable(self) -> bool:
-        return self.server.process.poll() is None and not any(s.connection.closed for s in self.sessions)
+        return self.process.poll() is None and not any(s.connection.closed for s in self.sessions)
 
     def crash(self) -> Failure | None:
         """What the log and the exit status say, after a connection was lost or the server has stopped."""
         with contextlib.suppress(subprocess.TimeoutExpired):
-            self.server.process.wait(1)
-        log, status = self.server.log(), self.server.process.poll()
+            self.process.wait(1)
+        log, status = self.server.log(), self.process.poll()
         if report := REPORT.search(log):
             return Failure("crash", "\n".join(line[:200] for line in report[0].splitlines()[:16]))
         return Failure("crash", f"exit status {status}\n{log[-600:]}") if status else None

@@ -54,5 +54,5 @@ def a_seed_decides_a_round_that_can_be_stored() -> None:
         assert Script.from_json(rounds.draw(kind, 1)[0].to_json()) == rounds.draw(kind, 1)[0]
 
 
-tap.run([rows_are_a_multiset, order_counts_for_sorted_columns, errors_and_effects_count, marks_nest,
-         a_seed_decides_a_round_that_can_be_stored])
+tap.run(rows_are_a_multiset, order_counts_for_sorted_columns, errors_and_effects_count, marks_nest,
+        a_seed_decides_a_round_that_can_be_stored)

@@ -47,7 +47,7 @@ def edge(dice: Dice, type_name: str) -> str:
 
 def extremes(q: Queries) -> str:
     exact = q.dice.chance(.5)
-    calls = [re.sub(r"\{(\w+)\}", lambda match: edge(q.dice, match[1]), template)
+    calls = [re.sub(r"\{(\w+)\}", lambda match: edge(q.dice, str(match[1])), template)
              for template in q.dice.choices(EXACT if exact else UNCHECKED, k=36)]
     listed = "".join(opt("".join(opt(f"$${call}$$, ") for call in calls[i::6])) for i in range(6))
     return f"select call, outcome(call){'' if exact else ' is null'} c1 from unnest(array[{listed}'1']) call"
