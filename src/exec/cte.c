@@ -104,7 +104,7 @@ Status exec_ctes_finish(Exec *e)
         Status st = get_cte(e, i, &c);
         st = st == ST_OK ? get_root(e, i, c) : st;
         while (st == ST_OK && answer == EXEC_OUTPUT) {
-            st = op_next(c->root, &chunk, &answer);
+            st = op_next_of_query(c->root, &chunk, &answer);
         }
         if (st != ST_OK) {
             return st;
@@ -203,7 +203,7 @@ static Status keep_params(Op *op, const CteScan *s, ExecCte *c)
             !heap_str(c->strings, strview_ptr(&to->value.str), to->value.str.len, &to->value.str)) {
             return ctx_nomem(e->cx, to->value.str.len);
         }
-        e->exec[p->u.cte.params[i]] = *to;
+        e->exec[e->plan->ctes[p->u.cte.number].params[i]] = *to;
     }
     return ST_OK;
 }
@@ -283,7 +283,7 @@ static Status keep_chunk(ExecCte *c)
 {
     Chunk *chunk;
     ExecAnswer answer;
-    TRY(op_next(c->root, &chunk, &answer));
+    TRY(op_next_of_query(c->root, &chunk, &answer));
     c->complete = answer != EXEC_OUTPUT;
     return c->complete ? ST_OK : rows_add(c->rows, chunk);
 }
@@ -420,7 +420,7 @@ static Status cte_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (st == ST_OK && s->direct) {
         COUNT_PATH(cte_handed_through);
         s->cte->root->wanted = op->wanted;
-        st = op_next(s->cte->root, &c, out_answer);
+        st = op_next_of_query(s->cte->root, &c, out_answer);
     } else if (st == ST_OK) {
         st = read_kept(op, s, &c);
     }

@@ -10,11 +10,13 @@
 #include "base/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/order_check.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/repeat/keyed_scan.h"
 #include "exec/resting.h"
 #include "os/thread.h"
+#include "types/user_fn.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 512 * 1024 };
 
@@ -82,7 +84,8 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
         op->stats = e->workers_stats != NULL ? e->workers_stats[node->id] : op->stats;
     }
     *out_op = op;
-    return class->open == NULL ? ST_OK : class->open(op);
+    TRY(class->open == NULL ? ST_OK : class->open(op));
+    return node->order.n_checked > 0 ? order_check_open(op) : ST_OK;
 }
 
 /* Which operators without a node of their own may be put above a node. */
@@ -246,6 +249,7 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
         if (answer == EXEC_OUTPUT && chunk_rows(op->out) == 0) {
             continue;
         }
+        ASSERT_SLOW(answer != EXEC_OUTPUT || op->last_keys == NULL || order_check_output(op));
         if (answer != EXEC_BLOCKED) {
             note_answer(op, answer == EXEC_OUTPUT ? chunk_rows(op->out) : 0);
             op->done = answer == EXEC_DONE;
@@ -262,6 +266,30 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
     }
 }
 
+static Status fail_again(const Op *root)
+{
+    err_copy(root->exec->cx->err, root->failure);
+    return root->failure->status;
+}
+
+Status op_next_of_query(Op *root, Chunk **out_chunk, ExecAnswer *out_answer)
+{
+    Exec *e = root->exec;
+    *out_answer = EXEC_DONE;
+    TRY(root->failure != NULL ? fail_again(root) : ST_OK);
+    const Status st = op_next(root, out_chunk, out_answer);
+    if (st != ST_OK && expr_is_row_error(st)) {
+        root->failure = ARENA_NEW(&e->arena, Error);
+        if (root->failure == NULL) {
+            err_clear(e->cx->err);
+            return ctx_nomem(e->cx, sizeof(Error));
+        }
+        err_copy(root->failure, e->cx->err);
+        root->failure->status = st;
+    }
+    return st;
+}
+
 static void to_start(Op *op)
 {
     op->ended[0] = op->ended[1] = false;
@@ -271,6 +299,7 @@ static void to_start(Op *op)
 Status op_restart(Op *top)
 {
     Exec *e = top->exec;
+    TRY(top->failure != NULL ? fail_again(top) : ST_OK);
     for (uint32_t i = top->first; i <= top->number; i++) {
         Op *op = e->order[i];
         if (!op->started) {
@@ -320,6 +349,17 @@ Status op_new_view(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk
     return ST_OK;
 }
 
+void chunk_rest(const Chunk *in, uint32_t first, uint16_t *sel, Chunk *out_rest)
+{
+    const uint32_t n = chunk_rows(in) - first;
+    for (uint32_t i = 0; i < n; i++) {
+        sel[i] = (uint16_t)sel_row(in->sel, first + i);
+    }
+    *out_rest = *in;
+    out_rest->sel = sel;
+    out_rest->sel_count = n;
+}
+
 static ExprVisit note_subplan(void *arg, const Expr *e)
 {
     OpExprs *x = arg;
@@ -330,14 +370,28 @@ static ExprVisit note_subplan(void *arg, const Expr *e)
     return e->facts & EXPR_HAS_SUBLINK ? EXPR_DESCEND : EXPR_SKIP;
 }
 
+static ExprVisit find_paced(void *arg, const Expr *e)
+{
+    OpExprs *x = arg;
+    if (expr_is_leakproof(e) || !(e->facts & EXPR_HAS_COLUMN)) {
+        return EXPR_SKIP;
+    }
+    const UserFn *routine = e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
+    x->is_paced |= (routine != NULL && user_fn_has_body(routine)) ||
+                   (e->kind == EXPR_SUBPLAN && x->exec->plan->subplans[e->u.number].n_params > 0);
+    return EXPR_DESCEND;
+}
+
 Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpExprs *out)
 {
     Exec *e = op->exec;
     *out = (OpExprs){.exprs = exprs, .exec = e, .in_turn = exprs->in_turn, .subplans_first = UINT32_MAX};
     for (uint32_t i = 0; i < exprs->n; i++) {
         if (exprs->exprs[i]->facts & EXPR_HAS_VOLATILE) {
-            out->is_volatile = true;
+            out->is_volatile = out->is_paced = true;
             TRY(expr_walk(exprs->exprs[i], note_subplan, out, e->cx->err));
+        } else if (!expr_is_leakproof(exprs->exprs[i])) {
+            TRY(expr_walk(exprs->exprs[i], find_paced, out, e->cx->err));
         }
     }
     if (exprs->n == 0) {
@@ -367,6 +421,15 @@ Status op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t 
     return expr_project(x->state, in, in == NULL ? NULL : sel, in == NULL ? 1 : n, x->values);
 }
 
+Status op_exprs_eval_one(OpExprs *x, uint32_t i, const Chunk *in, const uint16_t *sel, uint32_t n)
+{
+    if (i > 0) {
+        return expr_eval_next(x->state, i, sel, n, &x->values[i]);
+    }
+    begin_turn(x);
+    return expr_eval(x->state, in, sel, n, &x->values[0]);
+}
+
 /* out_sel NULL: all values, otherwise a condition. */
 static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
                          uint32_t *out_passed)
@@ -379,7 +442,7 @@ static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint3
 /* Only what a value is to blame for goes away with its row, and only what has no effects may be evaluated again. */
 static bool may_come_later(const OpExprs *x, Status st)
 {
-    return !x->is_volatile && !x->exec->subplan_failed && memcmp(status_sqlstate(st), "22", 2) == 0;
+    return !x->is_volatile && expr_is_row_error(st);
 }
 
 /* Halving finds the first row that fails, whichever expression it fails in; the error is then that row's, too. */
@@ -615,7 +678,7 @@ bool exec_rest(Exec *e)
     for (uint32_t i = 0; i < e->n_ops; i++) {
         Op *op = e->order[i];
         to_start(op);
-        if (op->class->renew == NULL || !op->class->renew(op)) {
+        if (op->failure != NULL || op->class->renew == NULL || !op->class->renew(op)) {
             return false;
         }
     }

@@ -76,6 +76,9 @@ struct Op {
     ScanRange range;
     /* The driver's own: */
     Op *parent;
+    Op *remains;                /* of a root that op_tree_in has made again: what kept its statistics meanwhile */
+    Error *failure;             /* of the root of a subplan or WITH query that can run no more; NULL = none */
+    struct OrderKey *last_keys; /* order_check.h; NULL: the order is not checked */
     uint32_t number; /* in exec->order, where a subtree is a run that ends with its root: first..number */
     uint32_t first;
     bool waiting;  /* has answered EXEC_INPUT and not got it yet */
@@ -123,7 +126,6 @@ struct Exec {
     /* Rows from exec_feed that nobody has taken yet; after the last ones fed_all. */
     const Chunk *fed;
     bool fed_all;
-    bool subplan_failed; /* it can run no more */
     uint64_t rows_changed;
     Ts filled_at; /* the latest of the statement's tables */
     uint64_t temp_read_bytes, temp_written_bytes;
@@ -181,6 +183,11 @@ static inline uint32_t op_wanted_of_child(const Op *op)
 
 /* The operator's next chunk; what the driver does, and what operators do that run a child on their own (nested loop). */
 STATUS op_next(Op *op, Chunk **out_chunk, ExecAnswer *out_answer);
+/*
+ * op_next for the root of a subplan or WITH query. The statement may outlive a row's error in there, but the operators do not: from then
+ * on this and op_restart answer the same error.
+ */
+STATUS op_next_of_query(Op *root, Chunk **out_chunk, ExecAnswer *out_answer);
 /* The subtree starts anew; exec parameters may have changed. What was never asked is left alone. */
 STATUS op_restart(Op *op);
 /* OpClass.renew of those whose restart does just that. */
@@ -211,6 +218,7 @@ typedef struct OpExprs {
     const Vector **values;
     const Exec *exec;
     bool in_turn; /* PhysicalExprs.in_turn */
+    bool is_paced; /* it is not evaluated for more rows than are wanted: it is volatile, or runs a routine or a subquery for each */
     bool is_volatile;
     uint32_t subplans_first, subplans_end; /* if so: the numbers of their subplans */
 } OpExprs;
@@ -224,6 +232,10 @@ STATUS op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t 
 STATUS op_exprs_project(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n);
 STATUS op_exprs_filter(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n, uint16_t *out_sel,
                        uint32_t *out_passed);
+/* Expression i alone, which follows i - 1, for the same rows or the first of them. */
+STATUS op_exprs_eval_one(OpExprs *x, uint32_t i, const Chunk *in, const uint16_t *sel, uint32_t n);
+/* Makes *out_rest the rows of `in`, which it may be, from the `first` on. `sel` is for its selection. */
+void chunk_rest(const Chunk *in, uint32_t first, uint16_t *sel, Chunk *out_rest);
 void op_exprs_restart(OpExprs *x); /* to be called by the operator's restart */
 void op_exprs_end(OpExprs *x);
 

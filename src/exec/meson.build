@@ -25,6 +25,7 @@ exec_sources = files(
   'join/merge.c',
   'scan/member_scan.c',
   'op_arena.c',
+  'order_check.c',
   'route/place.c',
   'route/route.c',
   'route/router.c',

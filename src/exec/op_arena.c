@@ -27,7 +27,7 @@ Status op_tree_in(Exec *e, Arena *arena, const Physical *root, Op **out_op)
     }
     if (st == ST_OK && remains != NULL) {
         (*out_op)->stats = remains->stats;
-        (*out_op)->parent = remains; /* a root has no other use for it */
+        (*out_op)->remains = remains;
     }
     return st;
 }
@@ -36,7 +36,7 @@ Status op_tree_free(Op *root, uint32_t n_nodes)
 {
     Exec *e = root->exec;
     const uint32_t first = root->first, n = root->number + 1 - first;
-    Op *remains = root->parent != NULL ? root->parent : ARENA_NEW(&e->arena, Op);
+    Op *remains = root->remains != NULL ? root->remains : ARENA_NEW(&e->arena, Op);
     if (remains == NULL) {
         return ctx_nomem(e->cx, sizeof *remains);
     }

@@ -35,6 +35,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, const OpExprs *x, 
     if (n == 0) {
         p->in = NULL; /* asking for the next one ends it (Z1) */
     }
+    n = x->in_turn && n > 1 ? 1 : (paced || x->is_paced) && op->wanted < n ? op->wanted : n;
     if (n > 0 && p->in->sel != NULL) {
         *out_sel = p->in->sel + p->at;
     } else if (n > 0 && p->at > 0) {
@@ -43,7 +44,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, const OpExprs *x, 
         }
         *out_sel = p->rest;
     }
-    return x->in_turn && n > 1 ? 1 : (paced || x->is_volatile) && op->wanted < n ? op->wanted : n;
+    return n;
 }
 
 /* ---- filter ---- */
@@ -86,10 +87,9 @@ static Status filter_all(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     FilterState *s = op->state;
     if (!s->tested) {
-        ExprValue value;
-        bool is_null;
-        Status st = op_exprs_value(&s->condition, 0, &value, &is_null);
-        s->tested = st == ST_OK && !is_null && value.b != 0;
+        uint32_t passed = 0;
+        Status st = expr_filter(s->condition.state, NULL, NULL, 1, s->sel, &passed);
+        s->tested = st == ST_OK && passed > 0;
         if (!s->tested) {
             *out_answer = EXEC_DONE;
             return st;

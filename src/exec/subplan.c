@@ -152,7 +152,7 @@ bool exec_subplans_renew(Exec *e)
         }
         renew(s);
     }
-    return !e->subplan_failed;
+    return true;
 }
 
 /* ---- parameters ---- */
@@ -218,7 +218,7 @@ static Status run_exists(ExecSubplan *s)
     Chunk *c;
     ExecAnswer answer;
     s->root->wanted = 1;
-    Status st = op_next(s->root, &c, &answer);
+    Status st = op_next_of_query(s->root, &c, &answer);
     s->answer = (Answer){.value.b = answer == EXEC_OUTPUT};
     return st;
 }
@@ -230,7 +230,7 @@ static Status run_scalar(Exec *e, ExecSubplan *s)
     s->answer.is_null = true;
     s->root->wanted = 1;
     for (bool first = true;; first = false) {
-        Status st = op_next(s->root, &c, &answer);
+        Status st = op_next_of_query(s->root, &c, &answer);
         if (st != ST_OK || answer == EXEC_DONE) {
             return st;
         }
@@ -324,7 +324,7 @@ static Status run_array(Exec *e, ExecSubplan *s)
     arena_init(&c.arena, &e->budget, STRINGS_BYTES);
     arena_init(&c.scratch, &e->budget, STRINGS_BYTES);
     Status st = collect_open(e, &s->plan->root->types[0], &c);
-    while (st == ST_OK && (st = op_next(s->root, &rows, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
+    while (st == ST_OK && (st = op_next_of_query(s->root, &rows, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
         st = collect_chunk(&fx, &c, rows);
     }
     s->answer.is_null = false;
@@ -371,7 +371,7 @@ static Status one_value(Exec *e, ExecSubplan *s)
     case EXPR_SUBLINK_ARRAY: st = run_array(e, s); break;
     default: st = run_scalar(e, s); break;
     }
-    s->known = st == ST_OK;
+    s->known = s->has_last = st == ST_OK; /* after a failure it starts over */
     return st;
 }
 
@@ -432,7 +432,7 @@ static Status keep_rows(Exec *e, ExecSubplan *s)
     s->rows = NULL;
     uint32_t most = s->plan->kind == EXPR_SUBLINK_ROW ? 1 : UINT32_MAX;
     Status st = rows_new(s->root, root->types, root->n_columns, e->env->work_mem_bytes, &s->rows);
-    while (st == ST_OK && (st = op_next(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
+    while (st == ST_OK && (st = op_next_of_query(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
         st = rows_add(s->rows, c);
         if (chunk_rows(c) > most) {
             break;
@@ -481,7 +481,8 @@ static Status any_all(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint
     ExecAnswer answer;
     bool decided = false;
     Status st = op_restart(s->root);
-    while (st == ST_OK && !decided && (st = op_next(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
+    s->root->wanted = p->varies ? 1 : UINT32_MAX;
+    while (st == ST_OK && !decided && (st = op_next_of_query(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
         st = test_rows(e, s, c, deciding, out, &decided);
     }
     return st;
@@ -540,7 +541,7 @@ static Status hash_rows(Exec *e, ExecSubplan *s)
         }
         rows_read_end(&reader);
     } else {
-        while ((st = op_next(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT &&
+        while ((st = op_next_of_query(s->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT &&
                (st = add_keys(s, c)) == ST_OK) {
         }
     }
@@ -689,9 +690,7 @@ Status exec_subplan_compute(Exec *e, const PhysicalSubplan *constant)
     Answer unused;
     ASSERT(subplan_is_constant(constant));
     Status st = get_subplan(e, (uint32_t)(constant - e->plan->subplans), &s);
-    st = st != ST_OK ? st : answer_row(e, s, NULL, 0, &unused);
-    e->subplan_failed = st != ST_OK;
-    return st;
+    return st != ST_OK ? st : answer_row(e, s, NULL, 0, &unused);
 }
 
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
@@ -705,9 +704,7 @@ Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, con
         return st;
     }
     if (s->plan->hashed || is_reserve_due(e, s)) {
-        st = s->plan->hashed ? hashed_any(e, s, inputs, sel, n, out, out_row) : ask_reserve(e, s, inputs, sel, n, out);
-        e->subplan_failed = st != ST_OK;
-        return st;
+        return s->plan->hashed ? hashed_any(e, s, inputs, sel, n, out, out_row) : ask_reserve(e, s, inputs, sel, n, out);
     }
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         uint32_t row = sel_row(sel, i);
@@ -718,6 +715,5 @@ Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, con
             st = put_answer(e, s, &a, out, row);
         }
     }
-    e->subplan_failed = st != ST_OK;
     return st;
 }

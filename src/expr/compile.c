@@ -67,7 +67,7 @@ static uint64_t step_hash(const Step *t)
 static bool may_share(const Expr *e)
 {
     if (e->kind != EXPR_CALL || e->u.call->call.fn == NULL) {
-        return e->kind != EXPR_SUBPLAN; /* it may hold volatile calls */
+        return e->kind != EXPR_SUBPLAN || e->op == 0;
     }
     return e->u.call->call.fn->volatility != 'v';
 }
@@ -89,7 +89,8 @@ static Status number(Compiler *c, const Step *t, uint32_t *out)
         !u64map_put(&c->numbers, h, c->steps.n - 1)) {
         return ctx_nomem(c->cx, sizeof *t);
     }
-    c->after_effects = shared ? c->after_effects : (uint32_t)c->steps.n;
+    /* A subplan that runs once may hold volatile calls too. */
+    c->after_effects = shared && t->kind != STEP_SUBPLAN ? c->after_effects : (uint32_t)c->steps.n;
     *out = (uint32_t)(c->steps.n - 1);
     return ST_OK;
 }

@@ -71,6 +71,13 @@ void expr_params_changed(ExprState *s)
     s->fx.facts = s->env->facts;
 }
 
+/* The classes "cardinality violation" and "data exception". */
+bool expr_is_row_error(Status st)
+{
+    const char *code = status_sqlstate(st);
+    return code[0] == '2' && (code[1] == '1' || code[1] == '2');
+}
+
 uint32_t expr_error_row(const ExprState *s)
 {
     return s->error_row;
@@ -432,6 +439,12 @@ Status expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t
 {
     Status st = begin(s, chunk, sel, n);
     return st == ST_OK && n > 0 ? step_eval(s, s->program->roots[0], sel, n, out) : st;
+}
+
+Status expr_eval_next(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
+{
+    ASSERT(i < s->program->nroots && s->depth == 0);
+    return n > 0 ? step_eval(s, s->program->roots[i], sel, n, out) : ST_OK;
 }
 
 Status expr_filter(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,

@@ -84,6 +84,8 @@ void expr_params_changed(ExprState *s);
 STATUS expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out);
 /* The same for all expressions: out has room for as many pointers. */
 STATUS expr_project(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out);
+/* Expression i in the batch of the last expr_eval, for the same rows or the first of them. */
+STATUS expr_eval_next(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out);
 /* The expressions from `first` up to `end` alone, over one row of nothing. */
 STATUS expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vector **out);
 /*
@@ -92,6 +94,8 @@ STATUS expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vect
  */
 STATUS expr_filter(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
                    uint32_t *out_n);
+/* Is a row's data to blame for this failure, so that it goes away with the row? */
+bool expr_is_row_error(Status st);
 /* After a failed call: the row that failed. */
 uint32_t expr_error_row(const ExprState *s);
 

@@ -4,6 +4,7 @@
  * Key idea: AND and OR are one algorithm. A row is *decided* by the first part that is false (AND) or true (OR); the
  * selection shrinks to the rows not decided. A row that met a NULL stays: a later part may still decide it.
  */
+#include "base/code_paths.h"
 #include "expr/eval_int.h"
 #include "types/array/record.h"
 
@@ -210,22 +211,99 @@ static uint32_t keep_true(const Vector *v, const uint16_t *sel, uint32_t n, uint
     return k;
 }
 
+enum { PUT_OFF_MAX = 64 }; /* conditions, as bits */
+
+static bool is_volatile(const Step *t, uint32_t i)
+{
+    return (t->expr->args[i]->facts & EXPR_HAS_VOLATILE) != 0;
+}
+
+/* May condition i, which has failed, be tested again later? A nested AND has changed the selection. */
+static bool may_put_off(const ExprState *s, const Step *t, uint32_t i, Status st)
+{
+    return expr_is_row_error(st) && !is_volatile(t, i) && s->program->steps[t->args[i]].kind != STEP_AND;
+}
+
+/* The first condition to be tested, or nargs. One with effects never passes a failed one that was written before it. */
+static uint32_t next_condition(const Step *t, uint32_t first, uint64_t done, uint64_t failed)
+{
+    const uint32_t *written = t->expr->u.written;
+    uint32_t earliest = UINT32_MAX;
+    for (uint32_t i = first; i < t->nargs; i++) {
+        if (failed >> (i - first) & 1) {
+            earliest = written[i] < earliest ? written[i] : earliest;
+        } else if (!(done >> (i - first) & 1) && (!is_volatile(t, i) || written[i] < earliest)) {
+            return i;
+        }
+    }
+    return t->nargs;
+}
+
+/*
+ * Condition `first` has failed with `st`, perhaps for a row that a later one rejects: is_number(s) AND s::int > 5 tests the cheap cast first.
+ * So the later ones are tested, and those that failed again whenever rows have gone. The first error that is left then is raised.
+ */
+static __attribute__((noinline)) Status filter_around_error(ExprState *s, const Step *t, uint32_t first, Status st,
+                                                            const uint16_t *sel, uint16_t *out, uint32_t *io_n)
+{
+    const uint32_t depth = s->depth, nsels = s->nsels;
+    uint32_t error_row = s->error_row;
+    uint64_t done = 0, failed = 1;
+    Error raised;
+    COUNT_PATH(filter_error_put_off);
+    err_copy(&raised, s->cx->err);
+    for (uint32_t i; *io_n > 0 && (i = next_condition(t, first, done, failed)) < t->nargs;) {
+        const uint32_t before = *io_n;
+        err_clear(s->cx->err);
+        const Status now = step_filter(s, t->args[i], sel, before, out, io_n);
+        if (now == ST_OK) {
+            done |= UINT64_C(1) << (i - first);
+            failed = *io_n < before ? 0 : failed;
+            sel = out;
+            continue;
+        }
+        if (!may_put_off(s, t, i, now)) {
+            return now;
+        }
+        if (failed == 0) {
+            st = now;
+            error_row = s->error_row;
+            err_copy(&raised, s->cx->err);
+        }
+        failed |= UINT64_C(1) << (i - first);
+        s->depth = depth;
+        s->nsels = nsels;
+    }
+    if (failed == 0) {
+        return ST_OK;
+    }
+    s->error_row = error_row;
+    err_copy(s->cx->err, &raised);
+    return st;
+}
+
 static Status filter_and(ExprState *s, const Step *t, const uint16_t *sel, uint32_t n, uint16_t *out, uint32_t *out_n)
 {
-    const uint32_t total = n;
-    bool opened = false;
+    const uint32_t total = n, depth = s->depth, nsels = s->nsels;
     Status st = ST_OK;
-    for (uint32_t i = 0; i < t->nargs && n > 0 && st == ST_OK; i++) {
-        if (n < total && !opened) {
+    uint32_t i = 0;
+    for (; i < t->nargs && n > 0; i++) {
+        if (n < total && s->depth == depth) {
             scope_open(s);
-            opened = true;
         }
         st = step_filter(s, t->args[i], sel, n, out, &n);
+        if (st != ST_OK) {
+            break;
+        }
         sel = out;
     }
-    if (opened) {
-        scope_close(s);
+    if (UNLIKELY(st != ST_OK) && t->op == 1 && t->nargs - i <= PUT_OFF_MAX && may_put_off(s, t, i, st)) {
+        s->depth = depth;
+        s->nsels = nsels;
+        scope_open(s);
+        st = filter_around_error(s, t, i, st, sel, out, &n);
     }
+    s->depth = depth;
     *out_n = n;
     return st;
 }
@@ -291,7 +369,7 @@ Status step_filter(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, u
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(s->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    if (t->kind == STEP_AND && !t->row_free) {
+    if (t->kind == STEP_AND && (t->op == 1 || !t->row_free)) {
         return filter_and(s, t, sel, n, out_sel, out_n);
     }
     if (t->kind == STEP_OR && !t->row_free) {

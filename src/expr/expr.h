@@ -49,7 +49,7 @@ typedef enum ExprKind {
     EXPR_PARAM,       /* op ExprParamKind, u.number */
     EXPR_CASE_VALUE,  /* the value that a simple CASE compares */
     EXPR_CALL,        /* op ExprForm, u.call; args: arguments... */
-    EXPR_AND,         /* args: two or more conditions */
+    EXPR_AND,         /* args: two or more conditions; op 1: see expr_conditions, with u.written */
     EXPR_OR,          /* likewise */
     EXPR_NOT,         /* args: condition */
     EXPR_NULL_TEST,   /* op 0 IS NULL, 1 IS NOT NULL; args: value */
@@ -219,6 +219,7 @@ struct Expr {
         const ExprAggregate *aggregate;
         const ExprSublink *sublink;
         const ExprDomain *domain;
+        const uint32_t *written;
         const char *const *names; /* of a row's fields; NULL: they have none, or its type knows them */
     } u;
     uint8_t derivation; /* ExprDerivation */
@@ -314,6 +315,12 @@ ValueType expr_common_rep(const ValueType *a, const ValueType *b);
 /* n = 0: true for AND, false for OR; n = 1: the argument. Nested ones are not flattened (fold does). */
 STATUS expr_and(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, const Expr **out);
 STATUS expr_or(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, const Expr **out);
+/*
+ * The AND of a filter's conditions, in the order in which they are tested. written[i] is the rank of args[i] in the statement, and must live as
+ * long as the node. A row for which one condition fails raises no error if another condition rejects it (eval_bool.c).
+ */
+STATUS expr_conditions(const ExprBuilder *b, const Expr *const *args, const uint32_t *written, uint32_t nargs,
+                       const Expr **out);
 STATUS expr_not(const ExprBuilder *b, const Expr *arg, const Expr **out);
 STATUS expr_null_test(const ExprBuilder *b, const Expr *arg, bool is_not, const Expr **out);
 STATUS expr_fields_test(const ExprBuilder *b, const Expr *record, bool is_not, const Expr **out);

@@ -29,6 +29,18 @@ Status expr_and(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, c
     return nary(b, EXPR_AND, args, nargs, out);
 }
 
+Status expr_conditions(const ExprBuilder *b, const Expr *const *args, const uint32_t *written, uint32_t nargs,
+                       const Expr **out)
+{
+    if (nargs < 2) {
+        return expr_and(b, args, nargs, out);
+    }
+    const ValueType t = expr_bool_type();
+    TRY(expr_plain(b, EXPR_AND, 1, &t, args, nargs, args[0]->location, out));
+    ((Expr *)(uintptr_t)*out)->u.written = written; /* no part of the hash */
+    return ST_OK;
+}
+
 Status expr_or(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, const Expr **out)
 {
     return nary(b, EXPR_OR, args, nargs, out);

@@ -5,6 +5,7 @@
 
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
+#include "plan/join/join.h"
 #include "plan/order.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
@@ -19,6 +20,7 @@ Status build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right
     n->kind = kind;
     n->left = left;
     n->right = right;
+    n->order = order_is_kept_by(kind) ? left->order : (PhysicalOrder){0};
     *out = n;
     return ST_OK;
 }
@@ -86,58 +88,6 @@ Status plan_append(Planner *p, Exprs *to, const Exprs *more)
     return ST_OK;
 }
 
-/*
- * When a condition is tested; within a turn the order stays. So a guard comes before what it guards if it is written first, and also if it is
- * a simple one, which PostgreSQL's order by cost puts first.
- */
-typedef enum Turn { TURN_SIMPLE, TURN_COMPUTED, TURN_SUBPLAN, TURN_COUNT } Turn;
-
-static bool is_plain_operand(const Expr *e)
-{
-    while (e->kind == EXPR_CALL && (e->u.call->relabel || e->op == EXPR_FORM_REP)) {
-        e = e->args[0];
-    }
-    return e->kind == EXPR_COLUMN || expr_is_row_free(e);
-}
-
-static Turn turn_of(const Expr *e)
-{
-    if (e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) {
-        return e->facts & EXPR_HAS_SUBLINK ? TURN_SUBPLAN : TURN_COMPUTED;
-    }
-    bool compares = e->nargs == 2 && is_plain_operand(e->args[0]) && is_plain_operand(e->args[1]);
-    return compares || expr_is_leakproof(e) ? TURN_SIMPLE : TURN_COMPUTED;
-}
-
-bool build_is_simple(const Expr *cond)
-{
-    return turn_of(cond) == TURN_SIMPLE;
-}
-
-Status build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out)
-{
-    const Expr **one = ARENA_ARRAY(p->b.arena, const Expr *, 1);
-    const Expr **ordered = ARENA_ARRAY(p->b.arena, const Expr *, conds->n);
-    uint32_t n = 0;
-    if (one == NULL || ordered == NULL) {
-        return plan_nomem(p);
-    }
-    if (conds->n == 0) {
-        *out = (PhysicalExprs){0};
-        return ST_OK;
-    }
-    for (Turn turn = TURN_SIMPLE; turn < TURN_COUNT; turn++) {
-        for (uint32_t i = 0; i < conds->n; i++) {
-            if (turn_of(conds->v[i]) == turn) {
-                ordered[n++] = conds->v[i];
-            }
-        }
-    }
-    TRY(expr_and(&p->b, ordered, n, one));
-    *out = (PhysicalExprs){.exprs = one, .n = 1};
-    return ST_OK;
-}
-
 static bool never_true(const Exprs *conds)
 {
     for (uint32_t i = 0; i < conds->n; i++) {
@@ -194,8 +144,7 @@ typedef struct Stops {
 static void stops(void *arg, const Column *c)
 {
     Stops *s = arg;
-    const unsigned never = EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_SET;
-    s->yes |= c->producer == s->d->l && (c->index >= s->d->n || (s->d->v[c->index]->facts & never));
+    s->yes |= c->producer == s->d->l && (c->index >= s->d->n || !build_is_movable(s->d->v[c->index]));
 }
 
 /* A column may stand for a constant, such as the label of a union's arm. */
@@ -209,15 +158,16 @@ static Status push_folded(Planner *p, const Expr *e, Exprs *to)
     return expr_is_true(e) ? ST_OK : PUSH(p, to, e);
 }
 
-/* What a subquery names cannot be rewritten. */
+/* What a correlated subquery names cannot be rewritten. */
 Status build_rewrite_below(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const Expr *e, const Expr **out)
 {
     Definitions d = {p, l, v, n};
-    Stops s = {&d, (e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) != 0};
-    if (!s.yes) {
-        TRY(place_aliases(p, e, &e));
-        TRY(rel_columns(p, e, stops, &s));
-    }
+    TRY(place_aliases(p, e, &e));
+    /* As in PostgreSQL, IN (SELECT ...) goes into the arms of a union, but not below groups or volatile calls. */
+    const bool may_go = l->kind == LOGICAL_SET_OPERATION ? !(e->facts & EXPR_HAS_VOLATILE) && !build_is_correlated(e)
+                                                         : build_is_movable(e);
+    Stops s = {&d, !may_go || rel_is_huge(e)};
+    TRY(s.yes ? ST_OK : rel_columns(p, e, stops, &s));
     *out = NULL;
     return s.yes ? ST_OK : expr_substitute(&p->b, e, definition, &d, out);
 }
@@ -284,7 +234,7 @@ Status build_all_columns(Planner *p, const LogicalColumns *columns, PhysicalExpr
 /* ---- everything ---- */
 
 /* `conds` are left with what is still to be tested on the node's rows. */
-static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+static Status build_kind(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     switch (r->kind) {
     case LOGICAL_VALUES: return build_values(p, r, out);
@@ -329,11 +279,11 @@ Status build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken)
  * A security_barrier view: a function that may tell its arguments must not see rows that the view leaves out. Other conditions go below, to
  * indexes for example.
  */
-static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, Physical **out)
+static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Exprs below = {0}, above = *conds;
     TRY(build_take_leakproof(p, &above, &below));
-    TRY(build_rel(p, r->left, below, out));
+    TRY(build_rel(p, r->left, below, order, out));
     return build_filter(p, &above, out);
 }
 
@@ -379,41 +329,56 @@ static Status build_gate(Planner *p, Exprs *conds, Physical **io)
     return build_condition(p, conds, &(*io)->u.filter.condition);
 }
 
-/* Its own conditions come before those from `above`, which may rely on them. */
-static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, Physical **out)
+/* A NOT IN that has become a join may be the guard of other conditions, which then wait for it. Keys of joins cannot wait. */
+static Status take_guarded(Planner *p, const Rel *below, Exprs *conds, Exprs *taken)
 {
-    Exprs for_all = {0}, conds = {0};
+    Exprs rest = {0};
+    for (uint32_t i = 0; i < conds->n; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, conds->v[i], &e));
+        const bool is_key = below->kind == LOGICAL_JOIN && join_may_be_key(e) &&
+                            (e->args[0]->facts & e->args[1]->facts & EXPR_HAS_COLUMN) != 0;
+        const bool waits = (e->facts & EXPR_HAS_VOLATILE) || (!is_key && build_may_fail(e));
+        TRY(PUSH(p, waits ? taken : &rest, conds->v[i]));
+    }
+    *conds = rest;
+    return ST_OK;
+}
+
+/* Its own conditions come before those from `above`, which may rely on them. */
+static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, const PlanOrder *order, Physical **out)
+{
+    Exprs for_all = {0}, conds = {0}, guarded = {0};
     PLAN_VEC(NotIn) joins = {0};
     for (uint32_t i = 0; i < r->conds.n; i++) {
         NotIn test = {0};
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
-        TRY(gates || order_is_limited(p->order) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
+        TRY(gates || order_is_limited(order) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
         TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
     }
     TRY(plan_append(p, &conds, above));
-    p->order = joins.n > 0 ? NULL : p->order;
-    TRY(build_rel(p, r->left, conds, out)); /* the order, too, is for what is below */
+    TRY(joins.n > 0 ? take_guarded(p, r->left, &conds, &guarded) : ST_OK);
+    TRY(build_rel(p, r->left, conds, joins.n > 0 ? NULL : order, out));
     for (uint32_t i = 0; i < joins.n; i++) {
         TRY(not_in_join(p, &joins.v[i], out));
     }
+    TRY(guarded.n > 0 ? build_filter(p, &guarded, out) : ST_OK);
     return build_gate(p, &for_all, out);
 }
 
-Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
+Status build_rel(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical **out)
 {
-    PlanOrder *order = p->order;
     TRY(plan_deeper(p));
     p->calls = 1;
     if (r->kind == LOGICAL_FILTER) {
-        return build_filtered(p, r, &conds, out);
+        return build_filtered(p, r, &conds, order, out);
     }
     if (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier) {
-        return build_barrier(p, r, &conds, out);
+        return build_barrier(p, r, &conds, order, out);
     }
-    p->order = NULL;
     if (r->kind == LOGICAL_SCAN) {
-        return (r->l->u.scan.past ? build_past_scan : build_scan)(p, r, &conds, order, out);
+        return r->l->u.scan.past ? build_past_scan(p, r, &conds, out) : build_scan(p, r, &conds, order, out);
     }
     if (r->kind == LOGICAL_SOURCE) {
         return build_source_scan(p, r, &conds, out);
@@ -489,8 +454,7 @@ static Status build_prepared(Planner *p, Rel *r, Exprs conds, Outer *outer, cons
         place_begin(p, outer, r->first, r->end, true);
     }
     PlanOrder one_row = {.limit = 1};
-    p->order = output == NULL ? &one_row : NULL;
-    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), conds, out);
+    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), conds, output == NULL ? &one_row : NULL, out);
     st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
     if (outer != NULL) {
         place_end(p, outer);
@@ -526,6 +490,12 @@ static Status build_cte(Planner *p, const LogicalQuery *owner, const LogicalCte 
     named->rows = root->cost.rows;
     named->outer = outer.params.v;
     named->n_outer = outer.params.n;
+    PLAN_VEC(uint32_t) params = {0};
+    for (uint32_t i = 0; i < outer.params.n; i++) {
+        TRY(PUSH(p, &params, outer.params.v[i].number));
+    }
+    p->ctes.v[number].params = params.v;
+    p->ctes.v[number].n_params = params.n;
     return ST_OK;
 }
 

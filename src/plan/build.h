@@ -32,8 +32,6 @@ STATUS build_push_through(Planner *p, const Logical *l, const Expr *const *v, ui
 /* Moves the conditions that neither fail nor have effects, whatever rows they see, from `conds` to `taken`. */
 STATUS build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken);
 
-bool build_is_simple(const Expr *cond); /* it is tested before those that compute */
-
 /* build_source.c */
 STATUS build_values(Planner *p, const Rel *r, Physical **out);
 STATUS build_functions(Planner *p, const Rel *r, Physical **out);
@@ -45,17 +43,17 @@ STATUS build_input(Planner *p, const Rel *r, Physical **out);
 STATUS build_source_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out);
 
 /* build_select.c */
-STATUS build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_project(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 STATUS build_set_project(Planner *p, const Rel *r, Physical **out);
-STATUS build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
-STATUS build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
-STATUS build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_aggregate(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
+STATUS build_distinct(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
+STATUS build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 /* An expression that a node evaluates over its child's rows: placed, and in the representation of `to` (NULL: any). */
 STATUS build_input_expr(Planner *p, const Expr *e, const ValueType *to, Exprs *inputs);
 /* An EXPR_AGGREGATE or EXPR_WINDOW of an aggregate function, and its inputs. */
 STATUS build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAggregateCall *out);
 STATUS build_limit(Planner *p, const Rel *r, Physical **out);
-STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 
 /* The keys of a LOGICAL_SORT. */
 STATUS build_order_of(Planner *p, const Logical *sort, PlanOrder *out);
@@ -65,14 +63,15 @@ STATUS build_nearest(Planner *p, const Rel *limit, Physical **io);
 STATUS build_nearest_grouped(Planner *p, const Physical *input);
 
 /* build_window.c */
+PhysicalWindowFn build_window_function(const FnRow *fn);
 /* Moves the conditions that say the same of all rows of `r` with equal keys `by` from `conds` to `below`. */
 STATUS build_push_by_keys(Planner *p, const Rel *r, const LogicalExprs *by, Exprs *conds, Exprs *below);
 /* An upper bound on the numbers of a window's rows ends the scan below it: `io` is the filter with all of the conditions. */
 STATUS build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *io);
-STATUS build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 
 /* build_set.c */
-STATUS build_set_operation(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_set_operation(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 STATUS build_recursive(Planner *p, const Rel *r, Physical **out);
 
 /* build_modify.c */

@@ -61,9 +61,8 @@ static Status build_extreme(Planner *p, const Rel *r, Extreme *x, Physical **out
 {
     Exprs conds = {0};
     TRY(PUSH(p, &conds, x->not_null));
-    p->order = &x->order;
-    TRY(build_rel(p, r, conds, out));
-    return x->order.served ? build_first(p, 1, out) : ST_OK;
+    TRY(build_rel(p, r, conds, &x->order, out));
+    return order_is_served(&x->order, *out) ? build_first(p, 1, out) : ST_OK;
 }
 
 static Status are_served(Planner *p, const Rel *r, const Extreme *v, uint32_t n, bool *out)
@@ -71,10 +70,10 @@ static Status are_served(Planner *p, const Rel *r, const Extreme *v, uint32_t n,
     *out = trial_is_repeatable(r);
     for (uint32_t i = 0; i < n && *out; i++) {
         const Expr *not_null = v[i].not_null;
-        PlanOrder order = v[i].order;
+        uint32_t n_served = 0;
         PhysicalCost cost;
-        TRY(trial_is_allowed(p) ? trial_price(p, r, &(Exprs){&not_null, 1, 1}, &order, &cost) : ST_OK);
-        *out = order.served;
+        TRY(trial_is_allowed(p) ? trial_price(p, r, &(Exprs){&not_null, 1, 1}, &v[i].order, &cost, &n_served) : ST_OK);
+        *out = n_served > 0;
     }
     return ST_OK;
 }
@@ -182,7 +181,7 @@ static bool groups_spill(const Planner *p, const Rel *r, const PlanOrder *keys)
     return cost_spill(p, cost_groups(p, keys->keys, keys->n, rows), width) > 0;
 }
 
-static Status build_grouped(Planner *p, const Rel *r, Exprs conds, PlanOrder *order, Physical **out, bool *out_sorted)
+static Status build_grouped(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical *node)
 {
     const bool hashes = p->settings->enable_hashagg;
     PlanOrder keys;
@@ -196,26 +195,30 @@ static Status build_grouped(Planner *p, const Rel *r, Exprs conds, PlanOrder *or
         keys.limit = (order->limit + 1) * cost_group_rows(p, keys.keys, keys.n);
         keys.partial = p->settings->enable_incremental_sort;
     }
-    p->order = keys.n > 0 && (first_only || !hashes || groups_spill(p, r, &keys)) ? &keys : NULL;
-    TRY(build_rel(p, r->left, conds, out));
-    TRY(order_served_keys(&keys) > 0 ? build_nearest_grouped(p, *out) : ST_OK);
-    *out_sorted = keys.n > 0 && (order_served_keys(&keys) > 0 || !hashes);
-    order_report(*out_sorted && first_only ? order : NULL, served);
-    return *out_sorted ? order_complete(p, &keys, out) : ST_OK;
+    const bool wishes = keys.n > 0 && (first_only || !hashes || groups_spill(p, r, &keys));
+    TRY(build_rel(p, r->left, conds, wishes ? &keys : NULL, &node->left));
+    const bool has_order = wishes && order_served_keys(&keys, node->left) > 0;
+    TRY(has_order ? build_nearest_grouped(p, node->left) : ST_OK);
+    node->u.aggregate.sorted = has_order || (wishes && !hashes);
+    if (node->u.aggregate.sorted) {
+        TRY(order_complete(p, &keys, &node->left));
+        order_promise(node, order, first_only ? served : 0);
+    }
+    return ST_OK;
 }
 
-Status build_groups_input(Planner *p, const Rel *r, Exprs conds, PlanOrder *order, Physical **out, bool *out_sorted)
+Status build_groups_input(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical *node)
 {
     const LogicalAggregate *a = &r->l->u.aggregate;
     Extreme *v;
-    *out_sorted = false;
     if (a->keys.n > 0) {
-        return build_grouped(p, r, conds, order, out, out_sorted);
+        return build_grouped(p, r, conds, order, node);
     }
     ASSERT(conds.n == 0);
     TRY(find_extremes(p, a, &v));
     /* One column of one table needs no trial: if no index serves it, the test for NULL costs next to nothing. */
     bool served = v != NULL && a->aggregates.n == 1 && v->key->kind == EXPR_COLUMN && table_of(r->left) != NULL;
     TRY(v != NULL && !served ? are_served(p, r->left, v, a->aggregates.n, &served) : ST_OK);
-    return served ? build_extremes(p, r->left, v, a->aggregates.n, out) : build_rel(p, r->left, conds, out);
+    return served ? build_extremes(p, r->left, v, a->aggregates.n, &node->left)
+                  : build_rel(p, r->left, conds, NULL, &node->left);
 }

@@ -167,7 +167,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
     const LogicalModify *m = &r->l->u.modify;
     PhysicalModify x;
     Physical *n;
-    TRY(build_rel(p, r->left, (Exprs){0}, &n));
+    TRY(build_rel(p, r->left, (Exprs){0}, NULL, &n));
     if (m->kind == LOGICAL_MERGE) {
         return build_merge_into(p, r->l, n, out);
     }

@@ -92,6 +92,9 @@ Status build_nearest(Planner *p, const Rel *limit, Physical **io)
     Limiting l = {.p = p, .limit = limit};
     PlanOrder order;
     TRY(find_scans(&l, (*io)->left, (Path){.keeps_rows = has_count, .bears_disorder = sort != NULL}));
+    if ((*io)->order.is_approximate || l.sorts_again) {
+        order_promise(*io, NULL, 0);
+    }
     if (!l.sorts_again) {
         return ST_OK;
     }

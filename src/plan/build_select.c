@@ -21,7 +21,7 @@ static bool is_copy_with_effects(const Logical *project)
     return (facts & EXPR_HAS_VOLATILE) != 0;
 }
 
-Status build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_project(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
     const Rel *from = r->left;
@@ -40,18 +40,13 @@ Status build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, P
     for (uint32_t i = 0; i < l->u.project.n; i++) { /* the order of rows decides what a volatile function gives for each */
         order = l->u.project.v[i]->facts & EXPR_HAS_VOLATILE && order != NULL && order->n > 0 ? NULL : order;
     }
-    if (order_is_limited(order)) {
-        TRY(order_through(p, l, l->u.project.v, l->u.project.n, order, &through));
-        p->order = &through;
-    }
-    TRY(build_rel(p, from, below, &n));
-    if (order_is_limited(order)) {
-        order_report(order, order_served_keys(&through));
-    }
+    TRY(order_is_limited(order) ? order_through(p, l, l->u.project.v, l->u.project.n, order, &through) : ST_OK);
+    TRY(build_rel(p, from, below, order_is_limited(order) ? &through : NULL, &n));
     p->calls = order_is_limited(order) ? fmin(order->limit, n->cost.rows) : n->cost.rows;
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     TRY(build_node(p, PHYSICAL_PROJECT, n, NULL, out));
     (*out)->u.project = exprs;
+    order_promise(*out, order, order_served_keys(&through, n));
     return build_delivers_exprs(p, *out, &l->columns, &exprs);
 }
 
@@ -116,7 +111,7 @@ Status build_set_project(Planner *p, const Rel *r, Physical **out)
     SetCalls s = {.p = p};
     PhysicalExprs exprs;
     Physical *n;
-    TRY(build_rel(p, r->left, (Exprs){0}, &n));
+    TRY(build_rel(p, r->left, (Exprs){0}, NULL, &n));
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     s.first = p->n_columns;
     const Expr **output = (const Expr **)(uintptr_t)exprs.exprs;
@@ -247,16 +242,14 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
     return ST_OK;
 }
 
-Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
-    bool sorted;
     const Logical *l = r->l;
     const LogicalAggregate *a = &l->u.aggregate;
     PhysicalAggregateCall *calls = ARENA_ARRAY(p->b.arena, PhysicalAggregateCall, a->aggregates.n);
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, l->columns.n);
     Exprs below = {0};
     Exprs inputs = {0};
-    Physical *n;
     if (calls == NULL || types == NULL) {
         return plan_nomem(p);
     }
@@ -264,8 +257,10 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order,
     if (a->grouping_sets == NULL && a->keys.n > 0) {
         TRY(build_push_through(p, l, a->keys.v, a->keys.n, conds, &below));
     }
-    TRY(build_groups_input(p, r, below, order, &n, &sorted));
-    p->calls = n->cost.rows;
+    TRY(build_node(p, PHYSICAL_AGGREGATE, NULL, NULL, out));
+    TRY(build_groups_input(p, r, below, order, *out));
+    const bool sorted = (*out)->u.aggregate.sorted;
+    p->calls = (*out)->left->cost.rows;
     for (uint32_t i = 0; i < a->keys.n; i++) {
         TRY(build_input_expr(p, a->keys.v[i], NULL, &inputs));
         types[i] = inputs.v[i]->type;
@@ -277,7 +272,6 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order,
     for (uint32_t i = a->keys.n + a->aggregates.n; i < l->columns.n; i++) {
         types[i] = l->columns.v[i].type;
     }
-    TRY(build_node(p, PHYSICAL_AGGREGATE, n, NULL, out));
     (*out)->u.aggregate = (PhysicalAggregate){
         .inputs = {.exprs = inputs.v, .n = inputs.n},
         .n_keys = a->keys.n,
@@ -314,7 +308,7 @@ static Status sort_first_of_each(Planner *p, const PhysicalExprs *on, Physical *
     return ST_OK;
 }
 
-Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_distinct(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     const LogicalExprs *on = &r->l->u.distinct.on;
     Exprs below = {0};
@@ -333,10 +327,8 @@ Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, 
         const Expr *key = on->n > 0 ? on->v[0] : order->n > 0 ? order->keys[0] : NULL;
         TRY(key != NULL ? place_aliases(p, key, &key) : ST_OK);
         through.limit *= on->n > 1 || (on->n == 0 && r->l->columns.n > 1) ? 2 : cost_group_rows(p, &key, key != NULL);
-        p->order = &through;
     }
-    TRY(build_rel(p, r->left, below, &n));
-    order_report(hands_on ? order : NULL, order_served_keys(&through));
+    TRY(build_rel(p, r->left, below, hands_on ? &through : NULL, &n));
     TRY(build_node(p, PHYSICAL_DISTINCT, n, NULL, out));
     if (on->n == 0) {
         return build_all_columns(p, &r->l->columns, &(*out)->u.distinct.keys);
@@ -361,17 +353,14 @@ Status build_order_of(Planner *p, const Logical *l, PlanOrder *out)
     return ST_OK;
 }
 
-Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Physical **out)
+Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above, Physical **out)
 {
     PlanOrder wanted = {0};
     TRY(build_order_of(p, r->l, &wanted));
-    bool serves = false; /* the order of a subquery, asked for once more */
-    TRY(above != NULL ? order_is_prefix(p, above, &wanted, &serves) : ST_OK);
-    wanted.limit = above != NULL && serves ? above->limit : -1;
-    order_report(serves ? above : NULL, above != NULL ? above->n : 0);
+    /* The order of a subquery may be asked for once more. */
+    wanted.limit = above != NULL && order_is_prefix(above, &wanted) ? above->limit : -1;
     wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
-    p->order = &wanted;
-    TRY(build_rel(p, r->left, *conds, out));
+    TRY(build_rel(p, r->left, *conds, &wanted, out));
     *conds = (Exprs){0};
     return order_complete(p, &wanted, out);
 }
@@ -412,8 +401,7 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
     PlanOrder first = {.limit = limit_rows(r)};
-    p->order = &first;
-    TRY(build_rel(p, r->left, (Exprs){0}, &n));
+    TRY(build_rel(p, r->left, (Exprs){0}, &first, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {
         TRY(place_exprs(p, &r->count, 1, &(*out)->u.limit.count));
@@ -472,7 +460,7 @@ static Status build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uin
 }
 
 /* Rows that fail a condition are not locked; a volatile one may depend on the lock. */
-Status build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_lock(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Exprs below = {0};
     Exprs above = {0};
@@ -488,8 +476,8 @@ Status build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Phys
         TRY(PUSH(p, conds->v[i]->facts & EXPR_HAS_VOLATILE ? &above : &below, conds->v[i]));
     }
     *conds = above;
-    p->order = order != NULL && order->n == 0 ? order : NULL; /* a row that was waited for may have left its place in an order */
-    TRY(build_rel(p, r->left, below, &from));
+    /* A row that was waited for may have left its place in an order. */
+    TRY(build_rel(p, r->left, below, order != NULL && order->n == 0 ? order : NULL, &from));
     TRY(build_row_columns(p, l->u.lock.rows, n, rows, ranges));
     TRY(build_node(p, PHYSICAL_LOCK_ROWS, from, NULL, out));
     (*out)->u.lock = (PhysicalLockRows){

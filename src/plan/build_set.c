@@ -31,11 +31,8 @@ static Status build_side(Planner *p, const Rel *r, const Rel *from, Exprs *conds
     Exprs below = {0};
     TRY(side_columns(p, r->l, io->l, &v));
     TRY(build_push_through(p, r->l, v, r->l->columns.n, conds, &below));
-    if (order != NULL) {
-        TRY(order_through(p, r->l, v, r->l->columns.n, order, &io->order));
-        p->order = &io->order;
-    }
-    return build_rel(p, from, below, &io->node);
+    TRY(order != NULL ? order_through(p, r->l, v, r->l->columns.n, order, &io->order) : ST_OK);
+    return build_rel(p, from, below, order != NULL ? &io->order : NULL, &io->node);
 }
 
 /* A merge evaluates its keys for rows that a join or filter above may yet remove, so they must neither fail nor tell their arguments. */
@@ -51,11 +48,12 @@ static PlanOrder leakproof_prefix(const PlanOrder *o)
 /* For how many keys the sides are merged. If one has the order, the other is sorted. */
 static uint32_t merged_keys(const Side sides[2])
 {
-    const bool helps = order_served_keys(&sides[0].order) > 0 || order_served_keys(&sides[1].order) > 0;
+    const bool helps = order_served_keys(&sides[0].order, sides[0].node) > 0 ||
+                       order_served_keys(&sides[1].order, sides[1].node) > 0;
     return helps && sides[0].order.n == sides[1].order.n ? sides[0].order.n : 0;
 }
 
-static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
     LogicalSetKind kind = l->u.set_operation.kind;
@@ -79,7 +77,7 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, PlanOrder
     } else if (order != NULL && n_keys > 0) {
         (*out)->u.sort.order = order->order;
         TRY(place_exprs(p, order->keys, n_keys, &(*out)->u.sort.keys));
-        order_report(order, n_keys);
+        order_promise(*out, order, n_keys);
     }
     if (kind == LOGICAL_UNION) {
         cost_node(p, *out);
@@ -93,7 +91,7 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, PlanOrder
  * The rows that EXCEPT removes must not be shown to a condition that may fail, or that tells equal values apart: x::text = '1.0' would take
  * 1.00 from the right side, and so let 1.0 of the left one through. Leakproof functions do neither.
  */
-Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     LogicalSetKind kind = r->l->u.set_operation.kind;
     if (kind != LOGICAL_EXCEPT && kind != LOGICAL_EXCEPT_ALL) {
@@ -112,10 +110,10 @@ Status build_recursive(Planner *p, const Rel *r, Physical **out)
     const LogicalColumns step = {l->right->columns.v, l->columns.n};
     Physical *left;
     Physical *right;
-    TRY(build_rel(p, r->left, (Exprs){0}, &left));
+    TRY(build_rel(p, r->left, (Exprs){0}, NULL, &left));
     TRY(build_columns(p, &base, &l->columns, &left));
     p->cte_names.v[l->u.recursive.cte].rows = left->cost.rows;
-    TRY(build_rel(p, r->right, (Exprs){0}, &right));
+    TRY(build_rel(p, r->right, (Exprs){0}, NULL, &right));
     TRY(build_columns(p, &step, &l->columns, &right));
     TRY(build_node(p, PHYSICAL_RECURSIVE, left, right, out));
     (*out)->u.cte.number = p->cte_names.v[l->u.recursive.cte].number;

@@ -87,17 +87,14 @@ static Status cte_inputs(Planner *p, const PlanCte *cte, Physical *io)
 {
     const uint32_t n = cte->n_outer;
     const Expr **inputs = ARENA_ARRAY(p->b.arena, const Expr *, n);
-    uint32_t *params = ARENA_ARRAY(p->b.arena, uint32_t, n);
-    if (inputs == NULL || params == NULL) {
+    if (inputs == NULL) {
         return plan_nomem(p);
     }
     for (uint32_t i = 0; i < n; i++) {
-        params[i] = cte->outer[i].number;
         TRY(place_expr(p, cte->outer[i].expr, &inputs[i]));
-        TRY(expr_rep(&p->b, inputs[i], &p->params.v[params[i]], &inputs[i]));
+        TRY(expr_rep(&p->b, inputs[i], &p->params.v[cte->outer[i].number], &inputs[i]));
     }
     io->u.cte.inputs = (PhysicalExprs){.exprs = inputs, .n = n};
-    io->u.cte.params = params;
     return ST_OK;
 }
 

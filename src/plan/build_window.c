@@ -33,7 +33,7 @@ static Status window_order(Planner *p, const LogicalWindow *w, PlanOrder *out)
     return ST_OK;
 }
 
-/* The input of the window in its order, of which `limit` rows will be read (-1: all); p->given says which order that is.
+/* The input of the window in its order, of which `limit` rows will be read (-1: all).
  * *out_unsorted is what lies below a sort that was made for it, or else the input itself. */
 static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, Physical **out, Physical **out_unsorted)
 {
@@ -41,19 +41,9 @@ static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, 
     TRY(window_order(p, &r->l->u.window, &mine));
     mine.limit = limit;
     mine.partial = limit >= 0 && p->settings->enable_incremental_sort;
-    p->given = (PlanOrder){0};
-    p->order = mine.n > 0 ? &mine : NULL;
-    TRY(build_rel(p, r->left, conds, out));
+    TRY(build_rel(p, r->left, conds, mine.n > 0 ? &mine : NULL, out));
     *out_unsorted = *out;
-    bool is_window =
-        r->left->kind == LOGICAL_WINDOW || (r->left->kind == LOGICAL_FILTER && r->left->left->kind == LOGICAL_WINDOW);
-    if (mine.n == 0 || mine.served) {
-        p->given = is_window ? p->given : mine;
-        return ST_OK;
-    }
-    TRY(order_complete(p, &mine, out));
-    p->given = mine;
-    return ST_OK;
+    return order_complete(p, &mine, out);
 }
 
 /* ---- conditions that whole partitions pass or fail ---- */
@@ -90,11 +80,11 @@ Status build_push_by_keys(Planner *p, const Rel *r, const LogicalExprs *by, Expr
         TRY(PUSH(p, &keys, key));
     }
     for (uint32_t i = 0; i < conds->n; i++) {
-        const Expr *e = conds->v[i];
+        const Expr *e;
+        TRY(place_aliases(p, conds->v[i], &e));
         OfPartition o = {.p = p, .r = r, .keys = &keys};
-        o.yes = keys.n > 0 && !(e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE));
+        o.yes = keys.n > 0 && build_is_movable(e);
         if (o.yes) {
-            TRY(place_aliases(p, e, &e));
             TRY(expr_walk(e, visit_condition, &o, p->cx->err));
             TRY(o.failed);
         }
@@ -106,7 +96,7 @@ Status build_push_by_keys(Planner *p, const Rel *r, const LogicalExprs *by, Expr
 
 /* ---- calls ---- */
 
-static PhysicalWindowFn function_of(const FnRow *fn)
+PhysicalWindowFn build_window_function(const FnRow *fn)
 {
     static const char *const names[] = {
         [WINDOW_ROW_NUMBER] = "row_number",
@@ -150,7 +140,7 @@ static Status build_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalWindo
 {
     const FnRow *fn = e->u.aggregate->fn;
     *out = (PhysicalWindowCall){
-        .expr = e, .fn = function_of(fn), .first_arg = inputs->n, .n_args = e->nargs, .filter = -1};
+        .expr = e, .fn = build_window_function(fn), .first_arg = inputs->n, .n_args = e->nargs, .filter = -1};
     *out_type = e->type;
     if (out->fn == WINDOW_AGGREGATE) {
         PhysicalAggregateCall a;
@@ -203,7 +193,7 @@ static Status build_bound(Planner *p, const LogicalWindow *w, const Expr *offset
 static bool looks_back(const LogicalWindow *w)
 {
     for (uint32_t i = 0; i < w->calls.n; i++) {
-        PhysicalWindowFn fn = function_of(w->calls.v[i]->u.aggregate->fn);
+        PhysicalWindowFn fn = build_window_function(w->calls.v[i]->u.aggregate->fn);
         if (fn != WINDOW_ROW_NUMBER && fn != WINDOW_RANK && fn != WINDOW_DENSE_RANK) {
             return false;
         }
@@ -242,7 +232,7 @@ static Status find_end(Planner *p, const Rel *r, const Expr *cond, PhysicalWindo
     *found = false;
     TRY(place_aliases(p, cond, &e));
     for (uint32_t i = 0; i < w->calls.n && !*found; i++) {
-        *out_fn = function_of(w->calls.v[i]->u.aggregate->fn);
+        *out_fn = build_window_function(w->calls.v[i]->u.aggregate->fn);
         if (*out_fn == WINDOW_ROW_NUMBER || *out_fn == WINDOW_RANK || *out_fn == WINDOW_DENSE_RANK) {
             TRY(expr_index_bound(&p->b, e, columns[i].id, NULL, NULL, found, out));
             *found = *found && out->exact &&
@@ -313,7 +303,7 @@ static bool gives_rows_early(const LogicalWindow *w)
 {
     bool early = w->n_order > 0 && !(w->frame & AST_FRAME_END_UNBOUNDED_FOLLOWING);
     for (uint32_t i = 0; i < w->calls.n; i++) {
-        const PhysicalWindowFn fn = function_of(w->calls.v[i]->u.aggregate->fn);
+        const PhysicalWindowFn fn = build_window_function(w->calls.v[i]->u.aggregate->fn);
         early &= fn != WINDOW_PERCENT_RANK && fn != WINDOW_CUME_DIST && fn != WINDOW_NTILE;
     }
     return early;
@@ -340,8 +330,7 @@ static Status rows_wanted(Planner *p, const Rel *r, const Exprs *conds, const Pl
     if (conds->n == 0 && order_is_limited(above)) {
         PlanOrder mine;
         TRY(window_order(p, w, &mine));
-        TRY(order_is_prefix(p, above, &mine, &found));
-        *out = found ? above->limit : -1;
+        *out = order_is_prefix(above, &mine) ? above->limit : -1;
     }
     return ST_OK;
 }
@@ -361,7 +350,7 @@ static bool is_better_hashed(const Planner *p, const PhysicalWindow *w, double r
     return suits && cost_groups(p, w->inputs.exprs, w->n_partition, rows) * PARTITION_ROWS_MIN <= rows;
 }
 
-Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
+Status build_window(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
     const LogicalWindow *w = &l->u.window;
@@ -378,10 +367,6 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
     double limit;
     TRY(rows_wanted(p, r, conds, order, &limit));
     TRY(build_sorted(p, r, below, limit, &from, &unsorted));
-    PlanOrder given = p->given;
-    if (order != NULL) {
-        TRY(order_is_prefix(p, order, &given, &order->served));
-    }
     TRY(build_node(p, PHYSICAL_WINDOW, from, NULL, out));
     PhysicalWindow *x = &(*out)->u.window;
     for (uint32_t i = 0; i < w->partition.n + w->n_order; i++) {
@@ -401,12 +386,11 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
     x->frame = w->frame;
     x->calls = calls;
     x->n_calls = w->calls.n;
-    const bool spares_sort = from != unsorted && (order == NULL || order->n == 0 || !order->served);
+    const bool spares_sort = from != unsorted && (order == NULL || order->n == 0 || !order_is_served(order, from));
     if ((spares_sort || x->n_partition == 0) && is_better_hashed(p, x, from->cost.rows)) {
         x->frame |= WINDOW_FRAME_HASHED;
         (*out)->left = unsorted;
-        given = spares_sort ? (PlanOrder){0} : given;
+        (*out)->order = spares_sort ? (PhysicalOrder){0} : from->order;
     }
-    p->given = given; /* subplans may have windows */
     return build_delivers(p, *out, &columns, types);
 }

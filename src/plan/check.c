@@ -1,33 +1,159 @@
 /*
- * plan/check.c: the invariants of plans.
+ * plan/check.c: the verifier of plans: their columns, orders and parameters (P1 to P6 of physical.h).
  */
+#include "plan/order.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/scan/tid_source.h"
+#include "plan/subplan/reserve.h"
+#include "plan/walk.h"
+#include "plan/window_hashed.h"
+
+/* A nested loop whose right side is being checked. */
+typedef struct Loop {
+    const struct Loop *outer;
+    const PhysicalJoin *join;
+} Loop;
 
 typedef struct Check {
     const PhysicalPlan *plan;
     uint32_t nodes;
+    /* Who sets the exec parameters here: */
+    const Loop *loops;
+    const PhysicalSubplan *subplan; /* NULL = none */
+    bool in_test;                   /* of that subplan */
+    const PhysicalCte *cte;         /* NULL = none */
 } Check;
 
-/* P2: a program wherever there are expressions. */
-static void check_exprs(const PhysicalExprs *e)
+static bool is_among(uint32_t number, const uint32_t *v, uint32_t n)
+{
+    while (n > 0 && v[n - 1] != number) {
+        n--;
+    }
+    return n > 0;
+}
+
+static bool is_set(const Check *c, uint32_t number)
+{
+    const PhysicalSubplan *s = c->subplan;
+    for (const Loop *l = c->loops; l != NULL; l = l->outer) {
+        for (uint32_t i = 0; i < l->join->n_params; i++) {
+            if (l->join->params[i].number == number) {
+                return true;
+            }
+        }
+    }
+    if (s != NULL && c->in_test) { /* a reserve is evaluated where its EXISTS stands, with the parameters there */
+        return subplan_reserve(s) != NULL || is_among(number, s->operands, s->n_operands);
+    }
+    if (c->cte != NULL) {
+        return is_among(number, c->cte->params, c->cte->n_params) || is_among(number, c->cte->rounds, c->cte->n_rounds);
+    }
+    return s != NULL && is_among(number, s->params, s->n_params);
+}
+
+static void check_param(const Check *c, uint32_t number, const ValueType *type)
+{
+    ASSERT(number < c->plan->n_exec_params && rep_same(&c->plan->exec_params[number], type));
+}
+
+/* P6 */
+static ExprVisit check_expr(void *check, const Expr *e)
+{
+    const Check *c = check;
+    if (e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXEC) {
+        check_param(c, e->u.number, &e->type);
+        ASSERT(is_set(c, e->u.number));
+    } else if (e->kind == EXPR_SUBPLAN) {
+        ASSERT(e->u.number < c->plan->n_subplans);
+        const PhysicalSubplan *s = &c->plan->subplans[e->u.number];
+        ASSERT(e->nargs == s->n_params + s->n_operands);
+        for (uint32_t i = 0; i < e->nargs; i++) {
+            check_param(c, i < s->n_params ? s->params[i] : s->operands[i - s->n_params], &e->args[i]->type);
+        }
+    }
+    return e->facts & (EXPR_HAS_EXEC_PARAM | EXPR_HAS_SUBLINK) ? EXPR_DESCEND : EXPR_SKIP;
+}
+
+/* P2: a program wherever there are expressions. Compiling has found each of their columns in the input. */
+static void check_exprs(void *check, PhysicalExprs *e)
 {
     ASSERT((e->n == 0) == (e->program == NULL));
     for (uint32_t i = 0; i < e->n; i++) {
+        const Status st = expr_walk(e->exprs[i], check_expr, check, NULL);
+        ASSERT(st == ST_OK || st == ST_STATEMENT_TOO_COMPLEX);
         ASSERT(!(e->exprs[i]->facts & (EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW)));
+    }
+}
+
+/* ---- order (P5) ---- */
+
+/* `directions` NULL: any. */
+static void check_sorted(const Physical *child, const PhysicalSortKey *directions, uint32_t n)
+{
+    ASSERT(child->order.n >= n);
+    ASSERT(n == 0 || directions == NULL || memcmp(child->order.directions, directions, n * sizeof *directions) == 0);
+}
+
+static void check_needed_order(const Physical *n)
+{
+    for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
+        const Physical *child = physical_child(n, i);
+        const PhysicalWindow *w = &n->u.window;
+        switch (n->kind) {
+        case PHYSICAL_SORT: check_sorted(child, n->u.sort.order, n->u.sort.n_presorted); break;
+        case PHYSICAL_MERGE_APPEND: check_sorted(child, n->u.sort.order, n->u.sort.keys.n); break;
+        case PHYSICAL_MEMBER_SCAN: check_sorted(child, n->order.directions, n->order.n); break;
+        case PHYSICAL_MERGE_JOIN: check_sorted(child, NULL, n->u.join.left_keys.n); break;
+        case PHYSICAL_AGGREGATE: check_sorted(child, NULL, n->u.aggregate.sorted ? n->u.aggregate.n_keys : 0); break;
+        case PHYSICAL_WINDOW: check_sorted(child, NULL, w->frame & WINDOW_FRAME_HASHED ? 0 : w->n_partition + w->n_order); break;
+        default: break;
+        }
+    }
+}
+
+static void check_promised_order(const Physical *n)
+{
+    switch (n->kind) {
+    case PHYSICAL_INDEX_SCAN:
+    case PHYSICAL_MEMBER_SCAN: break;
+    case PHYSICAL_SORT:
+    case PHYSICAL_MERGE_APPEND: ASSERT(n->order.n == n->u.sort.keys.n && n->order.directions == n->u.sort.order); break;
+    case PHYSICAL_AGGREGATE: ASSERT(n->u.aggregate.sorted); break;
+    default:
+        ASSERT(order_is_kept_by(n->kind) || (n->kind == PHYSICAL_NESTED_LOOP && n->u.join.fallback == NULL));
+        check_sorted(n->left, n->order.directions, n->order.n);
+    }
+}
+
+/* ---- columns (P1), by kind ---- */
+
+/* Column `from` of the left child's columns and then the right one's. */
+static void check_passed(const Physical *n, uint32_t column, uint32_t from)
+{
+    const uint32_t n_left = n->left->n_columns;
+    ASSERT(rep_same(&n->types[column], from < n_left ? &n->left->types[from] : &n->right->types[from - n_left]));
+}
+
+static void check_computed(const Physical *n, const PhysicalExprs *e)
+{
+    ASSERT(n->n_columns == e->n);
+    for (uint32_t i = 0; i < e->n; i++) {
+        ASSERT(rep_same(&n->types[i], &e->exprs[i]->type));
     }
 }
 
 static void check_condition(const PhysicalExprs *e)
 {
-    check_exprs(e);
     ASSERT(e->n <= 1 && (e->n == 0 || e->exprs[0]->type.oid == OID_BOOL));
 }
 
 static void check_passes(const Physical *n)
 {
     ASSERT(n->n_columns == n->left->n_columns);
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        check_passed(n, i, i);
+    }
 }
 
 static void check_ranges(const PhysicalScan *s)
@@ -43,7 +169,6 @@ static void check_source(Check *c, const TidSource *s)
 {
     ASSERT(s->id == c->nodes++ && s->condition != NULL); /* P3 */
     ASSERT(s->kind == TID_SOURCE_AND || s->kind == TID_SOURCE_OR ? s->n_members > 1 : s->n_members == 0);
-    check_exprs(&s->scan.bounds);
     if (s->kind == TID_SOURCE_RANGES) {
         check_ranges(&s->scan);
     }
@@ -55,7 +180,6 @@ static void check_source(Check *c, const TidSource *s)
 static void check_scan(Check *c, const Physical *n)
 {
     const PhysicalScan *s = &n->u.scan;
-    check_exprs(&s->bounds);
     check_condition(&s->recheck);
     check_condition(&s->filter);
     for (uint32_t i = 0; i < n->n_columns; i++) {
@@ -74,10 +198,9 @@ static void check_join(const Check *c, const Physical *n)
     const PhysicalJoin *j = &n->u.join;
     uint32_t all = n->left->n_columns + n->right->n_columns;
     check_condition(&j->condition);
-    check_exprs(&j->left_keys);
-    check_exprs(&j->right_keys);
     for (uint32_t i = 0; i < n->n_columns; i++) {
         ASSERT(j->output[i] < all);
+        check_passed(n, i, j->output[i]);
     }
     for (uint32_t i = 0; i < j->n_params; i++) {
         const PhysicalParam *p = &j->params[i];
@@ -100,9 +223,6 @@ static void check_join(const Check *c, const Physical *n)
 
 static void check_new_row(const PhysicalModify *m)
 {
-    check_exprs(&m->values);
-    check_exprs(&m->generated);
-    check_exprs(&m->checks);
     for (uint32_t i = 0; i < m->n_set; i++) {
         const ValueType *column = &m->relation->columns[m->set[i].attribute - 1].value_type;
         uint32_t value = m->set[i].value;
@@ -116,8 +236,7 @@ static void check_modify(const Physical *n)
 {
     const PhysicalModify *m = &n->u.modify;
     check_new_row(m);
-    check_exprs(&m->returning);
-    ASSERT(n->n_columns == m->returning.n);
+    check_computed(n, &m->returning);
     ASSERT(!logical_changes_by_address(m->kind, m->relation) ||
            (m->row < n->left->n_columns && n->left->types[m->row].oid == OID_INT8));
 }
@@ -127,9 +246,7 @@ static void check_merge_into(const Physical *n)
     const PhysicalMergeInto *m = &n->u.merge_into;
     ASSERT(!logical_changes_by_address(LOGICAL_MERGE, m->relation) ||
            (m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW));
-    check_exprs(&m->on);
     for (const PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
-        check_exprs(&w->condition);
         if (w->action != NULL) {
             ASSERT(w->matched == (w->action->kind != LOGICAL_INSERT) && (!w->matched || m->on.n == 1));
             ASSERT(w->action->returning.n == n->n_columns);
@@ -141,14 +258,24 @@ static void check_merge_into(const Physical *n)
 static void check_window(const Physical *n)
 {
     const PhysicalWindow *w = &n->u.window;
-    check_exprs(&w->inputs);
-    check_exprs(&w->start);
-    check_exprs(&w->end);
     for (uint32_t i = 0; i < n->n_columns; i++) {
         ASSERT(w->output[i] < n->left->n_columns + w->n_calls);
     }
     for (uint32_t i = 0; i < w->n_calls; i++) {
         ASSERT(w->calls[i].first_arg + w->calls[i].n_args <= w->inputs.n);
+    }
+}
+
+static void check_cte_scan(const Check *c, const Physical *n)
+{
+    ASSERT(n->u.cte.number < c->plan->n_ctes);
+    const PhysicalCte *cte = &c->plan->ctes[n->u.cte.number];
+    ASSERT(n->u.cte.inputs.n == cte->n_params);
+    for (uint32_t i = 0; i < cte->n_params; i++) {
+        check_param(c, cte->params[i], &n->u.cte.inputs.exprs[i]->type);
+    }
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        ASSERT(n->u.cte.columns[i] < cte->root->n_columns && rep_same(&n->types[i], &cte->root->types[n->u.cte.columns[i]]));
     }
 }
 
@@ -160,71 +287,44 @@ static void check_sides(const Physical *n)
     }
 }
 
-static void check_node(Check *c, const Physical *n)
+static void check_node(Check *c, Physical *n)
 {
     ASSERT(n->id == c->nodes++ && n->kind < PHYSICAL_KIND_COUNT); /* P3 */
     ASSERT(n->cost.rows >= 0 && n->cost.total >= 0);
-    for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
-        check_node(c, n->u.members->scans[i].node);
+    for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
+        const Loop loop = {c->loops, &n->u.join};
+        c->loops = n->kind == PHYSICAL_NESTED_LOOP && i == 1 ? &loop : loop.outer;
+        check_node(c, physical_child(n, i));
+        c->loops = loop.outer;
     }
-    if (n->left != NULL) {
-        check_node(c, n->left);
-    }
-    if (n->right != NULL) {
-        check_node(c, n->right);
-    }
-    if (physical_fallback_scan(n) != NULL) {
-        check_node(c, physical_fallback_scan(n));
+    physical_each_exprs(n, check_exprs, c);
+    check_needed_order(n);
+    if (n->order.n > 0) {
+        check_promised_order(n);
     }
     switch (n->kind) {
-    case PHYSICAL_RESULT: check_exprs(&n->u.result.computed); break;
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN:
     case PHYSICAL_BITMAP_SCAN: check_scan(c, n); break;
-    case PHYSICAL_FUNCTION_SCAN:
-    case PHYSICAL_SET_PROJECT:
-        check_exprs(&n->u.functions.args);
-        check_exprs(&n->u.functions.output);
-        break;
-    case PHYSICAL_CTE_SCAN:
-        ASSERT(n->u.cte.number < c->plan->n_ctes);
-        check_exprs(&n->u.cte.inputs);
-        break;
-    case PHYSICAL_PAST_SCAN:
-        check_condition(&n->u.past->filter);
-        check_exprs(&n->u.past->key);
-        break;
+    case PHYSICAL_SET_PROJECT: check_computed(n, &n->u.functions.output); break;
+    case PHYSICAL_CTE_SCAN: check_cte_scan(c, n); break;
+    case PHYSICAL_PAST_SCAN: check_condition(&n->u.past->filter); break;
     case PHYSICAL_FILTER:
         check_condition(&n->u.filter.condition);
         check_passes(n);
         break;
-    case PHYSICAL_PROJECT:
-        check_exprs(&n->u.project);
-        ASSERT(n->n_columns == n->u.project.n);
-        break;
+    case PHYSICAL_PROJECT: check_computed(n, &n->u.project); break;
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:
     case PHYSICAL_MERGE_JOIN: check_join(c, n); break;
     case PHYSICAL_AGGREGATE:
-        check_exprs(&n->u.aggregate.inputs);
         ASSERT(n->n_columns == n->u.aggregate.n_keys + n->u.aggregate.n_calls + n->u.aggregate.n_groupings);
         break;
     case PHYSICAL_WINDOW: check_window(n); break;
     case PHYSICAL_DISTINCT:
-        check_exprs(&n->u.distinct.keys);
-        check_passes(n);
-        break;
     case PHYSICAL_SORT:
-        check_exprs(&n->u.sort.keys);
-        check_exprs(&n->u.sort.top);
-        check_passes(n);
-        break;
-    case PHYSICAL_LIMIT:
-        check_exprs(&n->u.limit.count);
-        check_exprs(&n->u.limit.offset);
-        check_exprs(&n->u.limit.ties);
-        check_passes(n);
-        break;
+    case PHYSICAL_LOCK_ROWS:
+    case PHYSICAL_LIMIT: check_passes(n); break;
     case PHYSICAL_APPEND:
     case PHYSICAL_MERGE_APPEND:
     case PHYSICAL_SET_OPERATION:
@@ -239,15 +339,22 @@ void plan_check(const PhysicalPlan *p)
 {
     Check c = {.plan = p};
     for (uint32_t i = 0; i < p->n_ctes; i++) {
-        check_node(&c, p->ctes[i].root);
+        c.cte = &p->ctes[i];
+        check_node(&c, c.cte->root);
     }
+    c.cte = NULL;
     for (uint32_t i = 0; i < p->n_subplans; i++) {
-        const PhysicalSubplan *s = &p->subplans[i];
+        const PhysicalSubplan *s = c.subplan = &p->subplans[i];
+        PhysicalExprs test = s->test, probe = s->probe;
         check_node(&c, s->root);
+        c.in_test = true;
+        check_exprs(&c, &test);
+        check_exprs(&c, &probe);
+        c.in_test = false;
         check_condition(&s->test);
-        check_exprs(&s->probe);
         ASSERT(!s->hashed || (s->n_params == 0 && s->probe.n == s->root->n_columns));
     }
+    c.subplan = NULL;
     check_node(&c, p->root);
     ASSERT(c.nodes == p->n_nodes);
     ASSERT(p->root->n_columns >= p->output.n);

@@ -8,13 +8,12 @@
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/scan/source_scan.h"
-#include "plan/plan_int.h"
+#include "plan/order.h"
 #include "plan/scan/scan_nearest.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
 #include "plan/scan/tid_source.h"
 #include "plan/subplan/reserve.h"
-#include "types/user_fn.h"
 
 /* What the parent makes of positions. */
 typedef enum Positions { BY_ID, FIRST, EXACT } Positions;
@@ -76,106 +75,11 @@ static void forget(Planner *p, uint32_t mark)
 
 /* ---- programs ---- */
 
-/* pg_proc.oid of what uses sequences */
-enum { PROC_NEXTVAL = 1574, PROC_CURRVAL = 1575, PROC_SETVAL = 1576, PROC_SETVAL_CALLED = 1765, PROC_LASTVAL = 2559 };
-
-/* The calls of some expressions that change the state of the session, or that read it. */
-typedef struct Effects {
-    const Expr *first; /* nextval(): of which sequence */
-    uint32_t on_sequences, others, readers;
-    bool meet; /* one call may see what another has done */
-} Effects;
-
-static bool has_other_effect(const FnRow *fn)
-{
-    static const char *const prefixes[] = {"set_config",  "setseed",         "pg_notify", "pg_logical_emit_message",
-                                           "pg_advisory", "pg_try_advisory", "lo"};
-    if (fn->volatility != 'v' || fn->oid >= OID_FIRST_NORMAL) {
-        return fn->volatility == 'v' && user_fn_has_body(user_fn(fn));
-    }
-    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
-        if (strncmp(fn->name, prefixes[i], strlen(prefixes[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void note_call(Effects *u, const Expr *e, const FnRow *fn)
-{
-    if (fn->oid == PROC_NEXTVAL || fn->oid == PROC_CURRVAL || fn->oid == PROC_SETVAL || fn->oid == PROC_SETVAL_CALLED ||
-        fn->oid == PROC_LASTVAL) {
-        const Expr *of = fn->oid == PROC_NEXTVAL && expr_is_const(e->args[0]) ? e->args[0] : NULL;
-        /* Two serial columns are common and do not meet; with more than two calls nobody looks closer. */
-        u->meet |= u->on_sequences > 1 ||
-                   (u->on_sequences == 1 && (of == NULL || u->first == NULL || expr_same_node(of, u->first)));
-        u->first = of;
-        u->on_sequences++;
-    } else if (has_other_effect(fn)) {
-        u->others++;
-    } else if (strcmp(fn->name, "current_setting") == 0 || strcmp(fn->name, "random") == 0) {
-        u->readers++;
-    } else {
-        return;
-    }
-    u->meet |= u->others > 0 && u->on_sequences + u->others + u->readers > 1;
-}
-
-static ExprVisit note_effect(void *arg, const Expr *e)
-{
-    Effects *u = arg;
-    if (!(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_STABLE))) {
-        return EXPR_SKIP;
-    }
-    if (e->kind == EXPR_CALL && e->u.call->call.fn != NULL) {
-        note_call(u, e, e->u.call->call.fn);
-    }
-    return u->meet ? EXPR_STOP : EXPR_DESCEND;
-}
-
-static Status note_effects(Planner *p, const PhysicalExprs *e, Effects *io)
-{
-    for (uint32_t i = 0; i < e->n; i++) {
-        TRY(expr_walk(e->exprs[i], note_effect, io, p->cx->err));
-    }
-    return ST_OK;
-}
-
-/* What a node computes for its rows, if it can do so one row at a time. */
-static PhysicalExprs *row_exprs(Physical *n)
-{
-    switch (n->kind) {
-    case PHYSICAL_PROJECT: return &n->u.project;
-    case PHYSICAL_FILTER: return &n->u.filter.condition;
-    case PHYSICAL_RESULT: return &n->u.result.computed;
-    default: return physical_is_scan(n) ? &n->u.scan.filter : NULL;
-    }
-}
-
-/* Expressions below `e` whose effects meet its own must not run ahead of it. */
-static Status keep_in_turn(Planner *p, const PhysicalExprs *e, Physical *below)
-{
-    Effects above = {0};
-    TRY(note_effects(p, e, &above));
-    above.meet = false;
-    for (Physical *n = below; n != NULL && above.on_sequences + above.others + above.readers > 0; n = n->left) {
-        PhysicalExprs *exprs = row_exprs(n);
-        Effects both = above;
-        if (exprs != NULL) {
-            TRY(note_effects(p, exprs, &both));
-            /* A condition that only reads, as those of policies do, stays fast; in PostgreSQL too it may be an index's, and read once. */
-            const bool acts = both.on_sequences + both.others > above.on_sequences + above.others;
-            exprs->in_turn |= both.meet && (acts || n->kind == PHYSICAL_PROJECT);
-        }
-    }
-    return ST_OK;
-}
-
 static Status compile(Planner *p, PhysicalExprs *e, const ExprLayout *layout)
 {
-    Effects u = {0};
-    TRY(note_effects(p, e, &u));
-    e->in_turn = u.meet;
+    for (uint32_t i = 0; i < e->n; i++) {
+        p->has_volatile |= (e->exprs[i]->facts & EXPR_HAS_VOLATILE) != 0;
+    }
     return e->n == 0 ? ST_OK : expr_compile(p->cx, p->b.arena, e->exprs, e->n, layout, &e->program);
 }
 
@@ -581,7 +485,6 @@ static Status lay_project(Planner *p, Physical **io, Wanted w)
         return rename_columns(p, n, n->left);
     }
     ExprLayout from = layout_of(n->left);
-    TRY(keep_in_turn(p, &n->u.project, n->left));
     return compile(p, &n->u.project, &from);
 }
 
@@ -750,20 +653,6 @@ static Status lay_new_row(Planner *p, PhysicalModify *m, const ExprLayout *from,
     return compile(p, &m->checks, out_row);
 }
 
-/* ON CONFLICT and RETURNING have their effects after a row's values and before those of the next row. */
-static Status keep_rows_in_turn(Planner *p, PhysicalModify *m, Physical *below)
-{
-    const PhysicalConflict none = {0}, *c = m->conflict != NULL ? m->conflict : &none;
-    const PhysicalExprs *lists[] = {&m->values, &c->condition, &c->values, &m->returning};
-    Effects all = {0};
-    for (uint32_t i = 0; i < ARRAY_LEN(lists); i++) {
-        TRY(note_effects(p, lists[i], &all));
-        TRY(keep_in_turn(p, lists[i], below));
-    }
-    m->values.in_turn = all.meet;
-    return ST_OK;
-}
-
 static Status lay_returning(Planner *p, PhysicalModify *m, const ExprLayout *row, const ExprLayout *from)
 {
     ExprLayout both;
@@ -792,7 +681,6 @@ static Status lay_modify(Planner *p, Physical *n)
     position_partners(n->left, &m->partners);
     ExprLayout from = layout_of(n->left);
     TRY(lay_new_row(p, m, &from, &row));
-    TRY(keep_rows_in_turn(p, m, n->left));
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
@@ -944,9 +832,6 @@ static Status lay_route(Planner *p, Physical *n)
     const ExprLayout from = layout_of(n->left);
     TRY(compile(p, &r->values, &from));
     TRY(compile(p, &r->returning, &r->returned));
-    PhysicalModify as_one = {.values = r->values, .returning = r->returning};
-    TRY(keep_rows_in_turn(p, &as_one, n->left));
-    r->values.in_turn = as_one.values.in_turn;
     TRY(compile(p, &r->keys, &nothing));
     return compile(p, &r->call.values, &nothing);
 }
@@ -955,10 +840,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
 {
     Physical *n = *io;
     switch (n->kind) {
-    case PHYSICAL_RESULT:
-        TRY(compile(p, &n->u.result.computed, &nothing));
-        n->u.result.computed.in_turn = false; /* they are in the order of their rows */
-        return ST_OK;
+    case PHYSICAL_RESULT: return compile(p, &n->u.result.computed, &nothing);
     case PHYSICAL_INPUT: return ST_OK;
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN:
@@ -1010,6 +892,9 @@ static Status layout(Planner *p, Physical **io, Wanted w)
     for (uint32_t i = 0; i < n->n_columns; i++) {
         n->cost.width += cost_type_width(&n->types[i]);
     }
+#ifdef RDB_SLOW_CHECKS
+    TRY(order_find_checked(p, n));
+#endif
     return ST_OK;
 }
 

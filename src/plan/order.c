@@ -11,35 +11,70 @@ PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
     ASSERT(n <= o->n);
     prefix.n = o->partial || n == o->n ? n : 0;
     prefix.limit = prefix.n > 0 || o->n == 0 ? o->limit : -1; /* all rows are sorted */
-    prefix.served = false;
-    prefix.n_served = 0;
     return prefix;
 }
 
-void order_report(PlanOrder *o, uint32_t n)
+void order_promise(Physical *node, const PlanOrder *o, uint32_t n)
 {
-    if (o != NULL) {
-        o->served = n == o->n;
-        o->n_served = n;
-    }
+    ASSERT(n == 0 || n <= o->n);
+    const bool sorts_all = node->kind == PHYSICAL_SORT && node->u.sort.n_presorted == 0;
+    const bool is_approximate = (node->left != NULL && node->left->order.is_approximate && !sorts_all) ||
+                                (node->right != NULL && node->right->order.is_approximate);
+    node->order =
+        n > 0 ? (PhysicalOrder){.keys = o->keys, .directions = o->order, .n = n, .is_approximate = is_approximate}
+              : (PhysicalOrder){0};
 }
 
-Status order_is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrder *given, bool *out)
+/* Keys that are too deep to compare count as different, which costs a sort. */
+static bool is_same_key(const Expr *a, const Expr *b)
 {
-    *out = wanted->n <= given->n;
-    for (uint32_t i = 0; i < wanted->n && *out; i++) {
-        const PhysicalSortKey *a = &wanted->order[i];
-        const PhysicalSortKey *b = &given->order[i];
-        TRY(expr_equal(wanted->keys[i], given->keys[i], p->cx->err, out));
-        *out &= a->descending == b->descending && a->nulls_first == b->nulls_first;
+    bool same = false;
+    return !(a->facts & EXPR_HAS_VOLATILE) && expr_equal(a, b, NULL, &same) == ST_OK && same;
+}
+
+static uint32_t common_keys(const PlanOrder *wanted, const PhysicalOrder *given)
+{
+    uint32_t n = 0;
+    while (n < wanted->n && n < given->n && is_same_key(wanted->keys[n], given->keys[n]) &&
+           wanted->order[n].descending == given->directions[n].descending &&
+           wanted->order[n].nulls_first == given->directions[n].nulls_first) {
+        n++;
+    }
+    return n;
+}
+
+uint32_t order_served_keys(const PlanOrder *o, const Physical *node)
+{
+    const uint32_t n = common_keys(o, &node->order);
+    return n == o->n || o->partial ? n : 0;
+}
+
+bool order_is_prefix(const PlanOrder *wanted, const PlanOrder *given)
+{
+    return common_keys(wanted, &(PhysicalOrder){.keys = given->keys, .directions = given->order, .n = given->n}) ==
+           wanted->n;
+}
+
+/* No column is delivered and no key computed for the check, so that all builds run the same plans. */
+Status order_find_checked(Planner *p, Physical *node)
+{
+    PhysicalOrder *order = &node->order;
+    if (order->n == 0 || order->is_approximate || order->checked != NULL) {
+        return ST_OK;
+    }
+    uint32_t *checked = ARENA_ARRAY(p->b.arena, uint32_t, order->n);
+    if (checked == NULL) {
+        return plan_nomem(p);
+    }
+    order->checked = checked;
+    for (uint32_t k = 0; k < order->n && k == order->n_checked && order->keys[k]->kind == EXPR_COLUMN; k++) {
+        while (checked[k] < node->n_columns && node->ids[checked[k]] != order->keys[k]->u.column) {
+            checked[k]++;
+        }
+        order->n_checked +=
+            checked[k] < node->n_columns && node->types[checked[k]].collator == order->keys[k]->type.collator;
     }
     return ST_OK;
-}
-
-static ExprVisit find_correlated(void *arg, const Expr *e)
-{
-    *(bool *)arg |= e->kind == EXPR_SUBLINK && ((const LogicalQuery *)e->u.sublink->query)->n_outer > 0;
-    return EXPR_DESCEND;
 }
 
 /*
@@ -53,8 +88,7 @@ static Status distance_below(Planner *p, const Logical *l, const Expr *key, cons
         bool varies = (e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
         if (l->columns.v[i].id == key->u.column && e->kind == EXPR_CALL &&
             (e->type.phys == P_F32 || e->type.phys == P_F64)) {
-            TRY(expr_walk(e, find_correlated, &varies, p->cx->err));
-            return varies ? ST_OK : place_aliases(p, e, out);
+            return varies || build_is_correlated(e) ? ST_OK : place_aliases(p, e, out);
         }
     }
     return ST_OK;
@@ -80,13 +114,15 @@ Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_
 
 Status order_complete(Planner *p, const PlanOrder *o, Physical **io)
 {
-    if (order_served_keys(o) == o->n) {
+    const uint32_t n_served = order_served_keys(o, *io);
+    if (n_served == o->n) {
         return ST_OK;
     }
     TRY(build_node(p, PHYSICAL_SORT, *io, NULL, io));
     PhysicalSort *sort = &(*io)->u.sort;
     sort->order = o->order;
-    sort->n_presorted = order_served_keys(o);
+    sort->n_presorted = n_served;
+    order_promise(*io, o, o->n);
     TRY(place_exprs(p, o->keys, o->n, &sort->keys));
     cost_node(p, *io);
     return ST_OK;

@@ -18,6 +18,8 @@
  *  P2  Each program of a node is compiled against the layout that the comment at its field names.
  *  P3  Node numbers are dense: 0 .. n_nodes - 1, over the tree, subplans and CTEs.
  *  P4  No index is younger than the snapshot that a plan runs by: an older snapshot sees rows that the index lacks (plan_suits).
+ *  P5  A node's rows come in its `order`, and a node that needs sorted input has a child that promises that order.
+ *  P6  An expression reads only exec parameters that a nested loop, subplan or WITH query around it sets.
  */
 #ifndef RDB_PLAN_PHYSICAL_H
 #define RDB_PLAN_PHYSICAL_H
@@ -221,6 +223,17 @@ typedef struct PhysicalSortKey {
     bool nulls_first;
 } PhysicalSortKey;
 
+/* The order that a node promises for the rows of one run. The keys are not placed, and may name columns that it does not deliver. */
+typedef struct PhysicalOrder {
+    const Expr *const *keys;
+    const PhysicalSortKey *directions;
+    uint32_t n;
+    bool is_approximate; /* it comes from a vector index, which may find a row late (build_nearest.c) */
+    /* With slow checks: where the chunks have the first n_checked keys, which the executor compares from row to row. */
+    const uint32_t *checked;
+    uint32_t n_checked;
+} PhysicalOrder;
+
 typedef enum PhysicalWindowFn {
     WINDOW_AGGREGATE, /* over the frame */
     WINDOW_ROW_NUMBER,
@@ -381,6 +394,7 @@ struct Physical {
     const ColumnId *ids;
     const ValueType *types;
     uint32_t n_columns;
+    PhysicalOrder order;
     bool is_partner; /* the PROJECT of a PhysicalPartner: it stays even if it computes nothing */
     union {
         struct {
@@ -398,9 +412,8 @@ struct Physical {
         struct {
             uint32_t number;         /* PhysicalPlan.ctes[number]; of WORK_SCAN and RECURSIVE: their common name */
             const uint32_t *columns; /* scans: column i is this column of the rows there */
-            /* CTE_SCAN: what the WITH query names from outside, for these exec parameters of its own; over nothing. Other values: other rows. */
+            /* CTE_SCAN: what the WITH query names from outside, for its `params`; over nothing. Other values: other rows. */
             PhysicalExprs inputs;
-            const uint32_t *params;
             bool distinct; /* RECURSIVE: UNION */
         } cte;
         struct {
@@ -482,6 +495,8 @@ typedef struct PhysicalCte {
     bool modifies;          /* run to its end even when nobody reads it */
     const uint32_t *rounds; /* of a recursive one: exec parameters (int8) that get a new value in each round */
     uint32_t n_rounds;
+    const uint32_t *params; /* exec parameters for what it names from outside; its scans give their values */
+    uint32_t n_params;
 } PhysicalCte;
 
 typedef struct PhysicalPlan {
@@ -549,7 +564,7 @@ STATUS plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *se
 bool plan_suits(const PhysicalPlan *p, Ts snapshot);
 PhysicalPlan *plan_hold(PhysicalPlan *p);
 void plan_release(PhysicalPlan *p); /* NULL is allowed */
-/* Asserts P1 to P3. */
+/* Asserts P1 to P3, P5 and P6. */
 void plan_check(const PhysicalPlan *p);
 
 #endif

@@ -126,21 +126,12 @@ static Status column(Planner *p, const Expr *e, const Expr **out)
     return place_outer(p, p->outer, alias != NULL ? alias : e, out);
 }
 
-/* The first of those with one id stands for all, so that they name one subplan. */
-static const Expr *first_once(const Planner *p, const Expr *e)
-{
-    Column *c = plan_column(p, e->u.number);
-    c->alias = c->alias != NULL ? c->alias : e;
-    return c->alias;
-}
-
 /* Children have been placed already. */
 static Status place_node(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     (void)b;
     switch (e->kind) {
     case EXPR_COLUMN: return column(arg, e, out);
-    case EXPR_ONCE: *out = first_once(arg, e); return ST_OK;
     case EXPR_SUBLINK: return place_subplan(arg, e, out);
     default: *out = e; return ST_OK;
     }

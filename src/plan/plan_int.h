@@ -65,7 +65,7 @@ struct Outer {
     PLAN_VEC(OuterParam) params;
 };
 
-/* The order that a sort wants, and how many rows; who can give it without sorting says `served` (order.h). It may have no keys. */
+/* The order that a sort wants, and how many rows (order.h). It may have no keys. */
 typedef struct PlanOrder {
     const Expr *const *keys; /* without aliases */
     const PhysicalSortKey *order;
@@ -73,8 +73,6 @@ typedef struct PlanOrder {
     double limit;  /* rows that will be read; -1 = all */
     bool no_nulls; /* NULLs are filtered out: where they stand does not matter */
     bool partial;  /* it helps if the rows come in the order of the first keys only */
-    bool served;
-    uint32_t n_served; /* of so many keys they do; all if `served` */
 } PlanOrder;
 
 typedef struct PlanColumn {
@@ -114,10 +112,10 @@ typedef struct PlanCte {
 
 enum { NO_COLUMN = UINT32_MAX };
 
-/* A volatile subquery without inputs, and the EXPR_SUBPLAN that it has become. */
+/* A subquery without operands, and the EXPR_SUBPLAN that it has become. */
 typedef struct PlacedQuery {
-    const LogicalQuery *query;
-    const Expr *subplan;
+    const Expr *sublink, *subplan;
+    uint32_t outer; /* Outer.serial where it was placed; 0 = none */
 } PlacedQuery;
 
 typedef struct Planner {
@@ -134,12 +132,10 @@ typedef struct Planner {
     bool planning_member; /* a table stands for its own rows, without those of its children */
     Outer *outer;
     uint32_t n_outers;
-    PlanOrder *order; /* for the next build_rel only */
     uint32_t n_trials; /* so far */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     bool in_join;     /* the rows of what is planned decide an order of joins */
     struct Samples *samples; /* sample.h */
-    PlanOrder given;  /* that the last window planned leaves its rows in */
     double loops;     /* how often what is planned will be run */
     double calls;     /* for how many rows, roughly, the expressions being placed are evaluated in one run */
     Ts snapshot;      /* the oldest one that the plan is for */
@@ -150,6 +146,7 @@ typedef struct Planner {
     PLAN_VEC(ValueType) params;
     ColumnIds param_columns; /* of each parameter the column that it stands for; NO_COLUMN = none */
     ColumnIds used;          /* layout: stack of what was counted */
+    bool has_volatile;       /* layout: some program has volatile calls */
     Status *failed;          /* an estimate that ran out of memory: it has no other way to tell */
 } Planner;
 
@@ -176,11 +173,13 @@ static inline bool rel_has(const Rel *r, uint32_t place)
 
 /* ---- rel.c ---- */
 
-/*
- * How freely a parent lets projects below it be dropped: plain columns only; what can be computed any number of times; or, when only
- * sorts and limits are between it and the result, subqueries too, which then run for the rows that are left.
- */
-typedef enum RelMode { REL_COLUMNS, REL_ANY, REL_OUTPUT } RelMode;
+/* What a parent can compute in the place of a project below it (rel_project.c). */
+typedef enum RelMode {
+    REL_COLUMNS,  /* nothing: only plain columns may pass */
+    REL_NULLABLE, /* an outer join is between: what is NULL when its columns are */
+    REL_ANY,      /* whatever can be computed any number of times */
+    REL_OUTPUT    /* the same, and only sorts and limits are between it and the result */
+} RelMode;
 STATUS rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out);
 /* For EXISTS: without whatever neither adds the first row nor takes the last one away. */
 Rel *rel_without_trimmings(Rel *r);
@@ -188,6 +187,31 @@ Rel *rel_without_trimmings(Rel *r);
 STATUS rel_lift_conditions(Planner *p, Rel *r, Exprs *to);
 /* Calls fn for every column that e names, sublinks' outer ones included, aliases replaced. */
 STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const Column *c), void *arg);
+
+/* ---- rel_project.c ---- */
+
+/*
+ * Makes aliases of the columns of a project that a parent of this mode can compute. `input` is the Rel below it.
+ * *out_kept computes the rest; NULL: there is none.
+ */
+STATUS rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept);
+/* The same for arguments of lag, first_value and their like that may fail: *out_kept fetches their columns in their place. */
+STATUS rel_defer_window(Planner *p, const Logical *window, const Logical **out_kept);
+/* Is an expression without aliases too large to have its columns replaced once more? */
+bool rel_is_huge(const Expr *e);
+
+/* ---- conditions.c ---- */
+
+/* AND of the conditions, which are placed already, in the order in which they are tested. */
+STATUS build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out);
+/* Does it compare columns and values as they are? Such a test is made before those that compute. */
+bool build_is_simple(const Expr *cond);
+/* Has it a sublink that names columns from outside, and so runs for each row? */
+bool build_is_correlated(const Expr *e);
+/* Has it no volatile call, and no subquery but those that are one value for all rows? It may then be tested anywhere. */
+bool build_is_movable(const Expr *e);
+/* Does it compute from a column by casts, arithmetic or routines, which is what users guard by other conditions? */
+bool build_may_fail(const Expr *e);
 
 /* ---- either.c ---- */
 
@@ -227,8 +251,8 @@ STATUS place_subplan(Planner *p, const Expr *sublink, const Expr **out);
 
 /* ---- build.c ---- */
 
-/* A node whose rows are those of `r` that satisfy all of `conds` (consumed: the array may be changed). */
-STATUS build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out);
+/* A node whose rows are those of `r` that satisfy all of `conds` (consumed: the array may be changed). `order` is a wish, or NULL. */
+STATUS build_rel(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, Physical **out);
 /*
  * With its WITH queries. The root is a PROJECT that delivers exactly `output`, in order. `outer` (NULL at the top) gets the columns
  * that the query takes from outside.
@@ -239,23 +263,21 @@ STATUS build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right
 /* Rows of `in` that satisfy all; *io itself when there are none. */
 STATUS build_filter(Planner *p, const Exprs *conds, Physical **io);
 STATUS plan_append(Planner *p, Exprs *to, const Exprs *more);
-/* AND of the conditions, which are placed already. */
-STATUS build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out);
 STATUS build_first(Planner *p, int64_t rows, Physical **io); /* the first ones */
 /* A project that delivers these columns, under these ids; `types` NULL: in the representations they have. */
 STATUS build_columns(Planner *p, const LogicalColumns *columns, const LogicalColumns *types, Physical **io);
 
 /* ---- scan.c ---- */
-STATUS build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out);
 /* What build_scan would make costs; *out_by_index: it would use an index, and have the order by it if one is given. */
-STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                   bool *out_by_index);
 /* May the plan read by this index? */
 bool scan_may_use(const Planner *p, const CatRelation *table, const CatIndex *x);
 
 /* ---- past_scan.c: build_scan and scan_price for a LogicalScan that is `past` ---- */
-STATUS build_past_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
-STATUS past_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+STATUS build_past_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out);
+STATUS past_scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                        bool *out_by_index);
 
 /* ---- computed.c: indexes that compute; ids as in scan.c: by attribute, plus one, 0 = not read ---- */
@@ -272,7 +294,7 @@ STATUS index_implied(Planner *p, const CatRelation *rel, const ColumnId *ids, co
                      bool *out, bool *out_wants_params);
 
 /* ---- join.c ---- */
-STATUS build_join(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_join(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out);
 
 /* ---- params.c ---- */
 /* The expression with the values of $1.. in it, if the plan is for one execution. */
@@ -320,5 +342,9 @@ double cost_type_width(const ValueType *t);
 /* Columns and programs of a finished tree; `prefix`: more columns may follow those of the root. */
 STATUS layout_tree(Planner *p, Physical **io_root, bool prefix);
 STATUS layout_subplan(Planner *p, PhysicalSubplan *s);
+
+/* ---- effects.c ---- */
+/* Sets PhysicalExprs.in_turn in a plan that is laid out. */
+STATUS effects_keep_in_turn(Planner *p);
 
 #endif

@@ -128,6 +128,7 @@ static Status run(Planner *p, const LogicalStatement *s)
         TRY(layout_subplan(p, &p->subplans.v[i]));
     }
     TRY(layout_tree(p, &plan->root, true));
+    TRY(p->has_volatile ? effects_keep_in_turn(p) : ST_OK);
     plan->subplans = p->subplans.v;
     plan->n_subplans = p->subplans.n;
     plan->ctes = p->ctes.v;

@@ -1,9 +1,8 @@
 /*
  * plan/rel.c: the first pass: from the logical tree to Rels (see plan_int.h).
  *
- * A project is dropped when whoever is above can compute its expressions as well: then its columns are aliases. Not when they are
- * volatile (they would be computed more or less often), and below an outer join only plain columns may pass, because a constant
- * would not become NULL there.
+ * A subquery may pass through here several times, once for each form that is tried. Each time states anew what its columns are, and reads
+ * nothing that an earlier time has left.
  */
 #include "base/code_paths.h"
 #include "expr/fold.h"
@@ -29,10 +28,7 @@ static void produce(Planner *p, const Logical *l, uint32_t place)
 {
     uint32_t passed = l->kind == LOGICAL_WINDOW ? l->left->columns.n : 0;
     for (uint32_t i = passed; i < l->columns.n; i++) {
-        Column *c = plan_column(p, l->columns.v[i].id);
-        c->producer = l;
-        c->index = i;
-        c->place = place;
+        *plan_column(p, l->columns.v[i].id) = (Column){.producer = l, .place = place, .index = i};
     }
 }
 
@@ -158,46 +154,6 @@ static Status take_apart(Planner *p, const Expr *condition, Exprs *to)
 
 /* ---- operators ---- */
 
-/* Do all columns come from the project's input? One of an outer query, or of the left side of a LATERAL, does not become NULL with it. */
-static bool names_only_input(const Planner *p, const Logical *l)
-{
-    const LogicalColumns *from = &l->left->columns;
-    bool yes = true;
-    for (uint32_t i = 0; i < from->n; i++) {
-        plan_column(p, from->v[i].id)->at = 1;
-    }
-    for (uint32_t i = 0; i < l->u.project.n; i++) {
-        const Expr *e = l->u.project.v[i];
-        yes &= e->kind != EXPR_COLUMN || plan_column(p, e->u.column)->at == 1;
-    }
-    for (uint32_t i = 0; i < from->n; i++) {
-        plan_column(p, from->v[i].id)->at = 0;
-    }
-    return yes;
-}
-
-static bool may_drop(const Planner *p, const Logical *l, RelMode mode)
-{
-    const unsigned never = EXPR_HAS_VOLATILE | EXPR_HAS_SET | (mode == REL_OUTPUT ? 0 : EXPR_HAS_SUBLINK);
-    for (uint32_t i = 0; i < l->u.project.n; i++) {
-        const Expr *e = l->u.project.v[i];
-        if (e->kind != EXPR_COLUMN && (mode == REL_COLUMNS || (e->facts & never))) {
-            return false;
-        }
-    }
-    return mode != REL_COLUMNS || names_only_input(p, l);
-}
-
-static Status drop_project(Planner *p, const Logical *l)
-{
-    COUNT_PATH(plan_projection_dropped);
-    for (uint32_t i = 0; i < l->u.project.n; i++) {
-        plan_column(p, l->columns.v[i].id)->alias = l->u.project.v[i];
-    }
-    p->aliases |= l->u.project.n > 0;
-    return ST_OK;
-}
-
 /* What the project computes as this column; NULL: it is none of its columns. */
 static const Expr *project_column(const Logical *project, const Expr *column)
 {
@@ -221,33 +177,53 @@ static bool sorts_by_sublink(const Logical *l)
     return false;
 }
 
-static bool is_produced(void *planner, ColumnId id)
+static void mark_columns(const Planner *p, const LogicalColumns *columns, uint32_t mark)
 {
-    return plan_column(planner, id)->place != 0;
+    for (uint32_t i = 0; i < columns->n; i++) {
+        plan_column(p, columns->v[i].id)->at = mark;
+    }
+}
+
+typedef struct Unmarked {
+    const Planner *p;
+    bool found;
+} Unmarked;
+
+static ExprVisit find_unmarked(void *arg, const Expr *e)
+{
+    Unmarked *u = arg;
+    const LogicalQuery *q = e->kind == EXPR_SUBLINK ? e->u.sublink->query : NULL;
+    u->found |= e->kind == EXPR_COLUMN && plan_column(u->p, e->u.column)->at == 0;
+    for (uint32_t i = 0; q != NULL && i < q->n_outer; i++) {
+        u->found |= plan_column(u->p, q->outer[i])->at == 0;
+    }
+    return EXPR_DESCEND;
 }
 
 /*
- * Does the select list below a LIMIT or OFFSET name columns from outside, which alone have been produced by now? A second look at a changed
+ * Does the select list below a LIMIT or OFFSET name columns from outside? A second look at a changed
  * row keeps what it has computed from the old version (partners.c), so it must not be computed above.
  */
 static bool keeps_outer_values(const Planner *p, const Logical *limit)
 {
     const Logical *l = limit->left;
-    bool names = false;
-    Error too_deep;
+    Unmarked outer = {.p = p};
     if (p->plan->statement->read_only || limit->u.limit.barrier) {
         return false;
     }
     while (l->kind == LOGICAL_SORT || l->kind == LOGICAL_LOCK) {
         l = l->left;
     }
-    err_clear(&too_deep);
-    for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->u.project.n && !names; i++) {
-        if (expr_uses_columns(l->u.project.v[i], is_produced, (void *)(uintptr_t)p, &too_deep, &names) != ST_OK) {
-            return true;
-        }
+    if (l->kind != LOGICAL_PROJECT) {
+        return false;
     }
-    return names;
+    mark_columns(p, &l->left->columns, 1);
+    for (uint32_t i = 0; i < l->u.project.n && !outer.found; i++) {
+        const bool is_too_deep = expr_walk(l->u.project.v[i], find_unmarked, &outer, NULL) != ST_OK;
+        outer.found |= is_too_deep;
+    }
+    mark_columns(p, &l->left->columns, 0);
+    return outer.found;
 }
 
 /* What the parent `l`, which may be told `mode` itself, allows below its left (right) side. */
@@ -255,21 +231,19 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
 {
     const RelMode once = mode == REL_OUTPUT ? REL_ANY : mode;
     switch (l->kind) {
-    case LOGICAL_PROJECT: /* one that is dropped stands for nothing: what is below it meets the same parents */
-        return !may_drop(p, l, mode) ? REL_ANY : may_drop(p, l, REL_COLUMNS) ? mode : once;
     case LOGICAL_LIMIT: return mode != REL_OUTPUT && keeps_outer_values(p, l) ? REL_COLUMNS : mode;
     case LOGICAL_REMOTE:
     case LOGICAL_LOCK: return mode; /* computed above it */
-    case LOGICAL_SORT: return sorts_by_sublink(l) ? once : mode;
+    case LOGICAL_SORT: return sorts_by_sublink(l) ? REL_COLUMNS : mode;
     case LOGICAL_FILTER:
     case LOGICAL_WINDOW: return once; /* both pass their input on */
     case LOGICAL_JOIN:
         if (l->u.join.kind == LOGICAL_INNER || l->u.join.kind == (right ? LOGICAL_RIGHT : LOGICAL_LEFT)) {
             return once;
         }
-        return REL_COLUMNS;
+        return mode == REL_COLUMNS ? mode : REL_NULLABLE;
     case LOGICAL_DISTINCT: return REL_COLUMNS; /* computed once, not again for what is left */
-    default: return REL_ANY;
+    default: return REL_ANY;                   /* a project judges its columns by what they stand for in the end */
     }
 }
 
@@ -507,9 +481,11 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     if (l->right != NULL) {
         TRY(rel_make(p, l->right, mode_below(p, l, mode, true), &right));
     }
-    if (l->kind == LOGICAL_PROJECT && may_drop(p, l, mode)) {
+    TRY(l->kind == LOGICAL_WINDOW && mode >= REL_ANY ? rel_defer_window(p, l, &l) : ST_OK);
+    TRY(l->kind == LOGICAL_PROJECT ? rel_defer_project(p, l, left, mode, &l) : ST_OK);
+    if (l == NULL) {
         *out = left;
-        return drop_project(p, l);
+        return ST_OK;
     }
     if (l->kind == LOGICAL_FILTER) {
         TRY(make_filter(p, l, left, out));

@@ -44,40 +44,47 @@ bool trial_is_repeatable(const Rel *r)
                          trial_is_repeatable(r->right));
 }
 
-static Status build_copy(Planner *p, const Rel *r, const Exprs *conds, PhysicalCost *out)
+/* The copy appends to the planner's other arrays behind their ends, or to copies of them. */
+Status trial_planner(const Planner *p, Arena *scratch, Planner *out_copy)
 {
-    Exprs own = {0};
-    Outer outer;
-    Physical *n;
-    p->columns = arena_copy(p->b.arena, p->columns, p->n_columns * sizeof *p->columns);
-    p->columns_cap = p->n_columns;
-    p->cte_names.v = arena_copy(p->b.arena, p->cte_names.v, p->cte_names.n * sizeof *p->cte_names.v);
-    p->cte_names.cap = p->cte_names.n;
-    if (p->columns == NULL || p->cte_names.v == NULL) {
-        return plan_nomem(p);
-    }
-    TRY(plan_append(p, &own, conds));
-    p->outer = NULL;
-    place_begin(p, &outer, r->first, r->end, true);
-    TRY(build_rel(p, r, own, &n));
-    *out = n->cost;
-    return ST_OK;
+    *out_copy = *p;
+    out_copy->b.arena = scratch;
+    out_copy->outer = NULL; /* whatever comes from outside is a parameter */
+    out_copy->columns = arena_copy(scratch, p->columns, p->n_columns * sizeof *p->columns);
+    out_copy->columns_cap = p->n_columns;
+    out_copy->cte_names.v = arena_copy(scratch, p->cte_names.v, p->cte_names.n * sizeof *p->cte_names.v);
+    out_copy->cte_names.cap = p->cte_names.n;
+    return out_copy->columns != NULL && out_copy->cte_names.v != NULL ? ST_OK : plan_nomem(p);
 }
 
-/* The copy appends to the planner's other arrays behind their ends, or to copies of them. */
-Status trial_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out)
+static Status build_copy(const Planner *p, Arena *scratch, const Rel *r, const Exprs *conds, const PlanOrder *order,
+                         Physical **out)
+{
+    PhysicalPlan plan = {.statement = p->plan->statement};
+    Planner copy;
+    Exprs own = {0};
+    Outer outer;
+    TRY(trial_planner(p, scratch, &copy));
+    copy.plan = &plan;
+    copy.in_trial = true;
+    TRY(plan_append(&copy, &own, conds));
+    place_begin(&copy, &outer, r->first, r->end, true);
+    return build_rel(&copy, r, own, order, out);
+}
+
+Status trial_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
+                   uint32_t *out_served)
 {
     ASSERT(trial_is_allowed(p));
     p->n_trials++;
     Arena scratch;
-    PhysicalPlan plan = {.statement = p->plan->statement};
-    Planner copy = *p;
+    Physical *n = NULL;
     arena_init(&scratch, p->cx->budget, SCRATCH_BYTES);
-    copy.b.arena = &scratch;
-    copy.plan = &plan;
-    copy.order = order;
-    copy.in_trial = true;
-    const Status st = build_copy(&copy, r, conds, out);
+    const Status st = build_copy(p, &scratch, r, conds, order, &n);
+    if (st == ST_OK) {
+        *out = n->cost;
+        *out_served = order != NULL ? order_served_keys(order, n) : 0;
+    }
     arena_done(&scratch);
     return st;
 }

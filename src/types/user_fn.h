@@ -53,6 +53,7 @@ typedef struct UserFn {
     uint32_t n_params;
     const RoutineParam *args; /* [row.nargs] those that a call gives */
     ValueType result;
+    float cost; /* pg_proc.procost; 0 = not known */
 
     /* Only of a call. */
     RecordFields columns; /* of a result of type record: the output parameters, or the column definition list */

@@ -156,6 +156,7 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
     u->schema = cat_get_oid(&row[pg_proc_pronamespace]);
     u->owner = cat_get_oid(&row[pg_proc_proowner]);
     u->language = catalog_routine_language(row);
+    u->cost = row[pg_proc_procost].f32;
     u->switches_context = row[pg_proc_prosecdef].u8 != 0 || row[pg_proc_proconfig].state == HEAP_PRESENT;
     TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_prorettype]), &u->result));
     if (cat_get_oid(&row[pg_proc_provariadic]) != 0) {

@@ -30,12 +30,7 @@ Status fallback_begin(Op *loop, Fallback *f, const Chunk *left, uint32_t first, 
 {
     ASSERT(!f->is_active && first < chunk_rows(left));
     TRY(f->join == NULL ? make_join(loop, f, repeats) : ST_OK);
-    f->rest = *left;
-    f->rest.sel = f->rest_sel;
-    f->rest.sel_count = chunk_rows(left) - first;
-    for (uint32_t i = 0; i < f->rest.sel_count; i++) {
-        f->rest_sel[i] = (uint16_t)sel_row(left->sel, first + i);
-    }
+    chunk_rest(left, first, f->rest_sel, &f->rest);
     f->kept = kept;
     if (f->scan == NULL) {
         rows_read_again(kept);

@@ -47,6 +47,9 @@ typedef struct NestedLoop {
     bool open;
     bool matched; /* the left row has been */
     const Chunk *right;
+    uint32_t tested; /* rows of `right`: those behind them are left because the next one fails */
+    Chunk rest;
+    uint16_t *rest_sel; /* NULL: not needed yet */
     uint16_t *matches;
     uint32_t at, n_matches;
     uint16_t *left_rows; /* [capacity] of each row of out */
@@ -142,6 +145,7 @@ static Status open_right(Op *op, NestedLoop *s)
     const PhysicalJoin *j = &op->node->u.join;
     s->open = true;
     s->matched = false;
+    s->right = NULL;
     s->at = s->n_matches = 0;
     if (s->merge != NULL) {
         return merge_find(s->merge, sel_row(s->left->sel, s->row));
@@ -169,9 +173,24 @@ static Status open_right(Op *op, NestedLoop *s)
     return op_restart(op->child[1]);
 }
 
+static Status rest_of_right(Op *op, NestedLoop *s, Chunk **out)
+{
+    Exec *e = op->exec;
+    s->rest_sel = s->rest_sel != NULL ? s->rest_sel : ARENA_ARRAY(&e->arena, uint16_t, e->env->vector_size);
+    if (s->rest_sel == NULL) {
+        return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->rest_sel);
+    }
+    chunk_rest(s->right, s->tested, s->rest_sel, &s->rest);
+    *out = &s->rest;
+    return ST_OK;
+}
+
 static Status next_right(Op *op, NestedLoop *s, Chunk **out)
 {
     ExecAnswer answer;
+    if (s->right != NULL && s->tested < chunk_rows(s->right)) {
+        return rest_of_right(op, s, out);
+    }
     if (s->merge != NULL) {
         return merge_next(s->merge, out);
     }
@@ -203,7 +222,7 @@ static void constant(Vector *to, const Vector *from, uint32_t row)
 static Status find_matches(Op *op, NestedLoop *s)
 {
     const Chunk *r = s->right;
-    uint32_t n = chunk_rows(r);
+    uint32_t n = s->tested = chunk_rows(r);
     s->at = 0;
     if (s->condition.state == NULL) {
         for (uint32_t i = 0; i < n; i++) {
@@ -221,7 +240,8 @@ static Status find_matches(Op *op, NestedLoop *s)
         vec_ref(&s->pair->columns[n_left + i], &r->columns[i]);
     }
     s->pair->count = r->count;
-    TRY(expr_filter(s->condition.state, s->pair, r->sel, n, s->matches, &s->n_matches));
+    TRY(op_exprs_filter(&s->condition, s->pair, r->sel, &n, s->matches, &s->n_matches));
+    s->tested = n;
     op->stats.rows_removed += n - s->n_matches;
     s->work += left_only(op) ? n * PAIR_WORK : fmax(0, n - s->n_matches * MATCH_PAIRS) * PAIR_WORK;
     return ST_OK;
@@ -428,7 +448,7 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
 
 static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
 {
-    const uint32_t most = op->wanted < s->out->capacity ? op->wanted : s->out->capacity;
+    const uint32_t most = s->condition.in_turn ? 1 : op->wanted < s->out->capacity ? op->wanted : s->out->capacity;
     chunk_reset(s->out);
     *out_answer = EXEC_OUTPUT;
     while (s->row < chunk_rows(s->left) && !is_due(s)) {
@@ -456,7 +476,8 @@ static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
     const Physical *p = op->node;
     bool wanted = p->u.join.kind == LOGICAL_SEMI;
     uint32_t n = 0;
-    for (; s->row < chunk_rows(s->left) && !is_due(s); s->row++) {
+    const uint32_t most = s->condition.in_turn ? 1 : op->wanted;
+    for (; s->row < chunk_rows(s->left) && !is_due(s) && (n == 0 || n < most); s->row++) {
         Chunk *right;
         Status st = open_right(op, s);
         while (st == ST_OK && s->n_matches == 0 && (st = next_right(op, s, &right)) == ST_OK && right != NULL) {

@@ -228,6 +228,7 @@ static Status keep_rows(Op *op, KeyedScan *s)
     source->wanted = UINT32_MAX;
     source->skips_filter = true;
     while (st == ST_OK && answer == EXEC_OUTPUT && !row_hash_is_full(&s->table)) {
+        in = NULL;
         st = op_next(source, &in, &answer);
         st = st == ST_OK && in != NULL ? keep_chunk(s, in) : st;
     }
@@ -235,6 +236,10 @@ static Status keep_rows(Op *op, KeyedScan *s)
     source->stats.rows = before.rows; /* EXPLAIN counts the runs that were asked for */
     source->stats.loops = before.loops;
     source->stats.rows_rejected = before.rows_rejected;
+    if (st != ST_OK && answer == EXEC_OUTPUT && in != NULL && expr_is_row_error(st)) {
+        err_clear(op->exec->cx->err); /* the key of a row that another condition rejects: the scans go on */
+        st = ST_OK;
+    }
     TRY(st);
     s->phase = answer == EXEC_DONE ? LOOKS_UP : TOO_LARGE;
     if (s->phase == TOO_LARGE) {

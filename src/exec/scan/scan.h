@@ -56,10 +56,10 @@ typedef struct ScanFilter {
     uint16_t *marked; /* [capacity] */
 } ScanFilter;
 STATUS scan_filter_open(Op *op, const PhysicalScan *scan, ScanFilter *out);
-/* How many rows to filter at a time: with volatile functions none more than are wanted. */
+/* How many rows to filter at a time: if it is paced, none more than are wanted. */
 static inline uint32_t scan_filter_rows(const Op *op, const ScanFilter *f, uint32_t n)
 {
-    return f->filter.in_turn && n > 1 ? 1 : f->filter.is_volatile && op->wanted < n ? op->wanted : n;
+    return f->filter.in_turn && n > 1 ? 1 : f->filter.is_paced && op->wanted < n ? op->wanted : n;
 }
 /*
  * How many rows to fetch by their addresses for the next chunk, when `fetched` have been since the start. Chunks grow, because who reads by an

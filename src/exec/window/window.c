@@ -133,7 +133,8 @@ static Status window_open(Op *op)
     s->node = w;
     s->marks = SCRATCH(a, uint8_t, op->exec->env->vector_size);
     s->ascending = SCRATCH(a, uint16_t, op->capacity);
-    if (types == NULL || s->marks == NULL || s->ascending == NULL) {
+    s->rest_sel = SCRATCH(a, uint16_t, op->child[0]->capacity);
+    if (types == NULL || s->rest_sel == NULL || s->marks == NULL || s->ascending == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *s->ascending);
     }
     for (uint32_t i = 0; i < op->capacity; i++) {
@@ -174,7 +175,7 @@ static STATUS add_input(Op *op, const Chunk *in)
     uint32_t n = chunk_rows(in);
     uint32_t column = 0;
     const Vector marks = {.phys = P_BOOL, .kind = VEC_FLAT, .capacity = op->exec->env->vector_size, .data = s->marks};
-    Status st = op_exprs_eval(&s->inputs, in, in->sel, n);
+    Status st = op_exprs_project(&s->inputs, in, in->sel, &n);
     st = st != ST_OK ? st : changes_mark(&s->changes, s->inputs.values, in->sel, n, s->marks);
     if (st != ST_OK) {
         return st;
@@ -187,7 +188,9 @@ static STATUS add_input(Op *op, const Chunk *in)
     for (uint32_t i = 0; i < s->n_passed; i++) {
         s->columns[column++] = &in->columns[s->passed[i]];
     }
-    return window_buffer_add(&s->buffer, s->columns, in->sel, n);
+    st = window_buffer_add(&s->buffer, s->columns, in->sel, n);
+    chunk_rest(in, n, s->rest_sel, &s->rest);
+    return st;
 }
 
 /* ---- rows that are given out ---- */
@@ -248,6 +251,9 @@ static Status window_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (st == ST_OK && in != NULL) {
         st = add_input(op, in);
     }
+    while (st == ST_OK && chunk_rows(&s->rest) > 0 && s->at >= ready(op)) {
+        st = add_input(op, &s->rest);
+    }
     if (st != ST_OK) {
         return st;
     }
@@ -276,6 +282,7 @@ static Status window_restart(Op *op)
     }
     s->at = s->last_partition = s->last_peers = 0;
     s->started = false;
+    s->rest = (Chunk){0};
     return ST_OK;
 }
 

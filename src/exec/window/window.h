@@ -149,6 +149,8 @@ typedef struct WindowCall {
 typedef struct WindowState {
     const PhysicalWindow *node;
     OpExprs inputs;
+    Chunk rest; /* of the last input, from a row on for which `inputs` fail; no rows: there is none */
+    uint16_t *rest_sel;
     KeyChanges changes;
     uint8_t *marks;
     const Vector **columns; /* of the buffer, for adding */

@@ -296,7 +296,7 @@ static bool violates(const Batch *b, uint32_t check, uint32_t i)
     return !vec_is_null(v, number) && *(const uint8_t *)vec_at(v, number) == 0;
 }
 
-/* Policies judge a row before NOT NULL does, so they also see the row at `limit`. */
+/* Policies judge a row before NOT NULL does, so they also see the row at `limit`. No check sees a row that an earlier one has refused. */
 static STATUS check_conditions(Batch *b)
 {
     const PhysicalModify *plan = b->plan;
@@ -305,10 +305,12 @@ static STATUS check_conditions(Batch *b)
     }
     const AclMode own = b->kind == LOGICAL_INSERT ? ACL_INSERT : ACL_UPDATE;
     uint32_t n = b->limit + (b->limit < b->n && plan->logical_checks[0].policy != 0);
-    TRY(n > 0 ? evaluate(b, &b->checks, b->row, n) : ST_OK);
     for (uint32_t k = 0; k < plan->checks.n; k++) {
         const AclMode policy = plan->logical_checks[k].policy;
         n = policy != 0 ? n : b->limit;
+        const Status st = op_exprs_eval_one(&b->checks, k, b->row, b->sel, n);
+        b->failed = st != ST_OK ? &b->checks : NULL;
+        TRY(st);
         for (uint32_t i = 0; i < n && (policy == 0 || policy == own); i++) {
             if (violates(b, k, i)) {
                 b->limit = n = i;

@@ -200,8 +200,8 @@ static void show_row(Instead *s)
 static STATUS check_row(Action *action, Instead *s)
 {
     const PhysicalModify *plan = action->plan;
-    TRY(plan->checks.n > 0 ? op_exprs_eval(&action->checks, s->row, &s->number, 1) : ST_OK);
     for (uint32_t k = 0; k < plan->checks.n; k++) {
+        TRY(op_exprs_eval_one(&action->checks, k, s->row, &s->number, 1));
         const Vector *v = action->checks.values[k];
         if (!vec_is_null(v, s->number) && *(const uint8_t *)vec_at(v, s->number) == 0) {
             return write_check_error(&s->writer, plan->check_names[k], true, s->new_row);

@@ -266,19 +266,6 @@ static Status distribute_own(Group *g, uint32_t leaf)
     return ST_OK;
 }
 
-static ExprVisit find_correlated(void *arg, const Expr *e)
-{
-    bool *found = arg;
-    *found |= e->kind == EXPR_SUBLINK && ((const LogicalQuery *)e->u.sublink->query)->n_outer > 0;
-    return *found ? EXPR_STOP : e->facts & EXPR_HAS_SUBLINK ? EXPR_DESCEND : EXPR_SKIP;
-}
-
-Status join_is_late(const Group *g, const Expr *e, bool *out)
-{
-    *out = false;
-    return e->facts & EXPR_HAS_SUBLINK ? expr_walk(e, find_correlated, out, g->p->cx->err) : ST_OK;
-}
-
 /* The others: those that must be computed for each result row stay. */
 static Status distribute(Group *g)
 {
@@ -298,8 +285,7 @@ static Status distribute(Group *g)
         TRY(join_leaves_of(g, e, &leaves));
         uint32_t leaf = leaves == 0 ? first_inner(g) : join_first(leaves);
         if (join_is_lone(leaves) && g->v[leaf].kind == LOGICAL_INNER) {
-            bool late;
-            TRY(join_is_late(g, e, &late));
+            const bool late = build_is_correlated(e);
             TRY(PUSH(g->p, late ? &g->v[leaf].late : &g->v[leaf].conds, e));
         } else {
             TRY(add_edge(g, e, leaves, 0));
@@ -316,10 +302,10 @@ static Status build_leaf(Group *g, Leaf *leaf)
 {
     Planner *p = g->p;
     if (!leaf->lateral) {
-        return build_rel(p, leaf->rel, leaf->conds, &leaf->plan);
+        return build_rel(p, leaf->rel, leaf->conds, NULL, &leaf->plan);
     }
     place_begin(p, &leaf->outer, leaf->rel->first, leaf->rel->end, false);
-    Status st = build_rel(p, leaf->rel, leaf->conds, &leaf->plan);
+    Status st = build_rel(p, leaf->rel, leaf->conds, NULL, &leaf->plan);
     place_end(p, &leaf->outer);
     Mask m = {g, 0};
     for (uint32_t i = 0; st == ST_OK && i < leaf->outer.params.n; i++) {
@@ -350,7 +336,7 @@ static Status join_full(Group *g, const Rel *r, Physical **out)
     return build_filter(g->p, &g->conds, out);
 }
 
-static Status join_group(Group *g, const Rel *r, PlanOrder *order, Physical **out)
+static Status join_group(Group *g, const Rel *r, const PlanOrder *order, Physical **out)
 {
     const JoinTree *tree;
     TRY(collect(g, r, false, 0));
@@ -364,7 +350,7 @@ static Status join_group(Group *g, const Rel *r, PlanOrder *order, Physical **ou
     return build_filter(g->p, &g->conds, out);
 }
 
-Status build_join(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+Status build_join(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Arena scratch;
     Group g = {.p = p, .v = ARENA_ARRAY(p->b.arena, Leaf, LEAVES_MAX), .scratch = &scratch, .first_part = 1};

@@ -114,8 +114,6 @@ struct JoinTree {
 
 /* The leaves whose columns the expression names. */
 STATUS join_leaves_of(const Group *g, const Expr *e, uint64_t *out);
-/* Does the condition run a subquery for each row? */
-STATUS join_is_late(const Group *g, const Expr *e, bool *out);
 static inline uint64_t join_bit(uint32_t leaf)
 {
     return UINT64_C(1) << leaf;
@@ -190,7 +188,7 @@ STATUS join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const
 /* ---- join_first.c ---- */
 
 /* Replaces the order that join_order has chosen, and the plan of its first leaf, if that suits the wish `o` (or NULL) better. */
-STATUS join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io);
+STATUS join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io);
 
 /* ---- join_unique.c ---- */
 

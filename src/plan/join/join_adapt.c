@@ -131,13 +131,13 @@ static bool reads_past(const Rel *r)
     return r != NULL && (r->kind == LOGICAL_SCAN ? r->l->u.scan.past : reads_past(r->left) || reads_past(r->right));
 }
 
-/* A subquery that runs only once is no obstacle. */
+/* A subquery that runs only once is no obstacle. A condition that may fail is one: it would meet rows that no look-up finds. */
 static Status are_plain(const Group *g, const Exprs *conds, bool *io)
 {
     for (uint32_t i = 0; i < conds->n && *io; i++) {
-        bool is_late;
-        TRY(join_is_late(g, conds->v[i], &is_late));
-        *io = !is_late && !(conds->v[i]->facts & EXPR_HAS_VOLATILE);
+        const Expr *e;
+        TRY(place_aliases(g->p, conds->v[i], &e));
+        *io = !(e->facts & EXPR_HAS_VOLATILE) && !build_may_fail(e);
     }
     return ST_OK;
 }

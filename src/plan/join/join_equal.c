@@ -40,8 +40,9 @@ static bool ties_columns(const Expr *e)
 static const Expr *value_of(const Expr *cond, const Expr *a, Oid oper)
 {
     for (uint32_t i = 0; i < 2 && join_is_equality(cond) && cond->u.call->oper == oper; i++) {
-        if (column_of(cond->args[i]) == column_of(a) && expr_is_row_free(cond->args[1 - i])) {
-            return cond->args[1 - i];
+        const Expr *value = cond->args[1 - i];
+        if (column_of(cond->args[i]) == column_of(a) && !(value->facts & EXPR_HAS_COLUMN) && build_is_movable(value)) {
+            return value;
         }
     }
     return NULL;

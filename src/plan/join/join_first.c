@@ -43,7 +43,7 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
 {
     const Leaf *l = &g->v[leaf];
     PhysicalCost cost = l->plan->cost;
-    uint32_t n_keys;
+    uint32_t n_keys, n_served = 0;
     *out = (Lead){.leaf = leaf};
     TRY(keys_of_leaf(g, o, leaf, &n_keys));
     out->order = order_prefix(o, n_keys);
@@ -57,8 +57,8 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
         if (!trial_is_allowed(g->p) || !trial_is_repeatable(l->rel)) {
             return ST_OK;
         }
-        TRY(trial_price(g->p, l->rel, &l->conds, &out->order, &cost));
-        if (order_served_keys(&out->order) == 0) {
+        TRY(trial_price(g->p, l->rel, &l->conds, &out->order, &cost, &n_served));
+        if (n_served == 0) {
             return ST_OK;
         }
     }
@@ -67,24 +67,11 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
     cautious.limit *= CAUTION;
     cost = out->tree->cost;
     cost.rows = all->cost.rows;
-    out->price = cost_in_order(g->p, &cautious, order_served_keys(&out->order), &cost);
+    out->price = cost_in_order(g->p, &cautious, n_served, &cost);
     return ST_OK;
 }
 
-static Status take_lead(Group *g, PlanOrder *o, Lead *lead)
-{
-    COUNT_PATH(plan_join_for_first_rows);
-    Leaf *l = &g->v[lead->leaf];
-    if (o->n > 0) {
-        lead->order = order_prefix(&lead->order, lead->order.n);
-        g->p->order = &lead->order;
-        TRY(build_rel(g->p, l->rel, l->conds, &l->plan));
-        order_report(o, order_served_keys(&lead->order));
-    }
-    return ST_OK;
-}
-
-Status join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io)
+Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
 {
     const JoinTree *all = *io;
     if (!order_is_limited(o) || g->p->in_trial || !g->p->settings->enable_nestloop ||
@@ -100,6 +87,11 @@ Status join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io)
     }
     g->first_part = best.first_part;
     g->keeps_order &= best.tree != NULL;
-    *io = best.tree != NULL ? best.tree : all;
-    return best.tree != NULL ? take_lead(g, o, &best) : ST_OK;
+    if (best.tree == NULL) {
+        return ST_OK;
+    }
+    COUNT_PATH(plan_join_for_first_rows);
+    *io = best.tree;
+    Leaf *first = &g->v[best.leaf];
+    return g->keeps_order ? build_rel(g->p, first->rel, first->conds, &best.order, &first->plan) : ST_OK;
 }

@@ -3,6 +3,7 @@
  * read by it when that costs less than sorting.
  */
 #include "plan/join/join.h"
+#include "plan/order.h"
 
 PhysicalCost join_sorted_cost(const Planner *p, const PhysicalCost *side)
 {
@@ -23,7 +24,7 @@ PhysicalCost join_merge_cost(const Planner *p, const PhysicalCost *left, const P
 }
 
 /* The leaf's table by an index in this order, if that is cheaper; *out NULL: it is not. */
-static Status by_index(Planner *p, const Leaf *leaf, PlanOrder *order, double sorted, Physical **out)
+static Status by_index(Planner *p, const Leaf *leaf, const PlanOrder *order, double sorted, Physical **out)
 {
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     Physical *n;
@@ -31,9 +32,8 @@ static Status by_index(Planner *p, const Leaf *leaf, PlanOrder *order, double so
     if (r->kind != LOGICAL_SCAN || leaf->lateral) {
         return ST_OK;
     }
-    p->order = order;
-    TRY(build_rel(p, leaf->rel, leaf->conds, &n));
-    *out = order->served && n->cost.total < sorted ? n : NULL;
+    TRY(build_rel(p, leaf->rel, leaf->conds, order, &n));
+    *out = order_is_served(order, n) && n->cost.total < sorted ? n : NULL;
     return ST_OK;
 }
 
@@ -46,8 +46,8 @@ static Status sort_side(Planner *p, const Leaf *leaf, const Exprs *keys, Physica
     if (order == NULL) {
         return plan_nomem(p);
     }
+    const PlanOrder wanted = {.keys = keys->v, .order = order, .n = keys->n, .limit = -1};
     if (leaf != NULL) {
-        PlanOrder wanted = {.keys = keys->v, .order = order, .n = keys->n, .limit = -1};
         TRY(by_index(p, leaf, &wanted, join_sorted_cost(p, c).total, &n));
         if (n != NULL) {
             *io = n;
@@ -58,6 +58,7 @@ static Status sort_side(Planner *p, const Leaf *leaf, const Exprs *keys, Physica
     TRY(build_node(p, PHYSICAL_SORT, *io, NULL, &n));
     n->u.sort.order = order;
     n->u.sort.keys = (PhysicalExprs){.exprs = keys->v, .n = keys->n};
+    order_promise(n, &wanted, wanted.n);
     cost_node(p, n);
     *io = n;
     return ST_OK;

@@ -133,7 +133,7 @@ static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const
     double loops = p->loops;
     p->loops = loops * left->cost.rows;
     place_begin(p, &o, leaf->rel->first, leaf->rel->end, false);
-    Status st = build_rel(p, &filter, rest, &right);
+    Status st = build_rel(p, &filter, rest, NULL, &right);
     place_end(p, &o);
     p->loops = loops;
     TRY(st);
@@ -267,6 +267,7 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     TRY(make_join(g, t, needy != NULL ? needy->kind : LOGICAL_INNER, &conds, out));
     TRY(needy != NULL ? join_has_one_partner(g, t->right->leaves, &conds, &(*out)->u.join.at_most_one) : ST_OK);
     (*out)->cost = t->cost;
+    (*out)->order = g->keeps_order ? (*out)->left->order : (PhysicalOrder){0};
     TRY(build_filter(g->p, &above, out));
     (*out)->cost = t->cost;
     return test_late(g, t, out);

@@ -380,12 +380,14 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
 static Status add_plain(Planner *p, const Exprs *from, Exprs *to)
 {
     for (uint32_t i = 0; i < from->n; i++) {
-        TRY(from->v[i]->facts & EXPR_HAS_SUBLINK ? ST_OK : PUSH(p, to, from->v[i]));
+        const Expr *e;
+        TRY(place_aliases(p, from->v[i], &e));
+        TRY(e->facts & EXPR_HAS_SUBLINK ? ST_OK : PUSH(p, to, e));
     }
     return ST_OK;
 }
 
-static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, PlanOrder *order, Lookup *out)
+static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, const PlanOrder *order, Lookup *out)
 {
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     Exprs all = {0};
@@ -432,41 +434,35 @@ static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, L
     }
     TRY(add_plain(p, &leaf->conds, &all));
     TRY(add_plain(p, conds, &all));
-    TRY(trial_price(p, leaf->rel, &all, NULL, &out->cost));
+    TRY(trial_price(p, leaf->rel, &all, NULL, &out->cost, &(uint32_t){0}));
     out->found = out->cost.total < whole / 2;
     return ST_OK;
+}
+
+static Status price_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t right, Lookup *out)
+{
+    Exprs conds = {0};
+    Exprs above = {0};
+    g->p->loops *= out->loops;
+    TRY(join_conditions(g, left, right, &conds, &above));
+    if (!may_use_index(g->p, leaf, &conds)) {
+        return price_subquery(g->p, leaf, &conds, out);
+    }
+    return out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(g->p, leaf, &conds, NULL, out);
 }
 
 /* As if the leaf were read as `out` says. What that makes, expressions and parameters, is forgotten at once. */
 static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t right, Lookup *out)
 {
-    Planner *p = g->p;
-    Exprs conds = {0};
-    Exprs above = {0};
-    const Planner before = *p;
-    ArenaMark mark = arena_mark(g->scratch);
-    p->b.arena = g->scratch;
-    p->outer = NULL; /* whatever comes from outside is a parameter */
-    p->loops *= out->loops;
-    memset(&p->params, 0, sizeof p->params); /* new ones are numbered from 0: it does not matter here */
-    memset(&p->param_columns, 0, sizeof p->param_columns);
-    Status st = join_conditions(g, left, right, &conds, &above);
-    if (st == ST_OK && may_use_index(p, leaf, &conds)) {
-        st =
-            out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(p, leaf, &conds, NULL, out);
-    } else if (st == ST_OK) {
-        st = price_subquery(p, leaf, &conds, out);
-    }
-    p->b.arena = before.b.arena;
-    p->outer = before.outer;
-    p->loops = before.loops;
-    p->params = before.params;
-    p->param_columns = before.param_columns;
-    p->columns = before.columns; /* there may be new ones, in other memory */
-    p->n_columns = before.n_columns;
-    p->columns_cap = before.columns_cap;
+    const ArenaMark mark = arena_mark(g->scratch);
+    Planner copy;
+    Group trial = *g;
+    trial.p = &copy;
+    TRY(trial_planner(g->p, g->scratch, &copy));
+    TRY(price_lookup(&trial, leaf, left, right, out));
+    g->p->n_trials = copy.n_trials;
     arena_rewind(g->scratch, mark);
-    return st;
+    return ST_OK;
 }
 
 /* Reading `leaf`, which is one of the two sides, by an index for each of `loops` rows of the other one, or once `in_order`. */
@@ -730,6 +726,7 @@ static void estimate_rows(Choice *c)
     const double rows = tie->above * joined_rows(like, a->cost.rows, b->cost.rows, tie->selectivity);
     c->rows = fmax(1, fmin(fmax(rows, t->cost.rows), t->rows_max));
     t->cost.total -= c->rows < t->cost.rows ? (t->cost.rows - c->rows) * c->g->p->settings->cpu_tuple_cost : 0;
+    t->cost.total = fmax(t->cost.total, t->cost.startup); /* it may have been priced for fewer rows */
     t->cost.rows = c->rows;
     if (c->g->weighs_risk) {
         const double least = tie->n_keys > 0 ? tie->least : sqrt(tie->selectivity);

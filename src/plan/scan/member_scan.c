@@ -6,6 +6,7 @@
  */
 #include <math.h>
 
+#include "plan/order.h"
 #include "plan/scan/members.h"
 
 /* Lookups of few rows, and merges of many scans, get short vectors. */
@@ -19,6 +20,7 @@ typedef struct Scanning {
     PhysicalMembers plan;
     uint32_t *chosen; /* members */
     uint32_t n_chosen;
+    uint32_t n_sorted; /* keys of the wish that the node serves: all or none */
 } Scanning;
 
 /* ---- sizes ---- */
@@ -183,29 +185,24 @@ static bool bounds_give_order(const Scanning *s, const PlanOrder *order)
     return yes;
 }
 
-static Status sort_scan(Planner *p, const PlanOrder *order, Physical **io)
-{
-    TRY(build_node(p, PHYSICAL_SORT, *io, NULL, io));
-    (*io)->u.sort.order = order->order;
-    TRY(place_exprs(p, order->keys, order->n, &(*io)->u.sort.keys));
-    cost_node(p, *io);
-    return ST_OK;
-}
-
 /* If the scans that have the order by themselves give most rows, the others are sorted. */
-static Status serve_order(Scanning *s, PlanOrder *order, const bool *served)
+static Status serve_order(Scanning *s, const PlanOrder *order)
 {
     PhysicalMembers *m = &s->plan;
     double balance = 0;
     for (uint32_t i = 0; i < m->n_scans; i++) {
-        balance += served[i] ? m->scans[i].node->cost.rows : -m->scans[i].node->cost.rows;
+        const Physical *scan = m->scans[i].node;
+        balance += order_is_served(order, scan) ? scan->cost.rows : -scan->cost.rows;
     }
-    order->served = balance > 0;
-    for (uint32_t i = 0; order->served && i < m->n_scans; i++) {
-        TRY(served[i] ? ST_OK : sort_scan(s->p, order, &m->scans[i].node));
+    if (balance <= 0) {
+        return ST_OK;
     }
-    if (!order->served || (order->keys[0]->kind == EXPR_COLUMN && bounds_give_order(s, order))) {
-        m->backward = order->served && order->order[0].descending;
+    s->n_sorted = order->n;
+    for (uint32_t i = 0; i < m->n_scans; i++) {
+        TRY(order_complete(s->p, order, &m->scans[i].node));
+    }
+    if (order->keys[0]->kind == EXPR_COLUMN && bounds_give_order(s, order)) {
+        m->backward = order->order[0].descending;
         return ST_OK;
     }
     PhysicalExprs keys;
@@ -225,30 +222,28 @@ static PlanOrder order_of_member(const PlanOrder *order)
 
 /* ---- the node ---- */
 
-static Status build_scans(Scanning *s, PlanOrder *order)
+static Status build_scans(Scanning *s, const PlanOrder *order)
 {
     Planner *p = s->p;
     uint32_t *scan_of = ARENA_ARRAY(p->b.arena, uint32_t, s->h->n_members);
-    bool *served = ARENA_ARRAY(p->b.arena, bool, s->n_chosen);
+    const PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
     s->plan.scans = ARENA_ARRAY(p->b.arena, MemberScan, s->n_chosen);
-    if (scan_of == NULL || served == NULL || s->plan.scans == NULL) {
+    if (scan_of == NULL || s->plan.scans == NULL) {
         return plan_nomem(p);
     }
     memset(scan_of, 0xff, s->h->n_members * sizeof *scan_of);
     for (uint32_t i = 0; i < s->n_chosen; i++) {
-        PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
         Rel member;
         TRY(enter_member(s, i, &member));
         TRY(build_scan(p, &member, &s->conds, order != NULL ? &own : NULL, &s->plan.scans[i].node));
-        served[i] = own.served;
         scan_of[s->chosen[i]] = s->plan.n_scans++;
     }
     produce_by(p, s->r->l);
     s->plan.scan_of = scan_of;
-    return order != NULL ? serve_order(s, order, served) : ST_OK;
+    return order != NULL ? serve_order(s, &own) : ST_OK;
 }
 
-static Status make_node(Scanning *s, Physical **out)
+static Status make_node(Scanning *s, const PlanOrder *order, Physical **out)
 {
     Planner *p = s->p;
     const LogicalColumns *columns = &s->r->l->columns;
@@ -266,7 +261,9 @@ static Status make_node(Scanning *s, Physical **out)
     }
     TRY(build_node(p, PHYSICAL_MEMBER_SCAN, NULL, NULL, out));
     Physical *n = *out;
+    order_promise(n, order, s->n_sorted);
     for (uint32_t i = 0; i < m->n_scans; i++) {
+        n->order.is_approximate |= m->scans[i].node->order.is_approximate;
         add_cost(&n->cost, &m->scans[i].node->cost, part);
         few &= m->scans[i].node->kind == PHYSICAL_INDEX_SCAN && m->scans[i].node->cost.rows <= FEW_ROWS;
     }
@@ -281,7 +278,7 @@ static Status make_node(Scanning *s, Physical **out)
     return ST_OK;
 }
 
-Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     Scanning s = {.p = p, .r = r, .h = r->l->u.scan.hierarchy};
     TRY(choose_members(&s, conds));
@@ -293,10 +290,10 @@ Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrde
         return ST_OK;
     }
     TRY(build_scans(&s, can_merge(&s, order) ? order : NULL));
-    return make_node(&s, out);
+    return make_node(&s, order, out);
 }
 
-Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                           bool *out_by_index)
 {
     enum { SAMPLES = 8 }; /* join planning asks often */

@@ -11,8 +11,8 @@
 STATUS members_read_steps(Planner *p, const Logical *scan, const Exprs *conds, PhysicalMembers *io);
 
 /* member_scan.c: build_scan and scan_price for a scan that has a hierarchy. */
-STATUS members_build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
-STATUS members_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+STATUS members_build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out);
+STATUS members_scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                           bool *out_by_index);
 /* The sizes of all members together. */
 void members_size(const Planner *p, const Hierarchy *h, double *out_pages, double *out_rows);

@@ -96,7 +96,7 @@ static PhysicalExprs only(const Expr **expr)
     return (PhysicalExprs){.exprs = expr, .n = *expr != NULL};
 }
 
-Status build_past_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+Status build_past_scan(Planner *p, const Rel *r, const Exprs *conds, Physical **out)
 {
     const Logical *l = r->l;
     PhysicalPast *past = ARENA_NEW(p->b.arena, PhysicalPast);
@@ -118,14 +118,10 @@ Status build_past_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *
     (*out)->u.past = past;
     (*out)->cost = present->cost;
     add_cost(p, r, sorted, &(*out)->cost);
-    if (order != NULL) {
-        order->served = false;
-        order->n_served = 0;
-    }
     return build_filter(p, &sorted->above, out);
 }
 
-Status past_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+Status past_scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out,
                        bool *out_by_index)
 {
     Sorted sorted = {0};
@@ -133,7 +129,6 @@ Status past_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *
     TRY(scan_price(p, r, &sorted.below, NULL, out, out_by_index));
     add_cost(p, r, &sorted, out);
     if (order != NULL) {
-        order->n_served = 0;
         *out_by_index = false;
     }
     return ST_OK;

@@ -6,6 +6,7 @@
 
 #include <math.h>
 
+#include "catalog/method/method.h"
 #include "plan/order.h"
 #include "plan/sample.h"
 #include "plan/scan/scan_nearest.h"
@@ -391,7 +392,7 @@ static Status count_calls(const Scan *s, const Exprs *conds, const PlanOrder *or
 }
 
 /* Places the conditions and chooses. *out_never: one of them is never true. */
-static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Exprs *placed, Scan *out,
+static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Exprs *placed, Scan *out,
                         Match *out_match, bool *out_never)
 {
     *out = (Scan){.p = p, .r = r, .relation = r->l->u.scan.relation, .conds = placed};
@@ -416,7 +417,7 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
 }
 
 /* Partitions are merged by all keys that they are asked for. So they are asked for the longest beginning of the order that their indexes have. */
-static Status build_members(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+static Status build_members(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     enum { PREFIXES_MAX = 3 };
     unsigned facts = 0;
@@ -431,15 +432,13 @@ static Status build_members(Planner *p, const Rel *r, const Exprs *conds, PlanOr
         prefix.limit += n < order->n ? cost_group_rows(p, order->keys, n) : 0;
         TRY(members_scan_price(p, r, conds, &prefix, &cost, &served));
         if (served) {
-            TRY(members_build_scan(p, r, conds, &prefix, out));
-            order_report(order, order_served_keys(&prefix));
-            return ST_OK;
+            return members_build_scan(p, r, conds, &prefix, out);
         }
     }
     return members_build_scan(p, r, conds, order, out);
 }
 
-Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, Physical **out)
 {
     if (r->l->u.scan.hierarchy != NULL) {
         return build_members(p, r, conds, order, out);
@@ -450,14 +449,12 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
     Scan s;
     TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     TRY(make_node(&s, &m, out));
-    if (order != NULL) {
-        order->served = m.ordered;
-        order->n_served = m.n_sorted;
-    }
+    order_promise(*out, order, m.ordered ? order->n : m.n_sorted);
+    (*out)->order.is_approximate = m.nearest != NULL && index_is_vector(m.index);
     return never ? build_first(p, 0, out) : ST_OK;
 }
 
-Status scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out, bool *out_by_index)
+Status scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *order, PhysicalCost *out, bool *out_by_index)
 {
     if (r->l->u.scan.hierarchy != NULL) {
         return members_scan_price(p, r, conds, order, out, out_by_index);
@@ -471,8 +468,5 @@ Status scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
     out->rows = m.one_row ? 1 : s.rows_out;
     out->width = s.width;
     *out_by_index = (m.index != NULL || m.source != NULL) && !never && (order == NULL || m.ordered);
-    if (order != NULL) {
-        order->n_served = m.n_sorted;
-    }
     return ST_OK;
 }

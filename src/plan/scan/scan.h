@@ -18,11 +18,11 @@ typedef struct Scan {
     Planner *p;
     const Rel *r;
     const CatRelation *relation;
-    const Exprs *conds; /* placed; all must hold */
-    PlanOrder *order;   /* wanted by a sort above; NULL = any */
-    double pages, rows; /* of the table */
-    double rebuilt;     /* the share of the pages that a look-up must rebuild */
-    double rows_out;    /* after all conditions */
+    const Exprs *conds;     /* placed; all must hold */
+    const PlanOrder *order; /* wanted by a sort above; NULL = any */
+    double pages, rows;     /* of the table */
+    double rebuilt;         /* the share of the pages that a look-up must rebuild */
+    double rows_out;        /* after all conditions */
     double width;
     ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
     uint32_t n_bounded; /* B+tree indexes whose keys the conditions bound */

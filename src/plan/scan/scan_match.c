@@ -260,7 +260,7 @@ static double cost_rows_pages(const Scan *s, const Match *m, double rows, double
     double at_random = scan_page_fetches(s->pages, rows, loops) * page;
     double pages = ceil(m->part * s->pages);
     double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * page
-                                : c->random_page_cost + (pages - 1) * c->seq_page_cost + pages * rebuild;
+                                : c->random_page_cost + fmax(0, pages - 1) * c->seq_page_cost + pages * rebuild;
     double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
     correlation *= m->index->n_keys > 1 ? 0.75 : 1;
     return at_random + correlation * correlation * (in_order - at_random);

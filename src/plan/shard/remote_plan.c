@@ -125,7 +125,7 @@ Status build_remote(Planner *p, const Rel *r, Physical **out)
     }
     remote->logical = l;
     if (r->right != NULL) {
-        TRY(build_rel(p, r->right, (Exprs){0}, &otherwise));
+        TRY(build_rel(p, r->right, (Exprs){0}, NULL, &otherwise));
         TRY(build_columns(p, &l->otherwise, &r->l->columns, &otherwise));
     }
     p->calls = 1;

@@ -96,7 +96,7 @@ Status build_route(Planner *p, const Rel *r, Physical **out)
         return plan_nomem(p);
     }
     route->logical = r->l->u.route;
-    TRY(build_rel(p, r->left, (Exprs){0}, &child));
+    TRY(build_rel(p, r->left, (Exprs){0}, NULL, &child));
     TRY(build_call(p, &route->logical->call, &route->call));
     TRY(build_sent_values(p, route));
     TRY(route->logical->returning.n > 0 ? build_returning(p, route) : ST_OK);

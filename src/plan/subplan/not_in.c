@@ -76,9 +76,7 @@ Status not_in_plan(Planner *p, const Expr *cond, NotIn *out)
         return ST_OK;
     }
     const LogicalQuery *q = link->u.sublink->query;
-    PlanOrder *order = p->order;
     TRY(build_query(p, q, &outer, &q->output, &rows));
-    p->order = order;
     const double bytes = rows_at_worst(p, rows) * (KEY_OVERHEAD_BYTES + cost_type_width(&rows->types[0]));
     if (outer.params.n == 0 && bytes > (double)p->settings->work_mem_bytes && subplan_may_hash(rows, link)) {
         COUNT_PATH(plan_not_in_join);

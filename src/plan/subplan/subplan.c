@@ -25,29 +25,6 @@ static const OperRow *equality_of(Oid type)
     return c != NULL ? oper_by_oid(amop_operator(c->family, type, type, 3)) : NULL;
 }
 
-/* Rows and operands (`args`) are brought to common types: root's columns change. */
-static Status make_hashed(Planner *p, uint32_t n, const Expr **args, const uint32_t *operands, PhysicalSubplan *io)
-{
-    Physical *root = io->root;
-    const Expr **columns = (const Expr **)(uintptr_t)root->u.project.exprs;
-    ValueType *types = (ValueType *)(uintptr_t)root->types;
-    const Expr **probe = ARENA_ARRAY(p->b.arena, const Expr *, n);
-    if (probe == NULL) {
-        return plan_nomem(p);
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        bool ok;
-        TRY(place_one_type(p, &args[i], &columns[i], &ok));
-        ASSERT(ok); /* subplan_may_hash */
-        types[i] = columns[i]->type;
-        p->params.v[operands[i]] = args[i]->type;
-        TRY(expr_param(&p->b, EXPR_PARAM_EXEC, operands[i], &args[i]->type, -1, &probe[i]));
-    }
-    io->hashed = true;
-    io->probe = (PhysicalExprs){.exprs = probe, .n = n};
-    return ST_OK;
-}
-
 /* Rows are equal when all fields are, differ when one does; others are ordered by the first that differs. */
 static Status test_of_row(Planner *p, const char *name, const Expr *const *left, const Expr *const *right,
                           const Expr *const *pairs, uint32_t n, const Expr **out)
@@ -71,11 +48,52 @@ Status subplan_row_test(Planner *p, const Expr *link, const Expr *const *right, 
     return test_of_row(p, link->u.sublink->opers[0]->name, link->args, right, pairs, link->nargs, out);
 }
 
-/* operand op column, for all pairs: one boolean over the rows of the subquery. */
-static Status make_test(Planner *p, const Expr *link, const PhysicalSubplan *s, const uint32_t *operands,
-                        PhysicalExprs *out)
+/* The inputs of an EXPR_SUBPLAN, and the exec parameters of those that are operands. */
+typedef struct Inputs {
+    Planner *p;
+    Exprs values;
+    PLAN_VEC(uint32_t) operands;
+} Inputs;
+
+static Status add_operand(Inputs *io, const Expr *value, const Expr **out_param)
 {
-    const Physical *root = s->root;
+    uint32_t number;
+    TRY(place_param(io->p, &value->type, NO_COLUMN, &number));
+    TRY(PUSH(io->p, &io->values, value));
+    TRY(PUSH(io->p, &io->operands, number));
+    return expr_param(&io->p->b, EXPR_PARAM_EXEC, number, &value->type, -1, out_param);
+}
+
+static Status pass_leaf(void *inputs, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    (void)b;
+    *out = e;
+    return e->kind == EXPR_COLUMN || (e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXEC) ? add_operand(inputs, e, out) : ST_OK;
+}
+
+/* An operand that may fail is computed by the test, from its columns: so only if there is a row, and earlier fields leave the answer open. */
+static Status pass_operand(Inputs *io, const Expr *operand, const Expr **out)
+{
+    const unsigned never = EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_CASE_VALUE | EXPR_HAS_DOMAIN_VALUE | EXPR_HAS_SET;
+    return !(operand->facts & never) && build_may_fail(operand) ? expr_rewrite(&io->p->b, operand, pass_leaf, io, out)
+                                                               : add_operand(io, operand, out);
+}
+
+/* Rows and operands are brought to common types: root's columns change. */
+static Status pass_hashed_operand(Inputs *io, Physical *root, uint32_t i, const Expr *operand, const Expr **out)
+{
+    const Expr **column = (const Expr **)(uintptr_t)&root->u.project.exprs[i];
+    bool ok;
+    TRY(place_one_type(io->p, &operand, column, &ok));
+    ASSERT(ok); /* subplan_may_hash */
+    ((ValueType *)(uintptr_t)root->types)[i] = (*column)->type;
+    return add_operand(io, operand, out);
+}
+
+/* operand op column, for all pairs: one boolean over the rows of the subquery. */
+static Status make_test(Planner *p, const Expr *link, Inputs *inputs, PhysicalSubplan *s)
+{
+    Physical *root = s->root;
     const uint32_t n = link->nargs;
     const Expr **pairs = ARENA_ARRAY(p->b.arena, const Expr *, 3 * (size_t)n);
     const Expr **one = ARENA_ARRAY(p->b.arena, const Expr *, 1);
@@ -86,7 +104,8 @@ static Status make_test(Planner *p, const Expr *link, const PhysicalSubplan *s, 
     const Expr **right = left + n;
     for (uint32_t i = 0; i < n; i++) {
         const OperRow *op = link->u.sublink->opers[i];
-        TRY(expr_param(&p->b, EXPR_PARAM_EXEC, operands[i], &p->params.v[operands[i]], -1, &left[i]));
+        TRY(s->hashed ? pass_hashed_operand(inputs, root, i, link->args[i], &left[i])
+                      : pass_operand(inputs, link->args[i], &left[i]));
         if (s->hashed && equality_of(left[i]->type.oid) != NULL) { /* both sides may have changed */
             op = equality_of(left[i]->type.oid);
         }
@@ -94,49 +113,41 @@ static Status make_test(Planner *p, const Expr *link, const PhysicalSubplan *s, 
         TRY(expr_operator(&p->b, op, left[i], right[i], OID_BOOL, 0, -1, &pairs[i]));
     }
     TRY(test_of_row(p, link->u.sublink->opers[0]->name, left, right, pairs, n, one));
-    *out = (PhysicalExprs){.exprs = one, .n = 1};
+    s->test = (PhysicalExprs){.exprs = one, .n = 1};
+    s->probe = (PhysicalExprs){.exprs = left, .n = s->hashed ? n : 0};
     return ST_OK;
 }
 
 Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer, const Expr **out)
 {
-    PhysicalSubplan s = {.root = root, .kind = (ExprSublinkKind)e->op, .n_operands = e->nargs};
-    uint32_t *operands = ARENA_ARRAY(p->b.arena, uint32_t, e->nargs);
-    if (operands == NULL) {
-        return plan_nomem(p);
-    }
-    for (uint32_t i = 0; i < e->nargs; i++) {
-        TRY(place_param(p, &e->args[i]->type, NO_COLUMN, &operands[i]));
-    }
+    PhysicalSubplan s = {.root = root, .kind = (ExprSublinkKind)e->op};
+    Inputs inputs = {.p = p};
     uint32_t n = outer->params.n;
     uint32_t *params = ARENA_ARRAY(p->b.arena, uint32_t, n);
-    const Expr **inputs = ARENA_ARRAY(p->b.arena, const Expr *, n + e->nargs);
-    if (params == NULL || inputs == NULL) {
+    if (params == NULL) {
         return plan_nomem(p);
     }
     s.varies = n > 0 && e->u.sublink->is_volatile;
     for (uint32_t i = 0; i < n; i++) {
+        const Expr *input;
         params[i] = outer->params.v[i].number;
-        TRY(place_outer(p, p->outer, outer->params.v[i].expr, &inputs[i]));
-        s.each_row |= s.varies && inputs[i]->kind == EXPR_COLUMN;
+        TRY(place_outer(p, p->outer, outer->params.v[i].expr, &input));
+        TRY(PUSH(p, &inputs.values, input));
+        s.each_row |= s.varies && input->kind == EXPR_COLUMN;
     }
-    if (e->nargs > 0) {
-        memcpy(inputs + n, e->args, e->nargs * sizeof *inputs);
-        if (s.kind == EXPR_SUBLINK_ANY && n == 0 && subplan_may_hash(s.root, e)) {
-            TRY(make_hashed(p, e->nargs, inputs + n, operands, &s));
-        }
-        TRY(make_test(p, e, &s, operands, &s.test));
-    }
+    s.hashed = s.kind == EXPR_SUBLINK_ANY && n == 0 && subplan_may_hash(s.root, e);
+    TRY(e->nargs > 0 ? make_test(p, e, &inputs, &s) : ST_OK);
     s.params = params;
     s.n_params = n;
-    s.operands = operands;
+    s.operands = inputs.operands.v;
+    s.n_operands = inputs.operands.n;
     uint32_t number = p->subplans.n;
     TRY(PUSH(p, &p->subplans, s));
     /* An aggregate's values may come in another representation than the binder took them to have. */
     const ValueType *type = s.kind == EXPR_SUBLINK_SCALAR ? &s.root->types[0] : &e->type;
     bool repeats = n + e->nargs > 0; /* otherwise it is computed once, whoever asks */
-    return expr_subplan(&p->b, repeats && e->u.sublink->is_volatile, number, inputs, n + e->nargs, type, e->location,
-                        out);
+    return expr_subplan(&p->b, repeats && e->u.sublink->is_volatile, number, inputs.values.v, inputs.values.n, type,
+                        e->location, out);
 }
 
 static Status keep_in_reserve(Planner *p, const Expr *exists, const Expr *reserve)
@@ -167,16 +178,35 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
     return ST_OK;
 }
 
-/* Without inputs a volatile subquery has one value, even if it is placed twice, as the ON of MERGE is. */
-Status place_subplan(Planner *p, const Expr *e, const Expr **out)
+static uint32_t outer_serial(const Planner *p)
 {
-    for (uint32_t i = 0; i < p->placed.n; i++) {
-        if (p->placed.v[i].query == e->u.sublink->query) {
-            *out = p->placed.v[i].subplan;
-            return ST_OK;
+    return p->outer != NULL ? p->outer->serial : 0;
+}
+
+/* A volatile subquery without inputs must be found, so that it has one value. For others it only saves work. */
+static const Expr *placed_before(const Planner *p, const Expr *link)
+{
+    enum { SEARCHED_MAX = 64 };
+    const uint32_t n = p->placed.n, first = link->u.sublink->is_volatile || n < SEARCHED_MAX ? 0 : n - SEARCHED_MAX;
+    for (uint32_t i = n; i-- > first;) {
+        const PlacedQuery *q = &p->placed.v[i];
+        if (q->sublink->u.sublink->query == link->u.sublink->query && q->sublink->op == link->op &&
+            (q->subplan->nargs == 0 || q->outer == outer_serial(p))) {
+            return q->subplan;
         }
     }
+    return NULL;
+}
+
+/* One sublink is placed many times: as a view's column, on both sides of a union, in the ON of MERGE. All those name one subplan. */
+Status place_subplan(Planner *p, const Expr *e, const Expr **out)
+{
+    *out = e->nargs == 0 ? placed_before(p, e) : NULL;
+    if (*out != NULL) {
+        return ST_OK;
+    }
     TRY(make_subplan(p, e, out));
-    const PlacedQuery placed = {e->u.sublink->query, *out};
-    return e->u.sublink->is_volatile && (*out)->nargs == 0 ? PUSH(p, &p->placed, placed) : ST_OK;
+    const PlacedQuery placed = {e, *out, outer_serial(p)};
+    const bool is_for_its_place = e->op == EXPR_SUBLINK_EXISTS && (*out)->nargs > 0; /* its form depends on p->calls */
+    return e->nargs == 0 && !is_for_its_place ? PUSH(p, &p->placed, placed) : ST_OK;
 }

@@ -140,7 +140,7 @@ static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical *
         plan_column(p, columns[i].id)->alias = keys->v[i];
     }
     p->aliases = true;
-    TRY(build_rel(p, r, (Exprs){0}, out));
+    TRY(build_rel(p, r, (Exprs){0}, NULL, out));
     return build_columns(p, &(LogicalColumns){columns, keys->n}, NULL, out);
 }
 

@@ -92,7 +92,7 @@ static Status build_input(Kept *k, const PhysicalCost *each, Physical **out)
     const double runs = p->calls * p->loops < CALLS_MIN ? RUNS_RISKED_MAX : RUNS_PAID_MAX;
     *out = NULL;
     place_begin(p, &outer, k->join->first, k->join->end, true);
-    Status st = build_rel(p, k->join, (Exprs){0}, &root);
+    Status st = build_rel(p, k->join, (Exprs){0}, NULL, &root);
     st = st != ST_OK ? st : build_columns(p, &(LogicalColumns){k->columns.v, k->columns.n}, NULL, &root);
     place_end(p, &outer);
     TRY(st);
@@ -160,7 +160,7 @@ Status subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost 
     filter->conds = correlated;
     Outer outer;
     place_begin(p, &outer, r->first, r->end, true);
-    Status st = build_rel(p, r, (Exprs){0}, &root);
+    Status st = build_rel(p, r, (Exprs){0}, NULL, &root);
     st = st != ST_OK ? st : build_columns(p, &q->output, NULL, &root);
     place_end(p, &outer);
     TRY(st);

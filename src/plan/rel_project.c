@@ -1,0 +1,270 @@
+/*
+ * plan/rel_project.c: the part of the first pass that decides where a select list is computed.
+ *
+ * Key idea: a column is computed as late as possible, by whoever reads it. It is then an *alias* of its expression. So
+ * conditions on it reach tables and indexes, and a row that a join or a LIMIT removes raises no error. A column stays
+ * where it is written if it is volatile, if it would not become NULL above an outer join, or if it has grown too large.
+ */
+#include "base/code_paths.h"
+#include "plan/build.h"
+
+/* ---- size ---- */
+
+typedef struct Size {
+    const Planner *p; /* NULL: aliases count as columns */
+    uint32_t nodes, nodes_max;
+} Size;
+
+static ExprVisit count_node(void *arg, const Expr *e);
+
+static void count_alias(Size *s, ColumnId id)
+{
+    const Expr *alias = s->p != NULL ? plan_column(s->p, id)->alias : NULL;
+    const bool is_itself = alias == NULL || (alias->kind == EXPR_COLUMN && alias->u.column == id);
+    if (!is_itself && expr_walk(alias, count_node, s, NULL) != ST_OK) {
+        s->nodes = s->nodes_max;
+    }
+}
+
+/* A subquery is planned with the aliases that it names, perhaps in several forms. */
+static ExprVisit count_node(void *arg, const Expr *e)
+{
+    enum { SUBQUERY_NODES = 400 };
+    Size *s = arg;
+    const LogicalQuery *q = e->kind == EXPR_SUBLINK ? e->u.sublink->query : NULL;
+    s->nodes += q != NULL && q->n_outer > 0 ? SUBQUERY_NODES : 1;
+    for (uint32_t i = 0; q != NULL && i < q->n_outer && s->nodes < s->nodes_max; i++) {
+        count_alias(s, q->outer[i]);
+    }
+    if (e->kind == EXPR_COLUMN && s->nodes < s->nodes_max) {
+        count_alias(s, e->u.column);
+    }
+    const bool may_grow = (e->facts & (EXPR_HAS_COLUMN | EXPR_HAS_SUBLINK)) != 0;
+    return s->nodes >= s->nodes_max ? EXPR_STOP : may_grow ? EXPR_DESCEND : EXPR_SKIP;
+}
+
+static uint32_t size_of(const Planner *p, const Expr *e, uint32_t nodes_max)
+{
+    Size s = {.p = p, .nodes_max = nodes_max};
+    return expr_walk(e, count_node, &s, NULL) == ST_OK ? s.nodes : nodes_max;
+}
+
+/* Each of n steps that names the last one's column three times would give 3^n nodes. */
+static bool is_overgrown(const Planner *p, const Expr *e)
+{
+    enum { GROWTH_MAX = 2000 };
+    if (!p->aliases || e->kind == EXPR_COLUMN) {
+        return false;
+    }
+    const uint32_t bound = size_of(NULL, e, UINT32_MAX / 2) + GROWTH_MAX;
+    return size_of(p, e, bound) >= bound;
+}
+
+bool rel_is_huge(const Expr *e)
+{
+    enum { NODES_MAX = 20000 };
+    return size_of(NULL, e, NODES_MAX) >= NODES_MAX;
+}
+
+/* ---- operators with other columns ---- */
+
+/* The columns and expressions of a project or a window that takes the place of a written one. */
+typedef struct Kept {
+    Planner *p;
+    PLAN_VEC(LogicalColumn) columns;
+    Exprs exprs;
+    const Expr *call; /* of a window: the one that is being taken apart */
+} Kept;
+
+static Status keep(Kept *k, const LogicalColumn *column, const Expr *e)
+{
+    TRY(PUSH(k->p, &k->columns, *column));
+    return PUSH(k->p, &k->exprs, e);
+}
+
+static Status keep_new(Kept *k, const Expr *e, const Expr **out_column)
+{
+    LogicalColumn column = {.type = e->type, .name = "?column?"};
+    TRY(plan_new_column(k->p, &column.id));
+    TRY(keep(k, &column, e));
+    return expr_column(&k->p->b, column.id, &column.type, -1, out_column);
+}
+
+static Status make_kept(const Kept *k, const Logical *written, const Logical **out)
+{
+    Logical *l = arena_copy(k->p->b.arena, written, sizeof *l);
+    if (l == NULL) {
+        return plan_nomem(k->p);
+    }
+    l->columns = (LogicalColumns){k->columns.v, k->columns.n};
+    *(l->kind == LOGICAL_WINDOW ? &l->u.window.calls : &l->u.project) = (LogicalExprs){k->exprs.v, k->exprs.n};
+    *out = l;
+    return ST_OK;
+}
+
+static void make_alias(Planner *p, ColumnId id, const Expr *e)
+{
+    plan_column(p, id)->alias = e;
+    p->aliases = true;
+}
+
+/* ---- strictness ---- */
+
+typedef struct Strict {
+    const Planner *p;
+    const Rel *input; /* NULL: any column will do */
+    bool yes;
+} Strict;
+
+/* A column of an outer query, or of the left side of a LATERAL, does not become NULL with the input. */
+static ExprVisit check_strict(void *arg, const Expr *e)
+{
+    Strict *s = arg;
+    if (expr_is_row_free(e)) {
+        return EXPR_SKIP;
+    }
+    s->yes &= e->kind == EXPR_COLUMN ? s->input == NULL || rel_has(s->input, plan_column(s->p, e->u.column)->place)
+              : e->kind == EXPR_CALL ? e->u.call->call.strict
+                                     : e->kind == EXPR_COLLATE || e->kind == EXPR_NOT || e->kind == EXPR_FIELD;
+    return s->yes ? EXPR_DESCEND : EXPR_STOP;
+}
+
+/* Is `e`, which has no aliases, NULL without calling anything when the columns of the input are? */
+static bool is_strict(const Planner *p, const Expr *e, const Rel *input)
+{
+    Strict s = {p, input, (e->facts & EXPR_HAS_COLUMN) != 0};
+    return expr_walk(e, check_strict, &s, NULL) == ST_OK && s.yes;
+}
+
+/* ---- select lists ---- */
+
+static Status pass_column(void *kept, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    (void)b;
+    *out = e;
+    return e->kind == EXPR_COLUMN ? keep_new(kept, e, out) : ST_OK;
+}
+
+/* Some columns must be computed below the outer join. Strict ones that could fail get their inputs passed through. */
+static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const Logical **out_kept)
+{
+    Kept k = {.p = p};
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, l->u.project.v[i], &e));
+        if (expr_is_leakproof(e) || !is_strict(p, e, input)) {
+            TRY(keep(&k, &l->columns.v[i], l->u.project.v[i]));
+            continue;
+        }
+        COUNT_PATH(plan_projection_split);
+        TRY(expr_rewrite(&p->b, e, pass_column, &k, &e));
+        make_alias(p, l->columns.v[i].id, e);
+    }
+    return make_kept(&k, l, out_kept);
+}
+
+Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept)
+{
+    const LogicalExprs *list = &project->u.project;
+    *out_kept = project;
+    for (uint32_t i = 0; i < list->n; i++) {
+        if ((list->v[i]->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) || is_overgrown(p, list->v[i])) {
+            return ST_OK;
+        }
+    }
+    for (uint32_t i = 0; i < list->n && mode < REL_ANY; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, list->v[i], &e));
+        if (!is_strict(p, e, input) || (mode == REL_COLUMNS && e->kind != EXPR_COLUMN)) {
+            return mode == REL_NULLABLE ? defer_strict(p, project, input, out_kept) : ST_OK;
+        }
+    }
+    for (uint32_t i = 0; i < list->n; i++) {
+        make_alias(p, project->columns.v[i].id, list->v[i]);
+    }
+    COUNT_PATH(plan_projection_dropped);
+    *out_kept = NULL;
+    return ST_OK;
+}
+
+/* ---- windows ---- */
+
+/* k->call for another value, and with another default (NULL: none). */
+static Status fetch(Kept *k, const Expr *value, const Expr *otherwise, const Expr **out_column)
+{
+    const Expr *args[] = {value, k->call->nargs > 1 ? k->call->args[1] : NULL, otherwise}, *call;
+    ExprAggregate *how = arena_copy(k->p->b.arena, k->call->u.aggregate, sizeof *how);
+    if (how == NULL) {
+        return plan_nomem(k->p);
+    }
+    how->nargs = otherwise != NULL ? 3 : args[1] != NULL ? 2 : 1;
+    TRY(expr_aggregate(&k->p->b, EXPR_WINDOW, how, args, &value->type, k->call->location, &call));
+    return keep_new(k, call, out_column);
+}
+
+static Status fetch_column(void *kept, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    (void)b;
+    *out = e;
+    return e->kind == EXPR_COLUMN ? fetch(kept, e, NULL, out) : ST_OK;
+}
+
+/*
+ * lag(a / b) is lag(a) / lag(b). If the value is not strict, or there is a default d, that stands in
+ * CASE WHEN found THEN ... WHEN NOT found THEN d END, where `found` is lag(true, n, false), and NULL if n is.
+ */
+static Status take_apart(Kept *k, const Expr *call, const Expr **out)
+{
+    const ExprBuilder *b = &k->p->b;
+    const bool has_default = call->nargs == 3;
+    const Expr *arms[5], *yes, *no;
+    COUNT_PATH(plan_window_argument_deferred);
+    k->call = call;
+    TRY(expr_rewrite(b, call->args[0], fetch_column, k, out));
+    if (!has_default && is_strict(k->p, call->args[0], NULL)) {
+        return ST_OK;
+    }
+    TRY(expr_const_bool(b, true, &yes));
+    TRY(expr_const_bool(b, false, &no));
+    TRY(fetch(k, yes, has_default ? no : NULL, &arms[0]));
+    arms[1] = *out;
+    if (has_default) {
+        TRY(expr_not(b, arms[0], &arms[2]));
+        arms[3] = call->args[2];
+    }
+    const uint32_t n = has_default ? 5 : 3;
+    TRY(expr_const_null(b, &arms[1]->type, &arms[n - 1]));
+    return expr_case(b, false, arms, n, call->location, out);
+}
+
+/* *out is the call without aliases, if it takes one row's value and that may fail; otherwise NULL. */
+static Status failing_fetch(const Planner *p, const Expr *call, const Expr **out)
+{
+    *out = NULL;
+    if (build_window_function(call->u.aggregate->fn) < WINDOW_LAG || is_overgrown(p, call)) {
+        return ST_OK;
+    }
+    TRY(place_aliases(p, call, &call));
+    const bool may_fail = build_may_fail(call->args[0]) || (call->nargs == 3 && build_may_fail(call->args[2]));
+    *out = may_fail && build_is_movable(call) ? call : NULL;
+    return ST_OK;
+}
+
+Status rel_defer_window(Planner *p, const Logical *window, const Logical **out_kept)
+{
+    const uint32_t n_passed = window->left->columns.n;
+    Kept k = {.p = p};
+    for (uint32_t i = 0; i < n_passed; i++) {
+        TRY(PUSH(p, &k.columns, window->columns.v[i]));
+    }
+    for (uint32_t i = 0; i < window->u.window.calls.n; i++) {
+        const LogicalColumn *column = &window->columns.v[n_passed + i];
+        const Expr *call = window->u.window.calls.v[i], *failing;
+        TRY(failing_fetch(p, call, &failing));
+        TRY(failing != NULL ? take_apart(&k, failing, &call) : keep(&k, column, call));
+        if (failing != NULL) {
+            make_alias(p, column->id, call);
+        }
+    }
+    return make_kept(&k, window, out_kept);
+}
