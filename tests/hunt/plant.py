@@ -12,6 +12,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 SETUP = ["-Doptimization=0", "-Dc_args=-g1", "-Dslow_checks=enabled", "-Dc_link_args=-fuse-ld=mold"]
+SEEDS_FOR_EACH = 1000
 FOUND_SHARE_MIN = .9
 
 
@@ -46,7 +47,7 @@ class Copy:
             self.run(*command, "--reverse")
 
 
-def is_found(patch: pathlib.Path, copy: Copy, baseline: pathlib.Path, options: argparse.Namespace) -> bool:
+def is_found(patch: pathlib.Path, copy: Copy, baseline: pathlib.Path, seed: int, seconds: float) -> bool:
     try:
         program = copy.build_with(patch)
     except subprocess.CalledProcessError as error:
@@ -54,12 +55,13 @@ def is_found(patch: pathlib.Path, copy: Copy, baseline: pathlib.Path, options: a
         return False
     start = time.monotonic()
     output = subprocess.run(
-        [sys.executable, HERE / "run.py", program, f"--baseline={baseline}", f"--seed={options.seed}",
-         f"--seconds={options.seconds}", "--stop", "--minimise=0", f"--out={copy.folder / 'failures' / patch.stem}"],
+        [sys.executable, HERE / "run.py", program, f"--baseline={baseline}", f"--seed={seed}",
+         f"--seconds={seconds}", "--stop", "--minimise=0", f"--out={copy.folder / 'failures' / patch.stem}"],
         check=False, text=True, stdout=subprocess.PIPE).stdout
     failure = re.search(r"^# -- (.*)", output, re.MULTILINE)
+    count = "".join(re.findall(r"^# (\d+ statements) compared", output, re.MULTILINE)) or "an error of the hunt"
     verdict = f"found by {failure[1]}" if failure else "missed"
-    print(f"{patch.stem}: {verdict}, after {time.monotonic() - start:.0f} s", flush=True)
+    print(f"{patch.stem}: {verdict}, after {time.monotonic() - start:.0f} s and {count}", flush=True)
     return bool(failure)
 
 
@@ -78,7 +80,8 @@ def main() -> int:
     except subprocess.CalledProcessError as error:
         sys.exit(f"{error}\n{error.output}")
     names = options.only or list(patches)
-    found = sum(is_found(patches[name], copy, baseline, options) for name in names)
+    seeds = {name: options.seed + SEEDS_FOR_EACH * i for i, name in enumerate(patches)}
+    found = sum(is_found(patches[name], copy, baseline, seeds[name], options.seconds) for name in names)
     print(f"{found} of {len(names)} planted faults found")
     return 0 if found and found >= FOUND_SHARE_MIN * len(names) else 1
 

@@ -20,7 +20,7 @@ from hunt.player import Player  # noqa: E402
 from hunt.report import Report, comment  # noqa: E402
 from hunt.steps import Action, Failure, Script, Step  # noqa: E402
 
-SCHEDULE = ["queries", "large", "queries", "state", "queries", "projections", "queries", "companion"]
+SCHEDULE = ["companion", "queries", "large", "queries", "state", "queries", "projections", "queries"]
 PRINTED_LINES_MAX = 100
 
 
@@ -63,7 +63,7 @@ class Hunt:
                 played.append(step)
                 if failure := player.play(step):
                     found.setdefault((step.family, failure.kind), (Script(script.settings, tuple(played)), failure))
-                    if step.action != Action.TRIAL or not player.subject.is_usable():
+                    if self.options.stop or step.action != Action.TRIAL or not player.subject.is_usable():
                         break
         return list(found.values())
 
@@ -75,20 +75,26 @@ class Hunt:
 
     def show(self, name: str, script: Script, failure: Failure) -> None:
         script, failure = Minimiser(self.options.program, script, failure, self.options.minimise).run()
-        text = as_sql(name, script, failure)
-        lines = text.splitlines()
+        lines = as_sql(name, script, failure).splitlines()
         comment("\n".join(lines if len(lines) <= PRINTED_LINES_MAX else [*lines[:20], "-- ...", *lines[-20:]]))
+        self.keep(name, script, failure)
+
+    def keep(self, name: str, script: Script, failure: Failure) -> None:
         if folder := self.options.out:
             folder.mkdir(parents=True, exist_ok=True)
-            (folder / f"{name}.sql").write_text(text, encoding="utf-8")
+            (folder / f"{name}.sql").write_text(as_sql(name, script, failure), encoding="utf-8")
             (folder / f"{name}.json").write_text(script.to_json(), encoding="utf-8")
             comment(f"Replay with --replay {folder / name}.json")
 
     def script_passes(self, name: str, script: Script) -> bool:
-        found = [pair for pair in self.failures(script) if self.is_new(pair[0])]
-        for number, pair in enumerate(found, 1):
-            self.show(f"{name}-{number}", *pair)
-        return not found
+        passes = True
+        for number, (played, failure) in enumerate(self.failures(script), 1):
+            if self.is_new(played):
+                self.show(f"{name}-{number}", played, failure)
+                passes = False
+            else:
+                self.keep(f"baseline-{name}-{number}", played, failure)
+        return passes
 
     def companion_passes(self, name: str, seed: int) -> bool:
         start = time.monotonic()
@@ -143,7 +149,7 @@ def main() -> int:
     parser.add_argument("--minimise", type=float, default=60, metavar="SECONDS", help="the time for each failure")
     parser.add_argument("--out", type=pathlib.Path, metavar="FOLDER", help="keeps the script of each failure")
     parser.add_argument("--baseline", type=absolute, metavar="PROGRAM", help="ignores failures that it has too")
-    parser.add_argument("--stop", action="store_true", help="ends after the first round that fails")
+    parser.add_argument("--stop", action="store_true", help="ends at the first failure")
     parser.add_argument("--verbose", action="store_true", help="shows each statement that is not judged")
     # A report must end the server, so that the statement that caused it fails.
     os.environ["UBSAN_OPTIONS"] = os.environ.get("UBSAN_OPTIONS", "") + ":halt_on_error=1:print_stacktrace=1"

@@ -4,7 +4,7 @@ import datetime
 
 from hunt.grammar.columns import HUGE, PREFIX, TYPE_OF, Scope
 from hunt.grammar.dice import Dice
-from hunt.markup import opt
+from hunt.markup import fixed, opt
 
 # In a template, {int} is an expression of that kind, and {#int} a constant.
 VALUES = {
@@ -171,7 +171,7 @@ class Expressions(abc.ABC):
         if kind == "bool" and not self.incremental:
             calls = [f"bool_or({value})", f"bool_and({value})"]
         if not window and self.advanced("ordered aggregate", .12):
-            short, small = f"left({self.column(scope, 'text')}, 3)", f"({number}%9)::int"
+            short, small = fixed(f"left({self.column(scope, 'text')}, 3)"), fixed(f"({number}%9)::int")
             calls = [{"text": f"string_agg({distinct}{short}, ',' order by {short}{dice.direction()})",
                       "array": f"array_agg({distinct}{small} order by {small}{dice.direction()})",
                       }.get(kind, f"percentile_disc(0.5) within group (order by {value})")]
