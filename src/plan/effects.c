@@ -5,6 +5,7 @@
  * of those above it. Where a call could tell, the expressions are marked `in_turn`: their operator hands on one row at
  * a time, and computes anew for each what is otherwise the same for all rows.
  */
+#include "bind/walk.h"
 #include "plan/plan_int.h"
 #include "plan/shard/route.h"
 #include "plan/walk.h"
@@ -109,6 +110,16 @@ static Effects of_call(const Expr *e)
     }
 }
 
+bool effects_may_set(const Expr *e)
+{
+    return (e->kind == EXPR_CALL || e->kind == EXPR_SET) && of_call(e).acts;
+}
+
+bool effects_may_read(const Expr *e)
+{
+    return (e->kind == EXPR_CALL || e->kind == EXPR_SET) && of_call(e).reads;
+}
+
 static Effects of_tree(Pass *pass, Physical *n);
 
 static Effects of_query(Pass *pass, Summary *s, Physical *root)
@@ -161,6 +172,20 @@ static void add_exprs(void *arg, PhysicalExprs *exprs)
     add(&sum->effects, &own);
 }
 
+static ExprVisit find_reader(void *found, const Expr *e)
+{
+    *(bool *)found |= effects_may_read(e);
+    return EXPR_DESCEND;
+}
+
+/* Other groups run a fragment under the session's settings. */
+static Effects of_fragment(const Fragment *fragment)
+{
+    bool reads = false;
+    const bool is_too_deep = logical_walk_exprs(fragment->statement->query, find_reader, &reads, NULL) != ST_OK;
+    return (Effects){.reads = reads || is_too_deep};
+}
+
 /* Also marks the lists whose own calls meet. */
 static Effects of_node(Pass *pass, Physical *n)
 {
@@ -174,6 +199,9 @@ static Effects of_node(Pass *pass, Physical *n)
     }
     if (n->kind == PHYSICAL_RESULT) {
         n->u.result.computed.in_turn = was_in_turn; /* they are in the order of their rows */
+    } else if (n->kind == PHYSICAL_REMOTE) {
+        const Effects own = of_fragment(n->u.remote->call.fragment);
+        add(&sum.effects, &own);
     } else if (n->kind == PHYSICAL_CTE_SCAN) {
         const Effects own = of_query(pass, &pass->ctes[n->u.cte.number], pass->p->ctes.v[n->u.cte.number].root);
         add(&sum.effects, &own);

@@ -346,5 +346,8 @@ STATUS layout_subplan(Planner *p, PhysicalSubplan *s);
 /* ---- effects.c ---- */
 /* Sets PhysicalExprs.in_turn in a plan that is laid out. */
 STATUS effects_keep_in_turn(Planner *p);
+/* Is the node a call that may change, or read, a setting or other state of the session? */
+bool effects_may_set(const Expr *e);
+bool effects_may_read(const Expr *e);
 
 #endif

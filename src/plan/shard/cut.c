@@ -22,14 +22,14 @@ static const Expr *definition(void *arg, const Expr *column)
     if (at == NO_COLUMN) {
         return NULL;
     }
-    d->is_possible &= at < d->by->n && !(d->by->v[at]->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_SET));
+    d->is_possible &= at < d->by->n && build_is_movable(d->by->v[at]);
     return d->is_possible ? d->by->v[at] : NULL;
 }
 
-/* What a subquery names cannot be rewritten. */
+/* What a correlated subquery names cannot be rewritten. */
 Status cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e, const Expr **out)
 {
-    Definitions d = {&l->columns, by, !(e->facts & EXPR_HAS_SUBLINK)};
+    Definitions d = {&l->columns, by, (!(e->facts & EXPR_HAS_SUBLINK) || build_is_movable(e)) && !rel_is_huge(e)};
     TRY(d.is_possible ? expr_substitute(&c->p.b, e, definition, &d, &e) : ST_OK);
     *out = d.is_possible ? e : NULL;
     return ST_OK;
@@ -41,6 +41,21 @@ Status cut_push(Cutter *c, const Logical *l, const LogicalExprs *by, const Exprs
         const Expr *e;
         TRY(cut_definitions(c, l, by, conds->v[i], &e));
         TRY(e != NULL ? ADD(c, below, e) : ADD(c, above, conds->v[i]));
+    }
+    return ST_OK;
+}
+
+Status cut_push_by_keys(Cutter *c, const LogicalExprs *keys, const Exprs *conds, Exprs *below, Exprs *above)
+{
+    Columns columns = {0};
+    for (uint32_t i = 0; i < keys->n; i++) {
+        const Expr *key = keys->v[i];
+        TRY(key->kind == EXPR_COLUMN ? ADD(c, &columns, ((LogicalColumn){.id = key->u.column})) : ST_OK);
+    }
+    for (uint32_t i = 0; i < conds->n; i++) {
+        Named named;
+        TRY(tree_names(c, conds->v[i], &(LogicalColumns){columns.v, columns.n}, &named));
+        TRY(exprs_add(c, named.own && !named.other && build_is_movable(conds->v[i]) ? below : above, conds->v[i]));
     }
     return ST_OK;
 }
@@ -144,15 +159,18 @@ static Status cut_project(Cutter *c, const Logical *l, const Exprs *conds, Part 
     return part_apply(c, out, &above);
 }
 
-static Status cut_window(Cutter *c, const Logical *l, Part *out)
+static Status cut_window(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
-    TRY(cut_settled(c, l->left, &no_conds, out));
+    Exprs below = {0}, above = {0};
+    TRY(cut_push_by_keys(c, &l->u.window.partition, conds, &below, &above));
+    TRY(cut_settled(c, l->left, &below, out));
     const Spread *s = &out->spread;
     if (part_is_remote(out) && !spread_is_single(s) && !spread_has_exact_key(s, &l->u.window.partition)) {
         TRY(part_gather(c, out));
     }
     out->is_unsettled |= s->site == SITE_ANY;
-    return part_put(c, l, out);
+    TRY(part_put(c, l, out));
+    return part_apply(c, out, &above);
 }
 
 static bool has_exact_column(const Spread *s, const LogicalColumn *column)
@@ -178,15 +196,17 @@ Status cut_put_distinct(Cutter *c, const Logical *distinct, Part *io, bool *out_
 
 static Status cut_distinct(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
-    const bool pushes = l->u.distinct.on.n == 0;
+    const LogicalExprs *on = &l->u.distinct.on;
+    Exprs below = {0}, above = {0};
     bool is_whole;
-    TRY(cut_settled(c, l->left, pushes ? conds : &no_conds, out));
+    TRY(on->n == 0 ? plan_append(&c->p, &below, conds) : cut_push_by_keys(c, on, conds, &below, &above));
+    TRY(cut_settled(c, l->left, &below, out));
     TRY(cut_put_distinct(c, l, out, &is_whole));
     if (!is_whole) {
         TRY(part_gather(c, out));
         TRY(part_put(c, l, out));
     }
-    return part_apply(c, out, pushes ? &no_conds : conds);
+    return part_apply(c, out, &above);
 }
 
 /* ---- set operations ---- */
@@ -266,6 +286,7 @@ static Status gather_side(Cutter *c, const Logical *l, const LogicalExprs *colum
 
 static Status cut_set_operation(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
+    const LogicalSetKind kind = l->u.set_operation.kind;
     const Logical *from[2] = {l->left, l->right};
     Part sides[2];
     LogicalExprs columns[2];
@@ -274,8 +295,8 @@ static Status cut_set_operation(Cutter *c, const Logical *l, const Exprs *conds,
         Exprs below = {0};
         above = (Exprs){0};
         TRY(side_columns(c, l, from[i], &columns[i]));
-        TRY(l->u.set_operation.kind == LOGICAL_UNION_ALL ? cut_push(c, l, &columns[i], conds, &below, &above)
-                                                         : plan_append(&c->p, &above, conds));
+        TRY(kind != LOGICAL_EXCEPT && kind != LOGICAL_EXCEPT_ALL ? cut_push(c, l, &columns[i], conds, &below, &above)
+                                                                 : plan_append(&c->p, &above, conds));
         TRY(cut_settled(c, from[i], &below, &sides[i]));
     }
     *out = (Part){.is_unsettled = sides[0].is_unsettled || sides[1].is_unsettled};
@@ -309,7 +330,6 @@ static Status cut_opaque(Cutter *c, const Logical *l, Part *out)
     case LOGICAL_INPUT:
     case LOGICAL_SOURCE: /* the other nodes may have other files */
     case LOGICAL_CTE_SCAN: return cut_source(c, l, SITE_COORDINATOR, out);
-    case LOGICAL_WINDOW: return cut_window(c, l, out);
     case LOGICAL_RECURSIVE: return cut_recursive(c, l, out);
     case LOGICAL_MODIFY: return cut_change(c, l, out);
     default: UNREACHABLE();
@@ -323,6 +343,7 @@ Status cut(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
     case LOGICAL_FILTER: return cut_filter(c, l, conds, out);
     case LOGICAL_PROJECT:
     case LOGICAL_SET_PROJECT: return cut_project(c, l, conds, out);
+    case LOGICAL_WINDOW: return cut_window(c, l, conds, out);
     case LOGICAL_JOIN: return cut_join(c, l, conds, out);
     case LOGICAL_AGGREGATE: return cut_aggregate(c, l, conds, out);
     case LOGICAL_SET_OPERATION: return cut_set_operation(c, l, conds, out);

@@ -98,7 +98,7 @@ static Status deal_condition(Joining *j, const Expr *e)
     return ADD(j->c, &j->ties, ((Tie){e, leaves}));
 }
 
-/* ---- a = 1 and a = b give b = 1, which pins b's table if b is its key ---- */
+/* ---- a = 1 and a = b give b = 1, which pins b's table if b is its key, and may guard that table's conditions ---- */
 
 typedef struct Known {
     ColumnId column;
@@ -136,7 +136,7 @@ static Status find_values(Joining *j, Knowns *out)
 {
     for (uint32_t i = 0; i < j->conds.n; i++) {
         const Expr *e = j->conds.v[i];
-        for (uint32_t side = 0; side < 2 && is_key_equality(e) && !(e->facts & EXPR_HAS_SUBLINK); side++) {
+        for (uint32_t side = 0; side < 2 && is_key_equality(e) && build_is_movable(e); side++) {
             const Expr *column = key_operand(e->args[side]), *value = e->args[1 - side];
             uint64_t leaves;
             uint32_t item;
@@ -147,6 +147,21 @@ static Status find_values(Joining *j, Knowns *out)
         }
     }
     return ST_OK;
+}
+
+/* Has the column's item a condition that may fail? */
+static bool needs_guard(const Joining *j, ColumnId id, uint32_t *out_item)
+{
+    for (uint32_t i = 0; i < j->items.n; i++) {
+        const Item *item = &j->items.v[i];
+        for (uint32_t k = 0; k < item->conds.n; k++) {
+            if (build_may_fail(item->conds.v[k]) && columns_find(&item->leaf->columns, id) != NO_COLUMN) {
+                *out_item = i;
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static Status imply_value(Joining *j, Known from, const Expr *operand, Knowns *known)
@@ -162,7 +177,7 @@ static Status imply_value(Joining *j, Known from, const Expr *operand, Knowns *k
         return ST_OK;
     }
     const uint32_t colocation = colocation_of_key(j, column->u.column, &item);
-    if (colocation != 0 && colocation != from.colocation) {
+    if ((colocation != 0 && colocation != from.colocation) || needs_guard(j, column->u.column, &item)) {
         TRY(key_equality(j->c, operand, from.value, false, &cond));
     }
     TRY(cond != NULL ? ADD(j->c, &j->items.v[item].conds, cond) : ST_OK);

@@ -234,15 +234,17 @@ static Status cut_ending(Cutter *c, const Logical *rows, const Exprs *conds, End
 {
     const uint32_t n_anchors = c->anchors.n;
     const bool may_stop = c->may_stop;
-    const bool pushes = e.limit == NULL && e.distinct == NULL;
+    Exprs below = {0}, above = {0};
+    TRY(e.limit == NULL && e.distinct != NULL ? cut_push_by_keys(c, &e.distinct->u.distinct.on, conds, &below, &above)
+                                              : plan_append(&c->p, e.limit == NULL ? &below : &above, conds));
     TRY(e.lock != NULL ? lock_anchor(c, e.lock, &e.lock) : ST_OK);
     c->may_stop |= e.limit != NULL;
-    const Status st = cut_rows(c, rows, pushes ? conds : &no_conds, &e, out);
+    const Status st = cut_rows(c, rows, &below, &e, out);
     c->may_stop = may_stop;
     c->anchors.n = n_anchors;
     TRY(st);
     TRY(put_ending(c, &e, out));
-    return part_apply(c, out, pushes ? &no_conds : conds);
+    return part_apply(c, out, &above);
 }
 
 /* Conditions from above go below the lock, so that it takes no rows that they leave out. */

@@ -275,6 +275,7 @@ static Status join_lateral(Cutter *c, const Logical *l, const Pair *pair, const 
     }
     TRY(estimate_repeating_pays(c, left, &(LogicalQuery){.root = l->right}, right->spread.pins != NULL, false,
                                 &repeats));
+    TRY(repeats ? ST_OK : query_follows_settings(c, &(LogicalQuery){.root = l->right}, &repeats));
     TRY(repeats ? ST_OK : cut_right(c, l, right_conds, true, right));
     return pair_join_here(c, pair, left, right, out);
 }

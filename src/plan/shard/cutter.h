@@ -108,6 +108,7 @@ typedef struct Survey {
     bool has_strays;   /* it scans a table that has strays in this group */
     bool may_go_whole; /* all its tables are sharded or everywhere, and all its functions travel */
     bool draws;        /* from a sequence */
+    bool may_set;      /* a call may change a setting from one row to the next */
     uint32_t cte_end;  /* numbers from here on are free */
 } Survey;
 
@@ -213,6 +214,8 @@ void tree_produced(const Logical *l, void (*fn)(Cutter *c, ColumnId id), Cutter 
 /* Can it be computed once, at the top of the statement? */
 STATUS query_is_closed(Cutter *c, const LogicalQuery *q, bool *out);
 STATUS tree_is_closed(Cutter *c, Logical *l, bool *out);
+/* May its rows depend on a setting that the statement changes from row to row? */
+STATUS query_follows_settings(Cutter *c, const LogicalQuery *q, bool *out);
 
 /* Follows a column one operator down; NULL: this operator computes it. */
 const Logical *tree_source_of(const Logical *l, ColumnId *io_id);
@@ -319,6 +322,8 @@ STATUS cut_settled(Cutter *c, const Logical *l, const Exprs *conds, Part *out);
  * `l` is appended to `below` in that form; the others are appended to `above`.
  */
 STATUS cut_push(Cutter *c, const Logical *l, const LogicalExprs *by, const Exprs *conds, Exprs *below, Exprs *above);
+/* The same for an operator that passes its input on: conditions that name only these keys go below. */
+STATUS cut_push_by_keys(Cutter *c, const LogicalExprs *keys, const Exprs *conds, Exprs *below, Exprs *above);
 STATUS cut_definitions(Cutter *c, const Logical *l, const LogicalExprs *by, const Expr *e,
                        const Expr **out); /* or NULL */
 STATUS cut_put_project(Cutter *c, const Logical *project, Part *io);

@@ -362,5 +362,7 @@ Status finish_remote(Finishing *f, const Gathered *g, Logical **out)
     for (uint32_t i = 0; i < m.values.n; i++) {
         facts |= m.values.v[i]->facts;
     }
-    return f->repeats && !(facts & EXPR_HAS_COLUMN) ? keep_rows(c, out) : ST_OK;
+    bool varies = (facts & EXPR_HAS_COLUMN) != 0;
+    TRY(varies ? ST_OK : query_follows_settings(c, &(LogicalQuery){.root = g->tree}, &varies));
+    return f->repeats && !varies ? keep_rows(c, out) : ST_OK;
 }

@@ -10,11 +10,17 @@ static const Exprs no_conds;
 
 /* ---- conditions ---- */
 
-/* As the planner orders them (build_condition). */
-typedef enum Turn { TURN_SIMPLE, TURN_COMPUTED, TURN_SUBQUERY, TURN_COUNT } Turn;
+/* What may guard comes before what may fail. The planner of each site orders its own conditions again (conditions.c). */
+typedef enum Turn { TURN_SIMPLE, TURN_COMPUTED, TURN_SUBQUERY, TURN_FAILING, TURN_CORRELATED, TURN_COUNT } Turn;
 
 static Turn turn_of(const Expr *e)
 {
+    if (build_is_correlated(e)) {
+        return TURN_CORRELATED;
+    }
+    if (build_may_fail(e) || (e->facts & EXPR_HAS_VOLATILE)) {
+        return TURN_FAILING;
+    }
     return e->facts & EXPR_HAS_SUBLINK ? TURN_SUBQUERY : build_is_simple(e) ? TURN_SIMPLE : TURN_COMPUTED;
 }
 
@@ -65,7 +71,7 @@ static Status apply(Cutter *c, Part *io, const Exprs *conds, bool is_last)
             if (turn_of(e) != turn) {
                 continue;
             }
-            bool stays = turn == TURN_COMPUTED && rest.n > 0;
+            bool stays = (turn == TURN_COMPUTED || turn == TURN_FAILING) && rest.n > 0;
             TRY(stays || is_last ? ST_OK : waits(c, io, e, &stays));
             TRY(stays ? ST_OK : fit_expr(c, io, e, FIT_CONDITION, &fitted));
             TRY(fitted != NULL ? ADD(c, &now, fitted) : ADD(c, &rest, e));

@@ -146,6 +146,7 @@ Status subquery_outside(Cutter *c, const Part *over, const Expr *link, const Log
             Part outer = over != NULL ? *over : (Part){0};
             TRY(remembers ? narrow_to_outer_values(c, sub->original, &outer.tree) : ST_OK);
             TRY(estimate_repeating_pays(c, &outer, sub->original, sub->part.spread.pins != NULL, is_exists, &repeats));
+            TRY(repeats ? ST_OK : query_follows_settings(c, sub->original, &repeats));
         }
         TRY(make_outside(c, sub, is_exists, !repeats));
     }

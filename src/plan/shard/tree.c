@@ -374,6 +374,17 @@ Status tree_is_closed(Cutter *c, Logical *l, bool *out)
     return query_is_closed(c, &(LogicalQuery){.root = l}, out);
 }
 
+static void find_reader(TreeWalk *w, const Expr *e)
+{
+    *(bool *)w->arg |= effects_may_read(expr_is_hoisted(e) ? w->c->hoisted.v[e->u.number] : e);
+}
+
+Status query_follows_settings(Cutter *c, const LogicalQuery *q, bool *out)
+{
+    *out = false;
+    return c->survey.may_set ? tree_walk(&(TreeWalk){.c = c, .expr = find_reader, .arg = out}, q) : ST_OK;
+}
+
 /* ---- where a column comes from ---- */
 
 const Logical *tree_source_of(const Logical *l, ColumnId *io_id)

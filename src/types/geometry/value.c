@@ -76,7 +76,9 @@ static Status read_number(Reader *r, double *out)
     Str number = {r->rest.p, 0};
     for (; number.len < r->rest.len; number.len++) {
         const char c = number.p[number.len];
-        if (strchr(",()[]{}<>", c) != NULL || ascii_space(c)) {
+        const bool begins_next =
+            (c == '-' || c == '+') && number.len > 0 && strchr("eEpP", number.p[number.len - 1]) == NULL;
+        if (begins_next || strchr(",()[]{}<>", c) != NULL || ascii_space(c)) {
             break;
         }
         TRY(ctx_work(r->cx, 1));
