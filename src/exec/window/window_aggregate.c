@@ -312,7 +312,7 @@ static uint32_t frames_alike(const WindowPlace *p, uint32_t n, uint64_t step)
 }
 
 /* How many of n frames march together; 0 = the first one does not. */
-static uint32_t frames_marching(const WindowCall *c, const WindowPlace *p, uint32_t n)
+static uint32_t frames_marching(const WindowState *s, const WindowCall *c, const WindowPlace *p, uint32_t n)
 {
     const AggCall *agg = &c->call->aggregate;
     const uint64_t width_max = agg_is_exact(agg) ? FEW_ROWS : agg_takes_any_order(agg) ? MARCH_WIDTH_MAX : 0;
@@ -320,7 +320,8 @@ static uint32_t frames_marching(const WindowCall *c, const WindowPlace *p, uint3
         return 0;
     }
     const uint32_t alike = frames_alike(p, n < BLOCK_ROWS ? n : BLOCK_ROWS, 1);
-    return alike >= MARCH_FRAMES_MIN ? alike : 0;
+    /* Partitions of one row march too. The last one may go on, from the state of its fold: the buffer need not keep its rows. */
+    return alike < MARCH_FRAMES_MIN ? 0 : s->frames.reads_frame ? alike : alike - 1;
 }
 
 static STATUS march(Op *op, WindowCall *c, WindowSpan frame, uint32_t first, uint32_t n, Vector *out)
@@ -393,7 +394,7 @@ Status window_aggregates(Op *op, WindowCall *c, uint32_t first, uint32_t n, Vect
     }
     for (uint32_t i = 0, done; i < n; i += done) {
         const WindowPlace *p = &s->frames.places[i];
-        done = frames_marching(c, p, n - i);
+        done = frames_marching(s, c, p, n - i);
         if (done > 0) {
             TRY(march(op, c, p->frame, first + i, done, out));
             continue;
