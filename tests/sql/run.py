@@ -146,7 +146,7 @@ def main():
     parser.add_argument("--hostile", choices=HOSTILE, action="append", default=[])
     parser.add_argument("--every", type=int, default=1)
     parser.add_argument("--queries", type=int)
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     for rivals in {"small_vectors", "equal_hashes", "files"}, {"crashes", "distributed"}:
         if len(rivals.intersection(options.hostile)) > 1:
             parser.error(f"{', '.join(sorted(rivals))} exclude each other")
