@@ -89,7 +89,6 @@ typedef struct BindEnv {
     bool catalog_path;        /* the view's search path is not the session's, so bodies in strings are not inlined */
     bool restores;            /* a lower role's code runs for a restore, which has granted nothing yet (routine/restore.h) */
     struct BindRewrite *rewrite; /* rules apply, and catalogs may be targets (modify/rewrite.h); NULL = neither */
-    struct U64Map *chosen_calls; /* notes the calls of users' functions (routine/chosen.h); NULL = nothing does */
 } BindEnv;
 
 /* As the location of a target of UPDATE, which no text can give: it may set an identity column that is GENERATED ALWAYS. */

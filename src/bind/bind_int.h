@@ -86,6 +86,7 @@ typedef struct RangeItem {
     bool nullable; /* an outer join may find no row of it */
     bool scalar;   /* a function with one column: the row is the value */
     bool is_join;
+    bool by_number;                   /* stored text calls its columns item."#attribute" (stored/query_text.h) */
     uint8_t version;                  /* of PostgreSQL, whose shape the catalog has (version_shape.h); 0 = as stored */
     const char *const *version_names; /* of the columns in that shape */
     bool aliased;                   /* of a table: its alias was written, */
@@ -293,7 +294,7 @@ typedef struct Binder {
     bool depends_on_role; /* see LogicalStatement */
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
     struct RuleRows *rule_rows;       /* of the rule whose action is being bound (modify/rule.c); NULL = none */
-    uint32_t rule_text;               /* 1 + the value that `stored` has in the text of a rule; 0 = there is none */
+    uint32_t rule_text;               /* 1 + the value that `stored` has in a rule that is stored by names; else 0 */
 } Binder;
 
 /* The result of a query: an operator and the first `n` of its columns. */

@@ -291,7 +291,6 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     case AST_UPDATE_STMT:
     case AST_DELETE_STMT:
     case AST_MERGE_STMT: return bind_modify(b, NULL, stmt, out);
-    case AST_RULE_STMT: return bind_rule_definition(b, (const AstRuleStmt *)stmt, out);
     case AST_CALL_STMT: return routine_bind_call_statement(b, (const AstCallStmt *)stmt, out);
     default: return bind_unsupported(b, stmt->location, statement_name(stmt));
     }

@@ -708,7 +708,6 @@ static Status choose_function(Binder *b, const AstFuncCall *e, const char *name,
         return st;
     }
     TRY(overload_function(&b->c, name, call, out));
-    TRY(b->env->chosen_calls != NULL ? routine_note_chosen(b, e, call, out) : ST_OK);
     if (out->fn != NULL && user_fn(out->fn) == NULL && out->fn->arg_names == NULL && e->args.count > 0 &&
         e->args.items[e->args.count - 1]->tag == AST_NAMED_ARG) {
         TRY(bind_require_format(b, "named arguments of the regexp_ functions"));

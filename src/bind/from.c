@@ -438,7 +438,6 @@ static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, c
         TRY(PUSH(b, &fields, field));
     }
     if (b->notes != NULL) {
-        TRY(defs != &f->r->column_defs ? bind_unsupported(b, e->location, "a column definition list within ROWS FROM in a view") : ST_OK);
         TRY(PUSH(b, &f->widths, defs->count));
         return PUSH(b, &f->calls, e);
     }
@@ -589,7 +588,8 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
     item->columns = f.shown.v;
     item->n_columns = f.shown.n;
-    item->scalar = f.shown.n == 1 && !f.has_fields;
+    item->scalar = f.shown.n == 1 && !f.has_fields &&
+                   definitions(r, AST_CAST(r->functions.items[0], NodeList, NODE_LIST))->count == 0;
     item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
     TRY(bind_alias(b, item, r->alias, -1));
     Rows inlined = {0};
@@ -864,6 +864,7 @@ static Status join(Binder *b, Scope *s, const AstJoinExpr *j, ScopeEntries *io, 
         RangeItem *alias;
         TRY(new_item(b, j->using_alias->name.p, j->using.count, &alias));
         memcpy(alias->columns, item->columns, j->using.count * sizeof *alias->columns);
+        alias->merged = item->merged; /* by which the text of a query finds the join */
         ScopeEntry e = {.item = alias, .table_visible = true};
         TRY(PUSH(b, io, e));
     }

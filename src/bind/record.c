@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "bind/routine/routine_int.h"
+#include "bind/stored/query_text.h"
 #include "catalog/objects/record_domain.h"
 #include "types/srf.h"
 
@@ -272,7 +273,8 @@ Status bind_composite(void *arg, const Expr *record, const ValueType *to, Coerce
         }
         TRY(st);
     }
-    return bind_composite_of(b, to, fields, type.names, type.n, row->location, out);
+    TRY(bind_composite_of(b, to, fields, type.names, type.n, row->location, out));
+    return context == COERCE_ASSIGNMENT ? note_part(b, *out, *out) : ST_OK; /* see text_assigned_row */
 }
 
 Status bind_counterpart(void *arg, const ValueType *t, Oid *out_type)

@@ -237,6 +237,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         return ctx_nomem(b->cx, n * sizeof *fields);
     }
     const char **carried = names + n;
+    const bool follows_columns = b->notes != NULL && b->notes->is_change && item->rel != NULL;
     for (uint32_t i = 0; i < n; i++) {
         const RangeColumn *c = &item->columns[i];
         fields[i] = c->expr;
@@ -244,7 +245,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
         carried[i] = item->rel != NULL ? item_column_own_name(item, i)
                      : b->stored > 0   ? query_text_column_name(item, c->name)
                                        : c->name;
-        TRY(bind_reads(b, c->table, c->attribute));
+        TRY(follows_columns ? ST_OK : bind_reads(b, c->table, c->attribute));
     }
     TRY(expr_row(&b->c.b, fields, item->row_type == 0 ? carried : NULL, n, location, out));
     TRY(expr_of_composite(&b->c.b, *out, type, out));
@@ -406,6 +407,8 @@ Status scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Exp
     if (item == NULL) {
         return scope_missing_table(b, s, schema, table, location);
     }
+    const int16_t attribute = item->by_number ? query_text_attribute(item->rel, column) : 0;
+    column = attribute != 0 ? str_from(item->rel->columns[attribute - 1].name) : column;
     TRY(item_column(b, item, column, location, &c));
     if (c != NULL) {
         return found_column(b, c, location, out, out_target);
@@ -429,16 +432,8 @@ static Status item_targets(Binder *b, const RangeItem *item, int32_t location, T
     return ST_OK;
 }
 
-static Status star_targets(Binder *b, const AstColumnRef *ref, RangeItem *item, uint32_t first, Targets *io)
-{
-    const uint32_t from = io->n;
-    TRY(item_targets(b, item, ref->node.location, io));
-    return b->env->chosen_calls != NULL && b->stored == 0 ? routine_note_star(b, ref, item, io, first, from) : ST_OK;
-}
-
 Status scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
 {
-    const uint32_t first = out->n;
     const AstNames *n = &ref->names;
     int32_t location = ref->node.location;
     if (n->count > 0) {
@@ -446,14 +441,14 @@ Status scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *ou
         Str schema = n->count > 1 ? n->items[n->count - 2] : (Str){0};
         TRY(check_database(b, ref));
         TRY(find_item(b, s, schema, n->items[n->count - 1], location, &item));
-        return item != NULL ? star_targets(b, ref, item, first, out)
+        return item != NULL ? item_targets(b, item, location, out)
                             : scope_missing_table(b, s, schema, n->items[n->count - 1], location);
     }
     bool some = false;
     for (uint32_t i = 0; i < s->names.n; i++) {
         if (s->names.v[i].columns_visible && seen(s, &s->names.v[i])) {
             some = true;
-            TRY(star_targets(b, ref, s->names.v[i].item, first, out));
+            TRY(item_targets(b, s->names.v[i].item, location, out));
         }
     }
     return some ? ST_OK : bind_error(b, location, ST_SYNTAX_ERROR, "SELECT * with no tables specified is not valid");

@@ -88,7 +88,7 @@ static Status using_operator(Binder *b, const AstSortBy *sb, const Expr **io_key
         OperChoice choice;
         TRY(overload_operator(&b->c, name.p, *io_key, *io_key, sb->node.location, &choice));
         return collator_order((*io_key)->type.collator) == NULL ? ST_OK
-               : b->notes != NULL ? bind_unsupported(b, sb->node.location, "this ordering operator in a view")
+               : b->notes != NULL ? expr_collate(&b->c.b, *io_key, COLLATION_C, -1, io_key)
                                   : expr_collate_as(&b->c.b, *io_key, &bytes, io_key);
     }
     if (*out_descending || str_eq(name, STR_LIT("<"))) {

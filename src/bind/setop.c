@@ -179,11 +179,15 @@ static Status name_values(Binder *b, Scope *s, const Rows *rows)
     *item = (RangeItem){.name = "*VALUES*", .columns = names, .n_columns = rows->n};
     for (uint32_t i = 0; i < rows->n; i++) {
         const LogicalColumn *c = &rows->columns[i];
-        b->owners.v[c->id].scope = s;
+        ColumnId id = c->id;
+        b->owners.v[id].scope = s;
+        /* The text needs columns of its own: the query around VALUES becomes the owner of these. */
+        TRY(s->note != NULL ? bind_new_column(b, s, item, c->name, &id) : ST_OK);
         names[i].name = c->name;
-        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &names[i].expr));
+        TRY(expr_column(&b->c.b, id, &c->type, -1, &names[i].expr));
     }
     const ScopeEntry entry = {.item = item, .table_visible = true, .columns_visible = true};
+    TRY(scope_add(b, s, item));
     return PUSH(b, &s->names, entry);
 }
 
@@ -193,7 +197,7 @@ static Status values_key(Binder *b, Scope *s, const Rows *rows, const AstSortBy 
     TRY(s->names.n == 0 ? name_values(b, s, rows) : ST_OK);
     TRY(bind_expr_at(b, s, sb->expr, PLACE_ORDER_BY, &key));
     TRY(coerce_known(&b->c, key, &key));
-    if (s->note != NULL || s->aggregates.n > 0 || s->has_window || s->has_set || s->record_sets.n > 0) {
+    if (s->aggregates.n > 0 || s->has_window || s->has_set || s->record_sets.n > 0) {
         return bind_unsupported(b, expr_leftmost(key), "this expression in ORDER BY of VALUES");
     }
     return bind_order_key(b, sb, key, out);
@@ -310,9 +314,6 @@ static Status values_cells(Binder *b, Scope *s, const AstList *rows, ExprVec *ou
         if (i > 0 && values.n != *out_width) {
             return bind_uneven_values(b, row);
         }
-        if (s->note != NULL && values.n != row->count) {
-            return bind_unsupported(b, row->items[0]->location, "\"*\" in the VALUES of a view");
-        }
         *out_width = values.n;
         for (uint32_t k = 0; k < values.n; k++) {
             TRY(PUSH(b, out, values.v[k].expr));
@@ -347,6 +348,7 @@ Status bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
         TRY(bind_new_column(b, NULL, NULL, name, &columns[k].id));
     }
     if (s->note != NULL && all.n > 0) { /* a copy: the grouping of an outer level replaces cells in place */
+        s->note->width = n;
         s->note->cells = arena_copy(b->c.b.arena, cells, all.n * sizeof *cells);
         if (s->note->cells == NULL) {
             return ctx_nomem(b->cx, all.n * sizeof *cells);

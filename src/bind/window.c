@@ -4,7 +4,6 @@
  */
 #include "base/work.h"
 #include "bind/bind_int.h"
-#include "parse/deparse.h"
 
 enum { FRAME_DEFAULTS = AST_FRAME_RANGE | AST_FRAME_START_UNBOUNDED_PRECEDING | AST_FRAME_END_CURRENT_ROW };
 
@@ -12,19 +11,10 @@ enum { FRAME_DEFAULTS = AST_FRAME_RANGE | AST_FRAME_START_UNBOUNDED_PRECEDING | 
 
 static Status same_nodes(Binder *b, const AstNode *x, const AstNode *y, bool *io_same)
 {
-    StrBuf text[2];
-    if (!*io_same || x == NULL || y == NULL) {
-        *io_same &= x == y;
-        return ST_OK;
-    }
-    strbuf_init(&text[0], b->cx->budget);
-    strbuf_init(&text[1], b->cx->budget);
-    Status st = ast_deparse(x, b->cx->err, &text[0]);
-    st = st != ST_OK ? st : ast_deparse(y, b->cx->err, &text[1]);
-    *io_same = st == ST_OK && str_eq(strbuf_str(&text[0]), strbuf_str(&text[1]));
-    strbuf_done(&text[0]);
-    strbuf_done(&text[1]);
-    return st;
+    AstDiff diff = {AST_NONE, NULL};
+    TRY(*io_same ? ast_compare(x, y, b->cx->err, &diff) : ST_OK);
+    *io_same &= diff.node == AST_NONE;
+    return ST_OK;
 }
 
 /* Were both written alike? Then calls over them can be equal expressions. */

@@ -7,7 +7,6 @@
 #include "ddl/catalog_write.h"
 
 #include "catalog/upgrade/features.h"
-#include "ddl/routine/named.h"
 #include "ddl/shard/steps.h"
 #include "parse/parse.h"
 #include "types/enum.h"

@@ -2,6 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/catalog_write.h"
+#include "ddl/routine/named.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "ddl/ddl.h"
@@ -200,4 +201,5 @@ const DdlOps DDL_OPS = {.create_table = create_table,
                         .apply_stored_settings = stored_settings_apply,
                         .convert_table = ddl_convert_table,
                         .run_step = ddl_run_step,
-                        .write_catalog = ddl_write_catalog};
+                        .write_catalog = ddl_write_catalog,
+                        .bind_named = ddl_bind_named};

@@ -797,7 +797,6 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
     }
     TRY(typed_table_refuse(d, rel->oid, "rename column of"));
     TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
-    TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
     TRY(bodies_admit_column(d, rel, q->new_name));
     TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
@@ -809,6 +808,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
 /* A constraint and its index have one name. */
 static Status rename_constraint(Ddl *d, const CatRelation *rel, const CatConstraint *c, Str name)
 {
+    TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, str_from(c->name)));
     if (c->index != 0 && c->type != 'f') {
         TRY(catalog_rename_relation(d->cx, d->v, c->index, name));
     }
@@ -837,7 +837,7 @@ static Status rename_part(Ddl *d, const CatRelation *rel, const AstRenameStmt *q
 static Status rename_whole(Ddl *d, const CatRelation *rel, Str name)
 {
     TRY(ddl_may_create_in(d, rel->schema));
-    TRY(bodies_release_relation(d, rel));
+    TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, str_from(rel->name)));
     TRY(capture_alter(d->s, rel, 0));
     return catalog_rename_relation(d->cx, d->v, rel->oid, name);
 }

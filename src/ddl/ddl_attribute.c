@@ -245,7 +245,7 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q)
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", q->new_name.p,
                         rel->name);
     }
-    TRY(bodies_release_attribute(d, rel->row_type, q->old_name));
+    TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, q->old_name));
     TRY(typed_tables_follow(d, rel, &q->node, q->behavior == AST_DROP_CASCADE));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     return touch_users(d, &users);

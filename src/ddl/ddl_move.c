@@ -84,7 +84,7 @@ STATUS ddl_move_relation(Ddl *d, const CatRelation *rel, Oid schema)
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot move objects into or out of temporary schemas");
     }
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
-    TRY(bodies_release_relation(d, rel));
+    TRY(bodies_release_name(d, (CatAddress){CLASS_RELATION, rel->oid, 0}, str_from(rel->name)));
     TRY(capture_alter(d->s, rel, 0));
     TRY(rel->partitioning != NULL ? publication_invalidate(d, NULL) : ST_OK); /* partitions are published with it */
     TRY(catalog_set_schema(d->cx, d->v, rel->oid, schema));

@@ -292,7 +292,7 @@ static Status rename_label(Ddl *d, const AstAlterEnumStmt *q, Oid type, const En
     if (label_place(l, q->new_label) < l->n) {
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "enum label \"%s\" already exists", q->new_label.p);
     }
-    TRY(bodies_release_label(d, type, q->old_label));
+    TRY(bodies_release_name(d, (CatAddress){CLASS_TYPE, type, 0}, q->old_label));
     return catalog_rename_enum_label(d->cx, d->v, type, q->old_label, q->new_label);
 }
 

@@ -177,6 +177,25 @@ static Status put_list(Deparse *d, const Expr *const *args, uint32_t n, bool bas
     return st;
 }
 
+/* Among the fields of a row, t.* without a cast would stand for all its columns. */
+static Status put_fields(Deparse *d, const Expr *const *fields, uint32_t n, bool base)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        strbuf_puts(d->out, i > 0 ? ", " : "");
+        TRY(put_value(d, fields[i], base));
+        TRY(d->out->len > 0 && d->out->p[d->out->len - 1] == '*' ? put_type(d, &fields[i]->type, false) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status put_row_of(Deparse *d, const Expr *const *fields, uint32_t n)
+{
+    strbuf_puts(d->out, "ROW(");
+    TRY(put_fields(d, fields, n, false));
+    strbuf_putc(d->out, ')');
+    return ST_OK;
+}
+
 /* ---- constants ---- */
 
 static void put_literal(StrBuf *out, const char *p, size_t len)
@@ -286,7 +305,9 @@ static Status put_const_fields(Deparse *d, const Expr *e)
         ExprValue value;
         memcpy(&value, field.value, sizeof value);
         Expr c = {.kind = EXPR_CONST, .type = field.type, .u.value = &value};
-        c.type.domain = type_is_composite(&a.types[i]) ? a.types[i].domain : 0;
+        const bool is_typed =
+            names.element != NULL ? type_is_composite_or_array(&a.types[i]) : type_is_composite(&a.types[i]);
+        c.type.domain = is_typed ? a.types[i].domain : 0;
         strbuf_puts(d->out, i > 0 ? ", " : "");
         strbuf_puts(d->out, field.is_null ? "NULL" : "");
         TRY(field.is_null ? ST_OK : put_const(&inner, &c, true));
@@ -301,6 +322,46 @@ static Status put_stored_record(Deparse *d, const Expr *e)
     TRY(put_const_fields(d, e));
     strbuf_putc(d->out, ')');
     return put_row_type(d, &e->type, true);
+}
+
+static Status put_dimension(Deparse *d, const ArrayView *a, const ValueType *type, int dimension, uint32_t *io_at)
+{
+    if (dimension == a->ndim) {
+        ExprValue value;
+        const uint32_t at = (*io_at)++;
+        const Expr element = {.kind = EXPR_CONST, .type = *type, .u.value = array_is_null(a, at) ? NULL : &value};
+        if (element.u.value != NULL) {
+            array_element(a, at, &value);
+        }
+        return put_const(d, &element, true);
+    }
+    for (int32_t i = 0; i < a->dims[dimension]; i++) {
+        strbuf_puts(d->out, i == 0 ? "ARRAY[" : ", ");
+        TRY(put_dimension(d, a, type, dimension + 1, io_at));
+    }
+    strbuf_putc(d->out, ']');
+    return ST_OK;
+}
+
+/* The literal of an array of composite values would not follow the attributes of their type. ARRAY[...] does. */
+static Status put_stored_records(Deparse *d, const Expr *e)
+{
+    ArrayView a;
+    ValueType type = value_type_of(OID_RECORD);
+    uint32_t at = 0;
+    array_view(&e->u.value->str, &a);
+    TRY(d->names->element != NULL ? d->names->element(d->names->arg, e->type.domain, &type.domain) : ST_OK);
+    bool has_constructor = type.domain != 0;
+    for (int i = 0; i < a.ndim; i++) {
+        has_constructor &= a.lower[i] == 1;
+    }
+    if (has_constructor) {
+        return put_dimension(d, &a, &type, 0, &at);
+    }
+    Status st =
+        err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED, "a definition cannot have a literal array of composite values");
+    err_hint(d->cx->err, "Write it as ARRAY[...].");
+    return st;
 }
 
 static bool is_empty_array(const Expr *e)
@@ -325,11 +386,7 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
         return put_stored_record(d, e);
     }
     if (type_is_composite_or_array(&e->type) && d->names->attributes != NULL && !is_empty_array(e)) {
-        /* Its text would not follow the attributes of the type. */
-        Status st = err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                            "a definition cannot have a literal array of composite values");
-        err_hint(d->cx->err, "Write it as ARRAY[...].");
-        return st;
+        return put_stored_records(d, e);
     }
     if (e->type.oid == OID_BOOL) {
         strbuf_puts(d->out, e->u.value->b ? "true" : "false");
@@ -767,12 +824,13 @@ static Status put_choice(Deparse *d, const char *head, const Expr *e, uint32_t n
 
 static Status put_row_compare(Deparse *d, const Expr *e)
 {
-    static const char *const words[] = {" < ROW(", " <= ROW(", " >= ROW(", " > ROW("};
+    static const char *const words[] = {" < ", " <= ", " >= ", " > "};
     const uint32_t n = e->nargs / 2;
     strbuf_putc(d->out, '('); /* also when pretty */
-    Status st = put_function_like(d, "ROW(", e->args, n, ")");
+    Status st = put_row_of(d, e->args, n);
     if (st == ST_OK) {
-        st = put_function_like(d, words[e->op], e->args + n, n, ")");
+        strbuf_puts(d->out, words[e->op]);
+        st = put_row_of(d, e->args + n, n);
     }
     strbuf_putc(d->out, ')');
     return st;
@@ -922,7 +980,7 @@ static Status put_row(Deparse *d, const Expr *e)
     bool done = false;
     Status st = d->names->row != NULL ? d->names->row(d->names->arg, e, d->out, &done) : ST_OK;
     if (st == ST_OK && !done) {
-        st = put_function_like(d, "ROW(", e->args, e->nargs, ")");
+        st = put_row_of(d, e->args, e->nargs);
         st = st == ST_OK && type_is_composite(&e->type) ? put_row_type(d, &e->type, false) : st;
     }
     return st;
@@ -950,7 +1008,7 @@ static Status put_subquery(Deparse *d, const Expr *e)
     strbuf_puts(d->out, head);
     if (sublink_tests(e)) {
         strbuf_puts(d->out, e->nargs > 1 ? "(" : "");
-        st = put_list(d, e->args, e->nargs, true, "");
+        st = e->nargs > 1 ? put_fields(d, e->args, e->nargs, true) : put_value(d, e->args[0], true);
         strbuf_puts(d->out, e->nargs > 1 ? ")" : "");
         if (e->op == EXPR_SUBLINK_ANY && strcmp(e->u.sublink->opers[0]->name, "=") == 0) {
             strbuf_puts(d->out, " IN (");

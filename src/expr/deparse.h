@@ -46,6 +46,8 @@ typedef struct ExprNames {
     Status (*row)(void *arg, const Expr *row, StrBuf *out, bool *out_done);
     /* For text to be stored, whose composite values say which attribute each field is of (bind/stored/stored_row.c); else NULL. */
     Status (*attributes)(void *arg, Oid composite, ExprAttributes *out);
+    /* With `attributes`: the composite type of an array's elements; NULL: a literal of such an array answers 0A000. */
+    Status (*element)(void *arg, Oid array, Oid *out_element);
     const NameHooks *hooks; /* for reg* constants; may be NULL */
     const SessionFacts
         *facts; /* for constants that look different from session to session; NULL: for text to be stored */

@@ -73,6 +73,8 @@ typedef struct DdlOps {
     Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
     /* Carries out the change of a row of a catalog as a definition. `old` is NULL for INSERT, and `now` for DELETE. */
     Status (*write_catalog)(Session *s, CatTableNo table, const HeapValue *old, const HeapValue *now);
+    /* Turns the named text of a rule or a routine into bound text (bind/stored/change.h), in this group alone. */
+    Status (*bind_named)(Session *s, CatAddress object);
 } DdlOps;
 
 typedef struct SessionModules {

@@ -34,6 +34,7 @@ session_sources = files(
   'engine/last_login.c',
   'engine/locks.c',
   'engine/mend.c',
+  'engine/named_texts.c',
   'engine/parts.c',
   'engine/sessions.c',
   'engine/stale_indexes.c',

@@ -5,14 +5,13 @@
  * and for constants, which are stored in the default styles and shown in the session's.
  */
 #include "bind/bind.h"
-#include "bind/routine/chosen.h"
+#include "bind/stored/change.h"
 #include "bind/stored/row_condition.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/rule.h"
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
 #include "catalog/partition/partition.h"
-#include "parse/deparse.h"
 #include "parse/parse.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -484,51 +483,23 @@ SYS_SQL_FN(get_viewdef_named)
     return put_view(r, oid, r->n_args > 1 && sys_bool(r, 1), 0);
 }
 
-static Status put_rule_part(SysRow *r, AstNode *part)
-{
-    TRY(chosen_unpin(r->cx, r->view, part));
-    return ast_deparse(part, r->cx->err, &r->text);
-}
-
-static Status put_rule_actions(SysRow *r, const char *text)
-{
-    AstStmtList *actions = NULL;
-    TRY(parse_sql(&parse_stored, r->cx, text, strlen(text), &actions));
-    strbuf_puts(&r->text, actions->count > 1 ? "( " : " ");
-    for (uint32_t i = 0; i < actions->count; i++) {
-        strbuf_puts(&r->text, i > 0 ? " " : "");
-        TRY(put_rule_part(r, actions->items[i].stmt));
-        strbuf_puts(&r->text, actions->count > 1 ? ";\n" : ";");
-    }
-    strbuf_puts(&r->text, actions->count > 1 ? ");" : "");
-    return ST_OK;
-}
-
 static Status put_rule(SysRow *r, const CatRule *rule, const CatRelation *rel, bool pretty)
 {
     static const char *const events[] = {"SELECT", "UPDATE", "INSERT", "DELETE"};
     StrBuf *sb = &r->text;
-    AstNode *condition = NULL;
     bool found;
     strbuf_puts(sb, "CREATE RULE ");
     catalog_quote(str_from(rule->name), sb);
     strbuf_printf(sb, " AS\n    ON %s TO ", events[rule->event - RULE_SELECT]);
     TRY(pretty ? catalog_relation_text(r->cx, r->view, rel->oid, sb, &found)
                : sys_put_qualified(r, rel->schema, str_from(rel->name), sb));
-    if (rule->condition != NULL && rel->oid >= OID_FIRST_NORMAL) {
-        strbuf_puts(sb, "\n   WHERE ");
-        TRY(parse_expr(&parse_stored, r->cx, rule->condition, strlen(rule->condition), &condition));
-        TRY(put_rule_part(r, condition));
-    }
-    strbuf_puts(sb, rule->is_instead ? " DO INSTEAD " : " DO ");
     if (rule->event == RULE_SELECT) {
+        strbuf_puts(sb, " DO INSTEAD ");
         return put_query(r, rel, pretty, 0, sb);
     }
-    if (rule->actions == NULL) {
-        strbuf_puts(sb, "NOTHING;");
-        return ST_OK;
-    }
-    return put_rule_actions(r, rule->actions);
+    const BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    return bind_rule_shown(r->cx, &env, rel->oid, rule, pretty, sb);
 }
 
 SYS_SQL_FN(get_ruledef)

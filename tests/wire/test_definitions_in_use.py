@@ -29,7 +29,9 @@ def an_atomic_body_keeps_the_meaning_of_its_names() -> None:
     for change in ("table t rename to u", "table t rename a to b", 'table t rename "Odd" to even',
                    "table t rename unused to step", "table t set schema public", "schema atomic rename to other",
                    "domain d rename to e", "domain d set schema public", "table t add step int"):
-        fails(c, "alter " + change, "0A000", "routine bump")
+        c.query(f"begin; alter {change}; set local search_path = atomic, other; call bump(5)")
+        expect(c, "table log", "1|2")
+        c.query("rollback")
     fails(c, "alter table t drop a", "2BP01")
     fails(c, "alter table log drop first", "2BP01")
     c.query("alter table t rename unused to spare; alter table t drop spare; alter table t add more int")
@@ -38,7 +40,7 @@ def an_atomic_body_keeps_the_meaning_of_its_names() -> None:
     c.query("create function one() returns int return 100")
     expect(c, "call bump(5); table t", "6|2|")
     c.query("create procedure joined() begin atomic insert into log select 1, 2 from t natural join log; end")
-    fails(c, "alter table t add second int", "0A000", "routine joined has a NATURAL join")
+    expect(c, "alter table t add second int; call joined(); select count(*) from log", "2")
     c.query("drop procedure joined; alter table t drop a cascade; alter table t rename to u")
     fails(c, "call bump(5)", "42883")
 

@@ -41,6 +41,24 @@ static Status cast_value(const Descent *d, const char *name, bool element, const
 static Status descend(const Descent *d, uint32_t at, const char *name, bool element, const ValueType *type,
                       const Expr *old, const Expr **out);
 
+static Status note_subscripts(Binder *b, AstNode *const *steps, const Subscripts *place)
+{
+    for (uint32_t i = 0; i < place->n; steps++) {
+        const AstIndices *x = AST_CAST(*steps, Indices, INDICES);
+        TRY(place->slice ? note_part(b, x->lower, place->v[i++]) : ST_OK);
+        TRY(note_part(b, x->upper, place->v[i++]));
+    }
+    return ST_OK;
+}
+
+static Status note_field(Binder *b, const AstNode *step, const ValueType *type, const Expr *row, uint32_t index)
+{
+    const Expr *field = NULL;
+    TRY(expr_const_null(&b->c.b, type, &field));
+    TRY(expr_field(&b->c.b, field, index, &row->args[index]->type, -1, &field));
+    return note_part(b, step, field);
+}
+
 static Status into_array(const Descent *d, uint32_t at, const char *name, const ValueType *type, const Expr *old,
                          const Expr **out)
 {
@@ -49,7 +67,9 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
     Subscripts place;
     ValueType part = *type;
     const Expr *inner = old, *value;
+    AstNode *const *steps = &path->items[at];
     TRY(bind_subscripts(b, d->m->s, old, path, &at, &place));
+    TRY(b->notes != NULL ? note_subscripts(b, steps, &place) : ST_OK);
     part.domain = type_is_composite_or_array(type) ? type->domain : 0;
     TRY(catalog_below_domains(b->cx, b->c.view, part.domain, &part.domain));
     if (geometry_part(type->oid) != 0) {
@@ -92,6 +112,7 @@ static Status into_record(const Descent *d, uint32_t at, const char *column, con
                           "cannot assign to field \"%s\" of column \"%s\" because its type %s is not a composite type",
                           name, column, type_text(type_declared(type)).s);
     }
+    TRY(d->m->by_number ? bind_stored_field(b, type->domain, &name) : ST_OK);
     TRY(bind_record_names(b, old) == NULL ? bind_open_record(b, &old) : ST_OK); /* else an earlier assignment made it */
     const char *const *names = bind_record_names(b, old);
     uint32_t i = 0;
@@ -105,6 +126,7 @@ static Status into_record(const Descent *d, uint32_t at, const char *column, con
             column, type_text(type->domain).s);
     }
     const Expr *value;
+    TRY(b->notes != NULL ? note_field(b, step, type, old, i) : ST_OK);
     TRY(descend(d, at + 1, name, false, &old->args[i]->type, old->args[i], &value));
     if (d->only_value) {
         *out = value;
@@ -174,7 +196,9 @@ Status modify_put_part(Modify *m, const CatColumn *c, const AstResTarget *to, co
     TRY(old_value(m, c, insert, &value));
     TRY(descend(&d, 0, c->name, false, &c->value_type, value, &value));
     TRY(modify_put(m, c, value));
-    m->set.v[m->set.n - 1].part = true;
+    for (uint32_t i = 0; i < m->set.n; i++) {
+        m->set.v[i].part |= m->set.v[i].attribute == c->attnum;
+    }
     return ST_OK;
 }
 

@@ -6,6 +6,7 @@
  */
 #include "bind/collation.h"
 #include "bind/modify/modify_int.h"
+#include "bind/modify/rewrite.h"
 #include "bind/row_security.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
@@ -128,9 +129,13 @@ static Status read_element(Inference *f, uint32_t i, Scope *row)
                               e->name.p);
         }
         f->columns[i] = column->attnum;
+        TRY(note_assignment(b, &f->clause->elements, (Assignment){.column = column}));
         return bind_reads(b, rel->oid, column->attnum);
     }
     TRY(bind_expr_at(b, row, e->expr, PLACE_INDEX, &f->exprs[i]));
+    if (b->notes != NULL) {
+        return note_assignment(b, &f->clause->elements, (Assignment){.value = f->exprs[i]});
+    }
     f->exprs[i] = without_idle_collate(f->exprs[i]);
     for (uint16_t a = 0; f->exprs[i]->kind == EXPR_COLUMN && a < rel->n_columns; a++) { /* (a) is the column a */
         if (f->ids[a] == f->exprs[i]->u.column) {
@@ -153,6 +158,9 @@ static Status by_columns(const Modify *m, const AstInferClause *c, Scope *row, c
         TRY(read_element(&f, i, row));
     }
     TRY(bind_condition(b, row, c->where, PLACE_INDEX_WHERE, "WHERE", &f.where));
+    if (b->notes != NULL) {
+        return note_part(b, c->where, f.where);
+    }
     TRY(f.where != NULL ? expr_fold(&b->c.b, NULL, f.where, &f.where) : ST_OK);
     for (unsigned i = 0; i < m->rel->n_indexes; i++) {
         const CatIndex *x = &m->rel->indexes[i];
@@ -160,33 +168,31 @@ static Status by_columns(const Modify *m, const AstInferClause *c, Scope *row, c
         TRY(arbitrates(&f, x, &matches));
         TRY(matches ? PUSH(b, out, x->oid) : ST_OK);
     }
-    return out->n > 0 ? ST_OK
-                      : bind_error(b, -1, ST_INVALID_COLUMN_REFERENCE,
-                                   "there is no unique or exclusion constraint matching the ON CONFLICT specification");
+    return out->n > 0 || (b->env->rewrite != NULL && b->env->rewrite->is_checked_only)
+               ? ST_OK
+               : bind_error(b, -1, ST_INVALID_COLUMN_REFERENCE,
+                            "there is no unique or exclusion constraint matching the ON CONFLICT specification");
 }
 
 static Status by_constraint(const Modify *m, Str name, bool updates, OidVec *out)
 {
     Binder *b = m->b;
-    for (unsigned i = 0; i < m->rel->n_constraints; i++) {
-        const CatConstraint *k = &m->rel->constraints[i];
-        if (!str_eq(str_from(k->name), name)) {
-            continue;
-        }
-        if (k->type == 'x' && updates) {
-            return bind_error(b, -1, ST_WRONG_OBJECT_TYPE,
-                              "ON CONFLICT DO UPDATE not supported with exclusion constraints");
-        }
-        if (k->type != 'p' && k->type != 'u' && k->type != 'x') {
-            return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "constraint in ON CONFLICT clause has no associated index");
-        }
-        for (uint32_t c = 0; c < k->n_keys; c++) {
-            TRY(k->keys[c] != 0 ? bind_reads(b, m->rel->oid, k->keys[c]) : ST_OK);
-        }
-        return PUSH(b, out, k->index);
+    const CatConstraint *k = query_text_constraint(m->rel, name, m->by_number);
+    if (k == NULL) {
+        return bind_error(b, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for table \"%s\" does not exist", name.p,
+                          m->rel->name);
     }
-    return bind_error(b, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for table \"%s\" does not exist", name.p,
-                      m->rel->name);
+    if (k->type == 'x' && updates) {
+        return bind_error(b, -1, ST_WRONG_OBJECT_TYPE,
+                          "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+    }
+    if (k->type != 'p' && k->type != 'u' && k->type != 'x') {
+        return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "constraint in ON CONFLICT clause has no associated index");
+    }
+    for (uint32_t c = 0; c < k->n_keys && b->notes == NULL; c++) {
+        TRY(k->keys[c] != 0 ? bind_reads(b, m->rel->oid, k->keys[c]) : ST_OK);
+    }
+    return PUSH(b, out, k->index);
 }
 
 static Status add_item(Binder *b, Scope *s, RangeItem *item)
@@ -254,6 +260,44 @@ static Status seen_by_views(const Modify *m, const Expr *const *conditions, Logi
     return ST_OK;
 }
 
+static Status check_form(Binder *b, const AstOnConflict *c)
+{
+    if (c->infer == NULL && c->action == AST_CONFLICT_UPDATE) {
+        Status st = bind_error(b, c->node.location, ST_SYNTAX_ERROR,
+                               "ON CONFLICT DO UPDATE requires inference specification or constraint name");
+        err_hint(b->cx->err, "For example, ON CONFLICT (column_name).");
+        return st;
+    }
+    return ST_OK;
+}
+
+/* The target stands for the row that is there. */
+Status bind_conflict_for_text(Modify *m, const AstOnConflict *c)
+{
+    Binder *b = m->b;
+    OidVec unused = {0};
+    const ColumnId *ids = NULL;
+    const Expr *condition = NULL;
+    RangeItem *excluded = NULL;
+    TRY(check_form(b, c));
+    if (c->infer != NULL && c->infer->constraint.p == NULL) {
+        TRY(by_columns(m, c->infer, m->s, NULL, &unused));
+    } else if (c->infer != NULL && m->rel->kind != 'v') {
+        TRY(by_constraint(m, c->infer->constraint, c->action == AST_CONFLICT_UPDATE, &unused));
+    }
+    if (c->action != AST_CONFLICT_UPDATE) {
+        return ST_OK;
+    }
+    TRY(modify_row(m, "excluded", &ids, &excluded));
+    TRY(PUSH(b, &b->notes->rows, excluded));
+    TRY(add_item(b, m->s, excluded));
+    m->set.n = 0;
+    TRY(modify_set(m, &c->targets));
+    TRY(bind_condition(b, m->s, c->where, PLACE_WHERE, "WHERE", &condition));
+    m->s->names.n--; /* RETURNING does not see `excluded` */
+    return note_part(b, c->where, condition);
+}
+
 Status bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, const LogicalConflict **out)
 {
     Binder *b = m->b;
@@ -268,12 +312,7 @@ Status bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, co
     }
     s->ctes = m->s->ctes;
     names.s = s; /* the level of the aggregates that name the row there */
-    if (c->infer == NULL && c->action == AST_CONFLICT_UPDATE) {
-        Status st = bind_error(b, c->node.location, ST_SYNTAX_ERROR,
-                               "ON CONFLICT DO UPDATE requires inference specification or constraint name");
-        err_hint(b->cx->err, "For example, ON CONFLICT (column_name).");
-        return st;
-    }
+    TRY(check_form(b, c));
     TRY(modify_row(&names, m->target->name, &k->existing, &existing));
     TRY(modify_over_views(&names, existing, m->target->name, &seen, shown));
     TRY(add_item(b, s, seen));

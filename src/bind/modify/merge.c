@@ -119,7 +119,7 @@ static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, Logic
     TRY(bind_logical(b, LOGICAL_JOIN, source, scan, &join));
     m->l->left = join;
     join->u.join.kind = join_kind(q);
-    if (join->u.join.kind == LOGICAL_RIGHT || join->u.join.kind == LOGICAL_FULL) {
+    if ((join->u.join.kind == LOGICAL_RIGHT || join->u.join.kind == LOGICAL_FULL) && b->notes == NULL) {
         TRY(bind_join_side(b, &m->s->names, &join->left, true));
         TRY(watch_side(m, &join->left, &merge->has_source));
     }
@@ -130,6 +130,7 @@ static Status join_source(Modify *m, const AstMergeStmt *q, Logical *scan, Logic
         m->l->u.modify.row = tid->u.column;
     }
     TRY(bind_condition(b, m->s, q->on, PLACE_JOIN_ON, "JOIN/ON", &join->u.join.condition));
+    TRY(note_part(b, q->on, join->u.join.condition));
     return still_in_views(m, &join->u.join.condition);
 }
 
@@ -151,9 +152,11 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, NewRow *ro
         bool inserts = w->command == AST_CMD_INSERT;
         action->kind = inserts ? LOGICAL_INSERT : LOGICAL_UPDATE;
         TRY(inserts ? modify_insert_row(&m, &w->targets, &w->values, w->overriding) : modify_set(&m, &w->targets));
-        TRY(modify_generated(&m, row->item, inserts));
-        TRY(modify_checks(&m, row->item, row->view_conditions));
-        TRY(PUSH(m.b, &row->writers, action));
+        if (m.b->notes == NULL) {
+            TRY(modify_generated(&m, row->item, inserts));
+            TRY(modify_checks(&m, row->item, row->view_conditions));
+            TRY(PUSH(m.b, &row->writers, action));
+        }
         action->set = m.set.v;
         action->n_set = m.set.n;
     }
@@ -167,6 +170,7 @@ static Status bind_when(Modify *m, const AstMergeWhen *w, NewRow *row, LogicalWh
     out->matched = w->match != AST_MERGE_NO_TARGET;
     out->no_source = w->match == AST_MERGE_NO_SOURCE;
     TRY(bind_condition(m->b, m->s, w->condition, PLACE_MERGE_WHEN, "WHEN", &out->condition));
+    TRY(note_part(m->b, w->condition, out->condition));
     TRY(out->no_source ? still_in_views(m, &out->condition) : ST_OK);
     TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out->action) : ST_OK);
     if (w->command != AST_CMD_UPDATE && w->command != AST_CMD_DELETE) {
@@ -195,7 +199,7 @@ static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens,
     RangeItem *seen = NULL;
     ASSERT(all.v[all.n - 1].item == m->target);
     TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row.item));
-    TRY(modify_members(m));
+    TRY(m->b->notes == NULL ? modify_members(m) : ST_OK);
     if (m->views != NULL) {
         modify_show_system_columns(m, row.item);
     }
@@ -207,7 +211,7 @@ static Status bind_clauses(Modify *m, const AstMergeStmt *q, LogicalWhen *whens,
         TRY(bind_when(m, w, &row, &whens[i]));
     }
     m->s->names = all;
-    TRY(modify_returning(m, seen, &q->returning, out));
+    TRY(modify_returning(m, m->b->notes != NULL ? m->target : seen, &q->returning, out));
     return check_policies(m, &row, q->returning.count > 0);
 }
 
@@ -244,5 +248,5 @@ Status bind_merge(Binder *b, Scope *parent, const AstMergeStmt *q, Rows *out)
     m.l->u.modify.merge = merge;
     TRY(join_source(&m, q, scan, merge));
     TRY(bind_clauses(&m, q, whens, out));
-    return m.rel->kind == 'v' ? match_by_conditions(&m, whens, q->whens.count) : ST_OK;
+    return m.rel->kind == 'v' && b->notes == NULL ? match_by_conditions(&m, whens, q->whens.count) : ST_OK;
 }

@@ -10,6 +10,10 @@
 
 const CatColumn *modify_column(const Modify *m, Str name)
 {
+    if (m->by_number) {
+        const int16_t attribute = query_text_attribute(m->target->rel, name);
+        return attribute != 0 ? &m->columns[attribute - 1] : NULL;
+    }
     for (uint32_t i = 0; i < m->n_columns; i++) {
         const CatColumn *c = &m->columns[i];
         if (!c->dropped && strlen(c->name) == name.len && memcmp(c->name, name.p, name.len) == 0) {
@@ -74,7 +78,8 @@ static const char *default_text(const Modify *m, const CatColumn *c)
 static Status inherit_identities(Modify *m)
 {
     Binder *b = m->b;
-    const bool is_enforced = b->stored == 0 && b->env->facts != NULL && b->env->facts->postgres_version >= 17;
+    const bool is_own = b->stored == 0 || bind_sees_variables(b); /* the statement is no rule's action */
+    const bool is_enforced = is_own && b->env->facts != NULL && b->env->facts->postgres_version >= 17;
     CatColumn *columns = ARENA_ARRAY(b->c.b.arena, CatColumn, m->rel->n_columns + 1u);
     m->defaults = ARENA_ARRAY(b->c.b.arena, const char *, m->rel->n_columns + 1u);
     if (columns == NULL || m->defaults == NULL) {
@@ -118,7 +123,7 @@ static Status enter_author_of_default(Modify *m, const CatColumn *c, const char 
 static Status default_of(Modify *m, const CatColumn *c, const char *text, const Expr **out)
 {
     const Expr *e;
-    if (c->generated != '\0') {
+    if (c->generated != '\0' || m->b->notes != NULL) {
         return expr_const_null(&m->b->c.b, &c->value_type, out);
     }
     bool has_domain = false;
@@ -159,7 +164,10 @@ static Status not_for_generated(const Modify *m, const CatColumn *c, bool update
  */
 static Status check_given(Modify *m, const CatColumn *c, AstOverriding overriding, bool *out_default)
 {
-    *out_default = c->identity != '\0' && overriding == AST_OVERRIDING_USER;
+    *out_default = c->identity != '\0' && overriding == AST_OVERRIDING_USER && m->b->notes == NULL;
+    if (m->b->notes != NULL) {
+        return ST_OK;
+    }
     if (c->generated != '\0') {
         return not_for_generated(m, c, false);
     }
@@ -216,7 +224,7 @@ Status modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeIt
     item->name = name;
     item->columns = columns;
     item->scan = NULL;
-    item->n_columns = 0;
+    item->n_columns = item->n_later = 0;
     for (uint32_t i = 0; i < m->rel->n_columns; i++) {
         const CatColumn *c = &m->rel->columns[i];
         TRY(bind_new_column(b, m->s, item, c->name, &ids[i]));
@@ -293,6 +301,10 @@ static Status check_policies(Modify *m, const RangeItem *row, bool returns)
 
 static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *returning, Rows *out)
 {
+    if (m->b->notes != NULL) {
+        TRY(conflict != NULL ? bind_conflict_for_text(m, conflict) : ST_OK);
+        return modify_returning(m, m->target, returning, out);
+    }
     TRY(modify_rewrite(m, conflict, returning, out));
     if (out->root != NULL) {
         return ST_OK;
@@ -343,6 +355,7 @@ static Status through_views(Modify *m, const AstRangeVar *rv, Logical **io_scan)
         if (conditions[n] != NULL) {
             TRY(bind_logical(b, LOGICAL_FILTER, *io_scan, NULL, io_scan));
             (*io_scan)->u.filter.condition = conditions[n];
+            m->is_filtered = true;
         }
         if (v->rel->security_barrier) {
             TRY(bind_logical(b, LOGICAL_LIMIT, *io_scan, NULL, io_scan));
@@ -355,11 +368,12 @@ static Status through_views(Modify *m, const AstRangeVar *rv, Logical **io_scan)
 Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
                     LogicalModifyKind kind, Logical **out_scan)
 {
-    *m = (Modify){.b = b, .s = scope_new(b, parent)};
+    *m = (Modify){.b = b, .s = scope_new(b, parent), .by_number = b->stored > 0 && query_text_is_target(rv)};
     if (m->s == NULL) {
         return ST_OUT_OF_MEMORY;
     }
     b->writes = b->changes = true;
+    TRY(b->notes != NULL ? note_query(b, m->s, &rv->node) : ST_OK);
     TRY(bind_with(b, m->s, with));
     TRY(bind_logical(b, LOGICAL_MODIFY, NULL, NULL, &m->l));
     m->l->u.modify.kind = kind;
@@ -376,7 +390,7 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
     if (kind != LOGICAL_INSERT) { /* MERGE does not skip the rows that it may not change */
         TRY(row_security_filter(b, m->table, kind == LOGICAL_MERGE ? ACL_SELECT : want | ACL_SELECT, out_scan));
     }
-    TRY(m->rel->is_partition && kind != LOGICAL_DELETE ? inherit_identities(m) : ST_OK);
+    TRY(m->rel->is_partition && kind != LOGICAL_DELETE && b->notes == NULL ? inherit_identities(m) : ST_OK);
     TRY(m->views != NULL ? through_views(m, rv, out_scan) : ST_OK);
     Changed changed = {named, modify_views(m) + 1};
     ASSERT(named + changed.n <= b->relations.n);
@@ -477,6 +491,11 @@ static Status insert_value(Modify *m, AstOverriding overriding, const InsertColu
         return default_of(m, c, default_text(m, c), out);
     }
     return to->part != NULL ? modify_part_value(m, c, to->part, e, out) : modify_assign(m, c, e, out);
+}
+
+static Status note_inserted(Modify *m, const AstList *names, const InsertColumn *to, const Expr *value)
+{
+    return note_assignment(m->b, names, (Assignment){to->column, to->part, value});
 }
 
 /* A row of VALUES as written; DEFAULT is a value without an expression. *out_extra_at: where the first one beyond `room` stands. */
@@ -594,6 +613,7 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *ro
         for (uint32_t k = 0; k < values.n; k++) {
             const Expr *e;
             TRY(insert_value(m, q->overriding, &columns->v[k], values.v[k].expr, &e));
+            TRY(note_inserted(m, &q->columns, &columns->v[k], values.v[k].expr != NULL ? e : NULL));
             TRY(PUSH(b, &cells, e));
         }
     }
@@ -626,6 +646,12 @@ static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *colum
         int32_t at = rows.root->kind == LOGICAL_PROJECT ? expr_leftmost(rows.root->u.project.v[i]) : -1;
         TRY(bind_take_column(b, &rows, i, &e));
         const InsertColumn *to = &columns->v[i];
+        TRY(note_inserted(m, &q->columns, to, e));
+        if (b->notes != NULL && e->kind == EXPR_CONST) { /* the text has the literal as its column reads it */
+            const Expr *typed = NULL;
+            TRY(insert_value(m, q->overriding, to, e, &typed));
+            s->note->targets[i].expr = note_assigned_value(typed);
+        }
         TRY(check_given(m, to->column, q->overriding, &as_default));
         if (as_default) {
             TRY(default_of(m, to->column, default_text(m, to->column), &e));
@@ -671,6 +697,7 @@ Status modify_insert_row(Modify *m, const AstList *names, const AstList *cells, 
     for (uint32_t i = 0; i < values.n; i++) {
         const Expr *e;
         TRY(insert_value(m, overriding, &columns.v[i], values.v[i].expr, &e));
+        TRY(note_inserted(m, names, &columns.v[i], values.v[i].expr != NULL ? e : NULL));
         TRY(put_given(m, &columns.v[i], e));
     }
     return missing_defaults(m);
@@ -891,6 +918,7 @@ static Status current_of(Modify *m, const AstCurrentOf *c)
     }
     ASSERT(scan->kind == LOGICAL_SCAN);
     scan->u.scan.cursor = c->cursor.p;
+    m->is_filtered = true;
     return ST_OK;
 }
 
@@ -914,6 +942,9 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
         where = NULL;
     }
     TRY(bind_condition(b, m->s, where, PLACE_WHERE, "WHERE", &condition));
+    TRY(note_part(b, where, condition));
+    m->others = others;
+    m->where = condition;
     if (condition != NULL) {
         TRY(bind_logical(b, LOGICAL_FILTER, l, NULL, &l));
         l->u.filter.condition = condition;
@@ -1008,13 +1039,15 @@ Status modify_set(Modify *m, const AstList *targets)
             TRY(as_default ? default_of(m, c, c->default_text, &e) : modify_assign(m, c, e, &e));
             TRY(modify_put(m, c, e));
         }
-        if (!as_default && c->identity == 'a' && t->node.location != LOCATION_OVERRIDING) {
+        if (m->b->notes != NULL) {
+            TRY(t->path.count > 0 ? modify_part_value(m, c, t, e, &e) : ST_OK);
+            TRY(note_assignment(m->b, targets, (Assignment){c, t, as_default ? NULL : e}));
+        } else if (!as_default && c->identity == 'a' && t->node.location != LOCATION_OVERRIDING) {
             Status st =
                 bind_error(m->b, -1, ST_GENERATED_ALWAYS, "column \"%s\" can only be updated to DEFAULT", c->name);
             err_detail(m->b->cx->err, "Column \"%s\" is an identity column defined as GENERATED ALWAYS.", c->name);
             return st;
-        }
-        if (!as_default && c->generated != '\0') {
+        } else if (!as_default && c->generated != '\0') {
             return not_for_generated(m, c, true);
         }
         TRY(modify_uses(m, c->attnum, ACL_UPDATE));

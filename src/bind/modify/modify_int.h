@@ -1,10 +1,13 @@
 /*
  * bind/modify/modify_int.h: what the files that bind changes of tables share. Private to them.
+ *
+ * A change that is to become text (Binder.notes) is bound without all that its target adds: a view counts as a table, and
+ * there are no defaults, checks, policies, rules or arbiter indexes.
  */
 #ifndef RDB_BIND_MODIFY_INT_H
 #define RDB_BIND_MODIFY_INT_H
 
-#include "bind/bind_int.h"
+#include "bind/stored/query_text.h"
 
 /* A view through which the statement changes the relation below it. */
 typedef struct ViewTarget {
@@ -33,6 +36,11 @@ typedef struct Modify {
     } *default_sources;          /* for each of `defaults` */
     Logical *l;
     BIND_VEC(LogicalModifyColumn) set;
+    bool by_number; /* as that of `target` */
+    /* Of UPDATE and DELETE, for the actions of rules: */
+    Logical *others;   /* FROM or USING; NULL = none */
+    const Expr *where; /* NULL = none */
+    bool is_filtered;  /* a view or a cursor chooses among the target's rows */
 } Modify;
 
 /* Binds WITH, makes m->l and opens the target, which is not yet among the names of m->s; *out_scan reads it. */
@@ -92,9 +100,9 @@ STATUS bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelat
                       Logical **out);
 
 /* rule.c */
-/* Is the relation the target itself, although it is a view, because a rule replaces the statement? */
-bool modify_is_replaced(const Modify *m, const CatRelation *rel, LogicalModifyKind kind);
-/* 0A000 for a view that has rules for the command and would hand the change to the relation below it. */
+/* Is the relation the target itself, although it is a view, because a rule replaces the statement or its action is wanted? */
+bool modify_stops_at_view(const Modify *m, const CatRelation *rel, LogicalModifyKind kind);
+/* 55000 for a view that has a conditional INSTEAD rule for the command and would hand the change to the relation below it. */
 STATUS modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModifyKind kind);
 STATUS modify_admit_target(Modify *m, LogicalModifyKind kind); /* refuses what cannot be rewritten, but has to be */
 /* Once the rows and the new values are bound. Leaves out->root NULL if the statement goes on as any other. */
@@ -104,9 +112,11 @@ STATUS modify_rewrite(Modify *m, const AstOnConflict *conflict, const AstList *r
  * *out_rows. Otherwise does nothing.
  */
 STATUS bind_rule_rows(Binder *b, Scope *s, const AstList *from, Logical **out_rows);
-STATUS bind_rule_definition(Binder *b, const AstRuleStmt *q, Rows *out); /* see rewrite.h */
+/* For its text: binds an action, or (NULL) the condition, whose QueryNote then stands under `q`. */
+STATUS bind_rule_definition(Binder *b, const AstRuleStmt *q, AstNode *action);
 
 /* ON CONFLICT; `row` is what was proposed for insertion. */
 STATUS bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, const LogicalConflict **out);
+STATUS bind_conflict_for_text(Modify *m, const AstOnConflict *c);
 
 #endif

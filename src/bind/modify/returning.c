@@ -149,6 +149,14 @@ static Status add_version(Modify *m, int version, RangeItem *row)
     const LogicalModifyKind without = version == OLD ? LOGICAL_INSERT : LOGICAL_DELETE;
     const Expr *action = m->s->merge_action;
     TRY(bind_require_format(m->b, version == OLD ? "RETURNING old" : "RETURNING new"));
+    if (m->b->notes != NULL) { /* the text tells the rows apart by their columns */
+        const ColumnId *ids = NULL;
+        TRY(modify_row(m, NAMES[version], &ids, &row));
+        row->returned = ARENA_NEW(m->b->c.b.arena, LogicalColumns);
+        TRY(row->returned != NULL ? ST_OK : ctx_nomem(m->b->cx, sizeof *row->returned));
+        TRY(PUSH(m->b, &m->b->notes->rows, row));
+        return PUSH(m->b, &m->s->names, ((ScopeEntry){.item = row, .table_visible = true}));
+    }
     if (version == OLD && change->conflict != NULL && change->conflict->update) {
         TRY(deliver_action(m, &action));
         TRY(deliver_old_row(m, &row));
@@ -204,6 +212,7 @@ Status modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *ou
     }
     for (uint32_t i = 0; i < t.n; i++) {
         TRY(coerce_known(&b->c, t.v[i].expr, &exprs[i]));
+        t.v[i].expr = exprs[i];
         columns[i] = (LogicalColumn){
             .type = exprs[i]->type, .name = t.v[i].name, .table = t.v[i].table, .attribute = t.v[i].attribute};
         TRY(bind_new_column(b, NULL, NULL, t.v[i].name, &columns[i].id));
@@ -211,7 +220,7 @@ Status modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *ou
     m->l->columns = (LogicalColumns){columns, t.n};
     m->l->u.modify.returning = (LogicalExprs){exprs, t.n};
     *out = (Rows){.root = m->l, .columns = columns, .n = t.n};
-    return ST_OK;
+    return b->notes != NULL ? note_select(b, m->s, &t, NULL, NULL) : ST_OK;
 }
 
 Status bind_merge_action(Binder *b, const Scope *s, int32_t location, const Expr **out)

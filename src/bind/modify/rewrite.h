@@ -30,6 +30,7 @@ typedef struct BindRewrite {
     RewriteStep path[REWRITE_DEPTH_MAX];
     uint32_t depth;
     bool is_replica; /* by session_replication_role */
+    bool is_checked_only; /* it is not to run, so the index of ON CONFLICT need not exist yet */
     /* What the binder says of the product: */
     AstTag command;
     bool has_rules;   /* its target has rules for the command, though they may not be enabled */
@@ -38,10 +39,5 @@ typedef struct BindRewrite {
     const RewriteStep *steps;
     uint32_t n_steps;
 } BindRewrite;
-
-/*
- * bind_statement takes a CREATE RULE if env->rewrite has a path of one step. It then binds the condition and that action,
- * or the condition alone if there are fewer actions. The result tells what they use, and is not to be planned.
- */
 
 #endif

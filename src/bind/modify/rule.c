@@ -3,6 +3,7 @@
  *
  * An action is a statement with one more item at the start of its FROM: the rows that the written statement would change,
  * as OLD and NEW. As in PostgreSQL each product reads those rows anew, and computes a volatile new value anew.
+ * If neither the rule nor the statement's WHERE names the target's rows, the action is not joined with them.
  */
 #include "catalog/objects/rule.h"
 
@@ -18,6 +19,7 @@ static const char *const ROW_NAMES[ROW_KINDS] = {"old", "new"};
 typedef struct ChangedRows {
     Logical *root;
     RangeItem *items[ROW_KINDS]; /* NULL: the command has no such row */
+    BIND_VEC(RangeItem *) carried; /* the statement's FROM items, which its RETURNING may name */
 } ChangedRows;
 
 typedef struct RuleRows {
@@ -25,6 +27,8 @@ typedef struct RuleRows {
     const AstList *from; /* where they belong in the action; NULL once they are there */
     uint32_t depth;      /* of the action */
     Oid rule;            /* 0 while it is being defined */
+    bool has_inserted;   /* this action or a later one is an INSERT, which cannot return what is carried */
+    bool is_silent;      /* this action or a later one has no RETURNING, so the product returns no rows */
     struct RuleRows *outer;
 } RuleRows;
 
@@ -49,21 +53,55 @@ static bool any_fires(const Binder *b, const CatRelation *rel, LogicalModifyKind
     return any;
 }
 
-static bool is_definition(const Binder *b)
+/* Of the target, or of a view through which the statement changes it. */
+static bool any_fires_on_the_way(const Modify *m, LogicalModifyKind kind)
 {
-    return b->rule_rows != NULL && b->rule_rows->rule == 0;
+    bool any = any_fires(m->b, m->rel, kind);
+    for (const ViewTarget *v = m->views; v != NULL; v = v->above) {
+        any |= any_fires(m->b, v->rel, kind);
+    }
+    return any;
+}
+
+static bool has_instead(const Binder *b, const CatRelation *rel, LogicalModifyKind kind, bool is_conditional)
+{
+    bool has = false;
+    for (const CatRule *rule = rel->rules; rel->n_rules > 0 && rule < rel->rules + rel->n_rules; rule++) {
+        has |= fires(b, rule, kind) && rule->is_instead && (rule->condition != NULL) == is_conditional;
+    }
+    return has && kind != LOGICAL_MERGE;
+}
+
+/* The step from the statement at hand towards the wanted product; NULL: it is that product. */
+static const RewriteStep *next_step(const Binder *b)
+{
+    const uint32_t depth = b->rule_rows != NULL ? b->rule_rows->depth : 0;
+    return b->env->rewrite != NULL && depth < b->env->rewrite->depth ? &b->env->rewrite->path[depth] : NULL;
+}
+
+/* NULL: the step leads to no rule of this relation. */
+static const CatRule *rule_of_step(const CatRelation *rel, const RewriteStep *step)
+{
+    for (uint32_t i = 0; step != NULL && i < rel->n_rules; i++) {
+        if (rel->rules[i].oid == step->rule) {
+            return &rel->rules[i];
+        }
+    }
+    return NULL;
 }
 
 /* ---- targets ---- */
 
-/* The action of a rule that is being defined may change a view whose own rules a dump defines later. */
-bool modify_is_replaced(const Modify *m, const CatRelation *rel, LogicalModifyKind kind)
+bool modify_stops_at_view(const Modify *m, const CatRelation *rel, LogicalModifyKind kind)
 {
-    bool is = is_definition(m->b) && rel->kind == 'v';
-    for (const CatRule *rule = rel->rules; rel->n_rules > 0 && rule < rel->rules + rel->n_rules; rule++) {
-        is |= fires(m->b, rule, kind) && rule->is_instead && rule->condition == NULL;
-    }
-    return is && kind != LOGICAL_MERGE;
+    return has_instead(m->b, rel, kind, false) || rule_of_step(rel, next_step(m->b)) != NULL;
+}
+
+static Status refuse_merge(Binder *b, const CatRelation *rel)
+{
+    const Status st = bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
+    err_detail(b->cx->err, "MERGE is not supported for relations with rules.");
+    return st;
 }
 
 Status modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModifyKind kind)
@@ -71,11 +109,13 @@ Status modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModif
     if (m->b->env->rewrite != NULL) {
         m->b->env->rewrite->has_rules |= view->n_rules > 0;
     }
-    if (!any_fires(m->b, view, kind)) {
+    TRY(kind == LOGICAL_MERGE && any_fires(m->b, view, kind) ? refuse_merge(m->b, view) : ST_OK);
+    if (!has_instead(m->b, view, kind, true)) {
         return ST_OK;
     }
-    const Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot change view \"%s\"", view->name);
-    err_detail(m->b->cx->err, "Views with rules for the command are not automatically updatable.");
+    const Status st =
+        bind_error(m->b, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "cannot change view \"%s\"", view->name);
+    err_detail(m->b->cx->err, "Views with conditional DO INSTEAD rules are not automatically updatable.");
     err_hint(m->b->cx->err, "Provide an INSTEAD OF trigger or an unconditional DO INSTEAD rule.");
     return st;
 }
@@ -106,20 +146,15 @@ Status modify_admit_target(Modify *m, LogicalModifyKind kind)
     if (b->env->rewrite != NULL) {
         b->env->rewrite->has_rules |= m->rel->n_rules > 0;
     }
-    if (!any_fires(b, m->rel, kind)) {
+    if (!any_fires_on_the_way(m, kind)) {
         return ST_OK;
     }
-    if (kind == LOGICAL_MERGE) {
-        const Status st =
-            bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", m->rel->name);
-        err_detail(b->cx->err, "MERGE is not supported for relations with rules.");
-        return st;
-    }
+    TRY(kind == LOGICAL_MERGE ? refuse_merge(b, m->rel) : ST_OK);
     const uint32_t depth = b->rule_rows != NULL ? b->rule_rows->depth : 0;
     if (b->env->params_are_rows) {
         return bind_unsupported(b, -1, "adding rows to an INSERT whose table has rules");
     }
-    return stands_alone && (is_definition(b) || b->changed.n == depth + 1)
+    return stands_alone && b->changed.n == depth + 1
                ? ST_OK
                : bind_unsupported(b, -1, "a rule in a statement that changes rows in WITH");
 }
@@ -218,13 +253,18 @@ typedef struct Outside {
     uint32_t rule_text;
 } Outside;
 
-static Status enter_rule(Binder *b, const CatRelation *rel, Outside *out)
+static Status enter_rule(Binder *b, const CatRelation *rel, const CatRule *rule, const ChangedRows *rows, Outside *out)
 {
+    for (unsigned which = 0; which < ROW_KINDS; which++) {
+        if (rows->items[which] != NULL) {
+            rows->items[which]->by_number = rule_is_bound(rule);
+        }
+    }
     out->author = b->author;
     TRY(author_enter(b, rel->owner, WRITTEN_BY_ADMINISTRATORS));
     out->reader = bind_stored_begin(b, rel->owner);
     out->rule_text = b->rule_text;
-    b->rule_text = b->stored + 1;
+    b->rule_text = rule_is_bound(rule) ? 0 : b->stored + 1;
     return ST_OK;
 }
 
@@ -240,7 +280,7 @@ static Status condition_of(Modify *m, const CatRule *rule, const ChangedRows *ro
     Binder *b = m->b;
     AstNode *node = NULL;
     Outside outside;
-    TRY(enter_rule(b, m->rel, &outside));
+    TRY(enter_rule(b, m->rel, rule, rows, &outside));
     const Status st = parse_expr(&parse_stored, b->cx, rule->condition, strlen(rule->condition), &node);
     return leave_rule(b, &outside, st == ST_OK ? bind_over(b, rows, node, out) : st);
 }
@@ -249,25 +289,30 @@ static Status condition_of(Modify *m, const CatRule *rule, const ChangedRows *ro
 static Status project_rows(Binder *b, Scope *s, const ChangedRows *rows, Rows *out)
 {
     Targets values = {0};
-    BIND_VEC(RangeColumn *) projected = {0};
+    BIND_VEC(const Expr **) projected = {0};
     BIND_VEC(RangeItem *) items = {0};
-    for (unsigned which = 0; which < ROW_KINDS; which++) {
-        RangeItem *item = rows->items[which];
-        for (uint32_t i = 0; item != NULL && i < item->n_columns; i++) {
+    for (unsigned which = 0; which < ROW_KINDS + rows->carried.n; which++) {
+        RangeItem *item = which < ROW_KINDS ? rows->items[which] : rows->carried.v[which - ROW_KINDS];
+        for (uint32_t i = 0; item != NULL && i < item->n_columns + item->n_later; i++) {
             RangeColumn *r = &item->columns[i];
             if (s == NULL ||
                 (r->expr->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_COLUMN | EXPR_HAS_SUBLINK)) != EXPR_HAS_VOLATILE) {
                 TRY(PUSH(b, &values, ((Target){.expr = r->expr, .name = r->name})));
-                TRY(PUSH(b, &projected, r));
+                TRY(PUSH(b, &projected, &r->expr));
                 TRY(PUSH(b, &items, item));
             }
+        }
+        if (item != NULL && item->witness != NULL) {
+            TRY(PUSH(b, &values, ((Target){.expr = item->witness, .name = "?column?"})));
+            TRY(PUSH(b, &projected, &item->witness));
+            TRY(PUSH(b, &items, item));
         }
     }
     TRY(bind_project(b, rows->root, &values, out));
     for (uint32_t i = 0; i < projected.n; i++) {
         const LogicalColumn *c = &out->columns[i];
         b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = items.v[i], .name = c->name};
-        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &projected.v[i]->expr));
+        TRY(expr_column(&b->c.b, c->id, &c->type, -1, projected.v[i]));
     }
     return ST_OK;
 }
@@ -328,13 +373,16 @@ static Status notify(Binder *b, const AstNotifyStmt *q, Rows *out)
 
 static Status bind_action(Binder *b, RuleRows *r, AstNode *action, Rows *out)
 {
-    b->env->rewrite->command = (AstTag)action->tag;
+    r->outer = b->rule_rows;
+    r->depth = r->outer != NULL ? r->outer->depth + 1 : 1;
+    for (RuleRows *at = r; at != NULL; at = at->outer) {
+        at->has_inserted |= action->tag == AST_INSERT_STMT;
+        at->is_silent |= returning_of(action) == NULL || returning_of(action)->count == 0;
+    }
     if (action->tag == AST_NOTIFY_STMT) {
         return notify(b, (const AstNotifyStmt *)action, out);
     }
     r->from = place_of_rows(action);
-    r->outer = b->rule_rows;
-    r->depth = r->outer != NULL ? r->outer->depth + 1 : 1;
     b->rule_rows = r;
     const Status st =
         action->tag == AST_SELECT_STMT ? bind_select(b, NULL, action, true, out) : bind_modify(b, NULL, action, out);
@@ -357,8 +405,27 @@ static LogicalExprs *outputs_of(Logical *root)
     return root->kind == LOGICAL_MODIFY ? &root->u.modify.returning : &root->u.project;
 }
 
-/* The statement's own list over a row of its relation. */
-static Status bind_returned(Modify *m, RangeItem *row, const AstList *returning, Logical *child, Rows *out)
+/* The columns of the FROM items pass through the action, but not their system columns. */
+static Status carry_from_items(Modify *m, ChangedRows *io)
+{
+    const RuleRows *outer = m->b->rule_rows;
+    for (uint32_t i = 0; outer != NULL && !outer->has_inserted && i < outer->rows.carried.n; i++) {
+        TRY(PUSH(m->b, &io->carried, outer->rows.carried.v[i]));
+    }
+    for (uint32_t i = 0; i < m->s->names.n; i++) {
+        RangeItem *item = m->s->names.v[i].item;
+        if (item != m->target) {
+            TRY(item->nullable && item->side != NULL ? bind_witness(m->b, m->s, item) : ST_OK);
+            item->scan = NULL;
+            TRY(PUSH(m->b, &io->carried, item));
+        }
+    }
+    return ST_OK;
+}
+
+/* The statement's own list over a row of its relation, and with `sees_from` over the carried items. */
+static Status bind_returned(Modify *m, RangeItem *row, bool sees_from, const AstList *returning, Logical *child,
+                            Rows *out)
 {
     Binder *b = m->b;
     const Expr **conditions = ARENA_ARRAY(b->c.b.arena, const Expr *, modify_views(m) + 1U);
@@ -369,11 +436,16 @@ static Status bind_returned(Modify *m, RangeItem *row, const AstList *returning,
         return ctx_nomem(b->cx, sizeof *s);
     }
     row->name = m->target->name;
+    row->by_number = m->by_number;
     for (uint32_t i = 0; i < row->n_columns; i++) {
         row->columns[i].table = m->rel->oid;
     }
     TRY(modify_over_views(m, row, m->target->name, &e.item, conditions));
     TRY(PUSH(b, &s->names, e));
+    for (uint32_t i = 0; i < m->s->names.n; i++) {
+        const ScopeEntry *other = &m->s->names.v[i];
+        TRY(sees_from && other->item != m->target ? PUSH(b, &s->names, *other) : ST_OK);
+    }
     s->ctes = m->s->ctes;
     TRY(bind_targets(b, s, returning, PLACE_RETURNING, &t));
     for (uint32_t i = 0; i < t.n; i++) {
@@ -383,7 +455,7 @@ static Status bind_returned(Modify *m, RangeItem *row, const AstList *returning,
 }
 
 /* The action returns rows of the relation. The statement's list over those takes the place of the action's. */
-static Status pass_on_returned(Modify *m, const AstList *returning, Rows *io)
+static Status pass_on_returned(Modify *m, bool sees_from, const AstList *returning, Rows *io)
 {
     Logical *root = io->root;
     RangeItem *row = NULL;
@@ -397,7 +469,7 @@ static Status pass_on_returned(Modify *m, const AstList *returning, Rows *io)
         RangeColumn *r = &row->columns[i];
         TRY(modify_assign(m, &m->rel->columns[r->attribute - 1], outputs_of(root)->v[i], &r->expr));
     }
-    TRY(bind_returned(m, row, returning, NULL, &own));
+    TRY(bind_returned(m, row, sees_from, returning, NULL, &own));
     *outputs_of(root) = own.root->u.project;
     root->columns = own.root->columns;
     *io = own;
@@ -407,32 +479,76 @@ static Status pass_on_returned(Modify *m, const AstList *returning, Rows *io)
 
 /* ---- products ---- */
 
+typedef struct RowSearch {
+    const Modify *m;
+    bool is_named;
+} RowSearch;
+
+/* In a bound rule no other item has these names, and all columns are qualified. */
+static Status find_rule_row(void *search, AstNode *node)
+{
+    RowSearch *s = search;
+    TRY(bind_deeper(s->m->b));
+    for (unsigned which = 0; node->tag == AST_COLUMN_REF && which < ROW_KINDS; which++) {
+        const AstNames *names = &((const AstColumnRef *)node)->names;
+        s->is_named |= names->count > 0 && str_eq(names->items[0], str_from(ROW_NAMES[which]));
+    }
+    return ast_each_child(node, find_rule_row, search);
+}
+
+static Status find_target_column(void *search, const Expr *e, uint32_t depth, const Expr **out)
+{
+    RowSearch *s = search;
+    (void)depth;
+    (void)out;
+    s->is_named |= e->kind == EXPR_COLUMN && s->m->b->owners.v[e->u.column].item == s->m->table;
+    return ST_OK;
+}
+
+static Status rows_for_action(Modify *m, const CatRule *rule, AstNode *action, ChangedRows *out)
+{
+    Binder *b = m->b;
+    RowSearch search = {m, m->l->u.modify.kind == LOGICAL_INSERT || m->is_filtered || !rule_is_bound(rule)};
+    TRY(search.is_named ? ST_OK : find_rule_row(&search, action));
+    TRY(search.is_named || m->where == NULL ? ST_OK : bind_replace(b, find_target_column, &search, &m->where));
+    if (!search.is_named && rule->condition != NULL) {
+        AstNode *condition = NULL;
+        TRY(parse_expr(&parse_stored, b->cx, rule->condition, strlen(rule->condition), &condition));
+        TRY(find_rule_row(&search, condition));
+    }
+    if (search.is_named) {
+        return changed_rows(m, out);
+    }
+    *out = (ChangedRows){.root = m->others};
+    TRY(out->root == NULL ? bind_one_row(b, &out->root) : ST_OK);
+    return m->where != NULL ? filter(b, m->where, &out->root) : ST_OK;
+}
+
 static Status follow(Modify *m, const RewriteStep *step, const AstList *returning, Rows *out)
 {
     Binder *b = m->b;
-    const CatRule *rule = m->rel->rules, *end = rule + m->rel->n_rules;
+    const CatRule *rule = rule_of_step(m->rel, step);
     RuleRows r = {.rule = step->rule};
     AstStmtList *actions = NULL;
     const Expr *condition = NULL;
     Outside outside;
-    while (rule < end && rule->oid != step->rule) {
-        rule++;
-    }
-    TRY(rule < end ? actions_of(b, rule, &actions) : ST_OK);
+    TRY(rule != NULL ? actions_of(b, rule, &actions) : ST_OK);
     if (actions == NULL || step->action >= actions->count) {
         return bind_error(b, -1, ST_OBJECT_IN_USE, "the rules of \"%s\" have changed while they ran", m->rel->name);
     }
     AstNode *action = actions->items[step->action].stmt;
     AstList *returned = returning_of(action);
+    TRY(rows_for_action(m, rule, action, &r.rows));
     if (returned != NULL && returning->count == 0) {
         returned->count = 0;
     }
-    TRY(changed_rows(m, &r.rows));
+    TRY(returned != NULL && returned->count > 0 ? carry_from_items(m, &r.rows) : ST_OK);
     TRY(rule->condition != NULL ? condition_of(m, rule, &r.rows, &condition) : ST_OK);
     TRY(condition != NULL ? filter(b, condition, &r.rows.root) : ST_OK);
-    TRY(enter_rule(b, m->rel, &outside));
+    b->env->rewrite->command = (AstTag)action->tag;
+    TRY(enter_rule(b, m->rel, rule, &r.rows, &outside));
     TRY(leave_rule(b, &outside, bind_action(b, &r, action, out)));
-    return returned != NULL && returned->count > 0 ? pass_on_returned(m, returning, out) : ST_OK;
+    return !r.is_silent ? pass_on_returned(m, !r.has_inserted, returning, out) : ST_OK;
 }
 
 static Status do_nothing(Modify *m, const AstList *returning, Rows *out)
@@ -443,7 +559,7 @@ static Status do_nothing(Modify *m, const AstList *returning, Rows *out)
     TRY(changed_rows(m, &rows));
     TRY(expr_const_bool(&m->b->c.b, false, &never));
     TRY(filter(m->b, never, &rows.root));
-    return bind_returned(m, rows.items[rows.items[NEW] != NULL ? NEW : OLD], returning, rows.root, out);
+    return bind_returned(m, rows.items[rows.items[NEW] != NULL ? NEW : OLD], true, returning, rows.root, out);
 }
 
 /* A conditional INSTEAD rule leaves the statement those rows for which its condition is not true. */
@@ -471,12 +587,16 @@ static Status refuse_recursion(Modify *m, const CatRule *rule)
                                   "infinite recursion detected in rules for relation \"%s\"", m->rel->name);
 }
 
-/* *out_returns: one of the actions has RETURNING. */
-static Status find_steps(Modify *m, bool is_replaced, bool *out_returns)
+typedef struct Steps {
+    BIND_VEC(RewriteStep) found;
+    bool returns; /* one of the actions has RETURNING */
+} Steps;
+
+static Status add_steps(Modify *m, const CatRelation *rel, Steps *io)
 {
     Binder *b = m->b;
-    BIND_VEC(RewriteStep) steps = {0};
-    for (const CatRule *rule = m->rel->rules; rule < m->rel->rules + m->rel->n_rules; rule++) {
+    const bool is_replaced = has_instead(b, rel, m->l->u.modify.kind, false);
+    for (const CatRule *rule = rel->rules; rel->n_rules > 0 && rule < rel->rules + rel->n_rules; rule++) {
         AstStmtList *actions = NULL;
         if (!fires(b, rule, m->l->u.modify.kind)) {
             continue;
@@ -485,14 +605,21 @@ static Status find_steps(Modify *m, bool is_replaced, bool *out_returns)
         TRY(actions_of(b, rule, &actions));
         for (uint32_t i = 0; i < actions->count; i++) {
             const AstList *returned = returning_of(actions->items[i].stmt);
-            *out_returns |= returned != NULL && returned->count > 0;
-            TRY(PUSH(b, &steps, ((RewriteStep){rule->oid, i, rule->is_instead})));
+            io->returns |= returned != NULL && returned->count > 0;
+            TRY(PUSH(b, &io->found, ((RewriteStep){rule->oid, i, rule->is_instead})));
         }
         TRY(rule->is_instead && !is_replaced ? leave_other_rows(m, rule) : ST_OK);
     }
-    b->env->rewrite->steps = steps.v;
-    b->env->rewrite->n_steps = steps.n;
     return ST_OK;
+}
+
+/* The actions of an INSERT run from the table up through the views, and all others from the top down. */
+static Status find_steps(Modify *m, const CatRelation *rel, const ViewTarget *above, Steps *io)
+{
+    const bool inserts = m->l->u.modify.kind == LOGICAL_INSERT;
+    TRY(inserts ? add_steps(m, rel, io) : ST_OK);
+    TRY(above != NULL ? find_steps(m, above->rel, above->above, io) : ST_OK);
+    return inserts ? ST_OK : add_steps(m, rel, io);
 }
 
 static Status refuse_returning(Modify *m)
@@ -531,28 +658,23 @@ Status modify_rewrite(Modify *m, const AstOnConflict *conflict, const AstList *r
 {
     Binder *b = m->b;
     const LogicalModifyKind kind = m->l->u.modify.kind;
-    const uint32_t depth = b->rule_rows != NULL ? b->rule_rows->depth : 0;
-    const bool is_replaced = modify_is_replaced(m, m->rel, kind);
-    bool returns = false, has_instead = false;
+    const bool is_replaced = has_instead(b, m->rel, kind, false);
+    Steps steps = {0};
     out->root = NULL;
     if (m->rel->oid < OID_FIRST_NORMAL) {
         return rewrite_catalog(m, conflict, returning, out);
     }
-    if (is_definition(b)) {
-        return is_replaced ? do_nothing(m, returning, out) : ST_OK;
+    if (next_step(b) != NULL && any_fires(b, m->rel, kind)) {
+        return follow(m, next_step(b), returning, out);
     }
     TRY(conflict != NULL ? refuse_conflict(m) : ST_OK);
-    if (!any_fires(b, m->rel, kind)) {
+    if (!any_fires_on_the_way(m, kind)) {
         return ST_OK;
     }
-    if (depth < b->env->rewrite->depth) {
-        return follow(m, &b->env->rewrite->path[depth], returning, out);
-    }
-    for (uint32_t i = 0; i < m->rel->n_rules; i++) {
-        has_instead |= fires(b, &m->rel->rules[i], kind) && m->rel->rules[i].is_instead;
-    }
-    TRY(find_steps(m, is_replaced, &returns));
-    if (has_instead && returning->count > 0 && !returns) {
+    TRY(find_steps(m, m->rel, m->views, &steps));
+    b->env->rewrite->steps = steps.found.v;
+    b->env->rewrite->n_steps = steps.found.n;
+    if ((is_replaced || has_instead(b, m->rel, kind, true)) && returning->count > 0 && !steps.returns) {
         return refuse_returning(m);
     }
     return is_replaced ? do_nothing(m, returning, out) : ST_OK;
@@ -567,6 +689,7 @@ static Status scan_as(Binder *b, const AstRuleStmt *q, unsigned which, ChangedRo
     TRY(s != NULL ? bind_table(b, s, q->relation, LOCK_ACCESS_SHARE, 0, &io->items[which], &scan) : ST_OUT_OF_MEMORY);
     io->items[which]->name = ROW_NAMES[which];
     io->items[which]->scan = NULL; /* no system columns */
+    TRY(PUSH(b, &b->notes->rows, io->items[which]));
     if (io->root == NULL) {
         io->root = scan;
         return ST_OK;
@@ -597,23 +720,22 @@ static Status check_returned(Binder *b, const RangeItem *row, const Rows *return
     return ST_OK;
 }
 
-Status bind_rule_definition(Binder *b, const AstRuleStmt *q, Rows *out)
+Status bind_rule_definition(Binder *b, const AstRuleStmt *q, AstNode *action)
 {
     RuleRows r = {.rule = 0};
-    const Expr *condition = NULL;
-    ASSERT(b->env->rewrite != NULL && b->env->rewrite->depth == 1);
-    const uint32_t at = b->env->rewrite->path[0].action;
-    b->rule_text = b->stored + 1;
+    Rows rows = {0};
+    ASSERT(b->notes != NULL && b->env->rewrite == NULL);
     TRY(q->event != AST_CMD_INSERT ? scan_as(b, q, OLD, &r.rows) : ST_OK);
     TRY(q->event != AST_CMD_DELETE ? scan_as(b, q, NEW, &r.rows) : ST_OK);
-    TRY(bind_over(b, &r.rows, q->where, &condition));
-    TRY(condition != NULL ? filter(b, condition, &r.rows.root) : ST_OK);
-    if (at >= q->actions.count) {
-        return project_rows(b, NULL, &r.rows, out);
+    if (action == NULL) {
+        Scope *s = scope_new(b, NULL);
+        TRY(s != NULL ? note_query(b, s, &q->node) : ST_OUT_OF_MEMORY);
+        return bind_over(b, &r.rows, q->where, &s->note->where);
     }
-    const AstList *returned = returning_of(q->actions.items[at]);
-    TRY(bind_action(b, &r, q->actions.items[at], out));
-    return returned != NULL && returned->count > 0
-               ? check_returned(b, r.rows.items[q->event == AST_CMD_INSERT ? NEW : OLD], out)
+    const AstList *returned = returning_of(action);
+    TRY(bind_action(b, &r, action, &rows));
+    /* A stored rule can still be shown after its relation has got more columns. */
+    return returned != NULL && returned->count > 0 && b->stored == 0
+               ? check_returned(b, r.rows.items[q->event == AST_CMD_INSERT ? NEW : OLD], &rows)
                : ST_OK;
 }

@@ -282,9 +282,12 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
     if (rel->kind == 'm' && m->views != NULL) {
         return refuse(m, m->views->rel, kind, no_single_table);
     }
+    if (m->b->notes != NULL) {
+        return ST_OK;
+    }
     bool is_instead = modify_is_instead(rel, kind);
     TRY(kind == LOGICAL_MERGE ? merges_instead(m, rel, want, &is_instead) : ST_OK);
-    if (is_instead || (rel->kind == 'v' && modify_is_replaced(m, rel, kind))) {
+    if (is_instead || (rel->kind == 'v' && modify_stops_at_view(m, rel, kind))) {
         return modify_open_instead(m, rv, kind, out_scan);
     }
     return rel->kind == 'v' ? open_below(m, rel, want, kind, out_scan) : ST_OK;
@@ -354,6 +357,7 @@ Status modify_over_views(Modify *m, RangeItem *row, const char *name, RangeItem 
     }
     if (item != row) {
         item->name = name;
+        item->by_number = m->by_number;
     }
     *out = item;
     return ST_OK;

@@ -104,7 +104,7 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
 }
 
 /*
- * A rule is stored as it was written, and its operators get values that the calling role may not read. So a bare operator there must
+ * The operators of a rule that is stored by names get values that the calling role may not read. So a bare operator there must
  * not come to mean one that a user creates later.
  */
 static Status keep_members_of_extensions(const Coercer *c, CatCandidates *io)

@@ -33,8 +33,8 @@ STATUS bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
 
 /*
  * A RETURN or BEGIN ATOMIC body is stored as statements that parse_stored reads, behind BODY_ATOMIC_MARK if it is a block.
- * RETURN is a SELECT whose column has BODY_RETURN_NAME. A query is in the stored form of views, with $n for arguments
- * (BIND_STORED_QUERY); a statement for which bind_changes_rows holds is plain SQL, but for its calls (chosen.h).
+ * RETURN is a SELECT whose column has BODY_RETURN_NAME. A statement is in the stored form of views, with $n for arguments
+ * (BIND_STORED_QUERY), unless bind_is_named_change holds (stored/change.h).
  */
 #define BODY_ATOMIC_MARK "/* ATOMIC */\n"
 #define BODY_RETURN_NAME "#return"

@@ -14,12 +14,6 @@ STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
 /* The OID that the name of a call in stored text stands for; 0 if it is a plain name. */
 Oid routine_stored_function(const AstNames *name);
 
-/* chosen.c */
-STATUS routine_note_chosen(Binder *b, const AstFuncCall *e, const CallArgs *call, const Overload *o);
-/* The same for a star, whose columns begin at targets->v[first]. Those from `from` on have just come from `item`. */
-STATUS routine_note_star(Binder *b, const AstColumnRef *star, const RangeItem *item, const Targets *targets,
-                         uint32_t first, uint32_t from);
-
 /* call.c */
 /* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
 STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);

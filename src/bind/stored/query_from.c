@@ -158,10 +158,38 @@ static Status put_source(Text *t, const FromNote *n)
     return ST_OK;
 }
 
+/* The column definition list of one function within ROWS FROM; NULL: it has none. */
+static const AstNodeList *own_definitions(const AstRangeFunction *r, uint32_t at)
+{
+    return (const AstNodeList *)AST_CAST(r->functions.items[at], NodeList, NODE_LIST)->items.items[1];
+}
+
+static Status put_own_definitions(Text *t, const AstNodeList *list)
+{
+    for (uint32_t i = 0; list != NULL && i < list->items.count; i++) {
+        const AstColumnDef *def = AST_CAST(list->items.items[i], ColumnDef, COLUMN_DEF);
+        ValueType type;
+        strbuf_puts(t->out, i == 0 ? " AS (" : ", ");
+        text_ident(t, def->name.p);
+        strbuf_putc(t->out, ' ');
+        TRY(bind_type_name(t->b, def->type, &type));
+        TRY(expr_deparse_type(t->b->cx, &type, t->form->hooks, t->out));
+    }
+    strbuf_puts(t->out, list != NULL ? ")" : "");
+    return ST_OK;
+}
+
 static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n)
 {
-    bool lateral = r->lateral;
-    bool unnest = all_unnest(n), rows = !unnest && (n->n_calls > 1 || (r->ordinality && r->rows_from));
+    bool lateral = r->lateral, defines = false;
+    for (uint32_t i = 0; i < r->functions.count; i++) {
+        defines |= own_definitions(r, i) != NULL;
+    }
+    if (defines && n->n_calls != r->functions.count) {
+        return bind_unsupported(t->b, -1, "a column definition list beside UNNEST of several arrays in a definition");
+    }
+    bool unnest = all_unnest(n) && !defines,
+         rows = !unnest && (defines || n->n_calls > 1 || (r->ordinality && r->rows_from));
     for (uint32_t i = 0; i < n->n_calls && !lateral; i++) {
         TRY(bind_names_columns(t->b, t->query->scope, n->calls[i], &lateral));
     }
@@ -170,6 +198,7 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     for (uint32_t i = 0; i < n->n_calls; i++) {
         strbuf_puts(t->out, i > 0 ? ", " : "");
         TRY(unnest ? text_expr(t, n->calls[i]->args[0], EXPR_IS_TARGET) : put_call(t, n->calls[i]));
+        TRY(defines ? put_own_definitions(t, own_definitions(r, i)) : ST_OK);
     }
     strbuf_puts(t->out, unnest || rows ? ")" : "");
     strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");
@@ -256,11 +285,11 @@ static Status put_from_item(Text *t, const void *item)
     }
 }
 
-Status text_from(Text *t, const AstList *from)
+Status text_from(Text *t, const char *word, const AstList *from)
 {
     for (uint32_t i = 0; i < from->count; i++) {
         if (i == 0) {
-            text_line(t, " FROM ", -STEP, STEP, 2);
+            text_line(t, word, -STEP, STEP, 2);
             TRY(put_from_item(t, from->items[i]));
             continue;
         }

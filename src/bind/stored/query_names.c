@@ -29,12 +29,48 @@ static size_t oid_length(Str name)
     return mark != NULL ? (size_t)(mark - name.p) : name.len;
 }
 
+/* Of the "#" or "##" at the start of the schema. */
+static size_t mark_length(const AstRangeVar *rv)
+{
+    return rv->schema.len > 1 && rv->schema.p[1] == STORED_MARK ? 2 : 1;
+}
+
 Oid query_text_relation(const AstRangeVar *rv)
 {
     uint32_t oid, written;
     bool is = rv->schema.len > 0 && rv->schema.p[0] == STORED_MARK && rv->alias != NULL &&
-              read_number(rv->schema, 1, &written) && read_number((Str){rv->name.p, oid_length(rv->name)}, 0, &oid);
+              read_number(rv->schema, mark_length(rv), &written) &&
+              read_number((Str){rv->name.p, oid_length(rv->name)}, 0, &oid);
     return is ? oid : 0;
+}
+
+bool query_text_is_target(const AstRangeVar *rv)
+{
+    return mark_length(rv) == 2 && query_text_relation(rv) != 0;
+}
+
+static uint32_t marked_number(Str name)
+{
+    uint32_t number = 0;
+    return name.len > 0 && name.p[0] == STORED_MARK && read_number(name, 1, &number) ? number : 0;
+}
+
+int16_t query_text_attribute(const CatRelation *rel, Str name)
+{
+    const uint32_t number = marked_number(name);
+    return (int16_t)(number > 0 && number <= rel->n_columns && !rel->columns[number - 1].dropped ? number : 0);
+}
+
+const CatConstraint *query_text_constraint(const CatRelation *rel, Str name, bool by_number)
+{
+    const Oid oid = by_number ? marked_number(name) : 0;
+    for (uint32_t i = 0; i < rel->n_constraints; i++) {
+        const CatConstraint *k = &rel->constraints[i];
+        if (oid != 0 ? k->oid == oid : str_eq(str_from(k->name), name)) {
+            return k;
+        }
+    }
+    return NULL;
 }
 
 unsigned query_text_version(const AstRangeVar *rv)
@@ -47,14 +83,18 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
 {
     uint32_t written = 0, n = 0;
     const AstNames *names = &rv->alias->columns;
+    item->name = rv->alias->name.p;
+    item->aliased = rv->schema.len > mark_length(rv);
+    item->by_number = query_text_is_target(rv);
+    if (item->by_number) {
+        return;
+    }
     (void)read_number(rv->schema, 1, &written);
     for (; n < item->n_columns && (uint32_t)item_column_number(item, n) <= names->count; n++) {
         item->columns[n].name = names->items[item_column_number(item, n) - 1].p;
     }
     item->n_later = item->n_columns - n;
     item->n_columns = n;
-    item->name = rv->alias->name.p;
-    item->aliased = rv->schema.len > 1;
     item->written = (int16_t)written;
 }
 
@@ -288,6 +328,23 @@ Status text_names_begin(Text *t, const QueryNote *note, const AstList *from)
     return st;
 }
 
+Status text_name_row(Text *t, RangeItem *item, const char *name)
+{
+    Arena *arena = t->b->c.b.arena;
+    const char **names = ARENA_ARRAY(arena, const char *, item->n_columns + 1u);
+    if (names == NULL) {
+        return ctx_nomem(t->b->cx, item->n_columns * sizeof *names);
+    }
+    for (uint32_t i = 0; i < item->n_columns; i++) {
+        const RangeColumn *c = &item->columns[i];
+        names[i] = t->form->stored ? arena_printf(arena, "%c%d", STORED_MARK, c->attribute) : c->name;
+        TRY(names[i] != NULL ? ST_OK : ctx_nomem(t->b->cx, CAT_NAME_MAX));
+    }
+    TRY(new_item_text(t, item));
+    *item->text = (struct ItemText){.name = name, .columns = names, .n_columns = item->n_columns};
+    return take_as_is(t, &t->names, name);
+}
+
 static void give_back(Text *t, const char *name)
 {
     if (name != NULL) {
@@ -331,7 +388,7 @@ const char *text_column(const ColumnOwner *o, ColumnId id)
         return NULL;
     }
     const char *name = column_text(o->item, id);
-    return name == NULL && o->item->scan != NULL ? o->name : name; /* a system column */
+    return name == NULL && (o->item->scan != NULL || o->item->returned != NULL) ? o->name : name; /* a system column */
 }
 
 static bool is_or_has(const Expr *record, const Expr *e)

@@ -110,7 +110,32 @@ Status note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query)
 
 Status note_part(Binder *b, const void *node, const Expr *e)
 {
-    return b->notes != NULL ? put_note(b, node, e) : ST_OK;
+    return b->notes != NULL && node != NULL ? put_note(b, node, e) : ST_OK;
+}
+
+Status note_assignment(Binder *b, const AstList *list, Assignment assignment)
+{
+    if (b->notes == NULL) {
+        return ST_OK;
+    }
+    Assignments *all = (Assignments *)(uintptr_t)note_find(b->notes, list);
+    if (all == NULL) {
+        all = ARENA_NEW(b->c.b.arena, Assignments);
+        if (all == NULL) {
+            return ctx_nomem(b->cx, sizeof *all);
+        }
+        TRY(put_note(b, list, all));
+    }
+    return PUSH(b, all, assignment);
+}
+
+const Expr *note_assigned_value(const Expr *e)
+{
+    while ((e->kind == EXPR_CALL && (e->op == EXPR_FORM_CAST_IMPLICIT || e->op == EXPR_FORM_REP)) ||
+           (e->kind == EXPR_DOMAIN && e->op != EXPR_FORM_CAST_EXPLICIT)) {
+        e = e->args[0];
+    }
+    return e;
 }
 
 const void *note_find(const Notes *notes, const void *node)

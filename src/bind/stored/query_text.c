@@ -5,7 +5,7 @@
 
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text_int.h"
-#include "parse/deparse.h"
+#include "types/ops.h"
 
 #define VALUES_NAME "\"*VALUES*\"" /* what PostgreSQL calls the rows of VALUES */
 
@@ -44,14 +44,30 @@ static Status put_field(Text *t, const Expr *column, const ColumnOwner *o, StrBu
     return ST_OK;
 }
 
+/* The column may have been taken out of a whole row, which depends on none. */
+static Status depend_on_column(Binder *b, const RangeItem *item, ColumnId id)
+{
+    for (const RangeColumn *c = item->columns; c < item->columns + item->n_columns; c++) {
+        if (c->expr->kind == EXPR_COLUMN && c->expr->u.column == id) {
+            return bind_uses(b, c->table, c->attribute, ACL_SELECT);
+        }
+    }
+    return ST_OK;
+}
+
 static Status put_column(void *arg, const Expr *column, StrBuf *out)
 {
     Text *t = arg;
     const ColumnOwner *o = &t->b->owners.v[column->u.column];
     const char *name = text_column(o, column->u.column);
+    if (o->scope != NULL && o->scope->merge_action != NULL && o->scope->merge_action->u.column == column->u.column) {
+        strbuf_puts(out, "MERGE_ACTION()");
+        return ST_OK;
+    }
     if (name == NULL) {
         return put_field(t, column, o, out);
     }
+    TRY(t->b->notes->is_change ? depend_on_column(t->b, o->item, column->u.column) : ST_OK);
     const char *qualifier = text_qualifier(t, o);
     if (qualifier != NULL) {
         catalog_quote(str_from(qualifier), out);
@@ -78,6 +94,19 @@ static Status put_subquery(void *arg, const Expr *sublink, int indent, StrBuf *o
     return st;
 }
 
+/* NULL: the item has no name. The alias behind USING has no text of its own. */
+static const char *name_of_item(const Scope *s, const RangeItem *item)
+{
+    for (; item->text == NULL && item->merged != NULL && s != NULL; s = s->parent) {
+        for (uint32_t i = 0; i < s->all.n; i++) {
+            if (s->all.v[i]->merged == item->merged) {
+                return s->all.v[i]->text->using_alias;
+            }
+        }
+    }
+    return item->text != NULL ? item->text->name : NULL;
+}
+
 /* t.*, where a function takes the whole row; f(x), for the record that a function delivers. */
 static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
 {
@@ -89,10 +118,16 @@ static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_d
             return put_record_call(t, &s->record_sets.v[i], out);
         }
     }
+    if (t->b->notes->is_change && note_find(t->b->notes, row) != NULL) {
+        ASSERT(out == t->out);
+        *out_done = true;
+        return text_assigned_row(t, row);
+    }
     const RangeItem *item = bind_record_item(t->b, row);
-    *out_done = item != NULL && item->text != NULL && item->text->name != NULL;
+    const char *name = item != NULL ? name_of_item(s, item) : NULL;
+    *out_done = name != NULL;
     if (*out_done) {
-        catalog_quote(str_from(item->text->name), out);
+        catalog_quote(str_from(name), out);
         strbuf_puts(out, ".*");
     } else {
         *out_done = text_put_record(s, row, out);
@@ -118,6 +153,28 @@ static Status attributes_of(void *arg, Oid composite, ExprAttributes *out)
     return bind_attributes(t->b, composite, out);
 }
 
+static Status element_of(void *arg, Oid array, Oid *out_element)
+{
+    const Text *t = arg;
+    const BindCatalog *c = t->b->env->catalog;
+    return c->element_type(c->arg, t->b->cx, array, out_element);
+}
+
+static bool is_column_in_sight(const Scope *s, const char *table, const char *column)
+{
+    bool is = false;
+    for (; s != NULL; s = s->parent) {
+        for (uint32_t i = 0; i < s->all.n; i++) {
+            const struct ItemText *x = s->all.v[i]->text;
+            const bool is_table = x != NULL && x->name != NULL && strcmp(x->name, table) == 0;
+            for (uint32_t k = 0; is_table && k < x->n_columns; k++) {
+                is |= strcmp(x->columns[k], column) == 0;
+            }
+        }
+    }
+    return is;
+}
+
 /* Where columns are in sight, the routine's name keeps an argument from being read as one of them. */
 static void put_argument(void *arg, uint32_t number, StrBuf *out)
 {
@@ -131,11 +188,11 @@ static void put_argument(void *arg, uint32_t number, StrBuf *out)
     while (s != NULL && s->all.n == 0) {
         s = s->parent;
     }
-    if (p->name == NULL) {
+    if (p->name == NULL || is_column_in_sight(s, u->row.name, p->name)) {
         strbuf_printf(out, "$%u", number);
         return;
     }
-    if (s != NULL) {
+    if (s != NULL || t->b->notes->is_change) {
         catalog_quote(str_from(u->row.name), out);
         strbuf_putc(out, '.');
     }
@@ -154,12 +211,25 @@ Status text_expr(Text *t, const Expr *e, ExprPlace place)
                              .field = put_field_name,
                              .row = put_whole_row,
                              .attributes = t->form->stored ? attributes_of : NULL,
+                             .element = element_of,
                              .hooks = t->form->hooks,
                              .facts = t->form->facts,
                              .exact = t->form->stored,
                              .place = place,
                              .indent = t->indent};
     return expr_deparse(t->b->cx, e, &names, t->form->pretty, t->out);
+}
+
+Status text_value(Text *t, const Expr *e, ExprPlace place)
+{
+    TRY(text_expr(t, e, place));
+    const RangeItem *row = bind_record_item(t->b, place == EXPR_IS_CONDITION ? note_assigned_value(e) : e);
+    if (row != NULL && row->rel != NULL && !t->form->stored) {
+        strbuf_puts(t->out, "::");
+        return text_relation(t, row->rel);
+    }
+    strbuf_puts(t->out, row != NULL ? "::record" : "");
+    return ST_OK;
 }
 
 /* A key of the query `n`, or (NULL) of a window. A volatile item of the select list is stored by its position: its text may mean another. */
@@ -189,9 +259,10 @@ static Status put_order(Text *t, const QueryNote *query, const LogicalSort *orde
     for (uint32_t i = 0; i < n; i++) {
         const LogicalSort *s = &order[i];
         strbuf_puts(t->out, i > 0 ? ", " : "");
-        if (columns != NULL && t->query->cells != NULL && !t->form->stored) {
+        const bool is_column = columns != NULL && columns[i] != 0;
+        if (is_column && t->query->cells != NULL && !t->form->stored) {
             strbuf_printf(t->out, VALUES_NAME ".column%u", columns[i]);
-        } else if (columns != NULL) {
+        } else if (is_column) {
             strbuf_printf(t->out, "%u", columns[i]);
         } else {
             TRY(put_key(t, query, s->key));
@@ -355,14 +426,7 @@ static Status put_target(Text *t, const void *item)
     if (e->kind == EXPR_COLUMN) {
         own = text_column(&t->b->owners.v[e->u.column], e->u.column);
     }
-    TRY(text_expr(t, e, EXPR_IS_TARGET));
-    const RangeItem *row = bind_record_item(t->b, e);
-    if (row != NULL && row->rel != NULL && !t->form->stored) { /* t.* alone would be all columns */
-        strbuf_puts(t->out, "::");
-        TRY(text_relation(t, row->rel));
-    } else if (row != NULL) {
-        strbuf_puts(t->out, "::record");
-    }
+    TRY(text_value(t, e, EXPR_IS_TARGET));
     if (t->form->stored || own == NULL || strcmp(own, x->name) != 0) {
         strbuf_puts(t->out, " AS ");
         text_ident(t, x->name);
@@ -370,7 +434,7 @@ static Status put_target(Text *t, const void *item)
     return ST_OK;
 }
 
-static Status put_targets(Text *t, const QueryNote *n, const CatRelation *view)
+Status text_targets(Text *t, const QueryNote *n, const CatRelation *view)
 {
     bool lines = false;
     uint32_t at = 0;
@@ -436,7 +500,7 @@ static Status put_group_by(Text *t, const AstSelectStmt *q, const QueryNote *n)
 
 /* ---- one SELECT ---- */
 
-static Status put_clause(Text *t, const char *word, int plus, const Expr *e)
+Status text_clause(Text *t, const char *word, int plus, const Expr *e)
 {
     if (e == NULL) {
         return ST_OK;
@@ -447,13 +511,13 @@ static Status put_clause(Text *t, const char *word, int plus, const Expr *e)
 
 static Status put_values(Text *t, const AstSelectStmt *q, const QueryNote *n)
 {
-    uint32_t width = AST_CAST(q->values.items[0], NodeList, NODE_LIST)->items.count;
+    const uint32_t width = n->width;
     strbuf_puts(t->out, "VALUES ");
     for (uint32_t i = 0; i < q->values.count; i++) {
         strbuf_puts(t->out, i > 0 ? ", (" : "(");
         for (uint32_t k = 0; k < width; k++) {
             strbuf_puts(t->out, k > 0 ? "," : "");
-            TRY(text_expr(t, n->cells[i * width + k], EXPR_IS_CONDITION));
+            TRY(text_value(t, n->cells[i * width + k], EXPR_IS_CONDITION));
         }
         strbuf_putc(t->out, ')');
     }
@@ -502,11 +566,11 @@ static Status put_simple(Text *t, const AstSelectStmt *q, const QueryNote *n, co
         TRY(put_keys(t, n, &n->on));
         strbuf_putc(t->out, ')');
     }
-    TRY(put_targets(t, n, view));
-    TRY(text_from(t, &q->from));
-    TRY(put_clause(t, " WHERE ", 1, n->where));
+    TRY(text_targets(t, n, view));
+    TRY(text_from(t, " FROM ", &q->from));
+    TRY(text_clause(t, " WHERE ", 1, n->where));
     TRY(put_group_by(t, q, n));
-    TRY(put_clause(t, " HAVING ", 0, n->having));
+    TRY(text_clause(t, " HAVING ", 0, n->having));
     return put_named_windows(t, q, n);
 }
 
@@ -585,16 +649,34 @@ static bool is_boolean(const AstNode *node, bool value)
     return node->tag == AST_CONST && c->kind == AST_CONST_BOOL && c->ival == value;
 }
 
-/* The grammar takes a constant here but no cast, so a stored one stays as it was written. */
-static Status put_mark(Text *t, const AstNode *written, const Expr *e)
+/* The grammar takes no cast here, but a string behind the name of its type. */
+static Status put_mark(Text *t, const Expr *e)
 {
-    if (!t->form->stored) {
+    const Expr *constant = e;
+    while (constant->kind != EXPR_CONST) {
+        constant = constant->args[0];
+    }
+    if (!t->form->stored && !t->b->notes->is_change) {
         return text_expr(t, e, EXPR_IS_CONDITION);
     }
-    if (written->tag != AST_CONST) {
-        return bind_unsupported(t->b, written->location, "a cycle mark with a type name in a view");
+    if (constant->u.value == NULL) {
+        strbuf_puts(t->out, "NULL");
+        return ST_OK;
     }
-    return ast_deparse(written, t->b->cx->err, t->out);
+    if (constant->type.oid >= OID_ENUM_FIRST) {
+        return bind_unsupported(t->b, e->location, "a cycle mark of this type in a definition");
+    }
+    StrBuf value;
+    Arena *arena = t->b->c.b.arena;
+    FnCtx fx = {.cx = t->b->cx, .arena = arena, .facts = &session_facts_default, .site_arena = arena};
+    TRY(expr_deparse_type(t->b->cx, &note_assigned_value(e)->type, t->form->hooks, t->out));
+    strbuf_init(&value, t->b->cx->budget);
+    const Status st = type_out(&fx, &constant->type, constant->u.value, &value);
+    strbuf_putc(t->out, ' ');
+    text_string(t, strbuf_str(&value));
+    t->out->failed |= value.failed;
+    strbuf_done(&value);
+    return st;
 }
 
 static Status put_cycle(Text *t, const AstCteCycle *c)
@@ -605,16 +687,16 @@ static Status put_cycle(Text *t, const AstCteCycle *c)
     text_ident(t, c->mark_column.p);
     if (!is_boolean(c->mark_value, true) || !is_boolean(c->mark_default, false)) {
         strbuf_puts(t->out, " TO ");
-        TRY(put_mark(t, c->mark_value, marks->closed));
+        TRY(put_mark(t, marks->closed));
         strbuf_puts(t->out, " DEFAULT ");
-        TRY(put_mark(t, c->mark_default, marks->open));
+        TRY(put_mark(t, marks->open));
     }
     strbuf_puts(t->out, " USING ");
     text_ident(t, c->path_column.p);
     return ST_OK;
 }
 
-static Status put_with(Text *t, const AstWithClause *with)
+Status text_with(Text *t, const AstWithClause *with)
 {
     static const char *const materialize[] = {" AS (", " AS MATERIALIZED (", " AS NOT MATERIALIZED ("};
     if (with == NULL) {
@@ -630,7 +712,7 @@ static Status put_with(Text *t, const AstWithClause *with)
         strbuf_puts(t->out, c->columns.count > 0 ? ")" : "");
         strbuf_puts(t->out, materialize[c->materialize]);
         text_line(t, "", 0, 0, 0);
-        TRY(text_query(t, AST_CAST(c->query, SelectStmt, SELECT_STMT), NULL, false));
+        TRY(text_statement(t, c->query));
         text_line(t, "", 0, 0, 0);
         strbuf_putc(t->out, ')');
         if (c->search != NULL) {
@@ -645,7 +727,7 @@ static Status put_with(Text *t, const AstWithClause *with)
 
 static Status put_limits(Text *t, const AstSelectStmt *q, const QueryNote *n)
 {
-    TRY(put_clause(t, " OFFSET ", 0, n->offset));
+    TRY(text_clause(t, " OFFSET ", 0, n->offset));
     if (q->limit == NULL) {
         return ST_OK;
     }
@@ -682,7 +764,7 @@ static Status put_locking(Text *t, const AstSelectStmt *q, const QueryNote *n)
 static Status put_clauses(Text *t, const AstSelectStmt *q, const QueryNote *n, const CatRelation *view)
 {
     TRY(text_names_begin(t, n, &q->from));
-    TRY(put_with(t, q->with));
+    TRY(text_with(t, q->with));
     TRY(q->op != AST_SETOP_NONE ? put_set_operation(t, q, view) : put_simple(t, q, n, view));
     if (n != NULL && n->n_order > 0) {
         text_line(t, " ORDER BY ", -STEP, STEP, 1);
@@ -716,15 +798,30 @@ static Status take_rule_names(Text *t)
 {
     const char *ignored;
     TRY(text_take_name(t, &t->names, "old", &ignored));
-    return text_take_name(t, &t->names, "new", &ignored);
+    TRY(text_take_name(t, &t->names, "new", &ignored));
+    for (uint32_t i = 0; i < t->b->notes->rows.n; i++) {
+        RangeItem *row = t->b->notes->rows.v[i];
+        TRY(text_name_row(t, row, row->name));
+    }
+    return ST_OK;
+}
+
+static Status put_whole(Text *t, const AstNode *node)
+{
+    TRY(take_rule_names(t));
+    if (node->tag == AST_RULE_STMT) {
+        t->query = note_find(t->b->notes, node);
+        return text_expr(t, t->query->where, EXPR_IS_CONDITION);
+    }
+    return node->tag == AST_SELECT_STMT ? text_query(t, (const AstSelectStmt *)node, t->form->view, t->unnamed)
+                                        : text_statement(t, node);
 }
 
 Status query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf *out)
 {
-    Text t = {.b = b, .form = form, .out = out, .indent = form->indent};
+    Text t = {.b = b, .form = form, .out = out, .indent = form->indent, .unnamed = form->routine != NULL};
     u64map_init(&t.names, b->cx->budget);
-    Status st = take_rule_names(&t);
-    st = st == ST_OK ? text_query(&t, AST_CAST(query, SelectStmt, SELECT_STMT), form->view, false) : st;
+    const Status st = put_whole(&t, query);
     u64map_done(&t.names);
     return st == ST_OK && out->failed ? ctx_nomem(b->cx, out->len) : st;
 }

@@ -10,6 +10,8 @@
  * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
  * "OID@17" is a catalog in the shape of that version (version_shape.h), whose columns are listed by position.
  * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
+ * The target of a change has "##" for "#". The grammar gives it no list of names, so its columns are "#n" by attribute number, as are
+ * those of `excluded`, `old` and `new`. The constraint of ON CONFLICT is "#OID".
  * The text to be shown is made by binding the stored one and writing it with the names of now.
  */
 #ifndef RDB_BIND_QUERY_TEXT_H
@@ -18,7 +20,10 @@
 #include "base/map.h"
 #include "bind/bind_int.h"
 
-/* One SELECT, VALUES or set operation: expressions as they are before grouping replaces parts of them. */
+/*
+ * One SELECT, VALUES or set operation: expressions as they are before grouping replaces parts of them.
+ * A change has one under its AstRangeVar: the first item of `scope` is its target, and `targets` are those of RETURNING.
+ */
 struct QueryNote {
     Scope *scope;
     Target *targets; /* hidden ones too */
@@ -30,7 +35,8 @@ struct QueryNote {
     const LogicalSort *order;      /* keys are NULL for a set operation, */
     const uint32_t *order_columns; /* which sorts by these columns, from 1 */
     uint32_t n_order;
-    const Expr **cells; /* of VALUES */
+    const Expr **cells; /* of VALUES, */
+    uint32_t width;     /* so many in each row */
     const WindowClause *windows;
     uint32_t n_windows;
 };
@@ -44,9 +50,19 @@ typedef struct FromNote {
     const LogicalColumns *source_columns; /* of a call that names a source; otherwise NULL */
 } FromNote;
 
+/* What a change gives a column. A key of ON CONFLICT has either `column` or `value`. */
+typedef struct Assignment {
+    const CatColumn *column;
+    const AstResTarget *to; /* has the path to a part of the column; may be NULL */
+    const Expr *value;      /* NULL: DEFAULT */
+} Assignment;
+typedef BIND_VEC(Assignment) Assignments;
+
 /* Notes by the address of the syntax node; a sublink's LogicalQuery leads to its syntax node. */
 struct Notes {
     U64Map map;
+    BIND_VEC(RangeItem *) rows; /* `old`, `new` and `excluded`, which stand in no FROM */
+    bool is_change;             /* or a part of a rule. A whole row in it does not depend on the table's columns */
 };
 
 /* All are for b->notes != NULL; ST_OUT_OF_MEMORY. */
@@ -58,7 +74,12 @@ STATUS note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query);
 /* A FromNote whose calls are these two; `seed` may be NULL. */
 STATUS note_sample(Binder *b, const AstTableSample *sample, const Expr *percent, const Expr *seed);
 
-STATUS note_part(Binder *b, const void *node, const Expr *e); /* of JSON_TABLE or XMLTABLE; also without notes */
+/* These two do nothing without notes. The first is for a condition, a subscript, or a part of JSON_TABLE or XMLTABLE. */
+STATUS note_part(Binder *b, const void *node, const Expr *e);
+/* Appends to the Assignments of a SET list, or of the column list of an INSERT, which has them row after row. */
+STATUS note_assignment(Binder *b, const AstList *list, Assignment assignment);
+/* Without the casts that an assignment has put around it, and would put there again. */
+const Expr *note_assigned_value(const Expr *e);
 /* What was noted of a syntax node, or of a LogicalQuery; NULL: nothing. */
 const void *note_find(const Notes *notes, const void *node);
 
@@ -73,11 +94,17 @@ typedef struct QueryForm {
     const UserFn *routine;     /* whose parameters name $n; may be NULL */
     int indent;                /* of the lines after the first */
 } QueryForm;
-/* Appends the text of a query of which b->notes tell. ST_FEATURE_NOT_SUPPORTED names what has none. */
+/* Appends the text of a statement, or of a rule's condition, of which b->notes tell. ST_FEATURE_NOT_SUPPORTED names what has none. */
 STATUS query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf *out);
 
 /* The OID when the name is that of a stored relation, else 0. */
 Oid query_text_relation(const AstRangeVar *rv);
+/* Is it the stored target of a change? */
+bool query_text_is_target(const AstRangeVar *rv);
+/* The attribute of `rel` that "#n" stands for; 0 for any other name. */
+int16_t query_text_attribute(const CatRelation *rel, Str name);
+/* The constraint of this name, which with `by_number` may be "#OID"; NULL: there is none. */
+const CatConstraint *query_text_constraint(const CatRelation *rel, Str name, bool by_number);
 /* The version of PostgreSQL that the name of a stored catalog tells, else 0. */
 unsigned query_text_version(const AstRangeVar *rv);
 /* Gives an item of a table the names of the stored query; hides the columns that are newer. */

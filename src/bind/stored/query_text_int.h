@@ -45,12 +45,24 @@ static inline void text_ident(Text *t, const char *name)
     catalog_quote(str_from(name), t->out);
 }
 
+static inline void text_string(Text *t, Str text)
+{
+    strbuf_putc(t->out, '\'');
+    for (size_t i = 0; i < text.len; i++) {
+        strbuf_puts(t->out, text.p[i] == '\'' ? "'" : "");
+        strbuf_putc(t->out, text.p[i]);
+    }
+    strbuf_putc(t->out, '\'');
+}
+
 /* ---- query_names.c ---- */
 
 /* The name, or with the first number behind it that makes it one of its own; now it is taken. */
 STATUS text_take_name(const Text *t, U64Map *taken, const char *name, const char **out);
 /* Gives the items of a query their names, until text_names_end; NULL: it has none. */
 STATUS text_names_begin(Text *t, const QueryNote *note, const AstList *from);
+/* Names the target of a change, or a row of it that stands in no FROM. */
+STATUS text_name_row(Text *t, RangeItem *item, const char *name);
 void text_names_end(Text *t, const QueryNote *note);
 const char *text_qualifier(const Text *t,
                            const ColumnOwner *o);           /* of a column that has a name; NULL: it stands alone */
@@ -60,9 +72,15 @@ bool text_put_record(const Scope *s, const Expr *e, StrBuf *out);
 
 /* ---- query_from.c ---- */
 
-STATUS text_from(Text *t, const AstList *from);
+STATUS text_from(Text *t, const char *word, const AstList *from);
 STATUS text_relation(Text *t,
                      const CatRelation *rel); /* its name as it is shown: with the schema when that is needed */
+
+/* ---- query_change.c ---- */
+
+STATUS text_statement(Text *t, const AstNode *statement); /* a query, a change or NOTIFY */
+/* ROW(...) that an assignment has made a composite value of. */
+STATUS text_assigned_row(Text *t, const Expr *row);
 
 /* ---- query_table.c ---- */
 
@@ -72,6 +90,11 @@ STATUS text_xml_table(Text *t, const AstXmlTable *x);
 /* ---- query_text.c ---- */
 
 STATUS text_expr(Text *t, const Expr *e, ExprPlace place);
+/* An item of a list in which t.* would stand for all columns. */
+STATUS text_value(Text *t, const Expr *e, ExprPlace place);
+STATUS text_clause(Text *t, const char *word, int plus, const Expr *e); /* nothing for NULL */
+STATUS text_targets(Text *t, const QueryNote *n, const CatRelation *view);
+STATUS text_with(Text *t, const AstWithClause *with);
 /* `unnamed`: of a sublink, whose columns have no names for anybody. */
 STATUS text_query(Text *t, const AstSelectStmt *q, const CatRelation *view, bool unnamed);
 /*

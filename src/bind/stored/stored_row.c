@@ -4,8 +4,9 @@
  * Key idea: such a value says which attribute each of its fields is of: ROW(1, 2)::pg_catalog."#16385"(1, 3). When the text is bound, fields
  * of attributes that are gone are left out, and attributes that have come are NULL. A literal is written in the same way, with "=" for "#"
  * (typename.c), and becomes a constant again. An attribute that the text reads cannot go: the definition depends on it.
+ * In a change, a 0 behind the numbers says that the row is assigned and not cast: a string that is too long for its field is refused.
  */
-#include "bind/bind_int.h"
+#include "bind/stored/query_text.h"
 #include "catalog/objects/record_domain.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
@@ -55,10 +56,11 @@ static uint32_t place_of(const CatComposite *type, const AstNode *number)
 }
 
 /* The fields of a literal have passed the checks of their domains. */
-static Status as_attribute(Binder *b, const Expr *value, ValueType to, bool literal, const Expr **out)
+static Status as_attribute(Binder *b, const Expr *value, ValueType to, bool literal, CoerceContext context,
+                           const Expr **out)
 {
     to.domain = literal && !type_is_composite(&to) ? 0 : to.domain;
-    Status st = coerce_expr(&b->c, value, &to, COERCE_EXPLICIT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    Status st = coerce_expr(&b->c, value, &to, context, EXPR_FORM_CAST_IMPLICIT, -1, out);
     return st != ST_NOT_FOUND ? st
                               : bind_error(b, -1, ST_CANNOT_COERCE, "cannot cast type %s to %s",
                                            type_text(type_declared(&value->type)).s, type_text(type_declared(&to)).s);
@@ -77,6 +79,9 @@ Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueTyp
     const BindCatalog *c = b->env->catalog;
     const AstList *args = &AST_CAST(e->arg, RowExpr, ROW_EXPR)->args;
     const bool literal = to->typmod == ENUM_BY_KEY;
+    const AstList *numbers = &e->type->typmods;
+    const bool is_assigned = args->count > 0 && AST_CAST(numbers->items[numbers->count - 1], Const, CONST)->ival == 0;
+    const CoerceContext context = is_assigned ? COERCE_ASSIGNMENT : COERCE_EXPLICIT;
     ValueType made = *to;
     CatComposite type;
     ExprVec sets = {0};
@@ -98,10 +103,11 @@ Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueTyp
         }
         /* Even if it is left out: it may be the aggregate that makes its query one of groups. */
         TRY(bind_expr(b, s, args->items[i], &value));
-        TRY(at < type.n ? as_attribute(b, value, type.types[at], literal, &fields[at]) : ST_OK);
+        TRY(at < type.n ? as_attribute(b, value, type.types[at], literal, context, &fields[at]) : ST_OK);
         TRY(at == type.n && (value->facts & EXPR_HAS_SET) && b->notes == NULL ? PUSH(b, &sets, value) : ST_OK);
     }
     TRY(bind_composite_of(b, &made, fields, type.names, type.n, e->arg->location, out));
+    TRY(is_assigned ? note_part(b, *out, *out) : ST_OK);
     for (uint32_t i = 0; i < sets.n; i++) {
         TRY(keep_set(b, sets.v[i], out));
     }

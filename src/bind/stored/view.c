@@ -1,10 +1,14 @@
 /*
- * bind/stored/view.c: the query of a view: what is stored of it, and how it is shown (query_text.h).
+ * bind/stored/view.c: views, routine bodies and rules: what is stored of them, and how they are shown (query_text.h).
  */
-#include "bind/routine/chosen.h"
+#include <stdio.h>
+
+#include "bind/modify/modify_int.h"
 #include "bind/routine/routine.h"
-#include "bind/stored/query_text.h"
-#include "parse/deparse.h"
+#include "bind/stored/change.h"
+#include "bind/variable.h"
+
+enum { CONDITION_INDENT = 8 }; /* of a rule */
 
 /* ---- what it depends on ---- */
 
@@ -56,6 +60,7 @@ static void work_begin(Work *w, Ctx *cx, const BindEnv *env)
 {
     *w = (Work){.b = {.cx = cx, .env = env, .next_range = 1}};
     w->b.c = bind_coercer(&w->b);
+    w->b.stored = env->variables != NULL && env->variables->conflict == BIND_STORED_QUERY;
     w->b.frame = &w->frame;
     w->b.notes = &w->notes;
     u64map_init(&w->notes.map, cx->budget);
@@ -69,14 +74,24 @@ static void work_end(Work *w)
     u64map_done(&w->notes.map);
 }
 
-static Status define(Binder *b, AstNode *query, BindView *out)
+static Status keep_text(Binder *b, const AstNode *query, const QueryForm *form, Str *out)
 {
     StrBuf sb;
-    Rows rows;
+    strbuf_init(&sb, b->cx->budget);
+    const Status st = query_text(b, query, form, &sb);
+    *out = (Str){st == ST_OK ? arena_strndup(b->c.b.arena, sb.p, sb.len) : NULL, sb.len};
+    strbuf_done(&sb);
+    TRY(st);
+    return out->p != NULL ? bind_check_stored(b, *out, query->tag != AST_RULE_STMT) : ctx_nomem(b->cx, out->len);
+}
+
+/* Of what has been bound, and has these rows. */
+static Status describe(Binder *b, const AstNode *query, Rows rows, BindView *out)
+{
+    Str text = {0};
     Relations used = {.b = b};
     const NameHooks hooks = {.arg = &used, .reg_out = note_value};
     const QueryForm form = {.stored = true, .hooks = &hooks};
-    TRY(bind_select(b, NULL, query, true, &rows));
     if (b->params.n > 0 && b->env->variables == NULL) {
         return bind_error(b, -1, ST_UNDEFINED_PARAMETER, "there is no parameter $1");
     }
@@ -88,12 +103,9 @@ static Status define(Binder *b, AstNode *query, BindView *out)
         rows.columns[i].name = arena_strdup(b->c.b.arena, rows.columns[i].name);
         TRY(rows.columns[i].name != NULL ? ST_OK : ctx_nomem(b->cx, CAT_NAME_MAX));
     }
-    strbuf_init(&sb, b->cx->budget);
-    Status st = query_text(b, query, &form, &sb);
-    char *text = st == ST_OK ? arena_strndup(b->c.b.arena, sb.p, sb.len) : NULL;
-    st = st == ST_OK && text == NULL ? ctx_nomem(b->cx, sb.len) : st;
+    TRY(keep_text(b, query, &form, &text));
     *out = (BindView){.columns = {rows.columns, rows.n},
-                      .text = {text, sb.len},
+                      .text = text,
                       .relations = used.oids.v,
                       .n_relations = used.oids.n,
                       .types = used.types.v,
@@ -106,21 +118,28 @@ static Status define(Binder *b, AstNode *query, BindView *out)
                       .n_keys = b->keys.n,
                       .uses = b->uses.v,
                       .n_uses = b->uses.n};
-    strbuf_done(&sb);
-    return st == ST_OK ? bind_check_stored(b, out->text, true) : st;
+    return ST_OK;
+}
+
+static Status end_definition(Work *w, Status st)
+{
+    const BindEnv *env = w->b.env;
+    Error *err = w->b.cx->err;
+    if (st != ST_OK && err->position > 0) {
+        err->position = env->text != NULL ? parse_position(env->text, env->text_len, err->position - 1) : 0;
+    }
+    work_end(w);
+    return st;
 }
 
 Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
 {
     Work w;
+    Rows rows;
     *out = (BindView){.n_uses = 0};
     work_begin(&w, cx, env);
-    Status st = define(&w.b, query, out);
-    if (st != ST_OK && cx->err->position > 0) {
-        cx->err->position = env->text != NULL ? parse_position(env->text, env->text_len, cx->err->position - 1) : 0;
-    }
-    work_end(&w);
-    return st;
+    const Status st = bind_select(&w.b, NULL, query, true, &rows);
+    return end_definition(&w, st == ST_OK ? describe(&w.b, query, rows, out) : st);
 }
 
 static Status bind_stored_query(Binder *b, const CatRelation *view, AstNode **out_query, Rows *out)
@@ -172,6 +191,109 @@ Status bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, boo
     return st;
 }
 
+/* ---- changes ---- */
+
+static Status bind_for_text(Binder *b, AstNode *statement)
+{
+    Rows rows;
+    b->notes->is_change = bind_changes_rows(statement);
+    return statement->tag == AST_SELECT_STMT ? bind_select(b, NULL, statement, true, &rows)
+                                             : bind_modify(b, NULL, statement, &rows);
+}
+
+/* Named text is what a session with the default settings and an empty search path would be shown. */
+static Status keep_named_text(Binder *b, const AstNode *query, Str *out)
+{
+    CatView *view = b->c.view;
+    const Oid *path = view->path;
+    const uint32_t n_path = view->n_path;
+    view->path = &(const Oid){OID_PG_CATALOG};
+    view->n_path = 1;
+    const Status st = keep_text(b, query, &(QueryForm){.hooks = b->env->facts->names}, out);
+    view->path = path;
+    view->n_path = n_path;
+    return st;
+}
+
+static Status describe_change(Binder *b, const AstNode *query, bool is_bound, BindView *out)
+{
+    TRY(describe(b, query, (Rows){0}, out));
+    return is_bound ? ST_OK : keep_named_text(b, query, &out->text);
+}
+
+Status bind_change(Ctx *cx, const BindEnv *env, AstNode *statement, bool is_bound, BindView *out)
+{
+    Work w;
+    work_begin(&w, cx, env);
+    const Status st = bind_for_text(&w.b, statement);
+    return end_definition(&w, st == ST_OK ? describe_change(&w.b, statement, is_bound, out) : st);
+}
+
+/* ---- rules ---- */
+
+static const AstNode *node_of(const RulePart *part)
+{
+    return part->action != NULL ? part->action : &part->rule->node;
+}
+
+Status bind_rule_part(Ctx *cx, const BindEnv *env, const RulePart *part, bool is_bound, BindView *out)
+{
+    Work w;
+    work_begin(&w, cx, env);
+    w.notes.is_change = true;
+    w.b.rule_text = part->was_named;
+    const Status st = bind_rule_definition(&w.b, part->rule, part->action);
+    return end_definition(&w, st == ST_OK ? describe_change(&w.b, node_of(part), is_bound, out) : st);
+}
+
+static Status show_rule_part(Ctx *cx, const BindEnv *env, const RulePart *part, Str text, bool pretty, StrBuf *out)
+{
+    const QueryForm form = {.pretty = pretty,
+                            .hooks = env->facts->names,
+                            .facts = env->facts,
+                            .indent = part->action == NULL ? CONDITION_INDENT : 0};
+    Work w;
+    if (part->was_named) {
+        strbuf_puts(out, part->action != NULL ? " " : "");
+        return bind_named_shown(cx, env->catalog->view, text, out);
+    }
+    work_begin(&w, cx, env);
+    w.notes.is_change = true;
+    (void)bind_stored_begin(&w.b, READER_ANY);
+    const Status st = bind_rule_definition(&w.b, part->rule, part->action);
+    return end_definition(&w, st == ST_OK ? query_text(&w.b, node_of(part), &form, out) : st);
+}
+
+Status bind_rule_shown(Ctx *cx, const BindEnv *env, Oid relation, const CatRule *rule, bool pretty, StrBuf *out)
+{
+    char number[16];
+    AstAlias alias = {.node = {AST_ALIAS, -1}, .name = STR_LIT("")};
+    AstRangeVar target = {.node = {AST_RANGE_VAR, -1}, .schema = STR_LIT("##"), .alias = &alias};
+    AstRuleStmt q = {.node = {AST_RULE_STMT, -1}, .relation = &target, .event = bind_rule_command(rule)};
+    RulePart part = {.rule = &q, .was_named = !rule_is_bound(rule)};
+    AstStmtList *actions = NULL;
+    target.name = (Str){number, (size_t)snprintf(number, sizeof number, "%u", relation)};
+    if (rule->condition != NULL && relation >= OID_FIRST_NORMAL) {
+        strbuf_puts(out, "\n   WHERE ");
+        TRY(parse_expr(&parse_stored, cx, rule->condition, strlen(rule->condition), &q.where));
+        TRY(show_rule_part(cx, env, &part, str_from(rule->condition), pretty, out));
+    }
+    strbuf_puts(out, rule->is_instead ? " DO INSTEAD " : " DO ");
+    if (rule->actions == NULL) {
+        strbuf_puts(out, "NOTHING;");
+        return ST_OK;
+    }
+    TRY(parse_sql(&parse_stored, cx, rule->actions, strlen(rule->actions), &actions));
+    strbuf_puts(out, actions->count > 1 ? "(" : "");
+    for (const AstRawStmt *s = actions->items; s < actions->items + actions->count; s++) {
+        part.action = s->stmt;
+        TRY(show_rule_part(cx, env, &part, (Str){rule->actions + s->begin, s->len}, pretty, out));
+        strbuf_puts(out, actions->count > 1 ? ";\n" : "");
+    }
+    strbuf_puts(out, actions->count > 1 ? ");" : ";");
+    return ST_OK;
+}
+
 /* ---- the body of a routine ---- */
 
 static Status show_body_query(Binder *b, const UserFn *u, AstNode *query, int indent, StrBuf *out)
@@ -179,7 +301,6 @@ static Status show_body_query(Binder *b, const UserFn *u, AstNode *query, int in
     const QueryForm form = {.hooks = b->env->facts->names, .facts = b->env->facts, .routine = u, .indent = indent};
     const Expr *params[FN_ARGS_MAX];
     InlinedArgs args = {.v = params};
-    Rows rows;
     for (const RoutineParam *p = u->params; p < u->params + u->n_params; p++) {
         if (routine_mode_is_input(p->mode)) {
             TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, args.n + 1, &p->type, -1, &params[args.n]));
@@ -188,16 +309,9 @@ static Status show_body_query(Binder *b, const UserFn *u, AstNode *query, int in
     }
     b->inlined = &args;
     (void)bind_stored_begin(b, READER_ANY);
-    const Status st = bind_select(b, NULL, query, true, &rows);
+    const Status st = bind_for_text(b, query);
     b->inlined = NULL;
     return st == ST_OK ? query_text(b, query, &form, out) : st;
-}
-
-static Status show_body_change(Binder *b, AstNode *change, StrBuf *out)
-{
-    TRY(chosen_unpin(b->cx, b->c.view, change));
-    strbuf_putc(out, ' ');
-    return ast_deparse(change, b->cx->err, out);
 }
 
 /* Turns ` SELECT x AS "#return"`, from `start` on, into `RETURN x`. */
@@ -217,15 +331,21 @@ Status bind_body_shown(Ctx *cx, const BindEnv *env, const UserFn *u, Str body, S
 {
     AstStmtList *list = NULL;
     const char *text = arena_strndup(cx->arena, body.p, body.len);
-    TRY(text != NULL ? parse_sql(&parse_stored, cx, text, body.len, &list) : ctx_nomem(cx, body.len));
+    if (text == NULL) {
+        return ctx_nomem(cx, body.len);
+    }
     const bool is_block = strncmp(text, BODY_ATOMIC_MARK, sizeof BODY_ATOMIC_MARK - 1) == 0;
+    text += is_block ? sizeof BODY_ATOMIC_MARK - 1 : 0;
+    TRY(parse_sql(&parse_stored, cx, text, strlen(text), &list));
     strbuf_puts(out, is_block ? "BEGIN ATOMIC\n" : "");
     for (const AstRawStmt *s = list->items; s < list->items + list->count; s++) {
         const size_t start = out->len;
         Work w;
         work_begin(&w, cx, env);
-        const Status st = bind_changes_rows(s->stmt) ? show_body_change(&w.b, s->stmt, out)
-                                                     : show_body_query(&w.b, u, s->stmt, is_block ? 1 : 0, out);
+        const bool is_named = bind_is_named_change(s->stmt);
+        strbuf_puts(out, is_named ? " " : "");
+        const Status st = is_named ? bind_named_shown(cx, w.b.c.view, (Str){text + s->begin, s->len}, out)
+                                   : show_body_query(&w.b, u, s->stmt, is_block ? 1 : 0, out);
         work_end(&w);
         cx->err->position = 0; /* in a text that the client has not seen */
         TRY(st);

@@ -14,6 +14,12 @@ static STATUS read_part(Ctx *cx, Arena *arena, const HeapValue *value, const cha
     return str_eq(cat_get_str(value), STR_LIT(RULE_NOTHING)) ? ST_OK : cat_copy_text(cx, arena, value, out);
 }
 
+bool rule_is_bound(const CatRule *rule)
+{
+    const char *text = rule->actions != NULL ? rule->actions : rule->condition;
+    return text == NULL || strncmp(text, RULE_BOUND_MARK, sizeof RULE_BOUND_MARK - 1) == 0;
+}
+
 Status rule_of_row(Ctx *cx, Arena *arena, const HeapValue *row, CatRule *out_rule)
 {
     *out_rule = (CatRule){.oid = cat_get_oid(&row[pg_rewrite_oid]),

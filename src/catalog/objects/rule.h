@@ -2,7 +2,7 @@
  * catalog/objects/rule.h: the rules of users, which add actions to an INSERT, UPDATE or DELETE or take its place.
  *
  * A rule is a row of pg_rewrite beside those that hold the queries of views. Its condition and its actions are SQL
- * text, in which relations, types and functions stand with their schemas.
+ * text, either bound or named (bind/stored/change.h).
  */
 #ifndef RDB_CATALOG_RULE_H
 #define RDB_CATALOG_RULE_H
@@ -12,6 +12,7 @@
 /* Values of pg_rewrite.ev_type. */
 enum { RULE_SELECT = '1', RULE_UPDATE = '2', RULE_INSERT = '3', RULE_DELETE = '4' };
 #define RULE_NOTHING "<>" /* in ev_qual and ev_action: there is none */
+#define RULE_BOUND_MARK "/* BOUND */" /* begins both of them, unless they are named text */
 
 typedef struct CatRule {
     Oid oid;
@@ -22,6 +23,8 @@ typedef struct CatRule {
     const char *condition; /* NULL = none */
     const char *actions;   /* separated by semicolons; NULL = NOTHING */
 } CatRule;
+
+bool rule_is_bound(const CatRule *rule);
 
 /* Reads a row of pg_rewrite; the texts are in `arena`. */
 STATUS rule_of_row(Ctx *cx, Arena *arena, const HeapValue *row, CatRule *out_rule);

@@ -3,6 +3,8 @@
  */
 #include "catalog/upgrade/features.h"
 
+#include "base/try.h"
+
 #define FEATURE(name, format, noun, description)                                                                       \
     STATIC_ASSERT((format) > CATALOG_FORMAT_OLDEST_ACTIVE && (format) <= CATALOG_FORMAT, "the format of " #name);
 #include "catalog/upgrade/features.def"
@@ -33,4 +35,13 @@ Status feature_require(const Catalog *c, Feature feature, const char *name, Erro
     const int format = feature_format(feature);
     ASSERT(features[feature].noun != NULL);
     return catalog_require_format(c, format, features[feature].noun, name, err);
+}
+
+Status feature_was_inactive(Ctx *cx, CatView *v, Feature feature, bool *out_was)
+{
+    const HeapValue key = cat_int4(feature_format(feature) - 1);
+    CatRow earlier;
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &key, 1, &earlier));
+    *out_was = earlier.values != NULL || !feature_is_active(v->catalog, feature);
+    return ST_OK;
 }

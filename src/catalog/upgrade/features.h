@@ -18,5 +18,7 @@ int feature_format(Feature feature);
 bool feature_is_active(const Catalog *c, Feature feature);
 /* Fails with 55000 unless the feature is active. The message begins with the feature's noun and `name`. */
 STATUS feature_require(const Catalog *c, Feature feature, const char *name, Error *err);
+/* Has the directory ever had a format without the feature? Unlike the others, this reads the catalog. */
+STATUS feature_was_inactive(Ctx *cx, CatView *v, Feature feature, bool *out_was);
 
 #endif

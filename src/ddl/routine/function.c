@@ -211,12 +211,11 @@ static void move_position(Ddl *d, Str body)
 
 static Status validate(Ddl *d, const RoutineNew *r, Oid oid)
 {
-    const bool has_sql_body = r->row[pg_proc_prosqlbody].state == HEAP_PRESENT;
     const Oid language = catalog_routine_language(r->row);
     if (is_kernel_language(language)) {
         return check_internal(d, r->row);
     }
-    const bool has_text = !has_sql_body && language != OID_LANGUAGE_NATIVE;
+    const bool has_text = language != OID_LANGUAGE_NATIVE;
     if (tape_replays(d->v) || (has_text && !setting_on(d->s->settings, SETTING_check_function_bodies))) {
         return ST_OK;
     }

@@ -1,14 +1,15 @@
 /*
  * ddl/trigger/rule.c: CREATE, ALTER and DROP RULE.
  *
- * A rule is stored by names, as a statement that changes rows is in a BEGIN ATOMIC body (routine/named.h).
+ * bind/stored/change.h tells how a rule is stored.
  */
 #include "catalog/objects/rule.h"
 
-#include "bind/modify/rewrite.h"
+#include "bind/stored/change.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/routine/named.h"
 #include "ddl/trigger/table_part.h"
+#include "parse/parse.h"
 
 static const TablePart RULE_PART = {&RULE_CLASS, "rule", pg_rewrite_rel_rulename_index, pg_rewrite_ev_class};
 
@@ -116,16 +117,11 @@ static Status open_relation(Ddl *d, const AstRuleStmt *q, const CatRelation **ou
     return feature_require(d->v->catalog, FEATURE_RULES, q->name.p, d->cx->err);
 }
 
-/* Parts [0, q->actions.count) are the actions, and the next is the condition. Appends the text of one. */
-static Status read_part(Ddl *d, const AstRuleStmt *q, const CatRelation *rel, uint32_t at, StrBuf *text, BindView *out)
+static Status append_part(Ddl *d, const char *mark, const BindView *part, const char **io_text)
 {
-    AstNode *part = at < q->actions.count ? q->actions.items[at] : q->where;
-    BindRewrite rewrite = {.path = {{.action = at}}, .depth = 1};
-    AstRuleStmt statement = *q;
-    BindEnv env = d->bind;
-    env.rewrite = &rewrite;
-    TRY(named_text(d, &env, &statement.node, part, rel->oid, text, out));
-    return text->failed ? ctx_nomem(d->cx, text->len) : ST_OK;
+    *io_text =
+        *io_text == NULL ? ddl_text(d, "%s%s", mark, part->text.p) : ddl_text(d, "%s; %s", *io_text, part->text.p);
+    return *io_text != NULL ? ST_OK : ST_OUT_OF_MEMORY;
 }
 
 /* Rules replace no query of a view, so here the columns of their own relation count. */
@@ -146,45 +142,62 @@ static Status add_dependencies(Ddl *d, CatAddress rule, const CatRelation *rel, 
     return ST_OK;
 }
 
-static Status define(Ddl *d, const AstRuleStmt *q, StrBuf *actions, StrBuf *condition)
+static Status store(Ddl *d, const AstRuleStmt *q, const CatRelation *rel, const CatRow *replaced, bool was_named)
 {
-    const uint32_t n_parts = q->actions.count + (q->where != NULL);
+    const bool is_bound = feature_is_active(d->v->catalog, FEATURE_BOUND_WRITES);
+    const uint32_t first_action = q->where != NULL, n_parts = first_action + q->actions.count;
     BindView *parts = ARENA_ARRAY(d->cx->arena, BindView, n_parts + 1U);
-    const CatRelation *rel = NULL;
-    CatRow same;
-    if (parts == NULL) {
-        return ctx_nomem(d->cx, n_parts * sizeof *parts);
-    }
-    TRY(open_relation(d, q, &rel));
-    ASSERT(rel != NULL);
-    TRY(check_actions(d, q));
-    for (uint32_t i = 0; i < n_parts; i++) {
-        strbuf_puts(actions, i > 0 && i < q->actions.count ? "; " : "");
-        TRY(read_part(d, q, rel, i, i < q->actions.count ? actions : condition, &parts[i]));
-    }
-    TRY(table_part_find(d, &RULE_PART, rel->oid, q->name, &same));
-    TRY(same.values != NULL && !q->replace ? exists_already(d, rel, q->name) : ST_OK);
     CatRule rule = {.name = q->name.p,
                     .event = q->event == AST_CMD_INSERT   ? RULE_INSERT
                              : q->event == AST_CMD_UPDATE ? RULE_UPDATE
                                                           : RULE_DELETE,
                     .enabled = TRIGGER_ON_ORIGIN,
-                    .is_instead = q->instead,
-                    .condition = condition->len > 0 ? condition->p : NULL,
-                    .actions = actions->len > 0 ? actions->p : NULL};
-    TRY(catalog_store_rule(d->cx, d->v, rel->oid, &same, &rule));
+                    .is_instead = q->instead};
+    if (parts == NULL) {
+        return ctx_nomem(d->cx, n_parts * sizeof *parts);
+    }
+    for (uint32_t i = 0; i < n_parts; i++) {
+        const RulePart part = {q, i >= first_action ? q->actions.items[i - first_action] : NULL, was_named};
+        TRY(bind_rule_part(d->cx, &d->bind, &part, is_bound, &parts[i]));
+        TRY(append_part(d, is_bound ? RULE_BOUND_MARK : "", &parts[i],
+                        i >= first_action ? &rule.actions : &rule.condition));
+    }
+    TRY(replaced->values != NULL && !q->replace ? exists_already(d, rel, q->name) : ST_OK);
+    TRY(catalog_store_rule(d->cx, d->v, rel->oid, replaced, &rule));
     return add_dependencies(d, (CatAddress){CLASS_REWRITE, rule.oid, 0}, rel, parts, n_parts);
 }
 
 Status ddl_create_rule(Ddl *d, const AstRuleStmt *q)
 {
-    StrBuf actions, condition;
-    strbuf_init(&actions, d->cx->budget);
-    strbuf_init(&condition, d->cx->budget);
-    const Status st = define(d, q, &actions, &condition);
-    strbuf_done(&actions);
-    strbuf_done(&condition);
-    return st;
+    const CatRelation *rel = NULL;
+    CatRow same;
+    TRY(open_relation(d, q, &rel));
+    ASSERT(rel != NULL);
+    TRY(check_actions(d, q));
+    TRY(table_part_find(d, &RULE_PART, rel->oid, q->name, &same));
+    return store(d, q, rel, &same, false);
+}
+
+/* The rule keeps its actions and their order, so statements on the relation go on meanwhile. */
+Status rule_bind_named(Ddl *d, const CatRow *row)
+{
+    const CatRelation *rel = NULL;
+    AstStmtList *list = NULL;
+    CatRule rule;
+    TRY(rule_of_row(d->cx, d->cx->arena, row->values, &rule));
+    TRY(ddl_again(d, cat_get_oid(&row->values[pg_rewrite_ev_class]), &rel));
+    const char *text =
+        ddl_text(d, "CREATE OR REPLACE RULE r AS ON INSERT TO t %s %s DO (%s)", rule.condition != NULL ? "WHERE" : "",
+                 rule.condition != NULL ? rule.condition : "", rule.actions != NULL ? rule.actions : "");
+    TRY(text != NULL ? parse_sql(&parse_stored, d->cx, text, strlen(text), &list) : ST_OUT_OF_MEMORY);
+    AstRuleStmt *q = AST_CAST(list->items[0].stmt, RuleStmt, RULE_STMT);
+    q->name = str_from(rule.name);
+    q->event = bind_rule_command(&rule);
+    q->instead = rule.is_instead;
+    q->relation->name = str_from(rel->name);
+    TRY(ddl_schema_text(d, rel->schema, &q->relation->schema));
+    TRY(ddl_open(d, q->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+    return store(d, q, rel, row, true);
 }
 
 /* ---- ALTER TABLE ---- */

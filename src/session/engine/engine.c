@@ -11,6 +11,7 @@
 #include "base/text_file.h"
 #include "catalog/define/template.h"
 #include "session/advice/advice.h"
+#include "session/engine/named_texts.h"
 #include "session/engine/part.h"
 #include "session/engine/stale_indexes.h"
 #include "session/core.h"
@@ -396,12 +397,7 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Databa
 {
     Task t;
     Lsn gate;
-    bool any = false, is_deferred = false;
-    TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), &gate));
-    if (is_deferred) {
-        return ST_OK;
-    }
+    bool any = false;
     Status st = task_begin_in(cx, e, d->oid, &t);
     if (st == ST_OK) {
         st = task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), &gate);
@@ -409,18 +405,42 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Databa
     return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
 }
 
+static Status bind_in_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
+{
+    Task t;
+    Lsn gate;
+    NamedTexts found = {.budget = &e->budget};
+    TRY(task_begin_in(cx, e, d->oid, &t));
+    Status st = task_end(&t, named_texts_find(cx, &t.view, &found), &gate);
+    st = st == ST_OK ? named_texts_bind(cx, e, admin, d->name, &found) : st;
+    VEC_DONE(&found);
+    return st;
+}
+
+typedef Status DatabaseFn(Ctx *cx, Engine *e, const char *admin, const Database *d);
+
+static Status unless_deferred(Ctx *cx, Engine *e, DatabaseFn *fn, const char *admin, const Database *d)
+{
+    Task t;
+    Lsn gate;
+    bool is_deferred = false;
+    TRY(task_begin(cx, e, &t));
+    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), &gate));
+    return is_deferred ? ST_OK : fn(cx, e, admin, d);
+}
+
 /* A damaged catalog of one database does not keep the others from opening. */
-static Status pass_over_damage(Ctx *cx, Engine *e, Status st)
+static Status pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
 {
     if (!status_is_damage(st)) {
         return st;
     }
-    log_error(e->log, LOG_WARNING, cx->err, "looking for temporary tables that a crash has left");
+    log_error(e->log, LOG_WARNING, cx->err, doing);
     err_clear(cx->err);
     return ST_OK;
 }
 
-Status engine_sweep_temporary(Ctx *cx, Engine *e)
+static Status each_database(Ctx *cx, Engine *e, DatabaseFn *fn, const char *doing)
 {
     Task t;
     Lsn gate;
@@ -430,10 +450,20 @@ Status engine_sweep_temporary(Ctx *cx, Engine *e)
         st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
     }
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
-        st = pass_over_damage(cx, e, sweep_database(cx, e, all.admin, &all.v.v[i]));
+        st = pass_over_damage(cx, e, doing, unless_deferred(cx, e, fn, all.admin, &all.v.v[i]));
     }
     VEC_DONE(&all.v);
-    return pass_over_damage(cx, e, st);
+    return pass_over_damage(cx, e, doing, st);
+}
+
+Status engine_sweep_temporary(Ctx *cx, Engine *e)
+{
+    return each_database(cx, e, sweep_database, "looking for temporary tables that a crash has left");
+}
+
+Status engine_bind_named_texts(Ctx *cx, Engine *e)
+{
+    return each_database(cx, e, bind_in_database, "looking for rules and routines of an earlier format");
 }
 
 /* ---- opening ---- */
@@ -606,6 +636,7 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(governor_start(e->governor, o->serves, cx->err));
     TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
     TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
+    TRY(e->is_new || follows ? ST_OK : engine_bind_named_texts(cx, e));
     TRY(parts_step(cx, e, STEP_START));
     if (o->serves) {
         stale_indexes_warn(cx, e);

@@ -7,6 +7,7 @@
 #include "catalog/following.h"
 #include "feed/store.h"
 #include "session/engine/archiving.h"
+#include "session/engine/named_texts.h"
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
 #include "session/stats/metrics.h"
@@ -130,6 +131,7 @@ static void settle(void *arg)
     job_init(&job, e, &err);
     job.cx.intr = &r->settler_intr;
     report(e, clean_up(&job.cx, e), &err, "dropping the temporary tables of the previous leader");
+    report(e, engine_bind_named_texts(&job.cx, e), &err, "binding the rules and routines of an earlier format");
     atomic_store(&r->is_unsettled, 0);
     os_unpark(&r->is_unsettled, UINT_MAX);
     report(e, e->has_threads ? parts_step(&job.cx, e, STEP_SETTLED) : ST_OK, &err, "resuming background work");

@@ -4,6 +4,7 @@
 #include "catalog/shard/groups.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/format.h"
+#include "session/engine/named_texts.h"
 #include "session/replica/replica_int.h"
 #include "session/two_phase.h"
 
@@ -50,6 +51,7 @@ static Status upgrade_and_announce(void *engine, Ctx *cx, CatView *v)
     Engine *e = engine;
     TRY(keep_definitions_out(cx, v));
     TRY(catalog_upgrade(cx, e->catalog));
+    TRY(engine_bind_named_texts(cx, e));
     atomic_fetch_add(&e->definitions, 1);
     atomic_fetch_add(&e->type_changes, 1);
     TRY(txn_assign_id(cx, v->txn));

@@ -3,7 +3,9 @@
  *
  * Each statement is planned when it is first reached, and keeps its plan. Calls that the binder inlines never come here.
  */
+#include "bind/modify/rewrite.h"
 #include "bind/routine/routine.h"
+#include "bind/stored/change.h"
 #include "session/routine/routine_int.h"
 
 /* From a row of the last statement to the result. */
@@ -51,7 +53,7 @@ static Status list_arguments(Session *s, const Routine *r, FrameArguments *out)
 static FrameVariables variables_of(const Routine *r, FrameArguments *arguments, AstNode *tree)
 {
     FrameVariables variables = frame_arguments(arguments);
-    if (r->has_sql_body && tree != NULL && !bind_changes_rows(tree)) {
+    if (r->has_sql_body && tree != NULL && !bind_is_named_change(tree)) {
         variables.names.conflict = BIND_STORED_QUERY;
     }
     return variables;
@@ -67,7 +69,9 @@ static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool 
     BindEnv env = frame_bind_env(s, &catalog, body->source->text);
     LogicalStatement *bound = NULL;
     const Expr *value = NULL;
+    BindRewrite rewrite = {.is_checked_only = true};
     env.variables = &variables.names;
+    env.rewrite = &rewrite;
     if (tree != NULL && (tree_is_planned(tree) || tree->tag == AST_CALL_STMT)) {
         TRY(bind_statement(&s->cx, &env, tree, &bound));
     }

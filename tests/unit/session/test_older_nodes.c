@@ -1,7 +1,8 @@
 /*
- * While a cluster has nodes of release 0.2, its active format is 3, and nothing is stored that they cannot read.
+ * While a cluster has nodes of an earlier release, it keeps their format, and nothing is stored that they cannot read.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/upgrade/upgrade_int.h"
 #include "session/engine/engine_int.h"
 #include "sql_fixture.h"
 
@@ -68,8 +69,73 @@ static void newer_sql_waits_for_the_format(void **state)
     sql_close(&q);
 }
 
+static Status note_earlier_format(void *unused, Ctx *cx, CatView *v)
+{
+    HeapValue row[CAT_COLUMNS_MAX];
+    (void)unused;
+    history_row(4, HISTORY_CREATED, row);
+    return cat_insert(cx, v, CAT_rdb_upgrade, row);
+}
+
+static void expect(Sql *q, const char *sql, const char *part)
+{
+    const char *answer = sql_answer(q, sql);
+    if (strstr(answer, part) == NULL) {
+        fail_msg("%s: %s", sql, answer);
+    }
+}
+
+static void named_text_is_bound_by_the_upgrade(void **state)
+{
+    static const char *const renames[] = {"ALTER TABLE t RENAME n TO k",
+                                          "ALTER SEQUENCE s RENAME TO z",
+                                          "ALTER TYPE mood RENAME VALUE 'low' TO 'down'",
+                                          "ALTER TABLE t RENAME CONSTRAINT t_key TO other_key",
+                                          "ALTER TABLE fired RENAME i TO j",
+                                          "ALTER TABLE t RENAME TO u"};
+    Sql q;
+    Ctx cx;
+    Error err;
+    Lsn gate;
+    (void)state;
+    sql_open(&q);
+    err_clear(&err);
+    ctx_init(&cx, &err, &q.engine->budget, NULL);
+    assert_int_equal(engine_transact(&cx, q.engine, note_earlier_format, NULL, &gate), ST_OK);
+    atomic_store(&q.engine->catalog->active_format, 4);
+    expect(
+        &q,
+        "CREATE SEQUENCE s; CREATE TYPE mood AS ENUM ('low'); CREATE TABLE fired (i int); CREATE TABLE kept (k text);"
+        "CREATE TABLE t (n int CONSTRAINT t_key UNIQUE, day date, m mood);"
+        "CREATE PROCEDURE p(a int) BEGIN ATOMIC SELECT a; INSERT INTO t VALUES (nextval('s') + a, '01/02/2024')"
+        "  ON CONFLICT ON CONSTRAINT t_key DO NOTHING; END;"
+        "CREATE PROCEDURE stays() BEGIN ATOMIC INSERT INTO kept VALUES ('now'); END;"
+        "CREATE RULE r AS ON INSERT TO fired WHERE i > 0 DO UPDATE t SET m = 'low' WHERE n = new.i",
+        "CREATE RULE");
+    expect(&q,
+           "SET search_path = ''; SET DateStyle = DMY; CALL public.p(10); INSERT INTO public.fired VALUES (11);"
+           "RESET ALL; TABLE t",
+           "11|2024-01-02|low\n");
+    for (size_t i = 0; i < ARRAY_LEN(renames); i++) {
+        expect(&q, renames[i], "ERROR 0A000");
+    }
+    session_close(q.session);
+    q.session = NULL;
+    sql_close_engine(&q, true);
+    assert_int_equal(sql_try_open_engine(&q, NULL), ST_OK);
+    q.session = sql_session(&q);
+    for (size_t i = 0; i < ARRAY_LEN(renames); i++) {
+        assert_null(strstr(sql_answer(&q, renames[i]), "ERROR"));
+    }
+    expect(&q, "SELECT setval('z', 1); CALL p(20); INSERT INTO fired VALUES (22); TABLE u", "22|2024-01-02|down\n");
+    expect(&q, "ALTER TABLE kept RENAME TO other", "ERROR 0A000");
+    expect(&q, "CALL stays(); TABLE kept", "now\n");
+    sql_close(&q);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format),
+                                       cmocka_unit_test(named_text_is_bound_by_the_upgrade)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
