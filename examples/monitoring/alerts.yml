@@ -149,6 +149,14 @@ groups:
           summary: Nobody reads a replication slot, and changes pile up
           description: "See pg_replication_slots on {{ $labels.instance }}."
 
+      - alert: RustDBPausedWork
+        expr: rustdb_paused_work > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Background work is paused after two crashes
+          description: "See rustdb_paused_work on {{ $labels.instance }}."
+
       - alert: RustDBStaleIndexes
         expr: rustdb_stale_indexes > 0
         labels:

@@ -11,6 +11,7 @@
 enum { CAUSE_BYTES = 1024 };
 
 _Thread_local GuardThread guard_thread;
+static void (*_Atomic before_abort)(void);
 
 bool guard_is_enabled(void)
 {
@@ -30,17 +31,31 @@ static const char *source_path(const char *file)
     return file;
 }
 
-/* G1. The string functions have no state, and assert what the callers in these modules pass them. */
-static bool belongs_to_one_session(const char *path)
+static bool has_prefix_among(const char *path, const char *const *prefixes, size_t n)
 {
-    static const char *const prefixes[] = {"src/parse/", "src/types/", "src/expr/",    "src/bind/",
-                                           "src/plan/",  "src/exec/",  "src/sysinfo/", "src/base/str."};
-    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
+    for (size_t i = 0; i < n; i++) {
         if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0) {
             return true;
         }
     }
     return false;
+}
+
+/*
+ * G1. The string functions have no state, and assert what the callers in these modules pass them. What else these modules
+ * share among sessions, they change under a hold (G3).
+ */
+static bool belongs_to(const GuardOwner *owner, const char *path)
+{
+    static const char *const of_statements[] = {
+        "src/parse/", "src/types/",   "src/expr/",    "src/bind/", "src/plan/", "src/exec/",    "src/sysinfo/",
+        "src/copy/",  "src/plpgsql/", "src/sources/", "src/s3/",   "src/ivf/",  "src/parquet/", "src/base/str."};
+    static const char *const of_protocols[] = {"src/pgwire/", "src/http/",   "src/grpc/",
+                                               "src/arrow/",  "src/import/", "src/net/outq."};
+    static const char *const shared[] = {"src/http/pool.", "src/grpc/flight/handles."}; /* sessions between requests */
+    return !has_prefix_among(path, shared, ARRAY_LEN(shared)) &&
+           (has_prefix_among(path, of_protocols, ARRAY_LEN(of_protocols)) ||
+            (!owner->is_protocol && has_prefix_among(path, of_statements, ARRAY_LEN(of_statements))));
 }
 
 const GuardOwner *guard_current_owner(void)
@@ -58,7 +73,7 @@ static void report(Log *log, LogLevel level, const char *cause)
     const GuardOwner *owner = guard_current_owner();
     log = owner != NULL ? owner->log : log;
     log_line(log, level, "%s", cause);
-    if (owner != NULL && *owner->statement_len > 0) {
+    if (owner != NULL && !owner->is_protocol && *owner->statement_len > 0) {
         log_line(log, level, "STATEMENT: %.*s", (int)*owner->statement_len, owner->statement);
     }
     backtrace_log(log, level);
@@ -81,6 +96,11 @@ Status guard_error(Ctx *cx)
     return st;
 }
 
+void guard_before_abort(void (*fn)(void))
+{
+    atomic_store(&before_abort, fn);
+}
+
 void guard_assertion_failed(GuardFailure failure)
 {
     if (guard_thread.reporting) {
@@ -90,10 +110,14 @@ void guard_assertion_failed(GuardFailure failure)
     GuardOwner *owner = g != NULL ? g->cx->guard : NULL;
     failure.file = source_path(failure.file);
     const bool contained =
-        owner != NULL && owner->contains && guard_thread.holds == g->holds && belongs_to_one_session(failure.file);
+        owner != NULL && owner->contains && guard_thread.holds == g->holds && belongs_to(owner, failure.file);
     char cause[CAUSE_BYTES];
     describe(&failure, cause);
     if (!contained) {
+        void (*const fn)(void) = atomic_load(&before_abort);
+        if (fn != NULL) {
+            fn();
+        }
         if (guard_current_owner() != NULL) {
             guard_report_fatal(NULL, cause);
         }

@@ -9,10 +9,12 @@
  * the parser bridge.
  *
  * A failure is contained if all of these hold; otherwise the process aborts.
- *  G1  The assertion stands in a module whose state belongs to one session (the table in guard.c).
+ *  G1  The assertion stands in a module whose state belongs to one session (the tables in guard.c). The guard of a
+ *      protocol takes only the protocol's own assertions: below it, the frames of a session may stand without a guard.
  *  G2  The context of the innermost guard has a GuardOwner, and that has `contains` set.
  *  G3  The skipped frames hold nothing that other threads wait for. Mutexes, spin locks, latches, admitted storage
- *      operations, epochs and the catalog's own transactions count themselves with guard_hold and guard_release.
+ *      operations, epochs, the locks of a vector index and the catalog's own transactions count themselves with
+ *      guard_hold and guard_release.
  *  G4  The skipped frames include none of storage, access or txn. A callback that those modules call either runs
  *      under a hold or has a guard of its own.
  *
@@ -45,7 +47,7 @@ typedef struct GuardOwner {
     const char *statement; /* the text that runs, with its passwords hidden */
     const uint32_t *statement_len;
     struct CodePaths *paths;  /* of its engine (base/code_paths.h); NULL = nobody counts */
-    struct WatchedWork *work; /* the background work that it does at the moment; NULL = none */
+    bool is_protocol;         /* it stands for a connection or a request, and has no statement (net/protocol_guard.h) */
     bool contains;        /* false: every failure aborts */
     bool failed;          /* a failure has been contained, */
     GuardFailure failure; /* and this was the first */
@@ -119,6 +121,9 @@ static inline Status guard_end(const Guard *g, Status st)
 
 /* For rdb_assert_failed: logs the failure and jumps to the innermost guard. Returns if the failure is not contained. */
 void guard_assertion_failed(GuardFailure failure);
+
+/* Names the one function of the process that is called when a failed assertion is not contained. */
+void guard_before_abort(void (*fn)(void));
 
 /*
  * For the handler of a fatal signal: logs `cause`, the statement of the calling thread and its backtrace, to the log

@@ -26,36 +26,41 @@
 #include "os/thread.h"
 
 enum {
-    PAIRS_MAX = OPTION_VALUES_MAX + 8,
+    PAIRS_MAX = OPTION_VALUES_MAX + 9,
     PASSWORD_FILE_BYTES = 8192,
 };
 
 static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
-static const char *key_file, *temporary, *until_eof;
+static const char *key_file, *temporary, *until_eof, *safe_mode;
 static OptionValues sets;
 static NodeArguments node;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, false},
-    {"temporary", 0, NULL, "instead of --data: starts empty, syncs nothing and leaves\nnothing behind", &temporary, NULL,
-     false},
+    {"temporary", 0, NULL, "instead of --data: starts empty, syncs nothing and leaves\nnothing behind", &temporary,
+     NULL, false},
     {"until-eof", 0, NULL, "also stops when standard input ends, such as a pipe from\na parent that was killed",
      &until_eof, NULL, false},
     {"listen", 0, "ADDR", "addresses to listen on, separated by commas; * = all\n(127.0.0.1)", &listen_to, NULL, false},
-    {"port", 0, "N", "TCP port, and number of the Unix socket (5432);\n0 takes a free one, which the log names", &port, NULL, false},
+    {"port", 0, "N", "TCP port, and number of the Unix socket (5432);\n0 takes a free one, which the log names", &port,
+     NULL, false},
     {"socket", 0, "DIR", "directories for Unix sockets, separated by commas (none)", &socket_dir, NULL, false},
     {"tls", 0, NULL, "encrypts connections that ask for it (ssl = on); makes a\ncertificate when there is none", &tls,
      NULL, false},
     KEY_FILE_OPTION(key_file),
-    {"cluster", 0, "HOST:PORT", "runs as a node of a cluster, which the other nodes reach\nat this address; without --join the first one",
+    {"cluster", 0, "HOST:PORT",
+     "runs as a node of a cluster, which the other nodes reach\nat this address; without --join the first one",
      &node.address, NULL, false},
-    {"join", 0, "FILE", "joins the cluster whose rustdb_add_node() gave the token\nin FILE; ignored once the node has joined",
+    {"join", 0, "FILE",
+     "joins the cluster whose rustdb_add_node() gave the token\nin FILE; ignored once the node has joined",
      &node.token_file, NULL, false},
+    {"safe-mode", 0, NULL, "starts without projections, jobs, subscriptions,\nautomatic ANALYZE and freezing",
+     &safe_mode, NULL, false},
     {"set", 0, "NAME=VALUE", "a setting, above rustdb.conf; any number of times", NULL, &sets, false},
     {"run-as", 0, "USER", "when root starts it: the user that the server becomes\n(the owner of DIR)", &run_as, NULL,
      false},
     {"user", 0, "NAME", "when initialising: the administrator (postgres)", &user, NULL, false},
-    {"locale", 0, "NAME", "when initialising: the locale of the databases,\nsuch as C or en_US.UTF-8 (C.UTF-8)", &locale,
-     NULL, false},
+    {"locale", 0, "NAME", "when initialising: the locale of the databases,\nsuch as C or en_US.UTF-8 (C.UTF-8)",
+     &locale, NULL, false},
     {"password-file", 0, "FILE", "when initialising: its first line is his password (none)", &password_file, NULL,
      false},
 };
@@ -125,6 +130,7 @@ static bool collect_settings(Pairs *out)
     add_pair(out, "port", takes_free_port() ? NULL : port);
     add_pair(out, "encryption_key_file", key_file_setting(key_file, key_path));
     add_pair(out, "unix_socket_directories", socket_dir);
+    add_pair(out, "safe_mode", safe_mode != NULL ? "on" : NULL);
     add_pair(out, "ssl", tls != NULL ? "on" : NULL);
     return true;
 }

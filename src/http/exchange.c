@@ -6,6 +6,7 @@
  */
 #include "http/cluster/cluster.h"
 #include "http/http_int.h"
+#include "net/protocol_guard.h"
 
 enum { EXCHANGE_ARENA_BYTES = 2048 };
 
@@ -173,6 +174,39 @@ static void answer_error(HttpExchange *x, Status st)
     }
 }
 
+static Status step_and_answer(HttpExchange *x, uint32_t signals)
+{
+    const Status st = step(x, signals);
+    if (st != ST_OK && st != ST_WOULD_BLOCK) {
+        answer_error(x, st);
+    }
+    return st;
+}
+
+/* The session is rolled back, and refuses all further work, so it does not return to the pool. */
+static void fail_session(Session *s, const ProtocolGuard *guard)
+{
+    GuardOwner *owner = session_ctx(s)->guard;
+    owner->failed = true;
+    owner->failure = guard->owner.failure;
+    session_fail(s, &guard->err);
+}
+
+static Status guarded_step(HttpExchange *x, uint32_t signals)
+{
+    ProtocolGuard guard;
+    protocol_guard_init(&guard, x->server);
+    const Status st = GUARDED(&guard.cx, step_and_answer(x, signals));
+    if (UNLIKELY(guard.owner.failed)) {
+        x->cx.arena = &x->arena;
+        http_abort(x); /* X4 */
+        if (x->session != NULL) {
+            fail_session(pool_session(x->session), &guard);
+        }
+    }
+    return st;
+}
+
 static void end(HttpExchange *x)
 {
     if (x->route != NULL && x->route->close != NULL) {
@@ -197,10 +231,7 @@ Status exchange_pass_gate(HttpExchange *x, Error *err)
 static void advance(HttpExchange *x, uint32_t signals, bool is_dropped)
 {
     worker_statement_begin(x->task->worker);
-    const Status st = is_dropped ? ST_OK : step(x, signals);
-    if (st != ST_OK && st != ST_WOULD_BLOCK) {
-        answer_error(x, st);
-    }
+    const Status st = is_dropped ? ST_OK : guarded_step(x, signals);
     if (st != ST_WOULD_BLOCK) {
         end(x);
     }

@@ -4,6 +4,7 @@
  * Key idea: the tree is the only truth. Whoever needs the directory compares its version with the tree's, and if that is
  * newer makes a new directory, which shares the lists that remain. So a follower needs nothing but the replayed pages.
  */
+#include "base/guard.h"
 #include "ivf/ivf_int.h"
 
 /* ---- lists and directories ---- */
@@ -159,6 +160,7 @@ static Status take_lock(Ctx *cx, IvfShared *s, bool *lock)
         *lock = true;
         mutex_unlock(&s->mutex);
         if (was_free) {
+            guard_hold();
             return ST_OK;
         }
         TRY(ctx_poll(cx));
@@ -167,6 +169,7 @@ static Status take_lock(Ctx *cx, IvfShared *s, bool *lock)
 
 static void release_lock(IvfShared *s, bool *lock)
 {
+    guard_release();
     mutex_lock(&s->mutex);
     ASSERT(*lock);
     *lock = false;

@@ -8,6 +8,7 @@
  * search ends when it has read a multiple of the lists that gave most of the hits. So it reads few lists where the data
  * has clusters, and all where it has none, and a filter makes it go as far as the rows that pass.
  */
+#include "base/guard.h"
 #include "ivf/ivf_int.h"
 
 enum { LISTS_AT_FIRST = 3, RESTARTS_MAX = 3 };
@@ -307,7 +308,7 @@ Status ivf_search(Ctx *cx, const Ivf *x, const IvfSearch *search)
                   .counted = {.budget = budget},
                   .scratch = {.budget = budget}};
     u64map_init(&s.visited, budget);
-    const Status st = run(&s);
+    const Status st = GUARDED(cx, run(&s));
     directory_release(s.directory);
     u64map_done(&s.visited);
     VEC_DONE(&s.ranking.heap);

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "base/guard.h"
 #include "ivf/ivf_int.h"
 
 enum { CLAIM_WAIT_US = 250, CLAIM_WAITS_MAX = 4000 };
@@ -59,7 +60,9 @@ static Status replace(Ctx *cx, Rewrite *r, List *list)
     ListCodes codes = {.bytes = {.budget = cx->budget}};
     Tids tids = {.budget = cx->budget};
     r->old = list;
+    guard_hold(); /* other writers wait for the claim */
     const Status st = replace_claimed(cx, r, &codes, &tids);
+    guard_release();
     list->is_claimed = st == ST_OK;
     VEC_DONE(&tids);
     VEC_DONE(&codes.bytes);

@@ -9,6 +9,7 @@
  * B2  SIGNAL_READ is taken before the socket is read, so no event for later bytes is lost.
  * B3  Only bytes that the log has released are sent (outq_vectors), and in a cluster the fence too (gate.c).
  */
+#include "net/protocol_guard.h"
 #include "net/server_int.h"
 
 enum { TRANSFERS_MIN = 2 };
@@ -78,25 +79,47 @@ static bool may_batch(const Connection *c)
 
 /* ---- receiving ---- */
 
+static Status offer_room(Transfers *t, Connection *c)
+{
+    char *p = NULL;
+    size_t room = 0;
+    if (c->protocol->request_room(c, &p, &room)) {
+        add_transfer(t, c, p, room);
+    }
+    return ST_OK;
+}
+
+static Status tell_read(Connection *c, size_t bytes)
+{
+    c->protocol->request_read(c, bytes);
+    return ST_OK;
+}
+
+/* Before the read with `t`, and after it without. A broken connection is closed by its turn. */
+static void call_protocol(Connection *c, Transfers *t, size_t read_bytes)
+{
+    ProtocolGuard guard;
+    protocol_guard_init(&guard, c->server);
+    if (GUARDED(&guard.cx, t != NULL ? offer_room(t, c) : tell_read(c, read_bytes)) != ST_OK) {
+        c->broken = true;
+    }
+}
+
 void batch_io_receive(Worker *w)
 {
     Transfers t;
     t.n = 0;
     for (Connection *c = w->first; c != NULL && w->first != w->last && t.n < NET_RING_TRANSFERS_MAX; c = c->next) {
-        char *p = NULL;
-        size_t room = 0;
         if (may_batch(c) && c->protocol != NULL && c->protocol->request_room != NULL &&
             connection_swap_signals(c, SIGNAL_READ, SIGNAL_RECEIVED) != 0) { /* B2 */
             c->unread = true;
-            if (c->protocol->request_room(c, &p, &room)) {
-                add_transfer(&t, c, p, room);
-            }
+            call_protocol(c, &t, 0);
         }
     }
     transfer(w, NET_RECEIVE, &t);
     for (unsigned i = 0; i < t.n; i++) {
         if (t.v[i].done_bytes > 0) {
-            t.of[i]->protocol->request_read(t.of[i], t.v[i].done_bytes);
+            call_protocol(t.of[i], NULL, t.v[i].done_bytes);
             t.of[i]->unread = t.v[i].done_bytes == t.v[i].bytes;
         }
     }

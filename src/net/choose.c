@@ -4,6 +4,7 @@
  * A connection that opens with a TLS record gets its handshake first, and ALPN names the protocol. Otherwise the
  * protocols look at the first bytes, which stay in the socket for the chosen one to read.
  */
+#include "base/guard.h"
 #include "net/server_int.h"
 
 enum {
@@ -80,7 +81,9 @@ void choose_refusal(Server *s, int fd, Status why)
 void connection_enter_tunnel(Connection *c, const Protocol *inner, const Tunnel *tunnel, void *tunnel_state)
 {
     ASSERT(c->tunnel == NULL && outq_queued_bytes(&c->out) == 0);
+    guard_hold();
     c->protocol->close(c);
+    guard_release();
     mem_free(&c->server->budget, c->state, c->protocol->state_bytes);
     c->protocol = NULL;
     c->tunnel = tunnel;

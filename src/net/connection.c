@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/cluster/uplink.h"
+#include "net/protocol_guard.h"
 #include "net/server_int.h"
 
 enum { GENERATION_SHIFT = 32, VECTORS_MAX = 32, ACCEPTED_AT_ONCE = 64 };
@@ -556,6 +557,7 @@ void connection_finish(Connection *c)
 
 static void release(Connection *c)
 {
+    guard_hold();
     if (c->protocol != NULL) {
         c->protocol->close(c);
     }
@@ -568,6 +570,7 @@ static void release(Connection *c)
         firewall_leave(&c->server->firewall, &c->peer);
     }
     outq_done(&c->out);
+    guard_release();
 }
 
 void connection_close(Connection *c)
@@ -704,6 +707,48 @@ static void heed_cluster(Connection *c, uint32_t bits)
     }
 }
 
+static Status protocol_turn(Connection *c, uint32_t bits, Turn *out_outcome)
+{
+    if (UNLIKELY(c->tunnel != NULL) && (bits & SIGNAL_WRITE) != 0) {
+        c->tunnel->resume(c);
+    }
+    *out_outcome = c->protocol->turn(c, bits);
+    return ST_OK;
+}
+
+static Status send_last_error(Connection *c, const Error *problem)
+{
+    outq_drop(&c->out);
+    connection_end(c, problem);
+    (void)connection_flush(c, true);
+    return ST_OK;
+}
+
+/* The queue of a relay may end within a message, and a tunnel may have been left within a frame. */
+static __attribute__((noinline)) void end_after_assertion(Connection *c, const Error *problem)
+{
+    const bool can_tell = c->fd >= 0 && !c->ending && c->protocol != NULL && c->protocol->fail != NULL &&
+                          c->uplink == NULL && c->tunnel == NULL;
+    ProtocolGuard guard;
+    protocol_guard_init(&guard, c->server);
+    worker_statement_end(c->worker);
+    if (!can_tell || GUARDED(&guard.cx, send_last_error(c, problem)) != ST_OK) {
+        c->broken = true;
+    }
+}
+
+static Turn guarded_turn(Connection *c, uint32_t bits)
+{
+    ProtocolGuard guard;
+    Turn outcome = TURN_DONE;
+    protocol_guard_init(&guard, c->server);
+    if (UNLIKELY(GUARDED(&guard.cx, protocol_turn(c, bits, &outcome)) != ST_OK)) {
+        end_after_assertion(c, &guard.err);
+        return TURN_DONE;
+    }
+    return outcome;
+}
+
 static Turn turn(Connection *c, uint32_t bits)
 {
     const bool is_member = c->server->cluster.ops != NULL;
@@ -736,10 +781,7 @@ static Turn turn(Connection *c, uint32_t bits)
     if (c->fd < 0 || (UNLIKELY(c->protocol == NULL) && !choose_protocol(c))) {
         return TURN_DONE;
     }
-    if (UNLIKELY(c->tunnel != NULL) && (bits & SIGNAL_WRITE) != 0) {
-        c->tunnel->resume(c);
-    }
-    const Turn outcome = c->protocol->turn(c, bits);
+    const Turn outcome = guarded_turn(c, bits);
     if (outcome == TURN_HELD) {
         return TURN_HELD;
     }

@@ -25,6 +25,7 @@
 
 #include "base/tally.h"
 #include "net/server_int.h"
+#include "os/crash_watch.h"
 #include "os/stack.h"
 
 enum { FOLLOWED_MAX = 4 * EVENTS_MAX }; /* connections that wake each other must not keep a worker from its events */
@@ -531,6 +532,7 @@ static void worker_main(void *arg)
 {
     Worker *w = arg;
     Server *s = w->server;
+    watched_work_serve_clients();
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire) && get_seat(w)) {
         while (seat_of(w) == SEAT_HELD && !atomic_load_explicit(&s->stopping, memory_order_acquire)) {
             if (w->first == NULL) {

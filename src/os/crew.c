@@ -3,6 +3,9 @@
  */
 #include "os/crew.h"
 
+#include "base/guard.h"
+#include "os/crash_watch.h"
+
 enum { HELPERS_MAX = 1024 };
 
 /* On the stack of crew_run. */
@@ -10,6 +13,7 @@ typedef struct Job {
     struct Job *next;
     CrewTask *fn;
     void *arg;
+    WatchedWork *work; /* of the caller */
     uint32_t helpers_max;
     uint32_t n_tasks, taken;
     uint32_t running; /* on helpers */
@@ -112,7 +116,9 @@ static void helper_main(void *arg)
         job->running++;
         set_busy_locked(crew, crew->n_busy + 1);
         mutex_unlock(&crew->mutex);
+        watched_work_adopt(job->work);
         job->fn(job->arg, task, false);
+        watched_work_adopt(NULL);
         mutex_lock(&crew->mutex);
         set_busy_locked(crew, crew->n_busy - 1);
         if (--job->running == 0) {
@@ -141,7 +147,7 @@ static void call_helpers_locked(Crew *crew, const Job *job)
 void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, void *arg)
 {
     ASSERT(n_tasks > 0);
-    Job job = {.fn = fn, .arg = arg, .helpers_max = helpers_max, .n_tasks = n_tasks};
+    Job job = {.fn = fn, .arg = arg, .work = watched_work_current(), .helpers_max = helpers_max, .n_tasks = n_tasks};
     cond_init(&job.ended);
     mutex_lock(&crew->mutex);
     Job **end = &crew->jobs;
@@ -153,7 +159,9 @@ void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, 
     while (job.taken < n_tasks) {
         const uint32_t task = take_task_locked(crew, &job);
         mutex_unlock(&crew->mutex);
+        guard_hold(); /* helpers use this frame, so only a guard of the task can contain a failed assertion */
         fn(arg, task, true);
+        guard_release();
         mutex_lock(&crew->mutex);
     }
     while (job.running > 0) {

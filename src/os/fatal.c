@@ -13,6 +13,7 @@
 
 #include "base/backtrace.h"
 #include "base/guard.h"
+#include "os/crash_watch.h"
 
 enum { SIGNAL_STACK_BYTES = 128 * 1024, REPORT_SECONDS = 10 };
 
@@ -44,6 +45,7 @@ static void on_fatal_signal(int number, siginfo_t *info, void *context)
                        (int)info->si_pid);
     }
     alarm(REPORT_SECONDS);
+    crash_watch_record(!is_fault && info->si_pid != getpid());
     guard_report_fatal(atomic_load(&fatal_log), cause);
     alarm(0);
     /* The instruction of a fault runs again after the return, so a core dump shows it as it was. */

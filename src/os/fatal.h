@@ -1,7 +1,8 @@
 /*
  * os/fatal.h: what a program logs when SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT ends it.
  *
- * The handler logs the signal, the statement of the thread and its backtrace (base/guard.h). Then the signal takes the
+ * The handler records the background work that ran (crash_watch.h).
+ * It logs the signal, the statement of the thread and its backtrace (base/guard.h). Then the signal takes the
  * effect that it had before: a core dump, or the report of a sanitizer. The library installs no handler, because the
  * signals belong to the program that embeds it.
  */

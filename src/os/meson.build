@@ -3,6 +3,7 @@ os_deps = (uring_dep.found() ? [uring_dep] : []) + [dependency('libcrypto')]
 os_sources = files(
   'net/cidr.c',
   'clock.c',
+  'crash_watch.c',
   'crew.c',
   'file_id.c',
   'epoch.c',

@@ -3,6 +3,7 @@
  */
 #include "pgwire/protocol.h"
 
+#include "base/guard.h"
 #include "pgwire/pgwire_int.h"
 #include "session/replica/reads.h"
 
@@ -45,6 +46,7 @@ static void log_disconnection(const Connection *c)
 
 static void close_session(Connection *c, SessionEnd how)
 {
+    guard_hold(); /* net/protocol_guard.h */
     if (pg(c)->session != NULL) {
         session_note_end(pg(c)->session, how);
         query_abandon(c);
@@ -60,6 +62,7 @@ static void close_session(Connection *c, SessionEnd how)
     }
     session_counted_out(c);
     login_free(c);
+    guard_release();
 }
 
 static void fail_connection(Connection *c, const Error *problem)

@@ -36,6 +36,7 @@ session_sources = files(
   'engine/mend.c',
   'engine/named_texts.c',
   'engine/parts.c',
+  'engine/paused_work.c',
   'engine/sessions.c',
   'engine/stale_indexes.c',
   'engine/table_counts.c',

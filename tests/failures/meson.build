@@ -2,10 +2,20 @@
 # program that is installed has no switch for them.
 wrap_always = ['-Wl,--wrap=guard_is_enabled', '-Wl,--wrap=type_in', '-Wl,--wrap=type_out']
 
-faulty_program = executable('rustdb_with_faults', cli_main, 'faults_by_value.c',
+wrap_calls = []
+foreach name : ['pl_site', 'pl_assign_row', 'copy_line_fields', 'thrift_binary', 'file_table_next', 'stored_codes',
+    'stored_list_ids', 'wire_next', 'outq_commit', 'connection_read_socket', 'link_next_output', 'http_out', 'frame_read',
+    'freeze_extent']
+  wrap_calls += '-Wl,--wrap=' + name
+endforeach
+
+faulty_program = executable('rustdb_with_faults', cli_main, 'faults_by_value.c', 'faults_by_call.c',
   dependencies: engine_dep,
-  link_args: wrap_always,
+  link_args: wrap_always + wrap_calls,
 )
+foreach name : ['test_contained', 'test_paused']
+  test('failures/' + name, python, args: [files(name + '.py'), faulty_program], suite: 'failures', protocol: 'tap', timeout: 600)
+endforeach
 test('failures/test_failures', python, args: [files('test_failures.py'), faulty_program] + (slow_checks ? ['slow_checks'] : []),
   suite: 'failures', protocol: 'tap', timeout: 300)
 

@@ -7,6 +7,7 @@
 
 #include "contrib/cron/cron.h"
 #include "session/engine/engine_int.h"
+#include "session/engine/paused_work.h"
 
 enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024 };
 enum { COMMAND, DATABASE, USER, MAY_LOG_IN, JOB_VALUES };
@@ -160,7 +161,10 @@ void cron_run_main(void *run)
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&r.cx, &r.err, &e->budget, &arena);
     err_clear(&r.err);
+    WatchedWork work;
+    background_begin(&work, e, BACKGROUND_JOB, r.key.database, r.key.id);
     const Status st = run_job(&r);
+    watched_work_end(&work);
     if (st != ST_OK && st != ST_END && !atomic_load(&started->worker.is_stopping)) {
         log_line(e->log, LOG_WARNING, "cron job %" PRId64 " could not be read or recorded: %s", r.key.id,
                  r.err.message);

@@ -11,6 +11,7 @@
 #include "contrib/cron/cron.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
+#include "session/engine/paused_work.h"
 #include "session/services.h"
 
 enum { SECOND_US = 1000000, MINUTE_US = 60 * SECOND_US, TICK_US = 100000, STOP_POLL_US = 10000, ARENA_BYTES = 4096 };
@@ -173,6 +174,19 @@ static Status load_database(Loading *l)
     return ST_OK;
 }
 
+/* A job that has been removed or deactivated is not listed as paused any more. */
+static void forget_crashes_of_removed(const Cron *c)
+{
+    CrashWatch *watch = c->worker.engine->crash_watch;
+    PausedWork work;
+    for (const BackgroundKey *at = NULL; crash_watch_next_paused(watch, at, &work); at = &work.key) {
+        if (work.key.kind == BACKGROUND_JOB && find_job(c, (JobKey){work.key.database, work.key.id}) == NULL &&
+            crash_watch_resume(watch, work.key, NULL) != ST_OK) {
+            return; /* the next load tries again */
+        }
+    }
+}
+
 static void load(Cron *c, Str only)
 {
     Engine *e = c->worker.engine;
@@ -193,6 +207,9 @@ static void load(Cron *c, Str only)
     VEC_DONE(&c->jobs);
     c->jobs = l.jobs;
     c->is_resuming = false;
+    if (!atomic_load(&c->is_stale)) {
+        forget_crashes_of_removed(c);
+    }
 }
 
 /* ---- the clock ---- */
@@ -316,7 +333,8 @@ static void start_runs(Cron *c)
     const bool launches = server_setting(settings, SETTING_cron_launch_active_jobs).i != 0;
     for (size_t i = 0; i < c->jobs.n && c->runs.n < runs_max; i++) {
         Job *job = &c->jobs.v[c->next_to_start++ % c->jobs.n];
-        job->is_due &= launches;
+        job->is_due = job->is_due && launches &&
+                      !background_is_paused(c->worker.engine, BACKGROUND_JOB, job->key.database, job->key.id);
         if (job->is_due && !job->is_running) {
             start_run(c, job);
         }
@@ -384,7 +402,8 @@ static Status start_if_installed(Ctx *cx, Engine *e)
 
 static Status prepare(Ctx *cx, Engine *e)
 {
-    if (!e->serves || !e->has_threads || (e->links != NULL && e->links->here != GROUP_HOME)) {
+    if (!e->serves || !e->has_threads || crash_watch_pauses_all(e->crash_watch) ||
+        (e->links != NULL && e->links->here != GROUP_HOME)) {
         return ST_OK;
     }
     Cron *c = mem_alloc0(&e->budget, sizeof *c);

@@ -3,6 +3,7 @@
  */
 #include "catalog/shard/whole.h"
 #include "incremental/projection/projection_int.h"
+#include "session/engine/paused_work.h"
 #include "session/replica/replica_int.h"
 #include "txn/shared/align.h"
 
@@ -41,7 +42,25 @@ static Status find_standing(Session *s, Oid view, CatProjection *out_stored, Sta
     return st;
 }
 
+static bool is_paused(const Session *s, Oid view)
+{
+    return background_is_paused(s->engine, BACKGROUND_PROJECTION, s->view.database, view);
+}
+
 /* ---- rustdb_wait ---- */
+
+static Status refuse_paused(Session *s, const CatRelation *rel)
+{
+    const Status st =
+        err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "materialized view \"%s\" is paused", rel->name);
+    if (crash_watch_pauses_all(s->engine->crash_watch)) {
+        err_detail(&s->error, "The server runs in safe mode.");
+    } else {
+        err_detail(&s->error, "Its maintenance was running at two crashes in a row.");
+        err_hint(&s->error, "An administrator can call rustdb_resume_work().");
+    }
+    return st;
+}
 
 static Status check_maintained(Session *s, const CatRelation *rel)
 {
@@ -51,7 +70,7 @@ static Status check_maintained(Session *s, const CatRelation *rel)
         return err_set(&s->error, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an incremental materialized view", rel->name);
     }
     if (rel->populated && p.error.p == NULL) {
-        return ST_OK;
+        return is_paused(s, rel->oid) ? refuse_paused(s, rel) : ST_OK;
     }
     const Status st = ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
     if (rel->populated) {
@@ -192,6 +211,7 @@ static Status add_row(FnCtx *fx, SrfState *state, Session *s, const CatRelation 
     const Interval lag = {.time_us = standing.missed.position.v != LSN_NONE.v && age_us > 0 ? age_us : 0};
     const char *word = !rel->populated                                 ? "unpopulated"
                        : !is_maintained                                ? "failed"
+                       : is_paused(s, rel->oid)                        ? "paused"
                        : standing.is_held || engine_follows(s->engine) ? "active"
                                                                        : "rebuilding";
     const StrView texts[] = {strview_make(name.p, (uint32_t)name.len), strview_make(word, (uint32_t)strlen(word)),

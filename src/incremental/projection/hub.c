@@ -152,6 +152,17 @@ unsigned hub_retry(const HubJob *job, bool was_locked_out)
     return n;
 }
 
+void hub_put_off(const HubJob *job)
+{
+    enum { PAUSED_US = 2000000 };
+    HubEntry *entry = job->entry;
+    mutex_lock(&entry->hub->mutex);
+    entry->is_due = true;
+    end_job_locked(entry, PAUSED_US);
+    entry->is_thorough = true;
+    mutex_unlock(&entry->hub->mutex);
+}
+
 void hub_retire(const HubJob *job)
 {
     HubEntry *entry = job->entry;

@@ -73,6 +73,8 @@ void hub_finish(const HubJob *job, Lsn position);
  * the number of consecutive failures.
  */
 unsigned hub_retry(const HubJob *job, bool was_locked_out);
+/* The projection is paused. A pass looks again later, since a session of any group can resume it. */
+void hub_put_off(const HubJob *job);
 /* Forgets the entry, unless it has become due again. */
 void hub_retire(const HubJob *job);
 /* Starts another worker if none is idle and there are more projections than workers. */

@@ -12,11 +12,12 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "distributed/link/aligned.h"
-#include "os/thread.h"
 #include "incremental/projection/projection_int.h"
+#include "os/thread.h"
+#include "session/engine/paused_work.h"
+#include "types/search/config.h"
 #include "types/text/collator.h"
 #include "types/user_fn.h"
-#include "types/search/config.h"
 
 enum { CONSUMER_NAME_BYTES = 24 };
 
@@ -562,12 +563,19 @@ Status projection_pass(Session *s, Oid view, bool is_thorough, Pass *out_pass)
     CatRelation *rel = NULL;
     bool is_current = false;
     *out_pass = (Pass){.consumer = projection_consumer(s->engine, s->view.database, view)};
-    TRY(is_thorough ? ST_OK : skip_commits(s, out_pass, &is_current));
+    const bool is_paused = background_is_paused(s->engine, BACKGROUND_PROJECTION, s->view.database, view);
+    TRY(is_thorough || is_paused ? ST_OK : skip_commits(s, out_pass, &is_current));
     if (is_current) {
         return ST_OK;
     }
     feed_consumer_release(out_pass->consumer); /* REFRESH may replace it until we have the lock */
     *out_pass = (Pass){0};
+    if (is_paused) {
+        CatProjection stored = {0};
+        TRY(catalog_projection(&s->cx, &s->view, view, &stored));
+        out_pass->outcome = stored.view != 0 ? PASS_PAUSED : PASS_ABSENT;
+        return ST_OK;
+    }
     Status st = catalog_open_oid_wait(&s->cx, &s->view, view, LOCK_ROW_EXCLUSIVE, LOCK_NOWAIT, &rel);
     if (st == ST_UNDEFINED_TABLE) { /* The store drops its consumer. */
         err_clear(&s->error);

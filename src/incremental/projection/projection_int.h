@@ -50,7 +50,14 @@ bool projection_is_held_by(const CatProjection *p, FeedConsumer *c);
 /* The first commit after `after`, and up to `until`, that concerns the consumer; all zero if there is none. */
 STATUS projection_next_commit(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedCommit *out_commit);
 
-typedef enum PassOutcome { PASS_UNCHANGED, PASS_UPDATED, PASS_REBUILT, PASS_FAILED, PASS_ABSENT } PassOutcome;
+typedef enum PassOutcome {
+    PASS_UNCHANGED,
+    PASS_UPDATED,
+    PASS_REBUILT,
+    PASS_FAILED,
+    PASS_ABSENT,
+    PASS_PAUSED
+} PassOutcome;
 typedef struct Pass {
     PassOutcome outcome;    /* PASS_ABSENT: the view does not exist, is not maintained, or had failed before */
     FeedConsumer *consumer; /* a reference, also after a failure; NULL = none */

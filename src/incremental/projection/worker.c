@@ -6,6 +6,7 @@
  */
 #include "incremental/projection/hub.h"
 
+#include "session/engine/paused_work.h"
 #include "txn/outcome.h"
 
 enum { LINGER_US = 200000, ARENA_BYTES = 4096 };
@@ -113,6 +114,10 @@ static void count_pass(ProjectionHub *hub, const Pass *pass)
 static void conclude(ProjectionHub *hub, const HubJob *job, const Pass *pass, bool may_appear)
 {
     count_pass(hub, pass);
+    if (pass->outcome == PASS_PAUSED) {
+        hub_put_off(job);
+        return;
+    }
     if (pass->outcome == PASS_FAILED || (pass->outcome == PASS_ABSENT && !may_appear)) {
         hub_retire(job);
         return;
@@ -171,7 +176,10 @@ void worker_main(void *arg)
         }
         (void)hub_add_worker(w->hub, NULL); /* If this fails, other projections only wait longer. */
         err_clear(&err);
+        WatchedWork work;
+        background_begin(&work, e, BACKGROUND_PROJECTION, job.entry->database, job.entry->view);
         run_job(&cx, w, &job);
+        watched_work_end(&work);
         arena_reset(&arena);
     }
     close_session(w);

@@ -5,6 +5,7 @@
 
 #include "catalog/objects/origin.h"
 #include "logical/subscriber/worker.h"
+#include "session/engine/paused_work.h"
 #include "session/origin.h"
 
 enum { ARENA_BYTES = 4096 };
@@ -119,7 +120,7 @@ static Status read_subscription(Attempt *a)
     return read_origin(a);
 }
 
-/* ST_OK: there is nothing to do. */
+/* ST_OK: there is nothing to do, or the subscription is paused. */
 static Status run(Attempt *a)
 {
     Session *s = a->session;
@@ -131,6 +132,9 @@ static Status run(Attempt *a)
     TRY(st);
     TRY(worker_commit_txn(s));
     if (!a->sub.enabled) {
+        return ST_OK;
+    }
+    if (background_is_paused(s->engine, BACKGROUND_SUBSCRIPTION, a->worker->database, a->sub.oid)) {
         return ST_OK;
     }
     TRY(copy_tables(a));
@@ -219,6 +223,7 @@ AttemptEnd attempt_run(Worker *w)
         st = worker_disconnect(a.session, st, &err);
     }
     const AttemptEnd end = st != ST_OK      ? after_failure(&a, st, &err)
+                           : a.sub.enabled  ? ATTEMPT_LATER
                            : a.sub.oid != 0 ? ATTEMPT_DISABLED
                                             : ATTEMPT_DROPPED;
     atomic_store(&w->pid, 0);

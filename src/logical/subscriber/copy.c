@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "logical/subscriber/worker.h"
+#include "session/engine/paused_work.h"
 
 enum { PORTION_BYTES = 256 * 1024, WAIT_MS = 1000, POLL_US = 5000, ARENA_BYTES = 4096 };
 
@@ -208,6 +209,8 @@ static void copier_main(void *arg)
 {
     Copier *c = arg;
     Worker *w = c->all->attempt->worker;
+    WatchedWork work;
+    background_begin(&work, w->engine, BACKGROUND_SUBSCRIPTION, w->database, w->subscription);
     arena_init(&c->arena, &w->engine->budget, ARENA_BYTES);
     strbuf_init(&c->portion, &w->engine->budget);
     c->outcome = worker_connect(w, c->pid, &c->err, &c->session);
@@ -220,6 +223,7 @@ static void copier_main(void *arg)
     show_table(c, 0);
     strbuf_done(&c->portion);
     arena_done(&c->arena);
+    watched_work_end(&work);
     atomic_store(&c->is_done, true);
 }
 

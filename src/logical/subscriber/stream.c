@@ -6,6 +6,7 @@
  */
 #include "logical/subscriber/apply.h"
 #include "logical/subscriber/spool.h"
+#include "os/crash_watch.h"
 #include "session/origin.h"
 
 enum {
@@ -409,7 +410,9 @@ static Status follow(Follower *f)
         const int wait_ms = s->txn != NULL && !f->in_remote ? 0 : WAIT_MS;
         Str data = {"", 0};
         TRY(ctx_poll(&s->cx));
+        watched_work_set_idle(s->txn == NULL);
         const Status st = receive(f, wait_ms, &data);
+        watched_work_set_idle(false);
         if (st == ST_END) {
             return err_set(&s->error, ST_CONNECTION_FAILURE, "data stream from publisher has ended");
         }

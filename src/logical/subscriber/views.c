@@ -4,6 +4,7 @@
 #include "catalog/objects/origin.h"
 #include "logical/functions.h"
 #include "logical/subscriber/worker.h"
+#include "session/engine/paused_work.h"
 
 /* ---- views ---- */
 
@@ -85,7 +86,11 @@ static Status add_subscription(FnCtx *fx, SrfState *state, const Session *s, con
     Seen seen;
     look_at(s->engine, cat_get_oid(&row[pg_subscription_oid]), &seen);
     const WorkerReport *r = &seen.report;
+    const bool is_paused =
+        background_is_paused(s->engine, BACKGROUND_SUBSCRIPTION, cat_get_oid(&row[pg_subscription_subdbid]),
+                             cat_get_oid(&row[pg_subscription_oid]));
     const char *word = row[pg_subscription_subenabled].u8 == 0             ? "disabled"
+                       : is_paused                                         ? "paused"
                        : !seen.is_running                                  ? "stopped"
                        : r->error[0] != '\0' && r->state != WORKER_COPYING ? "failed"
                                                                            : states[r->state];

@@ -7,6 +7,7 @@
 #include "logical/logical.h"
 #include "logical/subscriber/worker.h"
 #include "session/cluster/links.h"
+#include "session/engine/paused_work.h"
 
 enum { POLL_US = 2000, ARENA_BYTES = 4096 };
 
@@ -61,7 +62,10 @@ static void worker_main(void *arg)
         if (ends) {
             return;
         }
+        WatchedWork work;
+        background_begin(&work, w->engine, BACKGROUND_SUBSCRIPTION, w->database, w->subscription);
         end = attempt_run(w);
+        watched_work_end(&work);
         if (end == ATTEMPT_LATER) {
             await_retry(w, wanted);
         }

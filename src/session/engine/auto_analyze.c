@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "session/core.h"
+#include "session/engine/paused_work.h"
 
 enum { WAITING, STOPPED, ARENA_BYTES = 4096 };
 enum { COMMAND_BYTES = 5 * CAT_NAME_MAX };
@@ -136,7 +137,12 @@ static Status open_session(Engine *e, Oid database, Error *err, Session **out)
 static void analyse_tables(Engine *e, Session *s, const TableCounts *v, size_t n)
 {
     for (size_t i = 0; i < n && !atomic_load_explicit(&e->analyze_stop, memory_order_seq_cst); i++) {
-        analyse(e, s, &v[i]);
+        if (!background_is_paused(e, BACKGROUND_ANALYZE, v[i].database, v[i].relation)) {
+            WatchedWork work;
+            background_begin(&work, e, BACKGROUND_ANALYZE, v[i].database, v[i].relation);
+            analyse(e, s, &v[i]);
+            watched_work_end(&work);
+        }
     }
 }
 

@@ -22,13 +22,14 @@
 #include "catalog/salvage/salvage.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
+#include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
+#include "session/engine/paused_work.h"
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
 #include "session/replica/replica_int.h"
-#include "session/cluster/distribution.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -510,6 +511,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
     if (st == ST_OK) {
         size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
         notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
+        txn_watch_freezing(e->txns, e->crash_watch, background_key(e, BACKGROUND_FREEZING, 0, 0));
         locks_attach(e);
         apply_settings(e);
     }
@@ -557,6 +559,7 @@ static Status register_functions(Ctx *cx, Engine *e)
     undo_register(&e->registry);
     advice_register(&e->registry);
     encryption_view_register(&e->registry);
+    TRY(paused_work_register(&e->registry, cx->err));
     TRY(routines_register(&e->registry, cx->err));
     TRY(replica_functions_register(&e->registry, cx->err));
     return parts_step(cx, e, STEP_REGISTER);
@@ -637,6 +640,7 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(e->has_threads ? timers_start(e, cx->err) : ST_OK);
     TRY(e->is_new || follows ? ST_OK : engine_sweep_temporary(cx, e));
     TRY(e->is_new || follows ? ST_OK : engine_bind_named_texts(cx, e));
+    paused_work_warn(cx, e);
     TRY(parts_step(cx, e, STEP_START));
     if (o->serves) {
         stale_indexes_warn(cx, e);
@@ -653,6 +657,7 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
     bool is_complete = false;
     TRY(refuse_unfinished_repair(e, cx->err));
     TRY(open_directory(cx, e, o));
+    TRY(paused_work_open(e, o, cx->err));
     TRY(parts_prepare(e, o, cx->err));
     TRY(register_functions(cx, e));
     TRY(tz_cache_new(&e->budget, NULL, cx->err, &e->zones));
@@ -762,6 +767,7 @@ void engine_close(Engine *e, bool checkpoint)
     backup_record_free(e->backups);
     archiving_stop(e, checkpoint);
     txn_close(&cx, e->txns, checkpoint);
+    crash_watch_close(e->crash_watch, checkpoint);
     replica_free(e);
     feed_free(e->feed);
     catalog_free(e->catalog);

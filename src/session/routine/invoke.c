@@ -75,7 +75,7 @@ Status routine_return_row(Session *s, RoutineCall *call, const ExprParam *values
 
 static Status run_body(Session *s, const CachedRoutine *r, void *call)
 {
-    return r->language->call(s, call);
+    return GUARDED(&s->cx, r->language->call(s, call));
 }
 
 /*

@@ -10,6 +10,7 @@
 #include "session/core.h"
 #include "session/engine/archiving.h"
 #include "session/engine/part.h"
+#include "session/engine/paused_work.h"
 #include "session/engine/stale_indexes.h"
 #include "session/feed/engine_feed.h"
 #include "session/stats/counts.h"
@@ -219,6 +220,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);
+    TRY(paused_work_write_metrics(cx, e, out));
     TRY(parts_write_metrics(cx, e, out));
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;

@@ -25,6 +25,8 @@ typedef struct Freezer {
     _Atomic uint32_t intr;
     _Atomic uint32_t wakes; /* rises when the delay changes, and at the stop */
     _Atomic bool replaces;
+    CrashWatch *_Atomic watch; /* NULL = none; it publishes `key` */
+    BackgroundKey key;
     /* The thread's own: */
     Lsn notes[NOTES]; /* a ring */
     uint64_t ticks;
@@ -103,7 +105,9 @@ Status txn_fetch_frozen(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, T
 
 static bool may_freeze(TxnSystem *ts)
 {
-    return !txn_is_follower(ts) && purge_may_run(ts);
+    const CrashWatch *watch = atomic_load(&ts->freezer->watch);
+    return !txn_is_follower(ts) && purge_may_run(ts) &&
+           (watch == NULL || !crash_watch_is_paused(watch, ts->freezer->key));
 }
 
 static Status run_pass(Ctx *cx, TxnSystem *ts, FreezeRule rule)
@@ -153,6 +157,19 @@ static void tick(TxnSystem *ts, Freezer *fr)
     }
 }
 
+static void watched_tick(TxnSystem *ts, Freezer *fr)
+{
+    CrashWatch *watch = atomic_load(&fr->watch);
+    WatchedWork work;
+    if (watch != NULL) {
+        watched_work_begin(&work, watch, fr->key);
+    }
+    tick(ts, fr);
+    if (watch != NULL) {
+        watched_work_end(&work);
+    }
+}
+
 static void freezer_main(void *arg)
 {
     TxnSystem *ts = arg;
@@ -161,7 +178,7 @@ static void freezer_main(void *arg)
         const int64_t tick_us = delay_of(ts) / TICKS_PER_DELAY;
         os_park(&fr->wakes, wakes, delay_of(ts) < 0 ? -1 : tick_us > TICK_US_MIN ? tick_us : TICK_US_MIN);
         if (atomic_load(&fr->wakes) == wakes && delay_of(ts) >= 0 && may_freeze(ts)) {
-            tick(ts, fr);
+            watched_tick(ts, fr);
         }
     }
 }
@@ -172,6 +189,12 @@ static void wake(Freezer *fr)
 {
     atomic_fetch_add(&fr->wakes, 1);
     os_unpark(&fr->wakes, 1);
+}
+
+void txn_watch_freezing(TxnSystem *ts, CrashWatch *watch, BackgroundKey key)
+{
+    ts->freezer->key = key;
+    atomic_store(&ts->freezer->watch, watch);
 }
 
 void txn_set_freeze_delay(TxnSystem *ts, int64_t delay_us)

@@ -8,6 +8,7 @@
 #define RDB_TXN_FREEZE_H
 
 #include "access/encoded/row_group.h"
+#include "os/crash_watch.h"
 #include "txn/txn.h"
 
 enum { FREEZE_NEVER = -1, FREEZE_EVERYTHING = 0 };
@@ -17,6 +18,8 @@ enum { FREEZE_NEVER = -1, FREEZE_EVERYTHING = 0 };
  * FREEZE_EVERYTHING is for tests: it also freezes small tables and what gains nothing. The delay is FREEZE_NEVER at first.
  */
 void txn_set_freeze_delay(TxnSystem *ts, int64_t delay_us);
+/* Lets the watch pause the background thread. Call it before the first txn_set_freeze_delay. */
+void txn_watch_freezing(TxnSystem *ts, CrashWatch *watch, BackgroundKey key);
 /* Until this is called, an extent with frozen pages is not encoded again: nodes of format 3 could not replay that. */
 void txn_allow_freezing_again(TxnSystem *ts);
 void txn_table_allow_freezing(TxnTable *tb);
