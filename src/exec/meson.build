@@ -73,6 +73,7 @@ exec_sources = files(
   'shard/change.c',
   'shard/copies.c',
   'shard/copies_apply.c',
+  'shard/late_errors.c',
   'shard/placed_rows.c',
   'shard/call.c',
   'shard/gather.c',

@@ -75,6 +75,7 @@ wire_scripts = [
   'test_shard_callbacks',
   'test_shard_sessions',
   'test_shard_calls',
+  'test_shard_evaluation',
   'test_shard_snapshots',
   'test_shard_changes',
   'test_shard_prepared',

@@ -234,7 +234,10 @@ static void node(Ship *s, Expr *e)
 
 void ship_optional_expr(Ship *s, const Expr **io)
 {
-    Expr *e = ship_shared(s, SHARED_EXPR, (void *)io, sizeof *e);
+    const bool is_param =
+        s->replacements != NULL && *io != NULL && (*io)->kind == EXPR_PARAM && (*io)->op == EXPR_PARAM_EXTERN;
+    const Expr *other = is_param ? s->replacements->params[(*io)->u.number - 1] : NULL;
+    Expr *e = ship_shared(s, SHARED_EXPR, (void *)(other != NULL ? &other : io), sizeof *e);
     if (e != NULL) {
         node(s, e);
         ship_shared_end(s, SHARED_EXPR, e);

@@ -9,6 +9,7 @@
 #define RDB_BIND_SHIP_SHIP_INT_H
 
 #include "bind/hierarchy.h"
+#include "bind/ship/replace.h"
 #include "bind/ship/ship.h"
 #include "types/user_fn.h"
 
@@ -26,6 +27,7 @@ typedef struct Ship {
     VEC(const CatRelation *) relations; /* those that travel; a take holds them */
 
     /* Of a put: */
+    const ShipReplacements *replacements; /* NULL = none */
     StrBuf *out;
     CatView *judge;          /* not NULL: nothing is appended, and ST_END says that something cannot travel */
     U64Map numbers;          /* of shared objects, by address */

@@ -221,6 +221,16 @@ Status ship_put_statement(Ctx *cx, const LogicalStatement *s, StrBuf *out)
     return ship_put(cx, s, false, out);
 }
 
+Status ship_put_replacing(Ctx *cx, const LogicalStatement *l, const ShipReplacements *replacements, StrBuf *out)
+{
+    Ship s;
+    ship_begin(&s, cx);
+    s.out = out;
+    s.replacements = replacements;
+    statement(&s, (LogicalStatement *)(uintptr_t)l);
+    return ship_end(&s);
+}
+
 static Status take(Ship *s, LogicalStatement *l)
 {
     statement(s, l);

@@ -284,8 +284,29 @@ static unsigned children_of(LogicalKind kind)
     }
 }
 
+static void tree(Ship *s, Logical **io);
+
+/* False: the replacements have no filter for this operator. */
+static bool put_filtered_input(Ship *s, Logical *l)
+{
+    const ShipReplacements *r = s->replacements;
+    const bool is_input = l->kind == LOGICAL_INPUT && l->u.transition_table != NULL;
+    const Expr *condition = is_input ? r->input_condition(r->arg, l->u.transition_table) : NULL;
+    if (condition != NULL) {
+        Logical *filter =
+            &(Logical){.kind = LOGICAL_FILTER, .left = l, .columns = l->columns, .u.filter.condition = condition};
+        s->replacements = NULL;
+        tree(s, &filter);
+        s->replacements = r;
+    }
+    return condition != NULL;
+}
+
 static void tree(Ship *s, Logical **io)
 {
+    if (s->replacements != NULL && put_filtered_input(s, *io)) {
+        return;
+    }
     Logical *l = ship_deeper(s) ? SHIP_OBJECT(s, *io) : NULL;
     if (l == NULL) {
         return;

@@ -9,6 +9,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
 #include "exec/shard/copies.h"
+#include "session/constraint/generations.h"
 #include "session/core.h"
 #include "distributed/link/callback.h"
 #include "distributed/remote.h"
@@ -23,6 +24,7 @@ typedef enum ApplyKind {
     APPLY_MARK = 4,        /* nothing; the answer is the end of the group's queue of events, a u64 */
     APPLY_SETTLE_FROM = 5, /* SettleFrom for each group that is called */
     APPLY_RELOCATED = 6,   /* rows that an UPDATE has taken to shards of the group (copies.h) */
+    APPLY_GENERATION = 7,  /* a Generation for each group that is called; the answer is its new `next`, a u64 */
 } ApplyKind;
 
 /* A statement that has left checks or triggers in a group. */
@@ -30,11 +32,17 @@ typedef struct Unsettled {
     uint32_t level; /* the depth of its frame */
     GroupId group;
     uint64_t from; /* where they begin in the group's queue; those before belong to enclosing statements */
+    uint64_t next; /* of references_settle_generation */
+    bool is_settled; /* until the statement changes more there */
 } Unsettled;
 
 typedef struct SettleFrom {
     uint64_t group, from;
 } SettleFrom;
+
+typedef struct Generation {
+    uint64_t group, from, next;
+} Generation;
 
 typedef struct ShardWrites {
     StrBuf rows;              /* a request that is not sent yet; empty = none */
@@ -154,6 +162,7 @@ static Status leave_unsettled(Session *s, ShardWrites *w, GroupId group)
         at--;
     }
     if (at > 0 && w->unsettled.v[at - 1].level >= own.level) {
+        w->unsettled.v[at - 1].is_settled = false;
         return ST_OK;
     }
     if (at > 0 && feature_is_active(s->engine->catalog, FEATURE_EVENT_MARKS)) {
@@ -219,11 +228,57 @@ static Status settle_groups(Session *s, const ShardWrites *w, size_t first)
     return remote_call(s, &groups, CALL_APPLY, CALL_WRITES | CALL_FIRES_TRIGGERS, bytes, NULL, NULL);
 }
 
+/* The first of the statement's entries for the group, which holds its place. */
+static Unsettled *entry_of(const ShardWrites *w, size_t first, GroupId group)
+{
+    while (first < w->unsettled.n && w->unsettled.v[first].group != group) {
+        first++;
+    }
+    ASSERT(first < w->unsettled.n);
+    return &w->unsettled.v[first];
+}
+
+typedef struct Settling {
+    ShardWrites *writes;
+    size_t first;
+} Settling;
+
+static Status take_next(void *arg, GroupId group, Str answer)
+{
+    const Settling *settling = arg;
+    Unsettled *u = entry_of(settling->writes, settling->first, group);
+    TRY(take_mark(&u->next, group, answer));
+    u->is_settled &= u->next == 0;
+    return ST_OK;
+}
+
+static Status settle_generation(Session *s, ShardWrites *w, size_t first, bool *out_has_more)
+{
+    char request[1 + GROUPS_MAX * sizeof(Generation)] = {APPLY_GENERATION};
+    GroupList groups = {0};
+    for (Unsettled *u = w->unsettled.v + first; u < w->unsettled.v + w->unsettled.n; u++) {
+        if (!u->is_settled && !group_list_has(&groups, u->group)) {
+            const Unsettled *place = entry_of(w, first, u->group);
+            const Generation one = {u->group, place->from, place->next};
+            memcpy(request + 1 + groups.n * sizeof one, &one, sizeof one);
+            group_list_add(&groups, u->group);
+        }
+        u->is_settled = true;
+    }
+    const Str bytes = {request, 1 + groups.n * sizeof(Generation)};
+    TRY(remote_call(s, &groups, CALL_APPLY, CALL_WRITES | CALL_FIRES_TRIGGERS, bytes, take_next,
+                    &(Settling){w, first}));
+    for (size_t i = first; i < w->unsettled.n; i++) {
+        *out_has_more |= !w->unsettled.v[i].is_settled;
+    }
+    return ST_OK;
+}
+
 /*
  * Every group gets the changed rows before any fires a trigger, because that trigger may read another group's copy. The
  * groups stay in the list meanwhile, so that the trigger's statements leave the events of later groups alone (W4).
  */
-Status shard_writes_settle(Session *s)
+Status shard_writes_settle(Session *s, bool *out_has_more)
 {
     ShardWrites *w = s->own->shard_writes;
     const uint32_t level = level_of(s);
@@ -232,8 +287,14 @@ Status shard_writes_settle(Session *s)
     while (first > 0 && w->unsettled.v[first - 1].level >= level) {
         first--;
     }
-    const Status st = first < w->unsettled.n ? settle_groups(s, w, first) : ST_OK;
-    forget_unsettled(w, level);
+    *out_has_more = false;
+    const Status st = first == w->unsettled.n ? ST_OK
+                      : feature_is_active(s->engine->catalog, FEATURE_EVENT_GENERATIONS)
+                          ? settle_generation(s, w, first, out_has_more)
+                          : settle_groups(s, w, first);
+    if (!*out_has_more) {
+        forget_unsettled(w, level);
+    }
     return st;
 }
 
@@ -391,6 +452,26 @@ static Status settle_from(Session *s, Str list)
     return st;
 }
 
+static Status serve_generation(Session *s, Str list, StrBuf *answer)
+{
+    Frame *frame = s->own->frame;
+    const uint64_t events_from = frame->events_from;
+    Generation own = {0};
+    for (; list.len >= sizeof own && own.group != session_group(s);
+         list = (Str){list.p + sizeof own, list.len - sizeof own}) {
+        memcpy(&own, list.p, sizeof own);
+    }
+    if (own.group != session_group(s) || own.next > check_queue_end(&s->own->references.events)) {
+        return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed request to settle events");
+    }
+    frame->events_from = own.from > events_from ? own.from : events_from;
+    const Status st = references_settle_generation(s, &own.next);
+    frame->events_from = events_from;
+    TRY(st);
+    strbuf_append(answer, &own.next, sizeof own.next);
+    return s->own->shard_writes != NULL ? shard_writes_send(s) : ST_OK;
+}
+
 static Status put_mark(Session *s, StrBuf *answer)
 {
     const uint64_t end = check_queue_end(&s->own->references.events);
@@ -407,6 +488,7 @@ Status shard_apply(Session *s, Str request, StrBuf *answer)
     case APPLY_MODES: return deferred_take_modes(s, bytes);
     case APPLY_MARK: return put_mark(s, answer);
     case APPLY_SETTLE_FROM: return settle_from(s, bytes);
+    case APPLY_GENERATION: return serve_generation(s, bytes, answer);
     case APPLY_RELOCATED: return relocated_store(s, bytes);
     default: return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed change of a reference table");
     }

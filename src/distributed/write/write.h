@@ -22,7 +22,7 @@ STATUS shard_writes_pass_on(Session *s, Str changes);
 
 /* session/cluster/distribution.h has the contracts of these. */
 STATUS shard_writes_send(Session *s);
-STATUS shard_writes_settle(Session *s);
+STATUS shard_writes_settle(Session *s, bool *out_has_more);
 STATUS shard_writes_modes_set(Session *s, bool checks);
 void shard_writes_back(Session *s, bool ends);
 void shard_writes_done(Session *s);

@@ -5,10 +5,14 @@
 
 #include "base/try.h"
 #include "exec/cte_rows.h"
+#include "exec/shard/late_errors.h"
+
+enum { ARENA_BYTES = 1024 };
 
 Status op_call_open(Op *op, const PhysicalCall *plan, OpCall *out_call)
 {
     *out_call = (OpCall){.op = op, .plan = plan, .params = ARENA_ARRAY(&op->exec->arena, ExprParam, plan->values.n)};
+    arena_init(&out_call->arena, &op->exec->budget, ARENA_BYTES);
     if (out_call->params == NULL) {
         return ctx_nomem(op->exec->cx, plan->values.n * sizeof(ExprParam));
     }
@@ -23,23 +27,49 @@ void param_of_vector(const Vector *v, ExprParam *out)
     }
 }
 
+static Status compute_value(OpCall *c, uint32_t i)
+{
+    ExprParam *to = &c->params[i];
+    const Status st = expr_project_range(c->values.state, i, i + 1, c->values.values);
+    if (st != ST_OK) {
+        *to = (ExprParam){.is_null = true};
+        op_exprs_restart(&c->values);
+        return late_errors_keep_value(c, i, st);
+    }
+    param_of_vector(c->values.values[i], to);
+    if (to->is_null || c->values.values[i]->phys != P_STR || c->plan->values.exprs[i]->kind == EXPR_PARAM) {
+        return ST_OK;
+    }
+    const StrView text = to->value.str; /* the next evaluation may reuse its bytes */
+    return heap_str(&c->arena, strview_ptr(&text), text.len, &to->value.str) ? ST_OK
+                                                                             : ctx_nomem(c->op->exec->cx, text.len);
+}
+
 Status op_call_prepare(OpCall *c)
 {
+    Exec *e = c->op->exec;
+    arena_reset(&c->arena);
+    c->fragment = c->plan->fragment;
+    c->late = NULL;
+    c->n_written = late_errors_rows_written(e->cx);
     for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
         RowStore *rows;
-        TRY(c->plan->inputs[i].cte != CALL_FED ? exec_cte_rows(c->op->exec, c->plan->inputs[i].cte, &rows) : ST_OK);
+        const Status st = c->plan->inputs[i].cte != CALL_FED ? exec_cte_rows(e, c->plan->inputs[i].cte, &rows) : ST_OK;
+        TRY(st == ST_OK ? ST_OK : late_errors_keep_input(c, i, st));
     }
     op_exprs_restart(&c->values);
-    TRY(op_exprs_eval(&c->values, NULL, NULL, 1));
     for (uint32_t i = 0; i < c->plan->values.n; i++) {
-        param_of_vector(c->values.values[i], &c->params[i]);
+        TRY(compute_value(c, i));
     }
-    return ST_OK;
+    return c->late != NULL ? late_errors_vary_fragment(c) : ST_OK;
 }
 
 void op_call_end(OpCall *c)
 {
     op_exprs_end(&c->values);
+    if (c->op != NULL) {
+        arena_done(&c->arena);
+    }
 }
 
 /* ---- inputs ---- */
@@ -100,7 +130,8 @@ static Status pass(const Pass *p)
 Status op_call_feed(const OpCall *c, const CatRelation *rel, GroupId group, RemoteRun *run)
 {
     for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
-        TRY(c->plan->inputs[i].cte != CALL_FED ? pass(&(Pass){c, rel, i, group, run, NULL}) : ST_OK);
+        const bool has_rows = c->plan->inputs[i].cte != CALL_FED && late_error_of_input(c, i) == NULL;
+        TRY(has_rows ? pass(&(Pass){c, rel, i, group, run, NULL}) : ST_OK);
     }
     return ST_OK;
 }
@@ -108,6 +139,10 @@ Status op_call_feed(const OpCall *c, const CatRelation *rel, GroupId group, Remo
 Status op_call_groups(const OpCall *c, const CatRelation *rel, uint32_t input, GroupList *out_groups)
 {
     ASSERT(c->plan->inputs[input].key != CALL_NO_KEY);
+    if (late_error_of_input(c, input) != NULL) { /* a row of any group may need it */
+        *out_groups = rel->placement->colocation.groups;
+        return ST_OK;
+    }
     out_groups->n = 0;
     return pass(&(Pass){.call = c, .rel = rel, .input = input, .groups = out_groups});
 }

@@ -13,6 +13,11 @@ typedef struct OpCall {
     const PhysicalCall *plan;
     OpExprs values;
     ExprParam *params; /* [plan->values.n], from op_call_prepare to the next */
+    /* For as long: */
+    const Fragment *fragment; /* to run: the plan's, or its variant */
+    struct LateErrors *late;  /* late_errors.h; NULL: nothing has failed */
+    uint64_t n_written;
+    Arena arena;
 } OpCall;
 
 STATUS op_call_open(Op *op, const PhysicalCall *plan, OpCall *out_call);

@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "exec/shard/call.h"
 #include "exec/shard/change.h"
+#include "exec/shard/late_errors.h"
 
 typedef struct Stream {
     RemoteRun *run; /* NULL: not yet, or no more */
@@ -87,11 +88,43 @@ static Status start(Op *op, Gather *s, uint32_t i)
     const LogicalRemote *l = plan_of(op)->logical;
     const GroupId group = s->groups.v[i];
     RemoteStart how = {.params = s->call.params};
-    TRY(remote->open(remote->arg, l->call.fragment, group, l->relation, s->shard, &s->streams[i].run));
+    TRY(remote->open(remote->arg, s->call.fragment, group, l->relation, s->shard, &s->streams[i].run));
     TRY(shard_change_starts(op, &plan_of(op)->call, group, s->groups.n == 1, &how.more_follow));
     TRY(op_call_feed(&s->call, l->relation, group, s->streams[i].run));
     count_rows(&s->counts, group, 0);
     return remote->start(s->streams[i].run, &how);
+}
+
+static Status fill(Op *op, Gather *s, uint32_t i);
+
+/*
+ * A row of any group may need the key that has failed, so all groups run the fragment. No row gets past that key. So a
+ * fragment that was made for one group gives the same in each, and only the first counts. It must not insert in each.
+ */
+static Status begin_without_key(Op *op, Gather *s, const Error *failure)
+{
+    const LogicalRemote *l = plan_of(op)->logical;
+    const LogicalQuery *q = l->call.fragment->statement->query;
+    const bool only_changes_found =
+        q->n_ctes == 0 && q->root->kind == LOGICAL_MODIFY &&
+        (q->root->u.modify.kind == LOGICAL_UPDATE || q->root->u.modify.kind == LOGICAL_DELETE);
+    s->shard = UINT32_MAX;
+    s->falls_back = op->child[0] != NULL;
+    s->groups = s->falls_back ? (GroupList){0} : l->relation->placement->colocation.groups;
+    if (s->falls_back || l->groups != REMOTE_OF_KEYS) {
+        return ST_OK;
+    }
+    if (l->call.fragment->statement->changes && !only_changes_found) {
+        err_copy(op->exec->cx->err, failure);
+        return failure->status;
+    }
+    for (uint32_t i = 1; i < s->groups.n; i++) {
+        while (!s->streams[i].is_over) {
+            s->streams[i].rows = NULL;
+            TRY(fill(op, s, i));
+        }
+    }
+    return ST_OK;
 }
 
 static Status begin(Op *op, Gather *s)
@@ -104,6 +137,12 @@ static Status begin(Op *op, Gather *s)
     s->begun = true;
     TRY(fragment->statement->changes ? shard_change_begins(op, fragment) : ST_OK);
     TRY(op_call_prepare(&s->call));
+    for (uint32_t i = 0; s->call.late != NULL && i < plan_of(op)->logical->n_keys; i++) {
+        const Error *failure = late_error_of_value(&s->call, plan_of(op)->logical->keys[i].value);
+        if (failure != NULL) {
+            return begin_without_key(op, s, failure);
+        }
+    }
     TRY(find_groups(op, s));
     for (uint32_t i = 0; i < s->groups.n && fragment->statement->read_only; i++) {
         TRY(start(op, s, i));
@@ -247,7 +286,7 @@ static Status next_in_order(Op *op, Gather *s, bool *out_has_rows)
     return last != NULL ? copy_rows(op, s, last, n) : ST_OK;
 }
 
-static Status remote_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+static Status advance(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     Gather *s = op->state;
     const PhysicalRemote *plan = plan_of(op);
@@ -266,6 +305,11 @@ static Status remote_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     *out_answer = has_rows ? EXEC_OUTPUT : EXEC_DONE;
     const bool ends_change = !has_rows && plan->call.fragment->statement->changes;
     return ends_change ? shard_change_ends(op, &plan->call, s->changed) : ST_OK;
+}
+
+static Status remote_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    return late_errors_restore(&((Gather *)op->state)->call, advance(op, in, out_answer));
 }
 
 static Status remote_restart(Op *op)

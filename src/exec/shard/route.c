@@ -15,6 +15,7 @@
 #include "base/try.h"
 #include "exec/shard/call.h"
 #include "exec/shard/change.h"
+#include "exec/shard/late_errors.h"
 #include "plan/shard/route.h"
 
 enum { BATCH_BYTES = 1024 * 1024 }; /* of strings */
@@ -162,7 +163,7 @@ static void route_end(Op *op)
 
 static STATUS open_run(Route *r, Lane *l, uint32_t shard)
 {
-    const Fragment *fragment = r->plan->call.fragment;
+    const Fragment *fragment = r->call.fragment;
     TRY(shard_change_starts(r->op, &r->plan->call, l->group, r->is_single || r->n_lanes == 1, &l->waits));
     return r->remote->open(r->remote->arg, fragment, l->group, r->plan->logical->relation, shard, &l->run);
 }
@@ -352,7 +353,7 @@ static STATUS take_input(Route *r)
     return is_full || r->is_single ? start_batch(r, r->is_single) : ST_OK;
 }
 
-static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+static Status advance(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     Route *r = op->state;
     const Fragment *fragment = r->plan->call.fragment;
@@ -384,6 +385,11 @@ static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             return ST_OK;
         }
     }
+}
+
+static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    return late_errors_restore(&((Route *)op->state)->call, advance(op, in, out_answer));
 }
 
 static Status route_restart(Op *op)
@@ -424,7 +430,7 @@ STATUS exec_route_wait(Exec *e)
 {
     Route *r = e->root->state;
     ASSERT(exec_routes(e) && r->merged == NULL);
-    return r->is_running ? GUARDED(e->cx, collect(r)) : ST_OK;
+    return r->is_running ? late_errors_restore(&r->call, GUARDED(e->cx, collect(r))) : ST_OK;
 }
 
 uint64_t exec_route_failed_row(const Exec *e)

@@ -105,6 +105,19 @@ static bool is_needed(Cutter *c, const LogicalColumn *column, const Expr *value)
     return plan_column(&c->p, column->id)->uses > 0 || (value->facts & EXPR_HAS_VOLATILE);
 }
 
+/* A subtree with a volatile call runs anew for each outer row as long as it names one, even in a column that nobody reads. */
+static Status keep_outer_names(const Finishing *f, const Logical *l, const LogicalExprs *values, uint32_t first_column)
+{
+    for (uint32_t i = 0; f->c->survey.is_volatile && i < values->n; i++) {
+        Named named;
+        TRY(tree_names(f->c, values->v[i], &l->left->columns, &named));
+        if (named.other) {
+            use(f->c, l->columns.v[first_column + i].id);
+        }
+    }
+    return ST_OK;
+}
+
 /* Those that `keeps` does not name become NULL, so the others keep their positions. */
 static Status without_unused(Cutter *c, const LogicalColumns *keeps, LogicalExprs *io)
 {
@@ -189,6 +202,9 @@ static Status finish_tree(Finishing *f, const Logical *l, Logical **out)
     if (sent != NULL) {
         return fragment_input(c, f->fragment, sent, out);
     }
+    TRY(l->kind == LOGICAL_PROJECT ? keep_outer_names(f, l, &l->u.project, 0) : ST_OK);
+    TRY(l->kind == LOGICAL_AGGREGATE ? keep_outer_names(f, l, &l->u.aggregate.aggregates, l->u.aggregate.keys.n)
+                                     : ST_OK);
     TRY(l->kind == LOGICAL_PROJECT ? without_unused(c, &l->columns, &own.u.project) : ST_OK);
     TRY(l->kind == LOGICAL_AGGREGATE ? without_unused_aggregates(c, &own) : ST_OK);
     if (l->kind == LOGICAL_AGGREGATE && f->fragment != NULL) { /* only EXPLAIN reads them */

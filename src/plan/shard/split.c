@@ -78,6 +78,7 @@ static void survey_expr(TreeWalk *w, const Expr *e)
         c->split->has_local_functions = true;
         c->split->calls_routines |= fn == NULL || (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn)));
         c->split->needs_client |= function_needs_client(c->p.b.registry, fn);
+        c->survey.is_volatile |= fn != NULL && fn->volatility == 'v';
         c->survey.draws |= fn != NULL && (strcmp(fn->name, "nextval") == 0 || strcmp(fn->name, "setval") == 0);
         c->survey.may_set |= effects_may_set(e) && (e->facts & EXPR_HAS_COLUMN);
         c->split->is_open |= fn == NULL || reads_under_snapshot(fn);

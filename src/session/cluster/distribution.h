@@ -48,8 +48,8 @@ typedef struct Distribution {
 
     /* Before a nested statement or a savepoint: sends the changed rows of reference tables that wait. */
     Status (*writes_send)(Session *s);
-    /* At the end of a statement: sends them too, and has the groups settle the checks and triggers that it has left there. */
-    Status (*writes_settle)(Session *s);
+    /* At the end of a statement: sends them too, and has the groups settle one generation of the events that it has left there. */
+    Status (*writes_settle)(Session *s, bool *out_has_more);
     Status (*writes_modes_set)(Session *s, bool checks); /* after SET CONSTRAINTS; `checks`: some are immediate now */
     void (*writes_back)(Session *s, bool ends);          /* after a rollback to a savepoint, or the transaction's end */
     void (*writes_done)(Session *s);

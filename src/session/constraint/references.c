@@ -13,14 +13,15 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "catalog/objects/trigger.h"
 #include "catalog/partition/key_parts.h"
 #include "catalog/partition/partition.h"
 #include "catalog/rights/policy.h"
 #include "catalog/shard/placement.h"
-#include "catalog/objects/trigger.h"
 #include "os/thread.h"
-#include "session/core.h"
 #include "session/cluster/distribution.h"
+#include "session/constraint/generations.h"
+#include "session/core.h"
 #include "txn/serial/serial.h"
 #include "types/text/collator.h"
 
@@ -931,11 +932,12 @@ Status references_settle_event(Session *s, const RefEvent *e)
     return e->action == REF_TRIGGER ? triggers_fire_event(s, e) : settle_event(s, e);
 }
 
-/* Events that come from events are at the end of the list. */
-static Status settle_all(Session *s)
+Status references_settle_generation(Session *s, uint64_t *io_next)
 {
     References *r = &s->own->references;
-    for (uint64_t at = events_from(s); at < check_queue_end(&r->events);) {
+    const uint64_t end = check_queue_end(&r->events);
+    uint64_t at = *io_next > events_from(s) ? *io_next : events_from(s);
+    while (at < end && at < check_queue_end(&r->events)) {
         RefEvent e;
         const ArenaMark mark = arena_mark(s->cx.arena);
         Status st = check_queue_read(s, &r->events, &at, &e);
@@ -943,14 +945,25 @@ static Status settle_all(Session *s)
         arena_rewind(s->cx.arena, mark); /* there may be millions */
         TRY(st);
     }
-    forget_events(s, events_from(s));
-    return UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s) : ST_OK;
+    *io_next = at < check_queue_end(&r->events) ? at : 0;
+    if (*io_next == 0) {
+        forget_events(s, events_from(s));
+    }
+    return ST_OK;
 }
 
+/* In each generation the other groups come first, because the statement's own AFTER triggers are queued here. */
 Status references_settle(Session *s)
 {
-    References *r = &s->own->references;
-    TRY(UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s) : ST_OK);
-    const bool idle = check_queue_end(&r->events) <= s->own->frame->events_from && s->own->triggers.targets.n == 0;
-    return idle ? ST_OK : settle_all(s);
+    const CheckQueue *events = &s->own->references.events;
+    uint64_t next = 0;
+    for (bool has_more = true; has_more;) {
+        has_more = false;
+        TRY(UNLIKELY(s->own->shard_writes != NULL) ? distribution(s)->writes_settle(s, &has_more) : ST_OK);
+        if (check_queue_end(events) > s->own->frame->events_from || s->own->triggers.targets.n > 0) {
+            has_more |= check_queue_end(events) > events_from(s);
+            TRY(references_settle_generation(s, &next));
+        }
+    }
+    return ST_OK;
 }

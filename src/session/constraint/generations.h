@@ -1,0 +1,15 @@
+/*
+ * session/constraint/generations.h: settling a statement's checks, actions and AFTER triggers one generation at a time.
+ *
+ * The events of the statement itself are the first generation, and those that one generation queues are the next. With shards,
+ * all groups finish a generation before any begins the next. So a trigger sees as much of a cascade as on a single server.
+ */
+#ifndef RDB_SESSION_CONSTRAINT_GENERATIONS_H
+#define RDB_SESSION_CONSTRAINT_GENERATIONS_H
+
+#include "session/session.h"
+
+/* Of this group. *io_next is where the generation begins in the queue: 0 at first, and again when none is left. */
+STATUS references_settle_generation(Session *s, uint64_t *io_next);
+
+#endif
