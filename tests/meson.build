@@ -11,6 +11,7 @@ cmocka_tap = find_program('cmocka_tap.sh')
 test_include_dirs = include_directories('.')
 
 subdir('unit/build')
+subdir('parse')
 
 # Unit tests: tests/unit/<module>/meson.build sets <module>_tests = files('test_x.c', ...), each a cmocka program,
 # linked with the module and those below it. <module>_test_helpers are sources that all of them share.
@@ -23,6 +24,7 @@ foreach module, dep : module_deps
       program = executable(module + '_' + name, source, get_variable(module + '_test_helpers', []),
         include_directories: test_include_dirs,
         dependencies: [module == 'session' ? module_deps['boot'] : dep, cmocka_dep],
+        link_with: module == 'parse' ? deparse_library : [],
         override_options: 'optimization=0', # it compiles faster, and the time goes into the module
       )
       test(module / name, cmocka_tap, args: program, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300)
@@ -54,6 +56,7 @@ if fuzz or sanitize.contains('address')
     program = executable(fs.stem(source), source, fuzz ? [] : fuzz_replay,
       include_directories: [test_include_dirs, library_include],
       dependencies: engine_dep,
+      link_with: deparse_library,
       link_args: fuzz ? ['-fsanitize=fuzzer'] : [],
     )
     test('fuzz' / fs.stem(source), python, args: [files('fuzz/run_seeds.py'), program],

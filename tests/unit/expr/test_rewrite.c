@@ -7,7 +7,6 @@
 
 #include "expr/deparse.h"
 #include "expr/pred.h"
-#include "parse/deparse.h"
 #include "parse/parse.h"
 
 static Bench bench;

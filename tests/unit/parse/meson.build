@@ -15,7 +15,8 @@ parse_tests = files(
 # This one makes nodes of PostgreSQL's, and so needs its headers.
 test('parse/test_unknown', cmocka_tap, suite: 'unit', protocol: 'tap', env: cmocka_env,
   args: executable('parse_test_unknown', 'test_unknown.c',
-    include_directories: postgres_headers,
+    include_directories: [postgres_headers, test_include_dirs],
+    link_with: deparse_library,
     dependencies: [module_deps['parse'], cmocka_dep],
   ),
 )
