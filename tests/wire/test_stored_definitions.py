@@ -57,7 +57,7 @@ CREATE VIEW checks.contents (line) AS
     UNION ALL SELECT (id, v)::text FROM parts
 """
 
-# Each becomes a procedure and, unless it is a MERGE or has WITH, a rule. {} is the argument, or a column of NEW; it is 1.
+# Each becomes a procedure and, unless it is a MERGE or has WITH, a rule. {} is 1, from the argument or from NEW.
 CHANGES = """
 INSERT INTO t (id, at, day, span) VALUES (nextval('s'), '2024-01-01', '01/02/2024', '-1 2:00')
 INSERT INTO t (id, m, n) VALUES (twice({} + 5), 'high', DEFAULT), (4 OPERATOR(app.#*#) 2, DEFAULT, 3)
@@ -114,7 +114,8 @@ WITH x AS (UPDATE shown SET n = 1 FROM u WHERE id = next RETURNING w, u.id) DELE
 MERGE INTO t USING ONLY u ON t.id = u.id WHEN MATCHED AND m = 'high' THEN DELETE \
     WHEN MATCHED THEN UPDATE SET a[1] = {}, day = '01/02/2024' WHEN NOT MATCHED THEN INSERT (id, n) VALUES (id, DEFAULT)
 MERGE INTO made x USING (VALUES (1), (2), (3)) s (i) ON x.id = i WHEN MATCHED THEN DO NOTHING \
-    WHEN NOT MATCHED AND i = 2 THEN INSERT DEFAULT VALUES WHEN NOT MATCHED THEN INSERT OVERRIDING SYSTEM VALUE VALUES (i)
+    WHEN NOT MATCHED AND i = 2 THEN INSERT DEFAULT VALUES \
+    WHEN NOT MATCHED THEN INSERT OVERRIDING SYSTEM VALUE VALUES (i)
 MERGE INTO parts USING t JOIN ONLY u USING (id) ON parts.id = t.id WHEN MATCHED THEN UPDATE SET id = 15, v = u.v
 """.strip().splitlines()
 
@@ -127,6 +128,9 @@ HOLDERS = (
     ("CREATE DOMAIN {0} int CHECK ({1})", "SELECT 1::{0}"),
     ("CREATE FUNCTION {0}() RETURNS bool RETURN {1}", "SELECT {0}()"),
     ("CREATE FUNCTION {0}() RETURNS SETOF bool BEGIN ATOMIC DELETE FROM t RETURNING {1}; END", "SELECT {0}()"),
+    ("SET search_path = decoy; SET DateStyle = DMY; CREATE PROCEDURE {0}() SET search_path FROM CURRENT "
+     "SET DateStyle FROM CURRENT BEGIN ATOMIC UPDATE app.t SET day = '01/02/2024', n = sign(nextval('s') - 800); END; "
+     "RESET ALL", "CALL {0}()"),
     ("CREATE TABLE {0} AS SELECT 1 AS i; ALTER TABLE {0} ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON {0} USING ({1})",
      "TABLE {0}"),
     ("CREATE TABLE {0} (i int); CREATE TRIGGER g AFTER INSERT ON {0} FOR EACH ROW WHEN ({1}) EXECUTE FUNCTION log_it()",
@@ -228,7 +232,8 @@ def define() -> None:
     for connection in here, there:
         connection.query("CREATE ROLE caller; GRANT USAGE ON SCHEMA checks TO caller; "
                          "GRANT ALL ON ALL TABLES IN SCHEMA checks TO caller; "
-                         "GRANT ALL ON u, shown, s, made_id_seq TO caller; GRANT SELECT, INSERT, UPDATE (n, day) ON t TO caller")
+                         "GRANT ALL ON u, shown, s, made_id_seq TO caller; "
+                         "GRANT SELECT, INSERT, UPDATE (n, day) ON t TO caller")
         connection.close()
 
 
@@ -276,7 +281,7 @@ def drops_take_the_same_definitions_along() -> None:
 
 def they_are_shown_alike() -> None:
     here, there = (rows(connection, DEFINED) for connection in create_database("shown"))
-    # PostgreSQL's own text of the first three changes its meaning in a dump. The others are just spelled differently.
+    # PostgreSQL's own text of the first four changes its meaning in a dump. The others are just spelled differently.
     unlike = "'01/02/2024'", "character varying(3)", "ROW(t.id)", "ROW(parts.*", "::pair[]", "whole = u.*", "*VALUES*"
     differences = [f"{a}\n{b}" for (_, a), (_, b) in zip(here, there, strict=True)
                    if a != b and not any(mark in b for mark in unlike)]

@@ -29,7 +29,7 @@ typedef struct RewriteStep {
 typedef struct BindRewrite {
     RewriteStep path[REWRITE_DEPTH_MAX];
     uint32_t depth;
-    bool is_replica; /* by session_replication_role */
+    bool is_replica;      /* by session_replication_role */
     bool is_checked_only; /* it is not to run, so the index of ON CONFLICT need not exist yet */
     /* What the binder says of the product: */
     AstTag command;

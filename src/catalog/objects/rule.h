@@ -11,7 +11,7 @@
 
 /* Values of pg_rewrite.ev_type. */
 enum { RULE_SELECT = '1', RULE_UPDATE = '2', RULE_INSERT = '3', RULE_DELETE = '4' };
-#define RULE_NOTHING "<>" /* in ev_qual and ev_action: there is none */
+#define RULE_NOTHING "<>"             /* in ev_qual and ev_action: there is none */
 #define RULE_BOUND_MARK "/* BOUND */" /* begins both of them, unless they are named text */
 
 typedef struct CatRule {

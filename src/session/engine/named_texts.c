@@ -56,7 +56,7 @@ static Status apply_own_settings(Session *s, const HeapValue *config)
         const Str name = {entries[i], strcspn(entries[i], "=")};
         for (size_t k = 0; k < ARRAY_LEN(names); k++) {
             if (str_eq_ascii_nocase(name, str_from(names[k]))) {
-                TRY(setting_set(s->settings, name, str_from(name.p + name.len + 1), SETTING_LOCAL, true, &s->error));
+                TRY(session_set(s, name, str_from(name.p + name.len + 1), true));
             }
         }
     }
@@ -79,6 +79,8 @@ static Status bind_object(Session *s, const char *database, CatAddress object, c
         TRY(s->engine->ddl->apply_stored_settings(s, s->view.database, 0));
         TRY(setting_set(s->settings, STR_LIT("lock_timeout"), STR_LIT("1s"), SETTING_LOCAL, true, &s->error));
         TRY(setting_set(s->settings, STR_LIT("role"), STR_LIT("none"), SETTING_LOCAL, true, &s->error));
+        facts_from_settings(s);
+        s->own->names_are_old = true;
         TRY(is_routine ? apply_own_settings(s, &row.values[pg_proc_proconfig]) : session_prepare(s));
         TRY(s->engine->ddl->bind_named(s, object));
         session_note_definitions(s);
