@@ -34,7 +34,10 @@ class Postgres:
 
     def cost(self, session: int, text: str) -> float:
         """The planner's estimate, or 0 for what has no plan."""
-        plan = self.sessions[session].attempt([], [f"explain {text}"]) if ";" not in text else Answer()
+        if ";" in text:
+            return 0
+        client = self.sessions[session]
+        plan = client.attempt([], [f"explain {text}"]) if client.in_block() else client.run(f"explain {text}")
         total = re.search(r"\.\.([\d.]+) rows", str(plan.rows[:1]))
         return float(total[1]) if total else 0
 

@@ -53,21 +53,25 @@ def change(q: Queries, table: Table) -> str:
 
     def move() -> str:
         into = target(q)
-        return f"with gone as (delete from {name} x where {few} returning {NAMES}) " + (
-            f"select count(*) from gone join {name} using (id)" if into is table else
+        second = "insert into notes select 'gone', id from gone" if into is table or dice.chance(.5) else (
             f"insert into {into.name} ({NAMES}) select distinct on (id) * from gone order by {SORTABLE} "
             "on conflict do nothing")
+        reader = dice.one("digits", "put", f"gone join {name} using (id)", "(table gone limit 1) q")
+        return (f"with gone as (delete from {name} x where {few} returning {NAMES})" +
+                (dice.maybe(.3, f" {second}") or f", put as ({second} returning id) select count(*) from {reader}"))
+
+    def matched() -> str:
+        action = dice.maybe(.3, "delete", "delete", "do nothing") or f"update set {assignments(q, table, own + other)}"
+        return opt(f" when matched and {dice.one(few, q.condition(own + other, 1))} then {action}")
 
     def merge() -> str:
         return (f"merge into {table.base} x using {source} on x.id = y.id" +
-                opt(f" when matched and {few} then delete") +
-                opt(f" when matched and {q.condition(own + other, 1)} then update set "
-                    f"{assignments(q, table, own + other)}") +
+                "".join(matched() for _ in range(dice.randint(1, 4))) +
                 opt(f" when not matched and {q.condition(other)} then insert ({NAMES}) "
                     f"values ({', '.join('y.' + column for column in COLUMNS)})"))
 
     return dice.one(
-        lambda: insert(name, dice.randrange(50_000, 999_000)) + returning, upsert, upsert, move, merge,
+        lambda: insert(name, dice.randrange(50_000, 999_000)) + returning, upsert, upsert, move, move, merge, merge,
         lambda: update() + returning, lambda: update() + returning, f"delete from {name} x where {few}{returning}",
         lambda: f"with w as ({update()} returning x.*) select count(*), sum(g), min(t) from w",
         lambda: f"update {name} x set {assignments(q, table, own + other)} from {source} "

@@ -30,7 +30,7 @@ TYPE_OF = {
     "date": "date", "time": "timestamp", "bool": "bool", "json": "jsonb", "array": "int[]", "range": "int4range",
 }
 SORTABLE = ", ".join(KIND_OF)
-KEYS = "id k k k g g b h n u f t t v c d s z o".split()
+KEYS = "id k k k g g b h n u f t t v c d s z o a".split()
 HUGE = [-2**63, -2**63 + 1, -2**31 - 1, -2**31, -1, 2**15, 2**31 - 1, 2**31, 2**32, 2**53 + 1, 2**63 - 2, 2**63 - 1]
 PREFIX = "a long common prefix "
 
@@ -68,7 +68,8 @@ def values(dice: Dice, rows: int) -> str:
         f"'c'||{x()}%300", special(f"date '2024-01-01'+{x()}", "infinity", "-infinity", "1999-12-31"),
         special(f"timestamp '2024-01-01'+{x()}*interval '6h'", "infinity", "-infinity", "1969-12-31 23:59:59.5"),
         f"timestamptz '2024-01-01Z'+{x()}*interval '3h'", f"{x()}%2=0",
-        f"jsonb_build_object('a', {x()}, 's', 'w'||i%3, 'v', {mixed})", special(f"array[i%7, {x()}]", "{}"),
+        f"jsonb_build_object('a', {x()}, 's', 'w'||i%3, 'v', {mixed})",
+        special(f"array[i%7, {x()}]", "{}", "{1,1}", "[0:1]={1,1}", "[2:3]={1,1}"),
         f"int4range(i%40, i%40+abs({x()})%9)", mixed, f"point({place})",
         sides(f"array[{place}]::vector", f"point({place})")]
     return ", ".join(opt(f"{value} as {name}", "null") for value, name in zip(lists, list(COLUMNS)[1:], strict=True))

@@ -17,8 +17,8 @@ class Dice(random.Random):
     def wants(self, feature: str, probability: float) -> bool:
         """Each feature is frequent for a while and then rare, so that rare features meet each other."""
         if feature not in self.biases:
-            self.biases[feature] = self.choice([.2, .5, 1, 1, 2.2])
-        return self.chance(min(probability * self.biases[feature], .8))
+            self.biases[feature] = self.choice([.2, .2, .5, .5, 1, 1, 2, 5])
+        return self.chance(min(probability * self.biases[feature], .75))
 
     def one(self, *choices: Lazy) -> str:
         choice = self.choice(choices)
@@ -28,7 +28,7 @@ class Dice(random.Random):
         return self.one(*choices) if self.chance(probability) else ""
 
     def number(self) -> int:
-        return self.randrange(self.choice([3, 5, 10, 10, 40, 40, 300, 1500]))
+        return self.randrange(self.choice([3, 3, 5, 5, 5, 12, 12, 12, 40, 40, 300, 1500]))
 
     def name(self) -> str:
         self.names += 1

@@ -29,6 +29,7 @@ TESTS = {
     "int": ["{int}%7 = {#int}", "{int}%3 = ‹1›", "{int}%1 = 0", "{int} = any ({array})", "{int} <> all ({#array})",
             "{int} = any ({#array})", "{#int} is null or {int} = {#int}", "{#int} > {#int}"],
     "text": ["{text} like ‹'w1%'::text›", "{text} not like '%1'", "{text} ilike 'A long%2'", "{text} like 'w_'",
+             "{text} like 'w%2'", "{text} like 'a long%1'",
              "{text} like '%fix 1%'", "{text} ^@ {#text}", "{text} ~ '^w1?'", "{text} ~ '^w2|w3'", "{text} ~ '^w1*$'",
              "{text} ~ '^(w1)?w?[0-3]'", "{text} similar to 'w1(1|2)*'", "{text} similar to 'w1|w3_'",
              "upper({text}) = upper({#text})", "to_tsvector('simple', {text}) @@ 'w1:* & !w12 | 3'"],
@@ -110,11 +111,11 @@ class Expressions(abc.ABC):
             lambda: f"case when {self.condition(scope, depth)} then {other}{dice.maybe(.6, ' else ' + column)} end"),
             column)
 
-    def comparison(self, scope: Scope) -> str:
+    def comparison(self, scope: Scope, depth: int = 0) -> str:
         dice, kind = self.dice, self.kind(scope)
         if kind in TESTS and dice.chance(.3 if kind in ("int", "text") else .85):
             return f"({self.fill(dice.choice(TESTS[kind]), scope)})"
-        value, other = self.value(scope, kind, 0, .2), self.comparable(kind)
+        value, other = self.value(scope, kind, depth, .2), self.comparable(kind)
         sign, constant = dice.one("<", "<=", ">", ">=", ">=", "<>", "=", "="), self.constant(other)
         return "(" + dice.one(
             f"{value} {sign} {constant}", f"{value} {sign} {constant}", f"{constant} {sign} {value}",
@@ -125,13 +126,21 @@ class Expressions(abc.ABC):
             lambda: f"{value} {sign} {self.column(scope, other)}",
             lambda: f"({value}, {self.column(scope, 'int')}) {sign} ({constant}, {self.constant('int')})") + ")"
 
+    def around(self, test: str, scope: Scope) -> str:
+        """Uses a condition as an operand. IN and BETWEEN repeat their first operand when they are expanded."""
+        dice = self.dice
+        a, b = dice.sample([self.comparison(scope), dice.one("true", "false")], 2)
+        return "(" + dice.one(*[f"{test} or {self.condition(scope)}"] * 4, f"{test} in ({a}, {b})",
+                              f"{test} not in ({a}, {b})", f"{test} between {a} and {b}", f"{test} = {a}",
+                              f"{test} is not {dice.one('true', 'false', 'null')}") + ")"
+
     def condition(self, scope: Scope, depth: int = 0) -> str:
         dice = self.dice
         if depth > 0 and self.advanced("sublink", .5):
             test = self.sublink(scope, depth - 1)
-            return opt(f"({test} or {self.condition(scope)})", test) if dice.chance(.3) else test
+            return opt(self.around(test, scope), test) if dice.chance(.4) else test
         if not dice.chance(.2):
-            return self.comparison(scope)
+            return self.comparison(scope, depth)
         a, b = self.condition(scope), self.condition(scope)
         return opt(opt(dice.one(
             f"({a} or {b})", f"({a} or {b})", f"({a} and {b})", f"(not {a})", f"({a} is not true)",
@@ -143,6 +152,8 @@ class Expressions(abc.ABC):
         kind = "int" if dice.chance(.4) else self.kind([column for column in left if column.kind in kinds])
         other = kind if equality else self.comparable(kind)
         a, b = self.value(left, kind, 0, .12), self.value(right, other, 0, .12)
+        if not equality and self.advanced("volatile", .03):
+            b = opt(f"case when {dice.one('random() < 2', 'random() < 2', 'now() is not null')} then {b} end", b)
         test = dice.one(f"{a} = {b}", f"{b} = {a}")
         if not equality and kind in ("array", "range"):
             test = f"{a} {dice.one('&&', '@>', '=')} {b}"

@@ -4,7 +4,7 @@ A guard is a condition on the same table, a CASE, or a join or filter above a vi
 query. These work under any plan. A join as the guard of another condition works by luck, and is not generated.
 """
 from hunt.grammar.queries import Queries
-from hunt.markup import opt
+from hunt.markup import opt, sides
 
 FUNCTIONS = [
     "create table notes (what text, id int8); create function noted(x int8) returns bool language plpgsql as "
@@ -42,7 +42,14 @@ def guards(q: Queries) -> str:
                     f"({guard} and {test} or x.id = 2)")
     view = f"(select x.*, {risk} risk from {rows}) x"
     good = f"(select x.id from {rows} where {guard} offset 0) y"
+    columns, of_y = "id, k, g, b, h, m, j", guard.replace("x.", "y.")
+    # OFFSET keeps PostgreSQL from hashing the subquery, which RustDB never does if a condition can fail.
+    partner = f"exists (select from {rows} where x.id = y.id and {test}{sides('', ' offset 0')})"
     return dice.one(
+        f"select y.id, {partner} from {good}", f"select y.id, {partner} from {table.name} y where {of_y}",
+        f"select x.id from (select {columns} from {rows} except {dice.maybe(.3, 'all ')}"
+        f"select {columns} from {rows} where ({guard}) is not true) x where {test}",
+        f"select x.id from (select * from {rows} order by ({guard}) is not true, id limit 1) x where {test}",
         f"select x.id from {rows} where {both}", f"select count(*), sum({risk}) from {rows} where {both}",
         f"select x.id from (select * from {rows} where {guard}) x where {test}",
         f"select x.id, y.k from {rows} left join {other} y on y.id = x.id where {both}",
@@ -57,8 +64,8 @@ def guards(q: Queries) -> str:
         f"select y.id, risk from {good} {dice.maybe(.5, 'left ')}join {view} on x.id = y.id",
         f"select y.id, (select max(risk) from {view} where x.id = y.id) from {good}",
         f"select risk from (select * from {view} union all select * from {view}) x where {guard}",
-        f"select total from (select id, k, g, b, h, m, j, sum({risk}) total from {rows} "
-        f"group by 1, 2, 3, 4, 5, 6, 7) x where {guard}",
+        f"select total from (select {columns}, sum({risk}) total from {rows} "
+        f"group by {columns}) x where {guard}",
         f"select x.id, first_value({risk}) over (order by ({guard}) is not true, x.id) from {rows}",
         f"select x.id, y.k from (select * from {rows} where {guard} offset 0) x join {other} y on y.id = {risk}")
 

@@ -5,6 +5,8 @@ from hunt.markup import fixed, opt
 
 
 def calls(q: Queries, scope: Scope) -> list[str]:
+    if q.dice.chance(.2):
+        return [f"count(distinct {q.dice.choice(scope).text})" for _ in range(q.dice.randint(1, 4))]
     return [opt(q.aggregate(scope, q.kind(scope)) or q.fill("sum({numeric}*{numeric})", scope), "count(*)")
             for _ in range(q.dice.choice([1, 1, 2, 4]))]
 
@@ -53,12 +55,16 @@ def shared(q: Queries) -> str:
     return f"with w as ({q.select(kinds, 0, [])}) " + dice.one(
         f"select x.*, y.c1 c9 from w x {dice.maybe(.5, 'left ')}join w y on {q.tie(x, y)} and {second} where {first}",
         f"select * from w x where {first} union all select * from w y where {second}",
+        f"select (with v as materialized (select * from w y where {q.tie(x[:1], y)}) select count(*) from v) "
+        "from generate_series(0, 4) x(c0)",
         f"select *, (select count(*) from w y where {second} and {q.tie(x, y)}) from w x where {first}")
 
 
 def correlated(q: Queries) -> str:
     """A subquery for every row of a table."""
-    dice, (source, scope), (inner, right) = q.dice, q.scan(), q.source(0, [], q.dice.choice([0, 0, 1]))
+    dice, (source, scope), (inner, right) = q.dice, q.scan(), q.source(0, [], q.dice.randrange(2))
+    if dice.chance(.3):
+        source, scope = "generate_series(0, 6) x(c0)", outputs_of("x", ["int"])
     rest, key = f"from {inner}{q.where(right, dice.chance(.3), scope)}", dice.choice(scope).text
     return dice.one(
         lambda: f"select {key} c0, (select {calls(q, right)[0]} {rest}) c1 from {source}",
@@ -86,7 +92,9 @@ def similar(q: Queries) -> str:
     if not tables:
         return top(q)
     source, scope = q.scan(q.dice.choice(tables))
-    return f"select t <-> {q.constant('text')} c0 from {source}{q.where(scope, 0, [])}{q.final_order(['1'], 1)}"
+    # Under the locale C, PostgreSQL takes no trigrams from letters beyond ASCII.
+    return (f"select t <-> {q.constant('text')} c0 from {source} where t not like '%é%'"
+            f"{opt(q.dice.maybe(.5, ' and ' + q.condition(scope)))}{q.final_order(['1'], 1)}")
 
 
 def idioms(q: Queries) -> str:

@@ -1,8 +1,10 @@
 """Queries that a table's indexes or partition bounds can answer."""
 from hunt.grammar.columns import KEYS, KIND_OF, SORTABLE, Column, Scope
 from hunt.grammar.queries import Queries, select_list
-from hunt.grammar.tables import PREDICATES, Table
+from hunt.grammar.tables import LIMITS, PREDICATES, Table
 from hunt.markup import opt
+
+MOMENTS = ["date", "timestamp", "timestamptz"]
 
 
 def keys_of(q: Queries, table: Table) -> Scope:
@@ -24,6 +26,13 @@ def keyset(q: Queries, table: Table, keys: Scope) -> str:
                     f"({listed}) {dice.one(sign, '=', '<>')} ({row})", " or ".join(dice.sample(arms, len(arms))))
 
 
+def at_bound(q: Queries, table: Table) -> str:
+    """Compares a partition key with a bound, as any type that it can be compared with."""
+    dice, key = q.dice, q.dice.choice([key for key in table.unique[1:] if key in LIMITS] or ["id"])
+    types = {"t": ["text"], "d": MOMENTS, "z": MOMENTS}.get(key, ["int2", "int8", "numeric", "float8"])
+    return f"x.{key} {dice.one('<', '<=', '=', '>=', '>')} ‹{dice.choice(LIMITS[key])}::{dice.choice(types)}›"
+
+
 def condition(q: Queries, table: Table, depth: int = 2) -> str:
     dice, keys = q.dice, keys_of(q, table)
     if depth > 0 and dice.chance(.35):
@@ -33,10 +42,12 @@ def condition(q: Queries, table: Table, depth: int = 2) -> str:
         words = dice.choice(table.methods).replace(",", " ").replace(")", "").split()
         scope = [Column(f"x.{word}", KIND_OF[word]) for word in words if word in KIND_OF]
         return q.comparison(scope) if scope else f"x.p <@ box '(9,9),({dice.number()},60)'"
+    if table.partitions and dice.chance(.3):
+        return at_bound(q, table)
 
     def prefix() -> str:
-        *equal, last = keys[:dice.randint(1, 3)]
-        tests = [dice.one(f"{key.text} = {q.constant(key.kind)}", q.comparison([key])) for key in equal]
+        *equal, last = keys[:dice.randint(1, 4)]
+        tests = [dice.maybe(.3, q.comparison([key])) or f"{key.text} = {q.constant(key.kind)}" for key in equal]
         tests += [q.condition([last], dice.chance(.3)) for _ in range(dice.choice([1, 1, 2]))]
         return " and ".join(opt(test, "true") for test in tests + [f"x.{dice.choice(PREDICATES)}"] * dice.chance(.2))
 

@@ -71,7 +71,7 @@ class Queries(Expressions):
                             f"{alias} on {dice.one('true', 'true', opt(self.condition(scope + right), 'true'))}")
             else:
                 how = dice.one("left ", "left ", "left ", "right ", "full ") if dice.wants("outer join", .5) else ""
-                nested = dice.wants("nested join", .1)
+                nested = dice.chance(.1)
                 item, right = self.source(0, [], 1) if nested else self.item(depth, outer if dice.chance(.2) else [])
                 on = self.tie(scope, right, how == "full ")
                 if dice.chance(.12):
@@ -133,8 +133,10 @@ class Queries(Expressions):
         dice, name, own = self.dice, self.dice.name(), self.kinds()
         if dice.chance(.3):
             own, (item, scope) = ["int", "int"], self.scan()
+            how = dice.maybe(.6, "materialized ")
+            last = dice.one(name, f"(select distinct * from {name})", f"(with w as {how}(table {name}) table w)")
             body = (f"select c0::int8 c0, 0 c1 from ({self.select(['int'], -1, outer)}) {dice.name()} union "
-                    f"select {self.column(scope, 'int')}, c1+1 from {name} join {item} "
+                    f"select {self.column(scope, 'int')}, c1+1 from {opt(last, name)} {name} join {item} "
                     f"on {self.tie(outputs_of(name, ['int']), scope)} where c1 < 3")
             head = f"with recursive {name} as ({body}) "
         else:
@@ -171,7 +173,7 @@ class Queries(Expressions):
         else:
             tail, windows = "", self.advanced("window", .1)
             outputs = [self.window_call(scope + outer, kind) if windows and dice.chance(.6) else
-                       self.value(scope + (outer if dice.chance(.1) else []), kind, depth) for kind in kinds]
+                       self.value(scope + (outer if dice.chance(.25) else []), kind, depth) for kind in kinds]
             if kinds[0] == "int" and self.advanced("set function", .03):
                 outputs[0] = self.fill(dice.one("unnest({array})", "generate_series(1, {int}%3)"), scope)
         items = select_list([opt(output, f"null::{TYPE_OF[kind]}") for output, kind in zip(outputs, kinds)])
@@ -188,7 +190,7 @@ class Queries(Expressions):
             return opt(f"({a}) {how} ({b})", "(" + opt(a, b) + ")")
         if depth >= 0 and self.advanced("ordered window", .1):
             return self.windowed(kinds, depth, outer)
-        if depth > 0 and self.advanced("with", .1):
+        if depth >= 0 and self.advanced("with", .3 if self.ctes else .07):
             return self.with_query(kinds, depth, outer)
         return self.block(kinds, depth, outer)
 

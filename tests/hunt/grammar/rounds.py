@@ -14,20 +14,24 @@ READS: dict[str, Callable[[Queries], str]] = {
     "general": shapes.general, "scans": shapes.scans, "joins": shapes.joins, "rescans": shapes.rescans,
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
-    "idioms": idioms.idioms,
+    "idioms": idioms.idioms, "nullable": shapes.nullable,
 }
 FAMILIES = {"general": 20, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
-            "lookups": 15, "guards": 7, "effects": 3, "extremes": 2, "locks": 2, "idioms": 18, "changes": 8}
+            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 18, "changes": 8, "nullable": 4}
 # Each setting has its probability and its values.
-SERVER_SETTINGS = {"debug_groups": (.2, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
+SERVER_SETTINGS = {"debug_groups": (.3, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
     "debug_threshold_divisor": (.6, ["10", "100", "1000", "100000"]),
     "debug_estimate_scale": (.4, ["0.00001", "0.001", "0.02", "1000"]),
     "debug_execution": (.2, ["small_vectors", "small_vectors", "files", "files", "equal_hashes", "'all'"]),
     "work_mem": (.3, ["'64kB'", "'64kB'", "'256kB'", "'1MB'"]),
     "parallel_setup_cost": (.2, ["0"]), "force_parallel_mode": (.2, ["on"]), "random_page_cost": (.15, ["0.1"]),
-    "plan_cache_mode": (.3, ["force_generic_plan"]), "enable_seqscan": (.25, ["off"]),
-} | {f"enable_{method}": (.1, ["off"]) for method in "hashjoin nestloop mergejoin indexscan hashagg sort".split()}
+    "plan_cache_mode": (.3, ["force_generic_plan"]),
+}
+# Ways to scan, to join and to group. Each choice names the methods that it turns off.
+DISABLED = [["seqscan", "seqscan indexscan", "seqscan indexscan", "seqscan bitmapscan", "indexscan bitmapscan"],
+            ["hashjoin nestloop", "hashjoin nestloop", "hashjoin mergejoin", "nestloop mergejoin", "hashjoin"],
+            ["hashagg", "sort", "hashagg sort", "incremental_sort"]]
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
@@ -46,6 +50,19 @@ class Round:
         return tuple(f"{name}={self.dice.choice(values)}" for name, (probability, values) in table.items()
                      if self.dice.chance(probability))
 
+    def conditions(self) -> tuple[str, ...]:
+        methods = " ".join(self.dice.maybe(.4, *choices) for choices in DISABLED).split()
+        settings = *self.settings(SETTINGS), *(f"enable_{method}=off" for method in methods)
+        if max(table.rows for table in self.tables) > 2000:  # Equal hashes take quadratic time.
+            return tuple(s for s in settings if not s.endswith(("=equal_hashes", "='all'")))
+        return settings
+
+    def environment(self) -> Step:
+        """In these zones the clocks do not change, so a local time is one moment."""
+        zone = self.dice.one("UTC", "Asia/Kolkata", "Etc/GMT+7")
+        level = self.dice.one("read committed", "read committed", "repeatable read", "serializable")
+        return Step(Action.CONTROL, f"set timezone = '{zone}'; set default_transaction_isolation = '{level}'")
+
     def schema(self, sizes: list[int], permanent: bool = False) -> Iterator[Step]:
         yield Step(Action.CONTROL, "set synchronous_commit = off; set hunt.value = 0")
         yield from (Step(Action.APPLY, text) for text in PRELUDE)
@@ -61,7 +78,7 @@ class Round:
         return re.sub(r"‹\d+›", lambda match: self.dice.one(match[0], f"‹{self.dice.number()}›"), text)
 
     def trials(self, families: list[str]) -> Iterator[Step]:
-        """One statement under several conditions."""
+        """One statement under random conditions."""
         dice = self.dice
         if dice.chance(.05):
             dice.biases.clear()
@@ -71,13 +88,11 @@ class Round:
             text, probe = changes.change(self.q, table), f"{digest(table.base)} union all {guards.NOTES}"
         else:
             text, probe = READS[family](self.q), guards.NOTES if family == "effects" else ""
-        for turn in range(1 if family == "extremes" else 2):
-            settings = self.settings(SETTINGS) if turn or dice.chance(.5) else ()
-            if max(table.rows for table in self.tables) > 2000:  # Equal hashes take quadratic time.
-                settings = tuple(s for s in settings if not s.endswith(("=equal_hashes", "='all'")))
+        for _ in range(dice.choice([1, 1, 1, 2])):
+            settings = self.conditions() if dice.chance(.85) else ()
             form = dice.choice(CHANGE_FORMS if probe or re.search(" for (update|share)", text) else READ_FORMS)
             yield Step(Action.TRIAL, text, family, settings, form, probe)
-        if family not in ("guards", "extremes") and dice.chance(.06):
+        if family not in ("guards", "extremes") and dice.chance(.03):
             yield from (Step(Action.TRIAL, self.varied(text), family, probe=probe) for _ in range(3))
 
     def statements(self, sizes: list[int], count: int) -> Iterator[Step]:
@@ -89,14 +104,14 @@ class Round:
         if dice.chance(.5):
             yield Step(Action.CONTROL, "begin isolation level repeatable read; table digits", session=1)
         yield from (table.changes() for table in self.tables if dice.chance(.5))
-        if dice.chance(.3):
-            yield Step(Action.CONTROL, "set timezone = 'Asia/Kolkata'")
-        for _ in range(count):
+        for number in range(count):
+            if number % 60 == 0:
+                yield self.environment()
             yield from self.trials(self.families)
         yield Step(Action.CONTROL, "rollback", session=1)
 
     def queries(self) -> Iterator[Step]:
-        return self.statements([self.dice.randrange(2), 12, 30, 60, 150, self.dice.choice([100, 300, 1200])], 600)
+        return self.statements([self.dice.randrange(2), 12, 30, 60, 150, self.dice.choice([100, 300, 1200])], 800)
 
     def large(self) -> Iterator[Step]:
         """Reaches the sizes that no setting scales down: many chunks, pages and frozen groups."""
@@ -133,7 +148,7 @@ class Round:
             if block and dice.chance(.2):
                 yield Step(Action.CONTROL, dice.one("savepoint a", "rollback to a"), "state")
             if dice.chance(.25):
-                yield (Step(Action.TRIAL, self.read(), "state", self.settings(SETTINGS), session=1) if watched else
+                yield (Step(Action.TRIAL, self.read(), "state", self.conditions(), session=1) if watched else
                        Step(Action.APPLY, changes.definition(self.q), "definitions"))
         if block and watched:
             yield Step(Action.APPLY, "fetch all early", "state")

@@ -94,13 +94,13 @@ def layer(q: Queries, below: str, kinds: list[str], directions: list[str]) -> st
                       f"partition by {keys[0]} order by {ordered[-1]}")
     call = dice.one("rank()", "count(*)", f"max({last})")
     return opt(dice.one(
-        *[f"select {select_list([*keys, f'{last} + {call} over ({window})'])} from {source}"] * 4,
+        *[f"select {select_list([*keys, f'{last}::int8 + {call} over ({window})'])} from {source}"] * 4,
         f"select {select_list([*keys, q.aggregate(scope, 'int')])} from {source} group by {listed}",
         f"select {dice.maybe(.5, 'distinct ')}{alias}.* from {source}",
         f"(select {alias}.* from {source} order by {dice.one(prefix, whole + q.limit())})",
         f"(select distinct on ({', '.join(keys[:count])}) {alias}.* from {source} order by {whole})",
-        lambda: f"select {alias}.* from {source} union {dice.maybe(.6, 'all ')}"
-                f"({dice.one(below, q.block(kinds, -1, []))})"), below)
+        lambda: f"select {alias}.* from {source} {dice.one('union', 'union', 'except', 'intersect')} "
+                f"{dice.maybe(.6, 'all ')}({dice.one(below, q.block(kinds, -1, []))})"), below)
 
 
 def orders(q: Queries) -> str:
@@ -115,6 +115,20 @@ def orders(q: Queries) -> str:
     if text.startswith("«(select"):
         text = f"select * from ({text}) q"
     return text + q.final_order(order[:dice.randint(1, len(order))])
+
+
+def nullable(q: Queries) -> str:
+    """Computed columns below layers must become NULL where an outer join finds no partner."""
+    dice, (left, outer), (item, scope), kinds = q.dice, q.scan(), q.scan(), [*q.kinds(), "int"]
+    lateral = dice.maybe(.3, "lateral ")
+    outputs = [q.value(dice.choice([scope, outer]) if lateral else scope, kind, 0, .6) for kind in kinds]
+    text = f"select {select_list(outputs)} from {item}{q.where(scope, 0, outer if lateral else [])}"
+    for _ in range(dice.randrange(3)):
+        text = layer(q, text, kinds, [""] * len(kinds))
+    right = outputs_of("q", kinds)
+    how = "left" if lateral else dice.one("left", "left", "full")
+    return (f"select {outer[0].text}, q.* from {left} {how} join {lateral}({text}) q "
+            f"on {q.tie(outer, right, how == 'full')}{dice.maybe(.3, q.where(right, 0, []))}")
 
 
 def nearest(q: Queries) -> str:

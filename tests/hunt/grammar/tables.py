@@ -17,6 +17,7 @@ EXTENSIONS = {"t gin_trgm_ops": "pg_trgm", "t gist_trgm_ops": "pg_trgm", "k, r":
 LIMITS = {
     "id": ["5", "20", "60", "200", "3000"], "k": ["1", "3", "8", "30", "200"],
     "d": [f"'2024-{day}'" for day in ("01-02", "01-05", "01-20", "03-01", "09-01")],
+    "z": [f"'2024-01-0{day} 00:00Z'" for day in (1, 2, 3, 5)], "n": ["0.25", "1", "2.5", "20"],
     "t": ["'b'", "'w1'", "'w2'", "'w4'", "'x'"],
 }
 
@@ -49,7 +50,7 @@ class Table:
     def partitioning(self) -> tuple[str, list[str]]:
         """The clause, and bounds that take every row."""
         dice = self.dice
-        key, method = dice.one("id", *LIMITS), dice.one("range", "range", "list", "hash")
+        key, method = dice.one("id", "k", "z", *LIMITS), dice.one("range", "range", "list", "hash")
         self.unique.append(key)
         self.keys.append([key])
         limits = [limit for limit in LIMITS[key] if dice.chance(.7)]
@@ -102,6 +103,8 @@ class Table:
             columns = list(dict.fromkeys(dice.sample(KEYS, dice.choice([1, 1, 2, 2, 3]))))
             self.keys.append(columns)
             if dice.chance(.2):
+                columns = [columns[0], *columns]
+            if dice.chance(.2):
                 columns = [dice.choice(EXPRESSION_KEYS), *columns[1:]]
                 self.traits.append("expression index")
             keys = ", ".join(column + dice.direction() for column in columns)
@@ -146,7 +149,7 @@ class Table:
     def steps(self) -> Iterator[Step]:
         dice, base = self.dice, self.base
         texts = list(self.definition())
-        indexes = [self.index() for _ in range(dice.choice([0, 1, 2, 3, 5]))]
+        indexes = [self.index() for _ in range(dice.choice([0, 2, 3, 4, 6]))]
         early = self.rows < 1000 and dice.chance(.3)
         texts += [*indexes, *self.contents()] if early else [*self.contents(), *indexes]
         if dice.chance(.1):
