@@ -4,7 +4,7 @@ A guard is a condition on the same table, a CASE, or a join or filter above a vi
 query. These work under any plan. A join as the guard of another condition works by luck, and is not generated.
 """
 from hunt.grammar.queries import Queries
-from hunt.markup import opt, sides
+from hunt.markup import opt
 
 FUNCTIONS = [
     "create table notes (what text, id int8); create function noted(x int8) returns bool language plpgsql as "
@@ -33,6 +33,14 @@ def guarded(q: Queries) -> tuple[str, str]:
             dice.one(f"(x.id/{column})", f"(100%{column})", f"round(x.id::numeric/{column})"))
 
 
+def underestimated(q: Queries, table: str) -> str:
+    """A subquery's correlation is its guard. It is planned for one run, and must stay safe if it adapts to many."""
+    rest = f"from {table} x where x.id = y.id and (x.j->>'v')::numeric > ‹{q.dice.randrange(30)}›"
+    subquery = q.dice.one(*[f"exists (select {rest})"] * 3, f"(select count(*) {rest})", f"y.g in (select x.g {rest})")
+    return (f"select y.id, {subquery} from {table} y "
+            "where (y.id + length(y.m)*0)%3 = 1 and (y.id + length(y.m))*0 = 0")
+
+
 def guards(q: Queries) -> str:
     dice, table, other = q.dice, q.table(), q.table().name
     (guard, risk), rows = guarded(q), f"{table.name} x"
@@ -42,11 +50,10 @@ def guards(q: Queries) -> str:
                     f"({guard} and {test} or x.id = 2)")
     view = f"(select x.*, {risk} risk from {rows}) x"
     good = f"(select x.id from {rows} where {guard} offset 0) y"
-    columns, of_y = "id, k, g, b, h, m, j", guard.replace("x.", "y.")
-    # OFFSET keeps PostgreSQL from hashing the subquery, which RustDB never does if a condition can fail.
-    partner = f"exists (select from {rows} where x.id = y.id and {test}{sides('', ' offset 0')})"
+    columns = "id, k, g, b, h, m, j"
+    if table.layout == "plain" and not table.cover and table.placement != "distributed" and dice.chance(.2):
+        return underestimated(q, table.name)
     return dice.one(
-        f"select y.id, {partner} from {good}", f"select y.id, {partner} from {table.name} y where {of_y}",
         f"select x.id from (select {columns} from {rows} except {dice.maybe(.3, 'all ')}"
         f"select {columns} from {rows} where ({guard}) is not true) x where {test}",
         f"select x.id from (select * from {rows} order by ({guard}) is not true, id limit 1) x where {test}",

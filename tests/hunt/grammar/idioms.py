@@ -16,7 +16,25 @@ def totals(q: Queries) -> str:
     value = q.column(scope, dice.one("int", "huge", "date", "time"))
     outputs = dice.choice([calls(q, scope), ["count(*)"], [f"min({value})", f"max({value})"],
                            [q.fill("sum({numeric}*(1-{numeric}))", scope), f"count(distinct {value})"]])
-    return f"select {select_list(outputs)} from {source}{q.where(scope, 0, [])}"
+    rest = f"from {source}{q.where(scope, 0, [])}"
+    if dice.chance(.4):
+        outputs.append(q.aggregate(scope, "numeric"))
+        return "select " + select_list([f"(select {output} {rest})" for output in outputs])
+    return f"select {select_list(outputs)} {rest}"
+
+
+def walk(q: Queries) -> str:
+    return f"with recursive w as ({q.recursion('w', [])}) select * from w"
+
+
+def filtered_join(q: Queries) -> str:
+    """A join by indexed keys, with a subquery in the condition of one side."""
+    dice, table = q.dice, q.table()
+    key = dice.choice(table.keys)[0]
+    scope = q.scope_of(table, "x")
+    test = q.sublink(scope, 0)
+    return (f"select x.id, y.g from {table.name} x {dice.maybe(.6, 'left ', 'left ', 'right ')}join {q.table().name} y "
+            f"on y.{key} = x.{key} where {opt(dice.one(test, q.around(test, scope)), test)}")
 
 
 def groups(q: Queries) -> str:
@@ -57,7 +75,7 @@ def shared(q: Queries) -> str:
         f"select * from w x where {first} union all select * from w y where {second}",
         f"select (with v as materialized (select * from w y where {q.tie(x[:1], y)}) select count(*) from v) "
         "from generate_series(0, 4) x(c0)",
-        f"select *, (select count(*) from w y where {second} and {q.tie(x, y)}) from w x where {first}")
+        f"select x.*, (select count(*) from w y where {second} and {q.tie(x, y)}) from w x where {first}")
 
 
 def correlated(q: Queries) -> str:
@@ -70,7 +88,7 @@ def correlated(q: Queries) -> str:
         lambda: f"select {key} c0, (select {calls(q, right)[0]} {rest}) c1 from {source}",
         lambda: f"select {key} c0, {q.sublink(scope, 0)} c1 from {source}",
         lambda: f"select {key} from {source} where {q.sublink(scope, 0)}",
-        lambda: f"select {key}, c0 from {source} {dice.maybe(.5, 'left ')}join lateral "
+        lambda: f"select {key} c1, q.c0 from {source} {dice.maybe(.5, 'left ')}join lateral "
                 f"(select {q.value(right + scope, q.kind(right))} c0 {rest}) q on true")
 
 
@@ -98,4 +116,5 @@ def similar(q: Queries) -> str:
 
 
 def idioms(q: Queries) -> str:
-    return q.dice.choice([totals, groups, groups, windows, top, shared, correlated, correlated, star, similar])(q)
+    usual = [totals, groups, correlated, filtered_join]
+    return q.dice.choice([*usual, *usual, windows, top, shared, star, similar, walk])(q)

@@ -129,16 +129,20 @@ class Queries(Expressions):
         outputs[at] = opt(f"{call} over ({window} rows {self.frame()})", value)
         return f"select {select_list(outputs)} from ({inner}) {alias}"
 
+    def recursion(self, name: str, outer: Scope) -> str:
+        """The body of a recursive query with two integer columns, of which the second counts its steps."""
+        dice, (item, scope) = self.dice, self.scan()
+        how = dice.maybe(.6, "materialized ")
+        last = dice.one(name, f"(select distinct * from {name})", f"(with v as {how}(table {name}) table v)")
+        return (f"select c0::int8 c0, 0 c1 from ({self.select(['int'], -1, outer)}) {dice.name()} union "
+                f"{dice.one('select', 'select', 'all select distinct')} {self.column(scope, 'int')}, c1+1 "
+                f"from {opt(last, name)} {name} "
+                f"join {item} on {self.tie(outputs_of(name, ['int']), scope)} where c1 < 3")
+
     def with_query(self, kinds: list[str], depth: int, outer: Scope) -> str:
         dice, name, own = self.dice, self.dice.name(), self.kinds()
         if dice.chance(.3):
-            own, (item, scope) = ["int", "int"], self.scan()
-            how = dice.maybe(.6, "materialized ")
-            last = dice.one(name, f"(select distinct * from {name})", f"(with w as {how}(table {name}) table w)")
-            body = (f"select c0::int8 c0, 0 c1 from ({self.select(['int'], -1, outer)}) {dice.name()} union "
-                    f"select {self.column(scope, 'int')}, c1+1 from {opt(last, name)} {name} join {item} "
-                    f"on {self.tie(outputs_of(name, ['int']), scope)} where c1 < 3")
-            head = f"with recursive {name} as ({body}) "
+            own, head = ["int", "int"], f"with recursive {name} as ({self.recursion(name, outer)}) "
         else:
             how = opt(dice.maybe(.5, "materialized ", "materialized ", "not materialized "))
             head = f"with {name} as {how}({self.select(own, depth - 1, outer)}) "

@@ -16,8 +16,8 @@ READS: dict[str, Callable[[Queries], str]] = {
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
     "idioms": idioms.idioms, "nullable": shapes.nullable,
 }
-FAMILIES = {"general": 20, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
-            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 18, "changes": 8, "nullable": 4}
+FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
+            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 26, "changes": 8, "nullable": 4}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"debug_groups": (.3, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -90,6 +90,8 @@ class Round:
             text, probe = READS[family](self.q), guards.NOTES if family == "effects" else ""
         for _ in range(dice.choice([1, 1, 1, 2])):
             settings = self.conditions() if dice.chance(.85) else ()
+            if family == "guards":  # With such estimates PostgreSQL too would hash a subquery, and fail.
+                settings = tuple(s for s in settings if s != "debug_estimate_scale=1000")
             form = dice.choice(CHANGE_FORMS if probe or re.search(" for (update|share)", text) else READ_FORMS)
             yield Step(Action.TRIAL, text, family, settings, form, probe)
         if family not in ("guards", "extremes") and dice.chance(.03):
