@@ -33,7 +33,7 @@ SETUP = """
     insert into sample select g, repeat('b', 20 + g) from generate_series(1, 9) g; analyze sample"""
 CALLS_PER_FUNCTION = 14
 LONG_TIMEOUT_MS = 100
-EXTREMES_TIMEOUT_MS = 5000
+EXTREMES_TIMEOUT_MS = 15000
 CANCELED = "57014"
 
 Type = collections.namedtuple("Type", "oid name short kind element is_system_row length")
@@ -60,7 +60,8 @@ class Sweep:
         self.usable = [t for t in self.types.values() if self.texts[t.oid] and not t.is_system_row]
 
     def catalog(self, sql):
-        return [[(value or b"").decode() for value in row] for row in self.client.connection.query(sql)[0].rows]
+        rows = self.client.connection.query(f"set local statement_timeout = 0; {sql}")[-1].rows
+        return [[(value or b"").decode() for value in row] for row in rows]
 
     def chosen(self):
         return self.random.randrange(self.every) == 0
@@ -266,9 +267,10 @@ class Sweep:
                                          v=self.columns(types)))
         self.counts["aggregates and window functions"] = len(functions)
 
-    def combine(self, query, types, words=None):
+    def combine(self, query, types, words=()):
         """Runs SELECT `query` for the combinations of extreme values. The server loops, which is many times faster."""
-        values = [words if words and t == "text" else EXTREMES[t] for t in types]
+        words = iter(words)
+        values = [next(words, EXTREMES[t]) if t == "text" else EXTREMES[t] for t in types]
         if math.prod(map(len, values)) <= self.extreme_calls:
             rows = list(itertools.product(*values))
         else:
@@ -296,7 +298,7 @@ class Sweep:
             types = [STAND_INS.get(t, t) for t in declared]
             if all(t in EXTREMES for t in types):
                 call = f'"{name}"({", ".join(["{}"] * len(types))})::text'
-                self.combine(call + " from generate_series(1, 3)" * (kind == "a"), types, WORDS.get(name))
+                self.combine(call + " from generate_series(1, 3)" * (kind == "a"), types, WORDS.get(name, ()))
         for query, types in SYNTAX:
             self.combine(query, types)
         self.client.run("reset statement_timeout")
@@ -367,7 +369,7 @@ def main():
     parser.add_argument("--every", type=int, default=1, help="run only about every n-th statement")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--long-calls", type=int, default=2, help="calls of each function with long values")
-    parser.add_argument("--extreme-calls", type=int, default=300, help="and with extreme values, at most")
+    parser.add_argument("--extreme-calls", type=int, default=600, help="and with extreme values, at most")
     parser.add_argument("--only", choices=PARTS, action="append")
     options = parser.parse_args()
     parts = options.only or PARTS

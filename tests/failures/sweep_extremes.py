@@ -76,19 +76,20 @@ STAND_INS = {"anyelement": "int4", "anycompatible": "int4", "anynonarray": "int4
 FIELDS = """microseconds milliseconds second minute hour day week month quarter year decade century millennium epoch
             julian isoyear dow doy timezone""".split()
 ZONES = ["UTC", "America/New_York", "XXX-167", "XXX+167"]
-PATTERNS = "YYYY Y,YYY IYYY-IW CC J DDD WW W MM RM Q DDth HH12 HH24 MI SSSS MS US TZH".split()
+PATTERNS = "YYYY Y,YYY IYYY-IW IYYY-IDDD ID D CC J DDD WW W MM RM Q DDth HH12 HH24 MI SSSS MS US TZH".split()
 DIGITS = ["2147483647", "-2147483648", "999999999", "2147483647,999", "2147483647-2147483647"]
 
-# What the text arguments of these functions take instead.
+# What the first text arguments of these functions take instead.
 WORDS = {
-    "date_part": FIELDS,
-    "extract": FIELDS,
-    "date_trunc": FIELDS + ZONES,
-    "timezone": ZONES,
-    "to_char": PATTERNS + ["S999G999D99", "9V999999999999", "9.9EEEE", "RN", "FM999th"],
-    "to_date": PATTERNS + DIGITS,
-    "to_timestamp": PATTERNS + DIGITS,
-    "format": ["%2147483647$s", "%*1$s", "%-*1$s", "%-2147483648s"],
+    "date_part": [FIELDS],
+    "extract": [FIELDS],
+    "date_trunc": [FIELDS, ZONES],
+    "timezone": [ZONES],
+    "make_timestamptz": [ZONES],
+    "to_char": [PATTERNS + ["S999G999D99", "9V999999999999", "9.9EEEE", "RN", "FM999th"]],
+    "to_date": [DIGITS, PATTERNS],
+    "to_timestamp": [DIGITS, PATTERNS],
+    "format": [["%2147483647$s", "%*1$s", "%-*1$s", "%-2147483648s"]],
 }
 
 # Syntax that is no function call, with the types of its operands.

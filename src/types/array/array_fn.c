@@ -424,8 +424,8 @@ KERNEL_FN(k_trim_array)
             FAIL(ST_ARRAY_SUBSCRIPT_ERROR, "number of elements to trim must be between 0 and %d", have);
         }
         for (int k = 0; k < a.ndim; k++) {
-            from[k] = a.lower[k];
-            to[k] = a.lower[k] + a.dims[k] - 1 - (k == 0 ? drop : 0);
+            from[k] = a.lower[k] = 1; /* an empty slice ends below its start, which must not be the least integer */
+            to[k] = a.dims[k] - (k == 0 ? drop : 0);
         }
         FAIL_IF(array_slice(fx, &a, from, to, &out->heap, vec_at(out, row)));
     }

@@ -409,7 +409,7 @@ Status date_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
         return date_range_error(fx->cx->err, text);
     }
     int64_t days = (int64_t)date_to_julian(d.parts.year, d.parts.month, d.parts.day) - PG_EPOCH_JDATE;
-    if (days < -PG_EPOCH_JDATE || days >= INT64_C(2145031949) - 0) {
+    if (days < -PG_EPOCH_JDATE || days >= DATE_END) {
         return date_range_error(fx->cx->err, text);
     }
     *(int32_t *)out = (int32_t)days;
@@ -487,7 +487,7 @@ bool datetime_has(Oid type, int64_t v)
 {
     switch (type) {
     case OID_DATE:
-        return v == DATE_INFINITY || v == DATE_NEG_INFINITY || (v >= -PG_EPOCH_JDATE && v < INT64_C(2145031949));
+        return v == DATE_INFINITY || v == DATE_NEG_INFINITY || (v >= -PG_EPOCH_JDATE && v < DATE_END);
     case OID_TIME: return v >= 0 && v <= US_PER_DAY;
     case OID_TIMESTAMP:
     case OID_TIMESTAMPTZ: return !timestamp_is_finite(v) || timestamp_in_range(v);

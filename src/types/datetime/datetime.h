@@ -17,7 +17,7 @@
 #define SECS_1970_TO_2000 INT64_C(946684800)
 #define TIMESTAMP_MIN INT64_C(-211813488000000000)
 #define TIMESTAMP_END INT64_C(9223371331200000000)
-#define DATE_END 106741035 /* days: 5874898-01-01 */
+#define DATE_END 2145031949 /* days: 5874898-01-01 */
 
 typedef struct DateParts {
     int year; /* 0 = 1 BC */
@@ -35,7 +35,7 @@ bool is_leap(int year);
 int days_in_month(int year, int month); /* month 1..12 */
 static inline int julian_weekday(int julian)
 {
-    return (julian + 1) % 7 < 0 ? (julian + 1) % 7 + 7 : (julian + 1) % 7;
+    return (julian % 7 + 8) % 7;
 }
 /* ISO 8601: the Julian day of week 1's Monday, and the year whose weeks hold a day of the Gregorian year. */
 int iso_year_start(int year);

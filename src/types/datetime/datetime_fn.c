@@ -313,7 +313,7 @@ static bool date_finite(int32_t d)
 }
 static bool date_ok(int64_t d)
 {
-    return d >= -PG_EPOCH_JDATE && d < 2145031949;
+    return d >= -PG_EPOCH_JDATE && d < DATE_END;
 }
 
 static Status date_plus(FnCtx *fx, int32_t date, int64_t days, int32_t *out)

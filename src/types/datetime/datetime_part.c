@@ -121,7 +121,7 @@ static Field whole(int64_t v)
 int iso_year_start(int year)
 {
     int january4 = date_to_julian(year, 1, 4);
-    return january4 - (julian_weekday(january4) + 6) % 7;
+    return (int)((int64_t)january4 - (julian_weekday(january4) + 6) % 7); /* wraps for the years of a long interval */
 }
 
 int iso_year_of(int year, int julian)

@@ -338,16 +338,16 @@ static void put_day(StrBuf *out, const TemplateItem *item, const Moment *m)
     }
     case DF_DAY_OF_YEAR: put_chars(out, item, 3, m->day_of_year); break;
     case DF_ISO_DAY_OF_YEAR:
-        put_chars(out, item, 3, m->julian - iso_year_start(iso_year_of(m->year, m->julian)) + 1);
+        put_chars(out, item, 3, (int64_t)m->julian - iso_year_start(iso_year_of(m->year, m->julian)) + 1);
         break;
     case DF_DAY: put_chars(out, item, 2, m->day); break;
     case DF_WEEKDAY: put_number(out, item, 1, weekday + 1); break;
     case DF_ISO_WEEKDAY: put_number(out, item, 1, weekday == 0 ? 7 : weekday); break;
-    case DF_WEEK: put_chars(out, item, 2, (m->day_of_year - 1) / 7 + 1); break;
+    case DF_WEEK: put_chars(out, item, 2, ((int64_t)m->day_of_year - 1) / 7 + 1); break;
     case DF_ISO_WEEK:
-        put_chars(out, item, 2, (m->julian - iso_year_start(iso_year_of(m->year, m->julian))) / 7 + 1);
+        put_chars(out, item, 2, ((int64_t)m->julian - iso_year_start(iso_year_of(m->year, m->julian))) / 7 + 1);
         break;
-    case DF_WEEK_OF_MONTH: put_number(out, item, 1, (m->day - 1) / 7 + 1); break;
+    case DF_WEEK_OF_MONTH: put_number(out, item, 1, ((int64_t)m->day - 1) / 7 + 1); break;
     default: put_number(out, item, 1, m->julian); break;
     }
 }

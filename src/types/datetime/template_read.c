@@ -224,7 +224,11 @@ static Status read_year(Reader *r, const DateTemplate *t, uint32_t at)
         }
         r->p = stop;
         f->year_digits = 4;
-        return set_part(r, &t->items[at], (int)(thousands * 1000 + rest), &f->year);
+        int year;
+        if (__builtin_mul_overflow(thousands, 1000, &year) || __builtin_add_overflow(year, rest, &year)) {
+            return err_set(r->fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "value for \"Y,YYY\" in source string is out of range");
+        }
+        return set_part(r, &t->items[at], year, &f->year);
     }
     st = read_number(r, t, at, digits, &f->year, &chars);
     if (st == ST_OK && digits < 4 && chars < 4) {
@@ -345,7 +349,7 @@ static Status read_field(Reader *r, const DateTemplate *t, uint32_t at)
     case DF_WEEKDAY: return read_number(r, t, at, width, &f->weekday, NULL);
     case DF_ISO_WEEKDAY: /* Monday = 1 */
         st = read_number(r, t, at, 1, &f->weekday, NULL);
-        f->weekday = f->weekday + 1 > 7 ? 1 : f->weekday + 1;
+        f->weekday = f->weekday >= 7 ? 1 : f->weekday + 1;
         return st;
     case DF_WEEK:
     case DF_ISO_WEEK: return read_number(r, t, at, width, &f->week, NULL);
@@ -485,11 +489,11 @@ static Status check_clock(Reader *r, Str text, DateParts *p)
 }
 
 /* 0 = 1 BC, as everywhere inside. The 21st century is 2001 to 2100, the 6th before Christ 600 to 501 BC. */
-static int join_year(const Found *f)
+static int64_t join_year(const Found *f)
 {
-    int century = f->bc ? -f->century : f->century;
+    int64_t century = f->bc ? -(int64_t)f->century : f->century;
     if (f->year != 0 && (f->century == 0 || f->year_digits > 2)) {
-        int year = f->bc ? -f->year : f->year;
+        int64_t year = f->bc ? -(int64_t)f->year : f->year;
         return year < 0 ? year + 1 : year;
     }
     int rest = f->year % 100;
@@ -527,7 +531,11 @@ static Status join_date(Reader *r, Str text, DateParts *p)
     const Found *f = &r->found;
     bool ok = true, iso = f->calendar == CALENDAR_ISO;
     int64_t day_of_year = f->day_of_year;
-    *p = (DateParts){.year = join_year(f), .month = 1, .day = 1};
+    const int64_t year = join_year(f);
+    if (year != (int)year || (iso && !valid_julian((int)year, year < 0 ? 12 : 1))) {
+        return overflow(r, text);
+    }
+    *p = (DateParts){.year = (int)year, .month = 1, .day = 1};
     bool given = f->year != 0 || f->century != 0;
     if (f->julian != 0) {
         ok = set_julian(p, f->julian);
@@ -612,10 +620,11 @@ static Status to_date(FnCtx *fx, Str text, Str picture, int32_t *out)
     if (st != ST_OK) {
         return st;
     }
-    if (!valid_julian(p.year, p.month)) {
+    const int julian = valid_julian(p.year, p.month) ? date_to_julian(p.year, p.month, p.day) : -1;
+    if (julian < 0 || julian - PG_EPOCH_JDATE >= DATE_END) {
         return err_set(fx->cx->err, ST_DATETIME_FIELD_OVERFLOW, "date out of range: \"%.*s\"", (int)text.len, text.p);
     }
-    *out = date_to_julian(p.year, p.month, p.day) - PG_EPOCH_JDATE;
+    *out = julian - PG_EPOCH_JDATE;
     return ST_OK;
 }
 
