@@ -1,5 +1,6 @@
 # Every *.spec below this folder; their expected results are PostgreSQL 15's (README.md).
-test('isolation/specs', python, args: [files('run.py'), rustdb_program], suite: 'isolation', protocol: 'tap', timeout: 900, priority: 1)
+test('isolation/specs', python, args: [files('run.py'), rustdb_program, sanitized ? ['--one-server'] : []],
+  suite: 'isolation', protocol: 'tap', timeout: 900, priority: 1)
 test('isolation/anomaly_table', python, args: [files('anomaly_table.py'), rustdb_program, '--tap'], suite: 'isolation', protocol: 'tap', timeout: 300)
 
 # The history checker, in short rounds; `make history` runs long ones.

@@ -73,16 +73,31 @@ def judge_rustdb(spec, results, record):
             yield f"no difference is recorded for: {difference.reason}"
 
 
-def run(spec, options):
+def run(spec, options, shared):
     """Lines that say what is wrong."""
     complaints = []
     try:
-        with target(options.program, options.set, complaints) as connect:
+        with contextlib.nullcontext(shared) if shared else target(options.program, options.set, complaints) as connect:
             results = schedule.play(spec, connect)
         complaints += (judge_postgres if options.program == POSTGRES else judge_rustdb)(spec, results, options.record)
     except (schedule.Stuck, PgError, OSError) as e:
         complaints += str(e).splitlines() or [repr(e)]
     return complaints
+
+
+def run_all(specs, options, shared):
+    print(f"1..{len(specs)}")
+    failed = False
+    for number, spec in enumerate(specs, 1):
+        if spec.only_rustdb and options.program == POSTGRES:
+            print(f"ok {number} - {spec.name} # SKIP {spec.only_rustdb}")
+            continue
+        complaints = run(spec, options, shared)
+        failed |= bool(complaints)
+        for line in complaints[:LINES_SHOWN_MAX]:
+            print("#", line)
+        print(f"{'not ok' if complaints else 'ok'} {number} - {spec.name}", flush=True)
+    return int(failed)
 
 
 def main():
@@ -91,23 +106,16 @@ def main():
     parser.add_argument("files", nargs="*", default=[HERE])
     parser.add_argument("--record", action="store_true", help="write NAME.out from PostgreSQL, or NAME.rustdb.out from RustDB")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the RustDB server")
+    parser.add_argument("--one-server", action="store_true", help="for all files: a new data directory takes seconds under a sanitizer")
     options = parser.parse_intermixed_args()
     try:
         specs = find_specs(options.files)
     except SpecError as e:
         return str(e)
-    print(f"1..{len(specs)}")
-    failed = False
-    for number, spec in enumerate(specs, 1):
-        if spec.only_rustdb and options.program == POSTGRES:
-            print(f"ok {number} - {spec.name} # SKIP {spec.only_rustdb}")
-            continue
-        complaints = run(spec, options)
-        failed |= bool(complaints)
-        for line in complaints[:LINES_SHOWN_MAX]:
-            print("#", line)
-        print(f"{'not ok' if complaints else 'ok'} {number} - {spec.name}", flush=True)
-    return int(failed)
+    complaints = []
+    with target(options.program, options.set, complaints) if options.one_server else contextlib.nullcontext() as shared:
+        status = run_all(specs, options, shared)
+    return "\n".join(complaints) or status
 
 
 if __name__ == "__main__":
