@@ -1,6 +1,7 @@
 # All tests speak TAP. cmocka_env makes cmocka do so, and leaves crashes to the sanitizers, which print more.
 cmocka_env = environment({'CMOCKA_MESSAGE_OUTPUT': 'TAP'})
 cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1:detect_stack_use_after_return=1')
+cmocka_env.prepend('ASAN_OPTIONS', 'malloc_context_size=10:quarantine_size_mb=64') # for speed
 cmocka_env.prepend('UBSAN_OPTIONS', 'print_stacktrace=1')
 cmocka_env.prepend('TSAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:second_deadlock_stack=1')
 cmocka_dep = declare_dependency(
