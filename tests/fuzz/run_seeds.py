@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs a fuzzer once on each of its seeds, and on fixed random inputs, since many have no seeds. Speaks TAP.
+"""Runs a fuzzer once on its seeds, and on fixed random inputs, since many have no seeds. Speaks TAP.
 
     tests/fuzz/run_seeds.py FUZZER_PROGRAM
 """
@@ -16,6 +16,7 @@ import tap  # noqa: E402
 
 FUZZER = pathlib.Path(sys.argv[1]).resolve()
 RANDOM_INPUTS = 100
+STRIDES = {"lib_fuzz_sql": 10}  # All its seeds take minutes, and repeat the statements of the SQL files.
 
 
 def random_input(number: int) -> bytes:
@@ -30,7 +31,7 @@ def no_input_fails() -> None:
         subprocess.run([sys.executable, HERE / "seeds.py", FUZZER.name, folder], check=True)
         for number in range(RANDOM_INPUTS):
             (folder / f"random-{number}").write_bytes(random_input(number))
-        inputs = sorted(os.listdir(folder))
+        inputs = sorted(os.listdir(folder))[::STRIDES.get(FUZZER.name, 1)]
         done = subprocess.run([FUZZER, *inputs], cwd=folder, env=os.environ | {"TMPDIR": name}, capture_output=True,
                               text=True, errors="replace", check=False)
         _, *runs = done.stderr.split("Running: ")
