@@ -46,11 +46,11 @@ typedef struct GuardOwner {
     Log *log;              /* NULL = none */
     const char *statement; /* the text that runs, with its passwords hidden */
     const uint32_t *statement_len;
-    struct CodePaths *paths;  /* of its engine (base/code_paths.h); NULL = nobody counts */
-    bool is_protocol;         /* it stands for a connection or a request, and has no statement (net/protocol_guard.h) */
-    bool contains;        /* false: every failure aborts */
-    bool failed;          /* a failure has been contained, */
-    GuardFailure failure; /* and this was the first */
+    struct CodePaths *paths; /* of its engine (base/code_paths.h); NULL = nobody counts */
+    bool is_protocol;        /* it stands for a connection or a request, and has no statement (net/protocol_guard.h) */
+    bool contains;           /* false: every failure aborts */
+    bool failed;             /* a failure has been contained, */
+    GuardFailure failure;    /* and this was the first */
 } GuardOwner;
 
 typedef struct Guard {

@@ -31,8 +31,8 @@ typedef enum ApplyKind {
 typedef struct Unsettled {
     uint32_t level; /* the depth of its frame */
     GroupId group;
-    uint64_t from; /* where they begin in the group's queue; those before belong to enclosing statements */
-    uint64_t next; /* of references_settle_generation */
+    uint64_t from;   /* where they begin in the group's queue; those before belong to enclosing statements */
+    uint64_t next;   /* of references_settle_generation */
     bool is_settled; /* until the statement changes more there */
 } Unsettled;
 
