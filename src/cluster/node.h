@@ -17,6 +17,7 @@
 #ifndef RDB_CLUSTER_NODE_H
 #define RDB_CLUSTER_NODE_H
 
+#include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine.h"
 
 typedef struct ClusterNode ClusterNode;
@@ -45,8 +46,12 @@ enum {
     NODE_CANNOT_WRITE = 1u << 0, /* its disk is full or fails, so it should not lead */
     NODE_IS_STOPPING = 1u << 1,  /* it should get neither clients nor the lead */
     NODE_IS_ENCRYPTED = 1u << 2,
-    NODE_IS_DAMAGED = 1u << 3,   /* it has met a damaged page, and will return under a new id */
-    NODE_IS_UPGRADING = 1u << 4, /* it leads, and its program has a later format than its group */
+    NODE_IS_DAMAGED = 1u << 3, /* it has met a damaged page, and will return under a new id */
+    /*
+     * It leads, and its program has a later format than its group. The programs of two successive formats use different
+     * bits, or the earlier one would wait in rustdb_cluster_wait() for an upgrade that it holds up itself.
+     */
+    NODE_IS_UPGRADING = 1u << (4 + CATALOG_FORMAT % 2),
 };
 
 /*
