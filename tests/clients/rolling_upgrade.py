@@ -6,6 +6,7 @@
 tools/build_release.sh makes the old program. Each program needs its rustdb-raft.so. `short` runs the first case only.
 """
 import contextlib
+import dataclasses
 import os
 import pathlib
 import re
@@ -17,7 +18,7 @@ import threading
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/wire"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+from cluster import Cluster, Node, wait_until  # noqa: E402
 from cluster_ledger import Ledger  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
@@ -41,6 +42,63 @@ UPDATE account SET balance = balance + :amount WHERE id = :b;
 INSERT INTO transfer VALUES (:b, :amount);
 END;
 """
+
+
+@dataclasses.dataclass
+class Trial:
+    """Of one row of features.def. {0} is a schema, of which each program fills one. {1} may distribute a table."""
+    prepare: str  # works under the old format
+    use: str  # answers true under both formats, with either program
+    change: str  # after it, `use` needs the new format
+    refusal: str | None  # the SQLSTATE of `change` until then; None: it is not refused, and waits for the format
+
+
+TRIALS = {
+    "BOUND_WRITES": Trial(
+        """SET LOCAL search_path = {0}; CREATE TYPE mood AS ENUM ('low'); CREATE SEQUENCE s;
+           CREATE FUNCTION twice(int) RETURNS int RETURN 2 * $1;
+           CREATE TABLE t (id int PRIMARY KEY, m mood, n bigint); CREATE TABLE fired (i int);
+           CREATE RULE r AS ON INSERT TO fired WHERE i > 0 DO INSTEAD DELETE FROM t WHERE id <> twice(new.i);
+           CREATE FUNCTION put(i int) RETURNS bigint BEGIN ATOMIC
+               INSERT INTO t VALUES (twice(i), 'low', 1), (0, NULL, 1)
+                   ON CONFLICT (id) DO UPDATE SET n = nextval('{0}.s');
+               INSERT INTO fired VALUES (i); SELECT count(*) FROM t;
+           END""",
+        "SELECT {0}.put(3) = 1",
+        "ALTER TABLE {0}.t RENAME id TO key; ALTER TABLE {0}.t RENAME TO u; ALTER SEQUENCE {0}.s RENAME TO z", "0A000"),
+    "EVENT_GENERATIONS": Trial(
+        """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};
+           CREATE TABLE {0}.child (id int REFERENCES {0}.parent ON DELETE CASCADE) {1}""",
+        """INSERT INTO {0}.parent SELECT generate_series(1, 20); INSERT INTO {0}.child TABLE {0}.parent;
+           DELETE FROM {0}.parent; SELECT count(*) = 0 FROM {0}.child""",
+        """CREATE FUNCTION {0}.sees_none() RETURNS trigger LANGUAGE plpgsql
+               AS 'BEGIN ASSERT NOT EXISTS (TABLE {0}.child); RETURN NULL; END';
+           CREATE TRIGGER sees_none AFTER DELETE ON {0}.child FOR EACH ROW EXECUTE FUNCTION {0}.sees_none()""", None),
+}
+DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
+
+
+def newer_trials() -> list[Trial]:
+    """A feature without a trial fails the test. The trials begin with format 5, and need format 4."""
+    table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
+    features = re.findall(r"(?m)^FEATURE\((\w+), (\d+),", table)
+    return [TRIALS[name] for name, since in features if int(since) > OLD_FORMAT > 3]
+
+
+def prepare_features(leader: Node, schema: str, placement: str = "") -> None:
+    leader.rows(f"CREATE SCHEMA {schema}")
+    for trial in newer_trials():
+        leader.rows(trial.prepare.format(schema, placement))
+
+
+def try_features(leader: Node, are_active: bool) -> None:
+    for trial in newer_trials():
+        for schema in "by_old", "by_new":
+            if are_active:
+                leader.rows(trial.change.format(schema))
+            elif trial.refusal:
+                assert failure(leader, trial.change.format(schema)) == trial.refusal, trial
+            assert value(leader, trial.use.format(schema)) == "t", trial
 
 
 def value(node, sql, **more):
@@ -142,7 +200,8 @@ def refuses_old_program(node):
     assert done.returncode != 0 and f"has format version {NEW_FORMAT}" in done.stderr, done
     node.program = OLD
     node.launch()
-    wait_until(lambda: "disagree on the version of the catalog format" in node.log(), "the refusal of the old program")
+    refusal = f"has format version {NEW_FORMAT}" if OLD_FORMAT > 3 else "disagree on the version of the catalog format"
+    wait_until(lambda: refusal in node.log(), "the refusal of the old program")
     node.kill()
     node.program = NEW
     node.start()
@@ -156,6 +215,7 @@ def an_encrypted_cluster_is_upgraded():
             load = Pgbench(cluster)
             assert load.run("-i", "-I", "dtGp").returncode == 0
             unreadable = unreadable_views(cluster.leader())
+            prepare_features(cluster.leader(), "by_old")
             with Ledger(cluster, clients=1), load:
                 restart(second, NEW, load)
                 make_leader(cluster, second)
@@ -164,7 +224,10 @@ def an_encrypted_cluster_is_upgraded():
                 assert unreadable_views(second) <= unreadable
                 for _, name, arguments in NEW_FUNCTIONS:
                     assert arguments != "0" or failure(second, f"SELECT {name}()") == "55000", name
+                prepare_features(second, "by_new")
+                try_features(second, are_active=False)
                 restart(second, OLD, load)  # the way back is open
+                try_features(cluster.leader(), are_active=False)
                 restart(second, NEW, load)
                 restart(first, NEW, load)
                 assert third.stop() == 0
@@ -178,6 +241,7 @@ def an_encrypted_cluster_is_upgraded():
                             assert session.query(f"SELECT to_regclass('{view}')")[0].rows[0][0] is None
                     restart(third, NEW, load)
                     has_new_format(cluster)
+                    try_features(cluster.leader(), are_active=True)
                     for session in sessions:  # they go on, and see the new objects
                         for view in NEW_VIEWS:
                             session.query(f"TABLE {view} LIMIT 0")
@@ -197,6 +261,7 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
         print(TRANSFER, file=script, flush=True)
         first, second, third = cluster.nodes
         first.rows(SHARDED)
+        prepare_features(first, "by_old", DISTRIBUTED)
         cluster.settle()
         first.rows("INSERT INTO account SELECT i, 0 FROM generate_series(1, 200) i; INSERT INTO fee VALUES (1)")
         with Ledger(cluster, clients=1), Pgbench(cluster, "-f", script.name) as load:
@@ -209,10 +274,13 @@ def a_cluster_with_distributed_tables_is_upgraded_and_grows():
             restart(fourth, NEW, load)
             make_leader(cluster, second)
             value(second, "CREATE INDEX IF NOT EXISTS mixed ON transfer (amount); SELECT 1")
+            prepare_features(second, "by_new", DISTRIBUTED)
+            try_features(second, are_active=False)
             restart(first, NEW, load)
             keeps_old_format(cluster)
             restart(third, NEW, load)
             has_new_format(cluster)
+            try_features(cluster.leader(), are_active=True)
             groups = value(first, "SELECT count(DISTINCT group_id) FROM rustdb_replicas")
             upgraded = set(re.findall(rf"(group \d+: )?upgrade: step to format {NEW_FORMAT}",
                                       "".join(node.log() for node in cluster.nodes)))
