@@ -31,7 +31,7 @@ def assignments(q: Queries, table: Table, scope: Scope, moves: bool = True) -> s
 def change(q: Queries, table: Table) -> str:
     dice, name, partner = q.dice, table.name, q.table()
     own, other, rows = q.scope_of(table, "x"), q.scope_of(partner, "y"), dice.choice([1, 1, 3, 30, 120])
-    few = dice.one(f"x.id = ‹{dice.number()}›", f"x.k = ‹{dice.number()}›",
+    few = dice.one(f"x.id = ‹{dice.number()}›", f"x.k = ‹{dice.number()}›", f"x.id < ‹{dice.number()}›",
                    lambda: f"x.id%5 = ‹{dice.randrange(5)}› and {q.condition(own, 1)}",
                    lambda: f"(x.id = ‹{dice.number()}› or {q.sublink(lookups.keys_of(q, table)[:1], 1)})",
                    lambda: lookups.condition(q, table))
@@ -56,7 +56,7 @@ def change(q: Queries, table: Table) -> str:
         second = "insert into notes select 'gone', id from gone" if into is table or dice.chance(.5) else (
             f"insert into {into.name} ({NAMES}) select distinct on (id) * from gone order by {SORTABLE} "
             "on conflict do nothing")
-        reader = dice.one("digits", "put", f"gone join {name} using (id)", "(table gone limit 1) q")
+        reader = dice.one("digits", "digits", "digits", "put", f"gone join {name} using (id)", "(table gone limit 1) q")
         return (f"with gone as (delete from {name} x where {few} returning {NAMES})" +
                 (dice.maybe(.3, f" {second}") or f", put as ({second} returning id) select count(*) from {reader}"))
 

@@ -56,7 +56,7 @@ def values(dice: Dice, rows: int) -> str:
 
     def special(usual: str, *rare: str) -> str:
         cases = "".join(f" when {i + 2} then '{value}'" for i, value in enumerate(rare))
-        return f"case i%{dice.choice([11, 211])}{cases} else {usual} end" if dice.chance(.25) else usual
+        return f"case i%{dice.choice([11, 211])}{cases} else {usual} end" if dice.chance(.5) else usual
 
     mixed, place = "case when i%3=1 then (i%50)::text else 'n/a' end", "i*37%101, i*i%103"
     lists = [
@@ -69,7 +69,7 @@ def values(dice: Dice, rows: int) -> str:
         special(f"timestamp '2024-01-01'+{x()}*interval '6h'", "infinity", "-infinity", "1969-12-31 23:59:59.5"),
         f"timestamptz '2024-01-01Z'+{x()}*interval '3h'", f"{x()}%2=0",
         f"jsonb_build_object('a', {x()}, 's', 'w'||i%3, 'v', {mixed})",
-        special(f"array[i%7, {x()}]", "{}", "{1,1}", "[0:1]={1,1}", "[2:3]={1,1}"),
+        special(f"array[i%7, {x()}]", "{}", "{-1,1}", "[0:1]={-1,1}", "[2:3]={-1,1}"),
         f"int4range(i%40, i%40+abs({x()})%9)", mixed, f"point({place})",
         sides(f"array[{place}]::vector", f"point({place})")]
     return ", ".join(opt(f"{value} as {name}", "null") for value, name in zip(lists, list(COLUMNS)[1:], strict=True))

@@ -113,7 +113,7 @@ class Expressions(abc.ABC):
 
     def comparison(self, scope: Scope, depth: int = 0) -> str:
         dice, kind = self.dice, self.kind(scope)
-        if kind in TESTS and dice.chance(.3 if kind in ("int", "text") else .85):
+        if kind in TESTS and dice.chance({"int": .3, "text": .5}.get(kind, .85)):
             return f"({self.fill(dice.choice(TESTS[kind]), scope)})"
         value, other = self.value(scope, kind, depth, .2), self.comparable(kind)
         sign, constant = dice.one("<", "<=", ">", ">=", ">=", "<>", "=", "="), self.constant(other)

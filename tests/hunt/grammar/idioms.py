@@ -1,5 +1,5 @@
 """Statements of reports and applications that have a rewrite or a fast path of their own, with random parts."""
-from hunt.grammar.columns import Scope
+from hunt.grammar.columns import KIND_OF, Scope
 from hunt.grammar.queries import Queries, outputs_of, select_list
 from hunt.markup import fixed, opt
 
@@ -32,7 +32,8 @@ def filtered_join(q: Queries) -> str:
     dice, table = q.dice, q.table()
     key = dice.choice(table.keys)[0]
     scope = q.scope_of(table, "x")
-    test = q.sublink(scope, 0)
+    test = dice.one(q.sublink(scope, 0),
+                    f"(x.g {dice.one('<> all', '> all', '< any')} (select x.k + half from digits))")
     return (f"select x.id, y.g from {table.name} x {dice.maybe(.6, 'left ', 'left ', 'right ')}join {q.table().name} y "
             f"on y.{key} = x.{key} where {opt(dice.one(test, q.around(test, scope)), test)}")
 
@@ -45,6 +46,23 @@ def groups(q: Queries) -> str:
     having = opt(dice.maybe(.3, f" having {q.aggregate(scope, 'int')} > ‹{dice.randrange(4)}›"))
     return q.finished(f"select {select_list(outputs)} from {source}{q.where(scope, 0, [])} "
                       f"group by {sets} ({', '.join(keys)}){having}", len(outputs))
+
+
+def values(q: Queries) -> str:
+    """The different values of any column, in order."""
+    dice, table, column = q.dice, q.table().name, q.dice.choice(list(KIND_OF))
+    return dice.one(f"select distinct {column} from {table}",
+                    *[f"select {column}, count(*) from {table} group by 1"] * 2
+                    ) + q.final_order([f"1{dice.direction()}"], .9)
+
+
+def key_counts(q: Queries) -> str:
+    """Aggregates of the keys that place rows in partitions and shards."""
+    dice, table = q.dice, q.table()
+    columns = [*table.unique, *dice.sample(list(KIND_OF), 2)]
+    counts = [opt(f"count({dice.maybe(.7, 'distinct ')}{column})", "0") for column in columns]
+    key = dice.choice(columns)
+    return f"select {select_list(counts)} from {table.name} group by {dice.one('()', key, f'rollup ({key})')}"
 
 
 def windows(q: Queries) -> str:
@@ -116,5 +134,5 @@ def similar(q: Queries) -> str:
 
 
 def idioms(q: Queries) -> str:
-    usual = [totals, groups, correlated, filtered_join]
-    return q.dice.choice([*usual, *usual, windows, top, shared, star, similar, walk])(q)
+    usual = [totals, groups, correlated, filtered_join, values]
+    return q.dice.choice([*usual, *usual, windows, top, shared, star, similar, walk, key_counts])(q)

@@ -51,11 +51,17 @@ def condition(q: Queries, table: Table, depth: int = 2) -> str:
         tests += [q.condition([last], dice.chance(.3)) for _ in range(dice.choice([1, 1, 2]))]
         return " and ".join(opt(test, "true") for test in tests + [f"x.{dice.choice(PREDICATES)}"] * dice.chance(.2))
 
+    def like_a_row() -> str:
+        """Takes the leading keys from a row, so that the search finds something."""
+        *equal, last = keys
+        rest = f"from {table.name} x where id = ‹{1 + dice.number()}› order by 1 limit 1"
+        return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal), q.comparison([last])])
+
     def row_list() -> str:
         rows = ("(" + ", ".join(q.constant(key.kind) for key in keys) + ")" for _ in range(dice.randint(1, 5)))
         return f"({', '.join(key.text for key in keys)}) in ({', '.join(rows)})"
 
-    return f"({dice.one(prefix, prefix, prefix, row_list, lambda: keyset(q, table, keys))})"
+    return f"({dice.one(prefix, prefix, prefix, like_a_row, like_a_row, row_list, lambda: keyset(q, table, keys))})"
 
 
 def source(q: Queries, table: Table) -> str:
@@ -78,7 +84,7 @@ def source(q: Queries, table: Table) -> str:
 def lookups(q: Queries) -> str:
     dice, table = q.dice, q.table()
     keys, where = keys_of(q, table), opt(f" where {condition(q, table)}")
-    if dice.chance(.35):
+    if dice.chance(.55):
         if table.layout == "plain" and not table.cover and not table.placement and dice.chance(.15):
             where = f" where ctid {dice.one('in (', '= any (array')}(select ctid from {table.name} x{where}))"
         lock = dice.maybe(.2 * (table.cover != "parquet"), " for update", " for share skip locked")

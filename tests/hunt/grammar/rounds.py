@@ -17,7 +17,8 @@ READS: dict[str, Callable[[Queries], str]] = {
     "idioms": idioms.idioms, "nullable": shapes.nullable,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
-            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 26, "changes": 8, "nullable": 4}
+            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 32,
+            "changes": 8, "nullable": 4}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"debug_groups": (.3, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {

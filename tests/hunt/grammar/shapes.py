@@ -126,6 +126,8 @@ def nullable(q: Queries) -> str:
     for _ in range(dice.randrange(3)):
         text = layer(q, text, kinds, [""] * len(kinds))
     right = outputs_of("q", kinds)
+    if dice.chance(.3):
+        text = opt(f"select *, {dice.one('count(*) over ()', q.window_call(right, 'int'))} more from ({text}) q", text)
     how = "left" if lateral else dice.one("left", "left", "full")
     return (f"select {outer[0].text}, q.* from {left} {how} join {lateral}({text}) q "
             f"on {q.tie(outer, right, how == 'full')}{dice.maybe(.3, q.where(right, 0, []))}")

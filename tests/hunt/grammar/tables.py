@@ -50,7 +50,7 @@ class Table:
     def partitioning(self) -> tuple[str, list[str]]:
         """The clause, and bounds that take every row."""
         dice = self.dice
-        key, method = dice.one("id", "k", "z", *LIMITS), dice.one("range", "range", "list", "hash")
+        key, method = dice.one("id", "k", "z", *LIMITS), dice.one("range", "range", "range", "list", "hash")
         self.unique.append(key)
         self.keys.append([key])
         limits = [limit for limit in LIMITS[key] if dice.chance(.7)]
@@ -131,7 +131,7 @@ class Table:
         name, base = self.name, self.base
         visible = self.dice.one("id % 7 <> 3", "k is distinct from 2", "id > 2 or o")
         if self.cover == "parquet":
-            stored = ", ".join(f"{c}::text" if c in "n u d s j r p e".split() else c for c in COLUMNS)
+            stored = ", ".join(f"{c}::text" if c in "n u d s j a r p e".split() else c for c in COLUMNS)
             typed = ", ".join(f"{c}::{'vector(2)' if c == 'e' else t}" for c, t in COLUMNS.items())
             temporary = "temporary " * (self.placement == "temporary")
             yield sides(f"copy (select {stored} from {base}) to '$FOLDER/{name}.parquet' (format parquet); "
