@@ -18,7 +18,7 @@ static const char *const ROW_NAMES[ROW_KINDS] = {"old", "new"};
 /* The rows that a statement would change. */
 typedef struct ChangedRows {
     Logical *root;
-    RangeItem *items[ROW_KINDS]; /* NULL: the command has no such row */
+    RangeItem *items[ROW_KINDS];   /* NULL: the command has no such row */
     BIND_VEC(RangeItem *) carried; /* the statement's FROM items, which its RETURNING may name */
 } ChangedRows;
 
