@@ -35,10 +35,10 @@ def guarded(q: Queries) -> tuple[str, str]:
 
 def underestimated(q: Queries, table: str) -> str:
     """A subquery's correlation is its guard. It is planned for one run, and must stay safe if it adapts to many."""
-    rest = f"from {table} x where x.id = y.id and (x.j->>'v')::numeric > ‹{q.dice.randrange(30)}›"
+    rest = f"from {table} x where x.id = y.id*3+1 and (x.j->>'v')::numeric > ‹{q.dice.randrange(30)}›"
     subquery = q.dice.one(*[f"exists (select {rest})"] * 3, f"(select count(*) {rest})", f"y.g in (select x.g {rest})")
     return (f"select y.id, {subquery} from {table} y "
-            "where (y.id + length(y.m)*0)%3 = 1 and (y.id + length(y.m))*0 = 0")
+            "where (y.id + length(y.m))*0 = 0 and (y.id - length(y.m))*0 = 0")
 
 
 def guards(q: Queries) -> str:
@@ -51,8 +51,8 @@ def guards(q: Queries) -> str:
     view = f"(select x.*, {risk} risk from {rows}) x"
     good = f"(select x.id from {rows} where {guard} offset 0) y"
     columns = "id, k, g, b, h, m, j"
-    if table.layout == "plain" and not table.cover and table.placement != "distributed" and dice.chance(.2):
-        return underestimated(q, table.name)
+    if table.layout == "plain" and table.placement != "distributed" and dice.chance(.3):
+        return underestimated(q, table.base)
     return dice.one(
         f"select x.id from (select {columns} from {rows} except {dice.maybe(.3, 'all ')}"
         f"select {columns} from {rows} where ({guard}) is not true) x where {test}",

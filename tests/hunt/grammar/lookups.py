@@ -1,4 +1,6 @@
 """Queries that a table's indexes or partition bounds can answer."""
+from collections.abc import Iterator
+
 from hunt.grammar.columns import KEYS, KIND_OF, SORTABLE, Column, Scope
 from hunt.grammar.queries import Queries, select_list
 from hunt.grammar.tables import LIMITS, PREDICATES, Table
@@ -33,6 +35,13 @@ def at_bound(q: Queries, table: Table) -> str:
     return f"x.{key} {dice.one('<', '<=', '=', '>=', '>')} ‹{dice.choice(LIMITS[key])}::{dice.choice(types)}›"
 
 
+def like_a_row(q: Queries, table: Table, keys: Scope) -> str:
+    """Takes the leading keys from a row, so that the search finds something."""
+    *equal, last = keys
+    rest = f"from {table.name} x where id = ‹{1 + q.dice.number()}› order by 1 limit 1"
+    return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal), q.comparison([last])])
+
+
 def condition(q: Queries, table: Table, depth: int = 2) -> str:
     dice, keys = q.dice, keys_of(q, table)
     if depth > 0 and dice.chance(.35):
@@ -51,17 +60,20 @@ def condition(q: Queries, table: Table, depth: int = 2) -> str:
         tests += [q.condition([last], dice.chance(.3)) for _ in range(dice.choice([1, 1, 2]))]
         return " and ".join(opt(test, "true") for test in tests + [f"x.{dice.choice(PREDICATES)}"] * dice.chance(.2))
 
-    def like_a_row() -> str:
-        """Takes the leading keys from a row, so that the search finds something."""
-        *equal, last = keys
-        rest = f"from {table.name} x where id = ‹{1 + dice.number()}› order by 1 limit 1"
-        return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal), q.comparison([last])])
-
     def row_list() -> str:
         rows = ("(" + ", ".join(q.constant(key.kind) for key in keys) + ")" for _ in range(dice.randint(1, 5)))
         return f"({', '.join(key.text for key in keys)}) in ({', '.join(rows)})"
 
-    return f"({dice.one(prefix, prefix, prefix, like_a_row, like_a_row, row_list, lambda: keyset(q, table, keys))})"
+    return f"({dice.one(prefix, prefix, prefix, row_list, like_a_row(q, table, keys), keyset(q, table, keys))})"
+
+
+def each_key(q: Queries) -> Iterator[str]:
+    """Plain searches by the partitioning and some indexes of every table."""
+    for table in q.tables:
+        tests = [at_bound(q, table) for _ in range(4) if table.partitions]
+        tests += [like_a_row(q, table, keys_of(q, table)) for _ in range(3)]
+        yield "select " + select_list([opt(f"(select count(*) from {table.name} x where {test})", "0")
+                                       for test in tests])
 
 
 def source(q: Queries, table: Table) -> str:

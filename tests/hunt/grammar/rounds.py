@@ -7,7 +7,7 @@ from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
 from hunt.grammar.tables import Table
-from hunt.markup import opt, parametrised, sides, type_of
+from hunt.markup import fixed, opt, parametrised, sides, type_of
 from hunt.steps import Action, Script, Step
 
 READS: dict[str, Callable[[Queries], str]] = {
@@ -33,10 +33,17 @@ SETTINGS = {
 DISABLED = [["seqscan", "seqscan indexscan", "seqscan indexscan", "seqscan bitmapscan", "indexscan bitmapscan"],
             ["hashjoin nestloop", "hashjoin nestloop", "hashjoin mergejoin", "nestloop mergejoin", "hashjoin"],
             ["hashagg", "sort", "hashagg sort", "incremental_sort"]]
+# A short statement is cheap. If it has one of these words, it also runs by the method that the planner seldom takes.
+SHORT_CHARACTERS = 220
+RARE_METHODS = {" join ": "hashjoin nestloop seqscan", " group by ": "hashagg", " and ": "seqscan indexscan"}
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
            *extremes.FUNCTIONS, *changes.FUNCTIONS]
+
+
+def turned_off(methods: str) -> tuple[str, ...]:
+    return tuple(f"enable_{method}=off" for method in methods.split())
 
 
 class Round:
@@ -52,8 +59,8 @@ class Round:
                      if self.dice.chance(probability))
 
     def conditions(self) -> tuple[str, ...]:
-        methods = " ".join(self.dice.maybe(.4, *choices) for choices in DISABLED).split()
-        settings = *self.settings(SETTINGS), *(f"enable_{method}=off" for method in methods)
+        methods = " ".join(self.dice.maybe(.4, *choices) for choices in DISABLED)
+        settings = *self.settings(SETTINGS), *turned_off(methods)
         if max(table.rows for table in self.tables) > 2000:  # Equal hashes take quadratic time.
             return tuple(s for s in settings if not s.endswith(("=equal_hashes", "='all'")))
         return settings
@@ -95,6 +102,10 @@ class Round:
                 settings = tuple(s for s in settings if s != "debug_estimate_scale=1000")
             form = dice.choice(CHANGE_FORMS if probe or re.search(" for (update|share)", text) else READ_FORMS)
             yield Step(Action.TRIAL, text, family, settings, form, probe)
+        written = fixed(text)
+        for word, methods in RARE_METHODS.items():
+            if word in written and len(written) < SHORT_CHARACTERS:
+                yield Step(Action.TRIAL, text, family, turned_off(methods), probe=probe)
         if family not in ("guards", "extremes") and dice.chance(.03):
             yield from (Step(Action.TRIAL, self.varied(text), family, probe=probe) for _ in range(3))
 
@@ -110,6 +121,7 @@ class Round:
         for number in range(count):
             if number % 60 == 0:
                 yield self.environment()
+                yield from (Step(Action.TRIAL, text, "keys", self.conditions()) for text in lookups.each_key(self.q))
             yield from self.trials(self.families)
         yield Step(Action.CONTROL, "rollback", session=1)
 
