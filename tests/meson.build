@@ -1,9 +1,12 @@
 # All tests speak TAP. cmocka_env makes cmocka do so, and leaves crashes to the sanitizers, which print more.
 cmocka_env = environment({'CMOCKA_MESSAGE_OUTPUT': 'TAP'})
-cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1:detect_stack_use_after_return=1')
+cmocka_env.prepend('ASAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:handle_sigfpe=2:handle_sigill=2:detect_leaks=1')
 cmocka_env.prepend('ASAN_OPTIONS', 'malloc_context_size=10:quarantine_size_mb=64') # for speed
 cmocka_env.prepend('UBSAN_OPTIONS', 'print_stacktrace=1')
 cmocka_env.prepend('TSAN_OPTIONS', 'handle_segv=2:handle_sigbus=2:second_deadlock_stack=1')
+# Also finds pointers into stack frames that have returned, and is slower.
+stack_env = cmocka_env
+stack_env.prepend('ASAN_OPTIONS', 'detect_stack_use_after_return=1')
 cmocka_dep = declare_dependency(
   dependencies: dependency('cmocka'),
   link_whole: static_library('pick_case', 'pick_case.c', dependencies: dependency('cmocka')),
@@ -61,6 +64,6 @@ if fuzz or sanitize.contains('address')
       link_args: fuzz ? ['-fsanitize=fuzzer'] : [],
     )
     test('fuzz' / fs.stem(source), python, args: [files('fuzz/run_seeds.py'), program],
-      suite: 'fuzz', protocol: 'tap', env: cmocka_env, timeout: 300, priority: 1)
+      suite: 'fuzz', protocol: 'tap', env: stack_env, timeout: 300, priority: 1)
   endforeach
 endif

@@ -246,7 +246,8 @@ AVX2 static uint32_t estimate_avx2(const Probe *p, const CodeBlock *block, float
 
 /* ---- AVX-512: two bytes of each code at a time ---- */
 
-#define AVX512 __attribute__((target("avx512f,avx512bw")))
+/* With detect_stack_use_after_return, gcc 12 misaligns locals of 64 bytes. The narrower kernels are sanitized. */
+#define AVX512 __attribute__((target("avx512f,avx512bw"), no_sanitize_address))
 
 AVX512 INLINED __m256i fold(__m512i sums)
 {

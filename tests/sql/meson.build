@@ -1,6 +1,6 @@
 # sqllogictest files over the wire; their answers are PostgreSQL 15's (tools/slt_record.py).
 test('sql/files', python, args: [files('run.py'), rustdb_program],
-  suite: ['sql', 'sanitized'], protocol: 'tap', env: cmocka_env, timeout: 900, priority: 2)
+  suite: ['sql', 'sanitized'], protocol: 'tap', env: stack_env, timeout: 900, priority: 2)
 
 # The same files with the same answers in-process, through the library.
 if not sanitized # their runtime must be the first library, and here it would come after Python

@@ -122,7 +122,8 @@ SUMS(4, )
 #include <immintrin.h>
 
 SUMS(8, __attribute__((target("avx2"))))
-SUMS(16, __attribute__((target("avx512f"))))
+/* With detect_stack_use_after_return, gcc 12 misaligns locals of 64 bytes. The narrower kernels are sanitized. */
+SUMS(16, __attribute__((target("avx512f"), no_sanitize_address)))
 
 /* Every processor with AVX2 has F16C. */
 __attribute__((target("avx2,f16c"))) static void widen_f16c(const void *halves, size_t n, float *out)
