@@ -23,10 +23,12 @@ LIMITS = {
 
 
 class Table:
-    """Statements use `name`. Under a cover that is a view, and `base` has the rows."""
+    """Statements use `name`. Under a cover that is a view, and `base` has the rows.
+
+    A `permanent` table is for rounds that change its rows and its definition from two sessions."""
 
     def __init__(self, dice: Dice, name: str, rows: int, shards: bool, permanent: bool) -> None:
-        self.dice, self.name, self.rows = dice, name, rows
+        self.dice, self.name, self.rows, self.permanent = dice, name, rows, permanent
         self.layout = dice.one("plain", "plain", "plain", "partitioned", "partitioned", "inherited")
         self.placement = dice.maybe(0 if permanent else .15, "temporary", "unlogged")
         if self.layout != "inherited" and dice.chance(.8 if shards else .05):
@@ -83,7 +85,9 @@ class Table:
                 yield (f"{self.create(name)} ({', '.join(dice.sample(columns, len(columns)))}){options}; "
                        f"alter table {base} attach partition {name} {bound}")
                 continue
-            clause, below = self.partitioning() if dice.chance(.08) else ("", [])
+            # After a DETACH, PostgreSQL 15 still checks the old bounds in the partitions of a default partition.
+            divided = dice.chance(.08) and not (self.permanent and bound == "default")
+            clause, below = self.partitioning() if divided else ("", [])
             yield "; ".join([f"{self.create(name)} partition of {base} {bound}{clause}",
                              *(f"{self.create(f'{name}_{i}')} partition of {name} {b}" for i, b in enumerate(below))])
         if self.layout == "inherited":
