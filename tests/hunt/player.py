@@ -96,6 +96,8 @@ class Player:
         if nested:
             session.run(undo if ours.error else keep)
         if ours.error == REFUSED:
+            if text.startswith("prepare "):  # A rollback does not undo that.
+                oracle.run(f"deallocate {text.split()[1]}")
             self.report.skip(step, "refused", ours.message)
             return None
         self.report.count(step, theirs)
