@@ -309,6 +309,9 @@ typedef struct SetProject {
     uint16_t *from; /* [capacity] the input row of each */
     const Chunk *in;
     uint32_t row;
+    uint32_t ready; /* rows of `in` whose arguments are computed; the others become `rest` when their turn comes */
+    Chunk rest;
+    uint16_t *rest_sel;
     bool running; /* the functions, for input row `row` */
 } SetProject;
 
@@ -325,7 +328,8 @@ static Status set_open(Op *op)
     uint32_t n = child->n_columns + s->lockstep.n_columns;
     ValueType *types = ARENA_ARRAY(&e->arena, ValueType, n);
     s->from = ARENA_ARRAY(&e->arena, uint16_t, op->capacity);
-    if (types == NULL || s->from == NULL) {
+    s->rest_sel = ARENA_ARRAY(&e->arena, uint16_t, op->child[0]->capacity);
+    if (types == NULL || s->from == NULL || s->rest_sel == NULL) {
         return ctx_nomem(e->cx, n * sizeof *types);
     }
     memcpy(types, child->types, child->n_columns * sizeof *types);
@@ -337,12 +341,12 @@ static Status set_open(Op *op)
     return st == ST_OK ? op_exprs_open(op, &p->u.functions.output, op->capacity, &s->output) : st;
 }
 
-/* Gathers rows until the chunk is full or the input is used up. */
+/* Gathers rows until the chunk is full, it has the rows that are wanted, or the computed arguments are used up. */
 static Status gather(Op *op, SetProject *s)
 {
     uint32_t first = op->node->left->n_columns;
     Chunk *rows = s->rows;
-    while (rows->count < rows->capacity && s->row < chunk_rows(s->in)) {
+    while (rows->count < rows->capacity && (rows->count == 0 || rows->count < op->wanted) && s->row < s->ready) {
         uint32_t row = sel_row(s->in->sel, s->row);
         uint32_t n = 0;
         Status st = s->running ? ST_OK : lockstep_start(op, &s->lockstep, row);
@@ -368,11 +372,17 @@ static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     SetProject *s = op->state;
     Status st = ST_OK;
+    if (in == NULL && s->in != NULL && s->row == s->ready && s->ready < chunk_rows(s->in)) {
+        chunk_rest(s->in, s->ready, s->rest_sel, &s->rest);
+        in = &s->rest;
+    }
     if (in != NULL) {
+        OpExprs *args = &s->lockstep.args;
         s->in = in;
         s->row = 0;
         s->running = false;
-        st = op_exprs_eval(&s->lockstep.args, in, in->sel, chunk_rows(in));
+        s->ready = args->in_turn || s->output.in_turn || (args->is_paced && op->wanted < UINT32_MAX) ? 1 : chunk_rows(in);
+        st = op_exprs_project(args, in, in->sel, &s->ready);
     }
     op->child[0]->wanted = op_wanted_of_child(op);
     if (s->in == NULL || op->ended[0]) {
@@ -381,7 +391,9 @@ static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     chunk_reset(s->rows);
     st = st == ST_OK ? gather(op, s) : st;
-    *out_answer = s->rows->count > 0 ? EXEC_OUTPUT : EXEC_INPUT;
+    op->out->count = s->rows->count; /* without rows it is asked again */
+    *out_answer = s->rows->count > 0 || s->row < chunk_rows(s->in) ? EXEC_OUTPUT : EXEC_INPUT;
+    s->in = *out_answer == EXEC_OUTPUT ? s->in : NULL; /* Z1 */
     if (st != ST_OK || s->rows->count == 0) {
         return st;
     }
@@ -389,7 +401,6 @@ static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     for (uint32_t i = 0; st == ST_OK && i < op->out->ncolumns; i++) {
         vec_ref(&op->out->columns[i], s->output.values[i]);
     }
-    op->out->count = s->rows->count;
     return st;
 }
 

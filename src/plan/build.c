@@ -242,7 +242,7 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, const PlanOrder
     case LOGICAL_INPUT: return build_input(p, r, out);
     case LOGICAL_CTE_SCAN: return build_cte_scan(p, r, out);
     case LOGICAL_PROJECT: return build_project(p, r, conds, order, out);
-    case LOGICAL_SET_PROJECT: return build_set_project(p, r, out);
+    case LOGICAL_SET_PROJECT: return build_set_project(p, r, conds, out);
     case LOGICAL_AGGREGATE: return build_aggregate(p, r, conds, order, out);
     case LOGICAL_DISTINCT: return build_distinct(p, r, conds, order, out);
     case LOGICAL_SORT: return build_sort(p, r, conds, order, out);

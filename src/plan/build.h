@@ -44,7 +44,7 @@ STATUS build_source_scan(Planner *p, const Rel *r, const Exprs *conds, Physical 
 
 /* build_select.c */
 STATUS build_project(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
-STATUS build_set_project(Planner *p, const Rel *r, Physical **out);
+STATUS build_set_project(Planner *p, const Rel *r, Exprs *conds, Physical **out);
 STATUS build_aggregate(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 STATUS build_distinct(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);
 STATUS build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out);

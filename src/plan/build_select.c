@@ -105,13 +105,15 @@ static Status append_results(Planner *p, Physical *n, const SetCalls *s)
     return ST_OK;
 }
 
-Status build_set_project(Planner *p, const Rel *r, Physical **out)
+Status build_set_project(Planner *p, const Rel *r, Exprs *conds, Physical **out)
 {
     const Logical *l = r->l;
     SetCalls s = {.p = p};
     PhysicalExprs exprs;
     Physical *n;
-    TRY(build_rel(p, r->left, (Exprs){0}, NULL, &n));
+    Exprs below = {0};
+    TRY(build_push_through(p, l, l->u.project.v, l->u.project.n, conds, &below));
+    TRY(build_rel(p, r->left, below, NULL, &n));
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     s.first = p->n_columns;
     const Expr **output = (const Expr **)(uintptr_t)exprs.exprs;

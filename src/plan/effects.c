@@ -235,7 +235,7 @@ static PhysicalExprs *row_exprs(Physical *n)
     case PHYSICAL_FILTER: return &n->u.filter.condition;
     case PHYSICAL_RESULT: return &n->u.result.computed;
     case PHYSICAL_NESTED_LOOP: return &n->u.join.condition;
-    case PHYSICAL_SET_PROJECT: return &n->u.functions.args;
+    case PHYSICAL_SET_PROJECT: return &n->u.functions.output;
     case PHYSICAL_AGGREGATE: return &n->u.aggregate.inputs;
     case PHYSICAL_SORT: return &n->u.sort.keys;
     case PHYSICAL_MODIFY: return &n->u.modify.values;

@@ -493,6 +493,11 @@ static Status lay_set_project(Planner *p, Physical *n)
     PhysicalFunctions *f = &n->u.functions;
     uint32_t results = 0;
     ExprLayout both;
+    const Expr **output = (const Expr **)(uintptr_t)f->output.exprs;
+    for (uint32_t i = 0; i < n->n_columns; i++) { /* as in prune_project, but the columns keep their positions */
+        const bool is_needed = plan_column(p, n->ids[i])->uses > 0 || (output[i]->facts & EXPR_HAS_VOLATILE);
+        TRY(is_needed ? ST_OK : expr_const_null(&p->b, &output[i]->type, &output[i]));
+    }
     TRY(use_exprs(p, &f->args));
     TRY(use_exprs(p, &f->output));
     TRY(layout(p, &n->left, (Wanted){0}));

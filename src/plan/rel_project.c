@@ -263,6 +263,9 @@ Status rel_defer_window(Planner *p, const Logical *window, const Logical **out_k
         TRY(failing_fetch(p, call, &failing));
         TRY(failing != NULL ? take_apart(&k, failing, &call) : keep(&k, column, call));
         if (failing != NULL) {
+            const int32_t typmod = column->type.typmod;
+            TRY(call->type.typmod != typmod && call->type.domain == 0 ? expr_relabel(&p->b, call, typmod, -1, &call)
+                                                                      : ST_OK);
             make_alias(p, column->id, call);
         }
     }

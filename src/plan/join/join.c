@@ -266,6 +266,59 @@ static Status distribute_own(Group *g, uint32_t leaf)
     return ST_OK;
 }
 
+typedef struct Parsed {
+    const Expr *guard;
+    bool found;
+} Parsed;
+
+static bool is_column(void *column, ColumnId id)
+{
+    return id == *(const ColumnId *)column;
+}
+
+static bool is_named_by_guard(void *arg, ColumnId id)
+{
+    bool names = false;
+    return expr_uses_columns(((const Parsed *)arg)->guard, is_column, &id, NULL, &names) == ST_OK && names;
+}
+
+/* A cast through text, of a column that the guard names too. */
+static ExprVisit find_parsed(void *arg, const Expr *e)
+{
+    Parsed *parsed = arg;
+    bool names = false;
+    if (e->kind == EXPR_CALL && e->u.call->call.fn == NULL && e->op == EXPR_FORM_CAST_EXPLICIT && build_may_fail(e)) {
+        parsed->found |= expr_uses_columns(e, is_named_by_guard, parsed, NULL, &names) == ST_OK && names;
+    }
+    return EXPR_DESCEND;
+}
+
+/*
+ * PostgreSQL tests a table's own conditions before it joins the table. Here subqueries and volatile calls wait for fewer rows, but not if a
+ * join may need them as its guard. A volatile call may have effects, so it must look like one: is_uuid(s) for a join on s::uuid.
+ */
+static Status take_guards(Group *g, Exprs *waiting)
+{
+    Exprs rest = {0};
+    for (uint32_t i = 0; i < waiting->n; i++) {
+        Parsed guards = {.guard = waiting->v[i]};
+        uint64_t leaf;
+        TRY(join_leaves_of(g, guards.guard, &leaf));
+        Leaf *own = leaf != 0 && join_is_lone(leaf) ? &g->v[join_first(leaf)] : NULL;
+        for (uint32_t k = 0; k < g->edges.n && own != NULL && own->kind == LOGICAL_INNER && !guards.found; k++) {
+            const Edge *e = &g->edges.v[k];
+            if (guards.guard->facts & EXPR_HAS_VOLATILE) {
+                TRY(expr_walk(e->cond, find_parsed, &guards, g->p->cx->err));
+            } else {
+                guards.found = (e->leaves & leaf) != 0 && build_may_fail(e->cond);
+            }
+        }
+        TRY(PUSH(g->p, guards.found ? &own->conds : &rest, guards.guard));
+    }
+    *waiting = rest;
+    return ST_OK;
+}
+
 /* The others: those that must be computed for each result row stay. */
 static Status distribute(Group *g)
 {
@@ -292,7 +345,10 @@ static Status distribute(Group *g)
         }
     }
     g->conds = top;
-    return ST_OK;
+    for (uint32_t i = 0; i < g->n; i++) {
+        TRY(take_guards(g, &g->v[i].late));
+    }
+    return take_guards(g, &g->conds);
 }
 
 /* ---- leaves ---- */

@@ -52,7 +52,8 @@ static const Expr *value_of(const Expr *cond, const Expr *a, Oid oper)
 static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
 {
     const Expr *e = edge->cond;
-    if (g->v[from].kind != LOGICAL_INNER || (g->v[to].kind != LOGICAL_INNER && edge->owner != to + 1)) {
+    const bool has_value = g->v[from].kind == LOGICAL_INNER || (g->v[from].kind == LOGICAL_SEMI && edge->owner == from + 1);
+    if (!has_value || (g->v[to].kind != LOGICAL_INNER && edge->owner != to + 1)) {
         return ST_OK; /* its rows may be there without the value, or must be kept without it */
     }
     uint32_t first = rel_has(g->v[from].rel, plan_column(g->p, column_of(e->args[0]))->place) ? 0 : 1;
@@ -61,9 +62,12 @@ static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
     if (!rel_has(g->v[to].rel, plan_column(g->p, column_of(b))->place)) {
         return ST_OK;
     }
-    for (uint32_t i = 0; i < g->v[from].conds.n && !edge->done; i++) {
-        const Expr *value = value_of(g->v[from].conds.v[i], a, e->u.call->oper);
-        const Expr *implied;
+    const Leaf *leaf = &g->v[from];
+    const uint32_t n_own = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->conds.n : 0; /* of a view or subquery */
+    for (uint32_t i = 0; i < leaf->conds.n + n_own && !edge->done; i++) {
+        const Expr *cond = i < leaf->conds.n ? leaf->conds.v[i] : leaf->rel->conds.v[i - leaf->conds.n], *implied;
+        TRY(i < leaf->conds.n ? ST_OK : place_aliases(g->p, cond, &cond));
+        const Expr *value = value_of(cond, a, e->u.call->oper);
         if (value != NULL) {
             TRY(expr_operator(&g->p->b, oper_by_oid(e->u.call->oper), b, value, OID_BOOL, 0, -1, &implied));
             TRY(PUSH(g->p, &g->v[to].conds, implied));

@@ -152,7 +152,7 @@ Status cut_put_project(Cutter *c, const Logical *project, Part *io)
 static Status cut_project(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
     Exprs below = {0}, above = {0};
-    const bool pushes = l->kind == LOGICAL_PROJECT && l->left->kind != LOGICAL_INPUT;
+    const bool pushes = l->left->kind != LOGICAL_INPUT;
     TRY(pushes ? cut_push(c, l, &l->u.project, conds, &below, &above) : plan_append(&c->p, &above, conds));
     TRY(cut_settled(c, l->left, &below, out));
     TRY(cut_put_project(c, l, out));
