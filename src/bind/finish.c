@@ -207,6 +207,9 @@ static Status produce_query(Finish *f, const LogicalQuery *query)
         return ctx_nomem(f->b->cx, f->b->owners.n);
     }
     mark(&mine, q->root);
+    for (uint32_t i = 0; i < q->n_ctes; i++) { /* one that was written inside another may name that one's columns */
+        mark(&mine, q->ctes[i].query->root);
+    }
     TRY(logical_each_expr(f->b, q->root, outer_expr, &mine));
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         for (uint32_t k = 0; k < q->ctes[i].query->n_outer; k++) {
