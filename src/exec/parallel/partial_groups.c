@@ -338,7 +338,7 @@ Status partial_groups_collect(Op *op, Team **out_team)
     team_offer(t, t->n_morsels);
     Status st = team_run(t, collect_morsels, NULL, &complete);
     const bool by_workers =
-        !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
+        st == ST_OK && complete && !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
         count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : op_threshold(op, MANY_ROWS));
     st = st == ST_OK && complete ? (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op)) : st;
     if (st == ST_OUT_OF_MEMORY) { /* one table may fit where several did not */
