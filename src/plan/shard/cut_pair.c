@@ -163,8 +163,8 @@ Status pair_join_here(Cutter *c, const Pair *pair, const Part *left, const Part 
 {
     Part a = *left, b = *right;
     bool done;
-    TRY(part_gather(c, &a));
-    TRY(part_gather(c, &b));
+    TRY(part_move(c, &a, NULL, NULL));
+    TRY(part_move(c, &b, NULL, NULL));
     return join_at(c, pair, &a, &b, &a.spread, out, &done);
 }
 
@@ -187,8 +187,8 @@ static const Expr *dealing_key(const Pair *pair, const Part *small, const Part *
 Status pair_send(Cutter *c, const Pair *pair, const Part *left, const Part *right, bool sends_left, Part *out,
                  bool *out_done)
 {
-    const Part *big = sends_left ? right : left;
-    Part small = sends_left ? *left : *right;
+    const Part *big = sends_left ? right : left, *unmoved = sends_left ? left : right;
+    Part small = *unmoved;
     bool is_closed, travel, pays = false;
     *out_done = false;
     if (!part_is_remote(big) || small.anchors > 0) {
@@ -203,7 +203,8 @@ Status pair_send(Cutter *c, const Pair *pair, const Part *left, const Part *righ
     if (!pays) {
         return ST_OK;
     }
-    TRY(part_send(c, &small, &big->spread, key));
+    small = unmoved->pending.n == 0 ? *unmoved : small;
+    TRY(part_move(c, &small, &big->spread, key));
     return pair_join(c, pair, sends_left ? &small : left, sends_left ? right : &small, out, out_done);
 }
 

@@ -312,6 +312,11 @@ STATUS sent_new(Cutter *c, const LogicalColumns *columns, const LogicalQuery *so
 Sent *sent_of(const Cutter *c, const Logical *l); /* NULL: it is none */
 /* Makes a closed part an input of fragments that run where `to` says: for all of them, or dealt out by `key`. */
 STATUS part_send(Cutter *c, Part *io, const Spread *to, const Expr *key);
+/*
+ * As part_send, or as part_gather if `to` is NULL, for rows of which a join or a condition may still drop some.
+ * Select lists that may fail are computed at the new site.
+ */
+STATUS part_move(Cutter *c, Part *io, const Spread *to, const Expr *key);
 
 /* ---- the operators ---- */
 

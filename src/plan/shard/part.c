@@ -91,7 +91,7 @@ Status part_settle(Cutter *c, Part *io)
 {
     TRY(io->pending.n > 0 ? apply(c, io, &no_conds, true) : ST_OK);
     if (io->pending.n > 0) {
-        TRY(part_gather(c, io));
+        TRY(part_move(c, io, NULL, NULL));
         TRY(apply(c, io, &no_conds, true));
     }
     ASSERT(io->pending.n == 0);
@@ -246,4 +246,40 @@ Status part_send(Cutter *c, Part *io, const Spread *to, const Expr *key)
     }
     io->spread = (Spread){.site = SITE_SHARDS, .relation = to->relation, .is_divided = true, .driver = sent};
     return spread_add_key(c, &io->spread, (Key){.id = columns.v[at].id, .is_exact = true});
+}
+
+/* ---- either way ---- */
+
+/* Does the tree end in select lists that any site can compute, of which one may fail? */
+static bool ends_in_failing_list(const Logical *l)
+{
+    bool may_fail = false;
+    for (; l->kind == LOGICAL_PROJECT && !may_fail; l = l->left) {
+        for (uint32_t i = 0; i < l->u.project.n; i++) {
+            if (l->u.project.v[i]->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) {
+                return false;
+            }
+            may_fail |= build_may_fail(l->u.project.v[i]);
+        }
+    }
+    return may_fail;
+}
+
+Status part_move(Cutter *c, Part *io, const Spread *to, const Expr *key)
+{
+    const Logical *list = io->tree;
+    const Expr *below = NULL;
+    TRY(plan_deeper(&c->p));
+    bool is_later = part_is_remote(io) && ends_in_failing_list(list);
+    if (is_later && key != NULL) {
+        TRY(cut_definitions(c, list, &list->u.project, key, &below));
+        is_later = below != NULL && below->kind == EXPR_COLUMN;
+    }
+    if (!is_later) {
+        return to != NULL ? part_send(c, io, to, key) : part_gather(c, io);
+    }
+    io->tree = list->left;
+    TRY(part_move(c, io, to, below));
+    TRY(tree_over(c, list, io->tree, NULL, &io->tree));
+    return spread_rename(c, &io->spread, &list->u.project, &list->columns);
 }
