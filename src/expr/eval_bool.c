@@ -218,10 +218,18 @@ static bool is_volatile(const Step *t, uint32_t i)
     return (t->expr->args[i]->facts & EXPR_HAS_VOLATILE) != 0;
 }
 
+/* Besides bad data: a domain's constraint, RAISE, and a name that finds no object. */
+static bool may_be_guarded(Status st)
+{
+    const char *code = status_sqlstate(st);
+    return expr_is_row_error(st) || strncmp(code, "23", 2) == 0 || strncmp(code, "P0", 2) == 0 ||
+           strncmp(code, "42", 2) == 0 || strncmp(code, "3F", 2) == 0;
+}
+
 /* May condition i, which has failed, be tested again later? A nested AND has changed the selection. */
 static bool may_put_off(const ExprState *s, const Step *t, uint32_t i, Status st)
 {
-    return expr_is_row_error(st) && !is_volatile(t, i) && s->program->steps[t->args[i]].kind != STEP_AND;
+    return may_be_guarded(st) && !is_volatile(t, i) && s->program->steps[t->args[i]].kind != STEP_AND;
 }
 
 /* The first condition to be tested, or nargs. One with effects never passes a failed one that was written before it. */

@@ -178,7 +178,9 @@ Status build_push_through(Planner *p, const Logical *l, const Expr *const *v, ui
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
         TRY(build_rewrite_below(p, l, v, n, conds->v[i], &e));
-        if (e != NULL) {
+        /* An empty set, or a condition that stays, may be its guard. */
+        const bool is_guarded = l->kind == LOGICAL_SET_PROJECT || (rest.n > 0 && (conds->v[i]->facts & EXPR_HAS_SUBLINK));
+        if (e != NULL && !(is_guarded && build_may_fail(e))) {
             TRY(push_folded(p, e, below));
         } else {
             TRY(PUSH(p, &rest, conds->v[i]));

@@ -4,6 +4,7 @@
  * A subquery may pass through here several times, once for each form that is tried. Each time states anew what its columns are, and reads
  * nothing that an earlier time has left.
  */
+#include "bind/walk.h"
 #include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"
@@ -226,12 +227,40 @@ static bool keeps_outer_values(const Planner *p, const Logical *limit)
     return outer.found;
 }
 
+typedef struct Sought {
+    bool (*is)(const Expr *e);
+    bool found;
+} Sought;
+
+static ExprVisit seek(void *arg, const Expr *e)
+{
+    Sought *s = arg;
+    s->found |= s->is(e);
+    return EXPR_DESCEND;
+}
+
+static bool query_has(const LogicalQuery *q, bool (*is)(const Expr *e))
+{
+    Sought s = {.is = is};
+    Error too_deep;
+    err_clear(&too_deep);
+    return logical_walk_exprs(q, seek, &s, &too_deep) != ST_OK || s.found;
+}
+
+/* Might its columns have other values if they were computed later, after set_config or the like? */
+static bool reads_what_is_set(const Planner *p, const Logical *limit)
+{
+    return !limit->u.limit.barrier && query_has(&(LogicalQuery){.root = limit->left}, effects_may_read) &&
+           query_has(p->plan->statement->query, effects_may_set);
+}
+
 /* What the parent `l`, which may be told `mode` itself, allows below its left (right) side. */
 static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool right)
 {
     const RelMode once = mode == REL_OUTPUT ? REL_ANY : mode;
     switch (l->kind) {
-    case LOGICAL_LIMIT: return mode != REL_OUTPUT && keeps_outer_values(p, l) ? REL_COLUMNS : mode;
+    case LOGICAL_LIMIT:
+        return mode == REL_OUTPUT || (mode == REL_ANY && !keeps_outer_values(p, l) && !reads_what_is_set(p, l)) ? mode : REL_COLUMNS;
     case LOGICAL_REMOTE:
     case LOGICAL_LOCK: return mode; /* computed above it */
     case LOGICAL_SORT: return sorts_by_sublink(l) ? REL_COLUMNS : mode;

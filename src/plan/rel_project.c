@@ -166,9 +166,13 @@ static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const
 Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept)
 {
     const LogicalExprs *list = &project->u.project;
+    /* A join above may repeat each group many times. */
+    const bool is_grouped = (input->kind == LOGICAL_FILTER ? input->left : input)->kind == LOGICAL_AGGREGATE;
+    const unsigned stays = EXPR_HAS_VOLATILE | EXPR_HAS_SET | (is_grouped && mode != REL_OUTPUT ? EXPR_HAS_SUBLINK : 0);
+    mode = is_grouped && mode == REL_NULLABLE ? REL_COLUMNS : mode;
     *out_kept = project;
     for (uint32_t i = 0; i < list->n; i++) {
-        if ((list->v[i]->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) || is_overgrown(p, list->v[i])) {
+        if ((list->v[i]->facts & stays) || is_overgrown(p, list->v[i])) {
             return ST_OK;
         }
     }

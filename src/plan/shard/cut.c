@@ -40,7 +40,10 @@ Status cut_push(Cutter *c, const Logical *l, const LogicalExprs *by, const Exprs
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
         TRY(cut_definitions(c, l, by, conds->v[i], &e));
-        TRY(e != NULL ? ADD(c, below, e) : ADD(c, above, conds->v[i]));
+        /* as in build_push_through */
+        const bool is_guarded =
+            l->kind == LOGICAL_SET_PROJECT || (above->n > 0 && (conds->v[i]->facts & EXPR_HAS_SUBLINK));
+        TRY(e != NULL && !(is_guarded && build_may_fail(e)) ? ADD(c, below, e) : ADD(c, above, conds->v[i]));
     }
     return ST_OK;
 }
