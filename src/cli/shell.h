@@ -16,6 +16,7 @@
 #include "base/str.h"
 #include "client/client.h"
 #include "os/net/socket.h"
+#include "parse/split.h"
 #include "types/value.h"
 
 typedef enum LineResult { LINE_READ, LINE_ABANDONED /* by Ctrl-C */, LINE_END } LineResult;
@@ -155,6 +156,7 @@ typedef struct Splitter {
     uint8_t state;  /* SplitState */
     uint32_t depth; /* of parentheses, or of comments */
     uint32_t parens;
+    SplitBlocks blocks;
     size_t tag, tag_bytes;      /* of the dollar quote */
     bool something;             /* more than blanks and comments */
     const Variables *variables; /* NULL: colons mean nothing */

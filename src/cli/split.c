@@ -1,7 +1,7 @@
 /*
- * cli/split.c: finds the end of a statement: a semicolon outside of quotes, comments and parentheses; and the shell's own commands, which
- * a backslash outside of quotes and comments begins, also amid a statement. Goes over each byte once, however many lines a statement has or
- * statements a line.
+ * cli/split.c: finds the end of a statement: a semicolon outside of quotes, comments, parentheses and BEGIN ATOMIC ... END;
+ * and the shell's own commands, which a backslash outside of quotes and comments begins, also amid a statement. Goes over
+ * each byte once, however many lines a statement has or statements a line.
  */
 #include <ctype.h>
 #include <string.h>
@@ -77,7 +77,7 @@ static size_t take_plain(Splitter *s)
         s->parens++;
     } else if (p[0] == ')' && s->parens > 0) {
         s->parens--;
-    } else if (p[0] == ';' && s->parens == 0) {
+    } else if (p[0] == ';' && s->parens == 0 && s->blocks.open == 0) {
         return 0;
     }
     return 1;
@@ -98,12 +98,27 @@ static size_t take_comment(Splitter *s)
     return 1;
 }
 
+static size_t take_word(Splitter *s)
+{
+    Str word = {s->text.p + s->at, 0};
+    while (s->at + word.len < s->text.len && (is_word_byte(word.p[word.len]) || word.p[word.len] == '$')) {
+        word.len += step_at(s, word.p + word.len);
+    }
+    if (s->parens == 0) {
+        split_take_word(&s->blocks, word);
+    }
+    s->something = true;
+    return word.len;
+}
+
 static size_t take(Splitter *s)
 {
     const char *p = s->text.p + s->at;
+    if (s->state == PLAIN && is_word_byte(*p)) {
+        return take_word(s);
+    }
     size_t step = step_at(s, p);
     if (step > 1) {
-        s->something |= s->state == PLAIN;
         return step;
     }
     switch ((SplitState)s->state) {
@@ -132,6 +147,7 @@ static void begin_here(Splitter *s)
     s->tag = s->tag_bytes = 0;
     s->state = PLAIN;
     s->depth = s->parens = 0;
+    s->blocks = (SplitBlocks){0};
     s->something = false;
 }
 
@@ -174,6 +190,7 @@ static void take_semicolon(Splitter *s)
 {
     char *p = s->text.p + s->at;
     memmove(p, p + 1, s->text.len - s->at);
+    s->blocks = s->blocks.open > 0 ? s->blocks : (SplitBlocks){0};
     s->text.len--;
     s->at++;
 }

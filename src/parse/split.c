@@ -2,60 +2,56 @@
  * parse/split.c: where a statement ends, for who reads statements from a terminal or a file.
  *
  * Semicolons end a statement, but inside parentheses (CREATE RULE ... DO (a; b)) and inside the BEGIN ATOMIC ... END of
- * a function's body. The latter is recognised as psql does: words are counted only in what begins CREATE [OR REPLACE]
- * FUNCTION or PROCEDURE, where BEGIN and CASE open and END closes.
+ * a function's body. The latter is recognised by its words: they are counted only in what begins CREATE [OR REPLACE]
+ * FUNCTION or PROCEDURE, where BEGIN ATOMIC and CASE open and END closes.
  */
-#include <string.h>
+#include "parse/split.h"
 
 #include "parse/scan.h"
-
-enum { HEAD_WORDS = 4 };
 
 typedef struct Splitter {
     const char *text;
     size_t parens;
-    size_t blocks;         /* BEGIN and CASE not yet closed by END */
-    char head[HEAD_WORDS]; /* first letters of the first words, if they are CREATE, OR, REPLACE, FUNCTION, PROCEDURE */
-    size_t words;
+    SplitBlocks blocks;
 } Splitter;
 
-static bool word_is(const Splitter *sp, const ScanToken *t, const char *word)
+static bool word_is(Str word, const char *keyword)
 {
-    return str_eq_ascii_nocase((Str){sp->text + t->begin, t->len}, str_from(word));
+    return str_eq_ascii_nocase(word, str_from(keyword));
 }
 
-static char head_letter(const Splitter *sp, const ScanToken *t)
+static char head_letter(Str word)
 {
     static const char *const words[] = {"create", "or", "replace", "function", "procedure"};
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (word_is(sp, t, words[i])) {
+        if (word_is(word, words[i])) {
             return words[i][0];
         }
     }
     return '\0';
 }
 
-static bool is_routine(const Splitter *sp)
+static bool is_routine(const SplitBlocks *blocks)
 {
-    const char *h = sp->head;
+    const char *h = blocks->head;
     char kind = h[0] == 'c' && h[1] == 'o' && h[2] == 'r' ? h[3] : h[0] == 'c' ? h[1] : '\0';
     return kind == 'f' || kind == 'p';
 }
 
-static void on_word(Splitter *sp, const ScanToken *t)
+void split_take_word(SplitBlocks *blocks, Str word)
 {
-    if (sp->words < HEAD_WORDS) {
-        sp->head[sp->words] = head_letter(sp, t);
+    if (blocks->words < SPLIT_HEAD_WORDS) {
+        blocks->head[blocks->words++] = head_letter(word);
     }
-    sp->words++;
-    if (!is_routine(sp) || sp->parens > 0) {
+    if (!is_routine(blocks)) {
         return;
     }
-    if (word_is(sp, t, "begin") || (word_is(sp, t, "case") && sp->blocks > 0)) {
-        sp->blocks++;
-    } else if (word_is(sp, t, "end") && sp->blocks > 0) {
-        sp->blocks--;
+    if (blocks->open > 0 ? word_is(word, "case") : blocks->follows_begin && word_is(word, "atomic")) {
+        blocks->open++;
+    } else if (blocks->open > 0 && word_is(word, "end")) {
+        blocks->open--;
     }
+    blocks->follows_begin = word_is(word, "begin");
 }
 
 /* True: the token is the semicolon that ends the statement. */
@@ -64,7 +60,7 @@ static bool on_operator(Splitter *sp, const ScanToken *t)
     switch (sp->text[t->begin]) {
     case '(': sp->parens++; break;
     case ')': sp->parens -= sp->parens > 0; break;
-    case ';': return sp->parens == 0 && sp->blocks == 0;
+    case ';': return sp->parens == 0 && sp->blocks.open == 0;
     default: break;
     }
     return false;
@@ -85,7 +81,11 @@ ScanOpen scan_split(const char *text, size_t len, size_t *out_end)
                 return t.open;
             }
             break;
-        case SCAN_IDENT: on_word(&sp, &t); break;
+        case SCAN_IDENT:
+            if (sp.parens == 0) {
+                split_take_word(&sp.blocks, (Str){text + t.begin, t.len});
+            }
+            break;
         case SCAN_OPERATOR:
             if (on_operator(&sp, &t)) {
                 return SCAN_OPEN_NOTHING;

@@ -46,6 +46,9 @@ CASES = {
     "variables": "\\set x 5\n\\set name 'it''s'\nselect :x + 1, :'name', :{?x}, :{?y};\n\\set t a\nselect count(*) from :\"t\";\nselect ':x', 3::text, (array[1,2,3])[1:2];"
                  "\nselect 1 as one, 'b' as two, null as three \\gset p_\n\\echo :p_one :p_two :p_three :x x:x '':x''\n\\unset x\n\\echo :x\nselect 1/0;\n\\echo :ERROR :SQLSTATE :ROW_COUNT\nselect 1;\n\\echo :ERROR :SQLSTATE :ROW_COUNT",
     "buffer": "select 1 \\p\n\\r\nselect 2\n\\g\n\\g\nselect 3 as x, 4 as y \\gx\nselect 5 \\; select 6;\nselect 'select 7' union all select 'select 8' order by 1 \\gexec\n\\x \\\\ select 9;",
+    "bodies": "begin;\ncreate or replace function f() returns int Begin /* ; */\nAtomic\nselect 'end;' as äend, 1 a$end;\n"
+              "select case when true then (case 1 when 1 then 2 end) end;\nend; select f();\n"
+              "select 1 \\; create procedure p() begin atomic delete from b; select 1; end;\ncall p();\nrollback;",
     "echo": "\\echo a  b 'c  d' \"e  f\" 'tab\\tx' `echo out`\n\\echo -n x\n\\qecho y",
     "relations": "\\d\n\\dt\n\\di\n\\dv\n\\ds\n\\dt s2.*\n\\dt a*\n\\dt+\n\\dn\n\\du\n\\dT\n\\dD\n\\df\n\\da sum\n\\df lower\n\\dp\n\\z a\n\\l\n\\db\n\\dt nosuch\n\\dconfig deadlock_timeout",
     "relation": "\\d a\n\\d b\n\\d pg_tables\n\\d sq\n\\d a_pkey\n\\d a_name\n\\d s2.t\n\\d+ a\n\\d+ pg_indexes\n\\d nosuch\n\\d b_n_seq",
