@@ -10,10 +10,11 @@
 #include "bind/json/json.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
-#include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
+#include "bind/row_security.h"
 #include "bind/sample.h"
 #include "bind/source.h"
+#include "bind/stored/forms.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 #include "bind/version_shape.h"
@@ -511,12 +512,19 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     return PUSH(b, &f->calls, e);
 }
 
+uint32_t bind_count_calls(const AstNodeList *pair)
+{
+    const AstFuncCall *call = (const AstFuncCall *)pair->items.items[0];
+    const bool is_many = call->node.tag == AST_FUNC_CALL && call->args.count > 1 && !call->variadic &&
+                         str_eq(call->name.items[call->name.count - 1], STR_LIT("unnest"));
+    return is_many ? call->args.count : 1;
+}
+
 /* unnest(a, b) in FROM is ROWS FROM (unnest(a), unnest(b)). *out_is false: it is something else. */
 static Status unnest_many(Binder *b, Scope *s, Functions *f, const AstNodeList *pair, bool *out_is)
 {
     const AstFuncCall *call = (const AstFuncCall *)pair->items.items[0];
-    *out_is = call->node.tag == AST_FUNC_CALL && call->args.count > 1 && !call->variadic &&
-              str_eq(call->name.items[call->name.count - 1], STR_LIT("unnest"));
+    *out_is = bind_count_calls(pair) > 1;
     for (uint32_t i = 0; *out_is && i < call->args.count; i++) {
         AstFuncCall one = *call;
         AstNode *node = &one.node;

@@ -220,7 +220,9 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
     }
     l->columns = (LogicalColumns){columns, total};
     l->u.project = (LogicalExprs){exprs, total};
-    TRY(bind_record(b, fields, names, record->nargs, -1, out));
+    /* Stored text names repeated columns apart, but the value keeps their own names. */
+    TRY(bind_record(b, fields, record->u.names != NULL ? record->u.names : names, record->nargs, -1, out));
+    b->shapes.v[b->shapes.n - 1].names = names;
     TRY(expr_column(&b->c.b, id, &columns[at].type, -1, &b->shapes.v[b->shapes.n - 1].witness));
     return guarded ? bind_record_nullable(b, out) : ST_OK;
 }

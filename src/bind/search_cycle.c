@@ -9,6 +9,7 @@
  *      CYCLE: mark     open                 closed if ROW(keys) = ANY (path), else open; nothing is made of a closed row
  *             path     ARRAY[ROW(keys)]     path || ROW(keys)
  */
+#include "bind/stored/forms.h"
 #include "bind/stored/query_text.h"
 
 /* One side of the UNION. */
@@ -92,12 +93,24 @@ static Status check_clauses(Binder *b, const CteEntry *e, const AstCommonTableEx
     return check_new_names(b, e, c);
 }
 
+static Status bind_mark(Binder *b, Scope *s, AstNode *mark, const Expr **out)
+{
+    const AstTypeCast *cast = (const AstTypeCast *)mark;
+    if (mark->tag == AST_TYPE_CAST && cast->type->stored && cast->type->names.count == 2 &&
+        str_eq(cast->type->names.items[0], STR_LIT("pg_catalog")) &&
+        str_eq(cast->type->names.items[1], STR_LIT(QUOTED_EXPR_TYPE))) {
+        const Str text = AST_CAST(cast->arg, Const, CONST)->text;
+        TRY(parse_expr(&parse_stored, b->cx, text.p, text.len, &mark));
+    }
+    return bind_expr(b, s, mark, out);
+}
+
 static Status marks_of(Binder *b, Scope *s, const AstCteCycle *c, CycleMarks *out)
 {
     const Expr *pair[2];
     Oid type;
-    TRY(bind_expr(b, s, c->mark_value, &pair[0]));
-    TRY(bind_expr(b, s, c->mark_default, &pair[1]));
+    TRY(bind_mark(b, s, c->mark_value, &pair[0]));
+    TRY(bind_mark(b, s, c->mark_default, &pair[1]));
     TRY(coerce_common_type(&b->c, pair, 2, "CYCLE", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "CYCLE"));
     TRY(bind_check_equality(b, pair[0], -1));

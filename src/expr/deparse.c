@@ -343,6 +343,24 @@ static Status put_dimension(Deparse *d, const ArrayView *a, const ValueType *typ
     return ST_OK;
 }
 
+/* Unless all are 1, they follow ARRAY[...] as the modifiers of its type (bind/stored/stored_row.c). */
+static Status put_lower_bounds(Deparse *d, const ArrayView *a, const ValueType *type)
+{
+    bool are_default = true;
+    for (int i = 0; i < a->ndim; i++) {
+        are_default &= a->lower[i] == 1;
+    }
+    if (are_default) {
+        return ST_OK;
+    }
+    TRY(put_type(d, type, false));
+    for (int i = 0; i < a->ndim; i++) {
+        strbuf_printf(d->out, "%s'%d'", i == 0 ? "(" : ", ", a->lower[i]);
+    }
+    strbuf_putc(d->out, ')');
+    return ST_OK;
+}
+
 /* The literal of an array of composite values would not follow the attributes of their type. ARRAY[...] does. */
 static Status put_stored_records(Deparse *d, const Expr *e)
 {
@@ -351,12 +369,9 @@ static Status put_stored_records(Deparse *d, const Expr *e)
     uint32_t at = 0;
     array_view(&e->u.value->str, &a);
     TRY(d->names->element != NULL ? d->names->element(d->names->arg, e->type.domain, &type.domain) : ST_OK);
-    bool has_constructor = type.domain != 0;
-    for (int i = 0; i < a.ndim; i++) {
-        has_constructor &= a.lower[i] == 1;
-    }
-    if (has_constructor) {
-        return put_dimension(d, &a, &type, 0, &at);
+    if (type.domain != 0) {
+        TRY(put_dimension(d, &a, &type, 0, &at));
+        return put_lower_bounds(d, &a, &e->type);
     }
     Status st =
         err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED, "a definition cannot have a literal array of composite values");

@@ -23,6 +23,7 @@ CREATE SCHEMA app; CREATE SCHEMA decoy; CREATE SCHEMA checks;
 CREATE SEQUENCE s; CREATE SEQUENCE decoy.s START 900;
 CREATE TYPE mood AS ENUM ('low', 'high');
 CREATE TYPE pair AS (spare int, x varchar(3), y date);
+CREATE DOMAIN pairs AS pair[]; CREATE TYPE nest AS (ps pairs, m mood);
 CREATE DOMAIN small AS int CHECK (VALUE < 100);
 CREATE COLLATION bytes FROM "C";
 CREATE FUNCTION twice(bigint) RETURNS bigint IMMUTABLE RETURN 2 * $1;
@@ -67,6 +68,11 @@ INSERT INTO t (id, p) VALUES (5, ROW(1, 'abc', '01/02/2024'))
 INSERT INTO t (id, p) VALUES (5, ROW(1, 'abcd', NULL))
 INSERT INTO t (id, p) VALUES (5, '(1,ab,01/02/2024)')
 INSERT INTO t (id, ps) VALUES (5, '{{"(1,ab,01/02/2024)",NULL}}')
+INSERT INTO t (id, ps) VALUES (5, '[0:1]={{NULL,"(1,ab,01/02/2024)"}}')
+INSERT INTO u (v) VALUES ('[-2:-2][1:2]={{{{"(1,ab,01/02/2024)",NULL}}}}'::pair[])
+INSERT INTO u (v) VALUES ('("{{""(1,ab,01/02/2024)""}}",low)'::nest)
+INSERT INTO u (v) SELECT concat(m, pg_typeof(n) = 'small'::regtype) FROM CAST('low' AS mood) m, CAST(1 AS small) n
+INSERT INTO u SELECT * FROM ROWS FROM (unnest(ARRAY[5], ARRAY['a']), json_to_record('{{"i": 4}}') AS (i int)) f (a, b)
 INSERT INTO t (a[2], a[3], p.x, p.y, id) VALUES (1, 2, 'f', '01/02/2024', 5)
 INSERT INTO t (id, day, m, n, p.y) SELECT id + 10, '01/02/2024', 'low', '4', '03/04/2024' FROM ONLY u
 INSERT INTO u SELECT * FROM parts WHERE id = {} ORDER BY v LIMIT 1
@@ -77,6 +83,7 @@ INSERT INTO u SELECT * FROM ROWS FROM (json_to_record('{{"i": 4}}') AS (i int), 
 INSERT INTO u SELECT x.* FROM parts, LATERAL (VALUES (parts.*), (2, 'z') ORDER BY -column1 LIMIT 1) x
 INSERT INTO u (v) SELECT concat(to_json(k), f) FROM t JOIN u USING (id) AS k, json_to_record('{{"i": 4}}') f (i int)
 INSERT INTO u (v) SELECT ROW(parts, 1)::text FROM parts WHERE ROW(1, parts) < ROW(2, parts)
+INSERT INTO u (v) SELECT 'log_it'::regproc::oid <> '#*#'::regoper::oid
 INSERT INTO made DEFAULT VALUES
 INSERT INTO made OVERRIDING SYSTEM VALUE VALUES (8, {}, DEFAULT)
 INSERT INTO made (id, n) OVERRIDING USER VALUE SELECT 8, {}
@@ -118,11 +125,19 @@ MERGE INTO made x USING (VALUES (1), (2), (3)) s (i) ON x.id = i WHEN MATCHED TH
     WHEN NOT MATCHED THEN INSERT OVERRIDING SYSTEM VALUE VALUES (i)
 MERGE INTO parts USING t JOIN ONLY u USING (id) ON parts.id = t.id WHEN MATCHED THEN UPDATE SET id = 15, v = u.v
 """.strip().splitlines()
+CYCLE = ("WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i FROM r) CYCLE i SET c TO {} DEFAULT {} USING path "
+         "SELECT concat(c, path) FROM r")
+MARKS = (("mood 'low'", "'high'"), ("_mood '{{low}}'", "'{{}}'"), ("nest '(,low)'", "nest '(,high)'"),
+         ("_pair '{{\"(1,a,)\"}}'", "'{{}}'"), ("_int4 '{{1}}'", "'{{2}}'"), ("interval '1' day", "interval '2' hour"),
+         ("regclass 'u'", "regclass 's'"))
+CHANGES += [f"INSERT INTO u (v) {CYCLE.format(*marks)}" for marks in MARKS]
 
 # The definitions that hold an expression, and a statement that uses each.
 TEST = "twice(1) = 2 AND 'low' < 'high'::mood AND '01/02/2024' < date '2024-01-15' AND 's'::regclass::oid > 0"
 HOLDERS = (
     ("CREATE VIEW {0} AS SELECT {1} AS ok, nextval('s')", "TABLE {0}"),
+    ("CREATE VIEW {0} AS " + CYCLE.format(*MARKS[0]), "TABLE {0}"),
+    ("CREATE VIEW {0} AS SELECT '[0:0]={{\"(1,a,)\"}}'::pair[]::text", "TABLE {0}"),
     ("CREATE TABLE {0} (ok bool DEFAULT ({1}))", "INSERT INTO {0} DEFAULT VALUES RETURNING ok"),
     ("CREATE TABLE {0} (i int CHECK ({1}))", "INSERT INTO {0} VALUES (1)"),
     ("CREATE DOMAIN {0} int CHECK ({1})", "SELECT 1::{0}"),
@@ -160,7 +175,8 @@ ALTER TABLE parts ADD CHECK (id <> 21); CREATE FUNCTION twice(int) RETURNS int R
 DROPS = ("DROP SEQUENCE s", "DROP FUNCTION twice", "DROP OPERATOR #*# (int, int)", "DROP COLLATION bytes",
          "DROP TABLE made", "DROP VIEW shown", "DROP TABLE u", "DROP TABLE part_1", "DROP INDEX t_word",
          "ALTER TABLE t DROP CONSTRAINT t_key", "ALTER TABLE u DROP v", 'ALTER TABLE u DROP "#1"',
-         "ALTER TABLE made DROP whole", "ALTER TABLE made DROP g", "ALTER TYPE pair DROP ATTRIBUTE x")
+         "ALTER TABLE made DROP whole", "ALTER TABLE made DROP g", "ALTER TYPE pair DROP ATTRIBUTE x",
+         "DROP FUNCTION log_it")
 OTHER_SETTINGS = ("SET LOCAL search_path = decoy; SET LOCAL TimeZone = 'America/New_York'; SET LOCAL DateStyle = DMY; "
                   "SET LOCAL IntervalStyle = sql_standard")
 DEFINED = """
@@ -279,10 +295,18 @@ def drops_take_the_same_definitions_along() -> None:
     assert not differences, "\n".join(differences)
 
 
+def repeated_column_names_stay_in_a_whole_row() -> None:
+    sql = ("CREATE FUNCTION f() RETURNS text BEGIN ATOMIC INSERT INTO u (v) SELECT to_json(whole) "
+           "FROM (SELECT q AS whole FROM (SELECT 1 AS a, 2 AS a) q) z RETURNING v; END; SELECT f()")
+    for connection in create_database("repeated"):
+        assert rows(connection, sql) == [['{"a":1,"a":2}']]
+
+
 def they_are_shown_alike() -> None:
     here, there = (rows(connection, DEFINED) for connection in create_database("shown"))
-    # PostgreSQL's own text of the first four changes its meaning in a dump. The others are just spelled differently.
-    unlike = "'01/02/2024'", "character varying(3)", "ROW(t.id)", "ROW(parts.*", "::pair[]", "whole = u.*", "*VALUES*"
+    # PostgreSQL's own text of the first five does not survive a dump. The others are just spelled differently.
+    unlike = ("'01/02/2024'", "character varying(3)", "ROW(t.id)", "ROW(parts.*", " CYCLE ", "::pair[]", "whole = u.*",
+              "*VALUES*")
     differences = [f"{a}\n{b}" for (_, a), (_, b) in zip(here, there, strict=True)
                    if a != b and not any(mark in b for mark in unlike)]
     assert not differences, "\n".join(differences)
@@ -297,4 +321,5 @@ with Server(sys.argv[-1]) as SERVER:
         SERVER.program = os.path.abspath(sys.argv[1])
         assert "stays stored by names" not in SERVER.start().log(), SERVER.log()
     tap.run(under_other_settings, with_the_rights_and_policies_of_a_caller, after_new_columns_defaults_and_overloads,
-            after_renames_and_in_a_dump, drops_take_the_same_definitions_along, they_are_shown_alike)
+            after_renames_and_in_a_dump, drops_take_the_same_definitions_along, they_are_shown_alike,
+            repeated_column_names_stay_in_a_whole_row)

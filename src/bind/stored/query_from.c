@@ -1,6 +1,7 @@
 /*
  * bind/stored/query_from.c: the text of FROM (get_from_clause_item).
  */
+#include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
 
 static Status put_from_item(Text *t, const void *node);
@@ -111,7 +112,7 @@ static Status put_call(Text *t, const Expr *e)
     strbuf_puts(t->out, "CAST(");
     TRY(text_expr(t, e, EXPR_IS_CONDITION));
     strbuf_puts(t->out, " AS ");
-    expr_put_type(&e->type, t->out);
+    TRY(expr_deparse_type(t->b->cx, &e->type, t->form->hooks, t->out));
     strbuf_putc(t->out, ')');
     return ST_OK;
 }
@@ -185,9 +186,6 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     for (uint32_t i = 0; i < r->functions.count; i++) {
         defines |= own_definitions(r, i) != NULL;
     }
-    if (defines && n->n_calls != r->functions.count) {
-        return bind_unsupported(t->b, -1, "a column definition list beside UNNEST of several arrays in a definition");
-    }
     bool unnest = all_unnest(n) && !defines,
          rows = !unnest && (defines || n->n_calls > 1 || (r->ordinality && r->rows_from));
     for (uint32_t i = 0; i < n->n_calls && !lateral; i++) {
@@ -195,10 +193,14 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     }
     strbuf_puts(t->out, lateral ? "LATERAL " : "");
     strbuf_puts(t->out, unnest ? "UNNEST(" : rows ? "ROWS FROM(" : "");
-    for (uint32_t i = 0; i < n->n_calls; i++) {
-        strbuf_puts(t->out, i > 0 ? ", " : "");
-        TRY(unnest ? text_expr(t, n->calls[i]->args[0], EXPR_IS_TARGET) : put_call(t, n->calls[i]));
-        TRY(defines ? put_own_definitions(t, own_definitions(r, i)) : ST_OK);
+    for (uint32_t i = 0, at = 0; i < r->functions.count; i++) {
+        const uint32_t n_calls = bind_count_calls(AST_CAST(r->functions.items[i], NodeList, NODE_LIST));
+        for (const uint32_t end = at + n_calls; at < end; at++) {
+            ASSERT(at < n->n_calls);
+            strbuf_puts(t->out, at > 0 ? ", " : "");
+            TRY(unnest ? text_expr(t, n->calls[at]->args[0], EXPR_IS_TARGET) : put_call(t, n->calls[at]));
+        }
+        TRY(n_calls == 1 ? put_own_definitions(t, own_definitions(r, i)) : ST_OK);
     }
     strbuf_puts(t->out, unnest || rows ? ")" : "");
     strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");

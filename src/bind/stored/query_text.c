@@ -4,7 +4,11 @@
 #include <stdio.h>
 
 #include "bind/routine/routine_int.h"
+#include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
+#include "catalog/objects/record_domain.h"
+#include "catalog/upgrade/features.h"
+#include "expr/fold.h"
 #include "types/ops.h"
 
 #define VALUES_NAME "\"*VALUES*\"" /* what PostgreSQL calls the rows of VALUES */
@@ -153,10 +157,21 @@ static Status attributes_of(void *arg, Oid composite, ExprAttributes *out)
     return bind_attributes(t->b, composite, out);
 }
 
+/* For stored text that programs of format 4 cannot read. Of a change they get named text instead (change.h). */
+static Status require_bound_writes(const Text *t, const char *what)
+{
+    const Binder *b = t->b;
+    return b->notes->is_change || b->c.view == NULL
+               ? ST_OK
+               : catalog_require_format(b->c.view->catalog, feature_format(FEATURE_BOUND_WRITES), "a stored query with", what, b->cx->err);
+}
+
 static Status element_of(void *arg, Oid array, Oid *out_element)
 {
     const Text *t = arg;
     const BindCatalog *c = t->b->env->catalog;
+    TRY(require_bound_writes(t, "a literal array of composite values"));
+    TRY(catalog_below_domains(t->b->cx, t->b->c.view, array, &array));
     return c->element_type(c->arg, t->b->cx, array, out_element);
 }
 
@@ -649,27 +664,63 @@ static bool is_boolean(const AstNode *node, bool value)
     return node->tag == AST_CONST && c->kind == AST_CONST_BOOL && c->ival == value;
 }
 
+static Status put_quoted_expr(Text *t, const Expr *e)
+{
+    StrBuf text, *outer = t->out;
+    TRY(require_bound_writes(t, "a cycle mark of a user's type"));
+    strbuf_init(&text, t->b->cx->budget);
+    t->out = &text;
+    const Status st = text_expr(t, e, EXPR_IS_TARGET);
+    t->out = outer;
+    strbuf_puts(t->out, "pg_catalog.\"" QUOTED_EXPR_TYPE "\" ");
+    text_string(t, strbuf_str(&text));
+    t->out->failed |= text.failed;
+    strbuf_done(&text);
+    return st;
+}
+
+/* Before a string the grammar takes neither brackets nor the fields of an interval, which the value already obeys. */
+static Status put_literal_type(Text *t, ValueType type)
+{
+    Binder *b = t->b;
+    CatObject array, schema;
+    if (type_element(type.oid) == 0) {
+        type.typmod = type.oid == OID_INTERVAL ? -1 : type.typmod;
+        return expr_deparse_type(b->cx, &type, t->form->hooks, t->out);
+    }
+    TRY(catalog_object(b->cx, b->c.view, CAT_TYPE, type_declared(&type), &array));
+    TRY(catalog_object(b->cx, b->c.view, CAT_SCHEMA, array.schema, &schema));
+    text_ident(t, schema.name);
+    strbuf_putc(t->out, '.');
+    text_ident(t, array.name);
+    return ST_OK;
+}
+
 /* The grammar takes no cast here, but a string behind the name of its type. */
 static Status put_mark(Text *t, const Expr *e)
 {
-    const Expr *constant = e;
-    while (constant->kind != EXPR_CONST) {
+    const Expr *written = note_assigned_value(e), *constant = written;
+    const bool is_built_in = type_declared(&written->type) < OID_FIRST_NORMAL;
+    while (constant->kind != EXPR_CONST && constant->kind != EXPR_ARRAY) {
         constant = constant->args[0];
     }
-    if (!t->form->stored && !t->b->notes->is_change) {
+    if (!t->form->stored && !t->b->notes->is_change && is_built_in) {
         return text_expr(t, e, EXPR_IS_CONDITION);
     }
+    TRY(constant->kind == EXPR_ARRAY ? expr_fold_now(&t->b->c.b, t->b->c.facts, constant, &constant) : ST_OK);
     if (constant->u.value == NULL) {
         strbuf_puts(t->out, "NULL");
         return ST_OK;
     }
-    if (constant->type.oid >= OID_ENUM_FIRST) {
-        return bind_unsupported(t->b, e->location, "a cycle mark of this type in a definition");
+    if (t->form->stored && !is_built_in) {
+        return put_quoted_expr(t, written);
     }
     StrBuf value;
     Arena *arena = t->b->c.b.arena;
-    FnCtx fx = {.cx = t->b->cx, .arena = arena, .facts = &session_facts_default, .site_arena = arena};
-    TRY(expr_deparse_type(t->b->cx, &note_assigned_value(e)->type, t->form->hooks, t->out));
+    SessionFacts facts = session_facts_default;
+    facts.names = t->form->hooks;
+    FnCtx fx = {.cx = t->b->cx, .arena = arena, .facts = &facts, .site_arena = arena};
+    TRY(put_literal_type(t, written->type));
     strbuf_init(&value, t->b->cx->budget);
     const Status st = type_out(&fx, &constant->type, constant->u.value, &value);
     strbuf_putc(t->out, ' ');

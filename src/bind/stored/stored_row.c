@@ -5,11 +5,15 @@
  * of attributes that are gone are left out, and attributes that have come are NULL. A literal is written in the same way, with "=" for "#"
  * (typename.c), and becomes a constant again. An attribute that the text reads cannot go: the definition depends on it.
  * In a change, a 0 behind the numbers says that the row is assigned and not cast: a string that is too long for its field is refused.
+ * The literal of an array of such values is ARRAY[...], with its lower bounds unless all are 1: ARRAY[...]::pg_catalog."#16384"('0').
  */
+#include <stdlib.h>
+
 #include "bind/stored/query_text.h"
 #include "catalog/objects/record_domain.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
+#include "types/array/array.h"
 #include "types/enum.h"
 
 Status bind_attributes(void *binder, Oid composite, ExprAttributes *out)
@@ -42,7 +46,8 @@ Status bind_note_field(Binder *b, const Expr *field)
 
 bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to)
 {
-    return e->type->stored && e->type->typmods.count > 0 && e->arg->tag == AST_ROW_EXPR && type_is_composite(to);
+    return e->type->stored && e->type->typmods.count > 0 && type_is_composite_or_array(to) &&
+           e->arg->tag == (type_is_composite(to) ? AST_ROW_EXPR : AST_ARRAY_EXPR);
 }
 
 /* The field's place in the type of today; type->n: its attribute is gone. */
@@ -74,7 +79,27 @@ static Status keep_set(Binder *b, const Expr *set, const Expr **io_row)
     return expr_field(&b->c.b, pair, 0, &both[0]->type, both[0]->location, io_row);
 }
 
-Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out)
+static Status bind_with_bounds(Binder *b, Scope *s, const AstTypeCast *e, const Expr **out)
+{
+    const Expr *array = NULL;
+    ArrayView a;
+    ArrayBuilder builder;
+    StrView value;
+    TRY(bind_expr(b, s, e->arg, &array));
+    TRY(expr_fold_now(&b->c.b, b->c.facts, array, &array));
+    ASSERT(array->kind == EXPR_CONST);
+    array_view(&array->u.value->str, &a);
+    ASSERT((uint32_t)a.ndim == e->type->typmods.count);
+    for (int i = 0; i < a.ndim; i++) {
+        a.lower[i] = (int32_t)strtol(AST_CAST(e->type->typmods.items[i], Const, CONST)->text.p, NULL, 10);
+    }
+    array_builder_init(&builder, b->c.b.arena, a.elem);
+    TRY(array_builder_add_range(&builder, b->cx, &a, 0, a.n));
+    TRY(array_builder_finish_dims(&builder, b->cx, a.ndim, a.dims, a.lower, b->c.b.arena, &value));
+    return expr_const(&b->c.b, &array->type, &value, e->arg->location, out);
+}
+
+static Status bind_by_attributes(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out)
 {
     const BindCatalog *c = b->env->catalog;
     const AstList *args = &AST_CAST(e->arg, RowExpr, ROW_EXPR)->args;
@@ -112,4 +137,9 @@ Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueTyp
         TRY(keep_set(b, sets.v[i], out));
     }
     return literal ? expr_fold_now(&b->c.b, b->c.facts, *out, out) : ST_OK;
+}
+
+Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out)
+{
+    return e->arg->tag == AST_ARRAY_EXPR ? bind_with_bounds(b, s, e, out) : bind_by_attributes(b, s, e, to, out);
 }

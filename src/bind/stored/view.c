@@ -32,8 +32,9 @@ static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
     if (reg_type == OID_REGTYPE && object >= OID_FIRST_NORMAL) {
         return PUSH(r->b, &r->types, object);
     }
-    if ((reg_type == OID_REGPROCEDURE || reg_type == OID_REGOPERATOR) && object >= OID_FIRST_NORMAL) {
-        const CatAddress routine = {cat_table_defs[reg_type == OID_REGOPERATOR ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
+    const bool is_operator = reg_type == OID_REGOPERATOR || reg_type == OID_REGOPER;
+    if ((is_operator || reg_type == OID_REGPROCEDURE || reg_type == OID_REGPROC) && object >= OID_FIRST_NORMAL) {
+        const CatAddress routine = {cat_table_defs[is_operator ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
         return PUSH(r->b, &r->routines, routine);
     }
     if ((reg_type == OID_REGCONFIG || reg_type == OID_REGDICTIONARY) && object >= OID_FIRST_NORMAL) {

@@ -117,6 +117,18 @@ static Status forget_columns(Ddl *d, CatAddress routine)
     return ST_OK;
 }
 
+/* Named text that works must not give way to text that does not bind again. */
+static Status check_readable(Ddl *d, const HeapValue *row, Str body)
+{
+    const UserFn *u = NULL;
+    StrBuf shown;
+    TRY(catalog_routine_of_row(d->cx, d->v, row, &u));
+    strbuf_init(&shown, d->cx->budget);
+    const Status st = bind_body_shown(d->cx, &d->bind, u, body, &shown);
+    strbuf_done(&shown);
+    return st;
+}
+
 static Status replace_named(Ddl *d, const CatRow *row, StrBuf *text)
 {
     const CatAddress routine = {CLASS_FUNCTION, cat_get_oid(&row->values[pg_proc_oid]), 0};
@@ -143,6 +155,7 @@ static Status replace_named(Ddl *d, const CatRow *row, StrBuf *text)
         strbuf_puts(text, ";\n");
     }
     TRY(text->failed ? ctx_nomem(d->cx, text->len) : ST_OK);
+    TRY(check_readable(d, row->values, strbuf_str(text)));
     return object_set(d, &ROUTINE_CLASS, row, &(CatSet){pg_proc_prosqlbody, cat_str(strbuf_str(text))}, 1);
 }
 

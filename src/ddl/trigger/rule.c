@@ -142,6 +142,18 @@ static Status add_dependencies(Ddl *d, CatAddress rule, const CatRelation *rel, 
     return ST_OK;
 }
 
+/* Text that does not bind again would fail each statement on the relation, and each dump. */
+static Status check_readable(Ddl *d, const CatRelation *rel, const CatRule *rule)
+{
+    StrBuf shown;
+    strbuf_init(&shown, d->cx->budget);
+    BindEnv env = d->bind;
+    env.text = NULL;
+    const Status st = bind_rule_shown(d->cx, &env, rel->oid, rule, false, &shown);
+    strbuf_done(&shown);
+    return st;
+}
+
 static Status store(Ddl *d, const AstRuleStmt *q, const CatRelation *rel, const CatRow *replaced, bool was_named)
 {
     const bool is_bound = feature_is_active(d->v->catalog, FEATURE_BOUND_WRITES);
@@ -163,6 +175,7 @@ static Status store(Ddl *d, const AstRuleStmt *q, const CatRelation *rel, const 
                         i >= first_action ? &rule.actions : &rule.condition));
     }
     TRY(replaced->values != NULL && !q->replace ? exists_already(d, rel, q->name) : ST_OK);
+    TRY(check_readable(d, rel, &rule));
     TRY(catalog_store_rule(d->cx, d->v, rel->oid, replaced, &rule));
     return add_dependencies(d, (CatAddress){CLASS_REWRITE, rule.oid, 0}, rel, parts, n_parts);
 }

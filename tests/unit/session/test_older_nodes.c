@@ -85,6 +85,27 @@ static void expect(Sql *q, const char *sql, const char *part)
     }
 }
 
+#define CYCLE_QUERY                                                                                                    \
+    "WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i FROM r) "                                                    \
+    "CYCLE i SET c TO mood 'high' DEFAULT 'low' USING p SELECT c FROM r"
+#define BOUNDS_QUERY "SELECT '[0:0]={(1)}'::one[]::text"
+
+static void views_wait_for_forms_that_changes_store_by_names(void **state)
+{
+    Sql q;
+    (void)state;
+    sql_open(&q);
+    atomic_store(&q.engine->catalog->active_format, 4);
+    expect(&q,
+           "CREATE TYPE mood AS ENUM ('low', 'high'); CREATE TYPE one AS (i int); CREATE TABLE t (v text);"
+           "CREATE PROCEDURE p() BEGIN ATOMIC INSERT INTO t " CYCLE_QUERY "; INSERT INTO t " BOUNDS_QUERY "; END;"
+           "CALL p(); TABLE t",
+           "low\nhigh\n[0:0]={(1)}\n");
+    expect(&q, "CREATE VIEW v AS " CYCLE_QUERY, "ERROR 55000");
+    expect(&q, "CREATE VIEW v AS " BOUNDS_QUERY, "ERROR 55000");
+    sql_close(&q);
+}
+
 static void named_text_is_bound_by_the_upgrade(void **state)
 {
     static const char *const renames[] = {"ALTER TABLE t RENAME n TO k",
@@ -136,6 +157,7 @@ static void named_text_is_bound_by_the_upgrade(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format),
+                                       cmocka_unit_test(views_wait_for_forms_that_changes_store_by_names),
                                        cmocka_unit_test(named_text_is_bound_by_the_upgrade)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
