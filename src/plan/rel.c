@@ -248,9 +248,9 @@ static bool query_has(const LogicalQuery *q, bool (*is)(const Expr *e))
 }
 
 /* Might its columns have other values if they were computed later, after set_config or the like? */
-static bool reads_what_is_set(const Planner *p, const Logical *limit)
+static bool reads_what_is_set(const Planner *p, const Logical *l)
 {
-    return !limit->u.limit.barrier && query_has(&(LogicalQuery){.root = limit->left}, effects_may_read) &&
+    return !(l->kind == LOGICAL_LIMIT && l->u.limit.barrier) && query_has(&(LogicalQuery){.root = (Logical *)(uintptr_t)l}, effects_may_read) &&
            query_has(p->plan->statement->query, effects_may_set);
 }
 
@@ -263,7 +263,7 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
         return mode == REL_OUTPUT || (mode == REL_ANY && !keeps_outer_values(p, l) && !reads_what_is_set(p, l)) ? mode : REL_COLUMNS;
     case LOGICAL_REMOTE:
     case LOGICAL_LOCK: return mode; /* computed above it */
-    case LOGICAL_SORT: return sorts_by_sublink(l) ? REL_COLUMNS : mode;
+    case LOGICAL_SORT: return sorts_by_sublink(l) || (mode != REL_OUTPUT && reads_what_is_set(p, l)) ? REL_COLUMNS : mode;
     case LOGICAL_FILTER:
     case LOGICAL_WINDOW: return once; /* both pass their input on */
     case LOGICAL_JOIN:
@@ -510,7 +510,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     if (l->right != NULL) {
         TRY(rel_make(p, l->right, mode_below(p, l, mode, true), &right));
     }
-    TRY(l->kind == LOGICAL_WINDOW && mode >= REL_ANY ? rel_defer_window(p, l, &l) : ST_OK);
+    TRY(l->kind == LOGICAL_WINDOW && mode >= REL_ANY && !reads_what_is_set(p, l) ? rel_defer_window(p, l, &l) : ST_OK);
     TRY(l->kind == LOGICAL_PROJECT ? rel_defer_project(p, l, left, mode, &l) : ST_OK);
     if (l == NULL) {
         *out = left;
