@@ -293,6 +293,16 @@ static ExprVisit find_parsed(void *arg, const Expr *e)
     return EXPR_DESCEND;
 }
 
+/* A cast or a division. Sums in keys are common, and nobody guards them against overflow. */
+static ExprVisit find_cast_or_division(void *found, const Expr *e)
+{
+    if (e->kind == EXPR_CALL && build_may_fail(e)) {
+        const OperRow *oper = e->u.call->oper != 0 ? oper_by_oid(e->u.call->oper) : NULL;
+        *(bool *)found |= e->op == EXPR_FORM_CAST_EXPLICIT || (oper != NULL && strchr("/%", oper->name[0]) != NULL);
+    }
+    return EXPR_DESCEND;
+}
+
 /*
  * PostgreSQL tests a table's own conditions before it joins the table. Here subqueries and volatile calls wait for fewer rows, but not if a
  * join may need them as its guard. A volatile call may have effects, so it must look like one: is_uuid(s) for a join on s::uuid.
@@ -309,8 +319,8 @@ static Status take_guards(Group *g, Exprs *waiting)
             const Edge *e = &g->edges.v[k];
             if (guards.guard->facts & EXPR_HAS_VOLATILE) {
                 TRY(expr_walk(e->cond, find_parsed, &guards, g->p->cx->err));
-            } else {
-                guards.found = (e->leaves & leaf) != 0 && build_may_fail(e->cond);
+            } else if (e->leaves & leaf) {
+                TRY(expr_walk(e->cond, find_cast_or_division, &guards.found, g->p->cx->err));
             }
         }
         TRY(PUSH(g->p, guards.found ? &own->conds : &rest, guards.guard));
