@@ -42,7 +42,8 @@ def groups(q: Queries) -> str:
     dice, (source, scope) = q.dice, q.source(0, [], q.dice.choice([0, 0, 1]))
     sets = dice.maybe(.25, "rollup", "cube", "grouping sets")
     keys = [fixed(q.value(scope, q.kind(scope), 0, 0 if sets else .25)) for _ in range(dice.choice([1, 1, 2, 3]))]
-    outputs = keys + calls(q, scope) + [f"grouping({keys[0]})"] * bool(sets)
+    shown = [f"coalesce({key}, {key})" if sets else key for key in keys]  # see Queries.grouped
+    outputs = shown + calls(q, scope) + [f"grouping({keys[0]})"] * bool(sets)
     having = opt(dice.maybe(.3, f" having {q.aggregate(scope, 'int')} > ‹{dice.randrange(4)}›"))
     return q.finished(f"select {select_list(outputs)} from {source}{q.where(scope, 0, [])} "
                       f"group by {sets} ({', '.join(keys)}){having}", len(outputs))

@@ -164,6 +164,8 @@ class Queries(Expressions):
         plain_keys = [key for key in keys if re.fullmatch(r"[\w.]+", key.text)]
         if keys and keys == plain_keys and self.advanced("grouping sets", .2):
             listed = opt(dice.one(f"rollup ({listed})", f"cube ({listed})", f"grouping sets ({listed}, ())"), listed)
+            # It also omits a sort by a key that WHERE fixes, though other sets make that key NULL.
+            outputs = [f"coalesce({o}, {o})" if any(o == key.text for key in keys) else o for o in outputs]
         having = dice.maybe(.25, lambda: f" having {self.aggregate(scope, 'int')} > ‹1›",
                             lambda: f" having {self.condition(plain_keys, depth)}")
         return outputs, (f" group by {listed}" if keys else "") + opt(having)
