@@ -251,10 +251,21 @@ def parameters_are_planned_for_where_they_matter() -> None:
     assert generic[0]["Actual Rows"] == 2 and rows_read(generic) == 20000
 
 
+def conditions_follow_the_cost_of_functions() -> None:
+    for cost, calls in ((10, 6), (1000, 12)):
+        assert len(rows_of(f"""create table called (id int);
+            create function note(i int) returns bool language plpgsql
+                as 'begin insert into called values (i); return true; end';
+            create function is_even(i int) returns bool stable cost {cost} language plpgsql
+                as 'begin return i % 2 = 0; end';
+            select from u where id < 12 and note(id) and is_even(id); table called""")) == calls
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
+            conditions_follow_the_cost_of_functions,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
             correlated_subqueries_read_their_tables_a_few_times,
