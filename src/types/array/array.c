@@ -215,6 +215,12 @@ Status array_check_shape(Error *err, int ndim, const int32_t *dims, const int32_
 
 /* ---- order, hash, key ---- */
 
+/* Elements of a type without an order count by their bytes, as in array_hash and array_key. */
+static int compare_stored(const ValueType *t, const void *a, const void *b)
+{
+    return t->phys == P_STR ? strview_cmp(a, b) : memcmp(a, b, phys_bytes((PhysType)t->phys));
+}
+
 int array_compare(const ValueType *t, const void *x, const void *y)
 {
     ArrayView a;
@@ -223,10 +229,11 @@ int array_compare(const ValueType *t, const void *x, const void *y)
     array_view(y, &b);
     ValueType elem = type_of_elements(t, a.elem);
     CompareFn *cmp = type_compare(&elem);
+    cmp = cmp != NULL ? cmp : compare_stored;
     if (t->oid == OID_OIDVECTOR && a.n != b.n) {
         return a.n < b.n ? -1 : 1; /* oidvector orders by length first */
     }
-    for (uint32_t i = 0; i < a.n && i < b.n && cmp != NULL; i++) {
+    for (uint32_t i = 0; i < a.n && i < b.n; i++) {
         bool na = array_is_null(&a, i);
         bool nb = array_is_null(&b, i);
         uint64_t va[2] VALUE_ALIGNED;
