@@ -49,7 +49,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
 SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'extension_directory', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
-SECRET |= {'backup_directory', 's3_ca_file', 's3_credentials_file', 's3_endpoint'}
+SECRET |= {'backup_directory', 's3_ca_file', 's3_credentials_file', 's3_endpoint', 's3_sse_kms_key_id'}
 OWN_INERT = {'auto_explain.log_triggers'}
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
@@ -205,6 +205,8 @@ OWN = [
      'Sets how long running statements may go on when the server is told to stop.', '30', 0, 86400, None),
     ('archive_directory', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
      'Sets the directory or s3:// address that receives the write-ahead log; empty turns archiving off.', '', 0, 0, None),
+    ('backup_check', 'bool', 'sighup', '', 'Write-Ahead Log / Archiving',
+     'Reads the scheduled backups and the archive back after each backup.', 'on', 0, 0, None),
     ('backup_directory', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
      'Sets the directory or s3:// address that receives the scheduled backups.', '', 0, 0, None),
     ('backup_full_interval', 'integer', 'sighup', 's', 'Write-Ahead Log / Archiving',
@@ -213,6 +215,8 @@ OWN = [
      'Sets how far back the scheduled backups and the archive reach; 0 keeps all.', '0', 0, 2147483647, None),
     ('backup_schedule', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
      'Sets when the server takes backups, as in a crontab and in UTC; empty is never.', '', 0, 0, None),
+    ('s3_addressing_style', 'string', 'sighup', '', 'File Locations',
+     'Selects where a request names its bucket: path, or virtual for the host.', '', 0, 0, None),
     ('s3_ca_file', 'string', 'sighup', '', 'File Locations',
      'Sets the file of the certificate authorities for object storage.', '', 0, 0, None),
     ('s3_credentials_file', 'string', 'sighup', '', 'File Locations',
@@ -221,6 +225,12 @@ OWN = [
      'Sets the URL of the service behind s3:// addresses.', '', 0, 0, None),
     ('s3_region', 'string', 'sighup', '', 'File Locations',
      'Sets the region of the service behind s3:// addresses.', '', 0, 0, None),
+    ('s3_server_side_encryption', 'string', 'sighup', '', 'File Locations',
+     'Asks the service to encrypt new objects, such as with AES256 or aws:kms.', '', 0, 0, None),
+    ('s3_sse_kms_key_id', 'string', 'sighup', '', 'File Locations',
+     'Sets the key with which the service encrypts new objects.', '', 0, 0, None),
+    ('s3_storage_class', 'string', 'sighup', '', 'File Locations',
+     'Sets the storage class of new objects, such as STANDARD_IA.', '', 0, 0, None),
     ('direct_io', 'bool', 'postmaster', '', WRITE, 'Reads and writes data files past the page cache of the operating system, where it can.', 'on', 0, 0, None),
     ('io_uring', 'bool', 'postmaster', '', WRITE,
      'Uses io_uring, where the kernel allows it, for batches of pages and for the sockets of many clients at once.', 'on', 0, 0, None),
