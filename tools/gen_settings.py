@@ -15,7 +15,7 @@ VERSION = '15.18'
 LIVE = set("""
 default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
 check_function_bodies max_replication_slots wal_sender_timeout log_replication_commands
-max_sync_workers_per_subscription wal_receiver_timeout wal_receiver_status_interval wal_retrieve_retry_interval
+max_worker_processes max_sync_workers_per_subscription wal_receiver_timeout wal_receiver_status_interval wal_retrieve_retry_interval
 archive_command archive_timeout max_slot_wal_keep_size
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
@@ -157,10 +157,15 @@ OWN = [
     ('extension_directory', 'string', 'sighup', '', 'File Locations',
      'Sets the directory with the control files and scripts of further extensions; empty is none.', '', 0, 0, None),
     ('cron.database_name', 'string', 'sighup', '', JOBS, 'Names the only database whose jobs run; empty is all.', '', 0, 0, None),
+    ('cron.enable_superuser_jobs', 'bool', 'sighup', '', JOBS, 'Allows jobs of superusers.', 'on', 0, 0, None),
+    ('cron.host', 'string', 'sighup', '', JOBS, 'Names the server on which jobs run, which must be this one.', 'localhost', 0, 0, None),
     ('cron.launch_active_jobs', 'bool', 'sighup', '', JOBS, 'Starts the jobs of pg_cron when they are due.', 'on', 0, 0, None),
     ('cron.log_run', 'bool', 'sighup', '', JOBS, 'Records each run of a job in cron.job_run_details.', 'on', 0, 0, None),
+    ('cron.log_statement', 'bool', 'sighup', '', JOBS, 'Logs the command and the outcome of each run of a job.', 'off', 0, 0, None),
     ('cron.max_running_jobs', 'integer', 'sighup', '', JOBS, 'Sets how many jobs run at the same time.', '32', 1, 1000, None),
     ('cron.timezone', 'string', 'sighup', '', JOBS, 'Sets the time zone of the schedules of jobs.', 'GMT', 0, 0, None),
+    ('cron.use_background_workers', 'bool', 'sighup', '', JOBS,
+     'Keeps the number of running jobs below max_worker_processes.', 'off', 0, 0, None),
 
     ('hnsw.ef_search', 'integer', 'user', '', CLIENT, 'Trades time for recall in the searches of hnsw indexes.', '40', 1, 1000, None),
     ('hnsw.iterative_scan', 'enum', 'user', '', CLIENT, NO_SEARCH_LIMIT, 'off', 0, 0, 'off,relaxed_order,strict_order'),

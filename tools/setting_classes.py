@@ -39,7 +39,7 @@ HARMLESS = {
         default_toast_compression dynamic_shared_memory_type effective_io_concurrency hash_mem_multiplier
         huge_page_size huge_pages maintenance_io_concurrency maintenance_work_mem max_locks_per_transaction
         max_pred_locks_per_page max_pred_locks_per_relation max_pred_locks_per_transaction max_stack_depth
-        max_worker_processes min_dynamic_shared_memory remove_temp_files_after_crash shared_buffers shared_memory_type
+        min_dynamic_shared_memory remove_temp_files_after_crash shared_buffers shared_memory_type
         temp_buffers temp_tablespaces"""),
     "Damaged pages": ("A page with a wrong checksum is an error all the same. `zero_damaged_pages` skips it.",
                       "ignore_checksum_failure"),
@@ -100,4 +100,5 @@ def limited() -> dict[str, tuple[list[str], str]]:
     """The accepted values and the reason, by name."""
     text = (ROOT / "src/settings/limited.def").read_text(encoding="ascii")
     rows = re.findall(r'^LIMITED\((\w+), "([^"]*)", "([^"]*)"\)$', text, re.MULTILINE)
-    return {name: (accepted.split(",") if accepted else [], reason) for name, accepted, reason in rows}
+    return {re.sub("^cron_", "cron.", name): (accepted.split(",") if accepted else [], reason)
+            for name, accepted, reason in rows}

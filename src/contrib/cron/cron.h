@@ -45,6 +45,10 @@ typedef Status CronRow(void *arg, const Str *values);
 STATUS cron_connect(CronWorker *w, Oid database, Error *err, Session **out);
 /* Runs a statement of the engine's own as a transaction. Its parameters are texts, up to one that is NULL. */
 STATUS cron_query(Session *s, const char *sql, const char *const *params, CronRow *row, void *arg);
+/* Ends a batch whose statements gave `st`, and keeps their error in the session. */
+STATUS cron_end_batch(Session *s, Status st);
+/* 42501 unless cron.enable_superuser_jobs is on. */
+STATUS cron_admit_superuser(Session *s);
 /* Keeps the session's error in `err` if `st` is a failure, closes the session and returns `st`. */
 STATUS cron_disconnect(CronWorker *w, Session *s, Status st, Error *err);
 

@@ -36,6 +36,14 @@ static Status check_owner(Session *s, const TriggerCall *t, const ExprParam *row
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be superuser to change a job of another role");
 }
 
+Status cron_admit_superuser(Session *s)
+{
+    return server_setting(s->engine->settings, SETTING_cron_enable_superuser_jobs).i != 0
+               ? ST_OK
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                         "superusers cannot have jobs while cron.enable_superuser_jobs is off");
+}
+
 static Status check_schedule(Session *s, const TriggerCall *t)
 {
     Schedule schedule;
@@ -109,6 +117,17 @@ Status cron_disconnect(CronWorker *w, Session *s, Status st, Error *err)
     return st;
 }
 
+Status cron_end_batch(Session *s, Status st)
+{
+    Error cause;
+    err_copy(&cause, &s->error);
+    const Status ended = session_end_of_batch(s);
+    if (st != ST_OK) {
+        err_copy(&s->error, &cause);
+    }
+    return st != ST_OK ? st : ended;
+}
+
 static Status give_row(Session *s, const LogicalColumns *columns, const Chunk *chunk, uint32_t at, StrBuf *text,
                        Str *out_values)
 {
@@ -160,6 +179,5 @@ Status cron_query(Session *s, const char *sql, const char *const *params, CronRo
     Status st = session_submit_with(s, sql, strlen(sql), values, n);
     st = st == ST_OK ? give_rows(s, row, arg, &text) : st;
     strbuf_done(&text);
-    const Status ended = session_end_of_batch(s);
-    return st != ST_OK ? st : ended;
+    return cron_end_batch(s, st);
 }

@@ -4,13 +4,14 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "contrib/cron/cron.h"
-#include "session/engine/engine_int.h"
+#include "session/core.h"
 #include "session/engine/paused_work.h"
 
 enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024 };
-enum { COMMAND, DATABASE, USER, MAY_LOG_IN, JOB_VALUES };
+enum { COMMAND, DATABASE, USER, LOGIN_ROLE, JOB_VALUES };
 
 typedef struct Run {
     CronWorker *worker;
@@ -49,7 +50,7 @@ static Status read_and_record(Run *r, Session *s)
     (void)snprintf(pid, sizeof pid, "%d", r->pid);
     TRY(cron_query(
         s,
-        "SELECT command, database, username, (SELECT rolcanlogin FROM pg_roles WHERE rolname::text = username)"
+        "SELECT command, database, username, (SELECT oid FROM pg_roles WHERE rolcanlogin AND rolname::text = username)"
         " FROM ONLY cron.job WHERE jobid = $1 AND active",
         (const char *[]){job_id, NULL}, take_job, r));
     if (r->job[COMMAND] == NULL || server_setting(r->worker->engine->settings, SETTING_cron_log_run).i == 0) {
@@ -96,11 +97,37 @@ static Status run_statements(Run *r, Session *s)
     while (st == ST_OK && (st = session_next_statement(s, &p)) == ST_OK) {
         st = run_statement(r, s, p);
     }
-    const Status ended = session_end_of_batch(s);
-    TRY(st != ST_END ? st : ended);
+    TRY(cron_end_batch(s, st == ST_END ? ST_OK : st));
     return session_status(s) == 'I'
                ? ST_OK
                : err_set(&r->err, ST_ACTIVE_SQL_TRANSACTION, "the job left a transaction open, which was rolled back");
+}
+
+static bool logs_statements(const Run *r)
+{
+    return server_setting(r->worker->engine->settings, SETTING_cron_log_statement).i != 0;
+}
+
+static void log_start(const Run *r)
+{
+    char shown[QUERY_TEXT_BYTES];
+    size_t len = utf8_clip(r->job[COMMAND], strlen(r->job[COMMAND]), sizeof shown);
+    memcpy(shown, r->job[COMMAND], len);
+    len = text_has_password((Str){shown, len}) ? hide_passwords(shown, len) : len;
+    log_line(r->worker->engine->log, LOG_INFO, "cron job %" PRId64 " starting: %.*s", r->key.id, (int)len, shown);
+}
+
+/* The name may have passed to another role since the job was read. */
+static Status run_as_owner(Run *r, Session *s)
+{
+    if (s->own->login_role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
+        return err_set(&r->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", r->job[USER]);
+    }
+    TRY(s->own->login_superuser ? cron_admit_superuser(s) : ST_OK);
+    if (logs_statements(r)) {
+        log_start(r);
+    }
+    return run_statements(r, s);
 }
 
 /* C1 */
@@ -112,13 +139,13 @@ static Status run_command(Run *r)
                                     .pid = r->pid,
                                     .client_address = ""};
     Session *s = NULL;
-    if (strcmp(r->job[MAY_LOG_IN], "t") != 0) {
+    if (r->job[LOGIN_ROLE][0] == '\0') {
         return err_set(&r->err, ST_INVALID_AUTHORIZATION_SPECIFICATION,
                        "role \"%s\" does not exist or is not permitted to log in", r->job[USER]);
     }
     atomic_store(&r->worker->pid, r->pid);
     TRY(session_open(&r->cx, r->worker->engine, &options, &s));
-    return cron_disconnect(r->worker, s, run_statements(r, s), &r->err);
+    return cron_disconnect(r->worker, s, run_as_owner(r, s), &r->err);
 }
 
 /* ---- the outcome ---- */
@@ -131,6 +158,8 @@ static Status record_outcome(Run *r, Status outcome)
         r->message[utf8_complete(r->message, len < MESSAGE_BYTES ? (size_t)len : MESSAGE_BYTES - 1)] = '\0';
         log_line(r->worker->engine->log, LOG_WARNING, "cron job %" PRId64 " failed: %s", r->key.id, r->err.message);
         err_clear(&r->err);
+    } else if (logs_statements(r)) {
+        log_line(r->worker->engine->log, LOG_INFO, "cron job %" PRId64 " completed: %s", r->key.id, r->message);
     }
     if (r->id[0] == '\0') {
         return ST_OK;

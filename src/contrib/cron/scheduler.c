@@ -326,10 +326,21 @@ static void start_run(Cron *c, Job *job)
     job->is_running = true;
 }
 
+/* As in pg_cron, the scheduler counts as one of the background workers. */
+static size_t running_jobs_max(ServerSettings *settings)
+{
+    const int64_t jobs = server_setting(settings, SETTING_cron_max_running_jobs).i;
+    const int64_t workers = server_setting(settings, SETTING_max_worker_processes).i - 1;
+    if (server_setting(settings, SETTING_cron_use_background_workers).i == 0 || jobs <= workers) {
+        return (size_t)jobs;
+    }
+    return workers > 0 ? (size_t)workers : 1;
+}
+
 static void start_runs(Cron *c)
 {
     ServerSettings *settings = c->worker.engine->settings;
-    const size_t runs_max = (size_t)server_setting(settings, SETTING_cron_max_running_jobs).i;
+    const size_t runs_max = running_jobs_max(settings);
     const bool launches = server_setting(settings, SETTING_cron_launch_active_jobs).i != 0;
     for (size_t i = 0; i < c->jobs.n && c->runs.n < runs_max; i++) {
         Job *job = &c->jobs.v[c->next_to_start++ % c->jobs.n];

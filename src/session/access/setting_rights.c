@@ -51,6 +51,7 @@ static bool is_reserved(SettingId id)
     case SETTING_ssl_max_protocol_version:
     case SETTING_ssl_min_protocol_version:
     case SETTING_audit:
+    case SETTING_cron_enable_superuser_jobs:
     case SETTING_audit_retention:
     case SETTING_local_preload_libraries:
     case SETTING_log_file_mode:

@@ -23,6 +23,18 @@ typedef enum EngineStep {
     ENGINE_STEPS
 } EngineStep;
 
+/* A definition that matters to a part which stores names in tables. */
+typedef struct NameChange {
+    enum {
+        NAME_ROLE,      /* a role is created, renamed or dropped */
+        NAME_DATABASE,  /* a database is renamed */
+        NAME_COPY,      /* a database is created from the template `old_name` */
+        NAME_EXTENSION, /* an extension is created */
+    } kind;
+    Oid oid;
+    const char *old_name, *new_name; /* NULL = none */
+} NameChange;
+
 typedef struct EnginePart {
     Status (*prepare)(Engine *e, const EngineOptions *o, Error *err); /* the settings are read; before all steps */
     Status (*steps[ENGINE_STEPS])(Ctx *cx, Engine *e);
@@ -34,8 +46,9 @@ typedef struct EnginePart {
     void (*release)(Engine *e);                /* nothing reads the part's state any more */
 
     Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
-    void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
-    void (*settings_changed)(Engine *e);    /* the configuration has been read again */
+    void (*definitions_changed)(Engine *e);                       /* a transaction with definitions has committed */
+    void (*settings_changed)(Engine *e);                          /* the configuration has been read again */
+    Status (*name_changed)(Session *s, const NameChange *change); /* in the transaction of the definition */
     void (*session_ends)(Session *s);
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
 } EnginePart;
@@ -52,6 +65,7 @@ void parts_release(Engine *e);
 STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 void parts_definitions_changed(Engine *e);
 void parts_settings_changed(Engine *e);
+STATUS parts_name_changed(Session *s, const NameChange *change);
 void parts_session_ends(Session *s);
 bool parts_hold_session(const Session *s);
 

@@ -92,6 +92,15 @@ void parts_settings_changed(Engine *e)
     }
 }
 
+Status parts_name_changed(Session *s, const NameChange *change)
+{
+    for (size_t i = 0; i < s->engine->modules->n_parts; i++) {
+        const EnginePart *part = s->engine->modules->parts[i];
+        TRY(part->name_changed != NULL ? part->name_changed(s, change) : ST_OK);
+    }
+    return ST_OK;
+}
+
 void parts_session_ends(Session *s)
 {
     for (size_t i = s->engine->modules->n_parts; i-- > 0;) {
