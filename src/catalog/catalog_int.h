@@ -115,9 +115,10 @@ struct Catalog {
     _Atomic size_t cached_bytes; /* of the entries in the buckets */
     _Atomic uint32_t evict_next; /* the bucket that gives up an entry next */
     _Atomic uint64_t version;    /* of the last relation loaded */
-    Mutex oid_mutex;             /* RANK_CATALOG_CACHE: next_oid, oid_end; held while more are reserved */
+    Mutex oid_mutex;             /* RANK_CATALOG_CACHE: the next three; held while more are reserved */
     uint64_t next_oid;
     uint64_t oid_end;
+    struct OidWindow *oid_window; /* objects/oids.h; NULL until the counter has wrapped round */
     _Atomic bool ready;    /* the catalog is open: purge may ask */
     Mutex sequences_mutex; /* RANK_CATALOG_CACHE: the map, and who is in it */
     U64Map sequences;      /* object id -> SequenceState */

@@ -348,6 +348,7 @@ STATIC_ASSERT(sizeof(DwHeader) <= 4096, "on-disk format");
 
 typedef struct Writer {
     Mutex mutex;     /* RANK_DOUBLEWRITE: one batch at a time */
+    Mutex turn;      /* held only while waiting for `mutex`, whose rank stands for both (writer_lock) */
     uint32_t max;    /* pages in a batch: a sixteenth of the pool, within DW_PAGES_LEAST and DW_PAGES */
     _Atomic uint32_t batch_pages; /* as many of them as the doublewrite file has room for; only rises, under `mutex` */
     uint8_t *buffer; /* header + `max` pages, aligned */
@@ -369,6 +370,17 @@ typedef struct Writer {
     _Atomic uint64_t due;      /* write-behind: pages dirty since before this LSN are to be written */
     _Atomic int64_t due_since_us;
 } Writer;
+
+/* checkpointer.h */
+typedef struct Checkpointer {
+    OsThread *thread;
+    Cond cond; /* with job_mutex: a checkpoint may be due */
+    Error err;
+    Ctx cx;
+    /* Both are 0 unless a checkpoint is writing its pages or its end. They change under checkpoint_mutex. */
+    _Atomic uint64_t writes_below;  /* it waits for the pages that have been dirty since before this LSN */
+    _Atomic uint64_t allowed_bytes; /* operations wait while the log is this long */
+} Checkpointer;
 
 /* ---- a store on a borrowed log (follow/) ---- */
 
@@ -414,6 +426,7 @@ struct Store {
     Space space;
     Slots slots;
     Writer writer;
+    Checkpointer checkpointer;
     Marks marks;
     Following following;
     struct Survey *survey;         /* NULL, except in a salvage (salvage_int.h) */
@@ -502,6 +515,8 @@ void frame_unlatch(BufFrame *f);
 /* Is this the page as it was written? Then it is opened; else ST_CORRUPTED. The frame is latched exclusively. */
 STATUS buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 Status page_damaged(Ctx *cx, Store *s, PageId id, ObjId object, const char *what); /* sets the error */
+/* Has a server found the page newer than its log, and inverted its checksum (G2)? Then the checksum is put right. */
+bool page_restore_newer(uint8_t *page, PageId id);
 Status redo_page_lost(const WalPage *ref, uint8_t *page, Error *err);
 /* Opens a page with a valid checksum in place. ST_CORRUPTED; 55000 if the keyring lacks its key. */
 STATUS page_open(Ctx *cx, Store *s, uint8_t *page, PageId id, ObjId object);
@@ -548,13 +563,14 @@ STATUS wal_verify_end(Ctx *cx, Store *s, Lsn end);
 STATUS writer_open(Ctx *cx, Store *s);
 void writer_close(Store *s);
 void writer_main(void *store);
+void writer_lock(Store *s); /* takes writer.mutex; a thread that writes batch after batch cannot overtake the caller */
 /* Cleans up to a batch of frames; *out_written how many. */
 STATUS writer_batch(Ctx *cx, Store *s, Lsn below, uint32_t *out_written);
 /* The same for a caller that holds writer.mutex. */
 STATUS writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_written);
 /* The same for a caller that may hold latches: does nothing while another batch is under way. */
 STATUS writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written);
-/* Must the caller do the page writer's work itself: there is no thread for it, or the caller is that thread? */
+/* Must the caller do the page writer's work itself: there is no thread for it, or the caller is a thread of the store? */
 bool writer_is_caller(const Ctx *cx, const Store *s);
 /* For a conversion, under writer.mutex: where the pages of a batch go, and writing writer.n of them that were read from the file. */
 uint8_t *writer_copies(Store *s);

@@ -39,6 +39,7 @@ enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
 enum { REC_CLR = 1, REC_PURGE = 2 };
 
 #define COMMIT_ABORTED UINT64_MAX
+#define COMMAND_LAST (UINT32_MAX - 1) /* a transaction's counter of commands stops here, and it can only read */
 enum { TS_COUNTER_BITS = 12 }; /* a timestamp has microseconds since 1970 above them */
 
 /* ---- undo records ---- */
@@ -573,7 +574,8 @@ struct TxnSystem {
     ReadSet *prepared_reads;
     TxnCommitHook *commit_hook;
     CommitQueue commit_queue;
-    SpinLock marks_lock; /* RANK_VERSION_TABLE: the two lists below */
+    SpinLock marks_lock; /* RANK_VERSION_TABLE: the map and the two lists below */
+    U64Map deleted_rows; /* object id -> the sum of n_deletes over its pages, unless that is 0 */
     PageVersions *marks;
     struct PageCarried *carried; /* a ring of the pages with carried locks */
     size_t n_carried;
