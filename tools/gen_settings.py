@@ -106,6 +106,10 @@ OWN = [
     ('password_verifiers', 'enum', 'suset', '', SECURITY, 'Selects the verifiers that are stored for a new password.',
      'both', 0, 0, 'both,argon2id,scram-sha-256'),
     ('token_lifetime', 'integer', 'sighup', 's', SECURITY, 'Sets how long the token of a login is valid.', '3600', 1, 2147483647, None),
+    ('role_max_tokens', 'integer', 'sighup', '', SECURITY,
+     'Sets how many valid tokens rustdb_create_token lets a role have; 0 is no limit.', '0', 0, 2147483647, None),
+    ('restoring_table', 'string', 'superuser-backend', '', SECURITY,
+     'Shows the OID of the table that a restore is loading. The server sets it for each statement.', '', 0, 0, None),
 
     ('encryption_key_file', 'string', 'sighup', '', SECURITY, 'Sets the file with the master keys of encryption, one a line.', '', 0, 0, None),
     ('encryption_key_command', 'string', 'sighup', '', SECURITY,

@@ -241,6 +241,7 @@ typedef struct Author {
     Oid role;       /* whose rights bound those of the text; 0 = nobody's */
     bool is_lower;  /* otherwise `role` is protected, and an administrator may have written the text */
     Oid innermost;  /* the owner of the very object that has the text, if that is a lower role */
+    Oid kept, heir; /* the author and the owner of that object, if they differ (catalog/rights/authorship.h) */
     bool is_stored; /* the text is an object's, so `role` depends on which roles are protected */
 } Author;
 

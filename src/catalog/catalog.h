@@ -102,6 +102,8 @@ struct CatView {
     CatObserver *observer;   /* NULL = none */
     Oid creating_extension;  /* whose script runs: new objects become its members (extension/members.h); 0 = none */
     struct OidTape *oid_tape; /* records or replays the OIDs of a definition (shard/oid_tape.h); NULL = neither */
+    const struct Lender *lender; /* set while a restore runs (rights/loan.h) */
+    Oid former_owner; /* the author of the running routine, if that has another owner now (rights/authorship.h) */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */
@@ -609,6 +611,7 @@ enum {
     ROLE_REGULAR = 15901,
     ROLE_DEVELOPER = 15902,
     ROLE_ADMINISTRATOR = 15903,
+    ROLE_FORMER_OWNER = 16069, /* stands in for an author that was dropped (rights/authorship.h) */
     ROLE_MAINTAIN = 16224 /* PostgreSQL 17's */
 };
 typedef enum CatMembership {

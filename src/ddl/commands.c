@@ -173,6 +173,7 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* This is not built: it answers 0A000 under its name. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
+    {.tag = AST_SEC_LABEL_STMT, .name = "SECURITY LABEL", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 
 const CommandTable DDL_COMMANDS = {commands, ARRAY_LEN(commands)};

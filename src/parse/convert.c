@@ -519,7 +519,6 @@ static const char *unsupported_feature(const Node *node)
     case T_CreatePLangStmt: return "CREATE LANGUAGE";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
-    case T_SecLabelStmt: return "SECURITY LABEL";
     case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";
     default: return NULL;
     }

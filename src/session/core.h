@@ -259,6 +259,7 @@ STATUS references_set_mode(Session *s, const AstConstraintsSetStmt *stmt);
 typedef struct RoutineCache {
     U64Map cached;        /* by a hash of OID and actual types */
     U64Map is_protected;  /* by role (access/authors.h) */
+    U64Map authors;       /* by object (access/authors.h) */
     uint64_t definitions; /* Engine.definitions when it was last emptied */
     bool is_stale;        /* this session has defined something since, or rolled a definition back */
 } RoutineCache;
@@ -690,6 +691,7 @@ typedef struct SessionPrivate {
     uint64_t settings_serial, definitions;
     bool names_are_old;     /* role and path are to be looked up */
     uint16_t n_safe_paths;  /* that have begun (access/safe_path.h) */
+    Oid loaded_table;       /* the setting restoring_table (access/restoring.h) */
     uint64_t rights_serial; /* rises whenever they are: since then the role may have lost or got privileges */
     NameHooks names;
     TimeZone timezone; /* s->facts.timezone points here */

@@ -118,6 +118,7 @@ typedef struct SysSession {
     SysRandom random;
     const bool *read_only; /* the transaction */
     bool runs_live_query;  /* which must leave nothing behind, since it runs again and again */
+    bool holds_loan;       /* nor must code that reads by a restore's loan (session/access/restoring.h) */
     const size_t *n_savepoints;
     const SessionOrigin *origin;
     const char *const *server_address; /* of SessionOptions */
@@ -169,6 +170,9 @@ STATUS sysinfo_describe(Ctx *cx, CatView *v, CatAddress object, StrBuf *sb);
 /* 25006 in a live query: "cannot execute <what> in a live query". */
 static inline Status sysinfo_refuse_in_live_query(const SysSession *s, Error *err, const char *what)
 {
+    if (s->holds_loan) {
+        return err_set(err, ST_INSUFFICIENT_PRIVILEGE, "cannot execute %s in code that a restore lets read", what);
+    }
     return s->runs_live_query ? err_set(err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute %s in a live query", what)
                               : ST_OK;
 }

@@ -74,6 +74,10 @@ TRIALS = {
         """CREATE FUNCTION {0}.sees_none() RETURNS trigger LANGUAGE plpgsql
                AS 'BEGIN ASSERT NOT EXISTS (TABLE {0}.child); RETURN NULL; END';
            CREATE TRIGGER sees_none AFTER DELETE ON {0}.child FOR EACH ROW EXECUTE FUNCTION {0}.sees_none()""", None),
+    "AUTHORS": Trial(
+        "CREATE FUNCTION {0}.who() RETURNS name LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'",
+        """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",
+        "SECURITY LABEL FOR author ON FUNCTION {0}.who IS 'pg_readonly'", "55000"),
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 

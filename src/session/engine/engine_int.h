@@ -100,6 +100,7 @@ struct Engine {
 
     void (*reload_asked)(void); /* EngineOptions */
     Mutex reload_mutex;         /* one engine_reload or ALTER SYSTEM at a time */
+    const struct StartCheck *start_check; /* engine/start_check.h; under reload_mutex */
 
     Mutex sessions_mutex;
     U64Map sessions;                     /* pid -> Session */
