@@ -39,7 +39,6 @@ enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
 enum { REC_CLR = 1, REC_PURGE = 2 };
 
 #define COMMIT_ABORTED UINT64_MAX
-#define COMMAND_LAST (UINT32_MAX - 1) /* a transaction's counter of commands stops here, and it can only read */
 enum { TS_COUNTER_BITS = 12 }; /* a timestamp has microseconds since 1970 above them */
 
 /* ---- undo records ---- */
