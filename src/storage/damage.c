@@ -3,7 +3,7 @@
  *
  * G1  A page of type PAGE_LOST belongs to no object, so buf_fix refuses it to every owner at no extra cost.
  * G2  A page that was found to be newer than the log has its checksum inverted in the file: it stays invalid when the
- *     log has grown past its LSN.
+ *     log has grown past its LSN. Nothing else of it changes, so a repair keeps its rows.
  */
 #include "storage/damage.h"
 
@@ -52,15 +52,30 @@ static void invert_checksum(uint8_t *page)
     page_header(page)->checksum = ~page_header(page)->checksum;
 }
 
+/* G2. The page is left as it was. */
+static bool was_newer(uint8_t *page, PageId id)
+{
+    invert_checksum(page);
+    const bool is_valid = page_valid(page, id);
+    invert_checksum(page);
+    return is_valid;
+}
+
+bool page_restore_newer(uint8_t *page, PageId id)
+{
+    const bool restores = page_header(page)->id == id.v && was_newer(page, id);
+    if (restores) {
+        invert_checksum(page);
+    }
+    return restores;
+}
+
 static const char *why_invalid(uint8_t *page, PageId id)
 {
     if (page_all_zero(page)) {
         return "it is all zeros";
     }
-    invert_checksum(page);
-    const bool was_newer = page_valid(page, id); /* G2 */
-    invert_checksum(page);
-    return was_newer ? "it is newer than the log" : "wrong checksum";
+    return was_newer(page, id) ? "it is newer than the log" : "wrong checksum";
 }
 
 /* G2. The frame is latched exclusively and clean, so the page writer is not at this page. */
@@ -93,7 +108,7 @@ Status buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     const uint64_t lsn = page_header_const(f->page)->lsn;
     if (lsn > wal_end(s).v) {
         invalidate_in_file(s, f->page, id);
-    } else if (lsn <= s->hidden_after.v || lsn > s->hidden_upto.v) {
+    } else if (lsn > s->hidden_upto.v || !salvage_page_is_newer(s, id)) {
         return page_open(cx, s, f->page, id, object);
     }
     return page_damaged(cx, s, id, object, "it is newer than the log");
@@ -168,6 +183,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
         } else if (!valid && s->config.entry_log != NULL) { /* The record would destroy the other replicas' page too. */
             atomic_fetch_add(&s->damaged_reads, 1);
             st = ST_CORRUPTED;
+        } else if (!valid && was_newer(f->page, id)) {
+            buf_drop(f); /* G2 */
+            f = NULL;
         } else if (!valid || header->type != PAGE_LOST) {
             log_error(s->log, LOG_WARNING, &cause, "setting a damaged page aside");
             page_save_original(s, id, f->page);

@@ -141,7 +141,7 @@ static bool note_slots(Survey *v, const SlotsPage *page)
     return true;
 }
 
-static bool note_page(Survey *v, const uint8_t *page, Lsn log_end)
+static bool note_page(Survey *v, const uint8_t *page, bool is_newer)
 {
     const PageHeader *h = page_header_const(page);
     const uint32_t extent = (uint32_t)(h->id / EXTENT_PAGES);
@@ -149,7 +149,8 @@ static bool note_page(Survey *v, const uint8_t *page, Lsn log_end)
     uint64_t newer = 0;
     v->newest = lsn_max(v->newest, (Lsn){h->lsn});
     v->highest_object = h->object > v->highest_object ? h->object : v->highest_object;
-    if (h->lsn > log_end.v) {
+    if (is_newer) {
+        v->log = SALVAGED_LOG_CUT;
         v->newer[extent] |= bit;
         (void)u64map_get(&v->newer_by_object, h->object, &newer);
         if (!u64map_put(&v->newer_by_object, h->object, newer + 1)) {
@@ -171,8 +172,11 @@ static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
     TRY(file_read(s->data, buffer, EXTENT_BYTES, (uint64_t)extent * EXTENT_BYTES, cx->err));
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
         uint8_t *page = buffer + (size_t)i * PAGE_BYTES;
-        const bool readable = page_valid(page, extent_page(extent, i)) && page_unseal(s->keyring, page) == UNSEALED_OK;
-        if (readable && !note_page(s->survey, page, wal_end(s))) {
+        const PageId id = extent_page(extent, i);
+        const bool is_valid = page_valid(page, id), was_newer = !is_valid && page_restore_newer(page, id);
+        TRY(was_newer ? file_write(s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err) : ST_OK);
+        const bool readable = (is_valid || was_newer) && page_unseal(s->keyring, page) == UNSEALED_OK;
+        if (readable && !note_page(s->survey, page, was_newer || page_header(page)->lsn > wal_end(s).v)) {
             return ctx_nomem(cx, sizeof(TableRun));
         }
         if (readable) {
@@ -223,8 +227,7 @@ static Status survey_pages(Ctx *cx, Store *s)
     for (uint32_t extent = 0; st == ST_OK && extent < v->n_extents; extent++) {
         st = survey_extent(cx, s, extent, buffer);
     }
-    const bool is_log_whole = v->log != SALVAGED_LOG_CUT && lsn_le(v->newest, wal_end(s));
-    st = st == ST_OK ? frozen_survey_decide(cx, s, is_log_whole, buffer) : st;
+    st = st == ST_OK ? frozen_survey_decide(cx, s, v->log != SALVAGED_LOG_CUT, buffer) : st;
     vmem_free(s->budget, buffer, EXTENT_BYTES);
     sort_runs(v);
     return st;
@@ -249,13 +252,9 @@ Status salvage_after_redo(Ctx *cx, Store *s)
     empty_pool(s);
     TRY(survey_pages(cx, s));
     object_ids_replay(s, v->highest_object + 1);
-    if (lsn_lt(end, v->newest)) {
-        v->log = SALVAGED_LOG_CUT;
-    }
     if (v->log == SALVAGED_LOG_WHOLE) {
         return ST_OK;
     }
-    s->hidden_after = end;
     s->hidden_upto = v->newest;
     const Lsn written = lsn_max(v->newest, s->marks.log_reached);
     return start_new_log(cx, s, lsn_max(written, lsn_max(end, (Lsn){s->control.checkpoint_lsn})));
@@ -272,7 +271,7 @@ void salvage_retire_id(Store *s, ObjId object)
 
 void salvage_admit_newer(Store *s)
 {
-    s->hidden_after = s->hidden_upto = LSN_NONE;
+    s->hidden_upto = LSN_NONE;
 }
 
 bool salvage_page_is_newer(const Store *s, PageId id)

@@ -430,7 +430,7 @@ struct Store {
     Marks marks;
     Following following;
     struct Survey *survey;         /* NULL, except in a salvage (salvage_int.h) */
-    Lsn hidden_after, hidden_upto; /* salvage: newer pages with an LSN in between cannot be read (V2) */
+    Lsn hidden_upto;               /* salvage: newer pages up to this LSN cannot be read (V2) */
     SpinLock names_lock;           /* RANK_LEAF: names of objects; the buckets change under this and objects_mutex */
     Mutex objects_mutex;           /* RANK_OBJECT_TABLE: buckets, reference counts */
     StoreObject *objects[OBJECT_BUCKETS];
