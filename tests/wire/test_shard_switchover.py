@@ -33,10 +33,13 @@ def need_steps():
         raise tap.Skip("this build has no faults")
 
 
+def key_in(c, group):
+    return one(c, f"""select min(k) from generate_series(1, 100) k join rustdb_shards
+                      on shard = rustdb_shard_of('t', k) where group_id = {group}""")
+
+
 def add(c, *groups):
-    keys = [one(c, f"""select min(k) from generate_series(1, 100) k join rustdb_shards
-                       on shard = rustdb_shard_of('t', k) where group_id = {group}""") for group in groups]
-    return f"update t set v = v + 1 where k in ({', '.join(keys)})"
+    return f"update t set v = v + 1 where k in ({', '.join(key_in(c, group) for group in groups)})"
 
 
 def leader_of(c, group):
@@ -100,10 +103,12 @@ def a_prepared_part_is_raised_by_the_new_leader():
 
 def a_request_that_the_old_leader_has_not_read_goes_to_the_new_one():
     """It is a request that commits, and so must not be repeated on a mere suspicion."""
-    with session_that_adds(2) as c:
+    with session_that_adds(3) as c:
         node, update = leader_of(c, 2), add(c, 2)
-        c.query(update)
-        CLUSTER.network.cut(CLUSTER.leader(), node)
+        with contextlib.closing(node.connect(cluster_key=f"t:{key_in(c, 2)}", timeout=PATIENCE_SECONDS)) as beside:
+            c.query(update)
+            CLUSTER.network.cut(CLUSTER.leader(), node)
+            beside.query(update)  # The node that is cut off cannot report this commit, so the third one must lead.
         c.send_query(update)
         begin_stop(node)
         c.read_results()

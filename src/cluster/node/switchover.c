@@ -40,8 +40,18 @@ static Status target_position(ClusterNode *node, uint64_t target, Error *err, Ls
     return ST_OK;
 }
 
-/* Each round waits until the target has replayed what was durable when the round began. A short round means little lag. */
-static Status await_catch_up(Ctx *cx, ClusterNode *node, uint64_t target)
+static Status choose_target(ClusterNode *node, uint64_t named, Error *err, uint64_t *out_target)
+{
+    *out_target = named != 0 ? named : node_best_successor(node);
+    return *out_target != 0 ? ST_OK
+                            : err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "no other node can take the lead");
+}
+
+/*
+ * Each round waits until the target has replayed what was durable when the round began. A short round means little lag.
+ * Unless a target is `named`, each look chooses anew, because the best one may just have been cut off.
+ */
+static Status await_catch_up(Ctx *cx, ClusterNode *node, uint64_t named, uint64_t *out_target)
 {
     const int64_t deadline_us = os_monotonic_us() + CATCH_UP_US_MAX;
     int64_t round_us = os_monotonic_us();
@@ -49,7 +59,8 @@ static Status await_catch_up(Ctx *cx, ClusterNode *node, uint64_t target)
     for (bool has_reached_one = false;; os_sleep_us(LOOK_EVERY_US)) {
         Lsn replayed = LSN_NONE;
         TRY(ctx_poll(cx));
-        TRY(target_position(node, target, cx->err, &replayed));
+        TRY(choose_target(node, named, cx->err, out_target));
+        TRY(target_position(node, *out_target, cx->err, &replayed));
         const int64_t now_us = os_monotonic_us();
         if (lsn_le(goal, replayed)) {
             if (now_us - round_us <= CLOSE_ENOUGH_US) {
@@ -62,7 +73,7 @@ static Status await_catch_up(Ctx *cx, ClusterNode *node, uint64_t target)
         if (now_us >= deadline_us) {
             return has_reached_one ? ST_OK
                                    : err_set(cx->err, ST_QUERY_CANCELED,
-                                             "node %" PRIu64 " is too far behind to take the lead", target);
+                                             "node %" PRIu64 " is too far behind to take the lead", *out_target);
         }
     }
 }
@@ -129,12 +140,10 @@ static Status drain_and_transfer(Ctx *cx, const Switchover *s, uint64_t target)
 static Status hand_over(Ctx *cx, const Switchover *s)
 {
     ClusterNode *node = s->node;
-    const uint64_t target = s->target != 0 ? s->target : node_best_successor(node);
-    if (target == 0) {
-        return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "no other node can take the lead");
-    }
+    uint64_t target = 0;
+    TRY(choose_target(node, s->target, cx->err, &target));
     TRY(s->kind == SWITCHOVER_OPTIONAL ? outwait(cx, s) : ST_OK);
-    TRY(await_catch_up(cx, node, target));
+    TRY(await_catch_up(cx, node, s->target, &target));
     log_line(node->log, LOG_NOTICE, "handing the lead to node %" PRIu64, target);
     engine_hold_transactions(node->engine);
     const Status st = drain_and_transfer(cx, s, target);
