@@ -71,6 +71,7 @@ const Distribution DISTRIBUTION = {
     .lock_shards = shards_lock_statement,
     .lock_shards_of = shards_lock_all,
     .admit_client = shard_admit_client,
+    .prepare_here = shard_prepare_here,
     .end_elsewhere = end_elsewhere,
     .end_prepared = end_prepared,
     .signal_elsewhere = activity_signal,

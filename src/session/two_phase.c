@@ -85,7 +85,11 @@ static Status prepare(Session *s, Str gid, const Portal *keep, const TxnMarking 
     put_sections(s, &sections);
     Status st = capture_before_prepare(s, &sections);
     st = st == ST_OK && marking != NULL ? txn_mark(&s->cx, s->txn, marking, out_mark) : st;
-    st = st == ST_OK ? catalog_prepare(&s->cx, &s->view, gid, s->role, &sections) : st;
+    if (st == ST_OK) {
+        st = marking == NULL && session_group(s) != GROUP_HOME
+                 ? distribution(s)->prepare_here(s, gid, &sections)
+                 : catalog_prepare(&s->cx, &s->view, gid, s->role, &sections);
+    }
     strbuf_done(&sections);
     s->txn = s->view.txn; /* S1 */
     gate_answer(s);

@@ -15,8 +15,8 @@ void decisions_free(Engine *e);
 
 /*
  * May the Raft group `group` be retired, as far as this engine is concerned? The answer of the group's own engine
- * decides: true means that it keeps no commit decision that a participant may ask for, and makes no more unless it
- * becomes ACTIVE again. The group must be DRAINING or FORMING.
+ * decides: true means that it keeps no commit decision that a participant may ask for and no transaction that a user
+ * has prepared, and makes no more of either unless it becomes ACTIVE again. The group must be DRAINING or FORMING.
  */
 STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
 
@@ -26,6 +26,8 @@ STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
  * retirement.
  */
 STATUS shard_admit_client(Session *s);
+/* catalog_prepare for a user's transaction. 57P03 if the group may have been found settled. */
+STATUS shard_prepare_here(Session *s, Str gid, StrBuf *sections);
 
 /*
  * COMMIT PREPARED and ROLLBACK PREPARED for a name of rustdb_distributed_transactions: ends the prepared parts in all

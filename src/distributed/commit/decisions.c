@@ -3,6 +3,7 @@
  *
  * C2  A number is in `running` from before the first participant hears of it until its decision is committed here or never will be.
  */
+#include "catalog/prepared.h"
 #include "base/planted.h"
 #include "distributed/commit/commit_int.h"
 
@@ -150,7 +151,7 @@ static Status unseal(Session *s, Decisions *d)
     TRY(d->here != GROUP_HOME ? group_state_of(&s->cx, &s->view, d->here, &state) : ST_OK);
     if (state != GROUP_ACTIVE) {
         const Status st = err_set(&s->error, ST_CANNOT_CONNECT_NOW,
-                                  "group %u is being retired and cannot commit in several groups", d->here);
+                                  "group %u is being retired and cannot begin a two-phase commit", d->here);
         err_hint(&s->error, "Connect again and retry the transaction.");
         return st;
     }
@@ -174,7 +175,7 @@ Status decision_begin(Session *s, Decisions *d, TxnId prepared, DecisionKey *out
     if (!is_entered) {
         return ctx_nomem(&s->cx, sizeof(struct U64Slot));
     }
-    /* C5: a prepared transaction keeps its shards in this group, so the group cannot have been found settled. */
+    /* C5: a group with a prepared transaction cannot have been found settled. */
     const Status st = is_sealed && prepared.v == TXN_NONE.v ? unseal(s, d) : ST_OK;
     if (st != ST_OK) {
         decision_end(d, key);
@@ -220,6 +221,25 @@ Status shard_admit_client(Session *s)
                          session_group(s));
 }
 
+/* C9. It counts as a running commit until it is prepared, so `seal` sees it in one of the two states. */
+Status shard_prepare_here(Session *s, Str gid, StrBuf *sections)
+{
+    Decisions *d = NULL;
+    DecisionKey key = {0};
+    TRY(decisions_of(s, &d));
+    ASSERT(d != NULL);
+    TRY(decision_begin(s, d, TXN_NONE, &key));
+    const Status st = catalog_prepare(&s->cx, &s->view, gid, s->role, sections);
+    decision_end(d, key);
+    return st;
+}
+
+static Status note_prepared(void *has_prepared, const PreparedInfo *p)
+{
+    *(bool *)has_prepared |= !gid_is_shared(p->gid);
+    return ST_OK;
+}
+
 static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 {
     DecisionRow first;
@@ -231,13 +251,15 @@ static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
 {
     Lsn gate;
+    bool has_prepared = false;
     TRY(txn_await_definitions(cx, d->engine->txns)); /* the engine stays sealed only if it sees its group as DRAINING */
     mutex_lock(&d->mutex);
     const bool is_idle = d->running.count == 0;
     d->is_sealed = true;
     mutex_unlock(&d->mutex);
     *out_settled = false;
-    TRY(is_idle ? engine_transact(cx, d->engine, has_no_rows, out_settled, &gate) : ST_OK);
+    TRY(prepared_each(cx, d->engine->txns, note_prepared, &has_prepared));
+    TRY(is_idle && !has_prepared ? engine_transact(cx, d->engine, has_no_rows, out_settled, &gate) : ST_OK);
     return *out_settled ? txn_fence(cx, d->engine->txns) : ST_OK;
 }
 

@@ -1,7 +1,7 @@
 /*
  * distributed/commit/draining.c: home's sessions list and end the transactions that users have prepared in a draining group.
  *
- * Key idea: such a group takes no clients, yet it keeps its shards until those transactions end. A participant cannot
+ * Key idea: such a group takes no clients, yet it is not retired until those transactions end. A participant cannot
  * coordinate, so it opens a session of the engine's own for each COMMIT PREPARED or ROLLBACK PREPARED.
  *
  * C9  Some session can reach each prepared transaction. Home says that one does not exist only if all draining groups say so.
@@ -147,7 +147,7 @@ static Status give_entries(Ctx *cx, Str list, PreparedVisit *fn, void *arg)
     return ST_OK;
 }
 
-/* A group that is retired meanwhile had no prepared transaction that mattered, since it had no shards. */
+/* A group that is retired meanwhile has no prepared transaction (C5). */
 static Status each_in_group(Ctx *cx, Engine *e, GroupId group, PreparedVisit *fn, void *arg)
 {
     StrBuf list;

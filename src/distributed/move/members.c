@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "distributed/backup/backup.h"
+#include "distributed/commit/commit.h"
 #include "distributed/move/partitioner_int.h"
 #include "distributed/move/place.h"
 #include "distributed/seed.h"
@@ -75,7 +76,6 @@ static Status seed(Partitioner *p, CatGroup group, const Roster *roster, bool *o
 static Status lock_members(Session *s, GroupList *out_members)
 {
     const LockTag tag = catalog_members_tag();
-    TRY(session_begin_read_committed(s));
     const Status st = lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_EXCLUSIVE, LOCK_WAIT, MEMBERS_LOCK_US);
     if (st == ST_LOCK_NOT_AVAILABLE) {
         err_clear(&s->error);
@@ -97,6 +97,7 @@ static Status commit_group(Partitioner *p, Session *s, const GroupList *members,
 static Status change_member(Partitioner *p, Session *s, const PartitionTask *task)
 {
     GroupList members;
+    TRY(session_begin_read_committed(s));
     TRY(lock_members(s, &members));
     return commit_group(p, s, &members, &task->group);
 }
@@ -116,6 +117,12 @@ static Status await_transactions(MoveCall *call, GroupId group)
     return err_set(&call->session->error, ST_LOCK_NOT_AVAILABLE, "transactions of group %u are in doubt", group);
 }
 
+static Status refuse_prepared(void *session, const PreparedInfo *p)
+{
+    return err_set(&((Session *)session)->error, ST_LOCK_NOT_AVAILABLE, "the prepared transaction \"%s\" has not ended",
+                   p->gid);
+}
+
 /*
  * While the members are locked, the group can get neither shards nor a part in a transaction. The group does not take
  * part in this transaction either: once it is retired, nobody could tell it the decision.
@@ -126,6 +133,8 @@ static Status retire(Partitioner *p, Session *s, const PartitionTask *task)
     ShardLayout layout;
     MoveCall call;
     jobs_report(p, "retiring group %u", task->group.id);
+    TRY(session_begin_read_committed(s));
+    TRY(shard_each_adopted(s, &s->cx, refuse_prepared, s)); /* before the lock, because it may stay for days */
     TRY(lock_members(s, &members));
     TRY(layout_load(&s->cx, s->engine, &layout));
     if (layout.is_partial || layout_uses(&layout, task->group.id)) {

@@ -67,6 +67,8 @@ typedef struct Distribution {
     Status (*lock_shards)(Session *s, const LogicalStatement *l, bool *out_is_current);
     Status (*lock_shards_of)(Session *s, const CatRelation *rel);
     Status (*admit_client)(Session *s); /* outside home: may a client's session run in this group? */
+    /* Outside home: catalog_prepare for a user's transaction, which then keeps the group from retiring. */
+    Status (*prepare_here)(Session *s, Str gid, StrBuf *sections);
     /*
      * COMMIT PREPARED or ROLLBACK PREPARED of the parts of a distributed transaction, or of a user's transaction in a
      * draining group. *out_is_found false: neither has that name.
