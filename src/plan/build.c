@@ -357,11 +357,12 @@ static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, const
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
         TRY(gates || order_is_limited(order) ? ST_OK : not_in_plan(p, r->conds.v[i], &test));
-        TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
+        Exprs *place = gates ? &for_all : rel_guards(p, r->left, r->conds.v[i]) ? &guarded : &conds;
+        TRY(test.rows != NULL ? PUSH(p, &joins, test) : PUSH(p, place, r->conds.v[i]));
     }
     TRY(plan_append(p, &conds, above));
     TRY(joins.n > 0 ? take_guarded(p, r->left, &conds, &guarded) : ST_OK);
-    TRY(build_rel(p, r->left, conds, joins.n > 0 ? NULL : order, out));
+    TRY(build_rel(p, r->left, conds, joins.n + guarded.n > 0 ? NULL : order, out));
     for (uint32_t i = 0; i < joins.n; i++) {
         TRY(not_in_join(p, &joins.v[i], out));
     }

@@ -102,6 +102,49 @@ bool build_may_fail(const Expr *e)
     return has(e, find_failing);
 }
 
+typedef struct Guarded {
+    const Expr *guard;
+    bool found;
+} Guarded;
+
+static bool is_column(void *column, ColumnId id)
+{
+    return id == *(const ColumnId *)column;
+}
+
+static bool is_named_by_guard(void *arg, ColumnId id)
+{
+    bool names = false;
+    return expr_uses_columns(((const Guarded *)arg)->guard, is_column, &id, NULL, &names) == ST_OK && names;
+}
+
+/* What the call casts through text or divides by, or NULL. */
+static const Expr *risky_operand(const Expr *call)
+{
+    const OperRow *oper = call->u.call->oper != 0 ? oper_by_oid(call->u.call->oper) : NULL;
+    if (oper != NULL && call->nargs == 2 && strchr("/%", oper->name[0]) != NULL) {
+        return call->args[1];
+    }
+    return call->u.call->call.fn == NULL && call->op == EXPR_FORM_CAST_EXPLICIT ? call->args[0] : NULL;
+}
+
+static ExprVisit find_guarded(void *arg, const Expr *e)
+{
+    Guarded *g = arg;
+    const Expr *operand = e->kind == EXPR_CALL ? risky_operand(e) : NULL;
+    bool names = false;
+    if (operand != NULL && build_may_fail(e)) {
+        g->found |= expr_uses_columns(operand, is_named_by_guard, g, NULL, &names) == ST_OK && names;
+    }
+    return EXPR_DESCEND;
+}
+
+bool build_looks_guarded(const Expr *e, const Expr *guard)
+{
+    Guarded g = {.guard = guard};
+    return expr_walk(e, find_guarded, &g, NULL) != ST_OK || g.found;
+}
+
 /* ---- costs ---- */
 
 typedef struct Priced {
@@ -158,6 +201,18 @@ static int compare_priced(const void *left, const void *right)
     return a->cost != b->cost ? (a->cost < b->cost ? -1 : 1) : (a->written > b->written) - (a->written < b->written);
 }
 
+/* A volatile condition cannot be tested again after an error, so it does not pass what looks like its guard. */
+static Status stay_behind_guards(const Planner *p, const Exprs *conds, uint32_t at, Priced *priced)
+{
+    for (uint32_t i = 0; i < at; i++) {
+        TRY(plan_deeper(p));
+        if (priced[i].cost > priced[at].cost && build_looks_guarded(conds->v[at], conds->v[i])) {
+            priced[at].cost = priced[i].cost;
+        }
+    }
+    return ST_OK;
+}
+
 static Status order_by_cost(Planner *p, const Exprs *conds, const Expr **out)
 {
     Priced *priced = ARENA_ARRAY(p->b.arena, Priced, conds->n);
@@ -169,6 +224,7 @@ static Status order_by_cost(Planner *p, const Exprs *conds, const Expr **out)
     for (uint32_t i = 0; i < conds->n; i++) {
         priced[i] = (Priced){.p = p, .written = i};
         TRY(build_is_simple(conds->v[i]) ? ST_OK : expr_walk(conds->v[i], add_cost, &priced[i], p->cx->err));
+        TRY(conds->v[i]->facts & EXPR_HAS_VOLATILE ? stay_behind_guards(p, conds, i, priced) : ST_OK);
     }
     qsort(priced, conds->n, sizeof *priced, compare_priced);
     for (uint32_t i = 0; i < conds->n; i++) {

@@ -78,6 +78,7 @@ typedef struct PlanOrder {
 typedef struct PlanColumn {
     const Expr *alias; /* what it stands for; the column itself with another type: the representation it really has */
     const Logical *producer;
+    const Rel *guard; /* of an alias with a subquery that may fail: the join or window above which it was written */
     uint32_t index; /* in producer->columns */
     uint32_t place; /* 0: none yet */
     uint32_t uses;  /* layout: how often nodes above name it */
@@ -197,6 +198,8 @@ STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const 
 STATUS rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept);
 /* The same for arguments of lag, first_value and their like that may fail: *out_kept fetches their columns in their place. */
 STATUS rel_defer_window(Planner *p, const Logical *window, const Logical **out_kept);
+/* Does `cond` name a column whose Column.guard is `r`? It is then tested above `r`. */
+bool rel_guards(const Planner *p, const Rel *r, const Expr *cond);
 /* Is an expression without aliases too large to have its columns replaced once more? */
 bool rel_is_huge(const Expr *e);
 
@@ -212,6 +215,8 @@ bool build_is_correlated(const Expr *e);
 bool build_is_movable(const Expr *e);
 /* Does it compute from a column by casts, arithmetic or routines, which is what users guard by other conditions? */
 bool build_may_fail(const Expr *e);
+/* Does `e` cast a column of `guard` through text, or divide by one, as s::uuid does after is_uuid(s)? */
+bool build_looks_guarded(const Expr *e, const Expr *guard);
 
 /* ---- either.c ---- */
 

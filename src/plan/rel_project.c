@@ -166,8 +166,8 @@ static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const
 Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, RelMode mode, const Logical **out_kept)
 {
     const LogicalExprs *list = &project->u.project;
-    /* A join above may repeat each group many times. */
-    const bool is_grouped = (input->kind == LOGICAL_FILTER ? input->left : input)->kind == LOGICAL_AGGREGATE;
+    const Rel *source = input->kind == LOGICAL_FILTER ? input->left : input;
+    const bool is_grouped = source->kind == LOGICAL_AGGREGATE; /* A join above may repeat each group many times. */
     const unsigned stays = EXPR_HAS_VOLATILE | EXPR_HAS_SET | (is_grouped && mode != REL_OUTPUT ? EXPR_HAS_SUBLINK : 0);
     mode = is_grouped && mode == REL_NULLABLE ? REL_COLUMNS : mode;
     *out_kept = project;
@@ -185,10 +185,33 @@ Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
     }
     for (uint32_t i = 0; i < list->n; i++) {
         make_alias(p, project->columns.v[i].id, list->v[i]);
+        if ((source->kind == LOGICAL_JOIN || source->kind == LOGICAL_WINDOW) &&
+            (list->v[i]->facts & EXPR_HAS_SUBLINK) && build_may_fail(list->v[i])) {
+            plan_column(p, project->columns.v[i].id)->guard = source;
+        }
     }
     COUNT_PATH(plan_projection_dropped);
     *out_kept = NULL;
     return ST_OK;
+}
+
+typedef struct Guard {
+    const Planner *p;
+    const Rel *rel;
+} Guard;
+
+static bool has_guard(void *arg, ColumnId id)
+{
+    const Guard *g = arg;
+    const Column *c = plan_column(g->p, id);
+    const bool is_itself = c->alias == NULL || (c->alias->kind == EXPR_COLUMN && c->alias->u.column == id);
+    return c->guard == g->rel || (!is_itself && rel_guards(g->p, g->rel, c->alias));
+}
+
+bool rel_guards(const Planner *p, const Rel *r, const Expr *cond)
+{
+    bool names = false;
+    return p->aliases && (expr_uses_columns(cond, has_guard, &(Guard){p, r}, NULL, &names) != ST_OK || names);
 }
 
 /* ---- windows ---- */

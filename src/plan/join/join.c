@@ -266,33 +266,6 @@ static Status distribute_own(Group *g, uint32_t leaf)
     return ST_OK;
 }
 
-typedef struct Parsed {
-    const Expr *guard;
-    bool found;
-} Parsed;
-
-static bool is_column(void *column, ColumnId id)
-{
-    return id == *(const ColumnId *)column;
-}
-
-static bool is_named_by_guard(void *arg, ColumnId id)
-{
-    bool names = false;
-    return expr_uses_columns(((const Parsed *)arg)->guard, is_column, &id, NULL, &names) == ST_OK && names;
-}
-
-/* A cast through text, of a column that the guard names too. */
-static ExprVisit find_parsed(void *arg, const Expr *e)
-{
-    Parsed *parsed = arg;
-    bool names = false;
-    if (e->kind == EXPR_CALL && e->u.call->call.fn == NULL && e->op == EXPR_FORM_CAST_EXPLICIT && build_may_fail(e)) {
-        parsed->found |= expr_uses_columns(e, is_named_by_guard, parsed, NULL, &names) == ST_OK && names;
-    }
-    return EXPR_DESCEND;
-}
-
 /* A cast or a division. Sums in keys are common, and nobody guards them against overflow. */
 static ExprVisit find_cast_or_division(void *found, const Expr *e)
 {
@@ -311,19 +284,20 @@ static Status take_guards(Group *g, Exprs *waiting)
 {
     Exprs rest = {0};
     for (uint32_t i = 0; i < waiting->n; i++) {
-        Parsed guards = {.guard = waiting->v[i]};
+        const Expr *guard = waiting->v[i];
+        bool is_needed = false;
         uint64_t leaf;
-        TRY(join_leaves_of(g, guards.guard, &leaf));
+        TRY(join_leaves_of(g, guard, &leaf));
         Leaf *own = leaf != 0 && join_is_lone(leaf) ? &g->v[join_first(leaf)] : NULL;
-        for (uint32_t k = 0; k < g->edges.n && own != NULL && own->kind == LOGICAL_INNER && !guards.found; k++) {
+        for (uint32_t k = 0; k < g->edges.n && own != NULL && own->kind == LOGICAL_INNER && !is_needed; k++) {
             const Edge *e = &g->edges.v[k];
-            if (guards.guard->facts & EXPR_HAS_VOLATILE) {
-                TRY(expr_walk(e->cond, find_parsed, &guards, g->p->cx->err));
+            if (guard->facts & EXPR_HAS_VOLATILE) {
+                is_needed = build_looks_guarded(e->cond, guard);
             } else if (e->leaves & leaf) {
-                TRY(expr_walk(e->cond, find_cast_or_division, &guards.found, g->p->cx->err));
+                TRY(expr_walk(e->cond, find_cast_or_division, &is_needed, g->p->cx->err));
             }
         }
-        TRY(PUSH(g->p, guards.found ? &own->conds : &rest, guards.guard));
+        TRY(PUSH(g->p, is_needed ? &own->conds : &rest, guard));
     }
     *waiting = rest;
     return ST_OK;
