@@ -23,23 +23,23 @@ refuse() {
 
 # ---- what was given ----
 
-# read_variable NAME DEFAULT: takes NAME from the environment, or from the file that NAME_FILE names.
-read_variable() {
-    local file_variable=$1_FILE value=${!1}
-    if [ -n "${!file_variable}" ]; then
+# file_env NAME [DEFAULT]: takes NAME from the environment, or from the file that NAME_FILE names. Scripts call it too.
+file_env() {
+    local file_variable=$1_FILE value=${!1-}
+    if [ -n "${!file_variable-}" ]; then
         [ -z "$value" ] || refuse "both $1 and $file_variable are set."
         [ -r "${!file_variable}" ] || refuse "$file_variable names \"${!file_variable}\", which cannot be read."
         value=$(<"${!file_variable}")
     fi
-    export "$1=${value:-$2}"
+    export "$1=${value:-${2-}}"
     unset "$file_variable"
 }
 
 read_variables() {
-    read_variable POSTGRES_USER postgres
-    read_variable POSTGRES_PASSWORD ''
-    read_variable POSTGRES_DB "$POSTGRES_USER"
-    read_variable POSTGRES_INITDB_ARGS ''
+    file_env POSTGRES_USER postgres
+    file_env POSTGRES_PASSWORD ''
+    file_env POSTGRES_DB "$POSTGRES_USER"
+    file_env POSTGRES_INITDB_ARGS ''
 }
 
 add_setting() {
@@ -89,7 +89,9 @@ read_initdb_arguments() {
         -[AE]?*) set -- "${1:0:2}" "${1:2}" "${@:2}" && continue ;;
         -k | --data-checksums) set -- '' "$@" ;; # Pages always have checksums.
         --no-locale) _locale=C && set -- '' "$@" ;;
-        --locale | --lc-collate | --lc-ctype) _locale=$2 ;;
+        --locale) _locale=$2 ;;
+        --lc-collate) _collate=$2 ;;
+        --lc-ctype) _ctype=$2 ;;
         -E | --encoding) [[ ${2^^} =~ ^(UTF-?8|UNICODE)$ ]] || refuse "POSTGRES_INITDB_ARGS: the encoding must be UTF8." ;;
         -A | --auth) _local_method=$2 _loopback_method=$2 ;;
         --auth-host) _loopback_method=$2 ;;
@@ -147,12 +149,27 @@ demand_password() {
     [[ $POSTGRES_PASSWORD != *[$'\r\n']* ]] || refuse "POSTGRES_PASSWORD has a line break."
 }
 
+# TZ is only a default, so it becomes the first line of rustdb.conf. Fails if that file is missing or read-only.
+store_time_zone() {
+    local conf=$PGDATA/rustdb.conf mark='# from the variable TZ'
+    [ -f "$conf" ] && [ ! -L "$conf" ] || return 1
+    [ -n "$TZ" ] || grep -q "$mark\$" "$conf" || return 0
+    [[ $TZ != *[$'\'\\\n']* ]] || refuse "TZ is not the name of a time zone."
+    cp -p "$conf" "$conf.new" && {
+        [ -z "$TZ" ] || printf "timezone = '%s' %s\n" "$TZ" "$mark"
+        sed "/$mark\$/d" "$conf"
+    } >"$conf.new" && sync "$conf.new" && mv "$conf.new" "$conf" && return
+    rm -f "$conf.new"
+    return 1
+}
+
 # serve_command RULES: sets _serve. A container is killed 10 s after SIGTERM, so statements get only half of that.
 serve_command() {
-    local options
+    local options zone=
+    store_time_zone || zone=$TZ
     read -ra options <<<"$RUSTDB_OPTIONS"
     _serve=(rustdb serve --data "$PGDATA" --port "$_port" --socket "$_sockets" --set "hba_file=$1"
-        --set shutdown_timeout=5s ${TZ:+--set "timezone=$TZ"} "${_settings[@]}" "${options[@]}")
+        --set shutdown_timeout=5s ${zone:+--set "timezone=$zone"} "${_settings[@]}" "${options[@]}")
 }
 
 # ---- the first start ----
@@ -163,7 +180,8 @@ docker_process_sql() {
 }
 
 run_scripts() {
-    local _file
+    # shellcheck disable=SC2034 # scripts run "${psql[@]}"
+    local _file psql=(docker_process_sql)
     [ ! -e "$_scripts" ] || [ -r "$_scripts" ] || refuse "\"$_scripts\" cannot be read."
     for _file in "$_scripts"/*; do
         echo "$0: running $_file"
@@ -210,8 +228,8 @@ initialise() {
     serve_command "$_run/pg_hba.conf"
     touch "$PGDATA/rustdb.unfinished"
     [ -z "$POSTGRES_PASSWORD" ] || password=(--password-file /dev/fd/3)
-    "${_serve[@]}" --listen '' --user "$POSTGRES_USER" --locale "$_locale" "${password[@]}" \
-        3< <(printf '%s\n' "$POSTGRES_PASSWORD") &
+    "${_serve[@]}" --listen '' --user "$POSTGRES_USER" "${password[@]}" \
+        --locale "LC_COLLATE=${_collate:-$_locale};LC_CTYPE=${_ctype:-$_locale}" 3< <(printf '%s\n' "$POSTGRES_PASSWORD") &
     _server=$!
     trap 'stop_first_server || true; [ -e "$PGDATA/catalog.root" ] || rm "$PGDATA/rustdb.unfinished"' EXIT
     trap 'exit 143' TERM INT

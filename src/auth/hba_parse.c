@@ -287,7 +287,8 @@ static bool parse_method(LineParser *p)
     if (t == NULL) {
         return false;
     }
-    int method = find_name(t->text, METHODS, ARRAY_LEN(METHODS));
+    const bool is_password = str_eq(t->text, STR_LIT("md5")) || str_eq(t->text, STR_LIT("password"));
+    int method = is_password ? HBA_SCRAM : find_name(t->text, METHODS, ARRAY_LEN(METHODS));
     if (method < 0) {
         return bad(p, "authentication method \"%s\" is not supported (supported: trust, reject, scram-sha-256, cert)",
                    t->text.p);

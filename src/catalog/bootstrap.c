@@ -4,6 +4,8 @@
  * All tables, indexes and rows are made by one transaction. When it is durable, the root file is written: it says where
  * rdb_storage is, and that says where everything else is. So a directory has a root file and a whole catalog, or neither.
  */
+#include <stdio.h>
+
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/upgrade/upgrade_int.h"
@@ -13,7 +15,7 @@ typedef struct Boot {
     Ctx *cx;
     Catalog *c;
     Txn *t;
-    const char *admin, *locale;
+    const char *admin, *collate, *ctype;
     CatDatabase *dbs[2]; /* shared, postgres; template1 is deferred (define/template.h) */
     TableFill *fill;     /* of the table that is being filled */
 } Boot;
@@ -92,8 +94,8 @@ static STATUS insert_databases(const Boot *b, const BuiltinRows *to)
         arena_printf(b->cx->arena,
                      "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|~|{=c/postgres,postgres=CTc/postgres}\n"
                      "5|postgres|10|6|c|false|true|-1|3|1|1663|%s|%s|~|~|~\n",
-                     b->locale, b->locale, b->locale, b->locale);
-    return databases != NULL ? builtin_text_rows(to, str_from(databases)) : ctx_nomem(b->cx, strlen(b->locale));
+                     b->collate, b->ctype, b->collate, b->ctype);
+    return databases != NULL ? builtin_text_rows(to, str_from(databases)) : ctx_nomem(b->cx, strlen(b->collate));
 }
 
 static STATUS insert_rows(Boot *b, CatTableNo no)
@@ -157,10 +159,13 @@ static STATUS check_admin(Ctx *cx, const char *admin)
 
 STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale)
 {
-    Boot b = {.cx = cx, .c = c, .admin = admin, .locale = locale};
+    char collate[64], ctype[64];
+    int end = 0;
+    const bool has_two = sscanf(locale, "LC_COLLATE=%63[^;];LC_CTYPE=%63s%n", collate, ctype, &end) == 2 && locale[end] == '\0';
+    Boot b = {.cx = cx, .c = c, .admin = admin, .collate = has_two ? collate : locale, .ctype = has_two ? ctype : locale};
     Lsn gate;
     Status st = check_admin(cx, admin);
-    if (st == ST_OK && !collator_serves_libc_locale(str_from(locale))) {
+    if (st == ST_OK && !(collator_serves_libc_locale(str_from(b.collate)) && collator_serves_libc_locale(str_from(b.ctype)))) {
         st = err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "invalid locale name: \"%s\"", locale);
     }
     if (st != ST_OK) {

@@ -90,6 +90,25 @@ def the_first_start_follows_variables_and_scripts_and_later_ones_do_not():
     assert (c.data / "pg_hba.conf").read_text().endswith("host all all all scram-sha-256\n")
 
 
+def scripts_locales_and_zones_work_as_in_the_image_of_postgres():
+    c = Container(POSTGRES_PASSWORD="x", TZ="Asia/Tokyo",
+                  POSTGRES_INITDB_ARGS="--lc-collate=C --lc-ctype=de_DE.UTF-8 --locale=sv_SE.UTF-8")
+    (c.folder / "secret").write_text("hush")
+    c.environment["APP_PASSWORD_FILE"] = c.folder / "secret"
+    (c.scripts / "1.sh").write_text("""set -u; file_env APP_PASSWORD; file_env APP_USER app; file_env ABSENT
+        "${psql[@]}" <<<"create user $APP_USER password '$APP_PASSWORD'"
+        sed -i '1i host all app all md5' "$PGDATA/pg_hba.conf" """)
+    with c.running():
+        assert c.ask("select 'Z' < 'a', upper(chr(228)) = chr(196)", "app", PGPASSWORD="hush") == "t|t"
+        assert "authentication failed" in c.ask("select 1", "app", PGPASSWORD="wrong")
+    c.environment["TZ"] = "Africa/Lagos"
+    with c.running():
+        assert c.ask("show timezone") == "Africa/Lagos"
+        c.ask("alter system set timezone = 'America/Lima'")
+    with c.running():
+        assert c.ask("show timezone") == "America/Lima"
+
+
 def what_cannot_work_is_refused_and_leaves_the_volume_usable():
     c = Container()
     assert "Set POSTGRES_PASSWORD" in c.refusal()
@@ -142,5 +161,6 @@ def a_node_joins_by_its_variables():
 
 with TOP:
     tap.run(the_first_start_follows_variables_and_scripts_and_later_ones_do_not,
+            scripts_locales_and_zones_work_as_in_the_image_of_postgres,
             what_cannot_work_is_refused_and_leaves_the_volume_usable, a_volume_of_postgres_is_refused,
             a_failed_script_is_not_forgotten, a_node_joins_by_its_variables)
