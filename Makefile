@@ -48,7 +48,7 @@ FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
 .PHONY: all console plugin install deb dist python-package node-package image distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
-        test-all test-rest hostile ci-more asan-programs asan clang-program clang previous-release clients format lint lint-all docs clean
+        test-all test-rest hostile ci-more asan-programs asan-short asan clang-program clang previous-release clients format lint lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -158,15 +158,20 @@ hostile: configure-test ### the SQL tests again under rare conditions: a tiny po
 # The prerequisites install and fetch all that the steps share.
 ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: the other tests, sanitizers, linters, the release build
 	@tools/steps.sh 'previous-release test-rest' 'asan-programs clang-program'; first=$$?; \
-	    tools/steps.sh 'clang asan' 'lint-all all' && exit $$first
+	    ANALYZED=$(firstword $(RELEASES)) tools/steps.sh 'clang asan-short' 'lint-all all' && exit $$first
 
 asan-programs: deps-test
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
-	$(NINJA) -C $(BUILD)-asan
+	$(NINJA) -C $(BUILD)-asan rustdb
 	@$(call with_plugin,$(BUILD)-asan)
 
-asan: asan-programs ### under the address and undefined-behaviour sanitizers: unit tests, SQL files, a hunt, the sweep of the catalogs, the fuzzers' seeds
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures --suite sweep --suite fuzz --suite sanitized
+asan-short: asan-programs ### under the address and undefined-behaviour sanitizers: the SQL files, a hunt, the fuzzers' seeds
+	$(NINJA) -C $(BUILD)-asan fuzzers
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(TEST_ARGS) --no-rebuild --timeout-multiplier 5 --suite fuzz --suite sanitized
+
+asan: asan-short ### and the unit tests, injected failures, and the sweep of all functions with extreme values
+	$(NINJA) -C $(BUILD)-asan
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures --suite sweep
 
 clang-program: deps-test $(WITH_CONSOLE)
 	CC=clang $(CONFIGURE) $(BUILD)-clang $(QUICK_SETUP) -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)

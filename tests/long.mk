@@ -184,7 +184,7 @@ coverage: deps-test ## line and branch coverage of MODULES (all) by TESTS (those
 SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECONDS=60 REPLAY_SECONDS=60 CRASH_SECONDS=30 \
     KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
     CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100
-RELEASE_STEPS := clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
+RELEASE_STEPS := lint-all asan clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
     kill-changes subscriber restores damage long-reader history past projections cluster-failover cluster-history \
     test-via-follower cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants \
     corpus coverage

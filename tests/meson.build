@@ -56,6 +56,7 @@ endforeach
 # Without libFuzzer they only replay inputs.
 if fuzz or sanitize.contains('address')
   subdir('fuzz')
+  fuzz_programs = []
   foreach source : fuzzers
     program = executable(fs.stem(source), source, fuzz ? [] : fuzz_replay,
       include_directories: [test_include_dirs, library_include],
@@ -65,5 +66,7 @@ if fuzz or sanitize.contains('address')
     )
     test('fuzz' / fs.stem(source), python, args: [files('fuzz/run_seeds.py'), program],
       suite: 'fuzz', protocol: 'tap', env: stack_env, timeout: 300, priority: 1)
+    fuzz_programs += program
   endforeach
+  alias_target('fuzzers', fuzz_programs)
 endif

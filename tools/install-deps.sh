@@ -57,7 +57,7 @@ clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mol
 openssl postgresql-client python3-psycopg2
 git procps python3-pytest python3-venv
 curl nginx-light python3-h2
-python3-grpcio python3-protobuf python3-openpyxl python3-xlsxwriter
+python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter
 '

@@ -4,6 +4,7 @@
 #   tools/lint.sh check [FILE...]    changes nothing; fails when something is out of order
 #   tools/lint.sh changed            checks the files that differ from HEAD
 # Without files, all of the project's. JOBS bounds the parallel work. PLUGIN_DIR (build-raft) keeps the Go packages.
+# With ANALYZED=COMMIT, clang-tidy leaves out its path analysis, half of its time, for files that are as in that commit.
 set -eu
 cd "$(dirname "$0")/.."
 export LC_ALL=C
@@ -84,11 +85,18 @@ c_flags+=(-isystem subprojects/libpg_query-*/src/postgres/include)
 # Many files go in batches, because starting clang-tidy costs a sixth of checking a file.
 # shellcheck disable=SC2317 # called through each
 tidy() {
+    local checks=$1
+    shift
     printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
     printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n $(($# / 100 + 1)) \
-        clang-tidy --quiet -p "$generated" 2>&1 |
+        clang-tidy --quiet "--checks=$checks" -p "$generated" 2>&1 |
         { grep -v ' generated\.$' || true; }
     return "${PIPESTATUS[1]}"
+}
+
+unchanged() {
+    git cat-file -e "${ANALYZED-}" 2>/dev/null || return 0
+    git ls-files | sort | comm -23 - <(git diff --name-only "$ANALYZED" | sort)
 }
 
 # gofmt succeeds also when it prints differences.
@@ -98,7 +106,10 @@ check_go() {
 }
 
 each clang-format --dry-run --Werror -- "${c_files[@]}"
-each tidy -- "${c_files[@]}"
+mapfile -t analyzed < <(printf '%s\n' "${c_files[@]}" | sort | comm -12 - <(unchanged))
+mapfile -t others < <(printf '%s\n' "${c_files[@]}" | grep . | sort | comm -23 - <(unchanged))
+each tidy '' -- "${others[@]}"
+each tidy '-clang-analyzer-*' -- "${analyzed[@]}"
 each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"

@@ -58,11 +58,12 @@ def count_program(output, result, returncode):
 
 
 def failed_cases(output: str, most: int = 5, lines_each: int = 8) -> list[str]:
-    """The lines of the first cases that failed, each with the start and the end of the diagnostics that follow it."""
+    """The first cases that failed, each with the start, the exceptions and the end of its diagnostics."""
     found = []
     for case in re.findall(r"^not ok\b[^#\n]*(?:\n#.*)*$", output, re.MULTILINE)[:most]:
         lines = [line[:300] for line in case.splitlines()]
-        found += lines[:lines_each] + lines[lines_each:][-lines_each:]
+        raised = [line for line in lines[lines_each:-lines_each] if re.match(r"# [\w.]+(Error|Expired)\b", line)]
+        found += lines[:lines_each] + raised[:lines_each] + lines[lines_each:][-lines_each:]
     return found
 
 
