@@ -874,6 +874,7 @@ typedef struct CatalogCheck {
     void *arg;
     void (*report)(void *arg, const char *text);
     void (*progress)(void *arg, const char *database, const char *table); /* before each table; NULL = not wanted */
+    bool stops_early;                                                     /* after the first table with a problem */
     uint64_t problems, tables, rows, indexes, entries;                    /* results */
 } CatalogCheck;
 STATUS catalog_check(Ctx *cx, Catalog *c, CatalogCheck *check);

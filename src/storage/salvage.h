@@ -54,12 +54,13 @@ typedef struct ObjectDamage {
     bool map;       /* its header or a page of its map */
     uint64_t lost;  /* pages in use that cannot be read; not known if `map` */
     uint64_t newer; /* V2 */
+    bool is_mixed;  /* intact pages contradict its map or another object's, so some are of another time */
 } ObjectDamage;
-/* Reads all pages of the object. */
+/* Reads all pages of the object. Of two objects that claim the same space, the one that is judged later is mixed. */
 STATUS salvage_judge(Ctx *cx, Store *s, ObjectRef ref, ObjectDamage *out_damage);
 static inline bool object_is_damaged(const ObjectDamage *d)
 {
-    return d->map || d->lost > 0 || d->newer > 0;
+    return d->map || d->lost > 0 || d->newer > 0 || d->is_mixed;
 }
 
 /* What the survey has found, whatever the maps say. */
