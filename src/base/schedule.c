@@ -3,6 +3,7 @@
  */
 #include "base/schedule.h"
 
+#include <ctype.h>
 #include <time.h>
 
 #include "base/status.h"
@@ -30,6 +31,15 @@ static bool accept(Str *io, char c)
     return is_next;
 }
 
+static Str take_until_space(Str *io)
+{
+    Str taken = {io->p, 0};
+    for (; io->len > 0 && !ascii_space(io->p[0]); skip(io, 1)) {
+        taken.len++;
+    }
+    return taken;
+}
+
 static bool take_number(Str *io, int low, int high, int *out)
 {
     const size_t before = io->len;
@@ -52,7 +62,7 @@ static bool take_value(Str *io, ScheduleField field, int *out)
     return take_number(io, FIELDS[field].low, FIELDS[field].high, out);
 }
 
-/* A value, or a star or a range with an optional step. */
+/* A value, or a star or a range with an optional step. A range may wrap round, as 22-2 does. */
 static bool take_range(Str *io, ScheduleField field, uint64_t *io_values)
 {
     int from = FIELDS[field].low, to = FIELDS[field].high, step = 1;
@@ -66,17 +76,18 @@ static bool take_range(Str *io, ScheduleField field, uint64_t *io_values)
         }
         if (!accept(io, '-')) {
             *io_values |= UINT64_C(1) << from;
-            return true;
+            return !accept(io, '/');
         }
-        if (!take_value(io, field, &to) || to < from) {
+        if (!take_value(io, field, &to)) {
             return false;
         }
     }
     if (accept(io, '/') && !take_number(io, 1, SECONDS_OF_DAY, &step)) {
         return false;
     }
-    for (int value = from; value <= to; value += step) {
-        *io_values |= UINT64_C(1) << value;
+    const int period = field == FIELD_WEEKDAY ? SUNDAY_AGAIN : FIELDS[field].high - FIELDS[field].low + 1;
+    for (int value = from; value <= (to < from ? to + period : to); value += step) {
+        *io_values |= UINT64_C(1) << (value > FIELDS[field].high ? value - period : value);
     }
     return true;
 }
@@ -91,18 +102,29 @@ static bool parse_fields(Str rest, Schedule *out)
                 return false;
             }
         } while (accept(&rest, ','));
-        if (rest.len > 0 && !ascii_space(rest.p[0])) {
+        if (rest.len > 0 && isalnum((unsigned char)rest.p[0]) && isalnum((unsigned char)rest.p[-1])) {
             return false;
         }
+        out->has_ignored_text |= take_until_space(&rest).len > 0;
     }
     out->values[FIELD_WEEKDAY] |= out->values[FIELD_WEEKDAY] >> SUNDAY_AGAIN;
-    return rest.len == 0;
+    out->has_ignored_text |= rest.len > 0;
+    return true;
 }
 
 static bool parse_interval(Str rest, int *out_seconds)
 {
     return take_number(&rest, 1, 59, out_seconds) && (str_eq_ascii_nocase(str_trim(rest), STR_LIT("second")) ||
                                                       str_eq_ascii_nocase(str_trim(rest), STR_LIT("seconds")));
+}
+
+static Str without_comment_lines(Str text)
+{
+    for (text = str_trim(text); accept(&text, '#'); text = str_trim(text)) {
+        const char *end = memchr(text.p, '\n', text.len);
+        skip(&text, end != NULL ? (size_t)(end - text.p) : text.len);
+    }
+    return text;
 }
 
 bool schedule_parse(Str text, Schedule *out)
@@ -113,10 +135,12 @@ bool schedule_parse(Str text, Schedule *out)
                  {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},  {"@weekly", "0 0 * * 0"},
                  {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"}, {"@hourly", "0 * * * *"}};
     int seconds = 0;
-    text = str_trim(text);
+    Str rest = text = without_comment_lines(text);
+    const Str word = take_until_space(&rest);
     *out = (Schedule){0};
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (str_eq(text, str_from(words[i].word))) {
+        if (str_eq(word, str_from(words[i].word))) {
+            out->has_ignored_text = rest.len > 0;
             out->at_start = words[i].fields == NULL;
             return out->at_start || parse_fields(str_from(words[i].fields), out);
         }

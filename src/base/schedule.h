@@ -20,6 +20,7 @@ typedef struct Schedule {
     bool has_star[SCHEDULE_FIELDS];   /* the field begins with one */
     int32_t interval_s;               /* 1 to 59: it runs so often, and the fields are empty; otherwise 0 */
     bool at_start;                    /* @reboot */
+    bool has_ignored_text;            /* as in pg_cron: behind the last field, or behind the values of one, as in 1#2 */
 } Schedule;
 
 MUST_CHECK bool schedule_parse(Str text, Schedule *out);

@@ -1,6 +1,8 @@
 contrib_sources = files(
   'connectby.c',
+  'cron/copies.c',
   'cron/job_table.c',
+  'cron/names.c',
   'cron/run.c',
   'cron/scheduler.c',
   'crosstab.c',

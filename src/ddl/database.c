@@ -18,6 +18,7 @@
 #include "txn/prepared/prepared.h"
 #include "feed/store.h"
 #include "session/feed/feeds.h"
+#include "session/engine/part.h"
 
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
@@ -339,6 +340,8 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(from != 0 ? feed_copy_database(d->cx, engine_feed(d->s->engine), d->v, from, oid) : ST_OK);
     TRY(projections_copied(d->s, from, oid));
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
+    const NameChange copy = {NAME_COPY, oid, o.template_name.len > 0 ? o.template_name.p : "template1", q->name.p};
+    TRY(from != 0 ? parts_name_changed(d->s, &copy) : ST_OK);
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }
 
@@ -434,6 +437,7 @@ STATUS database_rename(Ddl *d, Str old_name, Str new_name)
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "current database cannot be renamed");
     }
     TRY(refuse_others(d, &o, false, "database"));
+    TRY(parts_name_changed(d->s, &(NameChange){NAME_DATABASE, o.oid, o.name, new_name.p}));
     return update_row(d, o.oid, NULL, new_name, 0);
 }
 

@@ -99,6 +99,7 @@ session_sources = files(
   'statement/frame_query.c',
   'statement/frame_statement.c',
   'statement/names.c',
+  'statement/other_database.c',
   'statement/param_rows.c',
   'statement/portal.c',
   'statement/prepare.c',

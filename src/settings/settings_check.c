@@ -166,7 +166,7 @@ static Status check_protocols(const SettingDef *d, Str list, Error *err)
 static Status check_schedule(const SettingDef *d, Str text, Error *err)
 {
     Schedule schedule;
-    if (text.len == 0 || (schedule_parse(text, &schedule) && schedule_next(&schedule, 0) != 0)) {
+    if (text.len == 0 || (schedule_parse(text, &schedule) && !schedule.has_ignored_text && schedule_next(&schedule, 0) != 0)) {
         return ST_OK;
     }
     Status st = setting_invalid(d, text, err);

@@ -94,6 +94,7 @@ wire_scripts = [
   'test_system',
   'test_settings',
   'test_extension_files',
+  'test_jobs',
   'test_shard_moves',
   'test_shard_backup',
   'test_shard_definitions',

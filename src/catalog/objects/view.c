@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/other_database.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/large_object.h"
@@ -180,7 +181,14 @@ static CatDatabase *database_known(Catalog *c, Oid oid)
     return (CatDatabase *)(uintptr_t)at;
 }
 
-STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
+static Status database_load(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
+{
+    TRY(database_fill(cx, c, v, db));
+    return database_load_locale(cx, v, db);
+}
+
+/* `creator` is the view of the transaction that creates the database; NULL: that has committed. */
+static Status database_open(Ctx *cx, Catalog *c, CatView *creator, Oid oid, CatDatabase **out_db)
 {
     CatView v;
     *out_db = database_known(c, oid);
@@ -193,10 +201,9 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
         return ctx_nomem(cx, sizeof *db);
     }
     db->oid = oid;
-    Status st = internal_begin(cx, c, 0, &v);
-    if (st == ST_OK) {
-        st = database_fill(cx, c, &v, db);
-        st = internal_end(cx, &v, st == ST_OK ? database_load_locale(cx, &v, db) : st);
+    Status st = creator != NULL ? database_load(cx, c, creator, db) : internal_begin(cx, c, 0, &v);
+    if (st == ST_OK && creator == NULL) {
+        st = internal_end(cx, &v, database_load(cx, c, &v, db));
     }
     mutex_lock(&c->databases_mutex);
     uint64_t other;
@@ -211,6 +218,17 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
     }
     *out_db = db;
     return st;
+}
+
+STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
+{
+    return database_open(cx, c, NULL, oid, out_db);
+}
+
+Status catalog_open_new_database(Ctx *cx, CatView *v, Oid database)
+{
+    CatDatabase *db = NULL;
+    return database_open(cx, v->catalog, v, database, &db);
 }
 
 /* ---- views ---- */

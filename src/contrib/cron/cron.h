@@ -8,14 +8,17 @@
  * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
  * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
  * C3  A job has at most one run at a time.
+ * C4  No role gets a job by getting a name (cron_name_changed).
+ * C5  A job that runs in its own database does so also after a rename, and in a copy (names.c, copies.c).
  */
 #ifndef RDB_CONTRIB_CRON_CRON_H
 #define RDB_CONTRIB_CRON_CRON_H
 
+#include "base/map.h"
 #include "base/schedule.h"
 #include "base/try.h"
 #include "os/thread.h"
-#include "session/session.h"
+#include "session/engine/part.h"
 
 /* A thread that opens sessions, one at a time. */
 typedef struct CronWorker {
@@ -30,10 +33,32 @@ typedef struct JobKey {
     int64_t id;
 } JobKey;
 
+/* A database that has the extension. */
+typedef struct CronDatabase {
+    Oid oid;
+    bool is_template, runs_jobs;
+} CronDatabase;
+typedef VEC(CronDatabase) CronDatabases;
+
 /* ---- scheduler.c ---- */
 
 /* Starts the scheduler unless it runs, or this engine runs no jobs. */
 STATUS cron_start(Engine *e, Error *err);
+/* Is it known that no database has the extension? */
+bool cron_is_unused(const Engine *e);
+
+/* ---- names.c ---- */
+
+/* False for a database that is damaged, or has just been dropped. */
+STATUS cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is);
+/* Locks a role or a database until the transaction ends. */
+STATUS cron_lock(Session *s, CatTableNo catalog, Oid object, LockMode mode);
+STATUS cron_name_changed(Session *s, const NameChange *c);
+
+/* ---- copies.c ---- */
+
+/* Copied jobs that name their original's database get this one. Those for a third database become inactive. */
+STATUS cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err);
 
 /* ---- job_table.c ---- */
 

@@ -4,7 +4,8 @@
  */
 #include "contrib/contrib_int.h"
 #include "contrib/cron/cron.h"
-#include "session/engine/engine_int.h"
+#include "session/access/authors.h"
+#include "session/core.h"
 #include "session/trigger/trigger_call.h"
 
 enum { ARENA_BYTES = 4096 };
@@ -22,6 +23,65 @@ static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, co
     return err_set(&s->error, ST_TRIGGER_PROTOCOL_VIOLATED, "\"%s\" is not a table of jobs", t->relation->name);
 }
 
+/* The statement that has fired the trigger. */
+static const Plan *firing_plan(const Frame *f)
+{
+    while (f->plan == NULL && f->portal == NULL && f->computing == NULL && f->parent != NULL) {
+        f = f->parent;
+    }
+    const Portal *portal = f->computing != NULL ? f->computing : frames_portal(f->session);
+    if (f->plan != NULL || portal == NULL) {
+        return f->plan;
+    }
+    return portal->copy != NULL ? portal_copy_ops(portal)->plan(portal->copy) : portal->plan;
+}
+
+static Status refuse_lower(Session *s, Oid author)
+{
+    CatObject role;
+    bool is_protected = true;
+    TRY(author != 0 ? authors_is_protected(s, author, &is_protected) : ST_OK);
+    if (is_protected) {
+        return ST_OK;
+    }
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, author, &role));
+    return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                   "permission denied to change a job through a rule or view of role \"%s\"", role.name);
+}
+
+/* C2. The owner of a rule or view chooses what is written through it, while current_user stays the caller. */
+static Status check_authors(Session *s, const Plan *plan)
+{
+    bool lends = false;
+    TRY(plan != NULL ? authors_is_protected(s, s->role, &lends) : ST_OK);
+    for (uint32_t i = 0; lends && i < plan->logical->n_relations; i++) {
+        const LogicalStatement *l = plan->logical;
+        if ((l->wanted[i] & (ACL_INSERT | ACL_UPDATE | ACL_DELETE)) != 0) {
+            TRY(refuse_lower(s, l->as[i]));
+            TRY(l->relations[i]->kind == 'v' ? refuse_lower(s, l->relations[i]->owner) : ST_OK);
+        }
+    }
+    return ST_OK;
+}
+
+/* C4: the role keeps its name until the job is committed. A restore may bring the job of a role that does not exist. */
+static Status keep_role(Session *s, const TriggerCall *t)
+{
+    CatObject role, locked;
+    Str name = {0};
+    TRY(text_of(s, t, t->new_row, "username", &name));
+    TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, name, &role));
+    if (role.oid == 0) {
+        return ST_OK;
+    }
+    TRY(cron_lock(s, CAT_pg_authid, role.oid, LOCK_ACCESS_SHARE));
+    TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, name, &locked));
+    if (locked.oid != role.oid) {
+        return err_set(&s->error, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently dropped or renamed", role.name);
+    }
+    return role.superuser && t->old_row == NULL && !s->own->frame->restores ? cron_admit_superuser(s) : ST_OK;
+}
+
 /* C2. Code that runs restricted has its caller's name, but must not borrow that role's rights for later. */
 static Status check_owner(Session *s, const TriggerCall *t, const ExprParam *row)
 {
@@ -31,7 +91,7 @@ static Status check_owner(Session *s, const TriggerCall *t, const ExprParam *row
     TRY(frame_names(s, &names));
     TRY(text_of(s, t, row, "username", &owner));
     TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
-    return names.author == 0 && (s->superuser || str_eq(owner, str_from(role.name)))
+    return names.author == 0 && (s->superuser || (role.oid != 0 && str_eq(owner, str_from(role.name))))
                ? ST_OK
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be superuser to change a job of another role");
 }
@@ -47,9 +107,18 @@ Status cron_admit_superuser(Session *s)
 static Status check_schedule(Session *s, const TriggerCall *t)
 {
     Schedule schedule;
-    Str text = {0};
+    Str text = {0}, before = {0};
     TRY(text_of(s, t, t->new_row, "schedule", &text));
+    TRY(t->old_row != NULL ? text_of(s, t, t->old_row, "schedule", &before) : ST_OK);
+    if (t->old_row != NULL && str_eq(text, before)) {
+        return ST_OK;
+    }
     if (schedule_parse(text, &schedule)) {
+        if (schedule.has_ignored_text) {
+            session_notice(s, "WARNING", ST_WARNING, NULL,
+                           "schedule \"%.*s\" has more than minute, hour, day, month and weekday; the rest is ignored",
+                           (int)text.len, text.p);
+        }
         return ST_OK;
     }
     const Status st = err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid schedule: %.*s", (int)text.len, text.p);
@@ -60,8 +129,9 @@ static Status check_schedule(Session *s, const TriggerCall *t)
 /* A change counts as a definition, so that the scheduler hears of its commit. */
 Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
 {
-    (void)f;
     TriggerCall *t = call->trigger;
+    TRY(check_authors(s, firing_plan(f)));
+    TRY(t->new_row != NULL ? keep_role(s, t) : ST_OK);
     TRY(t->old_row != NULL ? check_owner(s, t, t->old_row) : ST_OK);
     TRY(t->new_row != NULL ? check_owner(s, t, t->new_row) : ST_OK);
     TRY(t->new_row != NULL ? check_schedule(s, t) : ST_OK);

@@ -11,7 +11,7 @@
 #include "session/engine/paused_work.h"
 
 enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024 };
-enum { COMMAND, DATABASE, USER, LOGIN_ROLE, JOB_VALUES };
+enum { COMMAND, DATABASE, USER, SCHEDULE, LOGIN_ROLE, JOB_VALUES };
 
 typedef struct Run {
     CronWorker *worker;
@@ -48,11 +48,11 @@ static Status read_and_record(Run *r, Session *s)
     char job_id[NUMBER_BYTES], pid[NUMBER_BYTES];
     (void)snprintf(job_id, sizeof job_id, "%" PRId64, r->key.id);
     (void)snprintf(pid, sizeof pid, "%d", r->pid);
-    TRY(cron_query(
-        s,
-        "SELECT command, database, username, (SELECT oid FROM pg_roles WHERE rolcanlogin AND rolname::text = username)"
-        " FROM ONLY cron.job WHERE jobid = $1 AND active",
-        (const char *[]){job_id, NULL}, take_job, r));
+    TRY(cron_query(s,
+                   "SELECT command, database, username, schedule,"
+                   " (SELECT oid FROM pg_roles WHERE rolcanlogin AND rolname::text = username)"
+                   " FROM ONLY cron.job WHERE jobid = $1 AND active",
+                   (const char *[]){job_id, NULL}, take_job, r));
     if (r->job[COMMAND] == NULL || server_setting(r->worker->engine->settings, SETTING_cron_log_run).i == 0) {
         return ST_OK;
     }
@@ -114,7 +114,7 @@ static void log_start(const Run *r)
     size_t len = utf8_clip(r->job[COMMAND], strlen(r->job[COMMAND]), sizeof shown);
     memcpy(shown, r->job[COMMAND], len);
     len = text_has_password((Str){shown, len}) ? hide_passwords(shown, len) : len;
-    log_line(r->worker->engine->log, LOG_INFO, "cron job %" PRId64 " starting: %.*s", r->key.id, (int)len, shown);
+    log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " starting: %.*s", r->key.id, (int)len, shown);
 }
 
 /* The name may have passed to another role since the job was read. */
@@ -139,6 +139,9 @@ static Status run_command(Run *r)
                                     .pid = r->pid,
                                     .client_address = ""};
     Session *s = NULL;
+    if (!schedule_parse(str_from(r->job[SCHEDULE]), &(Schedule){0})) {
+        return err_set(&r->err, ST_INVALID_PARAMETER_VALUE, "invalid schedule: %s", r->job[SCHEDULE]);
+    }
     if (r->job[LOGIN_ROLE][0] == '\0') {
         return err_set(&r->err, ST_INVALID_AUTHORIZATION_SPECIFICATION,
                        "role \"%s\" does not exist or is not permitted to log in", r->job[USER]);
@@ -159,7 +162,7 @@ static Status record_outcome(Run *r, Status outcome)
         log_line(r->worker->engine->log, LOG_WARNING, "cron job %" PRId64 " failed: %s", r->key.id, r->err.message);
         err_clear(&r->err);
     } else if (logs_statements(r)) {
-        log_line(r->worker->engine->log, LOG_INFO, "cron job %" PRId64 " completed: %s", r->key.id, r->message);
+        log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " completed: %s", r->key.id, r->message);
     }
     if (r->id[0] == '\0') {
         return ST_OK;

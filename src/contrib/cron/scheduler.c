@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 
-#include "catalog/other_database.h"
 #include "contrib/contrib.h"
 #include "contrib/cron/cron.h"
 #include "session/cluster/links.h"
@@ -23,18 +22,22 @@ typedef struct Job {
     Schedule schedule;
     int64_t next_us; /* of one with an interval; by the monotonic clock */
     bool is_due, is_running;
+    bool is_invalid;  /* its schedule was loaded past the trigger; one run records the error */
+    bool is_foreign;  /* it runs in another database than the one that has its row */
+    bool may_be_copy; /* it does not start until cron_detach_copies has succeeded */
 } Job;
 typedef VEC(Job) Jobs;
-typedef VEC(Oid) Databases;
 
 typedef enum CronState { CRON_IDLE, CRON_STARTING, CRON_RUNNING, CRON_STOPPED } CronState;
 
 typedef struct Cron {
     CronWorker worker;
-    _Atomic uint32_t state; /* CronState */
-    _Atomic bool is_stale;  /* the jobs are to be read again */
-    bool is_resuming;       /* the server has just started or come to lead, and the jobs have not been read since */
-    Jobs jobs;              /* sorted by key */
+    _Atomic uint32_t state;    /* CronState */
+    _Atomic bool is_stale;     /* the jobs are to be read again */
+    _Atomic bool has_searched; /* for the extension, since the server has started or come to lead */
+    bool polls;                /* a table of jobs can change without its trigger */
+    bool is_resuming;          /* the server has just started or come to lead, and the jobs have not been read since */
+    Jobs jobs;                 /* sorted by key */
     VEC(CronRun *) runs;
     size_t next_to_start;             /* so that all get their turn under cron.max_running_jobs */
     int64_t utc_minute, local_minute; /* the last that have been dealt with */
@@ -54,17 +57,9 @@ static Job *find_job(const Cron *c, JobKey key)
 
 /* ---- the databases that have the extension ---- */
 
-static Status note_if_installed(void *databases, Ctx *cx, CatView *v)
-{
-    const HeapValue name = cat_text("pg_cron");
-    CatRow row;
-    TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &row));
-    return row.values == NULL || VEC_PUSH((Databases *)databases, v->database) ? ST_OK : ctx_nomem(cx, sizeof(Oid));
-}
-
 typedef struct Search {
     Str only; /* cron.database_name */
-    Databases found;
+    CronDatabases found;
 } Search;
 
 /* A database that is damaged, or has just been dropped, does not keep the jobs of the others from running. */
@@ -74,19 +69,21 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
     CatRowSet all;
     TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &all));
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
-        if (row->values[pg_database_datistemplate].u8 == 0 &&
-            (search->only.len == 0 || str_eq(search->only, cat_get_str(&row->values[pg_database_datname])))) {
-            const Status st =
-                catalog_in_database(cx, v, cat_get_oid(&row->values[0]), note_if_installed, &search->found);
-            TRY(st == ST_OUT_OF_MEMORY ? st : ST_OK);
-            err_clear(cx->err);
-        }
+        const Str name = cat_get_str(&row->values[pg_database_datname]);
+        const bool is_template = row->values[pg_database_datistemplate].u8 != 0;
+        const CronDatabase database = {cat_get_oid(&row->values[pg_database_oid]), is_template,
+                                       !is_template && (search->only.len == 0 || str_eq(search->only, name))};
+        bool is_installed = false;
+        const Status st = cron_is_installed(cx, v, database.oid, &is_installed);
+        TRY(st == ST_OUT_OF_MEMORY ? st : ST_OK);
+        err_clear(cx->err);
+        TRY(!is_installed || VEC_PUSH(&search->found, database) ? ST_OK : ctx_nomem(cx, sizeof database));
     }
     return ST_OK;
 }
 
 /* The caller ends *out with VEC_DONE, also after a failure. */
-static Status find_databases(Engine *e, Str only, Error *err, Databases *out)
+static Status find_databases(Engine *e, Str only, Error *err, CronDatabases *out)
 {
     Search search = {only, {.budget = &e->budget}};
     Lsn gate = LSN_NONE;
@@ -106,6 +103,7 @@ typedef struct Loading {
     Cron *cron;
     Oid database;
     Jobs jobs;
+    bool has_new_job;
     Error err;
 } Loading;
 
@@ -118,13 +116,16 @@ static Status take_job(void *arg, const Str *values)
 {
     Loading *l = arg;
     Job job = {.key = {l->database, strtoll(values[0].p, NULL, 10)}};
-    if (!schedule_parse(values[1], &job.schedule)) {
-        return ST_OK; /* a superuser has written it past the trigger */
-    }
     const Job *known = find_job(l->cron, job.key);
+    job.is_invalid = !schedule_parse(values[1], &job.schedule);
+    job.schedule = job.is_invalid ? (Schedule){0} : job.schedule;
+    job.is_foreign = values[2].p[0] == 't';
+    job.may_be_copy = job.is_foreign && (known == NULL || !known->is_foreign || known->may_be_copy);
+    l->has_new_job |= known == NULL || job.may_be_copy;
     const bool keeps_interval = known != NULL && known->schedule.interval_s == job.schedule.interval_s;
     job.next_us = keeps_interval ? known->next_us : os_monotonic_us() + (int64_t)job.schedule.interval_s * SECOND_US;
     job.is_due = known != NULL ? known->is_due : job.schedule.at_start && l->cron->is_resuming;
+    job.is_due |= job.is_invalid && (known == NULL || !known->is_invalid);
     return add_job(l, job);
 }
 
@@ -140,6 +141,12 @@ static Status take_last_minute(void *arg, const Str *values)
     return ST_OK;
 }
 
+static Status take_trigger(void *arg, const Str *values)
+{
+    ((Cron *)arg)->polls |= values[0].p[0] != 't';
+    return ST_OK;
+}
+
 static Status read_jobs(Loading *l, Session *s)
 {
     if (l->cron->is_resuming) {
@@ -150,7 +157,13 @@ static Status read_jobs(Loading *l, Session *s)
         TRY(cron_query(s, "SELECT floor(extract(epoch FROM max(start_time)) / 60) FROM cron.job_run_details", NULL,
                        take_last_minute, l->cron));
     }
-    return cron_query(s, "SELECT jobid, schedule FROM ONLY cron.job WHERE active ORDER BY jobid", NULL, take_job, l);
+    TRY(cron_query(s,
+                   "SELECT bool_or(tgenabled = 'A') FROM pg_trigger"
+                   " WHERE tgrelid = 'cron.job'::regclass AND tgname = 'cron_job_cache_invalidate'",
+                   NULL, take_trigger, l->cron));
+    return cron_query(
+        s, "SELECT jobid, schedule, database <> current_database() FROM ONLY cron.job WHERE active ORDER BY jobid",
+        NULL, take_job, l);
 }
 
 /* A database that cannot be read now keeps the jobs that are known, and is read again. */
@@ -187,16 +200,40 @@ static void forget_crashes_of_removed(const Cron *c)
     }
 }
 
+/* A new job may be a copy, or the original of one. */
+static void detach_copies(Loading *l, const CronDatabases *databases)
+{
+    Oid compared = 0;
+    Status st = ST_OK;
+    for (size_t i = 0; i < l->jobs.n; i++) {
+        Job *job = &l->jobs.v[i];
+        if (job->is_foreign && job->key.database != compared && databases->n > 1) {
+            compared = job->key.database;
+            st = cron_detach_copies(&l->cron->worker, databases, compared, &l->err);
+            if (st != ST_OK) {
+                log_error(l->cron->worker.engine->log, LOG_WARNING, &l->err, "looking for copies of jobs");
+                err_clear(&l->err);
+                atomic_store(&l->cron->is_stale, true);
+            }
+        }
+        job->may_be_copy &= st != ST_OK;
+    }
+}
+
 static void load(Cron *c, Str only)
 {
     Engine *e = c->worker.engine;
     Loading l = {.cron = c, .jobs.budget = &e->budget};
-    Databases databases;
+    CronDatabases databases;
     err_clear(&l.err);
+    c->polls = false;
     Status st = find_databases(e, only, &l.err, &databases);
     for (size_t i = 0; st == ST_OK && i < databases.n; i++) {
-        l.database = databases.v[i];
-        st = load_database(&l);
+        l.database = databases.v[i].oid;
+        st = databases.v[i].runs_jobs ? load_database(&l) : ST_OK;
+    }
+    if (st == ST_OK && l.has_new_job) {
+        detach_copies(&l, &databases);
     }
     VEC_DONE(&databases);
     if (st != ST_OK) {
@@ -346,7 +383,7 @@ static void start_runs(Cron *c)
         Job *job = &c->jobs.v[c->next_to_start++ % c->jobs.n];
         job->is_due = job->is_due && launches &&
                       !background_is_paused(c->worker.engine, BACKGROUND_JOB, job->key.database, job->key.id);
-        if (job->is_due && !job->is_running) {
+        if (job->is_due && !job->is_running && !job->may_be_copy) {
             start_run(c, job);
         }
     }
@@ -361,7 +398,8 @@ static void scheduler_main(void *arg)
     c->local_minute = c->utc_minute + offset_minutes(e, c->utc_minute);
     for (int64_t load_us = 0; !atomic_load(&c->worker.is_stopping); os_park(&c->state, CRON_RUNNING, TICK_US)) {
         const Str named = server_setting(e->settings, SETTING_cron_database_name).s;
-        if (os_monotonic_us() >= load_us && (atomic_exchange(&c->is_stale, false) || !str_eq(named, only))) {
+        if (os_monotonic_us() >= load_us &&
+            (atomic_exchange(&c->is_stale, false) || c->polls || !str_eq(named, only))) {
             only = named;
             load(c, only);
             load_us = os_monotonic_us() + SECOND_US;
@@ -395,15 +433,21 @@ Status cron_start(Engine *e, Error *err)
     return start(e->cron, false, err);
 }
 
+bool cron_is_unused(const Engine *e)
+{
+    return e->cron != NULL && atomic_load(&e->cron->has_searched) && atomic_load(&e->cron->state) == CRON_IDLE;
+}
+
 static Status start_if_installed(Ctx *cx, Engine *e)
 {
-    Databases databases;
+    CronDatabases databases;
     if (e->cron == NULL) {
         return ST_OK;
     }
     Status st = find_databases(e, STR_LIT(""), cx->err, &databases);
     st = st == ST_OK && databases.n > 0 ? start(e->cron, true, cx->err) : st;
     VEC_DONE(&databases);
+    atomic_store(&e->cron->has_searched, st == ST_OK);
     if (st != ST_OK) { /* the server is of use without its jobs */
         log_error(e->log, LOG_WARNING, cx->err, "starting the jobs of pg_cron");
         err_clear(cx->err);
@@ -464,4 +508,5 @@ const EnginePart CRON_PART = {
     .stop = stop,
     .release = release,
     .definitions_changed = look_again,
+    .name_changed = cron_name_changed,
 };

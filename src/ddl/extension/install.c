@@ -8,6 +8,7 @@
 #include "os/thread.h"
 #include "session/statement/script.h"
 #include "types/opclass/opclass.h"
+#include "session/engine/part.h"
 
 typedef struct Install {
     Ddl *d;
@@ -148,6 +149,7 @@ static Status apply_version(Install *x, const char *from, const char *version)
         return ST_OK;
     }
     TRY(extension_run_script(d, &control, &x->row, role, from));
+    TRY(from == NULL ? parts_name_changed(d->s, &(NameChange){NAME_EXTENSION, x->row.oid, NULL, control.name}) : ST_OK);
     return extension_write_row(d, &x->row);
 }
 

@@ -7,6 +7,7 @@
  */
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
+#include "session/engine/part.h"
 
 typedef enum Flag {
     FLAG_SUPERUSER,
@@ -260,6 +261,7 @@ Status role_create(Ddl *d, const AstCreateRoleStmt *q)
                        .has_valid_until = o.until_given,
                        .valid_until = o.until.i64};
     TRY(catalog_create_role(d->cx, d->v, &role, &oid));
+    TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, oid, NULL, q->name.p}));
     TRY(catalog_set_argon2id(d->cx, d->v, oid, o.password.hidden));
     for (uint32_t i = 0; o.in_roles != NULL && i < o.in_roles->count; i++) {
         Oid in;
@@ -371,6 +373,7 @@ STATUS role_rename(Ddl *d, Str old_name, Str new_name)
         return role_refuse(d,
                            o.superuser ? "must be superuser to rename superusers" : "permission denied to rename role");
     }
+    TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, new_name.p}));
     TRY(find_role(d, o.oid, &row));
     const CatSet set = {pg_authid_rolname, cat_str(new_name)};
     return cat_set(d->cx, d->v, CAT_pg_authid, &row, &set, 1);

@@ -8,6 +8,7 @@
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/trigger/table_part.h"
+#include "session/engine/part.h"
 
 enum { OWNED_LISTED_MAX = 100 };
 
@@ -213,6 +214,7 @@ Status role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok)
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
     }
     TRY(refuse_owner(d, &o));
+    TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, NULL}));
     TRY(role_credentials_drop(d, o.oid));
     TRY(catalog_drop_role(d->cx, d->v, o.oid));
     TRY(ddl_drop_comment(d, CLASS_ROLE, o.oid));

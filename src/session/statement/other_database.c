@@ -1,0 +1,86 @@
+/*
+ * session/statement/other_database.c: see other_database.h.
+ */
+#include "session/statement/other_database.h"
+
+#include "catalog/other_database.h"
+#include "session/core.h"
+
+enum { PARAMS = 2 };
+
+typedef struct Change {
+    Frame *frame;
+    Source *source;
+    ExprParam params[PARAMS];
+    bool is_elsewhere;
+    FrameCounts counts;
+} Change;
+
+static Status execute_unrecorded(Change *c, Plan *plan)
+{
+    Session *s = c->frame->session;
+    const TxnFresh saved = txn_fresh_begin(s->txn);
+    ExecEnv env = session_exec_env(s);
+    Exec *exec = NULL;
+    env.triggers = NULL;
+    env.references = NULL;
+    env.capture = NULL;
+    env.tally = NULL;
+    env.params = c->params;
+    env.n_params = PARAMS;
+    plan_env(plan, &env);
+    Status st = exec_start(&env, plan->physical, &exec);
+    if (st == ST_OK) {
+        Chunk *chunk = NULL;
+        for (ExecAnswer answer = EXEC_OUTPUT; st == ST_OK && answer != EXEC_DONE;) {
+            st = exec_next(exec, &chunk, &answer);
+        }
+        c->counts.changed = exec_rows_changed(exec);
+        plan_end(s, plan, exec, true);
+    }
+    txn_fresh_end(s->txn, saved);
+    return st;
+}
+
+static Status plan_and_execute(void *arg, Ctx *cx, CatView *v)
+{
+    static const Oid types[PARAMS] = {OID_TEXT, OID_TEXT};
+    Change *c = arg;
+    Session *s = c->frame->session;
+    Plan *plan = NULL;
+    cx->session = c->is_elsewhere ? NULL : s;
+    Status st = plan_new(s, c->source->statements[0].tree, c->source->text, types, PARAMS, &plan);
+    if (st == ST_OK) {
+        st = c->is_elsewhere ? execute_unrecorded(c, plan)
+                             : frame_execute(c->frame, plan, c->params, PARAMS, NULL, &c->counts);
+        txn_next_command(v->txn);
+        plan_drop(s, plan);
+    }
+    cx->session = s;
+    return st;
+}
+
+Status session_change_in_database(Session *s, Oid database, const char *sql, const char *const params[2],
+                                  uint64_t *out_rows)
+{
+    Change c = {.is_elsewhere = database != s->view.database};
+    const FrameOptions options = {.role = OID_ADMIN,
+                                  .catalog_path = true,
+                                  .internal = true,
+                                  .defines = true,
+                                  .without_triggers = true,
+                                  .stored_rows = c.is_elsewhere};
+    for (size_t i = 0; i < PARAMS; i++) {
+        c.params[i].value.str = strview_make(params[i], (uint32_t)strlen(params[i]));
+    }
+    TRY(frame_push(s, &options, &c.frame));
+    Status st = source_own(s, str_from(sql), &c.source);
+    if (st == ST_OK) {
+        ASSERT(c.source->n == 1);
+        st = catalog_in_database(&s->cx, &s->view, database, plan_and_execute, &c);
+        source_release(s, c.source);
+    }
+    TRY(frame_pop(c.frame, st));
+    *out_rows = c.counts.changed;
+    return ST_OK;
+}

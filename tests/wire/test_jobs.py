@@ -1,0 +1,157 @@
+"""A job of pg_cron stays with its role and its database, runs after any load, and records its error.
+
+    tests/wire/test_jobs.py PROGRAM [OPTION...]
+"""
+import concurrent.futures
+import contextlib
+import pathlib
+import select
+import socket
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from answers import fails, rows, start_blocked, wait_until  # noqa: E402
+from restoring import Archiving, rustdb  # noqa: E402
+from server import Server  # noqa: E402
+
+NEVER = "0 0 30 2 *"
+
+
+def sql(query: str, database: str = "postgres", user: str = "postgres") -> list[str]:
+    with contextlib.closing(SERVER.connect(user, database)) as c:
+        return rows(c, query)
+
+
+def comes(query: str, *wanted: str, database: str = "postgres") -> None:
+    wait_until(lambda: sql(query, database) == list(wanted), query)
+
+
+def jobs_that_are_loaded_without_the_trigger_run_and_tell_their_errors() -> None:
+    sql("create extension pg_cron; grant usage on schema cron to public; alter table cron.job disable trigger user")
+    outcomes = "select distinct return_message from cron.job_run_details where status = 'failed' order by 1"
+    sql("insert into cron.job (schedule, command) values ('often', 'select')")
+    comes(outcomes, "ERROR:  invalid schedule: often")
+    sql("insert into cron.job (schedule, command) values ('1 second', 'table absent')")
+    comes(outcomes, "ERROR:  invalid schedule: often", 'ERROR:  relation "absent" does not exist')
+    assert "cron job 2 starting: table absent" in SERVER.log()
+    sql("alter table cron.job enable always trigger cron_job_cache_invalidate; delete from cron.job")
+
+
+def no_rule_or_view_of_a_lower_role_writes_for_a_superuser() -> None:
+    values = f"(schedule, command) values ('{NEVER}', 'select')"
+    sql(f"""create user low; grant create on schema public to low; create view trusted as table cron.job;
+        create table relay (); create rule r as on insert to relay do insert into cron.job {values};
+        grant all on trusted, relay to low""")
+    sql(f"""create view plain as table cron.job; create view nested as table trusted;
+        create view invoked with (security_invoker) as table cron.job; create table a (); create table b ();
+        create rule r as on insert to a do insert into cron.job {values};
+        create rule r as on insert to b do insert into relay select""", user="low")
+    c = SERVER.connect()
+    for change in (*(f"insert into {view} {values}" for view in ("plain", "nested", "invoked")),
+                   "insert into a select", "insert into b select"):
+        sql(f"create or replace function lend() returns void security definer language sql as $${change}$$")
+        for query in change, f"do $$begin {change}; end$$", "select lend()":
+            fails(c, query, "42501", "rule or view")
+        sql(change, user="low")
+    change = f"insert into plain {values} returning 1"
+    for query in (f"explain analyze {change}", f"copy ({change}) to stdout", f"with w as ({change}) select",
+                  f"create table made as with w as ({change}) select", "update invoked set username = current_user",
+                  f"do $$declare i int; begin for i in {change} loop end loop; end$$", f"prepare p as {change}; execute p"):
+        fails(c, query, "42501", "rule or view")
+    sql(f"insert into trusted {values}; insert into relay select; insert into cron.job {values}")
+    assert sql("select username, count(*) from cron.job group by 1 order by 1") == ["low|5", "postgres|3"]
+
+
+def a_job_stays_with_its_role() -> None:
+    sql("create database shop")
+    sql("create extension pg_cron; create user kim; create user boss createrole", "shop")
+    for database in "postgres", "shop":
+        sql(f"select cron.schedule_in_database('k', '{NEVER}', 'select', '{database}', 'kim')", database)
+    for change, wanted in (("begin; drop role kim; rollback", "kim|t"),
+                           ("alter role kim rename to lee; create user kim", "lee|t"), ("drop role lee", "lee|f"),
+                           ("alter role kim rename to lee", "lee (before|f")):
+        sql(change, user="boss")
+        for database in "postgres", "shop":
+            assert sql("select left(username, 11), active from cron.job where jobname = 'k'", database) == [wanted]
+    writer = SERVER.connect("lee")
+    writer.query(f"begin; select cron.schedule('late', '{NEVER}', 'select')")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        renaming = start_blocked(pool, SERVER.connect(), "alter role lee rename to max", writer)
+        writer.query("commit")
+        renaming.result()
+    assert sql("select username from cron.job where jobname = 'late'") == ["max"]
+
+
+def a_copy_runs_its_jobs_in_itself() -> None:
+    sql(f"""delete from cron.job; create table ticks (place name);
+        select cron.schedule('1 second', 'insert into ticks select current_database()');
+        select cron.schedule_in_database('third', '{NEVER}', 'select', 'postgres')""", "shop")
+    login = ["-h", SERVER.host, "-p", str(SERVER.port), "-U", "postgres"]
+    dump = subprocess.run(["pg_dump", *login, "shop"], capture_output=True, check=True).stdout
+    sql("create database cloned template shop")
+    sql("alter database cloned rename to moved")
+    sql("create database loaded")
+    subprocess.run(["psql", "-X1", *login, "loaded"], input=dump, capture_output=True, check=True)
+    SERVER.kill()
+    SERVER.start()
+    for name in "shop", "moved", "loaded":
+        comes(f"select distinct place from ticks where place = '{name}'", name, database=name)
+        assert sql("select database, active from cron.job order by jobid", name) == [
+            f"{name}|t", "postgres|t" if name == "shop" else "postgres|f"]
+
+
+def jobs_of_superusers_can_be_forbidden() -> None:
+    sql("alter system set cron.enable_superuser_jobs = off")
+    sql("select pg_reload_conf()")
+    comes("select bool_or(return_message ~ 'enable_superuser_jobs') from cron.job_run_details", "t", database="shop")
+    fails(SERVER.connect(), "select cron.schedule('@daily', 'select')", "42501")
+
+
+def schedules_are_read_as_by_pg_cron() -> None:
+    c = SERVER.connect("low")
+    warnings: list[object] = []
+    c.on_notice = warnings.append
+    for text, warns in (("1 2 3 4 5 6", 1), ("@weekly # cleanup", 1), ("0 0 * * 5#3", 1), ("0 23-1 * * fri-sun", 0)):
+        warnings.clear()
+        c.query(f"select cron.schedule('{text}', 'select')")
+        assert len(warnings) == warns, text
+    for text in "1 2 3 4", "1/5 * * * *", "1x * * * *", "0 0 * * monday", "60 seconds", "# only":
+        fails(c, f"select cron.schedule('{text}', 'select')", "22023")
+    fails(SERVER.connect(), "alter system set backup_schedule = '1 2 3 4 5 6'", "22023")
+    assert SERVER.stop() == 0
+    rustdb(SERVER.program, "check", SERVER.data)
+
+
+def a_look_at_a_backup_leaves_the_original_alone() -> None:
+    look = "--safe-mode", "--set", "backup_schedule=", "--set", "archive_directory="
+    with Archiving(sys.argv[1]) as s, Archiving(sys.argv[1], *look) as copy, socket.create_server((s.host, 0)) as source:
+        backups = pathlib.Path(s.folder, "backups")
+        s.start_archiving().run(
+            "create extension pg_cron; select cron.schedule('@reboot', 'select')",
+            f"create subscription sub connection 'host={s.host} port={source.getsockname()[1]}' publication p"
+            " with (connect = false)", "alter subscription sub enable")
+        source.settimeout(60)
+        source.accept()[0].close()
+        s.configure(backup_directory=backups, backup_schedule="@yearly")
+        wait_until(lambda: s.metric("rustdb_backups_stored") > 0, "a backup")
+        s.flush()
+        s.kill()
+        while select.select([source], [], [], 0)[0]:
+            source.accept()[0].close()
+        files = {*backups.rglob("*"), *s.archive.rglob("*")}
+        copy.restore(backups, "--archive", s.archive)
+        copy.start()
+        copy.run("create table scratch ()", "select pg_reload_conf(), pg_switch_wal()")
+        assert not select.select([source], [], [], 1)[0]
+        assert copy.value("select count(*) from cron.job_run_details") == "0" and copy.stop() == 0
+        assert files == {*backups.rglob("*"), *s.archive.rglob("*")}
+
+
+with Server(sys.argv[1], "--set", "cron.log_statement=on", *sys.argv[2:]) as SERVER:
+    tap.run(jobs_that_are_loaded_without_the_trigger_run_and_tell_their_errors,
+            no_rule_or_view_of_a_lower_role_writes_for_a_superuser, a_job_stays_with_its_role,
+            a_copy_runs_its_jobs_in_itself, jobs_of_superusers_can_be_forbidden, schedules_are_read_as_by_pg_cron,
+            a_look_at_a_backup_leaves_the_original_alone)
