@@ -8,6 +8,7 @@ base_sources = files(
   'distinct_names.c',
   'encoding_name.c',
   'guard.c',
+  'library_memory.c',
   'log.c',
   'map.c',
   'mem.c',

@@ -1,16 +1,19 @@
 /*
  * http/route_import.c: POST /import: `rustdb import` for a file in the body, with the rights of the request's role.
  *
- * The importer reads a file several times, so the body first goes to a temporary file of the session. No transaction
- * is open until the survey has ended; CREATE TABLE and COPY are then one.
+ * The importer reads a file several times, so the body first goes to a temporary file of the session. The survey
+ * is a statement without a snapshot; CREATE TABLE and COPY are then one transaction. The importer has the session's Ctx.
  */
 #include <inttypes.h>
+#include <stdio.h>
 
+#include "base/guard.h"
 #include "base/try.h"
 #include "http/http_int.h"
 #include "http/routes.h"
 #include "http/sql_run.h"
 #include "import/import.h"
+#include "session/statement/work.h"
 #include "session/temp_file.h"
 #include "types/json/json.h"
 
@@ -21,7 +24,6 @@ typedef struct ImportState {
     ImportWords words;
     ImportOptions options;
     bool has_options;
-    Ctx cx; /* the exchange's, but it lets other tasks run during a long survey */
     Session *session;
     TempFile *file;
     ImportSource source;
@@ -115,7 +117,7 @@ static Status read_parameters(HttpExchange *x, ImportState *s)
 static Status read_file(void *arg, uint64_t offset, char *out, size_t bytes, Error *err)
 {
     const ImportState *s = http_state(arg);
-    return session_poll(s->session) == ST_OK ? temp_read(s->file, out, bytes, offset, err) : http_session_failed(arg);
+    return temp_read(s->file, out, bytes, offset, err);
 }
 
 static Status receive_file(HttpExchange *x, ImportState *s)
@@ -138,7 +140,7 @@ static Status receive_file(HttpExchange *x, ImportState *s)
 static Status run_sql(HttpExchange *x, ImportState *s, SqlRequest request)
 {
     if (s->sql.failed) {
-        return ctx_nomem(&s->cx, s->sql.len);
+        return ctx_nomem(http_ctx(x), s->sql.len);
     }
     request.query = strbuf_str(&s->sql);
     sql_run_begin(&s->run, x, s->session, &request);
@@ -155,7 +157,7 @@ static Status keep_column(RowWriter *w, const Chunk *chunk, uint32_t row)
     char name[IMPORT_NAME_BYTES_MAX];
     Str text = {0}, type = {0};
     Ctx cx;
-    ctx_init(&cx, w->fx.cx->err, s->cx.budget, s->cx.arena);
+    ctx_init(&cx, w->fx.cx->err, http_ctx(w->x)->budget, http_ctx(w->x)->arena);
     TRY(row_text(w, chunk, row, 0, &text));
     if (text.p != NULL) {
         ASSERT(text.len <= sizeof name);
@@ -173,31 +175,54 @@ static Status look_up_table(HttpExchange *x, ImportState *s)
 }
 
 /* Empty after the last rows. */
-static Status next_rows(HttpExchange *x, Str *out_data)
+static Status next_rows(const ImportState *s, Str *out_data)
 {
-    const ImportState *s = http_state(x);
     *out_data = (Str){0};
     const Status st = import_next(s->import, out_data);
     return st == ST_END ? ST_OK : st;
 }
 
+static Status feed_copy(HttpExchange *x, Str *out_data)
+{
+    const ImportState *s = http_state(x);
+    if (GUARDED(session_ctx(s->session), next_rows(s, out_data)) == ST_OK) {
+        return ST_OK;
+    }
+    err_copy(http_error(x), session_error(s->session));
+    session_fail(s->session, http_error(x));
+    return http_session_failed(x);
+}
+
+static Status run_work(HttpExchange *x, Status (*run)(void *exchange, Ctx *cx), Str audited)
+{
+    const ImportState *s = http_state(x);
+    char text[IMPORT_NAME_BYTES_MAX + sizeof "POST /import?table=&dry-run"];
+    (void)snprintf(text, sizeof text, "POST /import?table=%s%s", s->table.name, s->dry_run != NULL ? "&dry-run" : "");
+    return session_run_work(s->session, &(SessionWork){str_from(text), audited, run, x});
+}
+
+/* Reads the file again, up to the row that COPY has refused. */
+static Status locate_error(void *exchange, Ctx *cx)
+{
+    const ImportState *s = http_state(exchange);
+    Error located;
+    import_locate_error(s->import, http_error(exchange), &located);
+    err_copy(http_error(exchange), &located);
+    return cx->err->status;
+}
+
 static Status load(HttpExchange *x, ImportState *s)
 {
-    Error refusal, located;
     if (!s->table.exists) {
         import_put_create(s->import, &s->sql);
         strbuf_puts(&s->sql, "; ");
     }
     import_put_copy(s->import, &s->sql);
-    const Status st = run_sql(x, s, (SqlRequest){.flags = SQL_NOTICES | SQL_COPIES_IN, .copy_source = next_rows});
-    if (st == ST_OK || session_ends_with(st)) {
+    const Status st = run_sql(x, s, (SqlRequest){.flags = SQL_NOTICES | SQL_COPIES_IN, .copy_source = feed_copy});
+    if (st == ST_OK || session_ends_with(st) || session_error(s->session)->status == ST_OK) {
         return st;
     }
-    err_copy(&refusal, http_error(x));
-    err_clear(http_error(x));
-    import_locate_error(s->import, &refusal, &located);
-    err_copy(http_error(x), &located);
-    return st;
+    return session_ends_with(run_work(x, locate_error, (Str){0})) ? http_session_failed(x) : st;
 }
 
 /* ---- the answer ---- */
@@ -267,13 +292,13 @@ static void put_sample_rows(Str data, unsigned *io_rows, StrBuf *out)
 }
 
 /* Converts all rows, since a value may not fit its column. */
-static Status put_sample(HttpExchange *x, StrBuf *out)
+static Status put_sample(const ImportState *s, StrBuf *out)
 {
     unsigned rows = 0;
     Str data = {0};
     strbuf_puts(out, ",\"sample\":[");
     do {
-        TRY(next_rows(x, &data));
+        TRY(next_rows(s, &data));
         put_sample_rows(data, &rows, out);
     } while (data.len > 0);
     strbuf_putc(out, ']');
@@ -282,22 +307,24 @@ static Status put_sample(HttpExchange *x, StrBuf *out)
 
 /* ---- the route ---- */
 
+/* The answer is written before the load, because nothing may fail after the commit. An error replaces it. */
+static Status survey(void *exchange, Ctx *cx)
+{
+    ImportState *s = http_state(exchange);
+    StrBuf *out = http_out(exchange);
+    TRY(import_open(cx, &s->source, &s->options, &s->table, &s->import));
+    http_set_type(exchange, "application/json");
+    put_report(s, out);
+    TRY(s->dry_run != NULL ? put_sample(s, out) : ST_OK);
+    strbuf_puts(out, "}\n");
+    return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
+}
+
 static Status import_file(HttpExchange *x, ImportState *s)
 {
-    const Ctx *of_session = session_ctx(s->session);
-    StrBuf *out = http_out(x);
-    ctx_init(&s->cx, http_error(x), http_ctx(x)->budget, http_ctx(x)->arena);
-    s->cx.owner = of_session->owner;
-    s->cx.poll_hook = of_session->poll_hook;
     TRY(look_up_table(x, s));
-    TRY(import_open(&s->cx, &s->source, &s->options, &s->table, &s->import));
-    /* The answer is written before the load, because nothing may fail after the commit. An error replaces it. */
-    http_set_type(x, "application/json");
-    put_report(s, out);
-    TRY(s->dry_run != NULL ? put_sample(x, out) : ST_OK);
-    strbuf_puts(out, "}\n");
-    if (out->failed) {
-        return ctx_nomem(&s->cx, out->len);
+    if (run_work(x, survey, str_from(s->table.name)) != ST_OK) {
+        return http_session_failed(x);
     }
     return s->dry_run != NULL ? ST_OK : load(x, s);
 }

@@ -2,11 +2,13 @@
  * import/bytes.c: the content of a file in blocks, unpacked. All blocks of a packed text but the last are full.
  */
 #define XXH_INLINE_ALL
+#define ZSTD_STATIC_LINKING_ONLY /* for its allocator */
 #include <xxhash.h>
 #include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
 
+#include "base/library_memory.h"
 #include "base/try.h"
 #include "import/container/workbook.h"
 
@@ -19,6 +21,7 @@ struct ByteReader {
     Str input;     /* what the decompressor has left of `raw` */
     size_t filled; /* bytes of `unpacked` */
     bool in_frame; /* a compressed file is a series of frames, which gzip calls members */
+    LibraryMemory memory;
     z_stream zlib;
     ZSTD_DCtx *zstd;
     ZipMember member;
@@ -40,7 +43,7 @@ static Status next_raw(ByteReader *r, Str *out_block)
 
 static Status start_zstd(ByteReader *r)
 {
-    r->zstd = ZSTD_createDCtx();
+    r->zstd = ZSTD_createDCtx_advanced((ZSTD_customMem){library_alloc, library_free, &r->memory});
     TRY(r->zstd != NULL ? next_raw(r, &r->input) : ctx_nomem(r->cx, BLOCK_BYTES));
     const uint64_t stated_bytes = ZSTD_getFrameContentSize(r->input.p, r->input.len);
     return stated_bytes < ZSTD_CONTENTSIZE_ERROR ? content_check_size(r->content, stated_bytes, r->cx->err) : ST_OK;
@@ -66,6 +69,8 @@ Status bytes_open(Ctx *cx, const Content *content, ByteReader **out_reader)
     }
     r->cx = cx;
     r->content = content;
+    r->memory.budget = cx->budget;
+    r->zlib = (z_stream){.zalloc = library_alloc_array, .zfree = library_free, .opaque = &r->memory};
     const Status st = start(r);
     if (st != ST_OK) {
         bytes_free(r);
@@ -119,7 +124,7 @@ static Status step_zstd(ByteReader *r)
     r->in_frame = result != 0;
     switch (ZSTD_getErrorCode(result)) {
     case ZSTD_error_no_error: return is_stuck ? content_fail_truncated(r->cx->err, "zstd") : ST_OK;
-    case ZSTD_error_memory_allocation: return ctx_nomem(r->cx, BLOCK_BYTES);
+    case ZSTD_error_memory_allocation: return ctx_nomem(r->cx, r->memory.refused_bytes);
     case ZSTD_error_frameParameter_windowTooLarge:
         (void)err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the zstd file needs a window of more than 128 MB");
         err_hint(r->cx->err, "Pipe it in: zstdcat --long=31 FILE | rustdb import - --table NAME");

@@ -2,6 +2,7 @@
  * parquet/codec.c: the compression of pages, by the libraries of the codecs.
  */
 #define ZLIB_CONST
+#define ZSTD_STATIC_LINKING_ONLY /* for its allocator */
 #include <brotli/decode.h>
 #include <brotli/encode.h>
 #include <lz4.h>
@@ -9,6 +10,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
+#include "base/library_memory.h"
 #include "parquet/encoding_int.h"
 
 enum { GZIP_WINDOW = MAX_WBITS + 16, GZIP_OR_ZLIB_WINDOW = MAX_WBITS + 32, GZIP_MEMORY = 8, BROTLI_QUALITY = 5 };
@@ -41,11 +43,13 @@ uint32_t parquet_crc(Str stored)
     return (uint32_t)crc32_z(0, (const Bytef *)stored.p, stored.len);
 }
 
-/* Writes at most `room` bytes, and returns their number, or SIZE_MAX for a failure. */
-typedef size_t Transform(Str in, char *out, size_t room);
+/* Both write at most `room` bytes, and return their number, or SIZE_MAX for a failure. */
+typedef size_t Decompress(LibraryMemory *memory, Str in, char *out, size_t room);
+typedef size_t Compress(Str in, char *out, size_t room);
 
-static size_t from_snappy(Str in, char *out, size_t room)
+static size_t from_snappy(LibraryMemory *memory, Str in, char *out, size_t room)
 {
+    (void)memory;
     return snappy_uncompress(in.p, in.len, out, &room) == SNAPPY_OK ? room : SIZE_MAX;
 }
 
@@ -61,9 +65,12 @@ static z_stream stream_of(Str in, void *out, size_t room)
 }
 
 /* A page may consist of several gzip members. */
-static size_t from_gzip(Str in, char *out, size_t room)
+static size_t from_gzip(LibraryMemory *memory, Str in, char *out, size_t room)
 {
     z_stream z = stream_of(in, out, room);
+    z.zalloc = library_alloc_array;
+    z.zfree = library_free;
+    z.opaque = memory;
     int result = inflateInit2(&z, GZIP_OR_ZLIB_WINDOW);
     while (result == Z_OK) {
         result = inflate(&z, Z_FINISH);
@@ -83,10 +90,16 @@ static size_t to_gzip(Str in, char *out, size_t room)
     return ok ? room - z.avail_out : SIZE_MAX;
 }
 
-static size_t from_brotli(Str in, char *out, size_t room)
+static size_t from_brotli(LibraryMemory *memory, Str in, char *out, size_t room)
 {
-    const BrotliDecoderResult result = BrotliDecoderDecompress(in.len, (const uint8_t *)in.p, &room, (uint8_t *)out);
-    return result == BROTLI_DECODER_RESULT_SUCCESS ? room : SIZE_MAX;
+    BrotliDecoderState *state = BrotliDecoderCreateInstance(library_alloc, library_free, memory);
+    const uint8_t *next_in = (const uint8_t *)in.p;
+    uint8_t *next_out = (uint8_t *)out;
+    size_t left = room;
+    const bool ok = state != NULL && BrotliDecoderDecompressStream(state, &in.len, &next_in, &left, &next_out, NULL) ==
+                                         BROTLI_DECODER_RESULT_SUCCESS;
+    BrotliDecoderDestroyInstance(state);
+    return ok ? room - left : SIZE_MAX;
 }
 
 static size_t to_brotli(Str in, char *out, size_t room)
@@ -96,9 +109,14 @@ static size_t to_brotli(Str in, char *out, size_t room)
     return ok ? room : SIZE_MAX;
 }
 
-static size_t from_zstd(Str in, char *out, size_t room)
+static size_t from_zstd(LibraryMemory *memory, Str in, char *out, size_t room)
 {
-    const size_t n = ZSTD_decompress(out, room, in.p, in.len);
+    ZSTD_DCtx *context = ZSTD_createDCtx_advanced((ZSTD_customMem){library_alloc, library_free, memory});
+    if (context == NULL) {
+        return SIZE_MAX;
+    }
+    const size_t n = ZSTD_decompressDCtx(context, out, room, in.p, in.len);
+    (void)ZSTD_freeDCtx(context);
     return ZSTD_isError(n) ? SIZE_MAX : n;
 }
 
@@ -108,8 +126,9 @@ static size_t to_zstd(Str in, char *out, size_t room)
     return ZSTD_isError(n) ? SIZE_MAX : n;
 }
 
-static size_t from_lz4(Str in, char *out, size_t room)
+static size_t from_lz4(LibraryMemory *memory, Str in, char *out, size_t room)
 {
+    (void)memory;
     const int n = LZ4_decompress_safe(in.p, out, (int)in.len, (int)room);
     return n < 0 ? SIZE_MAX : (size_t)n;
 }
@@ -121,21 +140,22 @@ static size_t to_lz4(Str in, char *out, size_t room)
 }
 
 /* Hadoop puts both sizes before each block. Other writers have used the same codec number for one bare block. */
-static size_t from_hadoop_lz4(Str in, char *out, size_t room)
+static size_t from_hadoop_lz4(LibraryMemory *memory, Str in, char *out, size_t room)
 {
     Bytes b = bytes_of(in);
     size_t done = 0;
     while (b.left > 0) {
         const size_t bytes = __builtin_bswap32((uint32_t)bytes_number(&b, LENGTH_BYTES));
         const Str block = bytes_take(&b, __builtin_bswap32((uint32_t)bytes_number(&b, LENGTH_BYTES)));
-        done += bytes_expect(&b, from_lz4(block, out + done, room - done) == bytes) ? bytes : 0;
+        done += bytes_expect(&b, from_lz4(memory, block, out + done, room - done) == bytes) ? bytes : 0;
     }
-    return b.failed ? from_lz4(in, out, room) : done;
+    return b.failed ? from_lz4(memory, in, out, room) : done;
 }
 
 static const struct {
     const char *name; /* NULL: it is not written */
-    Transform *decompress, *compress;
+    Decompress *decompress;
+    Compress *compress;
 } codecs[] = {
     [PARQUET_UNCOMPRESSED] = {"none", NULL, NULL},
     [PARQUET_SNAPPY] = {"snappy", from_snappy, to_snappy},
@@ -164,9 +184,12 @@ Status parquet_decompress(Ctx *cx, uint32_t codec, Str stored, size_t bytes, Pag
         return parquet_unsupported(cx, codec == PARQUET_LZO ? "LZO compression" : "an unknown compression");
     }
     TRY(parquet_buffer_resize(cx, out, bytes));
-    return bytes == 0 || codecs[codec].decompress(stored, out->p, bytes) == bytes
-               ? ST_OK
-               : parquet_damaged(cx, "a page cannot be decompressed");
+    LibraryMemory memory = {.budget = cx->budget};
+    if (bytes == 0 || codecs[codec].decompress(&memory, stored, out->p, bytes) == bytes) {
+        return ST_OK;
+    }
+    return memory.refused_bytes > 0 ? ctx_nomem(cx, memory.refused_bytes)
+                                    : parquet_damaged(cx, "a page cannot be decompressed");
 }
 
 Status parquet_compress(Ctx *cx, ParquetCodec codec, Str plain, PageBuffer *out)

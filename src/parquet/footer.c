@@ -1,6 +1,8 @@
 /*
  * parquet/footer.c: the metadata at the end of a file. Of all that it may hold, the reader keeps the schema, and place and statistics of each chunk.
  */
+#include <stdlib.h>
+
 #include "base/work.h"
 #include "parquet/reader_int.h"
 
@@ -129,6 +131,35 @@ static void read_orders(Footer *t, uint32_t n)
         if (union_member((ThriftField){.in = &t->in}) != F_ORDER_OF_TYPE && i < t->file->n_leaves) {
             leaves[i].has_other_order = true;
         }
+    }
+}
+
+/* Is it "PROGRAM version MAJOR.MINOR...", with an earlier version than the given one? */
+static bool is_older(Str creator, const char *program, long major, long minor)
+{
+    char text[64] = "", *end = NULL;
+    memcpy(text, creator.len > 0 ? creator.p : "", creator.len < sizeof text ? creator.len : sizeof text - 1);
+    const char *version = strstr(text, " version ");
+    if (!str_eq((Str){text, strcspn(text, " ")}, str_from(program))) {
+        return false;
+    }
+    const long first = strtol(version != NULL ? version + strlen(" version ") : "", &end, 10);
+    return first < major || (first == major && (*end == '.' ? strtol(end + 1, NULL, 10) : 0) < minor);
+}
+
+/*
+ * Arrow before version 4, which calls itself parquet-cpp, compared each byte of a decimal with a sign. Its first
+ * versions and parquet-mr before 1.10 compared all strings and unsigned numbers so.
+ */
+static void distrust_bounds(Footer *t, Str creator)
+{
+    ParquetLeaf *leaves = (ParquetLeaf *)(uintptr_t)t->file->leaves;
+    const bool of_unsigned = is_older(creator, "parquet-cpp", 1, 3) || is_older(creator, "parquet-mr", 1, 10);
+    const bool of_decimals = is_older(creator, "parquet-cpp", 4, 0) || is_older(creator, "parquet-cpp-arrow", 4, 0);
+    for (uint32_t i = 0; i < t->file->n_leaves; i++) {
+        const bool has_bytes = leaves[i].storage >= STORAGE_BYTES;
+        leaves[i].has_other_order |= (of_unsigned && (has_bytes || leaves[i].annotation.is_unsigned)) ||
+                                     (of_decimals && has_bytes && leaves[i].annotation.meaning == MEANS_DECIMAL);
     }
 }
 
@@ -285,17 +316,20 @@ static Status fetch(Footer *t, const ParquetInput *input)
 static Status read_footer(Footer *t, const ParquetInput *input)
 {
     uint64_t n_rows = 0;
+    Str creator = {0};
     TRY(fetch(t, input));
     for (ThriftField f = {.in = &t->in}; thrift_next(&f);) {
         switch (f.id) {
         case F_FILE_SCHEMA: TRY(read_elements(t, thrift_structs(&f))); break;
         case F_FILE_ROWS: n_rows = thrift_u63(&f); break;
         case F_FILE_GROUPS: TRY(read_groups(t, thrift_structs(&f))); break;
+        case F_FILE_CREATOR: creator = thrift_binary(&f); break;
         case F_FILE_ORDERS: read_orders(t, thrift_structs(&f)); break;
         case F_FILE_ENCRYPTION: return parquet_unsupported(t->cx, "encryption");
         default: break;
         }
     }
+    distrust_bounds(t, creator);
     /* Some writers have left the total at 0. */
     bytes_expect(&t->in, t->file->groups != NULL && (n_rows == 0 || n_rows == t->file->n_rows));
     return check_parsed(t);

@@ -108,6 +108,7 @@ session_sources = files(
   'statement/plan_tables.c',
   'statement/statement.c',
   'statement/text_cache.c',
+  'statement/work.c',
   'stats/counts_file.c',
   'stats/database_counts.c',
   'stats/export.c',

@@ -106,7 +106,7 @@ static Status describe_table(FnCtx *fx, TableCall call, const SourceTable **out_
 static Status describe(FnCtx *fx, const SourceCall *call, const SourceTable **out_table)
 {
     const TableCall table = {.path = strview_str(call->args[0]), .with_filename = *(const bool *)call->args[1]};
-    return describe_table(fx, table, out_table);
+    return sources_audit(fx, table.path, describe_table(fx, table, out_table));
 }
 
 const TableSource PARQUET_SOURCE = FILE_SOURCE(describe);

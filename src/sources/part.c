@@ -1,10 +1,16 @@
 /*
  * sources/part.c: the functions that name sources.
  */
+#include "session/audit/files.h"
 #include "sources/table_int.h"
 #include "types/srf.h"
 
 enum { PROC_READ_PARQUET = 16370, PROC_READ_CSV, PROC_READ_JSON };
+
+Status sources_audit(FnCtx *fx, Str path, Status st)
+{
+    return fx->cx->session != NULL ? audit_server_file(fx->cx->session, path, st) : st;
+}
 
 static Status refuse_call(FnCtx *fx, SrfState *state, const void *const *values)
 {

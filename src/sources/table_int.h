@@ -69,6 +69,11 @@ typedef struct TableCall {
 STATUS file_table_describe(FnCtx *fx, const TableCall *call, const SourceTable **out_table);
 STATUS file_table_estimate(Ctx *cx, const SourceTable *table, uint32_t column, SourceEstimate *out_estimate);
 
+/* ---- part.c ---- */
+
+/* Records that a function has opened the path with the outcome `st`. Returns that, or the failure to record it. */
+STATUS sources_audit(FnCtx *fx, Str path, Status st);
+
 /* ---- folder_keys.c ---- */
 
 /* Takes the next key=value folder off a path. False: there is none. */

@@ -287,7 +287,7 @@ static Status describe(FnCtx *fx, const TableSource *source, const SourceCall *c
                              .options = options,
                              .path = strview_str(call->args[0]),
                              .with_filename = *(const bool *)call->args[2]};
-    return file_table_describe(fx, &table, out_table);
+    return sources_audit(fx, table.path, file_table_describe(fx, &table, out_table));
 }
 
 static Status describe_csv(FnCtx *fx, const SourceCall *call, const SourceTable **out_table)

@@ -151,6 +151,7 @@ types_sources = files(
   'text/unicode.c',
   'xml/indent.c',
   'xml/make.c',
+  'xml/meter.c',
   'xml/parse.c',
   'xml/xpath.c',
 )

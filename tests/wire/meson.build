@@ -95,6 +95,7 @@ wire_scripts = [
   'test_settings',
   'test_extension_files',
   'test_jobs',
+  'test_reader_limits',
   'test_shard_moves',
   'test_shard_backup',
   'test_shard_definitions',

@@ -85,6 +85,9 @@ def cells_keep_their_values_below_titles():
     text = ' "a",\\n <&>\r\n_x000D_ é '
     cells = [(text, "General", text, "text"), ("12", "@", "12", "text"), (1067, "00000", "01067", "text"),
              (1.234, '[Red]0.0 "days"', "1.234", "numeric"), (7, "0 USD", "7", "bigint"),
+             (12345678, "[$-409]000\\-00\\-0000", "012345678", "text"), (7, '00" kg"', "7", "bigint"),
+             (501, "[<=99999]00000;00000-0000", "00501", "text"), (5010001, "[<=99999]0;00000-0000", "005010001", "text"),
+             (datetime.date(2021, 3, 4), '[<1]"-";d/m/yy', "2021-03-04", "date"),
              (1e-7, "0.00E+00", "0.0000001", "numeric"), (True, "General", "t", "boolean"),
              (datetime.date(2024, 2, 1), 14, "2024-02-01", "date"),
              (datetime.date(9999, 12, 31), "[$-407]mmmm", "9999-12-31", "date"),
@@ -105,6 +108,19 @@ def cells_keep_their_values_below_titles():
         assert rows("SELECT typname FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attnum > 0 "
                     "AND attrelid = 't'::regclass ORDER BY attnum")[:-2] == [
             rows(f"SELECT typname FROM pg_type WHERE oid = '{cell[3]}'::regtype")[0] for cell in cells]
+
+
+def escapes_are_units_of_utf16():
+    data = io.BytesIO()
+    with xlsxwriter.Workbook(data, {"constant_memory": True}) as book:
+        book.add_worksheet().write_column("A1", ["word", "PLACE"])
+    escaped = with_sheet_changed(data.getvalue(), b"PLACE", b"_x00e4__x20AC__xD834__xDD1E_ _xD834_ _x0000_ _x12G4_")
+    assert loaded(escaped, "--header") == [["ä€\U0001D11E _xD834_ _x0000_ _x12G4_"]]
+
+
+def a_tag_has_a_bound():
+    tag = b"<wide " + b" ".join(b"n%d='>'" % i for i in range(20000)) + b"/>"
+    refused(with_sheet_changed(workbook(a=PARTS), b"<sheetData>", tag + b"<sheetData>"), "10000 attributes")
 
 
 def days_around_the_false_leap_day():
@@ -168,6 +184,8 @@ def what_unpacks_beyond_the_limit_is_refused():
 with Server(PROGRAM) as server:
     tap.run(
         cells_keep_their_values_below_titles,
+        escapes_are_units_of_utf16,
+        a_tag_has_a_bound,
         days_around_the_false_leap_day,
         one_sheet_is_chosen_or_asked_for,
         messages_name_the_row_of_the_sheet,

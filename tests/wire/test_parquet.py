@@ -112,6 +112,18 @@ def only_the_row_groups_that_can_match_are_read():
     assert parts_read(f"SELECT * FROM {numbers} JOIN (VALUES (3), (9)) v(i) USING (i)") == 1
 
 
+def bounds_of_faulty_writers_rule_nothing_out():
+    data = bytes_of("SELECT 5::numeric(30,2) AS d, 'e' AS t, 5 AS i")
+    at = data.rindex(b"RustDB version") - 1
+    for creator, wanted in ((b"parquet-cpp version 1.5.1", [1, 0, 0]), (b"parquet-mr version 1.9.0", [1, 1, 0]),
+                            (b"parquet-cpp-arrow version 12.0.1", [0, 0, 0]), (b"parquet-mr version 1.12", [0, 0, 0])):
+        footer_bytes = int.from_bytes(data[-8:-4], "little") + len(creator) - data[at]
+        (folder / "old").write_bytes(data[:at] + bytes([len(creator)]) + creator + data[at + 1 + data[at]:-8]
+                                     + footer_bytes.to_bytes(4, "little") + b"PAR1")
+        read = [parts_read(f"SELECT * FROM read_parquet('{folder}/old') WHERE {c} = '1'") for c in "dti"]
+        assert read == wanted, (creator, read)
+
+
 def folders_and_patterns_make_one_table():
     write("set/year=2023/at=a%2Fb/1.parquet", "SELECT 1 AS id, 'x' AS old")
     write("set/year=2024/at=__HIVE_DEFAULT_PARTITION__/[2].parquet", "SELECT true AS new, 2 AS id")
@@ -280,4 +292,4 @@ with Server(sys.argv[1]) as server:
             copy_matches_and_converts_columns, damage_is_named_and_loads_nothing,
             a_file_is_replaced_whole_or_not_at_all, each_execution_sees_the_files_of_its_time,
             reading_takes_the_role_for_files, the_importer_takes_parquet,
-            statistics_outlast_the_pricing_of_a_join, shards_and_a_locale)
+            bounds_of_faulty_writers_rule_nothing_out, statistics_outlast_the_pricing_of_a_join, shards_and_a_locale)

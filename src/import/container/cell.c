@@ -43,56 +43,152 @@ static bool is_elapsed(Str inner)
            inner.p[inner.len - 1] == inner.p[0];
 }
 
-CellStyle style_of_code(Str code)
+/* Takes a character, an escaped one, or all in quotes or brackets. *out_inner is what follows the first character. */
+static char take_token(Str *io, Str *out_inner)
+{
+    const char c = io->p[0];
+    const bool is_enclosed = c == '"' || c == '[';
+    const size_t end = is_enclosed                                ? closing(*io, 0, c == '"' ? '"' : ']')
+                       : io->len > 1 && strchr("\\_*", c) != NULL ? 2
+                                                                  : 1;
+    const size_t len = end + (is_enclosed && end < io->len);
+    *out_inner = (Str){io->p + 1, end - 1};
+    *io = (Str){io->p + len, io->len - len};
+    return c;
+}
+
+/* A code has zeros and separators. With a unit or a currency, the number is an amount. */
+static bool fits_code(char c, Str inner)
+{
+    if (c == '[') {
+        return inner.len < 2 || inner.p[0] != '$' || inner.p[1] == '-';
+    }
+    for (size_t i = 0; (c == '"' || c == '\\') && i < inner.len; i++) {
+        if (strchr("- ()./", inner.p[i]) == NULL) {
+            return false;
+        }
+    }
+    return strchr("0- ()\"\\_*", c) != NULL;
+}
+
+static void read_condition(Str text, struct FormatCondition *io)
+{
+    uint8_t holds = 0;
+    for (; text.len > 0 && strchr("<=>", text.p[0]) != NULL; text = (Str){text.p + 1, text.len - 1}) {
+        holds |= text.p[0] == '<' ? IF_LESS : text.p[0] == '=' ? IF_EQUAL : IF_GREATER;
+    }
+    if (holds != 0 && float8_parse(NULL, text, &io->bound) == ST_OK) {
+        io->holds = holds;
+    }
+}
+
+/* Reads up to a semicolon. Returns false if the section does not show the number at all. */
+static bool take_section(Str *io, struct FormatCondition *out)
 {
     uint8_t shows = 0;
-    size_t zeros = 0, i = 0;
-    bool has_m = false, has_digits = false;
-    for (; i < code.len && code.p[i] != ';'; i++) {
-        const char c = code.p[i];
-        const size_t first = i + 1;
-        i = c == '"' ? closing(code, i, '"') : c == '[' ? closing(code, i, ']') : i + (strchr("\\_*", c) != NULL);
+    size_t zeros = 0;
+    bool has_m = false, has_digits = false, is_code = true, is_general = false;
+    Str inner;
+    for (char c; io->len > 0 && (c = take_token(io, &inner)) != ';';) {
         has_digits |= strchr("0#?", c) != NULL && shows == 0; /* behind seconds they are their decimals */
+        has_digits |= c == '#' || (c == '0' && io->len > 0 && io->p[0] == '.');
         zeros += c == '0';
         has_m |= c == 'm' || c == 'M';
+        is_general |= c == 'g' || c == 'G';
+        is_code &= fits_code(c, inner);
         shows |= strchr("ydYD", c) != NULL ? SHOWS_DATE : strchr("hsHS", c) != NULL ? SHOWS_CLOCK : 0;
-        shows |= c == '[' && is_elapsed((Str){code.p + first, i - first}) ? SHOWS_DURATION : 0;
-        has_digits |= c == '#' || (c == '0' && first < code.len && code.p[first] == '.');
+        if (c == '[') {
+            shows |= is_elapsed(inner) ? SHOWS_DURATION : 0;
+            read_condition(inner, out);
+        }
     }
-    if (has_digits) { /* Letters beside them are a unit without its quotes, as in 0.00 USD. */
-        return (CellStyle){.digits = zeros == i && zeros > 1 && zeros <= UINT8_MAX ? (uint8_t)zeros : 0};
+    /* Letters beside digits are a unit without its quotes, as in 0.00 USD. */
+    out->style = has_digits ? (CellStyle){.digits = is_code && zeros > 1 && zeros <= UINT8_MAX ? (uint8_t)zeros : 0}
+                            : (CellStyle){.shows = shows == 0 && has_m ? SHOWS_DATE : shows};
+    return has_digits || is_general || out->style.shows != 0;
+}
+
+/* Sections that hide the number, and those for negative numbers and zero, do not change what kind of value it is. */
+CellFormat format_of_code(Str code)
+{
+    CellFormat format = {0};
+    for (size_t i = 0; i <= FORMAT_CONDITIONS; i++) {
+        struct FormatCondition section = {0};
+        if (take_section(&code, &section)) {
+            format.otherwise = section.style;
+            if (section.holds == 0 || i == FORMAT_CONDITIONS) {
+                break;
+            }
+            format.conditions[i] = section;
+        }
     }
-    return (CellStyle){.shows = shows == 0 && has_m ? SHOWS_DATE : shows};
+    return format;
+}
+
+static CellStyle style_of_number(const CellFormat *format, Str text)
+{
+    double x = 0;
+    for (const struct FormatCondition *c = format->conditions; c < format->conditions + FORMAT_CONDITIONS; c++) {
+        if (c->holds != 0 && float8_parse(NULL, text, &x) == ST_OK &&
+            (c->holds & (x < c->bound   ? IF_LESS
+                         : x > c->bound ? IF_GREATER
+                                        : IF_EQUAL)) != 0) {
+            return c->style;
+        }
+    }
+    return format->otherwise;
 }
 
 /* ---- strings ---- */
 
-enum { ESCAPE_BYTES = sizeof "_x000D_" - 1 };
+enum { ESCAPE_BYTES = sizeof "_x000D_" - 1, HIGH_SURROGATE = 0xD800, LOW_SURROGATE = 0xDC00, SURROGATE_MASK = 0xFC00 };
 
-/* The character that an escape at the start of the text stands for, or 0. Writers escape controls and "_". */
-static char escaped_character(const char *p, size_t len)
+/* The UTF-16 unit of an escape at that position (ECMA-376, ST_Xstring), or 0. */
+static uint32_t escaped_unit(Str text, size_t at)
 {
-    if (len < ESCAPE_BYTES || memcmp(p, "_x00", 4) != 0 || p[6] != '_' || p[4] < '0' || p[4] > '7' ||
-        hex_digit(p[5]) < 0) {
-        return '\0';
+    uint32_t unit = 0;
+    if (at + ESCAPE_BYTES > text.len || memcmp(text.p + at, "_x", 2) != 0 || text.p[at + ESCAPE_BYTES - 1] != '_') {
+        return 0;
     }
-    return (char)(hex_digit(p[4]) * 16 + hex_digit(p[5]));
+    for (size_t i = at + 2; i < at + ESCAPE_BYTES - 1; i++) {
+        if (hex_digit(text.p[i]) < 0) {
+            return 0;
+        }
+        unit = unit * 16 + (uint32_t)hex_digit(text.p[i]);
+    }
+    return unit;
+}
+
+/* Takes a byte or an escaped character, and returns its length in `out`. A zero or half a pair stays as written. */
+static unsigned take_character(Str text, size_t *io_at, char out[4])
+{
+    const uint32_t unit = escaped_unit(text, *io_at);
+    const uint32_t low = (unit & SURROGATE_MASK) == HIGH_SURROGATE ? escaped_unit(text, *io_at + ESCAPE_BYTES) : 0;
+    const bool is_pair = (low & SURROGATE_MASK) == LOW_SURROGATE;
+    const uint32_t c = is_pair ? 0x10000 + ((unit - HIGH_SURROGATE) << 10) + (low - LOW_SURROGATE) : unit;
+    const unsigned len = c != 0 ? utf8_encode(c, out) : 0;
+    if (len == 0) {
+        out[0] = text.p[(*io_at)++];
+        return 1;
+    }
+    *io_at += is_pair ? 2 * ESCAPE_BYTES : ESCAPE_BYTES;
+    return len;
 }
 
 void cell_put_string(Str text, StrBuf *out)
 {
     size_t begin = 0;
     strbuf_putc(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        const char escaped = escaped_character(text.p + i, text.len - i),
-                   c = (char)(escaped != 0 ? escaped : text.p[i]);
-        const bool is_special = c == '"' || c == '\\' || c == '\n' || c == '\r';
-        if (is_special || escaped != 0) {
+    for (size_t i = 0, next = 0; i < text.len; i = next) {
+        char c[4];
+        const unsigned len = take_character(text, &next, c);
+        const bool is_special = c[0] == '"' || c[0] == '\\' || c[0] == '\n' || c[0] == '\r';
+        if (is_special || next > i + 1) {
+            c[0] = (char)(c[0] == '\n' ? 'n' : c[0] == '\r' ? 'r' : c[0]);
             strbuf_append(out, text.p + begin, i - begin);
             strbuf_append(out, "\\", is_special);
-            strbuf_putc(out, (char)(c == '\n' ? 'n' : c == '\r' ? 'r' : c));
-            i += escaped != 0 ? ESCAPE_BYTES - 1 : 0;
-            begin = i + 1;
+            strbuf_append(out, c, len);
+            begin = next;
         }
     }
     strbuf_append(out, text.p + begin, text.len - begin);
@@ -142,8 +238,9 @@ static void put_moment(double days, uint8_t shows, bool counts_from_1904, StrBuf
 }
 
 /* Excel writes 1.1 as 1.1000000000000001, so a number gets the fewest digits that are the same double. */
-bool cell_put_number(Str text, CellStyle style, bool counts_from_1904, StrBuf *out)
+bool cell_put_number(Str text, const CellFormat *format, bool counts_from_1904, StrBuf *out)
 {
+    const CellStyle style = style_of_number(format, text);
     char digits[FLOAT_TEXT_BYTES];
     int64_t integer = 0;
     double x = 0;

@@ -95,6 +95,7 @@ Status xlsx_open(Part *p, ZipArchive *a, const char *path)
                              .ignorableWhitespace = on_characters,
                              .internalSubset = on_document_type};
     uint64_t index;
+    p->meter = (XmlMeter){.cx = p->cx};
     strbuf_init(&p->text, p->cx->budget);
     if (!zipfile_find(a, path, &index)) {
         return err_set(p->cx->err, ST_DATA_EXCEPTION, "the workbook is damaged: its part %s is missing",
@@ -110,23 +111,37 @@ Status xlsx_open(Part *p, ZipArchive *a, const char *path)
     return ST_OK;
 }
 
+/* The parser collects a tag, in UTF-8, until it is complete, and then reads it in one step. */
+static Status limit_next_tag(const Part *p)
+{
+    const xmlParserCtxt *parser = p->parser;
+    const xmlParserInput *input = parser->input;
+    TRY(xml_limit_attributes(p->cx, (size_t)parser->nsNr / 2));
+    return input != NULL ? xml_limit_tags(p->cx, (Str){(const char *)input->cur, (size_t)(input->end - input->cur)})
+                         : ST_OK;
+}
+
 Status xlsx_step(Part *p)
 {
     char block[STEP_BYTES];
     size_t bytes;
     ASSERT(!p->has_ended);
     TRY(zipfile_member_read(&p->member, block, sizeof block, &bytes));
+    TRY(limit_next_tag(p));
+    xml_meter_resume(&p->meter);
     const int failure = xmlParseChunk(p->parser, block, (int)bytes, bytes < sizeof block);
     p->has_ended = bytes < sizeof block || p->status == ST_END;
     if (p->status != ST_OK) {
         return p->status == ST_END ? ST_OK : p->status;
     }
+    TRY(xml_meter_check(&p->meter));
     return failure != 0 || (p->has_ended && p->depth != 0) ? xlsx_fail(p, "malformed XML") : ST_OK;
 }
 
 void xlsx_done(Part *p)
 {
     xmlFreeParserCtxt(p->parser);
+    xml_meter_done(&p->meter);
     zipfile_member_done(&p->member);
     strbuf_done(&p->text);
 }

@@ -61,7 +61,8 @@ static Status find_string(const SheetReader *r, Str *io_value)
 static Status put_cell(SheetReader *r, Str value)
 {
     const Workbook *w = r->workbook;
-    const CellStyle style = r->style < w->styles.n ? w->styles.v[r->style] : (CellStyle){0};
+    static const CellFormat general;
+    const CellFormat *format = r->style < w->styles.n ? &w->styles.v[r->style] : &general;
     if (w->places[r->column - 1] <= r->place) {
         return xlsx_fail(&r->part, "cells out of order");
     }
@@ -70,8 +71,9 @@ static Status put_cell(SheetReader *r, Str value)
     case 's': strbuf_append(&r->lines, value.p, value.len); break;
     case 'b': strbuf_puts(&r->lines, strchr("1tT", value.p[0]) != NULL ? "true" : "false"); break;
     case 'n':
-        return cell_put_number(value, style, w->counts_from_1904, &r->lines) ? ST_OK
-                                                                             : xlsx_fail(&r->part, "an invalid number");
+        return cell_put_number(value, format, w->counts_from_1904, &r->lines)
+                   ? ST_OK
+                   : xlsx_fail(&r->part, "an invalid number");
     default: cell_put_string(value, &r->lines);
     }
     return ST_OK;

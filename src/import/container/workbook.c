@@ -104,7 +104,8 @@ static Status find_parts(Workbook *w)
 
 typedef struct Styles {
     Workbook *w;
-    U64Map formats; /* the workbook's own, by their numbers plus 1: a CellStyle each */
+    VEC(CellFormat) own; /* the workbook's */
+    U64Map formats;      /* indexes into those, by their numbers plus 1 */
     bool in_formats, in_cell_styles;
 } Styles;
 
@@ -112,7 +113,7 @@ static Status on_style(Part *p, const char *element)
 {
     Styles *s = p->arg;
     uint32_t id;
-    uint64_t packed;
+    uint64_t index;
     if (p->depth == 2) {
         s->in_formats = strcmp(element, "numFmts") == 0;
         s->in_cell_styles = strcmp(element, "cellXfs") == 0;
@@ -122,22 +123,22 @@ static Status on_style(Part *p, const char *element)
     }
     TRY(xlsx_number(p, xlsx_attribute(p, "numFmtId"), INT32_MAX, &id));
     if (s->in_formats) {
-        const CellStyle style = style_of_code(xlsx_attribute(p, "formatCode"));
-        return u64map_put(&s->formats, id + 1, load_u16(&style)) ? ST_OK : ctx_nomem(p->cx, sizeof packed);
+        const CellFormat own = format_of_code(xlsx_attribute(p, "formatCode"));
+        return VEC_PUSH(&s->own, own) && u64map_put(&s->formats, id + 1, s->own.n - 1) ? ST_OK
+                                                                                       : ctx_nomem(p->cx, sizeof own);
     }
-    CellStyle style = style_of_built_in(id);
-    if (u64map_get(&s->formats, id + 1, &packed)) {
-        store_u16(&style, (uint16_t)packed);
-    }
-    return VEC_PUSH(&s->w->styles, style) ? ST_OK : ctx_nomem(p->cx, sizeof style);
+    const CellFormat format =
+        u64map_get(&s->formats, id + 1, &index) ? s->own.v[index] : (CellFormat){.otherwise = style_of_built_in(id)};
+    return VEC_PUSH(&s->w->styles, format) ? ST_OK : ctx_nomem(p->cx, sizeof format);
 }
 
 static Status read_styles(Workbook *w)
 {
-    Styles s = {.w = w};
+    Styles s = {.w = w, .own.budget = w->cx->budget};
     u64map_init(&s.formats, w->cx->budget);
     const Status st = read_part(w, w->styles_path, on_style, NULL, &s);
     u64map_done(&s.formats);
+    VEC_DONE(&s.own);
     return st;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/map.h"
 #include "import/container/zip.h"
+#include "types/xml/meter.h"
 
 #define WORKBOOK_PART "xl/workbook.xml"
 
@@ -29,6 +30,7 @@ struct Part {
 
     ZipMember member;
     void *parser;
+    XmlMeter meter;
     const char **attributes;
     int n_attributes, depth;
     bool in_text, in_guide;
@@ -54,10 +56,22 @@ typedef struct CellStyle {
     uint8_t digits; /* of a format such as 00000, which fills a code up with zeros; otherwise 0 */
 } CellStyle;
 
-CellStyle style_of_code(Str code);
+enum { FORMAT_CONDITIONS = 2, IF_LESS = 1, IF_EQUAL = 2, IF_GREATER = 4 };
+
+/* A number has the style of the first condition that it meets, as in [<=99999]00000;00000-0000. */
+typedef struct CellFormat {
+    struct FormatCondition {
+        double bound;
+        uint8_t holds; /* IF_...; 0 = never */
+        CellStyle style;
+    } conditions[FORMAT_CONDITIONS];
+    CellStyle otherwise;
+} CellFormat;
+
+CellFormat format_of_code(Str code);
 CellStyle style_of_built_in(uint32_t id);
 void cell_put_string(Str text, StrBuf *out);
-bool cell_put_number(Str text, CellStyle style, bool counts_from_1904, StrBuf *out); /* false if it is none */
+bool cell_put_number(Str text, const CellFormat *format, bool counts_from_1904, StrBuf *out); /* false if it is none */
 
 /* ---- workbook.c ---- */
 
@@ -74,7 +88,7 @@ struct Workbook {
     const char *path, *strings_path, *styles_path;
     bool counts_from_1904;
     VEC(Sheet) sheets;
-    VEC(CellStyle) styles;
+    VEC(CellFormat) styles;
     StrBuf strings; /* the shared ones, as cell_put_string writes them */
     VEC(size_t) string_ends;
     const Sheet *chosen;

@@ -7,8 +7,8 @@
 
 #include "base/try.h"
 
-/* libzip keeps the directory outside the budget, so it may read only this much while it opens an archive. */
-enum { DIRECTORY_BYTES_MAX = 16 * 1024 * 1024 };
+/* libzip takes no allocator. Its directory is charged as a multiple of what it reads while it opens an archive. */
+enum { DIRECTORY_BYTES_MAX = 16 * 1024 * 1024, DIRECTORY_FACTOR = 8 };
 
 struct ZipArchive {
     Ctx *cx;
@@ -19,17 +19,27 @@ struct ZipArchive {
     Status source_status; /* why the source has failed; cx->err has the details */
 };
 
+static Status read_bytes(ZipArchive *a, void *out, uint64_t bytes)
+{
+    const ImportSource *source = a->content->source;
+    TRY(ctx_poll(a->cx));
+    if (a->zip == NULL) {
+        if (a->directory_bytes + bytes > DIRECTORY_BYTES_MAX) {
+            return err_set(a->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the ZIP archive's list of files exceeds 16 MB");
+        }
+        if (!budget_charge(a->cx->budget, bytes * DIRECTORY_FACTOR)) {
+            return ctx_nomem(a->cx, bytes * DIRECTORY_FACTOR);
+        }
+        a->directory_bytes += bytes;
+    }
+    return bytes > 0 ? source->read(source->arg, a->offset, out, bytes, a->cx->err) : ST_OK;
+}
+
 static zip_int64_t read_source(ZipArchive *a, void *out, uint64_t wanted)
 {
     const ImportSource *source = a->content->source;
     const uint64_t bytes = wanted < source->bytes - a->offset ? wanted : source->bytes - a->offset;
-    a->directory_bytes += a->zip == NULL ? bytes : 0;
-    if (a->directory_bytes > DIRECTORY_BYTES_MAX) {
-        a->source_status =
-            err_set(a->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the ZIP archive's list of files exceeds 16 MB");
-    } else if (bytes > 0 && a->source_status == ST_OK) {
-        a->source_status = source->read(source->arg, a->offset, out, bytes, a->cx->err);
-    }
+    a->source_status = a->source_status == ST_OK ? read_bytes(a, out, bytes) : a->source_status;
     if (a->source_status != ST_OK) {
         zip_error_set(&a->error, ZIP_ER_READ, 0);
         return -1;
@@ -109,6 +119,7 @@ void zipfile_free(ZipArchive *a)
         zip_discard(a->zip);
     }
     zip_error_fini(&a->error);
+    budget_release(a->cx->budget, a->directory_bytes * DIRECTORY_FACTOR);
     mem_free(a->cx->budget, a, sizeof *a);
 }
 
@@ -144,6 +155,18 @@ Status zipfile_choose(ZipArchive *a, const char *name, uint64_t *out_index, cons
     return *out_name != NULL ? ST_OK : fail(a, zip_get_error(a->zip));
 }
 
+/* Some builds of libzip have xz and zstd, which fill a window of up to the member's size. */
+static size_t decompressor_bytes(const zip_stat_t *facts)
+{
+    enum { DEFLATE_BYTES = 64 << 10, BZIP2_BYTES = 4 << 20, WINDOW_BYTES_MAX = 128 << 20 };
+    switch (facts->comp_method) {
+    case ZIP_CM_STORE: return 0;
+    case ZIP_CM_DEFLATE: return DEFLATE_BYTES;
+    case ZIP_CM_BZIP2: return BZIP2_BYTES;
+    default: return facts->size < WINDOW_BYTES_MAX ? (size_t)facts->size : WINDOW_BYTES_MAX;
+    }
+}
+
 Status zipfile_member_open(ZipMember *m, ZipArchive *a, uint64_t index)
 {
     zip_stat_t facts;
@@ -155,13 +178,18 @@ Status zipfile_member_open(ZipMember *m, ZipArchive *a, uint64_t index)
     m->name = facts.name;
     m->bytes_left = facts.size;
     m->file = zip_fopen_index(a->zip, index, 0);
-    return m->file != NULL ? ST_OK : fail(a, zip_get_error(a->zip));
+    TRY(m->file != NULL ? ST_OK : fail(a, zip_get_error(a->zip)));
+    const size_t bytes = decompressor_bytes(&facts);
+    TRY(budget_charge(a->cx->budget, bytes) ? ST_OK : ctx_nomem(a->cx, bytes));
+    m->charged_bytes = bytes;
+    return ST_OK;
 }
 
 void zipfile_member_done(ZipMember *m)
 {
     if (m->file != NULL) {
         (void)zip_fclose(m->file);
+        budget_release(m->archive->cx->budget, m->charged_bytes);
     }
     *m = (ZipMember){0};
 }

@@ -11,6 +11,7 @@ typedef struct ZipMember {
     struct zip_file *file;
     const char *name;
     uint64_t bytes_left; /* by the archive's directory */
+    size_t charged_bytes;
 } ZipMember;
 
 /* The content's source and limit are set, and it outlives the archive. */

@@ -6,6 +6,7 @@
 
 #include "audit/audit.h"
 #include "parse/normalize.h"
+#include "session/audit/files.h"
 #include "session/core.h"
 
 static const char succeeded[] = "00000", rolled_back[] = "40000";
@@ -215,10 +216,10 @@ void audit_statement_failed(Session *s, const Statement *st, Portal *p)
     s->own->audit.error_recorded = true;
 }
 
-Status audit_read(Session *s, Str object, Str statement, Status st)
+static Status record_outcome(Session *s, AuditClasses of_work, Str object, Str statement, Status st)
 {
     const bool denied = st == ST_INSUFFICIENT_PRIVILEGE;
-    const AuditClasses classes = (AUDIT_BIT(AUDIT_READ) | (denied ? AUDIT_BIT(AUDIT_DENIED) : 0)) & enabled(s);
+    const AuditClasses classes = (of_work | (denied ? AUDIT_BIT(AUDIT_DENIED) : 0)) & enabled(s);
     uint64_t seq;
     if (classes == 0) {
         return st;
@@ -234,6 +235,34 @@ Status audit_read(Session *s, Str object, Str statement, Status st)
     } else {
         (void)append_or_log(s, &record);
     }
+    return st;
+}
+
+Status audit_read(Session *s, Str object, Str statement, Status st)
+{
+    return record_outcome(s, AUDIT_BIT(AUDIT_READ), object, statement, st);
+}
+
+Status audit_client_file(Session *s, Str table, Str statement, Status st)
+{
+    return record_outcome(s, AUDIT_BIT(AUDIT_WRITE) | AUDIT_BIT(AUDIT_READ), table, statement, st);
+}
+
+/* The binder reads the files, so there may be no portal yet. */
+Status audit_server_file(Session *s, Str path, Status st)
+{
+    char shown[QUERY_TEXT_BYTES];
+    size_t len = utf8_clip(path.p, path.len, sizeof shown);
+    StrBuf text;
+    memcpy(shown, path.p, len);
+    const char *scheme_end = memmem(shown, len, "://", 3);
+    if (st != ST_OK && scheme_end != NULL && (memchr(shown, '@', len) != NULL || memchr(shown, '?', len) != NULL)) {
+        len = (size_t)(scheme_end - shown) + 3; /* an address that is refused may have a password or a signature */
+    }
+    strbuf_init(&text, &s->budget);
+    normalize_unparsed_text((Str){s->own->activity.query, s->own->activity.query_len}, &text);
+    st = record_outcome(s, AUDIT_BIT(AUDIT_ADMIN), (Str){shown, len}, strbuf_str(&text), st);
+    strbuf_done(&text);
     return st;
 }
 

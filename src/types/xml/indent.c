@@ -59,7 +59,7 @@ static Status indent(Ctx *cx, Str text, Arena *heap, StrView *out)
     put_children(tree.doc, is_document ? tree.doc : xmlDocGetRootElement(tree.doc), &result);
     const bool is_made = !result.failed && heap_str(heap, result.p, result.len, out);
     strbuf_done(&result);
-    xml_tree_free(cx, &tree);
+    xml_tree_free(&tree);
     return is_made ? ctx_work(cx, 8 * text.len) : ctx_nomem(cx, text.len);
 }
 KERNEL1(k_indent, StrView, StrView, FAIL_IF(indent(fx->cx, strview_str(&a), &out->heap, &r));)

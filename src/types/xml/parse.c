@@ -115,12 +115,14 @@ enum { MESSAGE_BYTES = 200, TREE_BYTES_PER_BYTE = 4, TREE_BYTES_PER_NODE = 160 }
 /* Defaults of a DTD may add this many bytes to a tree, and this multiple of its own size. */
 enum { DEFAULTS_BYTES = 10 * 1000 * 1000, DEFAULTS_FACTOR = 4 };
 
-typedef struct FirstError {
+typedef struct Parsing {
     char text[MESSAGE_BYTES];
     bool no_memory;
     bool too_many_defaults;
     size_t room_for_defaults;
-} FirstError;
+    size_t declared_attributes;
+    XmlMeter *meter;
+} Parsing;
 
 #if LIBXML_VERSION >= 21200
 static void note_error(void *parser, const xmlError *error)
@@ -128,17 +130,62 @@ static void note_error(void *parser, const xmlError *error)
 static void note_error(void *parser, xmlError *error)
 #endif
 {
-    FirstError *first = ((xmlParserCtxt *)parser)->_private;
-    if (first == NULL) {
+    Parsing *parsing = ((xmlParserCtxt *)parser)->_private;
+    if (parsing == NULL) {
         return;
     }
-    first->no_memory |= error->code == XML_ERR_NO_MEMORY;
-    if (first->text[0] == '\0' && error->level == XML_ERR_FATAL && error->message != NULL) {
-        (void)snprintf(first->text, sizeof first->text, "line %d: %s", error->line, error->message);
-        for (char *c = first->text; *c != '\0'; c++) { /* The message may quote a part of a character. */
+    if (error->level == XML_ERR_FATAL) { /* Otherwise libxml2 reads on without the callbacks that can stop it. */
+        ((xmlParserCtxt *)parser)->recovery = 1;
+    }
+    parsing->no_memory |= error->code == XML_ERR_NO_MEMORY;
+    if (parsing->text[0] == '\0' && error->level == XML_ERR_FATAL && error->message != NULL) {
+        (void)snprintf(parsing->text, sizeof parsing->text, "line %d: %s", error->line, error->message);
+        for (char *c = parsing->text; *c != '\0'; c++) { /* The message may quote a part of a character. */
             *c = *c == '\n' ? '\0' : (unsigned char)*c >= 0x80 ? '?' : *c;
         }
     }
+}
+
+/* Stops the parser after a fault in the text, an interrupt, or beyond a limit. `markup` is about to be parsed. */
+static bool may_continue(xmlParserCtxt *parser, const xmlChar *markup)
+{
+    const Parsing *parsing = parser->_private;
+    if (parsing == NULL) {
+        return true;
+    }
+    XmlMeter *m = parsing->meter;
+    if (xml_meter_check(m) == ST_OK) {
+        m->status = xml_limit_attributes(m->cx, (size_t)parser->nsNr / 2 + parsing->declared_attributes);
+    }
+    if (m->status == ST_OK && markup != NULL) {
+        m->status = xml_limit_tags(m->cx, str_from((const char *)markup));
+    }
+    if (m->status != ST_OK || !parser->wellFormed) {
+        parser->wellFormed = 0;
+        xmlStopParser(parser);
+    }
+    return parser->wellFormed != 0;
+}
+
+static xmlEntity *find_entity(void *parser, const xmlChar *name)
+{
+    return may_continue(parser, NULL) ? xmlSAX2GetEntity(parser, name) : NULL;
+}
+
+static void add_instruction(void *parser, const xmlChar *target, const xmlChar *data)
+{
+    if (may_continue(parser, NULL)) {
+        xmlSAX2ProcessingInstruction(parser, target, data);
+    }
+}
+
+static void declare_attribute(void *parser, const xmlChar *element, const xmlChar *name, int type, int kind,
+                              const xmlChar *default_value, xmlEnumeration *values)
+{
+    Parsing *parsing = ((xmlParserCtxt *)parser)->_private;
+    parsing->declared_attributes += default_value != NULL;
+    xmlSAX2AttributeDecl(parser, element, name, type, kind, default_value, values);
+    (void)may_continue(parser, NULL);
 }
 
 /* External entities are declared as empty internal ones, so that nothing is ever loaded. */
@@ -152,6 +199,7 @@ static void declare_entity(void *parser, const xmlChar *name, int type, const xm
     const bool internal = type == XML_INTERNAL_PARAMETER_ENTITY || type == XML_INTERNAL_GENERAL_ENTITY;
     xmlSAX2EntityDecl(parser, name, parameter ? XML_INTERNAL_PARAMETER_ENTITY : XML_INTERNAL_GENERAL_ENTITY, NULL, NULL,
                       internal ? content : empty);
+    (void)may_continue(parser, internal ? content : NULL);
 }
 
 /*
@@ -163,8 +211,11 @@ static void start_element(void *arg, const xmlChar *name, const xmlChar *prefix,
 {
     enum { VALUE = 3, VALUE_END = 4, ATTRIBUTE_PARTS = 5 };
     xmlParserCtxt *parser = arg;
-    FirstError *first = parser->_private;
+    Parsing *parsing = parser->_private;
     size_t bytes = 0;
+    if (!may_continue(parser, NULL)) {
+        return;
+    }
     for (int i = n_attributes - n_defaulted; i < n_attributes; i++) {
         const xmlChar **attribute = attributes + (size_t)i * ATTRIBUTE_PARTS;
         bytes += (size_t)(attribute[VALUE_END] - attribute[VALUE]) + 2 * (size_t)TREE_BYTES_PER_NODE;
@@ -173,14 +224,14 @@ static void start_element(void *arg, const xmlChar *name, const xmlChar *prefix,
         bytes += (size_t)xmlStrlen(namespaces[2 * (size_t)i]) + (size_t)xmlStrlen(namespaces[2 * (size_t)i + 1]) +
                  TREE_BYTES_PER_NODE;
     }
-    if (first != NULL && bytes > 0) {
-        if (bytes > first->room_for_defaults || parser->depth > 0) {
-            first->too_many_defaults = true;
-            (void)snprintf(first->text, sizeof first->text, "Too many default attributes.");
+    if (parsing != NULL && bytes > 0) {
+        if (bytes > parsing->room_for_defaults || parser->depth > 0) {
+            parsing->too_many_defaults = true;
+            (void)snprintf(parsing->text, sizeof parsing->text, "Too many default attributes.");
             xmlStopParser(parser);
             return;
         }
-        first->room_for_defaults -= bytes;
+        parsing->room_for_defaults -= bytes;
     }
     xmlSAX2StartElementNs(arg, name, prefix, uri, n_namespaces, namespaces, n_attributes, n_defaulted, attributes);
 }
@@ -192,23 +243,30 @@ static void say_nothing(void *arg, const char *format, ...)
 }
 
 /* NULL if the text is not well formed. */
-static xmlDoc *read_document(Str text, FirstError *out_error)
+static xmlDoc *read_document(Str text, Parsing *parsing)
 {
     xmlInitParser();
     xmlSetGenericErrorFunc(NULL, say_nothing); /* Of this thread; the default writes to stderr. */
     xmlParserCtxt *parser = xmlNewParserCtxt();
     if (parser == NULL) {
-        out_error->no_memory = true;
+        parsing->no_memory = true;
         return NULL;
     }
-    parser->_private = out_error;
+    parser->_private = parsing;
     parser->sax->serror = note_error;
     parser->sax->entityDecl = declare_entity;
     parser->sax->startElementNs = start_element;
+    parser->sax->getEntity = find_entity;
+    parser->sax->processingInstruction = add_instruction;
+    parser->sax->attributeDecl = declare_attribute;
     parser->sax->externalSubset = NULL;
     parser->sax->resolveEntity = NULL;
     xmlDoc *doc = xmlCtxtReadMemory(parser, text.p, (int)text.len, NULL, "UTF-8",
                                     XML_PARSE_NONET | XML_PARSE_NOENT | XML_PARSE_DTDATTR | XML_PARSE_IGNORE_ENC);
+    if (!parser->wellFormed) {
+        xmlFreeDoc(doc);
+        doc = NULL;
+    }
     xmlFreeParserCtxt(parser);
     return doc;
 }
@@ -224,46 +282,48 @@ static size_t tree_bytes(Str text)
 }
 
 /* out_tree->doc is NULL if the text is not well formed. */
-static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, FirstError *out_error)
+static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, Parsing *parsing)
 {
     XmlParts parts;
     StrBuf whole;
-    *out_tree = (XmlTree){0};
-    *out_error = (FirstError){0};
+    *out_tree = (XmlTree){.meter.cx = cx};
+    *parsing = (Parsing){.meter = &out_tree->meter};
     TRY(ctx_poll(cx));
     if (!xml_split(text, &parts)) {
-        (void)snprintf(out_error->text, sizeof out_error->text, "Malformed XML declaration.");
+        (void)snprintf(parsing->text, sizeof parsing->text, "Malformed XML declaration.");
         return ST_OK;
     }
     const size_t bytes = tree_bytes(text);
-    if (!budget_charge(cx->budget, bytes)) {
-        return ctx_nomem(cx, bytes);
-    }
+    TRY(xml_limit_tags(cx, text));
+    TRY(xml_meter_reserve(&out_tree->meter, bytes));
     const bool wrapped = !as_document && !has_doctype(parts.body);
     strbuf_init(&whole, cx->budget);
     strbuf_puts(&whole, wrapped ? "<content>" : parts.version.p != NULL ? "<?xml version=\"1.0\"?>" : "");
     strbuf_append(&whole, parts.body.p, parts.body.len);
     strbuf_puts(&whole, wrapped ? "</content>" : "\n");
-    out_error->no_memory = whole.failed;
-    out_error->room_for_defaults = DEFAULTS_BYTES + DEFAULTS_FACTOR * bytes;
-    *out_tree = (XmlTree){whole.failed ? NULL : read_document((Str){whole.p, whole.len}, out_error), bytes};
+    parsing->no_memory = whole.failed;
+    parsing->room_for_defaults = DEFAULTS_BYTES + DEFAULTS_FACTOR * bytes;
+    xml_meter_resume(&out_tree->meter);
+    out_tree->doc = whole.failed ? NULL : read_document((Str){whole.p, whole.len}, parsing);
     strbuf_done(&whole);
-    if (out_tree->doc == NULL || out_error->no_memory || out_error->too_many_defaults) {
-        xml_tree_free(cx, out_tree);
+    const Status st = xml_meter_check(&out_tree->meter);
+    if (st != ST_OK || out_tree->doc == NULL || parsing->no_memory || parsing->too_many_defaults) {
+        xml_tree_free(out_tree);
     }
-    return out_error->no_memory ? ctx_nomem(cx, bytes) : ST_OK;
+    TRY(st);
+    return parsing->no_memory ? ctx_nomem(cx, bytes) : ST_OK;
 }
 
-void xml_tree_free(Ctx *cx, XmlTree *tree)
+void xml_tree_free(XmlTree *tree)
 {
     xmlFreeDoc(tree->doc);
-    budget_release(cx->budget, tree->charged);
+    xml_meter_done(&tree->meter);
     *tree = (XmlTree){0};
 }
 
 Status xml_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree)
 {
-    FirstError error;
+    Parsing error;
     TRY(try_parse(cx, text, as_document, out_tree, &error));
     if (out_tree->doc != NULL) {
         return ST_OK;
@@ -280,17 +340,17 @@ Status xml_check(Ctx *cx, Str text, bool as_document)
 {
     XmlTree tree;
     TRY(xml_parse(cx, text, as_document, &tree));
-    xml_tree_free(cx, &tree);
+    xml_tree_free(&tree);
     return ST_OK;
 }
 
 Status xml_is_well_formed(Ctx *cx, Str text, bool as_document, bool *out_is)
 {
-    FirstError error;
+    Parsing error;
     XmlTree tree;
     TRY(try_parse(cx, text, as_document, &tree, &error));
     *out_is = tree.doc != NULL;
-    xml_tree_free(cx, &tree);
+    xml_tree_free(&tree);
     return ST_OK;
 }
 

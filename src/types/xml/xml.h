@@ -8,6 +8,7 @@
 #define RDB_TYPES_XML_H
 
 #include "types/ops.h"
+#include "types/xml/meter.h"
 
 extern const TypeOps XML_OPS;
 
@@ -42,17 +43,17 @@ void xml_put_escaped(Str text, StrBuf *out);
 /* Appends the XML name of an SQL identifier. `fully` is for names that were taken from a column. */
 void xml_put_name(Str identifier, bool fully, StrBuf *out);
 
-/* A parsed value. Its tree is charged to cx->budget by estimate. */
+/* A parsed value. Its tree is charged to cx->budget. */
 typedef struct XmlTree {
     void *doc; /* libxml2's xmlDoc */
-    size_t charged;
+    XmlMeter meter;
 } XmlTree;
 
 /* Fails with 2200M (invalid_xml_document) or 2200N (invalid_xml_content). Content gets a root element around it. */
 STATUS xml_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree);
-void xml_tree_free(Ctx *cx, XmlTree *tree);
+void xml_tree_free(XmlTree *tree);
 STATUS xml_check(Ctx *cx, Str text, bool as_document);
-/* Fails only for lack of memory. */
+/* Fails only for an interrupt, for lack of memory, or beyond XML_ATTRIBUTES_MAX. */
 STATUS xml_is_well_formed(Ctx *cx, Str text, bool as_document, bool *out_is);
 
 #endif

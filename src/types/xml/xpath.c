@@ -11,7 +11,7 @@
 #include "types/srf_rows.h"
 #include "types/xml/xml.h"
 
-/* libxml2 cannot be interrupted, so the work of one evaluation is bounded instead: some seconds. */
+/* libxml2 can be interrupted only where it allocates, so the work of one evaluation is also bounded: some seconds. */
 enum { XPATH_STEPS_MAX = 200 * 1000 * 1000 };
 
 typedef struct Search {
@@ -66,7 +66,10 @@ static Status find(Search *s, const StrView *path, xmlNode *from)
     xmlXPathFreeObject(s->found);
     s->context->node = from;
     s->context->opCount = 0;
+    xml_meter_watch(&s->tree.meter, &s->context->opLimit);
     s->found = xmlXPathEval(expression, s->context);
+    xml_meter_watch(NULL, NULL);
+    TRY(s->tree.meter.status);
     if (s->found != NULL) {
         return ST_OK;
     }
@@ -91,7 +94,7 @@ static void search_done(Search *s)
     strbuf_done(&s->text);
     xmlXPathFreeObject(s->found);
     xmlXPathFreeContext(s->context);
-    xml_tree_free(s->fx->cx, &s->tree);
+    xml_tree_free(&s->tree);
 }
 
 /* `namespaces` may be NULL. */

@@ -1,0 +1,22 @@
+/*
+ * session/statement/work.h: work for a client that no SQL describes, run as a statement.
+ */
+#ifndef RDB_SESSION_STATEMENT_WORK_H
+#define RDB_SESSION_STATEMENT_WORK_H
+
+#include "session/session.h"
+
+typedef struct SessionWork {
+    Str text;                          /* for pg_stat_activity and the logs */
+    Str object;                        /* for its record in the audit log, as `write` or `read`; empty = it gets none */
+    Status (*run)(void *arg, Ctx *cx); /* does not call the session */
+    void *arg;
+} SessionWork;
+
+/*
+ * Runs a batch of its own in an idle session, under the role's limits, timeouts and interrupts. It takes no snapshot.
+ * After a failure see session_error.
+ */
+STATUS session_run_work(Session *s, const SessionWork *work);
+
+#endif
