@@ -182,6 +182,15 @@ static Status next_rows(const ImportState *s, Str *out_data)
     return st == ST_END ? ST_OK : st;
 }
 
+static Status end_failed_batch(HttpExchange *x, const ImportState *s)
+{
+    const Status st = http_session_failed(x);
+    if (!session_ends_with(st)) {
+        (void)!session_end_of_batch(s->session);
+    }
+    return st;
+}
+
 static Status feed_copy(HttpExchange *x, Str *out_data)
 {
     const ImportState *s = http_state(x);
@@ -190,7 +199,7 @@ static Status feed_copy(HttpExchange *x, Str *out_data)
     }
     err_copy(http_error(x), session_error(s->session));
     session_fail(s->session, http_error(x));
-    return http_session_failed(x);
+    return end_failed_batch(x, s);
 }
 
 static Status run_work(HttpExchange *x, Status (*run)(void *exchange, Ctx *cx), Str audited)
@@ -198,7 +207,8 @@ static Status run_work(HttpExchange *x, Status (*run)(void *exchange, Ctx *cx), 
     const ImportState *s = http_state(x);
     char text[IMPORT_NAME_BYTES_MAX + sizeof "POST /import?table=&dry-run"];
     (void)snprintf(text, sizeof text, "POST /import?table=%s%s", s->table.name, s->dry_run != NULL ? "&dry-run" : "");
-    return session_run_work(s->session, &(SessionWork){str_from(text), audited, run, x});
+    const SessionWork work = {str_from(text), audited, run, x};
+    return session_run_work(s->session, &work) == ST_OK ? ST_OK : end_failed_batch(x, s);
 }
 
 /* Reads the file again, up to the row that COPY has refused. */
@@ -219,10 +229,11 @@ static Status load(HttpExchange *x, ImportState *s)
     }
     import_put_copy(s->import, &s->sql);
     const Status st = run_sql(x, s, (SqlRequest){.flags = SQL_NOTICES | SQL_COPIES_IN, .copy_source = feed_copy});
-    if (st == ST_OK || session_ends_with(st) || session_error(s->session)->status == ST_OK) {
+    if (st == ST_OK || session_ends_with(st)) {
         return st;
     }
-    return session_ends_with(run_work(x, locate_error, (Str){0})) ? http_session_failed(x) : st;
+    TRY(run_work(x, locate_error, (Str){0}));
+    return st;
 }
 
 /* ---- the answer ---- */
@@ -323,9 +334,7 @@ static Status survey(void *exchange, Ctx *cx)
 static Status import_file(HttpExchange *x, ImportState *s)
 {
     TRY(look_up_table(x, s));
-    if (run_work(x, survey, str_from(s->table.name)) != ST_OK) {
-        return http_session_failed(x);
-    }
+    TRY(run_work(x, survey, str_from(s->table.name)));
     return s->dry_run != NULL ? ST_OK : load(x, s);
 }
 

@@ -54,13 +54,13 @@ def no_rule_or_view_of_a_lower_role_writes_for_a_superuser() -> None:
                    "insert into a select", "insert into b select"):
         sql(f"create or replace function lend() returns void security definer language sql as $${change}$$")
         for query in change, f"do $$begin {change}; end$$", "select lend()":
-            fails(c, query, "42501", "rule or view")
+            fails(c, query, "42501", "permission denied to")
         sql(change, user="low")
     change = f"insert into plain {values} returning 1"
     for query in (f"explain analyze {change}", f"copy ({change}) to stdout", f"with w as ({change}) select",
                   f"create table made as with w as ({change}) select", "update invoked set username = current_user",
                   f"do $$declare i int; begin for i in {change} loop end loop; end$$", f"prepare p as {change}; execute p"):
-        fails(c, query, "42501", "rule or view")
+        fails(c, query, "42501", "permission denied to")
     sql(f"insert into trusted {values}; insert into relay select; insert into cron.job {values}")
     assert sql("select username, count(*) from cron.job group by 1 order by 1") == ["low|5", "postgres|3"]
 

@@ -15,7 +15,7 @@ typedef struct SessionWork {
 
 /*
  * Runs a batch of its own in an idle session, under the role's limits, timeouts and interrupts. It takes no snapshot.
- * After a failure see session_error.
+ * After a failure see session_error, and call session_end_of_batch.
  */
 STATUS session_run_work(Session *s, const SessionWork *work);
 
