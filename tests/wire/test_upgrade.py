@@ -19,6 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster, wait_until  # noqa: E402
+from protocols import sqlstate  # noqa: E402
 from server import Server  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -168,6 +169,21 @@ def format_3_routines_without_arguments_keep_their_index_entries():
             run(PROGRAM, "check", server.data)
 
 
+def format_3_roles_replicate_under_the_firewall_until_they_learn_a_command() -> None:
+    with unpacked("clean") as folder:
+        (folder / "clean").rename(folder / "data")
+        with Server(PROGRAM, data=folder, locale=None) as server:
+            root = server.connect()
+            (old,), = rows(root, "SELECT min(role::text) FROM rustdb_allowed_statements")
+            root.query(f"ALTER ROLE {old} REPLICATION PASSWORD NULL; CREATE USER newer REPLICATION")
+            drop = "DROP_REPLICATION_SLOT missing"
+            for role, mode, command, state in (
+                    ("newer", "enforce", drop, "42501"), (old, "enforce", drop, "42704"),
+                    (old, "learn", "IDENTIFY_SYSTEM", ""), (old, "enforce", drop, "42501")):
+                root.query(f"ALTER ROLE {role} SET statement_firewall = {mode}")
+                assert sqlstate(server.connect(role, replication="true"), command) == state, (role, mode)
+
+
 def format_3(name, *options):
     def is_dumped():
         with unpacked(name) as folder:
@@ -222,4 +238,5 @@ with Server(PROGRAM) as fresh:
 tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("killed"),
         format_3("encrypted", "--key-file", str(FORMAT_3 / "test.key")), format_3_backup_is_dumped,
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
+        format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
         format_3_passes_its_own_check, format_4_passes_its_own_check)

@@ -206,6 +206,44 @@ Status statement_firewall_admit(Session *s, Statement *st)
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }
 
+/* ---- replication commands ---- */
+
+enum { FORMAT_OF_COMMANDS = 4 }; /* the firewall of earlier releases did not see them, so no role could learn one */
+
+static bool is_command(Str text)
+{
+    static const char *const words[] = {"BASE_BACKUP",     "CREATE_REPLICATION_SLOT", "DROP_REPLICATION_SLOT",
+                                        "IDENTIFY_SYSTEM", "READ_REPLICATION_SLOT",   "START_REPLICATION",
+                                        "TIMELINE_HISTORY"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (text.len >= strlen(words[i]) && memcmp(text.p, words[i], strlen(words[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A role from such a release may send all commands, until it has learnt one. */
+static Status allow_older_role(void *arg, Ctx *cx, CatView *v)
+{
+    Entry *e = arg;
+    const HeapValue role = cat_oid(e->role),
+                    formats[] = {cat_int4(FORMAT_OF_COMMANDS - 1), cat_int4(FORMAT_OF_COMMANDS)};
+    CatRow before, upgrade, creation;
+    CatRowSet learnt;
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[0], 1, &before));
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[1], 1, &upgrade));
+    TRY(cat_find_one(cx, v, rdb_role_role_index, &role, 1, &creation));
+    TRY(cat_find(cx, v, rdb_allowed_role_index, &role, 1, &learnt));
+    e->is_allowed = before.values != NULL && (upgrade.values == NULL || creation.values == NULL ||
+                                              (int64_t)creation.values[rdb_role_created_at].u64 <
+                                                  (int64_t)upgrade.values[rdb_upgrade_reached_at].u64);
+    for (uint32_t i = 0; i < learnt.n; i++) {
+        e->is_allowed &= !is_command(cat_get_str(&learnt.rows[i].values[rdb_allowed_statement]));
+    }
+    return ST_OK;
+}
+
 Status statement_firewall_admit_command(Session *s, Str name)
 {
     const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
@@ -215,5 +253,7 @@ Status statement_firewall_admit_command(Session *s, Str name)
     Entry e;
     TRY(describe(s, name, &e));
     TRY(find_or_learn(s, &e, mode, engine_definitions(s->engine)));
+    Lsn gate;
+    TRY(e.is_allowed ? ST_OK : engine_transact(&s->cx, s->engine, allow_older_role, &e, &gate));
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }
