@@ -17,6 +17,7 @@ net_sources = files(
   'login_secret.c',
   'login_token.c',
   'outq.c',
+  'next_start.c',
   'secure.c',
   'server.c',
   'task.c',

@@ -303,6 +303,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     batch_io_init(s);
     Status st = size_up(s, err);
     engine_set_server_usage(s->engine, limits_usage, s);
+    next_start_offer(s);
     if (st == ST_OK) {
         st = secure_load(s, err);
     }
@@ -479,6 +480,7 @@ void server_free(Server *s)
         s->service->close(s->service_state);
     }
     engine_set_server_usage(s->engine, NULL, NULL);
+    engine_set_start_check(s->engine, NULL);
     if (!atomic_load(&s->listeners_taken)) {
         listeners_close(&s->listen);
     }

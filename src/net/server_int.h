@@ -31,6 +31,7 @@
 #include "net/task.h"
 #include "os/net/ring.h"
 #include "os/thread.h"
+#include "session/engine/start_check.h"
 
 enum {
     EVENTS_MAX = 16, /* taken by a worker at once */
@@ -129,6 +130,7 @@ struct Server {
 
     NetPoller poller;
     Listeners listen;
+    StartCheck start_check;
     _Atomic bool listeners_taken; /* by server_take_listeners */
     _Atomic bool accept_paused;   /* no descriptors: tried again by the clock */
 
@@ -314,6 +316,11 @@ void login_report_filtered(Server *s, const NetAddr *peer, const char *reason);
 STATUS secure_load(Server *s, Error *err);
 /* Ends a connection that has not come further than its handshake; the log says why. */
 void secure_give_up(Connection *c, const char *why);
+
+/* ---- next_start.c ---- */
+
+/* Gives the engine its StartCheck. */
+void next_start_offer(Server *s);
 
 /* ---- server.c ---- */
 

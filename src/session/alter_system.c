@@ -1,9 +1,11 @@
 /*
  * session/alter_system.c: ALTER SYSTEM: checks a value and replaces rustdb.auto.conf. The next reload applies it.
  */
+#include "catalog/rights/parameter.h"
 #include "session/cluster/group_ops.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
+#include "session/engine/start_check.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 
@@ -49,6 +51,10 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
     Engine *e = s->engine;
     StrBuf before, after;
     Status st = ST_OK;
+    AclMode granted = ACL_ALTER_SYSTEM; /* a superuser, and whom one has given the parameter, may set any value */
+    TRY(s->superuser
+            ? ST_OK
+            : catalog_parameter_rights(&s->cx, &s->view, str_from(setting_defs[id].name), s->role, &granted, NULL));
     TRY(session_audit_action(s, AUDIT_ADMIN, str_from(id != SETTING_COUNT ? setting_defs[id].name : "")));
     strbuf_init(&before, &s->budget);
     strbuf_init(&after, &s->budget);
@@ -63,6 +69,9 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
     }
     if (st == ST_OK && after.len > DIRECTORY_FILE_BYTES_MAX) { /* the next start could not read it */
         st = err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" would be too large", AUTO_CONF_NAME);
+    }
+    if (st == ST_OK && (granted & ACL_ALTER_SYSTEM) == 0) {
+        st = engine_check_start_locked(e, id, strbuf_str(&after), &s->budget, &s->error);
     }
     st = st == ST_OK ? directory_write(e->vfs, AUTO_CONF_NAME, strbuf_str(&after), &s->error) : st;
     mutex_unlock(&e->reload_mutex);

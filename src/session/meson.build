@@ -39,6 +39,7 @@ session_sources = files(
   'engine/paused_work.c',
   'engine/sessions.c',
   'engine/stale_indexes.c',
+  'engine/start_check.c',
   'engine/table_counts.c',
   'engine/timers.c',
   'facts.c',

@@ -5,6 +5,7 @@
  * and a superuser all.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "auth/bans.h"
 #include "catalog/rights/credentials.h"
@@ -15,8 +16,6 @@
 #include "types/datetime/datetime.h"
 
 #define SECOND_US INT64_C(1000000)
-
-enum { ROLE_TOKENS_MAX = 1000 }; /* beyond which rustdb_create_token gives a role no more */
 
 static int64_t timestamp_of(int64_t unix_us)
 {
@@ -62,16 +61,29 @@ static Status must_not_be_borrowed(const SysRow *r, const CatObject *role)
     return st;
 }
 
+static Status read_limit(const SysRow *r, uint32_t *out_max)
+{
+    StrBuf text;
+    bool found = false;
+    strbuf_init(&text, r->cx->budget);
+    const Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("role_max_tokens"), &text, &found);
+    const bool is_read = st == ST_OK && !text.failed;
+    *out_max = is_read ? (uint32_t)strtoul(text.p, NULL, 10) : 0;
+    strbuf_done(&text);
+    return is_read || st != ST_OK ? st : ctx_nomem(r->cx, sizeof *out_max);
+}
+
 static Status must_have_room(const SysRow *r, const CatObject *role)
 {
-    uint32_t count = 0;
-    TRY(catalog_count_tokens(r->cx, r->view, role->oid, &count));
-    if (count < ROLE_TOKENS_MAX) {
+    uint32_t count = 0, max = 0;
+    TRY(read_limit(r, &max));
+    TRY(max != 0 ? catalog_count_tokens(r->cx, r->view, role->oid, &count) : ST_OK);
+    if (max == 0 || count < max) {
         return ST_OK;
     }
     const Status st =
         err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "role \"%s\" has %u tokens already", role->name, count);
-    err_hint(r->cx->err, "A role gets at most %d. Revoke some with rustdb_revoke_token.", ROLE_TOKENS_MAX);
+    err_hint(r->cx->err, "role_max_tokens is %u. Revoke some with rustdb_revoke_token.", max);
     return st;
 }
 

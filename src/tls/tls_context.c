@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tls/choices.h"
 #include "tls/tls_int.h"
 
 static const unsigned char PROTOCOL[] = "\x0apostgresql"; /* as ALPN has it */
@@ -263,6 +264,20 @@ void tls_context_allow_unnamed(TlsContext *c)
 }
 
 /* ---- both sides ---- */
+
+Status tls_check_choices(const TlsServerOptions *o, Budget *budget, Error *err)
+{
+    TlsContext *c = NULL;
+    Status st = tls_context_new(TLS_server_method(), budget, err, &c);
+    if (st == ST_OK) {
+        st = set_versions(c->ssl, o->version_min, o->version_max, err);
+    }
+    if (st == ST_OK) {
+        st = set_ciphers(c->ssl, o, err);
+    }
+    tls_context_release(c);
+    return st;
+}
 
 Status tls_server_context(const TlsServerOptions *o, Budget *budget, Error *err, TlsContext **out_context)
 {

@@ -6,6 +6,7 @@ import base64
 import concurrent.futures
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -13,8 +14,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
+from cluster import wait_until  # noqa: E402
 from protocols import sqlstate  # noqa: E402
-from server import Server  # noqa: E402
+from server import Server, free_port  # noqa: E402
 
 PROGRAM = sys.argv[1]
 CATALOG_PATH = "/* search_path: pg_catalog */ "
@@ -39,11 +41,31 @@ def a_role_has_a_limited_number_of_tokens():
     root.query("create user greedy")
     c = server.connect("greedy")
     one = "select rustdb_create_token('greedy', '1 h')"
-    c.query(one + " from generate_series(1, 1000)")
+    c.query(one + " from generate_series(1, 1001)")
+    root.query("alter system set role_max_tokens = 1001")
+    root.query("select pg_reload_conf()")
+    wait_until(lambda: c.query("show role_max_tokens")[0].rows[0][0] == b"1001", "the reload")
     assert sqlstate(c, one) == "54000"
     assert web.request(server, "POST", "/login", user="greedy").status == 200
     c.query("select rustdb_revoke_token(id) from (select id from rustdb_tokens limit 2) t")
     assert sqlstate(c, one) == ""
+
+
+def an_administrator_sets_sockets_and_tls_with_which_the_server_starts() -> None:
+    with Server(PROGRAM, "--tls") as own, socket.create_server(("127.0.0.1", 0)) as taken, \
+            socket.create_server(("127.0.0.3", own.port)):
+        own.connect().query("create user ann in role pg_administrator")
+        ann, port = own.connect("ann"), free_port()
+        for good in (f"port = {own.port}", f"port = {port}", "listen_addresses = 'localhost, 127.0.0.2'", "ssl = on",
+                     "ssl_ciphers = 'HIGH'", "ssl_ecdh_curve = secp384r1", "ssl_min_protocol_version = 'TLSv1.3'"):
+            ann.query(f"alter system set {good}")
+        for bad in (f"port = {taken.getsockname()[1]}", "listen_addresses = '127.0.0.3'", "listen_addresses = 'x'",
+                    "listen_addresses = 'localhost, 127.0.0.1'", "ssl_ciphers = 'x'", "ssl_ecdh_curve = x",
+                    "ssl_max_protocol_version = 'TLSv1.2'", "ssl_cert_file = 'rustdb.conf'"):
+            assert sqlstate(ann, f"alter system set {bad}") == "42501", bad
+        assert own.stop() == 0
+        own.options, own.host, own.port = (), "127.0.0.2", port
+        assert own.start().connect().query("show ssl")[0].rows[0][0] == b"on"
 
 
 def only_an_owner_undoes_past_triggers():
@@ -129,5 +151,6 @@ with Server(PROGRAM) as server:
     root = server.connect()
     root.query("create user ann in role pg_administrator")
     tap.run(a_borrowed_role_gives_no_token, a_role_has_a_limited_number_of_tokens, only_an_owner_undoes_past_triggers,
+            an_administrator_sets_sockets_and_tls_with_which_the_server_starts,
             limits_for_many_roles_spare_superusers, own_queries_call_nothing_on_the_search_path,
             a_role_that_does_not_exist_waits_with_the_others)

@@ -2,8 +2,8 @@
  * session/access/setting_rights.c: who may change which setting (setting_rights.h).
  *
  * Superusers may change all, and everybody the parameters of context `user`. Administrators may change the others,
- * except those that lead to the server's files, to a superuser's rights or around the audit, those that could keep the
- * server from starting, and their own limits. GRANT ... ON PARAMETER opens any parameter to any role.
+ * except those that lead to the server's files, to a superuser's rights or around the audit, and their own limits.
+ * GRANT ... ON PARAMETER opens any parameter to any role.
  */
 #include "session/access/setting_rights.h"
 
@@ -41,15 +41,14 @@ static bool is_reserved(SettingId id)
     case SETTING_log_line_prefix:
     case SETTING_log_timezone:
     case SETTING_metrics_allow:
-    case SETTING_protocols: return false;
+    case SETTING_protocols:
+    /* ALTER SYSTEM tries these first (engine/start_check.h). */
+    case SETTING_listen_addresses:
+    case SETTING_ssl_ciphers:
+    case SETTING_ssl_ecdh_curve: return false;
     /* These decide which backups are removed. */
     case SETTING_backup_full_interval:
     case SETTING_backup_retention:
-    /* Only the next start finds out whether these can be served, and an administrator cannot edit the file then. */
-    case SETTING_port:
-    case SETTING_ssl:
-    case SETTING_ssl_max_protocol_version:
-    case SETTING_ssl_min_protocol_version:
     case SETTING_audit:
     case SETTING_cron_enable_superuser_jobs:
     case SETTING_audit_retention:
