@@ -119,7 +119,7 @@ static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *re
     /* Whoever may read a system view may read what it shows; other views read for their owners. */
     Oid reader = rel->oid < OID_FIRST_NORMAL ? READER_ANY : rel->security_invoker ? 0 : rel->owner;
     const Author author = b->author;
-    TRY(author_enter(b, rel->oid >= OID_FIRST_NORMAL ? rel->owner : 0, WRITTEN_BY_OWNER));
+    TRY(author_enter_relation(b, rel, WRITTEN_BY_OWNER));
     Oid outer = bind_stored_begin(b, reader);
     Notes *notes = b->notes; /* what stands in a view is no part of the text */
     b->notes = NULL;

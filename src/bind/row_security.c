@@ -102,7 +102,7 @@ static Status bind_policy(Binder *b, SecuredRow of, const char *text, const Expr
         return ctx_nomem(b->cx, sizeof *link);
     }
     const Author author = b->author;
-    TRY(author_enter(b, of.table->rel->owner, WRITTEN_BY_ADMINISTRATORS));
+    TRY(author_enter_relation(b, of.table->rel, WRITTEN_BY_ADMINISTRATORS));
     *link = (PolicyChain){r->chain, of.table->rel->oid};
     r->chain = link;
     const uint32_t n_changed = b->changed.n;

@@ -2,6 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/catalog_write.h"
+#include "ddl/role/handover.h"
 #include "ddl/routine/named.h"
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
@@ -152,6 +153,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(REINDEX_STMT, ReindexStmt, ddl_reindex, "REINDEX", NULL, COMMAND_READS) \
     X(RENAME_STMT, RenameStmt, object_rename, "ALTER ... RENAME", NULL, 0) \
     X(RULE_STMT, RuleStmt, ddl_create_rule, "CREATE RULE", NULL, 0) \
+    X(SEC_LABEL_STMT, SecLabelStmt, ddl_security_label, "SECURITY LABEL", NULL, 0) \
     X(TRUNCATE_STMT, TruncateStmt, ddl_truncate, "TRUNCATE TABLE", NULL, 0) \
     X(VACUUM_STMT, VacuumStmt, maintain_vacuum, "VACUUM", vacuum_name, COMMAND_READS) \
     X(VIEW_STMT, ViewStmt, ddl_create_view, "CREATE VIEW", NULL, 0)
@@ -173,7 +175,6 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* This is not built: it answers 0A000 under its name. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_SEC_LABEL_STMT, .name = "SECURITY LABEL", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 
 const CommandTable DDL_COMMANDS = {commands, ARRAY_LEN(commands)};

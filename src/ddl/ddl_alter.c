@@ -8,6 +8,7 @@
 #include "catalog/objects/publication.h"
 #include "catalog/objects/record_domain.h"
 #include "ddl/maintain/statistics_define.h"
+#include "ddl/role/handover.h"
 #include "ddl/typed_table.h"
 #include "ddl/wrong_kind.h"
 #include "expr/eval.h"
@@ -429,6 +430,7 @@ static Status change_owner(Alter *a, const CatRelation *rel, const AstRoleSpec *
         return ST_OK;
     }
     TRY(ddl_may_give_in(a->d, owner, rel->schema));
+    TRY(handover_object(a->d, (CatAddress){CLASS_RELATION, a->oid, 0}, rel->owner, owner));
     TRY(ddl_each_sequence(a->d, a->oid, 0, give_sequence, &owner));
     return catalog_set_owner(a->d->cx, a->d->v, a->oid, owner);
 }

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/rights/authorship.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
@@ -54,7 +55,9 @@ static Status check_rows(Ddl *d, const CatRelation *rel, Str name, Str condition
     bool any;
     TRY(ddl_full_name(d, rel, &table));
     const char *sql = ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p);
-    TRY(ddl_any_row_by(d, rel->owner, sql, &any));
+    Oid author = 0;
+    TRY(catalog_relation_author(d->cx, d->v, rel, &author));
+    TRY(ddl_any_row_by(d, author, sql, &any));
     if (!any) {
         return ST_OK;
     }

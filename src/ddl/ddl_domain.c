@@ -4,6 +4,7 @@
  * A change that values must satisfy is tried on all columns of the domain, and of domains over it, before it is made; their tables are locked
  * against changes.
  */
+#include "catalog/rights/authorship.h"
 #include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
@@ -316,7 +317,8 @@ static Status set_not_null(Ddl *d, const CatObject *o, bool not_null)
 
 static Status try_check(Ddl *d, const CatObject *o, const char *text)
 {
-    const Trial trial = {text, "contains values that violate the new constraint", ST_CHECK_VIOLATION, o->owner};
+    Trial trial = {text, "contains values that violate the new constraint", ST_CHECK_VIOLATION, 0};
+    TRY(catalog_author(d->cx, d->v, CAT_pg_type, o->oid, o->owner, &trial.owner));
     return try_users(d, &trial, o->oid, o->oid, false);
 }
 

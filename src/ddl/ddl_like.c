@@ -5,6 +5,7 @@
  * is there, from the definitions that the catalog has of it, by the ways that statements take.
  */
 #include "ddl/maintain/statistics_define.h"
+#include "ddl/role/handover.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -198,6 +199,7 @@ STATUS ddl_copy_index(Ddl *d, const CatRelation *from, const CatIndex *x, Oid ta
 STATUS ddl_like_expand(Ddl *d, const DdlLike *like)
 {
     const CatRelation *from = like->from;
+    TRY(handover_copy(d, from, like->table, (uint32_t)like->options));
     TRY(expand_columns(d, like));
     for (uint16_t i = 0; i < from->n_constraints && like->options & AST_LIKE_CONSTRAINTS; i++) {
         TRY(from->constraints[i].type == 'c' ? copy_check(d, like, &from->constraints[i]) : ST_OK);

@@ -2,6 +2,7 @@
  * ddl/ddl_schema.c: CREATE SCHEMA; COMMENT ON.
  */
 #include "catalog/extension/members.h"
+#include "catalog/rights/authorship.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
 
@@ -151,6 +152,7 @@ static Status put_comment(Ddl *d, const Commented *c, Str text)
 STATUS ddl_drop_comment(Ddl *d, Oid class_id, Oid oid)
 {
     bool shared = class_id == CLASS_ROLE || class_id == CLASS_DATABASE;
+    TRY(shared ? ST_OK : catalog_drop_labels(d->cx, d->v, (CatAddress){class_id, oid, 0}));
     return put_comment(d, &(Commented){.shared = shared, .class_id = class_id, .oid = oid}, (Str){0});
 }
 

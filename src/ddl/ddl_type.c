@@ -4,6 +4,7 @@
  * Whoever changes or drops a type has its lock; so has, in a weaker mode, who makes a column of it (ddl_keep_type).
  */
 #include "catalog/upgrade/features.h"
+#include "ddl/role/handover.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "ddl/routine/named.h"
@@ -389,6 +390,7 @@ STATUS ddl_set_type_owner(Ddl *d, const AstNames *names, bool domain, Oid owner)
     }
     TRY(must_own(d, &o));
     TRY(ddl_may_give_in(d, owner, o.schema));
+    TRY(handover_object(d, (CatAddress){CLASS_TYPE, o.oid, 0}, o.owner, owner));
     return o.relation != 0 ? catalog_set_owner(d->cx, d->v, o.relation, owner)
                            : catalog_set_type_owner(d->cx, d->v, o.oid, owner);
 }

@@ -67,6 +67,8 @@ ddl_sources = files(
   'role/grant.c',
   'role/grant_column.c',
   'role/grant_parameter.c',
+  'role/gains.c',
+  'role/handover.c',
   'role/ownership.c',
   'role/role.c',
   'role/role_drop.c',

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "ddl/maintain/statistics_define.h"
+#include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/support_objects.h"
 #include "ddl/text_search.h"
@@ -330,6 +331,7 @@ Status object_alter_owner(Ddl *d, const AstAlterOwnerStmt *q)
     set_tag(d, "ALTER", q->kind);
     TRY(ddl_role(d, q->new_owner, &owner));
     TRY(object_open_owned(d, q->kind, q->object, false, LOCK_ACCESS_EXCLUSIVE, &row));
+    TRY(handover_adopt(d, (CatAddress){c->class_id, oid_of(row.values), 0}, owner));
     if (cat_get_oid(&row.values[c->owner]) == owner) {
         return ST_OK;
     }

@@ -9,6 +9,7 @@
 #include "base/threshold.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/features.h"
+#include "session/access/restoring.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
@@ -149,6 +150,7 @@ void facts_from_settings(Session *s)
                                    .worker_cost = threshold_scaled_cost(own->threshold_divisor, worker_cost),
                                    .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
+    restoring_follow_settings(s);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);
     (void)snprintf(own->activity.application, sizeof own->activity.application, "%.*s", (int)application.len,

@@ -1,6 +1,7 @@
 session_sources = files(
   'access/authors.c',
   'access/firewall.c',
+  'access/restoring.c',
   'access/safe_path.c',
   'access/setting_rights.c',
   'advice/missing.c',

@@ -296,6 +296,7 @@ static Session *session_new(Engine *e)
     s->cx.owner = s->cx.session = s;
     u64map_init(&own->routines.cached, &s->budget);
     u64map_init(&own->routines.is_protected, &s->budget);
+    u64map_init(&own->routines.authors, &s->budget);
     s->cx.wait_begin = wait_begin;
     s->cx.wait_end = wait_end;
     own->block.savepoints.budget = own->path.budget = own->temp.ends.budget = &s->budget;

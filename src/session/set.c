@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalog/objects/search.h"
+#include "session/access/restoring.h"
 #include "session/access/setting_rights.h"
 #include "session/access/authors.h"
 #include "session/core.h"
@@ -158,6 +159,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     char buf[CANONICAL_BYTES];
     SettingId id = setting_find(name);
     SettingHow how = is_local ? SETTING_LOCAL : SETTING_SET;
+    TRY(restoring_refuse(s, "SET"));
     if (setting_of_transaction(id)) {
         return block_set_mode(s, str_from(setting_defs[id].name), value);
     }

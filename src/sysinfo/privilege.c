@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "catalog/rights/loan.h"
 #include "catalog/rights/membership.h"
 #include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
@@ -200,6 +201,13 @@ static Status object_arg(SysRow *r, const Securable *s, unsigned i, CatRow *out)
 static Status any_of(SysRow *r, const CatSecured *object, Oid role, const Wanted *w, bool *io_has)
 {
     AclMode allowed, grantable;
+    const bool is_table = object->kind == 'r' || object->kind == 'c';
+    const Status st = is_table ? catalog_check_loans(r->cx, r->view, object->oid, role) : ST_OK;
+    if (st == ST_INSUFFICIENT_PRIVILEGE) { /* so pg_stats hides a closed table too */
+        err_clear(r->cx->err);
+        return ST_OK;
+    }
+    TRY(st);
     TRY(catalog_rights(r->cx, r->view, object, role, w->plain | w->grantable, &allowed, &grantable));
     *io_has |= (allowed & w->plain) != 0 || (grantable & w->grantable) != 0;
     return ST_OK;

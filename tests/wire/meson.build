@@ -86,6 +86,7 @@ wire_scripts = [
   'test_resources',
   'test_roles',
   'test_borrowed_rights',
+  'test_restored_rights',
   'test_role_bounds',
   'test_row_locks',
   'test_saved_files',

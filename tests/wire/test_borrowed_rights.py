@@ -5,7 +5,10 @@
 Every starter is tried with every kind of code, which exists twice. In the schema `bad` it does what only a superuser
 may, and in `good` what its author may. It does so only while test.armed is on, so that its author can plant it.
 """
+import collections
 import pathlib
+import re
+import shlex
 import subprocess
 import sys
 import time
@@ -13,6 +16,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from protocols import sqlstate  # noqa: E402
 from server import Server  # noqa: E402
 from shards import Shards  # noqa: E402
@@ -83,6 +87,7 @@ INDEX = "create index i on t (({id}))"
 VIEW = "create or replace view v as select {one} as id"
 PLAIN_VIEW = "create view v as select 1 as id; alter view v owner to {author}"
 CHECK = "alter table t add constraint c check ({one} = 1) not valid"
+OWN_TABLES = TABLE + "; create table log (id int); alter table t owner to {author}"
 # What the owner makes, what the author adds, and what the superuser runs.
 PLACES = {
     "default": (VOLATILE, TABLE, "alter table t alter id set default {one}", INSERT),
@@ -116,12 +121,18 @@ PLACES = {
     "view": (QUERY, PLAIN_VIEW, VIEW, "table v"),
     "view's condition": (QUERY, FILLED + "; create view v as table t; alter view v owner to {author}",
                          "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),
+    "rule": (QUERY, OWN_TABLES, "create rule r as on insert to t do also insert into log values ({one})", INSERT),
+    "rule's condition": (QUERY, OWN_TABLES, "create rule r as on insert to t where {one} = 0 do instead nothing",
+                         INSERT),
+    "partition key": (IMMUTABLE, "", "create table t (id int) partition by list (({id}));"
+                      "create table kid partition of t for values in (1)", "insert into t values (1)"),
     "cursor": (QUERY, "", "declare c cursor for select {one} from generate_series(1, 2)", "fetch c"),
     "procedure": (QUERY, "", "create procedure p() language sql as $b$select {one}$b$", "call p()"),
     "event trigger": (QUERY, "", "create function e() returns event_trigger language plpgsql "
                       "as $b$begin perform {one}; end$b$",
                       "create event trigger e on ddl_command_start execute function e(); create table made ()"),
 }
+tally: collections.Counter[str] = collections.Counter()
 
 
 def rows(connection, sql):
@@ -145,13 +156,14 @@ def outcome(author, made, planted, started, maker=None):
     started = f"reset session authorization; set local test.armed = on; {started}"
     state = sqlstate(root, planted) or sqlstate(root, started)
     root.query("rollback")
+    tally["refused" if state else "allowed"] += 1
     return state
 
 
 def is_refused_to_plant(kind, author, planted):
     """The one legitimate form that is refused: a protected role's routine, put into a protected role's table."""
     return author == "ann" and kind in ("protected routine", "operator") and not planted.startswith(
-        ("create or replace view", "create function", "create procedure", "declare"))
+        ("create or replace view", "create function", "create procedure", "declare", "create rule", "create table"))
 
 
 def try_kinds(level, made, planted, started, kinds=KINDS, maker=None):
@@ -216,6 +228,88 @@ def a_child_of_a_lower_roles_table_lends_nothing():
     assert rows(root, "select relname, relowner::regrole from pg_class where relname like 'kid%' order by 1") == [
         ["kid1", "postgres"], ["kid2", "dev"], ["kid2_s_seq", "dev"]]
     root.query("rollback; drop function peek")
+
+
+# The superuser takes the code over, and then starts it. Each way has its places.
+OF_TABLE = ["default", "check", "generated column", "index", "index's predicate"]
+AGAIN = "alter table t rename to old; create table t "
+HANDOVERS = {
+    "alter table t owner to boss": [*OF_TABLE, "validation", "trigger's condition", "rewrite", "rule", "partition key"],
+    "alter view v owner to boss": ["view", "view's condition", "default of a view"],
+    "alter domain d owner to boss": ["domain's check", "domain's validation", "domain's default"],
+    AGAIN + "(like old including all)": OF_TABLE,
+    "alter table t owner to boss;" + AGAIN + "() inherits (old)": ["default", "check"],
+    "alter table t owner to boss; drop table kid; create table kid partition of t default": ["partition key"],
+    "reassign owned by dev to boss": ["default", "trigger", "index", "view", "rule", "procedure"],
+}
+
+
+def a_new_owner_or_a_copy_lends_nothing() -> None:
+    wrong = []
+    for way, names in HANDOVERS.items():
+        for name in names:
+            level, made, planted, started = PLACES[name]
+            kinds = KINDS if name == "view" else ("routine", "protected routine", "token function")
+            for kind in (k for k in kinds if KINDS[k][0] <= level):
+                steps = made, f"{planted}; reset session authorization; {way}", started
+                states = [outcome("dev", *(filled(t, kind, form, "dev") for t in steps)) for form in FORMS]
+                wrong += [(way, name, kind, states)] if states != ["42501", ""] else []
+    assert not wrong, wrong
+
+
+def a_handed_policy_cast_or_materialized_view_lends_nothing() -> None:
+    for form, state in ("bad", "42501"), ("good", ""):
+        call = f"{form}_dev.protected(1)"
+        for planted, started in (
+                (f"create materialized view m as select {call}",
+                 "alter materialized view m owner to boss; refresh materialized view m"),
+                (f"{FILLED}; alter table t enable row level security; create policy p on t using ({call} = 1)",
+                 "alter table t owner to boss; alter role reader nobypassrls; set local role reader; table t"),
+                ("create type e as enum ('ok'); reset session authorization; create function n(e) returns int "
+                 f"return {call}; create cast (e as int) with function n",
+                 "alter type e owner to boss; select 'ok'::e::int")):
+            assert outcome("dev", "", planted, started) == state, planted
+
+
+def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
+    for name in ("handed", "handed_again"):
+        root.query(f"create database {name}")
+    c = server.connect("postgres", "handed")
+    c.query("""create user leaver; create schema s authorization leaver; create table secret (); set role leaver;
+        create table s.t (id serial, tenant text default current_setting('a.b', true) check (tenant <> ''));
+        create table s.log (n serial, who name); alter table s.log enable row level security;
+        create function s.note() returns trigger language plpgsql
+            as 'begin insert into s.log (who) values (current_user); return new; end';
+        create trigger g before insert on s.t for each row execute function s.note();
+        create function s.run(text) returns void security definer language plpgsql as 'begin execute $1; end';
+        create function s.same(int) returns int immutable language plpgsql as 'begin return $1; end';
+        create index on s.t (s.same(id));
+        create view s.fair as table s.log; create view s.greedy as table secret;
+        create table s.ruled (n int); create rule r as on insert to s.ruled do also delete from secret;
+        create table s.drawing (id serial, size text default current_setting('work_mem'));
+        create index on s.drawing (s.same(id));
+        reset role; create table plain (like s.t including all); alter table s.t owner to boss""")
+    assert rows(c, "table pg_seclabel") == []  # that code gains nothing
+
+    def runs_as(author: str) -> None:
+        c.query("select s.run('truncate s.log'); insert into s.t default values; insert into s.drawing default values")
+        assert rows(c, "select who from s.fair") == [[author]]
+        for sql in ("select s.run('table public.secret')", "table s.greedy", "insert into s.ruled values (1)"):
+            assert sqlstate(c, sql) == "42501", sql
+    c.query("reassign owned by leaver to postgres")
+    runs_as("leaver")
+    c.query("select s.run('alter table s.log add more int'); grant usage on schema s to leaver")
+    assert sqlstate(c, "set local role leaver; table s.log") == "42501"
+    assert sqlstate(c, "set local role ann; security label for author on view s.greedy is null") == "42501"
+    c.query("drop owned by leaver; drop role leaver")
+    runs_as("pg_former_owner")
+    tool("psql", "handed_again", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "handed"))
+    c = server.connect("postgres", "handed_again")
+    runs_as("pg_former_owner")
+    c.query("alter function s.note owner to postgres")
+    runs_as("postgres")
+    c.query("security label for author on view s.greedy is null; table s.greedy; drop schema s cascade")
+    assert rows(c, "table pg_seclabel") == []
 
 
 def a_cast_lends_nothing():
@@ -330,6 +424,13 @@ def other_groups_and_moves_lend_nothing():
                 c.query(f"begin; set local role ann; {planted}; reset role")
                 assert sqlstate(c, insert) == ("42501" if form == "bad" else ""), (name, form)
                 c.query("rollback")
+        for form in FORMS:
+            c.query(f"begin; alter table t owner to ann; alter table t add check ({form}_ann.protected(id) = 1);"
+                    "alter table t owner to boss")
+            states = {sqlstate(c, f"savepoint s; insert into t values (1, {key})") + sqlstate(c, "rollback to s")
+                      for key in range(8)}
+            c.query("rollback")
+            assert states == {"42501" if form == "bad" else ""}, states
         shards.connect("ann").query(f"""{insert}; create function noted(int) returns int immutable language plpgsql
             as $$begin raise log 'index runs as %', current_user; return $1; end$$; create index on t (noted(id))""")
         logged = len(shards.log())
@@ -420,11 +521,12 @@ def workers_and_maintenance_lend_nothing_and_are_audited():
     root.query("alter system reset audit")
 
 
+def tool(name, database, *arguments, **more):
+    return subprocess.run([name, "-h", server.folder, "-p", str(server.port), "-U", "postgres", "-d", database,
+                           *arguments], check=True, capture_output=True, text=True, **more).stdout
+
+
 def a_dump_with_the_code_of_other_roles_restores():
-    def tool(name, database, *arguments, **more):
-        return subprocess.run([name, "-h", server.folder, "-p", str(server.port), "-U",
-                               "postgres", "-d", database, *arguments],
-                              check=True, capture_output=True, text=True, **more).stdout
     for name in ("original", "restored"):
         root.query(f"create database {name}")
     server.connect("postgres", "original").query("""
@@ -478,6 +580,92 @@ def a_restore_opens_no_more_of_a_schema_than_plain_functions():
     assert sqlstate(c, f"set role guest; {plain}") == "42501"
 
 
+# How a lower role's code could write a job while the superuser runs it: what it plants, and what starts that.
+SCHEDULE = "cron.schedule('@yearly', 'select')"
+JOB = "(schedule, command, username) values ('@yearly', 'select', 'postgres')"
+JOBS = {
+    **{name: (PLACES[name][1], PLACES[name][2].replace("{one}", f"sign({SCHEDULE})::int"), PLACES[name][3])
+       for name in ("default", "check", "trigger", "view", "rule")},
+    "rule on the table": (TABLE, f"create rule r as on insert to t do also insert into cron.job {JOB}", INSERT),
+    "view of the table": ("", "create view v as table cron.job", f"insert into v {JOB}"),
+}
+
+
+def no_lower_code_makes_a_superusers_job() -> None:
+    root.query("create extension pg_cron; grant usage on schema cron to dev")
+    check = "; select 1 / (array_agg(username) = array['dev'] is true)::int from cron.job"
+    for name, (made, planted, started) in JOBS.items():
+        for way in "", "reassign owned by dev to postgres;":
+            state = outcome("dev", made.format(author="dev"), planted, way + started + check)
+            assert state == ("42501" if name.endswith("the table") else ""), (name, way, state)
+
+
+def a_superusers_job_lends_nothing() -> None:
+    for form in FORMS:
+        root.query(f"select cron.schedule('1 second', 'set test.armed = on; select {form}_dev.routine(1)')")
+    ended = "select count(*) > 0 from cron.job_run_details where "
+    wait_until(ended + "command like '%bad%' and return_message like '%permission denied%'")
+    wait_until(ended + "command like '%good%' and status = 'succeeded'")
+    root.query("select cron.unschedule(jobid) from cron.job")
+
+
+# All code of this table fails if it runs as a superuser.
+GUARDED = """create user app; grant create on schema public to app;
+    create function guard(int) returns int immutable language plpgsql
+        as $$begin if current_user <> 'app' then raise 'has borrowed'; end if; return $1; end$$;
+    set role app; create table t (id int check (guard(id) > 0), other int default guard(1));
+    create index on t (guard(id)); insert into t values (1); grant select (id) on t to public;
+    alter table t force row level security; reset role; create table kept (like t including all)"""
+LOAD = "-d postgres -c 'insert into {} values (2)'"
+# For each command of the program: its calls while the server runs, and those after it has stopped. A text says why none.
+COMMANDS: dict[str, tuple[list[str], list[str]] | str] = {
+    "serve": "all other cases",
+    "migrate": "not covered: it runs code in PostgreSQL",
+    "stress": "it has no catalog, and runs no SQL",
+    "import": (["import {at} -t t {folder}/rows.csv"], []),
+    "backup": (["backup {at} --to {folder}/backup"], []),
+    "restore": (["restore {at} --backup {folder}/backup -d postgres --table t", "shell {at} " + LOAD.format("t_restored"),
+                 "restore {at} --backup {folder}/backup -d postgres --table kept",
+                 "shell {at} " + LOAD.format("kept_restored"), "restore --backup {folder}/backup --data {folder}/copy"],
+                []),
+    "shell": (["shell {at} " + LOAD.format("t")], ["shell --data {folder}/copy " + LOAD.format("t")]),
+    "archive": ([], ["archive verify {folder}/archive"]),
+    "audit": ([], ["audit verify {data}"]),
+    "check": ([], ["check {data}"]),
+    "repair": ([], ["repair --yes {folder}/copy"]),
+    "cluster": ([], ["cluster force {data}"]),
+}
+
+
+def program(*arguments: str) -> str:
+    done = subprocess.run([sys.argv[1], *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          stdin=subprocess.DEVNULL, check=False)
+    assert done.returncode == 0 and "has borrowed" not in done.stdout, (arguments, done.stdout)
+    return done.stdout
+
+
+def no_command_of_the_program_lends_rights() -> None:
+    def call_all(phase: int) -> str:
+        lines = [line for calls in COMMANDS.values() if not isinstance(calls, str) for line in calls[phase]]
+        tally["calls of commands"] += len(lines)
+        return "".join(program(*shlex.split(line.format(
+            at=f"--host {node.host} --port {node.port} --user postgres", folder=server.folder, data=node.data)))
+            for line in lines)
+    assert set(re.findall(r"(?m)^  ([a-z-]*[a-z])  +[A-Z]", program("--help"))) == set(COMMANDS)
+    pathlib.Path(server.folder, "rows.csv").write_text("id\n3\n", encoding="ascii")
+    with Cluster(sys.argv[1], "--set", f"archive_directory={server.folder}/archive", size=1) as cluster:
+        node = cluster.leader()
+        c = node.connect()
+        c.query(GUARDED)
+        assert sqlstate(c, "select guard(1)") == "P0001"
+        assert re.findall("not restored.*", call_all(0)) == ["not restored: privileges {=r/app} on column id"]
+        assert rows(c, "select relowner::regrole, relforcerowsecurity, relchecks from pg_class "
+                       "where relname like '%restored' order by relname") == [["postgres", "f", "1"], ["app", "t", "1"]]
+        assert node.stop() == 0
+        call_all(1)
+    print("#", ", ".join(f"{count} {what}" for what, count in tally.items()))
+
+
 with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
     root = server.connect()
     root.query(ROLES)
@@ -494,4 +682,7 @@ with Server(sys.argv[1], "--set", "autovacuum_naptime=1") as server:
             queries_match_an_index_on_a_function_of_an_extension, a_protected_role_that_is_no_member_draws_uuids,
             a_marked_function_has_its_effect_row_by_row,
             workers_and_maintenance_lend_nothing_and_are_audited, a_dump_with_the_code_of_other_roles_restores,
-            a_restore_opens_no_more_of_a_schema_than_plain_functions)
+            a_restore_opens_no_more_of_a_schema_than_plain_functions, a_new_owner_or_a_copy_lends_nothing,
+            a_handed_policy_cast_or_materialized_view_lends_nothing,
+            kept_code_works_on_and_survives_its_author_and_a_dump, no_lower_code_makes_a_superusers_job,
+            a_superusers_job_lends_nothing, no_command_of_the_program_lends_rights)

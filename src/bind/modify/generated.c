@@ -61,7 +61,7 @@ Status modify_generated(Modify *m, RangeItem *row, bool all)
         if (c->dropped || c->generated == '\0') {
             continue;
         }
-        TRY(modify_stored_expr(b, s, rel->owner, c->default_text, PLACE_GENERATED, &value));
+        TRY(modify_stored_expr(b, s, rel, c->default_text, PLACE_GENERATED, &value));
         TRY(modify_assign(m, c, value, &value));
         Reads reads = {m->l->u.modify.row_columns, set, rel->n_columns, all || set[c->attnum]};
         TRY(expr_columns(value, note_read, &reads, b->cx->err));

@@ -85,9 +85,10 @@ static Status member_scope(Modify *m, const Member *member, MemberRules *rules, 
 }
 
 /* These expressions do not pass through the planner. */
-static Status member_expr(Binder *b, Scope *s, Oid owner, const char *text, BindPlace place, const Expr **out)
+static Status member_expr(Binder *b, Scope *s, const CatRelation *of, const char *text, BindPlace place,
+                          const Expr **out)
 {
-    TRY(modify_stored_expr(b, s, owner, text, place, out));
+    TRY(modify_stored_expr(b, s, of, text, place, out));
     return (*out)->facts & EXPR_HAS_SUBLINK
                ? bind_unsupported(b, -1, "a function with a subquery in a constraint of a partition or child table")
                : ST_OK;
@@ -109,7 +110,7 @@ static Status bind_rules(Modify *m, const Member *member, MemberRules *out)
         if (k->type == 'c') {
             struct LogicalCheck *check = &checks[out->n_checks++];
             check->name = k->name;
-            TRY(member_expr(b, s, rel->owner, k->text, PLACE_CHECK, &check->condition));
+            TRY(member_expr(b, s, rel, k->text, PLACE_CHECK, &check->condition));
             TRY(coerce_boolean(&b->c, check->condition, "CHECK", &check->condition));
         }
     }
@@ -117,7 +118,7 @@ static Status bind_rules(Modify *m, const Member *member, MemberRules *out)
         if (!c->dropped && c->generated != '\0') {
             LogicalModifyColumn *column = &generated[out->n_generated++];
             column->attribute = c->attnum;
-            TRY(member_expr(b, s, rel->owner, c->default_text, PLACE_GENERATED, &column->value));
+            TRY(member_expr(b, s, rel, c->default_text, PLACE_GENERATED, &column->value));
             TRY(modify_assign(m, c, column->value, &column->value));
         }
     }

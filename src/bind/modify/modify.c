@@ -53,11 +53,11 @@ Status modify_assign(Modify *m, const CatColumn *c, const Expr *e, const Expr **
     return assign_at(m, c, e, expr_leftmost(e), out);
 }
 
-Status modify_stored_expr(Binder *b, Scope *s, Oid owner, const char *text, BindPlace place, const Expr **out)
+Status modify_stored_expr(Binder *b, Scope *s, const CatRelation *of, const char *text, BindPlace place, const Expr **out)
 {
     AstNode *node;
     const Author author = b->author;
-    TRY(author_enter(b, owner, WRITTEN_BY_ADMINISTRATORS));
+    TRY(author_enter_relation(b, of, WRITTEN_BY_ADMINISTRATORS));
     Oid reader = bind_stored_begin(b, READER_ANY);
     Status st = parse_expr(&parse_stored, b->cx, text, strlen(text), &node);
     st = st != ST_OK ? st : bind_expr_at(b, s, node, place, out);
@@ -113,7 +113,7 @@ static Status enter_author_of_default(Modify *m, const CatColumn *c, const char 
         column = m->default_sources[c->attnum - 1].column;
     }
     return column->default_text != NULL || column->value_type.domain == 0
-               ? author_enter(m->b, holder->owner, WRITTEN_BY_ADMINISTRATORS)
+               ? author_enter_relation(m->b, holder, WRITTEN_BY_ADMINISTRATORS)
                : author_enter_domain(m->b, column->value_type.domain);
 }
 
@@ -143,7 +143,7 @@ static Status default_of(Modify *m, const CatColumn *c, const char *text, const 
     }
     const Author author = m->b->author;
     TRY(enter_author_of_default(m, c, text));
-    TRY(modify_stored_expr(m->b, none, 0, text, PLACE_DEFAULT, &e));
+    TRY(modify_stored_expr(m->b, none, NULL, text, PLACE_DEFAULT, &e));
     m->b->author = author;
     return modify_assign(m, c, e, out);
 }
@@ -274,7 +274,7 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
         const CatConstraint *k = &m->rel->constraints[i];
         if (k->type == 'c') {
             checks[n].name = k->name;
-            TRY(modify_stored_expr(b, s, m->rel->owner, k->text, PLACE_CHECK, &checks[n].condition));
+            TRY(modify_stored_expr(b, s, m->rel, k->text, PLACE_CHECK, &checks[n].condition));
             TRY(coerce_boolean(&b->c, checks[n].condition, "CHECK", &checks[n].condition));
             n++;
         }

@@ -47,8 +47,8 @@ typedef struct Modify {
 STATUS modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
                     LogicalModifyKind kind, Logical **out_scan);
 const CatColumn *modify_column(const Modify *m, Str name); /* NULL: there is none */
-/* Stored text as an expression over the items of s. `owner` owns its table; 0 = the caller has named the author. */
-STATUS modify_stored_expr(Binder *b, Scope *s, Oid owner, const char *text, BindPlace place, const Expr **out);
+/* Stored text as an expression over the items of s. `of` is its table; NULL = the caller has named the author. */
+STATUS modify_stored_expr(Binder *b, Scope *s, const CatRelation *of, const char *text, BindPlace place, const Expr **out);
 /* An item that names a row of the table by ids of its own, one for each column of the relation. */
 STATUS modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeItem **out_item);
 /* A value for the column, cast by assignment. */

@@ -190,7 +190,7 @@ static Status generate(Modify *m, RangeItem *row)
         const CatColumn *c = &m->rel->columns[r->attribute - 1];
         const Expr *value = NULL;
         if (c->generated != '\0') {
-            TRY(modify_stored_expr(b, s, m->rel->owner, c->default_text, PLACE_GENERATED, &value));
+            TRY(modify_stored_expr(b, s, m->rel, c->default_text, PLACE_GENERATED, &value));
             TRY(modify_assign(m, c, value, &r->expr));
         }
     }
@@ -261,7 +261,7 @@ static Status enter_rule(Binder *b, const CatRelation *rel, const CatRule *rule,
         }
     }
     out->author = b->author;
-    TRY(author_enter(b, rel->owner, WRITTEN_BY_ADMINISTRATORS));
+    TRY(author_enter_relation(b, rel, WRITTEN_BY_ADMINISTRATORS));
     out->reader = bind_stored_begin(b, rel->owner);
     out->rule_text = b->rule_text;
     b->rule_text = rule_is_bound(rule) ? 0 : b->stored + 1;

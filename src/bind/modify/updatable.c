@@ -244,7 +244,7 @@ static Status open_below(Modify *m, const CatRelation *rel, AclMode want, Logica
     v->above = m->views;
     m->views = v;
     const Author author = b->author;
-    TRY(author_enter(b, rel->oid >= OID_FIRST_NORMAL ? rel->owner : 0, WRITTEN_BY_OWNER));
+    TRY(author_enter_relation(b, rel, WRITTEN_BY_OWNER));
     v->author = b->author;
     Oid outer = bind_stored_begin(b, v->reader);
     Status st = modify_open(m, v->from, want, kind, out_scan);

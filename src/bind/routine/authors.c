@@ -3,7 +3,9 @@
  */
 #include "bind/routine/authors.h"
 
+#include "bind/routine/caller_rights.h"
 #include "catalog/objects/routine.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
 #include "catalog/rights/role_rights.h"
 #include "types/srf.h"
@@ -43,6 +45,7 @@ Status author_enter(Binder *b, Oid owner, Writers writers)
         return ST_OK;
     }
     a->is_stored = true;
+    a->kept = a->heir = 0;
     TRY(may_run_protected(b, &guards));
     if (!guards) {
         return ST_OK;
@@ -51,6 +54,7 @@ Status author_enter(Binder *b, Oid owner, Writers writers)
         TRY(is_protected(b, a->role, &owner_is_protected));
         a->is_lower = !owner_is_protected;
     }
+    TRY(catalog_current_author(b->cx, b->c.view, &owner));
     TRY(is_protected(b, owner, &owner_is_protected));
     a->innermost = owner_is_protected ? 0 : owner;
     if (!a->is_lower && (!owner_is_protected || writers == WRITTEN_BY_ADMINISTRATORS)) {
@@ -58,6 +62,28 @@ Status author_enter(Binder *b, Oid owner, Writers writers)
         a->is_lower = !owner_is_protected;
     }
     return ST_OK;
+}
+
+static Status enter_object(Binder *b, CatTableNo table, Oid object, Oid owner, Writers writers)
+{
+    Oid author = 0;
+    if (owner == 0 || b->c.view == NULL || b->notes != NULL) {
+        return ST_OK;
+    }
+    TRY(catalog_author(b->cx, b->c.view, table, object, owner, &author));
+    TRY(author_enter(b, author, writers));
+    if (author != owner) {
+        b->author.kept = author;
+        b->author.heir = owner;
+        b->depends_on_role = true;
+    }
+    return ST_OK;
+}
+
+Status author_enter_relation(Binder *b, const CatRelation *rel, Writers writers)
+{
+    return rel != NULL && rel->oid >= OID_FIRST_NORMAL ? enter_object(b, CAT_pg_class, rel->oid, rel->owner, writers)
+                                                       : ST_OK;
 }
 
 Status author_enter_domain(Binder *b, Oid type)
@@ -70,7 +96,8 @@ Status author_enter_domain(Binder *b, Oid type)
             return ST_OK;
         }
         const bool is_domain = row.values[pg_type_typtype].u8 == 'd';
-        TRY(author_enter(b, is_domain ? cat_get_oid(&row.values[pg_type_typowner]) : 0, WRITTEN_BY_ADMINISTRATORS));
+        TRY(enter_object(b, CAT_pg_type, type, is_domain ? cat_get_oid(&row.values[pg_type_typowner]) : 0,
+                         WRITTEN_BY_ADMINISTRATORS));
         type = cat_get_oid(&row.values[is_domain ? pg_type_typbasetype : pg_type_typelem]);
     }
     return ST_OK;
@@ -81,7 +108,8 @@ Status author_enter_operator(Binder *b, Oid oper)
     const HeapValue key = cat_oid(oper);
     CatRow row;
     TRY(cat_find_one(b->cx, b->c.view, pg_operator_oid_index, &key, 1, &row));
-    return author_enter(b, row.values != NULL ? cat_get_oid(&row.values[pg_operator_oprowner]) : 0, WRITTEN_BY_OWNER);
+    return enter_object(b, CAT_pg_operator, oper,
+                        row.values != NULL ? cat_get_oid(&row.values[pg_operator_oprowner]) : 0, WRITTEN_BY_OWNER);
 }
 
 Status author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn)
@@ -93,7 +121,11 @@ Status author_enter_cast(Binder *b, const CastRow *cast, const FnRow *fn)
     for (size_t i = 0; is_chosen && i < ARRAY_LEN(types); i++) {
         CatObject type = {0};
         TRY(types[i] >= OID_FIRST_NORMAL ? catalog_object(b->cx, b->c.view, CAT_TYPE, types[i], &type) : ST_OK);
-        TRY(author_enter(b, type.owner, WRITTEN_BY_ADMINISTRATORS));
+        /* The label of an array is on its element, and that of a row type on its relation. */
+        TRY(type.element >= OID_FIRST_NORMAL ? catalog_object(b->cx, b->c.view, CAT_TYPE, type.element, &type) : ST_OK);
+        TRY(type.relation != 0 ? enter_object(b, CAT_pg_class, type.relation, type.owner, WRITTEN_BY_ADMINISTRATORS)
+                               : ST_OK);
+        TRY(enter_object(b, CAT_pg_type, type.oid, type.owner, WRITTEN_BY_ADMINISTRATORS));
     }
     return ST_OK;
 }
@@ -125,7 +157,7 @@ static bool begins_with_one_of(const char *name, const char *const *prefixes, si
 }
 
 /* Only the modules above `types` know the session. Any function of theirs counts, unless it is listed as the same for all. */
-static bool uses_rights(const Registry *registry, const FnRow *fn)
+bool fn_uses_caller_rights(const Registry *registry, const FnRow *fn)
 {
     static const char *const same_for_all[] = {"col_description",
                                                "current_database",
@@ -184,7 +216,8 @@ void author_mark(Binder *b, UserFn *io)
 {
     const Author *a = &b->author;
     /* No administrator can put a protected role's routine into a protected role's table (ddl/role/ownership.c). */
-    const bool counts = b->in_index || (user_fn_has_body(io) ? a->is_lower : uses_rights(b->c.b.registry, &io->row));
+    const bool counts =
+        b->in_index || (user_fn_has_body(io) ? a->is_lower : fn_uses_caller_rights(b->c.b.registry, &io->row));
     b->depends_on_role |= a->is_stored && (counts || user_fn_has_body(io));
     io->author = counts && a->role != 0 ? a->role : io->author;
     io->in_index = b->in_index;
@@ -206,7 +239,10 @@ static Status may_draw(Binder *b, Oid sequence, bool *out_may)
     const Oid role = view->role;
     CatRelation *rel = NULL;
     Status st = ST_OK;
-    if (b->author.innermost != 0) {
+    bool was_owner = false;
+    TRY(b->author.kept != 0 ? catalog_was_owner(b->cx, view, CAT_pg_class, sequence, b->author.kept, &was_owner)
+                            : ST_OK);
+    if (b->author.innermost != 0 && !was_owner) {
         b->depends_on_role = true;
         view->role = b->author.innermost;
         st = catalog_relation(b->cx, view, sequence, &rel);
@@ -258,7 +294,8 @@ Status author_mark_built_in(Binder *b, const Expr *const *args, const FnRow **io
 {
     const FnRow *fn = *io_fn;
     bool allowed = false;
-    if (!b->author.is_stored || b->notes != NULL || !(uses_rights(b->c.b.registry, fn) || guards_statistics(b, fn))) {
+    if (!b->author.is_stored || b->notes != NULL ||
+        !(fn_uses_caller_rights(b->c.b.registry, fn) || guards_statistics(b, fn))) {
         return ST_OK;
     }
     TRY(is_plainly_allowed(b, fn, args, &allowed));
@@ -286,6 +323,17 @@ Status author_mark_built_in(Binder *b, const Expr *const *args, const FnRow **io
 Status author_names_relation(Binder *b)
 {
     const AuthoredRelation named = {b->relations.n - 1, b->author};
+    const Oid kept = b->author.kept;
+    bool was_owner = false;
+    TRY(kept != 0 ? catalog_was_owner(b->cx, b->c.view, CAT_pg_class, b->relations.v[named.held]->oid, kept, &was_owner)
+                  : ST_OK);
+    if (was_owner && (b->reader != 0 || b->author.role == kept)) {
+        return ST_OK;
+    }
+    if (kept != 0 && b->reader == b->author.heir && b->env->user != 0) { /* it needs the privileges of both */
+        const AuthoredRelation of_kept = {named.held, {.role = kept, .is_lower = true}};
+        return PUSH(b, &b->authored, of_kept);
+    }
     /* A view reads for its owner, whoever uses it. A definition is only tried, perhaps before a restore has granted anything. */
     if (b->reader != 0 || !b->author.is_stored || b->env->user == 0) {
         return ST_OK;
@@ -298,13 +346,13 @@ Status author_names_relation(Binder *b)
 }
 
 /* The policies would be those of the author, but current_user in them would be the user. */
-static Status check_policies(Binder *b, const CatRelation *rel, Oid author)
+static Status check_policies(Binder *b, const CatRelation *rel, Oid reader, Oid author)
 {
     bool for_user = false, for_author = false;
     if (!rel->row_security || b->env->policy_view == NULL) {
         return ST_OK;
     }
-    TRY(catalog_row_security(b->cx, b->env->policy_view, rel, b->env->user, &for_user));
+    TRY(catalog_row_security(b->cx, b->env->policy_view, rel, reader != 0 ? reader : b->env->user, &for_user));
     TRY(catalog_row_security(b->cx, b->env->policy_view, rel, author, &for_author));
     return for_user || !for_author
                ? ST_OK
@@ -312,16 +360,31 @@ static Status check_policies(Binder *b, const CatRelation *rel, Oid author)
                          "permission denied to bypass row-level security of table \"%s\"", rel->name);
 }
 
+static Status may_use_in_place_of(Binder *b, const CatRelation *rel, AclMode wanted, Oid reader, Oid author)
+{
+    CatColumnUse *uses = ARENA_ARRAY(b->c.b.arena, CatColumnUse, b->uses.n + 1U);
+    uint32_t n = 0;
+    if (uses == NULL) {
+        return ctx_nomem(b->cx, b->uses.n * sizeof *uses);
+    }
+    for (uint32_t i = 0; i < b->uses.n; i++) {
+        if (b->uses.v[i].as == reader) {
+            uses[n] = b->uses.v[i];
+            uses[n++].as = author;
+        }
+    }
+    return catalog_may_use_columns(b->cx, b->c.view, rel, wanted, uses, n, author);
+}
+
 static Status check_relation(Binder *b, const AuthoredRelation *named)
 {
     CatView *view = b->c.view;
     const CatRelation *rel = b->relations.v[named->held];
     const AclMode wanted = b->wanted.v[named->held];
-    const Oid role = view->role, author = named->author.is_lower ? named->author.role : ROLE_ADMINISTRATOR;
-    view->role = author;
-    Status st = wanted != 0 ? catalog_may_use_columns(b->cx, view, rel, wanted, b->uses.v, b->uses.n, 0) : ST_OK;
-    view->role = role;
-    st = st == ST_OK && named->author.is_lower ? check_policies(b, rel, author) : st;
+    const Oid author = named->author.is_lower ? named->author.role : ROLE_ADMINISTRATOR;
+    const Oid reader = b->as.v[named->held];
+    Status st = wanted != 0 ? may_use_in_place_of(b, rel, wanted, reader, author) : ST_OK;
+    st = st == ST_OK && named->author.is_lower ? check_policies(b, rel, reader, author) : st;
     CatObject who;
     if (st == ST_INSUFFICIENT_PRIVILEGE && catalog_object(b->cx, view, CAT_ROLE, author, &who) == ST_OK) {
         err_detail(b->cx->err, "Role \"%s\" can write the code that asks for it, and does not have that right.",

@@ -20,6 +20,8 @@ typedef enum Writers {
 
 /* Begins text of an object that `owner` owns; 0 is allowed. The caller puts b->author back when the text ends. */
 STATUS author_enter(Binder *b, Oid owner, Writers writers);
+/* The same for a relation, which may have kept its author (catalog/rights/authorship.h). NULL is allowed. */
+STATUS author_enter_relation(Binder *b, const CatRelation *rel, Writers writers);
 /* The same for the checks of a domain or of arrays of one, with those of the domains that it is over. */
 STATUS author_enter_domain(Binder *b, Oid type);
 STATUS author_enter_operator(Binder *b, Oid oper);

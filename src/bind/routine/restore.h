@@ -3,8 +3,8 @@
  *
  * A dump grants USAGE on schemas after it has loaded the rows, so the functions of checks, generated columns and indexes run
  * without it. They may still name the types, functions and operators of such a schema, since those run with the rights of
- * the caller and EXECUTE is asked as always. Relations stay closed, and so does whatever leads to a relation or to a
- * SECURITY DEFINER routine without naming it again.
+ * the caller and EXECUTE is asked as always. Relations need a loan (catalog/rights/loan.h), and so does whatever
+ * leads to a relation or to a SECURITY DEFINER routine without naming it again.
  */
 #ifndef RDB_BIND_ROUTINE_RESTORE_H
 #define RDB_BIND_ROUTINE_RESTORE_H

@@ -7,6 +7,7 @@
  */
 #include "bind/routine/routine_int.h"
 #include "bind/stored/partition.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/upgrade/features.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
@@ -605,7 +606,8 @@ Status bind_index_texts(void *arg, Ctx *cx, CatView *v, const CatRelation *rel, 
     BindEnv env = {.catalog = &catalog, .registry = e->registry, .facts = e->facts};
     binder_init(&b, cx, &env, &frame);
     b.in_index = true;
-    b.author = (Author){.role = rel->owner, .is_stored = true};
+    b.author = (Author){.is_stored = true};
+    TRY(catalog_relation_author(cx, v, rel, &b.author.role));
     Oid reader = bind_stored_begin(&b, READER_ANY);
     return bind_stored_end(&b, reader, stored_parts(&b, rel, index, out_keys, out_predicate), -1);
 }

@@ -185,7 +185,7 @@ static Status when(Binder *b, const CatRelation *rel, const char *text, const Ex
     (void)bind_stored_begin(b, READER_ANY);
     TRY(parse_stored_condition(b, str_from(text), &q));
     TRY(trigger_scope(b, rel, q, &s));
-    TRY(author_enter(b, rel->owner, WRITTEN_BY_ADMINISTRATORS));
+    TRY(author_enter_relation(b, rel, WRITTEN_BY_ADMINISTRATORS));
     return bind_condition(b, s, q->where, PLACE_TRIGGER_WHEN, "WHEN", out);
 }
 

@@ -168,6 +168,7 @@ static Status role_rows(const BuiltinRows *to)
         {ROLE_DEVELOPER, "pg_developer", {ROLE_REGULAR, ROLE_MONITOR}},
         {ROLE_ADMINISTRATOR, "pg_administrator", {ROLE_DEVELOPER, ROLE_SIGNAL_BACKEND, ROLE_CHECKPOINT}},
         {ROLE_MAINTAIN, "pg_maintain", {0}},
+        {ROLE_FORMER_OWNER, "pg_former_owner", {0}},
     };
     for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
         TRY(row(to, CAT_pg_authid, "%u|%s|f|t|f|f|f|f|f|-1|~|~", roles[i].oid, roles[i].name));

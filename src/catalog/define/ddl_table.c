@@ -10,6 +10,7 @@
 
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
+#include "catalog/rights/loan.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
 
@@ -260,6 +261,12 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
     }
     if (st == ST_OK) {
         st = delete_where(cx, v, pg_description_o_c_o_index, description, 2);
+    }
+    if (st == ST_OK) {
+        st = delete_where(cx, v, pg_seclabel_object_index, description, 2);
+    }
+    if (st == ST_OK) {
+        st = catalog_forget_loans(cx, v, rel->oid);
     }
     if (st == ST_OK) {
         st = depend_drop(cx, v, OID_CLASS_CLASS, rel->oid);

@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
 #include "types/array/array.h"
 #include "types/extensions/extension.h"
@@ -154,10 +155,12 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
         return ctx_nomem(cx, sizeof *u);
     }
     u->schema = cat_get_oid(&row[pg_proc_pronamespace]);
-    u->owner = cat_get_oid(&row[pg_proc_proowner]);
+    const Oid owner = cat_get_oid(&row[pg_proc_proowner]);
+    TRY(catalog_author(cx, v, CAT_pg_proc, cat_get_oid(&row[pg_proc_oid]), owner, &u->owner)); /* whose rights count */
     u->language = catalog_routine_language(row);
     u->cost = row[pg_proc_procost].f32;
     u->switches_context = row[pg_proc_prosecdef].u8 != 0 || row[pg_proc_proconfig].state == HEAP_PRESENT;
+    u->switches_context |= u->owner != owner;
     TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_prorettype]), &u->result));
     if (cat_get_oid(&row[pg_proc_provariadic]) != 0) {
         TRY(catalog_parameter_type(cx, v, cat_get_oid(&row[pg_proc_provariadic]), &element));

@@ -3,7 +3,9 @@
  */
 #include <ctype.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/rights/loan.h"
 #include "catalog/rights/membership.h"
 #include "catalog/rights/role_rights.h"
 #include "types/array/array.h"
@@ -395,11 +397,26 @@ static Status ask_columns(Ctx *cx, CatView *v, const CatRelation *rel, const Use
 
 /* ---- relations ---- */
 
+static Status borrow_columns(Ctx *cx, CatView *v, const CatRelation *rel, const Uses *uses, AclMode *io_missing)
+{
+    bool is_lent = false;
+    TRY(catalog_borrow(cx, v, &(Loan){v->role, rel->oid, LOAN_ANY_COLUMN}, &is_lent));
+    for (uint32_t i = 0; is_lent && i < uses->n; i++) {
+        const CatColumnUse *use = &uses->v[i];
+        if (use->table == rel->oid && use->as == uses->as) {
+            TRY(catalog_borrow(cx, v, &(Loan){v->role, rel->oid, use->attribute}, &is_lent));
+        }
+    }
+    *io_missing = is_lent ? 0 : *io_missing;
+    return ST_OK;
+}
+
 /* `uses` NULL: the privileges must be on the whole table. */
 static Status may_use(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want, bool any, const Uses *uses)
 {
     bool may = rel->owner == v->role && !rel->has_acl;
     AclMode allowed;
+    TRY(catalog_check_loans(cx, v, rel->oid, v->role));
     Status st = may ? ST_OK : is_superuser(cx, v, v->role, &may);
     if (st != ST_OK || may) {
         return st; /* at once: that is every statement of most sessions */
@@ -408,6 +425,9 @@ static Status may_use(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want,
     AclMode missing = want & ~allowed;
     if (st == ST_OK && missing != 0 && uses != NULL) {
         st = ask_columns(cx, v, rel, uses, &missing);
+    }
+    if (st == ST_OK && missing == ACL_SELECT && uses != NULL) {
+        st = borrow_columns(cx, v, rel, uses, &missing);
     }
     if (st == ST_OK && (any ? allowed == 0 : missing != 0)) {
         st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
@@ -476,7 +496,10 @@ STATUS catalog_may_use_object(Ctx *cx, CatView *v, CatKind kind, Oid oid, AclMod
         const CatSecured object = {a->kind, oid, cat_get_oid(&r[a->owner]), &r[a->acl]};
         st = catalog_rights(cx, v, &object, v->role, want, &allowed, NULL);
         Str name = cat_get_str(&r[a->name]);
-        if (st == ST_OK && allowed != want) {
+        if (st == ST_OK && allowed != want && kind == CAT_SCHEMA && want == ACL_USAGE) {
+            st = catalog_borrow(cx, v, &(Loan){v->role, oid, LOAN_SCHEMA}, &may);
+        }
+        if (st == ST_OK && allowed != want && !may) {
             st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for %s %.*s", a->word, (int)name.len,
                          name.p);
         }

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/rights/authorship.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/objects/user_trigger.h"
 #include "types/array/array.h"
@@ -22,6 +23,8 @@ Status catalog_row_security(Ctx *cx, CatView *v, const CatRelation *rel, Oid rol
         return ST_OK;
     }
     TRY(rel->force_row_security ? ST_OK : catalog_is_member(cx, v, role, rel->owner, CAT_PRIVILEGED, &owns));
+    TRY(rel->force_row_security || owns ? ST_OK
+                                        : catalog_uses_as_former_owner(cx, v, CAT_pg_class, rel->oid, role, &owns));
     *out_applies = !owns;
     return ST_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "catalog/extension/members.h"
 #include "base/try.h"
+#include "catalog/rights/authorship.h"
 
 /* ---- roles ---- */
 
@@ -250,6 +251,21 @@ static AclMode modes_of_level(Oid level, char kind)
     return modes;
 }
 
+/* A trigger would be new code in a table that may have no author's label. */
+static Status add_former_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want,
+                                AclMode *io_allowed)
+{
+    const char kind = object->kind;
+    const CatTableNo table = kind == 'f'   ? CAT_pg_proc
+                             : kind == 'n' ? CAT_pg_namespace
+                             : kind == 'T' ? CAT_pg_type
+                                           : CAT_pg_class;
+    bool uses = false;
+    TRY(kind != 'd' && kind != 'L' ? catalog_uses_as_former_owner(cx, v, table, object->oid, role, &uses) : ST_OK);
+    *io_allowed |= uses ? want & ~(AclMode)ACL_TRIGGER : 0;
+    return ST_OK;
+}
+
 Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
                       AclMode *out_grantable)
 {
@@ -264,7 +280,7 @@ Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, A
     if (out_grantable != NULL && owns) {
         *out_grantable = want;
     }
-    return ST_OK;
+    return add_former_rights(cx, v, object, role, want, out_allowed);
 }
 
 AclMode acl_possible(char kind)

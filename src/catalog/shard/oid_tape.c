@@ -164,6 +164,8 @@ static Status is_permanent_row(Ctx *cx, CatView *v, CatTableNo table, const Heap
     case CAT_pg_description:
         return is_permanent_object(cx, v, cat_get_oid(&row[pg_description_classoid]), &row[pg_description_objoid],
                                    out_is);
+    case CAT_pg_seclabel:
+        return is_permanent_object(cx, v, cat_get_oid(&row[pg_seclabel_classoid]), &row[pg_seclabel_objoid], out_is);
     case CAT_pg_subscription:
     case CAT_pg_subscription_rel:
     case CAT_pg_replication_origin:

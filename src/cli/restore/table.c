@@ -37,7 +37,18 @@ static const char READING[] = "SELECT format('COPY (SELECT * FROM %s %s) TO STDO
                               "'ONLY' END, oid::regclass) FROM t";
 
 static const char PROTECTION[] =
-    "SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', new_name) FROM t WHERE relrowsecurity";
+    "SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', new_name) FROM t WHERE relrowsecurity"
+    " UNION ALL SELECT format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', new_name) FROM t WHERE relforcerowsecurity";
+
+/* The ways to give the code its author, best first. A superuser's own code needs none. */
+static const char AUTHORSHIP[] =
+    ", o AS (SELECT new_name, rolname, rolsuper, label FROM t JOIN pg_roles r ON r.oid = relowner"
+    "  LEFT JOIN pg_seclabel ON objoid = t.oid AND classoid = 'pg_class'::regclass AND provider = 'author')"
+    " SELECT way FROM o, LATERAL (VALUES"
+    "  (1, CASE WHEN NOT rolsuper THEN format('ALTER TABLE %s OWNER TO %I', new_name, rolname)"
+    "   || coalesce('; SECURITY LABEL FOR author ON TABLE ' || new_name || ' IS ' || quote_literal(label), '') END),"
+    "  (2, format('SECURITY LABEL FOR author ON TABLE %s IS %L', new_name, coalesce(label, rolname)))) ways (n, way)"
+    " WHERE NOT rolsuper OR label IS NOT NULL ORDER BY n";
 
 /* These give the queries that write the statements. A serial column becomes an identity column, with a sequence of its own. */
 static const char SEQUENCES[] =
@@ -82,7 +93,8 @@ static const char OMISSIONS[] =
     " UNION ALL SELECT format('the rows of child table %s', inhrelid::regclass)"
     "  FROM t JOIN pg_inherits ON inhparent = t.oid AND relkind = 'r'"
     " UNION ALL SELECT 'the division into partitions' FROM t WHERE relkind = 'p'"
-    " UNION ALL SELECT format('privileges %s', relacl) FROM t WHERE relacl IS NOT NULL";
+    " UNION ALL SELECT format('privileges %s', relacl) FROM t WHERE relacl IS NOT NULL"
+    " UNION ALL SELECT format('privileges %s on column %I', attacl, attname) FROM a WHERE attacl IS NOT NULL";
 
 typedef struct Copy {
     Ctx *cx;
@@ -220,18 +232,35 @@ static Status add_sequences(Copy *c)
     return attempt_all(c, n);
 }
 
+/* T4 */
+static Status add_code(Copy *c)
+{
+    TRY(ask_catalog(c, AUTHORSHIP));
+    bool has_author = c->texts.n == 0;
+    for (size_t i = 0; i < c->texts.n && !has_author; i++) {
+        TRY(attempt(c, c->texts.v[i], c->texts.v[i], &has_author));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(ADDITIONS); i++) {
+        TRY(ask_catalog(c, ADDITIONS[i]));
+        TRY(has_author ? attempt_all(c, 0) : ST_OK);
+        for (size_t k = 0; k < c->texts.n && !has_author; k++) {
+            (void)fprintf(stderr, "not restored: %s (the table lacks its owner)\n", c->texts.v[k]);
+        }
+    }
+    return ST_OK;
+}
+
 static Status copy_table(Copy *c)
 {
     TRY(run(c, "BEGIN"));
     TRY(create(c));
     TRY(copy_rows(c));
     TRY(add_sequences(c));
-    for (size_t i = 0; i < ARRAY_LEN(ADDITIONS); i++) {
-        TRY(ask_catalog(c, ADDITIONS[i]));
-        TRY(attempt_all(c, 0));
-    }
     TRY(ask_catalog(c, PROTECTION));
-    TRY(c->texts.n > 0 ? run(c, c->texts.v[0]) : ST_OK); /* T3 */
+    for (size_t i = 0; i < c->texts.n; i++) {
+        TRY(run(c, c->texts.v[i])); /* T3 */
+    }
+    TRY(add_code(c));
     TRY(ask_catalog(c, OMISSIONS));
     for (size_t i = 0; i < c->texts.n; i++) {
         (void)fprintf(stderr, "not restored: %s\n", c->texts.v[i]);

@@ -4,6 +4,7 @@
  * T1  One transaction makes the new table, with the rights of the role that has connected. It changes nothing that exists.
  * T2  The columns and all rows come back, or nothing. A constraint, an index or a default that the server refuses is reported.
  * T3  A table with row security gets it again, without policies, so default privileges show its rows to nobody.
+ * T4  The table has its old owner, or a label that names its author, before it gets a default, a check or an index.
  */
 #ifndef RDB_CLI_RESTORE_TABLE_H
 #define RDB_CLI_RESTORE_TABLE_H

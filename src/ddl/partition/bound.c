@@ -2,6 +2,7 @@
  * ddl/partition/bound.c: FOR VALUES: evaluates a bound, and checks it against the other partitions and against rows.
  */
 #include "bind/stored/partition.h"
+#include "catalog/rights/authorship.h"
 #include "ddl/partition/hierarchy.h"
 #include "expr/fold.h"
 
@@ -270,10 +271,12 @@ STATUS ddl_partition_condition(Ddl *d, const CatRelation *partition, const char 
     return condition_text(d, partition, NULL, true, out);
 }
 
-/* The first of the tables with a row for which the condition, of `owner`'s key, is `wanted`; NULL: none has one. */
-static Status find_rows(Ddl *d, Oid owner, const DdlTables *tables, const char *condition, bool wanted,
+/* The first of the tables with a row for which the condition, of the parent's key, is `wanted`; NULL: none has one. */
+static Status find_rows(Ddl *d, const CatRelation *parent, const DdlTables *tables, const char *condition, bool wanted,
                         const CatRelation **out)
 {
+    Oid author = 0;
+    TRY(catalog_relation_author(d->cx, d->v, parent, &author));
     *out = NULL;
     for (uint32_t i = 0; i < tables->n && *out == NULL; i++) {
         const char *name = NULL;
@@ -282,7 +285,7 @@ static Status find_rows(Ddl *d, Oid owner, const DdlTables *tables, const char *
             TRY(ddl_full_name(d, tables->v[i], &name));
             const char *sql =
                 ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s(%s) LIMIT 1", name, wanted ? "" : "NOT ", condition);
-            TRY(ddl_any_row_by(d, owner, sql, &any));
+            TRY(ddl_any_row_by(d, author, sql, &any));
         }
         *out = any ? tables->v[i] : NULL;
     }
@@ -315,7 +318,7 @@ STATUS ddl_check_default_rows(Ddl *d, const CatRelation *parent, const Partition
     TRY(ddl_open_oid(d, parent->children[at], LOCK_ACCESS_EXCLUSIVE, &fallback));
     TRY(ddl_subtree(d, fallback, LOCK_ACCESS_EXCLUSIVE, &tables));
     TRY(condition_text(d, parent, bound, false, &condition));
-    TRY(find_rows(d, parent->owner, &tables, condition != NULL ? condition : "true", true, &found));
+    TRY(find_rows(d, parent, &tables, condition != NULL ? condition : "true", true, &found));
     return found != NULL ? violated(d, found, true) : ST_OK;
 }
 
@@ -324,6 +327,6 @@ STATUS ddl_check_partition_rows(Ddl *d, const CatRelation *parent, const Partiti
     const CatRelation *found = NULL;
     const char *condition = NULL;
     TRY(condition_text(d, parent, bound, true, &condition));
-    TRY(condition != NULL ? find_rows(d, parent->owner, tables, condition, false, &found) : ST_OK);
+    TRY(condition != NULL ? find_rows(d, parent, tables, condition, false, &found) : ST_OK);
     return found != NULL ? violated(d, found, false) : ST_OK;
 }

@@ -10,6 +10,8 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/role/gains.h"
+#include "ddl/role/handover.h"
 
 /* What a new table gets with its columns. One that is attached has its own. */
 static bool has_code_in_columns(const CatRelation *rel)
@@ -56,7 +58,7 @@ STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new
     TRY(catalog_role_standing(d->cx, d->v, owner, &of_parent));
     TRY(catalog_role_standing(d->cx, d->v, child->owner, &of_child));
     if (of_parent.is_protected || !of_child.is_protected) {
-        return ST_OK;
+        return handover_copy(d, parent, table, PARTS_ALL); /* the parent may have kept a lower author */
     }
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, owner, &role));
     session_notice(d->s, "NOTICE", ST_OK, "It inherits code that must not run with the rights of a protected role.",

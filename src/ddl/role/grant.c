@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/rights/loan.h"
 #include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
@@ -514,9 +515,10 @@ static Status run(Grant *g)
 STATUS ddl_grant(Ddl *d, const AstGrantStmt *q)
 {
     Grant g = {.d = d, .q = q, .targets = {.budget = d->cx->budget}};
+    TRY(catalog_settle_loans(d->cx, d->v));
     Status st = run(&g);
     VEC_DONE(&g.targets);
-    return st;
+    return st == ST_OK ? catalog_settle_loans(d->cx, d->v) : st;
 }
 
 /* What it granted goes with its own options, but for what it granted as the owner it no longer is. */

@@ -2,7 +2,9 @@
  * ddl/role/ownership.c: whether the current role counts as an object's owner (catalog/rights/role_rights.h has the rules).
  */
 #include "catalog/objects/routine.h"
+#include "catalog/rights/loan.h"
 #include "catalog/rights/role_rights.h"
+#include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
 #include "session/access/safe_path.h"
 
@@ -17,6 +19,8 @@ Status ddl_must_own(Ddl *d, Oid object, Oid owner, const char *kind, const char 
 {
     bool owns;
     TRY(ddl_owns(d, object, owner, &owns));
+    TRY(owns ? ST_OK : handover_claim(d, object, &owns));
+    TRY(owns ? catalog_check_loans(d->cx, d->v, object, d->s->role) : ST_OK);
     return owns ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s", kind, name);
 }
 

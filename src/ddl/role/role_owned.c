@@ -3,6 +3,7 @@
  */
 #include "catalog/rights/role_rights.h"
 #include "ddl/object_class.h"
+#include "ddl/role/handover.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/role/grant_parameter.h"
 #include "ddl/role/role_int.h"
@@ -240,6 +241,24 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
     }
 }
 
+static Status keep_authors(const Items *items, Oid owner)
+{
+    Ddl *d = items->d;
+    CatAddress *objects = ARENA_ARRAY(d->cx->arena, CatAddress, items->list.n + 1);
+    size_t n = 0;
+    if (objects == NULL) {
+        return ctx_nomem(d->cx, items->list.n * sizeof *objects);
+    }
+    for (size_t i = 0; i < items->list.n; i++) {
+        const Item *item = &items->list.v[i];
+        bool is_skipped = !item->owned;
+        TRY(is_skipped ? ST_OK : lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &is_skipped));
+        TRY(is_skipped ? ST_OK : is_part(d, item, &is_skipped));
+        TRY(is_skipped ? ST_OK : address_of(d, item, &objects[n++]));
+    }
+    return handover_all(d, objects, n, items->role, owner);
+}
+
 STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *q)
 {
     Items items = {.d = d, .list = {.budget = d->cx->budget}};
@@ -259,6 +278,7 @@ STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *q)
         items.role = roles[i];
         items.list.n = 0;
         st = find_items(&items);
+        st = st == ST_OK ? keep_authors(&items, owner) : st;
         for (size_t k = 0; st == ST_OK && k < items.list.n; k++) {
             st = reassign(d, &items.list.v[k], owner);
         }

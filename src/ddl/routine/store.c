@@ -7,6 +7,7 @@
 #include "catalog/extension/members.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
+#include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
 
 static const char *kind_word(char kind)
@@ -155,6 +156,7 @@ static Status replace_row(Ddl *d, RoutineNew *r, CatRow *old_row)
     TRY(catalog_routine_of_row(d->cx, d->v, old_row->values, &old));
     TRY(catalog_routine_of_row(d->cx, d->v, r->row, &now));
     TRY(check_replacement(d, old, now));
+    TRY(handover_adopt(d, (CatAddress){CLASS_FUNCTION, oid, 0}, cat_get_oid(&r->row[pg_proc_proowner])));
     TRY(cat_update(d->cx, d->v, CAT_pg_proc, old_row, r->row));
     TRY(routine_touch_indexes(d, oid));
     return object_forget_dependencies(d, (CatAddress){CLASS_FUNCTION, oid, 0});

@@ -6,7 +6,9 @@
  */
 #include "session/access/authors.h"
 
+#include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
+#include "session/access/restoring.h"
 #include "session/routine/routine_int.h"
 
 /* They decide what the text of a later statement means, or that it is part of a restore. */
@@ -26,6 +28,33 @@ Status authors_is_protected(Session *s, Oid role, bool *out_is)
     TRY(catalog_role_standing(&s->cx, &s->view, role, &standing));
     *out_is = standing.is_protected;
     return u64map_put(known, role, standing.is_protected) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
+}
+
+/* Of `table`, or without one of the role *io_author. */
+static Status find_author(Session *s, const CatRelation *table, Oid *io_author)
+{
+    U64Map *known = &s->own->routines.authors;
+    const uint64_t key = (uint64_t)(table != NULL ? table->oid : 0) << 32 | *io_author;
+    uint64_t found = 0;
+    routines_forget_if_stale(s);
+    if (u64map_get(known, key, &found)) {
+        *io_author = (Oid)found;
+        return ST_OK;
+    }
+    TRY(table != NULL ? catalog_relation_author(&s->cx, &s->view, table, io_author)
+                      : catalog_current_author(&s->cx, &s->view, io_author));
+    return u64map_put(known, key, *io_author) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
+}
+
+Status authors_of_table(Session *s, const CatRelation *table, Oid *out_author)
+{
+    *out_author = table->owner;
+    return find_author(s, table, out_author);
+}
+
+Status authors_refresh(Session *s, Oid *io_author)
+{
+    return find_author(s, NULL, io_author);
 }
 
 /* ---- what restricted and lowered code may do ---- */
@@ -84,6 +113,7 @@ static bool is_command_for_restricted(const AstNode *tree)
 Status authors_admit(Session *s, const AstNode *tree, bool is_planned)
 {
     const Frame *f = s->own->frame;
+    TRY(is_planned ? ST_OK : restoring_refuse(s, tree_command(s, tree)));
     if (LIKELY(!f->is_lowered)) {
         return ST_OK;
     }
@@ -221,11 +251,13 @@ Status authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
     if (LIKELY(code->author == 0 || (code->author == s->role && lender == s->role && code->built_in == NULL))) {
         return work(arg);
     }
-    TRY(authors_is_protected(s, code->author, &is_protected));
+    Oid author = code->author;
+    TRY(authors_refresh(s, &author));
+    TRY(authors_is_protected(s, author, &is_protected));
     if (is_protected && code->built_in == NULL) {
         return work(arg);
     }
-    const Oid author = is_protected ? ROLE_ADMINISTRATOR : code->author;
+    author = is_protected ? ROLE_ADMINISTRATOR : author;
     bool lender_is_protected = false;
     TRY(lender != s->role ? authors_is_protected(s, lender, &lender_is_protected) : ST_OK);
     s->view.role = lender_is_protected ? s->role : lender;

@@ -6,6 +6,7 @@
  *   author      The role that answers for a piece of code: the owner of a routine, of the table that a trigger is on, or of
  *               the object in whose stored text a call stands (bind/routine/authors.h). An administrator can put calls
  *               of built-in functions into a protected role's table, so their author is pg_administrator.
+ *               Code that a protected role gets from a lower one keeps its author (catalog/rights/authorship.h).
  *   starter     The current role, when the code is about to run.
  *
  * Key idea: nothing that starts code knows the rule. Every routine, every marked built-in function and every cursor of
@@ -38,6 +39,9 @@ STATUS authors_run(Session *s, const AuthoredCode *code, Status (*work)(void *ar
 
 /* Is the role protected? The answer is kept until the next definition. */
 STATUS authors_is_protected(Session *s, Oid role, bool *out_is);
+/* catalog_relation_author and catalog_current_author, with answers that are kept likewise. */
+STATUS authors_of_table(Session *s, const CatRelation *table, Oid *out_author);
+STATUS authors_refresh(Session *s, Oid *io_author);
 
 /* 42501 for a statement that the code of the top frame may not run (A1, A2). */
 STATUS authors_admit(Session *s, const AstNode *tree, bool is_planned);

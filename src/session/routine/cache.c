@@ -36,6 +36,7 @@ static void forget_all(Session *s)
     }
     u64map_clear(cached);
     u64map_clear(&s->own->routines.is_protected);
+    u64map_clear(&s->own->routines.authors);
 }
 
 void routines_done(Session *s)
@@ -43,6 +44,7 @@ void routines_done(Session *s)
     forget_all(s);
     u64map_done(&s->own->routines.cached);
     u64map_done(&s->own->routines.is_protected);
+    u64map_done(&s->own->routines.authors);
 }
 
 void routines_forget_if_stale(Session *s)
@@ -220,6 +222,7 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     TRY(to->source.p != NULL ? take_params(s, declared, call, to) : ctx_nomem(&s->cx, source.len));
     TRY(take_columns(s, call, to));
     TRY(take_signature(s, to));
+    r->is_kept = to->owner != cat_get_oid(&row.values[pg_proc_proowner]);
     r->is_definer = row.values[pg_proc_prosecdef].u8 != 0 && !to->is_validation;
     TRY(catalog_text_array(&s->cx, &row.values[pg_proc_proconfig], &r->settings, &r->n_settings));
     TRY(find_language(s, cat_get_oid(&row.values[pg_proc_prolang]), &r->language));

@@ -2,6 +2,7 @@
  * session/routine/context.c: a routine's rights and SET clauses, for the time of a call.
  */
 #include "session/access/authors.h"
+#include "session/access/restoring.h"
 #include "session/routine/routine_int.h"
 
 static Str name_of(const char *setting)
@@ -11,11 +12,15 @@ static Str name_of(const char *setting)
 
 static Status apply_settings(Session *s, const CachedRoutine *r)
 {
-    for (uint32_t i = 0; i < r->n_settings; i++) {
+    const bool holds_loan = s->sys.holds_loan;
+    Status st = ST_OK;
+    s->sys.holds_loan = false; /* these values are constants, and end with the call */
+    for (uint32_t i = 0; st == ST_OK && i < r->n_settings; i++) {
         const Str name = name_of(r->settings[i]);
-        TRY(session_set(s, name, str_from(name.p + name.len + 1), true));
+        st = session_set(s, name, str_from(name.p + name.len + 1), true);
     }
-    return ST_OK;
+    s->sys.holds_loan |= holds_loan;
+    return st;
 }
 
 static void restore_settings(Session *s, const CachedRoutine *r, size_t mark)
@@ -55,6 +60,7 @@ static Status as_declared(void *arg)
     if (LIKELY(!r->is_definer && r->n_settings == 0)) {
         return c->work(s, r, c->arg);
     }
+    TRY(r->is_definer && s->own->loaded_table != 0 ? restoring_enter_definer(s, routine->owner) : ST_OK);
     const CatView before = s->view;
     const bool had_own_path = before.path == s->own->path.v;
     const FrameOptions options = {.snapshot = routine->volatility == 'v' ? FRAME_VOLATILE : FRAME_READ_ONLY,
@@ -71,8 +77,30 @@ static Status as_declared(void *arg)
     return routine_restore_names(s, &before, had_own_path);
 }
 
+static void set_former_owner(Session *s, Oid role)
+{
+    if (UNLIKELY(s->view.former_owner != role)) {
+        s->view.former_owner = role;
+        s->own->names_are_old = true;
+        s->own->rights_serial++;
+    }
+}
+
+/* An author that calls its kept routine itself has only the rights that it has now. */
+static Status with_former_rights(void *arg)
+{
+    const InContext *c = arg;
+    Session *s = c->session;
+    const CachedRoutine *r = c->cached;
+    const Oid outer = s->view.former_owner, author = r->routine.owner;
+    set_former_owner(s, r->is_kept && (r->is_definer || s->own->frame->is_lowered || outer == author) ? author : 0);
+    const Status st = as_declared(arg);
+    set_former_owner(s, outer);
+    return st;
+}
+
 Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
 {
     const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner};
-    return authors_run(s, &code, as_declared, &(InContext){s, r, work, arg});
+    return authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
 }

@@ -13,6 +13,7 @@ typedef struct CachedRoutine {
     uint32_t references; /* the cache, and each call that is under way */
     const Language *language;
     bool is_definer;       /* SECURITY DEFINER */
+    bool is_kept;          /* routine.owner is its author, and another role owns it (catalog/rights/authorship.h) */
     const char **settings; /* "name=value" */
     uint32_t n_settings;
     Oid allowed_role;            /* the last one that was found to have EXECUTE */

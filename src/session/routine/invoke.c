@@ -155,7 +155,9 @@ static Status fire(void *arg)
 Status routine_call_trigger(Session *s, Oid function, const CatRelation *table, struct TriggerCall *trigger)
 {
     Firing firing = {s, function, table != NULL ? table->oid : 0, trigger};
-    return authors_run(s, &(AuthoredCode){.author = table != NULL ? table->owner : 0}, fire, &firing);
+    AuthoredCode code = {0};
+    TRY(table != NULL ? authors_of_table(s, table, &code.author) : ST_OK);
+    return authors_run(s, &code, fire, &firing);
 }
 
 static Status run_as_chosen(FnCtx *fx, Status (*work)(void *arg), void *arg)
@@ -234,7 +236,7 @@ static Status call_for_rows(void *arg)
 static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     const UserFn *u = user_fn(fx->call->fn);
-    const Oid owner = u->in_index ? u->author : 0;
+    Oid owner = u->in_index ? u->author : 0;
     Session *s = fx->cx->session;
     KernelCall call = {fx, args, sel, n, out};
     bool steps_down = false;
@@ -244,6 +246,7 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     if (!user_fn_has_body(u)) {
         return marked_call(&call);
     }
+    TRY(owner != 0 && s != NULL ? authors_refresh(s, &owner) : ST_OK);
     TRY(owner != 0 && s != NULL && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
     if (LIKELY(!steps_down)) {
         return run_as_chosen(fx, call_for_rows, &call);

@@ -2,6 +2,7 @@
  * session/statement/frame.c: the stack of frames, and running statements in them (frame.h).
  */
 #include "os/thread.h"
+#include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/cluster/distribution.h"
 #include "settings/undo.h"
@@ -170,6 +171,7 @@ void frames_abandon(Session *s)
     s->own->n_safe_paths = 0;
     s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
+    s->view.former_owner = 0;
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         p->active = p->pinned = false;
     }
@@ -184,21 +186,13 @@ const Portal *frames_portal(const Session *s)
     return f->portal != NULL ? f->portal : s->own->running;
 }
 
-/* Every dump begins with this SET. A default does not count, because the owner of the database can set one. */
-static bool client_restores(const Session *s)
-{
-    bool waits = false;
-    return s->own->user_superuser && !setting_on(s->settings, SETTING_check_function_bodies) &&
-           strcmp(setting_source(s->settings, SETTING_check_function_bodies, &waits), "session") == 0;
-}
-
 static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
     f->is_lowered = parent->is_lowered;
     f->author = parent->author;
-    f->restores = parent->parent != NULL ? parent->restores : client_restores(f->session);
+    f->restores = parent->parent != NULL ? parent->restores : restoring_is_on(f->session);
     f->confined = parent->confined;
     f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;
     if (o->refreshed != 0) {

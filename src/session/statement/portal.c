@@ -5,6 +5,7 @@
  * statement begun last, which is own->live's. The others keep theirs and run under it when they are asked for more (portals_give_way, advance).
  * So a row that nobody fetches is never computed, nor locked.
  */
+#include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/access/authors.h"
 #include "session/replica/offload.h"
@@ -244,6 +245,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
 {
     AstNode *tree = p->statement->tree;
     TRY(statement_firewall_admit(s, p->statement));
+    TRY(restoring_note_statement(s, NULL));
     if (tree != NULL && tree->tag == AST_EXECUTE_STMT) {
         Statement *inner;
         SessionValue *args;
@@ -556,6 +558,7 @@ static Status begin(Session *s, Portal *p)
         session_log_statement(s, p->statement->tree, p);
     }
     audit_portal_begins(s, p);
+    TRY(restoring_note_statement(s, p->statement->tree));
     switch (p->kind) {
     case PORTAL_PLANNED:
         if (p->exec == NULL) {

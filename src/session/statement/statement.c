@@ -1,6 +1,8 @@
 /*
  * session/statement/statement.c: texts, their statements, and plans.
  */
+#include "catalog/rights/loan.h"
+#include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/access/authors.h"
 #include "session/in_use.h"
@@ -317,8 +319,19 @@ void plan_env(const Plan *p, ExecEnv *env)
     env->vector_size = p->logical->row_by_row ? 1 : env->vector_size;
 }
 
+/* The coordinator has checked the privileges, but only this group knows its own loans. */
+static Status check_loans_of_group(Session *s, const LogicalStatement *l)
+{
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        TRY(catalog_check_loans(&s->cx, &s->view, l->relations[i]->oid, s->role));
+    }
+    return ST_OK;
+}
+
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
 {
+    TRY(UNLIKELY(s->own->loaded_table != 0) ? restoring_admit_plan(s, p->logical->read_only) : ST_OK);
+    TRY(UNLIKELY(s->own->participant != NULL) && !s->superuser ? check_loans_of_group(s, p->logical) : ST_OK);
     Exec *e = wake(s, p);
     plan_env(p, env);
     if (e != NULL && exec_again(e, env)) {

@@ -1,0 +1,38 @@
+/*
+ * catalog/rights/authorship.h: the author of an object that a protected role has got from a lower role.
+ *
+ * An object's owner is the author of its code (session/access/authors.h), unless a security label names another role. Labels
+ * are rows of pg_seclabel, so a dump keeps them. They hold a role's name; pg_former_owner stands in if no lower role has it.
+ *
+ *   provider "author"        The role has written the object's code. That code is called *kept*.
+ *   provider "former_owner"  The object has no code of the role.
+ *
+ * Either label lets the role's kept code use the object as it did before. The role itself gets no right by a label.
+ */
+#ifndef RDB_CATALOG_RIGHTS_AUTHORSHIP_H
+#define RDB_CATALOG_RIGHTS_AUTHORSHIP_H
+
+#include "catalog/catalog.h"
+
+#define LABEL_AUTHOR "author"
+#define LABEL_FORMER_OWNER "former_owner"
+
+/* The author of an object in `table`. A label counts only while `owner` is protected, since a lower owner could change the code. */
+STATUS catalog_author(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid owner, Oid *out_author);
+static inline Status catalog_relation_author(Ctx *cx, CatView *v, const CatRelation *rel, Oid *out_author)
+{
+    return catalog_author(cx, v, CAT_pg_class, rel->oid, rel->owner, out_author);
+}
+/* For an author that a cache has held: pg_former_owner if the role has been dropped since. */
+STATUS catalog_current_author(Ctx *cx, CatView *v, Oid *io_author);
+
+/* Has the object, or the table of a column's sequence, a label that names the role? */
+STATUS catalog_was_owner(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid role, bool *out_was);
+/* The same, but false unless a kept routine of the role is running (CatView.former_owner). */
+STATUS catalog_uses_as_former_owner(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid role, bool *out_uses);
+
+/* `role` p NULL removes the label. The caller invalidates what caches the object. */
+STATUS catalog_set_label(Ctx *cx, CatView *v, CatAddress object, const char *provider, Str role);
+STATUS catalog_drop_labels(Ctx *cx, CatView *v, CatAddress object);
+
+#endif

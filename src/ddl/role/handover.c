@@ -1,0 +1,183 @@
+/*
+ * ddl/role/handover.c: see handover.h.
+ */
+#include "ddl/role/handover.h"
+
+#include "catalog/rights/authorship.h"
+#include "catalog/rights/role_rights.h"
+#include "catalog/upgrade/features.h"
+#include "ddl/role/gains.h"
+#include "ddl/routine/routine_ddl.h"
+
+/* ---- labels ---- */
+
+/* Indexes hold their calls as they were bound, with the authors. */
+static Status invalidate(Ddl *d, CatAddress object)
+{
+    const ObjectClass *c = object_class_of_id(object.class_id);
+    CatRow row = {0};
+    if (object.class_id == CLASS_RELATION) {
+        return catalog_touch_relation(d->cx, d->v, object.oid);
+    }
+    if (c == NULL || c->invalidate == NULL) {
+        return ST_OK;
+    }
+    TRY(object_row(d, c, object.oid, &row));
+    return row.values != NULL ? c->invalidate(d, row.values) : ST_OK;
+}
+
+static Status label(Ddl *d, CatAddress object, const char *provider, Oid role)
+{
+    CatObject named;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &named));
+    TRY(catalog_set_label(d->cx, d->v, object, provider, str_from(named.name)));
+    return invalidate(d, object);
+}
+
+static Status tell(Ddl *d, Oid author)
+{
+    CatObject role;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, author, &role));
+    session_notice(d->s, "NOTICE", ST_OK,
+                   "It does not get the rights of its new owner. pg_seclabels lists such objects.",
+                   "code of role \"%s\" keeps its author", role.name);
+    return ST_OK;
+}
+
+static Status is_protected(Ddl *d, Oid role, bool *out_is)
+{
+    RoleStanding standing;
+    TRY(catalog_role_standing(d->cx, d->v, role, &standing));
+    *out_is = standing.is_protected;
+    return ST_OK;
+}
+
+/* ---- changes of owner ---- */
+
+static bool takes_labels(CatAddress object)
+{
+    const Oid c = object.class_id;
+    return object.oid >= OID_FIRST_NORMAL && (c == CLASS_RELATION || c == CLASS_TYPE || c == CLASS_FUNCTION ||
+                                              c == CLASS_OPERATOR || c == CLASS_NAMESPACE);
+}
+
+static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gainer *who, Oid to)
+{
+    bool from_protected = false, to_protected = false, any_gains = false;
+    bool *gains = ARENA_ARRAY(d->cx->arena, bool, n + 1);
+    if (gains == NULL) {
+        return ctx_nomem(d->cx, n);
+    }
+    TRY(is_protected(d, who->author, &from_protected));
+    TRY(is_protected(d, to, &to_protected));
+    if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || (from_protected && to_protected)) {
+        return ST_OK;
+    }
+    for (size_t i = 0; i < n; i++) {
+        gains[i] = false;
+        TRY(catalog_drop_labels(d->cx, d->v, objects[i]));
+        TRY(to_protected && takes_labels(objects[i]) ? code_gains(d, objects[i], who, &gains[i]) : ST_OK);
+        any_gains |= gains[i];
+    }
+    for (size_t i = 0; any_gains && i < n; i++) {
+        const char *provider = gains[i] ? LABEL_AUTHOR : LABEL_FORMER_OWNER;
+        TRY(takes_labels(objects[i]) ? label(d, objects[i], provider, who->author) : ST_OK);
+    }
+    return any_gains ? tell(d, who->author) : ST_OK;
+}
+
+Status handover_object(Ddl *d, CatAddress object, Oid from, Oid to)
+{
+    return hand_over(d, &object, 1, &(Gainer){.author = from, .parts = PARTS_ALL, .is_named = true}, to);
+}
+
+Status handover_all(Ddl *d, const CatAddress *objects, size_t n, Oid from, Oid to)
+{
+    return hand_over(d, objects, n, &(Gainer){.author = from, .parts = PARTS_ALL}, to);
+}
+
+Status handover_copy(Ddl *d, const CatRelation *from, Oid table, uint32_t like_options)
+{
+    const CatRelation *copy = NULL;
+    Gainer who = {.parts = like_options};
+    bool from_protected = false, to_protected = false, gains = false;
+    Oid earlier = 0;
+    TRY(ddl_again(d, table, &copy));
+    TRY(catalog_relation_author(d->cx, d->v, from, &who.author));
+    TRY(is_protected(d, who.author, &from_protected));
+    TRY(is_protected(d, copy->owner, &to_protected));
+    if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || from_protected || !to_protected) {
+        return ST_OK;
+    }
+    TRY(code_gains(d, (CatAddress){CLASS_RELATION, from->oid, 0}, &who, &gains));
+    TRY(catalog_relation_author(d->cx, d->v, copy, &earlier));
+    if (!gains || earlier == who.author) {
+        return ST_OK;
+    }
+    /* Of two authors neither may get the rights of the other. */
+    const Oid author = earlier == copy->owner ? who.author : ROLE_FORMER_OWNER;
+    TRY(label(d, (CatAddress){CLASS_RELATION, table, 0}, LABEL_AUTHOR, author));
+    return tell(d, who.author);
+}
+
+Status handover_adopt(Ddl *d, CatAddress object, Oid owner)
+{
+    bool may = false;
+    Oid author = 0;
+    TRY(catalog_author(d->cx, d->v, cat_table_number(object.class_id), object.oid, owner, &author));
+    TRY(author != owner ? session_has_role(d->s, owner, &may) : ST_OK);
+    if (!may) {
+        return ST_OK;
+    }
+    TRY(catalog_set_label(d->cx, d->v, object, LABEL_AUTHOR, (Str){0}));
+    return label(d, object, LABEL_FORMER_OWNER, author);
+}
+
+Status handover_claim(Ddl *d, Oid relation, bool *out_may)
+{
+    const CatRelation *rel = NULL;
+    Oid author = 0;
+    TRY(catalog_uses_as_former_owner(d->cx, d->v, CAT_pg_class, relation, d->s->role, out_may));
+    if (!*out_may) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, relation, &rel));
+    TRY(catalog_relation_author(d->cx, d->v, rel, &author));
+    return author != d->s->role ? label(d, (CatAddress){CLASS_RELATION, relation, 0}, LABEL_AUTHOR, d->s->role) : ST_OK;
+}
+
+/* ---- SECURITY LABEL ---- */
+
+static Status check_provider(Ddl *d, Str provider)
+{
+    return str_eq(provider, STR_LIT(LABEL_AUTHOR)) || str_eq(provider, STR_LIT(LABEL_FORMER_OWNER))
+               ? ST_OK
+               : ddl_unsupported(d, -1, "SECURITY LABEL without FOR " LABEL_AUTHOR " or FOR " LABEL_FORMER_OWNER);
+}
+
+/* Taking a label away gives the code its owner's rights, and a label on a SECURITY DEFINER routine gives it the author's. */
+static Status may_label(Ddl *d, const AstSecLabelStmt *q, CatAddress object)
+{
+    bool may_gain = false;
+    TRY(object.class_id == CLASS_FUNCTION ? is_protected(d, d->s->role, &may_gain) : ST_OK);
+    return may_gain || q->label.p == NULL || d->v->former_owner != 0
+               ? ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be superuser to change this security label")
+               : ST_OK;
+}
+
+Status ddl_security_label(Ddl *d, const AstSecLabelStmt *q)
+{
+    CatAddress object = {0};
+    TRY(check_provider(d, q->provider));
+    TRY(feature_require(d->v->catalog, FEATURE_AUTHORS, "SECURITY LABEL", d->cx->err));
+    TRY(ddl_open_object(d, q->kind, q->object, &object));
+    if (!takes_labels(object) || object.sub != 0) {
+        return ddl_unsupported(d, -1, "a security label on this object");
+    }
+    if (q->label.p != NULL && (q->label.len == 0 || q->label.len > CAT_NAME_MAX)) {
+        return ddl_fail(d, -1, ST_INVALID_NAME, "a security label must be the name of a role");
+    }
+    TRY(d->s->superuser ? ST_OK : may_label(d, q, object));
+    TRY(catalog_set_label(d->cx, d->v, object, q->provider.p, q->label));
+    return invalidate(d, object);
+}

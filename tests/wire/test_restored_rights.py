@@ -1,0 +1,165 @@
+"""A dump restores although it grants last, and the code that runs meanwhile keeps nothing that it is not granted.
+
+    tests/wire/test_restored_rights.py PROGRAM
+"""
+import itertools
+import pathlib
+import subprocess
+import sys
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from protocols import sqlstate  # noqa: E402
+from server import Server  # noqa: E402
+
+# The results do not depend on the rows of base.rate, which a parallel restore may load later.
+HONEST = """
+create schema base; create schema shop authorization app; grant usage on schema base to app;
+create table base.rate (n int, hidden int) {1}; insert into base.rate values (1, 1);
+grant select (n) on base.rate to app;
+create view base.rates as select n from base.rate; grant select on base.rates to app;
+create function base.definer() returns int stable security definer return 0;
+set role app;
+create view shop.mine as select n from base.rate;
+create function shop.direct(i int) returns int immutable language plpgsql
+    as $$declare x base.rate.n%type; begin select max(n) into x from base.rate; return i; end$$;
+create function shop.by_path(i int) returns int immutable language sql set search_path = base
+    as 'select i + definer() * count(*)::int from rates';
+create function shop.bound(i int) returns int immutable return i + 0 * (select count(*)::int from shop.mine);
+create function shop.f(i int) returns int immutable security definer language plpgsql
+    as 'begin return shop.direct(shop.by_path(shop.bound(i))); end';
+create domain shop.known as int check (shop.f(value) = value);
+create table shop.checked (n int check (shop.direct(n) = shop.bound(n))) {0};
+create table shop.typed (n int, k shop.known default -1, list shop.known[] default '{{1}}') {0};
+create table shop.derived (g int generated always as (shop.f(n)) stored, n int primary key) {0};
+create table shop.indexed (n int references shop.derived) {0}; create index on shop.indexed (shop.f(n));
+create index on shop.indexed (n) where shop.by_path(n) > 1;
+create table shop.excluding (n int, exclude (shop.f(n) with =));
+create table shop.parted (n int) partition by range (shop.f(n));
+create table shop.low partition of shop.parted for values from (0) to (3);
+create table shop.high partition of shop.parted default;
+create materialized view shop.summary as select shop.f(n) as n from generate_series(1, 6) n;
+create index on shop.summary (shop.f(n));
+"""
+TABLES = "checked", "typed", "derived", "indexed", "excluding", "parted"
+# The code reads the secret only in a restore, so that its author can store a row.
+GREEDY = """
+create table public.secret (pin int, other int); insert into secret values (4711, 0);
+create function wipe() returns void security definer language sql as 'delete from public.secret';
+revoke all on function wipe from public;
+create schema shop authorization app; set role app;
+create table shop.loot (pin int); create sequence shop.counter;
+create function shop.peek() returns int language plpgsql as 'begin return (select pin from public.secret); end';
+create function shop.try(command text) returns bool language plpgsql as $$begin
+    if current_database() like 'copy%' then execute command; raise warning 'done: %', command; end if; return true;
+    exception when insufficient_privilege or read_only_sql_transaction then return true; end$$;
+create function shop.pin(int) returns int immutable language plpgsql
+    as $$declare p int; begin p := shop.peek(); raise 'undone'; exception when others then return p; end$$;
+"""
+ESCAPES = ["insert into shop.loot select pin from public.secret", "insert into shop.loot values (shop.peek())",
+           "do 'declare p int := shop.peek(); begin insert into shop.loot values (p); end'",
+           "select shop.peek(); insert into shop.loot values (1)", "create table shop.more as select shop.peek()",
+           "select setval('shop.counter', shop.peek())", "select set_config('a.b', shop.peek()::text, false)",
+           "select pg_notify('c', shop.peek()::text)", "select pg_advisory_lock(shop.peek())",
+           "select lo_create(shop.peek())", "delete from public.secret", "select from pg_authid", "select public.wipe()"]
+numbers = itertools.count()
+
+
+def tool(name: str, database: str, *arguments: str) -> str:
+    done = subprocess.run([name, "-h", server.host, "-p", str(server.port), "-U", "postgres", "-d", database,
+                           *arguments], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return done.stderr
+
+
+def new_database(kind: str, script: str = "") -> str:
+    name = f"{kind}{next(numbers)}"
+    server.connect().query(f"create database {name}")
+    server.connect("postgres", name).query(script)
+    return name
+
+
+def restored(original: str, *options: str, by: tuple[str, ...] = ()) -> tuple[str, str]:
+    """The name of the copy, and the warnings. `by` has options of pg_restore; without any, psql loads the dump."""
+    copy, file = new_database("copy"), f"{server.folder}/dump"
+    tool("pg_dump", original, "-f", file, "-Fc" if by else "-Fp", *options)
+    return copy, tool("pg_restore", copy, *by, file) if by else tool("psql", copy, "-Xv", "ON_ERROR_STOP=1", "-f", file)
+
+
+def value(connection: Any, sql: str) -> str:
+    return str(connection.query(sql)[-1].rows[0][0].decode())
+
+
+def honest(placement: str = "", of_rates: str = "") -> str:
+    return new_database("original", HONEST.format(placement, of_rates) + "".join(
+        f"insert into shop.{table} (n) select generate_series(1, 6);" for table in TABLES))
+
+
+def is_whole(copy: str) -> None:
+    app = server.connect("app", copy)
+    for table in (*TABLES, "summary"):
+        assert value(app, f"select sum(n) from shop.{table}") == "21", table
+    assert value(app, "select sum(g) from shop.derived") == "21"
+
+
+def every_form_of_a_dump_restores() -> None:
+    original = honest()
+    is_whole(restored(original, by=("-j", "3"))[0])
+    is_whole(restored(original, "--load-via-partition-root", by=("--single-transaction",))[0])
+    copy, _ = restored(original, "--rows-per-insert=4", "--on-conflict-do-nothing")
+    server.connect("postgres", copy).query("revoke all on base.rates from app")  # too late to close a table
+    assert value(server.connect("app", copy), "select sum(g) from shop.derived") == "21"
+
+
+def distributed_tables_restore() -> None:
+    is_whole(restored(honest("with (distributed_by = 'n')", "with (reference)"))[0])
+
+
+def what_is_read_goes_nowhere() -> None:
+    commands = ["select shop.peek()", *ESCAPES]
+    script = "".join(f"create table shop.t{i} (c text check (shop.try(c))); insert into shop.t{i} values ($c${sql}$c$);"
+                     for i, sql in enumerate(commands))
+    copy, warnings = restored(new_database("original", GREEDY + script))
+    assert [line.split("done: ")[1] for line in warnings.splitlines() if "done: " in line] == commands[:1], warnings
+    assert value(server.connect("app", copy), "select count(*) from shop.t0") == "1"
+
+
+def a_table_that_stores_it_waits_for_the_grant() -> None:
+    copy, _ = restored(new_database("original", GREEDY + """
+        create table shop.parent (n int, g int generated always as (shop.pin(n)) stored) partition by list (n);
+        create table shop.part partition of shop.parent default; insert into shop.part values (1);
+        create table shop.indexed as select 1 as n; create index on shop.indexed (shop.pin(n));
+        create table shop.spread (n int, g int generated always as (shop.pin(n)) stored) with (distributed_by = 'n');
+        insert into shop.spread select generate_series(1, 9); grant select (g) on shop.part to public"""))
+    app, root = server.connect("app", copy), server.connect("postgres", copy)
+    uses = ["table shop.parent", "copy shop.part to stdout", "table shop.indexed", "table shop.spread",
+            "alter table shop.part add check (g > 0)"]
+    for step in ("analyze shop.part", "grant select (other) on secret to app",
+                 "alter table secret enable row level security; grant select on secret to app"):
+        root.query(step)
+        assert [sqlstate(app, sql) for sql in uses] == ["42501"] * len(uses), step
+    assert value(app, "select count(*) from pg_stats where tablename = 'part'") == "0"
+    root.query("alter table secret disable row level security")
+    assert [sqlstate(app, sql) for sql in uses] == [""] * len(uses)
+    assert value(app, "select count(*) from shop.spread where g = 4711") == "9"
+
+
+def only_a_superusers_load_borrows() -> None:
+    database = new_database("live", GREEDY + """
+        create table shop.t (n int check (shop.peek() > 0), d int default shop.peek())""")
+    root, load = server.connect("postgres", database), "insert into shop.t values (1, 1)"
+    assert sqlstate(root, load) == "42501"
+    assert sqlstate(server.connect("app", database), f"set check_function_bodies = off; {load}") == "42501"
+    root.query("set check_function_bodies = off")
+    for sql in ("select shop.peek()", "insert into shop.t values (1)", "insert into shop.t values (1, default)",
+                "insert into shop.t values (1, shop.peek())", "update shop.t set n = 2", f"set local role app; {load}",
+                f"revoke all on secret from app; {load}"):
+        assert (sqlstate(root, load), sqlstate(root, sql)) == ("", "42501"), sql
+
+
+with Server(sys.argv[1], "--set", "debug_groups=2") as server:
+    server.connect().query("create user app")
+    tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
+            a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows)
