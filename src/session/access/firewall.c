@@ -5,6 +5,7 @@
 
 #include <openssl/sha.h>
 
+#include "catalog/upgrade/features.h"
 #include "parse/normalize.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
@@ -208,8 +209,6 @@ Status statement_firewall_admit(Session *s, Statement *st)
 
 /* ---- replication commands ---- */
 
-enum { FORMAT_OF_COMMANDS = 4 }; /* the firewall of earlier releases did not see them, so no role could learn one */
-
 static bool is_command(Str text)
 {
     static const char *const words[] = {"BASE_BACKUP",     "CREATE_REPLICATION_SLOT", "DROP_REPLICATION_SLOT",
@@ -223,12 +222,12 @@ static bool is_command(Str text)
     return false;
 }
 
-/* A role from such a release may send all commands, until it has learnt one. */
+/* A role that is older than the feature could not learn commands. It may send all, until it has learnt one. */
 static Status allow_older_role(void *arg, Ctx *cx, CatView *v)
 {
     Entry *e = arg;
-    const HeapValue role = cat_oid(e->role),
-                    formats[] = {cat_int4(FORMAT_OF_COMMANDS - 1), cat_int4(FORMAT_OF_COMMANDS)};
+    const int format = feature_format(FEATURE_LEARNT_COMMANDS);
+    const HeapValue role = cat_oid(e->role), formats[] = {cat_int4(format - 1), cat_int4(format)};
     CatRow before, upgrade, creation;
     CatRowSet learnt;
     TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[0], 1, &before));

@@ -12,6 +12,7 @@
 #include "session/audit/audit.h"
 #include "session/auth/credentials.h"
 #include "session/client_text.h"
+#include "session/engine/start_check.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
 #include "distributed/batch.h"
@@ -177,6 +178,12 @@ SettingSource server_setting_source(ServerSettings *s, SettingId id)
 unsigned engine_processors(Engine *e)
 {
     return (void)e, os_cpu_count();
+}
+
+void engine_set_start_check(Engine *e, const StartCheck *check)
+{
+    (void)e;
+    (void)check;
 }
 
 void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg)
