@@ -59,7 +59,8 @@ def no_rule_or_view_of_a_lower_role_writes_for_a_superuser() -> None:
     change = f"insert into plain {values} returning 1"
     for query in (f"explain analyze {change}", f"copy ({change}) to stdout", f"with w as ({change}) select",
                   f"create table made as with w as ({change}) select", "update invoked set username = current_user",
-                  f"do $$declare i int; begin for i in {change} loop end loop; end$$", f"prepare p as {change}; execute p"):
+                  f"do $$declare i int; begin for i in {change} loop end loop; end$$",
+                  f"prepare p as {change}; execute p"):
         fails(c, query, "42501", "permission denied to")
     sql(f"insert into trusted {values}; insert into relay select; insert into cron.job {values}")
     assert sql("select username, count(*) from cron.job group by 1 order by 1") == ["low|5", "postgres|3"]
@@ -127,7 +128,8 @@ def schedules_are_read_as_by_pg_cron() -> None:
 
 def a_look_at_a_backup_leaves_the_original_alone() -> None:
     look = "--safe-mode", "--set", "backup_schedule=", "--set", "archive_directory="
-    with Archiving(sys.argv[1]) as s, Archiving(sys.argv[1], *look) as copy, socket.create_server((s.host, 0)) as source:
+    with (Archiving(sys.argv[1]) as s, Archiving(sys.argv[1], *look) as copy,
+          socket.create_server((s.host, 0)) as source):
         backups = pathlib.Path(s.folder, "backups")
         s.start_archiving().run(
             "create extension pg_cron; select cron.schedule('@reboot', 'select')",

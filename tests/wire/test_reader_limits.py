@@ -82,6 +82,7 @@ def xml_has_limits() -> None:
                  f"<!DOCTYPE r [<!ATTLIST r {defaults}>]><r/>"):
         fails(DB, f"select xml_is_well_formed($${text}$$)", "54000")
     expect(DB, f"select xml_is_well_formed('{tag(2000)}<!--{'=' * 20000}-->{'=' * 20000}')", "t")
+    expect(DB, """select xml_is_well_formed('<!DOCTYPE r [<!ENTITY x "<b>&x;</b>">]><r>&x;</r>')""", "f")
     small = SERVER.connect("small")
     fails(small, f"select xpath_exists('concat({'string(/),' * 400}1)', xmlelement(name r, repeat('x', 100000)))",
           "53200")

@@ -118,6 +118,7 @@ enum { DEFAULTS_BYTES = 10 * 1000 * 1000, DEFAULTS_FACTOR = 4 };
 typedef struct Parsing {
     char text[MESSAGE_BYTES];
     bool no_memory;
+    bool is_malformed; /* also inside an entity, which has a parser of its own */
     bool too_many_defaults;
     size_t room_for_defaults;
     size_t declared_attributes;
@@ -136,6 +137,7 @@ static void note_error(void *parser, xmlError *error)
     }
     if (error->level == XML_ERR_FATAL) { /* Otherwise libxml2 reads on without the callbacks that can stop it. */
         ((xmlParserCtxt *)parser)->recovery = 1;
+        parsing->is_malformed = true;
     }
     parsing->no_memory |= error->code == XML_ERR_NO_MEMORY;
     if (parsing->text[0] == '\0' && error->level == XML_ERR_FATAL && error->message != NULL) {
@@ -160,7 +162,7 @@ static bool may_continue(xmlParserCtxt *parser, const xmlChar *markup)
     if (m->status == ST_OK && markup != NULL) {
         m->status = xml_limit_tags(m->cx, str_from((const char *)markup));
     }
-    if (m->status != ST_OK || !parser->wellFormed) {
+    if (m->status != ST_OK || parsing->is_malformed) {
         parser->wellFormed = 0;
         xmlStopParser(parser);
     }
@@ -263,7 +265,7 @@ static xmlDoc *read_document(Str text, Parsing *parsing)
     parser->sax->resolveEntity = NULL;
     xmlDoc *doc = xmlCtxtReadMemory(parser, text.p, (int)text.len, NULL, "UTF-8",
                                     XML_PARSE_NONET | XML_PARSE_NOENT | XML_PARSE_DTDATTR | XML_PARSE_IGNORE_ENC);
-    if (!parser->wellFormed) {
+    if (!parser->wellFormed || parsing->is_malformed) {
         xmlFreeDoc(doc);
         doc = NULL;
     }
