@@ -50,7 +50,8 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
 CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
 SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'extension_directory', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 SECRET |= {'backup_directory', 's3_ca_file', 's3_credentials_file', 's3_endpoint', 's3_sse_kms_key_id'}
-OWN_INERT = {'auto_explain.log_triggers'}
+SECRET |= {'output_plugin_libraries'}
+OWN_INERT = {'auto_explain.log_triggers', 'composite_type_mismatch', 'output_plugin_libraries'}
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
           'standard_conforming_strings', 'TimeZone'}
@@ -267,6 +268,12 @@ OWN = [
     ('event_triggers', 'bool', 'superuser', '', CLIENT, 'Lets event triggers fire.', 'on', 0, 0, None),
     ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Sets the maximum allowed duration of a transaction; 0 turns it off.', '0', 0, 2147483647, None),
 ]
+OF_LATER_MINORS = [  # PostgreSQL 15's that the installed minor release may lack
+    ('composite_type_mismatch', 'enum', 'superuser', '', 'Developer Options',
+     'Sets how version mismatches of composite values are handled.', 'error', 0, 0, 'error,warn,disabled'),
+    ('output_plugin_libraries', 'string', 'superuser', '', 'Replication / Sending Servers',
+     'Lists libraries that may be named as logical decoding output plugins.', 'pgoutput, test_decoding', 0, 0, None),
+]
 HIDDEN = [  # PostgreSQL's that its own pg_settings does not show
     ('default_with_oids', 'bool', 'user', '', 'Version and Platform Compatibility / Previous PostgreSQL Versions',
      'Is always off; old dumps set it.', 'off', 0, 0, None),
@@ -309,7 +316,7 @@ def main():
                      name not in shown_to_all))
     known = {row[0] for row in rows}
     rows += [(*own, own[0] in REPORT, own[0] in OWN_INERT or own[5] == NO_SEARCH_LIMIT, own[0] in SECRET)
-             for own in OWN + HIDDEN if own[0] not in known]
+             for own in OWN + HIDDEN + OF_LATER_MINORS if own[0] not in known]
     rows = [(*r[:7], FIXED[r[0]], FIXED[r[0]], *r[9:]) if r[0] in ('server_version_num', 'block_size') else r for r in rows]
     rows.sort(key=lambda r: r[0].lower())
     contexts = {'superuser-backend': 'SU_BACKEND', 'superuser': 'SUSET'}
