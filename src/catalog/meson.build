@@ -50,6 +50,8 @@ catalog_sources = files(
   'rights/policy.c',
   'objects/projection.c',
   'objects/publication.c',
+  'objects/oid_window.c',
+  'objects/oids.c',
   'objects/origin.c',
   'objects/subscription.c',
   'purge.c',

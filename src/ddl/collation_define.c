@@ -1,6 +1,7 @@
 /*
  * ddl/collation_define.c: CREATE COLLATION, ALTER COLLATION, and collations as a class of objects (see collation.h).
  */
+#include "catalog/objects/oids.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/collation.h"
 
@@ -209,6 +210,7 @@ static Status add_row(Ddl *d, Oid schema, Str name, const CollatorSpec *spec, He
     Oid oid = 0;
     TRY(ddl_keep_role(d, d->v->role));
     TRY(catalog_draw_oid(d->cx, d->v, &oid));
+    TRY(catalog_retire_oid(d->cx, d->v, oid));
     const HeapValue row[] = {
         [pg_collation_oid] = cat_oid(oid),
         [pg_collation_collname] = cat_str(name),

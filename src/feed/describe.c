@@ -114,7 +114,7 @@ static Status put_head(const Encoding *e)
     uint32_t n = 0;
     TRY(catalog_object(e->cx, e->view, CAT_SCHEMA, rel->schema, &schema));
     TRY(table_ancestors(e->cx, e->view, rel, &ancestors, &n));
-    put_number(e->out, rel->oid);
+    put_number(e->out, rel->oid); /* catalog/objects/oid_window.c reads it too */
     put_number(e->out, rel->is_partition && n > 0 ? ancestors[n - 1] : rel->oid);
     strbuf_putc(e->out, rel->partitioning != NULL ? 'p' : rel->kind);
     strbuf_putc(e->out, e->identity);

@@ -15,6 +15,13 @@ static int64_t bytes_of(StoreObject *o)
     return (object_page_count(o) - frozen) * PAGE_BYTES;
 }
 
+/* An empty index counts the root that it will get. Programs divide by its size, which is never 0 in PostgreSQL. */
+static int64_t index_bytes(BTree *tree)
+{
+    const int64_t bytes = bytes_of(btree_object(tree));
+    return bytes > 0 ? bytes : PAGE_BYTES;
+}
+
 /* The relation, or the table of an index; to be released. NULL: there is no such relation. */
 static Status table_of(Ctx *cx, CatView *v, Oid oid, CatRelation **out_table)
 {
@@ -42,7 +49,7 @@ static SysSizes sizes_here(const CatRelation *table, Oid oid)
     }
     sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table)) : 0;
     for (unsigned i = 0; i < table->n_indexes; i++) {
-        int64_t bytes = table->indexes[i].tree != NULL ? bytes_of(btree_object(table->indexes[i].tree)) : 0;
+        int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(table->indexes[i].tree) : 0;
         if (table->oid == oid) {
             sizes.indexes += bytes;
         } else if (table->indexes[i].oid == oid) {

@@ -1,12 +1,13 @@
 /*
  * sysinfo/statistics.c: the functions under the pg_stat_* views, and those that reset them.
  *
- * A figure is counted, or is 0 because the event cannot happen here or its timing is off, or is NULL because it has no meaning here.
+ * A figure is counted, or is 0 because the event cannot happen here or its timing is off.
  */
 #include "storage/archive/archiver.h"
 #include "storage/health.h"
 #include "sysinfo/counts.h"
 #include "sysinfo/sysinfo_int.h"
+#include "txn/table_versions.h"
 #include "types/numeric/numeric.h"
 
 #define EPOCH_2000_US INT64_C(946684800000000)
@@ -70,25 +71,26 @@ SYS_FN(live_tuples)
     return ST_OK;
 }
 
-/* A sequence has no pages. */
-static Status put_pages(SysRow *r, uint64_t pages)
+/* By rdb_storage, so that a look at all tables does not load their definitions. */
+SYS_FN(dead_tuples)
 {
+    const Oid databases[] = {r->view->database, 0};
     CatRow row = {0};
-    TRY(pages > 0 ? ST_OK : sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
-    r->value.i64 = (int64_t)pages;
-    return row.values != NULL && row.values[pg_class_relkind].u8 == 'S' ? sys_null(r) : ST_OK;
+    for (size_t i = 0; i < ARRAY_LEN(databases) && row.values == NULL; i++) {
+        const HeapValue key[] = {cat_oid(databases[i]), cat_oid(sys_oid(r, 0))};
+        TRY(cat_find_one(r->cx, r->view, rdb_storage_relation_index, key, ARRAY_LEN(key), &row));
+    }
+    const ObjId object = {row.values != NULL ? row.values[rdb_storage_object].u64 : 0};
+    r->value.i64 = (int64_t)txn_deleted_rows(catalog_txns(r->view->catalog), object);
+    return ST_OK;
 }
 
 /* All that were asked for: the views subtract those that were there. */
 SYS_FN(table_pages)
 {
     const TableCounts c = table(r);
-    return put_pages(r, c.n[RELATION_PAGES_HIT] + c.n[RELATION_PAGES_READ]);
-}
-
-SYS_FN(table_pages_hit)
-{
-    return put_pages(r, table(r).n[RELATION_PAGES_HIT]);
+    r->value.i64 = (int64_t)(c.n[RELATION_PAGES_HIT] + c.n[RELATION_PAGES_READ]);
+    return ST_OK;
 }
 
 SYS_FN(inserted_since_vacuum)
@@ -98,6 +100,7 @@ SYS_FN(inserted_since_vacuum)
     return ST_OK;
 }
 
+COUNT_FN(table_pages_hit, table(r).n[RELATION_PAGES_HIT])
 COUNT_FN(table_scans, table(r).n[RELATION_SCANS])
 COUNT_FN(table_rows_read, table(r).n[RELATION_ROWS_READ])
 COUNT_FN(table_rows_fetched, table(r).n[RELATION_ROWS_FETCHED])
@@ -163,8 +166,8 @@ SYS_FN(sessions_of_database)
 /* All databases share one file, so its failures stand in the row of what is shared. */
 SYS_FN(checksum_failures)
 {
-    r->value.i64 = (int64_t)store_health(store_of(r)).damaged_reads;
-    return sys_oid(r, 0) == 0 ? ST_OK : sys_null(r);
+    r->value.i64 = sys_oid(r, 0) == 0 ? (int64_t)store_health(store_of(r)).damaged_reads : 0;
+    return ST_OK;
 }
 
 COUNT_FN(db_commits, database(r).counts[COUNT_COMMITS])
@@ -408,7 +411,7 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_db_tuples_updated", db_rows_updated),
     SYS("pg_stat_get_db_xact_commit", db_commits),
     SYS("pg_stat_get_db_xact_rollback", db_rollbacks),
-    SYS("pg_stat_get_dead_tuples", null),
+    SYS("pg_stat_get_dead_tuples", dead_tuples),
     SYS("pg_stat_get_function_calls", null),
     SYS("pg_stat_get_function_self_time", null),
     SYS("pg_stat_get_function_total_time", null),

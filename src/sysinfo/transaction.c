@@ -1,6 +1,7 @@
 /*
  * sysinfo/transaction.c: transaction numbers, log positions, locks.
  */
+#include "catalog/frozen_xid.h"
 #include "sysinfo/sysinfo_int.h"
 #include "txn/outcome.h"
 #include "txn/replay/replay.h"
@@ -74,7 +75,8 @@ SYS_FN(xid_age)
 {
     enum { FIRST_NORMAL_XID = 3 };
     const uint32_t xid = sys_oid(r, 0);
-    r->value.i32 = xid < FIRST_NORMAL_XID ? INT32_MAX : (int32_t)((uint32_t)txn_id_or_next(r->view->txn).v - xid);
+    const int32_t age = (int32_t)((uint32_t)txn_id_or_next(r->view->txn).v - xid);
+    r->value.i32 = xid < FIRST_NORMAL_XID ? INT32_MAX : xid == CAT_FROZEN_XID ? 0 : age;
     return ST_OK;
 }
 

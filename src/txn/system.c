@@ -111,6 +111,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     u64map_init(&ts->replay, budget);
     u64map_init(&ts->losers, budget);
     u64map_init(&ts->pending_objects, budget);
+    u64map_init(&ts->deleted_rows, budget);
     u64map_init(&ts->pending_chains, budget);
     ts->stated.budget = budget;
     prepared_table_init(ts);
@@ -282,6 +283,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     u64map_done(&ts->replay);
     u64map_done(&ts->losers);
     u64map_done(&ts->pending_objects);
+    u64map_done(&ts->deleted_rows);
     u64map_done(&ts->pending_chains);
     VEC_DONE(&ts->stated);
     versions_spill_close(ts);

@@ -24,6 +24,15 @@ Status txn_table_has_versions(Ctx *cx, TxnTable *tb, bool *out_has)
     return ST_OK;
 }
 
+uint64_t txn_deleted_rows(TxnSystem *ts, ObjId table)
+{
+    uint64_t rows = 0;
+    spin_lock(&ts->marks_lock);
+    (void)u64map_get(&ts->deleted_rows, table.v, &rows);
+    spin_unlock(&ts->marks_lock);
+    return rows;
+}
+
 /* The counter is read first: a page goes on the sweep list before its version table is freed. */
 VersionsMark txn_versions_mark(const TxnTable *tb)
 {

@@ -9,6 +9,9 @@
 /* False if every snapshot, also a follower's, sees the table's newest rows. The caller keeps writers out. Reads no page. */
 STATUS txn_table_has_versions(Ctx *cx, TxnTable *tb, bool *out_has);
 
+/* The rows that were deleted or moved since the start, also by running transactions, and that purge has not removed. */
+uint64_t txn_deleted_rows(TxnSystem *ts, ObjId table);
+
 /*
  * Spares a reader of an index the table's pages. It takes a mark, reads up to 64 entries, and asks which of their rows every snapshot
  * sees: bit i stands for tids[i]. Of the others nothing is known. It must call txn_snapshot_check afterwards. Neither reads a page.

@@ -159,7 +159,7 @@ def live_rows_follow_commits():
     assert live() == 2
     admin.query("vacuum live")
     admin.query("insert into live values (3); select pg_stat_reset_single_table_counters('item'::regclass)")
-    assert table("live", "vacuum_count, n_ins_since_vacuum, (last_vacuum <= now())::int, n_dead_tup") == (1, 1, 1, None)
+    assert table("live", "vacuum_count, n_ins_since_vacuum, (last_vacuum <= now())::int") == (1, 1, 1)
 
 
 def a_transaction_sees_its_own_counts():
@@ -198,6 +198,23 @@ def explain_shows_removed_rows():
                    "create index on words using gin (w gin_trgm_ops); set enable_seqscan = off; "
                    "select * from words where w like '%abcd%' and length(w) = 4") == [
                        ("Index Recheck", 1), ("Filter", 1)]
+
+
+def dead_rows_are_counted_until_they_are_purged():
+    admin.query("create table dead (id serial primary key, n int)")
+    assert table("dead", "n_dead_tup, pg_relation_size(relid), sign(pg_indexes_size(relid))") == (0, 0, 1)
+    admin.query("insert into dead (n) select generate_series(1, 1000)")
+    worker.query("begin isolation level repeatable read; select from dead")
+    admin.query("delete from dead where id <= 300; update dead set id = -id where id > 980")
+    admin.query("begin; delete from dead; rollback")
+    assert table("dead", "n_live_tup, n_dead_tup") == (700, 320)
+    worker.query("commit")
+    deadline = time.monotonic() + 60
+    while table("dead", "n_dead_tup") != (0,):
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+    assert table("dead_id_seq", "blks_read, blks_hit", "pg_statio_user_sequences") == (0, 0)
+    assert numbers("select count(*) - count(checksum_failures) from pg_stat_database") == (0,)
 
 
 def resets_are_for_administrators():
@@ -318,6 +335,7 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         a_transaction_sees_its_own_counts,
         many_tables_in_one_session_lose_nothing,
         explain_shows_removed_rows,
+        dead_rows_are_counted_until_they_are_purged,
         resets_are_for_administrators,
         sessions_are_timed_and_their_ends_counted,
         a_clean_stop_keeps_the_counts,

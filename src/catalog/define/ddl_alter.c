@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/frozen_xid.h"
 
 enum { OID_NAMESPACE_CLASS = 2615, OID_CLASS_CLASS = 1259, OID_TYPE_CLASS = 1247 };
 
@@ -21,16 +22,20 @@ STATUS catalog_set_statistics(Ctx *cx, CatView *v, Oid oid, uint32_t pages, floa
 {
     CatRow row;
     HeapValue key = cat_oid(oid);
-    const CatSet sets[] = {{pg_class_relpages, cat_int4((int32_t)pages)}, {pg_class_reltuples, cat_float4(rows)}};
+    const CatSet sets[] = {{pg_class_relpages, cat_int4((int32_t)pages)},
+                           {pg_class_reltuples, cat_float4(rows)},
+                           {pg_class_relfrozenxid, cat_oid(CAT_FROZEN_XID)},
+                           {pg_class_relminmxid, cat_oid(CAT_MIN_MULTIXACT)}};
     Status st = cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row);
     if (st != ST_OK || row.values == NULL) {
         return st == ST_OK ? err_set(cx->err, ST_UNDEFINED_TABLE, "relation with OID %u does not exist", oid) : st;
     }
-    if (row.values[pg_class_relpages].u32 == pages && row.values[pg_class_reltuples].f32 == rows) {
+    const bool is_old = lacks_frozen_xid(&row);
+    if (!is_old && row.values[pg_class_relpages].u32 == pages && row.values[pg_class_reltuples].f32 == rows) {
         return ST_OK; /* plans that name the relation stay good */
     }
     st = cat_changed_relation(cx, v, oid);
-    return st == ST_OK ? cat_set(cx, v, CAT_pg_class, &row, sets, ARRAY_LEN(sets)) : st;
+    return st == ST_OK ? cat_set(cx, v, CAT_pg_class, &row, sets, is_old ? ARRAY_LEN(sets) : 2) : st;
 }
 
 STATUS catalog_set_type_owner(Ctx *cx, CatView *v, Oid type, Oid owner)

@@ -2,6 +2,7 @@
  * catalog/define/ddl_rows.c: rows that several changes write: pg_class, pg_attribute, pg_type, pg_attrdef.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/frozen_xid.h"
 #include "catalog/shard/oid_tape.h"
 #include "types/extensions/extension.h"
 
@@ -40,6 +41,8 @@ STATUS class_add(Ctx *cx, CatView *v, Oid oid, Oid schema, Str name, Oid row_typ
     r[pg_class_relispopulated] = cat_bool(true);
     r[pg_class_relhasrules] = cat_bool(kind == 'v' || kind == 'm');
     r[pg_class_relreplident] = cat_char(kind == 'r' || kind == 'm' ? 'd' : 'n');
+    r[pg_class_relfrozenxid] = cat_oid(relkind_has_frozen_xid(kind) ? CAT_FROZEN_XID : 0);
+    r[pg_class_relminmxid] = cat_oid(relkind_has_frozen_xid(kind) ? CAT_MIN_MULTIXACT : 0);
     Status st = cat_changed_relation(cx, v, oid);
     if (st == ST_OK) {
         st = cat_changed_name(cx, v, schema, name);

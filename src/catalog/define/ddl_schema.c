@@ -3,6 +3,8 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
+#include "catalog/frozen_xid.h"
+#include "catalog/objects/oids.h"
 #include "catalog/shard/oid_tape.h"
 #include "types/datetime/datetime.h"
 
@@ -155,8 +157,8 @@ static STATUS database_row(Ctx *cx, CatView *v, Oid oid, Str name, Oid owner)
     r[pg_database_datistemplate] = cat_bool(false);
     r[pg_database_datallowconn] = cat_bool(true);
     r[pg_database_datconnlimit] = cat_int4(-1);
-    r[pg_database_datfrozenxid] = cat_oid(3);
-    r[pg_database_datminmxid] = cat_oid(1);
+    r[pg_database_datfrozenxid] = cat_oid(CAT_FROZEN_XID);
+    r[pg_database_datminmxid] = cat_oid(CAT_MIN_MULTIXACT);
     r[pg_database_dattablespace] = cat_oid(OID_PG_DEFAULT);
     r[pg_database_datcollate] = cat_text("C");
     r[pg_database_datctype] = cat_text("C");
@@ -197,5 +199,6 @@ STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)
             st = cat_delete(cx, v, CAT_rdb_storage, &set.rows[i]);
         }
     }
+    st = st == ST_OK ? catalog_retire_oid(cx, v, oid) : st;
     return st == ST_OK ? delete_where(cx, v, pg_database_oid_index, &key, 1) : st;
 }

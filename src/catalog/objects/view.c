@@ -6,6 +6,7 @@
 #include "catalog/other_database.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/oids.h"
 #include "catalog/objects/large_object.h"
 #include "catalog/objects/search.h"
 #include "catalog/prepared.h"
@@ -13,7 +14,6 @@
 #include "types/extensions/extension.h"
 #include "txn/give_up.h"
 
-enum { OID_BATCH = 256, COUNTER_OID = 1 };
 
 STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
 {
@@ -76,6 +76,7 @@ void catalog_free(Catalog *c)
         catalog_close(c); /* there was no txn_close */
     }
     u64map_done(&c->collator_of);
+    oid_window_free(c);
     collator_set_free(c->collators);
     mutex_done(&c->databases_mutex);
     mutex_done(&c->oid_mutex);
@@ -388,72 +389,5 @@ STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
     Status st = txn_commit(cx, t, &gate);
     catalog_unblock_keys(c, strbuf_str(&hashes));
     strbuf_done(&hashes);
-    return st;
-}
-
-/* ---- OIDs ---- */
-
-/*
- * OIDs are reserved in batches by transactions of their own. They need not be durable before an OID is used: the user's
- * transaction commits later in the same log, so if it survives, so does the reservation.
- */
-STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest)
-{
-    CatRow row;
-    const HeapValue next[2] = {
-        [rdb_counter_id] = cat_int4(COUNTER_OID), [rdb_counter_value] = heap_i64((int64_t)highest + 1)};
-    Status st = cat_find_one(cx, v, rdb_counter_id_index, &next[rdb_counter_id], 1, &row);
-    if (st != ST_OK || highest < (row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL)) {
-        return st;
-    }
-    return row.values != NULL ? cat_update(cx, v, CAT_rdb_counter, &row, next)
-                              : cat_insert(cx, v, CAT_rdb_counter, next);
-}
-
-static STATUS reserve_oids(Ctx *cx, Catalog *c, CatView *v)
-{
-    CatRow row;
-    HeapValue key = cat_int4(COUNTER_OID), next[2];
-    Status st = cat_find_one(cx, v, rdb_counter_id_index, &key, 1, &row);
-    if (st != ST_OK) {
-        return st;
-    }
-    uint64_t from = row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL;
-    if (from > OID_EXTENSION_FIRST - OID_BATCH) {
-        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "no object identifiers are left");
-    }
-    next[rdb_counter_id] = key;
-    next[rdb_counter_value] = heap_i64((int64_t)(from + OID_BATCH));
-    st = row.values != NULL ? cat_update(cx, v, CAT_rdb_counter, &row, next) : cat_insert(cx, v, CAT_rdb_counter, next);
-    if (st == ST_OK) {
-        c->next_oid = from;
-        c->oid_end = from + OID_BATCH;
-    }
-    return st;
-}
-
-STATUS catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
-{
-    Status st = ST_OK;
-    if (c->is_outside_home) { /* home may give the same OID to an object of all members */
-        return whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
-    }
-    mutex_lock(&c->oid_mutex);
-    if (c->next_oid == c->oid_end) {
-        CatView v;
-        uint64_t old_next = c->next_oid, old_end = c->oid_end;
-        st = internal_begin(cx, c, 0, &v);
-        if (st == ST_OK) {
-            st = internal_end(cx, &v, reserve_oids(cx, c, &v));
-        }
-        if (st != ST_OK) { /* the commit may have failed after the batch was noted */
-            c->next_oid = old_next;
-            c->oid_end = old_end;
-        }
-    }
-    if (st == ST_OK) {
-        *out_oid = (Oid)c->next_oid++;
-    }
-    mutex_unlock(&c->oid_mutex);
     return st;
 }

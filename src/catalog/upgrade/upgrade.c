@@ -10,6 +10,7 @@
  *     can end that before the engine is open.
  */
 #include "base/try.h"
+#include "catalog/frozen_xid.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/shard/whole.h"
@@ -66,10 +67,28 @@ static Status add_foreign_key_triggers(Ctx *cx, CatView *v)
     return cat_scan(cx, v, CAT_pg_constraint, add_triggers_of, v);
 }
 
+/* A row that another transaction has changed is left to the table's next ANALYZE. */
+static Status set_frozen_xid_of(void *view, Ctx *cx, const CatRow *row)
+{
+    const CatSet sets[] = {{pg_class_relfrozenxid, cat_oid(CAT_FROZEN_XID)},
+                           {pg_class_relminmxid, cat_oid(CAT_MIN_MULTIXACT)}};
+    const Status st = lacks_frozen_xid(row) ? cat_set(cx, view, CAT_pg_class, row, sets, ARRAY_LEN(sets)) : ST_OK;
+    if (st != ST_LOCK_NOT_AVAILABLE) {
+        return st;
+    }
+    err_clear(cx->err);
+    return ST_OK;
+}
+
+static Status set_frozen_xids(Ctx *cx, CatView *v)
+{
+    return cat_scan(cx, v, CAT_pg_class, set_frozen_xid_of, v);
+}
+
 static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
     {4, "collations only on types that have them", whole_note_gathering, drop_needless_collations},
-    {5, "rules and routine bodies are stored bound", NULL, NULL},
+    {5, "rules and routine bodies are stored bound", NULL, set_frozen_xids},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 

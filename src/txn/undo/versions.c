@@ -243,25 +243,39 @@ void versions_trim(TxnSystem *ts, BufFrame *f)
 
 /* ---- pages with deletes to purge ---- */
 
+/* For statistics only: a row that finds no memory is not counted. */
+static void count_delete_locked(TxnSystem *ts, ObjId table, bool is_added)
+{
+    uint64_t rows = 0;
+    (void)u64map_get(&ts->deleted_rows, table.v, &rows);
+    if (!is_added && rows <= 1) {
+        (void)u64map_remove(&ts->deleted_rows, table.v, NULL);
+    } else {
+        (void)!u64map_put(&ts->deleted_rows, table.v, is_added ? rows + 1 : rows - 1);
+    }
+}
+
 void versions_add_delete(TxnSystem *ts, PageVersions *v)
 {
+    spin_lock(&ts->marks_lock);
+    count_delete_locked(ts, v->object.id, true);
     if (v->n_deletes++ == 0) {
-        spin_lock(&ts->marks_lock);
         v->mark_next = ts->marks;
         v->mark_prev = NULL;
         if (ts->marks != NULL) {
             ts->marks->mark_prev = v;
         }
         ts->marks = v;
-        spin_unlock(&ts->marks_lock);
     }
+    spin_unlock(&ts->marks_lock);
 }
 
 void versions_sub_delete(TxnSystem *ts, PageVersions *v)
 {
     ASSERT(v->n_deletes > 0);
+    spin_lock(&ts->marks_lock);
+    count_delete_locked(ts, v->object.id, false);
     if (--v->n_deletes == 0) {
-        spin_lock(&ts->marks_lock);
         if (v->mark_prev != NULL) {
             v->mark_prev->mark_next = v->mark_next;
         } else {
@@ -270,6 +284,6 @@ void versions_sub_delete(TxnSystem *ts, PageVersions *v)
         if (v->mark_next != NULL) {
             v->mark_next->mark_prev = v->mark_prev;
         }
-        spin_unlock(&ts->marks_lock);
     }
+    spin_unlock(&ts->marks_lock);
 }

@@ -1,0 +1,127 @@
+/*
+ * catalog/objects/oids.c: giving out OIDs (see oids.h).
+ *
+ * Counts are reserved in batches by transactions of their own. They need not be durable before an OID is used: the user's
+ * transaction commits later in the same log, so if it survives, so does the reservation.
+ */
+#include "catalog/objects/oids.h"
+
+#include "base/try.h"
+#include "catalog/catalog_int.h"
+#include "catalog/shard/whole.h"
+#include "types/extensions/extension.h"
+
+enum { OID_BATCH = 256, COUNTER_OID = 1, ROUND_OIDS = OID_EXTENSION_FIRST - OID_FIRST_NORMAL };
+
+/* ---- rdb_counter ---- */
+
+static Status read_counter(Ctx *cx, CatView *v, CatRow *out_row, uint64_t *out_count)
+{
+    const HeapValue key = cat_int4(COUNTER_OID);
+    TRY(cat_find_one(cx, v, rdb_counter_id_index, &key, 1, out_row));
+    *out_count = out_row->values != NULL ? out_row->values[rdb_counter_value].u64 : OID_FIRST_NORMAL;
+    return ST_OK;
+}
+
+static Status write_counter(Ctx *cx, CatView *v, const CatRow *row, uint64_t count)
+{
+    const HeapValue next[] = {[rdb_counter_id] = cat_int4(COUNTER_OID), [rdb_counter_value] = heap_i64((int64_t)count)};
+    return row->values != NULL ? cat_update(cx, v, CAT_rdb_counter, row, next)
+                               : cat_insert(cx, v, CAT_rdb_counter, next);
+}
+
+Status catalog_skip_oids(Ctx *cx, CatView *v, Oid highest)
+{
+    CatRow row;
+    uint64_t count = 0;
+    TRY(read_counter(cx, v, &row, &count));
+    return highest < count ? ST_OK : write_counter(cx, v, &row, (uint64_t)highest + 1);
+}
+
+Status catalog_retire_oid(Ctx *cx, CatView *v, Oid oid)
+{
+    const HeapValue row[] = {[rdb_counter_id] = cat_int4((int32_t)oid), [rdb_counter_value] = heap_i64(0)};
+    return oid >= OID_FIRST_NORMAL ? cat_insert(cx, v, CAT_rdb_counter, row) : ST_OK;
+}
+
+static Status advance_counter(Ctx *cx, CatView *v, uint64_t *out_first)
+{
+    CatRow row;
+    TRY(read_counter(cx, v, &row, out_first));
+    return write_counter(cx, v, &row, *out_first + OID_BATCH);
+}
+
+static Status reserve_batch_locked(Ctx *cx, Catalog *c)
+{
+    CatView v;
+    uint64_t first = 0;
+    TRY(ctx_poll(cx));
+    TRY(internal_begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, advance_counter(cx, &v, &first)));
+    c->next_oid = first;
+    c->oid_end = first + OID_BATCH;
+    return ST_OK;
+}
+
+/* ---- the next OID ---- */
+
+static Oid oid_of_count(uint64_t count)
+{
+    return (Oid)(OID_FIRST_NORMAL + (count - OID_FIRST_NORMAL) % ROUND_OIDS);
+}
+
+void oid_window_free(Catalog *c)
+{
+    mem_free(c->budget, c->oid_window, c->oid_window != NULL ? sizeof *c->oid_window : 0);
+}
+
+/* A window ends with its round. */
+static Status move_window(Ctx *cx, Catalog *c, OidWindow *w, uint64_t count)
+{
+    CatView v;
+    *w = (OidWindow){.first_count = count, .end_count = count, .first = oid_of_count(count)};
+    const uint32_t left = OID_EXTENSION_FIRST - w->first;
+    TRY(internal_begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, oid_window_fill(cx, &v, w)));
+    w->end_count += left < WINDOW_OIDS ? left : WINDOW_OIDS;
+    return ST_OK;
+}
+
+static Status is_in_use_locked(Ctx *cx, Catalog *c, uint64_t count, bool *out_is)
+{
+    OidWindow *w = c->oid_window = c->oid_window != NULL ? c->oid_window : mem_alloc0(c->budget, sizeof *w);
+    if (w == NULL) {
+        return ctx_nomem(cx, sizeof *w);
+    }
+    TRY(count >= w->end_count ? move_window(cx, c, w, count) : ST_OK);
+    const uint64_t at = count - w->first_count;
+    ASSERT(at < WINDOW_OIDS);
+    *out_is = (w->used[at / 64] >> at % 64 & 1) != 0;
+    return ST_OK;
+}
+
+static Status next_oid_locked(Ctx *cx, Catalog *c, Oid *out_oid)
+{
+    for (uint32_t tries = 0; tries < ROUND_OIDS; tries++) {
+        bool is_in_use = false;
+        TRY(c->next_oid == c->oid_end ? reserve_batch_locked(cx, c) : ST_OK);
+        TRY(c->next_oid >= OID_EXTENSION_FIRST ? is_in_use_locked(cx, c, c->next_oid, &is_in_use) : ST_OK);
+        const Oid oid = oid_of_count(c->next_oid++);
+        if (!is_in_use) {
+            *out_oid = oid;
+            return ST_OK;
+        }
+    }
+    return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "all object identifiers are in use");
+}
+
+Status catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+{
+    if (c->is_outside_home) { /* home may give the same OID to an object of all members */
+        return whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
+    }
+    mutex_lock(&c->oid_mutex);
+    const Status st = next_oid_locked(cx, c, out_oid);
+    mutex_unlock(&c->oid_mutex);
+    return st;
+}

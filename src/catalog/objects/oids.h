@@ -1,0 +1,32 @@
+/*
+ * catalog/objects/oids.h: the counter of OIDs, and which of them are in use.
+ *
+ * The counter has 64 bits and only rises. OIDs go round below OID_EXTENSION_FIRST, so in the first round a count is its
+ * OID. In later rounds an OID is skipped while anything in any database has it. That is found out for a *window* of OIDs
+ * at a time; the answer stays right because only the counter brings an OID into use.
+ */
+#ifndef RDB_CATALOG_OBJECTS_OIDS_H
+#define RDB_CATALOG_OBJECTS_OIDS_H
+
+#include "catalog/catalog.h"
+
+/*
+ * The OID is never given again if the view's transaction commits. For databases and collations, which every engine of a
+ * cluster remembers by their OIDs for as long as it runs. Once for each OID.
+ */
+STATUS catalog_retire_oid(Ctx *cx, CatView *v, Oid oid);
+
+/* ---- within the catalog ---- */
+
+enum { WINDOW_OIDS = 65536 };
+typedef struct OidWindow {
+    uint64_t first_count, end_count; /* of the counter; equal while nothing is known */
+    Oid first;
+    uint64_t used[WINDOW_OIDS / 64];
+} OidWindow;
+
+/* Fills `used` for the OIDs from `first` on. */
+STATUS oid_window_fill(Ctx *cx, CatView *v, OidWindow *w);
+void oid_window_free(Catalog *c);
+
+#endif
