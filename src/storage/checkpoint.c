@@ -14,6 +14,7 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/checkpointer.h"
 #include "storage/follow/follow_int.h"
 
 enum { PACE_US = 2000 };
@@ -36,7 +37,7 @@ static bool due_by_space(Store *s)
 
 void store_set_checkpoints(Store *s, uint64_t wal_bytes, int64_t every_us, bool log)
 {
-    /* Relaxed: the page writer looks at them again and again. */
+    /* Relaxed: the threads look at them again and again. */
     atomic_store_explicit(&s->checkpoint_wal_bytes, wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal->cycle_bytes, wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->checkpoint_every_us, every_us, memory_order_relaxed);
@@ -72,7 +73,7 @@ bool checkpoint_due(Store *s)
 
 static Lsn oldest_dirty(Store *s, Lsn begin)
 {
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     Lsn oldest = dirty_oldest_locked(&s->pool, begin);
     mutex_unlock(&s->writer.mutex);
     return oldest;
@@ -84,6 +85,7 @@ static bool in_a_hurry(Store *s)
     uint64_t since = wal_end(s).v - atomic_load_explicit(&s->last_checkpoint_lsn, memory_order_relaxed);
     uint64_t limit = atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed); /* a setting */
     return !s->threads_running || atomic_load_explicit(&s->stop, memory_order_acquire) || since > limit + limit / 2 ||
+           wal_length_bytes(s) > limit + limit / 2 ||
            atomic_load_explicit(&s->checkpoint_wanted, memory_order_acquire) >
                atomic_load_explicit(&s->checkpoint_done, memory_order_acquire);
 }
@@ -91,8 +93,13 @@ static bool in_a_hurry(Store *s)
 static Status write_all_before(Ctx *cx, Store *s, Lsn begin)
 {
     const uint32_t full = s->writer.batch_pages;
+    const uint64_t first_bytes = wal_length_bytes(s), first_writes = atomic_load(&s->pool.writes);
+    const uint64_t total = atomic_load(&s->pool.n_dirty);
     uint32_t written = full;
+    atomic_store(&s->checkpointer.writes_below, begin.v);
     while (written >= full || oldest_dirty(s, begin).v < begin.v) {
+        /* The page writer takes these pages first too, so its writes count. */
+        throttle_advance(s, first_bytes, atomic_load(&s->pool.writes) - first_writes, total);
         Status st = writer_batch(cx, s, begin, &written);
         if (st == ST_OK && written == 0) {
             /* What is left is latched, perhaps by somebody who waits for a clean frame: make some, look again. */
@@ -108,6 +115,7 @@ static Status write_all_before(Ctx *cx, Store *s, Lsn begin)
             os_sleep_us(PACE_US);
         }
     }
+    throttle_advance(s, first_bytes, total, total);
     return ST_OK;
 }
 
@@ -184,7 +192,7 @@ void restartpoint_offer(Store *s, const WalRecord *checkpoint_end)
     mutex_lock(&s->job_mutex);
     s->following.restart = (Restartpoint){{load_u64(body)}, {load_u64(body + 8)}, checkpoint_end->end};
     atomic_store_explicit(&s->following.restart_due, true, memory_order_relaxed); /* relaxed: under the mutex */
-    cond_signal(&s->writer_cond);
+    checkpointer_wake_locked(s);
     mutex_unlock(&s->job_mutex);
 }
 
@@ -246,6 +254,8 @@ Status checkpoint_run(Ctx *cx, Store *s)
                  (long long)(os_monotonic_us() - start_us) / 1000, (unsigned long long)(begin - last) / 1024,
                  (unsigned long long)s->control.redo_lsn);
     }
+    atomic_store(&s->checkpointer.writes_below, 0);
+    throttle_end(s);
     mutex_unlock(&s->checkpoint_mutex);
     mutex_lock(&s->job_mutex);
     if (st == ST_OK && atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed) < wanted) {
@@ -273,7 +283,7 @@ Status store_checkpoint(Ctx *cx, Store *s)
     /* Before asking: the answer may be there before we look. */
     uint64_t errors = s->checkpoint_errors;
     uint64_t mine = atomic_fetch_add_explicit(&s->checkpoint_wanted, 1, memory_order_acq_rel) + 1;
-    cond_signal(&s->writer_cond);
+    checkpointer_wake_locked(s);
     Status st = ST_OK;
     while (st == ST_OK && atomic_load_explicit(&s->checkpoint_done, memory_order_acquire) < mine &&
            s->checkpoint_errors == errors && !store_failed(s) &&

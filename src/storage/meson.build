@@ -20,6 +20,7 @@ storage_sources = files(
   'buf.c',
   'check.c',
   'checkpoint.c',
+  'checkpointer.c',
   'control.c',
   'copy/at_rest.c',
   'copy/log.c',

@@ -8,6 +8,7 @@
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
+#include "storage/checkpointer.h"
 #include "storage/follow/follow_int.h"
 #include "storage/wal_format.h"
 
@@ -179,6 +180,9 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
     Status st = store_state(s, cx->err);
     if (st == ST_OK && s->config.entry_log != NULL) {
         st = following_admit(cx, s, need);
+    }
+    if (UNLIKELY(throttle_is_on(s)) && st == ST_OK && !need->is_undo) {
+        st = throttle_wait(cx, s);
     }
     if (st == ST_OK && !need->is_undo && atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         st = store_failed_error(s, cx->err);

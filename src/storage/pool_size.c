@@ -271,7 +271,7 @@ static Status vacate_pass(Ctx *cx, Store *s, uint32_t from, uint32_t to)
         if (buf_page_id(f).v == FRAME_NO_PAGE) {
             continue;
         }
-        mutex_lock(&s->writer.mutex); /* Z2 */
+        writer_lock(s); /* Z2 */
         if (try_vacate_locked(f)) {
             mutex_unlock(&s->writer.mutex);
         } else {

@@ -248,7 +248,7 @@ static Status allocate_durably(Ctx *cx, Store *s, uint64_t offset, uint64_t byte
     if (st != ST_OK) {
         return st;
     }
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     st = file_sync(s->data, cx->err);
     if (st != ST_OK) {
         store_set_read_only(s, cx->err);
@@ -624,7 +624,7 @@ Status space_provide_extent(Ctx *cx, Store *s, uint32_t extent)
 static void punch_quietly(Store *s, uint32_t extent)
 {
     const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     const Status st = file_punch(s->data, extent * extent_bytes, extent_bytes, NULL);
     (void)st;
     mutex_unlock(&s->writer.mutex);

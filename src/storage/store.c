@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/blocks.h"
+#include "storage/checkpointer.h"
 #include "storage/damage.h"
 #include "storage/entries/entry_int.h"
 #include "storage/frozen/frozen_int.h"
@@ -170,6 +171,7 @@ static void init_locks(Store *s)
     mutex_init(&s->space.grow_mutex, RANK_SPACE_GROW);
     spin_init(&s->space.lock, RANK_SPACE);
     cond_init(&s->writer_cond);
+    cond_init(&s->checkpointer.cond);
     cond_init(&s->clean_cond);
     cond_init(&s->checkpoint_cond);
     s->space.pending.budget = s->budget;
@@ -187,7 +189,7 @@ static Status start_threads(Ctx *cx, Store *s)
     if (st == ST_OK) {
         st = os_thread_start("page-writer", writer_main, s, cx->err, &s->writer_thread);
     }
-    return st;
+    return st == ST_OK ? checkpointer_start(cx, s) : st;
 }
 
 static Status create_files(Ctx *cx, Store *s)
@@ -471,7 +473,9 @@ void store_stop_threads(Store *s)
         mutex_lock(&s->job_mutex);
         atomic_store_explicit(&s->stop, true, memory_order_release);
         cond_broadcast(&s->writer_cond);
+        cond_broadcast(&s->checkpointer.cond);
         mutex_unlock(&s->job_mutex);
+        checkpointer_join(s);
         if (s->writer_thread != NULL) {
             os_thread_join(s->writer_thread);
         }
@@ -542,6 +546,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     mutex_done(&s->job_mutex);
     mutex_done(&s->space.grow_mutex);
     cond_done(&s->writer_cond);
+    cond_done(&s->checkpointer.cond);
     cond_done(&s->clean_cond);
     cond_done(&s->checkpoint_cond);
     budget_done(&s->job_budget);

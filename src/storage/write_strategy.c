@@ -58,6 +58,17 @@ static void wait_for_batch(Store *s, uint64_t batches_seen)
     mutex_unlock(&s->job_mutex);
 }
 
+/* Commits that follow each other closely must not keep a checkpoint from its batches. */
+static bool try_lock_in_turn(Writer *wr)
+{
+    if (!mutex_try_lock(&wr->turn)) {
+        return false;
+    }
+    const bool is_locked = mutex_try_lock(&wr->mutex);
+    mutex_unlock(&wr->turn);
+    return is_locked;
+}
+
 /* Ends because a page that was written once can become dirty again only at a later LSN. */
 static void write_through(Store *s, Lsn lsn)
 {
@@ -69,7 +80,7 @@ static void write_through(Store *s, Lsn lsn)
     Status st = ST_OK;
     while (st == ST_OK && !is_in_place(s, lsn)) {
         uint64_t batches = count_read(&s->writer.batches);
-        if (!mutex_try_lock(&s->writer.mutex)) {
+        if (!try_lock_in_turn(&s->writer)) {
             wait_for_batch(s, batches);
             continue;
         }

@@ -13,12 +13,14 @@
  *     throwing a page away, for the batch to end.
  */
 #include "base/try.h"
+#include "storage/checkpointer.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/seal/encryption_int.h"
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
 enum { DW_HEAD_BYTES = 4096, WRITER_IDLE_US = 100000, REPEAT_US = 10000000 };
 enum { WRITER_REST_US = 1000000, ROUNDS_BEFORE_REST = 50 }; /* rounds in which the log has not grown */
+enum { ROUND_BATCHES = 8 }; /* of cleaning, before the other work has its turn */
 STATIC_ASSERT((int)DW_PAGES <= (int)PAGES_SEAL_MAX, "a batch is sealed by one call");
 
 static size_t batch_bytes(uint32_t pages)
@@ -55,7 +57,7 @@ static bool take_copy(Store *s, BufFrame *f, Lsn below, const PageChoice *choice
 {
     Writer *wr = &s->writer;
     uint64_t rec = atomic_load_explicit(&f->rec_lsn, memory_order_acquire);
-    if (rec == 0 || rec >= below.v) {
+    if (rec == 0 || rec >= below.v || atomic_load(&f->writing) != 0) {
         return false;
     }
     if (!frame_try_shared(f)) { /* P4 */
@@ -91,14 +93,32 @@ static void collect_range(Store *s, uint32_t from, uint32_t to, Lsn below, const
 }
 
 /* Once around the pool at most, from where the last batch ended. */
-static void collect(Store *s, Lsn below, const PageChoice *choice)
+static void collect_below(Store *s, Lsn below, const PageChoice *choice)
 {
     uint32_t start = s->writer.sweep;
     collect_range(s, start, pool_frames_made(&s->pool), below, choice);
     collect_range(s, 0, start, below, choice);
 }
 
+/* The oldest pages go first: those that a checkpoint waits for. */
+static void collect(Store *s, Lsn below, const PageChoice *choice)
+{
+    const Lsn awaited = {atomic_load(&s->checkpointer.writes_below)};
+    if (awaited.v != 0 && lsn_lt(awaited, below)) {
+        collect_below(s, awaited, choice);
+    }
+    collect_below(s, below, choice);
+}
+
 /* ---- writing ---- */
+
+/* A mutex is not fair. With `turn`, the thread that has just unlocked it queues behind the one that waits. */
+void writer_lock(Store *s)
+{
+    mutex_lock(&s->writer.turn);
+    mutex_lock(&s->writer.mutex);
+    mutex_unlock(&s->writer.turn);
+}
 
 static Lsn newest_lsn(Store *s)
 {
@@ -206,7 +226,7 @@ static Status wipe_locked(Ctx *cx, Store *s)
 
 Status dw_wipe(Ctx *cx, Store *s)
 {
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     const Status st = wipe_locked(cx, s);
     mutex_unlock(&s->writer.mutex);
     return st;
@@ -264,7 +284,7 @@ Status writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choic
 {
     const uint32_t full = s->writer.batch_pages;
     for (uint32_t written = full; written >= full;) {
-        mutex_lock(&s->writer.mutex);
+        writer_lock(s);
         TRY(batch_and_unlock(cx, s, below, choice, &written));
     }
     return ST_OK;
@@ -276,12 +296,13 @@ void writer_end_batch(Store *s)
     mutex_lock(&s->job_mutex);
     count_own(&s->writer.batches, 1);
     cond_broadcast(&s->clean_cond);
+    checkpointer_wake_locked(s);
     mutex_unlock(&s->job_mutex);
 }
 
 Status writer_batch(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
 {
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     return writer_batch_and_unlock(cx, s, below, out_written);
 }
 
@@ -297,14 +318,15 @@ Status writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written)
 
 bool writer_is_caller(const Ctx *cx, const Store *s)
 {
-    return !s->threads_running || cx == &s->writer.cx;
+    return !s->threads_running || cx == &s->writer.cx || cx == &s->checkpointer.cx;
 }
 
 Status store_help(Ctx *cx, Store *s)
 {
     uint32_t written = 0;
     Status st = store_state(s, cx->err);
-    if (st == ST_OK) {
+    /* Beside a page writer the caller does better to look again soon. */
+    if (st == ST_OK && (!s->threads_running || atomic_load(&s->stop))) {
         st = writer_batch(cx, s, LSN_MAX, &written);
     }
     if (st == ST_OK && written == 0) {
@@ -379,6 +401,7 @@ Status writer_open(Ctx *cx, Store *s)
 {
     Writer *wr = &s->writer;
     mutex_init(&wr->mutex, RANK_DOUBLEWRITE);
+    mutex_init(&wr->turn, RANK_NONE);
     err_clear(&wr->err);
     ctx_init(&wr->cx, &wr->err, &s->job_budget, NULL);
     wr->opened = true;
@@ -418,6 +441,7 @@ void writer_close(Store *s)
     if (wr->buffer != NULL) {
         vmem_free(s->budget, wr->buffer, buffer_bytes(wr));
     }
+    mutex_done(&wr->turn);
     mutex_done(&wr->mutex);
 }
 
@@ -425,6 +449,7 @@ void writer_kick(Store *s)
 {
     mutex_lock(&s->job_mutex);
     cond_signal(&s->writer_cond);
+    checkpointer_wake_locked(s);
     mutex_unlock(&s->job_mutex);
 }
 
@@ -463,6 +488,24 @@ static bool step_ok(Ctx *cx, Store *s, Status st)
     return false;
 }
 
+/* Spare segments count towards the bound on the log. Admission prepares those that it cannot do without. */
+static Status prepare_segments(Ctx *cx, Store *s)
+{
+    const uint64_t left = wal_segments_left(s);
+    return left >= 2 ? wal_prepare_ahead(cx, s->wal) : wal_prepare_segments(cx, s->wal, (unsigned)left);
+}
+
+/* The kernel reports a failed write to one sync only, and that must be the checkpoint's if the write was. */
+static Status sync_marks(Ctx *cx, Store *s)
+{
+    if (!mutex_try_lock(&s->checkpoint_mutex)) {
+        return ST_OK;
+    }
+    const Status st = marks_sync_if_due(cx, s);
+    mutex_unlock(&s->checkpoint_mutex);
+    return st;
+}
+
 /*
  * One turn of everything the page writer does; false when there is no point in another one at once. A step that fails does
  * not keep the others from their turn: on a full disk it is the checkpoint that makes room for the log.
@@ -474,20 +517,22 @@ static bool writer_round(Ctx *cx, Store *s)
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         return false;
     }
-    while (ok && written > 0 && needs_cleaning(s)) {
+    for (unsigned i = 0; i < ROUND_BATCHES && ok && written > 0 && needs_cleaning(s); i++) {
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
-    ok = step_ok(cx, s, wal_prepare_ahead(cx, s->wal)) && ok;
+    ok = step_ok(cx, s, prepare_segments(cx, s)) && ok;
     wal_note_time(s->wal);
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
     ok = step_ok(cx, s, frozen_punch_some(cx, s, &punches)) && ok;
     (void)step_ok(cx, s, encryption_work(cx, s, &converts));
-    if (checkpoint_due(s)) {
+    if (s->threads_running) {
+        checkpointer_wake(s);
+    } else if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;
     }
-    return ok && (converts || punches || (written > 0 && (needs_cleaning(s) || checkpoint_due(s))));
+    return ok && (converts || punches || (written > 0 && needs_cleaning(s)));
 }
 
 void writer_main(void *store)
@@ -500,7 +545,7 @@ void writer_main(void *store)
     while (!atomic_load_explicit(&s->stop, memory_order_acquire)) {
         mutex_unlock(&s->job_mutex);
         bool again = writer_round(&wr->cx, s);
-        (void)step_ok(&wr->cx, s, marks_sync_if_due(&wr->cx, s));
+        (void)step_ok(&wr->cx, s, sync_marks(&wr->cx, s));
         epoch_poll(s->epoch);
         const Lsn end = wal_end(s);
         const bool may_rest = s->config.write_strategy == WRITE_BACK; /* the others have write_behind_us to keep */

@@ -719,14 +719,14 @@ Status log_row_locks(Ctx *cx, Txn *t)
     return st;
 }
 
-/* The next running writer above `after`, its undo_mutex held; *out_busy: one is there but busy. */
-static Txn *next_running(TxnSystem *ts, uint64_t after, bool *out_busy)
+/* The next running writer above `after` and below `end`, its undo_mutex held; *out_busy: one is there but busy. */
+static Txn *next_running(TxnSystem *ts, uint64_t after, uint64_t end, bool *out_busy)
 {
     Txn *best = NULL;
     *out_busy = false;
     mutex_lock(&ts->mutex);
     for (Txn *t = ts->running; t != NULL; t = t->next) {
-        if (t->id.v > after && (best == NULL || t->id.v < best->id.v)) {
+        if (t->id.v > after && t->id.v < end && (best == NULL || t->id.v < best->id.v)) {
             best = t;
         }
     }
@@ -776,12 +776,14 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
 
 static Status dump_running(Ctx *cx, TxnSystem *ts, uint8_t *body, Lsn *io_needed)
 {
+    /* Later writers have all their records behind the checkpoint's begin, and under load there is always another. */
+    const uint64_t end = atomic_load(&ts->next_txn);
     uint64_t after = 0;
     for (;;) {
         bool busy;
-        Txn *t = next_running(ts, after, &busy);
+        Txn *t = next_running(ts, after, end, &busy);
         if (busy) {
-            /* Its owner may be waiting for clean frames or log room, which this very thread provides. */
+            /* Its owner may be waiting for clean frames or log room, which this thread may have to provide. */
             Status st = store_help(cx, ts->store);
             if (st != ST_OK) {
                 return st;

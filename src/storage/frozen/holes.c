@@ -106,7 +106,7 @@ Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
     }
     const Lsn lasting = lasting_end(s);
     TRY(writer_write_chosen(cx, s, lasting, &(PageChoice){.wants = holds_group})); /* N7 */
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     const Status st = raise_page_mark_locked(cx, s, lasting);
     for (; st == ST_OK && done < EXTENTS_PER_STEP && take_due(s, lasting, &extent, &pages); done++) {
         SYNC_POINT("frozen.before_punch");

@@ -48,7 +48,7 @@ static void show_progress(Conversion *c)
 static Status record_progress(Ctx *cx, Store *s)
 {
     const Conversion *c = s->conversion;
-    mutex_lock(&s->writer.mutex);
+    writer_lock(s);
     const Status st = file_sync(s->data, cx->err);
     if (st != ST_OK) {
         store_set_read_only(s, cx->err);
