@@ -1,7 +1,7 @@
 # The long runs, which CI leaves out. The top Makefile includes this file; `make help-all` lists its targets.
 
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
-        restores damage long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
+        restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
         oracle coverage-of-sql corpus corpus-hostile hostile-each coverage release-check
 
@@ -62,6 +62,9 @@ restores: all deps-test ## backups under load with DDL and kills, restored to RE
 
 damage: all deps-test ## damage a random sector, DAMAGE_ROUNDS (500) times from DAMAGE_SEED (1000) on; start, check, repair
 	tests/crash/damage_sectors.py $(BUILD)/rustdb --seed $${DAMAGE_SEED:-1000} --rounds $${DAMAGE_ROUNDS:-500}
+
+mixed-pages: all deps-test ## repair MIX_ROUNDS (1000) random mixes of older and newer pages, from MIX_SEED (1000) on
+	tests/crash/mix_pages.py $(BUILD)/rustdb --seed $${MIX_SEED:-1000} --rounds $${MIX_ROUNDS:-1000} --mixes 25
 
 long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
 	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
@@ -182,10 +185,10 @@ coverage: deps-test ## line and branch coverage of MODULES (all) by TESTS (those
 
 # The lengths of the long runs in `make release-check`, unless the environment has others.
 SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECONDS=60 REPLAY_SECONDS=60 CRASH_SECONDS=30 \
-    KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
+    KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 MIX_ROUNDS=100 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
     CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100
 RELEASE_STEPS := lint-all asan clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
-    kill-changes subscriber restores damage long-reader history past projections cluster-failover cluster-history \
+    kill-changes subscriber restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
     test-via-follower cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants \
     corpus coverage
 

@@ -14,6 +14,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/method/vectors.h"
+#include "catalog/salvage/salvage_int.h"
 #include "txn/prepared/prepared_rows.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
@@ -480,7 +481,12 @@ static Status check_named(Ctx *cx, Catalog *c, CatView *v, const TableName *name
 /* A table that cannot be read is a problem of that table; only what concerns all ends the check. */
 static bool ends_all(Status st)
 {
-    return st != ST_OK && st != ST_CORRUPTED && st != ST_INDEX_CORRUPTED && st != ST_FEATURE_NOT_SUPPORTED;
+    return st != ST_OK && !salvage_can_pass(st);
+}
+
+static bool has_enough(const CatalogCheck *check)
+{
+    return check->stops_early && check->problems > 0;
 }
 
 static Status check_or_report(Ctx *cx, Catalog *c, CatView *v, const TableName *name, const PreparedFootprint *in_doubt,
@@ -525,7 +531,7 @@ static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doub
     }
     st = cat_scan(cx, &v, CAT_rdb_storage, note_table, &names);
     TxnFresh fresh = txn_fresh_begin(v.txn);
-    for (size_t i = 0; st == ST_OK && i < names.n; i++) {
+    for (size_t i = 0; st == ST_OK && i < names.n && !has_enough(check); i++) {
         st = check_or_report(cx, c, &v, &names.v[i], in_doubt, check);
     }
     txn_fresh_end(v.txn, fresh);
@@ -598,7 +604,7 @@ Status catalog_check(Ctx *cx, Catalog *c, CatalogCheck *check)
     if (st == ST_OK) {
         st = catalog_known_objects(cx, c, &known.objects);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && !has_enough(check)) {
         TxnCheck tc = {.arg = &known, .report = report_store, .known = is_known};
         st = txn_check_store(cx, c->ts, &tc);
     }

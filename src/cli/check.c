@@ -1,5 +1,7 @@
 /*
  * cli/check.c: `rustdb check DIR`: the verifier over a data directory that nobody has open.
+ *
+ * Recovery, an upgrade and purge come before the verifier. They run on an overlay, so the directory stays as it is.
  */
 #include <string.h>
 
@@ -9,8 +11,11 @@
 #include "cli/cli_int.h"
 #include "cli/key_option.h"
 #include "cluster/node.h"
+#include "os/overlay.h"
 #include "os/thread.h"
+#include "os/tree.h"
 #include "storage/archive/backup_label.h"
+#include "storage/seal/keyring.h"
 
 static const char *dir, *verbose, *key_file;
 static const Option options[] = {
@@ -21,7 +26,7 @@ static const Option options[] = {
 const Command check_command = {
     .name = "check",
     .summary = "Verifies a data directory: pages, each index against its table, leaks.",
-    .more = "Recovers first if the server did not stop cleanly. Exit status 0 only when all is well.\n"
+    .more = "Changes no file; after a crash it recovers into $TMPDIR. Exit status 0 only when all is well.\n"
             "Of a cluster's node it verifies the log and the pages, of all its groups.",
     .options = options,
     .n_options = ARRAY_LEN(options),
@@ -49,7 +54,7 @@ typedef struct Server {
     EngineOptions options;
     CatalogCheck check;
     Error err;
-    Vfs *vfs;
+    Budget *budget;
     StrBuf keys[ARRAY_LEN(KEY_SETTINGS)];
 } Server;
 
@@ -61,7 +66,7 @@ static Status check_home(Server *s)
     for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(KEY_SETTINGS); i++) {
         st = engine_setting_text(engine, KEY_SETTINGS[i], &s->keys[i]);
     }
-    engine_close(engine, true);
+    engine_close(engine, !vfs_is_temporary(s->options.vfs));
     return st;
 }
 
@@ -80,13 +85,14 @@ static Status check_group_directory(Server *s, const char *path)
         settings[2 * (OWN_SETTINGS + i)] = KEY_SETTINGS[i];
         settings[2 * (OWN_SETTINGS + i) + 1] = s->keys[i].len > 0 ? s->keys[i].p : "";
     }
-    o.dir = path;
     o.key_home = dir;
     o.settings = settings;
     o.n_settings = ARRAY_LEN(settings) / 2;
-    TRY(engine_open(&o, &s->err, &engine));
-    const Status st = engine_check(engine, &s->check, &s->err);
-    engine_close(engine, true);
+    TRY(vfs_open_tree(s->options.vfs, path, s->budget, &s->err, &o.vfs));
+    Status st = engine_open(&o, &s->err, &engine);
+    st = st == ST_OK ? engine_check(engine, &s->check, &s->err) : st;
+    engine_close(engine, !vfs_is_temporary(s->options.vfs));
+    vfs_free(o.vfs);
     return st;
 }
 
@@ -101,8 +107,8 @@ static Status check_group(void *arg, const char *name)
     }
     (void)snprintf(group, sizeof group, "%s", name);
     (void)snprintf(path, sizeof path, "groups/%s/%s", name, BACKUP_LABEL_FILE);
-    TRY(vfs_exists(s->vfs, path, &s->err, &is_backup));
-    (void)snprintf(path, sizeof path, "%s/groups/%s", dir, name);
+    TRY(vfs_exists(s->options.vfs, path, &s->err, &is_backup));
+    (void)snprintf(path, sizeof path, "groups/%s", name);
     s->check.report = report_of_group;
     s->check.arg = group;
     const Status st = is_backup ? err_set(&s->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "its restore is not finished")
@@ -116,31 +122,26 @@ static Status check_group(void *arg, const char *name)
     return ST_OK;
 }
 
-static Status check_groups(Server *s, Budget *budget)
+static Status check_groups(Server *s)
 {
     bool has_groups = false;
-    TRY(vfs_open_dir(budget, dir, false, &s->err, &s->vfs));
-    TRY(vfs_exists(s->vfs, "groups", &s->err, &has_groups));
-    return has_groups ? vfs_list(s->vfs, "groups", check_group, s, &s->err) : ST_OK;
+    TRY(vfs_exists(s->options.vfs, "groups", &s->err, &has_groups));
+    return has_groups ? vfs_list(s->options.vfs, "groups", check_group, s, &s->err) : ST_OK;
 }
 
-static int check_server(const EngineOptions *o)
+static int check_server(const EngineOptions *o, Budget *budget)
 {
-    Server s = {.options = *o, .check = {.report = report, .progress = verbose != NULL ? progress : NULL}};
+    Server s = {.options = *o, .budget = budget, .check = {.report = report, .progress = verbose != NULL ? progress : NULL}};
     const int64_t begin_us = os_monotonic_us();
-    Budget budget;
     err_clear(&s.err);
-    budget_init(&budget, "check", NULL, 0, 0);
     for (size_t i = 0; i < ARRAY_LEN(s.keys); i++) {
-        strbuf_init(&s.keys[i], &budget);
+        strbuf_init(&s.keys[i], budget);
     }
     Status st = check_home(&s);
-    st = st == ST_OK ? check_groups(&s, &budget) : st;
-    vfs_free(s.vfs);
+    st = st == ST_OK ? check_groups(&s) : st;
     for (size_t i = 0; i < ARRAY_LEN(s.keys); i++) {
         strbuf_done(&s.keys[i]);
     }
-    budget_done(&budget);
     if (st != ST_OK) {
         return say_failed("check", &s.err);
     }
@@ -179,9 +180,65 @@ static int check_node(const EngineOptions *o)
     return EXIT_WELL;
 }
 
+static int check_directory(const EngineOptions *o, Budget *budget)
+{
+    return is_node_directory(dir) ? check_node(o) : check_server(o, budget);
+}
+
+typedef struct KeyringFile {
+    uint64_t generation; /* 0: there is none */
+    size_t bytes;
+} KeyringFile;
+
+static KeyringFile keyring_file_of(Vfs *vfs, Budget *budget)
+{
+    KeyringLabel label = {0};
+    Error err;
+    File *file = NULL;
+    uint64_t size = 0;
+    err_clear(&err);
+    const bool is_open = vfs_open(vfs, KEYRING_FILE, FILE_READONLY, &err, &file) == ST_OK;
+    char *bytes = is_open && file_size(file, &err, &size) == ST_OK && size > 0 ? mem_alloc(budget, size) : NULL;
+    const bool is_read = bytes != NULL && file_read(file, bytes, size, 0, &err) == ST_OK &&
+                         keyring_peek((Str){bytes, size}, &err, &label) == ST_OK;
+    mem_free(budget, bytes, bytes != NULL ? size : 0);
+    file_close(file);
+    return (KeyringFile){is_read ? label.generation : 0, size};
+}
+
+/* The operator who names a new first master key may discard the old one afterwards, so that change must last. */
+static int seal_with_new_key(EngineOptions o, Budget *budget)
+{
+    Error err;
+    err_clear(&err);
+    printf("The first master key is new. The directory is opened for writing, to seal its keyring with that key.\n");
+    if (vfs_open_data_dir(budget, dir, false, &err, &o.vfs) != ST_OK) {
+        return say_failed("check", &err);
+    }
+    const int status = check_directory(&o, budget);
+    vfs_free(o.vfs);
+    return status;
+}
+
+static int check_overlay(EngineOptions o, Budget *budget)
+{
+    Error err;
+    err_clear(&err);
+    if (vfs_open_overlay(budget, dir, &err, &o.vfs) != ST_OK) {
+        return say_failed("check", &err);
+    }
+    const KeyringFile before = keyring_file_of(o.vfs, budget);
+    const int status = check_directory(&o, budget);
+    const KeyringFile after = keyring_file_of(o.vfs, budget);
+    vfs_free(o.vfs);
+    const bool has_new_master = after.generation > before.generation && after.bytes == before.bytes;
+    return status == EXIT_WELL && has_new_master ? seal_with_new_key(o, budget) : status;
+}
+
 int check_main(int argc, char **argv)
 {
     ProgramLog log;
+    Budget budget;
     char key_path[PATH_MAX];
     OptionsResult r = options_parse(&check_command, argc, argv);
     if (r != OPTIONS_OK) {
@@ -190,7 +247,10 @@ int check_main(int argc, char **argv)
     program_log_init(&log, LOG_WARNING);
     /* No old audit records are removed, and no key is made. */
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
-    EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = OWN_SETTINGS + (key_file != NULL), .must_exist = true};
+    EngineOptions o = {.log = &log.log, .settings = settings, .n_settings = OWN_SETTINGS + (key_file != NULL), .must_exist = true};
     o.leaves_archive = true;
-    return is_node_directory(dir) ? check_node(&o) : check_server(&o);
+    budget_init(&budget, "check", NULL, 0, 0);
+    const int status = check_overlay(o, &budget);
+    budget_done(&budget);
+    return status;
 }

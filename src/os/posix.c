@@ -336,16 +336,16 @@ static Status posix_free_bytes(Vfs *v, Error *err, uint64_t *out_bytes)
  * An open-file-description lock: unlike a classic fcntl lock it also keeps out another open in this process and does not
  * end when that one is closed. Where the file system has none, flock, which belongs to the description as well.
  */
-static int try_lock_fd(int fd)
+static int try_lock_fd(int fd, bool is_shared)
 {
-    struct flock whole_file = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    struct flock whole_file = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
     if (fcntl(fd, F_OFD_SETLK, &whole_file) == 0) {
         return 0;
     }
     if (errno != EINVAL && errno != ENOLCK && errno != EOPNOTSUPP) {
         return errno;
     }
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    return flock(fd, (is_shared ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0 ? 0 : errno;
 }
 
 static Status lock_refused(Error *err, const File *f)
@@ -361,6 +361,16 @@ static Status lock_refused(Error *err, const File *f)
     return st;
 }
 
+Status posix_take_lock(File *f, Error *err)
+{
+    const int os_errno = try_lock_fd(f->fd, f->is_readonly);
+    if (os_errno == 0) {
+        return ST_OK;
+    }
+    const bool is_held = os_errno == EAGAIN || os_errno == EACCES || os_errno == EWOULDBLOCK;
+    return is_held ? lock_refused(err, f) : io_failed(err, f->vfs, f->path, "lock file", os_errno);
+}
+
 static Status posix_lock(Vfs *v, const char *path, Error *err, File **out_lock)
 {
     File *f = NULL;
@@ -368,10 +378,8 @@ static Status posix_lock(Vfs *v, const char *path, Error *err, File **out_lock)
     if (st != ST_OK) {
         return st;
     }
-    int os_errno = try_lock_fd(f->fd);
-    if (os_errno != 0) {
-        bool is_held = os_errno == EAGAIN || os_errno == EACCES || os_errno == EWOULDBLOCK;
-        st = is_held ? lock_refused(err, f) : io_failed(err, v, path, "lock file", os_errno);
+    st = posix_take_lock(f, err);
+    if (st != ST_OK) {
         posix_close(f);
         return st;
     }

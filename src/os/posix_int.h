@@ -1,5 +1,5 @@
 /*
- * os/posix_int.h: what the Vfs of real files (posix.c) lends to the temporary one (vfs_temporary.c).
+ * os/posix_int.h: what the Vfs of real files (posix.c) lends to the temporary one (vfs_temporary.c) and to overlay.c.
  */
 #ifndef RDB_OS_POSIX_INT_H
 #define RDB_OS_POSIX_INT_H
@@ -12,5 +12,7 @@ int posix_root_fd(const Vfs *v);
 int posix_open_for(int dir, const char *path, int flags, DescriptorUse use);
 /* Like io_failed, but ENOENT is ST_FILE_NOT_FOUND. */
 Status posix_missing_or_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno);
+/* Locks an open file until it is closed, with the statuses of vfs_lock. Those who only read the file share the lock. */
+STATUS posix_take_lock(File *f, Error *err);
 
 #endif

@@ -68,6 +68,7 @@ storage_sources = files(
   'redo.c',
   'salvage.c',
   'salvage_files.c',
+  'salvage_judge.c',
   'salvage_space.c',
   'seal/convert.c',
   'seal/convert_pages.c',

@@ -40,6 +40,9 @@ Status salvage_begin(Ctx *cx, Store *s)
     u64map_init(&v->slot_owners, s->budget);
     u64map_init(&v->headers, s->budget);
     u64map_init(&v->first_pages, s->budget);
+    u64map_init(&v->mixed, s->budget);
+    u64map_init(&v->page_claims, s->budget);
+    u64map_init(&v->extent_claims, s->budget);
     v->runs.budget = s->budget;
     s->survey = v;
     return salvage_files(cx, s);
@@ -63,6 +66,9 @@ void salvage_end(Store *s)
     u64map_done(&v->slot_owners);
     u64map_done(&v->headers);
     u64map_done(&v->first_pages);
+    u64map_done(&v->mixed);
+    u64map_done(&v->page_claims);
+    u64map_done(&v->extent_claims);
     VEC_DONE(&v->runs);
     mem_free(s->budget, v, sizeof *v);
 }
@@ -347,53 +353,11 @@ Status salvage_table_pages(Ctx *cx, Store *s, ObjId object, SalvagePageFn *fn, v
     return each_table_page(cx, s->survey, object, false, fn, arg);
 }
 
-static Status count_lost(Ctx *cx, StoreObject *o, uint64_t *io_lost)
+uint64_t salvage_count_table_pages(const Survey *v, ObjId object)
 {
-    ReadAhead ahead = {0};
-    for (uint32_t ordinal = 0; ordinal < object_page_count(o); ordinal++) {
-        PageId id;
-        BufFrame *f;
-        if (!object_page_at(o, ordinal, &id)) {
-            continue;
-        }
-        object_read_ahead(cx, o, &ahead, ordinal);
-        Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &f);
-        if (st == ST_OK) {
-            buf_unfix(f);
-        } else if (st == ST_CORRUPTED) {
-            err_clear(cx->err);
-            ++*io_lost;
-        } else {
-            return st;
-        }
+    uint64_t pages = 0;
+    for (size_t i = first_run_of(v, object); i < v->runs.n && v->runs.v[i].object == object.v; i++) {
+        pages += (uint64_t)__builtin_popcountll(v->runs.v[i].pages);
     }
-    return ST_OK;
-}
-
-/* A file that was cut short may have lost extents that had no page in use yet. */
-static bool reaches_beyond_file(const StoreObject *o, uint32_t n_extents)
-{
-    bool beyond = false;
-    for (uint32_t i = 0; i < o->n_extents; i++) {
-        beyond |= o->extents[i].extent >= n_extents;
-    }
-    for (uint32_t i = 0; i < o->n_singles; i++) {
-        beyond |= page_number(o->singles[i]) / EXTENT_PAGES >= n_extents;
-    }
-    return beyond;
-}
-
-Status salvage_judge(Ctx *cx, Store *s, ObjectRef ref, ObjectDamage *out_damage)
-{
-    StoreObject *o;
-    TRY(object_open(cx, s, ref, &o));
-    ObjectDamage d = {.map = o->mapless};
-    (void)u64map_get(&s->survey->newer_by_object, ref.id.v, &d.newer);
-    Status st = count_lost(cx, o, &d.lost);
-    d.map |= d.lost == 0 && reaches_beyond_file(o, s->survey->n_extents);
-    object_close(o);
-    if (st == ST_OK) {
-        *out_damage = d;
-    }
-    return st;
+    return pages;
 }

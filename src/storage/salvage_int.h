@@ -22,6 +22,9 @@ typedef struct Survey {
     U64Map addresses;       /* by object: its ObjectRef.header */
     U64Map slot_owners;     /* by address: the object that the page of slots names there */
     U64Map headers, first_pages;
+    U64Map mixed;              /* objects whose row groups contradict an extent map */
+    U64Map page_claims;        /* page or slot -> the undamaged object that has it; 0 for a page of slots */
+    U64Map extent_claims;      /* likewise; 0 for a shared extent */
     VEC(TableRun) runs;        /* ordered by object and extent */
     struct FoundGroup *groups; /* by extent (frozen/salvage.c) */
     Lsn newest;                /* of all pages */
@@ -41,6 +44,7 @@ void salvage_end(Store *s); /* also if there is none */
  */
 PageId salvage_header_page(const Store *s, ObjectRef ref);
 bool salvage_page_is_newer(const Store *s, PageId id);
+uint64_t salvage_count_table_pages(const Survey *v, ObjId object);
 STATUS salvage_write_all_pages(Ctx *cx, Store *s);
 
 /* salvage_files.c: makes the control file readable, and mends the sizes of files and the headers of segments. */

@@ -36,6 +36,9 @@ test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], s
 # One random sector damaged; `make damage` runs many more seeds.
 test('crash/damage_sectors', python, args: [files('damage_sectors.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
 
+# Repairs of older and newer pages mixed; `make mixed-pages` runs many more seeds.
+test('crash/mix_pages', python, args: [files('mix_pages.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
+
 # PostgreSQL subscribes while either side is killed; `make subscriber` runs many more rounds.
 test('crash/kill_subscriber', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('kill_subscriber.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)

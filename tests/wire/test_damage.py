@@ -58,6 +58,42 @@ def damaged_log_stops_the_start_until_it_is_cut(d):
     assert int(d.value(COUNT)) == ROWS + 20
 
 
+def check_changes_nothing(d):
+    """Returns the exit status."""
+    def state():
+        return digest(d), {path: path.stat().st_ctime_ns for path in [d.path(""), *d.path("").rglob("*")]}
+    before = state()
+    status = d.command("check")[0]
+    assert state() == before
+    return status
+
+
+def a_check_never_writes(d):
+    assert check_changes_nothing(d) == 0
+    d.start().run("DELETE FROM item WHERE id < 100", "DROP TABLE other")
+    open_transaction = d.connect()
+    open_transaction.query("CREATE TEMP TABLE leftover (a int); COMMIT; BEGIN; UPDATE item SET stock = 0")
+    d.run("CHECKPOINT", "CREATE TABLE later AS SELECT 1")
+    d.kill()
+    assert check_changes_nothing(d) == 0
+    break_row(d)
+    assert check_changes_nothing(d) == 1
+
+
+def a_newer_page_outlives_a_check_and_a_server_that_reads_it(d):
+    with Directory(d.program, like=d) as later:
+        later.start().run("INSERT INTO other SELECT generate_series(1, 20000)", "UPDATE item SET stock = 1 WHERE id = 1500")
+        later.stop()
+        page, = (page for page in later.pages() if page.kind == TABLE and b"label number 1500." in page.content)
+    d.overwrite("data", page.offset, page.content)
+    assert check_changes_nothing(d) == 1
+    assert "newer than the log" in error_of(d.start(), "SELECT sum(stock) FROM item")
+    d.run("INSERT INTO other SELECT generate_series(1, 60000)")
+    d.stop()
+    assert 'Table "public.item" in database "postgres" has 1 pages with changes from after' in d.repair()
+    assert d.run("SELECT count(*), min(stock) FROM item") == [(str(ROWS), "1")]
+
+
 def a_repair_begins_the_history_anew(d):
     d.start().run("ALTER TABLE item SET (history = '1 day')", "INSERT INTO item (item_label) VALUES ('one')")
     position = d.value("SELECT last_lsn FROM rustdb_event_store")
@@ -101,6 +137,7 @@ def lose_a_write_of_the_index(d, *statements):
     leaf, = (page for page in d.pages() if page.kind == INDEX and b"the first key" in page.content)
     d.start().run(*statements)
     d.stop()
+    d.start().stop()  # the next recovery begins after the changes of prepared transactions
     assert d.command("check")[0] == 0
     d.overwrite("data", leaf.offset, leaf.content)
     return d.command("check")
@@ -136,7 +173,7 @@ def all_groups_of_a_single_server_are_checked(d):
         whole.start().run("CREATE TABLE t (k int PRIMARY KEY, v text) WITH (distributed_by = 'k')",
                           "INSERT INTO t SELECT i, 'spread' || 'value' FROM generate_series(1, 100) i")
         whole.stop()
-        assert "all is well" in whole.command("check")[1]
+        assert check_changes_nothing(whole) == 0
         member.data = str(whole.path("groups/2"))
         member.break_pages(lambda page: page.kind == TABLE and b"spreadvalue" in page.content)
         status, output = whole.command("check")
@@ -411,6 +448,8 @@ def repair_asks_keeps_the_originals_and_can_be_resumed(d):
 
 TESTS = [
     damaged_log_stops_the_start_until_it_is_cut,
+    a_check_never_writes,
+    a_newer_page_outlives_a_check_and_a_server_that_reads_it,
     a_repair_begins_the_history_anew,
     a_repair_that_changes_no_row_keeps_histories_and_slots,
     rows_of_prepared_transactions_are_checked,

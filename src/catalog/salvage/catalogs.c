@@ -51,8 +51,19 @@ static Status is_duplicate(Ctx *cx, Copy *copy, const HeapValue *row, bool *out_
 
 static void note_oid(CatSalvage *s, Oid oid)
 {
-    oid = oid >= OID_ENUM_FIRST ? oid - OID_ENUM_FIRST : oid_is_of_extension(oid) ? 0 : oid;
+    oid = oid >= OID_ENUM_FIRST ? (oid - OID_ENUM_FIRST) / 2 : oid_is_of_extension(oid) ? 0 : oid;
     s->highest_oid = oid > s->highest_oid ? oid : s->highest_oid;
+}
+
+/* References count too: the row of their object, and the counter, may be on pages of an earlier time. */
+static void note_oids_of_row(CatSalvage *s, CatTableNo no, const HeapValue *row)
+{
+    const CatShape *shape = &s->catalog->shapes[no];
+    for (unsigned i = 0; i < shape->layout.n_columns; i++) {
+        if (shape->types[i].oid == OID_OID && row[i].state == HEAP_PRESENT) {
+            note_oid(s, cat_get_oid(&row[i]));
+        }
+    }
 }
 
 static Status note_database(Ctx *cx, CatSalvage *s, const HeapValue *row)
@@ -74,9 +85,7 @@ static Status copy_row(void *arg, Ctx *cx, const HeapValue *row, Tid tid)
     if (duplicate) {
         return ST_OK;
     }
-    if (strcmp(cat_column_defs[s->catalog->columns[copy->no].first].name, "oid") == 0) {
-        note_oid(s, cat_get_oid(&row[0]));
-    }
+    note_oids_of_row(s, copy->no, row);
     TRY(copy->no == CAT_pg_database ? note_database(cx, s, row) : ST_OK);
     copy->rows++;
     return fill_add(cx, copy->fill, row);
@@ -193,6 +202,10 @@ static Status report_table(Ctx *cx, const Copy *copy, const RowReader *r, Former
                        name, where, (unsigned long long)(d.lost > 0 ? d.lost : 1), consequence(copy->no));
     } else if (d.map) {
         report_lost_map(copy, name, where, former);
+    } else if (d.is_mixed || (former.known && former.n > r->rows + r->deleted)) {
+        salvage_report(s->report, loss_of(copy->no),
+                       "Catalog table \"%s\" of %s has pages of different times. Definitions may be lost or outdated.",
+                       name, where);
     }
     return ST_OK;
 }

@@ -193,6 +193,24 @@ static Status mend_all_stored(Ctx *cx, Mending *m)
     return ST_OK;
 }
 
+/* A table whose row in rdb_storage is lost is found through its own indexes. Its layouts are guessed later. */
+static Status restore_storage(void *arg, Ctx *cx, const CatRow *index_row)
+{
+    Mending *m = arg;
+    Placement p = {.database = m->view.database, .relid = cat_get_oid(&index_row->values[pg_index_indrelid])};
+    const Placement *index =
+        placement_find(m->salvage, p.database, cat_get_oid(&index_row->values[pg_index_indexrelid]));
+    if (p.relid < OID_FIRST_NORMAL || index == NULL || placement_find(m->salvage, p.database, p.relid) != NULL) {
+        return ST_OK;
+    }
+    TRY(placement_by_index(cx, m->salvage, &index->storage, &p.storage.object));
+    if (p.storage.object.id.v == 0) {
+        return ST_OK;
+    }
+    TRY(placement_put(cx, m->salvage, p));
+    return storage_add(cx, &m->view, p.database, p.relid, &p.storage, TS_NONE, NULL);
+}
+
 /* ---- removing ---- */
 
 /* By its rows alone: the relation cannot be loaded. Its pages are freed with all others that nothing names. */
@@ -361,6 +379,7 @@ static Status mend_check_count(void *arg, Ctx *cx, const CatRow *row)
 
 static Status mend_database(Ctx *cx, Mending *m)
 {
+    TRY(cat_scan(cx, &m->view, CAT_pg_index, restore_storage, m));
     TRY(mend_all_stored(cx, m));
     TRY(cat_scan(cx, &m->view, CAT_pg_index, remove_incomplete_index, m));
     TRY(cat_scan(cx, &m->view, CAT_pg_class, mend_relation, m));

@@ -23,6 +23,9 @@ Placement *placement_find(const CatSalvage *s, Oid database, Oid relid)
 Status placement_put(Ctx *cx, CatSalvage *s, Placement p)
 {
     Placement *known = placement_find(s, p.database, p.relid);
+    if (!u64map_put(&s->objects, p.storage.object.id.v, 0)) {
+        return ctx_nomem(cx, sizeof p);
+    }
     if (known != NULL) {
         *known = p;
         return ST_OK;
@@ -104,7 +107,9 @@ static Status locate(Ctx *cx, CatSalvage *s, CatTable *out_table)
 typedef struct Recovery {
     CatSalvage *salvage;
     U64Map relations; /* row address -> relation_key, of the rows that were not read */
+    U64Map moved;     /* the same, of the rows whose page was read */
     uint64_t recovered;
+    ObjId table; /* of placement_by_index */
 } Recovery;
 
 static Status note_relation(void *arg, Ctx *cx, const BTreeEntry *e)
@@ -120,10 +125,16 @@ static Status note_relation(void *arg, Ctx *cx, const BTreeEntry *e)
     }
     Status st = buf_fix(cx, r->salvage->store, tid_page(e->tid), OBJ_NONE, LATCH_SHARED, &f);
     if (st == ST_OK) {
-        const bool was_read = page_header_const(buf_page(f))->type == PAGE_TABLE; /* so the row was deleted */
+        const bool was_read = page_header_const(buf_page(f))->type == PAGE_TABLE;
+        HeapPage page;
+        unsigned slot = 0;
+        const bool is_deleted =
+            was_read && heap_open(buf_page(f), NULL, NULL, &page) == ST_OK && heap_find(&page, e->tid, &slot);
         buf_unfix(f);
-        if (was_read) {
-            return ST_OK;
+        if (was_read) { /* Purge removes the entry before the row, so without the row the two are of different times. */
+            return is_deleted || u64map_put(&r->moved, e->tid.v, relation_key(database, relid))
+                       ? ST_OK
+                       : ctx_nomem(cx, sizeof *e);
         }
     } else if (st != ST_CORRUPTED) {
         return st;
@@ -159,17 +170,24 @@ static Status find_root(Ctx *cx, Store *store, ObjectRef object, PageId *out_roo
     return st;
 }
 
+static bool is_unplaced_table(const CatSalvage *s, ObjId id)
+{
+    uint64_t unused;
+    return u64map_get(salvage_first_pages(s->store), id.v, &unused) && !u64map_get(&s->objects, id.v, &unused);
+}
+
 static Status recover_placement(void *arg, Ctx *cx, const BTreeEntry *e)
 {
     Recovery *r = arg;
     uint64_t relation;
-    if (e->key.len != OBJECT_KEY_BYTES || !u64map_get(&r->relations, e->tid.v, &relation)) {
+    const bool has_moved = u64map_get(&r->moved, e->tid.v, &relation);
+    if (e->key.len != OBJECT_KEY_BYTES || !(has_moved || u64map_get(&r->relations, e->tid.v, &relation))) {
         return ST_OK;
     }
     const ObjId id = {load_be64(e->key.p + 1) ^ (UINT64_C(1) << 63)};
     Placement p = {.database = (Oid)(relation >> 32), .relid = (Oid)relation, .layouts = heap_null()};
     p.storage.object = (ObjectRef){id, salvage_header_of(r->salvage->store, id)};
-    if (p.storage.object.header.v == 0) {
+    if (p.storage.object.header.v == 0 || (has_moved && !is_unplaced_table(r->salvage, id))) {
         return ST_OK;
     }
     r->recovered++;
@@ -196,16 +214,48 @@ static Status recover_lost_rows(Ctx *cx, CatSalvage *s, const CatTable *table, u
 {
     Recovery r = {.salvage = s};
     u64map_init(&r.relations, cx->budget);
+    u64map_init(&r.moved, cx->budget);
     Status st = each_entry(cx, &r, &table->index_storage[0], note_relation);
     if (st == ST_OK) {
         st = each_entry(cx, &r, &table->index_storage[1], recover_placement);
     }
-    salvage_report(
-        s->report, r.recovered > 0 && r.recovered >= r.relations.count ? FINDING_MENDED : FINDING_LOSS,
-        "The list of where tables and indexes are stored has lost %llu pages. Its indexes give back %llu rows.",
-        (unsigned long long)lost_pages, (unsigned long long)r.recovered);
+    if (r.moved.count > 0 || (lost_pages == 0 && r.relations.count > 0)) {
+        salvage_report(s->report, FINDING_LOSS,
+                       "The list of where tables and indexes are stored has pages of different times. "
+                       "Tables that were created in between may be lost.");
+    }
+    if (lost_pages > 0) {
+        salvage_report(
+            s->report, r.recovered > 0 && r.recovered >= r.relations.count ? FINDING_MENDED : FINDING_LOSS,
+            "The list of where tables and indexes are stored has lost %llu pages. Its indexes give back %llu rows.",
+            (unsigned long long)lost_pages, (unsigned long long)r.recovered);
+    }
+    u64map_done(&r.moved);
     u64map_done(&r.relations);
     return st;
+}
+
+static Status note_owner(void *arg, Ctx *cx, const BTreeEntry *e)
+{
+    Recovery *r = arg;
+    BufFrame *f;
+    HeapPage page;
+    unsigned slot = 0;
+    TRY(buf_fix(cx, r->salvage->store, tid_page(e->tid), OBJ_NONE, LATCH_SHARED, &f));
+    const ObjId owner = {page_header_const(buf_page(f))->object};
+    const bool has_row = heap_open(buf_page(f), NULL, NULL, &page) == ST_OK && heap_find(&page, e->tid, &slot);
+    buf_unfix(f);
+    r->table = has_row && r->table.v == 0 && is_unplaced_table(r->salvage, owner) ? owner : r->table;
+    return ST_OK;
+}
+
+Status placement_by_index(Ctx *cx, CatSalvage *s, const CatStorage *index, ObjectRef *out_table)
+{
+    Recovery r = {.salvage = s};
+    TRY(each_entry(cx, &r, index, note_owner));
+    const PageId header = salvage_header_of(s->store, r.table);
+    *out_table = (ObjectRef){header.v != 0 ? r.table : OBJ_NONE, header};
+    return ST_OK;
 }
 
 /* ---- all of them ---- */
@@ -241,7 +291,7 @@ Status placements_load(Ctx *cx, CatSalvage *s)
     TRY(salvage_judge(cx, s->store, table.storage.object, &damage));
     RowReader r = reader_of(s, table.storage.object, take_row, s);
     TRY(salvage_read_rows(cx, &r));
-    if (damage.lost > 0) {
+    if (damage.lost > 0 || table.index_storage[0].object.id.v != 0) {
         TRY(recover_lost_rows(cx, s, &table, damage.lost));
     }
     if (s->format == 0) { /* the root file is lost; the history of formats began with format 3 */

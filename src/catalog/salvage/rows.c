@@ -69,6 +69,7 @@ static Status read_slots(Ctx *cx, RowReader *r, StoreObject *table, const HeapPa
     for (unsigned slot = 0; slot < page->n_slots; slot++) {
         const HeapRow state = heap_row(page, slot);
         if (!state.used || state.deleted) {
+            r->deleted += state.used;
             continue;
         }
         const ArenaMark mark = arena_mark(cx->arena);

@@ -74,10 +74,12 @@ Status catalog_salvage(Ctx *cx, Catalog *c, TxnSystem *ts, Status (*mend_more)(v
     arena_init(&s.arena, cx->budget, PAGE_BYTES);
     u64map_init(&s.by_relation, cx->budget);
     u64map_init(&s.database_names, cx->budget);
+    u64map_init(&s.objects, cx->budget);
     u64map_init(&s.guessed, cx->budget);
     Status st = run_steps(cx, &s);
     st = st == ST_OK ? mend_more(arg, cx) : st;
     st = st == ST_OK ? free_the_rest(cx, &s) : st;
+    u64map_done(&s.objects);
     u64map_done(&s.guessed);
     u64map_done(&s.database_names);
     u64map_done(&s.by_relation);

@@ -25,6 +25,7 @@ typedef struct CatSalvage {
     int format;  /* of the catalog, as far as it is known */
     VEC(Placement) placements;
     U64Map by_relation;    /* relation_key -> index in placements */
+    U64Map objects;        /* the ids that placements name or have named */
     U64Map database_names; /* OID -> string, for reports */
     U64Map guessed;        /* relation_key of the tables whose layouts were lost */
     Oid highest_oid;       /* in use */
@@ -53,6 +54,7 @@ typedef struct RowReader {
     SalvageRowFn *fn;
     void *arg;
     uint64_t rows;       /* results: passed to fn, */
+    uint64_t deleted;    /* with a delete mark, */
     uint64_t unreadable; /* and found but not readable, such as for a lost page of a long value */
 } RowReader;
 /* All rows without a delete mark. No transaction may have uncommitted changes in the table. */
@@ -65,6 +67,8 @@ STATUS salvage_read_page(Ctx *cx, RowReader *r, PageId page);
 STATUS placements_load(Ctx *cx, CatSalvage *s);
 Placement *placement_find(const CatSalvage *s, Oid database, Oid relid); /* NULL = none; valid until the next put */
 STATUS placement_put(Ctx *cx, CatSalvage *s, Placement p);               /* adds or replaces */
+/* The table that the entries of an index lead to; OBJ_NONE if it has none, or if a placement names that table. */
+STATUS placement_by_index(Ctx *cx, CatSalvage *s, const CatStorage *index, ObjectRef *out_table);
 
 /* ---- catalogs.c ---- */
 

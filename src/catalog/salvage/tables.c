@@ -64,6 +64,10 @@ static Status report_losses(Ctx *cx, const Table *t, const ObjectDamage *d, cons
         salvage_report(report, FINDING_LOSS,
                        "Table %s has lost its page map. %llu rows were found, and no index tells whether that is all.",
                        t->name, (unsigned long long)done->kept);
+    } else if (d->newer == 0 && d->is_mixed) {
+        salvage_report(report, FINDING_LOSS,
+                       "Table %s has pages of different times, so changes may be lost. It has %llu rows.", t->name,
+                       (unsigned long long)done->kept);
     } else if (d->newer == 0) {
         salvage_report(report, FINDING_MENDED, "Table %s is rebuilt from its pages, with %llu rows.", t->name,
                        (unsigned long long)done->kept);
@@ -150,7 +154,7 @@ static Status mend_sequence(Ctx *cx, Table *t)
     if (d.map) {
         salvage_report(t->salvage->report, FINDING_OTHER_LOSS,
                        "Sequence %s has lost its position. It is left at its end; set it with setval().", t->name);
-    } else if (d.newer > 0) {
+    } else if (d.newer > 0 || d.is_mixed) {
         TRY(catalog_sequence_state(cx, &t->view, t->rel, &last, &called));
     } else {
         return ST_OK;
@@ -186,14 +190,21 @@ static Status mend_inconsistent_indexes(Ctx *cx, Table *t)
 {
     bool consistent = true;
     TRY(t->rel->n_indexes > 0 ? is_consistent(cx, t, &consistent) : ST_OK);
-    return consistent ? ST_OK : rebuild_indexes(cx, t, NULL);
+    if (consistent) {
+        return ST_OK;
+    }
+    salvage_report(t->salvage->report, FINDING_OTHER_LOSS,
+                   "Table %s does not agree with its indexes, although all their pages are intact. If the table has "
+                   "lost a write, rows are missing or outdated.",
+                   t->name);
+    return rebuild_indexes(cx, t, NULL);
 }
 
 static Status mend_inconsistent_rows(Ctx *cx, Table *t)
 {
     bool consistent;
     TRY(is_consistent(cx, t, &consistent));
-    return consistent ? ST_OK : rebuild_rows(cx, t, &(ObjectDamage){0});
+    return consistent ? ST_OK : rebuild_rows(cx, t, &(ObjectDamage){.is_mixed = true});
 }
 
 /* ---- all of them ---- */

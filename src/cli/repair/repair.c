@@ -15,6 +15,7 @@
 #include "cli/cli_int.h"
 #include "cli/key_option.h"
 #include "cli/repair/workspace.h"
+#include "os/overlay.h"
 #include "session/engine/mend.h"
 #include "storage/damage.h"
 
@@ -62,11 +63,11 @@ static void note_first_problem(void *arg, const char *text)
     (void)err_set(arg, ST_CORRUPTED, "%s", text);
 }
 
-static Status open_copy(Repair *r, Salvage *salvage, Error *err, Engine **out_engine)
+static Status open_copy(Vfs *copy, Salvage *salvage, Error *err, Engine **out_engine)
 {
     char key_path[PATH_MAX];
     const char *const settings[] = {"encryption_key_file", key_file_setting(key_file, key_path)};
-    const EngineOptions o = {.vfs = r->workspace.copy,
+    const EngineOptions o = {.vfs = copy,
                              .settings = settings,
                              .n_settings = key_file != NULL,
                              .must_exist = true,
@@ -76,17 +77,20 @@ static Status open_copy(Repair *r, Salvage *salvage, Error *err, Engine **out_en
     return engine_open(&o, err, out_engine);
 }
 
-/* As `rustdb check`; the first problem is the error. */
+/* As `rustdb check`, it changes nothing. The first problem is the error. */
 static Status verify_copy(Repair *r, Error *err)
 {
-    Engine *engine;
+    Engine *engine = NULL;
+    Vfs *overlay = NULL;
     Error problem;
-    CatalogCheck check = {.arg = &problem, .report = note_first_problem};
+    CatalogCheck check = {.arg = &problem, .report = note_first_problem, .stops_early = true};
     err_clear(&problem);
-    TRY(open_copy(r, NULL, err, &engine));
-    Status st = engine_check(engine, &check, err);
-    engine_close(engine, true);
-    if (st == ST_OK && check.problems > 0) {
+    TRY(vfs_open_overlay(r->workspace.budget, vfs_root(r->workspace.copy), err, &overlay));
+    Status st = open_copy(overlay, NULL, err, &engine);
+    st = st == ST_OK ? engine_check(engine, &check, err) : st;
+    engine_close(engine, false);
+    vfs_free(overlay);
+    if (check.problems > 0) {
         err_copy(err, &problem);
         return ST_CORRUPTED;
     }
@@ -96,7 +100,7 @@ static Status verify_copy(Repair *r, Error *err)
 static Status salvage_copy(Repair *r, Error *err)
 {
     Engine *engine;
-    TRY(open_copy(r, &r->salvage, err, &engine));
+    TRY(open_copy(r->workspace.copy, &r->salvage, err, &engine));
     Status st = engine_checkpoint(engine, err); /* engine_close would not tell of a failure */
     engine_close(engine, st == ST_OK);
     salvage_report(&r->salvage, FINDING_MENDED, "The map of free space is rebuilt.");

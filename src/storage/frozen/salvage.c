@@ -1,7 +1,7 @@
 /*
  * storage/frozen/salvage.c: which pages of a damaged store are frozen.
  *
- * An extent map that is valid tells it, provided the log is whole. Otherwise the newest row group of the extent does: each of its pages
+ * An extent map that is valid tells it, provided the log is whole and the file agrees. Otherwise the newest row group of the extent does: each of its pages
  * is taken as frozen unless the file has a later state of it. If a crash has left that row group partly written, no hole has been
  * punched for it (N7), and the pages in the file count, with those of the row group that it was to replace.
  */
@@ -122,14 +122,48 @@ static Status guess_entry(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found,
     return ST_OK;
 }
 
+/* Does the guess find rows where the map leads to a hole, to a row group that is not there, or to an older state? */
+static Status guess_finds_more(Ctx *cx, Store *s, uint32_t extent, const FoundGroup *found, const ExtentEntry *mapped,
+                               uint8_t *page, bool *out_finds)
+{
+    const ExtentEntry *guess = &found->mapped;
+    bool finds = (mapped->used & guess->used) != 0 &&
+                 !page_eq(entry_group(mapped), entry_group(&found->newest.entry)) &&
+                 !page_eq(entry_group(mapped), entry_group(&found->previous.entry));
+    for (uint64_t left = mapped->used ^ guess->used; left != 0 && !finds; left &= left - 1) {
+        const PageId id = extent_page(extent, (unsigned)__builtin_ctzll(left));
+        TRY(read_page(cx, s, id, page));
+        finds = (guess->used & page_bit(id)) != 0 ? page_all_zero(page) : page_valid(page, id);
+    }
+    *out_finds = finds;
+    return ST_OK;
+}
+
+/* A lost write leaves a map and pages that are intact, but of different times. */
+static Status verify_entry(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found, uint8_t *page)
+{
+    const ExtentEntry mapped = found->mapped;
+    bool is_mixed = false;
+    if (mapped.state != EXTENT_OWNED && mapped.state != EXTENT_FREE) {
+        return ST_OK;
+    }
+    TRY(guess_entry(cx, s, extent, found, page));
+    const uint64_t owner = mapped.state == EXTENT_OWNED ? mapped.owner : found->mapped.owner;
+    if (found->mapped.owner != owner) { /* the row group of a table that was dropped */
+        found->mapped = (ExtentEntry){0};
+    }
+    TRY(guess_finds_more(cx, s, extent, found, &mapped, page, &is_mixed));
+    found->mapped = is_mixed ? found->mapped : mapped;
+    return !is_mixed || u64map_put(&s->survey->mixed, owner, 0) ? ST_OK : ctx_nomem(cx, sizeof owner);
+}
+
 Status frozen_survey_decide(Ctx *cx, Store *s, bool is_log_whole, uint8_t *page)
 {
     Survey *v = s->survey;
     for (uint32_t extent = 0; extent < v->n_extents; extent++) {
         FoundGroup *found = &v->groups[extent];
-        if (!found->is_mapped || !is_log_whole) {
-            TRY(guess_entry(cx, s, extent, found, page));
-        }
+        TRY(found->is_mapped && is_log_whole ? verify_entry(cx, s, extent, found, page)
+                                             : guess_entry(cx, s, extent, found, page));
         const ExtentEntry *e = &found->mapped;
         if (e->state == EXTENT_OWNED && e->used != 0 && !VEC_PUSH(&v->runs, ((TableRun){e->owner, e->used, extent}))) {
             return ctx_nomem(cx, sizeof(TableRun));
