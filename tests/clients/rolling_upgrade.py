@@ -77,7 +77,8 @@ TRIALS = {
     "AUTHORS": Trial(
         "CREATE FUNCTION {0}.who() RETURNS name LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'",
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",
-        "SECURITY LABEL FOR author ON FUNCTION {0}.who IS 'pg_readonly'", "55000"),
+        """CREATE ROLE author_{0}; ALTER FUNCTION {0}.who OWNER TO author_{0}; REASSIGN OWNED BY author_{0} TO postgres;
+           SELECT 1 / ({0}.who() = 'author_{0}')::int""", None),
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 

@@ -617,14 +617,15 @@ GUARDED = """create user app; grant create on schema public to app;
     create index on t (guard(id)); insert into t values (1); grant select (id) on t to public;
     alter table t force row level security; reset role; create table kept (like t including all)"""
 LOAD = "-d postgres -c 'insert into {} values (2)'"
-# For each command of the program: its calls while the server runs, and those after it has stopped. A text says why none.
+# For each command: its calls while the server runs, and those after it has stopped. A text says why none.
 COMMANDS: dict[str, tuple[list[str], list[str]] | str] = {
     "serve": "all other cases",
     "migrate": "not covered: it runs code in PostgreSQL",
     "stress": "it has no catalog, and runs no SQL",
     "import": (["import {at} -t t {folder}/rows.csv"], []),
     "backup": (["backup {at} --to {folder}/backup"], []),
-    "restore": (["restore {at} --backup {folder}/backup -d postgres --table t", "shell {at} " + LOAD.format("t_restored"),
+    "restore": (["restore {at} --backup {folder}/backup -d postgres --table t",
+                 "shell {at} " + LOAD.format("t_restored"),
                  "restore {at} --backup {folder}/backup -d postgres --table kept",
                  "shell {at} " + LOAD.format("kept_restored"), "restore --backup {folder}/backup --data {folder}/copy"],
                 []),

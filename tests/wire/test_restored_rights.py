@@ -63,7 +63,8 @@ ESCAPES = ["insert into shop.loot select pin from public.secret", "insert into s
            "select shop.peek(); insert into shop.loot values (1)", "create table shop.more as select shop.peek()",
            "select setval('shop.counter', shop.peek())", "select set_config('a.b', shop.peek()::text, false)",
            "select pg_notify('c', shop.peek()::text)", "select pg_advisory_lock(shop.peek())",
-           "select lo_create(shop.peek())", "delete from public.secret", "select from pg_authid", "select public.wipe()"]
+           "select lo_create(shop.peek())", "delete from public.secret", "select from pg_authid",
+           "select public.wipe()"]
 numbers = itertools.count()
 
 
