@@ -98,7 +98,8 @@ def later_work(rng: random.Random) -> list[str]:
                  f"UPDATE {table} SET body = body || 'longer' WHERE id % 97 = {rng.randrange(1, 10)}",
                  f"UPDATE {table} SET id = -id WHERE id % 89 = {rng.randrange(1, 10)}",
                  f"DELETE FROM {table} WHERE id % 83 = {rng.randrange(1, 10)}"]
-    work += [f"CREATE TABLE new{n} (id serial PRIMARY KEY, body text); {insert(f'new{n}', 1, 20 * n)}" for n in range(6)]
+    work += [f"CREATE TABLE new{n} (id serial PRIMARY KEY, body text); {insert(f'new{n}', 1, 20 * n)}"
+             for n in range(6)]
     return ["SET synchronous_commit = off", *rng.sample(work, len(work) * 4 // 5)]
 
 

@@ -82,7 +82,8 @@ def a_check_never_writes(d):
 
 def a_newer_page_outlives_a_check_and_a_server_that_reads_it(d):
     with Directory(d.program, like=d) as later:
-        later.start().run("INSERT INTO other SELECT generate_series(1, 20000)", "UPDATE item SET stock = 1 WHERE id = 1500")
+        later.start().run("INSERT INTO other SELECT generate_series(1, 20000)",
+                          "UPDATE item SET stock = 1 WHERE id = 1500")
         later.stop()
         page, = (page for page in later.pages() if page.kind == TABLE and b"label number 1500." in page.content)
     d.overwrite("data", page.offset, page.content)

@@ -69,7 +69,8 @@ def has_what_a_new_directory_has(server, first_format):
         assert_same(NEW_BUILTINS, builtins(connection))
         history = rows(connection, "SELECT min(format), max(format) = rustdb_format_version() FROM rustdb_upgrades")
         assert history == [[str(first_format), "t"]], history
-        ages = rows(connection, "SELECT DISTINCT age(relfrozenxid), mxid_age(relminmxid) FROM pg_class WHERE relkind = 'r'")
+        ages = rows(connection, "SELECT DISTINCT age(relfrozenxid), mxid_age(relminmxid) "
+                    "FROM pg_class WHERE relkind = 'r'")
         assert ages == [["0", "0"]], ages
         without_triggers = rows(connection, "SELECT conname FROM pg_constraint c WHERE contype = 'f' "
                                 "AND (SELECT count(*) FROM pg_trigger WHERE tgconstraint = c.oid) <> 4")

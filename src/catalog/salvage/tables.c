@@ -41,8 +41,10 @@ static Status count_former_rows(Ctx *cx, const Table *t, uint64_t *out_rows)
         ObjectDamage d;
         TRY(salvage_judge(cx, t->salvage->store, x->ref.object, &d));
         if (x->valid && x->predicate == NULL && x->sections == NULL && !object_is_damaged(&d)) {
-            TRY(btree_check(cx, x->tree, &check));
-            *out_rows = check.entries;
+            const Status st = btree_check(cx, x->tree, &check); /* it may lead to pages that its map lacks */
+            TRY(salvage_can_pass(st) ? ST_OK : st);
+            err_clear(cx->err);
+            *out_rows = st == ST_OK && check.problems == 0 ? check.entries : 0;
         }
     }
     return ST_OK;
