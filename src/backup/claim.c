@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "os/file_id.h"
 #include "os/thread.h"
+#include "s3/location.h"
 #include "storage/archive/side_file.h"
 
 typedef struct Owner {
@@ -119,5 +120,8 @@ Status claim_renew(Ctx *cx, const Claim *claim)
     os_random_bytes(&tokens.next, sizeof tokens.next);
     TRY(save(cx, tokens_file(claim, &self), &tokens, sizeof tokens));
     self.token = tokens.next;
-    return save(cx, owner_file(claim), &self, sizeof self);
+    const Status st = save(cx, owner_file(claim), &self, sizeof self);
+    TRY(location_keeps_object(claim->folder, st) ? ST_OK : st); /* the previous token stays valid */
+    err_clear(cx->err);
+    return ST_OK;
 }

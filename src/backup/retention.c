@@ -9,6 +9,19 @@
 #include "storage/archive/side_file.h"
 #include "storage/archive/upkeep.h"
 
+/* Sets the first refusal of a bucket aside, so that a locked object does not keep older ones from being removed. */
+static Status defer_refusal(Ctx *cx, const Vfs *vfs, Status st, Error *io_refusal)
+{
+    if (!location_keeps_object(vfs, st)) {
+        return st;
+    }
+    if (io_refusal->status == ST_OK) {
+        err_copy(io_refusal, cx->err);
+    }
+    err_clear(cx->err);
+    return ST_OK;
+}
+
 /* ---- the archive ---- */
 
 static Status prune_group(Ctx *cx, Vfs *archive, Vfs *backup, uint32_t group)
@@ -22,15 +35,16 @@ static Status prune_group(Ctx *cx, Vfs *archive, Vfs *backup, uint32_t group)
     return st;
 }
 
-static Status prune_all_groups(Ctx *cx, Vfs *archive, Vfs *folder, const SeriesEntry *oldest)
+static Status prune_all_groups(Ctx *cx, Vfs *archive, Vfs *folder, const SeriesEntry *oldest, Error *io_refusal)
 {
     GroupNumbers groups = {.budget = cx->budget};
     Vfs *backup = NULL;
-    TRY(archive_prune_own(cx, archive, &oldest->info.label));
+    TRY(defer_refusal(cx, archive, archive_prune_own(cx, archive, &oldest->info.label), io_refusal));
     TRY(series_open_files(cx, folder, oldest, &backup));
     Status st = backup_list_groups(cx, backup, &groups);
     for (size_t i = 0; st == ST_OK && i < groups.n; i++) {
         st = backup_name_group(prune_group(cx, archive, backup, groups.v[i]), groups.v[i], cx->err);
+        st = defer_refusal(cx, archive, st, io_refusal);
     }
     VEC_DONE(&groups);
     vfs_free(backup);
@@ -66,9 +80,9 @@ Status series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, cons
 {
     for (size_t i = 0; i < series->n; i++) {
         const SeriesEntry *e = &series->v[i];
-        TRY(e->state == SERIES_UNFINISHED && strcmp(e->name, before_name) < 0
-                ? location_remove_folder(cx, folder, e->name)
-                : ST_OK);
+        const Status st = e->state == SERIES_UNFINISHED && strcmp(e->name, before_name) < 0 ? location_remove_folder(cx, folder, e->name) : ST_OK;
+        TRY(location_keeps_object(folder, st) ? ST_OK : st);
+        err_clear(cx->err);
     }
     return ST_OK;
 }
@@ -76,6 +90,32 @@ Status series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, cons
 static bool is_expired(const SeriesEntry *entry, int64_t kept_full_us)
 {
     return entry->state == SERIES_COMPLETE && entry->info.full_us < kept_full_us;
+}
+
+/* Of a cold backup only the name is known, which has its time. The oldest that is kept must be full, or it needs them. */
+static bool is_removed(const SeriesEntry *entry, int64_t kept_full_us, const SeriesEntry *oldest_kept)
+{
+    return entry->state == SERIES_COLD ? oldest_kept->info.depth == 0 && strcmp(entry->name, oldest_kept->name) < 0 : is_expired(entry, kept_full_us);
+}
+
+/* A backup that the bucket keeps also keeps the rest of its chain (R4). */
+static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, int64_t kept_full_us, const SeriesEntry *oldest_kept, Log *log, Error *io_refusal)
+{
+    int64_t locked_full_us = -1;
+    for (size_t i = series->n; i-- > 0;) {
+        const SeriesEntry *e = &series->v[i];
+        if (!is_removed(e, kept_full_us, oldest_kept) || e->info.full_us == locked_full_us) {
+            continue;
+        }
+        const Status st = remove_complete(cx, folder, e);
+        TRY(defer_refusal(cx, folder, st, io_refusal));
+        if (st == ST_OK) {
+            log_line(log, LOG_INFO, "backup \"%s\" has expired, and is removed", e->name);
+        } else {
+            locked_full_us = e->info.full_us;
+        }
+    }
+    return ST_OK;
 }
 
 Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log)
@@ -89,20 +129,20 @@ Status series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_u
     for (size_t i = series->n; i-- > 0;) {
         const SeriesEntry *e = &series->v[i];
         kept_full_us = e >= needed && is_expired(e, kept_full_us) ? e->info.full_us : kept_full_us;
-        has_expired |= is_expired(e, kept_full_us);
         oldest_kept = e->state == SERIES_COMPLETE && !is_expired(e, kept_full_us) ? e : oldest_kept;
+    }
+    for (size_t i = 0; i < series->n; i++) {
+        has_expired |= is_removed(&series->v[i], kept_full_us, oldest_kept);
     }
     if (!has_expired) {
         return ST_OK;
     }
+    Error refusal;
+    err_clear(&refusal);
     TRY(verify(cx, folder, needed)); /* R3 */
-    TRY(archive != NULL ? prune_all_groups(cx, archive, folder, oldest_kept)
-                        : ST_OK); /* first, so that a failure is repeated */
-    for (size_t i = series->n; i-- > 0;) {
-        if (is_expired(&series->v[i], kept_full_us)) {
-            TRY(remove_complete(cx, folder, &series->v[i]));
-            log_line(log, LOG_INFO, "backup \"%s\" has expired, and is removed", series->v[i].name);
-        }
-    }
-    return ST_OK;
+    /* The log goes first, so that a failure is repeated. */
+    TRY(archive != NULL ? prune_all_groups(cx, archive, folder, oldest_kept, &refusal) : ST_OK);
+    TRY(remove_expired(cx, folder, series, kept_full_us, oldest_kept, log, &refusal));
+    err_copy(cx->err, &refusal);
+    return refusal.status;
 }

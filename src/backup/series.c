@@ -86,9 +86,9 @@ static Status read_entry(const Listing *l, SeriesEntry *io_entry)
         vfs_free(own);
     }
     const bool is_unreadable = st == ST_CORRUPTED || st == ST_FEATURE_NOT_SUPPORTED;
-    TRY(is_unreadable || st == ST_END || st == ST_FILE_NOT_FOUND ? ST_OK : st);
+    TRY(is_unreadable || st == S3_COLD || st == ST_END || st == ST_FILE_NOT_FOUND ? ST_OK : st);
     err_clear(l->cx->err);
-    io_entry->state = st == ST_OK ? SERIES_COMPLETE : is_unreadable ? SERIES_UNREADABLE : SERIES_UNFINISHED;
+    io_entry->state = st == ST_OK ? SERIES_COMPLETE : st == S3_COLD ? SERIES_COLD : is_unreadable ? SERIES_UNREADABLE : SERIES_UNFINISHED;
     return ST_OK;
 }
 

@@ -11,7 +11,7 @@
 
 #include "backup/packed/packed.h"
 
-typedef enum SeriesState { SERIES_COMPLETE, SERIES_UNFINISHED, SERIES_UNREADABLE } SeriesState;
+typedef enum SeriesState { SERIES_COMPLETE, SERIES_UNFINISHED, SERIES_UNREADABLE, SERIES_COLD } SeriesState;
 
 enum { SERIES_NAME_BYTES = 256 };
 
@@ -35,7 +35,10 @@ STATUS series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **o
 
 /* For the scheduled backups of one history. */
 STATUS series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, const char *before_name);
-/* Removes the backups, and the log of `archive` unless that is NULL, which no restore to `since_us` or later needs. */
+/*
+ * Removes the backups, and the log of `archive` unless that is NULL, which no restore to `since_us` or later needs. If a bucket
+ * refuses to remove some, it goes on with the others, and then fails with that refusal.
+ */
 STATUS series_expire(Ctx *cx, Vfs *folder, const Series *series, int64_t since_us, Vfs *archive, Log *log);
 
 #endif

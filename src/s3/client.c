@@ -5,7 +5,7 @@
 
 #include "os/process.h"
 #include "s3/s3_int.h"
-#include "settings/settings.h"
+#include "settings/value.h"
 
 enum { TEXTS_BYTES = 512, ATTEMPTS = 8 };
 
@@ -28,6 +28,10 @@ S3Config s3_config_of_settings(ServerSettings *settings, const char *data_direct
                       .region = server_setting(settings, SETTING_s3_region).s,
                       .credentials_file = server_setting(settings, SETTING_s3_credentials_file).s,
                       .ca_file = server_setting(settings, SETTING_s3_ca_file).s,
+.addressing_style = server_setting(settings, SETTING_s3_addressing_style).s,
+.storage_class = server_setting(settings, SETTING_s3_storage_class).s,
+.encryption = server_setting(settings, SETTING_s3_server_side_encryption).s,
+.kms_key_id = server_setting(settings, SETTING_s3_sse_kms_key_id).s,
                       .directory = str_from(data_directory)};
 }
 
@@ -49,7 +53,7 @@ static Status keep_path(Ctx *cx, S3Client *c, Str directory, Str name, const cha
 
 static Status use_aws(Ctx *cx, S3Client *c)
 {
-    c->is_aws = true;
+    c->addressing = S3_IN_HOST_IF_PLAIN;
     c->scheme = "https://";
     c->path = "";
     c->host =
@@ -75,6 +79,34 @@ static Status use_endpoint(Ctx *cx, S3Client *c, Str endpoint)
     return keep(cx, c, host, &c->host);
 }
 
+/* The value of a variable must be one that its setting takes. */
+static Status keep_option(Ctx *cx, S3Client *c, SettingId id, Str given, const char *variable, const char **out_value)
+{
+    Str value = either(given, s3_variable(variable));
+    StrBuf canonical;
+    strbuf_init(&canonical, cx->budget);
+    Status st = setting_check(&setting_defs[id], &value, &canonical, cx->err);
+    st = st == ST_OK ? keep(cx, c, value, out_value) : st;
+    strbuf_done(&canonical);
+    return st;
+}
+
+static Status keep_options(Ctx *cx, S3Client *c, const S3Config *config)
+{
+    const char *style = "";
+    TRY(keep_option(cx, c, SETTING_s3_addressing_style, config->addressing_style, "RUSTDB_S3_ADDRESSING_STYLE", &style));
+    TRY(keep_option(cx, c, SETTING_s3_storage_class, config->storage_class, "RUSTDB_S3_STORAGE_CLASS", &c->storage_class));
+    TRY(keep_option(cx, c, SETTING_s3_server_side_encryption, config->encryption, "RUSTDB_S3_SERVER_SIDE_ENCRYPTION", &c->encryption));
+    TRY(keep_option(cx, c, SETTING_s3_sse_kms_key_id, config->kms_key_id, "RUSTDB_S3_SSE_KMS_KEY_ID", &c->kms_key_id));
+    if (style[0] != '\0') {
+        c->addressing = strcmp(style, "path") == 0 ? S3_IN_PATH : S3_IN_HOST;
+    }
+    if (c->kms_key_id[0] != '\0' && c->encryption[0] == '\0') {
+        c->encryption = "aws:kms";
+    }
+    return ST_OK;
+}
+
 static Status configure(Ctx *cx, S3Client *c, const S3Config *config)
 {
     const Str endpoint =
@@ -88,6 +120,7 @@ static Status configure(Ctx *cx, S3Client *c, const S3Config *config)
     TRY(keep_path(cx, c, config->directory, config->credentials_file, &c->credentials_file));
     TRY(keep_path(cx, c, config->directory, either(config->ca_file, s3_variable("AWS_CA_BUNDLE")), &c->ca_file));
     TRY(endpoint.len > 0 ? use_endpoint(cx, c, endpoint) : use_aws(cx, c));
+    TRY(keep_options(cx, c, config));
     return libcurl_load(cx->err, &c->curl);
 }
 

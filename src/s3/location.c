@@ -306,3 +306,36 @@ Status location_remove_folder(Ctx *cx, Vfs *parent, const char *name)
     }
     return s3_list(&a.cx, a.client, a.address, S3_ALL_LEVELS, remove_object, &a);
 }
+
+static Status remove_objects(Ctx *cx, Arena *texts, const Bucket *b, const char *const *names, size_t n)
+{
+    const char *addresses[S3_BATCH_MAX] = {0};
+    for (size_t i = 0; i < n; i++) {
+        addresses[i] = arena_printf(texts, "%s/%s", b->head.root, names[i]);
+        TRY(addresses[i] != NULL ? ST_OK : ctx_nomem(cx, PATH_MAX));
+    }
+    return s3_delete_batch(cx, b->client, addresses, n);
+}
+
+Status location_remove_files(Ctx *cx, Vfs *folder, const char *const *names, size_t n)
+{
+    ASSERT(n <= S3_BATCH_MAX);
+    if (location_is_bucket(folder)) {
+        Arena texts;
+        arena_init(&texts, cx->budget, PATH_MAX);
+        const Status st = remove_objects(cx, &texts, (const Bucket *)folder, names, n);
+        arena_done(&texts);
+        return st;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const Status st = vfs_unlink(folder, names[i], cx->err);
+        TRY(st == ST_FILE_NOT_FOUND ? ST_OK : st);
+        err_clear(cx->err);
+    }
+    return ST_OK;
+}
+
+bool location_keeps_object(const Vfs *vfs, Status st)
+{
+    return location_is_bucket(vfs) && (st == S3_LOCKED || st == ST_INSUFFICIENT_PRIVILEGE);
+}

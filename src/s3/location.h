@@ -23,6 +23,10 @@ STATUS location_open_folder(Ctx *cx, Vfs *parent, const char *name, bool create,
 STATUS location_open_like(Ctx *cx, Vfs *other, const char *location, Vfs **out_vfs);
 /* Removes a folder with all in it. A missing one is no error. */
 STATUS location_remove_folder(Ctx *cx, Vfs *parent, const char *name);
+/* Removes up to S3_BATCH_MAX files, in a bucket all at once. A missing one is no error. */
+STATUS location_remove_files(Ctx *cx, Vfs *folder, const char *const *names, size_t n);
+/* Whether `st` is a bucket's refusal to remove or replace an object. Some services report a lock as any other denial. */
+bool location_keeps_object(const Vfs *vfs, Status st);
 
 bool location_is_bucket(const Vfs *vfs);
 /* Its address, or its absolute path, which may lie in `buffer`. */

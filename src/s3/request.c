@@ -1,5 +1,5 @@
 /*
- * s3/request.c: one request: its URL and headers, its attempts, and what their outcomes mean.
+ * s3/request.c: a request: its URL and headers, its attempts, and what their outcomes mean.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +11,8 @@ enum {
     TRANSFER_BUFFER_BYTES = 256 << 10,
     INTERRUPT_LOOK_MS = 50,
     CONNECT_S = 10,
-    STALL_S = 30, /* without a byte */
+    STALL_US = 30 * 1000 * 1000, /* without a byte */
+    ATTEMPT_S_MAX = 3600,
     CLEANUP_S = 2,
     FIRST_PAUSE_US = 100 * 1000,
     REPEAT_US_MAX = 60 * 1000 * 1000, /* after the first failure */
@@ -35,11 +36,13 @@ typedef struct Call {
     S3Connection *connection;
     S3Request *request;
     StrBuf host, path, query, url;
+    bool accepts_gzip;
 
     /* Of the present attempt. */
     StrBuf headers, answer;
     struct curl_slist *header_list;
-    bool is_signed;
+    bool is_signed, is_running;
+    int64_t moved_bytes, moved_us; /* in both directions; when that count has last changed */
     size_t range_done;
     CURLcode code;
     char cause[CURL_ERROR_SIZE];
@@ -53,10 +56,9 @@ Status s3_request_failed(Ctx *cx, const S3Request *request, const char *cause)
 
 /* ---- what is sent ---- */
 
-/* The certificate of AWS does not cover a bucket with a dot. */
 static bool is_in_host(const S3Client *client, Str bucket)
 {
-    return client->is_aws && strspn(bucket.p, "abcdefghijklmnopqrstuvwxyz0123456789-") == bucket.len;
+    return client->addressing == S3_IN_HOST || (client->addressing == S3_IN_HOST_IF_PLAIN && strspn(bucket.p, "abcdefghijklmnopqrstuvwxyz0123456789-") == bucket.len);
 }
 
 static void write_query(const S3Request *r, StrBuf *out)
@@ -79,13 +81,14 @@ static Status make_url(Call *c)
         return err_set(c->cx->err, ST_INVALID_PARAMETER_VALUE, "address \"%s\" names a bucket, not an object",
                        r->address);
     }
+    strbuf_puts(&c->path, c->client->path);
     if (is_in_host(c->client, a.bucket)) {
         strbuf_printf(&c->host, "%.*s.", (int)a.bucket.len, a.bucket.p);
     } else {
-        strbuf_printf(&c->path, "%s/%.*s", c->client->path, (int)a.bucket.len, a.bucket.p);
+        strbuf_printf(&c->path, "/%.*s", (int)a.bucket.len, a.bucket.p);
     }
     strbuf_puts(&c->host, c->client->host);
-    strbuf_puts(&c->path, r->is_for_bucket && c->path.len > 0 ? "" : "/");
+    strbuf_puts(&c->path, r->is_for_bucket && !is_in_host(c->client, a.bucket) ? "" : "/");
     s3_escape(r->is_for_bucket ? STR_LIT("") : a.key, true, &c->path);
     write_query(r, &c->query);
     strbuf_printf(&c->url, "%s%s%s%s%s", c->client->scheme, c->host.p, c->path.p, c->query.len > 0 ? "?" : "",
@@ -95,12 +98,17 @@ static Status make_url(Call *c)
 
 static Status add_signature(Call *c)
 {
-    const S3Signing signing = {c->request->method, c->host.p,         c->path.p, c->query.p,
-                               c->request->body,   c->client->region, time(NULL)};
+    const S3Request *r = c->request;
+    S3Signing signing = {r->method, c->host.p, c->path.p, c->query.p, r->body, c->client->region, .time = time(NULL)};
+    if (r->creates_object) {
+        signing.encryption = c->client->encryption;
+        signing.kms_key_id = c->client->kms_key_id;
+        signing.storage_class = r->is_small_object ? NULL : c->client->storage_class;
+    }
     S3Credentials credentials;
     Status st = s3_credentials_read(c->cx, c->client->credentials_file, &credentials);
     c->is_signed = st == ST_OK && credentials.id[0] != '\0';
-    if (c->is_signed) {
+    if (st == ST_OK) {
         st = s3_sign(c->cx, &signing, &credentials, &c->headers);
     }
     explicit_bzero(&credentials, sizeof credentials);
@@ -122,6 +130,12 @@ static Status make_headers(Call *c)
     }
     if (has_body(r)) {
         strbuf_printf(&c->headers, "content-type: application/octet-stream%c", '\0');
+    }
+    if (strcmp(r->method, "PUT") == 0) {
+        s3_add_checksum(r->body, &c->headers);
+    }
+    if (c->accepts_gzip) {
+        strbuf_printf(&c->headers, "accept-encoding: gzip%c", '\0');
     }
     TRY(c->headers.failed ? ctx_nomem(c->cx, c->headers.len) : ST_OK);
     for (const char *line = c->headers.p; line < c->headers.p + c->headers.len; line += strlen(line) + 1) {
@@ -146,6 +160,13 @@ static const char *header(const Call *c, const char *name)
     struct curl_header *found = NULL;
     return c->curl->easy_header(c->connection->easy, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value
                                                                                                      : "";
+}
+
+static curl_off_t count_of(const Call *c, CURLINFO what)
+{
+    curl_off_t count = -1;
+    (void)c->curl->easy_getinfo(c->connection->easy, what, &count);
+    return count;
 }
 
 /* CURLOPT_WRITEFUNCTION. Returning 0 ends the transfer. */
@@ -180,9 +201,7 @@ static bool set_options(Call *c)
                    {CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1},
                    {CURLOPT_NOBODY, strcmp(r->method, "HEAD") == 0},
                    {CURLOPT_CONNECTTIMEOUT, CONNECT_S},
-                   {CURLOPT_LOW_SPEED_LIMIT, 1},
-                   {CURLOPT_LOW_SPEED_TIME, STALL_S},
-                   {CURLOPT_TIMEOUT, r->is_cleanup ? CLEANUP_S : 0},
+                   {CURLOPT_TIMEOUT, r->is_cleanup ? CLEANUP_S : ATTEMPT_S_MAX},
                    {CURLOPT_BUFFERSIZE, TRANSFER_BUFFER_BYTES},
                    {CURLOPT_POSTFIELDSIZE, (long)r->body.len}};
     const struct {
@@ -210,17 +229,61 @@ static bool set_options(Call *c)
     return is_set;
 }
 
-static Status await_transfer(Call *c)
+/* The speed limit of libcurl is an average, which the few blanks of a slow completion do not reach. */
+static bool has_stalled(Call *c)
 {
-    CURLM *multi = c->connection->multi;
-    int running = 0, queued = 0;
-    while (c->curl->multi_perform(multi, &running) == CURLM_OK && running > 0 &&
-           c->curl->multi_poll(multi, NULL, 0, INTERRUPT_LOOK_MS, NULL) == CURLM_OK) {
-        TRY(ctx_interrupted(c->cx));
+    const int64_t bytes = count_of(c, CURLINFO_SIZE_DOWNLOAD_T) + count_of(c, CURLINFO_SIZE_UPLOAD_T) + (http_status(c) != 0);
+    if (bytes != c->moved_bytes) {
+        c->moved_bytes = bytes;
+        c->moved_us = os_monotonic_us();
     }
-    const CURLMsg *message = c->curl->multi_info_read(multi, &queued);
-    c->code = message != NULL ? message->data.result : CURLE_FAILED_INIT;
-    return c->answer.failed ? ctx_nomem(c->cx, c->answer.len) : ST_OK;
+    return os_monotonic_us() - c->moved_us > STALL_US;
+}
+
+static void end_transfer(Call *c, CURLcode code)
+{
+    c->code = c->is_running ? code : c->code;
+    c->is_running = false;
+}
+
+/* Returns whether any transfer still runs. */
+static bool note_ends(CURLM *multi, Call *calls, size_t n)
+{
+    bool any_runs = false;
+    int queued = 0;
+    for (const CURLMsg *message; (message = calls->curl->multi_info_read(multi, &queued)) != NULL;) {
+        for (Call *c = calls; c < calls + n; c++) {
+            if (c->connection->easy == message->easy_handle) {
+                end_transfer(c, message->data.result);
+            }
+        }
+    }
+    for (Call *c = calls; c < calls + n; c++) {
+        if (c->is_running && has_stalled(c)) {
+            end_transfer(c, CURLE_OPERATION_TIMEDOUT);
+        }
+        any_runs |= c->is_running;
+    }
+    return any_runs;
+}
+
+static Status transfer(CURLM *multi, Call *calls, size_t n)
+{
+    const Libcurl *curl = calls->curl;
+    int running = 0;
+    for (Call *c = calls; c < calls + n; c++) {
+        TRY(make_headers(c));
+        if (!set_options(c) || curl->multi_add_handle(multi, c->connection->easy) != CURLM_OK) {
+            return s3_request_failed(c->cx, c->request, "libcurl has refused the request");
+        }
+        c->is_running = true;
+        c->moved_us = os_monotonic_us();
+    }
+    while (curl->multi_perform(multi, &running) == CURLM_OK && note_ends(multi, calls, n) &&
+           curl->multi_poll(multi, NULL, 0, INTERRUPT_LOOK_MS, NULL) == CURLM_OK) {
+        TRY(ctx_interrupted(calls->cx));
+    }
+    return ST_OK;
 }
 
 static void forget_attempt(Call *c)
@@ -236,19 +299,22 @@ static void forget_attempt(Call *c)
     c->cause[0] = '\0';
 }
 
-/* Fails only for a cause on this side. */
-static Status attempt(Call *c)
+/* One attempt of each call, all at once. Fails only for a cause on this side. */
+static Status attempt(Call *calls, size_t n)
 {
-    const S3Connection *connection = c->connection;
-    TRY(ctx_interrupted(c->cx));
-    TRY(make_headers(c));
-    if (!set_options(c) || c->curl->multi_add_handle(connection->multi, connection->easy) != CURLM_OK) {
-        return s3_request_failed(c->cx, c->request, "libcurl has refused the request");
+    CURLM *multi = calls->connection->multi;
+    TRY(ctx_interrupted(calls->cx));
+    const Status st = transfer(multi, calls, n);
+    for (Call *c = calls; c < calls + n; c++) {
+        end_transfer(c, CURLE_FAILED_INIT);
+        (void)c->curl->multi_remove_handle(multi, c->connection->easy);
     }
-    const Status st = await_transfer(c);
-    (void)c->curl->multi_remove_handle(connection->multi, connection->easy);
-    c->document = st == ST_OK && c->code == CURLE_OK ? s3_xml_parse(strbuf_str(&c->answer)) : NULL;
-    return st;
+    TRY(st);
+    for (Call *c = calls; c < calls + n; c++) {
+        TRY(c->answer.failed ? ctx_nomem(c->cx, c->answer.len) : ST_OK);
+        c->document = c->code == CURLE_OK ? s3_xml_parse(strbuf_str(&c->answer)) : NULL;
+    }
+    return ST_OK;
 }
 
 /* ---- its outcome ---- */
@@ -257,8 +323,19 @@ static Status attempt(Call *c)
 static bool has_succeeded(const Call *c)
 {
     const S3Request *r = c->request;
-    return c->code == CURLE_OK && http_status(c) / 100 == 2 && c->range_done == r->range_bytes &&
+    const bool is_good = http_status(c) / 100 == 2 || (r->may_be_missing && http_status(c) == HTTP_NOT_FOUND);
+    return c->code == CURLE_OK && is_good && c->range_done == r->range_bytes &&
            (r->answer_name == NULL || s3_xml_is(c->document, r->answer_name));
+}
+
+/*
+ * Google Cloud Storage unpacks a compressed object unless the client accepts gzip. It then sends no size, and ignores the range.
+ * The first attempt does not accept gzip, since other services would compress what is stored plain.
+ */
+static bool is_unpacked(const Call *c)
+{
+    return !c->accepts_gzip && http_status(c) == HTTP_OK && count_of(c, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T) < 0 &&
+           (strcmp(c->request->method, "HEAD") == 0 || (c->request->range != NULL && !has_succeeded(c)));
 }
 
 static bool may_pass(const Call *c)
@@ -279,13 +356,25 @@ static const char *word_or_nothing(const char *text)
     return strlen(text) <= WORD_BYTES_MAX && s3_is_made_of(str_from(text), "-.") ? text : "";
 }
 
+/* The services have no common code for it, and some name the lock only in the message. */
+static bool is_locked(const Call *c)
+{
+    static const char *const signs[] = {"ObjectLocked", "RetentionPolicyNotMet", "protected by object lock", "WORM protected"};
+    for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
+        if (strcasestr(s3_xml_text(c->document, "Code"), signs[i]) != NULL || strcasestr(s3_xml_text(c->document, "Message"), signs[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status report_refusal(const Call *c)
 {
     const long status = http_status(c);
     const char *code = word_or_nothing(s3_xml_text(c->document, "Code")),
                *region = word_or_nothing(header(c, "x-amz-bucket-region"));
     const bool is_denied = status == HTTP_UNAUTHORIZED || status == HTTP_FORBIDDEN;
-    const Status st = is_denied                  ? ST_INSUFFICIENT_PRIVILEGE
+    const Status st = strcmp(code, "InvalidObjectState") == 0 ? S3_COLD : is_locked(c) ? S3_LOCKED : is_denied                ? ST_INSUFFICIENT_PRIVILEGE
                       : status == HTTP_NOT_FOUND ? ST_FILE_NOT_FOUND
                                                  : ST_IO_ERROR;
     const char *cause = code[0] != '\0'            ? code
@@ -294,7 +383,9 @@ static Status report_refusal(const Call *c)
                                                    : "unexpected answer";
     (void)err_set(c->cx->err, st, "could not %s \"%s\": %s (HTTP %ld)", c->request->action, c->request->address, cause,
                   status);
-    if (region[0] != '\0' && strcmp(region, c->client->region) != 0) {
+    if (st == S3_COLD) {
+        err_hint(c->cx->err, "The object is in cold storage. Have the service restore it first.");
+    } else     if (region[0] != '\0' && strcmp(region, c->client->region) != 0) {
         err_hint(c->cx->err, "The bucket is in region %s. Set AWS_REGION, or s3_region in a server.", region);
     } else if (is_denied && !c->is_signed) {
         err_hint(c->cx->err, "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or s3_credentials_file in a server.");
@@ -310,21 +401,17 @@ static Status report_failure(const Call *c)
     return s3_request_failed(c->cx, c->request, c->cause[0] != '\0' ? c->cause : c->curl->easy_strerror(c->code));
 }
 
-static Status take_results(Call *c)
+static void take_results(Call *c)
 {
     S3Request *r = c->request;
-    curl_off_t bytes = -1;
-    (void)c->curl->easy_getinfo(c->connection->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &bytes);
-    if (bytes < 0 && strcmp(r->method, "HEAD") == 0) {
-        return s3_request_failed(c->cx, r, "the service does not tell its size");
-    }
+    const curl_off_t bytes = count_of(c, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T);
+    r->has_size = bytes >= 0;
     r->object.bytes = bytes > 0 ? (uint64_t)bytes : 0;
     s3_etag_keep(header(c, "etag"), r->object.etag);
     if (r->answer_name != NULL) {
         r->answer = c->document;
         c->document = NULL;
     }
-    return ST_OK;
 }
 
 /* ---- repeating ---- */
@@ -342,39 +429,78 @@ static Status pause_after(Ctx *cx, unsigned failures)
     return ST_OK;
 }
 
-static Status attempt_repeatedly(Call *c)
+/* The first attempt has ended. */
+static Status repeat_until_done(Call *c)
 {
-    TRY(make_url(c));
-    TRY(attempt(c));
     const int64_t until_us = os_monotonic_us() + REPEAT_US_MAX;
-    for (unsigned failures = 1; !has_succeeded(c); failures++) {
-        if (!may_pass(c) || c->request->is_cleanup || failures == c->client->attempts || os_monotonic_us() > until_us) {
+    for (unsigned failures = 0; !has_succeeded(c) || is_unpacked(c);) {
+        if (is_unpacked(c)) {
+            c->accepts_gzip = true;
+        } else if (!may_pass(c) || c->request->is_cleanup || ++failures == c->client->attempts || os_monotonic_us() > until_us) {
             return report_failure(c);
+        } else {
+            c->request->was_repeated = true;
+            TRY(pause_after(c->cx, failures));
         }
-        c->request->was_repeated = true;
         forget_attempt(c);
-        TRY(pause_after(c->cx, failures));
-        TRY(attempt(c));
+        TRY(attempt(c, 1));
     }
-    return take_results(c);
+    take_results(c);
+    return ST_OK;
+}
+
+static Status run(Call *calls, size_t n)
+{
+    for (Call *c = calls; c < calls + n; c++) {
+        TRY(s3_connection_take(c->cx, c->client, &c->connection));
+        TRY(make_url(c));
+    }
+    TRY(n > 0 ? attempt(calls, n) : ST_OK);
+    for (Call *c = calls; c < calls + n; c++) {
+        TRY(repeat_until_done(c));
+    }
+    return ST_OK;
+}
+
+static void call_init(Call *c, Ctx *cx, S3Client *client, S3Request *request)
+{
+    StrBuf *const buffers[] = {&c->host, &c->path, &c->query, &c->url, &c->headers, &c->answer};
+    ASSERT((request->range != NULL) == (request->range_bytes > 0));
+    *c = (Call){.cx = cx, .client = client, .curl = &client->curl, .request = request};
+    for (size_t i = 0; i < ARRAY_LEN(buffers); i++) {
+        strbuf_init(buffers[i], cx->budget);
+    }
+}
+
+static void call_done(Call *c)
+{
+    StrBuf *const buffers[] = {&c->host, &c->path, &c->query, &c->url, &c->headers, &c->answer};
+    if (c->connection != NULL) {
+        forget_attempt(c);
+        s3_connection_return(c->client, c->connection);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(buffers); i++) {
+        strbuf_done(buffers[i]);
+    }
+}
+
+Status s3_request_batch(Ctx *cx, S3Client *client, S3Request *io_requests, size_t n)
+{
+    Call calls[S3_BATCH_MAX];
+    ASSERT(n <= S3_BATCH_MAX);
+    for (size_t i = 0; i < n; i++) {
+        call_init(&calls[i], cx, client, &io_requests[i]);
+    }
+    ctx_wait_begin(cx, WAIT_NONE);
+    const Status st = run(calls, n);
+    ctx_wait_end(cx);
+    for (size_t i = n; i-- > 0;) { /* the first has the TCP connections of all, and is thus taken first again */
+        call_done(&calls[i]);
+    }
+    return st;
 }
 
 Status s3_request(Ctx *cx, S3Client *client, S3Request *io_request)
 {
-    Call c = {.cx = cx, .client = client, .curl = &client->curl, .request = io_request};
-    StrBuf *const buffers[] = {&c.host, &c.path, &c.query, &c.url, &c.headers, &c.answer};
-    ASSERT((io_request->range != NULL) == (io_request->range_bytes > 0));
-    TRY(s3_connection_take(cx, client, &c.connection));
-    for (size_t i = 0; i < ARRAY_LEN(buffers); i++) {
-        strbuf_init(buffers[i], cx->budget);
-    }
-    ctx_wait_begin(cx, WAIT_NONE);
-    const Status st = attempt_repeatedly(&c);
-    ctx_wait_end(cx);
-    forget_attempt(&c);
-    s3_connection_return(client, c.connection);
-    for (size_t i = 0; i < ARRAY_LEN(buffers); i++) {
-        strbuf_done(buffers[i]);
-    }
-    return st;
+    return s3_request_batch(cx, client, io_request, 1);
 }

@@ -8,6 +8,7 @@
  * interrupt. A request that fails for a passing cause is repeated for about 10 seconds. Errors name the address:
  *
  *     58P01 no such object or bucket      42501 access denied      22023 invalid address      58030 all else
+ *     55000 the object is in cold storage (S3_COLD)                55006 the object is locked (S3_LOCKED)
  *
  * Any number of threads may use one client at once, each with its own Ctx.
  */
@@ -18,6 +19,10 @@
 #include "base/str.h"
 
 #define S3_SCHEME "s3://"
+#define S3_COLD ST_OBJECT_NOT_IN_PREREQUISITE_STATE
+#define S3_LOCKED ST_OBJECT_IN_USE
+
+enum { S3_BATCH_MAX = 16 }; /* requests that one call sends at once */
 
 static inline bool s3_is_address(Str text)
 {
@@ -29,9 +34,10 @@ static inline bool s3_is_address(Str text)
 typedef struct S3Client S3Client;
 struct ServerSettings;
 
-/* What is empty comes from the environment variables of AWS. */
+/* What is empty comes from the environment. */
 typedef struct S3Config {
     Str endpoint, region, credentials_file, ca_file;
+    Str addressing_style, storage_class, encryption, kms_key_id;
     Str directory;    /* where relative names of files start; empty = the working directory */
     bool tries_twice; /* and no more, for a caller that repeats its work by itself */
 } S3Config;
@@ -58,6 +64,16 @@ STATUS s3_stat(Ctx *cx, S3Client *client, const char *address, S3Object *out_obj
  */
 STATUS s3_read(Ctx *cx, S3Client *client, const char *address, const S3Object *object, uint64_t offset, size_t len,
                void *out_bytes);
+
+typedef struct S3Range {
+    const char *address;
+    S3Object object;
+    uint64_t offset;
+    size_t len;
+    void *bytes; /* result */
+} S3Range;
+/* As s3_read, for up to S3_BATCH_MAX ranges at once. */
+STATUS s3_read_batch(Ctx *cx, S3Client *client, const S3Range *ranges, size_t n);
 
 /* `object` is NULL for a folder, whose address ends with a slash. Any status but ST_OK ends the listing, and is its result. */
 typedef Status S3Visitor(void *arg, const char *address, const S3Object *object);
@@ -87,5 +103,7 @@ STATUS s3_abort_uploads(Ctx *cx, S3Client *client, const char *prefix);
 
 /* A missing object is no error. */
 STATUS s3_delete(Ctx *cx, S3Client *client, const char *address);
+/* Up to S3_BATCH_MAX objects at once. After a failure any of them may be gone. */
+STATUS s3_delete_batch(Ctx *cx, S3Client *client, const char *const *addresses, size_t n);
 
 #endif

@@ -20,13 +20,17 @@ typedef struct S3Connection {
     struct S3Connection *next;
 } S3Connection;
 
+/* Where a request names its bucket. The certificate of AWS does not cover a bucket with a dot. */
+typedef enum S3Addressing { S3_IN_PATH, S3_IN_HOST, S3_IN_HOST_IF_PLAIN } S3Addressing;
+
 struct S3Client {
     Budget *budget;
     Libcurl curl;
     Arena texts;
     const char *scheme, *host, *path; /* of the endpoint; `host` has the port, and `path` no slash at its end */
     const char *region, *credentials_file, *ca_file; /* "" = no file */
-    bool is_aws;                                     /* the bucket goes into the name of the host */
+    const char *storage_class, *encryption, *kms_key_id; /* "" = the bucket's default */
+    S3Addressing addressing;
     unsigned attempts;
     _Atomic uint32_t owners;
     Mutex mutex; /* RANK_LEAF: `idle` */
@@ -66,10 +70,14 @@ typedef struct S3Signing {
     Str body;
     const char *region;
     time_t time;
+    const char *encryption, *kms_key_id, *storage_class; /* values of headers; NULL or "" = none */
 } S3Signing;
 
-/* Appends the headers of Signature Version 4, each followed by a zero byte. */
+/* Appends the headers, each followed by a zero byte. If the credentials have an id, the last is of Signature Version 4. */
 STATUS s3_sign(Ctx *cx, const S3Signing *s, const S3Credentials *credentials, StrBuf *io_headers);
+
+/* Appends the header Content-MD5 likewise, which a bucket with Object Lock requires. */
+void s3_add_checksum(Str body, StrBuf *io_headers);
 
 /* ---- answer.c ---- */
 
@@ -86,7 +94,7 @@ void s3_etag_keep(const char *text, char out_etag[S3_ETAG_BYTES]);
 
 /* ---- request.c ---- */
 
-enum { S3_PARAMETERS_MAX = 5 };
+enum { S3_PARAMETERS_MAX = 6 };
 
 typedef struct S3Request {
     const char *method, *address;
@@ -101,14 +109,18 @@ typedef struct S3Request {
     size_t range_bytes;
     const char *answer_name; /* of the XML document that means success; NULL = none is expected */
     bool is_cleanup;         /* one short attempt */
+    bool may_be_missing; /* 404 is a success */
+    bool creates_object, is_small_object;
 
     /* Results. */
     S3Object object;   /* from the headers */
     S3Element *answer; /* the caller frees it */
-    bool was_repeated;
+    bool has_size, was_repeated;
 } S3Request;
 
 STATUS s3_request(Ctx *cx, S3Client *client, S3Request *io_request);
+/* Up to S3_BATCH_MAX requests without an `answer_name`, whose first attempts run at once. Returns the first failure. */
+STATUS s3_request_batch(Ctx *cx, S3Client *client, S3Request *io_requests, size_t n);
 /* 58030: "could not ACTION ADDRESS: cause". */
 Status s3_request_failed(Ctx *cx, const S3Request *request, const char *cause);
 

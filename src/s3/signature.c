@@ -9,7 +9,7 @@
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
 
-enum { HEX_BYTES = 2 * SHA256_DIGEST_LENGTH + 1, DATE_DIGITS = 8 };
+enum { HEX_BYTES = 2 * SHA256_DIGEST_LENGTH + 1, DATE_DIGITS = 8, NAMES_BYTES = 256 };
 
 static void write_hex(const uint8_t digest[SHA256_DIGEST_LENGTH], char out_text[HEX_BYTES])
 {
@@ -47,21 +47,30 @@ static bool sign(const S3Signing *s, const S3Credentials *credentials, StrBuf *t
 {
     char moment[sizeof "20270105T100000Z"], body[HEX_BYTES], request[HEX_BYTES], signature[HEX_BYTES];
     struct tm utc;
+    const bool is_signed = credentials->id[0] != '\0';
     if (gmtime_r(&s->time, &utc) == NULL || strftime(moment, sizeof moment, "%Y%m%dT%H%M%SZ", &utc) == 0 ||
         !hash(s->body, body)) {
         return false;
     }
-    const bool has_token = credentials->token[0] != '\0';
-    const char *names = has_token ? "host;x-amz-content-sha256;x-amz-date;x-amz-security-token"
-                                  : "host;x-amz-content-sha256;x-amz-date";
-    const char *const headers[][2] = {{"host", s->host},
-                                      {"x-amz-content-sha256", body},
-                                      {"x-amz-date", moment},
-                                      {"x-amz-security-token", credentials->token}};
+    char names[NAMES_BYTES] = "";
+    const char *const headers[][2] = {{"host", s->host}, /* sorted by name */
+                                      {"x-amz-content-sha256", is_signed ? body : NULL},
+                                      {"x-amz-date", is_signed ? moment : NULL},
+                                      {"x-amz-security-token", is_signed ? credentials->token : NULL},
+                                      {"x-amz-server-side-encryption", s->encryption},
+                                      {"x-amz-server-side-encryption-aws-kms-key-id", s->kms_key_id},
+                                      {"x-amz-storage-class", s->storage_class}};
     strbuf_printf(text, "%s\n%s\n%s\n", s->method, s->path, s->query);
-    for (size_t i = 0; i < ARRAY_LEN(headers) - !has_token; i++) {
-        strbuf_printf(text, "%s:%s\n", headers[i][0], headers[i][1]);
-        strbuf_printf(io_headers, "%s: %s%c", headers[i][0], headers[i][1], '\0');
+    for (size_t i = 0; i < ARRAY_LEN(headers); i++) {
+        if (headers[i][1] != NULL && headers[i][1][0] != '\0') {
+            const size_t len = strlen(names);
+            (void)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ";" : "", headers[i][0]);
+            strbuf_printf(text, "%s:%s\n", headers[i][0], headers[i][1]);
+            strbuf_printf(io_headers, "%s: %s%c", headers[i][0], headers[i][1], '\0');
+        }
+    }
+    if (!is_signed) {
+        return !io_headers->failed;
     }
     strbuf_printf(text, "\n%s\n%s", names, body);
     if (text->failed || !hash(strbuf_str(text), request)) {
@@ -84,9 +93,19 @@ static bool sign(const S3Signing *s, const S3Credentials *credentials, StrBuf *t
 Status s3_sign(Ctx *cx, const S3Signing *s, const S3Credentials *credentials, StrBuf *io_headers)
 {
     StrBuf text;
-    ASSERT(credentials->id[0] != '\0');
     strbuf_init(&text, cx->budget);
     const Status st = sign(s, credentials, &text, io_headers) ? ST_OK : ctx_nomem(cx, text.len);
     strbuf_done(&text);
     return st;
+}
+
+/* OpenSSL has no MD5 in FIPS mode. Other buckets work without the header. */
+void s3_add_checksum(Str body, StrBuf *io_headers)
+{
+    uint8_t digest[EVP_MAX_MD_SIZE], text[2 * EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+    if (EVP_Digest(body.p, body.len, digest, &len, EVP_md5(), NULL) == 1) {
+        (void)EVP_EncodeBlock(text, digest, (int)len);
+        strbuf_printf(io_headers, "content-md5: %s%c", (const char *)text, '\0');
+    }
 }

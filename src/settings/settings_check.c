@@ -201,6 +201,37 @@ static Status check_endpoint(const SettingDef *d, Str text, Error *err)
     return check_url(d, text, begins_with(text, "https://") || begins_with(text, "http://"), "https://host:port", err);
 }
 
+static Status check_addressing_style(const SettingDef *d, Str text, Error *err)
+{
+    if (text.len == 0 || str_eq(text, STR_LIT("path")) || str_eq(text, STR_LIT("virtual"))) {
+        return ST_OK;
+    }
+    Status st = setting_invalid(d, text, err);
+    err_hint(err, "Write path or virtual.");
+    return st;
+}
+
+/* Each service has its own words. They are sent as the value of an HTTP header. */
+static Status check_header_value(const SettingDef *d, Str text, Error *err)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.p[i] <= ' ' || text.p[i] > '~') {
+            return setting_invalid(d, text, err);
+        }
+    }
+    return ST_OK;
+}
+
+static Status check_storage_class(const SettingDef *d, Str text, Error *err)
+{
+    if (!str_eq(text, STR_LIT("GLACIER")) && !str_eq(text, STR_LIT("DEEP_ARCHIVE"))) {
+        return check_header_value(d, text, err);
+    }
+    Status st = setting_invalid(d, text, err);
+    err_hint(err, "Objects of this class cannot be read back. Those of GLACIER_IR can.");
+    return st;
+}
+
 /* ---- values that the server cannot do, wherever they come from ---- */
 
 Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err)
@@ -211,6 +242,10 @@ Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
     case SETTING_backup_directory: return check_location(d, *io_text, err);
     case SETTING_backup_schedule: return check_schedule(d, *io_text, err);
     case SETTING_s3_endpoint: return check_endpoint(d, *io_text, err);
+    case SETTING_s3_addressing_style: return check_addressing_style(d, *io_text, err);
+    case SETTING_s3_server_side_encryption:
+    case SETTING_s3_sse_kms_key_id: return check_header_value(d, *io_text, err);
+    case SETTING_s3_storage_class: return check_storage_class(d, *io_text, err);
     case SETTING_audit: return check_audit(d, *io_text, err);
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);

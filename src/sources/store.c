@@ -49,20 +49,29 @@ static Status read_local(void *arg, uint64_t offset, char *out, size_t bytes, Er
     return user_file_read(a->fd, &a->file->state, offset, out, bytes, err);
 }
 
-static const FileStore local_store = {16 << 10, find_local, list_local, read_local};
+static const FileStore local_store = {16 << 10, find_local, list_local, read_local, NULL};
 
 /* ---- object storage ---- */
+
+enum { OBJECT_READ_BYTES_MIN = 2 << 20, TAIL_BYTES = 64 << 10, PREFETCH_BYTES_MAX = 4 << 20 };
+
+/* One range for each of `n` files that follow each other in an array. */
+typedef struct Prefetch {
+    const StoredFile *first;
+    size_t n;
+    S3Range ranges[S3_BATCH_MAX];
+    StrBuf bytes;
+} Prefetch;
 
 static Status need_client(StoreAccess *a)
 {
     return a->client != NULL ? ST_OK : s3_client_new(a->cx, a->place.arg, &a->client);
 }
 
-/* Some tools mark a folder by an empty object. */
 static Status visit_object(void *arg, const char *address, const S3Object *object)
 {
     const Visit *v = arg;
-    return object == NULL || address[strlen(address) - 1] == '/'
+    return object == NULL
                ? ST_OK
                : v->visit(v->arg, &(StoredFile){address, {.bytes = object->bytes}, object->etag});
 }
@@ -83,17 +92,72 @@ static Status list_objects(StoreAccess *a, const char *prefix, bool is_deep, Sto
                    &(Visit){visit, arg, 0});
 }
 
+static S3Range range_of(const StoredFile *file, uint64_t offset, size_t len)
+{
+    S3Range range = {.address = file->path, .object.bytes = file->state.bytes, .offset = offset, .len = len};
+    (void)snprintf(range.object.etag, sizeof range.object.etag, "%s", file->etag);
+    return range;
+}
+
+/* Of a->file; NULL = none. */
+static const S3Range *prefetched(const StoreAccess *a)
+{
+    const Prefetch *p = a->prefetch;
+    return p != NULL && p->n > 0 && a->file >= p->first && a->file < p->first + p->n ? &p->ranges[a->file - p->first] : NULL;
+}
+
+static Status fill_prefetch(StoreAccess *a, size_t n_files, FileEnd end)
+{
+    Prefetch *p = a->prefetch;
+    const size_t wanted = end == FILE_TAIL ? TAIL_BYTES : OBJECT_READ_BYTES_MIN;
+    size_t n = 0, total = 0;
+    p->n = 0;
+    for (; n < n_files && n < S3_BATCH_MAX && total < PREFETCH_BYTES_MAX; n++) {
+        const uint64_t bytes = a->file[n].state.bytes, len = bytes < wanted ? bytes : wanted;
+        p->ranges[n] = range_of(&a->file[n], end == FILE_TAIL ? bytes - len : 0, len);
+        total += len;
+    }
+    TRY(strbuf_reserve(&p->bytes, total) ? need_client(a) : ctx_nomem(a->cx, total));
+    for (size_t i = 0, at = 0; i < n; at += p->ranges[i++].len) {
+        p->ranges[i].bytes = p->bytes.p + at;
+    }
+    TRY(s3_read_batch(a->cx, a->client, p->ranges, n));
+    p->first = a->file;
+    p->n = n;
+    return ST_OK;
+}
+
+static Status prefetch_objects(StoreAccess *a, size_t n, FileEnd end)
+{
+    if (n == 1 || prefetched(a) != NULL) {
+        return ST_OK;
+    }
+    if (a->prefetch == NULL) {
+        a->prefetch = mem_alloc0(a->cx->budget, sizeof *a->prefetch);
+        if (a->prefetch == NULL) {
+            return ctx_nomem(a->cx, sizeof *a->prefetch);
+        }
+        strbuf_init(&a->prefetch->bytes, a->cx->budget);
+    }
+    return fill_prefetch(a, n, end);
+}
+
 static Status read_object(void *arg, uint64_t offset, char *out, size_t bytes, Error *err)
 {
     StoreAccess *a = arg;
-    S3Object object = {.bytes = a->file->state.bytes};
+    const S3Range *known = prefetched(a);
     (void)err;
-    (void)snprintf(object.etag, sizeof object.etag, "%s", a->file->etag);
+    if (known != NULL && bytes > 0 && offset >= known->offset && offset + bytes <= known->offset + known->len) {
+        memcpy(out, (const char *)known->bytes + (offset - known->offset), bytes);
+        return ST_OK;
+    }
+    S3Range range = range_of(a->file, offset, bytes);
+    range.bytes = out;
     TRY(need_client(a));
-    return s3_read(a->cx, a->client, a->file->path, &object, offset, bytes, out);
+    return s3_read_batch(a->cx, a->client, &range, 1);
 }
 
-static const FileStore s3_store = {2 << 20, find_object, list_objects, read_object};
+static const FileStore s3_store = {OBJECT_READ_BYTES_MIN, find_object, list_objects, read_object, prefetch_objects};
 
 static Status place_in_s3(FnCtx *fx, StorePlace *out_place)
 {
@@ -153,6 +217,10 @@ void access_done(StoreAccess *a)
 {
     access_choose(a, NULL);
     s3_client_free(a->client);
+    if (a->prefetch != NULL) {
+        strbuf_done(&a->prefetch->bytes);
+        mem_free(a->cx->budget, a->prefetch, sizeof *a->prefetch);
+    }
 }
 
 static bool is_interrupt(Status st)

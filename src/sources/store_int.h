@@ -31,10 +31,14 @@ typedef struct StoreAccess {
     bool has_fd;
     int fd;
     struct S3Client *client;
+    struct Prefetch *prefetch;
 } StoreAccess;
 
 /* As a UserFileVisitor. The file's texts last only for the call. */
 typedef Status StoreVisitor(void *arg, const StoredFile *file);
+
+/* The end of a file that describing it reads first. */
+typedef enum FileEnd { FILE_HEAD, FILE_TAIL } FileEnd;
 
 struct FileStore {
     size_t read_bytes_min; /* a shorter read costs about as much */
@@ -44,6 +48,8 @@ struct FileStore {
     Status (*list)(StoreAccess *a, const char *prefix, bool is_deep, StoreVisitor *visit, void *arg);
     /* Of a->file, with the StoreAccess as `arg`. Fails if the file has changed. */
     Status (*read)(void *arg, uint64_t offset, char *out, size_t bytes, Error *err);
+    /* Announces that a->file, the first of an array of `n` files, and then the others will be described. May be NULL. */
+    Status (*prefetch)(StoreAccess *a, size_t n, FileEnd end);
 };
 
 /* ---- store.c ---- */

@@ -47,6 +47,7 @@ typedef struct FileFormat {
     Status (*seek)(void *reader, uint32_t part);
     Status (*next)(void *reader, SourcePredicates hints, Chunk **out_chunk);
     void (*close)(void *reader);
+    FileEnd described_by;
 } FileFormat;
 
 static inline uint16_t place_in_file(const FileTable *t, const TableFile *file, uint32_t column)

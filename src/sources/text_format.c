@@ -275,7 +275,7 @@ static Status next(void *reader, SourcePredicates hints, Chunk **out_chunk)
 
 static Status describe(FnCtx *fx, const TableSource *source, const SourceCall *call, const SourceTable **out_table)
 {
-    static const FileFormat format = {describe_file, widen, NULL, NULL, open_file, seek, next, close_file};
+    static const FileFormat format = {describe_file, widen, NULL, NULL, open_file, seek, next, close_file, FILE_HEAD};
     TextOptions *options = ARENA_NEW(fx->arena, TextOptions);
     if (options == NULL) {
         return ctx_nomem(fx->cx, sizeof *options);

@@ -8,6 +8,7 @@
 #include <zstd.h>
 
 #include "base/try.h"
+#include "s3/s3.h"
 #include "storage/archive/text.h"
 
 #define ARCHIVE_MAGIC UINT64_C(0x3148435241424452) /* "RDBARCH1" */
@@ -275,4 +276,51 @@ Status archive_header_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, Arc
     st = st == ST_OK && len > 0 ? file_read(file, bytes, len, 0, cx->err) : st;
     file_close(file);
     return st == ST_OK ? header_decode(cx, entry, (Str){bytes, len}, out_header) : st;
+}
+
+/* ---- searching ---- */
+
+Status archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history, ArchiveEntries *io_entries)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->v[i].kind == kind && all->v[i].history.v == history.v && !VEC_PUSH(io_entries, all->v[i])) {
+            return ctx_nomem(cx, sizeof *all->v);
+        }
+    }
+    return ST_OK;
+}
+
+/* Moves *io_index to the first file before `end` that can be read. Without one, the start is LSN_MAX. */
+static Status next_start(Ctx *cx, Vfs *archive, const ArchiveEntries *log, size_t end, size_t *io_index, Lsn *out_start)
+{
+    for (size_t step = 1; *io_index < end; *io_index += step) {
+        ArchiveHeader header = {0};
+        const Status st = archive_header_read(cx, archive, &log->v[*io_index], &header);
+        if (st != ST_CORRUPTED && st != ST_FILE_NOT_FOUND && st != S3_COLD) {
+            *out_start = header.start;
+            return st;
+        }
+        err_clear(cx->err);
+        step = st == S3_COLD ? 2 * step : 1; /* cold files come in long runs, most of which is passed over */
+    }
+    *out_start = LSN_MAX;
+    return ST_OK;
+}
+
+Status archive_seek(Ctx *cx, Vfs *archive, const ArchiveEntries *log, Lsn lsn, size_t *out_index)
+{
+    size_t low = 0;
+    for (size_t high = log->n; low + 1 < high;) {
+        const size_t middle = low + (high - low) / 2;
+        size_t readable = middle;
+        Lsn start = LSN_MAX;
+        TRY(next_start(cx, archive, log, high, &readable, &start));
+        if (readable < high && lsn_le(start, lsn)) {
+            low = readable;
+        } else {
+            high = middle;
+        }
+    }
+    *out_index = low;
+    return ST_OK;
 }

@@ -55,6 +55,11 @@ typedef VEC(ArchiveEntry) ArchiveEntries;
 /* The entries of all histories, in the order of their places. Other files are passed over. */
 STATUS archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries);
 
+/* Appends those of one kind and history. */
+STATUS archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history, ArchiveEntries *io_entries);
+/* Among the log files of one history, finds the last readable one that starts at `lsn` or before, by bisection; else 0. */
+STATUS archive_seek(Ctx *cx, Vfs *archive, const ArchiveEntries *log, Lsn lsn, size_t *out_index);
+
 enum { ARCHIVE_FORMAT = 1, ARCHIVE_BLOCKS_BYTES_MAX = 4 << 20 };
 
 typedef struct ArchiveHeader {

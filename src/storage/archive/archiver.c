@@ -158,10 +158,14 @@ static void close_bucket(Archiver *a)
     a->bucket = NULL;
 }
 
-static Status attempt_in_bucket(Ctx *cx, Archiver *a, bool is_new, uint64_t directory)
+/* Under new settings the same address may name a folder of another service. */
+static Status attempt_in_bucket(Ctx *cx, Archiver *a, uint64_t directory)
 {
     ASSERT(a->settings.command.len == 0);
-    TRY(a->bucket == NULL ? location_open(cx, &a->settings.s3, a->settings.directory.p, is_new, &a->bucket) : ST_OK);
+    if (a->bucket == NULL) {
+        a->shipper.attached = 0;
+        TRY(location_open(cx, &a->settings.s3, a->settings.directory.p, true, &a->bucket));
+    }
     const Status st = shipper_round(cx, &a->shipper, a->bucket, directory);
     if (st != ST_OK) {
         close_bucket(a);
@@ -181,7 +185,7 @@ static Status attempt(Ctx *cx, Archiver *a)
     a->shipper.files_may_leave = a->settings.command.len > 0;
     a->shipper.finishes_marks = a->shipper.files_may_leave && atomic_load(&a->is_one_of_several);
     if (s3_is_address(strbuf_str(path))) {
-        return attempt_in_bucket(cx, a, is_new, directory);
+        return attempt_in_bucket(cx, a, directory);
     }
     TRY(is_new && a->settings.is_folder && a->settings.command.len > 0 ? create_parent(cx, path) : ST_OK);
     TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
@@ -201,6 +205,7 @@ static void note_outcome(Ctx *cx, Archiver *a, Status st)
         (void)snprintf(a->stats.last_failed, sizeof a->stats.last_failed, "%s",
                        a->shipper.current.history.v != 0 ? archive_name(&a->shipper.current).text : "");
     }
+    a->stats.losses = a->shipper.n_losses;
     a->stats.complete_us = st == ST_OK && a->has_directory ? os_wall_us() : a->stats.complete_us;
     a->stats.failing_since_us = st == ST_OK ? 0 : was_failing ? a->stats.failing_since_us : a->stats.last_failed_us;
     mutex_unlock(&a->mutex);

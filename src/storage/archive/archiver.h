@@ -46,6 +46,7 @@ STATUS archiver_flush(Ctx *cx, Archiver *a, bool *out_done);
 /* Since the store was opened. Times are microseconds since 1970, 0 = never. */
 typedef struct ArchiverStats {
     uint64_t archived, failed;
+    uint64_t losses; /* how often the archive was found emptied, or replaced by another */
     char last_archived[SIDE_FILE_NAME_BYTES], last_failed[SIDE_FILE_NAME_BYTES];
     int64_t last_archived_us, last_failed_us;
     int64_t failing_since_us; /* 0 = the last attempt has succeeded */

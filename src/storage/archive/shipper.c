@@ -63,6 +63,18 @@ static Status put(Ctx *cx, Round *r, Str content)
                                                    : refuse_other_copy(cx, entry);
 }
 
+/* A bucket that locks its objects must not stop the archive. */
+static Status remove_keyring(Ctx *cx, Round *r, const ArchiveEntry *keyring)
+{
+    const Status st = side_file_remove(cx, r->archive, archive_name(keyring).text);
+    if (!location_keeps_object(r->archive, st)) {
+        return st;
+    }
+    log_error(r->store->log, LOG_WARNING, cx->err, "removing an older keyring from the archive");
+    err_clear(cx->err);
+    return ST_OK;
+}
+
 /* ---- the first round with an archive ---- */
 
 static Status ship_lineage(Ctx *cx, Round *r, uint64_t directory)
@@ -120,7 +132,7 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
         has_lineage |= e->kind == ARCHIVE_LINEAGE;
         sh->mark = e->kind == ARCHIVE_MARK ? *e : sh->mark;
         if (e->kind == ARCHIVE_KEYRING && sh->keyring.last != 0) { /* a crash has left the older one */
-            TRY(side_file_remove(cx, r->archive, archive_name(&sh->keyring).text));
+            TRY(remove_keyring(cx, r, &sh->keyring));
         }
         sh->keyring = e->kind == ARCHIVE_KEYRING ? *e : sh->keyring;
         if (e->kind == ARCHIVE_LOG &&
@@ -141,7 +153,12 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
                  archive_name(newest).text);
     }
     const bool known = state.directory == directory && (has_lineage || sh->files_may_leave);
-    return known ? ST_OK : ship_lineage(cx, r, directory);
+    TRY(known ? ST_OK : ship_lineage(cx, r, directory));
+    if (!known && state.directory == directory) {
+        sh->n_losses++;
+        log_line(r->store->log, LOG_WARNING, "archive \"%s\" lacks files that were written to it; archiving goes on, but take a new backup", vfs_root(r->archive));
+    }
+    return ST_OK;
 }
 
 static Status attach(Ctx *cx, Round *r, uint64_t directory)
@@ -152,6 +169,25 @@ static Status attach(Ctx *cx, Round *r, uint64_t directory)
     VEC_DONE(&entries);
     r->shipper->attached = st == ST_OK ? directory : 0;
     return st;
+}
+
+static Status detach_if_missing(Ctx *cx, Round *r, const ArchiveEntry *entry)
+{
+    bool exists = false;
+    TRY(vfs_exists(r->archive, archive_name(entry).text, cx->err, &exists));
+    r->shipper->attached = exists ? r->shipper->attached : 0;
+    return ST_OK;
+}
+
+/* A4. Writing succeeds also in an archive that somebody has emptied. */
+static Status stay_attached(Ctx *cx, Round *r, uint64_t directory)
+{
+    const Shipper *sh = r->shipper;
+    if (sh->attached == directory && !sh->files_may_leave) {
+        TRY(detach_if_missing(cx, r, &(ArchiveEntry){.kind = ARCHIVE_LINEAGE, .history = store_history(r->store)}));
+        TRY(sh->keyring.last != 0 ? detach_if_missing(cx, r, &sh->keyring) : ST_OK);
+    }
+    return sh->attached != directory ? attach(cx, r, directory) : ST_OK;
 }
 
 /* ---- the keyring ---- */
@@ -176,7 +212,7 @@ static Status ship_keyring(Ctx *cx, Round *r)
     if (after.keyring > older.last) {
         TRY(put(cx, r, strbuf_str(&r->content)));
         /* It may be sealed by a master key that was replaced because it had leaked. */
-        TRY(older.last != 0 ? side_file_remove(cx, r->archive, archive_name(&older).text) : ST_OK);
+        TRY(older.last != 0 ? remove_keyring(cx, r, &older) : ST_OK);
     }
     sh->keyring = sh->current;
     return round_finish_file(cx, r, after);
@@ -269,8 +305,10 @@ static Status replace_mark(Ctx *cx, Round *r, const ArchiveEntry *mark)
     const ArchiveEntry older = r->shipper->mark;
     TRY(side_file_write(cx, r->archive, archive_name(mark).text, STR_LIT("")));
     r->shipper->mark = *mark;
-    return older.history.v != 0 && older.last != mark->last ? vfs_unlink(r->archive, archive_name(&older).text, cx->err)
-                                                            : ST_OK;
+    const Status st = older.history.v != 0 && older.last != mark->last ? vfs_unlink(r->archive, archive_name(&older).text, cx->err) : ST_OK;
+    TRY(location_keeps_object(r->archive, st) ? ST_OK : st);
+    err_clear(cx->err);
+    return ST_OK;
 }
 
 static Status ship_mark(Ctx *cx, Round *r)
@@ -338,7 +376,7 @@ static Status run(Ctx *cx, Round *r, uint64_t directory)
     sh->has_pending &= sh->pending.directory == directory;
     TRY(sh->has_pending ? finish_pending(cx, r) : ST_OK);
     TRY(find_limit(cx, r));
-    TRY(sh->attached != directory ? attach(cx, r, directory) : ST_OK);
+    TRY(stay_attached(cx, r, directory));
     TRY(ship_keyring(cx, r));
     const WalPlace before = state_of(r).next;
     if (place_before(before, r->limit)) {

@@ -5,6 +5,7 @@
  *     `finished` has succeeded for it.
  * A2  The archive has a keyring with the key of each block before it has the block.
  * A3  No file gets other content. A keyring or a mark is removed when a newer one is there.
+ * A4  A round succeeds only if the archive has the lineage and the keyring, unless `files_may_leave`.
  */
 #ifndef RDB_STORAGE_ARCHIVE_SHIPPER_H
 #define RDB_STORAGE_ARCHIVE_SHIPPER_H
@@ -23,6 +24,8 @@ typedef struct Shipper {
         finishes_marks; /* a round that has no log to ship calls `finished` for its mark, and repeats that with a newer one */
 
     ArchiveEntry current; /* the file at work, for reports of a failure */
+
+    uint64_t n_losses;    /* how often the archive has lacked the lineage that it was given */
 
     /* Private; zero at first. */
     uint64_t seen_segment;

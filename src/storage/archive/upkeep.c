@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "s3/location.h"
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
 #include "storage/archive/text.h"
@@ -13,7 +14,7 @@
 /* The entries of an archive, and room for reading. */
 typedef struct Listing {
     Vfs *archive;
-    ArchiveEntries entries;
+    ArchiveEntries entries, selected;
     Lineage lineage;
     StrBuf bytes;
 } Listing;
@@ -22,6 +23,7 @@ typedef struct Listing {
 static Status listing_open(Ctx *cx, Vfs *archive, Listing *l)
 {
     *l = (Listing){.archive = archive, .entries = {.budget = cx->budget}, .lineage.entries = {.budget = cx->budget}};
+    l->selected.budget = cx->budget;
     strbuf_init(&l->bytes, cx->budget);
     return archive_list(cx, archive, &l->entries);
 }
@@ -29,6 +31,7 @@ static Status listing_open(Ctx *cx, Vfs *archive, Listing *l)
 static void listing_close(Listing *l)
 {
     VEC_DONE(&l->entries);
+    VEC_DONE(&l->selected);
     VEC_DONE(&l->lineage.entries);
     strbuf_done(&l->bytes);
 }
@@ -183,50 +186,52 @@ Status archive_verify(Ctx *cx, Vfs *archive, HistoryId id, void (*progress)(void
 
 /* ---- pruning ---- */
 
-/* The newest file stays, by which the archiver knows its own archive. A damaged one goes if a later one may. */
-static Status prune_history(Ctx *cx, Listing *l, HistoryId id, Lsn before, bool dry_run, uint64_t *io_files)
+/* The first `n` of the selected files, the oldest first. */
+static Status remove_selected(Ctx *cx, const Listing *l, size_t n, bool dry_run, uint64_t *io_files)
 {
-    size_t first_kept = 0;
-    for (size_t i = 0; i < l->entries.n; i++) {
-        ArchiveHeader header = {0};
-        if (!is_of(&l->entries.v[i], ARCHIVE_LOG, id)) {
-            continue;
+    for (size_t done = 0; done < n;) {
+        ArchiveName texts[S3_BATCH_MAX];
+        const char *names[S3_BATCH_MAX] = {0};
+        size_t n_names = 0;
+        for (; n_names < S3_BATCH_MAX && done < n; n_names++) {
+            texts[n_names] = archive_name(&l->selected.v[done++]);
+            names[n_names] = texts[n_names].text;
         }
-        const Status st = archive_header_read(cx, l->archive, &l->entries.v[i], &header);
-        if (st == ST_CORRUPTED) {
-            err_clear(cx->err);
-            continue;
-        }
-        TRY(st);
-        if (lsn_lt(before, header.start)) {
-            break;
-        }
-        first_kept = i;
-    }
-    for (size_t i = 0; i < first_kept; i++) {
-        if (is_of(&l->entries.v[i], ARCHIVE_LOG, id)) {
-            TRY(dry_run ? ST_OK : vfs_unlink(l->archive, archive_name(&l->entries.v[i]).text, cx->err));
-            ++*io_files;
-        }
+        TRY(dry_run ? ST_OK : location_remove_files(cx, l->archive, names, n_names));
+        *io_files += n_names;
     }
     return ST_OK;
 }
 
-/* Copies that archive_command has made pile up. The newest says all that they do, and a server may be renaming that one. */
+/* The newest file stays, by which the archiver knows its own archive. A damaged one goes if a later one may. */
+static Status prune_history(Ctx *cx, Listing *l, HistoryId id, Lsn before, bool dry_run, uint64_t *io_files)
+{
+    size_t first_kept = 0;
+    l->selected.n = 0;
+    TRY(archive_select(cx, &l->entries, ARCHIVE_LOG, id, &l->selected));
+    TRY(archive_seek(cx, l->archive, &l->selected, before, &first_kept));
+    return remove_selected(cx, l, first_kept, dry_run, io_files);
+}
+
+/*
+ * Marks pile up where archive_command copies them, or a bucket locks them. The newest says all that they do, and a server may be
+ * renaming that one. Under a lock the latest ones always remain.
+ */
 static Status prune_marks(Ctx *cx, Listing *l, HistoryId id, bool dry_run, uint64_t *io_files)
 {
-    const ArchiveEntry *older = NULL;
-    for (const ArchiveEntry *entry = l->entries.v; entry < l->entries.v + l->entries.n; entry++) {
-        if (!is_of(entry, ARCHIVE_MARK, id)) {
-            continue;
-        }
-        const Status st = older != NULL && !dry_run ? vfs_unlink(l->archive, archive_name(older).text, cx->err) : ST_OK;
-        TRY(st == ST_FILE_NOT_FOUND ? ST_OK : st);
-        err_clear(cx->err);
-        *io_files += older != NULL;
-        older = entry;
-    }
+    l->selected.n = 0;
+    TRY(archive_select(cx, &l->entries, ARCHIVE_MARK, id, &l->selected));
+    const Status st = l->selected.n > 0 ? remove_selected(cx, l, l->selected.n - 1, dry_run, io_files) : ST_OK;
+    TRY(location_keeps_object(l->archive, st) ? ST_OK : st);
+    err_clear(cx->err);
     return ST_OK;
+}
+
+/* Locked log must not keep the marks from being removed, so they go first. */
+static Status prune_both(Ctx *cx, Listing *l, HistoryId id, Lsn before, bool dry_run, uint64_t *io_files)
+{
+    TRY(prune_marks(cx, l, id, dry_run, io_files));
+    return prune_history(cx, l, id, before, dry_run, io_files);
 }
 
 Status archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_run, uint64_t *out_files)
@@ -238,8 +243,7 @@ Status archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_
     for (size_t i = 0; st == ST_OK && i < l.lineage.entries.n; i++) {
         const HistoryEntry *entry = &l.lineage.entries.v[i];
         const Lsn before = i + 1 < l.lineage.entries.n ? lsn_min(entry[1].fork, oldest->start) : oldest->start;
-        st = prune_history(cx, &l, entry->id, before, dry_run, out_files);
-        st = st == ST_OK ? prune_marks(cx, &l, entry->id, dry_run, out_files) : st;
+        st = prune_both(cx, &l, entry->id, before, dry_run, out_files);
     }
     listing_close(&l);
     return st == ST_OK && !dry_run ? vfs_sync_dir(archive, "", cx->err) : st;
@@ -250,8 +254,7 @@ Status archive_prune_own(Ctx *cx, Vfs *archive, const BackupLabel *oldest)
     Listing l;
     uint64_t files = 0;
     Status st = listing_open(cx, archive, &l);
-    st = st == ST_OK ? prune_history(cx, &l, oldest->history, oldest->start, false, &files) : st;
-    st = st == ST_OK ? prune_marks(cx, &l, oldest->history, false, &files) : st;
+    st = st == ST_OK ? prune_both(cx, &l, oldest->history, oldest->start, false, &files) : st;
     listing_close(&l);
     return st == ST_OK ? vfs_sync_dir(archive, "", cx->err) : st;
 }
