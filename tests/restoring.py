@@ -1,5 +1,6 @@
 """What the tests of archive and restore share."""
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -9,6 +10,8 @@ from typing import Any, Callable, Iterator
 
 import web
 from damage import Directory
+
+RARELY = "0 0 29 2 *"
 
 
 def until(condition: Callable[[], Any]) -> None:
@@ -64,6 +67,27 @@ class Archiving(Directory):
     def metric(self, name: str) -> float:
         text = web.request(self, "GET", "/metrics", user=None).body.decode()
         return float(re.findall(f"^{name} (.*)", text, re.MULTILINE)[0])
+
+    def checked(self, **settings: Any) -> dict[str, Any]:
+        """Reloads, and returns the row of rustdb_backup_check after the next check."""
+        since = self.value("select clock_timestamp()")
+        self.configure(**settings)
+        return self.await_check(f"checked_at > '{since}' and state <> 'failed'")
+
+    def await_check(self, condition: str) -> dict[str, Any]:
+        query = f"select to_json(c) from rustdb_backup_check c where {condition}"
+        until(lambda: self.run(query))
+        return dict(json.loads(self.value("select to_json(c) from rustdb_backup_check c")))
+
+    def back_up_by_schedule(self, **settings: Any) -> dict[str, Any]:
+        """Takes at least one backup, and returns the check of all that were taken."""
+        done = "select count(*) from rustdb_backups where state = 'done'"
+        before = self.value(done)
+        self.configure(backup_schedule="1 second", **settings)
+        until(lambda: self.value(done) != before)
+        self.configure(backup_schedule=RARELY)
+        until(lambda: self.metric("rustdb_backup_next_timestamp_seconds") > time.time() + 5)
+        return self.checked()
 
     def login(self) -> list[str]:
         return ["--host", self.host, "--port", str(self.port), "-U", "postgres"]

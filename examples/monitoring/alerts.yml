@@ -36,6 +36,15 @@ groups:
           summary: The disk of the data directory is almost full
           description: "{{ $value | humanizePercentage }} is left on {{ $labels.instance }}."
 
+      - alert: RustDBBackupCheckFails
+        expr: rustdb_backup_check_failing > 0
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: Scheduled backups or the archive are damaged, or cannot be checked
+          description: "See rustdb_backup_check on {{ $labels.instance }}."
+
       - alert: RustDBScheduledBackupFails
         expr: rustdb_backup_schedule_failing > 0
         for: 30m

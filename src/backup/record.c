@@ -18,6 +18,7 @@ struct BackupRecord {
     Mutex file_mutex; /* RANK_ENGINE: one writer of the file at a time */
     Mutex mutex;      /* RANK_TASK: all below */
     BackupEntries entries;
+    BackupCheck check;
     uint64_t last_id;
     uint64_t n_done, n_failed, sent_bytes; /* since the start */
 };
@@ -208,6 +209,39 @@ Status backup_record_list(Ctx *cx, BackupRecord *record, BackupEntries *io_entri
     return has_room ? ST_OK : ctx_nomem(cx, sizeof(BackupEntry));
 }
 
+/* ---- the check, and the metrics ---- */
+
+void backup_record_set_check(BackupRecord *record, const BackupCheck *check)
+{
+    mutex_lock(&record->mutex);
+    record->check = *check;
+    mutex_unlock(&record->mutex);
+}
+
+BackupCheck backup_record_check(BackupRecord *record)
+{
+    mutex_lock(&record->mutex);
+    const BackupCheck check = record->check;
+    mutex_unlock(&record->mutex);
+    return check;
+}
+
+static void write_check_metrics(const BackupCheck *check, StrBuf *out)
+{
+    metrics_write_gauge(out, "rustdb_backup_check_failing",
+                        "1 if the last check of the scheduled backups has found damage, or has failed.",
+                        check->state == BACKUP_CHECK_DAMAGED || check->state == BACKUP_CHECK_FAILED);
+    metrics_write_gauge(out, "rustdb_backup_check_timestamp_seconds",
+                        "When the scheduled backups were last checked; 0 if they were not.",
+                        (double)check->checked_us / 1e6);
+    metrics_write_gauge(out, "rustdb_backup_restorable_from_timestamp_seconds",
+                        "Start of the span that the last check has found restorable; 0 without one.",
+                        (double)check->from_us / 1e6);
+    metrics_write_gauge(out, "rustdb_backup_restorable_until_timestamp_seconds",
+                        "End of the span that the last check has found restorable; 0 without one.",
+                        (double)check->until_us / 1e6);
+}
+
 void backup_record_write_metrics(BackupRecord *record, StrBuf *out)
 {
     unsigned running = 0;
@@ -224,5 +258,6 @@ void backup_record_write_metrics(BackupRecord *record, StrBuf *out)
     metrics_write_gauge(out, "rustdb_backup_last_success_timestamp_seconds",
                         "When the last complete backup was sent, in seconds since 1970; 0 if none is known.",
                         newest != NULL ? (double)newest->stop_us / 1e6 : 0);
+    write_check_metrics(&record->check, out);
     mutex_unlock(&record->mutex);
 }

@@ -38,6 +38,22 @@ typedef struct BackupEntry {
 } BackupEntry;
 STATIC_ASSERT(sizeof(BackupEntry) == 584, "on-disk format");
 
+typedef enum BackupCheckState {
+    BACKUP_CHECK_OFF,
+    BACKUP_CHECK_PENDING,
+    BACKUP_CHECK_OK,
+    BACKUP_CHECK_DAMAGED,
+    BACKUP_CHECK_FAILED
+} BackupCheckState;
+
+/* What the last check of the scheduled backups has found. It is not stored. A time of 0 is not known. */
+typedef struct BackupCheck {
+    BackupCheckState state;
+    int32_t n_intact;
+    int64_t checked_us, from_us, until_us;
+    char error[512];
+} BackupCheck;
+
 typedef struct BackupRecord BackupRecord;
 typedef VEC(BackupEntry) BackupEntries;
 
@@ -50,6 +66,8 @@ STATUS backup_record_begin(Ctx *cx, BackupRecord *record, BackupEntry *io_entry)
 void backup_record_update(BackupRecord *record, const BackupEntry *entry);
 /* Appends all entries, the oldest first. */
 STATUS backup_record_list(Ctx *cx, BackupRecord *record, BackupEntries *io_entries);
+void backup_record_set_check(BackupRecord *record, const BackupCheck *check);
+BackupCheck backup_record_check(BackupRecord *record);
 void backup_record_write_metrics(BackupRecord *record, StrBuf *out);
 
 #endif

@@ -80,7 +80,9 @@ Status series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, cons
 {
     for (size_t i = 0; i < series->n; i++) {
         const SeriesEntry *e = &series->v[i];
-        const Status st = e->state == SERIES_UNFINISHED && strcmp(e->name, before_name) < 0 ? location_remove_folder(cx, folder, e->name) : ST_OK;
+        const Status st = e->state == SERIES_UNFINISHED && strcmp(e->name, before_name) < 0
+                              ? location_remove_folder(cx, folder, e->name)
+                              : ST_OK;
         TRY(location_keeps_object(folder, st) ? ST_OK : st);
         err_clear(cx->err);
     }
@@ -95,11 +97,13 @@ static bool is_expired(const SeriesEntry *entry, int64_t kept_full_us)
 /* Of a cold backup only the name is known, which has its time. The oldest that is kept must be full, or it needs them. */
 static bool is_removed(const SeriesEntry *entry, int64_t kept_full_us, const SeriesEntry *oldest_kept)
 {
-    return entry->state == SERIES_COLD ? oldest_kept->info.depth == 0 && strcmp(entry->name, oldest_kept->name) < 0 : is_expired(entry, kept_full_us);
+    return entry->state == SERIES_COLD ? oldest_kept->info.depth == 0 && strcmp(entry->name, oldest_kept->name) < 0
+                                       : is_expired(entry, kept_full_us);
 }
 
 /* A backup that the bucket keeps also keeps the rest of its chain (R4). */
-static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, int64_t kept_full_us, const SeriesEntry *oldest_kept, Log *log, Error *io_refusal)
+static Status remove_expired(Ctx *cx, Vfs *folder, const Series *series, int64_t kept_full_us,
+                             const SeriesEntry *oldest_kept, Log *log, Error *io_refusal)
 {
     int64_t locked_full_us = -1;
     for (size_t i = series->n; i-- > 0;) {

@@ -88,7 +88,10 @@ static Status read_entry(const Listing *l, SeriesEntry *io_entry)
     const bool is_unreadable = st == ST_CORRUPTED || st == ST_FEATURE_NOT_SUPPORTED;
     TRY(is_unreadable || st == S3_COLD || st == ST_END || st == ST_FILE_NOT_FOUND ? ST_OK : st);
     err_clear(l->cx->err);
-    io_entry->state = st == ST_OK ? SERIES_COMPLETE : st == S3_COLD ? SERIES_COLD : is_unreadable ? SERIES_UNREADABLE : SERIES_UNFINISHED;
+    io_entry->state = st == ST_OK     ? SERIES_COMPLETE
+                      : st == S3_COLD ? SERIES_COLD
+                      : is_unreadable ? SERIES_UNREADABLE
+                                      : SERIES_UNFINISHED;
     return ST_OK;
 }
 
@@ -143,5 +146,17 @@ Status series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **o
     TRY(location_open_folder(cx, folder, entry->name, false, &own));
     const Status st = backup_open_files(cx, own, out_files);
     vfs_free(own);
+    return st;
+}
+
+Status series_hash_version(Ctx *cx, Vfs *files, uint64_t *out_hash)
+{
+    StrBuf text;
+    strbuf_init(&text, cx->budget);
+    const Status st = side_file_read(cx, files, "rustdb.version", &text);
+    if (st == ST_OK) {
+        *out_hash = backup_hash(strbuf_str(&text));
+    }
+    strbuf_done(&text);
     return st;
 }

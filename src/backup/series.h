@@ -32,6 +32,8 @@ STATUS series_list(Ctx *cx, Vfs *folder, HistoryId scheduled_by, Series *io_seri
 /* The newest complete one that has ended at or before the time; NULL = none. */
 const SeriesEntry *series_newest(const Series *series, int64_t until_us);
 STATUS series_open_files(Ctx *cx, Vfs *folder, const SeriesEntry *entry, Vfs **out_files); /* backup_open_files */
+/* A hash of the version file among a backup's files, or of a data directory. */
+STATUS series_hash_version(Ctx *cx, Vfs *files, uint64_t *out_hash);
 
 /* For the scheduled backups of one history. */
 STATUS series_remove_unfinished(Ctx *cx, Vfs *folder, const Series *series, const char *before_name);

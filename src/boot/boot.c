@@ -11,14 +11,16 @@
 #include "logical/logical.h"
 #include "plpgsql/plpgsql.h"
 #include "replication/scheduled.h"
+#include "replication/sealed_files.h"
 #include "sources/sources.h"
 
 Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 {
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
     static const Language *const languages[] = {&PLPGSQL_LANGUAGE, &C_LANGUAGE, NULL};
-    static const EnginePart *const parts[] = {&LOGICAL_PART,    &INCREMENTAL_PART,       &DISTRIBUTED_PART, &CRON_PART,
-                                              &SUBSCRIBER_PART, &SCHEDULED_BACKUPS_PART, &SOURCES_PART};
+    static const EnginePart *const parts[] = {&LOGICAL_PART, &INCREMENTAL_PART, &DISTRIBUTED_PART,
+                                              &CRON_PART,    &SUBSCRIBER_PART,  &SCHEDULED_BACKUPS_PART,
+                                              &SOURCES_PART, &SEALED_FILES_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,

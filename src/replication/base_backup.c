@@ -17,12 +17,14 @@
 #include "base/try.h"
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
+#include "replication/sealed_files.h"
 #include "session/foreign_command.h"
 #include "distributed/backup/backup.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/side_file.h"
 #include "storage/copy/store_copy.h"
+#include "storage/seal/encryption.h"
 #include "storage/seal/keyring.h"
 
 enum { TORN_PAGE_WAIT_US = 1000, HASHES_WAIT_US = 1000 * 1000, PROGRESS_EVERY_US = 250 * 1000, SLICES_PER_S = 8 };
@@ -51,6 +53,7 @@ typedef struct Backup {
     bool awaits_hashes;
     bool client_has[BLOCKS_ASKED_MAX]; /* for each page of the piece */
     StrBuf content;                    /* of a small file */
+    StrBuf secrets;                    /* for SEALED_FILES_NAME */
     int64_t due_us;                    /* nothing is sent before */
     BackupPace pace;
     int64_t reported_us;
@@ -176,6 +179,8 @@ static Status end_file(Backup *b)
 
 /* ---- small files ---- */
 
+typedef enum FileKind { NEEDED_FILE, NEEDED_SECRET, OPTIONAL_FILE, TLS_FILE, TLS_KEY } FileKind;
+
 static Status send_file(Backup *b, const char *path, Str content)
 {
     TRY(begin_file(b, path, content.len));
@@ -188,10 +193,29 @@ static Status send_content(Backup *b, const char *path)
     return b->content.failed ? ctx_nomem(b->cx, b->content.len) : send_file(b, path, strbuf_str(&b->content));
 }
 
-static Status copy_file(Backup *b, const char *path, bool is_needed)
+static bool is_encrypted(const Backup *b)
+{
+    return keyring_current(store_keyring(b->store)) != 0;
+}
+
+/* Any of the TLS files may have the key beside a certificate. */
+static Status send_or_seal(Backup *b, const char *path, FileKind kind)
+{
+    const Str sign = STR_LIT("PRIVATE KEY-----");
+    const bool has_key =
+        kind == TLS_KEY || (kind == TLS_FILE && memmem(b->content.p, b->content.len, sign.p, sign.len) != NULL);
+    if (!is_encrypted(b) || (!has_key && kind != NEEDED_SECRET)) {
+        return send_content(b, path);
+    }
+    sealed_files_add(&b->secrets, path, strbuf_str(&b->content));
+    os_random_bytes(b->content.p, b->content.len);
+    return has_key ? ST_OK : send_content(b, path);
+}
+
+static Status copy_file(Backup *b, const char *path, FileKind kind)
 {
     const Status st = side_file_read(b->cx, session_directory(b->r->session), path, &b->content);
-    if (st == ST_FILE_NOT_FOUND && !is_needed) {
+    if (st == ST_FILE_NOT_FOUND && kind != NEEDED_FILE && kind != NEEDED_SECRET) {
         err_clear(b->cx->err);
         return ST_OK;
     }
@@ -199,7 +223,7 @@ static Status copy_file(Backup *b, const char *path, bool is_needed)
         err_clear(b->cx->err);
         return err_set(b->cx->err, ST_IO_ERROR, "file \"%s\" has become shorter while it was copied", path);
     }
-    return st == ST_OK ? send_content(b, path) : st;
+    return st == ST_OK ? send_or_seal(b, path, kind) : st;
 }
 
 /* Host rules and certificates are copied if their setting names a file inside the data directory by a relative path. */
@@ -212,8 +236,11 @@ static Status copy_configured_files(Backup *b)
         Str name = server_setting(engine_settings(b->r->session->engine), ids[i]).s;
         name = name.len > 2 && memcmp(name.p, "./", 2) == 0 ? (Str){name.p + 2, name.len - 2} : name;
         if (name.len > 0 && backup_path_is_safe(name)) {
+            const FileKind kind = ids[i] == SETTING_hba_file       ? OPTIONAL_FILE
+                                  : ids[i] == SETTING_ssl_key_file ? TLS_KEY
+                                                                   : TLS_FILE;
             memcpy(path, name.p, name.len);
-            TRY(has_path_beginning(&b->manifest, path, name.len + 1) ? ST_OK : copy_file(b, path, false));
+            TRY(has_path_beginning(&b->manifest, path, name.len + 1) ? ST_OK : copy_file(b, path, kind));
         }
     }
     return ST_OK;
@@ -227,20 +254,28 @@ static Status send_keyring(Backup *b)
     return generation != 0 ? send_content(b, KEYRING_FILE) : ST_OK;
 }
 
+static Status send_secrets(Backup *b)
+{
+    side_seal(store_keyring(b->store), &b->secrets);
+    return b->secrets.failed ? ctx_nomem(b->cx, b->secrets.len)
+                             : send_file(b, SEALED_FILES_NAME, strbuf_str(&b->secrets));
+}
+
 static Status send_small_files(Backup *b)
 {
-    TRY(send_keyring(b));
-    TRY(copy_file(b, "catalog.root", true));
-    TRY(copy_file(b, "rustdb.secret", true));
-    TRY(copy_file(b, HISTORY_FILE, false));
-    TRY(copy_file(b, CONF_NAME, false));
-    TRY(copy_file(b, AUTO_CONF_NAME, false));
+    TRY(copy_file(b, "catalog.root", NEEDED_FILE));
+    TRY(copy_file(b, SECRET_FILE, NEEDED_SECRET));
+    TRY(copy_file(b, HISTORY_FILE, OPTIONAL_FILE));
+    TRY(copy_file(b, CONF_NAME, OPTIONAL_FILE));
+    TRY(copy_file(b, AUTO_CONF_NAME, OPTIONAL_FILE));
     TRY(copy_configured_files(b));
+    TRY(is_encrypted(b) ? send_secrets(b) : ST_OK);
+    TRY(send_keyring(b)); /* afterwards, so that it has their key */
     strbuf_reset(&b->content);
     backup_label_write(&b->label, str_from(b->options.label), &b->content);
     TRY(send_content(b, BACKUP_LABEL_FILE));
     TRY(send_file(b, "control", store_copy_control(b->copy)));
-    return copy_file(b, "rustdb.version", true);
+    return copy_file(b, "rustdb.version", NEEDED_FILE);
 }
 
 static Status send_manifest(Backup *b)
@@ -409,6 +444,20 @@ static Status receive_hashes(Replication *r, Str message)
 
 /* ---- a file ---- */
 
+/* A further group uses its node's secret, of which its own file can be a copy. */
+static Status read_of_group(Backup *b)
+{
+    const char *name = strrchr(b->manifest.files.v[b->manifest.files.n - 1].path, '/');
+    TRY(group_backup_read(&b->groups, &b->unsent));
+    if (b->unsent.len > 0 && name != NULL && strcmp(name + 1, SECRET_FILE) == 0 && is_encrypted(b)) {
+        strbuf_reset(&b->content);
+        TRY(strbuf_reserve(&b->content, b->unsent.len) ? ST_OK : ctx_nomem(b->cx, b->unsent.len));
+        os_random_bytes(b->content.p, b->unsent.len);
+        b->unsent.p = b->content.p;
+    }
+    return ST_OK;
+}
+
 static Status continue_file(Backup *b, ReplNext *out_next)
 {
     const int64_t now_us = os_monotonic_us();
@@ -417,7 +466,7 @@ static Status continue_file(Backup *b, ReplNext *out_next)
         return store_copy_check(b->copy, b->cx->err);
     }
     if (b->unsent.len == 0) {
-        const Status st = b->is_of_group                   ? group_backup_read(&b->groups, &b->unsent)
+        const Status st = b->is_of_group                   ? read_of_group(b)
                           : b->entry.phase == BACKUP_PAGES ? store_copy_pages(b->cx, b->copy, &b->unsent)
                                                            : store_copy_log(b->cx, b->copy, &b->unsent);
         if (st == ST_WOULD_BLOCK) {
@@ -460,6 +509,7 @@ static Status begin_backup(Replication *r)
     *b = (Backup){.r = r, .cx = &s->cx, .store = engine_store(s->engine)};
     manifest_init(&b->manifest, &s->budget);
     strbuf_init(&b->content, &s->budget);
+    strbuf_init(&b->secrets, &s->budget);
     TRY(r->has_database ? refuse_logical(&s->error) : ST_OK);
     TRY(backup_options_read(r->command, &s->error, &b->options));
     TRY(group_backup_begin(s, b->options.start, b->options.verifies, &b->groups));
@@ -521,6 +571,7 @@ static void end_backup(Replication *r, Status outcome)
     }
     checksum_done(&b->checksum);
     strbuf_done(&b->content);
+    strbuf_done(&b->secrets);
     manifest_done(&b->manifest);
 }
 

@@ -10,4 +10,5 @@ replication_sources = files(
   'physical.c',
   'run.c',
   'scheduled.c',
+  'sealed_files.c',
 )

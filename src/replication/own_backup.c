@@ -4,7 +4,9 @@
 #include "replication/own_backup.h"
 
 #include "base/try.h"
+#include "distributed/backup/backup.h"
 #include "replication/replication.h"
+#include "storage/archive/archiver.h"
 
 enum { SLEEP_US_MAX = 50 * 1000 };
 
@@ -101,18 +103,37 @@ static Status run_in_session(Engine *e, OwnBackup *b, Session *s)
     return st;
 }
 
-Status own_backup_run(Engine *e, OwnBackup *io_backup)
+static Status open_session(Ctx *cx, Engine *e, int32_t pid, Session **out_session)
 {
     SessionOptions options = {.database = "",
                               .application_name = "scheduled backup",
-                              .pid = io_backup->pid,
+                              .pid = pid,
                               .client_address = "",
                               .origin.replication = REPLICATION_PHYSICAL,
                               .internal = true};
+    TRY(engine_admin_name(cx, e, &options.user));
+    return session_open(cx, e, &options, out_session);
+}
+
+Status own_backup_run(Engine *e, OwnBackup *io_backup)
+{
     Session *s = NULL;
-    TRY(engine_admin_name(io_backup->cx, e, &options.user));
-    TRY(session_open(io_backup->cx, e, &options, &s));
+    TRY(open_session(io_backup->cx, e, io_backup->pid, &s));
     const Status st = run_in_session(e, io_backup, s);
     session_close(s);
     return st;
+}
+
+Status own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid)
+{
+    Archiver *archiver = store_archiver(engine_store(e));
+    Session *s = NULL;
+    bool is_done = false;
+    TRY(open_session(cx, e, pid, &s));
+    const Status st = group_archives_flush(s);
+    if (st != ST_OK) {
+        err_copy(cx->err, session_error(s));
+    }
+    session_close(s);
+    return st == ST_OK && archiver != NULL ? archiver_flush(cx, archiver, &is_done) : st;
 }

@@ -1,13 +1,13 @@
 /*
  * replication/scheduled.c: see scheduled.h. One thread, which starts when there is a schedule, takes turns:
  *
- *     list the series --> take a backup if one is due --> remove what has expired --> sleep until the next is due
+ *     list the series --> take a backup if one is due --> remove what has expired --> check the rest --> sleep
  */
 #include "replication/scheduled.h"
 
 #include "backup/claim.h"
 #include "backup/record.h"
-#include "backup/series.h"
+#include "backup/series_check.h"
 #include "base/metrics_text.h"
 #include "base/schedule.h"
 #include "base/try.h"
@@ -16,15 +16,16 @@
 #include "s3/location.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
-#include "storage/archive/side_file.h"
+#include "storage/archive/archiver.h"
 
-#define VERSION_FILE "rustdb.version"
 #define SECOND_US INT64_C(1000000)
 enum {
     ARENA_BYTES = 4096,
     FIRST_RETRY_S = 5,
     RETRY_S_MAX = 3600,
     LOOK_S = 10,
+    CHECK_S_MIN = 60, /* a longer check pauses for a backup that is due */
+    CHECK_S_MAX = 600,
     CLOCK_SKEW_S = 60,
     CLAIM_WAIT_US = 250000,
     STOP_LOOK_US = 10000
@@ -35,6 +36,16 @@ typedef struct Setup {
     GroupList further;
     uint64_t version, archive; /* hashes of the version file and of archive_directory */
 } Setup;
+
+typedef struct Checking {
+    SeriesMemory memory;
+    uint64_t n_passes;
+    uint64_t archive_losses; /* at the last check */
+    int64_t due_us, retry_s; /* of a check that has paused or failed; 0 = none */
+    bool is_paused;
+    bool wants_backup, wants_full;
+    bool has_had_backup; /* the last backup was taken for the check, which gets no second one */
+} Checking;
 
 typedef struct BackupScheduler {
     Engine *engine;
@@ -52,7 +63,10 @@ typedef struct BackupScheduler {
     _Atomic int64_t retry_s; /* 0 = the last turn has succeeded */
     bool lacks_backup;       /* the one that was due has failed */
     Series series;
-    Setup covered; /* by the last backup; zero before the first turn has succeeded */
+    Checking checking;
+    uint64_t places;    /* a hash of the settings that say where those two are */
+    int64_t expired_us; /* how far back the last removal has let a restore reach; 0 = there was none */
+    Setup covered;      /* by the last backup; zero before the first turn has succeeded */
 } BackupScheduler;
 
 typedef struct Turn {
@@ -83,6 +97,28 @@ static Status open_setting(Turn *t, SettingId id, bool create, Vfs **out_vfs)
                                          : ST_OK;
     strbuf_done(&location);
     return st;
+}
+
+static void forget_checks(BackupScheduler *s)
+{
+    series_memory_reset(&s->checking.memory);
+    s->checking = (Checking){0};
+    backup_record_set_check(s->engine->backups, &(BackupCheck){.state = BACKUP_CHECK_OFF});
+}
+
+/* What is known of one folder does not hold for another, whose files may have the same names. */
+static void follow_places(Turn *t)
+{
+    BackupScheduler *s = t->scheduler;
+    const uint64_t hashes[] = {backup_hash(setting(t, SETTING_backup_directory).s),
+                               backup_hash(setting(t, SETTING_archive_directory).s),
+                               backup_hash(setting(t, SETTING_s3_endpoint).s)};
+    const uint64_t places = backup_hash((Str){(const char *)hashes, sizeof hashes});
+    if (places != s->places) {
+        s->places = places;
+        s->series.n = 0;
+        forget_checks(s);
+    }
 }
 
 static Status list(Turn *t)
@@ -118,22 +154,12 @@ static int64_t next_after(const Turn *t, int64_t time_us)
 
 /* ---- changes of the setup ---- */
 
-static Status hash_version(Ctx *cx, Vfs *directory, uint64_t *out_hash)
-{
-    StrBuf text;
-    strbuf_init(&text, cx->budget);
-    const Status st = side_file_read(cx, directory, VERSION_FILE, &text);
-    *out_hash = backup_hash(strbuf_str(&text));
-    strbuf_done(&text);
-    return st;
-}
-
 static Status read_setup(Turn *t)
 {
     const Str archive = setting(t, SETTING_archive_directory).s;
     t->setup = (Setup){.archive = archive.len > 0 ? backup_hash(archive) : 0};
     TRY(restore_further_members(&t->cx, t->engine, &t->setup.further));
-    return hash_version(&t->cx, t->engine->vfs, &t->setup.version);
+    return series_hash_version(&t->cx, t->engine->vfs, &t->setup.version);
 }
 
 static bool is_covered(const Setup *now, const Setup *then)
@@ -157,7 +183,7 @@ static Status read_covered(Turn *t, const SeriesEntry *last, Setup *out_setup)
     for (size_t i = 0; i < groups.n && i < GROUPS_MAX; i++) {
         group_list_add(&found.further, groups.v[i]);
     }
-    st = st == ST_OK ? hash_version(&t->cx, files, &found.version) : st;
+    st = st == ST_OK ? series_hash_version(&t->cx, files, &found.version) : st;
     VEC_DONE(&groups);
     vfs_free(files);
     TRY(st);
@@ -170,7 +196,8 @@ static bool is_due(Turn *t)
 {
     const SeriesEntry *last = last_backup(t);
     Setup *covered = &t->scheduler->covered;
-    if (last == NULL || os_wall_us() >= next_after(t, last->info.label.stop_us)) {
+    if (last == NULL || t->scheduler->checking.wants_backup ||
+        os_wall_us() >= next_after(t, last->info.label.stop_us)) {
         return true;
     }
     if (covered->version == 0 && read_covered(t, last, covered) != ST_OK) {
@@ -185,7 +212,7 @@ static bool is_due(Turn *t)
 static bool may_build_on(const Turn *t, const SeriesEntry *last)
 {
     const SeriesEntry *full = last != NULL ? series_newest(&t->scheduler->series, last->info.full_us) : NULL;
-    if (full == NULL || last->info.depth >= BACKUP_DEPTH_MAX) {
+    if (full == NULL || t->scheduler->checking.wants_full || last->info.depth >= BACKUP_DEPTH_MAX) {
         return false;
     }
     const int64_t start_s = full->info.label.start_us / SECOND_US,
@@ -193,14 +220,14 @@ static bool may_build_on(const Turn *t, const SeriesEntry *last)
     return os_wall_us() / SECOND_US - since_s < setting(t, SETTING_backup_full_interval).i;
 }
 
-/* *out_target stays NULL if the chain is broken. */
+/* *out_target stays NULL if the chain is broken, or in cold storage. */
 static Status try_incremental(Turn *t, const SeriesEntry *last, Vfs *own, UnpackTarget **out_target)
 {
     Vfs *base = NULL;
     TRY(location_open_folder(&t->cx, t->folder, last->name, false, &base));
     const Status st = packed_target_new(&t->cx, own, base, PACKED_VOLUME_BYTES, out_target);
     vfs_free(base);
-    if (st != ST_CORRUPTED && st != ST_FILE_NOT_FOUND) {
+    if (st != ST_CORRUPTED && st != ST_FILE_NOT_FOUND && st != S3_COLD) {
         return st;
     }
     log_error(t->engine->log, LOG_WARNING, t->cx.err, "reading the last backup; the next one is full");
@@ -237,6 +264,9 @@ static Status back_up(Turn *t)
     const Status st = fill_folder(t, own);
     if (st == ST_OK) {
         log_line(t->engine->log, LOG_INFO, "the scheduled backup is stored in \"%s\"", vfs_root(own));
+        Checking *c = &t->scheduler->checking;
+        c->has_had_backup = c->wants_backup;
+        c->wants_backup = c->wants_full = false;
     }
     vfs_free(own);
     return st;
@@ -264,17 +294,30 @@ static Status claim_archive(Turn *t)
     return claim_folder(t, t->archive, "archive", t->is_due);
 }
 
-static Status expire(Turn *t)
+/* 0 = nothing expires. */
+static int64_t retained_since_us(const Turn *t)
 {
     const int64_t retention_s = setting(t, SETTING_backup_retention).i;
+    return retention_s > 0 ? os_wall_us() - retention_s * SECOND_US : 0;
+}
+
+static Status expire(Turn *t)
+{
+    const int64_t since_us = retained_since_us(t);
     const Status claimed = claim_archive(t); /* also without a retention, since a copy may have one */
-    if (retention_s == 0) {
+    if (since_us == 0) {
         err_clear(t->cx.err);
         return ST_OK;
     }
     TRY(claimed);
-    return series_expire(&t->cx, t->folder, &t->scheduler->series, os_wall_us() - retention_s * SECOND_US, t->archive,
-                         t->engine->log);
+    t->scheduler->expired_us = since_us;
+    const Status st = series_expire(&t->cx, t->folder, &t->scheduler->series, since_us, t->archive, t->engine->log);
+    if (st != S3_LOCKED) {
+        return st;
+    }
+    log_line(t->engine->log, LOG_INFO, "some expired backups or log are still locked, and are removed later");
+    err_clear(t->cx.err);
+    return ST_OK;
 }
 
 static Status tidy(Turn *t)
@@ -286,13 +329,18 @@ static Status tidy(Turn *t)
     return list(t);
 }
 
-static Status back_up_if_due(Turn *t)
+static Status open_series(Turn *t)
 {
-    TRY(open_setting(t, SETTING_backup_directory, true, &t->folder));
+    TRY(t->folder == NULL ? open_setting(t, SETTING_backup_directory, true, &t->folder) : ST_OK);
     if (t->folder == NULL) {
         return err_set(t->cx.err, ST_CONFIG_FILE_ERROR, "backup_schedule is set, but backup_directory is not");
     }
-    TRY(list(t));
+    return list(t);
+}
+
+static Status back_up_if_due(Turn *t)
+{
+    TRY(open_series(t));
     TRY(read_setup(t));
     t->is_due = is_due(t);
     TRY(claim_folder(t, t->folder, "backup", t->is_due));
@@ -301,12 +349,23 @@ static Status back_up_if_due(Turn *t)
     return list(t);
 }
 
+static void keep_message(const Error *err, char *out_text, size_t bytes)
+{
+    const char *message = err->message != NULL ? err->message : status_text(err->status);
+    const size_t len = utf8_clip(message, strlen(message), bytes - 1);
+    memcpy(out_text, message, len);
+    out_text[len] = '\0';
+}
+
+static int64_t longer_pause_s(int64_t pause_s)
+{
+    return 2 * pause_s + FIRST_RETRY_S < RETRY_S_MAX ? 2 * pause_s + FIRST_RETRY_S : RETRY_S_MAX;
+}
+
 static void record_failure(Turn *t)
 {
-    const Error *err = t->cx.err;
     BackupEntry entry = {.phase = BACKUP_CHECKPOINT, .role = OID_ADMIN, .start_us = os_wall_us(), .label = "scheduled"};
-    const char *message = err->message != NULL ? err->message : status_text(err->status);
-    memcpy(entry.error, message, utf8_clip(message, strlen(message), sizeof entry.error - 1));
+    keep_message(t->cx.err, entry.error, sizeof entry.error);
     if (backup_record_begin(&t->cx, t->engine->backups, &entry) == ST_OK) {
         entry.phase = BACKUP_FAILED;
         entry.stop_us = entry.start_us;
@@ -321,8 +380,7 @@ static int64_t work(Turn *t)
     const bool has_backup = back_up_if_due(t) == ST_OK, is_tidy = has_backup && tidy(t) == ST_OK;
     const SeriesEntry *last = has_backup ? last_backup(t) : NULL;
     const int64_t now_us = os_wall_us(), due_us = next_after(t, last != NULL ? last->info.label.stop_us : now_us);
-    const int64_t longer_s = atomic_load(&s->retry_s) * 2 + FIRST_RETRY_S,
-                  retry_s = longer_s < RETRY_S_MAX ? longer_s : RETRY_S_MAX;
+    const int64_t retry_s = longer_pause_s(atomic_load(&s->retry_s));
     s->lacks_backup = !has_backup;
     atomic_store(&s->retry_s, is_tidy ? 0 : retry_s);
     if (is_tidy || atomic_load(&s->interrupt) != 0) {
@@ -336,12 +394,124 @@ static int64_t work(Turn *t)
     return !has_backup && now_us + retry_s * SECOND_US < due_us ? now_us + retry_s * SECOND_US : due_us;
 }
 
+/* ---- the check ---- */
+
+static uint64_t archive_losses(const Turn *t)
+{
+    ArchiverStats stats;
+    archiver_stats(store_archiver(engine_store(t->engine)), &stats);
+    return stats.losses;
+}
+
+static CheckPass begin_pass(BackupScheduler *s)
+{
+    const int64_t left_s = (atomic_load(&s->next_us) - os_wall_us()) / SECOND_US;
+    const int64_t time_s = left_s < CHECK_S_MIN ? CHECK_S_MIN : left_s > CHECK_S_MAX ? CHECK_S_MAX : left_s;
+    return (CheckPass){s->checking.is_paused ? 0 : ++s->checking.n_passes, os_monotonic_us() + time_s * SECOND_US};
+}
+
+/* While a check runs, the last result is shown, without what has expired since. */
+static void show_last_result(BackupScheduler *s)
+{
+    BackupCheck shown = backup_record_check(s->engine->backups);
+    const int64_t oldest_us = atomic_load(&s->oldest_us);
+    shown.state = shown.state == BACKUP_CHECK_OFF ? BACKUP_CHECK_PENDING : shown.state;
+    shown.from_us = shown.from_us > oldest_us ? shown.from_us : oldest_us;
+    if (shown.from_us > shown.until_us) {
+        shown.from_us = shown.until_us = 0;
+    }
+    backup_record_set_check(s->engine->backups, &shown);
+}
+
+static Status run_check(Turn *t, SeriesCheck *out_check)
+{
+    BackupScheduler *s = t->scheduler;
+    if (setting(t, SETTING_archive_directory).s.len > 0) {
+        atomic_store(&s->pid, engine_new_pid(t->engine));
+        TRY(own_backup_flush_archives(&t->cx, t->engine, atomic_load(&s->pid)));
+    }
+    s->checking.archive_losses = archive_losses(t);
+    TRY(open_series(t));
+    TRY(t->archive == NULL ? open_setting(t, SETTING_archive_directory, false, &t->archive) : ST_OK);
+    *out_check = (SeriesCheck){.folder = t->folder,
+                               .archive = t->archive,
+                               .series = &s->series,
+                               .retained_us = s->expired_us,
+                               .pass = begin_pass(s)};
+    out_check->log_may_leave =
+        t->archive != NULL && !location_is_bucket(t->archive) && setting(t, SETTING_archive_command).s.len > 0;
+    TRY(series_check(&t->cx, &s->checking.memory, out_check));
+    if (out_check->damage.status != ST_OK || (out_check->n_intact > 0 && !out_check->is_behind)) {
+        return ST_OK;
+    }
+    return err_set(t->cx.err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s",
+                   out_check->is_behind ? "the archive has not reached the newest backup"
+                                        : "there is no backup that can be read");
+}
+
+static void show_result(const Turn *t, Status st, const SeriesCheck *found)
+{
+    const Error *problem = st != ST_OK ? t->cx.err : &found->damage;
+    BackupCheck shown = {BACKUP_CHECK_OK, (int32_t)found->n_intact, os_wall_us(), found->from_us, found->until_us, ""};
+    if (st != ST_OK || problem->status != ST_OK) {
+        shown.state = st != ST_OK ? BACKUP_CHECK_FAILED : BACKUP_CHECK_DAMAGED;
+        keep_message(problem, shown.error, sizeof shown.error);
+        log_error(t->engine->log, LOG_WARNING, problem, "checking the backups and the archive");
+    }
+    backup_record_set_check(t->engine->backups, &shown);
+}
+
+static void check(Turn *t)
+{
+    BackupScheduler *s = t->scheduler;
+    Checking *c = &s->checking;
+    SeriesCheck found = {0};
+    err_clear(t->cx.err);
+    show_last_result(s);
+    const Status st = run_check(t, &found);
+    c->is_paused = st == ST_WOULD_BLOCK;
+    c->retry_s = st == ST_OK || c->is_paused ? 0 : longer_pause_s(c->retry_s);
+    c->due_us = st == ST_OK ? 0 : os_wall_us() + c->retry_s * SECOND_US;
+    if (c->is_paused || atomic_load(&s->interrupt) != 0) {
+        return;
+    }
+    c->wants_full |= found.needs_full;
+    c->has_had_backup &= found.needs_backup || st != ST_OK;
+    c->wants_backup = found.needs_backup && !c->has_had_backup;
+    if (c->wants_backup && !s->lacks_backup) {
+        atomic_store(&s->next_us, os_wall_us());
+    }
+    show_result(t, st, &found);
+}
+
+static bool is_check_due(const Turn *t)
+{
+    const Checking *c = &t->scheduler->checking;
+    return c->due_us != 0 ? os_wall_us() >= c->due_us : archive_losses(t) != c->archive_losses;
+}
+
+/* ---- the thread ---- */
+
 /* After a failure the pause is kept. */
 static bool has_work(Turn *t)
 {
     BackupScheduler *s = t->scheduler;
     return os_wall_us() >= atomic_load(&s->next_us) ||
            (!s->lacks_backup && read_setup(t) == ST_OK && !is_covered(&t->setup, &s->covered));
+}
+
+static void follow_schedule(Turn *t, bool has_new_settings)
+{
+    follow_places(t);
+    const bool works = has_new_settings || has_work(t);
+    if (works) {
+        atomic_store(&t->scheduler->next_us, work(t));
+    }
+    if (setting(t, SETTING_backup_check).i == 0) {
+        forget_checks(t->scheduler);
+    } else if ((works || is_check_due(t)) && atomic_load(&t->scheduler->interrupt) == 0) {
+        check(t);
+    }
 }
 
 static void take_turn(BackupScheduler *s, bool has_new_settings)
@@ -357,8 +527,9 @@ static void take_turn(BackupScheduler *s, bool has_new_settings)
     if (schedule.len == 0 || !schedule_parse(schedule, &t.schedule)) {
         atomic_store(&s->next_us, 0);
         atomic_store(&s->retry_s, 0);
-    } else if (has_new_settings || has_work(&t)) {
-        atomic_store(&s->next_us, work(&t));
+        forget_checks(s);
+    } else {
+        follow_schedule(&t, has_new_settings);
     }
     vfs_free(t.archive);
     vfs_free(t.folder);
@@ -376,7 +547,7 @@ static void scheduler_main(void *arg)
         take_turn(s, has_new_settings);
         mutex_lock(&s->mutex);
         const int64_t next_us = atomic_load(&s->next_us), left_us = next_us != 0 ? next_us - os_wall_us() : INT64_MAX;
-        if (!s->has_new_settings && left_us > 0 && atomic_load(&s->interrupt) == 0) {
+        if (!s->has_new_settings && !s->checking.is_paused && left_us > 0 && atomic_load(&s->interrupt) == 0) {
             (void)cond_wait_for(&s->wake, &s->mutex, left_us < LOOK_S * SECOND_US ? left_us : LOOK_S * SECOND_US);
         }
     }
@@ -462,6 +633,7 @@ static void release(Engine *e)
     BackupScheduler *s = e->backup_scheduler;
     if (s != NULL) {
         VEC_DONE(&s->series);
+        series_memory_reset(&s->checking.memory);
         cond_done(&s->wake);
         mutex_done(&s->mutex);
         mem_free(&e->budget, s, sizeof *s);

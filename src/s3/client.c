@@ -28,10 +28,10 @@ S3Config s3_config_of_settings(ServerSettings *settings, const char *data_direct
                       .region = server_setting(settings, SETTING_s3_region).s,
                       .credentials_file = server_setting(settings, SETTING_s3_credentials_file).s,
                       .ca_file = server_setting(settings, SETTING_s3_ca_file).s,
-.addressing_style = server_setting(settings, SETTING_s3_addressing_style).s,
-.storage_class = server_setting(settings, SETTING_s3_storage_class).s,
-.encryption = server_setting(settings, SETTING_s3_server_side_encryption).s,
-.kms_key_id = server_setting(settings, SETTING_s3_sse_kms_key_id).s,
+                      .addressing_style = server_setting(settings, SETTING_s3_addressing_style).s,
+                      .storage_class = server_setting(settings, SETTING_s3_storage_class).s,
+                      .encryption = server_setting(settings, SETTING_s3_server_side_encryption).s,
+                      .kms_key_id = server_setting(settings, SETTING_s3_sse_kms_key_id).s,
                       .directory = str_from(data_directory)};
 }
 
@@ -94,9 +94,12 @@ static Status keep_option(Ctx *cx, S3Client *c, SettingId id, Str given, const c
 static Status keep_options(Ctx *cx, S3Client *c, const S3Config *config)
 {
     const char *style = "";
-    TRY(keep_option(cx, c, SETTING_s3_addressing_style, config->addressing_style, "RUSTDB_S3_ADDRESSING_STYLE", &style));
-    TRY(keep_option(cx, c, SETTING_s3_storage_class, config->storage_class, "RUSTDB_S3_STORAGE_CLASS", &c->storage_class));
-    TRY(keep_option(cx, c, SETTING_s3_server_side_encryption, config->encryption, "RUSTDB_S3_SERVER_SIDE_ENCRYPTION", &c->encryption));
+    TRY(keep_option(cx, c, SETTING_s3_addressing_style, config->addressing_style, "RUSTDB_S3_ADDRESSING_STYLE",
+                    &style));
+    TRY(keep_option(cx, c, SETTING_s3_storage_class, config->storage_class, "RUSTDB_S3_STORAGE_CLASS",
+                    &c->storage_class));
+    TRY(keep_option(cx, c, SETTING_s3_server_side_encryption, config->encryption, "RUSTDB_S3_SERVER_SIDE_ENCRYPTION",
+                    &c->encryption));
     TRY(keep_option(cx, c, SETTING_s3_sse_kms_key_id, config->kms_key_id, "RUSTDB_S3_SSE_KMS_KEY_ID", &c->kms_key_id));
     if (style[0] != '\0') {
         c->addressing = strcmp(style, "path") == 0 ? S3_IN_PATH : S3_IN_HOST;

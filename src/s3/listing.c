@@ -36,7 +36,8 @@ static bool ends_with(Str text, Str end)
 /* Consoles and Hadoop make an empty object for a folder. */
 static bool marks_folder(Str address, const S3Object *object)
 {
-    return object != NULL && (ends_with(address, STR_LIT("/")) || (object->bytes == 0 && ends_with(address, STR_LIT("_$folder$"))));
+    return object != NULL &&
+           (ends_with(address, STR_LIT("/")) || (object->bytes == 0 && ends_with(address, STR_LIT("_$folder$"))));
 }
 
 static Status visit_key(Listing *l, const S3Request *page, const char *key, const S3Object *object)
@@ -96,7 +97,7 @@ static Status list_pages(Listing *l, S3Client *client, const char *prefix, S3Dep
                           .query = {{"continuation-token", l->token.len > 0 ? l->token.p : NULL},
                                     {"delimiter", depth == S3_ONE_LEVEL ? "/" : NULL},
                                     {"encoding-type", "url"},
-{"list-type", "2"},
+                                    {"list-type", "2"},
                                     {"max-keys", "1000"},
                                     {"prefix", l->prefix.key.p}},
                           .answer_name = "ListBucketResult"};

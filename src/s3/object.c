@@ -33,7 +33,12 @@ Status s3_read_batch(Ctx *cx, S3Client *client, const S3Range *ranges, size_t n)
     size_t n_sent = 0;
     ASSERT(n <= S3_BATCH_MAX);
     for (const S3Range *range = ranges; range < ranges + n; range++) {
-        requests[n_sent] = (S3Request){.method = "GET", .address = range->address, .action = "read", .range = range->bytes, .range_offset = range->offset, .range_bytes = range->len};
+        requests[n_sent] = (S3Request){.method = "GET",
+                                       .address = range->address,
+                                       .action = "read",
+                                       .range = range->bytes,
+                                       .range_offset = range->offset,
+                                       .range_bytes = range->len};
         etags[n_sent] = range->object.etag;
         if (range->offset > range->object.bytes || range->len > range->object.bytes - range->offset) {
             return s3_request_failed(cx, &requests[n_sent], "the object is too short");
@@ -61,7 +66,8 @@ Status s3_delete_batch(Ctx *cx, S3Client *client, const char *const *addresses, 
     S3Request requests[S3_BATCH_MAX];
     ASSERT(n <= S3_BATCH_MAX);
     for (size_t i = 0; i < n; i++) {
-        requests[i] = (S3Request){.method = "DELETE", .address = addresses[i], .action = "remove", .may_be_missing = true};
+        requests[i] =
+            (S3Request){.method = "DELETE", .address = addresses[i], .action = "remove", .may_be_missing = true};
     }
     return s3_request_batch(cx, client, requests, n);
 }

@@ -39,12 +39,12 @@ typedef struct Call {
     bool accepts_gzip;
 
     /* Of the present attempt. */
+    bool is_signed, is_running;
+    CURLcode code;
     StrBuf headers, answer;
     struct curl_slist *header_list;
-    bool is_signed, is_running;
     int64_t moved_bytes, moved_us; /* in both directions; when that count has last changed */
     size_t range_done;
-    CURLcode code;
     char cause[CURL_ERROR_SIZE];
     S3Element *document;
 } Call;
@@ -58,7 +58,9 @@ Status s3_request_failed(Ctx *cx, const S3Request *request, const char *cause)
 
 static bool is_in_host(const S3Client *client, Str bucket)
 {
-    return client->addressing == S3_IN_HOST || (client->addressing == S3_IN_HOST_IF_PLAIN && strspn(bucket.p, "abcdefghijklmnopqrstuvwxyz0123456789-") == bucket.len);
+    return client->addressing == S3_IN_HOST ||
+           (client->addressing == S3_IN_HOST_IF_PLAIN &&
+            strspn(bucket.p, "abcdefghijklmnopqrstuvwxyz0123456789-") == bucket.len);
 }
 
 static void write_query(const S3Request *r, StrBuf *out)
@@ -232,7 +234,8 @@ static bool set_options(Call *c)
 /* The speed limit of libcurl is an average, which the few blanks of a slow completion do not reach. */
 static bool has_stalled(Call *c)
 {
-    const int64_t bytes = count_of(c, CURLINFO_SIZE_DOWNLOAD_T) + count_of(c, CURLINFO_SIZE_UPLOAD_T) + (http_status(c) != 0);
+    const int64_t bytes =
+        count_of(c, CURLINFO_SIZE_DOWNLOAD_T) + count_of(c, CURLINFO_SIZE_UPLOAD_T) + (http_status(c) != 0);
     if (bytes != c->moved_bytes) {
         c->moved_bytes = bytes;
         c->moved_us = os_monotonic_us();
@@ -359,9 +362,11 @@ static const char *word_or_nothing(const char *text)
 /* The services have no common code for it, and some name the lock only in the message. */
 static bool is_locked(const Call *c)
 {
-    static const char *const signs[] = {"ObjectLocked", "RetentionPolicyNotMet", "protected by object lock", "WORM protected"};
+    static const char *const signs[] = {"ObjectLocked", "RetentionPolicyNotMet", "protected by object lock",
+                                        "WORM protected"};
     for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
-        if (strcasestr(s3_xml_text(c->document, "Code"), signs[i]) != NULL || strcasestr(s3_xml_text(c->document, "Message"), signs[i]) != NULL) {
+        if (strcasestr(s3_xml_text(c->document, "Code"), signs[i]) != NULL ||
+            strcasestr(s3_xml_text(c->document, "Message"), signs[i]) != NULL) {
             return true;
         }
     }
@@ -374,9 +379,11 @@ static Status report_refusal(const Call *c)
     const char *code = word_or_nothing(s3_xml_text(c->document, "Code")),
                *region = word_or_nothing(header(c, "x-amz-bucket-region"));
     const bool is_denied = status == HTTP_UNAUTHORIZED || status == HTTP_FORBIDDEN;
-    const Status st = strcmp(code, "InvalidObjectState") == 0 ? S3_COLD : is_locked(c) ? S3_LOCKED : is_denied                ? ST_INSUFFICIENT_PRIVILEGE
-                      : status == HTTP_NOT_FOUND ? ST_FILE_NOT_FOUND
-                                                 : ST_IO_ERROR;
+    const Status st = strcmp(code, "InvalidObjectState") == 0 ? S3_COLD
+                      : is_locked(c)                          ? S3_LOCKED
+                      : is_denied                             ? ST_INSUFFICIENT_PRIVILEGE
+                      : status == HTTP_NOT_FOUND              ? ST_FILE_NOT_FOUND
+                                                              : ST_IO_ERROR;
     const char *cause = code[0] != '\0'            ? code
                         : is_denied                ? "access denied"
                         : status == HTTP_NOT_FOUND ? "no such object"
@@ -385,7 +392,7 @@ static Status report_refusal(const Call *c)
                   status);
     if (st == S3_COLD) {
         err_hint(c->cx->err, "The object is in cold storage. Have the service restore it first.");
-    } else     if (region[0] != '\0' && strcmp(region, c->client->region) != 0) {
+    } else if (region[0] != '\0' && strcmp(region, c->client->region) != 0) {
         err_hint(c->cx->err, "The bucket is in region %s. Set AWS_REGION, or s3_region in a server.", region);
     } else if (is_denied && !c->is_signed) {
         err_hint(c->cx->err, "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or s3_credentials_file in a server.");
@@ -436,7 +443,8 @@ static Status repeat_until_done(Call *c)
     for (unsigned failures = 0; !has_succeeded(c) || is_unpacked(c);) {
         if (is_unpacked(c)) {
             c->accepts_gzip = true;
-        } else if (!may_pass(c) || c->request->is_cleanup || ++failures == c->client->attempts || os_monotonic_us() > until_us) {
+        } else if (!may_pass(c) || c->request->is_cleanup || ++failures == c->client->attempts ||
+                   os_monotonic_us() > until_us) {
             return report_failure(c);
         } else {
             c->request->was_repeated = true;

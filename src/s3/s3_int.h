@@ -28,7 +28,7 @@ struct S3Client {
     Libcurl curl;
     Arena texts;
     const char *scheme, *host, *path; /* of the endpoint; `host` has the port, and `path` no slash at its end */
-    const char *region, *credentials_file, *ca_file; /* "" = no file */
+    const char *region, *credentials_file, *ca_file;     /* "" = no file */
     const char *storage_class, *encryption, *kms_key_id; /* "" = the bucket's default */
     S3Addressing addressing;
     unsigned attempts;
@@ -109,7 +109,7 @@ typedef struct S3Request {
     size_t range_bytes;
     const char *answer_name; /* of the XML document that means success; NULL = none is expected */
     bool is_cleanup;         /* one short attempt */
-    bool may_be_missing; /* 404 is a success */
+    bool may_be_missing;     /* 404 is a success */
     bool creates_object, is_small_object;
 
     /* Results. */

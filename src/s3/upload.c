@@ -26,7 +26,7 @@ static Status begin_parts(Ctx *cx, S3Upload *u)
                    .address = u->address.p,
                    .action = "write",
                    .query = {{"uploads", ""}},
-.creates_object = true,
+                   .creates_object = true,
                    .answer_name = "InitiateMultipartUploadResult"};
     TRY(s3_request(cx, u->client, &r));
     strbuf_puts(&u->id, s3_xml_text(r.answer, "UploadId"));
@@ -118,8 +118,13 @@ Status s3_upload_write(Ctx *cx, S3Upload *upload, Str bytes)
 Status s3_upload_finish(Ctx *cx, S3Upload *upload)
 {
     if (upload->n_parts == 0) {
-S3Request r = {.method = "PUT", .address = upload->address.p, .action = "write", .body = strbuf_str(&upload->part), .creates_object = true, .is_small_object = upload->part.len < CHARGED_BYTES_MIN};
-return s3_request(cx, upload->client, &r);
+        S3Request r = {.method = "PUT",
+                       .address = upload->address.p,
+                       .action = "write",
+                       .body = strbuf_str(&upload->part),
+                       .creates_object = true,
+                       .is_small_object = upload->part.len < CHARGED_BYTES_MIN};
+        return s3_request(cx, upload->client, &r);
     }
     TRY(send_part(cx, upload));
     TRY(complete_parts(cx, upload));

@@ -6,6 +6,7 @@
 #include "session/access/setting_rights.h"
 #include "session/core.h"
 #include "session/engine/start_check.h"
+#include "settings/bare_time.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 
@@ -83,11 +84,14 @@ static Status rewrite_file(Session *s, SettingId id, Str value)
 
 static Status set_parameter(Session *s, SettingId id, Str value)
 {
-    char buf[CANONICAL_BYTES];
+    char buf[CANONICAL_BYTES], warning[BARE_TIME_WARNING_BYTES];
     const char *name = setting_defs[id].name;
     TRY(setting_canonical(s, str_from(name), &value, buf));
     TRY(check_value(s, id, value));
     TRY(rewrite_file(s, id, value));
+    if (bare_time_warning(str_from(name), value, warning)) {
+        session_notice(s, "WARNING", ST_WARNING, NULL, "%s", warning);
+    }
     if (server_setting_source(s->engine->settings, id) == SETTING_FROM_COMMAND_LINE) {
         session_notice(s, "WARNING", ST_WARNING, "The new value applies when the server is started without it.",
                        "parameter \"%s\" is set on the server's command line", name);

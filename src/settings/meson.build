@@ -1,4 +1,5 @@
 settings_sources = files(
+  'bare_time.c',
   'conf_file.c',
   'file_report.c',
   'limited.c',

@@ -97,7 +97,8 @@ static void close_file(void *reader)
 
 static Status describe_table(FnCtx *fx, TableCall call, const SourceTable **out_table)
 {
-    static const FileFormat format = {describe_file, NULL, estimate, may_pass, open_file, seek, next, close_file, FILE_TAIL};
+    static const FileFormat format = {describe_file, NULL, estimate,   may_pass, open_file,
+                                      seek,          next, close_file, FILE_TAIL};
     call.source = &PARQUET_SOURCE;
     call.format = &format;
     return file_table_describe(fx, &call, out_table);

@@ -71,9 +71,7 @@ static Status need_client(StoreAccess *a)
 static Status visit_object(void *arg, const char *address, const S3Object *object)
 {
     const Visit *v = arg;
-    return object == NULL
-               ? ST_OK
-               : v->visit(v->arg, &(StoredFile){address, {.bytes = object->bytes}, object->etag});
+    return object == NULL ? ST_OK : v->visit(v->arg, &(StoredFile){address, {.bytes = object->bytes}, object->etag});
 }
 
 static Status find_object(StoreAccess *a, const char *path, StoreVisitor *visit, void *arg)
@@ -103,7 +101,8 @@ static S3Range range_of(const StoredFile *file, uint64_t offset, size_t len)
 static const S3Range *prefetched(const StoreAccess *a)
 {
     const Prefetch *p = a->prefetch;
-    return p != NULL && p->n > 0 && a->file >= p->first && a->file < p->first + p->n ? &p->ranges[a->file - p->first] : NULL;
+    return p != NULL && p->n > 0 && a->file >= p->first && a->file < p->first + p->n ? &p->ranges[a->file - p->first]
+                                                                                     : NULL;
 }
 
 static Status fill_prefetch(StoreAccess *a, size_t n_files, FileEnd end)

@@ -179,7 +179,9 @@ static Status build(Builder *b, const SourceTable **out_table)
     for (uint32_t i = 0; i < t->n_files; i++) {
         files[i].stored = b->found.v[i];
         access_choose(&b->access, &b->found.v[i]);
-        TRY(t->place.store->prefetch != NULL ? t->place.store->prefetch(&b->access, t->n_files - i, t->format->described_by) : ST_OK);
+        TRY(t->place.store->prefetch != NULL
+                ? t->place.store->prefetch(&b->access, t->n_files - i, t->format->described_by)
+                : ST_OK);
         TRY(access_blame(&b->access, add_file(b, &files[i])));
     }
     TRY(add_constants(b));

@@ -8,6 +8,7 @@ storage_sources = files(
   'archive/fetch.c',
   'archive/history.c',
   'archive/hold.c',
+  'archive/log_check.c',
   'archive/logged_state.c',
   'archive/restore.c',
   'archive/shipper.c',

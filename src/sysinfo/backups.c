@@ -1,5 +1,5 @@
 /*
- * sysinfo/backups.c: the rows of rustdb_backups and pg_stat_progress_basebackup.
+ * sysinfo/backups.c: the rows of rustdb_backups, rustdb_backup_check and pg_stat_progress_basebackup.
  *
  * As in pg_stat_activity, the details of a backup are for its own role and for members of pg_read_all_stats.
  */
@@ -89,5 +89,37 @@ static Status get_backups(FnCtx *fx, SrfState *state, const void *const *values)
     return add_all(fx, state, add_backup);
 }
 
-static const SrfDef srfs[] = {{.fn = 15170, .rows = get_backups}};
+static const void *time_cell(int64_t since_1970_us, int64_t *out_us)
+{
+    *out_us = since_1970_us - SECS_1970_TO_2000 * 1000000;
+    return since_1970_us != 0 ? out_us : NULL;
+}
+
+static Status get_backup_check(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    static const char *const states[] = {[BACKUP_CHECK_PENDING] = "pending",
+                                         [BACKUP_CHECK_OK] = "ok",
+                                         [BACKUP_CHECK_DAMAGED] = "damaged",
+                                         [BACKUP_CHECK_FAILED] = "failed"};
+    SysRow r;
+    StrView texts[2];
+    int64_t times[3];
+    bool may_see = false;
+    (void)values;
+    TRY(sys_begin(fx, &r));
+    TRY(catalog_is_member(r.cx, r.view, r.view->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, &may_see));
+    const BackupCheck check = backup_record_check(r.session->backups);
+    if (!may_see || check.state == BACKUP_CHECK_OFF) {
+        return ST_OK;
+    }
+    const void *cells[] = {text_cell(states[check.state], &texts[0]),
+                           time_cell(check.checked_us, &times[0]),
+                           time_cell(check.from_us, &times[1]),
+                           time_cell(check.until_us, &times[2]),
+                           &check.n_intact,
+                           text_cell(check.error, &texts[1])};
+    return srf_add(fx, state, cells);
+}
+
+static const SrfDef srfs[] = {{.fn = 15170, .rows = get_backups}, {.fn = 16040, .rows = get_backup_check}};
 const SysList sys_backups_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

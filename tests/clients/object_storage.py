@@ -89,7 +89,7 @@ def the_manual_brings_a_lost_machine_back():
         s.environment = {"AWS_SECRET_ACCESS_KEY": "the settings stand above this"}
         s.start()
         lose = f"kill -9 {s.process.pid}; rm -r {s.data} credentials"
-        manual.run("SCHEDULED_BACKUPS.md", s, before={"rustdb restore": lose})
+        manual.run("SCHEDULED_BACKUPS.md", s, before={"rustdb restore --backup": lose})
         assert not os.path.exists(s.data) and not s.has_warned(), s.log()
 
 
@@ -150,6 +150,11 @@ def an_upload_that_hangs_or_is_killed_leaves_no_backup():
     def uploads():
         return service.request("GET", "/vault?prefix=killed&uploads=").count(b"<UploadId>")
 
+    def kinds_with_objects():
+        """SeaweedFS lists an emptied folder for a while."""
+        keys = service.request("GET", "/vault?list-type=2&prefix=killed").decode()
+        return [kind for name, kind in listed(PROGRAM, backups) if name in keys]
+
     backups, _ = places("killed")
     with Relay(lambda data: b"?partNumber=" in data[:300] and "stall") as relay, Archiving(PROGRAM).start() as s:
         s.encrypt()
@@ -171,7 +176,7 @@ def an_upload_that_hangs_or_is_killed_leaves_no_backup():
             assert "no complete backup" in copy.refuses(backups)
         relay.fault = lambda data: None
         s.start()
-        until(lambda: [kind for _, kind in listed(PROGRAM, backups)] == ["full"])
+        until(lambda: kinds_with_objects() == ["full"])
         assert uploads() == 0
 
 
@@ -252,9 +257,12 @@ def a_cluster_with_shards_goes_on_after_a_failover():
                "-i", f"{backups}/{first}", "--to", "s3://vault/cluster/by-hand")
         with restored(PROGRAM, "s3://vault/cluster/by-hand") as copy:
             assert copy.run(ROWS) == [("100", "5050")]
+        (before_failover,), = cluster.leader().rows("select clock_timestamp()")
         cluster.leader().kill()
         configure(backup_schedule="5 seconds")
         await_backup("incremental")
+        has_span = "select from rustdb_backup_check where state = 'ok' and restorable_from < '%s'"
+        wait_until(lambda: cluster.leader().rows(has_span % before_failover), "a span across the failover", 300)
         configure(backup_full_interval=0, backup_retention=1)
         wait_until(lambda: f'"{first}" has expired' in cluster.leader().log(), "the retention", 300)
         configure(backup_schedule="", backup_retention=0)

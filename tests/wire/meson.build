@@ -6,6 +6,8 @@ wire_scripts = [
   'test_audit',
   'test_backup',
   'test_incremental_backup',
+  'test_backup_check',
+  'test_buckets',
   'test_restore_table',
   'test_bounds',
   'test_changes',

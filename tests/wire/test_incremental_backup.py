@@ -159,7 +159,7 @@ def the_schedule_goes_on_and_keeps_what_the_retention_needs():
         blocks, first_log = series / second_full / "blocks.0", min(s.archive.glob("*.wal"))
         content = blocks.read_bytes()
         blocks.write_bytes(bytes(len(content)))
-        s.configure(backup_schedule="1 second", backup_retention="1s")
+        s.configure(backup_schedule="1 second", backup_retention="1s", backup_check="off")  # no full one follows
         until(lambda: re.search("removing old backups.*damaged|damaged.*removing old backups", s.log()))
         assert (series / oldest).exists() and first_log.exists()
         s.configure(backup_full_interval=0)

@@ -130,6 +130,7 @@ consoleTest('backups and the archive are listed', 'Backups', '', async (page) =>
   await configure('backup_directory', `${FOLDER}/scheduled`);
   await configure('backup_schedule', '0 0 29 2 *');
   await page.getByLabel('Schedule', { exact: true }).getByText('1, with').waitFor();
+  await page.getByLabel('What can be restored').getByText('ok', { exact: true }).waitFor();
   await configure('backup_schedule', '');
   await configure('archive_directory', '');
 });

@@ -35,11 +35,16 @@ typedef struct Chain {
 
 /* Reads the indexes. `folder` stays the caller's. `chain` is zero before, and needs chain_done after a failure too. */
 STATUS chain_open(Ctx *cx, Vfs *folder, Chain *chain);
+/* The same without the bases. */
+STATUS chain_open_newest(Ctx *cx, Vfs *folder, Chain *chain);
 void chain_done(Chain *chain);
 
 /* The number of the layer's files that are sorted before `path`. */
 size_t layer_seek(const Layer *layer, const char *path);
 const LayerFile *layer_find(const Layer *layer, const char *path); /* NULL: it has none */
+
+/* Makes chain->unpacked the blocks that a packed layer stores of a chunk. XX001. */
+STATUS layer_unpack(Ctx *cx, Chain *chain, Layer *layer, const LayerChunk *chunk);
 
 /* One chunk of a file, as the newest backup has it. What that lacks is zeros, as all of a chain without layers is. */
 STATUS chain_read(Ctx *cx, Chain *chain, const char *path, uint32_t number, char out_bytes[CHUNK_BYTES]);

@@ -165,14 +165,20 @@ static Status add_layer(Ctx *cx, Chain *chain, Vfs *newest)
     return list_files(cx, layer);
 }
 
-Status chain_open(Ctx *cx, Vfs *folder, Chain *chain)
+Status chain_open_newest(Ctx *cx, Vfs *folder, Chain *chain)
 {
     *chain =
         (Chain){.layers.budget = cx->budget, .zstd = ZSTD_createDCtx(), .unpacked = mem_alloc(cx->budget, CHUNK_BYTES)};
     TRY(chain->zstd != NULL && chain->unpacked != NULL ? ST_OK : ctx_nomem(cx, CHUNK_BYTES));
-    do {
+    return add_layer(cx, chain, folder);
+}
+
+Status chain_open(Ctx *cx, Vfs *folder, Chain *chain)
+{
+    TRY(chain_open_newest(cx, folder, chain));
+    while (chain->layers.v[chain->layers.n - 1].descriptor.info.depth > 0) {
         TRY(add_layer(cx, chain, folder));
-    } while (chain->layers.v[chain->layers.n - 1].descriptor.info.depth > 0);
+    }
     return ST_OK;
 }
 

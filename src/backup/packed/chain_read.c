@@ -83,13 +83,28 @@ static Status take_plain(Ctx *cx, const Request *r, Layer *layer, const LayerFil
 
 /* ---- a packed layer ---- */
 
+static size_t ahead_bytes(const Chain *chain, const Layer *layer)
+{
+    return AHEAD_BYTES / (layer->descriptor.info.depth == 0 ? 1 : chain->layers.n);
+}
+
+Status layer_unpack(Ctx *cx, Chain *chain, Layer *layer, const LayerChunk *chunk)
+{
+    const size_t n = (size_t)__builtin_popcountll(chunk->listed.stored);
+    const char *frame = NULL;
+    TRY(volumes_read(cx, &layer->blocks, chunk->frame_at, chunk->listed.frame_bytes, ahead_bytes(chain, layer),
+                     &frame));
+    const size_t len = ZSTD_decompressDCtx(chain->zstd, chain->unpacked, CHUNK_BYTES, frame, chunk->listed.frame_bytes);
+    return len == n * BACKUP_BLOCK_BYTES ? ST_OK : volumes_damaged(cx, &layer->blocks, chunk->frame_at);
+}
+
 static Status take_stored(Ctx *cx, const Request *r, Layer *layer, const LayerChunk *chunk)
 {
-    const size_t ahead_bytes = AHEAD_BYTES / (layer->descriptor.info.depth == 0 ? 1 : r->chain->layers.n);
     const size_t n = (size_t)__builtin_popcountll(chunk->listed.stored);
     const char *bytes = NULL;
     if (r->bytes == NULL) {
-        TRY(volumes_read(cx, &layer->hashes, chunk->hashes_at, n * sizeof(BlockHash), ahead_bytes, &bytes));
+        TRY(volumes_read(cx, &layer->hashes, chunk->hashes_at, n * sizeof(BlockHash), ahead_bytes(r->chain, layer),
+                         &bytes));
         scatter(bytes, sizeof(BlockHash), chunk->listed.stored, r->missing, (char *)r->hashes);
         for (uint64_t bits = chunk->listed.stored & r->missing; bits != 0; bits &= bits - 1) {
             BlockHash *hash = &r->hashes[__builtin_ctzll(bits)];
@@ -97,11 +112,7 @@ static Status take_stored(Ctx *cx, const Request *r, Layer *layer, const LayerCh
         }
         return ST_OK;
     }
-    TRY(volumes_read(cx, &layer->blocks, chunk->frame_at, chunk->listed.frame_bytes, ahead_bytes, &bytes));
-    if (ZSTD_decompressDCtx(r->chain->zstd, r->chain->unpacked, CHUNK_BYTES, bytes, chunk->listed.frame_bytes) !=
-        n * BACKUP_BLOCK_BYTES) {
-        return volumes_damaged(cx, &layer->blocks, chunk->frame_at);
-    }
+    TRY(layer_unpack(cx, r->chain, layer, chunk));
     scatter(r->chain->unpacked, BACKUP_BLOCK_BYTES, chunk->listed.stored, r->missing, r->bytes);
     return ST_OK;
 }

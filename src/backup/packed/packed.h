@@ -38,6 +38,17 @@ STATUS backup_read_info(Ctx *cx, Vfs *folder, BackupInfo *out_info);
  */
 STATUS backup_open_files(Ctx *cx, Vfs *folder, Vfs **out_files);
 
+typedef struct PackedCheck {
+    size_t next_chunk; /* 0 at first, and again after the last */
+    uint64_t base_id;  /* result */
+} PackedCheck;
+
+/*
+ * Checks what a packed backup stores itself, without its bases: descriptor, index, the size of each volume, and the checksums of the
+ * next chunks, until `bytes` are read or the monotonic `deadline_us` has passed. After XX001 the next call meets the same chunk.
+ */
+STATUS packed_check(Ctx *cx, Vfs *folder, uint64_t bytes, int64_t deadline_us, PackedCheck *io_check);
+
 /* A target that writes a packed backup into an empty folder, which outlives it. `base` is a backup's folder, or NULL. */
 STATUS packed_target_new(Ctx *cx, Vfs *folder, Vfs *base, uint64_t volume_bytes, UnpackTarget **out_target);
 

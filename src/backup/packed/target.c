@@ -240,7 +240,9 @@ static Status finish(UnpackTarget *target, Str manifest_text)
     TRY(volumes_finish(p->cx, &p->hashes));
     TRY(volumes_append(p->cx, &p->index, strbuf_str(&p->entries)));
     TRY(volumes_finish(p->cx, &p->index));
-    TRY(vfs_unlink(p->folder, UNFINISHED_FILE, p->cx->err));
+    const Status st = vfs_unlink(p->folder, UNFINISHED_FILE, p->cx->err);
+    TRY(location_keeps_object(p->folder, st) ? ST_OK : st); /* only the descriptor counts */
+    err_clear(p->cx->err);
     TRY(vfs_sync_dir(p->folder, "", p->cx->err));
     TRY(write_descriptor(p, manifest_text)); /* P2 */
     p->is_finished = true;

@@ -110,7 +110,10 @@ static void print_entry(const SeriesEntry *e)
         printf("%-33s  %-11s  %s  history %s  %10s\n", e->name, e->info.depth > 0 ? "incremental" : "full",
                moment_text(e->info.label.stop_us).text, history, size_text(e->info.stored_bytes).text);
     } else {
-        printf("%-33s  %s\n", e->name, e->state == SERIES_UNFINISHED ? "unfinished" : e->state == SERIES_COLD ? "cold" : "unreadable");
+        printf("%-33s  %s\n", e->name,
+               e->state == SERIES_UNFINISHED ? "unfinished"
+               : e->state == SERIES_COLD     ? "cold"
+                                             : "unreadable");
     }
 }
 

@@ -35,7 +35,8 @@ static Status choose(Ctx *cx, Vfs *folder, const Series *series, const Restore *
     const SeriesEntry *chosen = NULL;
     for (const SeriesEntry *e = series->v; e < series->v + series->n; e++) {
         if (e->state == SERIES_UNREADABLE || e->state == SERIES_COLD) {
-            (void)fprintf(stderr, "Backup \"%s\" %s, and is left out.\n", e->name, e->state == SERIES_COLD ? "is in cold storage" : "cannot be read");
+            (void)fprintf(stderr, "Backup \"%s\" %s, and is left out.\n", e->name,
+                          e->state == SERIES_COLD ? "is in cold storage" : "cannot be read");
         }
         if (!can_reach(e, r, exact_us)) {
             continue;

@@ -18,6 +18,7 @@
 #include "os/tree.h"
 #include "s3/location.h"
 #include "distributed/backup/backup.h"
+#include "settings/conf_file.h"
 #include "storage/archive/restore.h"
 #include "storage/archive/side_file.h"
 #include "storage/archive/text.h"
@@ -32,7 +33,7 @@
 enum { SCRATCH_BYTES = 4096, REMOVALS_MAX = 10 };
 
 static const char *backup_path, *archive_path, *data, *key_file, *to_time, *to_lsn, *before_xid, *history, *quiet;
-static const char *group, *moment, *table, *new_name, *from_database;
+static const char *group, *moment, *table, *new_name, *from_database, *check;
 static ConnectOptions server;
 static const Option options[] = {
     {"backup", 0, "DIR",
@@ -40,6 +41,8 @@ static const Option options[] = {
      NULL, true},
     {"archive", 0, "DIR", "the archive of the log, likewise", &archive_path, NULL, false},
     {"data", 'D', "DIR", "the data directory to make: new or empty", &data, NULL, false},
+    {"check", 0, NULL, "runs \"rustdb check\" on the result; without --data, in a\ntemporary directory that it removes",
+     &check, NULL, false},
     {"table", 't', "NAME", "in place of --data: copies this table into a running server", &table, NULL, false},
     {"as", 0, "NAME", "for --table: the new table (NAME_restored)", &new_name, NULL, false},
     {"to-time", 0, "T", "restores the commits up to this time, such as\n\"2027-01-05 10:00:00+01\"; UTC without a zone",
@@ -60,7 +63,7 @@ const Command restore_command = {
     .summary = "Makes a data directory or a table of a backup, as of its end or of any later moment.",
     .more = "Without a target it restores to the end of the archive. It reaches its target, or exits with 1 and\n"
             "leaves no data directory. The view rustdb_audit has the time and the xid of each DROP and TRUNCATE.\n"
-            "--table needs room for the whole restore in $TMPDIR, or else /var/tmp.",
+            "Without --data it needs room for the whole restore in $TMPDIR, or else /var/tmp.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
@@ -79,6 +82,53 @@ typedef struct Job {
     GroupList members;    /* the further groups that home has at the target */
     TableRestore table;   /* with --table */
 } Job;
+
+/* ---- the temporary directory of a restore without --data ---- */
+
+#define TEMPORARY_POOL_SIZE "256MB" /* the server may share the machine, and has taken the configured pool */
+
+/* The shell passes nothing to its job, or to its clean-up. */
+static struct {
+    Ctx *cx;
+    Job *job;
+    Vfs *parent; /* NULL: the directory is not temporary */
+    char path[PATH_MAX];
+} temporary;
+
+static Status make_temporary(Ctx *cx)
+{
+    const char *named = getenv("TMPDIR"), *parent = named != NULL && named[0] != '\0' ? named : "/var/tmp";
+    TRY(vfs_open_dir(cx->budget, parent, false, cx->err, &temporary.parent));
+    (void)snprintf(temporary.path, sizeof temporary.path, "%s/rustdb-restore-XXXXXX", parent);
+    data = mkdtemp(temporary.path);
+    return data != NULL ? ST_OK : err_set(cx->err, ST_IO_ERROR, "could not create a directory in \"%s\": %m", parent);
+}
+
+/* After a signal the restore still runs, and may add a file meanwhile. */
+static void remove_temporary(void)
+{
+    for (int attempt = 0; attempt < REMOVALS_MAX; attempt++) {
+        if (vfs_remove_tree(temporary.parent, strrchr(temporary.path, '/') + 1, NULL) == ST_OK) {
+            return;
+        }
+    }
+    (void)fprintf(stderr, "rustdb restore: could not remove \"%s\"\n", temporary.path);
+}
+
+/* For the check, which opens the directory under its own settings. The last line of a file counts. */
+static Status limit_pool(Ctx *cx, Vfs *directory)
+{
+    StrBuf text;
+    strbuf_init(&text, cx->budget);
+    Status st = side_file_read(cx, directory, AUTO_CONF_NAME, &text);
+    if (st == ST_OK || st == ST_FILE_NOT_FOUND) {
+        err_clear(cx->err);
+        strbuf_puts(&text, "\nbuffer_pool_size = '" TEMPORARY_POOL_SIZE "'\n");
+        st = text.failed ? ctx_nomem(cx, text.len) : side_file_write(cx, directory, AUTO_CONF_NAME, strbuf_str(&text));
+    }
+    strbuf_done(&text);
+    return st;
+}
 
 /* ---- the target ---- */
 
@@ -217,9 +267,8 @@ static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole
 static Status replay(Ctx *cx, Job *job, const char *directory, Restore *restore, bool has_keys, bool *out_is_whole)
 {
     char key_path[PATH_MAX];
-    const uint32_t skipped =
-        table == NULL; /* a table's server may share the machine, and has taken the configured pool */
-    const char *const settings[] = {"buffer_pool_size",       "256MB",
+    const uint32_t skipped = temporary.parent == NULL;
+    const char *const settings[] = {"buffer_pool_size",       TEMPORARY_POOL_SIZE,
                                     "key_rotation_interval",  "0",
                                     "encryption_key_file",    key_file_setting(key_file, key_path),
                                     "encryption_key_command", ""};
@@ -275,6 +324,7 @@ static Status run(Ctx *cx, Job *job)
     TRY(destination_open(cx, data, &job->destination));
     TRY(copy(cx, job));
     TRY(job->only > GROUP_HOME ? recover_further(cx, job) : recover(cx, job));
+    TRY(check != NULL && temporary.parent != NULL ? limit_pool(cx, job->destination.vfs) : ST_OK);
     return table != NULL ? ST_OK : destination_finish(cx, &job->destination);
 }
 
@@ -295,8 +345,12 @@ static void print_result(const Job *job)
         return;
     }
     history_id_text(job->begun, begun);
-    printf("\"%s\" is restored to LSN %s, and begins history %s\n", data, position_text(job->restore.reached).text,
-           begun);
+    if (temporary.parent != NULL) {
+        printf("the backup restores to LSN %s\n", position_text(job->restore.reached).text);
+    } else {
+        printf("\"%s\" is restored to LSN %s, and begins history %s\n", data, position_text(job->restore.reached).text,
+               begun);
+    }
     if (job->further.n > 0 && job->only == 0) {
         const Restore *r = &job->restore;
         const int64_t at_us = r->target == RESTORE_TO_TIME      ? r->time_us
@@ -325,63 +379,69 @@ static void watch_signals(void *arg)
     (void)arg;
     for (OsSignal signal; (signal = os_signal_wait(-1)) != OS_SIGNAL_OWN;) {
         if (signal == OS_SIGNAL_INTERRUPT || signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_RELOAD) {
-            (void)fprintf(stderr, "rustdb restore: interrupted; run it again, or remove \"%s\"\n", data);
+            if (temporary.parent != NULL) {
+                remove_temporary();
+            } else {
+                (void)fprintf(stderr, "rustdb restore: interrupted; run it again, or remove \"%s\"\n", data);
+            }
             _exit(signal == OS_SIGNAL_INTERRUPT ? EXIT_INTERRUPTED : EXIT_FAILED);
         }
     }
 }
 
+static int check_result(void)
+{
+    char key_option[] = "--key-file", directory[PATH_MAX], keys[PATH_MAX];
+    char *words[] = {directory, key_option, keys};
+    (void)snprintf(directory, sizeof directory, "%s%s", data[0] == '-' ? "./" : "", data);
+    (void)snprintf(keys, sizeof keys, "%s", key_file != NULL ? key_file : "");
+    (void)fflush(stdout);
+    (void)begin_step("Checking the result");
+    return check_main(key_file != NULL ? 3 : 1, words);
+}
+
+static int run_and_report(Ctx *cx, Job *job)
+{
+    if (run(cx, job) != ST_OK) {
+        return refuse(cx->err, EXIT_FAILED);
+    }
+    if (quiet == NULL) {
+        print_result(job);
+    }
+    restore_moment_print(&job->moment, &job->members);
+    return check != NULL ? check_result() : EXIT_WELL;
+}
+
 static int run_watched(Ctx *cx, Job *job)
 {
     OsThread *watcher = NULL;
-    Status st = os_thread_start("signals", watch_signals, NULL, cx->err, &watcher);
-    if (st == ST_OK) {
-        st = run(cx, job);
-        os_signal_raise();
-        os_thread_join(watcher);
+    if (os_thread_start("signals", watch_signals, NULL, cx->err, &watcher) != ST_OK) {
+        return refuse(cx->err, EXIT_FAILED);
     }
-    if (st == ST_OK && quiet == NULL) {
-        print_result(job);
-    }
-    if (st == ST_OK) {
-        restore_moment_print(&job->moment, &job->members);
-    }
-    return st == ST_OK ? EXIT_WELL : refuse(cx->err, EXIT_FAILED);
+    const int status = run_and_report(cx, job);
+    os_signal_raise();
+    os_thread_join(watcher);
+    return status;
 }
 
-/* ---- one table: the restore goes into a temporary directory ---- */
-
-/* The shell passes nothing to its job, or to its clean-up. */
-static struct {
-    Ctx *cx;
-    Job *job;
-    Vfs *parent;
-    char path[PATH_MAX];
-} temporary;
-
-/* After a signal the restore still runs, and may add a file meanwhile. */
-static void remove_temporary(void)
+static int run_as_trial(Ctx *cx, Job *job)
 {
-    for (int attempt = 0; attempt < REMOVALS_MAX; attempt++) {
-        if (vfs_remove_tree(temporary.parent, strrchr(temporary.path, '/') + 1, NULL) == ST_OK) {
-            return;
-        }
+    if (make_temporary(cx) != ST_OK) {
+        return refuse(cx->err, EXIT_FAILED);
     }
-    (void)fprintf(stderr, "rustdb restore: could not remove \"%s\"\n", temporary.path);
+    const int status = run_watched(cx, job);
+    remove_temporary();
+    return status;
 }
+
+/* ---- one table ---- */
 
 static Status restore_table(Ctx *cx, Job *job, Shell *s)
 {
-    const char *named = getenv("TMPDIR"), *parent = named != NULL && named[0] != '\0' ? named : "/var/tmp";
     job->table = (TableRestore){.server = link_wire_client(s->link),
                                 .database = from_database != NULL ? from_database : s->database};
     TRY(table_restore_prepare(cx, &job->table, table, new_name));
-    TRY(vfs_open_dir(cx->budget, parent, false, cx->err, &temporary.parent));
-    (void)snprintf(temporary.path, sizeof temporary.path, "%s/rustdb-restore-XXXXXX", parent);
-    data = mkdtemp(temporary.path);
-    if (data == NULL) {
-        return err_set(cx->err, ST_IO_ERROR, "could not create a directory in \"%s\": %m", parent);
-    }
+    TRY(make_temporary(cx));
     atomic_store(&s->clean_up, remove_temporary);
     const Status st = run(cx, job);
     remove_temporary();
@@ -406,10 +466,7 @@ static int run_for_table(Ctx *cx, Job *job)
 {
     temporary.cx = cx;
     temporary.job = job;
-    const int status = shell_run_job(&restore_command, &server, run_connected);
-    vfs_free(temporary.parent);
-    memset(&temporary, 0, sizeof temporary);
-    return status;
+    return shell_run_job(&restore_command, &server, run_connected);
 }
 
 /* ---- the command line ---- */
@@ -419,8 +476,11 @@ static Status read_options(Ctx *cx, Job *job)
     const char *const for_table[] = {new_name,    from_database,  server.database,    server.host,    server.port,
                                      server.user, server.sslmode, server.sslrootcert, server.sslcert, server.sslkey};
     const Status wrong = ST_INVALID_PARAMETER_VALUE;
-    if ((data != NULL) == (table != NULL) || (table != NULL && group != NULL)) {
-        return err_set(cx->err, wrong, "either --data DIR is needed, or --table NAME without --group");
+    if (check != NULL && (table != NULL || group != NULL)) {
+        return err_set(cx->err, wrong, "--check goes with neither --table nor --group");
+    }
+    if ((data != NULL || check != NULL) == (table != NULL) || (table != NULL && group != NULL)) {
+        return err_set(cx->err, wrong, "either --data DIR is needed, or --table NAME without --group, or --check");
     }
     if (data != NULL && s3_is_address(str_from(data))) {
         return err_set(cx->err, wrong, "a data directory cannot be in a bucket");
@@ -458,8 +518,11 @@ int restore_main(int argc, char **argv)
     manifest_init(&job.manifest, &budget);
     const int status = read_options(&cx, &job) != ST_OK ? refuse(&err, EXIT_USAGE)
                        : table != NULL                  ? run_for_table(&cx, &job)
+                       : data == NULL                   ? run_as_trial(&cx, &job)
                                                         : run_watched(&cx, &job);
     destination_close(&job.destination);
+    vfs_free(temporary.parent);
+    memset(&temporary, 0, sizeof temporary);
     VEC_DONE(&job.further);
     manifest_done(&job.manifest);
     vfs_free(job.restore.archive);

@@ -30,6 +30,7 @@
 #include "session/feed/engine_feed.h"
 #include "session/past/undo.h"
 #include "session/replica/replica_int.h"
+#include "settings/bare_time.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -99,6 +100,10 @@ static Status read_conf(Engine *e, bool reload, Error *err)
     if (st == ST_OK) {
         st = server_settings_load(e->settings, strbuf_str(&conf), strbuf_str(&altered), reload, log_skipped, e->log,
                                   err);
+    }
+    if (st == ST_OK && e->serves) {
+        bare_time_log_file(e->log, &e->budget, strbuf_str(&conf), CONF_QUOTES_ESCAPED);
+        bare_time_log_file(e->log, &e->budget, strbuf_str(&altered), CONF_QUOTES_DOUBLED);
     }
     strbuf_done(&conf);
     strbuf_done(&altered);
@@ -192,6 +197,7 @@ static Status load_settings(Engine *e, const EngineOptions *o, Error *err)
     for (uint32_t i = 0; st == ST_OK && i < o->n_settings; i++) {
         st = server_setting_set(e->settings, str_from(o->settings[2 * i]), str_from(o->settings[2 * i + 1]),
                                 SETTING_FROM_COMMAND_LINE, err);
+        bare_time_log(e->log, str_from(o->settings[2 * i]), str_from(o->settings[2 * i + 1]));
     }
     if (st == ST_OK) {
         st = name_files(e, err);

@@ -65,7 +65,7 @@ static Status list_one(void *arg, const char *name)
     return archive_name_parse(name, &entry) && !VEC_PUSH(entries, entry) ? ST_OUT_OF_MEMORY : ST_OK;
 }
 
-static int by_place(const void *a, const void *b)
+int archive_entry_order(const void *a, const void *b)
 {
     const ArchiveEntry *x = a, *y = b;
     const int order = place_before(y->place, x->place) - place_before(x->place, y->place);
@@ -80,7 +80,7 @@ static Status list_once(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries)
         return ctx_nomem(cx, out_entries->n * sizeof(ArchiveEntry));
     }
     if (st == ST_OK && out_entries->n > 1) {
-        qsort(out_entries->v, out_entries->n, sizeof(ArchiveEntry), by_place);
+        qsort(out_entries->v, out_entries->n, sizeof(ArchiveEntry), archive_entry_order);
     }
     return st;
 }
@@ -280,7 +280,8 @@ Status archive_header_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, Arc
 
 /* ---- searching ---- */
 
-Status archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history, ArchiveEntries *io_entries)
+Status archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history,
+                      ArchiveEntries *io_entries)
 {
     for (size_t i = 0; i < all->n; i++) {
         if (all->v[i].kind == kind && all->v[i].history.v == history.v && !VEC_PUSH(io_entries, all->v[i])) {

@@ -51,12 +51,15 @@ static inline WalPlace archive_entry_end(const ArchiveEntry *entry)
     return (WalPlace){entry->place.segment, entry->kind == ARCHIVE_LOG ? entry->last : entry->place.offset};
 }
 
+int archive_entry_order(const void *a, const void *b); /* by place, for qsort */
+
 typedef VEC(ArchiveEntry) ArchiveEntries;
 /* The entries of all histories, in the order of their places. Other files are passed over. */
 STATUS archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries);
 
 /* Appends those of one kind and history. */
-STATUS archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history, ArchiveEntries *io_entries);
+STATUS archive_select(Ctx *cx, const ArchiveEntries *all, ArchiveKind kind, HistoryId history,
+                      ArchiveEntries *io_entries);
 /* Among the log files of one history, finds the last readable one that starts at `lsn` or before, by bisection; else 0. */
 STATUS archive_seek(Ctx *cx, Vfs *archive, const ArchiveEntries *log, Lsn lsn, size_t *out_index);
 

@@ -156,7 +156,9 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
     TRY(known ? ST_OK : ship_lineage(cx, r, directory));
     if (!known && state.directory == directory) {
         sh->n_losses++;
-        log_line(r->store->log, LOG_WARNING, "archive \"%s\" lacks files that were written to it; archiving goes on, but take a new backup", vfs_root(r->archive));
+        log_line(r->store->log, LOG_WARNING,
+                 "archive \"%s\" lacks files that were written to it; archiving goes on, but take a new backup",
+                 vfs_root(r->archive));
     }
     return ST_OK;
 }
@@ -305,7 +307,9 @@ static Status replace_mark(Ctx *cx, Round *r, const ArchiveEntry *mark)
     const ArchiveEntry older = r->shipper->mark;
     TRY(side_file_write(cx, r->archive, archive_name(mark).text, STR_LIT("")));
     r->shipper->mark = *mark;
-    const Status st = older.history.v != 0 && older.last != mark->last ? vfs_unlink(r->archive, archive_name(&older).text, cx->err) : ST_OK;
+    const Status st = older.history.v != 0 && older.last != mark->last
+                          ? vfs_unlink(r->archive, archive_name(&older).text, cx->err)
+                          : ST_OK;
     TRY(location_keeps_object(r->archive, st) ? ST_OK : st);
     err_clear(cx->err);
     return ST_OK;

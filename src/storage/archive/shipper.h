@@ -25,7 +25,7 @@ typedef struct Shipper {
 
     ArchiveEntry current; /* the file at work, for reports of a failure */
 
-    uint64_t n_losses;    /* how often the archive has lacked the lineage that it was given */
+    uint64_t n_losses; /* how often the archive has lacked the lineage that it was given */
 
     /* Private; zero at first. */
     uint64_t seen_segment;

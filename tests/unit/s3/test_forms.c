@@ -79,7 +79,8 @@ static void a_named_file_stands_above_the_environment(void **state)
 static void the_signature_is_that_of_the_specification(void **state)
 {
     static const S3Credentials credentials = {.id = "EXAMPLE", .secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
-    const S3Signing signing = {"GET", "examplebucket.s3.amazonaws.com", "/", "max-keys=2&prefix=J", .region = "us-east-1", .time = 1369353600};
+    const S3Signing signing = {
+        "GET", "examplebucket.s3.amazonaws.com", "/", "max-keys=2&prefix=J", .region = "us-east-1", .time = 1369353600};
     StrBuf headers;
     (void)state;
     strbuf_init(&headers, &budget);

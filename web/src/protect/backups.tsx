@@ -8,6 +8,7 @@ import { Dialog } from '../ui/dialog';
 import { Await, Badge, Card, Facts, Failure, Meter, Page, type Tone } from '../ui/layout';
 import { Table } from '../ui/table';
 import { copyText } from '../ui/toast';
+import { Restorable } from './restorable';
 import { BackupSchedule } from './schedule';
 
 interface Backup {
@@ -174,6 +175,7 @@ export function BackupsPage() {
       }
     >
       <BackupSchedule />
+      <Restorable />
       <Archive />
       <BackupList />
       {showsHowTo && <HowTo onClose={() => setShowsHowTo(false)} />}

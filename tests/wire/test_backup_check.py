@@ -1,0 +1,154 @@
+"""The check after each scheduled backup, the trial restore, and the secrets in a backup.
+
+    tests/wire/test_backup_check.py PROGRAM
+"""
+import datetime
+import os
+import pathlib
+import shutil
+import sys
+from unittest import mock
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from damage import PAGE  # noqa: E402
+from restoring import RARELY, Archiving, listed, rustdb, until  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+
+
+def flip(file, offset=None):
+    content = bytearray(file.read_bytes())
+    content[offset or len(content) // 2] ^= 1
+    file.write_bytes(content)
+
+
+def trial(s, backup, *words, status=0):
+    scratch = pathlib.Path(s.folder, "scratch")
+    scratch.mkdir()
+    with mock.patch.dict(os.environ, TMPDIR=str(scratch)):
+        output = rustdb(PROGRAM, "restore", "--check", "--backup", backup, *words, status=status)
+    scratch.rmdir()  # it is empty again
+    assert ("all is well" in output) == (status == 0), output
+    return output
+
+
+def restores_both_ends(s, check, *words):
+    for end in "restorable_from", "restorable_until":
+        trial(s, s.path("series"), "--archive", s.archive, "--to-time", check[end], *words)
+
+
+def write_log(s, folder):
+    """Returns a new file of the archive that is neither the first nor the last of the new ones."""
+    for _ in range(3):
+        s.run("insert into t select generate_series(1, 100)")
+        s.flush()
+    return sorted(folder.glob("*.wal"))[-2]
+
+
+def the_span_follows_damage_and_its_repair():
+    with Archiving(PROGRAM).start_archiving() as s:
+        assert s.run("create table t (i int)", "create role plain", "table rustdb_backup_check") == []
+        start = s.checked(backup_directory="series", backup_schedule=RARELY)["restorable_from"]
+        file = write_log(s, s.archive)
+        check = s.back_up_by_schedule()
+        assert check["state"] == "ok" and check["restorable_from"] == start < check["restorable_until"], check
+        shown = s.metric("rustdb_backup_restorable_from_timestamp_seconds")
+        assert abs(shown - datetime.datetime.fromisoformat(start).timestamp()) < 1
+        assert s.run("set role plain", "table rustdb_backup_check") == []
+        restores_both_ends(s, check)
+
+        content = file.read_bytes()
+        for harm, message in (flip, file.name), (os.unlink, "log is missing"):
+            harm(file)
+            s.configure()
+            check = s.await_check("state = 'damaged'")
+            assert message in check["error"] and check["restorable_from"] > start, check
+            assert s.metric("rustdb_backup_check_failing") == 1
+            file.write_bytes(content)
+            s.configure()
+            assert s.await_check("state = 'ok'")["restorable_from"] == start
+
+        s.kill()
+        assert s.start().await_check("state = 'ok'")["restorable_from"] == start
+        chain = sorted(s.path("series").glob("2*"))
+        flip(chain[0] / "blocks.0")
+        assert "blocks.0" in trial(s, chain[0], status=1)
+        s.configure()
+        assert "blocks.0" in s.await_check("state = 'damaged' and intact_backups = 1")["error"]
+        assert [kind for _, kind in listed(PROGRAM, s.path("series"))[len(chain):]] == ["full"]
+        shutil.rmtree(chain[0])
+        s.configure()
+        s.await_check("error ~ 'base that is missing'")
+        s.configure(backup_check="off")
+        until(lambda: not s.run("table rustdb_backup_check"))
+
+
+def the_log_of_each_group_counts():
+    key = f"echo {os.urandom(32).hex()}"
+    with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive",
+                   "--set", f"encryption_key_command={key}").start() as s:
+        s.archive = s.path("archive")
+        s.run("create table t (i int)", "select rustdb_distribute('t', 'i')")
+        s.path("key").write_text(key.removeprefix("echo "))
+        assert s.path("groups/2/rustdb.secret").read_bytes() != (s.backup("b") / "groups/2/rustdb.secret").read_bytes()
+        start = s.checked(backup_directory="series", backup_schedule=RARELY)["restorable_from"]
+        file = write_log(s, s.archive / "group-2")
+        check = s.checked()
+        assert check["state"] == "ok" and check["restorable_from"] == start < check["restorable_until"], check
+        restores_both_ends(s, check, "--key-file", s.path("key"))
+        file.unlink()
+        s.configure()
+        assert s.await_check(f"restorable_from > '{start}'")["error"].startswith("group 2:")
+
+
+def a_trial_changes_nothing_and_finds_a_bad_page():
+    with Archiving(PROGRAM).start_archiving() as s:
+        ran = pathlib.Path(s.folder, "ran")
+        s.run("create table t as select repeat('needle', 3)", "create extension pg_cron",
+              f"select cron.schedule('1 second', $$copy (select) to '{ran}'$$)")
+        backup = s.backup("good")
+        until(ran.exists)
+        s.run("select cron.unschedule(1)")
+        assert s.stop() == 0
+        ran.unlink()
+        files = sorted(s.archive.iterdir())
+        trial(s, backup)
+        trial(s, backup, "--archive", s.archive)
+        assert sorted(s.archive.iterdir()) == files and not ran.exists()
+        flip(s.path("data"), s.path("data").read_bytes().index(b"needle" * 3) // PAGE * PAGE + PAGE // 2)
+        trial(s, s.start().backup("bad", "--no-verify-checksums"), status=1)
+
+
+def secrets_are_sealed_and_come_back():
+    with Archiving(PROGRAM, "--tls").start() as s:
+        s.encrypt()
+        s.path("tls").mkdir()
+        s.path("tls/both").write_bytes(s.path("server.crt").read_bytes() + s.path("server.key").read_bytes())
+        s.configure(ssl_cert_file="tls/both")
+        secrets = {name: s.path(name).read_bytes() for name in ("server.key", "tls/both", "rustdb.secret")}
+        backup = s.backup("b")
+        for file in filter(pathlib.Path.is_file, backup.rglob("*")):
+            assert not any(secret in file.read_bytes() for secret in secrets.values()), file
+        for install in Archiving.restore, lambda copy, backup: backup.rename(copy.data):
+            with Archiving(PROGRAM, "--set", "ssl=on") as copy:
+                install(copy, backup)
+                assert copy.start().value("show ssl") == "on" and not copy.path("sealed_files").exists()
+                assert {name: copy.path(name).read_bytes() for name in secrets} == secrets
+
+
+def a_retention_without_a_unit_gets_a_warning():
+    with Archiving(PROGRAM, "--set", "backup_full_interval=7").start() as s:
+        c, warnings = s.connect(), []
+        c.on_notice = warnings.append
+        for value in "0", "'14d'", "'14 s'", "14":
+            c.query(f"alter system set backup_retention = {value}")
+        assert len(warnings) == 1 and "means 14 seconds" in str(warnings[0]), warnings
+        s.configure()
+        until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
+
+
+tap.run(the_span_follows_damage_and_its_repair, the_log_of_each_group_counts,
+        a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
+        a_retention_without_a_unit_gets_a_warning)
