@@ -236,6 +236,8 @@ static Status delete_rows_of(Ctx *cx, Mending *m, Oid oid)
 static Status remove_relation(Ctx *cx, Mending *m, Oid oid)
 {
     CatRow row;
+    TRY(find(cx, m, pg_index_indexrelid_index, oid, &row)); /* the table of an index may be in the cache with it */
+    TRY(row.values != NULL ? cat_changed_relation(cx, &m->view, cat_get_oid(&row.values[pg_index_indrelid])) : ST_OK);
     TRY(find(cx, m, pg_class_oid_index, oid, &row));
     if (row.values != NULL) {
         const Str name = cat_get_str(&row.values[pg_class_relname]);
@@ -285,7 +287,6 @@ static Status remove_incomplete_index(void *arg, Ctx *cx, const CatRow *row)
                    ? ST_OK
                    : class_update(cx, &m->view, table, pg_class_relhasindex, cat_bool(true));
     }
-    TRY(cat_changed_relation(cx, &m->view, table));
     return remove_relation(cx, m, index);
 }
 
