@@ -10,6 +10,7 @@ class Dice(random.Random):
         super().__init__(seed)
         self.names = 0
         self.biases: dict[str, float] = {}
+        self.decks: dict[str, list[int]] = {}
 
     def chance(self, probability: float) -> bool:
         return self.random() < probability
@@ -23,6 +24,12 @@ class Dice(random.Random):
     def one(self, *choices: Lazy) -> str:
         choice = self.choice(choices)
         return choice if isinstance(choice, str) else choice()
+
+    def deal(self, deck: str, *choices: Lazy) -> str:
+        """As `one`, but no choice of this deck comes again before all have come."""
+        if not self.decks.get(deck):
+            self.decks[deck] = self.sample(range(len(choices)), len(choices))
+        return self.one(choices[self.decks[deck].pop()])
 
     def maybe(self, probability: float, *choices: Lazy) -> str:
         return self.one(*choices) if self.chance(probability) else ""

@@ -55,7 +55,8 @@ def guards(q: Queries) -> str:
     columns = "id, k, g, b, h, m, j"
     if table.layout == "plain" and table.placement != "distributed" and dice.chance(.3):
         return underestimated(q, table.base)
-    return dice.one(
+    return dice.deal(
+        "guards",
         f"select x.id from (select {columns} from {rows} except {dice.maybe(.3, 'all ')}"
         f"select {columns} from {rows} where ({guard}) is not true) x where {test}",
         f"select x.id from (select * from {rows} order by ({guard}) is not true, id limit 1) x where {test}",
@@ -89,7 +90,8 @@ def effects(q: Queries) -> str:
     reader = dice.one("setting()", "current_setting('hunt.value')::int",
                       "(select count(*) from digits where digit < setting() + x.id*0)")
     fresh = dice.one("gen_random_uuid()", "random()")
-    return dice.one(
+    return dice.deal(
+        "effects",
         f"select x.id from {rows} where {both}", f"select count(*) from {rows} where {both}",
         f"select x.id from {rows} where {guard} or noted(x.id)",
         f"select x.id, case when {guard} then noted(x.id) end from {rows}",

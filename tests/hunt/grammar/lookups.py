@@ -39,7 +39,9 @@ def like_a_row(q: Queries, table: Table, keys: Scope) -> str:
     """Takes the leading keys from a row, so that the search finds something."""
     *equal, last = keys
     rest = f"from {table.name} x where id = ‹{1 + q.dice.number()}› order by 1 limit 1"
-    return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal), q.comparison([last])])
+    inexact = q.dice.maybe(.5 * (last.kind == "text"), *(f"{last.text} like '{start}%7'" for start in "wa"))
+    return " and ".join([*(f"{key.text} = (select {key.text} {rest})" for key in equal),
+                         inexact or q.comparison([last])])
 
 
 def condition(q: Queries, table: Table, depth: int = 2) -> str:
@@ -72,6 +74,15 @@ def each_key(q: Queries) -> Iterator[str]:
     for table in q.tables:
         tests = [at_bound(q, table) for _ in range(4) if table.partitions]
         tests += [like_a_row(q, table, keys_of(q, table)) for _ in range(3)]
+        yield "select " + select_list([opt(f"(select count(*) from {table.name} x where {test})", "0")
+                                       for test in tests])
+
+
+def each_index(q: Queries) -> Iterator[str]:
+    """Exact and inexact bounds on the last key of every index with several keys."""
+    for table, names in ((table, names) for table in q.tables for names in table.keys if names[1:] and table.rows > 1):
+        keys = [Column(f"x.{name}", KIND_OF[name]) for name in names]
+        tests = [like_a_row(q, table, keys[:q.dice.randint(2, 3)]) for _ in range(8)]
         yield "select " + select_list([opt(f"(select count(*) from {table.name} x where {test})", "0")
                                        for test in tests])
 

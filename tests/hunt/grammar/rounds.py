@@ -17,8 +17,8 @@ READS: dict[str, Callable[[Queries], str]] = {
     "idioms": idioms.idioms, "nullable": shapes.nullable,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
-            "lookups": 22, "guards": 9, "effects": 3, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 8, "nullable": 4}
+            "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
+            "changes": 10, "nullable": 7}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"debug_groups": (.3, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -36,6 +36,8 @@ DISABLED = [["seqscan", "seqscan indexscan", "seqscan indexscan", "seqscan bitma
 # A short statement is cheap. If it has one of these words, it also runs by the method that the planner seldom takes.
 SHORT_CHARACTERS = 220
 RARE_METHODS = {" join ": "hashjoin nestloop seqscan", " group by ": "hashagg", " and ": "seqscan indexscan"}
+# A short subquery also runs as if it were planned for few rows of a large table, so that it changes its method.
+UNDERESTIMATED = ("debug_estimate_scale=0.00001", "debug_threshold_divisor=1000", "random_page_cost=0.1")
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
@@ -106,6 +108,8 @@ class Round:
         for word, methods in RARE_METHODS.items():
             if word in written and len(written) < SHORT_CHARACTERS:
                 yield Step(Action.TRIAL, text, family, turned_off(methods), probe=probe)
+        if "exists (" in written and len(written) < SHORT_CHARACTERS:
+            yield Step(Action.TRIAL, text, family, UNDERESTIMATED, probe=probe)
         if family not in ("guards", "extremes") and dice.chance(.03):
             yield from (Step(Action.TRIAL, self.varied(text), family, probe=probe) for _ in range(3))
 
@@ -118,6 +122,9 @@ class Round:
         if dice.chance(.5):
             yield Step(Action.CONTROL, "begin isolation level repeatable read; table digits", session=1)
         yield from (table.changes() for table in self.tables if dice.chance(.5))
+        for text in lookups.each_index(self.q):
+            for method in "indexscan", "bitmapscan":
+                yield Step(Action.TRIAL, text, "keys", turned_off(f"seqscan {method}"))
         for number in range(count):
             if number % 60 == 0:
                 yield self.environment()

@@ -105,6 +105,7 @@ class Table:
         method = dice.maybe(.35, "gin", "gin", "gist", *METHODS) or "btree"
         if method == "btree":
             columns = list(dict.fromkeys(dice.sample(KEYS, dice.choice([1, 1, 2, 2, 3]))))
+            columns += ["v"] * ("v" not in columns and dice.chance(.25))
             self.keys.append(columns)
             if dice.chance(.2):
                 columns = [columns[0], *columns]
