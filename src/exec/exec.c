@@ -68,7 +68,7 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
                .node = node,
                .class = class,
                .state = state,
-               .capacity = e->env->vector_size,
+               .capacity = child[0] == NULL && e->leaf_capacity > 0 ? e->leaf_capacity : e->env->vector_size,
                .wanted = UINT32_MAX,
                .first = first};
     for (int i = 0; i < 2; i++) {

@@ -108,6 +108,7 @@ typedef struct ExecPinned {
 struct Exec {
     const ExecEnv *env; /* own_env */
     ExecEnv own_env;
+    uint32_t leaf_capacity; /* of the scans that are being made for a partition; 0 = env->vector_size */
     Ctx *cx;
     RelationTally *tally; /* env->tally, of which it is a user */
     PhysicalPlan *plan;

@@ -114,11 +114,11 @@ static Status choose(Op *op, Members *s)
 static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pass, Op **out)
 {
     Exec *e = op->exec;
-    const uint32_t vector_size = e->own_env.vector_size;
     const bool passes = may_pass && e->arena.total_bytes > op_threshold(op, KEPT_BYTES_MAX);
-    e->own_env.vector_size = op->capacity;
+    e->leaf_capacity = op->capacity;
     const Status st = op_tree_in(e, passes ? &s->arena : NULL, scan->node, out);
-    e->own_env.vector_size = vector_size;
+    e->leaf_capacity = 0;
+    ASSERT(st != ST_OK || s->plan->n_keys > 0 || (*out)->capacity <= op->capacity); /* only a merge copies rows */
     COUNT_PATH_IF(member_scan_not_kept, passes);
     s->passing = passes && st == ST_OK ? *out : NULL;
     return st != ST_OK ? st : runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
