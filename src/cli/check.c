@@ -245,6 +245,7 @@ int check_main(int argc, char **argv)
         return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
     program_log_init(&log, LOG_WARNING);
+    key_file = key_file_rereadable(key_file);
     /* No old audit records are removed, and no key is made. */
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
     EngineOptions o = {.log = &log.log, .settings = settings, .n_settings = OWN_SETTINGS + (key_file != NULL), .must_exist = true};

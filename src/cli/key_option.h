@@ -18,5 +18,7 @@
  * directory, and the setting to the data directory.
  */
 const char *key_file_setting(const char *option, char buffer[PATH_MAX]);
+/* For a command that reads the keys twice: a pipe is copied into memory. The reader reports any failure. */
+const char *key_file_rereadable(const char *option);
 
 #endif

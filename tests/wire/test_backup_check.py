@@ -7,6 +7,7 @@ import os
 import pathlib
 import shutil
 import sys
+import threading
 from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -98,6 +99,10 @@ def the_log_of_each_group_counts():
         check = s.checked()
         assert check["state"] == "ok" and check["restorable_from"] == start < check["restorable_until"], check
         restores_both_ends(s, check, "--key-file", s.path("key"))
+        pipe = pathlib.Path(s.folder, "pipe")
+        os.mkfifo(pipe)
+        threading.Thread(target=pipe.write_text, args=[key.removeprefix("echo ")], daemon=True).start()
+        trial(s, s.path("series"), "--key-file", pipe)
         file.unlink()
         s.configure()
         assert s.await_check(f"restorable_from > '{start}'")["error"].startswith("group 2:")

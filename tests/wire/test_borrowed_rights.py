@@ -285,6 +285,7 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
         create function s.same(int) returns int immutable language plpgsql as 'begin return $1; end';
         create index on s.t (s.same(id));
         create view s.fair as table s.log; create view s.greedy as table secret;
+        create materialized view s.total as select count(*) from s.log;
         create table s.ruled (n int); create rule r as on insert to s.ruled do also delete from secret;
         create table s.drawing (id serial, size text default current_setting('work_mem'));
         create index on s.drawing (s.same(id));
@@ -294,6 +295,7 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
     def runs_as(author: str) -> None:
         c.query("select s.run('truncate s.log'); insert into s.t default values; insert into s.drawing default values")
         assert rows(c, "select who from s.fair") == [[author]]
+        c.query("select s.run('refresh materialized view s.total')")
         for sql in ("select s.run('table public.secret')", "table s.greedy", "insert into s.ruled values (1)"):
             assert sqlstate(c, sql) == "42501", sql
     c.query("reassign owned by leaver to postgres")

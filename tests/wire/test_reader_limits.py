@@ -81,7 +81,7 @@ def xml_has_limits() -> None:
     for text in (tag(10001), f"<!DOCTYPE r [<!ENTITY x '{hidden}'>]><r>&x;</r>",
                  f"<!DOCTYPE r [<!ATTLIST r {defaults}>]><r/>"):
         fails(DB, f"select xml_is_well_formed($${text}$$)", "54000")
-    expect(DB, f"select xml_is_well_formed('{tag(2000)}<!--{'=' * 20000}-->{'=' * 20000}')", "t")
+    expect(DB, f"select xml_is_well_formed('{tag(2000)}<!--i<n{'=' * 20000}-->{'=' * 20000}')", "t")
     expect(DB, """select xml_is_well_formed('<!DOCTYPE r [<!ENTITY x "<b>&x;</b>">]><r>&x;</r>')""", "f")
     small = SERVER.connect("small")
     fails(small, f"select xpath_exists('concat({'string(/),' * 400}1)', xmlelement(name r, repeat('x', 100000)))",

@@ -402,6 +402,7 @@ static int check_result(void)
 
 static int run_and_report(Ctx *cx, Job *job)
 {
+    key_file = check != NULL ? key_file_rereadable(key_file) : key_file;
     if (run(cx, job) != ST_OK) {
         return refuse(cx->err, EXIT_FAILED);
     }

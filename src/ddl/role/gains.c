@@ -56,6 +56,11 @@ static Status visit_relation(Search *s, Oid oid)
         return ST_OK;
     }
     TRY(ddl_again(d, oid, &rel));
+    if (strcmp(rel->name, "job") == 0) { /* What is written to cron.job runs as the writer. */
+        CatObject schema;
+        TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, rel->schema, &schema));
+        s->gains |= strcmp(schema.name, "cron") == 0;
+    }
     /* A view runs its functions for the caller, which may be this code. */
     s->gains |= rel->kind == 'v' && rel->owner != author && (oid < OID_FIRST_NORMAL || s->wanted != 0);
     const AclMode wanted = rel->kind == 'S' ? ACL_USAGE : oid < OID_FIRST_NORMAL ? s->wanted | ACL_SELECT : s->wanted;

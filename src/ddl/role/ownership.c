@@ -47,6 +47,7 @@ Status ddl_may_run_as_owner(Ddl *d, const CatRelation *rel)
     TRY(session_has_role(d->s, rel->owner, &may));
     TRY(may || !d->maintains ? ST_OK : catalog_may_maintain(d->cx, d->v, d->s->role, rel->oid, &may));
     TRY(may ? ST_OK : catalog_acts_for(d->cx, d->v, d->s->role, rel->owner, &may));
+    TRY(may || !d->maintains ? ST_OK : handover_claim(d, rel->oid, &may)); /* the label limits its query */
     if (may) {
         return ST_OK;
     }

@@ -138,8 +138,9 @@ static size_t count_attributes(Str tag)
             quote = (char)(*c == quote ? '\0' : quote);
         } else if (*c == '"' || *c == '\'') {
             quote = *c;
+            count += !is_list; /* each attribute has a quoted value */
         } else {
-            count += *c == (is_list ? '|' : '=');
+            count += is_list && *c == '|';
         }
     }
     return count;
