@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 
 #include <cmocka.h>
 
@@ -199,5 +200,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(shrinking_waits_for_permits_and_frames, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(growth_keeps_to_the_budget, setup_sim, teardown),
     };
+    (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* or the kernel may fill discarded memory again to make a huge page */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
