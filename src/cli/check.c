@@ -249,7 +249,7 @@ int check_main(int argc, char **argv)
     /* No old audit records are removed, and no key is made. */
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
     EngineOptions o = {.log = &log.log, .settings = settings, .n_settings = OWN_SETTINGS + (key_file != NULL), .must_exist = true};
-    o.leaves_archive = true;
+    o.no_threads = true; /* the verifier must be the only writer */
     budget_init(&budget, "check", NULL, 0, 0);
     const int status = check_overlay(o, &budget);
     budget_done(&budget);

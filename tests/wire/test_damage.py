@@ -3,10 +3,12 @@
 
     tests/wire/test_damage.py build/rustdb [PART OF A TEST'S NAME]
 """
+import contextlib
 import hashlib
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import time
 import traceback
@@ -78,6 +80,19 @@ def a_check_never_writes(d):
     assert check_changes_nothing(d) == 0
     break_row(d)
     assert check_changes_nothing(d) == 1
+
+
+def no_background_worker_commits_during_a_check(d):
+    d.start().run("ALTER TABLE item SET (history = '1 day')", "UPDATE item SET stock = 0")
+    d.kill()
+    threads = set()
+    with subprocess.Popen([d.program, "check", d.data], stdout=subprocess.DEVNULL) as check:
+        while check.poll() is None:
+            with contextlib.suppress(OSError):
+                threads |= {path.read_text().strip() for path in pathlib.Path(f"/proc/{check.pid}").glob("task/*/comm")}
+            time.sleep(.002)
+    assert check.returncode == 0
+    assert not threads & {"events", "analyze", "freeze", "timers"}, threads
 
 
 def a_newer_page_outlives_a_check_and_a_server_that_reads_it(d):
@@ -450,6 +465,7 @@ def repair_asks_keeps_the_originals_and_can_be_resumed(d):
 TESTS = [
     damaged_log_stops_the_start_until_it_is_cut,
     a_check_never_writes,
+    no_background_worker_commits_during_a_check,
     a_newer_page_outlives_a_check_and_a_server_that_reads_it,
     a_repair_begins_the_history_anew,
     a_repair_that_changes_no_row_keeps_histories_and_slots,
