@@ -11,7 +11,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-SETUP = ["-Doptimization=0", "-Dc_args=-g1", "-Dslow_checks=enabled", "-Dc_link_args=-fuse-ld=mold"]
+SETUP = ["-Doptimization=1", "-Dc_args=-g1", "-Dslow_checks=enabled", "-Dc_link_args=-fuse-ld=mold"]
 SEEDS_FOR_EACH = 1000
 FOUND_SHARE_MIN = .9
 
@@ -26,15 +26,15 @@ class Copy:
             if source.is_file() and not (target.exists() and filecmp.cmp(source, target, shallow=False)):
                 target.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(source, target)
-        self.run("tools/configure.sh", "build-dev", *SETUP)
+        self.run("tools/configure.sh", "build-test", *SETUP)
 
     def run(self, *command: str) -> None:
         subprocess.run(command, cwd=self.folder, check=True, text=True,
                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def build(self, name: str) -> pathlib.Path:
-        self.run("ninja", "--quiet", f"-j{self.jobs}", "-C", "build-dev", "rustdb")
-        shutil.copy(self.folder / "build-dev/rustdb", self.folder / name)
+        self.run("ninja", "--quiet", f"-j{self.jobs}", "-C", "build-test", "rustdb")
+        shutil.copy(self.folder / "build-test/rustdb", self.folder / name)
         return self.folder / name
 
     def build_with(self, patch: pathlib.Path) -> pathlib.Path:

@@ -20,7 +20,7 @@ from hunt.player import Player  # noqa: E402
 from hunt.report import Report, comment  # noqa: E402
 from hunt.steps import Action, Failure, Script, Step  # noqa: E402
 
-SCHEDULE = ["companion", "queries", "large", "queries", "state", "queries", "projections", "queries"]
+SCHEDULE = ["companion", "queries", "types", "large", "state", "queries", "types", "queries", "projections", "queries"]
 PRINTED_LINES_MAX = 100
 
 

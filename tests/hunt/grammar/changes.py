@@ -11,7 +11,10 @@ FUNCTIONS = [
     "create function note_all() returns trigger language plpgsql as "
     "$$begin insert into notes select tg_op, sum(id) from changed; return null; end$$",
     "create function bump() returns trigger language plpgsql as "
-    "$$begin if new.id % 13 = 0 then return null; end if; new.b = new.b + 1; return new; end$$"]
+    "$$begin if new.id % 13 = 0 then return null; end if; new.b = new.b + 1; return new; end$$",
+    "create function for_each_row(query text, change text) returns void language plpgsql as "
+    "$$declare c refcursor = 'each_row'; begin open c for execute query; loop move c; exit when not found; "
+    "execute change || ' where current of each_row'; end loop; close c; end$$"]
 # These make any value fit its column.
 FITTED = {"int": "({})%3000", "numeric": "round(({})::numeric%9999, 2)", "text": "left({}, 30)",
           "float": "least({}, 9999)", "array": "({})[1:4]"}

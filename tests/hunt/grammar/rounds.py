@@ -2,7 +2,7 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, shapes
+from hunt.grammar import changes, expressions, extremes, guards, idioms, lookups, matrix, shapes
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -36,8 +36,10 @@ DISABLED = [["seqscan", "seqscan indexscan", "seqscan indexscan", "seqscan bitma
 # A short statement is cheap. If it has one of these words, it also runs by the method that the planner seldom takes.
 SHORT_CHARACTERS = 220
 RARE_METHODS = {" join ": "hashjoin nestloop seqscan", " group by ": "hashagg", " and ": "seqscan indexscan"}
-# A short subquery also runs as if it were planned for few rows of a large table, so that it changes its method.
-UNDERESTIMATED = ("debug_estimate_scale=0.00001", "debug_threshold_divisor=1000", "random_page_cost=0.1")
+# Joins and subqueries also run as if they were planned for few rows of a large table. They then change their method,
+# which they do only between two vectors.
+UNDERESTIMATED = ("debug_estimate_scale=0.00001", "debug_threshold_divisor=1000", "random_page_cost=0.1",
+                  "debug_execution=small_vectors")
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
@@ -108,7 +110,7 @@ class Round:
         for word, methods in RARE_METHODS.items():
             if word in written and len(written) < SHORT_CHARACTERS:
                 yield Step(Action.TRIAL, text, family, turned_off(methods), probe=probe)
-        if "exists (" in written and len(written) < SHORT_CHARACTERS:
+        if family == "surprises" or "exists (" in written and len(written) < SHORT_CHARACTERS:
             yield Step(Action.TRIAL, text, family, UNDERESTIMATED, probe=probe)
         if family not in ("guards", "extremes") and dice.chance(.03):
             yield from (Step(Action.TRIAL, self.varied(text), family, probe=probe) for _ in range(3))
@@ -138,6 +140,24 @@ class Round:
     def large(self) -> Iterator[Step]:
         """Reaches the sizes that no setting scales down: many chunks, pages and frozen groups."""
         return self.statements([12, 200, 1500, self.dice.choice([5000, 9000, 22000])], 200)
+
+    def types(self) -> Iterator[Step]:
+        """Most of its tables are dropped again, to keep the dump short."""
+        dice = self.dice
+        yield from self.schema([12])
+        yield from (Step(Action.APPLY, text) for text in matrix.DEFINITIONS)
+        for number in dice.sample(range(len(matrix.TYPES)), len(matrix.TYPES)):
+            pair = matrix.Pair(dice, number, "debug_groups=3" in self.server_settings)
+            yield from pair.steps()
+            yield self.environment()
+            for text, methods in pair.reads():
+                first, second = map(turned_off, dice.sample(methods, 2))
+                yield Step(Action.TRIAL, text, "types", first)
+                yield Step(Action.TRIAL, text, "types", second + self.settings(SETTINGS), dice.choice(READ_FORMS))
+            for text, probe in pair.changes():
+                yield Step(Action.TRIAL, text, "types", self.conditions(), dice.choice(CHANGE_FORMS), probe)
+            if dice.chance(.85):
+                yield Step(Action.APPLY, f"drop table {', '.join(pair.names)}", table=pair.names[0])
 
     def contents(self, session: int = 0) -> Step:
         text = "".join(opt(f"{digest(table.base)} union all ") for table in self.tables) + guards.NOTES
@@ -228,7 +248,8 @@ class Round:
         yield Step(Action.CHECK, family="check")
 
 
-KINDS = {"queries": Round.queries, "large": Round.large, "state": Round.state, "projections": Round.projections}
+KINDS = {"queries": Round.queries, "large": Round.large, "state": Round.state, "projections": Round.projections,
+         "types": Round.types}
 
 
 def draw(kind: str, seed: int, families: list[str] | None = None) -> tuple[Script, list[str]]:
