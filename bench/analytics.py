@@ -194,8 +194,8 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
     """The lines of the suite's part of the report."""
     yield from (f"## {suite.title}", "",
                 "| query | CPU, ms | DuckDB | ratio | two threads, ms | DuckDB | ratio "
-                "| speed-up | serial share | at 16 | at 64 | |",
-                "| --- |" + " ---: |" * 10 + " --- |")
+                "| speed-up | serial share | |",
+                "| --- |" + " ---: |" * 8 + " --- |")
     ratios = []
     for name, sql in suite.queries.items():
         if options.queries and name not in options.queries.split(","):
@@ -203,14 +203,13 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
         a, b, remark = measure(ours, duck, sql, options)
         ratios.append((a.cpu / b.cpu, a.two / b.two, a.one / a.two))
         serial = min(1, max(0, 2 * a.two / a.one - 1))
-        predicted = " | ".join(f"{1 / (serial + (1 - serial) / cores):.1f}" for cores in (16, 64))
         yield (f"| {name} | {a.cpu * 1e3:.1f} | {b.cpu * 1e3:.1f} | {ratios[-1][0]:.2f} | "
                f"{a.two * 1e3:.1f} | {b.two * 1e3:.1f} | {ratios[-1][1]:.2f} | "
-               f"{ratios[-1][2]:.2f} | {serial:.0%} | {predicted} | {remark} |")
+               f"{ratios[-1][2]:.2f} | {serial:.0%} | {remark} |")
     one, two, speed_up = (statistics.geometric_mean(column) for column in zip(*ratios))
     yield from ("", f"By geometric mean, one thread takes **{one:.2f}** times DuckDB's CPU time "
-                f"(aim {suite.mean_aim}), and the worst query {max(r[0] for r in ratios):.1f} "
-                f"(aim {suite.worst_aim}). Two threads take **{two:.2f}** times DuckDB's time on two, "
+                f"(target {suite.mean_aim}), and the worst query {max(r[0] for r in ratios):.1f} "
+                f"(target {suite.worst_aim}). Two threads take **{two:.2f}** times DuckDB's time on two, "
                 f"and are {speed_up:.2f} times as fast as one.", "")
 
 
@@ -218,7 +217,7 @@ def size_of_lineitem(ours: Ours) -> str:
     answer = ours.query("select pg_relation_size('lineitem') / 1000000", 1)
     assert answer is not None
     on_disk = (ours.data / "data").stat().st_blocks * 512 // 10**6
-    return (f"lineitem takes **{answer.rows[0][0]} MB** (aim 300). "
+    return (f"lineitem takes **{answer.rows[0][0]} MB** (target 300). "
             f"All TPC-H tables with their indexes take {on_disk} MB of disk blocks.")
 
 
@@ -263,7 +262,6 @@ def main() -> int:
             f"and the table that is grouped and joined {ROWS['groups'] * options.size:,.0f}.",
             method_of(options), "RustDB's runs on one thread and on two take turns.",
             "The serial share follows from the speed-up on two threads by Amdahl's law.",
-            "The speed-ups at 16 and 64 processors are computed from it, not measured, and ignore memory bandwidth.",
             "[README.md](README.md) explains the queries that are slowest beside DuckDB.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))

@@ -228,7 +228,7 @@ def query_suite(size, files):
         tpch.load(db, files.folder)
         for name in tpch.TABLES:  # both read everything once, so that no case pays for the load
             timed_query(db, f"select count(*) from {name} x where x is null")
-    return Suite(f"Queries on TPC-H's data, scale {size.tpch}, one thread", load, cases)
+    return Suite(f"{report.QUERIES}, scale {size.tpch}, one thread", load, cases)
 
 
 # ---- a server's life ----

@@ -52,7 +52,7 @@ def write_report(options: argparse.Namespace, chosen: list[Suite], failed: int, 
         f"A ratio is to the CPU time without that, which counts as at least {SECONDS_MIN * 1e3:g} ms.",
         method_of(options), *([f"Sets that were not run: {'; '.join(left_out)}."] if left_out else []), "",
         f"**{count - failed} of {count}** queries give the same answer in at most {RATIO_MAX} times as long "
-        "(aim: all).", "", *lines]), encoding="utf-8")
+        "(target: all).", "", *lines]), encoding="utf-8")
 
 
 def main() -> int:

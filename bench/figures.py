@@ -55,5 +55,5 @@ def main(cases: Sequence[Case], title: str, report: str, method: str) -> None:
             f"# {title}", "",
             f"Written by `make bench-{report}` on {time.strftime('%F')}. Server and clients share two processors.",
             method, f"[{report}.py]({report}.py) has the method of each.", "",
-            "| work | aim | result | met |", "| --- | ---: | ---: | --- |", *rows, "", *causes.values()]),
+            "| work | target | result | met |", "| --- | ---: | ---: | --- |", *rows, "", *causes.values()]),
             encoding="utf-8")

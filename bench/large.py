@@ -60,7 +60,8 @@ def table(small: dict[int, Run], large: dict[int, Run], size: float) -> list[str
                      f"{a.remark() or b.remark()} |")
     elapsed, cpu, duck, beside = (statistics.geometric_mean(column) for column in zip(*ratios))
     return [*lines, "",
-            f"By geometric mean, scale {size:g} takes **{elapsed:.1f}** times the time of scale 1 (aim {AIM * size:g})",
+            f"By geometric mean, scale {size:g} takes **{elapsed:.1f}** times the time of scale 1 "
+            f"(target {AIM * size:g})",
             f"and {cpu:.1f} times the CPU time. That is {beside:.2f} times DuckDB's time, "
             f"which grows {duck:.1f} times.", ""]
 

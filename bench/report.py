@@ -12,6 +12,7 @@ import pools
 import systems
 
 TPCH = "TPC-H"
+QUERIES = "Queries on TPC-H's data"  # how the title of that suite begins
 ANSWER = "answer"  # a figure that must be the same on both systems
 SAMPLES = "samples"  # latencies in ms, whose percentiles are taken over all turns together
 MORE_IS_BETTER = {"tps", scaling.FEW, scaling.MANY, scaling.SHARE} | mixed.MORE_IS_BETTER
@@ -97,13 +98,13 @@ def plot(found, path):
     axes.barh(range(len(found)), logs, color=["#2a7f62" if v.reached >= 1 else "#c8553d" for v in found], height=0.7)
     axes.set_yticks(range(len(found)), [v.work for v in found], fontsize=8)
     for i, v in enumerate(found):
-        axes.annotate(f"{v.result} (aim: {v.aim})", (max(logs[i], 0), i), xytext=(4, 0), textcoords="offset points", va="center", fontsize=7)
+        axes.annotate(f"{v.result} (target: {v.aim})", (max(logs[i], 0), i), xytext=(4, 0), textcoords="offset points", va="center", fontsize=7)
     axes.axvline(0, color="black", linewidth=1)
     ticks = [t for t in (0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100) if min(logs + [-0.3]) - 0.1 <= math.log10(t) <= max(logs + [0.3]) + 0.3]
     axes.set_xticks([math.log10(t) for t in ticks], [f"{t:g}" for t in ticks])
     axes.set_xlim(min(logs + [-0.3]) - 0.05, max(logs + [0.3]) + 0.9)
     axes.set_ylim(len(found) - 0.4, -0.6)
-    axes.set_xlabel("times as good as the aim")
+    axes.set_xlabel("times as good as the target")
     for side in ("top", "right"):
         axes.spines[side].set_visible(False)
     figure.tight_layout()
@@ -111,7 +112,7 @@ def plot(found, path):
 
 
 def table_of_aims(found):
-    yield from ("| work and figure | aim | result | met |", "| --- | ---: | ---: | --- |")
+    yield from ("| work and figure | target | result | met |", "| --- | ---: | ---: | --- |")
     for v in found:
         yield f"| {v.work} | {v.aim} | {v.result} | {'yes' if v.reached >= 1 else '**no**'} |"
 
@@ -134,6 +135,13 @@ def tables_of_pools(cases):
         yield from ("", f"| {name} | {' | '.join(names)} |", "| --- |" + " ---: |" * len(names))
         for combination, turns in case["systems"].items():
             yield f"| {combination} | {' | '.join(spread([turn[n] for turn in turns]) for n in names)} |"
+
+
+def summary_of_queries(cases):
+    yield "The first table has the ratios to PostgreSQL. [ANALYTICS.md](ANALYTICS.md) has the time of each query."
+    for name, case in cases.items():
+        if answers_differ(case):
+            yield from ("", f"{name}: **the answers differ**")
 
 
 def processor():
@@ -168,9 +176,10 @@ def write(results, path):
     lines = ["# RustDB beside PostgreSQL and SQLite", "",
              f"Written by `make bench` on {time.strftime('%F')}, commit {', '.join(commits)}. Medians of {results.size['rounds']} turns, least and most in "
              "parentheses. \"Times better\" is how much more work RustDB does in a second, or how much less time it takes, than the peer that does best in that figure.", "",
-             *table_of_aims(found), "", f"![Results beside their aims]({picture.name})", ""]
+             *table_of_aims(found), "", f"![Results beside their targets]({picture.name})", ""]
     for title, cases in suites.items():
-        lines += [f"## {title}", "", *(tables_of_pools if title == pools.TITLE else table_of_figures)(cases), ""]
+        section = tables_of_pools if title == pools.TITLE else summary_of_queries if title.startswith(QUERIES) else table_of_figures
+        lines += [f"## {title}", "", *section(cases), ""]
     text = "\n".join([*lines, *configuration()]) + "\n"
     path.write_text(text, encoding="utf-8")
-    print(f"{sum(v.reached >= 1 for v in found)} of {len(found)} aims are met: {path}")
+    print(f"{sum(v.reached >= 1 for v in found)} of {len(found)} targets are met: {path}")

@@ -209,7 +209,8 @@ def by_key(statement: str, servers: Sequence[RustDB], settings: str = "",
 def statements(cluster: Growing, single: RustDB) -> Iterator[Figure]:
     """Sessions in home find a third of the accounts in their own group."""
     for work, statement in ("a SELECT", SELECT), ("an UPDATE", "update pgbench_accounts set abalance = abalance + 1"):
-        yield beside(f"{work} by key, from home", 2, by_key(statement, cluster.nodes), by_key(statement, [single]))
+        yield beside(f"{work} by key, from the home group", 2,
+                     by_key(statement, cluster.nodes), by_key(statement, [single]))
 
 
 def beside(work: str, aim: float, *runs: Callable[[], float]) -> Figure:
@@ -239,7 +240,7 @@ def fan_out(cluster: Growing) -> Figure:
     script.write_text("select count(*) from pgbench_tellers;\n", encoding="ascii")
     cost = cost_of(cluster.nodes, lambda: transactions(cluster.first, "-f", str(script)))
     return Figure(f"a count of a few rows in all groups, {len(cluster.nodes)} nodes: CPU time of the busiest node and "
-                  "of all; home's requests",
+                  "of all; the home group's requests",
                   f"{cost.busiest_seconds * 1e6:,.0f} us, {cost.all_seconds * 1e6:,.0f} us; {cost.requests:.1f}")
 
 

@@ -21,10 +21,10 @@ START = ("About half of the time goes to parsing the built-in catalog rows, inse
 COPY = ("Two thirds of the time go to the catalogs. Their table pages are copied whole, but their indexes are built "
         "again, because each row gets a new address.")
 NEW = ("The data file takes 17 MB. The built-in catalog rows of the two databases take 6, their indexes 4.5, and the "
-       "header pages of those that have rows 3.4. The log takes 11 MB, of which 5 are allocated ahead. That space and "
+       "header pages of those that have rows 3.4. The WAL takes 11 MB, of which 5 are allocated ahead. That space and "
        "the catalogs of `template1` are there so that transactions can end and `pg_dumpall` works on a full disk.")
 TABLES = ("The data file takes 94 MB, nearly all for the catalogs: an empty table, index or sequence takes 144 bytes "
-          "of a shared page. The rest is the log. Creating the tables writes 135 MB of it, whose segments are kept "
+          "of a shared page. The rest is the WAL. Creating the tables writes 135 MB of it, whose segments are kept "
           "for reuse until the server stops or has been idle for ten minutes.")
 
 
@@ -125,4 +125,4 @@ def size(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     main([first_answer, fresh_copy, size], "Small databases beside PostgreSQL 15 and PGlite", "small",
          f"Times are medians of {START_TURNS} starts and {TURNS} copies, of `serve --temporary`, of PostgreSQL "
-         "without syncs, and of PGlite in memory. Each table has a serial primary key. Sizes include the log.")
+         "without syncs, and of PGlite in memory. Each table has a serial primary key. Sizes include the WAL.")

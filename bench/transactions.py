@@ -173,7 +173,7 @@ def seconds_of_others() -> float:
 
 
 def report(names: list[str], results: list[tuple[Work, list[Turn]]], method: str) -> str:
-    head = [row("work", *names, "ratio", "aim", "met"), row("---", *["---:"] * (len(names) + 2), "---")]
+    head = [row("work", *names, "ratio", "target", "met"), row("---", *["---:"] * (len(names) + 2), "---")]
     return "\n".join([
         "# Short transactions", "", method,
         f"{CLIENTS} clients run prepared statements over TCP, and every commit is on disk before it is answered. "
@@ -182,7 +182,7 @@ def report(names: list[str], results: list[tuple[Work, list[Turn]]], method: str
         "Each ratio is to the better peer.",
         "[transactions.py](transactions.py) has the method, and [README.md](README.md) tells what limits the results.",
         "", "## The server's CPU time for a transaction, in microseconds", "", *head, *(cpu_row(*r) for r in results),
-        "", "## Transactions a second", "", *head, *(rate_row(*r) for r in results), ""])
+        "", "## Throughput, per second", "", *head, *(rate_row(*r) for r in results), ""])
 
 
 def parse_options() -> argparse.Namespace:

@@ -52,7 +52,7 @@ def write_report(figures: dict[str, list[Figure]], curves: dict[str, dict[str, C
     lines = ["# Vector indexes beside pgvector and Faiss", "",
              METHOD.format(date=time.strftime("%F"), load=os.getloadavg()[1], kept=kept)]
     for name, rows in figures.items():
-        lines += [f"## {name}", "", "| work | aim | result | met |", "| --- | ---: | ---: | --- |",
+        lines += [f"## {name}", "", "| work | target | result | met |", "| --- | ---: | ---: | --- |",
                   *(f"| {f.work} | {f.aim} | {f.result} | {f.verdict} |" for f in rows), ""]
     path.write_text("\n".join(lines), encoding="utf-8")
     plot(curves, path.with_suffix(".svg"))
