@@ -26,7 +26,7 @@ WRITTEN = "`tools/manual/generate.py` writes this page"
 
 def names(items: Iterable[str]) -> str:
     listed = ", ".join(f"`{name}`".replace(" ", "\0") for name in sorted(set(items)))
-    return textwrap.fill(listed, 150, break_on_hyphens=False).replace("\0", " ")
+    return textwrap.fill(listed, 120, break_on_hyphens=False).replace("\0", " ")
 
 
 def is_supported(connection: Connection, sql: str) -> bool:
@@ -52,7 +52,8 @@ def statements_page(connection: Connection, folder: str) -> str:
     return f"""# Statements
 
 Of the {len(works)} commands in PostgreSQL 15's reference, {len(works) - len(missing)} work
-and {len(missing)} answer 0A000, or have no object to act on. {WRITTEN} from one use of each.
+and {len(missing)} fail with 0A000 (`feature_not_supported`), or have no object to act on.
+{WRITTEN} from one use of each.
 [Not supported](../reference/UNSUPPORTED.md) lists the forms and options that are missing from the commands that work.
 
 ## Not supported
@@ -127,14 +128,15 @@ def functions_page(connection: Connection) -> str:
     direct = [function for function in missing if not function.serves_server]
     return f"""# Missing functions
 
-{WRITTEN}: it prepares a call of every entry that PostgreSQL 15 has in `pg_proc`.
-That shows whether there is code for it. [Types, operators and functions](../sql/SQL.md) compares results.
+These functions of PostgreSQL 15 are in the catalog, but a call fails with 0A000 (`feature_not_supported`).
+{WRITTEN}: it prepares a call of every entry of `pg_proc`.
+That shows whether it is implemented. [Types, operators and functions](../sql/SQL.md) compares results.
 
 | entries of `pg_proc` | |
 |---|--:|
 | can be called | {len(working)} |
-| answer 0A000: functions for users and of operators | {len(direct)} |
-| answer 0A000: support functions of types, indexes and aggregates | {len(missing) - len(direct)} |
+| missing: ordinary functions, and those behind operators | {len(direct)} |
+| missing: support functions of types, indexes and aggregates | {len(missing) - len(direct)} |
 | not tried: they take or return a type such as `internal` or `trigger` | {len(functions) - len(tried)} |
 | all | {len(functions)} |
 
@@ -151,6 +153,67 @@ That shows whether there is code for it. [Types, operators and functions](../sql
 They cannot be called by name. A type, an index or an aggregate that is supported works without them.
 
 {names(function.name for function in missing if function.serves_server)}
+"""
+
+
+OWN_OBJECTS = """
+SELECT relname, 'view', relname::text, obj_description(oid, 'pg_class')
+FROM pg_class WHERE relname ~ '^rustdb_' AND relkind = 'v'
+UNION ALL
+SELECT proname, 'function', format('%s(%s)', proname, array_to_string(proargnames[1:pronargs], ', ')),
+       obj_description(oid, 'pg_proc')
+FROM pg_proc WHERE proname ~ '^rustdb_'
+AND proname NOT IN (SELECT replace(relname, 'rustdb_', 'rustdb_get_') FROM pg_class WHERE relkind = 'v')"""
+
+
+def links_of_own_objects() -> dict[str, str]:
+    """For each name the link to its page, which must mention it. An internal function has an empty one."""
+    links = {}
+    for line in (HERE / "own_objects.txt").read_text(encoding="utf-8").splitlines():
+        if not line.startswith("#"):
+            topic, page, listed = (part.strip() for part in line.split("|"))
+            for name in (f"rustdb_{word}" for word in listed.split()):
+                if page and not re.search(rf"\b{name}\b", (ROOT / "docs" / page).read_text(encoding="utf-8")):
+                    sys.exit(f"docs/{page} does not mention {name}, as tools/manual/own_objects.txt says")
+                links[name] = f"[{topic}](../{page})" if page else ""
+    return links
+
+
+def own_objects_page(connection: Connection) -> str:
+    links = links_of_own_objects()
+    objects = sorted([(value or b"").decode() for value in row] for row in connection.query(OWN_OBJECTS)[-1].rows)
+    if differing := links.keys() ^ {name for name, *_ in objects}:
+        sys.exit(f"tools/manual/own_objects.txt and the program differ in {', '.join(sorted(differing))}")
+
+    def table(wanted: str) -> str:
+        return f"| {wanted} | purpose | explained in |\n|---|---|---|" + "".join(
+            f"\n| `{usage}` | {purpose} | {links[name]} |"
+            for name, kind, usage, purpose in objects if kind == wanted and links[name])
+    return f"""# RustDB's own functions and views
+
+An index of all functions and views named `rustdb_*`. They are in `pg_catalog` of every database. psql shows their
+columns, argument types and defaults:
+
+    \\d rustdb_nodes
+    \\df rustdb_add_node
+
+Prometheus metrics have the same prefix, and are listed in [Monitoring](../operate/MONITORING.md).
+{WRITTEN} from the catalogs.
+
+## Views
+
+{table("view")}
+
+## Functions
+
+{table("function")}
+
+## Internal functions
+
+Each view `rustdb_X` reads a function `rustdb_get_X`. The functions below implement SQL syntax, casts and catalog
+columns. Applications need not call them.
+
+{names(name for name in links if not links[name])}
 """
 
 
@@ -185,6 +248,7 @@ def main() -> int:
     with server.Server(options.program, "--set", "max_prepared_transactions=1") as running:
         pages = {"docs/sql/STATEMENTS.md": statements_page(running.connect(), running.folder),
                  "docs/reference/MISSING_FUNCTIONS.md": functions_page(running.connect()),
+                 "docs/reference/FUNCTIONS_AND_VIEWS.md": own_objects_page(running.connect()),
                  "docs/reference/COMMANDS.md": commands_page(running.program),
                  "docs/operate/UPGRADE.md": upgrade_page()}
     if not options.check:
