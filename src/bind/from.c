@@ -311,7 +311,7 @@ typedef struct Functions {
     RangeItem *item;
     ColumnVec columns;    /* of the operator */
     RangeColumnVec shown; /* of the item: the same, or the fields of records */
-    bool has_fields;
+    bool has_fields, has_collations;
     Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
 } Functions;
@@ -536,6 +536,23 @@ static Status unnest_many(Binder *b, Scope *s, Functions *f, const AstNodeList *
     return ST_OK;
 }
 
+/* Applies the COLLATE clauses of the last member's column definitions. */
+static Status collate_member(Binder *b, Functions *f, const AstList *defs)
+{
+    for (uint32_t i = 0; i < defs->count && f->source.root == NULL; i++) {
+        const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
+        const Expr **shown = &f->shown.v[f->shown.n - defs->count + i].expr, *plain = *shown;
+        if (def->collation == NULL) {
+            continue;
+        }
+        f->has_collations = true;
+        TRY(bind_collate(b, def->collation, plain, shown));
+        TRY(bind_collations(b, *shown));
+        TRY(b->notes != NULL ? expr_column(&b->c.b, plain->u.column, &(*shown)->type, -1, shown) : ST_OK);
+    }
+    return ST_OK;
+}
+
 /* The fields that are read from records become columns, for an outer join to make them NULL. */
 static Status project_fields(Binder *b, Scope *s, RangeItem *item, Logical **io)
 {
@@ -581,6 +598,7 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
         bool many;
         TRY(unnest_many(b, s, &f, pair, &many));
         TRY(many ? ST_OK : member(b, s, &f, pair));
+        TRY(collate_member(b, &f, definitions(r, pair)));
     }
     s->lateral_active = was;
     if (f.source.root != NULL) {
@@ -601,7 +619,7 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
     TRY(bind_alias(b, item, r->alias, -1));
     Rows inlined = {0};
-    TRY(f.calls.n == 1 && !r->ordinality ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
+    TRY(f.calls.n == 1 && !r->ordinality && !f.has_collations ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
     if (inlined.root != NULL) {
         *out_item = item;
         *out = inlined.root;

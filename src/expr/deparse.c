@@ -1094,6 +1094,12 @@ static Status put_collation(Deparse *d, Oid collation)
     return ST_OK;
 }
 
+Status expr_deparse_collation(Ctx *cx, Oid collation, const NameHooks *hooks, StrBuf *out)
+{
+    const ExprNames names = {.hooks = hooks};
+    return put_collation(&(Deparse){.cx = cx, .names = &names, .out = out, .fx = {.cx = cx, .arena = cx->arena}}, collation);
+}
+
 static Status put_collate(Deparse *d, const Expr *e)
 {
     open_paren(d);

@@ -71,6 +71,7 @@ void deparse_line(StrBuf *out, int *io_indent, const char *word, int before, int
 STATUS expr_deparse(Ctx *cx, const Expr *e, const ExprNames *names, bool pretty, StrBuf *out);
 /* Appends the name of any type; `hooks` as in ExprNames. */
 STATUS expr_deparse_type(Ctx *cx, const ValueType *t, const NameHooks *hooks, StrBuf *out);
+STATUS expr_deparse_collation(Ctx *cx, Oid collation, const NameHooks *hooks, StrBuf *out);
 /* Appends the name of a built-in type so that it is read as the same type again. */
 void expr_put_type(const ValueType *t, StrBuf *out);
 

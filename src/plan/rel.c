@@ -448,14 +448,14 @@ static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
 }
 
 /*
- * ORDER BY over a select list with volatile functions, by columns that are free of them: rows are sorted first, so that with a LIMIT the
+ * ORDER BY over a select list with volatile or set-returning functions, by columns that are free of them: rows are sorted first, so that with a LIMIT the
  * functions are called for the rows that are given out only (make_sort_input_target).
  */
 static bool sorts_first(const Logical *l)
 {
     const Logical *project = l->left;
     unsigned facts = 0;
-    if (l->kind != LOGICAL_SORT || project->kind != LOGICAL_PROJECT) {
+    if (l->kind != LOGICAL_SORT || (project->kind != LOGICAL_PROJECT && project->kind != LOGICAL_SET_PROJECT)) {
         return false;
     }
     for (uint32_t i = 0; i < project->u.project.n; i++) {
@@ -467,7 +467,7 @@ static bool sorts_first(const Logical *l)
             return false;
         }
     }
-    return (facts & EXPR_HAS_VOLATILE) != 0;
+    return (facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET)) != 0;
 }
 
 /* The same with the sort below the project. */

@@ -1,6 +1,7 @@
 /*
  * bind/stored/query_from.c: the text of FROM (get_from_clause_item).
  */
+#include "bind/collation.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
 
@@ -127,14 +128,27 @@ static bool all_unnest(const FromNote *n)
     return all;
 }
 
-/* A column definition list. */
-static Status put_definitions(Text *t, const RangeItem *item)
+static Status put_definition(Text *t, const char *name, const AstColumnDef *def)
 {
-    for (uint32_t i = 0; i < item->n_columns; i++) {
+    ValueType type;
+    text_ident(t, name);
+    strbuf_putc(t->out, ' ');
+    TRY(bind_type_name(t->b, def->type, &type));
+    TRY(expr_deparse_type(t->b->cx, &type, t->form->hooks, t->out));
+    if (def->collation == NULL) {
+        return ST_OK;
+    }
+    TRY(bind_collation_oid(t->b, &def->collation->name, &type.collation));
+    strbuf_puts(t->out, " COLLATE ");
+    return expr_deparse_collation(t->b->cx, type.collation, t->form->hooks, t->out);
+}
+
+/* A column definition list. */
+static Status put_definitions(Text *t, const RangeItem *item, const AstList *defs)
+{
+    for (uint32_t i = 0; i < defs->count; i++) {
         strbuf_puts(t->out, i == 0 ? "(" : ", ");
-        text_ident(t, item->text->columns[i]);
-        strbuf_putc(t->out, ' ');
-        TRY(expr_deparse_type(t->b->cx, &item->columns[i].expr->type, t->form->hooks, t->out));
+        TRY(put_definition(t, item->text->columns[i], AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF)));
     }
     strbuf_putc(t->out, ')');
     return ST_OK;
@@ -169,12 +183,8 @@ static Status put_own_definitions(Text *t, const AstNodeList *list)
 {
     for (uint32_t i = 0; list != NULL && i < list->items.count; i++) {
         const AstColumnDef *def = AST_CAST(list->items.items[i], ColumnDef, COLUMN_DEF);
-        ValueType type;
         strbuf_puts(t->out, i == 0 ? " AS (" : ", ");
-        text_ident(t, def->name.p);
-        strbuf_putc(t->out, ' ');
-        TRY(bind_type_name(t->b, def->type, &type));
-        TRY(expr_deparse_type(t->b->cx, &type, t->form->hooks, t->out));
+        TRY(put_definition(t, def->name.p, def));
     }
     strbuf_puts(t->out, list != NULL ? ")" : "");
     return ST_OK;
@@ -209,7 +219,7 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
         return ST_OK;
     }
     put_alias(t, n->item, false);
-    return put_definitions(t, n->item);
+    return put_definitions(t, n->item, &r->column_defs);
 }
 
 static Status put_table_function(Text *t, const AstNode *node, const RangeItem *item)

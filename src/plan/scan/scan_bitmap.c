@@ -231,7 +231,7 @@ static bool pays(const Scan *s, const Candidate *have, const Candidate *more)
         }
         adds |= more->covered[i];
     }
-    return adds && saved >= ROWS_SAVED_MIN && b->rows < ENTRIES_FOR_A_ROW * saved &&
+    return adds && saved >= plan_threshold(s->p, ROWS_SAVED_MIN) && b->rows < ENTRIES_FOR_A_ROW * saved &&
            whole_cost(s, &both) < whole_cost(s, a);
 }
 
