@@ -173,8 +173,9 @@ asan: asan-short ### and the unit tests, injected failures, and the sweep of all
 	$(NINJA) -C $(BUILD)-asan
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures --suite sweep
 
+# Meson puts ccache only before a compiler that it has chosen itself.
 clang-program: deps-test $(WITH_CONSOLE)
-	CC=clang $(CONFIGURE) $(BUILD)-clang $(QUICK_SETUP) -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)
+	CC="$$(command -v ccache) clang" $(CONFIGURE) $(BUILD)-clang $(QUICK_SETUP) -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)
 	$(NINJA) -C $(BUILD)-clang rustdb
 
 clang: clang-program ### build with clang, which warns about other things than gcc, and run the isolation specifications under its thread sanitizer

@@ -170,8 +170,9 @@ corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configur
 	status=0; for how in small_pool small_vectors equal_hashes files parallel crashes; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how --queries 20000 $(BUILD)/rustdb $(CORPUS) || status=1; done; exit $$status
 
-hostile-each: configure-test ## the SQL tests under each rare condition alone
-	$(NINJA) -C $(BUILD)-test rustdb
+hostile-each: configure-test ## the SQL tests under each rare condition alone, and through the library
+	$(NINJA) -C $(BUILD)-test rustdb library
+	tests/sql/run.py $(BUILD)-test/librustdb.so
 	for how in small_pool small_vectors equal_hashes files parallel frozen crashes shipped; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how $(BUILD)-test/rustdb || exit 1; done
 

@@ -2,9 +2,10 @@
 test('sql/files', python, args: [files('run.py'), rustdb_program],
   suite: ['sql', 'sanitized'], protocol: 'tap', env: stack_env, timeout: 900, priority: 2)
 
-# The same files with the same answers in-process, through the library.
+# A quarter of them with the same answers in-process, through the library. `make hostile-each` runs all.
 if not sanitized # their runtime must be the first library, and here it would come after Python
-  test('sql/files_in_process', python, args: [files('run.py'), rustdb_shared], suite: 'sql', protocol: 'tap', timeout: 900)
+  test('sql/files_in_process', python, args: [files('run.py'), rustdb_shared, '--every', '4'],
+    suite: 'sql', protocol: 'tap', timeout: 900)
 endif
 
 # And under conditions that are rare, two at a time. `make hostile-each` tries each alone.
