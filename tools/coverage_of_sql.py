@@ -353,7 +353,7 @@ def listing(found, words):
     """Names, each once; those of which only some forms work are marked."""
     states = {}
     for name, state in found:
-        states.setdefault(name, set()).add(state == "works")
+        states.setdefault(name, set()).update({True, False} if state == "differs" else {state == "works"})
     return [", ".join(f"`{n}`" for n, s in sorted(states.items()) if s == wanted).replace("|", "\\|") or "-" for wanted in words]
 
 
