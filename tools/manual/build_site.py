@@ -24,7 +24,8 @@ STYLE = """.wy-nav-content { max-width: 60em; }
 
 def navigation() -> list[object]:
     """A section for each heading of the table of contents, with the pages that its list items begin with."""
-    entries: list[object] = [{"RustDB": "README.md"}, {"Contents": "docs/README.md"}, {"Releases": "CHANGELOG.md"}]
+    entries: list[object] = [{"RustDB": "README.md"}, {"Contents": "docs/README.md"}, {"Releases": "CHANGELOG.md"},
+                             {"Benchmarks": "bench/README.md"}]
     for section in (stage.ROOT / "docs/README.md").read_text(encoding="utf-8").split("\n## ")[1:]:
         pages = re.findall(r"^- \[(.*?)\]\((\w+/\w+\.md)\)", section, re.MULTILINE)
         entries.append({section.splitlines()[0]: [{title: f"docs/{path}"} for title, path in pages]})
