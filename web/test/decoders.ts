@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Result } from '../src/api/result';
 import { delimited, inert } from '../src/grid/export';
-import { profileOf } from '../src/grid/profile';
+import { profileOf, sampleRows } from '../src/grid/profile';
 import { sortOrder } from '../src/grid/values';
 import { holdsPassword, spanOfPosition, statementAt, statements } from '../src/lib/sql';
 import { parseMetrics, quantile, rate } from '../src/monitor/prometheus';
@@ -50,6 +50,12 @@ test('a semicolon ends a statement only outside strings, names and comments', ()
   );
   assert.deepEqual(spanOfPosition("'😀' nope", 5), { kind: 'word', from: 5, to: 9 });
   assert.deepEqual(["alter role a PASSWORD\n'x'", 'select password from t'].map(holdsPassword), [true, false]);
+});
+
+test('a sample has no row twice', () => {
+  const rows = sampleRows(3000, 2900);
+  assert.equal(new Set(rows).size, 2900);
+  assert.ok(rows.every((row) => row >= 0 && row < 3000));
 });
 
 test('numbers sort by all their digits', () => {

@@ -50,5 +50,6 @@ export function profileOf(kind: ValueKind, cells: Cell[]): Profile {
 /** At most `size` rows, one from each stretch of equal length, at a scattered place so that periodic data do not mislead. */
 export function sampleRows(rowCount: number, size: number): number[] {
   if (rowCount <= size) return Array.from({ length: rowCount }, (_, i) => i);
-  return Array.from({ length: size }, (_, i) => Math.floor(((i + Math.random()) * rowCount) / size));
+  const start = (stretch: number): number => Math.floor((stretch * rowCount) / size);
+  return Array.from({ length: size }, (_, i) => start(i) + Math.floor(Math.random() * (start(i + 1) - start(i))));
 }
