@@ -1,7 +1,8 @@
 /*
  * access/long_value.c: writing, reading and freeing a long value as a chain and a piece. The bytes of the piece:
  *
- *   [value length 4][flags 1], with CHAINED then [bytes in the chain 4][its first page 8], then the last stored bytes
+ *   [value length 4][flags 1], with CHAINED then [bytes in the chain 4][its first page 8], with TAGGED then
+ *   [its tag 4], then the last stored bytes
  */
 #include "access/long_value.h"
 
@@ -10,18 +11,17 @@
 #include "access/piece.h"
 #include "base/try.h"
 
-enum { COMPRESSED = 1, CHAINED = 2 };
-enum { HEAD_BYTES = 5, CHAINED_HEAD_BYTES = 17 };
+enum { COMPRESSED = 1, CHAINED = 2, TAGGED = 4 };
+enum { HEAD_BYTES = 5, CHAINED_HEAD_BYTES = 17, TAGGED_HEAD_BYTES = 21 };
 enum { PLACE_TRIES = 3 }; /* pages tried before a new one is taken */
-STATIC_ASSERT(CHAINED_HEAD_BYTES + OVERFLOW_PAGE_BYTES <= PIECE_BYTES_MAX, "every tail fits an empty page");
+STATIC_ASSERT(TAGGED_HEAD_BYTES + OVERFLOW_PAGE_BYTES <= PIECE_BYTES_MAX, "every tail fits an empty page");
 STATIC_ASSERT(PIECE_NUMBER_MAX >> (HEAP_REF_BITS - HEAP_REF_PAGE_BITS) == 0, "a reference holds every number");
 
 /* What a piece says. */
 typedef struct LongValue {
     uint32_t len;
     bool is_compressed;
-    PageId chain;
-    uint32_t chain_bytes; /* 0: there is no chain */
+    ChainRef chain; /* of 0 bytes: there is none. Only fix_value sets its owner and lsn_max. */
     Str tail;
 } LongValue;
 
@@ -35,15 +35,24 @@ static PageId page_of(PageId ref)
     return (PageId){ref.v & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)};
 }
 
+static uint32_t head_bytes_of(uint8_t flags)
+{
+    return (flags & TAGGED) != 0 ? TAGGED_HEAD_BYTES : (flags & CHAINED) != 0 ? CHAINED_HEAD_BYTES : HEAD_BYTES;
+}
+
 static uint32_t piece_encode(const LongValue *v, uint8_t *out)
 {
-    const uint32_t head_bytes = v->chain_bytes != 0 ? CHAINED_HEAD_BYTES : HEAD_BYTES;
     store_u32(out, v->len);
-    out[4] = (uint8_t)((v->is_compressed ? COMPRESSED : 0) | (v->chain_bytes != 0 ? CHAINED : 0));
-    if (v->chain_bytes != 0) {
-        store_u32(out + 5, v->chain_bytes);
-        store_u64(out + 9, v->chain.v);
+    out[4] = (uint8_t)((v->is_compressed ? COMPRESSED : 0) | (v->chain.bytes != 0 ? CHAINED : 0));
+    if (v->chain.bytes != 0) {
+        store_u32(out + 5, v->chain.bytes);
+        store_u64(out + 9, v->chain.head.v);
     }
+    if (v->chain.tag != CHAIN_TAG_NONE) {
+        out[4] |= TAGGED;
+        store_u32(out + CHAINED_HEAD_BYTES, v->chain.tag);
+    }
+    const uint32_t head_bytes = head_bytes_of(out[4]);
     memcpy(out + head_bytes, v->tail.p, v->tail.len);
     return head_bytes + (uint32_t)v->tail.len;
 }
@@ -52,20 +61,21 @@ static uint32_t piece_encode(const LongValue *v, uint8_t *out)
 static bool piece_decode(Str piece, LongValue *out)
 {
     const uint8_t *p = (const uint8_t *)piece.p;
-    if (piece.len < HEAD_BYTES || p[4] > (COMPRESSED | CHAINED)) {
+    if (piece.len < HEAD_BYTES || p[4] > (COMPRESSED | CHAINED | TAGGED)) {
         return false;
     }
     const bool is_chained = (p[4] & CHAINED) != 0;
-    const uint32_t head_bytes = is_chained ? CHAINED_HEAD_BYTES : HEAD_BYTES;
+    const uint32_t head_bytes = head_bytes_of(p[4]);
     if (piece.len < head_bytes) {
         return false;
     }
     *out = (LongValue){.len = load_u32(p),
                        .is_compressed = (p[4] & COMPRESSED) != 0,
-                       .chain = {is_chained ? load_u64(p + 9) : 0},
-                       .chain_bytes = is_chained ? load_u32(p + 5) : 0,
+                       .chain.head = {is_chained ? load_u64(p + 9) : 0},
+                       .chain.bytes = is_chained ? load_u32(p + 5) : 0,
+                       .chain.tag = (p[4] & TAGGED) != 0 ? load_u32(p + CHAINED_HEAD_BYTES) : CHAIN_TAG_NONE,
                        .tail = {piece.p + head_bytes, piece.len - head_bytes}};
-    const uint64_t stored = out->chain_bytes + out->tail.len;
+    const uint64_t stored = out->chain.bytes + out->tail.len;
     return out->is_compressed ? stored < out->len : stored == out->len;
 }
 
@@ -89,9 +99,7 @@ Status long_value_write_begin(Ctx *cx, LongValueWriter *w, HeapTable *table, uin
 
 void long_value_write_done(LongValueWriter *w)
 {
-    if (w->chain.ids != NULL) {
-        overflow_write_done(&w->chain);
-    }
+    overflow_write_done(&w->chain);
     long_compressed_done(&w->compressed);
 }
 
@@ -169,8 +177,9 @@ static Status write_piece(Ctx *cx, LongValueWriter *w, TxnId txn, const void *bo
     const Str stored = stored_bytes(w);
     const LongValue v = {.len = (uint32_t)w->value.len,
                          .is_compressed = w->compressed.bytes != NULL,
-                         .chain = w->chain.head,
-                         .chain_bytes = w->chain.len,
+                         .chain.head = w->chain.head,
+                         .chain.bytes = w->chain.len,
+                         .chain.tag = w->chain.len != 0 ? overflow_write_tag(&w->chain) : CHAIN_TAG_NONE,
                          .tail = {stored.p + w->chain.len, stored.len - w->chain.len}};
     uint8_t data[PIECE_INIT_BYTES + PIECE_BYTES_MAX];
     uint8_t full_body[OVERFLOW_FULL_BODY_MAX];
@@ -250,6 +259,8 @@ static Status fix_value(Ctx *cx, OverflowOwner o, PageId ref, BufFrame **out_fra
         buf_unfix(*out_frame);
         return broken(cx, o, ref);
     }
+    out->chain.owner = o;
+    out->chain.lsn_max.v = page_header_const(buf_page(*out_frame))->lsn; /* O3 */
     return ST_OK;
 }
 
@@ -262,15 +273,15 @@ typedef struct Reader {
 static Status copy_stored(Ctx *cx, const Reader *r, uint32_t offset, uint32_t len, char *out)
 {
     const LongValue *v = &r->value;
-    if (offset < v->chain_bytes) {
-        const uint32_t n = len < v->chain_bytes - offset ? len : v->chain_bytes - offset;
-        TRY(overflow_read_of(cx, r->owner, v->chain, v->chain_bytes, offset, n, out));
+    if (offset < v->chain.bytes) {
+        const uint32_t n = len < v->chain.bytes - offset ? len : v->chain.bytes - offset;
+        TRY(overflow_read_chain(cx, &v->chain, offset, n, out));
         offset += n;
         out += n;
         len -= n;
     }
     if (len > 0) {
-        memcpy(out, v->tail.p + (offset - v->chain_bytes), len);
+        memcpy(out, v->tail.p + (offset - v->chain.bytes), len);
     }
     return ST_OK;
 }
@@ -278,8 +289,8 @@ static Status copy_stored(Ctx *cx, const Reader *r, uint32_t offset, uint32_t le
 static Status stored_source(Ctx *cx, void *arg, uint32_t offset, uint32_t len, const char **out_bytes)
 {
     const Reader *r = arg;
-    if (offset >= r->value.chain_bytes) {
-        *out_bytes = r->value.tail.p + (offset - r->value.chain_bytes);
+    if (offset >= r->value.chain.bytes) {
+        *out_bytes = r->value.tail.p + (offset - r->value.chain.bytes);
         return ST_OK;
     }
     *out_bytes = r->block;
@@ -292,7 +303,7 @@ static Status restore(Ctx *cx, Reader *r, PageId ref, char *out)
     if (!v->is_compressed) {
         return copy_stored(cx, r, 0, v->len, out);
     }
-    const Status st = long_decompress(cx, stored_source, r, v->chain_bytes + (uint32_t)v->tail.len, v->len, out);
+    const Status st = long_decompress(cx, stored_source, r, v->chain.bytes + (uint32_t)v->tail.len, v->len, out);
     return st == ST_NOT_FOUND ? broken(cx, r->owner, ref) : st;
 }
 
@@ -323,7 +334,7 @@ Status long_value_read(Ctx *cx, OverflowOwner o, PageId ref, uint32_t value_len,
     Reader r = {.owner = o};
     BufFrame *frame = NULL;
     TRY(fix_value(cx, o, ref, &frame, &r.value));
-    if (r.value.len == value_len && r.value.chain_bytes != 0) {
+    if (r.value.len == value_len && r.value.chain.bytes != 0) {
         return read_chained(cx, &r, frame, ref, out);
     }
     const Status st = r.value.len == value_len ? restore(cx, &r, ref, out) : broken(cx, o, ref);
@@ -363,7 +374,7 @@ Status long_value_check(Ctx *cx, StoreObject *o, PageId ref, uint32_t value_len,
         return broken(cx, overflow_owner(o), ref);
     }
     ++*io_parts;
-    return overflow_check(cx, o, v.chain, v.chain_bytes, io_parts);
+    return overflow_check_chain(cx, &v.chain, io_parts);
 }
 
 /* ---- free ---- */
@@ -381,7 +392,7 @@ static Status prepare_free(Ctx *cx, StoreObject *o, FreeStep *f, BufFrame *frame
     if (!piece_decode(piece, &v)) {
         return broken(cx, overflow_owner(o), ref);
     }
-    TRY(v.chain_bytes != 0 ? overflow_free_prepare(cx, o, f, v.chain, out_done) : ST_OK);
+    TRY(v.chain.bytes != 0 ? overflow_free_prepare(cx, o, f, v.chain.head, v.chain.tag, out_done) : ST_OK);
     if (!*out_done) {
         return ST_OK;
     }

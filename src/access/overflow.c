@@ -6,20 +6,24 @@
  *                          page's up to date: what of the chain still exists
  *       52    4  index        place in the chain, 0 = first
  *       56    4  bytes        of the value in this page; all but the last are full
- *       60    4  zero
+ *       60    4  tag          the same in all pages of a chain and in its piece; 0 = none
  *       64   64  ahead        page ids 1, 2, 4, 8, 64, 512, 4096, 32768 pages further on; 0 = beyond the end
  *      128       the bytes
  *
- * Redo data. OVERFLOW_INIT: [object 8][ordinal 4][value_bytes 4][index 4][bytes 4][ahead 64][the bytes].
+ * Redo data. OVERFLOW_INIT: [object 8][ordinal 4][value_bytes 4][index 4][bytes 4][ahead 64][the bytes], then [tag 4]
+ * unless that is 0.
  * OVERFLOW_TRIM: [value_bytes 4]: the chain's pages beyond are freed by the same record; 0 = the first page too.
  */
 #include "access/overflow.h"
 
 #include <stdlib.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "access/heap_int.h"
 #include "access/overflow_int.h"
 #include "base/try.h"
+#include "storage/chain_tags.h"
 
 enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = OVERFLOW_FREE_PAGES, RECORD_BODY = OVERFLOW_RECORD_BYTES };
 static const uint32_t distance[AHEAD] = {1, 2, 4, 8, 64, 512, 4096, 32768};
@@ -28,14 +32,14 @@ typedef struct OverflowHead {
     uint32_t value_bytes;
     uint32_t index;
     uint32_t bytes;
-    uint32_t zero;
+    uint32_t tag;
     uint64_t ahead[AHEAD];
 } OverflowHead;
 STATIC_ASSERT(sizeof(OverflowHead) == 80, "on-disk format");
 
 enum { DATA_AT = PAGE_HEADER_BYTES + sizeof(OverflowHead), DATA_BYTES = PAGE_BODY_END - DATA_AT };
 STATIC_ASSERT((int)DATA_BYTES == (int)OVERFLOW_PAGE_BYTES, "on-disk format");
-enum { INIT_BYTES = 24 + 8 * AHEAD, OVERFLOW_FORMAT = 1 };
+enum { INIT_BYTES = 24 + 8 * AHEAD, TAG_BYTES = 4, OVERFLOW_FORMAT = 1 };
 
 static uint32_t pages_of(uint32_t value_bytes)
 {
@@ -52,11 +56,14 @@ static const OverflowHead *head_of(const uint8_t *page)
 Status heap_redo_overflow_init(const WalPage *ref, uint8_t *page, Error *err)
 {
     const uint8_t *p = ref->data;
-    if (ref->len < INIT_BYTES || ref->len - INIT_BYTES > DATA_BYTES || load_u32(p + 20) != ref->len - INIT_BYTES) {
+    const uint32_t bytes = ref->len >= INIT_BYTES ? load_u32(p + 20) : 0;
+    const bool has_tag = ref->len == INIT_BYTES + bytes + TAG_BYTES;
+    if (bytes > DATA_BYTES || (!has_tag && ref->len != INIT_BYTES + bytes)) {
         return err_set(err, ST_CORRUPTED, "malformed log record of overflow page %llu", (unsigned long long)ref->id.v);
     }
     page_init(page, ref->id, (ObjId){load_u64(p)}, load_u32(p + 8), PAGE_OVERFLOW, OVERFLOW_FORMAT);
-    OverflowHead h = {.value_bytes = load_u32(p + 12), .index = load_u32(p + 16), .bytes = load_u32(p + 20)};
+    OverflowHead h = {.value_bytes = load_u32(p + 12), .index = load_u32(p + 16), .bytes = bytes};
+    h.tag = has_tag ? load_u32(p + INIT_BYTES + bytes) : CHAIN_TAG_NONE;
     for (unsigned i = 0; i < AHEAD; i++) {
         h.ahead[i] = load_u64(p + 24 + 8 * i);
     }
@@ -108,7 +115,7 @@ Status overflow_record(const WalRecord *rec, Error *err, OverflowRecord *out)
 /* A record names its own pages and the space maps that change with them. */
 uint32_t overflow_write_wal_bytes(uint32_t body_len)
 {
-    return wal_record_bytes(2, INIT_BYTES + DATA_BYTES + RECORD_BODY + body_len + 64);
+    return wal_record_bytes(2, INIT_BYTES + DATA_BYTES + TAG_BYTES + RECORD_BODY + body_len + 64);
 }
 
 uint32_t overflow_free_wal_bytes(uint32_t body_len)
@@ -127,21 +134,53 @@ Status overflow_may_store(Ctx *cx, size_t len)
     return ST_OK;
 }
 
+/* What a writer allocates. OverflowWriter.ids points into it. */
+typedef struct NewChain {
+    uint32_t tag;
+    PageId ids[];
+} NewChain;
+
+static size_t new_chain_bytes(uint32_t n_pages)
+{
+    return sizeof(NewChain) + n_pages * sizeof(PageId);
+}
+
+static NewChain *new_chain_of(const OverflowWriter *w)
+{
+    ASSERT(w->ids != NULL);
+    return (NewChain *)(void *)((char *)w->ids - offsetof(NewChain, ids));
+}
+
+uint32_t overflow_write_tag(const OverflowWriter *w)
+{
+    return new_chain_of(w)->tag;
+}
+
+/* The LSN tells equal values apart, and the bytes tell apart what two copies of a directory wrote at one LSN. */
+static uint32_t new_tag(Store *s, const char *value, size_t len)
+{
+    if (!store_allows_chain_tags(s)) {
+        return CHAIN_TAG_NONE;
+    }
+    return 1 + (uint32_t)((XXH3_64bits(value, len) + wal_end(s).v) % (CHAIN_TAG_ANY - 1));
+}
+
 Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const char *value, size_t len)
 {
     ASSERT(len > HEAP_VIEW_INLINE);
     TRY(overflow_may_store(cx, len));
     uint32_t n = pages_of((uint32_t)len);
-    PageId *ids = mem_alloc(cx->budget, n * sizeof *ids);
-    if (ids == NULL) {
-        return ctx_nomem(cx, n * sizeof *ids);
+    NewChain *chain = mem_alloc(cx->budget, new_chain_bytes(n));
+    if (chain == NULL) {
+        return ctx_nomem(cx, new_chain_bytes(n));
     }
+    chain->tag = new_tag(object_store(o), value, len);
     *w = (OverflowWriter){.object = o,
                           .value = value,
                           .len = (uint32_t)len,
                           .left = n,
                           .head = PAGE_NONE,
-                          .ids = ids,
+                          .ids = chain->ids,
                           .n_pages = n,
                           .budget = cx->budget};
     return ST_OK;
@@ -149,7 +188,9 @@ Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const ch
 
 void overflow_write_done(OverflowWriter *w)
 {
-    mem_free(w->budget, w->ids, w->n_pages * sizeof *w->ids);
+    if (w->ids != NULL) {
+        mem_free(w->budget, new_chain_of(w), new_chain_bytes(w->n_pages));
+    }
     w->ids = NULL;
 }
 
@@ -159,7 +200,8 @@ void overflow_write_done(OverflowWriter *w)
 static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index, TxnId txn, uint8_t *body,
                          uint32_t body_len)
 {
-    uint8_t data[INIT_BYTES + DATA_BYTES];
+    uint8_t data[INIT_BYTES + DATA_BYTES + TAG_BYTES];
+    const uint32_t tag = overflow_write_tag(w);
     BufFrame *frame;
     uint32_t ordinal;
     uint32_t at = index * DATA_BYTES;
@@ -178,6 +220,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
         store_u64(data + 24 + 8 * i, to < w->n_pages ? w->ids[to].v : 0);
     }
     memcpy(data + INIT_BYTES, w->value + at, bytes);
+    store_u32(data + INIT_BYTES + bytes, tag);
     w->ids[index] = buf_page_id(frame);
     w->head = buf_page_id(frame);
     overflow_body_head(body, w->object, w->head, false);
@@ -185,7 +228,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
                     .redo = HEAP_REDO_OVERFLOW_INIT,
                     .flags = WAL_PAGE_INIT,
                     .data = data,
-                    .len = INIT_BYTES + bytes};
+                    .len = INIT_BYTES + bytes + (tag != CHAIN_TAG_NONE ? TAG_BYTES : 0)};
     store_log(op, HEAP_WAL_OVERFLOW_WRITE, 0, txn, &page, 1, body, body_len);
     buf_unfix(frame);
     return ST_OK;
@@ -245,31 +288,39 @@ OverflowOwner overflow_owner(StoreObject *o)
     return (OverflowOwner){object_store(o), object_ref(o).id};
 }
 
-static Status broken(Ctx *cx, OverflowOwner o, PageId page)
+/* A chain that a row names directly, without a piece. */
+static ChainRef plain_chain(OverflowOwner o, PageId head, uint32_t bytes)
+{
+    return (ChainRef){o, head, bytes, CHAIN_TAG_NONE, LSN_MAX};
+}
+
+static Status broken(Ctx *cx, const ChainRef *chain, PageId page)
 {
     return err_set(cx->err, ST_CORRUPTED,
                    "overflow page %llu of object %llu is not the part of a chain that it should be",
-                   (unsigned long long)page.v, (unsigned long long)o.id.v);
+                   (unsigned long long)page.v, (unsigned long long)chain->owner.id.v);
 }
 
 /* Latches a page of a chain; with index ANY_INDEX wherever it stands. */
 #define ANY_INDEX UINT32_MAX
-static Status fix_part(Ctx *cx, OverflowOwner o, PageId page, uint32_t index, LatchMode mode, BufFrame **out_frame)
+static Status fix_part(Ctx *cx, const ChainRef *chain, PageId page, uint32_t index, LatchMode mode,
+                       BufFrame **out_frame)
 {
     BufFrame *frame;
     if (page_eq(page, PAGE_NONE) || page.v >> HEAP_REF_PAGE_BITS != 0) {
-        return broken(cx, o, page);
+        return broken(cx, chain, page);
     }
-    Status st = buf_fix(cx, o.store, page, o.id, mode, &frame);
+    Status st = buf_fix(cx, chain->owner.store, page, chain->owner.id, mode, &frame);
     if (st != ST_OK) {
         return st;
     }
     const PageHeader *ph = page_header_const(buf_page(frame));
     const OverflowHead *h = head_of(buf_page(frame));
-    if (ph->type != PAGE_OVERFLOW || ph->format != OVERFLOW_FORMAT || h->bytes > DATA_BYTES ||
+    const bool is_foreign = (chain->tag != CHAIN_TAG_ANY && h->tag != chain->tag) || ph->lsn > chain->lsn_max.v;
+    if (is_foreign || ph->type != PAGE_OVERFLOW || ph->format != OVERFLOW_FORMAT || h->bytes > DATA_BYTES ||
         (index != ANY_INDEX && h->index != index)) {
         buf_unfix(frame);
-        return broken(cx, o, page);
+        return broken(cx, chain, page);
     }
     *out_frame = frame;
     return ST_OK;
@@ -278,7 +329,8 @@ static Status fix_part(Ctx *cx, OverflowOwner o, PageId page, uint32_t index, La
 Status overflow_length(Ctx *cx, StoreObject *o, PageId head, uint32_t *out_len)
 {
     BufFrame *frame;
-    Status st = fix_part(cx, overflow_owner(o), head, 0, LATCH_SHARED, &frame);
+    const ChainRef chain = plain_chain(overflow_owner(o), head, 0);
+    Status st = fix_part(cx, &chain, head, 0, LATCH_SHARED, &frame);
     if (st == ST_OK) {
         *out_len = head_of(buf_page(frame))->value_bytes;
         buf_unfix(frame);
@@ -297,7 +349,7 @@ static PageId leap(const OverflowHead *h, uint32_t target)
 }
 
 /* Latches the page of a chain that holds `target`, coming from a page latched shared (which is let go). */
-static Status seek(Ctx *cx, OverflowOwner o, BufFrame *from, uint32_t target, BufFrame **out_frame)
+static Status seek(Ctx *cx, const ChainRef *chain, BufFrame *from, uint32_t target, BufFrame **out_frame)
 {
     while (head_of(buf_page(from))->index < target) {
         const OverflowHead *h = head_of(buf_page(from));
@@ -306,37 +358,36 @@ static Status seek(Ctx *cx, OverflowOwner o, BufFrame *from, uint32_t target, Bu
         buf_unfix(from);
         Status st = ctx_poll(cx);
         if (st == ST_OK) {
-            st = fix_part(cx, o, next, ANY_INDEX, LATCH_SHARED, &from);
+            st = fix_part(cx, chain, next, ANY_INDEX, LATCH_SHARED, &from);
         }
         if (st != ST_OK) {
             return st;
         }
         if (head_of(buf_page(from))->index <= index || head_of(buf_page(from))->index > target) {
             buf_unfix(from);
-            return broken(cx, o, next);
+            return broken(cx, chain, next);
         }
     }
     *out_frame = from;
     return ST_OK;
 }
 
-Status overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
-                        char *out)
+Status overflow_read_chain(Ctx *cx, const ChainRef *chain, uint32_t offset, uint32_t len, char *out)
 {
-    ASSERT(offset <= value_len && len <= value_len - offset);
+    ASSERT(offset <= chain->bytes && len <= chain->bytes - offset);
     BufFrame *frame;
     if (len == 0) {
         return ST_OK;
     }
-    Status st = fix_part(cx, o, head, 0, LATCH_SHARED, &frame);
+    Status st = fix_part(cx, chain, chain->head, 0, LATCH_SHARED, &frame);
     if (st != ST_OK) {
         return st;
     }
-    if (head_of(buf_page(frame))->value_bytes != value_len) {
+    if (head_of(buf_page(frame))->value_bytes != chain->bytes) {
         buf_unfix(frame);
-        return broken(cx, o, head);
+        return broken(cx, chain, chain->head);
     }
-    st = seek(cx, o, frame, offset / DATA_BYTES, &frame);
+    st = seek(cx, chain, frame, offset / DATA_BYTES, &frame);
     while (st == ST_OK) {
         const OverflowHead *h = head_of(buf_page(frame));
         uint32_t skip = offset % DATA_BYTES;
@@ -352,14 +403,21 @@ Status overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_le
             return ST_OK;
         }
         if (offset % DATA_BYTES != 0 || take == 0) {
-            return broken(cx, o, next);
+            return broken(cx, chain, next);
         }
         st = ctx_poll(cx);
         if (st == ST_OK) {
-            st = fix_part(cx, o, next, index + 1, LATCH_SHARED, &frame);
+            st = fix_part(cx, chain, next, index + 1, LATCH_SHARED, &frame);
         }
     }
     return st;
+}
+
+Status overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
+                        char *out)
+{
+    const ChainRef chain = plain_chain(o, head, value_len);
+    return overflow_read_chain(cx, &chain, offset, len, out);
 }
 
 Status overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len, char *out)
@@ -378,7 +436,7 @@ void overflow_free_end(FreeStep *f)
 }
 
 /* Latches the last pages of the chain behind its head (frames[0], exclusive): those with index >= first. */
-static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uint32_t end)
+static Status fix_tail(Ctx *cx, const ChainRef *chain, FreeStep *f, uint32_t first, uint32_t end)
 {
     const OverflowHead *h = head_of(buf_page(f->frames[0]));
     uint32_t index = h->index;
@@ -386,13 +444,13 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
     Status st = ST_OK;
     if (first > index + 1) {
         PageId next = leap(h, first - 1);
-        st = fix_part(cx, overflow_owner(o), next, ANY_INDEX, LATCH_SHARED, &at);
+        st = fix_part(cx, chain, next, ANY_INDEX, LATCH_SHARED, &at);
         if (st == ST_OK && (head_of(buf_page(at))->index <= index || head_of(buf_page(at))->index >= first)) {
             buf_unfix(at);
-            st = broken(cx, overflow_owner(o), next);
+            st = broken(cx, chain, next);
         }
         if (st == ST_OK) {
-            st = seek(cx, overflow_owner(o), at, first - 1, &at);
+            st = seek(cx, chain, at, first - 1, &at);
         }
     }
     for (uint32_t i = first; i < end && st == ST_OK; i++) {
@@ -400,7 +458,7 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
         if (at != f->frames[0] && i == first) {
             buf_unfix(at);
         }
-        st = fix_part(cx, overflow_owner(o), next, i, LATCH_EXCLUSIVE, &at);
+        st = fix_part(cx, chain, next, i, LATCH_EXCLUSIVE, &at);
         if (st == ST_OK) {
             f->frames[f->n++] = at;
         }
@@ -408,9 +466,11 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
     return st;
 }
 
-Status overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, bool *out_done)
+Status overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, uint32_t tag, bool *out_done)
 {
-    TRY(fix_part(cx, overflow_owner(o), head, ANY_INDEX, LATCH_EXCLUSIVE, &f->frames[0]));
+    /* Each step changes the head and not the piece, so the LSNs tell nothing here. */
+    const ChainRef chain = {.owner = overflow_owner(o), .head = head, .tag = tag, .lsn_max = LSN_MAX};
+    TRY(fix_part(cx, &chain, head, ANY_INDEX, LATCH_EXCLUSIVE, &f->frames[0]));
     f->n = 1;
     const OverflowHead *h = head_of(buf_page(f->frames[0]));
     if (h->value_bytes == 0) { /* a repeated call after the chain was freed */
@@ -421,7 +481,7 @@ Status overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, 
     uint32_t keep = n - 1 <= FREE_PAGES ? 1 : n - FREE_PAGES;
     bool gone = n - 1 <= FREE_PAGES;
     store_u32(f->left, gone ? 0 : keep * DATA_BYTES);
-    TRY(fix_tail(cx, o, f, h->index + keep, h->index + n));
+    TRY(fix_tail(cx, &chain, f, h->index + keep, h->index + n));
     for (unsigned i = gone ? 0 : 1; i < f->n; i++) {
         f->freed[f->n_freed++] = f->frames[i];
     }
@@ -472,7 +532,7 @@ Status overflow_free_step(Ctx *cx, StoreObject *o, PageId head, TxnId txn, uint8
     if (st != ST_OK) {
         return st;
     }
-    st = overflow_free_prepare(cx, o, &f, head, out_done);
+    st = overflow_free_prepare(cx, o, &f, head, CHAIN_TAG_ANY, out_done); /* a rollback may come before the piece */
     st = st == ST_OK ? overflow_free_give(cx, &f) : st;
     if (st == ST_OK && f.n_log > 0) {
         overflow_body_head(full_body, o, head, *out_done);
@@ -522,30 +582,36 @@ Status overflow_undo_step(Ctx *cx, StoreObject *o, PageId page, Lsn written, Txn
 
 /* ---- verification ---- */
 
-Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint64_t *io_pages)
+Status overflow_check_chain(Ctx *cx, const ChainRef *chain, uint64_t *io_pages)
 {
     BufFrame *frame;
-    PageId page = head;
-    uint32_t n = pages_of(value_len);
+    PageId page = chain->head;
+    uint32_t n = pages_of(chain->bytes);
     for (uint32_t i = 0; i < n; i++) {
         Status st = ctx_poll(cx);
         if (st == ST_OK) {
-            st = fix_part(cx, overflow_owner(o), page, i, LATCH_SHARED, &frame);
+            st = fix_part(cx, chain, page, i, LATCH_SHARED, &frame);
         }
         if (st != ST_OK) {
             return st;
         }
         const OverflowHead *h = head_of(buf_page(frame));
-        uint32_t left = value_len - i * DATA_BYTES;
+        uint32_t left = chain->bytes - i * DATA_BYTES;
         bool ok = h->value_bytes == left && h->bytes == (left < DATA_BYTES ? left : DATA_BYTES) &&
                   (h->ahead[0] != 0) == (i + 1 < n);
         PageId next = {h->ahead[0]};
         buf_unfix(frame);
         if (!ok) {
-            return broken(cx, overflow_owner(o), page);
+            return broken(cx, chain, page);
         }
         page = next;
         (*io_pages)++;
     }
     return ST_OK;
+}
+
+Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint64_t *io_pages)
+{
+    const ChainRef chain = plain_chain(overflow_owner(o), head, value_len);
+    return overflow_check_chain(cx, &chain, io_pages);
 }

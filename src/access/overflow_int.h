@@ -13,6 +13,26 @@ enum {
     OVERFLOW_FREE_PAGES = 6, /* that one step frees, beside the head */
 };
 
+/*
+ * What a reference knows of its chain. A freed page is reused for other values, so after a lost write an intact page at
+ * the right place may belong to another chain. `tag` and `lsn_max` tell (O5).
+ */
+typedef struct ChainRef {
+    OverflowOwner owner;
+    PageId head;
+    uint32_t bytes;
+    uint32_t tag; /* that each page bears */
+    Lsn lsn_max;  /* no page has changed later */
+} ChainRef;
+#define CHAIN_TAG_NONE UINT32_C(0) /* of chains that were written before store_allow_chain_tags */
+#define CHAIN_TAG_ANY UINT32_MAX   /* no page bears it; as ChainRef.tag it accepts all */
+
+/* Between overflow_write_begin and overflow_write_done. */
+uint32_t overflow_write_tag(const OverflowWriter *w);
+/* As overflow_read and overflow_check, which accept only chains without a tag. */
+STATUS overflow_read_chain(Ctx *cx, const ChainRef *chain, uint32_t offset, uint32_t len, char *out);
+STATUS overflow_check_chain(Ctx *cx, const ChainRef *chain, uint64_t *io_pages);
+
 /* Copies the caller's part of a record's body to its place in `out`. */
 void overflow_body_make(const void *body, uint32_t body_len, uint8_t out[static OVERFLOW_FULL_BODY_MAX]);
 /* Fills in the first OVERFLOW_RECORD_BYTES of a body, which overflow_record reads. */
@@ -36,7 +56,7 @@ STATUS overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_
  * Latches the head and the last pages of the chain, adds those to f->freed, and the head's change to f->log.
  * *out_done: the record frees the head too, or the chain was gone and nothing was added.
  */
-STATUS overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, bool *out_done);
+STATUS overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, uint32_t tag, bool *out_done);
 /* Gives back the pages of f->freed. The caller then logs the record. */
 STATUS overflow_free_give(Ctx *cx, FreeStep *f);
 void overflow_free_end(FreeStep *f);

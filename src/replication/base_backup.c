@@ -15,6 +15,7 @@
 #include "backup/record.h"
 #include "backup/tar.h"
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
 #include "replication/sealed_files.h"
@@ -53,6 +54,7 @@ typedef struct Backup {
     bool awaits_hashes;
     bool client_has[BLOCKS_ASKED_MAX]; /* for each page of the piece */
     StrBuf content;                    /* of a small file */
+    bool seals_secrets;
     StrBuf secrets;                    /* for SEALED_FILES_NAME */
     int64_t due_us;                    /* nothing is sent before */
     BackupPace pace;
@@ -198,13 +200,19 @@ static bool is_encrypted(const Backup *b)
     return keyring_current(store_keyring(b->store)) != 0;
 }
 
+/* An earlier release can restore a backup of its own format, and would not unseal them. */
+static bool may_seal_secrets(const Backup *b)
+{
+    return is_encrypted(b) && feature_is_active(b->r->session->view.catalog, FEATURE_SEALED_SECRETS);
+}
+
 /* Any of the TLS files may have the key beside a certificate. */
 static Status send_or_seal(Backup *b, const char *path, FileKind kind)
 {
     const Str sign = STR_LIT("PRIVATE KEY-----");
     const bool has_key =
         kind == TLS_KEY || (kind == TLS_FILE && memmem(b->content.p, b->content.len, sign.p, sign.len) != NULL);
-    if (!is_encrypted(b) || (!has_key && kind != NEEDED_SECRET)) {
+    if (!b->seals_secrets || (!has_key && kind != NEEDED_SECRET)) {
         return send_content(b, path);
     }
     sealed_files_add(&b->secrets, path, strbuf_str(&b->content));
@@ -263,13 +271,14 @@ static Status send_secrets(Backup *b)
 
 static Status send_small_files(Backup *b)
 {
+    b->seals_secrets = may_seal_secrets(b);
     TRY(copy_file(b, "catalog.root", NEEDED_FILE));
     TRY(copy_file(b, SECRET_FILE, NEEDED_SECRET));
     TRY(copy_file(b, HISTORY_FILE, OPTIONAL_FILE));
     TRY(copy_file(b, CONF_NAME, OPTIONAL_FILE));
     TRY(copy_file(b, AUTO_CONF_NAME, OPTIONAL_FILE));
     TRY(copy_configured_files(b));
-    TRY(is_encrypted(b) ? send_secrets(b) : ST_OK);
+    TRY(b->seals_secrets ? send_secrets(b) : ST_OK);
     TRY(send_keyring(b)); /* afterwards, so that it has their key */
     strbuf_reset(&b->content);
     backup_label_write(&b->label, str_from(b->options.label), &b->content);

@@ -418,6 +418,7 @@ struct Store {
     SpinLock error_lock;                               /* RANK_LEAF */
     Error error;                                       /* of the failure; guarded by error_lock */
     _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */
+    _Atomic bool allows_chain_tags;                    /* chain_tags.h */
     BufPool pool;
     Wal *wal;
     Keyring *keyring;

@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/blocks.h"
+#include "storage/chain_tags.h"
 #include "storage/checkpointer.h"
 #include "storage/damage.h"
 #include "storage/entries/entry_int.h"
@@ -551,4 +552,14 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     cond_done(&s->checkpoint_cond);
     budget_done(&s->job_budget);
     mem_free(s->budget, s, sizeof *s);
+}
+
+void store_allow_chain_tags(Store *s)
+{
+    atomic_store(&s->allows_chain_tags, true);
+}
+
+bool store_allows_chain_tags(const Store *s)
+{
+    return atomic_load(&s->allows_chain_tags);
 }

@@ -66,6 +66,12 @@ TRIALS = {
            END""",
         "SELECT {0}.put(3) = 1",
         "ALTER TABLE {0}.t RENAME id TO key; ALTER TABLE {0}.t RENAME TO u; ALTER SEQUENCE {0}.s RENAME TO z", "0A000"),
+    "CHAIN_TAGS": Trial(
+        """CREATE TABLE {0}.long (id int, body text) {1}; ALTER TABLE {0}.long ALTER body SET STORAGE EXTERNAL;
+           INSERT INTO {0}.long SELECT i, repeat(i::text, 40000) FROM generate_series(1, 4) i""",
+        "SELECT count(*) = 4 FROM {0}.long WHERE body = repeat(id::text, length(body))",
+        "UPDATE {0}.long SET body = body || id WHERE id > 2", None),
+    "SEALED_SECRETS": None,  # SQL does not show it: see try_backup
     "EVENT_GENERATIONS": Trial(
         """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};
            CREATE TABLE {0}.child (id int REFERENCES {0}.parent ON DELETE CASCADE) {1}""",
@@ -87,7 +93,7 @@ def newer_trials() -> list[Trial]:
     """A feature without a trial fails the test. The trials begin with format 5, and need format 4."""
     table = (ROOT / "src/catalog/upgrade/features.def").read_text(encoding="utf-8")
     features = re.findall(r"(?m)^FEATURE\((\w+), (\d+),", table)
-    return [TRIALS[name] for name, since in features if int(since) > OLD_FORMAT > 3]
+    return [trial for name, since in features if int(since) > OLD_FORMAT > 3 and (trial := TRIALS[name])]
 
 
 def prepare_features(leader: Node, schema: str, placement: str = "") -> None:
@@ -104,6 +110,20 @@ def try_features(leader: Node, are_active: bool) -> None:
             elif trial.refusal:
                 assert failure(leader, trial.change.format(schema)) == trial.refusal, trial
             assert value(leader, trial.use.format(schema)) == "t", trial
+
+
+def try_backup(leader: Node, program: str, key_file: str) -> None:
+    """The oldest program that reads the active format restores the secrets. They are sealed from format 5 on."""
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        backup, restored = pathlib.Path(folder, "backup"), pathlib.Path(folder, "restored")
+        subprocess.run([NEW, "backup", "-q", "--host", leader.host, "--port", str(leader.port), "-U", "postgres",
+                        "--max-rate", "1024", "--to", backup], check=True)
+        subprocess.run([program, "restore", "-q", "--backup", backup, "--data", restored, "--key-file", key_file],
+                       check=True)
+        secret = pathlib.Path(leader.data, "rustdb.secret").read_bytes()
+        assert (restored / "rustdb.secret").read_bytes() == secret
+        is_sealed = (backup / "rustdb.secret").read_bytes() != secret
+        assert is_sealed == ((OLD_FORMAT if program == OLD else NEW_FORMAT) >= 5)
 
 
 def value(node, sql, **more):
@@ -231,6 +251,7 @@ def an_encrypted_cluster_is_upgraded():
                     assert arguments != "0" or failure(second, f"SELECT {name}()") == "55000", name
                 prepare_features(second, "by_new")
                 try_features(second, are_active=False)
+                try_backup(second, OLD, key.name)
                 restart(second, OLD, load)  # the way back is open
                 try_features(cluster.leader(), are_active=False)
                 restart(second, NEW, load)
@@ -253,6 +274,7 @@ def an_encrypted_cluster_is_upgraded():
                         (newest,), = session.query("SELECT max(format) FROM rustdb_upgrades")[0].rows
                         assert int(newest) == NEW_FORMAT
                 load.goes_on()
+            try_backup(cluster.leader(), NEW, key.name)
             sums = [value(first, f"SELECT sum({column}) FROM pgbench_{table}") for table, column in (
                 ("accounts", "abalance"), ("tellers", "tbalance"), ("branches", "bbalance"), ("history", "delta"))]
             assert len(set(sums)) == 1, sums

@@ -110,6 +110,26 @@ def a_newer_page_outlives_a_check_and_a_server_that_reads_it(d):
     assert d.run("SELECT count(*), min(stock) FROM item") == [(str(ROWS), "1")]
 
 
+def a_page_of_another_long_value_is_damage(d):
+    def chain_pages(text):
+        """By their offset, and their place in the chain."""
+        return {(page.offset, page.content[52]): page for page in d.pages() if page.content.count(text) > 1300}
+
+    older = chain_pages(b"a long note ")
+    d.start().run("UPDATE item SET note = repeat('x', 3000) WHERE id = 7", "VACUUM item")
+    d.stop()
+    d.start().run("UPDATE item SET note = repeat('another one ', 3000) WHERE id = 8")
+    d.stop()
+    assert len(older) == 2 and chain_pages(b"another one ").keys() == older.keys()
+    for page in older.values():
+        with Directory(d.program, like=d) as mixed:
+            mixed.overwrite("data", page.offset, page.content)
+            assert "overflow page" in error_of(mixed.start(), "SELECT md5(note) FROM item")
+    d.overwrite("data", page.offset, page.content)
+    assert 'Table "public.item"' in d.repair().partition("Lost, or to be looked at")[2]
+    assert d.run("SELECT count(*), count(*) FILTER (WHERE id = 8) FROM item") == [(str(ROWS - 1), "0")]
+
+
 def a_repair_begins_the_history_anew(d):
     d.start().run("ALTER TABLE item SET (history = '1 day')", "INSERT INTO item (item_label) VALUES ('one')")
     position = d.value("SELECT last_lsn FROM rustdb_event_store")
@@ -467,6 +487,7 @@ TESTS = [
     a_check_never_writes,
     no_background_worker_commits_during_a_check,
     a_newer_page_outlives_a_check_and_a_server_that_reads_it,
+    a_page_of_another_long_value_is_damage,
     a_repair_begins_the_history_anew,
     a_repair_that_changes_no_row_keeps_histories_and_slots,
     rows_of_prepared_transactions_are_checked,

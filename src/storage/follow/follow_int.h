@@ -43,7 +43,7 @@ STATUS space_provide_extent(Ctx *cx, Store *s, uint32_t extent);
 /* Makes the bitmaps say what the extent map says now. The blocks of a freed extent go back; its frames were discarded. */
 void space_follow_extent(Store *s, uint32_t extent, ExtentState state, uint64_t used);
 
-/* checkpoint.c: the page writer is to make this checkpoint of the leader the store's own. */
+/* checkpoint.c: the checkpointer is to make this checkpoint of the leader the store's own. */
 void restartpoint_offer(Store *s, const WalRecord *checkpoint_end);
 
 /* One entry of the data of a REDO_EXTENT_MAP change. */

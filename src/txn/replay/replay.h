@@ -90,7 +90,7 @@ typedef struct ReplayHooks {
     void (*advanced)(void *arg, Lsn replayed);
     /* Replay cannot go on, and has stopped the store. ST_CORRUPTED: this copy of the data is damaged. Called once. */
     void (*failed)(void *arg, const Error *err);
-    /* On a leader, in each checkpoint, on the page writer's thread: may log urgent notes of no transaction. */
+    /* On a leader, in each checkpoint, on the checkpointer's thread: may log urgent notes of no transaction. */
     Status (*checkpoint)(void *arg, Ctx *cx);
 } ReplayHooks;
 

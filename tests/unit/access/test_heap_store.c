@@ -4,11 +4,13 @@
  */
 #include "heap_model.h"
 
+#include "access/heap_int.h"
 #include "access/long_value.h"
 #include "access/overflow_int.h"
 #include "access/piece.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
+#include "storage/chain_tags.h"
 
 enum { ROWS_MAX = 20000 };
 
@@ -557,6 +559,9 @@ static void long_values_share_pages_and_leave_none(void **state)
     create_table(w);
     for (uint32_t n = 0; n < 3 * VALUES; n++) {
         const uint32_t i = n < VALUES ? n : 40 + (uint32_t)(mix64(n) % (VALUES - 40));
+        if (n == VALUES / 6) {
+            store_allow_chain_tags(w->store);
+        }
         if (n >= VALUES) {
             free_value(w, values[i].ref);
             free_value(w, values[i].ref); /* repeated: harmless */
@@ -587,6 +592,50 @@ static void long_values_share_pages_and_leave_none(void **state)
     assert_int_equal(check_table(w).pages, 0);
     free(expected);
     free(back);
+    world_free(w);
+}
+
+/* Exchanges the page in the pool with `io_image`, as if a write had been lost. */
+static void swap_page(World *w, PageId id, uint8_t io_image[PAGE_BYTES])
+{
+    uint8_t was[PAGE_BYTES];
+    BufFrame *frame = NULL;
+    OK(w, buf_fix(&w->cx, w->store, id, OBJ_NONE, LATCH_EXCLUSIVE, &frame));
+    memcpy(was, buf_page(frame), PAGE_BYTES);
+    memcpy(buf_page(frame), io_image, PAGE_BYTES);
+    memcpy(io_image, was, PAGE_BYTES);
+    buf_unfix(frame);
+}
+
+static void an_old_piece_without_a_tag_does_not_read_a_reused_chain(void **state)
+{
+    (void)state;
+    enum { LEN = OVERFLOW_PAGE_BYTES + 100 };
+    Stored neighbor = {.len = 100}, first = {.seed = 6, .len = LEN}, second = {.seed = 12, .len = LEN};
+    char value[LEN];
+    uint8_t image[PAGE_BYTES];
+    BufFrame *frame = NULL;
+    uint64_t parts = 0;
+    World *w = world_new();
+    OK(w, world_open(w, true));
+    create_table(w);
+    store_value(w, &neighbor, value); /* keeps the shared page in use */
+    store_value(w, &first, value);
+    const PageId shared = {first.ref.v & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)};
+    OK(w, buf_fix(&w->cx, w->store, shared, OBJ_NONE, LATCH_SHARED, &frame));
+    memcpy(image, buf_page(frame), PAGE_BYTES);
+    buf_unfix(frame);
+    free_value(w, first.ref);
+    for (const uint32_t pages = object_page_count(w->object); check_table(w).pages <= pages;) {
+        store_value(w, &second, value); /* until no page is free */
+    }
+    swap_page(w, shared, image);
+    assert_int_equal(long_value_read(&w->cx, overflow_owner(w->object), first.ref, LEN, value), ST_CORRUPTED);
+    err_clear(&w->err);
+    assert_int_equal(long_value_check(&w->cx, w->object, first.ref, LEN, &parts), ST_CORRUPTED);
+    err_clear(&w->err);
+    swap_page(w, shared, image);
+    OK(w, long_value_read(&w->cx, overflow_owner(w->object), second.ref, LEN, value));
     world_free(w);
 }
 
@@ -625,7 +674,7 @@ static void pages_go_back_in_the_order_of_their_ordinals(void **state)
     bool done = false;
     OK(w, write_chain(w, &w->cx, value, sizeof value, &writer));
     OK(w, overflow_free_begin(&w->cx, w->object, false, 0, &f));
-    OK(w, overflow_free_prepare(&w->cx, w->object, &f, writer.head, &done));
+    OK(w, overflow_free_prepare(&w->cx, w->object, &f, writer.head, CHAIN_TAG_NONE, &done));
     assert_int_equal(f.n_freed, PAGES);
     BufFrame *first = f.freed[0]; /* whichever way the chain runs, it is in no order then */
     f.freed[0] = f.freed[2];
@@ -913,11 +962,16 @@ static void writers_work_side_by_side(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rows_are_found_after_recovery), cmocka_unit_test(pages_fill_up),
-        cmocka_unit_test(chains_hold_what_was_written),  cmocka_unit_test(chains_are_undone),
-        cmocka_unit_test(power_cuts_leave_sound_pages),  cmocka_unit_test(failing_memory_is_survived),
-        cmocka_unit_test(failing_reads_are_survived),    cmocka_unit_test(writers_work_side_by_side),
+        cmocka_unit_test(rows_are_found_after_recovery),
+        cmocka_unit_test(pages_fill_up),
+        cmocka_unit_test(chains_hold_what_was_written),
+        cmocka_unit_test(chains_are_undone),
+        cmocka_unit_test(power_cuts_leave_sound_pages),
+        cmocka_unit_test(failing_memory_is_survived),
+        cmocka_unit_test(failing_reads_are_survived),
+        cmocka_unit_test(writers_work_side_by_side),
         cmocka_unit_test(long_values_share_pages_and_leave_none),
+        cmocka_unit_test(an_old_piece_without_a_tag_does_not_read_a_reused_chain),
         cmocka_unit_test(plain_chains_are_long_values),
         cmocka_unit_test(pages_go_back_in_the_order_of_their_ordinals),
         cmocka_unit_test(damaged_shared_pages_do_no_harm),
