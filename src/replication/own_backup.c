@@ -105,9 +105,12 @@ static Status run_in_session(Engine *e, OwnBackup *b, Session *s)
 
 static Status open_session(Ctx *cx, Engine *e, int32_t pid, Session **out_session)
 {
+    static const char *const settings[] = {"client_min_messages", "warning"}; /* the callers read the warnings */
     SessionOptions options = {.database = "",
                               .application_name = "scheduled backup",
                               .pid = pid,
+                              .settings = settings,
+                              .n_settings = ARRAY_LEN(settings) / 2,
                               .client_address = "",
                               .origin.replication = REPLICATION_PHYSICAL,
                               .internal = true};
@@ -124,16 +127,29 @@ Status own_backup_run(Engine *e, OwnBackup *io_backup)
     return st;
 }
 
-Status own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid)
+Status own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid, Error *out_problem)
 {
     Archiver *archiver = store_archiver(engine_store(e));
     Session *s = NULL;
-    bool is_done = false;
+    SessionNotice notice;
+    bool is_done = true;
+    err_clear(out_problem);
     TRY(open_session(cx, e, pid, &s));
+    while (session_next_notice(s, &notice)) {
+        /* Those of the login say nothing about an archive. */
+    }
     const Status st = group_archives_flush(s);
     if (st != ST_OK) {
         err_copy(cx->err, session_error(s));
     }
+    if (session_next_notice(s, &notice)) {
+        err_copy(out_problem, &notice.error);
+    }
     session_close(s);
-    return st == ST_OK && archiver != NULL ? archiver_flush(cx, archiver, &is_done) : st;
+    TRY(st == ST_OK && archiver != NULL ? archiver_flush(cx, archiver, &is_done) : st);
+    if (!is_done) {
+        err_clear(out_problem);
+        (void)err_set(out_problem, ST_WARNING, "the log is not archived: see the server's log");
+    }
+    return ST_OK;
 }

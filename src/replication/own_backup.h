@@ -17,7 +17,10 @@ typedef struct OwnBackup {
 
 /* Returns when the backup is stored, and only then does it count as done. */
 STATUS own_backup_run(Engine *e, OwnBackup *io_backup);
-/* Has all groups archive their log, in such a session. An archive that does not work is no failure. */
-STATUS own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid);
+/*
+ * Has all groups archive their log, in such a session. An archive that does not work is no failure: `out_problem` then
+ * names the first one, and otherwise has ST_OK.
+ */
+STATUS own_backup_flush_archives(Ctx *cx, Engine *e, int32_t pid, Error *out_problem);
 
 #endif

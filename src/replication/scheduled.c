@@ -40,7 +40,7 @@ typedef struct Setup {
 typedef struct Checking {
     SeriesMemory memory;
     uint64_t n_passes;
-    uint64_t archive_losses; /* at the last check */
+    ArchiverStats archiver;  /* at the last check */
     int64_t due_us, retry_s; /* of a check that has paused or failed; 0 = none */
     bool is_paused;
     bool wants_backup, wants_full;
@@ -396,11 +396,13 @@ static int64_t work(Turn *t)
 
 /* ---- the check ---- */
 
-static uint64_t archive_losses(const Turn *t)
+/* Since the last check it was emptied, or has begun or ceased to fail. */
+static bool has_archive_changed(const Turn *t)
 {
+    const ArchiverStats *last = &t->scheduler->checking.archiver;
     ArchiverStats stats;
     archiver_stats(store_archiver(engine_store(t->engine)), &stats);
-    return stats.losses;
+    return stats.losses != last->losses || (stats.failing_since_us != 0) != (last->failing_since_us != 0);
 }
 
 static CheckPass begin_pass(BackupScheduler *s)
@@ -423,14 +425,24 @@ static void show_last_result(BackupScheduler *s)
     backup_record_set_check(s->engine->backups, &shown);
 }
 
+static Status flush_archives(Turn *t, Error *out_problem)
+{
+    BackupScheduler *s = t->scheduler;
+    Status st = ST_OK;
+    err_clear(out_problem);
+    if (setting(t, SETTING_archive_directory).s.len > 0) {
+        atomic_store(&s->pid, engine_new_pid(t->engine));
+        st = own_backup_flush_archives(&t->cx, t->engine, atomic_load(&s->pid), out_problem);
+    }
+    archiver_stats(store_archiver(engine_store(t->engine)), &s->checking.archiver);
+    return st;
+}
+
 static Status run_check(Turn *t, SeriesCheck *out_check)
 {
     BackupScheduler *s = t->scheduler;
-    if (setting(t, SETTING_archive_directory).s.len > 0) {
-        atomic_store(&s->pid, engine_new_pid(t->engine));
-        TRY(own_backup_flush_archives(&t->cx, t->engine, atomic_load(&s->pid)));
-    }
-    s->checking.archive_losses = archive_losses(t);
+    Error unarchived;
+    TRY(flush_archives(t, &unarchived));
     TRY(open_series(t));
     TRY(t->archive == NULL ? open_setting(t, SETTING_archive_directory, false, &t->archive) : ST_OK);
     *out_check = (SeriesCheck){.folder = t->folder,
@@ -441,12 +453,14 @@ static Status run_check(Turn *t, SeriesCheck *out_check)
     out_check->log_may_leave =
         t->archive != NULL && !location_is_bucket(t->archive) && setting(t, SETTING_archive_command).s.len > 0;
     TRY(series_check(&t->cx, &s->checking.memory, out_check));
-    if (out_check->damage.status != ST_OK || (out_check->n_intact > 0 && !out_check->is_behind)) {
+    const char *problem = out_check->n_intact == 0     ? "there is no backup that can be read"
+                          : unarchived.status != ST_OK ? unarchived.message
+                          : out_check->is_behind       ? "the archive has not reached the newest backup"
+                                                       : NULL;
+    if (out_check->damage.status != ST_OK || problem == NULL) {
         return ST_OK;
     }
-    return err_set(t->cx.err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s",
-                   out_check->is_behind ? "the archive has not reached the newest backup"
-                                        : "there is no backup that can be read");
+    return err_set(t->cx.err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", problem);
 }
 
 static void show_result(const Turn *t, Status st, const SeriesCheck *found)
@@ -487,7 +501,7 @@ static void check(Turn *t)
 static bool is_check_due(const Turn *t)
 {
     const Checking *c = &t->scheduler->checking;
-    return c->due_us != 0 ? os_wall_us() >= c->due_us : archive_losses(t) != c->archive_losses;
+    return (c->due_us != 0 && os_wall_us() >= c->due_us) || has_archive_changed(t);
 }
 
 /* ---- the thread ---- */

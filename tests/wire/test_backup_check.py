@@ -86,6 +86,29 @@ def the_span_follows_damage_and_its_repair():
         until(lambda: not s.run("table rustdb_backup_check"))
 
 
+def an_archive_that_takes_no_log_and_damaged_hashes_are_shown():
+    with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive",
+                   "--set", "archive_command=test ! -e refuse").start() as s:
+        s.run("create table t (i int)", "select rustdb_distribute('t', 'i')", "create table home (i int)")
+        s.flush()
+        check = s.checked(backup_directory="series", backup_schedule=RARELY, client_min_messages="error")
+        for folder, table, whose in ("archive", "home", "the log"), ("archive/group-2", "t", "the log of group 2"):
+            s.path(f"{folder}/refuse").touch()
+            s.run(f"insert into {table} select generate_series(1, 100)", "select pg_switch_wal()")
+            if table != "home":  # the failure of home's archive starts a check by itself
+                s.configure()
+            failed = s.await_check(f"state = 'failed' and error ~ '{whose} is not archived'")
+            assert failed["restorable_from"] == check["restorable_from"], failed
+            assert s.metric("rustdb_backup_check_failing") == 1
+            s.path(f"{folder}/refuse").unlink()
+            assert s.checked()["state"] == "ok"
+
+        hashes, = s.path("series").glob("*/hashes.0")
+        flip(hashes)
+        s.configure()
+        assert "hashes.0" in s.await_check("state = 'damaged'")["error"]
+
+
 def the_log_of_each_group_counts():
     key = f"echo {os.urandom(32).hex()}"
     with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive",
@@ -154,6 +177,6 @@ def a_retention_without_a_unit_gets_a_warning():
         until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
 
 
-tap.run(the_span_follows_damage_and_its_repair, the_log_of_each_group_counts,
-        a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
+tap.run(the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
+        the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
         a_retention_without_a_unit_gets_a_warning)
