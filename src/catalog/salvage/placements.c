@@ -195,6 +195,7 @@ static Status recover_placement(void *arg, Ctx *cx, const BTreeEntry *e)
     return placement_put(cx, r->salvage, p); /* entries ascend by object id, so the newest storage wins */
 }
 
+/* `fn` may return ST_END to stop. */
 static Status each_entry(Ctx *cx, Recovery *r, const CatStorage *index, Status (*fn)(void *, Ctx *, const BTreeEntry *))
 {
     BTree *tree = NULL;
@@ -203,7 +204,7 @@ static Status each_entry(Ctx *cx, Recovery *r, const CatStorage *index, Status (
         st = btree_sweep(cx, tree, TID_NONE, fn, r);
     }
     btree_close(tree);
-    if (salvage_can_pass(st)) { /* as many as could be read */
+    if (st == ST_END || salvage_can_pass(st)) { /* as many as could be read */
         err_clear(cx->err);
         return ST_OK;
     }
@@ -245,8 +246,11 @@ static Status note_owner(void *arg, Ctx *cx, const BTreeEntry *e)
     const ObjId owner = {page_header_const(buf_page(f))->object};
     const bool has_row = heap_open(buf_page(f), NULL, NULL, &page) == ST_OK && heap_find(&page, e->tid, &slot);
     buf_unfix(f);
-    r->table = has_row && r->table.v == 0 && is_unplaced_table(r->salvage, owner) ? owner : r->table;
-    return ST_OK;
+    if (!has_row || !is_unplaced_table(r->salvage, owner)) {
+        return ST_OK;
+    }
+    r->table = owner;
+    return ST_END;
 }
 
 Status placement_by_index(Ctx *cx, CatSalvage *s, const CatStorage *index, ObjectRef *out_table)
