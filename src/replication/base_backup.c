@@ -55,8 +55,8 @@ typedef struct Backup {
     bool client_has[BLOCKS_ASKED_MAX]; /* for each page of the piece */
     StrBuf content;                    /* of a small file */
     bool seals_secrets;
-    StrBuf secrets;                    /* for SEALED_FILES_NAME */
-    int64_t due_us;                    /* nothing is sent before */
+    StrBuf secrets; /* for SEALED_FILES_NAME */
+    int64_t due_us; /* nothing is sent before */
     BackupPace pace;
     int64_t reported_us;
 } Backup;
