@@ -62,6 +62,8 @@ def is_found(patch: pathlib.Path, copy: Copy, baseline: pathlib.Path, seed: int,
     count = "".join(re.findall(r"^# (\d+ statements) compared", output, re.MULTILINE)) or "an error of the hunt"
     verdict = f"found by {failure[1]}" if failure else "missed"
     print(f"{patch.stem}: {verdict}, after {time.monotonic() - start:.0f} s and {count}", flush=True)
+    for path in re.findall(r"--replay (.*/baseline-.*)", output):
+        print(f"  a failure without the patch too: {path}", flush=True)
     return bool(failure)
 
 

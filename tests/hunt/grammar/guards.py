@@ -4,7 +4,7 @@ A guard is a condition on the same table, a CASE, or a join or filter above a vi
 query. These work under any plan. A join as the guard of another condition works by luck, and is not generated.
 """
 from hunt.grammar.queries import Queries
-from hunt.markup import opt
+from hunt.markup import opt, sides
 
 FUNCTIONS = [
     "create table notes (what text, id int8); create function noted(x int8) returns bool language plpgsql as "
@@ -36,6 +36,7 @@ def guarded(q: Queries) -> tuple[str, str]:
 def underestimated(q: Queries, table: str) -> str:
     """A subquery's correlation is its guard. It is planned for one run, and must stay safe if it adapts to many."""
     rest = f"from {table} x where x.id = y.id*3+1 and (x.j->>'v')::numeric > ‹{q.dice.randrange(30)}›"
+    rest += sides("", " offset 0")  # PostgreSQL would hash the subquery from the start.
     subquery = q.dice.one(*[f"exists (select {rest})"] * 3, f"(select count(*) {rest})", f"y.g in (select x.g {rest})")
     return (f"select y.id, {subquery} from {table} y "
             "where (y.id + length(y.m))*0 = 0 and (y.id - length(y.m))*0 = 0")

@@ -101,17 +101,19 @@ class Pair:
         bounds = [f"for values {bound}" for bound in bounds] + ["default"] * (method != "hash")
         partitions = "".join(f"; create table {parted}_{i} partition of {parted} {b}" for i, b in enumerate(bounds))
         head = f"(id int not null, a {name}, b {name})"
-        placed = opt(dice.maybe(.7 * self.shards, sides(" with (distributed_by = 'id')")))
-        # Some types are refused as partition keys.
+        key = dice.maybe(.8 * self.shards, "id", "a", "a")
+        placed = opt(key and sides(f" with (distributed_by = '{key}')"))
+        # Some types are refused as keys of partitions or shards.
         texts = [f"create table {parted} {head} partition by {method} (a){partitions}",
-                 f"create table if not exists {parted} {head}; create table {plain} {head}{placed}"]
+                 f"create table {plain} {head}{placed}",
+                 f"create table if not exists {parted} {head}; create table if not exists {plain} {head}"]
         for table in self.names:
             texts += [f"insert into {table} select i, {self.contents(1)}, {self.contents(7)} "
                       f"from generate_series(1, {dice.choice([50, 50, 120])}) i",
                       f"create index on {table} (a{dice.maybe(.3, dice.direction, ', b')})"]
         second = dice.one("btree", "hash" if self.type.hashes else "btree")
-        texts += [f"create index on {plain} using {second} (b); alter table {plain} add primary key (id)",
-                  f"analyze {plain}, {parted}"]
+        texts += [f"create index on {plain} using {second} (b)", f"analyze {plain}, {parted}"]
+        texts += [f"alter table {plain} add primary key (id)"] * (key != "a")
         yield from (Step(Action.APPLY, text, table=plain) for text in texts)
         if dice.chance(.4):
             yield Step(Action.CONTROL, sides(f"vacuum freeze {plain}, {parted}"), table=plain)
@@ -170,7 +172,8 @@ class Pair:
         yield dice.deal("sets", f"select count(*) from (select a from {x} {operation} select b from {y}) q",
                         f"select min(id), count(distinct b) from {x} group by rollup (a)",
                         f"select min(id), grouping(a, b) from {x} group by cube (a, b)",
-                        f"select count(distinct a) c0, count(distinct (a, b)) c1 from {x}")
+                        f"select count(distinct (a, b)) from {x}")
+        yield f"select count(distinct a) c0, count(distinct b) c1 from {x}"
         yield f"select id, dense_rank() over (order by {by}), count(*) over (partition by b) from {x}"
         for name in self.type.aggregates.split():
             yield dice.deal(

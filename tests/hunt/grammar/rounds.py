@@ -20,7 +20,7 @@ FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
             "changes": 10, "nullable": 7}
 # Each setting has its probability and its values.
-SERVER_SETTINGS = {"debug_groups": (.3, ["3"]), "buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
+SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
     "debug_threshold_divisor": (.6, ["10", "100", "1000", "100000"]),
     "debug_estimate_scale": (.4, ["0.00001", "0.001", "0.02", "1000"]),
@@ -54,7 +54,8 @@ class Round:
     def __init__(self, seed: int, families: list[str] | None) -> None:
         self.dice = Dice(seed)
         self.families = families or list(FAMILIES)
-        self.server_settings = self.settings(SERVER_SETTINGS)
+        self.has_shards = seed % 3 == 0  # Not left to chance, so that a short hunt meets them.
+        self.server_settings = ("debug_groups=3",) * self.has_shards + self.settings(SERVER_SETTINGS)
         self.tables: list[Table] = []
         self.q = Queries(self.dice, self.tables)
 
@@ -79,9 +80,8 @@ class Round:
         yield Step(Action.CONTROL, "set synchronous_commit = off; set hunt.value = 0")
         yield from (Step(Action.APPLY, text) for text in PRELUDE)
         yield Step(Action.CONTROL, sides("set debug_threshold_divisor = 1000"))
-        shards = "debug_groups=3" in self.server_settings
         for number, rows in enumerate(sizes):
-            self.tables.append(Table(self.dice, f"t{number}", rows, shards, permanent))
+            self.tables.append(Table(self.dice, f"t{number}", rows, self.has_shards, permanent))
             yield from self.tables[-1].steps()
         yield Step(Action.CONTROL, sides("reset debug_threshold_divisor"))
 
@@ -147,7 +147,7 @@ class Round:
         yield from self.schema([12])
         yield from (Step(Action.APPLY, text) for text in matrix.DEFINITIONS)
         for number in dice.sample(range(len(matrix.TYPES)), len(matrix.TYPES)):
-            pair = matrix.Pair(dice, number, "debug_groups=3" in self.server_settings)
+            pair = matrix.Pair(dice, number, self.has_shards)
             yield from pair.steps()
             yield self.environment()
             for text, methods in pair.reads():
