@@ -206,6 +206,20 @@ static KeyringFile keyring_file_of(Vfs *vfs, Budget *budget)
     return (KeyringFile){is_read ? label.generation : 0, size};
 }
 
+/* The operator who names a new first master key may discard the old one afterwards, so that change must last. */
+static int seal_with_new_key(EngineOptions o, Budget *budget)
+{
+    Error err;
+    err_clear(&err);
+    printf("The first master key is new. The directory is opened for writing, to seal its keyring with that key.\n");
+    if (vfs_open_data_dir(budget, dir, false, &err, &o.vfs) != ST_OK) {
+        return say_failed("check", &err);
+    }
+    const int status = check_directory(&o, budget);
+    vfs_free(o.vfs);
+    return status;
+}
+
 static int check_overlay(EngineOptions o, Budget *budget)
 {
     Error err;
@@ -217,14 +231,8 @@ static int check_overlay(EngineOptions o, Budget *budget)
     const int status = check_directory(&o, budget);
     const KeyringFile after = keyring_file_of(o.vfs, budget);
     vfs_free(o.vfs);
-    /* The operator must not take a check that passes for a rotation, and discard the old key. */
-    if (after.generation > before.generation && after.bytes == before.bytes) {
-        (void)fflush(stdout);
-        (void)fprintf(stderr,
-                      "WARNING: the first master key does not open the keyring yet, and a check changes nothing. "
-                      "Keep the old key until the server has started with both.\n");
-    }
-    return status;
+    const bool has_new_master = after.generation > before.generation && after.bytes == before.bytes;
+    return status == EXIT_WELL && has_new_master ? seal_with_new_key(o, budget) : status;
 }
 
 int check_main(int argc, char **argv)

@@ -75,14 +75,12 @@ def the_keys_of_an_encrypted_node_are_sealed():
             for node in cluster.nodes:
                 node.kill()
 
-            file.write_text(f"{newest}\n{new}", encoding="ascii")  # but not by a check
+            file.write_text(f"{newest}\n{new}", encoding="ascii")  # by a tool
             for node in cluster.nodes:
-                done = subprocess.run([PROGRAM, "check", "--key-file", file, node.data], capture_output=True,
-                                      check=True)
-                assert b"Keep the old key" in done.stderr, done
-            file.write_text(newest, encoding="ascii")
-            assert is_refused(first, "wrong master key")
+                subprocess.run([PROGRAM, "check", "--key-file", file, node.data], capture_output=True, check=True)
             file.write_text(new, encoding="ascii")
+            assert is_refused(first, "wrong master key")
+            file.write_text(newest, encoding="ascii")
             first.launch()
             assert second.start().rows("SELECT count(*) FROM rustdb_nodes") == [("2",)]
 

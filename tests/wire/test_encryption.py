@@ -226,9 +226,6 @@ def the_master_key_changes_by_reload_or_at_the_start() -> None:
         s.key.write_text(old)
         assert "wrong master key" in s.refusal()
         s.key.write_text(old + "a new passphrase\n")
-        before = s.digests()
-        status, output = s.command("check", "--key-file", str(s.key))
-        assert status == 0 and s.digests() == before and "Keep the old key" in output, output
         assert s.start().value("select count(*) from rustdb_audit where object = 'master key'") == "2"
         s.kill()
         s.key.write_text(old)
