@@ -33,8 +33,14 @@ def guarded(q: Queries) -> tuple[str, str]:
             dice.one(f"(x.id/{column})", f"(100%{column})", f"round(x.id::numeric/{column})"))
 
 
-def underestimated(q: Queries, table: str) -> str:
-    """A subquery's correlation is its guard. It is planned for one run, and must stay safe if it adapts to many."""
+def adaptive(q: Queries) -> str:
+    """A subquery's correlation is its guard. It is planned for one run, and must stay safe if it adapts to many.
+
+    Empty if no table suits."""
+    tables = [table.base for table in q.tables if table.layout == "plain" and table.placement != "distributed"]
+    if not tables:
+        return ""
+    table = q.dice.choice(tables)
     rest = f"from {table} x where x.id = y.id*3+1 and (x.j->>'v')::numeric > ‹{q.dice.randrange(30)}›"
     rest += sides("", " offset 0")  # PostgreSQL would hash the subquery from the start.
     subquery = q.dice.one(*[f"exists (select {rest})"] * 3, f"(select count(*) {rest})", f"y.g in (select x.g {rest})")
@@ -54,8 +60,6 @@ def guards(q: Queries) -> str:
     view = f"(select x.*, {plain if table.placement == 'distributed' else risk} risk from {rows}) x"
     good = f"(select x.id from {rows} where {guard} offset 0) y"
     columns = "id, k, g, b, h, m, j"
-    if table.layout == "plain" and table.placement != "distributed" and dice.chance(.3):
-        return underestimated(q, table.base)
     return dice.deal(
         "guards",
         f"select x.id from (select {columns} from {rows} except {dice.maybe(.3, 'all ')}"

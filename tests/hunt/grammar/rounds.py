@@ -131,6 +131,8 @@ class Round:
             if number % 60 == 0:
                 yield self.environment()
                 yield from (Step(Action.TRIAL, text, "keys", self.conditions()) for text in lookups.each_key(self.q))
+                if text := guards.adaptive(self.q):
+                    yield Step(Action.TRIAL, text, "guards", UNDERESTIMATED)
             yield from self.trials(self.families)
         yield Step(Action.CONTROL, "rollback", session=1)
 
