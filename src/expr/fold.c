@@ -118,11 +118,13 @@ static bool depends_on_settings(const Expr *e)
     }
     const FnRow *fn = e->u.call->call.fn;
     if (fn != NULL || type_by_oid(e->type.oid)->category != 'S') {
-        return fn != NULL && strcmp(fn->src, "timestamptz_age") == 0;
+        return fn != NULL && (fn->volatility != 'i' || strcmp(fn->src, "timestamptz_age") == 0);
     }
     Oid from = e->args[0]->type.oid, element = type_element(from);
     from = element != 0 ? element : from;
-    return from == OID_FLOAT4 || from == OID_FLOAT8 || from == OID_BYTEA;
+    const TypeRow *row = type_by_oid(from);
+    const bool is_geometric = row != NULL && row->category == 'G';
+    return from == OID_FLOAT4 || from == OID_FLOAT8 || from == OID_BYTEA || is_geometric;
 }
 
 /* May it be evaluated now? Case values and what only the planner can replace have facts of their own. */

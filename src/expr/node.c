@@ -42,11 +42,19 @@ static uint16_t conversion_facts(const Expr *e)
     return (uint16_t)(EXPR_HAS_LEAK | (stable ? EXPR_HAS_STABLE : 0));
 }
 
+/* `text || value` is declared stable, but PostgreSQL inlines it and then judges by the value's cast to text. */
+static bool is_immutable_concatenation(const Expr *e, const FnRow *fn)
+{
+    enum { TEXTANYCAT = 2003, ANYTEXTCAT = 2004 }; /* pg_proc.oid */
+    return (fn->oid == TEXTANYCAT || fn->oid == ANYTEXTCAT) &&
+           !io_is_stable(e->u.call->call.args[fn->oid == TEXTANYCAT].oid, false);
+}
+
 static uint16_t call_facts(const Expr *e)
 {
     const FnRow *fn = e->u.call->call.fn;
     if (fn != NULL) {
-        return fn_facts(fn);
+        return is_immutable_concatenation(e, fn) ? EXPR_HAS_LEAK : fn_facts(fn);
     }
     const OperRow *oper = oper_by_oid(e->u.call->oper);
     return oper != NULL ? fn_facts(fn_by_oid(oper->fn)) : conversion_facts(e);

@@ -59,9 +59,10 @@ static bool is_immutable(const FnRow *fn)
     return fn->volatility == 'i' || fn->oid == DATE_TRUNC_IN_ZONE;
 }
 
+/* Functions count as they are declared, `text || value` too: a node of an earlier release may maintain the result. */
 static Status check_immutable(const Shaper *s, const Expr *e)
 {
-    if (expr_volatility(e) == 'i' || (s->use == DELTA_IN_SESSION && is_fixed_in_session(e))) {
+    if (s->use == DELTA_IN_SESSION && (expr_volatility(e) == 'i' || is_fixed_in_session(e))) {
         return ST_OK;
     }
     if (!os_stack_ok(OS_STACK_RESERVE)) {
@@ -77,7 +78,7 @@ static Status check_immutable(const Shaper *s, const Expr *e)
         inherited |= expr_volatility(e->args[i]) != 'i';
         TRY(check_immutable(s, e->args[i]));
     }
-    return inherited ? ST_OK : obstacle(s, "an expression that is not immutable");
+    return inherited || expr_volatility(e) == 'i' ? ST_OK : obstacle(s, "an expression that is not immutable");
 }
 
 /* An expression's own hash leaves out collations. */
