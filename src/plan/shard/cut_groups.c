@@ -202,7 +202,7 @@ static Status regroup(Halves *h, const Expr *call, const Expr **out)
     Exprs args = {0};
     for (uint32_t i = 0; i < call->nargs; i++) {
         const Expr *arg = call->args[i];
-        if (filter != NULL && i + 1 < call->nargs && arg->nargs > 0) {
+        if (filter != NULL && i + 1 < call->nargs && arg->kind != EXPR_COLUMN && !expr_is_const(arg)) {
             const Expr *choice[3] = {filter, arg, NULL};
             TRY(expr_const_null(&c->p.b, &arg->type, &choice[2]));
             TRY(expr_case(&c->p.b, false, choice, ARRAY_LEN(choice), -1, &arg));
