@@ -5,6 +5,7 @@
 
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
+#include "plan/equal_values.h"
 #include "plan/join/join.h"
 #include "plan/order.h"
 #include "plan/shard/remote_plan.h"
@@ -389,9 +390,12 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, 
     if (r->kind == LOGICAL_JOIN) {
         return build_join(p, r, &conds, order, out);
     }
+    Exprs above = {0};
+    TRY(equal_values_hold_back(p, r, &conds, &above));
     TRY(r->kind == LOGICAL_WINDOW ? build_window(p, r, &conds, order, out) : build_kind(p, r, &conds, order, out));
     cost_node(p, *out);
-    TRY(build_filter(p, &conds, out));
+    TRY(plan_append(p, &above, &conds));
+    TRY(build_filter(p, &above, out));
     return r->kind == LOGICAL_WINDOW && conds.n > 0 ? build_window_end(p, r, &conds, *out) : ST_OK;
 }
 

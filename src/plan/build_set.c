@@ -87,10 +87,7 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, const Pla
     return ST_OK;
 }
 
-/*
- * The rows that EXCEPT removes must not be shown to a condition that may fail, or that tells equal values apart: x::text = '1.0' would take
- * 1.00 from the right side, and so let 1.0 of the left one through. Leakproof functions do neither.
- */
+/* The rows that EXCEPT removes must not be shown to a condition that may fail. */
 Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
     LogicalSetKind kind = r->l->u.set_operation.kind;

@@ -9,8 +9,8 @@
 #include "base/code_paths.h"
 #include "bind/walk.h"
 #include "expr/fold.h"
+#include "plan/equal_values.h"
 #include "plan/order.h"
-#include "types/text/collator.h"
 
 enum { READERS_MAX = 16, CTES_MAX = 16 }; /* the statement is searched once for each WITH query */
 
@@ -129,7 +129,7 @@ static Status reader_says(Planner *p, const Reader *reader, const Expr *column, 
         TRY(expr_uses_columns(e, is_another_column, &r, p->cx->err, &names_others));
         if (!names_others && (e->facts & EXPR_HAS_COLUMN)) {
             TRY(expr_substitute(&p->b, e, renamed, &r, &e));
-            TRY(PUSH(p, &tests, e));
+            TRY(equal_values_differ_in(e, &column, 1) ? ST_OK : PUSH(p, &tests, e));
         }
     }
     return tests.n > 0 ? expr_and(&p->b, tests.v, tests.n, out) : ST_OK;
@@ -166,9 +166,6 @@ static Status add_column_condition(const Search *s, const LogicalColumn *c, Expr
     Planner *p = s->p;
     const Expr *column, *arms[READERS_MAX], *either;
     bool plain;
-    if (!collator_is_deterministic(c->type.collator)) {
-        return ST_OK; /* a test under another collation would tell apart values that the query takes as equal */
-    }
     TRY(expr_column(&p->b, c->id, &c->type, -1, &column));
     for (uint32_t i = 0; i < s->n; i++) {
         TRY(reader_says(p, &s->readers[i], column, &arms[i]));

@@ -18,6 +18,7 @@ plan_sources = files(
   'derived.c',
   'effects.c',
   'either.c',
+  'equal_values.c',
   'explain/explain.c',
   'explain/explain_format.c',
   'explain/explain_put.c',

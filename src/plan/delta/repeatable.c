@@ -4,23 +4,14 @@
 #include "bind/walk.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
-#include "types/text/collator.h"
+#include "plan/equal_values.h"
 #include "types/extensions/pgvector/embedding.h"
 
-/* Equal values of other types may look different, and then the order of rows decides which of them is shown. */
-static bool equal_means_same(const ValueType *t)
-{
-    if (t->phys != P_STR) {
-        return t->phys != P_F32 && t->phys != P_F64 && t->oid != OID_INTERVAL;
-    }
-    const bool is_text = t->oid == OID_TEXT || t->oid == OID_VARCHAR || t->oid == OID_NAME;
-    return t->oid == OID_BYTEA || type_is_enum(t->oid) || (is_text && collator_is_deterministic(t->collator));
-}
-
+/* Where equal values may look different, the order of rows decides which of them is shown. */
 static bool columns_repeat(const LogicalColumns *columns, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
-        if (!equal_means_same(&columns->v[i].type)) {
+        if (!equal_values_are_same(&columns->v[i].type)) {
             return false;
         }
     }
@@ -73,10 +64,10 @@ static bool aggregate_repeats(const Expr *e)
     }
     if (strcmp(fn->name, "sum") == 0 || strcmp(fn->name, "avg") == 0) {
         return e->type.phys != P_F32 && e->type.phys != P_F64 && !type_is_embedding(e->type.oid) &&
-               (!e->u.aggregate->distinct || equal_means_same(&e->args[0]->type));
+               (!e->u.aggregate->distinct || equal_values_are_same(&e->args[0]->type));
     }
     const bool is_extreme = e->u.aggregate->agg != NULL && e->u.aggregate->agg->sort_operator != 0;
-    return strcmp(fn->name, "count") == 0 || (is_extreme && equal_means_same(&e->type));
+    return strcmp(fn->name, "count") == 0 || (is_extreme && equal_values_are_same(&e->type));
 }
 
 static ExprVisit check_expr(void *arg, const Expr *e)

@@ -3,6 +3,7 @@
  *
  * Each group's planner places the conditions of a fragment again. They go down here to get below the cut, and to pin scans.
  */
+#include "plan/equal_values.h"
 #include "plan/shard/cutter.h"
 
 static const Exprs no_conds;
@@ -164,11 +165,15 @@ static Status cut_project(Cutter *c, const Logical *l, const Exprs *conds, Part 
 
 static Status cut_window(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
 {
-    Exprs below = {0}, above = {0};
-    TRY(cut_push_by_keys(c, &l->u.window.partition, conds, &below, &above));
+    const LogicalExprs *keys = &l->u.window.partition;
+    Exprs rest = {0}, below = {0}, above = {0};
+    for (uint32_t i = 0; i < conds->n; i++) {
+        TRY(exprs_add(c, equal_values_differ_in(conds->v[i], keys->v, keys->n) ? &above : &rest, conds->v[i]));
+    }
+    TRY(cut_push_by_keys(c, keys, &rest, &below, &above));
     TRY(cut_settled(c, l->left, &below, out));
     const Spread *s = &out->spread;
-    if (part_is_remote(out) && !spread_is_single(s) && !spread_has_exact_key(s, &l->u.window.partition)) {
+    if (part_is_remote(out) && !spread_is_single(s) && !spread_has_exact_key(s, keys)) {
         TRY(part_gather(c, out));
     }
     out->is_unsettled |= s->site == SITE_ANY;
