@@ -85,6 +85,24 @@ def only_an_owner_undoes_past_triggers():
     assert rows(app, f"select op from rustdb_undo({xid})") == [["delete"]]
 
 
+def others_undo_what_the_triggers_would_let_them_do() -> None:
+    root.query("""create table notes (id int primary key, n int, doc json, at timestamptz) with (history = '1 h');
+        create table trail (id serial primary key) with (history = '1 h'); create table alarms ();
+        insert into notes values (1, 1, '{}', '2001-01-01'), (2, 2, null, null)""")
+    app, state = server.connect("app"), "select *, (select count(*) from trail) from notes order by id"
+    before = rows(root, state)
+    for when, body, wanted in (("before", "new.at = now(); notify c", ""), ("after", "insert into trail select", ""),
+                               ("before", "new.n = 7", "42501"), ("before", "return null", "42501"),
+                               ("after", "raise 'no'", "42501"), ("after", "insert into alarms select", "42501")):
+        [[xid]] = rows(app, """update notes set n = 5 where id = 1; delete from notes where id = 2;
+                               insert into trail select returning pg_current_xact_id()""")
+        root.query(f"""create function fire() returns trigger language plpgsql as $$begin {body}; return new; end$$;
+            create trigger g {when} insert or update on notes for each row execute function fire()""")
+        assert sqlstate(app, f"select from rustdb_undo({xid})") == wanted, body
+        root.query("drop function fire cascade" + (f"; select from rustdb_undo({xid})" if wanted else ""))
+        assert rows(root, state) == before, body
+
+
 def limits_for_many_roles_spare_superusers():
     limits = "select count(*) from rustdb_resources where name like 'role%'"
     for where in ("database postgres", "system"):
@@ -151,6 +169,7 @@ with Server(PROGRAM) as server:
     root = server.connect()
     root.query("create user ann in role pg_administrator")
     tap.run(a_borrowed_role_gives_no_token, a_role_has_a_limited_number_of_tokens, only_an_owner_undoes_past_triggers,
+            others_undo_what_the_triggers_would_let_them_do,
             an_administrator_sets_sockets_and_tls_with_which_the_server_starts,
             limits_for_many_roles_spare_superusers, own_queries_call_nothing_on_the_search_path,
             a_role_that_does_not_exist_waits_with_the_others)

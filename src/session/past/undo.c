@@ -84,24 +84,29 @@ static Status find_key(const Undo *u, UndoTable *t)
     return t->key->immediate ? ST_OK : undo_refuse(u, "the primary key of table \"%s\" is deferrable", t->rel->name);
 }
 
-/* No trigger fires, so the caller must be one who could disable them. */
-static Status may_pass_triggers(const Undo *u, const CatRelation *rel)
+Status undo_refuse_triggers(const Undo *u, const CatRelation *rel, const char *reason)
+{
+    const Status st = err_set(&u->s->error, ST_INSUFFICIENT_PRIVILEGE, "must be owner of table %s", rel->name);
+    err_detail(&u->s->error, "Only an owner can undo changes against the triggers of a table: %s.", reason);
+    return st;
+}
+
+/* An owner could disable the triggers. For any other caller they must consent in a trial (undo_apply.c). */
+static Status note_triggers(const Undo *u, const CatRelation *rel, UndoTable *t)
 {
     Session *s = u->s;
-    bool fires = false, owns = false;
+    bool fires = false, may_fire_late = false, owns = false;
     for (uint16_t i = 0; i < rel->n_triggers; i++) {
-        fires |= trigger_fires(rel->triggers[i].enabled, false);
+        const bool is_enabled = trigger_fires(rel->triggers[i].enabled, false);
+        fires |= is_enabled;
+        may_fire_late |= is_enabled && rel->triggers[i].deferrable;
     }
     if (!fires || u->dry_run) {
         return ST_OK;
     }
     TRY(catalog_acts_as_owner(&s->cx, &s->view, s->role, rel->oid, rel->owner, &owns));
-    if (owns) {
-        return ST_OK;
-    }
-    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be owner of table %s", rel->name);
-    err_detail(&s->error, "The table has triggers, which rustdb_undo does not fire.");
-    return st;
+    t->is_guarded |= !owns;
+    return !owns && may_fire_late ? undo_refuse_triggers(u, rel, "a trigger is deferrable") : ST_OK;
 }
 
 static Status open_table(Undo *u, const FeedTable *described, Lsn position, UndoTable *t)
@@ -111,8 +116,8 @@ static Status open_table(Undo *u, const FeedTable *described, Lsn position, Undo
     TRY(open_relation(u, described->oid, described->name, &t->rel));
     TRY(choose_named(u, t));
     TRY(catalog_may_use(&s->cx, &s->view, t->named, ACL_SELECT));
-    TRY(may_pass_triggers(u, t->rel));
-    TRY(may_pass_triggers(u, t->named));
+    TRY(note_triggers(u, t->rel, t));
+    TRY(note_triggers(u, t->named, t));
     TRY(whole_require_table(&s->cx, &s->view, t->rel, "rustdb_undo", UNDO_HINT));
     TRY(must_have_history(u, described, position));
     if (s->own->capture.feed != NULL && feed_capture_has_rewritten(s->own->capture.feed, t->rel->oid)) {

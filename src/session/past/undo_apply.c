@@ -2,7 +2,11 @@
  * session/past/undo_apply.c: running the steps of an undo as statements of the caller (see undo_int.h).
  *
  * An UPDATE sets only the columns that the transaction changed, so it needs no more privileges than that did.
+ *
+ * The steps fire no trigger, since what triggers did is undone with the rest. If a table is guarded, a *trial* goes first:
+ * the same steps with triggers, which are then rolled back. It shows that the caller gains nothing by passing the triggers.
  */
+#include "base/relation_tally.h"
 #include "session/past/undo_int.h"
 #include "types/portable_hash.h"
 
@@ -12,6 +16,8 @@ typedef struct Applying {
     Undo *u;
     Frame *frame;
     U64Map sources; /* by a hash of their text */
+    bool is_trial;
+    uint64_t n_guarded; /* rows of guarded tables that the trial's steps have changed */
     /* Of one step: */
     StrBuf sql;
     const CatColumn **columns; /* of each parameter */
@@ -130,6 +136,25 @@ static Status put_step(Applying *a, const UndoStep *step)
     return step->found == NULL ? put_insert(a, t, restored) : put_update(a, t, found, restored);
 }
 
+/* Finds the row if it has the restored values. A trigger may have put the time of the change into it. */
+static Status put_comparison(Applying *a, const UndoTable *t, const HeapValue *restored)
+{
+    strbuf_reset(&a->sql);
+    a->n_params = 0;
+    TRY(put_table(a, "SELECT FROM", t, true));
+    put_where(a, t, restored);
+    for (const CatColumn *c = t->rel->columns; c < t->rel->columns + t->rel->n_columns; c++) {
+        if (is_written(c) && c->value_type.oid != OID_TIMESTAMP && c->value_type.oid != OID_TIMESTAMPTZ) {
+            strbuf_puts(&a->sql, " AND ROW(");
+            catalog_quote(str_from(c->name), &a->sql);
+            strbuf_puts(&a->sql, ")::text = ROW(");
+            put_parameter(a, c, restored);
+            strbuf_puts(&a->sql, ")::text");
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- its statement ---- */
 
 static void forget_sources(Applying *a)
@@ -198,25 +223,48 @@ static Status row_missed(const Applying *a, const UndoTable *t, bool has_policie
     return undo_refuse(a->u, "one of its rows is no longer in table \"%s\"", t->rel->name);
 }
 
-static Status apply_step(Applying *a, const UndoStep *step)
+static Status run_text(Applying *a, FrameCounts *out_counts, bool *out_has_policies)
 {
     Session *s = a->u->s;
     Source *source = NULL;
     Plan *plan = NULL;
-    FrameCounts counts = {0};
-    TRY(put_step(a, step));
     TRY(a->sql.failed ? ctx_nomem(&s->cx, a->sql.len) : ST_OK);
-    if (a->sql.len == 0) {
-        return ST_OK;
-    }
     TRY(txn_check_commands(&s->cx, s->txn));
     TRY(find_source(a, &source));
     ASSERT(source != NULL);
     TRY(frame_plan(a->frame, &source->statements[0], &plan));
-    const bool has_policies = plan->logical->secured != NULL;
-    const Status st = execute(a, plan, &counts);
+    *out_has_policies = plan->logical->secured != NULL;
+    const Status st = execute(a, plan, out_counts);
     plan_drop(s, plan);
-    TRY(st);
+    return st;
+}
+
+static Status check_tried_step(Applying *a, const UndoStep *step, uint64_t n_changed)
+{
+    FrameCounts counts = {0};
+    bool has_policies = false;
+    a->n_guarded++;
+    if (n_changed == 1 && step->restored != NULL) {
+        TRY(put_comparison(a, step->table, step->table->rows[1]));
+        TRY(run_text(a, &counts, &has_policies));
+        n_changed = counts.rows;
+    }
+    return n_changed == 1 ? ST_OK
+                          : undo_refuse_triggers(a->u, step->table->rel, "a row is skipped or gets other values");
+}
+
+static Status apply_step(Applying *a, const UndoStep *step)
+{
+    FrameCounts counts = {0};
+    bool has_policies = false;
+    TRY(put_step(a, step));
+    if (a->sql.len == 0 && !a->sql.failed) {
+        return ST_OK;
+    }
+    TRY(run_text(a, &counts, &has_policies));
+    if (a->is_trial) {
+        return step->table->is_guarded ? check_tried_step(a, step, counts.changed) : ST_OK;
+    }
     return counts.changed == 1 ? ST_OK : row_missed(a, step->table, has_policies);
 }
 
@@ -242,17 +290,61 @@ static Status apply_steps(Applying *a)
     return references_settle(s);
 }
 
-Status undo_apply(Undo *u)
+/* ---- the trial ---- */
+
+/* The rows that the session has changed, but for those in the unguarded tables that the undo puts right anyway. */
+static uint64_t count_changes(const Undo *u)
 {
-    const FrameOptions options = {
-        .snapshot = FRAME_REFUSES_NEWER, .catalog_path = true, .leaves_events = true, .without_triggers = true};
-    Applying a = {.u = u};
+    uint64_t n = 0, number = 0;
+    for (RelationCounts *c = relation_tally_first(&u->s->own->changes.tally); c != NULL; c = c->next) {
+        if (!u64map_get(&u->table_numbers, c->relation, &number) || u->tables.v[number].is_guarded) {
+            n += c->n[RELATION_INSERTED] + c->n[RELATION_UPDATED] + c->n[RELATION_DELETED];
+        }
+    }
+    return n;
+}
+
+static Status try_steps(Applying *a, const UndoTable *guarded)
+{
+    const uint64_t before = count_changes(a->u);
+    const Status st = apply_steps(a);
+    if (st == ST_RAISE_EXCEPTION) {
+        Error cause;
+        err_copy(&cause, &a->u->s->error);
+        err_clear(&a->u->s->error);
+        return undo_refuse_triggers(a->u, guarded->rel, cause.message);
+    }
+    TRY(st);
+    return count_changes(a->u) - before == a->n_guarded
+               ? frame_undo(a->frame)
+               : undo_refuse_triggers(a->u, guarded->rel, "other rows would change too");
+}
+
+/* A trial if `guarded` is not NULL. */
+static Status run_steps(Undo *u, const UndoTable *guarded)
+{
+    Applying a = {.u = u, .is_trial = guarded != NULL};
+    const FrameOptions options = {.snapshot = FRAME_REFUSES_NEWER,
+                                  .catalog_path = true,
+                                  .savepoint = a.is_trial,
+                                  .leaves_events = true,
+                                  .without_triggers = !a.is_trial};
     TRY(frame_push(u->s, &options, &a.frame));
     u64map_init(&a.sources, &u->s->budget);
     strbuf_init(&a.sql, &u->s->budget);
-    const Status st = apply_steps(&a);
+    const Status st = guarded != NULL ? try_steps(&a, guarded) : apply_steps(&a);
     forget_sources(&a);
     u64map_done(&a.sources);
     strbuf_done(&a.sql);
     return frame_pop(a.frame, st);
+}
+
+Status undo_apply(Undo *u)
+{
+    const UndoTable *guarded = NULL;
+    for (size_t i = 0; guarded == NULL && i < u->tables.n; i++) {
+        guarded = u->tables.v[i].is_guarded ? &u->tables.v[i] : NULL;
+    }
+    TRY(guarded != NULL ? run_steps(u, guarded) : ST_OK);
+    return run_steps(u, NULL);
 }

@@ -25,6 +25,7 @@ typedef struct UndoTable {
     const char *name;   /* as regclass shows it */
     FeedAccess *access; /* to `named` */
     HeapValue *rows[2]; /* room for two rows, by attnum - 1 */
+    bool is_guarded;    /* it has triggers that the caller could not disable */
 } UndoTable;
 
 /* The columns of Undo.steps. A row is in the form of undo_row_put, and NULL if the step has none. */
@@ -66,6 +67,8 @@ void undo_row_get(const CatRelation *rel, const StrView *bytes, HeapValue *out_v
 STATUS undo_key_hash(Undo *u, const UndoTable *table, const HeapValue *row, uint64_t *out_hash);
 /* Fails with 55000: "cannot undo transaction N: ...". */
 Status undo_refuse(const Undo *u, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Fails with 42501 for a guarded table. */
+Status undo_refuse_triggers(const Undo *u, const CatRelation *rel, const char *reason);
 
 /*
  * Searches the commits after `after` and up to `until` for changes of the steps' rows. A dry run lists the first such
