@@ -398,18 +398,18 @@ STATUS grant_change_acl(Ddl *d, const GrantTerms *t, AclMode modes, Oid owner, O
 /* What ALL stands for. GRANT includes MAINTAIN only under postgres_version 17; REVOKE always does. */
 AclMode grant_all_modes(const Ddl *d, const GrantTerms *t, char kind);
 AclMode grant_mode_named(Str name); /* 0: there is none */
-STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io,
-                       bool *out_changed); /* ... of this role, and of what it granted */
+/* Takes out the role's privileges and those that it granted. `heir`, unless 0, gets the former without grant options. */
+STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Oid heir, Acl *io, bool *out_changed);
 
 /* grant_column.c. table_acl: as it was before the statement; `taken`: what a REVOKE takes from the whole table. */
 STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken,
                      bool powerless); /* then it only refuses or warns */
 /* May the role grant anything on any single column? */
 STATUS grant_columns_have_option(Ddl *d, Oid table, Oid owner, bool *out);
-STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role);
+STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role, Oid heir);
 
 /* Takes from the role all privileges on an object of pg_class, pg_namespace or pg_database, and those it granted. */
-STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role);
+STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role, Oid heir);
 
 /* default_acl.c */
 STATUS ddl_alter_default_privileges(Ddl *d, const AstAlterDefaultPrivilegesStmt *stmt);

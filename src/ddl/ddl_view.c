@@ -11,6 +11,7 @@
 #include "ddl/wrong_kind.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/role/handover.h"
 
 /* ---- what the query names ---- */
 
@@ -142,6 +143,7 @@ static Status replace(Ddl *d, Oid oid, const CatViewNew *view)
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         TRY(check_column(d, &rel->columns[i], &view->columns[i]));
     }
+    TRY(handover_adopt_view(d, rel));
     TRY(catalog_replace_view(d->cx, d->v, rel->oid, view));
     return catalog_set_relation(d->cx, d->v, rel->oid, pg_class_reloptions, heap_null());
 }

@@ -80,6 +80,7 @@ ddl_sources = files(
   'publication/subscription_options.c',
   'role/role_member.c',
   'role/role_owned.c',
+  'role/stand_in.c',
   'role/stored_settings.c',
   'shard/convert.c',
   'shard/place.c',

@@ -293,7 +293,8 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
     assert rows(c, "table pg_seclabel") == []  # that code gains nothing
 
     def runs_as(author: str) -> None:
-        c.query("select s.run('truncate s.log'); insert into s.t default values; insert into s.drawing default values")
+        c.query("select s.run('truncate s.log restart identity')")
+        c.query("insert into s.t default values; insert into s.drawing default values")
         assert rows(c, "select who from s.fair") == [[author]]
         c.query("select s.run('refresh materialized view s.total')")
         for sql in ("select s.run('table public.secret')", "table s.greedy", "insert into s.ruled values (1)"):
@@ -303,11 +304,14 @@ def kept_code_works_on_and_survives_its_author_and_a_dump() -> None:
     c.query("select s.run('alter table s.log add more int'); grant usage on schema s to leaver")
     assert sqlstate(c, "set local role leaver; table s.log") == "42501"
     assert sqlstate(c, "set local role ann; security label for author on view s.greedy is null") == "42501"
-    c.query("drop owned by leaver; drop role leaver")
-    runs_as("pg_former_owner")
+    root.query("alter role leaver rename to gone; create role leaver")
+    runs_as("gone")
+    [[stand_in]] = rows(c, "select format('gone (former role %s)', 'gone'::regrole::oid)")
+    c.query("drop owned by gone; drop role gone")
+    runs_as(stand_in)
     tool("psql", "handed_again", "-X", "-v", "ON_ERROR_STOP=1", input=tool("pg_dump", "handed"))
     c = server.connect("postgres", "handed_again")
-    runs_as("pg_former_owner")
+    runs_as(stand_in)
     c.query("alter function s.note owner to postgres")
     runs_as("postgres")
     c.query("security label for author on view s.greedy is null; table s.greedy; drop schema s cascade")

@@ -17,15 +17,13 @@ static Status labelled_role(Ctx *cx, CatView *v, CatAddress object, const char *
 {
     CatRow row = {0};
     CatObject role = {0};
-    RoleStanding standing = {.is_protected = true};
     *out_role = 0;
-    TRY(object.oid >= OID_FIRST_NORMAL ? find_label(cx, v, object, provider, &row) : ST_OK);
+    TRY(catalog_may_have_label(object) ? find_label(cx, v, object, provider, &row) : ST_OK);
     if (row.values == NULL) {
         return ST_OK;
     }
     TRY(catalog_object_named(cx, v, CAT_ROLE, 0, cat_get_str(&row.values[pg_seclabel_label]), &role));
-    TRY(role.oid != 0 ? catalog_role_standing(cx, v, role.oid, &standing) : ST_OK);
-    *out_role = standing.is_protected ? ROLE_FORMER_OWNER : role.oid;
+    *out_role = role.oid != 0 ? role.oid : ROLE_FORMER_OWNER;
     return ST_OK;
 }
 
@@ -52,7 +50,7 @@ static Status names_role(Ctx *cx, CatView *v, CatAddress object, Oid role, bool 
     Oid named = 0;
     TRY(labelled_role(cx, v, object, LABEL_FORMER_OWNER, &named));
     TRY(named != role ? labelled_role(cx, v, object, LABEL_AUTHOR, &named) : ST_OK);
-    *out_names = named == role;
+    *out_names = named == role && role != ROLE_FORMER_OWNER;
     return ST_OK;
 }
 

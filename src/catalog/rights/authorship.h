@@ -2,12 +2,13 @@
  * catalog/rights/authorship.h: the author of an object that a protected role has got from a lower role.
  *
  * An object's owner is the author of its code (session/access/authors.h), unless a security label names another role. Labels
- * are rows of pg_seclabel, so a dump keeps them. They hold a role's name; pg_former_owner stands in if no lower role has it.
+ * are rows of pg_seclabel, so a dump keeps them. They hold a role's name, and follow that role (ddl/role/stand_in.h).
  *
  *   provider "author"        The role has written the object's code. That code is called *kept*.
  *   provider "former_owner"  The object has no code of the role.
  *
  * Either label lets the role's kept code use the object as it did before. The role itself gets no right by a label.
+ * pg_former_owner is the author of code that has no single one. Unrelated code shares that role, so its labels open no object.
  */
 #ifndef RDB_CATALOG_RIGHTS_AUTHORSHIP_H
 #define RDB_CATALOG_RIGHTS_AUTHORSHIP_H
@@ -16,6 +17,12 @@
 
 #define LABEL_AUTHOR "author"
 #define LABEL_FORMER_OWNER "former_owner"
+
+static inline bool catalog_may_have_label(CatAddress object)
+{
+    return object.oid >= OID_FIRST_NORMAL ||
+           (object.oid == OID_PUBLIC && object.class_id == cat_table_defs[CAT_pg_namespace].oid);
+}
 
 /* The author of an object in `table`. A label counts only while `owner` is protected, since a lower owner could change the code. */
 STATUS catalog_author(Ctx *cx, CatView *v, CatTableNo table, Oid object, Oid owner, Oid *out_author);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "bind/routine/caller_rights.h"
+#include "catalog/extension/members.h"
 #include "catalog/objects/routine.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
@@ -49,18 +50,16 @@ static Status visit_relation(Search *s, Oid oid)
     Ddl *d = s->d;
     const CatRelation *rel = NULL;
     const Oid role = d->v->role, author = s->who->author;
-    bool has_policies = false;
+    bool has_policies = false, is_guarded = false;
     CatRow row;
     TRY(find_row(s, pg_class_oid_index, oid, &row));
     if (row.values == NULL || oid == s->object.oid) {
         return ST_OK;
     }
     TRY(ddl_again(d, oid, &rel));
-    if (strcmp(rel->name, "job") == 0) { /* What is written to cron.job runs as the writer. */
-        CatObject schema;
-        TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, rel->schema, &schema));
-        s->gains |= strcmp(schema.name, "cron") == 0;
-    }
+    /* An extension that guards its tables acts on their rows in the name of the writer. */
+    TRY(catalog_is_guarded(d->cx, d->v, (CatAddress){CLASS_RELATION, oid, 0}, &is_guarded));
+    s->gains |= is_guarded;
     /* A view runs its functions for the caller, which may be this code. */
     s->gains |= rel->kind == 'v' && rel->owner != author && (oid < OID_FIRST_NORMAL || s->wanted != 0);
     const AclMode wanted = rel->kind == 'S' ? ACL_USAGE : oid < OID_FIRST_NORMAL ? s->wanted | ACL_SELECT : s->wanted;

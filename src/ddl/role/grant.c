@@ -522,12 +522,14 @@ STATUS ddl_grant(Ddl *d, const AstGrantStmt *q)
 }
 
 /* What it granted goes with its own options, but for what it granted as the owner it no longer is. */
-STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io, bool *out_changed)
+STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Oid heir, Acl *io, bool *out_changed)
 {
     *out_changed = false;
     for (uint32_t i = 0; owner != role && i < io->n;) {
         AclItem item = io->items[i++];
         if (item.grantee == role || item.grantor == role) {
+            const AclItem inherited = {heir, item.grantor, item.granted, 0};
+            TRY(heir != 0 && item.grantor != role ? acl_give(d->cx, d->v, owner, &inherited, io) : ST_OK);
             item.granted = item.grantable = (1u << ACL_BITS) - 1;
             TRY(acl_take(d->cx, d->v, owner, &item, true, io));
             *out_changed = true;
@@ -537,7 +539,7 @@ STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io, bool *out_changed)
     return ST_OK;
 }
 
-STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role)
+STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role, Oid heir)
 {
     const Secured columns = secured_in(table), *s = &columns;
     CatRow row;
@@ -550,6 +552,6 @@ STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role)
     }
     Oid owner = cat_get_oid(&row.values[s->owner]);
     TRY(acl_read(d->cx, d->v, 'r', owner, &row.values[s->acl], &acl));
-    TRY(grant_strip_acl(d, owner, role, &acl, &changed));
+    TRY(grant_strip_acl(d, owner, role, heir, &acl, &changed));
     return changed ? write_acl(d, s, oid, &row, &acl) : ST_OK;
 }

@@ -143,7 +143,7 @@ STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *ta
     return ST_OK;
 }
 
-STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role)
+STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role, Oid heir)
 {
     const CatRelation *rel = NULL;
     CatRowSet rows;
@@ -155,7 +155,7 @@ STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role)
         bool changed = false;
         if (r[pg_attribute_attacl].state == HEAP_PRESENT) {
             TRY(acl_read(d->cx, d->v, 'c', rel->owner, &r[pg_attribute_attacl], &acl));
-            TRY(grant_strip_acl(d, rel->owner, role, &acl, &changed));
+            TRY(grant_strip_acl(d, rel->owner, role, heir, &acl, &changed));
             TRY(changed ? write_acl(d, table, (int16_t)r[pg_attribute_attnum].u16, &acl) : ST_OK);
         }
     }

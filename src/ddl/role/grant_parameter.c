@@ -108,7 +108,7 @@ Status grant_on_parameters(Ddl *d, const AstGrantStmt *q)
     return ST_OK;
 }
 
-Status parameters_forget_role(Ddl *d, Oid role)
+Status parameters_forget_role(Ddl *d, Oid role, Oid heir)
 {
     CatRowSet set;
     TRY(cat_find(d->cx, d->v, pg_parameter_acl_oid_index, NULL, 0, &set));
@@ -121,7 +121,7 @@ Status parameters_forget_role(Ddl *d, Oid role)
         bool changed = false;
         Acl acl;
         TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, &row->values[pg_parameter_acl_paracl], &acl));
-        TRY(grant_strip_acl(d, OID_ADMIN, role, &acl, &changed));
+        TRY(grant_strip_acl(d, OID_ADMIN, role, heir, &acl, &changed));
         TRY(changed ? store(d, cat_get_str(&row->values[pg_parameter_acl_parname]), row, &acl) : ST_OK);
     }
     return ST_OK;

@@ -10,7 +10,7 @@ extern const ObjectClass LANGUAGE_CLASS;
 
 STATUS grant_on_parameters(Ddl *d, const AstGrantStmt *q);
 /* For DROP OWNED. */
-STATUS parameters_forget_role(Ddl *d, Oid role);
+STATUS parameters_forget_role(Ddl *d, Oid role, Oid heir);
 /* For DROP ROLE: counts the parameters whose privileges name the role, and lists them in `text`. */
 STATUS parameters_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n);
 

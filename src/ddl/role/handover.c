@@ -7,6 +7,7 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/role/gains.h"
+#include "ddl/role/stand_in.h"
 #include "ddl/routine/routine_ddl.h"
 
 /* ---- labels ---- */
@@ -29,9 +30,18 @@ static Status invalidate(Ddl *d, CatAddress object)
 static Status label(Ddl *d, CatAddress object, const char *provider, Oid role)
 {
     CatObject named;
+    TRY(ddl_keep_role(d, role));
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &named));
     TRY(catalog_set_label(d->cx, d->v, object, provider, str_from(named.name)));
     return invalidate(d, object);
+}
+
+Status handover_relabel(Ddl *d, const CatRow *row, const char *role)
+{
+    const HeapValue *r = row->values;
+    const CatSet set = {pg_seclabel_label, cat_text(role)};
+    TRY(cat_set(d->cx, d->v, CAT_pg_seclabel, row, &set, 1));
+    return invalidate(d, (CatAddress){cat_get_oid(&r[pg_seclabel_classoid]), cat_get_oid(&r[pg_seclabel_objoid]), 0});
 }
 
 static Status tell(Ddl *d, Oid author)
@@ -57,7 +67,7 @@ static Status is_protected(Ddl *d, Oid role, bool *out_is)
 static bool takes_labels(CatAddress object)
 {
     const Oid c = object.class_id;
-    return object.oid >= OID_FIRST_NORMAL && (c == CLASS_RELATION || c == CLASS_TYPE || c == CLASS_FUNCTION ||
+    return catalog_may_have_label(object) && (c == CLASS_RELATION || c == CLASS_TYPE || c == CLASS_FUNCTION ||
                                               c == CLASS_OPERATOR || c == CLASS_NAMESPACE);
 }
 
@@ -133,6 +143,22 @@ Status handover_adopt(Ddl *d, CatAddress object, Oid owner)
     return label(d, object, LABEL_FORMER_OWNER, author);
 }
 
+Status handover_adopt_view(Ddl *d, const CatRelation *view)
+{
+    const CatAddress object = {CLASS_RELATION, view->oid, 0};
+    bool has_code = view->n_rules > 0 || view->n_triggers > 0;
+    Gainer who = {.parts = PARTS_ALL};
+    TRY(catalog_relation_author(d->cx, d->v, view, &who.author));
+    for (uint16_t i = 0; i < view->n_columns; i++) {
+        has_code |= view->columns[i].default_text != NULL;
+    }
+    if (has_code || who.author == view->owner) {
+        return ST_OK;
+    }
+    TRY(code_gains(d, (CatAddress){CLASS_TYPE, view->row_type, 0}, &who, &has_code)); /* by a cast */
+    return has_code ? ST_OK : handover_adopt(d, object, view->owner);
+}
+
 Status handover_claim(Ddl *d, Oid relation, bool *out_may)
 {
     const CatRelation *rel = NULL;
@@ -143,7 +169,8 @@ Status handover_claim(Ddl *d, Oid relation, bool *out_may)
     }
     TRY(ddl_again(d, relation, &rel));
     TRY(catalog_relation_author(d->cx, d->v, rel, &author));
-    return author != d->s->role ? label(d, (CatAddress){CLASS_RELATION, relation, 0}, LABEL_AUTHOR, d->s->role) : ST_OK;
+    const bool may_get_code = author != d->s->role && rel->kind != 'S';
+    return may_get_code ? label(d, (CatAddress){CLASS_RELATION, relation, 0}, LABEL_AUTHOR, d->s->role) : ST_OK;
 }
 
 /* ---- SECURITY LABEL ---- */
@@ -165,6 +192,18 @@ static Status may_label(Ddl *d, const AstSecLabelStmt *q, CatAddress object)
                : ST_OK;
 }
 
+/* Only a superuser makes a protected role an author, or has a stand-in created. For others pg_former_owner stands in. */
+static Status labelled_role(Ddl *d, Str name, Oid *out_role)
+{
+    CatObject role;
+    bool is_barred = !d->s->superuser;
+    TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, name, &role));
+    TRY(role.oid == 0 && !is_barred ? stand_in_for_name(d, name.p, &role) : ST_OK);
+    TRY(role.oid != 0 && is_barred ? is_protected(d, role.oid, &is_barred) : ST_OK);
+    *out_role = is_barred ? ROLE_FORMER_OWNER : role.oid;
+    return ST_OK;
+}
+
 Status ddl_security_label(Ddl *d, const AstSecLabelStmt *q)
 {
     CatAddress object = {0};
@@ -178,6 +217,11 @@ Status ddl_security_label(Ddl *d, const AstSecLabelStmt *q)
         return ddl_fail(d, -1, ST_INVALID_NAME, "a security label must be the name of a role");
     }
     TRY(d->s->superuser ? ST_OK : may_label(d, q, object));
+    if (q->label.p != NULL) {
+        Oid role = 0;
+        TRY(labelled_role(d, q->label, &role));
+        return label(d, object, q->provider.p, role);
+    }
     TRY(catalog_set_label(d->cx, d->v, object, q->provider.p, q->label));
     return invalidate(d, object);
 }

@@ -19,6 +19,10 @@ STATUS handover_copy(Ddl *d, const CatRelation *from, Oid table, uint32_t like_o
 STATUS handover_adopt(Ddl *d, CatAddress object, Oid owner);
 /* May the running kept routine alter the relation, which its author has owned? Then the relation gets that author. */
 STATUS handover_claim(Ddl *d, Oid relation, bool *out_may);
+/* The same as handover_adopt for a view whose query is replaced, unless the view has other code. */
+STATUS handover_adopt_view(Ddl *d, const CatRelation *view);
+/* Makes a row of pg_seclabel name another role. */
+STATUS handover_relabel(Ddl *d, const CatRow *row, const char *role);
 
 STATUS ddl_security_label(Ddl *d, const AstSecLabelStmt *q);
 

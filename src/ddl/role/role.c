@@ -7,6 +7,7 @@
  */
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
+#include "ddl/role/stand_in.h"
 #include "session/engine/part.h"
 
 typedef enum Flag {
@@ -261,13 +262,13 @@ Status role_create(Ddl *d, const AstCreateRoleStmt *q)
                        .has_valid_until = o.until_given,
                        .valid_until = o.until.i64};
     TRY(catalog_create_role(d->cx, d->v, &role, &oid));
-    TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, oid, NULL, q->name.p}));
     TRY(catalog_set_argon2id(d->cx, d->v, oid, o.password.hidden));
     for (uint32_t i = 0; o.in_roles != NULL && i < o.in_roles->count; i++) {
         Oid in;
         TRY(ddl_role(d, AST_CAST(o.in_roles->items[i], RoleSpec, ROLE_SPEC), &in));
         TRY(role_add_member(d, in, oid, false, d->s->role));
     }
+    TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, oid, NULL, q->name.p}));
     TRY(role_add_members(d, oid, o.admins, true));
     return role_add_members(d, oid, o.members, false);
 }
@@ -373,6 +374,7 @@ STATUS role_rename(Ddl *d, Str old_name, Str new_name)
         return role_refuse(d,
                            o.superuser ? "must be superuser to rename superusers" : "permission denied to rename role");
     }
+    TRY(stand_in_release_name(d, &o, new_name.p));
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, new_name.p}));
     TRY(find_role(d, o.oid, &row));
     const CatSet set = {pg_authid_rolname, cat_str(new_name)};

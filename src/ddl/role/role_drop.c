@@ -7,6 +7,7 @@
 #include "ddl/role/grant_parameter.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
+#include "ddl/role/stand_in.h"
 #include "ddl/trigger/table_part.h"
 #include "session/engine/part.h"
 
@@ -214,6 +215,7 @@ Status role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok)
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
     }
     TRY(refuse_owner(d, &o));
+    TRY(stand_in_release_name(d, &o, NULL));
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, NULL}));
     TRY(role_credentials_drop(d, o.oid));
     TRY(catalog_drop_role(d->cx, d->v, o.oid));

@@ -7,6 +7,7 @@
 #include "ddl/trigger/table_part.h"
 #include "ddl/role/grant_parameter.h"
 #include "ddl/role/role_int.h"
+#include "ddl/role/stand_in.h"
 
 typedef struct Item {
     CatTableNo table;
@@ -161,14 +162,14 @@ static Status find_roles(Ddl *d, const AstList *specs, const char *verb, Oid *ou
 /* ---- DROP OWNED ---- */
 
 /* Privileges go at once; what is to be dropped comes into `doomed`. */
-static Status drop_item(Ddl *d, const Item *item, Oid role, CatAddress *doomed, uint32_t *io_n)
+static Status drop_item(Ddl *d, const Item *item, Oid role, Oid heir, CatAddress *doomed, uint32_t *io_n)
 {
     bool gone, part = false;
     if (!item->owned) {
         TRY(lock_item(d, item, LOCK_SHARE_UPDATE_EXCLUSIVE, &gone));
         return gone                              ? ST_OK
-               : item->table == CAT_pg_attribute ? grant_columns_forget_role(d, item->oid, role)
-                                                 : grant_forget_role(d, item->table, item->oid, role);
+               : item->table == CAT_pg_attribute ? grant_columns_forget_role(d, item->oid, role, heir)
+                                                 : grant_forget_role(d, item->table, item->oid, role, heir);
     }
     if (item->table == CAT_pg_database) {
         return ST_OK; /* databases stay, as in PostgreSQL */
@@ -184,6 +185,8 @@ static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool ca
     uint32_t n = 0;
     size_t ends[2] = {0, 0};
     for (uint32_t i = 0; i < n_roles; i++) {
+        Oid heir = 0;
+        TRY(stand_in_before_drop_owned(d, roles[i], &heir));
         items->role = roles[i];
         TRY(find_items(items));
         ends[0] = ends[1];
@@ -194,12 +197,12 @@ static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool ca
         }
         n = 0;
         for (size_t k = ends[0]; k < ends[1]; k++) {
-            TRY(drop_item(d, &items->list.v[k], roles[i], doomed, &n));
+            TRY(drop_item(d, &items->list.v[k], roles[i], heir, doomed, &n));
         }
         TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
         TRY(default_acl_forget(d, 0, roles[i]));
-        TRY(policies_forget_role(d, roles[i]));
-        TRY(parameters_forget_role(d, roles[i]));
+        TRY(policies_forget_role(d, roles[i], heir));
+        TRY(parameters_forget_role(d, roles[i], heir));
     }
     return ST_OK;
 }
@@ -241,6 +244,16 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
     }
 }
 
+/* The owner of the database has the schema public through pg_database_owner, and loses it with the database. */
+static Status owns_public(Ddl *d, Oid role, bool *out_owns)
+{
+    CatObject database, schema;
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &database));
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, OID_PUBLIC, &schema));
+    *out_owns = database.owner == role && schema.oid != 0 && schema.owner == ROLE_DATABASE_OWNER;
+    return ST_OK;
+}
+
 static Status keep_authors(const Items *items, Oid owner)
 {
     Ddl *d = items->d;
@@ -255,6 +268,11 @@ static Status keep_authors(const Items *items, Oid owner)
         TRY(is_skipped ? ST_OK : lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &is_skipped));
         TRY(is_skipped ? ST_OK : is_part(d, item, &is_skipped));
         TRY(is_skipped ? ST_OK : address_of(d, item, &objects[n++]));
+    }
+    bool has_public = false;
+    TRY(owns_public(d, items->role, &has_public));
+    if (has_public) {
+        objects[n++] = (CatAddress){CLASS_NAMESPACE, OID_PUBLIC, 0};
     }
     return handover_all(d, objects, n, items->role, owner);
 }

@@ -248,7 +248,7 @@ Status policies_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n)
 }
 
 /* The row is read again under the table's lock. */
-static Status forget_role(Ddl *d, Oid policy, Oid role)
+static Status forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
 {
     CatSet set = {.column = pg_policy_polroles};
     Oid *others = NULL;
@@ -258,6 +258,9 @@ static Status forget_role(Ddl *d, Oid policy, Oid role)
     TRY(lock(d, policy, LOCK_ACCESS_EXCLUSIVE));
     TRY(object_row(d, &POLICY_CLASS, policy, &row));
     TRY(row.values != NULL ? other_roles(d, row.values, role, &others, &n, &named) : ST_OK);
+    if (named && heir != 0) {
+        others[n++] = heir;
+    }
     if (!named || n == 0) {
         return named ? object_remove(d, &POLICY_CLASS, policy) : ST_OK;
     }
@@ -265,7 +268,7 @@ static Status forget_role(Ddl *d, Oid policy, Oid role)
     return object_set(d, &POLICY_CLASS, &row, &set, 1);
 }
 
-Status policies_forget_role(Ddl *d, Oid role)
+Status policies_forget_role(Ddl *d, Oid role, Oid heir)
 {
     CatRowSet set;
     TRY(cat_find(d->cx, d->v, pg_policy_oid_index, NULL, 0, &set));
@@ -274,7 +277,7 @@ Status policies_forget_role(Ddl *d, Oid role)
         uint32_t n = 0;
         bool named = false;
         TRY(other_roles(d, set.rows[i].values, role, &others, &n, &named));
-        TRY(named ? forget_role(d, cat_get_oid(&set.rows[i].values[pg_policy_oid]), role) : ST_OK);
+        TRY(named ? forget_role(d, cat_get_oid(&set.rows[i].values[pg_policy_oid]), role, heir) : ST_OK);
     }
     return ST_OK;
 }

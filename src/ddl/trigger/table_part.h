@@ -66,7 +66,7 @@ STATUS ddl_alter_policy(Ddl *d, const AstAlterPolicyStmt *q);
 STATUS ddl_set_row_security(Ddl *d, const CatRelation *rel, AstAlterKind kind);
 /* For DROP ROLE: counts the policies in d->v that name the role, and lists them in `text` unless that is NULL. */
 STATUS policies_of_role(Ddl *d, Oid role, StrBuf *text, uint32_t *io_n);
-/* For DROP OWNED: takes the role out of all policies, and drops those that named it alone. */
-STATUS policies_forget_role(Ddl *d, Oid role);
+/* For DROP OWNED: puts `heir` in the role's place in all policies. If that is 0, drops those that named the role alone. */
+STATUS policies_forget_role(Ddl *d, Oid role, Oid heir);
 
 #endif
