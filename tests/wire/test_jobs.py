@@ -89,6 +89,46 @@ def a_job_stays_with_its_role() -> None:
     assert sql("select username from cron.job where jobname = 'late'") == ["max"]
 
 
+def jobs_wait_for_a_role_that_is_restored_later() -> None:
+    jobs = "select left(username, 11), active from cron.job where command = 'early' order by jobid"
+    sql(f"""insert into cron.job (schedule, command, username, active)
+        select '{NEVER}', 'early', * from (values ('ada', true), ('ada', false), ('top', true)) v""")
+    sql("create user ada; create user top in role postgres")
+    assert sql(jobs) == ["ada|t", "ada|f", "top (before|f"]
+    sql("drop user ada; create user ada")
+    assert sql(jobs)[:2] == ["ada (before|f"] * 2
+
+
+def a_rename_runs_the_routines_of_each_database() -> None:
+    fold = "create or replace function fold(text) returns text immutable language plpgsql as $$begin return {}; end$$"
+    sql("create database first")
+    sql(f"""create extension pg_cron; create user una; create table words as select '!' as w;
+        {fold.format("upper($1) || (table words)")}; alter table cron.job add check (fold(command) <> '');
+        create index on cron.job (fold(username));
+        insert into cron.job (schedule, command, username) values ('{NEVER}', 'select', 'una')""", "first")
+    sql("create database second template first")  # its function has the same OID
+    sql(fold.format("reverse($1)") + "; reindex table cron.job", "second")
+    assert sql("create temp table words (); select fold('ab'); alter role una rename to eva; drop table words;"
+               "select fold('ab') from words", "second") == ["ba"]
+    for name, key in ("first", "EVA!"), ("second", "ave"):
+        found = sql(f"set enable_seqscan = off; select username from cron.job where fold(username) = '{key}'", name)
+        assert found == ["eva"]
+        sql(f"drop database {name} with (force)")
+
+
+def background_workers_cap_the_running_jobs() -> None:
+    with Server(sys.argv[1], "--set", "cron.use_background_workers=on", "--set", "max_worker_processes=3") as capped:
+        c = capped.connect()
+        c.query("""create extension pg_cron; select pg_advisory_lock(1);
+            select cron.schedule('1 second', 'select pg_advisory_lock_shared(1)') from generate_series(1, 3)""")
+        started = "select count(distinct jobid) from cron.job_run_details"
+        wait_until(lambda: int(rows(c, started)[0]) >= 2, "two runs")
+        c.query("select pg_sleep(1)")
+        assert rows(c, started) == ["2"]
+        c.query("select pg_advisory_unlock(1)")
+        wait_until(lambda: rows(c, started) == ["3"], "the third job")
+
+
 def a_copy_runs_its_jobs_in_itself() -> None:
     sql(f"""delete from cron.job; create table ticks (place name);
         select cron.schedule('1 second', 'insert into ticks select current_database()');
@@ -105,6 +145,17 @@ def a_copy_runs_its_jobs_in_itself() -> None:
         comes(f"select distinct place from ticks where place = '{name}'", name, database=name)
         assert sql("select database, active from cron.job order by jobid", name) == [
             f"{name}|t", "postgres|t" if name == "shop" else "postgres|f"]
+
+
+def the_copy_of_a_removed_job_is_inactive() -> None:
+    sql(f"select cron.schedule('brief', '{NEVER}', 'select')", "shop")
+    login = ["-h", SERVER.host, "-p", str(SERVER.port), "-U", "postgres"]
+    dump = subprocess.run(["pg_dump", *login, "shop"], capture_output=True, check=True).stdout
+    sql("select cron.unschedule('brief')", "shop")
+    sql("create database late")
+    done = subprocess.run(["psql", "-X1", *login, "late"], input=dump, capture_output=True, check=True)
+    assert b'database "shop" has removed' in done.stderr, done.stderr
+    assert sql("select active from cron.job where jobname = 'brief'", "late") == ["f"]
 
 
 def jobs_of_superusers_can_be_forbidden() -> None:
@@ -158,5 +209,8 @@ def a_look_at_a_backup_leaves_the_original_alone() -> None:
 with Server(sys.argv[1], "--set", "cron.log_statement=on", *sys.argv[2:]) as SERVER:
     tap.run(jobs_that_are_loaded_without_the_trigger_run_and_tell_their_errors,
             no_rule_or_view_of_a_lower_role_writes_for_a_superuser, a_job_stays_with_its_role,
-            a_copy_runs_its_jobs_in_itself, jobs_of_superusers_can_be_forbidden, schedules_are_read_as_by_pg_cron,
+            jobs_wait_for_a_role_that_is_restored_later, a_rename_runs_the_routines_of_each_database,
+            background_workers_cap_the_running_jobs, a_copy_runs_its_jobs_in_itself,
+            the_copy_of_a_removed_job_is_inactive,
+            jobs_of_superusers_can_be_forbidden, schedules_are_read_as_by_pg_cron,
             a_look_at_a_backup_leaves_the_original_alone)

@@ -3,10 +3,15 @@
  *
  * A dump does not say which database it is of. So a job that names another database counts as a copy if the original
  * is found: a job with its number, role and database, and with its name or command. A recorded run will do for an
- * original that has been removed since.
+ * original that has been removed since. Without either, a gap in the numbers is reason enough to restore the job as inactive.
  */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "contrib/cron/cron.h"
 #include "session/engine/engine_int.h"
+#include "session/services.h"
+#include "session/statement/other_database.h"
 #include "storage/damage.h"
 
 static const char FOREIGN_JOBS[] =
@@ -31,6 +36,27 @@ static const char DETACH[] =
     " FROM json_each_text($1::json) WHERE jobid = key::bigint RETURNING jobid, active)"
     " SELECT format('cron jobs of database \"%s\" are copies of another database''s: %s', current_database(),"
     " string_agg(jobid || CASE WHEN active THEN ' now runs here' ELSE ' is now inactive' END, ', ')) FROM done";
+
+static const char REMOVED[] = "SELECT 1 FROM cron.jobid_seq WHERE is_called AND last_value >= $1::bigint"
+                              " AND NOT EXISTS (SELECT FROM ONLY cron.job WHERE jobid = $1::bigint)"
+                              " AND NOT EXISTS (SELECT FROM ONLY cron.job_run_details WHERE jobid = $1::bigint)";
+
+Status cron_may_copy_removed(Session *s, Str database, int64_t job, bool *out_may)
+{
+    char number[sizeof "-9223372036854775808"];
+    CatObject other;
+    uint64_t rows = 0;
+    bool is_installed = false;
+    TRY(catalog_object_named(&s->cx, &s->view, CAT_DATABASE, 0, database, &other));
+    if (other.oid != 0 && other.oid != s->view.database) {
+        TRY(cron_lock(s, CAT_pg_database, other.oid, LOCK_ROW_EXCLUSIVE));
+        TRY(cron_is_installed(&s->cx, &s->view, other.oid, &is_installed));
+    }
+    (void)snprintf(number, sizeof number, "%" PRId64, job);
+    TRY(is_installed ? session_change_in_database(s, other.oid, REMOVED, (const char *[]){number, ""}, &rows) : ST_OK);
+    *out_may = rows > 0;
+    return ST_OK;
+}
 
 typedef struct Comparison {
     CronWorker *worker;

@@ -8,7 +8,7 @@
  * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
  * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
  * C3  A job has at most one run at a time.
- * C4  No role gets a job by getting a name (cron_name_changed).
+ * C4  No role gets another role's job by getting its name (cron_name_changed).
  * C5  A job that runs in its own database does so also after a rename, and in a copy (names.c, copies.c).
  */
 #ifndef RDB_CONTRIB_CRON_CRON_H
@@ -59,6 +59,8 @@ STATUS cron_name_changed(Session *s, const NameChange *c);
 
 /* Copied jobs that name their original's database get this one. Those for a third database become inactive. */
 STATUS cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err);
+/* For a job that is being restored: has the other database that it names removed a job of this number that never ran? */
+STATUS cron_may_copy_removed(Session *s, Str database, int64_t job, bool *out_may);
 
 /* ---- job_table.c ---- */
 

@@ -12,15 +12,23 @@ enum { ARENA_BYTES = 4096 };
 
 /* ---- the trigger ---- */
 
-static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, const char *column, Str *out)
+static Status place_of(Session *s, const TriggerCall *t, const char *column, Oid type, size_t *out_place)
 {
     for (const CatColumn *c = t->relation->columns; c < t->relation->columns + t->relation->n_columns; c++) {
-        if (!c->dropped && c->type == OID_TEXT && strcmp(c->name, column) == 0) {
-            *out = row[c->attnum - 1].is_null ? STR_LIT("") : strview_str(&row[c->attnum - 1].value.str);
+        if (!c->dropped && c->type == type && strcmp(c->name, column) == 0) {
+            *out_place = (size_t)c->attnum - 1;
             return ST_OK;
         }
     }
     return err_set(&s->error, ST_TRIGGER_PROTOCOL_VIOLATED, "\"%s\" is not a table of jobs", t->relation->name);
+}
+
+static Status text_of(Session *s, const TriggerCall *t, const ExprParam *row, const char *column, Str *out)
+{
+    size_t at = 0;
+    TRY(place_of(s, t, column, OID_TEXT, &at));
+    *out = row[at].is_null ? STR_LIT("") : strview_str(&row[at].value.str);
+    return ST_OK;
 }
 
 /* The statement that has fired the trigger. */
@@ -126,6 +134,32 @@ static Status check_schedule(Session *s, const TriggerCall *t)
     return st;
 }
 
+/* C5, for the copies that cron_detach_copies cannot recognize. */
+static Status pause_doubtful_copy(Session *s, TriggerCall *t)
+{
+    const size_t bytes = t->relation->n_columns * sizeof *t->new_row;
+    size_t id = 0, active = 0;
+    bool may_be_copy = false;
+    Str database = {0};
+    TRY(place_of(s, t, "jobid", OID_INT8, &id));
+    TRY(place_of(s, t, "active", OID_BOOL, &active));
+    TRY(text_of(s, t, t->new_row, "database", &database));
+    TRY(t->new_row[id].is_null ? ST_OK : cron_may_copy_removed(s, database, t->new_row[id].value.i64, &may_be_copy));
+    if (!may_be_copy) {
+        return ST_OK;
+    }
+    ExprParam *row = arena_copy(t->arena, t->new_row, bytes);
+    if (row == NULL) {
+        return ctx_nomem(&s->cx, bytes);
+    }
+    row[active] = (ExprParam){0};
+    t->result = row;
+    session_notice(s, "WARNING", ST_WARNING, "Activate it with cron.alter_job if it is meant to run there.",
+                   "job %lld is inactive, because it may be a copy of one that database \"%.*s\" has removed",
+                   (long long)row[id].value.i64, (int)database.len, database.p);
+    return ST_OK;
+}
+
 /* A change counts as a definition, so that the scheduler hears of its commit. */
 Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
 {
@@ -136,6 +170,9 @@ Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
     TRY(t->new_row != NULL ? check_owner(s, t, t->new_row) : ST_OK);
     TRY(t->new_row != NULL ? check_schedule(s, t) : ST_OK);
     t->result = t->new_row != NULL ? t->new_row : t->old_row;
+    /* The functions of the extension draw new numbers, so only the client's own statement can bring a copy. */
+    const bool is_restored = t->old_row == NULL && t->new_row != NULL && f->restores && !f->parent->in_routine;
+    TRY(is_restored ? pause_doubtful_copy(s, t) : ST_OK);
     session_note_definitions(s);
     return cron_start(s->engine, &s->error);
 }

@@ -8,6 +8,7 @@
 
 #include "catalog/define/template.h"
 #include "catalog/other_database.h"
+#include "catalog/rights/role_rights.h"
 #include "contrib/cron/cron.h"
 #include "session/cluster/distribution.h"
 #include "session/services.h"
@@ -15,6 +16,9 @@
 #include "storage/damage.h"
 
 #define UPDATE_JOBS "UPDATE ONLY cron.job SET "
+#define DISOWN_JOBS UPDATE_JOBS "active = false, username = $2 WHERE username = $1"
+/* In nodename, which nothing else uses, it tells the jobs of a dropped role from those that wait for theirs. */
+#define ROLE_DROPPED "'(role dropped)'"
 
 static Status look_for_extension(void *out_has, Ctx *cx, CatView *v)
 {
@@ -64,14 +68,18 @@ static Status deactivate(Session *s, const CatObject *database, const char *sql,
 static Status follow_role(Session *s, const CatObject *database, const NameChange *c)
 {
     char earlier[CAT_NAME_MAX + sizeof " (before role 4294967295)"];
+    RoleStanding standing;
     TRY(cron_lock(s, CAT_pg_authid, c->oid, LOCK_ACCESS_EXCLUSIVE)); /* waits for jobs that are being written */
     if (c->new_name == NULL) {
-        return deactivate(s, database, UPDATE_JOBS "active = false WHERE username = $1", c->old_name, "",
-                          "of the dropped role");
+        return deactivate(s, database, UPDATE_JOBS "active = false, nodename = " ROLE_DROPPED " WHERE username = $1",
+                          c->old_name, "", "of the dropped role");
     }
     (void)snprintf(earlier, sizeof earlier, "%s (before role %u)", c->new_name, c->oid);
-    TRY(deactivate(s, database, UPDATE_JOBS "active = false, username = $2 WHERE username = $1", c->new_name, earlier,
-                   "of an earlier role with this name"));
+    /* A restore may bring jobs before their role. Earlier releases left no mark, so a protected role takes none. */
+    TRY(catalog_role_standing(&s->cx, &s->view, c->oid, &standing));
+    const bool takes_waiting = c->old_name == NULL && !standing.is_protected;
+    TRY(deactivate(s, database, takes_waiting ? DISOWN_JOBS " AND nodename = " ROLE_DROPPED : DISOWN_JOBS, c->new_name,
+                   earlier, "of an earlier role with this name"));
     return c->old_name != NULL
                ? update(s, database, UPDATE_JOBS "username = $2 WHERE username = $1", c->old_name, c->new_name)
                : ST_OK;

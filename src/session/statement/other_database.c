@@ -5,6 +5,7 @@
 
 #include "catalog/other_database.h"
 #include "session/core.h"
+#include "session/routine/routine_int.h"
 
 enum { PARAMS = 2 };
 
@@ -34,6 +35,7 @@ static Status execute_unrecorded(Change *c, Plan *plan)
         Chunk *chunk = NULL;
         for (ExecAnswer answer = EXEC_OUTPUT; st == ST_OK && answer != EXEC_DONE;) {
             st = exec_next(exec, &chunk, &answer);
+            c->counts.rows += st == ST_OK && answer == EXEC_OUTPUT ? chunk_rows(chunk) : 0;
         }
         c->counts.changed = exec_rows_changed(exec);
         plan_end(s, plan, exec, true);
@@ -48,7 +50,7 @@ static Status plan_and_execute(void *arg, Ctx *cx, CatView *v)
     Change *c = arg;
     Session *s = c->frame->session;
     Plan *plan = NULL;
-    cx->session = c->is_elsewhere ? NULL : s;
+    (void)cx;
     Status st = plan_new(s, c->source->statements[0].tree, c->source->text, types, PARAMS, &plan);
     if (st == ST_OK) {
         st = c->is_elsewhere ? execute_unrecorded(c, plan)
@@ -56,7 +58,32 @@ static Status plan_and_execute(void *arg, Ctx *cx, CatView *v)
         txn_next_command(v->txn);
         plan_drop(s, plan);
     }
-    cx->session = s;
+    return st;
+}
+
+/* What the session has compiled or looked up holds in one database only. */
+static void forget_database(Session *s)
+{
+    s->own->routines.is_stale = true;
+    routines_forget_if_stale(s);
+    source_cache_clear(s);
+    s->own->names_are_old = true;
+    s->own->path_serial++;
+}
+
+static Status change_elsewhere(Change *c, Oid database)
+{
+    Session *s = c->frame->session;
+    const bool was_read_only = s->own->block.read_only;
+    const Oid temp = s->view.temp;
+    frame_confine(c->frame);
+    forget_database(s);
+    s->own->block.read_only = true; /* for routines; execute_unrecorded does not ask */
+    s->view.temp = 0;
+    const Status st = catalog_in_database(&s->cx, &s->view, database, plan_and_execute, c);
+    s->view.temp = temp;
+    s->own->block.read_only = was_read_only;
+    forget_database(s);
     return st;
 }
 
@@ -77,10 +104,11 @@ Status session_change_in_database(Session *s, Oid database, const char *sql, con
     Status st = source_own(s, str_from(sql), &c.source);
     if (st == ST_OK) {
         ASSERT(c.source->n == 1);
-        st = catalog_in_database(&s->cx, &s->view, database, plan_and_execute, &c);
+        st = c.is_elsewhere ? change_elsewhere(&c, database) : plan_and_execute(&c, &s->cx, &s->view);
         source_release(s, c.source);
     }
     TRY(frame_pop(c.frame, st));
-    *out_rows = c.counts.changed;
+    TRY(session_prepare(s));
+    *out_rows = c.counts.changed > 0 ? c.counts.changed : c.counts.rows;
     return ST_OK;
 }

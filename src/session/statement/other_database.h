@@ -7,11 +7,11 @@
 #include "session/session.h"
 
 /*
- * Runs a statement that the engine wrote as a part of a definition, and gives the number of rows that it has changed.
- * Its two parameters are texts. No trigger fires. The caller keeps the database from being dropped.
+ * Runs a statement that the engine wrote as a part of a definition, and gives the number of rows that it has changed,
+ * or of a query found. Its two parameters are texts. No trigger fires. The caller keeps the database from being dropped.
  *
- * A session's routines, counters and events belong to its own database. So in another one the statement can call no
- * routine of a user, and is neither counted nor recorded for change feeds.
+ * A session's counters and events belong to its own database. So in another one the statement is neither counted nor
+ * recorded for change feeds, and the routines of its checks and indexes can only read.
  */
 STATUS session_change_in_database(Session *s, Oid database, const char *sql, const char *const params[2],
                                   uint64_t *out_rows);
