@@ -249,6 +249,7 @@ static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, co
     }
     TRY(expr_row(&b->c.b, fields, item->row_type == 0 ? carried : NULL, n, location, out));
     TRY(expr_of_composite(&b->c.b, *out, type, out));
+    TRY(note_part(b, item, *out));
     const RecordShape shape = {.row = *out, .names = names, .item = item};
     return PUSH(b, &b->shapes, shape);
 }

@@ -51,6 +51,7 @@ create function wipe() returns void security definer language sql as 'delete fro
 revoke all on function wipe from public;
 create schema shop authorization app; set role app;
 create table shop.loot (pin int); create sequence shop.counter;
+create table shop.far (pin int) with (distributed_by = 'pin');
 create function shop.peek() returns int language plpgsql as 'begin return (select pin from public.secret); end';
 create function shop.try(command text) returns bool language plpgsql as $$begin
     if current_database() like 'copy%' then execute command; raise warning 'done: %', command; end if; return true;
@@ -58,13 +59,13 @@ create function shop.try(command text) returns bool language plpgsql as $$begin
 create function shop.pin(int) returns int immutable language plpgsql
     as $$declare p int; begin p := shop.peek(); raise 'undone'; exception when others then return p; end$$;
 """
-ESCAPES = ["insert into shop.loot select pin from public.secret", "insert into shop.loot values (shop.peek())",
+WRITES = ["insert into shop.loot select pin from public.secret", "insert into shop.loot values (shop.peek())",
+          "select shop.peek(); insert into shop.loot values (1)", "delete from public.secret", "select public.wipe()"]
+ESCAPES = ["create table shop.more as select shop.peek()", "insert into shop.far values (shop.peek())",
            "do 'declare p int := shop.peek(); begin insert into shop.loot values (p); end'",
-           "select shop.peek(); insert into shop.loot values (1)", "create table shop.more as select shop.peek()",
            "select setval('shop.counter', shop.peek())", "select set_config('a.b', shop.peek()::text, false)",
            "select pg_notify('c', shop.peek()::text)", "select pg_advisory_lock(shop.peek())",
-           "select lo_create(shop.peek())", "delete from public.secret", "select from pg_authid",
-           "select public.wipe()"]
+           "select lo_create(shop.peek())", "select from pg_authid"]
 numbers = itertools.count()
 
 
@@ -119,11 +120,14 @@ def distributed_tables_restore() -> None:
 
 
 def what_is_read_goes_nowhere() -> None:
-    commands = ["select shop.peek()", *ESCAPES]
+    commands = ["select shop.peek()", *WRITES, *ESCAPES]
     script = "".join(f"create table shop.t{i} (c text check (shop.try(c))); insert into shop.t{i} values ($c${sql}$c$);"
                      for i, sql in enumerate(commands))
     copy, warnings = restored(new_database("original", GREEDY + script))
-    assert [line.split("done: ")[1] for line in warnings.splitlines() if "done: " in line] == commands[:1], warnings
+    done = {line.split("done: ")[1] for line in warnings.splitlines() if "done: " in line}
+    assert done == {commands[0], *WRITES}, warnings
+    assert value(server.connect("postgres", copy), "select (count(*), sum(pin)) from shop.loot") == "(0,)"
+    assert value(server.connect("postgres", copy), "select pin from secret") == "4711"
     assert value(server.connect("app", copy), "select count(*) from shop.t0") == "1"
 
 
@@ -131,12 +135,15 @@ def a_table_that_stores_it_waits_for_the_grant() -> None:
     copy, _ = restored(new_database("original", GREEDY + """
         create table shop.parent (n int, g int generated always as (shop.pin(n)) stored) partition by list (n);
         create table shop.part partition of shop.parent default; insert into shop.part values (1);
+        create type shop.e as enum ('a'); create function shop.n(shop.e) returns int immutable return shop.pin(1);
+        create cast (shop.e as int) with function shop.n as assignment;
+        create table shop.casted (e shop.e, g int generated always as (e) stored); insert into shop.casted values ('a');
         create table shop.indexed as select 1 as n; create index on shop.indexed (shop.pin(n));
         create table shop.spread (n int, g int generated always as (shop.pin(n)) stored) with (distributed_by = 'n');
         insert into shop.spread select generate_series(1, 9); grant select (g) on shop.part to public"""))
     app, root = server.connect("app", copy), server.connect("postgres", copy)
     uses = ["table shop.parent", "copy shop.part to stdout", "table shop.indexed", "table shop.spread",
-            "alter table shop.part add check (g > 0)"]
+            "alter table shop.part add check (g > 0)", "table shop.casted"]
     for step in ("analyze shop.part", "grant select (other) on secret to app",
                  "alter table secret enable row level security; grant select on secret to app"):
         root.query(step)
@@ -145,6 +152,67 @@ def a_table_that_stores_it_waits_for_the_grant() -> None:
     root.query("alter table secret disable row level security")
     assert [sqlstate(app, sql) for sql in uses] == [""] * len(uses)
     assert value(app, "select count(*) from shop.spread where g = 4711") == "9"
+
+
+def checks_that_write_or_read_under_a_policy_restore() -> None:
+    original = new_database("original", """
+        create table known as select 1 as n; alter table known enable row level security;
+        create policy p on known using (n > 0); grant select on known to app;
+        create table seen (n int); grant insert on seen to app; create schema shop authorization app; set role app;
+        create function shop.ok(i int) returns bool language plpgsql as $$begin
+            insert into public.seen values (i); return exists (select from public.known); end$$;
+        create table shop.t (n int check (shop.ok(n)), g int generated always as (2 * n) stored);
+        create index on shop.t (abs(n)); insert into shop.t select generate_series(1, 30)""")
+    for form in (), ("--rows-per-insert=20",):
+        copy, _ = restored(original, *form)
+        assert value(server.connect("app", copy), "select count(g) from shop.t") == "30"
+        assert value(server.connect("postgres", copy), "select count(*) from seen") == "30"
+
+
+def views_mean_the_same_after_a_dump() -> None:
+    queries = [f"with recursive r(n) as (select 1 union all select n from r) cycle n set c to {marks} using p "
+               "select c from r"
+               for marks in ("'Y' default 'N'", "1 default 0.5", "1 default null", "date '2001-02-03' default 'epoch'")]
+    queries += ["select row_to_json(s) from (select 1 as id, 2 as id, 3 as id_1) s",
+                "with w as (select 1 as id, 2 as id) select json_agg(w.*) from w",
+                "select to_json(j) from ((select 1 as id) a cross join (select 2 as id) b) j"]
+    original = new_database("original", "".join(f"create view v{i} as {sql};" for i, sql in enumerate(queries)))
+    c = server.connect("postgres", restored(restored(original)[0])[0])
+    for i, sql in enumerate(queries):
+        assert c.query(f"table v{i}")[0].rows == c.query(sql)[0].rows, sql
+
+
+def dropped_authors_keep_their_own_rights_only() -> None:
+    run = "(text) returns void security definer language plpgsql as 'begin execute $1; end'"
+    original = new_database("original", f"""create role team; create role eve in role team; create role hal;
+        create table granted (a int, b int); insert into granted values (1), (2); grant select (a) on granted to eve;
+        alter table granted enable row level security; create policy p on granted to eve using (a = 1);
+        create table joint (); grant insert on joint to team; create table pay (); alter table pay owner to hal;
+        create function eve{run}; alter function eve owner to eve; create function hal{run};
+        alter function hal owner to hal; create view v as table pay; alter view v owner to eve""")
+    root, c = server.connect(), server.connect("postgres", original)
+    uses = {"select 1 / (sum(a) = 1 is true)::int from granted": "eve", "select b from granted": "", "table pay": "hal",
+            "insert into joint select": "eve", "table pg_authid": "",
+            "select 1 / has_schema_privilege($$public$$, $$create$$)::int": "hal"}
+
+    def check(database: str) -> None:
+        app = server.connect("app", database)
+        for (sql, allowed), author in itertools.product(uses.items(), ("eve", "hal")):
+            refusal = "22012" if "has_schema" in sql else "42501"
+            assert sqlstate(app, f"select {author}('{sql}')") == ("" if author == allowed else refusal), (author, sql)
+    c.query(f"alter database {original} owner to hal; reassign owned by eve, hal to postgres; drop owned by eve")
+    root.query("drop role eve, hal; create role eve superuser; create role hal in role team")
+    check(original)
+    assert sqlstate(c, "table v") == "42501"
+    c.query("create or replace view v as table pay; table v")
+    file, copy = f"{server.folder}/dump", new_database("copy")
+    tool("pg_dump", original, "-f", file)
+    stand_ins = value(root, "select string_agg(quote_ident(rolname), ',') from pg_roles where rolname ~ 'former role'")
+    c.query(f"drop owned by {stand_ins}; drop role {stand_ins}")
+    assert sqlstate(c, "select eve('table pay')") == "42501"
+    tool("psql", copy, "-Xv", "ON_ERROR_STOP=1", "-f", file)
+    uses["insert into joint select"] = ""  # only pg_dumpall has memberships
+    check(copy)
 
 
 def only_a_superusers_load_borrows() -> None:
@@ -163,4 +231,6 @@ def only_a_superusers_load_borrows() -> None:
 with Server(sys.argv[1], "--set", "debug_groups=2") as server:
     server.connect().query("create user app")
     tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
-            a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows)
+            a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows,
+            checks_that_write_or_read_under_a_policy_restore, views_mean_the_same_after_a_dump,
+            dropped_authors_keep_their_own_rights_only)

@@ -238,6 +238,9 @@ static const char *own_name(const Text *t, const RangeItem *item, uint32_t i)
 static Status name_columns(const Text *t, const Using *u, const RangeItem *item, U64Map *taken, const char **names,
                            bool *out_changed)
 {
+    const bool has_whole_row = note_find(t->b->notes, item) != NULL; /* which shows the names */
+    const bool keeps_names = item->rel == NULL && (t->form->stored || (has_whole_row && text_is_for_dump(t)));
+    const char *mark = keeps_names ? REPEATED_MARK : "_";
     for (unsigned pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; pass == 1 && i < u->names.n; i++) {
             TRY(take_as_is(t, taken, u->names.v[i]));
@@ -249,7 +252,6 @@ static Status name_columns(const Text *t, const Using *u, const RangeItem *item,
             if ((merged != NULL) != (pass == 0)) {
                 continue;
             }
-            const char *mark = t->form->stored && item->rel == NULL ? REPEATED_MARK : "_";
             TRY(take_name(t, taken, merged != NULL ? merged : own, mark, &names[i]));
             *out_changed |= strcmp(names[i], own) != 0;
         }

@@ -696,6 +696,12 @@ static Status put_literal_type(Text *t, ValueType type)
     return ST_OK;
 }
 
+static bool is_shown_with_cast(const Expr *e)
+{
+    return e->kind != EXPR_CONST || e->u.value == NULL ||
+           !(e->type.oid == OID_BOOL || (e->type.oid == OID_INT4 && e->u.value->i32 >= 0));
+}
+
 /* The grammar takes no cast here, but a string behind the name of its type. */
 static Status put_mark(Text *t, const Expr *e)
 {
@@ -704,7 +710,7 @@ static Status put_mark(Text *t, const Expr *e)
     while (constant->kind != EXPR_CONST && constant->kind != EXPR_ARRAY) {
         constant = constant->args[0];
     }
-    if (!t->form->stored && !t->b->notes->is_change && is_built_in) {
+    if (!t->form->stored && !t->b->notes->is_change && is_built_in && !(text_is_for_dump(t) && is_shown_with_cast(e))) {
         return text_expr(t, e, EXPR_IS_CONDITION);
     }
     TRY(constant->kind == EXPR_ARRAY ? expr_fold_now(&t->b->c.b, t->b->c.facts, constant, &constant) : ST_OK);

@@ -103,4 +103,11 @@ STATUS text_query(Text *t, const AstSelectStmt *q, const CatRelation *view, bool
  */
 STATUS text_wrapped(Text *t, Status (*put)(Text *t, const void *item), const void *item, bool first, bool *io_lines);
 
+/* pg_dump empties the search path. It gets a text that restores, also where PostgreSQL shows one that does not. */
+static inline bool text_is_for_dump(const Text *t)
+{
+    const CatView *view = t->b->c.view;
+    return view != NULL && view->n_path == 1;
+}
+
 #endif

@@ -426,7 +426,8 @@ static Status may_use(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want,
     if (st == ST_OK && missing != 0 && uses != NULL) {
         st = ask_columns(cx, v, rel, uses, &missing);
     }
-    if (st == ST_OK && missing == ACL_SELECT && uses != NULL) {
+    const AclMode lendable = ACL_SELECT | ACL_INSERT | ACL_UPDATE | ACL_DELETE; /* the lender lets no change stay */
+    if (st == ST_OK && missing != 0 && (missing & ~lendable) == 0 && uses != NULL) {
         st = borrow_columns(cx, v, rel, uses, &missing);
     }
     if (st == ST_OK && (any ? allowed == 0 : missing != 0)) {

@@ -12,6 +12,7 @@
 #include "session/access/authors.h"
 #include "session/core.h"
 #include "session/reuse.h"
+#include "types/user_fn.h"
 
 /* Every dump begins with this SET. A default does not count, because the owner of the database can set one. */
 bool restoring_is_on(const Session *s)
@@ -60,8 +61,40 @@ Status restoring_enter_definer(Session *s, Oid owner)
     return ST_OK;
 }
 
+static char call_mark; /* its address marks the frames of restoring_call */
+
+static bool is_within_call(const Frame *f)
+{
+    while (f != NULL && f->options.describe_arg != &call_mark) {
+        f = f->parent;
+    }
+    return f != NULL;
+}
+
+Status restoring_call(Session *s, Status (*work)(void *arg), void *arg)
+{
+    Frame *frame = NULL;
+    if (s->own->participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
+        return work(arg);
+    }
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .describe_arg = &call_mark},
+                   &frame));
+    const Status st = work(arg);
+    return frame_pop(frame, st == ST_OK && s->sys.holds_loan ? frame_undo(frame) : st);
+}
+
+/* Would a statement of the frame leave nothing behind? The code of a table in another group knows of no loan. */
+static bool leaves_nothing(const Frame *f, const LogicalStatement *l)
+{
+    bool is_undone = !l->read_only && is_within_call(f);
+    for (uint32_t i = 0; is_undone && i < l->n_relations; i++) {
+        is_undone = l->relations[i]->placement == NULL;
+    }
+    return l->read_only || is_undone;
+}
+
 /* Code that has borrowed in another group calls back to the coordinator, which has not heard of the loan. */
-Status restoring_admit_plan(Session *s, bool is_read_only)
+Status restoring_admit_plan(Session *s, const LogicalStatement *l)
 {
     if (!s->sys.holds_loan && runs_code_of_table(s)) {
         CatRelation *rel = NULL;
@@ -69,14 +102,15 @@ Status restoring_admit_plan(Session *s, bool is_read_only)
         confine(s, rel->placement != NULL);
         catalog_release(rel);
     }
-    return is_read_only ? ST_OK : restoring_refuse(s, "a change of rows");
+    return leaves_nothing(s->own->frame, l) ? ST_OK : restoring_refuse(s, "a change of rows");
 }
 
 static bool is_within_write(const Session *s)
 {
     for (const Frame *f = s->own->frame; f->in_routine; f = f->parent) {
         const Plan *plan = f->portal != NULL ? f->portal->plan : f->plan;
-        if ((f->portal != NULL && f->portal->kind != PORTAL_PLANNED) || (plan != NULL && !plan->logical->read_only)) {
+        if ((f->portal != NULL && f->portal->kind != PORTAL_PLANNED) ||
+            (plan != NULL && !leaves_nothing(f, plan->logical))) {
             return true;
         }
     }
@@ -93,16 +127,55 @@ typedef struct Family {
     bool stores_results;
 } Family;
 
-static bool stores_results(const CatRelation *rel, bool routes)
+/* An immutable expression reads nothing if it names only columns and built-in objects, on which nothing depends. */
+static Status note_generated(Family *f, Oid expression)
 {
-    bool stores = routes && rel->partitioning != NULL && partition_routing_key(rel->partitioning)->computed != NULL;
+    Session *s = f->session;
+    CatDependency *on = NULL;
+    uint32_t n = 0;
+    TRY(catalog_dependencies(&s->cx, &s->view, (CatAddress){cat_table_defs[CAT_pg_attrdef].oid, expression, 0}, &on,
+                             &n));
+    for (uint32_t i = 0; i < n; i++) {
+        f->stores_results |= on[i].object.class_id != cat_table_defs[CAT_pg_class].oid;
+    }
+    return ST_OK;
+}
+
+static ExprVisit note_call(void *arg, const Expr *e)
+{
+    Family *f = arg;
+    const bool calls =
+        e->kind == EXPR_CALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF || e->kind == EXPR_ANY_ALL;
+    f->stores_results |= calls && user_fn(e->u.call->call.fn) != NULL;
+    return f->stores_results ? EXPR_STOP : EXPR_DESCEND;
+}
+
+/* An index that is being built has no dependencies yet. */
+static Status note_key(Family *f, const CatIndex *key)
+{
+    for (uint32_t i = 0; key->computed != NULL && i <= key->n_keys; i++) {
+        const Expr *e = i < key->n_keys ? key->computed->keys[i] : key->computed->predicate;
+        TRY(e != NULL ? expr_walk(e, note_call, f, &f->session->error) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status note_stored_results(Family *f, const CatRelation *rel, bool routes)
+{
+    Session *s = f->session;
+    TRY(routes && rel->partitioning != NULL ? note_key(f, partition_routing_key(rel->partitioning)) : ST_OK);
     for (uint16_t i = 0; i < rel->n_columns; i++) {
-        stores |= !rel->columns[i].dropped && rel->columns[i].generated != '\0';
+        const HeapValue key[] = {cat_oid(rel->oid), cat_int2(rel->columns[i].attnum)};
+        CatRow row = {0};
+        if (rel->columns[i].generated != '\0') {
+            TRY(cat_find_one(&s->cx, &s->view, pg_attrdef_adrelid_adnum_index, key, ARRAY_LEN(key), &row));
+        }
+        TRY(row.values != NULL ? note_generated(f, cat_get_oid(&row.values[pg_attrdef_oid])) : ST_OK);
     }
     for (uint16_t i = 0; i < rel->n_indexes; i++) {
-        stores |= rel->indexes[i].computed != NULL;
+        TRY(note_key(f, &rel->indexes[i]));
     }
-    return stores;
+    return ST_OK;
 }
 
 /* Adds the table, and then all above it or all below it. */
@@ -115,11 +188,12 @@ static Status gather(Family *f, bool upwards)
         CatRelation *rel = NULL;
         TRY(catalog_relation(&s->cx, &s->view, f->tables.v[next], &rel));
         const uint32_t n = upwards ? rel->n_parents : rel->partitioning != NULL ? rel->n_children : 0;
-        f->stores_results |= stores_results(rel, !upwards);
+        const Status st = note_stored_results(f, rel, !upwards);
         for (uint32_t i = 0; is_noted && i < n; i++) {
             is_noted = VEC_PUSH(&f->tables, upwards ? rel->parents[i] : rel->children[i]);
         }
         catalog_release(rel);
+        TRY(st);
     }
     return is_noted ? ST_OK : ctx_nomem(&s->cx, f->tables.n * sizeof(Oid));
 }

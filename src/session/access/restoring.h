@@ -7,10 +7,10 @@
  * its table, and so reaches the other groups of a cluster.
  *
  * Invariants
- *  L1  Only a load borrows, and only to read user objects that pg_readonly reads and that have no grants yet.
- *  L2  From the first loan to the end of the load, code writes nothing, notifies nobody and leaves no setting
- *      (SysSession.holds_loan). No code borrows within a statement of its own that writes.
- *  L3  A loan is recorded before the code reads, if the table stores what code computes.
+ *  L1  Only a load borrows, and only user objects that pg_readonly reads and that have no grants yet.
+ *  L2  From the first loan to the end of the load, code keeps no change of rows, notifies nobody and leaves no setting
+ *      (SysSession.holds_loan). No code borrows within a statement of its own whose changes would stay.
+ *  L3  A loan is recorded before the code reads, if the table stores what a user's code computes.
  *  L4  No plan of a load that has borrowed is used after it.
  */
 #ifndef RDB_SESSION_ACCESS_RESTORING_H
@@ -27,7 +27,9 @@ void restoring_follow_settings(Session *s);
 /* 42501 if L2 forbids the running code to do `what`. */
 STATUS restoring_refuse(Session *s, const char *what);
 /* The same before a plan starts during a load. */
-STATUS restoring_admit_plan(Session *s, bool is_read_only);
+STATUS restoring_admit_plan(Session *s, const LogicalStatement *l);
+/* Runs a volatile routine during a load, and rolls its changes of rows back if L2 has begun by its end. */
+STATUS restoring_call(Session *s, Status (*work)(void *arg), void *arg);
 /* Before a SECURITY DEFINER routine runs during a load. The dump may yet revoke a protected role's, so L2 begins. */
 STATUS restoring_enter_definer(Session *s, Oid owner);
 

@@ -94,7 +94,8 @@ static Status with_former_rights(void *arg)
     const CachedRoutine *r = c->cached;
     const Oid outer = s->view.former_owner, author = r->routine.owner;
     set_former_owner(s, r->is_kept && (r->is_definer || s->own->frame->is_lowered || outer == author) ? author : 0);
-    const Status st = as_declared(arg);
+    const bool may_write_in_load = s->own->loaded_table != 0 && r->routine.volatility == 'v';
+    const Status st = UNLIKELY(may_write_in_load) ? restoring_call(s, as_declared, arg) : as_declared(arg);
     set_former_owner(s, outer);
     return st;
 }

@@ -330,7 +330,7 @@ static Status check_loans_of_group(Session *s, const LogicalStatement *l)
 
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
 {
-    TRY(UNLIKELY(s->own->loaded_table != 0) ? restoring_admit_plan(s, p->logical->read_only) : ST_OK);
+    TRY(UNLIKELY(s->own->loaded_table != 0) ? restoring_admit_plan(s, p->logical) : ST_OK);
     TRY(UNLIKELY(s->own->participant != NULL) && !s->superuser ? check_loans_of_group(s, p->logical) : ST_OK);
     Exec *e = wake(s, p);
     plan_env(p, env);
