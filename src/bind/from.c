@@ -311,7 +311,7 @@ typedef struct Functions {
     RangeItem *item;
     ColumnVec columns;    /* of the operator */
     RangeColumnVec shown; /* of the item: the same, or the fields of records */
-    bool has_fields, has_collations;
+    bool has_fields;
     Rows source; /* root is NULL unless the only call names a source */
     BIND_VEC(uint32_t) widths;
 } Functions;
@@ -545,7 +545,6 @@ static Status collate_member(Binder *b, Functions *f, const AstList *defs)
         if (def->collation == NULL) {
             continue;
         }
-        f->has_collations = true;
         TRY(bind_collate(b, def->collation, plain, shown));
         TRY(bind_collations(b, *shown));
         TRY(b->notes != NULL ? expr_column(&b->c.b, plain->u.column, &(*shown)->type, -1, shown) : ST_OK);
@@ -571,15 +570,23 @@ static Status project_fields(Binder *b, Scope *s, RangeItem *item, Logical **io)
     return ST_OK;
 }
 
-/* The item gets the columns of an inlined function's query, under the names that it has. */
-static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem *item)
+/* The item gets the columns of an inlined function's query, under the names and collations that it has. */
+static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem *item, Logical **io)
 {
+    bool is_collated = false;
     ASSERT(rows->n == item->n_columns);
     for (uint32_t i = 0; i < rows->n; i++) {
         const LogicalColumn *c = &rows->columns[i];
         b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = item, .name = item->columns[i].name};
-        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &item->columns[i].expr));
+        const Expr **shown = &item->columns[i].expr, *declared = *shown;
+        TRY(bind_collations(b, declared));
+        TRY(expr_column(&b->c.b, c->id, &c->type, -1, shown));
+        if (c->type.collation != declared->type.collation) {
+            TRY(expr_collate_as(&b->c.b, *shown, &declared->type, shown));
+            is_collated = true;
+        }
     }
+    TRY(is_collated ? project_fields(b, s, item, io) : ST_OK);
     return scope_add(b, s, item);
 }
 
@@ -619,11 +626,11 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
     TRY(bind_alias(b, item, r->alias, -1));
     Rows inlined = {0};
-    TRY(f.calls.n == 1 && !r->ordinality && !f.has_collations ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
+    TRY(f.calls.n == 1 && !r->ordinality ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
     if (inlined.root != NULL) {
         *out_item = item;
         *out = inlined.root;
-        return inlined_function(b, s, &inlined, item);
+        return inlined_function(b, s, &inlined, item, out);
     }
     l->columns = (LogicalColumns){f.columns.v, f.columns.n};
     l->u.functions = (LogicalFunctions){

@@ -7,6 +7,7 @@
  * an index uses is never inlined, because queries must look like the index's key. Nor is one that would run with other rights
  * than the statement (authors.h), unless its body is immutable.
  */
+#include "bind/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "os/thread.h"
@@ -257,6 +258,32 @@ static const Expr *argument_of(void *arg, const Expr *column)
     return column->u.column - u->first < u->n ? u->args[column->u.column - u->first] : NULL;
 }
 
+/* Clears *io if `e` has another collation than a value of the declared type has. */
+static Status keeps_collation(Binder *b, const Expr *e, const ValueType *declared, bool *io)
+{
+    const Expr *plain = NULL;
+    if (declared->collation == 0) {
+        return ST_OK;
+    }
+    TRY(expr_const_null(&b->c.b, declared, &plain));
+    TRY(bind_collations(b, plain));
+    TRY(bind_collations(b, e));
+    *io &= e->derivation == plain->derivation && e->type.collator == plain->type.collator;
+    return ST_OK;
+}
+
+/* A call's result takes the collation of its arguments, and never that of the body. */
+static Status substitute(Binder *b, const UserFn *u, const Expr *body, Uses *uses, const Expr **out)
+{
+    bool may = true;
+    TRY(keeps_collation(b, body, &u->result, &may));
+    for (uint32_t i = 0; i < uses->n; i++) {
+        TRY(keeps_collation(b, uses->args[i], &u->args[i].type, &may));
+    }
+    *out = NULL;
+    return may ? expr_substitute(&b->c.b, body, argument_of, uses, out) : ST_OK;
+}
+
 /* *out stays NULL if the expression has joined a function to its query level. */
 static Status bind_value(Binder *b, const UserFn *u, AstNode *node, const Expr *const *stand_ins, const Expr **out)
 {
@@ -306,7 +333,7 @@ static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool t
         return ST_OK;
     }
     *out = e;
-    return to_judge ? ST_OK : expr_substitute(&b->c.b, e, argument_of, &uses, out);
+    return to_judge ? ST_OK : substitute(b, u, e, &uses, out);
 }
 
 Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out)
