@@ -58,6 +58,8 @@ def guards(q: Queries) -> str:
     # A subquery runs too early in a window's argument and in a view of shards (docs/reference/KNOWN_FAULTS.md).
     plain = "x.id" if "select" in risk else risk
     view = f"(select x.*, {plain if table.placement == 'distributed' else risk} risk from {rows}) x"
+    is_late = table.placement == "distributed" and "in (select" in guard  # a known fault too
+    united = view if is_late else f"(select * from {view} union all select * from {view}) x"
     good = f"(select x.id from {rows} where {guard} offset 0) y"
     columns = "id, k, g, b, h, m, j"
     return dice.deal(
@@ -78,7 +80,7 @@ def guards(q: Queries) -> str:
         f"with w as (select x.*, {risk} risk from {rows}) select risk from w x where {guard}",
         f"select y.id, risk from {good} {dice.maybe(.5, 'left ')}join {view} on x.id = y.id",
         f"select y.id, (select max(risk) from {view} where x.id = y.id) from {good}",
-        f"select risk from (select * from {view} union all select * from {view}) x where {guard}",
+        f"select risk from {united} where {guard}",
         f"select total from (select {columns}, sum({risk}) total from {rows} "
         f"group by {columns}) x where {guard}",
         f"select x.id, first_value({plain}) over (order by ({guard}) is not true, x.id) from {rows}",

@@ -156,8 +156,13 @@ class Pair:
             f"select id, (select count(*) from {y} y where y.a is not distinct from x.b) from {x} x",
             f"with v as materialized (table {y}) select id, (with w as materialized (select * from v where a = x.b) "
             f"select sum(id) from w) from {x} x",
-            f"with recursive w as (select b from {x} where id < 4 union select y.b from w join {y} y on y.a = w.b) "
-            "select count(*) from w")
+            f"select x.id, q.a is null from {x} x left join lateral (select x.a from {y} y where y.a = x.b and y.id < 9"
+            f"{dice.maybe(.7, ' offset 0', ' limit 1')}) q on true")
+        if self.type.hashes:
+            last = dice.deal("recursions", "w", "(select distinct * from w)",
+                             "(with v as materialized (table w) table v)")
+            yield (f"with recursive w as (select b from {x} where id < 9 union "
+                   f"select y.b from {last} w join {y} y on y.a = w.b) select count(*) from w")
 
     def groups(self, x: str, y: str) -> Iterator[str]:
         dice, by = self.dice, "a" + self.dice.direction()
