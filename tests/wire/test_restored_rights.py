@@ -215,6 +215,29 @@ def dropped_authors_keep_their_own_rights_only() -> None:
     check(copy)
 
 
+def a_label_lends_no_other_role() -> None:
+    who = "() returns name security definer language sql as 'select current_user'"
+    c = server.connect("postgres", new_database("live", f"""create role fay; create role crew role fay;
+        create function one{who}; create function two{who}; alter function one owner to fay;
+        alter function two owner to fay"""))
+    labels = "security label for author on function one is '{}'; security label for author on function two is '{}'"
+    c.query(f"set role fay; {labels.format('app', 'crew')}; reset role; alter role fay replication")
+    assert value(c, "select (one(), two())") == "(pg_former_owner,crew)"
+    c.query("begin;" + labels.format("x" * 62 + "a", "x" * 62 + "b"))
+    assert value(c, "select one() <> two()") == "t"
+    c.query("rollback")
+
+
+def kept_code_alters_its_tables_in_all_groups() -> None:
+    c = server.connect("postgres", new_database("live", """create role gus; grant create on schema public to gus;
+        set role gus; create table near (n int); create table far (n int) with (distributed_by = 'n');
+        create function run(text) returns void security definer language plpgsql as 'begin execute $1; end';
+        reset role; reassign owned by gus to postgres"""))
+    for sql in "alter table near add m int", "alter table far add m int", "create index on far (m)", "truncate far":
+        assert sqlstate(c, f"select run('{sql}')") == "", sql
+        assert sqlstate(c, f"set local role gus; {sql}") == "42501", sql
+
+
 def only_a_superusers_load_borrows() -> None:
     database = new_database("live", GREEDY + """
         create table shop.t (n int check (shop.peek() > 0), d int default shop.peek())""")
@@ -233,4 +256,5 @@ with Server(sys.argv[1], "--set", "debug_groups=2") as server:
     tap.run(every_form_of_a_dump_restores, distributed_tables_restore, what_is_read_goes_nowhere,
             a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows,
             checks_that_write_or_read_under_a_policy_restore, views_mean_the_same_after_a_dump,
-            dropped_authors_keep_their_own_rights_only)
+            dropped_authors_keep_their_own_rights_only, a_label_lends_no_other_role,
+            kept_code_alters_its_tables_in_all_groups)

@@ -7,6 +7,7 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/role/gains.h"
+#include "ddl/role/role_int.h"
 #include "ddl/role/stand_in.h"
 #include "ddl/routine/routine_ddl.h"
 
@@ -192,15 +193,26 @@ static Status may_label(Ddl *d, const AstSecLabelStmt *q, CatAddress object)
                : ST_OK;
 }
 
-/* Only a superuser makes a protected role an author, or has a stand-in created. For others pg_former_owner stands in. */
+/* A lower owner's label counts as soon as that owner becomes protected, so it must name no role that is out of its reach. */
+static Status may_name(Ddl *d, Oid role, bool *out_may)
+{
+    bool is_barred = false;
+    TRY(is_protected(d, role, &is_barred));
+    TRY(session_has_role(d->s, role, out_may));
+    TRY(*out_may ? ST_OK : role_may_manage(d, role, out_may));
+    *out_may &= !is_barred;
+    return ST_OK;
+}
+
+/* Only a superuser makes any role an author, or has a stand-in created. For others pg_former_owner stands in. */
 static Status labelled_role(Ddl *d, Str name, Oid *out_role)
 {
     CatObject role;
-    bool is_barred = !d->s->superuser;
+    bool may = d->s->superuser;
     TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, name, &role));
-    TRY(role.oid == 0 && !is_barred ? stand_in_for_name(d, name.p, &role) : ST_OK);
-    TRY(role.oid != 0 && is_barred ? is_protected(d, role.oid, &is_barred) : ST_OK);
-    *out_role = is_barred ? ROLE_FORMER_OWNER : role.oid;
+    TRY(role.oid == 0 && may ? stand_in_for_name(d, name.p, &role) : ST_OK);
+    TRY(role.oid != 0 && !may ? may_name(d, role.oid, &may) : ST_OK);
+    *out_role = may ? role.oid : ROLE_FORMER_OWNER;
     return ST_OK;
 }
 

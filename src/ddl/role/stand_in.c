@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/rng.h"
 #include "catalog/define/template.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/named_key.h"
@@ -43,9 +44,14 @@ static Status find_or_create(Ddl *d, const char *name, Oid oid, CatObject *out_r
     return catalog_object(d->cx, d->v, CAT_ROLE, oid, out_role);
 }
 
+/* The OID is not known. A hash takes its place, to keep long names apart that are cut to the same beginning. */
 Status stand_in_for_name(Ddl *d, const char *name, CatObject *out_role)
 {
-    return find_or_create(d, name, 0, out_role);
+    uint64_t hash = 0;
+    for (const char *c = name; *c != '\0'; c++) {
+        hash = mix64(hash + (uint8_t)*c);
+    }
+    return find_or_create(d, name, (Oid)hash, out_role);
 }
 
 /* Kept code cannot use SET ROLE, so only the memberships whose privileges are inherited count. */

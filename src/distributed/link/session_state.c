@@ -18,6 +18,7 @@ enum {
     CONTEXT_CATALOG_PATH = 1u << 2,
     CONTEXT_DEFINES = 1u << 3,
     CONTEXT_WITHOUT_TRIGGERS = 1u << 4,
+    CONTEXT_FORMER_OWNER = 1u << 5, /* an OID ends the step; no code is kept before all nodes have FEATURE_AUTHORS */
 };
 
 /* The coordinator enforces these, and a participant has these values. */
@@ -126,7 +127,8 @@ void session_state_put_context(const Session *s, StrBuf *out)
     const unsigned flags = (block_is_read_only(s) ? CONTEXT_READ_ONLY : 0u) | (f->confined ? CONTEXT_CONFINED : 0u) |
                            (s->view.path != s->own->path.v ? CONTEXT_CATALOG_PATH : 0u) |
                            (f->defines && f->options.refreshed == 0 ? CONTEXT_DEFINES : 0u) |
-                           (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u);
+                           (f->options.without_triggers ? CONTEXT_WITHOUT_TRIGGERS : 0u) |
+                           (s->view.former_owner != 0 ? CONTEXT_FORMER_OWNER : 0u);
     wire_put_u8(out, STEP_CONTEXT);
     wire_put_u8(out, flags);
     wire_put_u32(out, s->session_role);
@@ -136,6 +138,9 @@ void session_state_put_context(const Session *s, StrBuf *out)
     wire_put_u64(out, (uint64_t)s->facts.statement_us);
     wire_put_u32(out, (uint32_t)(s->own->lock_timeout_us / 1000));
     wire_put_u32(out, s->view.txn != NULL ? txn_last_command(s->view.txn) : 0);
+    if ((flags & CONTEXT_FORMER_OWNER) != 0) {
+        wire_put_u32(out, s->view.former_owner);
+    }
 }
 
 /* ---- the participant's side ---- */
@@ -190,6 +195,16 @@ Status session_state_take_settings(Session *s, WireReader *r)
     return take_list(s, r, take_setting);
 }
 
+/* A request within a callback leaves it alone, because the code that has called back goes on afterwards. */
+static void take_former_owner(Session *s, Oid role)
+{
+    if (s->view.former_owner != role && s->own->frame->parent == NULL) {
+        s->view.former_owner = role;
+        s->own->names_are_old = true;
+        s->own->rights_serial++;
+    }
+}
+
 Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_applied)
 {
     const unsigned flags = wire_take_u8(r);
@@ -206,7 +221,9 @@ Status session_state_take_context(Session *s, WireReader *r, AppliedState *out_a
     i.statement_us = (int64_t)wire_take_u64(r);
     i.lock_timeout_us = (int64_t)wire_take_u32(r) * 1000;
     i.last_command = wire_take_u32(r);
+    const Oid former_owner = (flags & CONTEXT_FORMER_OWNER) != 0 ? wire_take_u32(r) : 0;
     TRY(wire_check(&s->cx, r, i.session_role != 0 && i.role != 0 && i.transaction_us >= 0 && i.statement_us >= 0));
+    take_former_owner(s, former_owner);
     *out_applied = i;
     return ST_OK;
 }
