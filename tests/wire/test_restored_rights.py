@@ -238,6 +238,14 @@ def kept_code_alters_its_tables_in_all_groups() -> None:
         assert sqlstate(c, f"set local role gus; {sql}") == "42501", sql
 
 
+def a_stand_in_holds_no_grantor_back() -> None:
+    c = server.connect("postgres", new_database("live", """create role ida; create role jon; create table t ();
+        grant select on t to jon with grant option; set role jon; grant select on t to ida; reset role;
+        create function n() returns bigint security definer return (select count(*) from t);
+        alter function n owner to ida; reassign owned by ida to postgres; drop owned by ida; drop role ida"""))
+    assert sqlstate(c, "revoke select on t from jon; drop role jon; select n()") == ""
+
+
 def only_a_superusers_load_borrows() -> None:
     database = new_database("live", GREEDY + """
         create table shop.t (n int check (shop.peek() > 0), d int default shop.peek())""")
@@ -257,4 +265,4 @@ with Server(sys.argv[1], "--set", "debug_groups=2") as server:
             a_table_that_stores_it_waits_for_the_grant, only_a_superusers_load_borrows,
             checks_that_write_or_read_under_a_policy_restore, views_mean_the_same_after_a_dump,
             dropped_authors_keep_their_own_rights_only, a_label_lends_no_other_role,
-            kept_code_alters_its_tables_in_all_groups)
+            kept_code_alters_its_tables_in_all_groups, a_stand_in_holds_no_grantor_back)

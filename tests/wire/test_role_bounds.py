@@ -86,12 +86,15 @@ def only_an_owner_undoes_past_triggers():
 
 
 def others_undo_what_the_triggers_would_let_them_do() -> None:
-    root.query("""create table notes (id int primary key, n int, doc json, at timestamptz) with (history = '1 h');
+    root.query("""create table notes (id int primary key, n int, doc json, at timestamptz, plain timestamp(0))
+            with (history = '1 h');
         create table trail (id serial primary key) with (history = '1 h'); create table alarms ();
         insert into notes values (1, 1, '{}', '2001-01-01'), (2, 2, null, null)""")
     app, state = server.connect("app"), "select *, (select count(*) from trail) from notes order by id"
     before = rows(root, state)
     for when, body, wanted in (("before", "new.at = now(); notify c", ""), ("after", "insert into trail select", ""),
+                               ("before", "new.at = clock_timestamp(); new.plain = now()", ""),
+                               ("before", "new.at = 'epoch'", "42501"), ("before", "new.plain = 'epoch'", "42501"),
                                ("before", "new.n = 7", "42501"), ("before", "return null", "42501"),
                                ("after", "raise 'no'", "42501"), ("after", "insert into alarms select", "42501")):
         [[xid]] = rows(app, """update notes set n = 5 where id = 1; delete from notes where id = 2;

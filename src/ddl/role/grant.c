@@ -528,7 +528,7 @@ STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Oid heir, Acl *io, bool *out
     for (uint32_t i = 0; owner != role && i < io->n;) {
         AclItem item = io->items[i++];
         if (item.grantee == role || item.grantor == role) {
-            const AclItem inherited = {heir, item.grantor, item.granted, 0};
+            const AclItem inherited = {heir, owner, item.granted, 0}; /* so the grantor can lose its option */
             TRY(heir != 0 && item.grantor != role ? acl_give(d->cx, d->v, owner, &inherited, io) : ST_OK);
             item.granted = item.grantable = (1u << ACL_BITS) - 1;
             TRY(acl_take(d->cx, d->v, owner, &item, true, io));

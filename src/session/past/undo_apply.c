@@ -136,6 +136,18 @@ static Status put_step(Applying *a, const UndoStep *step)
     return step->found == NULL ? put_insert(a, t, restored) : put_update(a, t, found, restored);
 }
 
+/* The time of the transaction or the statement, which the column may have rounded to seconds. `zone` converts a time. */
+static void put_or_current(Applying *a, const CatColumn *c, const char *zone)
+{
+    static const char *const spans[][2] = {{"now", "now"}, {"statement_timestamp", "clock_timestamp"}};
+    for (size_t i = 0; i < ARRAY_LEN(spans); i++) {
+        strbuf_puts(&a->sql, " OR ");
+        catalog_quote(str_from(c->name), &a->sql);
+        strbuf_printf(&a->sql, " BETWEEN (%s()%s) - interval '1s' AND (%s()%s) + interval '1s'", spans[i][0], zone,
+                      spans[i][1], zone);
+    }
+}
+
 /* Finds the row if it has the restored values. A trigger may have put the time of the change into it. */
 static Status put_comparison(Applying *a, const UndoTable *t, const HeapValue *restored)
 {
@@ -144,12 +156,19 @@ static Status put_comparison(Applying *a, const UndoTable *t, const HeapValue *r
     TRY(put_table(a, "SELECT FROM", t, true));
     put_where(a, t, restored);
     for (const CatColumn *c = t->rel->columns; c < t->rel->columns + t->rel->n_columns; c++) {
-        if (is_written(c) && c->value_type.oid != OID_TIMESTAMP && c->value_type.oid != OID_TIMESTAMPTZ) {
-            strbuf_puts(&a->sql, " AND ROW(");
+        if (is_written(c)) {
+            strbuf_puts(&a->sql, " AND (ROW(");
             catalog_quote(str_from(c->name), &a->sql);
             strbuf_puts(&a->sql, ")::text = ROW(");
             put_parameter(a, c, restored);
             strbuf_puts(&a->sql, ")::text");
+            if (c->value_type.oid == OID_TIMESTAMPTZ) {
+                put_or_current(a, c, "");
+            } else if (c->value_type.oid == OID_TIMESTAMP) {
+                put_or_current(a, c, "::timestamp");
+                put_or_current(a, c, " AT TIME ZONE 'UTC'");
+            }
+            strbuf_puts(&a->sql, ")");
         }
     }
     return ST_OK;
