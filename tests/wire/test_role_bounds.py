@@ -14,7 +14,6 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 import web  # noqa: E402
-from cluster import wait_until  # noqa: E402
 from protocols import sqlstate  # noqa: E402
 from server import Server, free_port  # noqa: E402
 
@@ -41,14 +40,20 @@ def a_role_has_a_limited_number_of_tokens():
     root.query("create user greedy")
     c = server.connect("greedy")
     one = "select rustdb_create_token('greedy', '1 h')"
-    c.query(one + " from generate_series(1, 1001)")
-    root.query("alter system set role_max_tokens = 1001")
-    root.query("select pg_reload_conf()")
-    wait_until(lambda: c.query("show role_max_tokens")[0].rows[0][0] == b"1001", "the reload")
+    c.query(one + " from generate_series(1, 1000)")
     assert sqlstate(c, one) == "54000"
     assert web.request(server, "POST", "/login", user="greedy").status == 200
     c.query("select rustdb_revoke_token(id) from (select id from rustdb_tokens limit 2) t")
     assert sqlstate(c, one) == ""
+
+
+def only_a_new_directory_limits_tokens_unasked():
+    with Server(PROGRAM) as own:
+        own.stop()
+        pathlib.Path(own.data, "rustdb.conf").unlink()
+        own.start()
+        many = "select rustdb_create_token('postgres', '1 h') from generate_series(1, 1001)"
+        assert sqlstate(own.connect(), many) == ""
 
 
 def an_administrator_sets_sockets_and_tls_with_which_the_server_starts() -> None:
@@ -172,7 +177,7 @@ with Server(PROGRAM) as server:
     root = server.connect()
     root.query("create user ann in role pg_administrator")
     tap.run(a_borrowed_role_gives_no_token, a_role_has_a_limited_number_of_tokens, only_an_owner_undoes_past_triggers,
-            others_undo_what_the_triggers_would_let_them_do,
+            others_undo_what_the_triggers_would_let_them_do, only_a_new_directory_limits_tokens_unasked,
             an_administrator_sets_sockets_and_tls_with_which_the_server_starts,
             limits_for_many_roles_spare_superusers, own_queries_call_nothing_on_the_search_path,
             a_role_that_does_not_exist_waits_with_the_others)

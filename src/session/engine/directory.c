@@ -233,13 +233,17 @@ static void conf_entry(StrBuf *sb, const SettingDef *d)
                                                    : "");
 }
 
-/* Every setting that does something, by category, commented out. */
-static Status write_conf(Engine *e, Error *err)
+/*
+ * Every setting that does something, by category, commented out. Limits that an upgraded server must not meet unawares
+ * are off by default, and a new directory sets them here.
+ */
+static Status write_conf(Engine *e, bool is_new, Error *err)
 {
     StrBuf sb;
     strbuf_init(&sb, &e->budget);
     strbuf_puts(&sb, "# Settings of this server: name = value. Lines show the defaults; remove the # to change one.\n"
                      "# Read at the start and on SIGHUP. Sessions change most of them for themselves with SET.\n");
+    strbuf_puts(&sb, is_new ? "\n# ---- Set for a new server ----\n\nrole_max_tokens = 1000\n" : "");
     for (unsigned i = 0; i < SETTING_COUNT; i++) {
         const char *category = setting_defs[i].category;
         bool first = true;
@@ -310,7 +314,7 @@ Status directory_open(Engine *e, bool must_exist, Error *err)
     if (st == ST_OK) {
         st = vfs_exists(e->vfs, conf_name, err, &has_conf);
     }
-    return st == ST_OK && !has_conf ? write_conf(e, err) : st;
+    return st == ST_OK && !has_conf ? write_conf(e, format == 0 && e->replica == NULL, err) : st;
 }
 
 void directory_close(Engine *e)
