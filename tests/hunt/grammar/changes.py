@@ -89,11 +89,12 @@ def reaction(q: Queries, table: Table) -> str:
     row, trigger = "old" if event == "delete" else "new", f"create or replace trigger t{dice.randrange(3)}"
     if table.cover in ("view", "barrier") and event == "insert":
         return f"{trigger} instead of insert on {table.name} for each row execute function note()"
-    # PostgreSQL 15 shows a row that MERGE moves to another partition as deleted and inserted.
-    whole = "update" if table.partitions else event
+    # For a row that MERGE moves to another partition, transition tables differ (docs/reference/DIFFERENCES.md).
+    whole = "execute function note()" if table.partitions else (
+        f"referencing {row} table changed execute function note_all()")
     return dice.one(
         f"{trigger} after {event} on {base} for each row when ({row}.id%3 = 0) execute function note()",
-        f"{trigger} after {whole} on {base} referencing {row} table changed execute function note_all()",
+        f"{trigger} after {event} on {base} {whole}",
         f"{trigger} before insert or update on {base} for each row execute function bump()",
         f"create or replace rule r as on {event} to {base} where {row}.g > 1 do {dice.one('also', 'instead')} "
         f"insert into notes values ('rule', {row}.id)",
