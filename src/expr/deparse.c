@@ -524,7 +524,8 @@ static Status put_operator(Deparse *d, const Expr *e)
     strbuf_putc(d->out, ' ');
     const Expr *last = e->args[e->nargs - 1];
     if (st == ST_OK) {
-        bool literal = e->nargs == 1 && d->names->exact && shown(last)->kind == EXPR_CONST;
+        const bool must_parse_alike = d->names->exact || d->names->place == EXPR_IS_KEY; /* - 1 would be a position */
+        bool literal = e->nargs == 1 && must_parse_alike && shown(last)->kind == EXPR_CONST;
         st = literal ? put_key(d, last) : put_operand(d, last, e, true);
     }
     close_paren(d);

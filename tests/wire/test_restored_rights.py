@@ -175,6 +175,7 @@ def views_mean_the_same_after_a_dump() -> None:
                for marks in ("'Y' default 'N'", "1 default 0.5", "1 default null", "date '2001-02-03' default 'epoch'")]
     queries += ["select row_to_json(s) from (select 1 as id, 2 as id, 3 as id_1) s",
                 "with w as (select 1 as id, 2 as id) select json_agg(w.*) from w",
+                "select -(1::int) as a, -(2.5::numeric) as b group by 2 order by 1",
                 "select to_json(j) from ((select 1 as id) a cross join (select 2 as id) b) j"]
     original = new_database("original", "".join(f"create view v{i} as {sql};" for i, sql in enumerate(queries)))
     c = server.connect("postgres", restored(restored(original)[0])[0])
