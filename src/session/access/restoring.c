@@ -61,7 +61,7 @@ Status restoring_enter_definer(Session *s, Oid owner)
     return ST_OK;
 }
 
-static char call_mark; /* its address marks the frames of restoring_call */
+static const char call_mark = 0; /* its address marks the frames of restoring_call */
 
 static bool is_within_call(const Frame *f)
 {
@@ -77,8 +77,8 @@ Status restoring_call(Session *s, Status (*work)(void *arg), void *arg)
     if (s->own->participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
         return work(arg);
     }
-    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .describe_arg = &call_mark},
-                   &frame));
+    void *mark = (void *)(uintptr_t)&call_mark;
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .describe_arg = mark}, &frame));
     const Status st = work(arg);
     return frame_pop(frame, st == ST_OK && s->sys.holds_loan ? frame_undo(frame) : st);
 }
