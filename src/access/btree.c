@@ -8,8 +8,8 @@
  */
 #include "access/btree_int.h"
 #include "base/try.h"
-#include "storage/damage.h"
-#include "storage/object_slot.h"
+#include "storage/pool/damage.h"
+#include "storage/object/object_slot.h"
 
 /* ---- errors ---- */
 

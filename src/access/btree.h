@@ -155,7 +155,7 @@ STATUS btree_delete(Ctx *cx, BTree *t, TxnId txn, BTreeBytes key, Tid tid, const
 /*
  * Deletes the entries of one insert (its data), whose record ended at `lsn`. It takes no handle and succeeds without memory; pages are merged only
  * when there is some. `ref.object` may be zero when only the root is known. Cut short, it may be called again: entries that are gone are passed over.
- * A node on the way that cannot be read is set aside (storage/damage.h).
+ * A node on the way that cannot be read is set aside (storage/pool/damage.h).
  */
 STATUS btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn);
 

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "access/btree_int.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 
 typedef struct Checker {
     BTree *tree;

@@ -2,7 +2,7 @@
  * access/btree_node.c: reading and building one node; see btree_node.h for the format.
  */
 #include "access/btree_node.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 
 /* ---- keys ---- */
 

@@ -1,7 +1,7 @@
 /*
  * access/btree_root.h: trees that get their root with their first entry.
  *
- * The root of every tree is its object's page with ordinal 0. A tree whose object has a slot (storage/object_slot.h) begins
+ * The root of every tree is its object's page with ordinal 0. A tree whose object has a slot (storage/object/object_slot.h) begins
  * without any page. Its BTreeRef, as btree_create gives it, and its user area have BTREE_ROOT_LATER for good. btree_ref
  * has the real root as soon as the handle has met it, and log records name only that.
  */

@@ -23,7 +23,7 @@
 #include "access/heap_int.h"
 #include "access/overflow_int.h"
 #include "base/try.h"
-#include "storage/chain_tags.h"
+#include "storage/object/chain_tags.h"
 
 enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = OVERFLOW_FREE_PAGES, RECORD_BODY = OVERFLOW_RECORD_BYTES };
 static const uint32_t distance[AHEAD] = {1, 2, 4, 8, 64, 512, 4096, 32768};

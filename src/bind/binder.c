@@ -10,10 +10,10 @@
 #include "base/work.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 #include "bind/routine/routine_int.h"
 #include "bind/ship/ship.h"
-#include "bind/variable.h"
+#include "bind/routine/variable.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
 

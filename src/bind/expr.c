@@ -3,10 +3,10 @@
  * in expr_op.c, calls in expr_call.c.
  */
 #include "bind/bind_int.h"
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "types/extensions/extension.h"
 #include "bind/json/json.h"
-#include "bind/xml.h"
+#include "bind/xml/xml.h"
 #include "types/geometry/geometry.h"
 #include "types/numeric/numeric.h"
 

@@ -5,7 +5,7 @@
  * level's grouping (group.c) replaces it by a column.
  */
 #include "bind/routine/routine_int.h"
-#include "bind/function_format.h"
+#include "bind/routine/function_format.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
 #include "catalog/upgrade/features.h"

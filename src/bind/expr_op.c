@@ -2,7 +2,7 @@
  * bind/expr_op.c: operators and what is written like one (transformAExprOp and its kin), row comparisons, sublinks.
  */
 #include "base/work.h"
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 

@@ -4,21 +4,21 @@
  * While the list is being bound, what stands to the left is in scope->names as lateral_only: LATERAL items see it, others
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
-#include "bind/collation.h"
-#include "bind/given_row.h"
-#include "bind/hierarchy.h"
+#include "bind/derive/collation.h"
+#include "bind/range/given_row.h"
+#include "bind/range/hierarchy.h"
 #include "bind/json/json.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/routine_int.h"
-#include "bind/row_security.h"
-#include "bind/sample.h"
-#include "bind/source.h"
+#include "bind/range/row_security.h"
+#include "bind/range/sample.h"
+#include "bind/range/source.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text.h"
-#include "bind/transition.h"
-#include "bind/version_shape.h"
-#include "bind/xml.h"
+#include "bind/range/transition.h"
+#include "bind/range/version_shape.h"
+#include "bind/xml/xml.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)

@@ -5,7 +5,7 @@
  * becomes count(*) FILTER (WHERE k comes before x), and what its name makes of the number.
  */
 #include "bind/bind_int.h"
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 
 typedef struct Counts {
     Binder *b;

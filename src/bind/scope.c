@@ -1,11 +1,11 @@
 /*
  * bind/scope.c: what names mean (parse_relation.c, transformColumnRef). Errors are in scope_error.c's words.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/scope_error.h"
 #include "bind/stored/query_text.h"
-#include "bind/version_shape.h"
+#include "bind/range/version_shape.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
 {

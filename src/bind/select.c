@@ -4,7 +4,7 @@
  * The tree, bottom up: FROM, filter, aggregate, filter (HAVING), windows, project (with hidden sort keys behind), sort,
  * distinct, limit, lock.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/stored/query_text.h"
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: what an item means ---- */

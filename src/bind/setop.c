@@ -1,7 +1,7 @@
 /*
  * bind/setop.c: UNION, INTERSECT, EXCEPT and VALUES: bringing columns to one type.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/stored/query_text.h"
 
 Status bind_take_column(Binder *b, const Rows *rows, uint32_t column, const Expr **out)

@@ -3,7 +3,7 @@
  */
 #include "bind/json/json.h"
 #include "bind/routine/routine_int.h"
-#include "bind/xml.h"
+#include "bind/xml/xml.h"
 
 /* How good a name is: 2 beats a cast's type name, 1 does not. */
 static int figure(const AstNode *node, const char **out);

@@ -11,7 +11,7 @@
 #include "catalog/method/method.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/placement_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/freeze/freeze.h"
 #include "types/array/array.h"
 

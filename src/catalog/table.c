@@ -10,7 +10,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/oid_tape.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/snapshot.h"
 #include "types/array/array.h"
 

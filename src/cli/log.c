@@ -12,7 +12,7 @@
 #include "cli/cli_int.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 int say_failed(const char *command, const Error *err)
 {

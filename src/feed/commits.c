@@ -5,7 +5,7 @@
  * (F2). Commits leave the queue only after their row has committed, so whoever asks the queue first misses none.
  */
 #include "feed/feed_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/distributed.h"
 
 enum { ROW_HEAD_BYTES = 16 };

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "feed/retention.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 enum { DELETES_PER_TRANSACTION = 1024 };
 

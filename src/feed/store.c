@@ -3,7 +3,7 @@
  */
 #include "base/guard.h"
 #include "feed/retention.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 enum { TRANSACTION_ARENA_BYTES = 64 * 1024 };
 enum { QUEUE_WITHOUT_THREAD = 256 };

@@ -11,7 +11,7 @@
 #include "base/try.h"
 #include "ivf/kernels.h"
 #include "os/thread.h"
-#include "storage/object_cache.h"
+#include "storage/object/object_cache.h"
 #include "types/extensions/pgvector/distance.h"
 
 enum { IVF_ARENA_BYTES = 64 * 1024 };

@@ -11,7 +11,7 @@
  * G2  The flusher never waits for a socket and runs no code of a protocol. It leaves the rest to a worker.
  */
 #include "net/server_int.h"
-#include "storage/lone_flush.h"
+#include "storage/wal/lone_flush.h"
 
 enum { SENT_BY_FLUSHER_MAX = 8 }; /* replies after one flush; more would hold up the next flush */
 

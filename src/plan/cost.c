@@ -3,7 +3,7 @@
  */
 #include <math.h>
 
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "os/thread.h"
 #include "plan/facts.h"
 #include "plan/joint.h"

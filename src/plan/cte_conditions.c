@@ -7,7 +7,7 @@
 #include "plan/cte_conditions.h"
 
 #include "base/code_paths.h"
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "expr/fold.h"
 #include "plan/equal_values.h"
 #include "plan/order.h"

@@ -5,7 +5,7 @@
  * of those above it. Where a call could tell, the expressions are marked `in_turn`: their operator hands on one row at
  * a time, and computes anew for each what is otherwise the same for all rows.
  */
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "plan/plan_int.h"
 #include "plan/shard/route.h"
 #include "plan/walk.h"

@@ -4,7 +4,7 @@
  * A subquery may pass through here several times, once for each form that is tried. Each time states anew what its columns are, and reads
  * nothing that an earlier time has left.
  */
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "base/code_paths.h"
 #include "expr/fold.h"
 #include "plan/plan_int.h"

@@ -9,7 +9,7 @@
 
 #include "base/try.h"
 #include "storage/frozen/frozen_int.h"
-#include "storage/slots_int.h"
+#include "storage/object/slots_int.h"
 
 typedef struct Claims {
     Store *s;

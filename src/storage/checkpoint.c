@@ -14,7 +14,7 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
-#include "storage/checkpointer.h"
+#include "storage/wal/checkpointer.h"
 #include "storage/follow/follow_int.h"
 
 enum { PACE_US = 2000 };

@@ -7,7 +7,7 @@
  */
 #include "storage/control.h"
 
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/wal_format.h"
 
 #define CONTROL_MAGIC UINT64_C(0x314c5254434e5452) /* "RTNCTRL1" */

@@ -12,11 +12,11 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
-#include "storage/object_cache.h"
-#include "storage/salvage_int.h"
-#include "storage/slots_int.h"
+#include "storage/object/object_cache.h"
+#include "storage/salvage/salvage_int.h"
+#include "storage/object/slots_int.h"
 
 enum { ID_BATCH = 256 };
 

@@ -3,7 +3,7 @@
  * Each step is one record that changes the extent map and the object's map together: nothing leaks at any cut.
  */
 #include "base/try.h"
-#include "storage/slots_int.h"
+#include "storage/object/slots_int.h"
 
 /* ---- a page out of a shared extent ---- */
 

@@ -8,7 +8,7 @@
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
-#include "storage/checkpointer.h"
+#include "storage/wal/checkpointer.h"
 #include "storage/follow/follow_int.h"
 #include "storage/wal_format.h"
 

@@ -13,10 +13,10 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
 #include "storage/frozen/frozen_int.h"
-#include "storage/salvage_int.h"
+#include "storage/salvage/salvage_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
 

@@ -12,7 +12,7 @@
  * A4  A page that a change does not fit is not the page that the log describes (the disk has lost a write). It is set aside, and redo goes on.
  *     A replica does not open instead: it would keep the page as lost while the others have it.
  */
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/storage_int.h"
 
 enum {

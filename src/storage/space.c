@@ -10,7 +10,7 @@
  * E2  An extent is handed out only with its blocks allocated on disk (file_allocate), so writing it cannot fail for space.
  */
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
 #include "storage/frozen/frozen_int.h"
 

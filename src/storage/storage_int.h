@@ -12,7 +12,7 @@
 #include "os/sim/sched.h"
 #include "os/vmem.h"
 #include "storage/storage.h"
-#include "storage/wal.h"
+#include "storage/wal/wal.h"
 
 /* ---- record types and redo kinds of storage itself (1..15) ---- */
 

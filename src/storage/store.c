@@ -8,16 +8,16 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
-#include "storage/blocks.h"
-#include "storage/chain_tags.h"
-#include "storage/checkpointer.h"
-#include "storage/damage.h"
+#include "storage/object/blocks.h"
+#include "storage/object/chain_tags.h"
+#include "storage/wal/checkpointer.h"
+#include "storage/pool/damage.h"
 #include "storage/entries/entry_int.h"
 #include "storage/frozen/frozen_int.h"
-#include "storage/read_together.h"
-#include "storage/salvage_int.h"
+#include "storage/pool/read_together.h"
+#include "storage/salvage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
-#include "storage/slots_int.h"
+#include "storage/object/slots_int.h"
 
 void store_config_default(StoreConfig *c)
 {

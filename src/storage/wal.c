@@ -10,7 +10,7 @@
  * W3  A slot's start is not above the start of the record being copied. It may be far below it, even below `written`: its
  *     owner was held up between reading the bound and announcing it. wal_complete never goes back behind `written`.
  */
-#include "storage/wal.h"
+#include "storage/wal/wal.h"
 
 enum { NO_ROOM_US = 30000000, NO_ROOM_PAUSE_US = 20000 };
 

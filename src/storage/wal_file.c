@@ -15,7 +15,7 @@
  */
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { FULL_PAUSE_US = 20000, ZEROS_BYTES_MOST = 1 << 20 };
 

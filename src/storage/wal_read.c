@@ -10,9 +10,9 @@
  * seen. The position to start from may even lie in such a dead tail; the block that holds it is then the later one.
  */
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/entries/entry_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { RECORD_HEADER_BYTES = 24, RECORD_BYTES_MAX = 1 << 30 /* with any size of the ring */ };
 

@@ -13,7 +13,7 @@
  *     throwing a page away, for the batch to end.
  */
 #include "base/try.h"
-#include "storage/checkpointer.h"
+#include "storage/wal/checkpointer.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/seal/encryption_int.h"
 

@@ -4,7 +4,7 @@
  * A figure is counted, or is 0 because the event cannot happen here or its timing is off.
  */
 #include "storage/archive/archiver.h"
-#include "storage/health.h"
+#include "storage/pool/health.h"
 #include "sysinfo/counts.h"
 #include "sysinfo/sysinfo_int.h"
 #include "txn/table_versions.h"

@@ -3,7 +3,7 @@
  */
 #include "access/heap_packed.h"
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
 

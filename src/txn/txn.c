@@ -6,7 +6,7 @@
  *     A distributed transaction is also seen by most snapshots from an earlier timestamp on (shared/README.md).
  * T3  Once the commit record is reserved nothing fails.
  */
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/next.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"

@@ -550,7 +550,7 @@ FLOAT_CMP(float84, double, float)
 
 /*
  * An operator on strings is two loops: name_bytes, and one for an ICU collator, in which `c` is the order of a and b. The
- * collator is that of both operands (bind/collation.h).
+ * collator is that of both operands (bind/derive/collation.h).
  */
 #define STRING_OP(name, is_bytewise, TR, of_bytes, of_order)                                                           \
     KERNEL2(name##_bytes, StrView, StrView, TR, r = (of_bytes);)                                                       \

@@ -1,5 +1,5 @@
 /*
- * types/sample.c: the condition that TABLESAMPLE stands for (bind/sample.h).
+ * types/sample.c: the condition that TABLESAMPLE stands for (bind/range/sample.h).
  */
 #include <math.h>
 

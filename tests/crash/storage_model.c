@@ -11,7 +11,7 @@
 #include "base/rng.h"
 #include "encryption_scan.h"
 #include "pool_choice.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 #include "storage/seal/encryption.h"
 #include "base/str.h"
 

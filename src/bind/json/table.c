@@ -5,7 +5,7 @@
  * delivers the items of the first path, then those of the second, and so on. Its document is the item of the parent path, and
  * NULL in the rows of the parent's siblings. Each column is a JSON_VALUE, JSON_QUERY or JSON_EXISTS of the item of its path.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/json/json.h"
 #include "bind/stored/query_text.h"
 #include "types/json/json.h"

@@ -4,10 +4,10 @@
  *
  * The row that is there goes by the table's name, the one that was to be inserted by "excluded".
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/modify/modify_int.h"
 #include "bind/modify/rewrite.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
 

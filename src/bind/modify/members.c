@@ -4,7 +4,7 @@
  * Most members have exactly the rules of the named table, and cost nothing here: the executor uses the statement's own
  * expressions for them.
  */
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "bind/modify/modify_int.h"
 
 static uint16_t next_check(const CatRelation *rel, uint16_t from)

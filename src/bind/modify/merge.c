@@ -8,7 +8,7 @@
  * NOT MATCHED BY SOURCE sees that name alone.
  */
 #include "bind/modify/modify_int.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 
 static const AstMergeWhen *when_at(const AstMergeStmt *q, uint32_t i)
 {

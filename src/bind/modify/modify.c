@@ -5,7 +5,7 @@
  */
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 #include "catalog/objects/record_domain.h"
 
 const CatColumn *modify_column(const Modify *m, Str name)

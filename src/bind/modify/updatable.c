@@ -9,7 +9,7 @@
 #include "bind/routine/authors.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
-#include "bind/transition.h"
+#include "bind/range/transition.h"
 #include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 

@@ -2,7 +2,7 @@
  * bind/routine/aggregate.c: the functions of a user's aggregate, for the types of one call and for CREATE AGGREGATE.
  */
 #include "bind/routine/routine_int.h"
-#include "bind/function_format.h"
+#include "bind/routine/function_format.h"
 #include "bind/routine/authors.h"
 #include "types/range/range.h"
 

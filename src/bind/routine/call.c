@@ -3,7 +3,7 @@
  */
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 
 /* ---- actual types ---- */
 

@@ -7,7 +7,7 @@
  * an index uses is never inlined, because queries must look like the index's key. Nor is one that would run with other rights
  * than the statement (authors.h), unless its body is immutable.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
 #include "os/thread.h"

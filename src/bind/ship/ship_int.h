@@ -8,7 +8,7 @@
 #ifndef RDB_BIND_SHIP_SHIP_INT_H
 #define RDB_BIND_SHIP_SHIP_INT_H
 
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "bind/ship/replace.h"
 #include "bind/ship/ship.h"
 #include "types/user_fn.h"

@@ -4,7 +4,7 @@
  * The text has only what the statement says itself. Defaults, checks, policies, rules, arbiter indexes and the table below
  * a view are found each time that it is bound to run.
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/stored/query_text_int.h"
 
 static const RangeItem *target_of(const Text *t)

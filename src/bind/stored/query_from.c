@@ -1,7 +1,7 @@
 /*
  * bind/stored/query_from.c: the text of FROM (get_from_clause_item).
  */
-#include "bind/collation.h"
+#include "bind/derive/collation.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "bind/stored/query_text_int.h"
-#include "bind/version_shape.h"
+#include "bind/range/version_shape.h"
 
 /* ---- stored names of relations ---- */
 

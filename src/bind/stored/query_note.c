@@ -1,7 +1,7 @@
 /*
  * bind/stored/query_note.c: the notes that the binder takes of a query that is to become text again (query_text.h).
  */
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "bind/stored/query_text.h"
 
 static uint64_t key_of(const void *node)

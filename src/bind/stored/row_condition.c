@@ -4,7 +4,7 @@
 #include "bind/stored/row_condition.h"
 
 #include "bind/routine/authors.h"
-#include "bind/row_security.h"
+#include "bind/range/row_security.h"
 #include "bind/stored/query_text_int.h"
 
 static const char *const ROW_NAMES[] = {"old", "new"};

@@ -6,7 +6,7 @@
 #include "bind/modify/modify_int.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
-#include "bind/variable.h"
+#include "bind/routine/variable.h"
 
 enum { CONDITION_INDENT = 8 }; /* of a rule */
 

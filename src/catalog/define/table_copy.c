@@ -7,7 +7,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "storage/page_copy.h"
+#include "storage/object/page_copy.h"
 
 enum { BATCH_ENTRIES = 256 };
 

@@ -8,7 +8,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/oids.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 /* A key column is a byte that says "not NULL", then the value, big-endian, with the sign bit of a signed one flipped. */
 enum { KEY_BYTES = 1 + sizeof(Oid), BATCH_ENTRIES = 64 };

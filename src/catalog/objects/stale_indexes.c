@@ -6,7 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/other_database.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "types/text/collator.h"
 
 typedef struct Search {

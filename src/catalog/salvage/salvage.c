@@ -10,7 +10,7 @@
  *   3. built-in rows                          catalog_open, as after an upgrade
  *   4. definitions that have lost rows        definitions.c
  *   5. the users' tables and indexes          tables.c
- *   6. free space                             storage/salvage_space.c
+ *   6. free space                             storage/salvage/salvage_space.c
  */
 #include "catalog/salvage/salvage.h"
 

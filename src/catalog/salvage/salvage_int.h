@@ -5,7 +5,7 @@
 #define RDB_CATALOG_SALVAGE_INT_H
 
 #include "catalog/catalog_int.h"
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 
 /* A row of rdb_storage, kept in memory until that table is written anew. */
 typedef struct Placement {

@@ -5,8 +5,8 @@
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
-#include "storage/chain_tags.h"
-#include "storage/object_slot.h"
+#include "storage/object/chain_tags.h"
+#include "storage/object/object_slot.h"
 #include "txn/freeze/freeze.h"
 
 /* RustDB's own built-in objects get their OIDs from one range for each format. A later range is cut out of the

@@ -17,7 +17,7 @@
 #include "cli/repair/workspace.h"
 #include "os/overlay.h"
 #include "session/engine/mend.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 static const char *dir, *dry_run, *yes, *key_file;
 static const Option options[] = {

@@ -14,7 +14,7 @@
 
 #include "base/str.h"
 #include "session/engine/mend.h"
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 
 typedef struct Workspace {
     Budget *budget;

@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/seal/encryption.h"
 
 enum {

@@ -6,8 +6,8 @@
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cluster/node/node_int.h"
-#include "storage/damage.h"
-#include "storage/health.h"
+#include "storage/pool/damage.h"
+#include "storage/pool/health.h"
 
 enum {
     COMPLAIN_EVERY_US = 10 * 1000 * 1000,

@@ -6,7 +6,7 @@
 
 #include "base/try.h"
 #include "cluster/node/node_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 static const char *listen_address(ClusterNode *node)
 {

@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "cluster/node/node_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 static void on_raft_change(void *node, unsigned what)
 {

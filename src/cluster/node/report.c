@@ -9,7 +9,7 @@
 #include "os/sim/sched.h"
 #include "os/usage.h"
 #include "session/replica/replica.h"
-#include "storage/health.h"
+#include "storage/pool/health.h"
 #include "txn/replay/replay.h"
 
 enum {

@@ -12,7 +12,7 @@
 #include "session/engine/engine_int.h"
 #include "session/services.h"
 #include "session/statement/other_database.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 static const char FOREIGN_JOBS[] =
     "SELECT json_agg(j) FROM (SELECT jobid, username, database, command, jobname, schedule FROM ONLY cron.job"

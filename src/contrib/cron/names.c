@@ -13,7 +13,7 @@
 #include "session/cluster/distribution.h"
 #include "session/services.h"
 #include "session/statement/other_database.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 #define UPDATE_JOBS "UPDATE ONLY cron.job SET "
 #define DISOWN_JOBS UPDATE_JOBS "active = false, username = $2 WHERE username = $1"

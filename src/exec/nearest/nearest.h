@@ -7,7 +7,7 @@
 #include "base/min_heap.h"
 #include "exec/scan/scan.h"
 #include "plan/scan/scan_nearest.h"
-#include "storage/read_together.h"
+#include "storage/pool/read_together.h"
 
 enum { NEAREST_BATCH = 64 };
 

@@ -12,7 +12,7 @@
 #ifndef RDB_EXEC_ROUTE_H
 #define RDB_EXEC_ROUTE_H
 
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "exec/write/batch.h"
 
 typedef enum TargetRole {

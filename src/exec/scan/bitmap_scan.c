@@ -12,7 +12,7 @@
 #include "exec/scan/scan.h"
 #include "exec/scan/tid_source.h"
 #include "storage/prefetch.h"
-#include "storage/read_together.h"
+#include "storage/pool/read_together.h"
 #include "txn/purge/page_tids.h"
 
 enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };

@@ -18,7 +18,7 @@
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
 #include "storage/prefetch.h"
-#include "storage/read_together.h"
+#include "storage/pool/read_together.h"
 #include "txn/purge/dead_ranges.h"
 #include "txn/snapshot.h"
 #include "txn/table_versions.h"

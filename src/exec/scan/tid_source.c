@@ -8,7 +8,7 @@
 #include "exec/method/source.h"
 #include "exec/scan/index_range.h"
 #include "os/thread.h"
-#include "storage/page_owner.h"
+#include "storage/object/page_owner.h"
 #include "txn/purge/page_tids.h"
 #include "types/array/array.h"
 

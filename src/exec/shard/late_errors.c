@@ -9,7 +9,7 @@
 #include <xxhash.h>
 
 #include "base/try.h"
-#include "bind/functions_used.h"
+#include "bind/derive/functions_used.h"
 #include "bind/ship/replace.h"
 #include "expr/require.h"
 #include "types/user_fn.h"

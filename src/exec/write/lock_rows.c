@@ -8,7 +8,7 @@
  * No more rows are locked than are wanted above: the others of a job queue's table are for other sessions.
  */
 #include "base/try.h"
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "exec/exec_int.h"
 
 typedef struct LockRows {

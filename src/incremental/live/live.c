@@ -5,7 +5,7 @@
  * policies are those of that moment. The stamp tells whether the consumer's rows still belong to what the query means.
  */
 #include "base/rng.h"
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"

@@ -4,7 +4,7 @@
  * It goes out with each event and comes back with the cursor, so it must be the same in every session and after a restart.
  */
 #include "base/rng.h"
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "incremental/live/live_int.h"
 
 typedef struct Wording {

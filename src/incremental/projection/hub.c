@@ -7,7 +7,7 @@
 
 #include "catalog/define/template.h"
 #include "session/stats/metrics.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 /* Commits accumulate during the pause between two passes, so one pass applies many transactions of a busy table. */
 enum { PASS_PAUSE_US = 5000, RETRY_PAUSE_US = 25000, RETRY_DOUBLINGS_MAX = 9, POLL_US = 20000 };

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "base/rng.h"
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"

@@ -1,7 +1,7 @@
 /*
  * plan/delta/repeatable.c: whether the rows of a query depend on its tables alone (delta.h).
  */
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "plan/equal_values.h"

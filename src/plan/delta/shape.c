@@ -3,7 +3,7 @@
  */
 #include "base/rng.h"
 #include "base/try.h"
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "types/extensions/pgvector/embedding.h"

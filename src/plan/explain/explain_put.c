@@ -1,7 +1,7 @@
 /*
  * plan/explain/explain_put.c: properties of a plan's nodes, in all formats, and expressions in them. Columns are named by what computes them.
  */
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "expr/deparse.h"
 #include "os/thread.h"
 #include "plan/explain/explain_int.h"

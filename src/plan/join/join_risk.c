@@ -8,7 +8,7 @@
  */
 #include <math.h>
 
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "plan/join/join.h"
 
 enum {

@@ -10,7 +10,7 @@
 #ifndef RDB_PLAN_MEMBER_SCAN_H
 #define RDB_PLAN_MEMBER_SCAN_H
 
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "expr/pred.h"
 #include "plan/physical.h"
 

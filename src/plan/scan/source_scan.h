@@ -4,7 +4,7 @@
 #ifndef RDB_PLAN_SOURCE_SCAN_H
 #define RDB_PLAN_SOURCE_SCAN_H
 
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "plan/physical.h"
 
 typedef struct PhysicalSource {

@@ -5,7 +5,7 @@
  */
 #include <math.h>
 
-#include "bind/source.h"
+#include "bind/range/source.h"
 #include "plan/build.h"
 #include "plan/join/join.h"
 #include "plan/shard/cutter.h"

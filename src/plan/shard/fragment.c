@@ -7,8 +7,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "bind/functions_used.h"
-#include "bind/hierarchy.h"
+#include "bind/derive/functions_used.h"
+#include "bind/range/hierarchy.h"
 #include "bind/ship/ship.h"
 #include "plan/shard/cutter.h"
 #include "types/user_fn.h"

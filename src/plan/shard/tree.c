@@ -1,7 +1,7 @@
 /*
  * plan/shard/tree.c: making, copying and searching logical trees.
  */
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "expr/fold.h"
 #include "plan/shard/cutter.h"
 

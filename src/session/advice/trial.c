@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "catalog/method/method.h"
 #include "parse/parse.h"
 #include "plan/scan/member_scan.h"

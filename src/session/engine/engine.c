@@ -33,7 +33,7 @@
 #include "settings/bare_time.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "sysinfo/sysinfo.h"
 #include "txn/freeze/freeze.h"
 

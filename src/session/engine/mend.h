@@ -4,7 +4,7 @@
 #ifndef RDB_SESSION_ENGINE_MEND_H
 #define RDB_SESSION_ENGINE_MEND_H
 
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 
 /* While this directory exists, a repair is exchanging files, and no engine opens the data directory. */
 #define ENGINE_REPAIR_READY "repair.ready"

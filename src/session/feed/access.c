@@ -4,7 +4,7 @@
  * Key idea: the policies are applied by the binder and the executor, as for any query. The query is SELECT FROM a table
  * whose only row consists of the query's parameters (BindGiven.is_row), so a change is visible if it returns a row.
  */
-#include "bind/walk.h"
+#include "bind/derive/walk.h"
 #include "catalog/rights/policy.h"
 #include "catalog/shard/whole.h"
 #include "feed/format.h"

@@ -8,7 +8,7 @@
 #include "os/usage.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 
 enum { READING_ARENA_BYTES = 32 * 1024 };
 

@@ -5,7 +5,7 @@
  * READ, they are applied instead. TRUNCATE and rewrites do not keep what older snapshots need, so the changes after the
  * snapshot are searched for those as well.
  */
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "catalog/shard/placement.h"
 #include "exec/scan/past.h"
 #include "feed/format.h"

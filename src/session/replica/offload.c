@@ -3,7 +3,7 @@
  */
 #include "session/replica/offload.h"
 
-#include "bind/functions_used.h"
+#include "bind/derive/functions_used.h"
 #include "session/core.h"
 #include "session/replica/engine_cluster.h"
 #include "session/replica/offload_format.h"

@@ -1,7 +1,7 @@
 /*
  * session/replica/offload_serve.c: a follower's side of offload.h: a session with the state of the client's for one statement.
  */
-#include "bind/functions_used.h"
+#include "bind/derive/functions_used.h"
 #include "session/core.h"
 #include "session/replica/offload.h"
 #include "session/replica/offload_format.h"

@@ -5,7 +5,7 @@
  * from (PhysicalPlan.n_places). The portal remembers those of the row that it gave last; one that scrolls has them among the rows that it keeps.
  * The statement asks when it runs, not when it is planned.
  */
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "session/core.h"
 
 void cursor_wants_places(Session *s, Statement *st)

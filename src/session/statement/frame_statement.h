@@ -8,7 +8,7 @@
 #ifndef RDB_SESSION_STATEMENT_FRAME_STATEMENT_H
 #define RDB_SESSION_STATEMENT_FRAME_STATEMENT_H
 
-#include "bind/variable.h"
+#include "bind/routine/variable.h"
 #include "session/statement/frame.h"
 
 /* The variables of one statement. A name must have the same number and type in every run, or see statement_forget_plan. */

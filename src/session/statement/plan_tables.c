@@ -7,7 +7,7 @@
 #include "session/statement/plan_tables.h"
 
 #include "base/try.h"
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "catalog/many_tables.h"
 
 enum { SET_TABLES_MIN = 4 };

@@ -15,7 +15,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "bind/hierarchy.h"
+#include "bind/range/hierarchy.h"
 #include "os/thread.h"
 #include "parse/catalog_path.h"
 #include "parse/parse.h"

@@ -4,7 +4,7 @@
 #include "storage/archive/blocks.h"
 
 #include "base/try.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { WINDOW_BYTES = 1024 * 1024 };
 

@@ -8,7 +8,7 @@
 
 #include "base/try.h"
 #include "storage/archive/text.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { PADDED_BYTES = 1 << 20, STEP_BYTES = 64 << 20, EMPTY_SEGMENTS_MAX = 1000, BY_LSN_BYTES = 2 * WAL_BLOCK_MAX };
 

@@ -13,7 +13,7 @@
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
-#include "storage/blocks.h"
+#include "storage/object/blocks.h"
 #include "storage/entries/entry_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000 };

@@ -7,7 +7,7 @@
 #include "storage/archive/hold.h"
 #include "storage/copy/store_copy.h"
 #include "storage/storage_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { COPY_PIECE_BYTES = 4 << 20 };
 

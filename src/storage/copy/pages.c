@@ -6,7 +6,7 @@
  */
 #include "base/try.h"
 #include "storage/copy/copy_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/seal/encryption_int.h"
 

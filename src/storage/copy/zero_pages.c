@@ -7,9 +7,9 @@
  */
 #include "base/try.h"
 #include "storage/copy/copy_int.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/frozen/frozen_int.h"
-#include "storage/page_owner.h"
+#include "storage/object/page_owner.h"
 
 enum { LOOKS = 3, LOOK_PAUSE_US = 20 * 1000 };
 

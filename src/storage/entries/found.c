@@ -10,7 +10,7 @@
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
 #include "storage/entries/entry_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { FIRST_INDEX = 1, FIRST_TERM = 1 };
 

@@ -13,7 +13,7 @@
  */
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 typedef struct Scan {
     EntryLog *log;

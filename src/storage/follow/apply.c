@@ -5,7 +5,7 @@
  * meets only states of pages that a reader of the leader could meet (F1).
  */
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/entries/entry_log.h"
 #include "storage/follow/follow_int.h"
 #include "storage/frozen/frozen_int.h"

@@ -8,7 +8,7 @@
 
 #include "base/cache.h"
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/prefetch.h"
 
 /* The data of REDO_GROUP_PAGE are the page from its owner on, without the zeros at its end. */

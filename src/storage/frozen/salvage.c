@@ -8,7 +8,7 @@
 #include "storage/frozen/frozen_int.h"
 
 #include "base/try.h"
-#include "storage/salvage_int.h"
+#include "storage/salvage/salvage_int.h"
 #include "storage/seal/page_seal.h"
 
 typedef struct Guess {

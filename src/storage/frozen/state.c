@@ -4,7 +4,7 @@
 #include "storage/frozen/frozen_int.h"
 
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/follow/follow_int.h"
 
 /* ---- the copy in memory ---- */

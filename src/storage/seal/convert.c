@@ -12,7 +12,7 @@
 #include "os/temp.h"
 #include "storage/follow/follow.h"
 #include "storage/seal/encryption_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum {
     RECORD_EVERY_EXTENTS = 256,

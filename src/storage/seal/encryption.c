@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "os/temp.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/entries/entry_log.h"
 #include "storage/follow/follow.h"
 #include "storage/seal/encryption_int.h"

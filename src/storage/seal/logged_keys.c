@@ -7,7 +7,7 @@
 #include "base/try.h"
 #include "os/temp.h"
 #include "storage/archive/hold.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/seal/encryption_int.h"
 
 static Status adopt(Ctx *cx, Store *s, Str sealed, bool is_own)

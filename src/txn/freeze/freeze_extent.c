@@ -7,7 +7,7 @@
 
 #include "access/encoded/row_group.h"
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 
 enum {
     NEW_PAGES_MIN = GROUP_PAGES / 4, /* for fewer, an extent is not encoded, or encoded again */

@@ -8,7 +8,7 @@
  */
 #include "access/btree_remove.h"
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/purge/dead_rows.h"
 
 /* ---- by addresses ---- */

@@ -11,7 +11,7 @@
  *     transactions below it are linked past it first.
  */
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/carry.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"

@@ -8,7 +8,7 @@
  */
 #include "base/rng.h"
 #include "base/try.h"
-#include "storage/page_owner.h"
+#include "storage/object/page_owner.h"
 #include "txn/purge/purge.h"
 #include "txn/replay/replay.h"
 #include "txn/undo/versions_spill.h"

@@ -7,7 +7,7 @@
 #ifndef RDB_TXN_DAMAGED_H
 #define RDB_TXN_DAMAGED_H
 
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "txn/txn_int.h"
 
 /* Flag of WAL_TXN_SKIPPED: the body is the number of an overflow chain, and not the LSN of one record. */

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/try.h"
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 #include "txn/prepared/prepared_int.h"
 
 enum { RECORD_BYTES_LEAST = 24 };

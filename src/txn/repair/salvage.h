@@ -1,5 +1,5 @@
 /*
- * txn/repair/salvage.h: the part of transactions in the salvage of a damaged store (storage/salvage.h). Nobody else is at work.
+ * txn/repair/salvage.h: the part of transactions in the salvage of a damaged store (storage/salvage/salvage.h). Nobody else is at work.
  */
 #ifndef RDB_TXN_SALVAGE_H
 #define RDB_TXN_SALVAGE_H

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 #include "txn/stress/stress_int.h"
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...)

@@ -5,7 +5,7 @@
  * of it: a = slot and part, b = layouts, c = object, d = header page, the seed of s = root page, unless the object has a slot.
  */
 #include "access/btree_root.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 #include "txn/stress/stress_int.h"
 
 /* ---- handles ---- */

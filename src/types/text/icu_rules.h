@@ -2,7 +2,7 @@
  * types/text/icu_rules.h: how the rules of an ICU collation are stored.
  *
  * The stored catalogs are those of PostgreSQL 15 and have no column for them. So they follow the locale, as in "und;rules=&b<a", and
- * pg_dump 15 keeps them. The catalogs of later versions show the two apart (bind/version_shape.c).
+ * pg_dump 15 keeps them. The catalogs of later versions show the two apart (bind/range/version_shape.c).
  */
 #ifndef RDB_TYPES_TEXT_ICU_RULES_H
 #define RDB_TYPES_TEXT_ICU_RULES_H

@@ -1,5 +1,5 @@
 /*
- * types/xml/make.c: functions that build XML. bind/xml.c composes XMLELEMENT and its kin from them.
+ * types/xml/make.c: functions that build XML. bind/xml/xml.c composes XMLELEMENT and its kin from them.
  */
 #include <libxml/chvalid.h>
 #include <openssl/evp.h>

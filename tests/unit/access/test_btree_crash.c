@@ -22,7 +22,7 @@
 #include "os/sim/sched.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 
 enum { THREADS = 3, STEPS = 260, OPS_MAX = THREADS * STEPS * 2 };
 

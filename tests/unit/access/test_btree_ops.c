@@ -17,7 +17,7 @@
 #include "access/btree_root.h"
 #include "btree_model.h"
 #include "os/thread.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 
 static BTreeBytes str(const char *s)
 {

@@ -10,7 +10,7 @@
 #include "access/piece.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
-#include "storage/chain_tags.h"
+#include "storage/object/chain_tags.h"
 
 enum { ROWS_MAX = 20000 };
 

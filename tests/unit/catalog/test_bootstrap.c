@@ -2,7 +2,7 @@
  * A fresh directory has PostgreSQL's catalogs, and they are there again after a stop.
  */
 #include "fixture.h"
-#include "storage/object_slot.h"
+#include "storage/object/object_slot.h"
 
 static uint32_t count_rows(Fixture *f, CatView *v, CatIndexNo index)
 {

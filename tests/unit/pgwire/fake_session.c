@@ -18,7 +18,7 @@
 #include "distributed/batch.h"
 #include "session/stats/metrics.h"
 #include "settings/settings.h"
-#include "storage/lone_flush.h"
+#include "storage/wal/lone_flush.h"
 
 enum { FAKE_SETTINGS = 32, FAKE_SESSIONS = 4096, FAKE_NAMES = 16 };
 

@@ -13,7 +13,7 @@
 #include "helper_store.h"
 #include "storage/archive/hold.h"
 #include "storage/seal/encryption_int.h"
-#include "storage/wal_segment.h"
+#include "storage/wal/wal_segment.h"
 
 enum { PAGES = 100, TICKS_MAX = 200 };
 static const uint64_t MARKER = UINT64_C(0x52454b52414d2121);

@@ -11,7 +11,7 @@
 
 #include "helper_store.h"
 #include "os/sim/sched.h"
-#include "storage/salvage.h"
+#include "storage/salvage/salvage.h"
 #include "storage/wal_format.h"
 
 static Lsn append(Fixture *f, uint32_t body_bytes)

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "helper_store.h"
-#include "storage/damage.h"
+#include "storage/pool/damage.h"
 #include "storage/wal_format.h"
 
 enum { BLOCK = WAL_BLOCK_ALIGN };

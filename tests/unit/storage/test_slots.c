@@ -1,5 +1,5 @@
 /*
- * Objects that begin as slots (storage/object_slot.h): what they take, their growth and their end, with power cuts, a full
+ * Objects that begin as slots (storage/object/object_slot.h): what they take, their growth and their end, with power cuts, a full
  * disk and threads.
  */
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "helper_store.h"
-#include "storage/slots_int.h"
+#include "storage/object/slots_int.h"
 
 static void open_with_slots(Fixture *f, bool create)
 {

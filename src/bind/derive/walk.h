@@ -1,0 +1,14 @@
+/*
+ * bind/derive/walk.h: visiting the expressions of a logical tree, for modules above the binder.
+ */
+#ifndef RDB_BIND_DERIVE_WALK_H
+#define RDB_BIND_DERIVE_WALK_H
+
+#include "bind/logical.h"
+
+/* expr_walk over every expression of the query, of its WITH queries and of its sublinks. `visit` must descend. */
+STATUS logical_walk_exprs(const LogicalQuery *q, ExprVisit (*visit)(void *arg, const Expr *e), void *arg, Error *err);
+/* Calls `fn` with the place of each expression of this one operator. */
+STATUS logical_own_exprs(Logical *l, Status (*fn)(void *arg, const Expr **io), void *arg);
+
+#endif

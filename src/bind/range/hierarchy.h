@@ -1,0 +1,64 @@
+/*
+ * bind/range/hierarchy.h: a table that a statement names, with its partitions or children and the tables above it.
+ *
+ * Key idea: the logical tree knows only the named table. Its columns keep their ColumnIds whichever descendant a row
+ * comes from, and the planner and executor translate attribute numbers. A row's address names its page, and the page its
+ * table (hierarchy_member_at), so no column has to say where a row came from.
+ *
+ * All tables are among the statement's relations. Descendants are locked like the named table and need no privilege;
+ * ancestors are not locked (H3 of catalog/partition/partition.h).
+ */
+#ifndef RDB_BIND_RANGE_HIERARCHY_H
+#define RDB_BIND_RANGE_HIERARCHY_H
+
+#include "bind/logical.h"
+#include "catalog/partition/partition.h"
+
+#define MEMBER_NONE UINT32_MAX
+
+typedef struct Member {
+    const CatRelation *rel;
+    const int16_t *attributes;  /* [named table's n_columns] the same column's number here; 0 for a dropped one */
+    const uint32_t *partitions; /* of a partitioned table: the member that each partition is, or MEMBER_NONE */
+    uint32_t parent;            /* the member that it was reached from; MEMBER_NONE for the named table */
+} Member;
+
+typedef struct Ancestor {
+    Member table;
+    uint32_t partition; /* the one through which the named table descends from it */
+} Ancestor;
+
+typedef struct MemberStorage {
+    ObjId object;
+    uint32_t member;
+} MemberStorage;
+
+/* The checks and generated columns of a member, where they are not the named table's. */
+typedef struct MemberRules {
+    const ColumnId
+        *row_ids; /* [its n_columns]: LogicalModify.row_columns where it has those; NULL = no rules of its own */
+    const struct LogicalCheck *checks;
+    uint32_t n_checks;
+    const LogicalModifyColumn *generated; /* in its own attribute numbers */
+    uint32_t n_generated;
+} MemberRules;
+
+typedef struct Hierarchy {
+    const struct Hierarchy *next; /* of the statement */
+    const Member *members;        /* the named table, then its descendants, each once, parents first */
+    uint32_t n_members;
+    const MemberStorage *storage; /* [n_members] ascending by object */
+    const Ancestor *ancestors;    /* the parent first; only where rows are written to a partition */
+    uint32_t n_ancestors;
+    uint32_t first_held;      /* the descendants stand in LogicalStatement.relations from here on */
+    const MemberRules *rules; /* [n_members], if the statement changes the table */
+} Hierarchy;
+
+/* The one of the statement that has the descendants of this table; NULL = none. */
+const Hierarchy *hierarchy_of(const LogicalStatement *s, const CatRelation *rel);
+/* The member that has a row which the transaction has read or locked; MEMBER_NONE: the row is another table's. */
+STATUS hierarchy_member_at(Ctx *cx, Txn *t, const Hierarchy *h, Tid tid, uint32_t *out);
+/* The named table's number for a column of a member; 0: the named table lacks it. */
+int16_t hierarchy_named_attribute(const Hierarchy *h, const Member *m, int16_t attnum);
+
+#endif

@@ -1,0 +1,89 @@
+/*
+ * bind/range/sample.c: see sample.h. The whole table is read, also for the method SYSTEM.
+ */
+#include "bind/range/sample.h"
+
+#include "bind/stored/query_text.h"
+#include "catalog/upgrade/features.h"
+
+static Status read_method(Binder *b, const AstTableSample *sample, bool *out_by_page)
+{
+    const AstNames *method = &sample->method;
+    const Str name = method->items[method->count - 1];
+    *out_by_page = str_eq(name, STR_LIT("system"));
+    if ((!*out_by_page && !str_eq(name, STR_LIT("bernoulli"))) ||
+        (method->count > 1 && !str_eq(method->items[method->count - 2], STR_LIT("pg_catalog")))) {
+        return bind_error(b, sample->node.location, ST_UNDEFINED_OBJECT, "tablesample method %s does not exist",
+                          name.p);
+    }
+    return sample->args.count == 1
+               ? ST_OK
+               : bind_error(b, sample->node.location, ST_INVALID_TABLESAMPLE_ARGUMENT,
+                            "tablesample method %s requires 1 argument, not %u", name.p, sample->args.count);
+}
+
+static Status bind_number(Binder *b, Scope *s, AstNode *node, Oid type, const char *clause, const Expr **out)
+{
+    const ValueType to = value_type_of(type);
+    const bool was_lateral = s->lateral_active;
+    const Expr *given = NULL;
+    s->lateral_active = true;
+    TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &given));
+    s->lateral_active = was_lateral;
+    const Status st =
+        (given->facts & EXPR_HAS_SET) != 0
+            ? bind_error(b, node->location, ST_FEATURE_NOT_SUPPORTED, "argument of %s must not return a set", clause)
+            : coerce_expr(&b->c, given, &to, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    return st != ST_NOT_FOUND
+               ? st
+               : bind_error(b, node->location, ST_DATATYPE_MISMATCH, "argument of %s must be type %s, not type %s",
+                            clause, type_text(type).s, type_text(given->type.oid).s);
+}
+
+/* A volatile argument becomes a subquery, which is computed once and not for each row. */
+static Status bind_once(Binder *b, Scope *s, AstNode *node, Oid type, const char *clause, const Expr **out)
+{
+    AstStmtList *list = NULL;
+    static const char text[] = "SELECT (SELECT pg_catalog.random())";
+    TRY(node != NULL ? bind_number(b, s, node, type, clause, out) : ST_OK);
+    if (b->notes != NULL || (*out != NULL && ((*out)->facts & EXPR_HAS_VOLATILE) == 0)) {
+        return ST_OK;
+    }
+    TRY(parse_sql(&parse_stored, b->cx, text, sizeof text - 1, &list));
+    const AstSelectStmt *outer = AST_CAST(list->items[0].stmt, SelectStmt, SELECT_STMT);
+    AstSubLink *once = AST_CAST(AST_CAST(outer->targets.items[0], ResTarget, RES_TARGET)->value, SubLink, SUB_LINK);
+    if (node != NULL) {
+        AST_CAST(AST_CAST(once->query, SelectStmt, SELECT_STMT)->targets.items[0], ResTarget, RES_TARGET)->value = node;
+    }
+    return bind_number(b, s, &once->node, type, clause, out);
+}
+
+Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem *item, Logical **io_rows)
+{
+    enum { TABLE, ADDRESS, BY_PAGE, PERCENT, SEED, N_ARGS };
+    const Expr *args[N_ARGS] = {0};
+    const Expr *is_taken = NULL;
+    bool by_page = false, found = false;
+    if (item->rel == NULL || !cat_is_table(item->rel) || item->scan == NULL) {
+        return bind_error(b, sample->relation->location, ST_FEATURE_NOT_SUPPORTED,
+                          "TABLESAMPLE clause can only be applied to tables and materialized views");
+    }
+    TRY(read_method(b, sample, &by_page));
+    TRY(b->stored == 0 && b->c.view != NULL
+            ? feature_require(b->c.view->catalog, FEATURE_TABLESAMPLE, "TABLESAMPLE", b->cx->err)
+            : ST_OK);
+    TRY(bind_once(b, s, sample->args.items[0], OID_FLOAT4, "TABLESAMPLE", &args[PERCENT]));
+    TRY(bind_once(b, s, sample->repeatable, OID_FLOAT8, "REPEATABLE", &args[SEED]));
+    if (b->notes != NULL) {
+        return note_sample(b, sample, args[PERCENT], args[SEED]);
+    }
+    const uint32_t n_uses = b->uses.n;
+    TRY(scope_system_column(b, s, item, "tableoid", -1, &args[TABLE], &found));
+    TRY(scope_system_column(b, s, item, "ctid", -1, &args[ADDRESS], &found));
+    b->uses.n = n_uses; /* The statement does not see these columns, so it needs no privilege on them. */
+    TRY(expr_const_bool(&b->c.b, by_page, &args[BY_PAGE]));
+    TRY(bind_call(b, "rustdb_is_sampled", args, N_ARGS, sample->node.location, &is_taken));
+    TRY(bind_logical(b, LOGICAL_FILTER, *io_rows, NULL, io_rows));
+    (*io_rows)->u.filter.condition = is_taken;
+    return ST_OK;
+}

@@ -1,0 +1,278 @@
+/*
+ * bind/range/version_shape.c: what PostgreSQL 16 and 17 have changed in the catalogs and system views (version_shape.h).
+ */
+#include "bind/range/version_shape.h"
+
+#include "bind/stored/query_text.h"
+#include "catalog/upgrade/features.h"
+#include "types/text/icu_rules.h"
+
+/* Takes the column away if it is there, and then adds it if it has a value. */
+typedef struct ColumnChange {
+    uint8_t version;
+    const char *relation, *column;
+    const char *after;  /* the column before it; "" = it is the first */
+    const char *source; /* the stored column whose privileges it needs; NULL = none */
+    const char *value;  /* SQL over the stored columns. It is NULL in a row that an outer join makes up. */
+} ColumnChange;
+
+#define REMOVE(version, relation, column)                                                                              \
+    {                                                                                                                  \
+        version, relation, column, NULL, NULL, NULL                                                                    \
+    }
+#define UNKNOWN(version, relation, column, after, type)                                                                \
+    {                                                                                                                  \
+        version, relation, column, after, NULL, "NULL::" type                                                          \
+    }
+/* `witness` is a stored column that is never NULL. */
+#define CONSTANT(version, relation, column, after, witness, value)                                                     \
+    {                                                                                                                  \
+        version, relation, column, after, NULL, "CASE WHEN " witness " IS NOT NULL THEN " value " END"                 \
+    }
+#define RENAME(version, relation, from, to, after)                                                                     \
+    REMOVE(version, relation, from),                                                                                   \
+    {                                                                                                                  \
+        version, relation, to, after, from, from                                                                       \
+    }
+#define RETYPE(version, relation, column, after, value)                                                                \
+    {                                                                                                                  \
+        version, relation, column, after, column, value                                                                \
+    }
+
+/* `prefix` begins the names of the catalog's columns. */
+#define BARE_LOCALE(prefix) "split_part(" prefix "iculocale, '" ICU_RULES_MARK "', 1)"
+#define ICU_COLUMNS(relation, prefix)                                                                                  \
+    RETYPE(16, relation, prefix "iculocale", prefix "ctype", BARE_LOCALE(prefix)),                                     \
+        {16,                                                                                                           \
+         relation,                                                                                                     \
+         prefix "icurules",                                                                                            \
+         prefix "iculocale",                                                                                           \
+         prefix "iculocale",                                                                                           \
+         "substring(" prefix "iculocale, '" ICU_RULES_MARK "(.*)')"},                                                  \
+        REMOVE(17, relation, prefix "iculocale"),                                                                      \
+    {                                                                                                                  \
+        17, relation, prefix "locale", prefix "ctype", prefix "iculocale", BARE_LOCALE(prefix)                         \
+    }
+
+/* The time of a scan is not recorded. An update never moves a row to another page. */
+#define TABLE_STATISTICS(relation)                                                                                     \
+    UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
+        UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz"), UPDATE_STATISTICS(relation)
+#define UPDATE_STATISTICS(relation) CONSTANT(16, relation, "n_tup_newpage_upd", "n_tup_hot_upd", "relid", "0::int8")
+#define INDEX_STATISTICS(relation) UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz")
+
+/* Those of one relation stand together, and are applied in this order. */
+/* clang-format off */
+static const ColumnChange CHANGES[] = {
+    REMOVE(17, "element_types", "domain_default"),
+
+    RETYPE(16, "pg_attribute", "attndims", "atttypmod", "attndims::int2"),
+    RETYPE(16, "pg_attribute", "attinhcount", "attislocal", "attinhcount::int2"),
+    RETYPE(16, "pg_attribute", "attstattarget", "attinhcount", "attstattarget::int2"),
+    RETYPE(17, "pg_attribute", "attidentity", "atthasmissing",
+           "CASE WHEN attinhcount > 0 AND attnotnull AND NOT atthasdef AND attidentity = '' "
+           "THEN rustdb_inherited_identity(attrelid, attname) ELSE attidentity END"),
+    RETYPE(17, "pg_attribute", "attstattarget", "attcollation",
+           "CASE WHEN attnum > 0 AND NOT attisdropped AND attstattarget >= 0 THEN attstattarget::int2 END"),
+
+    /* From 16 on a grantor must have the admin option or be the first superuser, and pg_dumpall insists on it. */
+    {16, "pg_auth_members", "oid", "", NULL, "((roleid::int8 * 65599 + member::int8) % 4294967296)::oid"},
+    RETYPE(16, "pg_auth_members", "grantor", "member", "CASE WHEN grantor IS NOT NULL THEN 10::oid END"),
+    {16, "pg_auth_members", "inherit_option", "admin_option", NULL, "rustdb_membership_option(roleid, member, true)"},
+    {16, "pg_auth_members", "set_option", "inherit_option", NULL, "rustdb_membership_option(roleid, member, false)"},
+
+    ICU_COLUMNS("pg_collation", "coll"),
+
+    RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
+
+    ICU_COLUMNS("pg_database", "dat"),
+    CONSTANT(17, "pg_database", "dathasloginevt", "datallowconn", "oid", "false"),
+
+    {16, "pg_hba_file_rules", "rule_number", "", "line_number", "CASE WHEN error IS NULL THEN line_number END"},
+    CONSTANT(16, "pg_hba_file_rules", "file_name", "rule_number", "line_number", "current_setting('hba_file')"),
+    UNKNOWN(16, "pg_ident_file_mappings", "map_number", "", "int4"),
+    UNKNOWN(16, "pg_ident_file_mappings", "file_name", "map_number", "text"),
+
+    UNKNOWN(16, "pg_prepared_statements", "result_types", "parameter_types", "regtype[]"),
+
+    {16, "pg_replication_slots", "conflicting", "two_phase", NULL, "CASE WHEN slot_type = 'logical' THEN false END"},
+    UNKNOWN(17, "pg_replication_slots", "inactive_since", "two_phase", "timestamptz"),
+    {17, "pg_replication_slots", "invalidation_reason", "conflicting", "wal_status",
+     "CASE WHEN wal_status = 'lost' THEN 'wal_removed'::text END"},
+    CONSTANT(17, "pg_replication_slots", "failover", "invalidation_reason", "slot_name", "false"),
+    CONSTANT(17, "pg_replication_slots", "synced", "failover", "slot_name", "false"),
+
+    INDEX_STATISTICS("pg_stat_all_indexes"),
+    INDEX_STATISTICS("pg_stat_sys_indexes"),
+    INDEX_STATISTICS("pg_stat_user_indexes"),
+    TABLE_STATISTICS("pg_stat_all_tables"),
+    TABLE_STATISTICS("pg_stat_sys_tables"),
+    TABLE_STATISTICS("pg_stat_user_tables"),
+    UPDATE_STATISTICS("pg_stat_xact_all_tables"),
+    UPDATE_STATISTICS("pg_stat_xact_sys_tables"),
+    UPDATE_STATISTICS("pg_stat_xact_user_tables"),
+
+    REMOVE(17, "pg_stat_bgwriter", "checkpoints_timed"),
+    REMOVE(17, "pg_stat_bgwriter", "checkpoints_req"),
+    REMOVE(17, "pg_stat_bgwriter", "checkpoint_write_time"),
+    REMOVE(17, "pg_stat_bgwriter", "checkpoint_sync_time"),
+    REMOVE(17, "pg_stat_bgwriter", "buffers_checkpoint"),
+    REMOVE(17, "pg_stat_bgwriter", "buffers_backend"),
+    REMOVE(17, "pg_stat_bgwriter", "buffers_backend_fsync"),
+
+    CONSTANT(16, "pg_stat_database_conflicts", "confl_active_logicalslot", "confl_deadlock", "datid", "0::int8"),
+    CONSTANT(16, "pg_stat_gssapi", "credentials_delegated", "encrypted", "pid", "false"),
+    CONSTANT(17, "pg_stat_progress_copy", "tuples_skipped", "tuples_excluded", "pid", "0::int8"),
+
+    RENAME(17, "pg_stat_progress_vacuum", "max_dead_tuples", "max_dead_tuple_bytes", "index_vacuum_count"),
+    UNKNOWN(17, "pg_stat_progress_vacuum", "dead_tuple_bytes", "max_dead_tuple_bytes", "int8"),
+    RENAME(17, "pg_stat_progress_vacuum", "num_dead_tuples", "num_dead_item_ids", "dead_tuple_bytes"),
+    UNKNOWN(17, "pg_stat_progress_vacuum", "indexes_total", "num_dead_item_ids", "int8"),
+    UNKNOWN(17, "pg_stat_progress_vacuum", "indexes_processed", "indexes_total", "int8"),
+
+    /* Some monitors go by the server's version and some by the extension's, so the old names stay beside the new. */
+    {17, "pg_stat_statements", "shared_blk_read_time", "blk_write_time", "blk_read_time", "blk_read_time + 0"},
+    {17, "pg_stat_statements", "shared_blk_write_time", "shared_blk_read_time", "blk_write_time", "blk_write_time + 0"},
+    CONSTANT(17, "pg_stat_statements", "local_blk_read_time", "shared_blk_write_time", "calls", "0::float8"),
+    CONSTANT(17, "pg_stat_statements", "local_blk_write_time", "local_blk_read_time", "calls", "0::float8"),
+    CONSTANT(17, "pg_stat_statements", "jit_deform_count", "jit_emission_time", "calls", "0::int8"),
+    CONSTANT(17, "pg_stat_statements", "jit_deform_time", "jit_deform_count", "calls", "0::float8"),
+    UNKNOWN(17, "pg_stat_statements", "stats_since", "jit_deform_time", "timestamptz"),
+    UNKNOWN(17, "pg_stat_statements", "minmax_stats_since", "stats_since", "timestamptz"),
+
+    UNKNOWN(16, "pg_stat_subscription", "leader_pid", "pid", "int4"),
+    UNKNOWN(17, "pg_stat_subscription", "worker_type", "subname", "text"),
+
+    RETYPE(17, "pg_statistic_ext", "stxstattarget", "stxkeys", "NULLIF(stxstattarget, -1)::int2"),
+
+    UNKNOWN(17, "pg_stats", "range_length_histogram", "elem_count_histogram", "anyarray"),
+    UNKNOWN(17, "pg_stats", "range_empty_frac", "range_length_histogram", "float4"),
+    UNKNOWN(17, "pg_stats", "range_bounds_histogram", "range_empty_frac", "anyarray"),
+
+    RETYPE(16, "pg_subscription", "substream", "subbinary", "substream::text::\"char\""),
+    CONSTANT(16, "pg_subscription", "subpasswordrequired", "subdisableonerr", "oid", "true"),
+    {16, "pg_subscription", "subrunasowner", "subpasswordrequired", NULL, "rustdb_subscription_option(oid, false)"},
+    {16, "pg_subscription", "suborigin", "subpublications", NULL,
+     "CASE rustdb_subscription_option(oid, true) WHEN true THEN 'none' WHEN false THEN 'any' END"},
+    CONSTANT(17, "pg_subscription", "subfailover", "subrunasowner", "oid", "false"),
+};
+/* clang-format on */
+
+typedef struct Changes {
+    const ColumnChange *v;
+    uint32_t n;
+} Changes;
+
+static Changes changes_of(const char *relation, unsigned version)
+{
+    const ColumnChange *c = CHANGES, *end = CHANGES + ARRAY_LEN(CHANGES);
+    while (c < end && strcmp(c->relation, relation) != 0) {
+        c++;
+    }
+    Changes found = {c, 0};
+    for (; c < end && c->version <= version && strcmp(c->relation, relation) == 0; c++) {
+        found.n++;
+    }
+    return found;
+}
+
+/* The version that `rv` means: that of the session, or of the stored query. Built-in views read what is stored. */
+static unsigned version_of(const Binder *b, const AstRangeVar *rv)
+{
+    if (b->stored > 0) {
+        return query_text_version(rv);
+    }
+    return b->env->facts != NULL ? b->env->facts->postgres_version : 0;
+}
+
+/* n if there is none. */
+static uint32_t place_of(const RangeColumn *columns, uint32_t n, const char *name)
+{
+    uint32_t at = 0;
+    while (at < n && strcmp(columns[at].name, name) != 0) {
+        at++;
+    }
+    return at;
+}
+
+static Status bind_value(Binder *b, RangeItem *stored, const char *value, const Expr **out)
+{
+    const ScopeEntry entry = {.item = stored, .columns_visible = true};
+    const char *text = arena_printf(b->cx->arena, "SELECT %s", value);
+    Scope *s = scope_new(b, NULL);
+    AstStmtList *list = NULL;
+    if (text == NULL || s == NULL) {
+        return ctx_nomem(b->cx, sizeof *s);
+    }
+    TRY(PUSH(b, &s->names, entry));
+    TRY(parse_sql(&parse_stored, b->cx, text, strlen(text), &list));
+    const AstSelectStmt *q = AST_CAST(list->items[0].stmt, SelectStmt, SELECT_STMT);
+    const Author author = b->author;
+    const Oid reader = bind_stored_begin(b, READER_ANY);
+    b->author = (Author){0}; /* the engine wrote it */
+    const Status st = bind_expr(b, s, AST_CAST(q->targets.items[0], ResTarget, RES_TARGET)->value, out);
+    b->author = author;
+    return bind_stored_end(b, reader, st, -1);
+}
+
+/* The text of a query names a computed column, so there it is a column of the item's own. */
+static Status new_column(Binder *b, Scope *s, RangeItem *item, const ColumnChange *c, RangeColumn *out)
+{
+    const uint32_t source = c->source != NULL ? place_of(item->columns, item->n_columns, c->source) : item->n_columns;
+    *out = source < item->n_columns ? item->columns[source] : (RangeColumn){0};
+    out->name = c->column;
+    TRY(bind_value(b, item, c->value, &out->expr));
+    ASSERT(b->notes == NULL || out->expr != NULL);
+    if (b->notes == NULL || out->expr->kind == EXPR_COLUMN) {
+        return ST_OK;
+    }
+    ColumnId id;
+    TRY(bind_new_column(b, s, item, c->column, &id));
+    return expr_column(&b->c.b, id, &out->expr->type, -1, &out->expr);
+}
+
+static Status apply(Binder *b, Scope *s, RangeItem *item, const ColumnChange *c, RangeColumn *columns, uint32_t *io_n)
+{
+    uint32_t n = *io_n, at = place_of(columns, n, c->column);
+    if (at < n) {
+        memmove(&columns[at], &columns[at + 1], (--n - at) * sizeof *columns);
+    }
+    if (c->value != NULL) {
+        at = c->after[0] == '\0' ? 0 : place_of(columns, n, c->after) + 1;
+        ASSERT(at <= n);
+        memmove(&columns[at + 1], &columns[at], (n++ - at) * sizeof *columns);
+        TRY(new_column(b, s, item, c, &columns[at]));
+    }
+    *io_n = n;
+    return ST_OK;
+}
+
+Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem *item)
+{
+    const unsigned version = item->rel->oid < OID_FIRST_NORMAL ? version_of(b, rv) : 0;
+    const Changes changes = version > 15 ? changes_of(item->rel->name, version) : (Changes){0};
+    uint32_t n = item->n_columns;
+    if (changes.n == 0) {
+        return ST_OK;
+    }
+    if (b->notes != NULL && b->stored == 0 && b->c.view != NULL) {
+        TRY(feature_require(b->c.view->catalog, FEATURE_VERSIONED_CATALOGS, item->rel->name, b->cx->err));
+    }
+    RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, n + changes.n);
+    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, n + changes.n);
+    if (columns == NULL || names == NULL) {
+        return ctx_nomem(b->cx, n * sizeof *columns);
+    }
+    memcpy(columns, item->columns, n * sizeof *columns);
+    for (uint32_t i = 0; i < changes.n; i++) {
+        TRY(apply(b, s, item, &changes.v[i], columns, &n));
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        names[i] = columns[i].name;
+    }
+    item->columns = columns;
+    item->n_columns = n;
+    item->version = (uint8_t)version;
+    item->version_names = names;
+    return ST_OK;
+}

@@ -1,0 +1,18 @@
+/*
+ * storage/pool/health.h: signs that this copy of a store should give way to another replica.
+ */
+#ifndef RDB_STORAGE_POOL_HEALTH_H
+#define RDB_STORAGE_POOL_HEALTH_H
+
+#include "storage/storage.h"
+
+/* The counts are since the store was opened. */
+typedef struct StoreHealth {
+    bool is_read_only;          /* a write of the data file has failed */
+    uint64_t refused_for_space; /* operations that failed with ST_DISK_FULL */
+    uint64_t damaged_reads;     /* of pages that are not empty, and fail their checksum or their authentication */
+} StoreHealth;
+
+StoreHealth store_health(Store *s); /* any thread; takes no lock */
+
+#endif

@@ -1,0 +1,39 @@
+/*
+ * storage/wal/checkpointer.h: the thread that runs checkpoints, and the bound that it sets on the log.
+ *
+ * The log's *length* is the disk space that it has taken since the last complete checkpoint began. What a transaction, a
+ * backup or the archive keeps from before does not count, since no checkpoint could free it. While a checkpoint writes
+ * its pages, the length that operations may reach rises with its progress, up to a bound. So writers go at the pace of
+ * the disk, and the files of the log stay within twice max_wal_size, or four segments if that is more.
+ *
+ * C2  An operation waits for a checkpoint only after the hooks of that checkpoint have run. From then on it needs only
+ *     latches and the disk, and an operation that waits for admission holds no latch.
+ * C3  Rollbacks and the store's own threads never wait for a checkpoint, and nobody waits for one that has failed.
+ */
+#ifndef RDB_STORAGE_WAL_CHECKPOINTER_H
+#define RDB_STORAGE_WAL_CHECKPOINTER_H
+
+#include "storage/storage_int.h"
+
+STATUS checkpointer_start(Ctx *cx, Store *s);
+void checkpointer_join(Store *s); /* after Store.stop was set; also if it has not started */
+/* Wakes the thread if a checkpoint is due; it has no timer of its own. _locked: under job_mutex. */
+void checkpointer_wake(Store *s);
+void checkpointer_wake_locked(Store *s);
+
+uint64_t wal_length_bytes(Store *s);
+/* How many segments behind the current one fit into the bound. */
+uint64_t wal_segments_left(Store *s);
+
+/* The running checkpoint has written `done` of at most `total` pages. The log's length was `first_bytes` before them. */
+void throttle_advance(Store *s, uint64_t first_bytes, uint64_t done, uint64_t total);
+void throttle_end(Store *s);
+/* Relaxed: an operation that misses the change is one more that was admitted before it. */
+static inline bool throttle_is_on(const Store *s)
+{
+    return atomic_load_explicit(&s->checkpointer.allowed_bytes, memory_order_relaxed) != 0;
+}
+/* Returns when the log may grow. Heeds interrupts. */
+STATUS throttle_wait(Ctx *cx, Store *s);
+
+#endif

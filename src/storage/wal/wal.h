@@ -1,0 +1,239 @@
+/*
+ * storage/wal/wal.h: the write-ahead log as an object of its own.
+ *
+ * A Wal has the ring, the segment files and the flusher, and knows nothing of pages, checkpoints or the control file. It
+ * has no pointer to a Store: it reports to a WalOwner, which can be exchanged, so a log can be read without a store and
+ * can outlive one. The functions of storage.h that take a Store pass on to these (store_wal.c).
+ *
+ * Life: wal_new; set `files.uuid` and `files.segment_bytes`; wal_open; then wal_create, or wal_scan with find_end,
+ * wal_set_position and wal_start_append; wal_start_flusher; ...; wal_stop_flusher; wal_free. wal_scan alone needs no wal_open.
+ *
+ * On a node of a cluster an EntryLog owns the Wal and writes its files (entries/), and `entries` is set. The functions that
+ * flush, scan, recycle or switch segments then pass on to it, so the store's code is the same for both.
+ */
+#ifndef RDB_STORAGE_WAL_WAL_H
+#define RDB_STORAGE_WAL_WAL_H
+
+#include "base/map.h"
+#include "storage/storage.h"
+#include "storage/wal_format.h"
+
+enum { WAL_SLOTS = 32 };
+#define WAL_SLOT_IDLE UINT64_MAX
+
+/* A place in the files of the log. */
+typedef struct WalPlace {
+    uint64_t segment, offset;
+} WalPlace;
+
+typedef struct WalLive {
+    uint64_t number;
+    Lsn first_lsn;
+} WalLive;
+
+/* Where the files of a log are, and what their headers must say. All that reading blocks needs. */
+typedef struct WalFiles {
+    Vfs *vfs; /* they are in its directory "wal" */
+    Budget *budget;
+    uint8_t uuid[16];
+    uint64_t segment_bytes;
+} WalFiles;
+
+/* The callbacks of the log's present owner. Each function may be NULL. */
+typedef struct WalOwner {
+    void *arg;
+    void (*synced_locked)(void *arg);                    /* before the durable LSN rises; under flush_mutex */
+    void (*failing_locked)(void *arg, const Error *err); /* once, before anybody learns of the failure; likewise */
+    void (*failed)(void *arg);                           /* once, after that, under no lock */
+    void (*segment_started)(void *arg);                  /* a spare segment was used up; under no lock */
+} WalOwner;
+
+typedef struct Wal {
+    struct WalSlot {
+        _Alignas(64) _Atomic uint64_t start;
+        _Atomic uint64_t records; /* written by whose slot it is */
+    } slots[WAL_SLOTS];
+
+    WalFiles files;
+    Log *log;
+    Keyring *keyring;         /* borrowed; NULL: blocks are clear */
+    WalOwner owner;           /* changes only while no flusher runs */
+    struct EntryLog *entries; /* NULL on a single server */
+    bool direct_io;
+    bool starts_small;            /* its first segment is allocated in steps (wal_grow.c) */
+    WalPlace marked;              /* the log is known to have been durable up to here; zero if nothing is known */
+    _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: at most so much is in spare segments */
+    _Atomic int64_t period_us;    /* of wal_trim.c; 0 = a period has no end */
+    _Atomic int64_t soon_us;      /* the longest time from wal_ask_soon to the start of a flush */
+    OsThread *flusher;
+    _Atomic bool has_flusher; /* otherwise whoever waits flushes */
+    _Atomic bool impatient;   /* the flusher no longer waits for disk space */
+    _Atomic bool failed;      /* final; set under flush_mutex, after `error` */
+    _Atomic bool failure_told;
+    Error error;
+
+    uint8_t *ring;
+    uint64_t ring_bytes;       /* power of two */
+    _Atomic uint64_t reserved; /* end of what has been handed out */
+    _Atomic uint64_t admitted; /* reserved + what open operations may still reserve */
+    _Atomic uint64_t written;  /* everything below left the ring */
+    _Atomic uint64_t durable;
+    _Atomic uint64_t requested;      /* somebody waits for this */
+    _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
+    _Atomic bool flusher_rests;      /* the flusher sleeps without a timeout; wake it for requested_soon */
+    _Atomic bool forcing;            /* a lone flush is underway; a hint, flush_mutex is what excludes */
+    _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
+
+    Mutex flush_mutex;        /* RANK_WAL_FLUSH: one flush at a time; file position, chain, buffer */
+    File *file;               /* current segment */
+    _Atomic uint64_t segment; /* its number */
+    uint64_t file_pos;        /* next block goes here */
+    uint64_t chain;
+    uint32_t incarnation;
+    uint8_t *block;                 /* aligned buffer */
+    _Atomic uint64_t writes, syncs; /* changed under flush_mutex */
+    uint64_t being_wiped;           /* number of the spare segment that wal_wipe_spare writes to, or 0 */
+    uint64_t opened_at;             /* where the log ended when the store was opened */
+
+    Mutex wait_mutex; /* RANK_WAL_WAIT: waiters, stop_flusher */
+    Cond durable_cond;
+    Cond flusher_cond;
+    void (*on_request)(void *arg); /* called in place of waking the flusher; may be NULL */
+    void *on_request_arg;
+    Cond room_cond; /* ring space or frames came free */
+    _Atomic uint32_t room_waiters;
+    WalWaiter *waiters; /* ascending by lsn */
+    WalWaiter *waiters_tail;
+    bool stop_flusher;
+    bool closing;                /* nothing more becomes durable */
+    VEC(WalLive) live;           /* segments with log in use, ascending; guarded by segment_mutex */
+    Mutex segment_mutex;         /* RANK_WAL_SEGMENT: held for a few instructions */
+    _Atomic uint64_t disk_bytes; /* free in the current and the prepared segments */
+    _Atomic uint64_t hole_bytes; /* not allocated at the end of the current segment; changes under prepare_mutex */
+    _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
+    _Atomic bool kept_released;  /* wal_release_kept asks for a checkpoint */
+    _Atomic bool trims;          /* wal_start_trimming was called */
+    /* The periods of wal_trim.c. Only the page writer changes them. */
+    _Atomic uint64_t recent_segment; /* current when the period before began; 0 = there was none */
+    uint64_t period_segment;         /* current when this period began; 0 = none has */
+    int64_t period_began_us;
+    /* RANK_WAL_PREPARE: one prepares or recycles segments at a time, which takes a while. */
+    Mutex prepare_mutex;
+    uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
+    _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; changes under prepare_mutex */
+    uint64_t recycle_from; /* segments below this number are removed, not recycled; guarded by prepare_mutex */
+    int64_t full_until_us; /* the disk was full: not tried again before; guarded by prepare_mutex */
+} Wal;
+
+/* wal_life.c */
+/* Touches no file. */
+STATUS wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal);
+STATUS wal_open(Ctx *cx, Wal *w, size_t ring_bytes); /* makes the buffers for writing, and the directory */
+void wal_set_position(Wal *w, Lsn at);
+STATUS wal_start_flusher(Ctx *cx, Wal *w);
+void wal_stop_flusher(Wal *w); /* also if there is none */
+/* Tells those who still wait that their position will never be durable. */
+void wal_end_waits(Wal *w);
+void wal_free(Wal *w);
+/*
+ * Stops the log for good: nothing more becomes durable. `err` says why, and is rewritten for the caller; `doing` goes into
+ * the server's log with it. Returns ST_CRASH_SHUTDOWN. After the _locked form the caller unlocks flush_mutex and calls wal_tell.
+ */
+Status wal_fail(Wal *w, const char *doing, Error *err);
+Status wal_fail_locked(Wal *w, const char *doing, Error *err);
+void wal_tell(Wal *w); /* reports a failure to the owner, and runs the waiters; hold no lock */
+static inline bool wal_has_failed(const Wal *w)
+{
+    return atomic_load_explicit(&w->failed, memory_order_acquire);
+}
+STATUS wal_state(Wal *w, Error *err); /* ST_OK, or ST_CRASH_SHUTDOWN */
+#define WAL_WRITE_FAILED "writing the log; the engine stops, restart recovers"
+
+/* wal.c: appending and waiting */
+/* `bytes` must have been admitted (W1). wal_done follows when they are copied in. */
+WalSpace wal_claim(Wal *w, uint32_t bytes);
+void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
+void wal_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len);
+void wal_done(Wal *w, const WalSpace *space);
+Lsn wal_complete(Wal *w); /* everything below is copied in */
+static inline Lsn wal_durable_lsn(const Wal *w)
+{
+    return (Lsn){atomic_load_explicit(&w->durable, memory_order_acquire)};
+}
+static inline Lsn wal_reserved_lsn(const Wal *w)
+{
+    return (Lsn){atomic_load_explicit(&w->reserved, memory_order_seq_cst)};
+}
+/* What wal_request, wal_request_soon, wal_wait and wal_on_durable do for a store. */
+void wal_ask(Wal *w, Lsn lsn);
+void wal_ask_soon(Wal *w, Lsn lsn);
+STATUS wal_await(Ctx *cx, Wal *w, Lsn lsn);
+void wal_add_waiter(Wal *w, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable));
+void wal_run_waiters(Wal *w);
+void wal_kick(Wal *w);
+void wal_flusher_main(void *wal);
+
+/* wal_file.c: writing */
+STATUS wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at); /* an empty log that starts there */
+/* By the calling thread. ST_DISK_FULL, ST_OUT_OF_MEMORY: not now, nothing is lost; ST_CRASH_SHUTDOWN: never. */
+STATUS wal_flush(Ctx *cx, Wal *w, Lsn target);
+STATUS wal_prepare_segments(Ctx *cx, Wal *w, unsigned ahead);
+STATUS wal_recycle(Ctx *cx, Wal *w, Lsn keep);
+STATUS wal_recycle_below(Ctx *cx, Wal *w, uint64_t segment); /* the segments in use with a lower number */
+/* Syncs the current segment and starts the next. ST_RETRY: not now, and the error says why. Under flush_mutex. */
+STATUS wal_next_segment_locked(Ctx *cx, Wal *w, uint64_t first_lsn);
+size_t wal_zeros_bytes(const Wal *w);
+/* Fills the spare segment `number` with zeros, durably; does nothing if it is no spare. ST_WOULD_BLOCK: try again later. */
+STATUS wal_wipe_spare(Ctx *cx, Wal *w, uint64_t number);
+/* Goes on in the next segment, although the current one has room. Statuses as of wal_flush. */
+STATUS wal_switch_segment(Ctx *cx, Wal *w);
+/* Where the next block goes. The caller holds flush_mutex, or is alone. */
+static inline WalPlace wal_place(const Wal *w)
+{
+    return (WalPlace){atomic_load_explicit(&w->segment, memory_order_relaxed), w->file_pos};
+}
+
+/* wal_grow.c */
+bool wal_segment_grows(const Wal *w, uint64_t number);
+/* For an opening log: if the current segment grows, nothing behind file_pos counts as allocated. */
+void wal_assume_hole(Wal *w);
+static inline bool wal_has_hole(const Wal *w)
+{
+    return atomic_load(&w->hole_bytes) > 0;
+}
+static inline uint64_t wal_allocated_end(const Wal *w)
+{
+    return w->files.segment_bytes - atomic_load(&w->hole_bytes);
+}
+/* Allocates the current segment up to the offset `end`, or all of it. _locked: under prepare_mutex. */
+STATUS wal_grow(Ctx *cx, Wal *w, uint64_t end);
+STATUS wal_grow_locked(Ctx *cx, Wal *w, uint64_t end);
+/* Keeps space ahead of need: for an eighth of a segment, and two spare segments from two thirds of the first on. */
+STATUS wal_prepare_ahead(Ctx *cx, Wal *w);
+
+/* wal_read.c */
+/*
+ * Calls fn for each record from `from` on, in order, opening sealed blocks with w->keyring. With find_end also notes the
+ * segments and sets the place in the file where the log goes on. *out_end below `from`: the log ends before it.
+ */
+typedef Status (*WalScanFn)(void *arg, Ctx *cx, const WalRecord *rec);
+STATUS wal_scan(Ctx *cx, Wal *w, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end);
+/* Takes apart the record at the start of `len` bytes, which must hold all of it. ST_CORRUPTED. */
+STATUS wal_record_parse(Ctx *cx, const uint8_t *bytes, size_t len, Lsn lsn, WalRecord *out_record);
+Str wal_record_text(const WalRecord *rec); /* all bytes of a record that was parsed */
+STATUS wal_start_append(Ctx *cx, Wal *w);
+STATUS wal_remove_all(Ctx *cx, const WalFiles *files);
+
+/* wal_trim.c */
+/* The free disk space that the log needs for `bytes` of records. */
+uint64_t wal_disk_needed(const Wal *w, uint64_t bytes);
+/* Is there a spare segment fewer than the next checkpoint cycle and the reserve for rollbacks can use? */
+bool wal_wants_spare(Wal *w);
+/* Removes surplus spare segments. The caller holds no lock of the log. */
+STATUS wal_trim(Ctx *cx, Wal *w);
+/* The same for a log that will not grow before the next start. What was promised to prepared transactions stays. */
+STATUS wal_trim_for_stop(Ctx *cx, Wal *w);
+/* Begins another period if the present one has lasted period_us. */
+void wal_note_time(Wal *w);
+
+#endif
