@@ -257,8 +257,7 @@ def life_suite(size):
         return {"s": db.start()}
 
     def memory(db):
-        db.stop()
-        db.start()
+        db.restart_cold()
         time.sleep(3)
         figures = {"MB, no connection": db.memory_mb()}
         with contextlib.ExitStack() as stack:

@@ -124,8 +124,7 @@ def queue(build: pathlib.Path) -> Iterator[Figure]:
 
 
 def cold_scan_seconds(db: System, sql: str) -> float:
-    db.stop()
-    db.start()
+    db.restart_cold()
     c = db.session()
     c.query("set enable_seqscan = off; set enable_bitmapscan = off")
     begin = time.monotonic()

@@ -34,9 +34,8 @@ class SmallPool(RustDB):
         self.settle()
 
     def restart_with(self, combination):
-        self.stop()
         self.combination = combination
-        self.start()
+        self.restart_cold()
 
 
 def point_statements(db, seconds):

@@ -83,6 +83,12 @@ class System:
         self.process.send_signal(self.gentle)
         self.process.wait(120)
 
+    def restart_cold(self):
+        """RustDB would refill its pool."""
+        self.stop()
+        pathlib.Path(self.folder, "data/pool_pages").unlink(missing_ok=True)
+        self.start()
+
     def crash(self):
         """kill -9 of all its processes. They have ended afterwards: PostgreSQL does not start while one has its shared memory."""
         dying = []

@@ -9,6 +9,7 @@
 #include "access/btree_node.h"
 #include "access/btree_redo.h"
 #include "access/btree_root.h"
+#include "storage/pool/page_stream.h"
 
 /* Immutable after opening, but for the atomics. */
 struct BTree {
@@ -88,6 +89,15 @@ STATUS btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out);
 STATUS btree_find_root(Ctx *cx, BTree *t);
 /* After entries have left the latched leaf, which had `used_before` bytes in use: is btree_tidy due? */
 bool btree_worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_before);
+
+/* btree_ahead.c. For a walk from leaf to leaf, before it goes to the next one. No latch may be held. */
+typedef struct LeafRange {
+    NodeKey from;
+    const NodeKey *to; /* NULL: the tree's end */
+    bool backward;
+    uint64_t leaves_done;
+} LeafRange;
+void btree_read_range_ahead(Ctx *cx, BTree *t, const LeafRange *range, ReadWindow *io_window);
 
 /* btree_shape.c. No latch may be held. */
 

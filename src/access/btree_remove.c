@@ -8,6 +8,7 @@
  */
 #include "access/btree_remove.h"
 
+#include "access/btree_ahead.h"
 #include "access/btree_int.h"
 #include "base/cache.h"
 #include "base/try.h"
@@ -171,9 +172,11 @@ static bool choose_listed(Removal *r, EntryList *list, size_t *io_at)
 
 static Status remove_listed(Ctx *cx, Removal *r, EntryList *list, size_t *io_at)
 {
+    ReadWindow window = {0};
     while (*io_at < list->entries.n) {
         const NodeKey first = listed_key(list, *io_at);
         size_t at = *io_at;
+        btree_read_listed_ahead(cx, r->tree, list, at, &window);
         TRY(leaf_begin(cx, r, first, list->entries.n - at));
         TRY(leaf_end(cx, r, first, choose_listed(r, list, &at)));
         *io_at = at;
@@ -234,10 +237,13 @@ Status btree_remove_by_tid(Ctx *cx, BTree *t, BTreeDoomed *doomed, const void *a
     Removal r;
     KeyBuf keys[2];
     KeyBuf *low = &keys[0], *high = &keys[1];
+    ReadWindow window = {0};
+    uint64_t leaves_done = 0;
     removal_init(&r, t, false);
     low->len = 0;
     low->tid = 0;
-    for (bool last = !btree_has_root(t); !last;) {
+    for (bool last = !btree_has_root(t); !last; leaves_done++) {
+        btree_read_range_ahead(cx, t, &(LeafRange){.from = keybuf_key(low), .leaves_done = leaves_done}, &window);
         TRY(leaf_begin(cx, &r, keybuf_key(low), NODE_COUNT_MAX));
         last = node_high_inf(&r.leaf.node);
         const NodeKey fence = node_high(&r.leaf.node);

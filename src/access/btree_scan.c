@@ -359,6 +359,8 @@ struct BTreeCursor {
     bool backward;
     bool end_inf;
     bool done;
+    uint64_t leaves_done;
+    ReadWindow window;
     KeyBuf start;
     KeyBuf end;
     KeyBuf rest;  /* of the leaf just read */
@@ -432,6 +434,8 @@ Status btree_cursor_open(Ctx *cx, BTree *t, const BTreeRange *range, BTreeCursor
     c->only_tid = range->only_tid;
     c->backward = range->backward;
     c->done = false;
+    c->leaves_done = 0;
+    c->window = (ReadWindow){0};
     cursor_bounds(c, range);
     *out_cursor = c;
     return ST_OK;
@@ -468,6 +472,16 @@ static void cursor_advance(BTreeCursor *c, LeafEnd end)
     c->done = !c->end_inf && node_key_cmp(keybuf_key(&c->start), keybuf_key(&c->end)) >= 0;
 }
 
+static void read_next_leaves(Ctx *cx, BTreeCursor *c)
+{
+    const NodeKey start = keybuf_key(&c->start), end = c->end_inf ? start : keybuf_key(&c->end);
+    const LeafRange rest = {.from = c->backward ? end : start,
+                            .to = c->backward ? &start : c->end_inf ? NULL : &end,
+                            .backward = c->backward,
+                            .leaves_done = ++c->leaves_done};
+    btree_read_range_ahead(cx, c->tree, &rest, &c->window);
+}
+
 static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
 {
     LeafEnd end = LEAF_DONE;
@@ -490,6 +504,9 @@ static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
             return btree_damaged(cx, c->tree, btree_root(c->tree), "leaves are not in order");
         }
         cursor_advance(c, end);
+        if (end == LEAF_DONE && !c->done) {
+            read_next_leaves(cx, c);
+        }
     }
     return ST_OK;
 }

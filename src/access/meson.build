@@ -1,5 +1,6 @@
 access_sources = files(
   'btree.c',
+  'btree_ahead.c',
   'btree_build.c',
   'btree_check.c',
   'btree_node.c',
@@ -44,6 +45,7 @@ access_sources = files(
   'long_value.c',
   'overflow.c',
   'piece.c',
+  'rows_ahead.c',
   'usage.c',
 )
 access_deps = [dependency('liblz4'), dependency('libzstd')]

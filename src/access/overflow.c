@@ -24,6 +24,7 @@
 #include "access/overflow_int.h"
 #include "base/try.h"
 #include "storage/object/chain_tags.h"
+#include "storage/pool/page_stream.h"
 
 enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = OVERFLOW_FREE_PAGES, RECORD_BODY = OVERFLOW_RECORD_BYTES };
 static const uint32_t distance[AHEAD] = {1, 2, 4, 8, 64, 512, 4096, 32768};
@@ -372,6 +373,28 @@ static Status seek(Ctx *cx, const ChainRef *chain, BufFrame *from, uint32_t targ
     return ST_OK;
 }
 
+/*
+ * Reads up to `most` of the pages behind this one, and returns how far that reaches. The page names only some of them. But if
+ * one lies about as far away in the file as in the chain, those in between mostly belong to the chain too.
+ */
+static uint32_t read_ahead(Ctx *cx, Store *s, PageId page, const OverflowHead *h, uint32_t most)
+{
+    PageStream stream;
+    uint32_t reach = 1;
+    page_stream_init(&stream, cx, s, BUF_AHEAD);
+    for (unsigned i = 0; i < AHEAD && distance[i] <= most && h->ahead[i] != 0; i++) {
+        const uint64_t low = page.v < h->ahead[i] ? page.v : h->ahead[i], high = page.v + h->ahead[i] - low;
+        const bool is_dense = high - low <= distance[i] + 2u * STEP_PAGES;
+        page_stream_add(&stream, (PageId){h->ahead[i]});
+        for (uint64_t between = low; is_dense && between < high; between++) {
+            page_stream_add(&stream, (PageId){between});
+        }
+        reach = is_dense ? distance[i] : reach;
+    }
+    page_stream_finish(&stream);
+    return reach;
+}
+
 Status overflow_read_chain(Ctx *cx, const ChainRef *chain, uint32_t offset, uint32_t len, char *out)
 {
     ASSERT(offset <= chain->bytes && len <= chain->bytes - offset);
@@ -388,8 +411,13 @@ Status overflow_read_chain(Ctx *cx, const ChainRef *chain, uint32_t offset, uint
         return broken(cx, chain, chain->head);
     }
     st = seek(cx, chain, frame, offset / DATA_BYTES, &frame);
-    while (st == ST_OK) {
+    const uint32_t last = (offset + len - 1) / DATA_BYTES;
+    for (ReadWindow window = {0}; st == ST_OK;) {
         const OverflowHead *h = head_of(buf_page(frame));
+        const uint32_t ahead = read_window_next(cx, chain->owner.store, &window, h->index, last);
+        if (ahead > 0) {
+            window.end = h->index + read_ahead(cx, chain->owner.store, buf_page_id(frame), h, ahead);
+        }
         uint32_t skip = offset % DATA_BYTES;
         uint32_t take = h->bytes <= skip ? 0 : h->bytes - skip < len ? h->bytes - skip : len;
         uint32_t index = h->index;

@@ -36,7 +36,7 @@ typedef struct Ctx {
     struct GuardOwner *guard;        /* the session that a failed assertion ends (base/guard.h); NULL = the process */
     struct Session *session;         /* runs the routines of users; NULL = none may run here */
     void *owner;                     /* of the hooks below; the session or worker */
-    void (*wait_begin)(void *owner); /* called before a blocking wait with no latch held; NULL = nothing */
+    void (*wait_begin)(void *owner); /* called before a blocking wait, with latches held if it is for a page; NULL = nothing */
     void (*wait_end)(void *owner);
     void (*poll_hook)(void *owner); /* called by ctx_poll every time, for the 1 ms hand-over; NULL = nothing */
 } Ctx;

@@ -35,6 +35,7 @@ typedef enum WaitEvent {
     WAIT_ROLE_QUEUE,  /* for its turn under role_max_statements */
     WAIT_GROUP,       /* for the answer of another group of a cluster */
     WAIT_DECISION,    /* of a distributed transaction whose rows it reads */
+    WAIT_PURGE,       /* for its turn to delete a row, while purge is behind */
     WAIT_EVENTS
 } WaitEvent;
 

@@ -39,6 +39,8 @@ typedef struct ExecReferences {
      * constraint is due.
      */
     Status (*repeated)(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid);
+    /* A hint: `changed` is about to hear of these new rows. May be NULL. */
+    Status (*expect)(void *arg, const CatRelation *rel, const HeapValue *const *new_rows, uint32_t n);
 } ExecReferences;
 
 /* The moment at which scans of the past read their tables (past.h). */

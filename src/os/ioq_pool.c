@@ -1,5 +1,5 @@
 /*
- * os/ioq_pool.c: queues over a small pool of threads that a Vfs starts at the first need.
+ * os/ioq_pool.c: queues over a pool of threads that a Vfs starts as they are needed.
  *
  * `lock` of the pool guards its list of requests; `lock` of a queue's channel guards what came back. Neither is held
  * while the other is taken, nor during I/O.
@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "os/ioq_int.h"
 
-enum { POOL_THREADS = 8 };
+enum { POOL_THREADS = 64 }; /* a network disk needs so many requests under way */
 
 typedef struct PoolJob PoolJob;
 
@@ -33,13 +33,15 @@ struct IoPool {
     PoolJob *first;
     PoolJob *last;
     bool stopping;
+    unsigned job_count; /* waiting or being executed */
     unsigned thread_count;
     OsThread *threads[POOL_THREADS];
 };
 
-static PoolJob *take_job(IoPool *p)
+static PoolJob *take_job(IoPool *p, bool has_ended_one)
 {
     mutex_lock(&p->lock);
+    p->job_count -= has_ended_one;
     while (p->first == NULL && !p->stopping) {
         cond_wait(&p->more, &p->lock);
     }
@@ -55,7 +57,7 @@ static PoolJob *take_job(IoPool *p)
 static void pool_thread(void *arg)
 {
     IoPool *p = arg;
-    for (PoolJob *job = take_job(p); job != NULL; job = take_job(p)) {
+    for (PoolJob *job = take_job(p, false); job != NULL; job = take_job(p, true)) {
         Channel *c = job->channel;
         ioq_execute(job->req);
         mutex_lock(&c->lock);
@@ -85,6 +87,14 @@ void io_pool_free(IoPool *p)
     mem_free(p->budget, p, sizeof *p);
 }
 
+static void add_thread(IoPool *p)
+{
+    if (p->thread_count < POOL_THREADS &&
+        os_thread_start("rdb-io", pool_thread, p, NULL, &p->threads[p->thread_count]) == ST_OK) {
+        p->thread_count++;
+    }
+}
+
 /* NULL = not even one thread could be had. */
 static IoPool *new_pool(Vfs *v)
 {
@@ -95,10 +105,7 @@ static IoPool *new_pool(Vfs *v)
     p->budget = v->budget;
     mutex_init(&p->lock, RANK_LEAF);
     cond_init(&p->more);
-    while (p->thread_count < POOL_THREADS &&
-           os_thread_start("rdb-io", pool_thread, p, NULL, &p->threads[p->thread_count]) == ST_OK) {
-        p->thread_count++;
-    }
+    add_thread(p);
     if (p->thread_count == 0) {
         io_pool_free(p);
         return NULL;
@@ -135,6 +142,9 @@ static void pool_start(IoQueue *q, IoReq *req)
         p->last->next = job;
     }
     p->last = job;
+    if (++p->job_count > p->thread_count) {
+        add_thread(p);
+    }
     cond_signal(&p->more);
     mutex_unlock(&p->lock);
 }

@@ -275,10 +275,9 @@ void pool_move_page(BufFrame *from, BufFrame *to)
     spin_unlock(bucket_lock(p, bucket));
 }
 
-/* An exclusively latched empty frame, or NULL. */
-static BufFrame *evict(BufPool *p)
+/* Empties the frame of a victim, which may be NULL, and returns it. */
+static BufFrame *evict(BufPool *p, BufFrame *f)
 {
-    BufFrame *f = evict_victim(p);
     if (f != NULL) {
         pool_empty_frame(f);
         atomic_fetch_add_explicit(&p->evictions, 1, memory_order_relaxed);
@@ -297,6 +296,9 @@ static inline bool frame_touch(const BufPool *p, BufFrame *f)
     if (UNLIKELY(was != now)) {
         /* A page that was read ahead for a scan has been used once now, and by that alone does not outlive others. */
         atomic_store_explicit(&f->stamp, (was & STAMP_AHEAD) != 0 ? STAMP_NONE : now, memory_order_relaxed);
+        if ((was & STAMP_ONCE) != 0) {
+            evict_note_scanned(f);
+        }
         return (was & STAMP_AHEAD) == 0;
     }
     return true;
@@ -313,10 +315,12 @@ static Status wait_for_clean(Ctx *cx, Store *s)
         uint32_t written;
         return writer_try_batch(cx, s, &written);
     }
+    ctx_wait_begin(cx, WAIT_ROOM);
     mutex_lock(&s->job_mutex);
     cond_signal(&s->writer_cond);
     (void)cond_wait_for(&s->clean_cond, &s->job_mutex, CLEAN_WAIT_US);
     mutex_unlock(&s->job_mutex);
+    ctx_wait_end(cx);
     return ST_OK;
 }
 
@@ -324,11 +328,24 @@ BufFrame *pool_try_take(BufPool *p)
 {
     BufFrame *f = free_pop(p);
     if (f == NULL) {
-        return evict(p);
+        return evict(p, evict_victim(p));
     }
     /* A stale reader may hold the latch for an instant, to find that the page is gone. */
     frame_latch(f, LATCH_EXCLUSIVE);
     return f;
+}
+
+/* If the frame has just changed its page, that one goes instead, which V1 allows. */
+BufFrame *pool_take_scanned(BufPool *p)
+{
+    PageId id;
+    while (atomic_load_explicit(&p->n_free, memory_order_relaxed) == 0 && (id = evict_next_scanned(p)).v != 0) {
+        BufFrame *f = table_find(p, likely_bucket(p, id.v), id.v, false);
+        if (f != NULL && frame_index(f) < pool_frames(p) && evict_try_seize(f)) {
+            return evict(p, f);
+        }
+    }
+    return NULL;
 }
 
 /* An empty frame, exclusively latched. */
@@ -337,7 +354,6 @@ static Status take_frame(Ctx *cx, Store *s, BufFrame **out_frame)
     for (;;) {
         BufFrame *f = pool_try_take(&s->pool);
         if (f != NULL) {
-            (void)frame_touch(&s->pool, f);
             *out_frame = f;
             return ST_OK;
         }
@@ -396,9 +412,12 @@ static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     if (page_space(id) != SPACE_MAIN) {
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "space %u does not exist", page_space(id));
     }
-    ctx_note_wait(cx, WAIT_PAGE_READ);
+    atomic_fetch_add_explicit(&s->pool.reads, 1, memory_order_relaxed);
+    frame_hand_to_read(f);
+    ctx_wait_begin(cx, WAIT_PAGE_READ);
     Status st = file_read(s->data, f->page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err);
-    ctx_note_wait(cx, WAIT_NONE);
+    ctx_wait_end(cx);
+    frame_take_from_read(f);
     if (st == ST_END) {
         err_clear(cx->err);
         return page_damaged(cx, s, id, object, "it lies beyond the end of the file");
@@ -516,15 +535,24 @@ bool buf_resident(Store *s, PageId id)
     return table_find(&s->pool, likely_bucket(&s->pool, id.v), id.v, false) != NULL;
 }
 
-/* The resident frame latched in `mode`, or NULL: not resident (or, with `try_only`, latched: *out_busy). */
-static BufFrame *fix_resident(BufPool *p, PageId id, LatchMode mode, bool try_only, bool *out_busy)
+static __attribute__((noinline)) void latch_after_read(Ctx *cx, BufFrame *f, LatchMode mode)
+{
+    ctx_wait_begin(cx, WAIT_PAGE_READ);
+    frame_latch(f, mode);
+    ctx_wait_end(cx);
+}
+
+/* The resident frame latched in `mode`, or NULL: not resident (or, with `try_only`, latched: *out_busy). cx may be NULL. */
+static BufFrame *fix_resident(Ctx *cx, BufPool *p, PageId id, LatchMode mode, bool try_only, bool *out_busy)
 {
     for (;;) {
         BufFrame *f = table_find(p, likely_bucket(p, id.v), id.v, false);
         if (UNLIKELY(f == NULL) && (f = table_find_surely(p, id.v)) == NULL) {
             return NULL;
         }
-        if (!try_only) {
+        if (UNLIKELY(atomic_load_explicit(&f->reading, memory_order_relaxed)) && !try_only && cx != NULL) {
+            latch_after_read(cx, f, mode);
+        } else if (!try_only) {
             frame_latch(f, mode);
         } else if (!(mode == LATCH_SHARED ? frame_try_shared(f) : frame_try_exclusive(f))) {
             *out_busy = true;
@@ -541,7 +569,7 @@ static Status fix(Ctx *cx, Store *s, PageId id, ObjId object, LatchMode mode, bo
 {
     for (;;) {
         bool busy = false;
-        BufFrame *f = fix_resident(&s->pool, id, mode, try_only, &busy);
+        BufFrame *f = fix_resident(cx, &s->pool, id, mode, try_only, &busy);
         if (busy) {
             return ST_WOULD_BLOCK;
         }
@@ -585,7 +613,7 @@ Status buf_fix_new(Ctx *cx, Store *s, PageId id, BufFrame **out_frame)
 {
     for (;;) {
         bool busy = false;
-        BufFrame *f = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, false, &busy);
+        BufFrame *f = fix_resident(cx, &s->pool, id, LATCH_EXCLUSIVE, false, &busy);
         if (f != NULL) {
             ASSERT(f->versions == NULL);
             memset(f->page, 0, PAGE_BYTES);
@@ -605,7 +633,7 @@ Status buf_fix_versions(Ctx *cx, Store *s, PageId id, BufFrame **out_frame)
     Status st = ST_RETRY;
     while (st == ST_RETRY) {
         bool busy = false;
-        *out_frame = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, false, &busy);
+        *out_frame = fix_resident(cx, &s->pool, id, LATCH_EXCLUSIVE, false, &busy);
         st = *out_frame != NULL ? ST_OK : fix_miss(cx, s, id, OBJ_NONE, FIX_VERSIONS, out_frame, NULL);
     }
     return st;
@@ -626,7 +654,7 @@ Status buf_fix_redo(Ctx *cx, Store *s, PageId id, BufFrame **out_frame, bool *ou
 {
     for (;;) {
         bool busy = false;
-        BufFrame *f = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, false, &busy);
+        BufFrame *f = fix_resident(cx, &s->pool, id, LATCH_EXCLUSIVE, false, &busy);
         if (f != NULL) {
             *out_valid = page_header_const(f->page)->type != PAGE_FREE;
             *out_frame = f;
@@ -644,7 +672,7 @@ Status buf_fix_replay(Ctx *cx, Store *s, PageId id, bool init, bool waits, BufFr
     Status st = ST_RETRY;
     while (st == ST_RETRY) {
         bool busy = false;
-        *out_frame = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, !waits, &busy);
+        *out_frame = fix_resident(cx, &s->pool, id, LATCH_EXCLUSIVE, !waits, &busy);
         if (*out_frame != NULL) {
             (void)frame_touch(&s->pool, *out_frame);
             return ST_OK;
@@ -664,7 +692,7 @@ void buf_drop(BufFrame *f)
 void buf_discard(Store *s, PageId id)
 {
     bool busy = false;
-    BufFrame *f = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, false, &busy);
+    BufFrame *f = fix_resident(NULL, &s->pool, id, LATCH_EXCLUSIVE, false, &busy);
     if (f == NULL) {
         return;
     }
@@ -791,6 +819,7 @@ void buf_stats(Store *s, BufStats *out)
     *out = (BufStats){
         .hits = hits,
         .misses = atomic_load_explicit(&p->misses, memory_order_relaxed),
+        .reads = atomic_load_explicit(&p->reads, memory_order_relaxed),
         .evictions = atomic_load_explicit(&p->evictions, memory_order_relaxed),
         .writes = atomic_load_explicit(&p->writes, memory_order_relaxed),
         .waits_for_clean = atomic_load_explicit(&p->waits_for_clean, memory_order_relaxed),

@@ -5,6 +5,8 @@
  * (frame_touch), and the policies differ only in what they do with stamps at a miss. The clock never changes the pool's stamp and wipes those
  * of the frames it passes. Sampled LRU advances the pool's stamp, so that a frame's stamp is the time of its last use. Random ignores them.
  *
+ * Under every policy a large scan takes the frames of pages that scans have passed, so it leaves the other pages alone.
+ *
  * V1  Stamps are advice: no value of them makes a dirty or latched page go. So they are read and written relaxed, and without a latch.
  * V2  A policy gives up only after it has looked at every frame: its caller then waits for the page writer, which has nothing to do
  *     while many pages are clean.
@@ -26,8 +28,7 @@ static bool evictable(const BufFrame *f)
            atomic_load_explicit(&f->writing, memory_order_acquire) == 0;
 }
 
-/* Latches the frame exclusively if its page may go. */
-static bool try_seize(BufFrame *f)
+bool evict_try_seize(BufFrame *f)
 {
     if (!frame_try_exclusive(f)) {
         return false;
@@ -39,18 +40,20 @@ static bool try_seize(BufFrame *f)
     return true;
 }
 
-/* Second chance (Corbato 1968). After one round all stamps are wiped, so two are enough. */
+/* Second chance (Corbato 1968). A page that was read ahead and awaits its use gets a third, so three rounds are enough. */
 static BufFrame *clock_victim(BufPool *p)
 {
     const uint32_t n_frames = pool_frames(p);
-    for (uint32_t n = 0; n < 2 * n_frames; n++) {
+    for (uint32_t n = 0; n < 3 * n_frames; n++) {
         BufFrame *f = &p->frames[atomic_fetch_add_explicit(&p->hand, 1, memory_order_relaxed) % n_frames];
         if (!evictable(f)) {
             continue;
         }
-        if (atomic_load_explicit(&f->stamp, memory_order_relaxed) != STAMP_NONE) {
-            atomic_store_explicit(&f->stamp, STAMP_NONE, memory_order_relaxed);
-        } else if (try_seize(f)) {
+        const uint32_t stamp = atomic_load_explicit(&f->stamp, memory_order_relaxed);
+        if (stamp != STAMP_NONE) {
+            const uint32_t left = (stamp & STAMP_USED) != 0 ? stamp & (STAMP_AHEAD | STAMP_ONCE) : STAMP_NONE;
+            atomic_store_explicit(&f->stamp, left, memory_order_relaxed);
+        } else if (evict_try_seize(f)) {
             return f;
         }
     }
@@ -91,7 +94,7 @@ static BufFrame *sampled_victim(BufPool *p, unsigned size)
     uint64_t random = atomic_fetch_add_explicit(&p->hand, 1, memory_order_relaxed);
     for (unsigned i = 0; i < SAMPLES_MAX; i++) {
         BufFrame *f = oldest_of_sample(p, size, &random);
-        if (f != NULL && try_seize(f)) {
+        if (f != NULL && evict_try_seize(f)) {
             return f;
         }
     }
@@ -99,7 +102,7 @@ static BufFrame *sampled_victim(BufPool *p, unsigned size)
     const uint32_t n_frames = pool_frames(p);
     for (uint32_t i = 0; i < n_frames; i++) { /* V2 */
         BufFrame *f = &p->frames[(first + i) % n_frames];
-        if (evictable(f) && try_seize(f)) {
+        if (evictable(f) && evict_try_seize(f)) {
             return f;
         }
     }
@@ -120,10 +123,43 @@ void evict_note_arrival(BufFrame *f, BufUse use)
 {
     BufPool *p = f->pool;
     uint32_t now = atomic_load_explicit(&p->stamp, memory_order_relaxed);
-    atomic_store_explicit(&f->stamp, use == BUF_AHEAD ? now | STAMP_AHEAD : now, memory_order_relaxed);
+    const uint32_t flags = use == BUF_ONCE ? STAMP_AHEAD | STAMP_ONCE : use == BUF_AHEAD ? STAMP_AHEAD : 0;
+    atomic_store_explicit(&f->stamp, now | flags, memory_order_relaxed);
     /* Time is counted in arrivals: while the working set fits, it stands still and hits write nothing. */
     if (p->store->config.eviction == EVICT_SAMPLED_LRU &&
         atomic_fetch_add_explicit(&p->arrivals, 1, memory_order_relaxed) % (pool_frames(p) / TICKS_PER_POOL) == 0) {
         atomic_fetch_add_explicit(&p->stamp, STAMP_TICK, memory_order_relaxed);
     }
+}
+
+/* ---- large scans ---- */
+
+static PageId pop_scanned_locked(Scanned *q)
+{
+    const PageId id = q->pages[q->first];
+    q->first = (q->first + 1) % SCANNED_MAX;
+    q->n--;
+    return id;
+}
+
+void evict_note_scanned(BufFrame *f)
+{
+    Scanned *q = &f->pool->scanned;
+    spin_lock(&q->lock);
+    if (q->n == SCANNED_MAX) {
+        (void)pop_scanned_locked(q);
+    }
+    q->pages[(q->first + q->n++) % SCANNED_MAX] = buf_page_id(f);
+    spin_unlock(&q->lock);
+}
+
+/* The newest stay: the statement may yet change their rows, and another scan may follow closely. */
+PageId evict_next_scanned(BufPool *p)
+{
+    Scanned *q = &p->scanned;
+    const uint32_t kept = page_stream_limit(p->store);
+    spin_lock(&q->lock);
+    const PageId id = q->n > kept ? pop_scanned_locked(q) : PAGE_NONE;
+    spin_unlock(&q->lock);
+    return id;
 }

@@ -146,6 +146,19 @@ void frame_unlatch(BufFrame *f)
     }
 }
 
+void frame_hand_to_read(BufFrame *f)
+{
+    atomic_store_explicit(&f->reading, true, memory_order_relaxed); /* relaxed: a hint */
+    note_unlatched(f);
+}
+
+void frame_take_from_read(BufFrame *f)
+{
+    ASSERT(buf_latch_mode(f) == LATCH_EXCLUSIVE);
+    note_latched(f);
+    atomic_store_explicit(&f->reading, false, memory_order_relaxed); /* relaxed: a hint */
+}
+
 bool buf_try_upgrade(BufFrame *f)
 {
     uint64_t w = atomic_load_explicit(&f->latch, memory_order_relaxed);

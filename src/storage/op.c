@@ -200,6 +200,9 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
         }
         return note_refusal(s, st);
     }
+    if (UNLIKELY(pool_needs_cleaning(&s->pool))) {
+        writer_wake_if_asleep(s);
+    }
     guard_hold();
     op->store = s;
     op->object = need->object;

@@ -237,6 +237,7 @@ void buf_set_versions(BufFrame *f, BufVersions *v); /* v->page is set here; NULL
 typedef struct BufStats {
     uint64_t hits, misses, evictions, writes, waits_for_clean;
     uint32_t frames, dirty, free_frames;
+    uint64_t reads; /* from the data file; pages that are read together count once */
 } BufStats;
 void buf_stats(Store *s, BufStats *out);
 
@@ -430,6 +431,8 @@ bool object_page_at(StoreObject *o, uint32_t ordinal, PageId *out_id);
 typedef struct ReadAhead {
     uint32_t end;   /* read (or tried) up to here */
     uint32_t pages; /* of the last step */
+    uint32_t lead;  /* the next step is due so many pages before `end` */
+    uint32_t n_read; /* from disk, so far */
 } ReadAhead;
 void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal);
 /*

@@ -11,6 +11,7 @@
 #include "base/str.h"
 #include "os/sim/sched.h"
 #include "os/vmem.h"
+#include "storage/pool/page_stream.h"
 #include "storage/storage.h"
 #include "storage/wal/wal.h"
 
@@ -70,25 +71,29 @@ struct BufFrame {
     bool bare;                /* fixed for its versions, the page was not read; guarded by the exclusive latch */
     bool frozen;              /* its page is (frozen/); guarded by the latch */
     _Atomic uint8_t writing;  /* copied by the writer, not yet synced in place: not evictable */
+    _Atomic bool reading;     /* a hint for who waits for the latch: its holder waits for the disk */
     BufVersions *versions;
     BufPool *pool;
     uint8_t *page;
 };
 STATIC_ASSERT(sizeof(BufFrame) <= 64, "a hit reads one cache line of it");
 
-/* A stamp is two flags and, above them, a time (evict.c). */
+/* A stamp is three flags and, above them, a time (evict.c). */
 enum {
     STAMP_NONE = 0, /* the first to go */
     STAMP_USED = 1, /* keeps every time apart from STAMP_NONE */
     STAMP_AHEAD = 2,
-    STAMP_TICK = 4,
+    STAMP_ONCE = 4, /* with STAMP_AHEAD */
+    STAMP_TICK = 8,
 };
 
-/* Why a page came into the pool. */
-typedef enum BufUse {
-    BUF_USED,
-    BUF_AHEAD, /* read for a scan that has not come to it yet */
-} BufUse;
+/* Pages of large scans that have had their use, oldest first (evict.c). */
+enum { SCANNED_MAX = 2048 };
+typedef struct Scanned {
+    SpinLock lock; /* RANK_BUF_FREE */
+    uint32_t first, n;
+    PageId pages[SCANNED_MAX];
+} Scanned;
 
 enum { BUF_LOCKS = 256, ORPHAN_BUCKETS = 1024, BUF_HIT_STRIPES = 32 };
 
@@ -118,8 +123,8 @@ struct BufPool {
     _Atomic int32_t permits;  /* frames operations may still latch */
     SpinLock orphan_lock[64]; /* RANK_VERSION_TABLE, striped by bucket */
     BufVersions *orphans[ORPHAN_BUCKETS];
-    _Atomic uint64_t misses, evictions, writes, waits_for_clean;
-    _Atomic(IoQueue *) idle_reads[4]; /* queues that scans have left for the next ones (read_together.c); or NULL */
+    _Atomic uint64_t misses, reads, evictions, writes, waits_for_clean;
+    Scanned scanned;
     /* By thread number: every fix counts here, and must not fight over a cache line. */
     struct BufHits {
         _Alignas(64) _Atomic uint64_t n;
@@ -140,6 +145,12 @@ static inline uint32_t pool_frames(const BufPool *p)
 static inline uint32_t pool_frames_made(const BufPool *p)
 {
     return atomic_load_explicit(&p->n_made, memory_order_acquire);
+}
+
+/* Half of the pool stays replaceable without waiting, as long as the disk keeps up. */
+static inline bool pool_needs_cleaning(const BufPool *p)
+{
+    return atomic_load_explicit(&p->n_dirty, memory_order_relaxed) > pool_frames(p) / 2;
 }
 
 /* ---- space ---- */
@@ -369,6 +380,7 @@ typedef struct Writer {
     _Atomic uint64_t in_place; /* write-through: the data file has all changes below this LSN; changes under `mutex` */
     _Atomic uint64_t due;      /* write-behind: pages dirty since before this LSN are to be written */
     _Atomic int64_t due_since_us;
+    _Atomic bool is_asleep; /* and nobody has woken it; set under job_mutex */
 } Writer;
 
 /* checkpointer.h */
@@ -397,7 +409,7 @@ typedef struct Following {
     Restartpoint restart;         /* the last that was replayed; guarded by job_mutex */
     _Atomic uint64_t position;    /* no record before it is left to replay */
     uint32_t file_extents;        /* recovery: the file has at least so many */
-    struct LookAhead *look_ahead; /* replay's own; NULL until its first miss */
+    struct EntryReader *look_ahead; /* replay's own; NULL until its first miss */
 } Following;
 
 typedef enum StoreStatus { STORE_OPENING, STORE_RECOVERING, STORE_RUNNING, STORE_FAILED, STORE_CLOSING } StoreStatus;
@@ -424,6 +436,8 @@ struct Store {
     Keyring *keyring;
     struct Retention *retention;   /* archive/archive_int.h */
     struct Conversion *conversion; /* seal/convert.c */
+    struct Readers *readers;       /* pool/readers.c */
+    struct Warmer *warmer;         /* pool/warm.c; NULL = none */
     Space space;
     Slots slots;
     Writer writer;
@@ -496,6 +510,7 @@ void buf_discard(Store *s, PageId id);
  * table (false: somebody else was first), which is given up again when the page cannot be had; the page's versions and its first stamp.
  */
 BufFrame *pool_try_take(BufPool *p);
+BufFrame *pool_take_scanned(BufPool *p); /* for BUF_ONCE; NULL also while frames are free */
 void pool_give_back(BufFrame *f);
 MUST_CHECK bool pool_claim(BufFrame *f, PageId id); /* also false for a frozen page, which is not to be read */
 void pool_unclaim(BufFrame *f);
@@ -511,6 +526,9 @@ bool frame_try_shared(BufFrame *f);
 bool frame_try_exclusive(BufFrame *f);
 void frame_latch(BufFrame *f, LatchMode mode);
 void frame_unlatch(BufFrame *f);
+/* The exclusive latch passes from the caller to a read, and from that to whichever thread ends it. */
+void frame_hand_to_read(BufFrame *f);
+void frame_take_from_read(BufFrame *f);
 
 /* damage.c */
 /* Is this the page as it was written? Then it is opened; else ST_CORRUPTED. The frame is latched exclusively. */
@@ -539,6 +557,9 @@ STATUS marks_note_pages_locked(Ctx *cx, Store *s, Lsn newest);
 /* evict.c */
 BufFrame *evict_victim(BufPool *p); /* the frame of a clean page, exclusively latched; NULL when there is none */
 void evict_note_arrival(BufFrame *f, BufUse use);
+bool evict_try_seize(BufFrame *f); /* latches the frame exclusively if its page may go */
+void evict_note_scanned(BufFrame *f);
+PageId evict_next_scanned(BufPool *p); /* PAGE_NONE while they are few */
 
 /* dirty.c */
 void dirty_add(BufFrame *f);
@@ -580,6 +601,7 @@ void writer_end_batch(Store *s); /* unlocks writer.mutex, and wakes those who wa
 STATUS dw_restore(Ctx *cx, Store *s);
 STATUS dw_wipe(Ctx *cx, Store *s); /* fills the doublewrite area with zeros, durably */
 void writer_kick(Store *s);
+void writer_wake_if_asleep(Store *s); /* costs one load while it works */
 
 /* checkpoint.c */
 bool checkpoint_due(Store *s);

@@ -14,7 +14,8 @@
 #include "storage/pool/damage.h"
 #include "storage/entries/entry_int.h"
 #include "storage/frozen/frozen_int.h"
-#include "storage/pool/read_together.h"
+#include "storage/pool/readers.h"
+#include "storage/pool/warm.h"
 #include "storage/salvage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 #include "storage/object/slots_int.h"
@@ -186,6 +187,9 @@ static Status start_threads(Ctx *cx, Store *s)
         return ST_OK;
     }
     s->threads_running = true;
+    if (!store_is_salvaged(s)) { /* a salvage changes which pages can be read */
+        readers_allow_threads(s);
+    }
     Status st = s->config.entry_log == NULL ? wal_start_flusher(cx, s->wal) : ST_OK;
     if (st == ST_OK) {
         st = os_thread_start("page-writer", writer_main, s, cx->err, &s->writer_thread);
@@ -384,6 +388,9 @@ static Status open_all(Ctx *cx, Store *s, bool create)
     if (st == ST_OK) {
         st = pool_open(cx, s);
     }
+    if (st == ST_OK) {
+        st = readers_open(cx, s);
+    }
     if (st == ST_OK && s->config.entry_log == NULL) {
         st = wal_open(cx, s->wal, s->config.wal_ring_bytes);
     }
@@ -470,6 +477,8 @@ Status store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig
 void store_stop_threads(Store *s)
 {
     if (s->threads_running) {
+        warmer_stop(s);
+        readers_stop(s);
         s->wal->impatient = true; /* the page writer may be waiting for the flusher */
         mutex_lock(&s->job_mutex);
         atomic_store_explicit(&s->stop, true, memory_order_release);
@@ -531,7 +540,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     writer_close(s);
     wal_free(borrowed == NULL ? s->wal : NULL);
     encryption_close(s);
-    read_together_close(s);
+    readers_close(s);
     pool_close(s);
     marks_done(s);
     file_close(s->data);

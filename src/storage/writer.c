@@ -453,10 +453,11 @@ void writer_kick(Store *s)
     mutex_unlock(&s->job_mutex);
 }
 
-/* Half of the pool stays replaceable without waiting, as long as the disk keeps up. */
-static bool needs_cleaning(Store *s)
+void writer_wake_if_asleep(Store *s)
 {
-    return atomic_load_explicit(&s->pool.n_dirty, memory_order_relaxed) > pool_frames(&s->pool) / 2;
+    if (atomic_load(&s->writer.is_asleep) && atomic_exchange(&s->writer.is_asleep, false)) {
+        writer_kick(s);
+    }
 }
 
 static Status write_what_is_due(Ctx *cx, Store *s)
@@ -517,7 +518,7 @@ static bool writer_round(Ctx *cx, Store *s)
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         return false;
     }
-    for (unsigned i = 0; i < ROUND_BATCHES && ok && written > 0 && needs_cleaning(s); i++) {
+    for (unsigned i = 0; i < ROUND_BATCHES && ok && written > 0 && pool_needs_cleaning(&s->pool); i++) {
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
     ok = step_ok(cx, s, prepare_segments(cx, s)) && ok;
@@ -532,7 +533,7 @@ static bool writer_round(Ctx *cx, Store *s)
     } else if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;
     }
-    return ok && (converts || punches || (written > 0 && needs_cleaning(s)));
+    return ok && (converts || punches || (written > 0 && pool_needs_cleaning(&s->pool)));
 }
 
 void writer_main(void *store)
@@ -553,6 +554,7 @@ void writer_main(void *store)
         seen = end;
         mutex_lock(&s->job_mutex);
         if (!again && !atomic_load_explicit(&s->stop, memory_order_acquire)) {
+            atomic_store(&wr->is_asleep, true);
             (void)cond_wait_for(&s->writer_cond, &s->job_mutex, quiet_rounds < ROUNDS_BEFORE_REST ? WRITER_IDLE_US : WRITER_REST_US);
         }
     }

@@ -25,6 +25,7 @@ const SysWaitEvent SYS_WAIT_EVENTS[WAIT_EVENTS] = {
     [WAIT_ROLE_QUEUE] = {"IPC", "RoleStatementQueue", "Waiting for a turn under role_max_statements"},
     [WAIT_GROUP] = {"IPC", "RemoteGroup", "Waiting for the answer of another group"},
     [WAIT_DECISION] = {"IPC", "CommitDecision", "Waiting for the outcome of a distributed transaction"},
+    [WAIT_PURGE] = {"Timeout", "PurgeDelay", "Being slowed down so that purge can catch up"},
     [WAIT_SESSION_END] = {"IPC", "BackendTermination", "Waiting for a terminated session to end"},
 };
 

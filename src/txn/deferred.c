@@ -5,6 +5,7 @@
  */
 #include "txn/deferred.h"
 
+#include "access/btree_ahead.h"
 #include "access/entry_list.h"
 #include "base/try.h"
 #include "txn/txn_int.h"
@@ -47,9 +48,11 @@ static Status write_index(Ctx *cx, Txn *t, DeferredIndex *x)
 {
     enum { AT_A_TIME = 256 };
     BTreeEntry entries[AT_A_TIME];
+    ReadWindow window = {0};
     entry_list_sort(&x->list);
     for (size_t at = 0; at < x->list.entries.n;) {
         uint32_t n = 0;
+        btree_read_listed_ahead(cx, x->tree, &x->list, at, &window);
         for (; n < AT_A_TIME && at < x->list.entries.n; n++) {
             entries[n] = entry_list_at(&x->list, at++);
             __builtin_prefetch(entries[n].key.p);

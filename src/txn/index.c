@@ -5,6 +5,7 @@
  *     the row's slot is freed: so under an index latch every entry's TID names a row in use. An entry that does not is
  *     counted (stale_tids) and is a bug.
  */
+#include "access/btree_ahead.h"
 #include "base/try.h"
 #include "txn/foreign_key.h"
 #include "txn/index_merge.h"
@@ -161,7 +162,9 @@ Status txn_index_insert_many(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const 
     st = st == ST_OK ? txn_assign_id(cx, t) : st;
     TxnSavepoint before;
     txn_savepoint(t, &before);
+    ReadWindow window = {0};
     while (st == ST_OK && run.n > 0) {
+        btree_read_entries_ahead(cx, index, entries, n, n - run.n, &window);
         st = insert_once(cx, t, index, &run, unique ? &bu : NULL);
         st = st == ST_OK ? ctx_poll(cx) : st;
     }

@@ -15,6 +15,7 @@ txn_sources = files(
   'index.c',
   'insert.c',
   'outcome.c',
+  'purge/pace.c',
   'purge/page_tids.c',
   'pending.c',
   'purge/prune.c',

@@ -382,11 +382,13 @@ static Status delete_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, T
 
 Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
 {
+    TRY(pace_delete(cx, &t->ts->pace));
     return delete_row(cx, t, tb, tid, seen, TID_NONE, out_result, out_tid);
 }
 
 Status txn_delete_moved(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
 {
+    TRY(pace_delete(cx, &t->ts->pace));
     return delete_row(cx, t, tb, tid, seen, (Tid){MOVED_TO_OTHER_TABLE}, out_result, out_tid);
 }
 
@@ -548,6 +550,7 @@ Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
 {
     const HeapLayout *l = heap_newest(shape);
     ASSERT(strength >= TXN_NO_KEY_UPDATE);
+    TRY(pace_delete(cx, &t->ts->pace));
     Status st = lock_for_change(cx, t, tb, tid, strength, seen, out_result, out_tid);
     if (st != ST_OK || *out_result != TXN_ROW_OK) {
         return st;

@@ -96,6 +96,7 @@ LockManager *txn_locks(TxnSystem *ts);
 STATUS txn_sweep(Ctx *cx, TxnSystem *ts);
 /* One purge pass by the calling thread; *out_left: transactions, and pages of the last run, that are still unpurged. */
 STATUS txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left);
+int64_t txn_purge_lag_us(const TxnSystem *ts); /* how long removable row versions have waited at most */
 
 typedef struct TxnStats {
     uint64_t commits, aborts, purged, stale_tids, spilled_chunks, spilled_version_tables;

@@ -13,6 +13,7 @@
 #include "os/vmem.h"
 #include "txn/commit_queue.h"
 #include "txn/outcome.h"
+#include "txn/purge/pace.h"
 #include "txn/txn.h"
 
 /* ---- log records of this module (types 48..63) ---- */
@@ -592,6 +593,7 @@ struct TxnSystem {
         sweep_end;      /* those before the first are swept, those from the second on wait for the next start */
     U64Map sweep_index; /* hash of a SweepPage -> its place in sweep, not below sweep_end */
     Mutex purge_mutex;  /* RANK_PURGE: one pass at a time */
+    PurgePace pace;
     Pruning pruning;
     Cancelling cancelling;
     Mutex export_mutex; /* RANK_LEAF: the next two */

@@ -22,6 +22,7 @@ wire_scripts = [
   'test_cluster_storage',
   'test_copy_files',
   'test_parquet',
+  'test_read_ahead',
   'test_read_text',
   'test_damage',
   'test_definitions_in_use',

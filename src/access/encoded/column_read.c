@@ -40,7 +40,7 @@ static const uint8_t *take(Rest *io_rest, size_t len)
 static const uint8_t *take_whole(Rest *io_rest, size_t len)
 {
     const uint8_t *part = take(io_rest, len);
-    if (part != NULL && io_rest->source != NULL) {
+    if (part != NULL && io_rest->source != NULL && io_rest->fetched == ST_OK) {
         io_rest->fetched = column_fetch(io_rest->source, part, 0, len);
     }
     return io_rest->fetched == ST_OK ? part : NULL;

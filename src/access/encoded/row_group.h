@@ -37,6 +37,13 @@ Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index,
  */
 STATUS row_group_fetch(Ctx *cx, StoreObject *o, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
                        HeapValue *out_values, bool *out_found);
+/*
+ * Adds the pages that such a fetch would read next, and returns whether there are any. They may point to further ones, about
+ * ROW_READ_ROUNDS deep. `columns` NULL: all.
+ */
+enum { ROW_READ_ROUNDS = 4 };
+bool row_group_find_missing(PageStream *stream, StoreObject *o, const HeapLayout *layout, Tid tid,
+                            const uint16_t *columns, unsigned n);
 
 /* ---- scanning ---- */
 

@@ -122,15 +122,18 @@ typedef struct Rebuilding {
 static Status read_ahead(const Rebuilding *r)
 {
     uint32_t from = 0;
+    PageStream stream;
+    page_stream_init(&stream, r->cx, r->group->store, BUF_AHEAD);
     for (unsigned column = 0; column <= skeletons_column(&r->head); column++) {
         GroupColumn c;
         TRY(row_group_column(r->cx, r->group, column, &c));
         if (c.bytes >= LONG_COLUMN_BYTES) {
-            group_read_ahead(r->cx, r->group, from, c.offset + COLUMN_SLACK);
+            (void)group_read_ahead(&stream, r->group, from, c.offset + COLUMN_SLACK);
             from = c.offset + c.bytes;
         }
     }
-    group_read_ahead(r->cx, r->group, from, r->group->bytes);
+    (void)group_read_ahead(&stream, r->group, from, r->group->bytes);
+    page_stream_finish(&stream);
     return ST_OK;
 }
 
@@ -318,29 +321,79 @@ static Status fetch_value(Rebuilding *r, const HeapLayout *layout, unsigned colu
     return view->ptr != NULL ? ST_OK : ctx_nomem(r->cx, view->len);
 }
 
-static Status fetch_row(Rebuilding *r, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
-                        HeapValue *out_values, bool *out_found)
+typedef struct RowFetch {
+    const HeapLayout *layout;
+    Tid tid;
+    const uint16_t *columns; /* NULL: the first n */
+    unsigned n;
+    HeapValue *values; /* NULL: only their pages are wanted */
+    bool is_found;
+} RowFetch;
+
+static Status touch_value(Rebuilding *r, const HeapLayout *layout, unsigned column, uint32_t row)
+{
+    GroupColumn stored = {0};
+    const HeapValue *constant = NULL;
+    ColumnReader *reader = NULL;
+    TRY(row_group_describe(r->cx, r->group, &r->head, layout, column, &stored, &constant));
+    arena_reset(&r->arena);
+    return constant == NULL ? open_rows(r, &stored, column_rows(&r->head, column), row, 1, &reader) : ST_OK;
+}
+
+/* ST_WOULD_BLOCK comes only after each column has named the pages that it lacks, so that they are read together. */
+static Status fetch_row(Rebuilding *r, RowFetch *f)
 {
     Skeleton s = {0};
     uint32_t row = 0;
+    bool lacks_pages = false;
     TRY(row_group_head(r->cx, r->group, &r->head));
     TRY(read_skeleton(r, &s));
-    *out_found = find_row(&s, tid, &row);
-    for (unsigned i = 0; *out_found && i < n; i++) {
-        TRY(fetch_value(r, layout, columns[i], r->head.first_row[r->index] + row, &out_values[i]));
+    f->is_found = find_row(&s, f->tid, &row);
+    row += r->head.first_row[r->index];
+    for (unsigned i = 0; f->is_found && i < f->n; i++) {
+        const unsigned column = f->columns != NULL ? f->columns[i] : i;
+        const Status st = f->values != NULL ? fetch_value(r, f->layout, column, row, &f->values[i])
+                                            : touch_value(r, f->layout, column, row);
+        lacks_pages |= st == ST_WOULD_BLOCK;
+        TRY(st == ST_WOULD_BLOCK ? ST_OK : st);
     }
-    return ST_OK;
+    return lacks_pages ? ST_WOULD_BLOCK : ST_OK;
+}
+
+/* `missing` is as in GroupReader. */
+static Status try_fetch(Ctx *cx, StoreObject *o, RowFetch *f, PageStream *missing)
+{
+    GroupReader group;
+    TRY(group_open_for_page(cx, o, tid_page(f->tid), &group));
+    group.missing = missing;
+    Rebuilding r = {.cx = cx, .group = &group, .index = (unsigned)(tid_page(f->tid).v - group.first_page.v)};
+    arena_init(&r.arena, store_budget(group.store), REBUILD_ARENA_BYTES);
+    const Status st = fetch_row(&r, f);
+    arena_done(&r.arena);
+    group_close(&group);
+    return st;
 }
 
 Status row_group_fetch(Ctx *cx, StoreObject *o, const HeapLayout *layout, Tid tid, const uint16_t *columns, unsigned n,
                        HeapValue *out_values, bool *out_found)
 {
-    GroupReader group;
-    TRY(group_open_for_page(cx, o, tid_page(tid), &group));
-    Rebuilding r = {.cx = cx, .group = &group, .index = (unsigned)(tid_page(tid).v - group.first_page.v)};
-    arena_init(&r.arena, store_budget(group.store), REBUILD_ARENA_BYTES);
-    const Status st = fetch_row(&r, layout, tid, columns, n, out_values, out_found);
-    arena_done(&r.arena);
-    group_close(&group);
-    return st;
+    RowFetch f = {.layout = layout, .tid = tid, .columns = columns, .n = n, .values = out_values};
+    Status st = ST_WOULD_BLOCK;
+    for (unsigned round = 0; st == ST_WOULD_BLOCK && round < ROW_READ_ROUNDS && n > 1; round++) {
+        PageStream stream;
+        page_stream_init(&stream, cx, object_store(o), BUF_AHEAD);
+        st = try_fetch(cx, o, &f, &stream);
+        page_stream_finish(&stream);
+    }
+    TRY(st == ST_WOULD_BLOCK ? try_fetch(cx, o, &f, NULL) : st);
+    *out_found = f.is_found;
+    return ST_OK;
+}
+
+bool row_group_find_missing(PageStream *stream, StoreObject *o, const HeapLayout *layout, Tid tid,
+                            const uint16_t *columns, unsigned n)
+{
+    RowFetch f = {.layout = layout, .tid = tid, .columns = columns, .n = columns != NULL ? n : layout->n_columns};
+    QuietCtx quiet;
+    return try_fetch(quiet_ctx(&quiet, stream->cx), o, &f, stream) == ST_WOULD_BLOCK;
 }

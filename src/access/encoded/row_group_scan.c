@@ -41,6 +41,8 @@ struct GroupScan {
     ScanColumn skeletons;
     ScanTest *tests;
     unsigned n_tests;
+    ReadWindow window;   /* over the table's extents */
+    uint64_t pages_read; /* ahead, since the scan began */
 };
 
 Status group_scan_new(Ctx *cx, Budget *budget, GroupScan **out_scan)
@@ -70,6 +72,76 @@ void group_scan_reset(GroupScan *g)
     g->identity = (GroupIdentity){0};
     g->n_columns = g->n_tests = 0;
     g->none_pass = g->gives_extremes = false;
+}
+
+/* ---- reading ahead ---- */
+
+/* Adds those columns of a later row group that the last one needed, unless a summary rules it out. */
+static Status add_columns(Ctx *cx, const GroupScan *g, const GroupQuery *q, const GroupReader *group,
+                          PageStream *stream)
+{
+    RowGroupHead head;
+    GroupColumn c;
+    const HeapValue *constant = NULL;
+    TRY(row_group_head(cx, group, &head));
+    for (unsigned i = 0; i < q->n_preds; i++) {
+        const HeapPredicate *pred = &q->preds[i];
+        TRY(row_group_describe(cx, group, &head, q->layout, pred->column, &c, &constant));
+        if (constant == NULL && column_summary_test(&c.summary, c.width, pred) == COLUMN_NONE_PASS) {
+            return ST_OK;
+        }
+    }
+    for (unsigned i = 0; i < g->n_columns; i++) {
+        if (g->columns[i].reader != NULL) {
+            TRY(row_group_describe(cx, group, &head, q->layout, g->columns[i].number, &c, &constant));
+            (void)(constant == NULL && group_read_ahead(stream, group, c.offset, c.offset + c.bytes));
+        }
+    }
+    return ST_OK;
+}
+
+/* Reads the columns of up to n row groups from `start` on, and the first pages of twice as many. Returns for how many. */
+static __attribute__((noinline)) uint32_t read_groups(Ctx *cx, GroupScan *g, const GroupQuery *q, uint32_t start,
+                                                      uint32_t n)
+{
+    Store *s = object_store(q->object);
+    const uint32_t end = object_page_count(q->object), limit = page_stream_limit(s);
+    const uint64_t expected = g->pages_read * end / start; /* for the whole table */
+    PageStream stream;
+    uint32_t done = 0;
+    page_stream_init(&stream, cx, s, page_stream_scan_use(s, expected, g->pages_read));
+    for (uint32_t i = 0; i < 2 * n && start + i * GROUP_PAGES < end && stream.room > limit - limit / 4; i++) {
+        group_read_head_ahead(&stream, q->object, start + i * GROUP_PAGES);
+    }
+    page_stream_start(&stream);
+    for (bool is_sound = true; is_sound && done < n && stream.room > limit / 2; done++) {
+        GroupReader group;
+        QuietCtx quiet;
+        uint64_t pages = 0;
+        if (group_open(quiet_ctx(&quiet, cx), q->object, start + done * GROUP_PAGES, &(GroupIdentity){0}, &group,
+                       &pages) == ST_OK) {
+            is_sound = add_columns(&quiet.cx, g, q, &group, &stream) == ST_OK;
+            group_close(&group);
+        }
+    }
+    page_stream_start(&stream);
+    g->pages_read += limit - stream.room;
+    return done;
+}
+
+static void read_ahead(Ctx *cx, GroupScan *g, const GroupQuery *q, uint32_t start)
+{
+    enum { GROUPS_MAX = 32 };
+    const uint32_t at = start / GROUP_PAGES;
+    if (q->object != g->query.object || q->layout != g->query.layout || start <= g->start) { /* another scan */
+        g->window = (ReadWindow){0};
+        g->pages_read = 0;
+    }
+    const uint32_t wanted = read_window_next(cx, object_store(q->object), &g->window, at, at + GROUPS_MAX);
+    if (wanted > 0) {
+        const uint32_t left = (object_page_count(q->object) - start) / GROUP_PAGES;
+        g->window.end = at + read_groups(cx, g, q, start, wanted < left ? wanted : left);
+    }
 }
 
 /* ---- entering a row group ---- */
@@ -146,6 +218,7 @@ Status group_scan_enter(Ctx *cx, GroupScan *g, const GroupQuery *query, uint32_t
 {
     GroupReader group;
     uint64_t pages = 0;
+    read_ahead(cx, g, query, start);
     group_scan_reset(g);
     g->query = *query;
     g->start = start;
@@ -160,6 +233,7 @@ Status group_scan_enter(Ctx *cx, GroupScan *g, const GroupQuery *query, uint32_t
         g->gives_extremes = query->wants_extremes && g->n_tests == 0 && !g->none_pass && pages == g->head.pages;
         group_close(&group);
     }
+    g->n_columns = st == ST_OK ? g->n_columns : 0; /* read_ahead looks at them next time */
     *out_pages = st == ST_OK ? pages : 0;
     return st == ST_NOT_FOUND ? ST_OK : st;
 }

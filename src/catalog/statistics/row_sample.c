@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "storage/pool/page_stream.h"
 
 /* Keeps each of the rows seen so far with the same chance (Vitter's algorithm R). */
 static void offer(RowSample *s, Rng *rng, Tid tid)
@@ -51,6 +52,32 @@ static Status read_page(const RowSampling *how, uint32_t page, Rng *rng, Tid *ti
     return ST_OK;
 }
 
+static void read_ahead(const RowSampling *how, const uint32_t *ordinals, uint32_t n, uint32_t at, ReadWindow *io_window)
+{
+    StoreObject *table = txn_table_object(how->rel->table);
+    const uint32_t end = at + read_window_next(how->cx, object_store(table), io_window, at, n);
+    PageStream stream;
+    page_stream_init(&stream, how->cx, object_store(table), page_stream_scan_use(object_store(table), n, at));
+    for (PageId id; at < end; at++) {
+        if (object_page_at(table, ordinals[at], &id)) {
+            page_stream_add(&stream, id);
+        }
+    }
+    page_stream_finish(&stream);
+}
+
+/* With a generator of its own, so that the pages are known before any is read. */
+static void choose_pages(uint64_t seed, uint32_t pages, uint32_t wanted, uint32_t *out_ordinals)
+{
+    Rng rng;
+    rng_seed(&rng, seed);
+    for (uint32_t page = 0, n = 0; n < wanted; page++) {
+        if (rng_below(&rng, pages - page) < wanted - n) { /* as many of the rest as are still wanted */
+            out_ordinals[n++] = page;
+        }
+    }
+}
+
 static Status choose(const RowSampling *how, RowSample *io)
 {
     const uint32_t pages = object_page_count(txn_table_object(how->rel->table));
@@ -59,15 +86,15 @@ static Status choose(const RowSampling *how, RowSample *io)
     Rng rng;
     Tid *tids = arena_alloc(how->cx->arena, HEAP_SLOTS_MAX * sizeof *tids);
     io->tids = arena_alloc(how->cx->arena, io->max * sizeof *io->tids);
-    if (tids == NULL || io->tids == NULL) {
+    uint32_t *ordinals = arena_alloc(how->cx->arena, (wanted + 1u) * sizeof *ordinals);
+    if (tids == NULL || ordinals == NULL || io->tids == NULL) {
         return ctx_nomem(how->cx, io->max * sizeof *tids);
     }
     rng_seed(&rng, how->rel->oid);
-    for (uint32_t page = 0; page < pages && read < wanted; page++) {
-        if (rng_below(&rng, pages - page) < wanted - read) { /* as many of the rest as are still wanted */
-            TRY(read_page(how, page, &rng, tids, io));
-            read++;
-        }
+    choose_pages(~(uint64_t)how->rel->oid, pages, wanted, ordinals);
+    for (ReadWindow window = {0}; read < wanted; read++) {
+        read_ahead(how, ordinals, wanted, read, &window);
+        TRY(read_page(how, ordinals[read], &rng, tids, io));
     }
     if (io->seen >
         io->max) { /* otherwise they are in the table's order, which the numbers of reused pages do not tell */

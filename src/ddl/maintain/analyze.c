@@ -1,8 +1,8 @@
 /*
  * ddl/maintain/analyze.c: ANALYZE of one table: a sample of its rows, and what each column's values in it say.
  *
- * Key idea: only the addresses of the sample are chosen first, then each column is read for itself, or a few at a time. So the memory
- * is that of a few columns' values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
+ * Key idea: only the addresses of the sample are chosen first, then their columns are read, as many at a time as memory
+ * allows. So the memory is bounded however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
  *
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
  * most, each row with the same chance. The sample of a distributed table has rows of all groups.
@@ -13,17 +13,18 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "access/rows_ahead.h"
 #include "base/sort.h"
 #include "catalog/statistics/row_sample.h"
-#include "session/engine/table_counts.h"
 #include "ddl/ddl_int.h"
 #include "distributed/samples.h"
 #include "lock/give_way.h"
 #include "plan/shard/split.h"
+#include "session/engine/table_counts.h"
 #include "storage/frozen/frozen.h"
 
 enum { ROWS_PER_ENTRY = 300, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
-enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 16 * 1024 * 1024 };
+enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 64 * 1024 * 1024 };
 
 /* ---- which rows ---- */
 
@@ -215,10 +216,13 @@ static Status read_own_rows(Pass *p)
     Ddl *d = p->d;
     const RowSample *rows = &p->rows->own;
     const TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    const RowsWanted wanted = {.table = txn_table_object(p->rel->table), .layout = heap_newest(&p->rel->shape)};
+    ReadWindow window = {0};
     Status st = ST_OK;
     d->cx->arena = rows->scratch;
     for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
         arena_reset(rows->scratch);
+        rows_read_listed_ahead(d->cx, &wanted, rows->tids, rows->n, i, &window);
         st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, p->rel) : ST_OK;
         st = st == ST_OK ? read_row(p, rows->tids[i]) : st;
     }
@@ -305,15 +309,13 @@ static Status describe_column(Ddl *d, const CatRelation *rel, ColumnRows *rows, 
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
 }
 
-/* Reading one column of a packed row costs as much as reading all, so a wide table is read as many at a time as PASS_BYTES hold. */
-static uint32_t pass_width(const CatRelation *rel, const ColumnRows *rows)
+/* Each pass may have to read the sample's pages from disk. */
+static uint32_t pass_width(const Ddl *d, const CatRelation *rel, const ColumnRows *rows)
 {
-    if (rel->n_columns <= PASS_COLUMNS_MAX) {
-        return 1;
-    }
+    const double bytes = fmin(PASS_BYTES, (double)budget_surplus(d->cx->budget) / 8);
     const double table_bytes = (double)object_page_count(txn_table_object(rel->table)) * PAGE_BYTES;
     const double per_value = (double)sizeof(SampleValue) + table_bytes / fmax(rows->own.table_rows, 1) / rel->n_columns;
-    return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + PASS_BYTES / (per_value * (room_of(rows) + 1)));
+    return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + bytes / (per_value * (room_of(rows) + 1)));
 }
 
 /* Describes as many columns that want statistics as one pass takes, from column *io_next on. */
@@ -322,7 +324,7 @@ static Status describe_next(Ddl *d, const CatRelation *rel, ColumnRows *rows, co
 {
     Pass pass;
     TRY(pass_init(d, rel, rows, &pass));
-    for (const uint32_t width = pass_width(rel, rows); *io_next < rel->n_columns && pass.read.n < width; ++*io_next) {
+    for (const uint32_t width = pass_width(d, rel, rows); *io_next < rel->n_columns && pass.read.n < width; ++*io_next) {
         const CatColumn *c = &rel->columns[*io_next];
         if (targets[*io_next] == 0) {
             continue;

@@ -24,6 +24,7 @@
 #include "exec/join/fallback.h"
 #include "exec/join/merge.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/scan/lookup_ahead.h"
 #include "storage/frozen/frozen.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
@@ -64,6 +65,7 @@ typedef struct NestedLoop {
     Fallback fallback;
     Band *band; /* NULL: it was never needed */
     bool is_sorted;
+    ReadWindow window; /* over the rows of `left` */
 } NestedLoop;
 
 static bool left_only(const Op *op)
@@ -139,6 +141,41 @@ static Status keep_right(Op *op, NestedLoop *s)
     return st;
 }
 
+static void set_params(const Op *op, const NestedLoop *s, uint32_t left_row)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    uint32_t row = sel_row(s->left->sel, left_row);
+    for (uint32_t i = 0; i < j->n_params; i++) {
+        const Vector *v = &s->left->columns[j->params[i].column];
+        ExprParam *to = &op->exec->exec[j->params[i].number];
+        to->is_null = vec_is_null(v, row);
+        if (!to->is_null) {
+            memcpy(&to->value, vec_at(v, row), phys_bytes((PhysType)v->phys));
+        }
+    }
+}
+
+static Status read_ahead(Op *op, NestedLoop *s)
+{
+    const uint32_t n = read_window_next(op->exec->cx, object_store(txn_table_object(op->node->right->u.scan.relation->table)),
+                                        &s->window, s->row, chunk_rows(s->left));
+    if (LIKELY(n == 0)) {
+        return ST_OK;
+    }
+    EntryList keys;
+    Status st = ST_OK;
+    entry_list_init(&keys, &op->exec->budget);
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        set_params(op, s, s->row + i);
+        st = index_scan_list_keys(op->child[1], &keys);
+    }
+    if (st == ST_OK) {
+        index_scan_read_ahead(op->child[1], &keys);
+    }
+    entry_list_done(&keys);
+    return st;
+}
+
 /* Starts the right side for the left row. */
 static Status open_right(Op *op, NestedLoop *s)
 {
@@ -161,15 +198,8 @@ static Status open_right(Op *op, NestedLoop *s)
     }
     COUNT_PATH(loop_with_parameters);
     s->lookups++;
-    uint32_t row = sel_row(s->left->sel, s->row);
-    for (uint32_t i = 0; i < j->n_params; i++) {
-        const Vector *v = &s->left->columns[j->params[i].column];
-        ExprParam *to = &op->exec->exec[j->params[i].number];
-        to->is_null = vec_is_null(v, row);
-        if (!to->is_null) {
-            memcpy(&to->value, vec_at(v, row), phys_bytes((PhysType)v->phys));
-        }
-    }
+    TRY(op->node->right->kind == PHYSICAL_INDEX_SCAN ? read_ahead(op, s) : ST_OK);
+    set_params(op, s, s->row);
     return op_restart(op->child[1]);
 }
 
@@ -551,6 +581,7 @@ static Status loop_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         TRY(s->merge != NULL ? merge_left(s->merge, in) : s->is_sorted ? band_left(s->band, in) : ST_OK);
         s->left = in;
         s->row = 0;
+        s->window.end = 0;
         s->open = false;
         s->at = s->n_matches = 0;
     }
@@ -599,6 +630,7 @@ static bool loop_renew(Op *op)
 {
     NestedLoop *s = op->state;
     s->work = s->lookups = 0;
+    s->window = (ReadWindow){0};
     const bool is_plain = s->fallback.join == NULL && s->band == NULL && op_renew_by_restart(op);
     s->runs = 0;
     return is_plain;

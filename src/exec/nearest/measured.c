@@ -56,7 +56,6 @@ static void free_rows(Measured *m)
     VEC_DONE(&m->best);
     u64map_done(&m->seen);
     arena_done(&m->strings);
-    read_together_done(&m->reads);
 }
 
 void measured_reset(Measured *m)

@@ -9,17 +9,17 @@
  * pinned scan asks no source: its address is given, and it is rechecked too.
  */
 #include "base/try.h"
+#include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "exec/scan/tid_source.h"
 #include "storage/prefetch.h"
-#include "storage/pool/read_together.h"
 #include "txn/purge/page_tids.h"
 
 enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
 
 typedef struct BitmapScan {
     ScanMap map;
-    ReadTogether reads;
+    ReadWindow window;
     ScanMap lean; /* for rows that are not rechecked: without the columns that only the recheck reads */
     ScanFilter filter;
     TidRun source;
@@ -93,11 +93,14 @@ static void prefetch_pages(const Op *op, BitmapScan *s)
         pages[n] = tid_page(s->set.v[i]);
         n += n == 0 || !page_eq(pages[n - 1], pages[n]);
     }
-    StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
-    const PageMark mark = page_mark(op->exec->cx);
-    buf_prefetch(object_store(table), pages, n);
-    object_read_together(op->exec->cx, table, &s->reads, pages, n);
-    relation_count_pages(s->map.counts, op->exec->cx, mark);
+    buf_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), pages, n);
+}
+
+static void read_ahead(const Op *op, BitmapScan *s)
+{
+    const RowsWanted rows = scan_rows_wanted(op, &s->map);
+    s->window = s->at == 0 ? (ReadWindow){0} : s->window;
+    rows_read_listed_ahead(op->exec->cx, &rows, s->set.v, s->set.n, s->at, &s->window);
 }
 
 static Status list_page(Op *op, BitmapScan *s, PageId page)
@@ -122,6 +125,9 @@ static Status next_tid(Op *op, BitmapScan *s, Tid *out_tid, bool *out_recheck)
         if (s->at % PREFETCH_TIDS == 0) {
             TRY(ctx_poll(op->exec->cx));
             prefetch_pages(op, s);
+        }
+        if (s->at == 0 || !page_eq(tid_page(s->set.v[s->at - 1]), tid_page(s->set.v[s->at]))) {
+            read_ahead(op, s);
         }
         const Tid tid = s->set.v[s->at++];
         if (!tid_is_whole_page(tid)) {
@@ -203,7 +209,6 @@ static Status bitmap_restart(Op *op)
 static bool bitmap_renew(Op *op)
 {
     BitmapScan *s = op->state;
-    read_together_done(&s->reads);
     arena_done(&s->strings);
     arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
     return bitmap_restart(op) == ST_OK;
@@ -212,7 +217,6 @@ static bool bitmap_renew(Op *op)
 static void bitmap_end(Op *op)
 {
     BitmapScan *s = op->state;
-    read_together_done(&s->reads);
     tid_run_end(&s->source);
     tid_set_done(&s->set);
     scan_filter_end(&s->filter);

@@ -271,6 +271,7 @@ static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at)
 Status ranges_compute(Op *op, IndexRanges *r)
 {
     r->n = 0;
+    r->window = (ReadWindow){0};
     r->whole_keys = r->scan->n_equal == r->index->n_keys;
     strbuf_reset(&r->bytes);
     TRY(op_exprs_eval(&r->bounds, NULL, NULL, 1));
@@ -303,4 +304,23 @@ void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out)
         .upper = bound(r, s->high, s->high_len, s->high_exclusive),
         .backward = r->scan->backward,
     };
+}
+
+void ranges_list_keys(const IndexRanges *r, uint32_t first, uint32_t n, EntryList *io_keys)
+{
+    for (uint32_t i = first; i < first + n; i++) {
+        ahead_list_add(io_keys, bound(r, r->spans[i].low, r->spans[i].low_len, false).key);
+    }
+}
+
+void ranges_read_ahead(Op *op, IndexRanges *r, uint32_t done, RelationCounts *counts, const RowsWanted *rows)
+{
+    EntryList keys;
+    const uint32_t n = read_window_next(op->exec->cx, object_store(btree_object(r->index->tree)), &r->window, done, r->n);
+    if (n > 0) {
+        entry_list_init(&keys, &op->exec->budget);
+        ranges_list_keys(r, r->scan->backward ? r->n - done - n : done, n, &keys);
+        rows_read_ahead_by_keys(op->exec->cx, r->index->tree, counts, &keys, rows);
+        entry_list_done(&keys);
+    }
 }

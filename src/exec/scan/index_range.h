@@ -13,6 +13,7 @@
 #ifndef RDB_EXEC_INDEX_RANGE_H
 #define RDB_EXEC_INDEX_RANGE_H
 
+#include "access/rows_ahead.h"
 #include "exec/exec_int.h"
 
 typedef struct IndexRanges {
@@ -28,6 +29,7 @@ typedef struct IndexRanges {
     uint32_t n; /* ranges, ascending and apart from one another */
     uint32_t max;
     bool whole_keys; /* each is a single key, all its columns given: btree_lookup will do */
+    ReadWindow window;
 } IndexRanges;
 
 STATUS ranges_open(Op *op, const PhysicalScan *scan, IndexRanges *out);
@@ -35,5 +37,9 @@ void ranges_end(IndexRanges *r);
 /* Computes the bounds and from them the ranges; none when a bound is NULL. */
 STATUS ranges_compute(Op *op, IndexRanges *r);
 void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out);
+/* Before a scan begins another range, after `done` of them: reads the pages of the next ones. The rest is as for rows_read_ahead_by_keys. */
+void ranges_read_ahead(Op *op, IndexRanges *r, uint32_t done, RelationCounts *counts, const RowsWanted *rows);
+/* Adds the beginnings of n ranges, for rows_read_ahead_by_keys. */
+void ranges_list_keys(const IndexRanges *r, uint32_t first, uint32_t n, EntryList *io_keys);
 
 #endif

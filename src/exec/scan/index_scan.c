@@ -15,10 +15,11 @@
 #include "base/try.h"
 #include "exec/repeat/kept_table.h"
 #include "exec/scan/index_range.h"
+#include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
-#include "storage/prefetch.h"
 #include "storage/pool/read_together.h"
+#include "storage/prefetch.h"
 #include "txn/purge/dead_ranges.h"
 #include "txn/snapshot.h"
 #include "txn/table_versions.h"
@@ -129,6 +130,10 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     buf_prefetch(object_store(table), pages, n);
     object_read_together(op->exec->cx, table, &s->reads, pages, n);
     relation_count_pages(s->map.counts, op->exec->cx, mark);
+    if (s->reads.met_frozen && s->map.n > 0) {
+        const RowsWanted rows = scan_rows_wanted(op, &s->map);
+        rows_read_ahead(op->exec->cx, &rows, s->tids, s->n_tids);
+    }
     kept_table_count(&s->kept, op->exec->cx, mark, 0);
 }
 
@@ -145,6 +150,36 @@ static bool wants_only_addresses(const IndexScan *s)
     return s->map.n == 0 && !s->map.needs_page;
 }
 
+/* NULL: the scan is not expected to read the table. */
+static const RowsWanted *rows_wanted(const Op *op, const IndexScan *s, RowsWanted *room)
+{
+    *room = scan_rows_wanted(op, &s->map);
+    return wants_only_addresses(s) || s->kept.is_complete ? NULL : room;
+}
+
+Status index_scan_list_keys(Op *op, EntryList *io_keys)
+{
+    IndexScan *s = op->state;
+    const PhysicalExprs *bounds = &op->node->u.scan.bounds;
+    for (uint32_t i = 0; i < bounds->n; i++) {
+        if ((bounds->exprs[i]->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_LEAK)) != 0) {
+            return ST_OK;
+        }
+    }
+    op_exprs_restart(&s->ranges.bounds);
+    TRY(ranges_compute(op, &s->ranges));
+    ranges_list_keys(&s->ranges, 0, s->ranges.n > 0, io_keys);
+    op_exprs_restart(&s->ranges.bounds); /* op_restart passes over a scan that has not started */
+    return ST_OK;
+}
+
+void index_scan_read_ahead(Op *op, EntryList *keys)
+{
+    IndexScan *s = op->state;
+    RowsWanted room;
+    rows_read_ahead_by_keys(op->exec->cx, s->ranges.index->tree, s->counts, keys, rows_wanted(op, s, &room));
+}
+
 /* Fills s->tids; none at the end. */
 static Status more_tids(Op *op, IndexScan *s)
 {
@@ -159,6 +194,9 @@ static Status more_tids(Op *op, IndexScan *s)
         BTreeBatch b = {.tids = s->tids, .max = batch < TIDS ? (uint32_t)batch : TIDS};
         if (s->cursor == NULL && s->next_range == s->ranges.n) {
             return ST_OK;
+        }
+        if (s->cursor == NULL && s->ranges.n > 1) {
+            ranges_read_ahead(op, &s->ranges, s->next_range, s->counts, rows_wanted(op, s, &(RowsWanted){0}));
         }
         const PageMark pages = page_mark(op->exec->cx);
         const VersionsMark versions = wants_only_addresses(s) ? txn_versions_mark(table) : (VersionsMark){0};
@@ -304,7 +342,7 @@ static bool index_renew(Op *op)
 {
     IndexScan *s = op->state;
     Budget *budget = &op->exec->budget;
-    read_together_done(&s->reads);
+    s->reads = (ReadTogether){0};
     kept_table_end(&s->kept);
     s->map.indexed_since = 0;
     if (s->strings.total_bytes > 0) {
@@ -318,7 +356,6 @@ static void index_end(Op *op)
 {
     IndexScan *s = op->state;
     btree_cursor_close(s->cursor);
-    read_together_done(&s->reads);
     kept_table_end(&s->kept);
     ranges_end(&s->ranges);
     scan_filter_end(&s->filter);

@@ -26,6 +26,7 @@ static Status collect_ranges(Op *op, const TidSource *source, void *state, TidSe
     TRY(ranges_compute(op, r));
     for (uint32_t i = 0; i < r->n; i++) {
         BTreeRange range;
+        ranges_read_ahead(op, r, i, NULL, NULL);
         ranges_get(r, i, &range);
         TRY(tid_set_add_range(io_set, source->scan.relation, r->index->tree, &range));
     }

@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
+#include "storage/pool/page_stream.h"
 #include "txn/commit_queue.h"
 #include "txn/deferred.h"
 
@@ -270,6 +271,13 @@ static STATUS tell_references(Writer *w, HeapValue *old_row, HeapValue *new_row)
     return st == ST_OK ? w->env->references->changed(w->env->references->arg, w->rel, old_row, new_row) : st;
 }
 
+static STATUS expect_references(Writer *w, const HeapValue *const *rows, uint32_t n, uint32_t at, ReadWindow *io_window)
+{
+    const ExecReferences *r = w->env->references;
+    const uint32_t ahead = read_window_next(&w->cx, object_store(txn_table_object(w->rel->table)), io_window, at, n);
+    return ahead > 0 && r->expect != NULL ? r->expect(r->arg, w->rel, rows + at, ahead) : ST_OK;
+}
+
 static STATUS tell_triggers(Writer *w, uint8_t event, HeapValue *old_row, HeapValue *new_row)
 {
     const bool *updated = event == TRIGGER_UPDATE ? w->updated : NULL;
@@ -435,9 +443,11 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
     }
     st = st == ST_OK ? capture_inserted(w, list, lsns, n) : st;
     const bool tells = w->tells_new || (w->after_events & TRIGGER_INSERT) != 0;
+    ReadWindow window = {0};
     for (uint32_t i = 0; i < n && st == ST_OK && tells; i++) {
         *out_done = i;
-        st = write_tell(w, NULL, write_row(w, rows, i));
+        st = n > 1 && w->tells_new ? expect_references(w, list, n, i, &window) : ST_OK;
+        st = st == ST_OK ? write_tell(w, NULL, write_row(w, rows, i)) : st;
     }
     *out_done = st == ST_OK ? n : *out_done;
     return st;

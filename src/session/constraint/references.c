@@ -13,6 +13,7 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "access/rows_ahead.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/partition/key_parts.h"
 #include "catalog/partition/partition.h"
@@ -46,11 +47,13 @@ struct RefConstraint {
 
 /* ---- the session's part ---- */
 
+static Status expect_rows(void *session, const CatRelation *rel, const HeapValue *const *rows, uint32_t n);
+
 void references_init(Session *s)
 {
     References *r = &s->own->references;
     r->hooks = (ExecReferences){
-        .arg = s, .changed = references_changed, .moved = references_moved, .repeated = references_repeated};
+        .arg = s, .changed = references_changed, .moved = references_moved, .repeated = references_repeated, .expect = expect_rows};
     check_queue_init(&r->events, &s->budget);
     u64map_init(&r->constraints, &s->budget);
     deferred_init(s);
@@ -533,6 +536,72 @@ bool session_is_replica(const Session *s)
 static bool fires(const Session *s, const CatConstraint *c, CatFkTrigger trigger)
 {
     return trigger_fires(c->enabled[trigger], session_is_replica(s));
+}
+
+static bool take_inline_key(const CatRelation *rel, const CatConstraint *c, const HeapValue *row, HeapValue *out_key)
+{
+    uint16_t nulls;
+    bool is_whole = take_key(rel, c->keys, c->n_keys, row, out_key, &nulls);
+    for (uint16_t i = 0; i < c->n_keys; i++) {
+        is_whole &= out_key[i].state == HEAP_PRESENT;
+    }
+    return is_whole;
+}
+
+static Status read_parents(Session *s, const CatRelation *child, const CatRelation *parent, const CatIndex *x,
+                           const CatConstraint *c, const HeapValue *const *rows, uint32_t n)
+{
+    const RowsWanted wanted = {.table = txn_table_object(parent->table), .layout = heap_newest(&parent->shape),
+                               .counts = table_changes_of(s, x->oid)};
+    HeapValue key[CAT_INDEX_COLUMNS_MAX];
+    EntryList keys;
+    StrBuf bytes;
+    Status st = ST_OK;
+    entry_list_init(&keys, &s->budget);
+    strbuf_init(&bytes, &s->budget);
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        bool usable = take_inline_key(child, c, rows[i], key);
+        st = usable ? index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable) : ST_OK;
+        if (st == ST_OK && usable) {
+            ahead_list_add(&keys, (BTreeBytes){(const uint8_t *)bytes.p, (uint32_t)bytes.len});
+        }
+    }
+    if (keys.entries.n > 0) {
+        rows_read_ahead_by_keys(&s->cx, x->tree, wanted.counts, &keys, &wanted);
+    }
+    strbuf_done(&bytes);
+    entry_list_done(&keys);
+    return st;
+}
+
+/* It locks the referenced table only if child_written is about to. */
+static Status expect_keys(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *const *rows, uint32_t n)
+{
+    HeapValue key[CAT_INDEX_COLUMNS_MAX];
+    CatRelation *parent;
+    Status st = ST_OK;
+    while (n > 0 && !take_inline_key(child, c, rows[n - 1], key)) {
+        n--;
+    }
+    if (n == 0 || references_are_deferred(s, c)) {
+        return ST_OK;
+    }
+    TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
+    for (uint16_t i = 0; i < parent->n_indexes && parent->partitioning == NULL; i++) {
+        st = parent->indexes[i].oid == c->index ? read_parents(s, child, parent, &parent->indexes[i], c, rows, n) : st;
+    }
+    catalog_release(parent);
+    return st;
+}
+
+/* ExecReferences.expect: reads the referenced rows together. */
+static Status expect_rows(void *session, const CatRelation *rel, const HeapValue *const *rows, uint32_t n)
+{
+    for (uint16_t i = 0; cat_is_own_constraint(rel, i); i++) {
+        const CatConstraint *c = &rel->constraints[i];
+        TRY(c->type == 'f' && fires(session, c, CAT_FK_CHECK_INSERT) ? expect_keys(session, rel, c, rows, n) : ST_OK);
+    }
+    return ST_OK;
 }
 
 /*

@@ -34,6 +34,7 @@
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/pool/damage.h"
+#include "storage/pool/warm.h"
 #include "sysinfo/sysinfo.h"
 #include "txn/freeze/freeze.h"
 
@@ -650,6 +651,7 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     TRY(parts_step(cx, e, STEP_START));
     if (o->serves) {
         stale_indexes_warn(cx, e);
+        store_keep_warm(txn_store(e->txns));
     }
     if (follows) {
         return replica_start(cx, e);

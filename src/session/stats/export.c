@@ -131,6 +131,8 @@ static Status write_transactions(Ctx *cx, Engine *e, StrBuf *out)
     metrics_write_gauge(out, "rustdb_prepared_transactions", "Transactions prepared for two-phase commit.", prepared);
     metrics_write_gauge(out, "rustdb_purge_backlog_transactions", "Transactions whose old row versions are still kept.",
                         (double)txns.unpurged);
+    metrics_write_gauge(out, "rustdb_purge_lag_seconds", "How long removable row versions have waited at most.",
+                        (double)txn_purge_lag_us(e->txns) / 1e6);
     metrics_write_family(out, METRIC_GAUGE, "rustdb_undo_bytes", "Size of the undo records that are kept.");
     metrics_write_sample(out, "rustdb_undo_bytes", "place", "memory", (double)txns.undo_bytes);
     metrics_write_sample(out, "rustdb_undo_bytes", "place", "file", (double)txns.undo_file_bytes);
@@ -159,6 +161,10 @@ static void write_memory(Engine *e, StrBuf *out)
 {
     BufStats pool;
     buf_stats(engine_store(e), &pool);
+    metrics_write_counter(out, "rustdb_buffer_read_pages_total", "Pages read from disk, also in the background.",
+                          (double)pool.misses);
+    metrics_write_counter(out, "rustdb_buffer_reads_total", "Reads from disk; a batch of pages counts once.",
+                          (double)pool.reads);
     metrics_write_gauge(out, "rustdb_buffer_pool_bytes", "Size of the buffer pool.", (double)pool.frames * PAGE_BYTES);
     metrics_write_gauge(out, "rustdb_buffer_used_bytes", "Part of the buffer pool that holds pages.",
                         ((double)pool.frames - pool.free_frames) * PAGE_BYTES);

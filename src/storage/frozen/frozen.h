@@ -9,6 +9,7 @@
 #define RDB_STORAGE_FROZEN_FROZEN_H
 
 #include "base/str.h"
+#include "storage/pool/page_stream.h"
 #include "storage/storage.h"
 
 enum {
@@ -70,6 +71,8 @@ typedef struct GroupReader {
     BufFrame *head;
     PageId first_page; /* of the extent */
     uint32_t bytes;
+    PageStream *
+        missing; /* Unless NULL, group_read adds the pages that it lacks, and returns ST_WOULD_BLOCK without an error. */
 } GroupReader;
 
 /* Tells a row group from all others of its extent. */
@@ -88,10 +91,11 @@ STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
 STATUS group_open_for_page(Ctx *cx, StoreObject *o, PageId id, GroupReader *out_reader);
 /* Before a scan opens them one after the other: fetches the heads of the next row groups into the processor's cache. */
 void groups_prefetch(StoreObject *o, uint32_t start);
+void group_read_head_ahead(PageStream *stream, StoreObject *o, uint32_t start); /* if that extent has a row group */
 STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
                   void *out_bytes); /* ST_CORRUPTED beyond its end */
-/* Brings the bytes from .. to - 1 into the pool, with as few reads as may be. A hint: the range may be empty, or beyond the end. */
-void group_read_ahead(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to);
+/* Adds the pages of the bytes from .. to - 1, and returns whether any is missing. The range may be empty, or beyond the end. */
+bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to);
 /* The first bytes in place, as many as the first page has. Valid until group_close. */
 Str group_first_bytes(const GroupReader *r);
 void group_close(GroupReader *r);

@@ -159,6 +159,4 @@ typedef struct PageChoice {
 /* Writes the chosen pages that have been dirty since before `below`, unless they are latched exclusively just then. */
 STATUS writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choice);
 
-void buf_read_together(Ctx *cx, Store *s, const uint64_t *ids, unsigned n);
-
 #endif

@@ -309,7 +309,7 @@ Status group_damaged(Ctx *cx, const GroupReader *r, const char *what)
 static Status reader_on(Ctx *cx, BufFrame *head, uint32_t extent, GroupReader *out_reader)
 {
     const GroupHead *h = group_head(head->page);
-    *out_reader = (GroupReader){head->pool->store, head, extent_page(extent, 0), h->bytes};
+    *out_reader = (GroupReader){head->pool->store, head, extent_page(extent, 0), h->bytes, NULL};
     if (!group_head_ok(head->page) || h->extent != extent || !group_is_whole(h)) {
         const Status st = group_damaged(cx, out_reader, "it is not the first page of a row group");
         buf_unfix(head);
@@ -407,6 +407,14 @@ void groups_prefetch(StoreObject *o, uint32_t start)
     buf_prefetch(o->store, heads, n);
 }
 
+void group_read_head_ahead(PageStream *stream, StoreObject *o, uint32_t start)
+{
+    const FrozenExtent e = frozen_get(o->store, object_extent_at(o, start));
+    if (e.scannable != 0) {
+        page_stream_add(stream, e.group);
+    }
+}
+
 void group_close(GroupReader *r)
 {
     buf_unfix(r->head);
@@ -431,13 +439,31 @@ static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t a
     return is_part ? ST_OK : group_damaged(cx, r, "its row group has lost a page");
 }
 
-void group_read_ahead(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to)
+bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to)
 {
     const uint32_t first = from > GROUP_HEAD_ROOM ? (from - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES : 0;
     const uint32_t end = parts_for(to < r->bytes ? to : r->bytes);
-    if (first < end) {
-        buf_read_together(cx, r->store, &group_head(r->head->page)->parts[first], end - first);
+    bool is_missing = false;
+    for (uint32_t part = first; part < end; part++) {
+        const PageId id = {group_head(r->head->page)->parts[part]};
+        if (!buf_resident(r->store, id)) {
+            page_stream_add(stream, id);
+            is_missing = true;
+        }
     }
+    return is_missing;
+}
+
+static Status bring_parts(Ctx *cx, const GroupReader *r, uint32_t from, uint32_t to)
+{
+    PageStream stream;
+    if (r->missing != NULL) {
+        return group_read_ahead(r->missing, r, from, to) ? ST_WOULD_BLOCK : ST_OK;
+    }
+    page_stream_init(&stream, cx, r->store, BUF_AHEAD);
+    (void)group_read_ahead(&stream, r, from, to);
+    page_stream_finish(&stream);
+    return ST_OK;
 }
 
 Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, void *out_bytes)
@@ -457,7 +483,7 @@ Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, 
     }
     uint32_t part = (offset - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES;
     uint32_t at = (offset - (uint32_t)GROUP_HEAD_ROOM) % PAGE_BODY_BYTES;
-    group_read_ahead(cx, r, offset, offset + len);
+    TRY(bring_parts(cx, r, offset, offset + len));
     for (; len > 0; part++, at = 0) {
         const uint32_t n = len < PAGE_BODY_BYTES - at ? len : PAGE_BODY_BYTES - at;
         TRY(read_part(cx, r, part, at, n, to));

@@ -159,6 +159,7 @@ Status pool_open(Ctx *cx, Store *s)
         spin_init(&p->orphan_lock[i], RANK_VERSION_TABLE);
     }
     spin_init(&p->free_lock, RANK_BUF_FREE);
+    spin_init(&p->scanned.lock, RANK_BUF_FREE);
     p->free_head = p->retired_head = FRAME_NIL;
     atomic_init(&p->stamp, STAMP_USED);
     if (!reserve_most(p, n_frames, s->config.pool_capacity_bytes / PAGE_BYTES)) {

@@ -10,12 +10,11 @@ enum { TOGETHER_MAX = 64 };
 
 /* Of one scan; zero at the start. */
 typedef struct ReadTogether {
-    struct IoQueue *io; /* NULL until enough pages have been missing */
-    Store *store;       /* that `io` goes back to */
     uint64_t calm_at;   /* 1 + the pool's misses when nothing was missing last */
-    uint32_t n_missed;
-    uint32_t stride; /* pages that were read ahead last time */
-    PageId last;     /* the highest page that was missing or read then */
+    uint32_t stride;    /* pages that were read ahead last time */
+    PageId last;        /* the highest page that was missing or read then */
+    uint64_t own_reads; /* 1 + the session's reads before the last call */
+    bool met_frozen; /* The last call named frozen pages, whose columns are likely on disk: the scan has had to read. */
 } ReadTogether;
 
 /*
@@ -24,7 +23,5 @@ typedef struct ReadTogether {
  * fails, and waits for nothing but the disk. No latch is held.
  */
 void object_read_together(Ctx *cx, StoreObject *o, ReadTogether *io_state, const PageId *ids, unsigned n);
-void read_together_done(ReadTogether *state); /* it may be used again */
-void read_together_close(Store *s);           /* frees the idle queues */
 
 #endif

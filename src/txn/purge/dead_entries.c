@@ -49,6 +49,9 @@ static Status sweep_index(void *arg, Ctx *cx, BTree *index)
 {
     Addresses *a = arg;
     atomic_fetch_add_explicit(&a->ts->index_sweeps, a->are_unsure, memory_order_relaxed);
+    if (a->are_unsure) {
+        pace_batch_ignore(&a->ts->pace);
+    }
     return btree_remove_by_tid(cx, index, has_address, a);
 }
 
@@ -209,7 +212,9 @@ static Status list_row(Ctx *cx, Keys *k)
 static Status list_and_remove(Ctx *cx, Keys *k)
 {
     const DeadTable *d = k->d;
+    ReadWindow window = {0};
     for (k->row = d->rows; k->row < d->rows + d->n; k->row++) {
+        dead_rows_read_ahead(cx, d, (size_t)(k->row - d->rows), &window);
         TRY(ctx_poll(cx));
         TRY(is_in_state(k->row, DEAD_CONFIRMED) ? dead_row_survive(cx, d, k->row, list_row(cx, k)) : ST_OK);
         TRY(k->bytes >= txn_batch_bytes(d->pg->ts) ? remove_listed(cx, k) : ST_OK);

@@ -92,12 +92,39 @@ Status dead_row_survive(Ctx *cx, const DeadTable *d, DeadRow *row, Status st)
 
 typedef Status PageWork(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n);
 
+static size_t end_of_page(const DeadTable *d, size_t from)
+{
+    size_t to = from;
+    while (to < d->n && page_eq(tid_page(d->rows[to].tid), tid_page(d->rows[from].tid))) {
+        to++;
+    }
+    return to;
+}
+
+/* The window's size counts pages, and its end rows. */
+void dead_rows_read_ahead(Ctx *cx, const DeadTable *d, size_t at, ReadWindow *io_window)
+{
+    PageStream stream;
+    uint32_t pages = read_window_next(cx, d->pg->ts->store, io_window, at, d->n);
+    if (pages == 0) {
+        return;
+    }
+    page_stream_init(&stream, cx, d->pg->ts->store, BUF_AHEAD);
+    for (; pages > 0 && at < d->n; pages--, at = end_of_page(d, at)) {
+        page_stream_add(&stream, tid_page(d->rows[at].tid));
+    }
+    page_stream_finish(&stream);
+    io_window->end = at;
+}
+
 /* Damage leaves the rows of that page. */
 static Status each_page(Ctx *cx, const DeadTable *d, PageWork *work)
 {
+    ReadWindow window = {0};
     for (size_t from = 0, to = 0; from < d->n; from = to) {
-        while (to < d->n && page_eq(tid_page(d->rows[to].tid), tid_page(d->rows[from].tid))) {
-            to++;
+        to = end_of_page(d, from);
+        if (d->shape != NULL) { /* the pages of a dropped table are not read */
+            dead_rows_read_ahead(cx, d, from, &window);
         }
         TRY(ctx_poll(cx));
         const Status st = work(cx, d, d->rows + from, to - from);
@@ -306,12 +333,9 @@ static Status sort_rows(Ctx *cx, DeadRow *rows, size_t n)
     return st;
 }
 
-Status dead_rows_free(Ctx *cx, Purge *pg)
+static Status free_listed(Ctx *cx, Purge *pg)
 {
     TxnSystem *ts = pg->ts;
-    if (ts->dead.n == 0) {
-        return ST_OK;
-    }
     TRY(horizon_announce(cx, ts, pg->census.horizon));
     TRY(sort_rows(cx, ts->dead.v, ts->dead.n));
     while (ts->dead.n > 0) {
@@ -326,6 +350,18 @@ Status dead_rows_free(Ctx *cx, Purge *pg)
         VEC_DONE(&ts->dead);
     }
     return ST_OK;
+}
+
+Status dead_rows_free(Ctx *cx, Purge *pg)
+{
+    TxnSystem *ts = pg->ts;
+    if (ts->dead.n == 0) {
+        return ST_OK;
+    }
+    pace_batch_begin(&ts->pace, ts->dead.n, os_monotonic_us());
+    const Status st = free_listed(cx, pg);
+    pace_batch_end(&ts->pace, os_monotonic_us());
+    return st;
 }
 
 Status purge_deleted(Ctx *cx, Purge *pg, DeadRow row)

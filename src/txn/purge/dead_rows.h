@@ -4,6 +4,7 @@
 #ifndef RDB_TXN_DEAD_ROWS_H
 #define RDB_TXN_DEAD_ROWS_H
 
+#include "storage/pool/page_stream.h"
 #include "txn/purge/purge.h"
 
 /* DeadRow.state */
@@ -31,6 +32,8 @@ typedef struct DeadValues {
 } DeadValues;
 
 /* dead_rows.c */
+void dead_rows_read_ahead(Ctx *cx, const DeadTable *d, size_t at,
+                          ReadWindow *io_window); /* before row `at` of a loop */
 STATUS dead_row_read(Ctx *cx, const DeadTable *d, const DeadRow *row, DeadValues *out);
 /*
  * Returns `st`, unless it reports damage. A damaged row is left for the next start to purge, and loses DEAD_CONFIRMED.

@@ -354,8 +354,10 @@ Status purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left)
         mutex_unlock(&ts->purge_mutex);
         return ST_OK;
     }
+    pace_pass_begin(&ts->pace, os_monotonic_us());
     Status st = purge_begin(cx, ts, &pg);
     st = st == ST_OK ? run_pass(cx, &pg, sweep) : st;
+    pace_pass_end(&ts->pace, os_monotonic_us());
     const size_t pages_left = sweep_pages_left(ts);
     horizon_enforce_limits(ts, &pg.census, st == ST_DISK_FULL);
     purge_end(&pg);
@@ -369,4 +371,9 @@ Status txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
 {
     TRY(undoers_wait(cx, ts));
     return purge_pass(cx, ts, SWEEP_ALL, out_left);
+}
+
+int64_t txn_purge_lag_us(const TxnSystem *ts)
+{
+    return pace_lag_us(&ts->pace, os_monotonic_us());
 }

@@ -34,6 +34,7 @@ static void watch_clock(void *arg)
     TxnSystem *ts = job->ts;
     const int64_t now = os_monotonic_us();
     const int64_t until = atomic_load_explicit(&ts->purge_until_us, memory_order_relaxed);
+    pace_batch_check(&ts->pace, now);
     if (until != 0 && now >= until) {
         atomic_store_explicit(&job->intr, INTR_TERMINATE, memory_order_relaxed);
     } else if (now - job->said_us >= SAY_EVERY_US) {

@@ -517,11 +517,15 @@ Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, u
 
 static void cancel_wait(void *worker)
 {
-    worker_cancel(worker, true);
+    Worker *w = worker;
+    const WaitEvent event = atomic_load(&w->cx.tally->waits_for);
+    if (event != WAIT_PAGE_READ) {
+        worker_cancel(w, true);
+    }
 }
 
 /* One thread does it all, so a statement that comes to wait for a transaction in doubt is cancelled. */
-static Status settle_in_doubt(Worker *w)
+static Status work_beside_in_doubt(Worker *w)
 {
     enum { TXNS_BESIDE = 4 };
     w->cx.intr = &w->intr;
@@ -543,6 +547,16 @@ static Status settle_in_doubt(Worker *w)
     TRY(rng_below(&w->rng, 4) == 0 ? store_checkpoint(&w->cx, w->s->ts->store) : ST_OK);
     TRY(in_doubt_probe(w));
     return in_doubt_end(w);
+}
+
+static Status settle_in_doubt(Worker *w)
+{
+    Tally tally = {0};
+    w->cx.tally = &tally;
+    const Status st = work_beside_in_doubt(w);
+    w->cx.tally = NULL;
+    w->cx.wait_begin = NULL;
+    return st;
 }
 
 Status stress_verify(Stress *s)

@@ -8,11 +8,12 @@
  *     them off in the same order. A record whose index entries were removed ahead (rollback_entries.c) has none, and is popped by
  *     the next one.
  */
+#include "storage/pool/page_stream.h"
 #include "txn/carry.h"
-#include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/undo/rollback_entries.h"
+#include "txn/repair/damaged.h"
 #include "txn/serial/read_set.h"
+#include "txn/undo/rollback_entries.h"
 #include "txn/undo/versions_spill.h"
 
 enum { CLR_BODY_BYTES = 8 };
@@ -387,12 +388,33 @@ static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
     return st;
 }
 
+/* Reads the table pages of the next records, up to `pages` of them. Returns the number of records that it has passed. */
+static __attribute__((noinline)) uint32_t read_ahead(Ctx *cx, Txn *t, UndoPtr until, uint32_t pages)
+{
+    enum { RECORDS_MAX = 16384 }; /* their chunks should stay in memory until they are undone */
+    Undoing ahead = {.t = t, .ts = t->ts};
+    PageStream stream;
+    QuietCtx quiet;
+    Ctx *own = quiet_ctx(&quiet, cx);
+    uint32_t n = 0;
+    page_stream_init(&stream, cx, t->ts->store, BUF_AHEAD);
+    stream.room = pages;
+    for (UndoPtr at = t->last; at != until && n < RECORDS_MAX && stream.room > 0 && load(own, &ahead, at) == ST_OK; n++) {
+        if (undo_is_of_rows(&ahead.rec)) {
+            page_stream_add(&stream, undo_page(&ahead.rec));
+        }
+        at = ahead.rec.prev_txn;
+    }
+    page_stream_finish(&stream);
+    return n;
+}
+
 enum { SAY_EVERY_US = 5000000, LOOK_AT_CLOCK = 1024, WAKE_EVERY = 1024 /* records */ };
 
 /* Where a long one stands, for the log. */
 typedef struct Progress {
     uint64_t all_bytes;
-    uint32_t steps;
+    uint64_t steps;
     int64_t said_us; /* 0: the clock was not looked at yet */
 } Progress;
 
@@ -419,6 +441,7 @@ static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until, const _Atomic boo
     Progress p = {.all_bytes = t->undo_bytes};
     Status st = ST_OK;
     unsigned tries = 0;
+    ReadWindow window = {0};
     while (st == ST_OK && t->last != until) {
         ASSERT(t->last != t->header);
         progress(&p, t);
@@ -427,6 +450,10 @@ static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until, const _Atomic boo
             if (atomic_load(stop)) {
                 break;
             }
+        }
+        const uint32_t pages = read_window_next(&rc->cx, t->ts->store, &window, p.steps, UINT64_MAX);
+        if (pages > 0) {
+            window.end = p.steps + read_ahead(&rc->cx, t, until, pages);
         }
         st = undo_last(rc, &u, until);
         if (st == ST_OK) {

@@ -160,12 +160,32 @@ static unsigned pages_lost_to_a_scan(Table *t, EvictionPolicy policy)
     return lost;
 }
 
-static void only_lru_keeps_idle_pages_through_a_long_scan(void **state)
+static void idle_pages_stay_through_a_long_scan(void **state)
 {
     Table t = make_table(*state, PAGES);
-    assert_int_equal(pages_lost_to_a_scan(&t, EVICT_CLOCK), HOT);
-    assert_int_equal(pages_lost_to_a_scan(&t, EVICT_SAMPLED_LRU), 0);
-    assert_in_range(pages_lost_to_a_scan(&t, EVICT_RANDOM), HOT * 3 / 4, HOT);
+    for (unsigned policy = 0; policy < KINDS; policy++) {
+        assert_int_equal(pages_lost_to_a_scan(&t, (EvictionPolicy)policy), 0);
+    }
+}
+
+static void count_wait(void *count)
+{
+    ++*(unsigned *)count;
+}
+
+/* The server's hook lets another statement run meanwhile. */
+static void a_read_is_announced_as_a_wait(void **state)
+{
+    Table t = make_table(*state, FEW_PAGES);
+    unsigned waits = 0;
+    start(&t, EVICT_CLOCK, WRITE_BACK);
+    t.f->cx.owner = &waits;
+    t.f->cx.wait_begin = count_wait;
+    use(&t, 0, HOT);
+    use(&t, 0, HOT);
+    t.f->cx.wait_begin = NULL;
+    assert_int_equal(waits, HOT);
+    stop(&t);
 }
 
 /* V1 and V2: of all frames but one, some are dirty, some being written, some latched. */
@@ -379,7 +399,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_random_evicts_hot_pages, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(only_lru_knows_the_order_of_uses, setup_sim, teardown),
-        cmocka_unit_test_setup_teardown(only_lru_keeps_idle_pages_through_a_long_scan, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(idle_pages_stay_through_a_long_scan, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_read_is_announced_as_a_wait, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(every_policy_finds_the_last_evictable_page, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(pages_are_written_at_commit_after_the_delay_or_at_a_checkpoint, setup_sim,
                                         teardown),
