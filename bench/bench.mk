@@ -38,6 +38,13 @@ bench-transactions: all deps-test $(PEER_18) ## only pgbench, sysbench, the TPC-
 	@tools/install-deps.sh bench
 	bench/transactions.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 
+.PHONY: bench-production
+bench-production: all deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 12 minutes: bench/PRODUCTION.md
+	@tools/install-deps.sh bench
+	@mkdir -p $(BUILD)/bench
+	$(CC) -O2 -Wall -D_GNU_SOURCE -o $(BUILD)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)
+	bench/production.py $(BUILD) --pg18 "$(PG18)" $(BENCH)
+
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data

@@ -53,7 +53,7 @@ build_packages="$build_packages $release_packages"
 # The build does without these, so only root is asked for them.
 [ "$(id -u)" -ne 0 ] || build_packages="$build_packages liburing-dev"
 test_packages='
-clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mold mypy
+clang clang-format clang-tidy flake8 g++ libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client python3-psycopg2
 git procps python3-pytest python3-venv
 curl nginx-light python3-h2
@@ -84,7 +84,7 @@ oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;
 distros) wanted='debootstrap git' ;;
 bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
-    python3-faiss python3-psycopg libopenblas0-serial" ;;
+    python3-faiss python3-psycopg libopenblas0-serial fuse3" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
     echo "usage: $0 [console | plugin | deb | dist | test | oracle | docs | distros | bench | applications]" >&2
