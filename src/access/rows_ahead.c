@@ -22,13 +22,13 @@ static void read_frozen(Ctx *cx, const RowsWanted *rows, Tid *tids, uint32_t n)
     }
 }
 
-void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n)
+static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n, BufUse use)
 {
     Tid frozen[READ_WINDOW_MAX];
     uint32_t n_frozen = 0;
     const PageMark mark = page_mark(cx);
     PageStream stream;
-    page_stream_init(&stream, cx, object_store(rows->table), BUF_AHEAD);
+    page_stream_init(&stream, cx, object_store(rows->table), use);
     for (uint32_t i = 0; i < n && n_frozen < ARRAY_LEN(frozen) && stream.room > 0; i++) {
         if (i == 0 || !page_eq(tid_page(tids[i - 1]), tid_page(tids[i]))) {
             page_stream_add(&stream, tid_page(tids[i]));
@@ -41,17 +41,26 @@ void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t 
     relation_count_pages(rows->counts, cx, mark);
 }
 
+void rows_read_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n)
+{
+    read_rows(cx, rows, tids, n, BUF_AHEAD);
+}
+
 /* The window's size counts pages, and its end rows. */
 void rows_read_listed_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, size_t n, size_t at,
                             ReadWindow *io_window)
 {
+    Store *s = object_store(rows->table);
+    const uint32_t most = read_window_next(cx, s, io_window, at, n);
+    uint64_t pages = 0;
     size_t end = at;
-    for (uint32_t pages = read_window_next(cx, object_store(rows->table), io_window, at, n); pages > 0 && end < n;) {
+    while (pages < most && end < n) {
         end++;
-        pages -= end < n && !page_eq(tid_page(tids[end - 1]), tid_page(tids[end]));
+        pages += end == n || !page_eq(tid_page(tids[end - 1]), tid_page(tids[end]));
     }
     if (end > at) {
-        rows_read_ahead(cx, rows, tids + at, (uint32_t)(end - at));
+        const BufUse use = page_stream_scan_use(s, pages * n / (end - at), pages * at / (end - at));
+        read_rows(cx, rows, tids + at, (uint32_t)(end - at), rows->will_change ? BUF_AHEAD : use);
         io_window->end = end;
     }
 }

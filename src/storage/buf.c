@@ -315,12 +315,10 @@ static Status wait_for_clean(Ctx *cx, Store *s)
         uint32_t written;
         return writer_try_batch(cx, s, &written);
     }
-    ctx_wait_begin(cx, WAIT_ROOM);
     mutex_lock(&s->job_mutex);
     cond_signal(&s->writer_cond);
     (void)cond_wait_for(&s->clean_cond, &s->job_mutex, CLEAN_WAIT_US);
     mutex_unlock(&s->job_mutex);
-    ctx_wait_end(cx);
     return ST_OK;
 }
 
@@ -406,6 +404,24 @@ void pool_filled(BufFrame *f, BufUse use)
 
 /* ---- reading ---- */
 
+bool pool_wait_begin(Ctx *cx, BufPool *p)
+{
+    enum { FRAMES_PER_WAITER = 16 };
+    const bool yields = atomic_fetch_add(&p->n_waiting, 1) < pool_frames(p) / FRAMES_PER_WAITER;
+    (yields ? ctx_wait_begin : ctx_note_wait)(cx, WAIT_PAGE_READ);
+    return yields;
+}
+
+void pool_wait_end(Ctx *cx, BufPool *p, bool has_yielded)
+{
+    atomic_fetch_sub(&p->n_waiting, 1);
+    if (has_yielded) {
+        ctx_wait_end(cx);
+    } else {
+        ctx_note_wait(cx, WAIT_NONE);
+    }
+}
+
 static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     SYNC_POINT("buf.read");
@@ -414,9 +430,9 @@ static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     }
     atomic_fetch_add_explicit(&s->pool.reads, 1, memory_order_relaxed);
     frame_hand_to_read(f);
-    ctx_wait_begin(cx, WAIT_PAGE_READ);
+    const bool has_yielded = pool_wait_begin(cx, f->pool);
     Status st = file_read(s->data, f->page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err);
-    ctx_wait_end(cx);
+    pool_wait_end(cx, f->pool, has_yielded);
     frame_take_from_read(f);
     if (st == ST_END) {
         err_clear(cx->err);
@@ -537,9 +553,9 @@ bool buf_resident(Store *s, PageId id)
 
 static __attribute__((noinline)) void latch_after_read(Ctx *cx, BufFrame *f, LatchMode mode)
 {
-    ctx_wait_begin(cx, WAIT_PAGE_READ);
+    const bool has_yielded = pool_wait_begin(cx, f->pool);
     frame_latch(f, mode);
-    ctx_wait_end(cx);
+    pool_wait_end(cx, f->pool, has_yielded);
 }
 
 /* The resident frame latched in `mode`, or NULL: not resident (or, with `try_only`, latched: *out_busy). cx may be NULL. */

@@ -145,8 +145,10 @@ static PageId pop_scanned_locked(Scanned *q)
 void evict_note_scanned(BufFrame *f)
 {
     Scanned *q = &f->pool->scanned;
+    const uint32_t most = 2 * page_stream_limit(f->pool->store); /* older ones have found free frames, and stay */
+    ASSERT(most > 0 && most <= SCANNED_MAX);
     spin_lock(&q->lock);
-    if (q->n == SCANNED_MAX) {
+    while (q->n >= most) {
         (void)pop_scanned_locked(q);
     }
     q->pages[(q->first + q->n++) % SCANNED_MAX] = buf_page_id(f);

@@ -424,7 +424,9 @@ static Status object_load(Ctx *cx, StoreObject *o)
 
 static void unload(StoreObject *o)
 {
-    o->n_singles = o->n_extents = o->n_free = 0;
+    o->n_singles = 0;
+    o->n_extents = 0;
+    o->n_free = 0;
     o->singles_used = o->singles_busy = 0;
     o->maps.n = o->unit_max.n = 0;
 }
@@ -486,11 +488,8 @@ Store *object_store(const StoreObject *o)
 
 uint32_t object_page_count(const StoreObject *o)
 {
-    StoreObject *w = (StoreObject *)(uintptr_t)o; /* the lock is not part of the object's value */
-    spin_lock(&w->lock);
-    uint32_t n = o->n_extents > 0 ? SINGLES_MAX + o->n_extents * EXTENT_PAGES : o->n_singles;
-    spin_unlock(&w->lock);
-    return n;
+    const uint32_t n_extents = o->n_extents;
+    return n_extents > 0 ? SINGLES_MAX + n_extents * EXTENT_PAGES : o->n_singles;
 }
 
 static bool page_at_locked(const StoreObject *o, uint32_t ordinal, bool busy, PageId *out_id)

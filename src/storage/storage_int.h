@@ -124,6 +124,7 @@ struct BufPool {
     SpinLock orphan_lock[64]; /* RANK_VERSION_TABLE, striped by bucket */
     BufVersions *orphans[ORPHAN_BUCKETS];
     _Atomic uint64_t misses, reads, evictions, writes, waits_for_clean;
+    _Atomic uint32_t n_waiting; /* between pool_wait_begin and pool_wait_end */
     Scanned scanned;
     /* By thread number: every fix counts here, and must not fight over a cache line. */
     struct BufHits {
@@ -234,7 +235,7 @@ typedef struct Frozen {
     uint64_t *unpunched;          /* a bit for each */
     size_t n;
     bool may_have_unpunched;
-    uint64_t group_changes; /* counts the changes of group_pages, and the pages that are frozen */
+    _Atomic uint64_t group_changes; /* counts the changes of group_pages, and the pages that are frozen */
 } Frozen;
 
 typedef struct Space {
@@ -280,15 +281,15 @@ struct StoreObject {
     _Atomic uint64_t header;      /* its page; 0 while the object is only a slot. Set before any page is noted. */
     _Atomic bool is_dropped;
     struct ObjectCache *_Atomic cache; /* object_cache.h; set once */
-    SpinLock lock; /* RANK_OBJECT: all below */
-    bool may_freeze, starts_with_extent;
-    uint32_t group_pages;
-    uint32_t frozen_pages;
-    uint64_t group_pages_as_of; /* Frozen.group_changes + 1 when they were counted */
-    uint32_t n_singles;
+    _Atomic uint32_t group_pages, frozen_pages; /* recent counts (frozen/objects.c) */
+    _Atomic uint64_t group_pages_as_of;         /* Frozen.group_changes + 1 when they were counted */
+    SpinLock lock; /* RANK_OBJECT: all below. Sizes are also read without it, by every statement. */
+    bool may_freeze;
+    _Atomic bool starts_with_extent;
+    _Atomic uint32_t n_singles;
     PageId singles[SINGLES_MAX];
     uint32_t singles_used, singles_busy; /* bitmaps; busy = used or reserved by an operation */
-    uint32_t n_extents;
+    _Atomic uint32_t n_extents;
     uint32_t cap_extents;
     struct ObjectExtent {
         uint64_t used, busy;
@@ -296,7 +297,7 @@ struct StoreObject {
         uint32_t extent;
         uint32_t reserved;
     } * extents;
-    uint32_t n_free;       /* pages neither used nor busy */
+    _Atomic uint32_t n_free; /* pages neither used nor busy */
     uint32_t extent_hint;  /* no extent below has a free page */
     uint32_t dirs_made;    /* directory pages that exist; guarded by grow_mutex */
     VEC(PageId) maps;      /* map pages in order */
@@ -503,6 +504,12 @@ void pool_empty_frame(BufFrame *f);
 void pool_move_page(BufFrame *from, BufFrame *to);
 /* The page's frame exclusively latched and zeroed, without reading it. */
 STATUS buf_fix_new(Ctx *cx, Store *s, PageId id, BufFrame **out_frame);
+/*
+ * Around a wait for a read: as ctx_wait_begin, which lets the server start another statement. But a waiting thread may hold a few
+ * frames and need one more, so that happens only while the waiting threads are few for the pool.
+ */
+MUST_CHECK bool pool_wait_begin(Ctx *cx, BufPool *p);
+void pool_wait_end(Ctx *cx, BufPool *p, bool has_yielded);
 /* Throws a freed page's frame away. */
 void buf_discard(Store *s, PageId id);
 /*

@@ -77,6 +77,7 @@ STATEMENTS = {
     "leaves": (f"{LOOPS} SELECT count(*) FROM item WHERE code > ''", ROWS),
     "foreign keys": ("BEGIN; INSERT INTO line SELECT code FROM cart; ROLLBACK", None),
     "new entries": (f"BEGIN; INSERT INTO item SELECT g, {CODE.format('g')} FROM generate_series(-500, -1) g", None),
+    "an update": ("BEGIN; UPDATE item SET id = id WHERE id % 50 = 0", None),
     "a long value": ("SELECT body = repeat('long value', 800000) FROM doc", "t"),
     "ANALYZE": ("ANALYZE item", None),
     "a frozen scan": ("SELECT sum(length(note)) FROM cold", 800 * ROWS),

@@ -10,8 +10,12 @@
 static inline RowsWanted scan_rows_wanted(const Op *op, const ScanMap *map)
 {
     const CatRelation *r = op->node->u.scan.relation;
-    return (RowsWanted){txn_table_object(r->table), heap_newest(&r->shape), map->needs_page ? NULL : map->physical,
-                        map->n, map->counts};
+    return (RowsWanted){txn_table_object(r->table),
+                        heap_newest(&r->shape),
+                        map->needs_page ? NULL : map->physical,
+                        map->n,
+                        map->counts,
+                        map->needs_page};
 }
 
 /*

@@ -302,6 +302,9 @@ static Status fill(Op *op, SeqScan *s)
     scan_tests_refresh(op, &s->tests);
     StoreObject *o = txn_table_object(op->node->u.scan.relation->table);
     bool holds_group = false; /* Q4 */
+    /* Rows that will be changed must be given out before the scan reuses their frames. */
+    const bool is_bounded = s->map.needs_page && s->ahead.n_read > 0;
+    const uint32_t end = is_bounded ? s->page + page_stream_limit(object_store(o)) / 2 : UINT32_MAX;
     for (uint32_t pages = 0, step = 1; s->page < s->n_pages && !s->overflow && s->counted < COUNTED_MAX;
          s->page += step) {
         const PageSource source = s->stamps == NULL ? frozen_scan_source(&s->frozen, o, s->page) : SOURCE_PAGE;
@@ -311,7 +314,7 @@ static Status fill(Op *op, SeqScan *s)
             step = frozen_scan_rowless_run(&s->frozen, s->page, s->n_pages);
             continue;
         }
-        if (s->n_rows > 0 && (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE ||
+        if (s->n_rows > 0 && (pages >= s->fill_pages || s->page >= end || s->n_rows + most > VECTOR_SIZE ||
                               s->heap.total_bytes > op_threshold(op, OVERFLOW_BYTES) ||
                               (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
                               (holds_group && source == SOURCE_NEW_GROUP))) {

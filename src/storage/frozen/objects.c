@@ -31,42 +31,49 @@ ExtentView object_extent_view(StoreObject *o, uint32_t start)
 
 /* ---- counts ---- */
 
-static FrozenCounts count_locked(const StoreObject *o)
+static void count_some(StoreObject *o, uint32_t from, uint32_t to, FrozenCounts *io_counts)
 {
     Space *sp = &o->store->space;
-    FrozenCounts counts = {0};
+    spin_lock(&o->lock);
     spin_lock(&sp->lock);
-    for (uint32_t i = 0; i < o->n_extents; i++) {
+    for (uint32_t i = from; i < to && i < o->n_extents; i++) {
         if (o->extents[i].extent < sp->frozen.n) {
             const FrozenExtent *e = &sp->frozen.extents[o->extents[i].extent];
-            counts.frozen_pages += (uint32_t)__builtin_popcountll(e->frozen);
-            counts.group_pages += e->group_pages;
+            io_counts->frozen_pages += (uint32_t)__builtin_popcountll(e->frozen);
+            io_counts->group_pages += e->group_pages;
         }
     }
     spin_unlock(&sp->lock);
-    return counts;
+    spin_unlock(&o->lock);
 }
 
 FrozenCounts object_frozen_counts(StoreObject *o)
 {
-    spin_lock(&o->lock);
-    const FrozenCounts counts = count_locked(o);
-    spin_unlock(&o->lock);
+    enum { STEP_EXTENTS = 256 }; /* under one hold of the locks, which each read from disk needs */
+    FrozenCounts counts = {0};
+    for (uint32_t from = 0; from < o->n_extents; from += STEP_EXTENTS) {
+        count_some(o, from, from + STEP_EXTENTS, &counts);
+    }
     return counts;
 }
 
-/* Pages that have thawed may still be counted. */
-static FrozenCounts recent_counts_locked(StoreObject *o)
+/*
+ * Pages that have thawed may still be counted. An object is counted again when the store has frozen a thousandth as many pages as
+ * it has. So counting costs a constant for each frozen page, and mostly nothing shared is written here.
+ */
+static FrozenCounts recent_counts(StoreObject *o)
 {
-    Space *sp = &o->store->space;
-    spin_lock(&sp->lock);
-    const uint64_t changes = sp->frozen.group_changes + 1;
-    spin_unlock(&sp->lock);
-    if (o->group_pages_as_of != changes) {
-        const FrozenCounts counts = count_locked(o);
-        o->group_pages_as_of = changes;
-        o->group_pages = counts.group_pages;
-        o->frozen_pages = counts.frozen_pages;
+    enum { EXTENTS_PER_CHANGE = 16 };
+    const uint64_t as_of = o->group_pages_as_of, changes = o->store->space.frozen.group_changes + 1;
+    if (as_of == 0 || changes - as_of > o->n_extents / EXTENTS_PER_CHANGE) {
+        const FrozenCounts counts = object_frozen_counts(o);
+        spin_lock(&o->lock);
+        if (o->group_pages_as_of < changes) {
+            o->group_pages = counts.group_pages;
+            o->frozen_pages = counts.frozen_pages;
+            o->group_pages_as_of = changes;
+        }
+        spin_unlock(&o->lock);
     }
     return (FrozenCounts){.frozen_pages = o->frozen_pages, .group_pages = o->group_pages};
 }
@@ -77,20 +84,16 @@ uint32_t object_plain_pages(StoreObject *o)
     if (pages <= SINGLES_MAX) {
         return pages;
     }
-    spin_lock(&o->lock);
     /* With few extents, what is not used yet would count for much. */
     const uint32_t unused = o->starts_with_extent ? SINGLES_MAX - o->n_singles + o->n_free : 0;
-    const uint32_t others = recent_counts_locked(o).group_pages + unused;
-    spin_unlock(&o->lock);
+    const uint32_t others = recent_counts(o).group_pages + unused;
     return pages > others ? pages - others : 0;
 }
 
 double object_frozen_share(StoreObject *o)
 {
     const double pages = object_plain_pages(o);
-    spin_lock(&o->lock);
-    const double frozen = recent_counts_locked(o).frozen_pages;
-    spin_unlock(&o->lock);
+    const double frozen = recent_counts(o).frozen_pages;
     return frozen == 0 ? 0 : frozen < pages ? frozen / pages : 1;
 }
 
@@ -107,7 +110,7 @@ void object_allow_freezing(StoreObject *o, bool at_once)
 {
     spin_lock(&o->lock);
     o->may_freeze = true;
-    o->starts_with_extent |= at_once;
+    o->starts_with_extent = o->starts_with_extent || at_once;
     spin_unlock(&o->lock);
 }
 

@@ -71,9 +71,9 @@ static void read_pages(PageStream *ps, bool in_background)
     ReadBatch batch;
     claim_frames(ps, &batch);
     if (batch.n > 0 && !(in_background && readers_take(ps->store, &batch))) {
-        ctx_wait_begin(ps->cx, WAIT_PAGE_READ);
+        const bool has_yielded = pool_wait_begin(ps->cx, &ps->store->pool);
         read_batch(ps->store, &batch);
-        ctx_wait_end(ps->cx);
+        pool_wait_end(ps->cx, &ps->store->pool, has_yielded);
     }
 }
 

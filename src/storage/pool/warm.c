@@ -22,9 +22,17 @@ typedef struct Warmer {
     Ctx cx;
 } Warmer;
 
-static bool has_room(Store *s)
+/* A pool of automatic size grows soon after it has filled. */
+static bool wait_for_room(Warmer *w)
 {
-    return atomic_load(&s->pool.n_free) >= STEP_PAGES;
+    enum { LOOKS = 40, LOOK_US = 50000 };
+    for (unsigned look = 0; look < LOOKS && !atomic_load(&w->is_stopped); look++) {
+        if (atomic_load(&w->store->pool.n_free) >= STEP_PAGES) {
+            return true;
+        }
+        os_park(&w->is_stopped, 0, LOOK_US);
+    }
+    return false;
 }
 
 static void read_pages(Warmer *w, const uint8_t *ids, size_t n)
@@ -44,7 +52,7 @@ static Status read_listed(Warmer *w, File *f)
     uint64_t bytes = 0, done = 0;
     TRY(file_size(f, &w->err, &bytes));
     const uint64_t listed = bytes / sizeof(PageId);
-    while (done < listed && has_room(w->store) && !atomic_load(&w->is_stopped)) {
+    while (done < listed && wait_for_room(w)) {
         const size_t n = listed - done < step ? (size_t)(listed - done) : step;
         TRY(file_read(f, ids, n * sizeof(PageId), done * sizeof(PageId), &w->err));
         read_pages(w, ids, n);

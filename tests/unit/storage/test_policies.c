@@ -183,6 +183,8 @@ static void a_read_is_announced_as_a_wait(void **state)
     t.f->cx.wait_begin = count_wait;
     use(&t, 0, HOT);
     use(&t, 0, HOT);
+    atomic_store(&t.f->store->pool.n_waiting, FRAMES / 4); /* more of them could take all frames */
+    use(&t, HOT, 2 * HOT);
     t.f->cx.wait_begin = NULL;
     assert_int_equal(waits, HOT);
     stop(&t);
