@@ -69,12 +69,12 @@ static Status check_variadic_any(Binder *b, const CallArgs *call, const FnRow *f
     if (type_element(array->type.oid) == 0) {
         return bind_error(b, expr_leftmost(array), ST_DATATYPE_MISMATCH, "VARIADIC argument must be an array");
     }
-    if (is_concat(fn) || strcmp(fn->src, "text_format") == 0) {
+    const uint32_t properties = fn_properties(b->c.b.registry, fn);
+    if (properties & FN_SPREADS_ARRAY) {
         return ST_OK;
     }
-    return strstr(fn->src, "_build_") != NULL || strstr(fn->src, "pg_num_") != NULL
-               ? bind_require_format(b, "VARIADIC")
-               : bind_unsupported(b, call->location, "VARIADIC with this function");
+    return properties & FN_SPREADS_ARRAY_F4 ? bind_require_format(b, "VARIADIC")
+                                            : bind_unsupported(b, call->location, "VARIADIC with this function");
 }
 
 /* The text that a value is put out as. For three types the cast to text gives another. */
@@ -124,7 +124,7 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
         return ST_OK; /* what is done to them below was not written */
     }
     if ((o->fn->rettype == OID_JSON || o->fn->rettype == OID_JSONB) && o->fn->variadic == OID_ANY) {
-        return json_args(b, o->fn->rettype, strstr(o->fn->src, "_build_object") != NULL, args, o->n);
+        return json_args(b, o->fn->rettype, (fn_properties(b->c.b.registry, o->fn) & FN_TAKES_PAIRS) != 0, args, o->n);
     }
     /* A kernel knows the types of its first arguments only: more of any types go on as text. */
     const bool many = o->fn->kind == 'f' && o->spread && o->fn->variadic == OID_ANY && o->n > FN_CALL_ARGS;

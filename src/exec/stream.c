@@ -187,8 +187,7 @@ typedef struct ProjectState {
 
 static ExprVisit find_setting(void *found, const Expr *e)
 {
-    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
-    *(bool *)found |= fn != NULL && strcmp(fn->name, "current_setting") == 0;
+    *(bool *)found |= (expr_properties(e) & FN_READS_NAMED_SETTING) != 0;
     return e->facts & EXPR_HAS_STABLE ? EXPR_DESCEND : EXPR_SKIP;
 }
 

@@ -258,6 +258,8 @@ static inline bool expr_is_leakproof(const Expr *e)
 }
 /* Also true if the functions that are not leakproof get nothing from a row, as in `id = current_setting(...)::int`. */
 bool expr_leaks_no_column(const Expr *e);
+/* Those of the function or cast that this node itself calls (types/func.h); 0 if it calls none. */
+uint32_t expr_properties(const Expr *e);
 
 /* ---- construction ---- */
 

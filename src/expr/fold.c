@@ -118,7 +118,7 @@ static bool depends_on_settings(const Expr *e)
     }
     const FnRow *fn = e->u.call->call.fn;
     if (fn != NULL || type_by_oid(e->type.oid)->category != 'S') {
-        return fn != NULL && (fn->volatility != 'i' || strcmp(fn->src, "timestamptz_age") == 0);
+        return fn != NULL && (fn->volatility != 'i' || (expr_properties(e) & FN_NOT_FOLDED));
     }
     Oid from = e->args[0]->type.oid, element = type_element(from);
     from = element != 0 ? element : from;

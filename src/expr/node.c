@@ -6,6 +6,7 @@
  */
 #include "base/rng.h"
 #include "expr/expr_int.h"
+#include "types/io_functions.h"
 #include "types/srf.h"
 #include "types/user_fn.h"
 
@@ -43,21 +44,37 @@ static uint16_t conversion_facts(const Expr *e)
 }
 
 /* `text || value` is declared stable, but PostgreSQL inlines it and then judges by the value's cast to text. */
-static bool is_immutable_concatenation(const Expr *e, const FnRow *fn)
+static bool is_immutable_concatenation(const FnCall *call)
 {
-    enum { TEXTANYCAT = 2003, ANYTEXTCAT = 2004 }; /* pg_proc.oid */
-    return (fn->oid == TEXTANYCAT || fn->oid == ANYTEXTCAT) &&
-           !io_is_stable(e->u.call->call.args[fn->oid == TEXTANYCAT].oid, false);
+    return call->def != NULL && (call->def->flags & FN_CASTS_TO_TEXT) && !io_is_stable(call->args[0].oid, false) &&
+           !io_is_stable(call->args[1].oid, false);
 }
 
 static uint16_t call_facts(const Expr *e)
 {
     const FnRow *fn = e->u.call->call.fn;
     if (fn != NULL) {
-        return is_immutable_concatenation(e, fn) ? EXPR_HAS_LEAK : fn_facts(fn);
+        return is_immutable_concatenation(&e->u.call->call) ? EXPR_HAS_LEAK : fn_facts(fn);
     }
     const OperRow *oper = oper_by_oid(e->u.call->oper);
     return oper != NULL ? fn_facts(fn_by_oid(oper->fn)) : conversion_facts(e);
+}
+
+uint32_t expr_properties(const Expr *e)
+{
+    if (e->kind != EXPR_CALL && e->kind != EXPR_SET && e->kind != EXPR_ANY_ALL && e->kind != EXPR_DISTINCT &&
+        e->kind != EXPR_NULLIF) {
+        return 0;
+    }
+    const FnCall *call = &e->u.call->call;
+    if (call->fn != NULL) {
+        return fn_call_properties(call);
+    }
+    const OperRow *oper = oper_by_oid(e->u.call->oper);
+    if (oper != NULL) {
+        return fn_properties(call->registry, fn_by_oid(oper->fn));
+    }
+    return conversion_facts(e) & EXPR_HAS_STABLE ? io_input_kernel(e->type.oid)->flags : 0;
 }
 
 static uint16_t own_facts(const Expr *e)

@@ -32,7 +32,7 @@ static const FnRow REQUIRE = {.name = "require",
                               .nargs = ARRAY_LEN(REQUIRE_ARGS),
                               .rettype = OID_BOOL,
                               .args = REQUIRE_ARGS};
-static const KernelDef REQUIRE_KERNEL = {.src = "require", .kernel = require};
+static const KernelDef REQUIRE_KERNEL = {.src = "require", .kernel = require, .flags = FN_READS_SETTINGS};
 static const FnCall REQUIRE_CALL = {
     .fn = &REQUIRE,
     .def = &REQUIRE_KERNEL,

@@ -330,20 +330,21 @@ static Status reset_statistics(FnCtx *fx, const Vector *const *args, const uint1
 
 Status logical_register(Registry *registry, Error *err)
 {
-    static const KernelDef kernels[] = {{.src = "pg_drop_replication_slot", .kernel = drop_slot},
-                                        {.src = "pg_logical_emit_message_text", .kernel = emit_message},
-                                        {.src = "pg_logical_emit_message_bytea", .kernel = emit_message},
-                                        {.src = "pg_stat_reset_replication_slot", .kernel = reset_statistics}};
+    static const KernelDef kernels[] = {
+        {.src = "pg_drop_replication_slot", .kernel = drop_slot},
+        {.src = "pg_logical_emit_message_text", .kernel = emit_message, .flags = FN_HAS_EFFECTS},
+        {.src = "pg_logical_emit_message_bytea", .kernel = emit_message, .flags = FN_HAS_EFFECTS},
+        {.src = "pg_stat_reset_replication_slot", .kernel = reset_statistics}};
     static const SrfDef srfs[] = {
-        {.fn = 3099, .rows = logical_sender_rows},     /* pg_stat_get_wal_senders */
-        {.fn = 3781, .rows = logical_slot_rows},       /* pg_get_replication_slots */
-        {.fn = 3782, .rows = get_changes},             /* pg_logical_slot_get_changes */
-        {.fn = 3783, .rows = get_binary_changes},      /* pg_logical_slot_get_binary_changes */
-        {.fn = 3784, .rows = peek_changes},            /* pg_logical_slot_peek_changes */
-        {.fn = 3785, .rows = peek_binary_changes},     /* pg_logical_slot_peek_binary_changes */
-        {.fn = 3786, .rows = create_slot},             /* pg_create_logical_replication_slot */
-        {.fn = 3878, .rows = advance_slot},            /* pg_replication_slot_advance */
-        {.fn = 6169, .rows = logical_slot_statistics}, /* pg_stat_get_replication_slot */
+        {.fn = 3099, .rows = logical_sender_rows, .flags = FN_READS_SESSION}, /* pg_stat_get_wal_senders */
+        {.fn = 3781, .rows = logical_slot_rows, .flags = FN_READS_SESSION},   /* pg_get_replication_slots */
+        {.fn = 3782, .rows = get_changes},                                    /* pg_logical_slot_get_changes */
+        {.fn = 3783, .rows = get_binary_changes},                             /* pg_logical_slot_get_binary_changes */
+        {.fn = 3784, .rows = peek_changes},                                   /* pg_logical_slot_peek_changes */
+        {.fn = 3785, .rows = peek_binary_changes},                            /* pg_logical_slot_peek_binary_changes */
+        {.fn = 3786, .rows = create_slot},                                    /* pg_create_logical_replication_slot */
+        {.fn = 3878, .rows = advance_slot},                                   /* pg_replication_slot_advance */
+        {.fn = 6169, .rows = logical_slot_statistics, .flags = FN_READS_SESSION}, /* pg_stat_get_replication_slot */
     };
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);

@@ -174,18 +174,20 @@ SUPERUSER_KERNEL(k_xact_reset, xact_reset)
 
 Status origins_register(Registry *registry, Error *err)
 {
-    static const KernelDef kernels[] = {{.src = "pg_replication_origin_create", .kernel = k_create},
-                                        {.src = "pg_replication_origin_drop", .kernel = k_drop},
-                                        {.src = "pg_replication_origin_oid", .kernel = k_find},
-                                        {.src = "pg_replication_origin_advance", .kernel = k_advance},
-                                        {.src = "pg_replication_origin_progress", .kernel = k_progress},
-                                        {.src = "pg_replication_origin_session_setup", .kernel = k_session_setup},
-                                        {.src = "pg_replication_origin_session_reset", .kernel = k_session_reset},
-                                        {.src = "pg_replication_origin_session_is_setup", .kernel = k_session_is_setup},
-                                        {.src = "pg_replication_origin_session_progress", .kernel = k_session_progress},
-                                        {.src = "pg_replication_origin_xact_setup", .kernel = k_xact_setup},
-                                        {.src = "pg_replication_origin_xact_reset", .kernel = k_xact_reset}};
-    static const SrfDef srfs[] = {{.fn = 6014, .rows = status_rows}}; /* pg_show_replication_origin_status */
+    static const KernelDef kernels[] = {
+        {.src = "pg_replication_origin_create", .kernel = k_create, .since_format = 4},
+        {.src = "pg_replication_origin_drop", .kernel = k_drop, .since_format = 4},
+        {.src = "pg_replication_origin_oid", .kernel = k_find, .flags = FN_READS_SESSION, .since_format = 4},
+        {.src = "pg_replication_origin_advance", .kernel = k_advance, .since_format = 4},
+        {.src = "pg_replication_origin_progress", .kernel = k_progress, .since_format = 4},
+        {.src = "pg_replication_origin_session_setup", .kernel = k_session_setup, .since_format = 4},
+        {.src = "pg_replication_origin_session_reset", .kernel = k_session_reset, .since_format = 4},
+        {.src = "pg_replication_origin_session_is_setup", .kernel = k_session_is_setup, .since_format = 4},
+        {.src = "pg_replication_origin_session_progress", .kernel = k_session_progress, .since_format = 4},
+        {.src = "pg_replication_origin_xact_setup", .kernel = k_xact_setup, .since_format = 4},
+        {.src = "pg_replication_origin_xact_reset", .kernel = k_xact_reset, .since_format = 4}};
+    static const SrfDef srfs[] = {
+        {.fn = 6014, .rows = status_rows, .flags = FN_READS_SESSION}}; /* pg_show_replication_origin_status */
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

@@ -11,19 +11,6 @@
 #include "plan/walk.h"
 #include "types/user_fn.h"
 
-/* pg_proc.oid */
-enum {
-    PROC_NEXTVAL = 1574,
-    PROC_CURRVAL = 1575,
-    PROC_SETVAL = 1576,
-    PROC_RANDOM = 1598,
-    PROC_SETVAL_CALLED = 1765,
-    PROC_CURRENT_SETTING = 2077,
-    PROC_SET_CONFIG = 2078,
-    PROC_LASTVAL = 2559,
-    PROC_CURRENT_SETTING_IF_ANY = 3294,
-};
-
 /* What some calls do to the state of the session. */
 typedef struct Effects {
     const Expr *sequence; /* if their only use of sequences is nextval() of this constant */
@@ -74,18 +61,6 @@ static void add(Effects *to, const Effects *more)
 
 /* ---- what has which effects ---- */
 
-static bool builtin_acts(const FnRow *fn)
-{
-    static const char *const prefixes[] = {"setseed",     "pg_notify",       "pg_logical_emit_message",
-                                           "pg_advisory", "pg_try_advisory", "lo"};
-    for (size_t i = 0; i < ARRAY_LEN(prefixes) && fn->volatility == 'v' && fn->oid < OID_FIRST_NORMAL; i++) {
-        if (strncmp(fn->name, prefixes[i], strlen(prefixes[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static Effects of_call(const Expr *e)
 {
     const FnRow *fn = e->u.call->call.fn;
@@ -95,19 +70,13 @@ static Effects of_call(const Expr *e)
     if (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn))) {
         return (Effects){.acts = fn->volatility == 'v', .reads = fn->volatility == 's'};
     }
-    switch (fn->oid) {
-    case PROC_NEXTVAL:
-        return (Effects){.on_sequences = true, .sequence = expr_is_const(e->args[0]) ? e->args[0] : NULL};
-    case PROC_CURRVAL:
-    case PROC_SETVAL:
-    case PROC_SETVAL_CALLED:
-    case PROC_LASTVAL: return (Effects){.on_sequences = true};
-    case PROC_SET_CONFIG: return (Effects){.acts = true, .sets = true};
-    case PROC_RANDOM:
-    case PROC_CURRENT_SETTING:
-    case PROC_CURRENT_SETTING_IF_ANY: return (Effects){.reads = true};
-    default: return (Effects){.acts = builtin_acts(fn), .is_stable = fn->volatility == 's'};
-    }
+    const uint32_t properties = expr_properties(e);
+    return (Effects){.sequence = (properties & FN_DRAWS) && expr_is_const(e->args[0]) ? e->args[0] : NULL,
+                     .on_sequences = (properties & (FN_DRAWS | FN_SETS_SEQUENCE | FN_READS_LAST_DRAW)) != 0,
+                     .acts = (properties & FN_HAS_EFFECTS) != 0,
+                     .reads = (properties & (FN_READS_NAMED_SETTING | FN_READS_SEED)) != 0,
+                     .sets = (properties & FN_SETS_SETTING) != 0,
+                     .is_stable = fn->volatility == 's'};
 }
 
 bool effects_may_set(const Expr *e)

@@ -22,9 +22,9 @@ static Status refuse_call(FnCtx *fx, SrfState *state, const void *const *values)
 static Status register_sql(Ctx *cx, Engine *e)
 {
     static const SrfDef functions[] = {
-        {.fn = PROC_READ_PARQUET, .rows = refuse_call, .source = &PARQUET_SOURCE},
-        {.fn = PROC_READ_CSV, .rows = refuse_call, .source = &CSV_SOURCE},
-        {.fn = PROC_READ_JSON, .rows = refuse_call, .source = &JSON_SOURCE},
+        {.fn = PROC_READ_PARQUET, .rows = refuse_call, .source = &PARQUET_SOURCE, .flags = FN_READS_STORAGE},
+        {.fn = PROC_READ_CSV, .rows = refuse_call, .source = &CSV_SOURCE, .flags = FN_READS_STORAGE},
+        {.fn = PROC_READ_JSON, .rows = refuse_call, .source = &JSON_SOURCE, .flags = FN_READS_STORAGE},
     };
     (void)cx;
     registry_add_srfs(parts_registry(e), functions, ARRAY_LEN(functions));

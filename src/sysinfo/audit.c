@@ -147,8 +147,8 @@ static Status next_row(FnCtx *fx, SrfState *state, const void *const **out_value
     }
 }
 
-static const KernelDef kernels[] = {SYS("rustdb_audit_head", get_head)};
-static const SrfDef srfs[] = {{.fn = 15061, .start = start_tail, .next_row = next_row},
-                              {.fn = 15062, .start = start_all, .next_row = next_row}};
+static const KernelDef kernels[] = {SYS("rustdb_audit_head", get_head, FN_READS_SESSION)};
+static const SrfDef srfs[] = {{.fn = 15061, .start = start_tail, .next_row = next_row, .flags = FN_READS_SESSION},
+                              {.fn = 15062, .start = start_all, .next_row = next_row, .flags = FN_READS_SESSION}};
 const SysList sys_audit_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -137,17 +137,17 @@ static Status all_ids(FnCtx *fx, SrfState *state, const void *const *values)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_stat_get_backend_pid", pid),
-    SYS("pg_stat_get_backend_dbid", database),
-    SYS("pg_stat_get_backend_userid", role),
-    SYS("pg_stat_get_backend_activity", query),
-    SYS("pg_stat_get_backend_wait_event_type", wait_event_type),
-    SYS("pg_stat_get_backend_wait_event", wait_event),
-    SYS("pg_stat_get_backend_activity_start", query_start),
-    SYS("pg_stat_get_backend_xact_start", transaction_start),
-    SYS("pg_stat_get_backend_start", session_start),
-    SYS("pg_stat_get_backend_client_addr", client_address),
-    SYS("pg_stat_get_backend_client_port", client_port),
+    SYS_F4("pg_stat_get_backend_pid", pid, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_dbid", database, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_userid", role, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_activity", query, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_wait_event_type", wait_event_type, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_wait_event", wait_event, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_activity_start", query_start, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_xact_start", transaction_start, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_start", session_start, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_client_addr", client_address, FN_READS_SESSION),
+    SYS_F4("pg_stat_get_backend_client_port", client_port, FN_READS_SESSION),
 };
-static const SrfDef srfs[] = {{.fn = 1936, .rows = all_ids}};
+static const SrfDef srfs[] = {{.fn = 1936, .rows = all_ids, .flags = FN_READS_SESSION, .since_format = 4}};
 const SysList sys_backends_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -121,5 +121,6 @@ static Status get_backup_check(FnCtx *fx, SrfState *state, const void *const *va
     return srf_add(fx, state, cells);
 }
 
-static const SrfDef srfs[] = {{.fn = 15170, .rows = get_backups}, {.fn = 16040, .rows = get_backup_check}};
+static const SrfDef srfs[] = {{.fn = 15170, .rows = get_backups, .flags = FN_READS_SESSION},
+                              {.fn = 16040, .rows = get_backup_check, .flags = FN_READS_SESSION}};
 const SysList sys_backups_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

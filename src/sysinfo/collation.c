@@ -74,11 +74,11 @@ static Status get_stale_indexes(FnCtx *fx, SrfState *state, const void *const *v
     return catalog_each_stale_index(r.cx, r.view, r.view->database, add_stale_index, &(StaleRows){fx, state});
 }
 
-static const SrfDef srfs[] = {{.fn = 16300, .rows = get_stale_indexes}};
+static const SrfDef srfs[] = {{.fn = 16300, .rows = get_stale_indexes, .flags = FN_READS_SESSION | FN_ASKS_PRIVILEGES}};
 static const KernelDef kernels[] = {
-    SYS("pg_collation_for", collation_for),
-    SYS("pg_collation_actual_version", collation_version),
-    SYS("pg_database_collation_actual_version", database_version),
+    SYS("pg_collation_for", collation_for, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_collation_actual_version", collation_version, FN_READS_SESSION),
+    SYS("pg_database_collation_actual_version", database_version, FN_READS_SESSION),
 };
 const SysList sys_collation_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

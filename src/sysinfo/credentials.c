@@ -239,6 +239,7 @@ static Status get_bans(FnCtx *fx, SrfState *state, const void *const *values)
 
 static const KernelDef kernels[] = {SYS("rustdb_create_token", create_token), SYS("rustdb_revoke_token", revoke_token),
                                     SYS("rustdb_rotate_token_key", rotate_token_key)};
-static const SrfDef srfs[] = {{.fn = 15023, .rows = get_tokens}, {.fn = 15024, .rows = get_bans}};
+static const SrfDef srfs[] = {{.fn = 15023, .rows = get_tokens, .flags = FN_READS_SESSION},
+                              {.fn = 15024, .rows = get_bans, .flags = FN_READS_SESSION}};
 const SysList sys_credentials_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -174,9 +174,14 @@ static Status dropped_objects(FnCtx *fx, SrfState *state, const void *const *val
 }
 
 static const SrfDef srfs[] = {
-    {.fn = 3839, .rows = identify_object},     /* pg_identify_object */
-    {.fn = 3382, .rows = identify_as_address}, /* pg_identify_object_as_address */
-    {.fn = 4568, .rows = ddl_commands},        /* pg_event_trigger_ddl_commands */
-    {.fn = 3566, .rows = dropped_objects},     /* pg_event_trigger_dropped_objects */
+    {.fn = 3839, .rows = identify_object, .flags = FN_READS_CATALOG}, /* pg_identify_object */
+    {.fn = 3382,
+     .rows = identify_as_address,
+     .flags = FN_READS_CATALOG,
+     .since_format = 4},                                                         /* pg_identify_object_as_address */
+    {.fn = 4568, .rows = ddl_commands, .flags = FN_READS_SESSION | FN_ANY_ROLE}, /* pg_event_trigger_ddl_commands */
+    {.fn = 3566,
+     .rows = dropped_objects,
+     .flags = FN_READS_SESSION | FN_ANY_ROLE}, /* pg_event_trigger_dropped_objects */
 };
 const SysList sys_ddl_event_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -291,10 +291,10 @@ STATUS sysinfo_describe(Ctx *cx, CatView *v, CatAddress object, StrBuf *sb)
 }
 
 static const KernelDef kernels[] = {
-    SYS("obj_description(oid, name)", obj_description),
-    SYS("obj_description(oid)", obj_description_any),
-    SYS("col_description(oid, integer)", col_description),
-    SYS("shobj_description(oid, name)", shobj_description),
-    SYS("pg_describe_object", describe_object),
+    SYS("obj_description(oid, name)", obj_description, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("obj_description(oid)", obj_description_any, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("col_description(oid, integer)", col_description, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("shobj_description(oid, name)", shobj_description, FN_READS_CATALOG),
+    SYS("pg_describe_object", describe_object, FN_READS_CATALOG),
 };
 const SysList sys_describe_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

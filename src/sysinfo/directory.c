@@ -84,7 +84,8 @@ SYS_FN(replay_pause_state)
     return is_replay_paused_row(r);
 }
 
-static const KernelDef kernels[] = {SYS("pg_is_wal_replay_paused", is_replay_paused),
-                                    SYS("pg_get_wal_replay_pause_state", replay_pause_state)};
-static const SrfDef srfs[] = {{.fn = 3354, .rows = list_log}, {.fn = 3441, .rows = control_system}};
+static const KernelDef kernels[] = {SYS_F4("pg_is_wal_replay_paused", is_replay_paused, FN_READS_SESSION),
+                                    SYS_F4("pg_get_wal_replay_pause_state", replay_pause_state, FN_READS_SESSION)};
+static const SrfDef srfs[] = {{.fn = 3354, .rows = list_log, .flags = FN_READS_SESSION, .since_format = 4},
+                              {.fn = 3441, .rows = control_system, .flags = FN_READS_SESSION, .since_format = 4}};
 const SysList sys_directory_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -164,7 +164,8 @@ SYS_FN(config_dump)
     return catalog_set_configuration_table(r->cx, r->view, extension, table, sys_str(r, 1));
 }
 
-static const KernelDef kernels[] = {SYS("pg_extension_config_dump", config_dump)};
-static const SrfDef srfs[] = {
-    {.fn = 3082, .rows = available}, {.fn = 3083, .rows = available_versions}, {.fn = 3084, .rows = update_paths}};
+static const KernelDef kernels[] = {SYS_F4("pg_extension_config_dump", config_dump)};
+static const SrfDef srfs[] = {{.fn = 3082, .rows = available, .flags = FN_READS_SESSION},
+                              {.fn = 3083, .rows = available_versions, .flags = FN_READS_SESSION},
+                              {.fn = 3084, .rows = update_paths, .flags = FN_READS_SESSION, .since_format = 4}};
 const SysList sys_extensions_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -351,8 +351,11 @@ SYS_SQL_FN(show_sql_body)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_get_function_arguments", show_arguments), SYS("pg_get_function_identity_arguments", show_identity),
-    SYS("pg_get_function_result", show_result),       SYS("pg_get_function_arg_default", show_default),
-    SYS("pg_get_functiondef", show_definition),       SYS("pg_get_function_sqlbody", show_sql_body),
+    SYS("pg_get_function_arguments", show_arguments, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_get_function_identity_arguments", show_identity, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_get_function_result", show_result, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_get_function_arg_default", show_default, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_get_functiondef", show_definition, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_get_function_sqlbody", show_sql_body, FN_READS_CATALOG | FN_ANY_ROLE),
 };
 const SysList sys_function_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -120,8 +120,8 @@ SYS_FN(column_property)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_indexam_has_property", method_property),
-    SYS("pg_index_has_property", index_property),
-    SYS("pg_index_column_has_property", column_property),
+    SYS("pg_indexam_has_property", method_property, FN_READS_CATALOG),
+    SYS("pg_index_has_property", index_property, FN_READS_CATALOG),
+    SYS("pg_index_column_has_property", column_property, FN_READS_CATALOG),
 };
 const SysList sys_index_property_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -175,9 +175,9 @@ static Status list_items(FnCtx *fx, SrfState *state, const void *const *values)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_get_statisticsobjdef", get_definition),
-    SYS("pg_get_statisticsobjdef_columns", get_columns),
-    SYS("pg_get_statisticsobjdef_expressions", get_expressions),
+    SYS("pg_get_statisticsobjdef", get_definition, FN_READS_CATALOG),
+    SYS("pg_get_statisticsobjdef_columns", get_columns, FN_READS_CATALOG),
+    SYS("pg_get_statisticsobjdef_expressions", get_expressions, FN_READS_CATALOG),
 };
-static const SrfDef srfs[] = {{.fn = 3427, .rows = list_items}};
+static const SrfDef srfs[] = {{.fn = 3427, .rows = list_items, .flags = FN_READS_CATALOG}};
 const SysList sys_joint_statistics_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -39,7 +39,8 @@ static Status listening_channels(FnCtx *fx, SrfState *state, const void *const *
     return r.session->channels(r.session->arg, add_channel, &(ChannelRows){fx, state});
 }
 
-static const KernelDef kernels[] = {SYS("pg_notify", notify), SYS("pg_notification_queue_usage", queue_usage)};
-static const SrfDef srfs[] = {{.fn = 3035, .rows = listening_channels}};
+static const KernelDef kernels[] = {SYS("pg_notify", notify, FN_HAS_EFFECTS | FN_ANY_ROLE | FN_ANY_GROUP),
+                                    SYS("pg_notification_queue_usage", queue_usage, FN_READS_SESSION)};
+static const SrfDef srfs[] = {{.fn = 3035, .rows = listening_channels, .flags = FN_READS_SESSION}};
 const SysList sys_notify_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -397,6 +397,7 @@ SYS_FN(get_acl)
     return ST_OK;
 }
 
-static const KernelDef kernels[] = {SYS("pg_get_acl", get_acl)};
-static const SrfDef srfs[] = {{.fn = PROC_GET_OBJECT_ADDRESS, .rows = object_address}};
+static const KernelDef kernels[] = {SYS("pg_get_acl", get_acl, FN_READS_SESSION)};
+static const SrfDef srfs[] = {
+    {.fn = PROC_GET_OBJECT_ADDRESS, .rows = object_address, .flags = FN_READS_CATALOG, .since_format = 4}};
 const SysList sys_object_address_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -113,11 +113,13 @@ SYS_FN(relation_pages)
 
 #define FUNCTION_OID(n) EXTENSION_OID(EXTENSION_PGSTATTUPLE, BLOCK_FUNCTIONS + (n))
 
-static const KernelDef kernels[] = {SYS("pg_relpages", relation_pages)};
+static const KernelDef kernels[] = {SYS("pg_relpages", relation_pages, FN_READS_STORAGE)};
 static const SrfDef srfs[] = {
-    {.fn = FUNCTION_OID(0), .rows = table_rows},       {.fn = FUNCTION_OID(1), .rows = table_rows},
-    {.fn = FUNCTION_OID(2), .rows = approximate_rows}, {.fn = FUNCTION_OID(3), .rows = index_rows},
-    {.fn = FUNCTION_OID(4), .rows = index_rows},
+    {.fn = FUNCTION_OID(0), .rows = table_rows, .flags = FN_READS_STORAGE},
+    {.fn = FUNCTION_OID(1), .rows = table_rows, .flags = FN_READS_STORAGE},
+    {.fn = FUNCTION_OID(2), .rows = approximate_rows, .flags = FN_READS_STORAGE},
+    {.fn = FUNCTION_OID(3), .rows = index_rows, .flags = FN_READS_STORAGE},
+    {.fn = FUNCTION_OID(4), .rows = index_rows, .flags = FN_READS_STORAGE},
 };
 const SysList sys_page_statistics_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -374,13 +374,14 @@ SYS_FN(inherited_identity)
 }
 
 static const KernelDef kernels[] = {
-    SYS("rustdb_inherited_identity", inherited_identity),
-    SYS("pg_get_partkeydef", get_partkeydef),
-    SYS("pg_get_partition_constraintdef", get_partition_constraintdef),
+    SYS("rustdb_inherited_identity", inherited_identity, FN_READS_CATALOG | FN_ASKS_PRIVILEGES | FN_ANY_GROUP),
+    SYS("pg_get_partkeydef", get_partkeydef, FN_READS_CATALOG),
+    SYS("pg_get_partition_constraintdef", get_partition_constraintdef, FN_READS_CATALOG),
     SYS("satisfies_hash_partition", satisfies_hash_partition),
     SYS("pg_partition_root", partition_root),
 };
 
-static const SrfDef srfs[] = {{.fn = 3423, .rows = partition_tree}, {.fn = 3425, .rows = partition_ancestors}};
+static const SrfDef srfs[] = {{.fn = 3423, .rows = partition_tree, .flags = FN_READS_CATALOG | FN_ANY_ROLE},
+                              {.fn = 3425, .rows = partition_ancestors, .flags = FN_READS_CATALOG | FN_ANY_ROLE}};
 
 const SysList sys_partition_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

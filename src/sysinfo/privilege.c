@@ -428,37 +428,38 @@ static Status acl_explode(FnCtx *fx, SrfState *state, const void *const *values)
     return ST_OK;
 }
 
-#define FORMS(name, function)                                                                                          \
-    SYS(name "_name_name", function), SYS(name "_name_id", function), SYS(name "_id_name", function),                  \
-        SYS(name "_id_id", function), SYS(name "_name", function), SYS(name "_id", function)
+enum { OF_ROLE = FN_READS_CATALOG | FN_ANY_ROLE, OF_OBJECT = OF_ROLE | FN_ASKS_PRIVILEGES };
+#define FORMS(name, ...)                                                                                               \
+    SYS(name "_name_name", __VA_ARGS__), SYS(name "_name_id", __VA_ARGS__), SYS(name "_id_name", __VA_ARGS__),         \
+        SYS(name "_id_id", __VA_ARGS__), SYS(name "_name", __VA_ARGS__), SYS(name "_id", __VA_ARGS__)
 #define COLUMN_FORMS(suffix)                                                                                           \
-    SYS("has_column_privilege_name_name" suffix, has_column_privilege),                                                \
-        SYS("has_column_privilege_name_id" suffix, has_column_privilege),                                              \
-        SYS("has_column_privilege_id_name" suffix, has_column_privilege),                                              \
-        SYS("has_column_privilege_id_id" suffix, has_column_privilege),                                                \
-        SYS("has_column_privilege_name" suffix, has_column_privilege),                                                 \
-        SYS("has_column_privilege_id" suffix, has_column_privilege)
+    SYS("has_column_privilege_name_name" suffix, has_column_privilege, OF_OBJECT),                                     \
+        SYS("has_column_privilege_name_id" suffix, has_column_privilege, OF_OBJECT),                                   \
+        SYS("has_column_privilege_id_name" suffix, has_column_privilege, OF_OBJECT),                                   \
+        SYS("has_column_privilege_id_id" suffix, has_column_privilege, OF_OBJECT),                                     \
+        SYS("has_column_privilege_name" suffix, has_column_privilege, OF_OBJECT),                                      \
+        SYS("has_column_privilege_id" suffix, has_column_privilege, OF_OBJECT)
 static const KernelDef kernels[] = {
-    SYS("rustdb_membership_option", membership_option),
-    FORMS("has_table_privilege", has_privilege),
-    FORMS("has_sequence_privilege", has_privilege),
-    FORMS("has_function_privilege", has_privilege),
-    SYS("has_largeobject_privilege", has_privilege),
-    FORMS("has_type_privilege", has_privilege),
-    FORMS("has_schema_privilege", has_privilege),
-    FORMS("has_database_privilege", has_privilege),
-    FORMS("has_language_privilege", has_privilege),
-    FORMS("has_tablespace_privilege", has_privilege),
-    FORMS("has_foreign_data_wrapper_privilege", has_privilege),
-    FORMS("has_server_privilege", has_privilege),
+    SYS("rustdb_membership_option", membership_option, FN_READS_CATALOG | FN_ASKS_PRIVILEGES),
+    FORMS("has_table_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_sequence_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_function_privilege", has_privilege, OF_OBJECT),
+    SYS("has_largeobject_privilege", has_privilege, FN_READS_SESSION | FN_ASKS_PRIVILEGES | FN_ANY_ROLE),
+    FORMS("has_type_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_schema_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_database_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_language_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_tablespace_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_foreign_data_wrapper_privilege", has_privilege, OF_OBJECT),
+    FORMS("has_server_privilege", has_privilege, OF_OBJECT),
     COLUMN_FORMS("_name"),
     COLUMN_FORMS("_attnum"),
-    FORMS("has_any_column_privilege", has_any_column_privilege),
-    SYS("has_parameter_privilege_name_name", has_parameter_privilege),
-    SYS("has_parameter_privilege_id_name", has_parameter_privilege),
-    SYS("has_parameter_privilege_name", has_parameter_privilege),
-    FORMS("pg_has_role", has_role),
+    FORMS("has_any_column_privilege", has_any_column_privilege, OF_OBJECT),
+    SYS("has_parameter_privilege_name_name", has_parameter_privilege, OF_OBJECT),
+    SYS("has_parameter_privilege_id_name", has_parameter_privilege, OF_OBJECT),
+    SYS("has_parameter_privilege_name", has_parameter_privilege, OF_OBJECT),
+    FORMS("pg_has_role", has_role, OF_ROLE),
     SYS("acldefault_sql", acl_default),
 };
-static const SrfDef srfs[] = {{.fn = 1689, .rows = acl_explode}};
+static const SrfDef srfs[] = {{.fn = 1689, .rows = acl_explode, .flags = FN_READS_CATALOG}};
 const SysList sys_privilege_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

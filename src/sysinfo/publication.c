@@ -87,7 +87,7 @@ static Status publication_tables(FnCtx *fx, SrfState *state, const void *const *
     return cat_scan(l.r.cx, l.r.view, CAT_pg_class, list_table, &l);
 }
 
-static const KernelDef kernels[] = {SYS("pg_get_replica_identity_index", replica_identity_index)};
-static const SrfDef srfs[] = {{.fn = 6119, .rows = publication_tables}};
+static const KernelDef kernels[] = {SYS("pg_get_replica_identity_index", replica_identity_index, FN_READS_CATALOG)};
+static const SrfDef srfs[] = {{.fn = 6119, .rows = publication_tables, .flags = FN_READS_CATALOG}};
 const SysList sys_publication_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

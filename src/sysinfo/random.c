@@ -213,14 +213,14 @@ SYS_FN(ordered_uuid)
 }
 
 static const KernelDef kernels[] = {
-    SYS("random", random_between),
-    SYS("random_normal", random_normal),
-    SYS("array_sample", sample),
-    SYS("array_shuffle", sample),
-    SYS("uuidv4", random_uuid),
-    SYS("uuidv7", ordered_uuid),
-    SYS("drandom", random),
-    SYS("setseed", setseed),
-    SYS("gen_random_uuid", random_uuid),
+    SYS("random", random_between, FN_READS_SEED | FN_ANY_ROLE | FN_ANY_GROUP),
+    SYS("random_normal", random_normal, FN_READS_SEED | FN_ANY_ROLE | FN_ANY_GROUP),
+    SYS("array_sample", sample, FN_READS_SEED),
+    SYS("array_shuffle", sample, FN_READS_SEED),
+    SYS("uuidv4", random_uuid, FN_RANDOM | FN_ANY_GROUP),
+    SYS("uuidv7", ordered_uuid, FN_RANDOM | FN_ANY_GROUP),
+    SYS("drandom", random, FN_READS_SEED | FN_ANY_ROLE | FN_ANY_GROUP),
+    SYS("setseed", setseed, FN_HAS_EFFECTS | FN_RUNS_RESTRICTED),
+    SYS("gen_random_uuid", random_uuid, FN_RANDOM | FN_ANY_ROLE | FN_ANY_GROUP),
 };
 const SysList sys_random_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

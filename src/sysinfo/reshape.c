@@ -19,5 +19,5 @@ SYS_FN(reshaped)
     return change.now != NULL ? record_reshape(r->cx, change, t->oid, r->args[0], r->heap, &r->value.str) : ST_OK;
 }
 
-static const KernelDef kernels[] = {SYS("rustdb_reshaped", reshaped)};
+static const KernelDef kernels[] = {SYS("rustdb_reshaped", reshaped, FN_READS_CATALOG | FN_ASKS_PRIVILEGES)};
 const SysList sys_reshape_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

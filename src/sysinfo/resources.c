@@ -18,5 +18,5 @@ static Status get_resources(FnCtx *fx, SrfState *state, const void *const *value
     return ST_OK;
 }
 
-static const SrfDef srfs[] = {{.fn = 15150, .rows = get_resources}};
+static const SrfDef srfs[] = {{.fn = 15150, .rows = get_resources, .flags = FN_READS_SESSION}};
 const SysList sys_resources_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -154,6 +154,7 @@ SYS_FN(forget_statements)
 
 static const KernelDef kernels[] = {SYS("rustdb_forget_statement", forget_statement),
                                     SYS("rustdb_forget_statements", forget_statements)};
-static const SrfDef srfs[] = {{.fn = 15120, .rows = get_users}, {.fn = 15121, .rows = get_allowed_statements}};
+static const SrfDef srfs[] = {{.fn = 15120, .rows = get_users, .flags = FN_READS_SESSION},
+                              {.fn = 15121, .rows = get_allowed_statements, .flags = FN_READS_SESSION}};
 const SysList sys_roles_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -478,21 +478,27 @@ static Status one_row_of_nulls(FnCtx *fx, SrfState *state, const void *const *va
 }
 
 static const SrfDef srfs[] = {
-    {.fn = 2084, .rows = all_settings},      {.fn = 2022, .rows = all_activity},
-    {.fn = 2510, .rows = all_statements},    {.fn = 2511, .rows = all_cursors},
-    {.fn = 1371, .rows = all_locks},         {.fn = 1686, .rows = all_keywords},
-    {.fn = 2599, .rows = all_abbreviations}, {.fn = 2289, .rows = options_to_table},
-    {.fn = 13208, .rows = expand_array},     {.fn = 2306, .rows = nothing}, /* pg_stat_get_slru */
-    {.fn = 3318, .rows = all_progress},                                     /* pg_stat_get_progress_info */
-    {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
-    {.fn = 1065, .rows = all_prepared},                                     /* pg_prepared_xact */
-    {.fn = 3400, .rows = nothing},                                          /* pg_config */
-    {.fn = 3329, .rows = sys_file_settings},                                /* pg_show_all_file_settings */
-    {.fn = 3401, .rows = sys_hba_rules},     {.fn = 6250, .rows = nothing}, /* pg_ident_file_mappings */
-    {.fn = 2282, .rows = nothing},                                          /* pg_get_backend_memory_contexts */
-    {.fn = 5052, .rows = nothing},                                          /* pg_get_shmem_allocations */
-    {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
-    {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
-    {.fn = 3317, .rows = one_row_of_nulls},                                 /* pg_stat_get_wal_receiver */
+    {.fn = 2084, .rows = all_settings, .flags = FN_READS_SESSION},
+    {.fn = 2022, .rows = all_activity, .flags = FN_READS_SESSION},
+    {.fn = 2510, .rows = all_statements, .flags = FN_READS_SESSION},
+    {.fn = 2511, .rows = all_cursors, .flags = FN_READS_SESSION},
+    {.fn = 1371, .rows = all_locks, .flags = FN_READS_SESSION | FN_RUNS_RESTRICTED},
+    {.fn = 1686, .rows = all_keywords, .flags = FN_READS_CATALOG},
+    {.fn = 2599, .rows = all_abbreviations, .flags = FN_READS_SESSION},
+    {.fn = 2289, .rows = options_to_table, .flags = FN_READS_CATALOG},
+    {.fn = 13208, .rows = expand_array},
+    {.fn = 2306, .rows = nothing, .flags = FN_READS_SESSION},                      /* pg_stat_get_slru */
+    {.fn = 3318, .rows = all_progress, .flags = FN_READS_SESSION},                 /* pg_stat_get_progress_info */
+    {.fn = 6248, .rows = nothing, .flags = FN_READS_SESSION | FN_RUNS_RESTRICTED}, /* pg_stat_get_recovery_prefetch */
+    {.fn = 1065, .rows = all_prepared, .flags = FN_READS_SESSION | FN_RUNS_RESTRICTED}, /* pg_prepared_xact */
+    {.fn = 3400, .rows = nothing, .flags = FN_READS_SESSION},                           /* pg_config */
+    {.fn = 3329, .rows = sys_file_settings, .flags = FN_READS_SESSION},                 /* pg_show_all_file_settings */
+    {.fn = 3401, .rows = sys_hba_rules, .flags = FN_READS_SESSION},
+    {.fn = 6250, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_ident_file_mappings */
+    {.fn = 2282, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_get_backend_memory_contexts */
+    {.fn = 5052, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_get_shmem_allocations */
+    {.fn = 2856, .rows = all_zones, .flags = FN_READS_SESSION},        /* pg_timezone_names */
+    {.fn = 3035, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_listening_channels */
+    {.fn = 3317, .rows = one_row_of_nulls, .flags = FN_READS_SESSION}, /* pg_stat_get_wal_receiver */
 };
 const SysList sys_rows_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -246,12 +246,16 @@ static Status sequence_parameters(FnCtx *fx, SrfState *state, const void *const 
 }
 
 static const KernelDef kernels[] = {
-    SYS("nextval_oid", nextval), SYS("setval_oid", setval2), SYS("setval3_oid", setval3),
-    SYS("currval_oid", currval), SYS("lastval", lastval),    SYS("pg_sequence_last_value", last_value),
+    SYS("nextval_oid", nextval, FN_DRAWS | FN_ANY_GROUP | FN_RUNS_RESTRICTED),
+    SYS("setval_oid", setval2, FN_SETS_SEQUENCE | FN_RUNS_RESTRICTED),
+    SYS("setval3_oid", setval3, FN_SETS_SEQUENCE | FN_RUNS_RESTRICTED),
+    SYS("currval_oid", currval, FN_READS_LAST_DRAW | FN_ANY_GROUP | FN_RUNS_RESTRICTED),
+    SYS("lastval", lastval, FN_READS_LAST_DRAW | FN_ANY_GROUP | FN_RUNS_RESTRICTED),
+    SYS("pg_sequence_last_value", last_value, FN_READS_STORAGE),
 };
 static const SrfDef srfs[] = {
-    {.fn = 6427, .rows = sequence_data},
-    {.fn = 3078, .rows = sequence_parameters},
+    {.fn = 6427, .rows = sequence_data, .flags = FN_READS_STORAGE},
+    {.fn = 3078, .rows = sequence_parameters, .flags = FN_READS_CATALOG},
 };
 const SysList sys_sequence_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

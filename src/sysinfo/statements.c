@@ -116,6 +116,7 @@ SYS_FN(reset)
 }
 
 static const KernelDef kernels[] = {SYS("pg_stat_statements_reset", reset)};
-static const SrfDef srfs[] = {{.fn = 15210, .rows = all_statements}, {.fn = 15211, .rows = table_info}};
+static const SrfDef srfs[] = {{.fn = 15210, .rows = all_statements, .flags = FN_READS_SESSION},
+                              {.fn = 15211, .rows = table_info, .flags = FN_READS_SESSION}};
 const SysList sys_statements_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

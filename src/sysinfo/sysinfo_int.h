@@ -61,10 +61,12 @@ STATUS sys_backup_progress(FnCtx *fx, SrfState *state); /* for pg_stat_progress_
         return run(name##_row, fx, args, sel, n, out);                                                                 \
     }                                                                                                                  \
     static Status name##_row(SysRow *r)
-#define SYS(prosrc, name)                                                                                              \
+/* Rows of a table of kernels: source name, kernel, and optionally properties. SYS_F4: the kernel came with format 4. */
+#define SYS(prosrc, ...)                                                                                               \
     {                                                                                                                  \
-        .src = (prosrc), .kernel = (name)                                                                              \
+        .src = (prosrc), .kernel = __VA_ARGS__                                                                         \
     }
+#define SYS_F4(prosrc, ...) SYS(prosrc, __VA_ARGS__, .since_format = 4)
 
 /* The tables of all files, for register.c. */
 typedef struct SysList {

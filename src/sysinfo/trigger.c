@@ -167,10 +167,10 @@ SYS_FN(row_security_active_name)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_get_triggerdef", get_triggerdef),
-    SYS("pg_get_triggerdef_ext", get_triggerdef),
-    SYS("pg_trigger_depth", trigger_depth),
-    SYS("row_security_active", row_security_active),
-    SYS("row_security_active_name", row_security_active_name),
+    SYS("pg_get_triggerdef", get_triggerdef, FN_READS_CATALOG),
+    SYS("pg_get_triggerdef_ext", get_triggerdef, FN_READS_CATALOG),
+    SYS("pg_trigger_depth", trigger_depth, FN_READS_SESSION | FN_ANY_ROLE),
+    SYS("row_security_active", row_security_active, FN_READS_CATALOG),
+    SYS("row_security_active_name", row_security_active_name, FN_READS_CATALOG),
 };
 const SysList sys_trigger_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -117,9 +117,9 @@ SYS_FN(base_type)
 }
 
 static const KernelDef kernels[] = {
-    SYS("pg_input_is_valid", input_is_valid),
-    SYS("to_regtypemod", to_typmod),
-    SYS("pg_basetype", base_type),
+    SYS("pg_input_is_valid", input_is_valid, FN_READS_CATALOG),
+    SYS("to_regtypemod", to_typmod, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_basetype", base_type, FN_READS_CATALOG),
 };
-static const SrfDef srfs[] = {{.fn = PROC_INPUT_ERROR_INFO, .rows = input_error_info}};
+static const SrfDef srfs[] = {{.fn = PROC_INPUT_ERROR_INFO, .rows = input_error_info, .flags = FN_READS_CATALOG}};
 const SysList sys_type_input_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -26,7 +26,8 @@ static Status get_upgrades(FnCtx *fx, SrfState *state, const void *const *values
     return ST_OK;
 }
 
-static const KernelDef kernels[] = {SYS("rustdb_format_version", format_version)};
-static const SrfDef srfs[] = {{.fn = 15001, .rows = get_upgrades}};
+static const KernelDef kernels[] = {
+    SYS("rustdb_format_version", format_version, FN_READS_SESSION | FN_ASKS_PRIVILEGES)};
+static const SrfDef srfs[] = {{.fn = 15001, .rows = get_upgrades, .flags = FN_READS_SESSION | FN_ASKS_PRIVILEGES}};
 const SysList sys_upgrade_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -72,18 +72,18 @@ VISIBLE(ts_template, pg_ts_template_oid_index, pg_ts_template_tmplname_index, pg
 VISIBLE(ts_config, pg_ts_config_oid_index, pg_ts_config_cfgname_index, pg_ts_config_cfgnamespace)
 
 static const KernelDef kernels[] = {
-    SYS("pg_table_is_visible", table_visible),
-    SYS("pg_type_is_visible", type_visible),
-    SYS("pg_function_is_visible", function_visible),
-    SYS("pg_operator_is_visible", operator_visible),
-    SYS("pg_opclass_is_visible", opclass_visible),
-    SYS("pg_opfamily_is_visible", opfamily_visible),
-    SYS("pg_collation_is_visible", collation_visible),
-    SYS("pg_conversion_is_visible", conversion_visible),
-    SYS("pg_statistics_obj_is_visible", statistics_visible),
-    SYS("pg_ts_parser_is_visible", ts_parser_visible),
-    SYS("pg_ts_dict_is_visible", ts_dict_visible),
-    SYS("pg_ts_template_is_visible", ts_template_visible),
-    SYS("pg_ts_config_is_visible", ts_config_visible),
+    SYS("pg_table_is_visible", table_visible, FN_READS_CATALOG | FN_ANY_ROLE),
+    SYS("pg_type_is_visible", type_visible, FN_READS_CATALOG),
+    SYS("pg_function_is_visible", function_visible, FN_READS_CATALOG),
+    SYS("pg_operator_is_visible", operator_visible, FN_READS_CATALOG),
+    SYS("pg_opclass_is_visible", opclass_visible, FN_READS_CATALOG),
+    SYS("pg_opfamily_is_visible", opfamily_visible, FN_READS_CATALOG),
+    SYS("pg_collation_is_visible", collation_visible, FN_READS_CATALOG),
+    SYS("pg_conversion_is_visible", conversion_visible, FN_READS_CATALOG),
+    SYS("pg_statistics_obj_is_visible", statistics_visible, FN_READS_CATALOG),
+    SYS("pg_ts_parser_is_visible", ts_parser_visible, FN_READS_CATALOG),
+    SYS("pg_ts_dict_is_visible", ts_dict_visible, FN_READS_CATALOG),
+    SYS("pg_ts_template_is_visible", ts_template_visible, FN_READS_CATALOG),
+    SYS("pg_ts_config_is_visible", ts_config_visible, FN_READS_CATALOG),
 };
 const SysList sys_visible_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -46,5 +46,5 @@ static Status wait_event_rows(FnCtx *fx, SrfState *state, const void *const *val
     return ST_OK;
 }
 
-static const SrfDef srfs[] = {{.fn = 16200, .rows = wait_event_rows}};
+static const SrfDef srfs[] = {{.fn = 16200, .rows = wait_event_rows, .flags = FN_READS_SESSION}};
 const SysList sys_wait_events_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

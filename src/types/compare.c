@@ -644,23 +644,14 @@ KERNEL2(k_btfloat48, float, double, int32_t, r = cmp_f64((double)a, b);)
 KERNEL2(k_btfloat84, double, float, int32_t, r = cmp_f64(a, (double)b);)
 
 #define SIX(sql, p)                                                                                                    \
-    {sql "eq", k_##p##eq, KERNEL_TOTAL, NULL}, {sql "ne", k_##p##ne, KERNEL_TOTAL, NULL},                              \
-        {sql "lt", k_##p##lt, KERNEL_TOTAL, NULL}, {sql "le", k_##p##le, KERNEL_TOTAL, NULL},                          \
-        {sql "gt", k_##p##gt, KERNEL_TOTAL, NULL},                                                                     \
-    {                                                                                                                  \
-        sql "ge", k_##p##ge, KERNEL_TOTAL, NULL                                                                        \
-    }
+    K(sql "eq", k_##p##eq, KERNEL_TOTAL), K(sql "ne", k_##p##ne, KERNEL_TOTAL), K(sql "lt", k_##p##lt, KERNEL_TOTAL),  \
+        K(sql "le", k_##p##le, KERNEL_TOTAL), K(sql "gt", k_##p##gt, KERNEL_TOTAL),                                    \
+        K(sql "ge", k_##p##ge, KERNEL_TOTAL)
 /* The same for kernels that follow string pointers. */
 #define SIX_STR(sql, p)                                                                                                \
-    {sql "eq", k_##p##eq, 0, NULL}, {sql "ne", k_##p##ne, 0, NULL}, {sql "lt", k_##p##lt, 0, NULL},                    \
-        {sql "le", k_##p##le, 0, NULL}, {sql "gt", k_##p##gt, 0, NULL},                                                \
-    {                                                                                                                  \
-        sql "ge", k_##p##ge, 0, NULL                                                                                   \
-    }
-#define KT(sql, kernel)                                                                                                \
-    {                                                                                                                  \
-        sql, kernel, KERNEL_TOTAL, NULL                                                                                \
-    }
+    K(sql "eq", k_##p##eq), K(sql "ne", k_##p##ne), K(sql "lt", k_##p##lt), K(sql "le", k_##p##le),                    \
+        K(sql "gt", k_##p##gt), K(sql "ge", k_##p##ge)
+#define KT(sql, kernel) K(sql, kernel, KERNEL_TOTAL)
 
 /* clang-format off */
 KERNEL_LIST(compare_kernel_list,
@@ -672,15 +663,15 @@ KERNEL_LIST(compare_kernel_list,
     SIX_STR("array_", array_),
     KT("xideq", k_u32eq), KT("xidneq", k_u32ne), KT("cideq", k_u32eq),
     K("texteq", k_texteq), K("textne", k_textne), K("text_lt", k_text_lt), K("text_le", k_text_le),
-    K("text_gt", k_text_gt), K("text_ge", k_text_ge), K("bttextcmp", k_text_cmp), K("text_larger", k_text_larger),
-    K("text_smaller", k_text_smaller), K("text_starts_with", k_starts_with),
+    K("text_gt", k_text_gt), K("text_ge", k_text_ge), K("bttextcmp", k_text_cmp, FN_COLLATES_ORDER), K("text_larger", k_text_larger, FN_COLLATES_ORDER),
+    K("text_smaller", k_text_smaller, FN_COLLATES_ORDER), K("text_starts_with", k_starts_with, FN_COLLATES_SEARCH),
     K("text_pattern_lt", k_text_lt_bytes), K("text_pattern_le", k_text_le_bytes), K("text_pattern_gt", k_text_gt_bytes),
     K("text_pattern_ge", k_text_ge_bytes), K("bttext_pattern_cmp", k_text_cmp_bytes),
     K("bpchar_pattern_lt", k_bpcharlt_bytes), K("bpchar_pattern_le", k_bpcharle_bytes), K("bpchar_pattern_gt", k_bpchargt_bytes),
     K("bpchar_pattern_ge", k_bpcharge_bytes), K("btbpchar_pattern_cmp", k_bpchar_cmp_bytes),
-    K("bpcharcmp", k_bpchar_cmp), K("bpchar_larger", k_bpchar_larger), K("bpchar_smaller", k_bpchar_smaller),
+    K("bpcharcmp", k_bpchar_cmp), K("bpchar_larger", k_bpchar_larger, FN_COLLATES_ORDER), K("bpchar_smaller", k_bpchar_smaller, FN_COLLATES_ORDER),
     K("nameeq", k_texteq), K("namene", k_textne), K("namelt", k_text_lt), K("namele", k_text_le),
-    K("namegt", k_text_gt), K("namege", k_text_ge), K("btnamecmp", k_text_cmp), K("btnametextcmp", k_text_cmp),
+    K("namegt", k_text_gt), K("namege", k_text_ge), K("btnamecmp", k_text_cmp), K("btnametextcmp", k_text_cmp, FN_COLLATES_ORDER),
     K("bttextnamecmp", k_text_cmp),
     K("nameeqtext", k_texteq), K("namenetext", k_textne), K("namelttext", k_text_lt), K("nameletext", k_text_le),
     K("namegttext", k_text_gt), K("namegetext", k_text_ge), K("texteqname", k_texteq), K("textnename", k_textne),
@@ -710,6 +701,6 @@ KERNEL_LIST(compare_kernel_list,
     KT("tidsmaller", k_u64_smaller), KT("pg_lsn_larger", k_u64_larger), KT("pg_lsn_smaller", k_u64_smaller),
     KT("xid8_larger", k_u64_larger), KT("xid8_smaller", k_u64_smaller), KT("interval_larger", k_interval_larger),
     KT("interval_smaller", k_interval_smaller), KT("timetz_larger", k_timetz_larger),
-    KT("timetz_smaller", k_timetz_smaller), K("array_larger", k_array_larger), K("array_smaller", k_array_smaller),
+    KT("timetz_smaller", k_timetz_smaller), K("array_larger", k_array_larger, FN_COLLATES_ORDER), K("array_smaller", k_array_smaller, FN_COLLATES_ORDER),
     KT("xideqint4", k_xidint4eq), KT("xidneqint4", k_u32ne))
 /* clang-format on */

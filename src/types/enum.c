@@ -287,5 +287,6 @@ KERNEL_FN(k_enum_range_bounds)
     return ST_OK;
 }
 
-KERNEL_LIST(enum_kernel_list, K("enum_first", k_enum_first), K("enum_last", k_enum_last),
-            K("enum_range_all", k_enum_range_all), K("enum_range_bounds", k_enum_range_bounds))
+KERNEL_LIST(enum_kernel_list, K("enum_first", k_enum_first, FN_READS_CATALOG),
+            K("enum_last", k_enum_last, FN_READS_CATALOG), K("enum_range_all", k_enum_range_all, FN_READS_CATALOG),
+            K("enum_range_bounds", k_enum_range_bounds, FN_READS_CATALOG))

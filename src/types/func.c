@@ -10,6 +10,7 @@
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/numeric.h"
 #include "types/ops.h"
+#include "types/srf.h"
 #include "types/user_fn.h"
 
 const SessionFacts session_facts_default = {
@@ -61,7 +62,7 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
     if (def == NULL || (u != NULL && fn_is_syntax(fn->oid))) {
         return not_implemented(err, fn);
     }
-    FnCall call = {.fn = fn, .def = def, .registry = r, .kernel = def->kernel, .flags = def->flags};
+    FnCall call = {.fn = fn, .def = def, .registry = r, .kernel = def->kernel, .flags = (uint8_t)def->flags};
     call.strict = (fn->flags & FN_STRICT) && !(def->flags & KERNEL_CALLED_ON_NULL);
     call_args(&call, args, nargs);
     Status st = value_type(result_oid, -1, err, &call.result);
@@ -82,6 +83,32 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
         *out_call = call;
     }
     return st;
+}
+
+static uint32_t completed(const FnRow *fn, uint32_t declared)
+{
+    if (fn->volatility == 'i') { /* It may share its kernel with a stable function. */
+        return declared & ~(uint32_t)(FN_READS_CLOCK | FN_READS_SETTINGS | FN_READS_CATALOG);
+    }
+    const uint32_t worst = FN_READS_CLOCK | FN_READS_SETTINGS | FN_READS_SESSION | FN_READS_CATALOG | FN_READS_STORAGE |
+                           FN_ASKS_PRIVILEGES | (fn->volatility == 'v' ? FN_HAS_EFFECTS : 0);
+    return declared & FN_USES_MASK ? declared : declared | worst;
+}
+
+uint32_t fn_properties(const Registry *r, const FnRow *fn)
+{
+    const bool has_code = r != NULL && fn->oid != 0 && (user_fn(fn) == NULL || !user_fn_has_body(user_fn(fn)));
+    const SrfDef *srf = has_code && fn_gives_rows(fn) ? srf_of_kernel(r, fn) : NULL;
+    const KernelDef *kernel = has_code ? registry_kernel(r, fn) : NULL;
+    return completed(fn, srf != NULL ? srf->flags : kernel != NULL ? kernel->flags : 0);
+}
+
+uint32_t fn_call_properties(const FnCall *call)
+{
+    if (call->fn == NULL) {
+        return 0;
+    }
+    return call->def != NULL ? completed(call->fn, call->def->flags) : fn_properties(call->registry, call->fn);
 }
 
 bool rep_same(const ValueType *a, const ValueType *b)

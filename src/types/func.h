@@ -111,12 +111,60 @@ enum {
     KERNEL_CALLED_ON_NULL = 4, /* overrides FN_STRICT: the kernel deals with nulls */
 };
 
+/*
+ * The properties of a function, declared in KernelDef.flags or SrfDef.flags and read with fn_properties. No code decides
+ * by a function's name where it may run or when its result changes.
+ */
+enum {
+    /* What it uses besides its arguments. If it is not immutable and names none of these, the worst is assumed. */
+    FN_PURE = 1 << 3,                /* nothing, whatever pg_proc says */
+    FN_READS_CLOCK = 1 << 4,         /* also by parsing 'now' */
+    FN_READS_SETTINGS = 1 << 5,      /* those that travel with a statement: TimeZone, search_path, the role */
+    FN_READS_NAMED_SETTING = 1 << 6, /* any, named by its first argument */
+    FN_READS_SESSION = 1 << 7,       /* state of this session or node, which changes without DDL */
+    FN_READS_CATALOG = 1 << 8,       /* what only DDL changes */
+    FN_READS_STORAGE = 1 << 9,       /* tables or files that the statement does not name */
+    FN_RANDOM = 1 << 10,             /* the system's entropy */
+    FN_READS_SEED = 1 << 11,         /* the generator that setseed sets */
+    FN_USES_KEYS = 1 << 12,          /* named keys, which only the coordinator can open */
+    FN_DRAWS = 1 << 13,              /* from the sequence that is its first argument */
+    FN_SETS_SEQUENCE = 1 << 14,
+    FN_READS_LAST_DRAW = 1 << 15,
+    FN_HAS_EFFECTS = 1 << 16, /* others than on sequences, which a later call may see */
+    FN_USES_MASK = (1 << 17) - FN_PURE,
+
+    FN_SETS_SETTING = 1 << 17,     /* with FN_HAS_EFFECTS */
+    FN_ASKS_PRIVILEGES = 1 << 18,  /* restricted code may not call it, even if it is stable */
+    FN_RUNS_RESTRICTED = 1 << 19,  /* restricted code may call it, even if it is volatile */
+    FN_ANY_ROLE = 1 << 20,         /* it has a session, but gains nothing from its caller's privileges */
+    FN_ANY_GROUP = 1 << 21,        /* it has a session, and a participant's will do */
+    FN_NOT_FOLDED = 1 << 22,       /* immutable by pg_proc, yet it reads settings */
+    FN_CASTS_TO_TEXT = 1 << 23,    /* as stable as the casts of its two arguments to text */
+    FN_SPREADS_ARRAY = 1 << 24,    /* it takes a VARIADIC array for arguments of any type */
+    FN_SPREADS_ARRAY_F4 = 1 << 25, /* the same, since format 4 */
+    FN_TAKES_PAIRS = 1 << 26,      /* of JSON keys and values */
+
+    /* What it needs a collation for: at most one of these. */
+    FN_COLLATES_ORDER = 1 << 27,
+    FN_COLLATES_SEARCH = 2 << 27,
+    FN_COLLATES_LIKE = 3 << 27,
+    FN_COLLATES_ILIKE = 4 << 27,
+    FN_COLLATES_REGEX = 5 << 27,
+    FN_COLLATES_LOWER = 6 << 27,
+    FN_COLLATES_UPPER = 7 << 27,
+    FN_COLLATES_INITCAP = 8 << 27,
+    FN_COLLATES_MASK = 15 << 27,
+};
+uint32_t fn_properties(const Registry *r, const FnRow *fn);
+uint32_t fn_call_properties(const FnCall *call); /* 0 for a conversion that is no function */
+
 struct KernelDef {
     const char *src; /* pg_proc.prosrc, or "name(type, type)" of a SQL-language function */
     FnKernel *kernel;
-    uint8_t flags;
+    uint32_t flags; /* KERNEL_... and properties */
     /* Fills call->kernel, args and result from call->args (what the expression has); NULL = base representations. */
     Status (*resolve)(FnCall *call, Error *err);
+    uint8_t since_format; /* of the first release with this code, if the function was in pg_proc before; else 0 */
 };
 
 enum { FN_CALL_ARGS = 8 }; /* arguments of fixed representation; variadic kernels take more of the last one's */

@@ -195,6 +195,6 @@ KERNEL_LIST(in_range_kernel_list, K("in_range_int2_int2", k_int2_int2), K("in_ra
             K("in_range_float4_float8", k_float4_float8),
             {.src = "in_range_numeric_numeric", .kernel = k_numeric_numeric, .resolve = num_resolve_any},
             K("in_range_timestamp_interval", k_timestamp_interval),
-            K("in_range_timestamptz_interval", k_timestamptz_interval), K("in_range_date_interval", k_date_interval),
-            K("in_range_time_interval", k_time_interval), K("in_range_timetz_interval", k_timetz_interval),
-            K("in_range_interval_interval", k_interval_interval))
+            K("in_range_timestamptz_interval", k_timestamptz_interval, FN_READS_SETTINGS),
+            K("in_range_date_interval", k_date_interval), K("in_range_time_interval", k_time_interval),
+            K("in_range_timetz_interval", k_timetz_interval), K("in_range_interval_interval", k_interval_interval))

@@ -45,17 +45,31 @@ static bool is_named(const TypeRow *type, const char *named, const FnRow *fn)
     return type->phys != P_NONE && strcmp(named, fn->name) == 0;
 }
 
+enum { OF_TEXT = FN_READS_SETTINGS | FN_READS_CATALOG };
+static const KernelDef input = K_F4("input", k_input, OF_TEXT),
+                       time_input = K_F4("input", k_input, OF_TEXT | FN_READS_CLOCK),
+                       output = K_F4("output", k_output, OF_TEXT), binary = K_F4("send", k_send, OF_TEXT);
+
+/* Dates and times read 'now' and 'today', and ranges and records may contain them. */
+const KernelDef *io_input_kernel(Oid type)
+{
+    const Oid scalar = type_element(type) != 0 ? type_element(type) : type;
+    const TypeRow *row = type_by_oid(scalar);
+    return !type_is_enum(scalar) && (row == NULL || strchr("DRCP", row->category) != NULL) ? &time_input : &input;
+}
+
 const KernelDef *io_function_kernel(const FnRow *fn)
 {
-    static const KernelDef input = K("input", k_input), output = K("output", k_output), send = K("send", k_send);
     if (fn->nargs > 0 && fn->args[0] == OID_CSTRING) {
         const TypeRow *result = type_by_oid(fn->rettype);
-        return result != NULL && result->kind == 'b' && is_named(result, result->input, fn) ? &input : NULL;
+        return result != NULL && result->kind == 'b' && is_named(result, result->input, fn)
+                   ? io_input_kernel(fn->rettype)
+                   : NULL;
     }
     const bool writes = fn->nargs == 1 && (fn->rettype == OID_CSTRING || fn->rettype == OID_BYTEA);
     const TypeRow *type = writes ? type_by_oid(fn->args[0]) : NULL;
     return type == NULL                       ? NULL
            : is_named(type, type->output, fn) ? &output
-           : is_named(type, type->send, fn)   ? &send
+           : is_named(type, type->send, fn)   ? &binary
                                               : NULL;
 }

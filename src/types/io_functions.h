@@ -8,5 +8,6 @@
 
 /* NULL: it is no such function. */
 const KernelDef *io_function_kernel(const FnRow *fn);
+const KernelDef *io_input_kernel(Oid type); /* A cast through text has its flags. */
 
 #endif

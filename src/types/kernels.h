@@ -21,15 +21,16 @@ extern const KernelList *const kernel_lists[]; /* NULL-terminated: all files' li
     static const KernelDef name##_defs[] = {__VA_ARGS__};                                                              \
     const KernelList name = {name##_defs, ARRAY_LEN(name##_defs)};
 
-/* Rows of a KERNEL_LIST: the function's name in the catalog (its source) and the kernel. KN: called with null arguments too. */
-#define K(src, kernel)                                                                                                 \
+/*
+ * Rows of a KERNEL_LIST: the function's source name, its kernel, and optionally flags and `resolve`. K_F4: the kernel
+ * came with format 4. KN: called with null arguments too.
+ */
+#define K(name, ...)                                                                                                   \
     {                                                                                                                  \
-        src, kernel, 0, NULL                                                                                           \
+        .src = name, .kernel = __VA_ARGS__                                                                             \
     }
-#define KN(src, kernel)                                                                                                \
-    {                                                                                                                  \
-        src, kernel, KERNEL_CALLED_ON_NULL, NULL                                                                       \
-    }
+#define K_F4(name, ...) K(name, __VA_ARGS__, .since_format = 4)
+#define KN(name, kernel) K(name, kernel, KERNEL_CALLED_ON_NULL)
 
 #define KERNEL_FN(name)                                                                                                \
     static Status name(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)

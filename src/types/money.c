@@ -257,5 +257,6 @@ KERNEL1(k_words, int64_t, StrView, FAIL_IF(words(fx, a, &out->heap, &r));)
 
 KERNEL_LIST(money_kernel_list, K("cash_pl", k_plus), K("cash_mi", k_minus), K("cash_div_cash", k_ratio),
             SCALING_ROWS(int2), SCALING_ROWS(int4), SCALING_ROWS(int8), SCALING_ROWS(flt4), SCALING_ROWS(flt8),
-            K("int4_cash", k_from_int4), K("int8_cash", k_from_int8), K("cash_numeric", k_to_numeric),
-            K("cash_words", k_words), {"numeric_cash", k_from_numeric, 0, num_resolve_any})
+            K("int4_cash", k_from_int4, FN_READS_SETTINGS), K("int8_cash", k_from_int8, FN_READS_SETTINGS),
+            K("cash_numeric", k_to_numeric, FN_READS_SETTINGS), K("cash_words", k_words),
+            K("numeric_cash", k_from_numeric, FN_READS_SETTINGS, num_resolve_any))

@@ -210,8 +210,8 @@ KERNEL_FN(k_hash)
     return ST_OK;
 }
 
-#define JOINED(type) K("hash" type, k_hash), K("hash" type "extended", k_hash)
-#define APART(name) K(name, k_hash), K(name "_extended", k_hash)
+#define JOINED(type) K_F4("hash" type, k_hash), K_F4("hash" type "extended", k_hash)
+#define APART(name) K_F4(name, k_hash), K_F4(name "_extended", k_hash)
 KERNEL_LIST(portable_hash_kernel_list, JOINED("bpchar"), JOINED("char"), JOINED("enum"), JOINED("float4"),
             JOINED("float8"), JOINED("inet"), JOINED("int2"), JOINED("int4"), JOINED("int8"), JOINED("name"),
             JOINED("oid"), APART("hash_array"), APART("hash_numeric"), APART("interval_hash"), APART("pg_lsn_hash"),

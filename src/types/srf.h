@@ -34,6 +34,8 @@ struct SrfDef {
     /* Releases what `start` has acquired outside the arena; srf_end calls it. May be NULL. */
     void (*end)(SrfState *state);
     const struct TableSource *source; /* a call in FROM is a scan of this (table_source.h); NULL = no */
+    uint32_t flags;                   /* properties (func.h) */
+    uint8_t since_format;             /* as in KernelDef */
 };
 
 /* Is it called as a set-returning function: one that returns a set, or a single row of several columns? */

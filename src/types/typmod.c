@@ -155,7 +155,7 @@ KERNEL1(k_typmod_in, StrView, int32_t, int32_t typmod = -1; FAIL_IF(read_modifie
 KERNEL1(k_typmod_out, int32_t, StrView, StrView text = {0}; FAIL_IF(write_modifiers(fx, a, &out->heap, &text));
         r = text;)
 
-#define BOTH(type) K(type "typmodin", k_typmod_in), K(type "typmodout", k_typmod_out)
+#define BOTH(type) K_F4(type "typmodin", k_typmod_in), K_F4(type "typmodout", k_typmod_out)
 KERNEL_LIST(typmod_kernel_list, BOTH("bit"), BOTH("bpchar"), BOTH("interval"), BOTH("numeric"), BOTH("time"),
             BOTH("timestamp"), BOTH("timestamptz"), BOTH("timetz"), BOTH("varbit"), BOTH("varchar"),
             K("extension_typmod_in", k_typmod_in))

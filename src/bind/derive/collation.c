@@ -122,38 +122,9 @@ static Status refuse_conflict(Binder *b, Derived conflict)
 /* ---- what functions need ---- */
 
 typedef struct Need {
-    const char *part;     /* of the function's source name */
     const char *purpose;  /* for which it must have a collation; NULL = it does without */
     const char *bytewise; /* what it does that needs a deterministic one; NULL = nothing */
 } Need;
-
-static const char comparison[] = "string comparison";
-static const char searches[] = "substring searches";
-static const Need comparing = {"", comparison, NULL};
-
-/* The first that fits counts. */
-static const Need needs[] = {
-    {"like_escape", NULL, NULL},
-    {"iclike", "ILIKE", "ILIKE"},
-    {"icnlike", "ILIKE", "ILIKE"},
-    {"like", NULL, "LIKE"},
-    {"regex", "regular expression", "regular expressions"},
-    {"textpos", comparison, searches},
-    {"replace_text", comparison, searches},
-    {"split_part", comparison, searches},
-    {"text_to_array", comparison, searches},
-    {"text_to_table", comparison, searches},
-    {"text_starts_with", comparison, searches},
-    {"textcmp", comparison, NULL},
-    {"_larger", comparison, NULL},
-    {"_smaller", comparison, NULL},
-};
-
-static const Need casings[] = {
-    {"lower", "lower() function", NULL},
-    {"upper", "upper() function", NULL},
-    {"initcap", "initcap() function", NULL},
-};
 
 static bool has_call(const Expr *e)
 {
@@ -168,46 +139,40 @@ static const char *comparison_name(const Expr *e)
     return op != NULL && op->result == OID_BOOL && op->name[strspn(op->name, "<=>")] == '\0' ? op->name : NULL;
 }
 
-static const Need *need_of(const Expr *e)
+static Need need_of(const Expr *e)
 {
     const bool extreme = (e->kind == EXPR_AGGREGATE || e->kind == EXPR_WINDOW) && e->u.aggregate->agg != NULL &&
                          e->u.aggregate->agg->sort_operator != 0;
-    if (extreme || e->kind == EXPR_MIN_MAX || e->kind == EXPR_ROW_COMPARE || comparison_name(e) != NULL) {
-        return &comparing;
-    }
+    const bool orders = extreme || e->kind == EXPR_MIN_MAX || e->kind == EXPR_ROW_COMPARE || comparison_name(e) != NULL;
     const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;
-    const OperRow *op = e->kind == EXPR_ANY_ALL ? oper_by_oid(e->u.call->oper) : NULL;
-    fn = op != NULL ? fn_by_oid(op->fn) : fn;
-    if (fn == NULL || fn->oid >= OID_FIRST_OWN) {
-        return NULL;
+    const uint32_t use = fn == NULL || fn->oid < OID_FIRST_OWN ? expr_properties(e) & FN_COLLATES_MASK : 0;
+    switch (orders ? FN_COLLATES_ORDER : use) {
+    case FN_COLLATES_ORDER: return (Need){"string comparison", NULL};
+    case FN_COLLATES_SEARCH: return (Need){"string comparison", "substring searches"};
+    case FN_COLLATES_LIKE: return (Need){NULL, "LIKE"};
+    case FN_COLLATES_ILIKE: return (Need){"ILIKE", "ILIKE"};
+    case FN_COLLATES_REGEX: return (Need){"regular expression", "regular expressions"};
+    case FN_COLLATES_LOWER: return (Need){"lower() function", NULL};
+    case FN_COLLATES_UPPER: return (Need){"upper() function", NULL};
+    case FN_COLLATES_INITCAP: return (Need){"initcap() function", NULL};
+    default: return (Need){0};
     }
-    for (size_t i = 0; i < ARRAY_LEN(casings); i++) {
-        if (strcmp(fn->src, casings[i].part) == 0) {
-            return &casings[i];
-        }
-    }
-    for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
-        if (strstr(fn->src, needs[i].part) != NULL) {
-            return &needs[i];
-        }
-    }
-    return NULL;
 }
 
 /* PostgreSQL raises these errors when the function is called. */
 static Status check_need(Binder *b, const Expr *e, const Derived *input)
 {
     const bool conflict = input->how == EXPR_DERIVED_CONFLICT;
-    const Need *need = conflict || !collator_is_deterministic(input->winner->type.collator) ? need_of(e) : NULL;
-    if (need != NULL && conflict && need->purpose != NULL) {
+    const Need need = conflict || !collator_is_deterministic(input->winner->type.collator) ? need_of(e) : (Need){0};
+    if (conflict && need.purpose != NULL) {
         const Status st = err_set(b->cx->err, ST_INDETERMINATE_COLLATION,
-                                  "could not determine which collation to use for %s", need->purpose);
+                                  "could not determine which collation to use for %s", need.purpose);
         err_hint(b->cx->err, "Use the COLLATE clause to set the collation explicitly.");
         return st;
     }
-    return need != NULL && !conflict && need->bytewise != NULL
+    return !conflict && need.bytewise != NULL
                ? err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "nondeterministic collations are not supported for %s",
-                         need->bytewise)
+                         need.bytewise)
                : ST_OK;
 }
 

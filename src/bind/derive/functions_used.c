@@ -14,7 +14,7 @@ enum { DEPTH_MAX = 128 };    /* of operators: so many frames fit into OS_STACK_R
 
 typedef struct Search {
     bool (*accepts)(const FnRow *fn); /* NULL: all */
-    uint32_t visited;
+    uint32_t visited, properties;
     uint64_t meaning;
 } Search;
 
@@ -63,6 +63,7 @@ static Status search_expr(void *search, const Expr **slot)
     if (!goes_on(s) || (e->facts & EXPR_HAS_VOLATILE) != 0 || (fn != NULL && s->accepts != NULL && !s->accepts(fn))) {
         return ST_END;
     }
+    s->properties |= e->facts & EXPR_HAS_STABLE ? expr_properties(e) : 0;
     if (fn != NULL) {
         mix(s, &fn->oid, sizeof fn->oid);
     } else if (e->kind == EXPR_CONST) {
@@ -95,6 +96,12 @@ static Status search_query(Search *s, const LogicalQuery *q)
 bool logical_calls_only(const LogicalStatement *s, bool (*accepts)(const FnRow *fn))
 {
     return search_query(&(Search){.accepts = accepts}, s->query) == ST_OK;
+}
+
+uint32_t logical_properties(const LogicalStatement *s)
+{
+    Search search = {0};
+    return search_query(&search, s->query) == ST_OK ? search.properties : UINT32_MAX;
 }
 
 uint64_t logical_meaning(const LogicalStatement *s)

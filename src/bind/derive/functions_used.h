@@ -11,6 +11,8 @@
  * volatile, or too large to be searched.
  */
 bool logical_calls_only(const LogicalStatement *s, bool (*accepts)(const FnRow *fn));
+/* The properties of its stable calls, united; all bits if it is volatile or too large to search. */
+uint32_t logical_properties(const LogicalStatement *s);
 /*
  * A hash of its relations, functions and constants. It tells whether two bindings of one text have read its names and literals alike.
  * 0: the statement is volatile, or too large to be searched.

@@ -146,70 +146,16 @@ Status author_lowers(Binder *b, const UserFn *routine, bool *out_lowers)
     return st;
 }
 
-static bool begins_with_one_of(const char *name, const char *const *prefixes, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Only the modules above `types` know the session. Any function of theirs counts, unless it is listed as the same for all. */
+/* Only the modules above `types` know the session. Any function of theirs counts, unless it declares otherwise. */
 bool fn_uses_caller_rights(const Registry *registry, const FnRow *fn)
 {
-    static const char *const same_for_all[] = {"col_description",
-                                               "current_database",
-                                               "current_query",
-                                               "current_schema",
-                                               "current_user",
-                                               "format_type",
-                                               "gen_random_uuid",
-                                               "getpgusername",
-                                               "has_",
-                                               "inet_",
-                                               "obj_description",
-                                               "pg_advisory_",
-                                               "pg_backend_pid",
-                                               "pg_collation_for",
-                                               "pg_column_",
-                                               "pg_current_snapshot",
-                                               "pg_current_wal_",
-                                               "pg_current_xact_",
-                                               "pg_event_trigger_",
-                                               "pg_get_constraintdef",
-                                               "pg_get_expr",
-                                               "pg_get_function",
-                                               "pg_get_indexdef",
-                                               "pg_get_serial_",
-                                               "pg_get_userbyid",
-                                               "pg_get_viewdef",
-                                               "pg_has_role",
-                                               "pg_indexes_size",
-                                               "pg_notify",
-                                               "pg_partition_",
-                                               "pg_relation_size",
-                                               "pg_sleep",
-                                               "pg_table_",
-                                               "pg_total_relation",
-                                               "pg_trigger_depth",
-                                               "pg_try_advisory_",
-                                               "pg_typeof",
-                                               "random",
-                                               "regclass",
-                                               "session_user",
-                                               "to_reg",
-                                               "txid_",
-                                               "version"};
     if (fn->volatility == 'i' || fn->kind != 'f') {
         return false;
     }
     const KernelDef *kernel = registry_kernel(registry, fn);
     const bool knows_session =
         fn_gives_rows(fn) ? srf_is_added(registry, fn) : kernel != NULL && registry_kernel_is_added(registry, kernel);
-    const char *name = fn->oid < OID_FIRST_NORMAL ? fn->name : fn->src; /* as uuid_generate_v4 is gen_random_uuid */
-    return knows_session && !begins_with_one_of(name, same_for_all, ARRAY_LEN(same_for_all));
+    return knows_session && !(fn_properties(registry, fn) & FN_ANY_ROLE);
 }
 
 void author_mark(Binder *b, UserFn *io)
@@ -264,10 +210,11 @@ static Status may_draw(Binder *b, Oid sequence, bool *out_may)
 static Status is_plainly_allowed(Binder *b, const FnRow *fn, const Expr *const *args, bool *out)
 {
     *out = false;
-    if (args != NULL && strcmp(fn->name, "current_setting") == 0) {
+    const uint32_t properties = args != NULL ? fn_properties(b->c.b.registry, fn) : 0;
+    if (properties & FN_READS_NAMED_SETTING) {
         const ExprValue *name = constant_of(args[0], OID_TEXT);
         *out = name != NULL && memchr(strview_ptr(&name->str), '.', name->str.len) != NULL; /* an application's own */
-    } else if (args != NULL && strcmp(fn->name, "nextval") == 0) {
+    } else if (properties & FN_DRAWS) {
         const ExprValue *sequence = constant_of(args[0], OID_REGCLASS);
         TRY(sequence != NULL && b->author.role != 0 ? may_draw(b, (Oid)sequence->i32, out) : ST_OK);
         *out |= b->author.role == 0;
@@ -278,7 +225,8 @@ static Status is_plainly_allowed(Binder *b, const FnRow *fn, const Expr *const *
 /* pg_stats and its kin show a column's values to whoever this function names as its reader. */
 static bool guards_statistics(const Binder *b, const FnRow *fn)
 {
-    if (b->views == NULL || b->views->view >= OID_FIRST_NORMAL || strcmp(fn->name, "has_column_privilege") != 0) {
+    if (b->views == NULL || b->views->view >= OID_FIRST_NORMAL || fn->kind != 'f' ||
+        !(fn_properties(b->c.b.registry, fn) & FN_ASKS_PRIVILEGES)) {
         return false;
     }
     for (uint32_t i = 0; i < b->relations.n; i++) {

@@ -3,27 +3,15 @@
  */
 #include "catalog/upgrade/functions.h"
 
-#include "catalog/upgrade/features.h"
-#include "types/io_functions.h"
-#include "types/kernels.h"
+#include "types/srf.h"
 
-extern const KernelList portable_hash_kernel_list, transition_kernel_list, typmod_kernel_list;
-
-/* Release 0.2 has these functions in its catalog, but no code for them. */
-static bool has_newer_kernel(const Registry *registry, const FnRow *fn)
+int catalog_format_of_function(const Registry *registry, const FnRow *fn)
 {
-    static const KernelList *const lists[] = {&portable_hash_kernel_list, &transition_kernel_list, &typmod_kernel_list};
-    static const char *const prefixes[] = {"inet_merge",      "inet_same_family", "network_larger",
-                                           "network_smaller", "ts_headline_json", "pg_filenode_relation"};
-    const KernelDef *def = registry_kernel(registry, fn);
-    bool has = def != NULL && def == io_function_kernel(fn);
-    for (size_t i = 0; def != NULL && i < ARRAY_LEN(lists); i++) {
-        has |= (uintptr_t)def - (uintptr_t)lists[i]->defs < lists[i]->n * sizeof *def;
-    }
-    for (size_t i = 0; def != NULL && i < ARRAY_LEN(prefixes); i++) {
-        has |= strncmp(fn->src, prefixes[i], strlen(prefixes[i])) == 0;
-    }
-    return has;
+    const KernelDef *kernel = registry_kernel(registry, fn);
+    const SrfDef *srf = fn_gives_rows(fn) ? srf_find(registry, fn->oid) : NULL;
+    const int of_code = srf != NULL ? srf->since_format : kernel != NULL ? kernel->since_format : 0;
+    const int of_row = catalog_format_of_builtin(fn->oid);
+    return of_code > of_row ? of_code : of_row;
 }
 
 Status catalog_require_function(const Catalog *c, const Registry *registry, Oid function, Error *err)
@@ -33,7 +21,5 @@ Status catalog_require_function(const Catalog *c, const Registry *registry, Oid 
     if (fn == NULL) {
         return ST_OK;
     }
-    const int format =
-        has_newer_kernel(registry, fn) ? feature_format(FEATURE_NEWER_KERNELS) : catalog_format_of_builtin(function);
-    return catalog_require_format(c, format, "function", fn->name, err);
+    return catalog_require_format(c, catalog_format_of_function(registry, fn), "function", fn->name, err);
 }

@@ -114,6 +114,7 @@ static Status get_transactions(FnCtx *fx, SrfState *state, const void *const *va
 
 void commit_view_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = OID_GET_DISTRIBUTED_TRANSACTIONS, .rows = get_transactions}};
+    static const SrfDef srfs[] = {
+        {.fn = OID_GET_DISTRIBUTED_TRANSACTIONS, .rows = get_transactions, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
 }

@@ -448,10 +448,14 @@ CLUSTER_FN(node_id)
 Status cluster_sql_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {
-        {.src = "rustdb_add_node", .kernel = add_node},         {.src = "rustdb_drain_node", .kernel = drain_node},
-        {.src = "rustdb_remove_node", .kernel = remove_node},   {.src = "rustdb_switchover", .kernel = switchover},
-        {.src = "rustdb_cluster_wait", .kernel = cluster_wait}, {.src = "rustdb_node_id", .kernel = node_id},
-        {.src = "rustdb_rebalance", .kernel = rebalance},       {.src = "rustdb_move_shard", .kernel = move_shard},
+        {.src = "rustdb_add_node", .kernel = add_node},
+        {.src = "rustdb_drain_node", .kernel = drain_node},
+        {.src = "rustdb_remove_node", .kernel = remove_node},
+        {.src = "rustdb_switchover", .kernel = switchover},
+        {.src = "rustdb_cluster_wait", .kernel = cluster_wait},
+        {.src = "rustdb_node_id", .kernel = node_id, .flags = FN_READS_SESSION},
+        {.src = "rustdb_rebalance", .kernel = rebalance},
+        {.src = "rustdb_move_shard", .kernel = move_shard},
     };
     cluster_views_register(registry);
     TRY(cluster_shards_register(registry, err));

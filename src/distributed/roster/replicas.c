@@ -105,7 +105,7 @@ static Status get_replicas(FnCtx *fx, SrfState *state, const void *const *values
 
 void cluster_replicas_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = OID_GET_REPLICAS, .rows = get_replicas}};
+    static const SrfDef srfs[] = {{.fn = OID_GET_REPLICAS, .rows = get_replicas, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
 }
 

@@ -160,8 +160,9 @@ static Status shard_of(FnCtx *fx, const Vector *const *args, const uint16_t *sel
 
 Status cluster_shards_register(Registry *registry, Error *err)
 {
-    static const KernelDef kernels[] = {{.src = "rustdb_shard_of", .kernel = shard_of}};
-    static const SrfDef srfs[] = {{.fn = OID_GET_SHARDS, .rows = get_shards}};
+    static const KernelDef kernels[] = {
+        {.src = "rustdb_shard_of", .kernel = shard_of, .flags = FN_READS_CATALOG | FN_ASKS_PRIVILEGES}};
+    static const SrfDef srfs[] = {{.fn = OID_GET_SHARDS, .rows = get_shards, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

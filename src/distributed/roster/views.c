@@ -169,8 +169,8 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
 
 void cluster_views_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = OID_GET_NODES, .rows = get_nodes},
-                                  {.fn = OID_GET_CLUSTER_JOBS, .rows = get_jobs}};
+    static const SrfDef srfs[] = {{.fn = OID_GET_NODES, .rows = get_nodes, .flags = FN_READS_SESSION},
+                                  {.fn = OID_GET_CLUSTER_JOBS, .rows = get_jobs, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     cluster_replicas_register(registry);
 }

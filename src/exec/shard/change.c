@@ -47,8 +47,7 @@ static bool has_other_changes(const PhysicalPlan *plan)
 
 static ExprVisit find_seal(void *found, const Expr *e)
 {
-    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
-    *(bool *)found |= fn != NULL && fn->oid < OID_FIRST_NORMAL && strcmp(fn->name, "rustdb_seal") == 0;
+    *(bool *)found |= (expr_properties(e) & FN_USES_KEYS) && e->u.call->call.fn->volatility == 'v';
     return e->facts & EXPR_HAS_VOLATILE ? EXPR_DESCEND : EXPR_SKIP;
 }
 

@@ -94,14 +94,10 @@ static uint64_t stamp_of(const Live *live, const DeltaShape *shape, uint64_t wor
     return mix64(stamp ^ atomic_load(&s->engine->type_changes));
 }
 
+/* DDL makes the query run again anyway, so a function that only reads the catalog does not count. */
 static ExprVisit find_hidden_reads(void *arg, const Expr *e)
 {
-    const FnRow *fn = e->kind == EXPR_CALL || e->kind == EXPR_SET ? e->u.call->call.fn : NULL;
-    if (fn != NULL && fn->volatility != 'i') {
-        const bool tells_time = strcmp(fn->name, "now") == 0 || strcmp(fn->name, "age") == 0 ||
-                                strcmp(fn->name, "timeofday") == 0 || strstr(fn->name, "_timestamp") != NULL;
-        *(bool *)arg |= (fn->flags & FN_USER) != 0 || e->kind == EXPR_SET || tells_time;
-    }
+    *(bool *)arg |= (expr_properties(e) & (FN_READS_CLOCK | FN_READS_SESSION | FN_READS_STORAGE | FN_USES_KEYS)) != 0;
     return EXPR_DESCEND;
 }
 

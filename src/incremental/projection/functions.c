@@ -258,7 +258,7 @@ static Status get_projections(FnCtx *fx, SrfState *state, const void *const *val
 Status projections_register(Registry *registry, Error *err)
 {
     static const KernelDef kernel = {.src = "rustdb_wait", .kernel = k_wait};
-    static const SrfDef rows = {.fn = OID_GET_PROJECTIONS, .rows = get_projections};
+    static const SrfDef rows = {.fn = OID_GET_PROJECTIONS, .rows = get_projections, .flags = FN_READS_SESSION};
     registry_add_srfs(registry, &rows, 1);
     return registry_add_kernels(registry, &kernel, 1, err);
 }

@@ -229,14 +229,15 @@ SUPERUSER_KERNEL(k_set_copy_position, set_copy_position)
 
 Status subscriber_register(Registry *registry, Error *err)
 {
-    static const KernelDef kernels[] = {{.src = "pg_stat_reset_subscription_stats", .kernel = k_reset_statistics},
-                                        {.src = "rustdb_pause_subscription", .kernel = k_pause},
-                                        {.src = "rustdb_subscription_option", .kernel = k_option},
-                                        {.src = "rustdb_set_copy_position", .kernel = k_set_copy_position}};
+    static const KernelDef kernels[] = {
+        {.src = "pg_stat_reset_subscription_stats", .kernel = k_reset_statistics, .since_format = 4},
+        {.src = "rustdb_pause_subscription", .kernel = k_pause},
+        {.src = "rustdb_subscription_option", .kernel = k_option, .flags = FN_READS_SESSION | FN_ASKS_PRIVILEGES},
+        {.src = "rustdb_set_copy_position", .kernel = k_set_copy_position}};
     static const SrfDef srfs[] = {
-        {.fn = 6118, .rows = worker_rows},        /* pg_stat_get_subscription */
-        {.fn = 6231, .rows = statistics_row},     /* pg_stat_get_subscription_stats */
-        {.fn = 16260, .rows = subscription_rows}, /* rustdb_get_subscriptions */
+        {.fn = 6118, .rows = worker_rows, .flags = FN_READS_SESSION},        /* pg_stat_get_subscription */
+        {.fn = 6231, .rows = statistics_row, .flags = FN_READS_SESSION},     /* pg_stat_get_subscription_stats */
+        {.fn = 16260, .rows = subscription_rows, .flags = FN_READS_SESSION}, /* rustdb_get_subscriptions */
     };
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     TRY(origins_register(registry, err));

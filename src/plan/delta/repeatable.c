@@ -5,6 +5,7 @@
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "plan/equal_values.h"
+#include "types/agg/agg.h"
 #include "types/extensions/pgvector/embedding.h"
 
 /* Where equal values may look different, the order of rows decides which of them is shown. */
@@ -62,12 +63,12 @@ static bool aggregate_repeats(const Expr *e)
     if ((fn->flags & FN_USER) != 0) {
         return false;
     }
-    if (strcmp(fn->name, "sum") == 0 || strcmp(fn->name, "avg") == 0) {
+    if (agg_kind(fn) == AGG_KIND_SUM || agg_kind(fn) == AGG_KIND_AVG) {
         return e->type.phys != P_F32 && e->type.phys != P_F64 && !type_is_embedding(e->type.oid) &&
                (!e->u.aggregate->distinct || equal_values_are_same(&e->args[0]->type));
     }
     const bool is_extreme = e->u.aggregate->agg != NULL && e->u.aggregate->agg->sort_operator != 0;
-    return strcmp(fn->name, "count") == 0 || (is_extreme && equal_values_are_same(&e->type));
+    return agg_kind(fn) == AGG_KIND_COUNT || (is_extreme && equal_values_are_same(&e->type));
 }
 
 static ExprVisit check_expr(void *arg, const Expr *e)

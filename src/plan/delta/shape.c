@@ -6,6 +6,7 @@
 #include "bind/range/hierarchy.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
+#include "types/agg/agg.h"
 #include "types/extensions/pgvector/embedding.h"
 
 typedef struct Shaper {
@@ -44,19 +45,10 @@ static const FnRow *function_of(const Expr *e)
 /* Policies are mostly made of these. */
 static bool is_fixed_in_session(const Expr *e)
 {
-    const FnRow *fn = function_of(e);
     if (e->kind == EXPR_SESSION) {
         return e->op >= EXPR_CURRENT_ROLE && e->op <= EXPR_CURRENT_CATALOG;
     }
-    return fn != NULL && fn->oid < OID_FIRST_NORMAL && strcmp(fn->name, "current_setting") == 0 &&
-           expr_is_const(e->args[0]);
-}
-
-/* With a zone as its third argument, date_trunc does not read the session's. PostgreSQL 16 declares it immutable. */
-static bool is_immutable(const FnRow *fn)
-{
-    enum { DATE_TRUNC_IN_ZONE = 1284 };
-    return fn->volatility == 'i' || fn->oid == DATE_TRUNC_IN_ZONE;
+    return (expr_properties(e) & FN_READS_NAMED_SETTING) && expr_is_const(e->args[0]);
 }
 
 /* Functions count as they are declared, `text || value` too: a node of an earlier release may maintain the result. */
@@ -69,7 +61,7 @@ static Status check_immutable(const Shaper *s, const Expr *e)
         return err_set(s->b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     const FnRow *fn = function_of(e);
-    if (fn != NULL && !is_immutable(fn)) {
+    if (fn != NULL && fn->volatility != 'i' && (fn->volatility == 'v' || !(expr_properties(e) & FN_PURE))) {
         return obstacle(s, arena_printf(s->b->arena, "function %s, which is not immutable", fn->name));
     }
     bool inherited = fn != NULL && fn->volatility != 'i';
@@ -176,8 +168,6 @@ static Status check_keys(const Shaper *s, const Expr *const *keys, uint32_t n)
 
 static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggregate *out)
 {
-    static const char *const names[] = {
-        [DELTA_COUNT] = "count", [DELTA_SUM] = "sum", [DELTA_AVG] = "avg", [DELTA_MIN] = "min", [DELTA_MAX] = "max"};
     s->shape->needs_format_4 |= a->distinct;
     if (a->norder > 0) {
         return obstacle(s, "ORDER BY in an aggregate");
@@ -185,13 +175,14 @@ static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggre
     if (type_is_embedding(a->fn->rettype)) {
         return obstacle(s, "a sum or average of vectors");
     }
-    for (size_t i = 0; i < ARRAY_LEN(names) && (a->fn->flags & FN_USER) == 0; i++) {
-        if (strcmp(a->fn->name, names[i]) == 0) {
-            *out = (DeltaAggregate)i;
-            return ST_OK;
-        }
+    switch (agg_kind(a->fn)) {
+    case AGG_KIND_COUNT: *out = DELTA_COUNT; return ST_OK;
+    case AGG_KIND_SUM: *out = DELTA_SUM; return ST_OK;
+    case AGG_KIND_AVG: *out = DELTA_AVG; return ST_OK;
+    case AGG_KIND_MIN: *out = DELTA_MIN; return ST_OK;
+    case AGG_KIND_MAX: *out = DELTA_MAX; return ST_OK;
+    default: return obstacle(s, arena_printf(s->b->arena, "aggregate function %s", a->fn->name));
     }
-    return obstacle(s, arena_printf(s->b->arena, "aggregate function %s", a->fn->name));
 }
 
 /* FILTER becomes a CASE, so the argument is not evaluated for the rows that it leaves out. */

@@ -5,6 +5,7 @@
  * avg(x) becomes sum(sum(x)) / sum(count(x)). The arguments of a DISTINCT aggregate become further keys of the lower half.
  */
 #include "plan/shard/cutter.h"
+#include "types/agg/agg.h"
 #include "types/extensions/extension.h"
 
 typedef struct Half {
@@ -23,21 +24,17 @@ typedef enum Combination { COMBINE_NONE, COMBINE_COUNT, COMBINE_SUM, COMBINE_AVE
 
 static Combination combination_of(const Expr *call)
 {
-    static const struct {
-        const char *name;
-        Combination how;
-    } kinds[] = {{"count", COMBINE_COUNT},   {"sum", COMBINE_SUM},      {"avg", COMBINE_AVERAGE},
-                 {"min", COMBINE_SAME},      {"max", COMBINE_SAME},     {"every", COMBINE_SAME},
-                 {"bool_and", COMBINE_SAME}, {"bool_or", COMBINE_SAME}, {"bit_and", COMBINE_SAME},
-                 {"bit_or", COMBINE_SAME},   {"bit_xor", COMBINE_SAME}};
     const ExprAggregate *a = call->u.aggregate;
-    for (size_t i = 0; i < ARRAY_LEN(kinds) && !(a->fn->flags & FN_USER) && a->norder == 0; i++) {
-        if (strcmp(a->fn->name, kinds[i].name) == 0) {
-            /* The parts of a sum are combined by built-in functions. */
-            return kinds[i].how == COMBINE_SAME || !oid_is_of_extension(a->fn->oid) ? kinds[i].how : COMBINE_NONE;
-        }
+    const bool adds = !oid_is_of_extension(a->fn->oid); /* The parts of a sum are combined by built-in functions. */
+    switch (a->norder == 0 ? agg_kind(a->fn) : AGG_KIND_OTHER) {
+    case AGG_KIND_COUNT: return COMBINE_COUNT;
+    case AGG_KIND_SUM: return adds ? COMBINE_SUM : COMBINE_NONE;
+    case AGG_KIND_AVG: return adds ? COMBINE_AVERAGE : COMBINE_NONE;
+    case AGG_KIND_MIN:
+    case AGG_KIND_MAX:
+    case AGG_KIND_BITWISE: return COMBINE_SAME;
+    default: return COMBINE_NONE;
     }
-    return COMBINE_NONE;
 }
 
 static bool is_combined(const Expr *call, bool combines_distinct)

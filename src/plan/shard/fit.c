@@ -35,8 +35,9 @@ static bool function_travels(const Cutter *c, const FnRow *fn)
     if (fn->volatility == 'v' || fn->parallel != 's' || (fn->flags & (FN_USER | FN_RETSET)) != 0) {
         return false;
     }
-    const KernelDef *def = registry_kernel(c->p.b.registry, fn);
-    return def != NULL && !registry_kernel_is_added(c->p.b.registry, def);
+    const Registry *registry = c->p.b.registry;
+    const KernelDef *def = registry_kernel(registry, fn);
+    return def != NULL && !registry_kernel_is_added(registry, def) && !(fn_properties(registry, fn) & FN_READS_SESSION);
 }
 
 bool expr_node_travels(const Cutter *c, const Expr *e)
@@ -67,28 +68,10 @@ bool expr_node_may_run_user_code(const Expr *e)
            (user_fn(e->u.call->call.fn) != NULL || e->type.oid >= OID_FIRST_NORMAL || e->type.oid == OID_RECORD);
 }
 
-static bool calls_one_of(const Expr *e, const char *const *names, size_t n)
-{
-    const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;
-    for (size_t i = 0; fn != NULL && fn->oid < OID_FIRST_NORMAL && i < n; i++) {
-        if (strcmp(fn->name, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool reads_last_draw(const Expr *e)
-{
-    static const char *const names[] = {"currval", "lastval"};
-    return calls_one_of(e, names, ARRAY_LEN(names));
-}
-
 /* Not even for a change: no other group has the session's last draws, or can open the named keys. */
 static bool never_travels(const Expr *e)
 {
-    static const char *const names[] = {"rustdb_seal", "rustdb_unseal"};
-    return reads_last_draw(e) || calls_one_of(e, names, ARRAY_LEN(names));
+    return (expr_properties(e) & (FN_READS_LAST_DRAW | FN_USES_KEYS)) != 0;
 }
 
 /* A built-in function without arguments, such as txid_current(), does no harm if no row asks for it. A group would give its own answer. */
@@ -109,7 +92,7 @@ static bool is_hoistable(const Fit *f, const Expr *e, unsigned how)
     if ((e->facts & bound) || (below & EXPR_HAS_VOLATILE) || !may_be_early(e, how)) {
         return false;
     }
-    const bool repeats = never_travels(e) && !(reads_last_draw(e) && f->c->survey.draws);
+    const bool repeats = never_travels(e) && !((expr_properties(e) & FN_READS_LAST_DRAW) && f->c->survey.draws);
     return !(e->facts & EXPR_HAS_VOLATILE) || ((how & FIT_FORCED) && repeats);
 }
 

@@ -6,48 +6,18 @@
 #include "types/srf.h"
 #include "types/user_fn.h"
 
-/* Of the kernels above `types`. A new one needs the client until it is listed here. */
-static bool works_in_participant(const FnRow *fn)
-{
-    static const char *const kernels[] = {"nextval_oid",
-                                          "currval_oid",
-                                          "lastval",
-                                          "drandom",
-                                          "random",
-                                          "random_normal",
-                                          "gen_random_uuid",
-                                          "uuidv4",
-                                          "uuidv7",
-                                          "current_database",
-                                          "current_schema",
-                                          "current_user",
-                                          "session_user",
-                                          "show_config_by_name",
-                                          "show_config_by_name_missing_ok",
-                                          "pg_notify",
-                                          "pg_sleep",
-                                          "text_regclass",
-                                          "satisfies_hash_partition",
-                                          "rustdb_inherited_identity"};
-    for (size_t i = 0; i < ARRAY_LEN(kernels); i++) {
-        if (strcmp(fn->src, kernels[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool function_needs_client(const Registry *registry, const FnRow *fn)
 {
     const UserFn *user = user_fn(fn);
     if (fn == NULL || fn->volatility == 'i' || fn->oid == 0 || (user != NULL && user_fn_has_body(user))) {
         return false;
     }
-    if (fn_gives_rows(fn)) {
-        return srf_is_added(registry, fn);
+    const uint32_t properties = fn_properties(registry, fn);
+    if (properties & (FN_ANY_GROUP | FN_READS_SESSION)) {
+        return !(properties & FN_ANY_GROUP);
     }
-    const KernelDef *def = registry_kernel(registry, fn);
-    return (def == NULL || registry_kernel_is_added(registry, def)) && !works_in_participant(fn);
+    return fn_gives_rows(fn) ? srf_is_added(registry, fn)
+                             : registry_kernel_is_added(registry, registry_kernel(registry, fn));
 }
 
 typedef struct Search {

@@ -59,14 +59,6 @@ static void survey_query(TreeWalk *w, const LogicalQuery *q)
     }
 }
 
-/* A volatile routine takes snapshots of its own, and an immutable one reads no table. */
-static bool reads_under_snapshot(const FnRow *fn)
-{
-    const UserFn *user = user_fn(fn);
-    return user != NULL ? user_fn_has_body(user) && fn->volatility == 's'
-                        : fn != NULL && fn->volatility != 'i' && strstr(fn->name, "_to_xml") != NULL;
-}
-
 static void survey_expr(TreeWalk *w, const Expr *e)
 {
     Cutter *c = w->c;
@@ -79,9 +71,10 @@ static void survey_expr(TreeWalk *w, const Expr *e)
         c->split->calls_routines |= fn == NULL || (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn)));
         c->split->needs_client |= function_needs_client(c->p.b.registry, fn);
         c->survey.is_volatile |= fn != NULL && fn->volatility == 'v';
-        c->survey.draws |= fn != NULL && (strcmp(fn->name, "nextval") == 0 || strcmp(fn->name, "setval") == 0);
+        c->survey.draws |= (expr_properties(e) & (FN_DRAWS | FN_SETS_SEQUENCE)) != 0;
         c->survey.may_set |= effects_may_set(e) && (e->facts & EXPR_HAS_COLUMN);
-        c->split->is_open |= fn == NULL || reads_under_snapshot(fn);
+        /* A volatile routine takes snapshots of its own. */
+        c->split->is_open |= fn == NULL || (fn->volatility == 's' && (expr_properties(e) & FN_READS_STORAGE));
     }
 }
 

@@ -71,26 +71,14 @@ static Status refuse(Session *s, Oid author, const char *what, const char *name)
     return st;
 }
 
-static bool begins_with(const char *name, const char *prefix)
-{
-    return strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
 /*
  * A function cannot ask for the rights of two roles. So only those run that report on the server or change the session,
  * and those of sequences, for which routine/marked.c asks the author.
  */
-static bool may_run_restricted(const FnRow *fn)
+static bool may_run_restricted(const Session *s, const FnRow *fn)
 {
-    static const char *const allowed[] = {"currval",          "lastval",           "nextval",        "pg_blocking_pids",
-                                          "pg_database_size", "pg_is_in_recovery", "pg_lock_status", "pg_prepared_xact",
-                                          "pg_stat_get_",     "set_config",        "setseed",        "setval"};
-    for (size_t i = 0; i < ARRAY_LEN(allowed); i++) {
-        if (begins_with(fn->name, allowed[i])) {
-            return true;
-        }
-    }
-    return fn->volatility != 'v' && !begins_with(fn->name, "rustdb_") && !begins_with(fn->name, "has_");
+    const uint32_t properties = fn_properties(&s->engine->registry, fn);
+    return (properties & FN_RUNS_RESTRICTED) || (fn->volatility != 'v' && !(properties & FN_ASKS_PRIVILEGES));
 }
 
 static bool is_command_for_restricted(const AstNode *tree)
@@ -238,7 +226,7 @@ static Status run_for_lower(Session *s, const AuthoredCode *code, Oid author, St
     /* Restricted code stays so. It would gain the rights of another author by calling that one's code. */
     TRY(becomes_author || restricted_by != 0 ? ST_OK : may_become(s, author, &becomes_author));
     author = becomes_author || restricted_by == 0 ? author : restricted_by;
-    if (!becomes_author && code->built_in != NULL && !may_run_restricted(code->built_in)) {
+    if (!becomes_author && code->built_in != NULL && !may_run_restricted(s, code->built_in)) {
         return refuse(s, author, "function", code->built_in->name);
     }
     return run_lowered(s, author, becomes_author, work, arg);

@@ -305,7 +305,7 @@ static Status get_encryption(FnCtx *fx, SrfState *state, const void *const *args
 
 void encryption_view_register(Registry *registry)
 {
-    static const SrfDef srfs[] = {{.fn = OID_GET_ENCRYPTION, .rows = get_encryption}};
+    static const SrfDef srfs[] = {{.fn = OID_GET_ENCRYPTION, .rows = get_encryption, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
 }
 

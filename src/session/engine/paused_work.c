@@ -261,7 +261,7 @@ static Status k_resume_work(FnCtx *fx, const Vector *const *args, const uint16_t
 Status paused_work_register(Registry *registry, Error *err)
 {
     static const KernelDef kernel = {.src = "rustdb_resume_work", .kernel = k_resume_work};
-    static const SrfDef rows = {.fn = OID_GET_PAUSED_WORK, .rows = get_paused_work};
+    static const SrfDef rows = {.fn = OID_GET_PAUSED_WORK, .rows = get_paused_work, .flags = FN_READS_SESSION};
     registry_add_srfs(registry, &rows, 1);
     return registry_add_kernels(registry, &kernel, 1, err);
 }

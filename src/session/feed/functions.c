@@ -293,9 +293,13 @@ static Status get_event_holders(FnCtx *fx, SrfState *state, const void *const *v
 void feed_functions_register(Registry *registry)
 {
     static const SrfDef functions[] = {
-        {.fn = OID_CHANGES, .start = changes_start, .next_row = changes_next, .end = changes_end},
-        {.fn = OID_GET_EVENT_STORE, .rows = get_event_store},
-        {.fn = OID_GET_EVENT_HOLDERS, .rows = get_event_holders},
+        {.fn = OID_CHANGES,
+         .start = changes_start,
+         .next_row = changes_next,
+         .end = changes_end,
+         .flags = FN_READS_STORAGE},
+        {.fn = OID_GET_EVENT_STORE, .rows = get_event_store, .flags = FN_READS_SESSION},
+        {.fn = OID_GET_EVENT_HOLDERS, .rows = get_event_holders, .flags = FN_READS_SESSION},
     };
     registry_add_srfs(registry, functions, ARRAY_LEN(functions));
 }

@@ -58,9 +58,9 @@ static Status k_replay_timestamp(FnCtx *fx, const Vector *const *args, const uin
 Status replica_functions_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {
-        {.src = "pg_last_wal_receive_lsn", .kernel = k_receive_lsn},
-        {.src = "pg_last_wal_replay_lsn", .kernel = k_replay_lsn},
-        {.src = "pg_last_xact_replay_timestamp", .kernel = k_replay_timestamp},
+        {.src = "pg_last_wal_receive_lsn", .kernel = k_receive_lsn, .flags = FN_READS_SESSION},
+        {.src = "pg_last_wal_replay_lsn", .kernel = k_replay_lsn, .flags = FN_READS_SESSION},
+        {.src = "pg_last_xact_replay_timestamp", .kernel = k_replay_timestamp, .flags = FN_READS_SESSION},
     };
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

@@ -19,19 +19,9 @@ enum {
 
 /* ---- which statements ---- */
 
-/* A built-in stable function may tell of the node, the connection or a setting that does not travel. */
 static bool is_portable(const FnRow *fn)
 {
-    static const char *const local_prefixes[] = {"pg_", "rustdb_", "txid_", "current_setting", "version"};
-    if ((fn->flags & FN_USER) != 0 || fn->volatility == 'v' || (fn->volatility == 's' && fn->parallel != 's')) {
-        return false;
-    }
-    for (size_t i = 0; fn->volatility == 's' && i < ARRAY_LEN(local_prefixes); i++) {
-        if (strncmp(fn->name, local_prefixes[i], strlen(local_prefixes[i])) == 0) {
-            return false;
-        }
-    }
-    return true;
+    return !(fn->flags & FN_USER) && (fn->volatility == 'i' || (fn->volatility == 's' && fn->parallel == 's'));
 }
 
 /* The binary form of these cannot be read, or is not read back to the same value. */
@@ -76,7 +66,8 @@ static bool may_go(const Session *s, const Portal *p)
             return false;
         }
     }
-    return logical_calls_only(l, is_portable);
+    return logical_calls_only(l, is_portable) &&
+           !(logical_properties(l) & (FN_READS_SESSION | FN_READS_NAMED_SETTING | FN_READS_STORAGE));
 }
 
 /* ---- the request ---- */

@@ -53,11 +53,11 @@ static Status author_may_use(Session *s, Oid sequence, AclMode any)
 /* In restricted code the kernel asks the starter. */
 static Status author_may_use_sequences(Session *s, const KernelCall *c)
 {
-    const char *name = c->fx->call->fn->name;
-    const AclMode any = strcmp(name, "nextval") == 0   ? ACL_USAGE | ACL_UPDATE
-                        : strcmp(name, "currval") == 0 ? ACL_USAGE | ACL_SELECT
-                        : strcmp(name, "setval") == 0  ? ACL_UPDATE
-                                                       : 0;
+    const uint32_t properties = c->fx->call->nargs > 0 ? fn_call_properties(c->fx->call) : 0;
+    const AclMode any = properties & FN_DRAWS             ? ACL_USAGE | ACL_UPDATE
+                        : properties & FN_READS_LAST_DRAW ? ACL_USAGE | ACL_SELECT
+                        : properties & FN_SETS_SEQUENCE   ? ACL_UPDATE
+                                                          : 0;
     for (uint32_t i = 0; any != 0 && i < c->n; i++) {
         TRY(author_may_use(s, *(const Oid *)vec_at(c->args[0], sel_row(c->sel, i)), any));
     }
@@ -68,7 +68,7 @@ static Status call_kernel(void *arg)
 {
     const KernelCall *c = arg;
     Session *s = c->fx->cx->session;
-    const bool is_restricted = s != NULL && s->own->frame->author != 0 && c->fx->call->fn->oid < OID_FIRST_NORMAL;
+    const bool is_restricted = s != NULL && s->own->frame->author != 0;
     TRY(is_restricted ? author_may_use_sequences(s, c) : ST_OK);
     FnCall own = *c->fx->call;
     own.kernel = own.def->kernel;

@@ -166,6 +166,6 @@ static Status get_keys(FnCtx *fx, SrfState *state, const void *const *values)
 static const KernelDef kernels[] = {SYS("rustdb_create_key", create_key), SYS("rustdb_grant_key", grant_key),
                                     SYS("rustdb_revoke_key", revoke_key), SYS("rustdb_rotate_key", rotate_key),
                                     SYS("rustdb_drop_key", drop_key)};
-static const SrfDef srfs[] = {{.fn = 15357, .rows = get_keys}};
+static const SrfDef srfs[] = {{.fn = 15357, .rows = get_keys, .flags = FN_READS_SESSION}};
 const SysList sys_manage_keys_list = {
     .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

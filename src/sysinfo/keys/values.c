@@ -149,5 +149,6 @@ static Status k_unseal(FnCtx *fx, const Vector *const *args, const uint16_t *sel
     return for_rows(unseal_row, fx, args, sel, n, out);
 }
 
-static const KernelDef kernels[] = {SYS("rustdb_seal", k_seal), SYS("rustdb_unseal", k_unseal)};
+static const KernelDef kernels[] = {SYS("rustdb_seal", k_seal, FN_USES_KEYS),
+                                    SYS("rustdb_unseal", k_unseal, FN_USES_KEYS | FN_ASKS_PRIVILEGES)};
 const SysList sys_seal_values_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

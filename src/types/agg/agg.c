@@ -441,6 +441,21 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
     return ST_OK;
 }
 
+AggKind agg_kind(const FnRow *fn)
+{
+    const char *name = user_fn(fn) == NULL ? fn->name : "";
+    const AggDef *extreme = AGG_FIND(extreme_defs, name), *sum = agg_numeric_find(name, &(ValueType){0});
+    if (extreme != NULL && extreme->update != first_update) {
+        return extreme->what == W_MIN ? AGG_KIND_MIN : AGG_KIND_MAX;
+    }
+    if (sum != NULL && (sum->what == W_SUM || sum->what == W_AVG)) {
+        return sum->what == W_SUM ? AGG_KIND_SUM : AGG_KIND_AVG;
+    }
+    return AGG_FIND(count_defs, name) != NULL  ? AGG_KIND_COUNT
+           : AGG_FIND(bits_defs, name) != NULL ? AGG_KIND_BITWISE
+                                               : AGG_KIND_OTHER;
+}
+
 void agg_init(const AggCall *call, char *base, size_t stride, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {

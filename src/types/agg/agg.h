@@ -22,6 +22,18 @@ typedef struct AggCall {
     ValueType result;
 } AggCall;
 
+/* What a built-in aggregate computes, for those who compute it in parts. */
+typedef enum AggKind {
+    AGG_KIND_OTHER,
+    AGG_KIND_COUNT,
+    AGG_KIND_SUM,
+    AGG_KIND_AVG,
+    AGG_KIND_MIN,
+    AGG_KIND_MAX,
+    AGG_KIND_BITWISE
+} AggKind;
+AggKind agg_kind(const FnRow *fn);
+
 /* As fn_resolve. Not implemented: 0A000. */
 STATUS agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, Error *err,
                    AggCall *out_call);

@@ -130,8 +130,8 @@ KERNEL1(k_var_samp, StrView, double, FAIL_IF(quotient(fx, &a, SQUARES, 1, out, r
 KERNEL1(k_stddev_pop, StrView, double, FAIL_IF(quotient(fx, &a, SQUARES, 0, out, row, &r)); r = sqrt(r);)
 KERNEL1(k_stddev_samp, StrView, double, FAIL_IF(quotient(fx, &a, SQUARES, 1, out, row, &r)); r = sqrt(r);)
 
-KERNEL_LIST(transition_kernel_list, K("int2_avg_accum", k_int2_accum), K("int4_avg_accum", k_int4_accum),
-            K("int8_avg", k_int8_avg), K("int2_sum", k_int2_sum), K("int4_sum", k_int4_sum),
-            K("float4_accum", k_float4_accum), K("float8_accum", k_float8_accum), K("float8_avg", k_avg),
-            K("float8_var_pop", k_var_pop), K("float8_var_samp", k_var_samp), K("float8_stddev_pop", k_stddev_pop),
-            K("float8_stddev_samp", k_stddev_samp))
+KERNEL_LIST(transition_kernel_list, K_F4("int2_avg_accum", k_int2_accum), K_F4("int4_avg_accum", k_int4_accum),
+            K_F4("int8_avg", k_int8_avg), K_F4("int2_sum", k_int2_sum), K_F4("int4_sum", k_int4_sum),
+            K_F4("float4_accum", k_float4_accum), K_F4("float8_accum", k_float8_accum), K_F4("float8_avg", k_avg),
+            K_F4("float8_var_pop", k_var_pop), K_F4("float8_var_samp", k_var_samp),
+            K_F4("float8_stddev_pop", k_stddev_pop), K_F4("float8_stddev_samp", k_stddev_samp))

@@ -542,8 +542,8 @@ KERNEL_LIST(array_kernel_list,
     KN("array_position", k_array_position), KN("array_position_start", k_array_position),
     KN("array_positions", k_array_positions), KN("array_remove", k_array_remove),
     KN("array_replace", k_array_replace), K("arrayoverlap", k_array_overlap), K("arraycontains", k_array_contains),
-    K("arraycontained", k_array_contained), K("array_to_text", k_array_to_text),
-    KN("array_to_text_null", k_array_to_text), K("trim_array", k_trim_array),
+    K("arraycontained", k_array_contained), K("array_to_text", k_array_to_text, FN_READS_SETTINGS),
+    K("array_to_text_null", k_array_to_text, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS), K("trim_array", k_trim_array),
     KN("array_fill", k_array_fill), KN("array_fill_with_lower_bounds", k_array_fill),
     K("width_bucket_array", k_width_bucket))
 /* clang-format on */

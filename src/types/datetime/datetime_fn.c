@@ -755,11 +755,10 @@ CROSS(k_ts_tz, int64_t, int64_t, local_as_utc(fx, a), b)
 CROSS(k_tz_ts, int64_t, int64_t, a, local_as_utc(fx, b))
 
 #define CROSS_DEFS(sql1, sql2, k)                                                                                      \
-    {sql1 "_eq_" sql2, k##_eq, 0, NULL}, {sql1 "_ne_" sql2, k##_ne, 0, NULL}, {sql1 "_lt_" sql2, k##_lt, 0, NULL},     \
-        {sql1 "_le_" sql2, k##_le, 0, NULL}, {sql1 "_gt_" sql2, k##_gt, 0, NULL}, {sql1 "_ge_" sql2, k##_ge, 0, NULL}, \
-    {                                                                                                                  \
-        sql1 "_cmp_" sql2, k##_cmp, 0, NULL                                                                            \
-    }
+    K(sql1 "_eq_" sql2, k##_eq, FN_READS_SETTINGS), K(sql1 "_ne_" sql2, k##_ne, FN_READS_SETTINGS),                    \
+        K(sql1 "_lt_" sql2, k##_lt, FN_READS_SETTINGS), K(sql1 "_le_" sql2, k##_le, FN_READS_SETTINGS),                \
+        K(sql1 "_gt_" sql2, k##_gt, FN_READS_SETTINGS), K(sql1 "_ge_" sql2, k##_ge, FN_READS_SETTINGS),                \
+        K(sql1 "_cmp_" sql2, k##_cmp, FN_READS_SETTINGS)
 /* ---- OVERLAPS ---- */
 
 typedef struct Period {
@@ -832,17 +831,17 @@ KERNEL_FN(k_overlaps)
 /* clang-format off */
 /* PostgreSQL writes these in SQL. Their bodies name a start twice, so they cannot stand for a call with a volatile one. */
 #define OVERLAPS_DEFS(t) \
-    K("overlaps(" t ", interval, " t ", interval)", k_overlaps), \
-    K("overlaps(" t ", " t ", " t ", interval)", k_overlaps), \
-    K("overlaps(" t ", interval, " t ", " t ")", k_overlaps)
+    K("overlaps(" t ", interval, " t ", interval)", k_overlaps, FN_READS_SETTINGS), \
+    K("overlaps(" t ", " t ", " t ", interval)", k_overlaps, FN_READS_SETTINGS), \
+    K("overlaps(" t ", interval, " t ", " t ")", k_overlaps, FN_READS_SETTINGS)
 
 KERNEL_LIST(datetime_kernel_list, K("overlaps_timestamp", k_overlaps), K("overlaps_time", k_overlaps),
     K("overlaps_timetz", k_overlaps), OVERLAPS_DEFS("time without time zone"),
     OVERLAPS_DEFS("timestamp without time zone"), OVERLAPS_DEFS("timestamp with time zone"),
     K("timestamp_pl_interval", k_timestamp_pl), K("timestamp_mi_interval", k_timestamp_mi),
-    K("timestamptz_pl_interval", k_timestamptz_pl), K("timestamptz_mi_interval", k_timestamptz_mi),
+    K("timestamptz_pl_interval", k_timestamptz_pl, FN_READS_SETTINGS), K("timestamptz_mi_interval", k_timestamptz_mi, FN_READS_SETTINGS),
     K("interval_pl_timestamp(interval, timestamp without time zone)", k_timestamp_lp),
-    K("interval_pl_timestamptz(interval, timestamp with time zone)", k_timestamptz_lp),
+    K("interval_pl_timestamptz(interval, timestamp with time zone)", k_timestamptz_lp, FN_READS_SETTINGS),
     K("interval_um", k_interval_um), K("interval_pl", k_interval_pl), K("interval_mi", k_interval_mi),
     K("interval_mul", k_interval_mul), K("mul_d_interval", k_mul_d_interval), K("interval_div", k_interval_div),
     K("interval_justify_hours", k_justify_hours), K("interval_justify_days", k_justify_days),
@@ -856,19 +855,19 @@ KERNEL_LIST(datetime_kernel_list, K("overlaps_timestamp", k_overlaps), K("overla
     K("interval_pl_time(interval, time without time zone)", k_interval_pl_time),
     K("timetz_pl_interval", k_timetz_pl), K("timetz_mi_interval", k_timetz_mi),
     K("interval_pl_timetz(interval, time with time zone)", k_interval_pl_timetz),
-    K("date_timestamp", k_date_timestamp), K("date_timestamptz", k_date_timestamptz),
-    K("timestamp_date", k_timestamp_date), K("timestamptz_date", k_timestamptz_date),
-    K("timestamp_time", k_timestamp_time), K("timestamptz_time", k_timestamptz_time),
-    K("timestamp_timestamptz", k_timestamp_timestamptz), K("timestamptz_timestamp", k_timestamptz_timestamp),
-    K("timestamptz_timetz", k_timestamptz_timetz), K("time_interval", k_time_interval),
-    K("interval_time", k_interval_time), K("timetz_time", k_timetz_time), K("time_timetz", k_time_timetz),
+    K("date_timestamp", k_date_timestamp), K("date_timestamptz", k_date_timestamptz, FN_READS_SETTINGS),
+    K("timestamp_date", k_timestamp_date), K("timestamptz_date", k_timestamptz_date, FN_READS_SETTINGS),
+    K("timestamp_time", k_timestamp_time), K("timestamptz_time", k_timestamptz_time, FN_READS_SETTINGS),
+    K("timestamp_timestamptz", k_timestamp_timestamptz, FN_READS_SETTINGS), K("timestamptz_timestamp", k_timestamptz_timestamp, FN_READS_SETTINGS),
+    K("timestamptz_timetz", k_timestamptz_timetz, FN_READS_SETTINGS), K("time_interval", k_time_interval),
+    K("interval_time", k_interval_time), K("timetz_time", k_timetz_time), K("time_timetz", k_time_timetz, FN_READS_CLOCK | FN_READS_SETTINGS),
     K("timestamp_scale", k_scale_timestamp), K("timestamptz_scale", k_scale_timestamp), K("time_scale", k_scale_i64),
     K("timetz_scale", k_scale_timetz), K("interval_scale", k_scale_interval),
-    K("date_add", k_date_add), K("date_subtract", k_date_subtract), K("timezone", k_at_local),
+    K("date_add", k_date_add, FN_READS_SETTINGS), K("date_subtract", k_date_subtract, FN_READS_SETTINGS), K("timezone", k_at_local, FN_READS_CLOCK | FN_READS_SETTINGS),
     K("timestamp_zone", k_timestamp_zone), K("timestamptz_zone", k_timestamptz_zone),
     K("timestamp_izone", k_timestamp_izone), K("timestamptz_izone", k_timestamptz_izone),
-    K("timetz_zone", k_timetz_zone), K("timetz_izone", k_timetz_izone), K("timestamp_age", k_timestamp_age), K("timestamptz_age", k_timestamptz_age), K("now", k_now),
-    K("statement_timestamp", k_statement_now), K("clock_timestamp", k_clock_now), K("timeofday", k_timeofday),
+    K("timetz_zone", k_timetz_zone, FN_READS_CLOCK | FN_READS_SETTINGS), K("timetz_izone", k_timetz_izone), K("timestamp_age", k_timestamp_age), K("timestamptz_age", k_timestamptz_age, FN_NOT_FOLDED), K("now", k_now, FN_READS_CLOCK),
+    K("statement_timestamp", k_statement_now, FN_READS_CLOCK), K("clock_timestamp", k_clock_now, FN_READS_CLOCK), K("timeofday", k_timeofday, FN_READS_CLOCK),
     K("timestamp_finite", k_isfinite_ts), K("date_finite", k_isfinite_date), K("interval_finite", k_isfinite_interval),
     K("make_date", k_make_date), CROSS_DEFS("date", "timestamp", k_date_ts), CROSS_DEFS("timestamp", "date", k_ts_date),
     CROSS_DEFS("date", "timestamptz", k_date_tz), CROSS_DEFS("timestamptz", "date", k_tz_date),

@@ -174,6 +174,7 @@ static Status date_bin(FnCtx *fx, const Interval *stride, int64_t ts, int64_t or
 KERNEL3(k_date_bin, Interval, int64_t, int64_t, int64_t, FAIL_IF(date_bin(fx, &a, b, c, &r));)
 
 KERNEL_LIST(datetime_make_kernel_list, K("make_time", k_make_time), K("make_timestamp", k_make_timestamp),
-            K("make_timestamptz", k_make_timestamptz), K("make_timestamptz_at_timezone", k_make_timestamptz),
+            K("make_timestamptz", k_make_timestamptz, FN_READS_SETTINGS),
+            K("make_timestamptz_at_timezone", k_make_timestamptz, FN_READS_SETTINGS),
             K("make_interval", k_make_interval), K("float8_timestamptz", k_from_seconds),
             K("timestamp_bin", k_date_bin), K("timestamptz_bin", k_date_bin))

@@ -634,13 +634,9 @@ static Status trunc_interval(FnCtx *fx, Str name, const Interval *v, Interval *o
 }
 KERNEL2(k_trunc_interval, StrView, Interval, Interval, FAIL_IF(trunc_interval(fx, strview_str(&a), &b, &r));)
 
-#define P(name, function)                                                                                              \
-    {                                                                                                                  \
-        .src = name, .kernel = function                                                                                \
-    }
-KERNEL_LIST(part_kernel_list, P("extract_date", k_part), P("extract_time", k_part), P("extract_timetz", k_part),
-            P("extract_timestamp", k_part), P("extract_timestamptz", k_part), P("extract_interval", k_part),
-            P("time_part", k_part), P("timetz_part", k_part), P("timestamp_part", k_part),
-            P("timestamptz_part", k_part), P("interval_part", k_part), P("timestamp_trunc", k_trunc),
-            P("timestamptz_trunc", k_trunc_tz), P("timestamptz_trunc_zone", k_trunc_zone),
-            P("interval_trunc", k_trunc_interval), )
+KERNEL_LIST(part_kernel_list, K("extract_date", k_part), K("extract_time", k_part), K("extract_timetz", k_part),
+            K("extract_timestamp", k_part), K("extract_timestamptz", k_part, FN_READS_SETTINGS),
+            K("extract_interval", k_part), K("time_part", k_part), K("timetz_part", k_part),
+            K("timestamp_part", k_part), K("timestamptz_part", k_part, FN_READS_SETTINGS), K("interval_part", k_part),
+            K("timestamp_trunc", k_trunc), K("timestamptz_trunc", k_trunc_tz, FN_READS_SETTINGS),
+            K("timestamptz_trunc_zone", k_trunc_zone, FN_PURE), K("interval_trunc", k_trunc_interval), )

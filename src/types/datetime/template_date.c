@@ -497,5 +497,5 @@ KERNEL_FN(k_to_char)
     return st;
 }
 
-KERNEL_LIST(template_date_kernel_list, K("timestamp_to_char", k_to_char), K("timestamptz_to_char", k_to_char),
-            K("interval_to_char", k_to_char))
+KERNEL_LIST(template_date_kernel_list, K("timestamp_to_char", k_to_char, FN_READS_SETTINGS),
+            K("timestamptz_to_char", k_to_char, FN_READS_SETTINGS), K("interval_to_char", k_to_char, FN_READS_SETTINGS))

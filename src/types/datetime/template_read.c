@@ -703,4 +703,5 @@ KERNEL2(k_to_timestamp, StrView, StrView, int64_t, ArenaMark mark = arena_mark(f
 KERNEL2(k_to_date, StrView, StrView, int32_t, ArenaMark mark = arena_mark(fx->arena);
         FAIL_IF(to_date(fx, strview_str(&a), strview_str(&b), &r)); arena_rewind(fx->arena, mark);)
 
-KERNEL_LIST(template_read_kernel_list, K("to_timestamp", k_to_timestamp), K("to_date", k_to_date))
+KERNEL_LIST(template_read_kernel_list, K("to_timestamp", k_to_timestamp, FN_READS_SETTINGS),
+            K("to_date", k_to_date, FN_READS_SETTINGS))

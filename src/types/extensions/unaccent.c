@@ -52,7 +52,7 @@ ROW_FN(unaccent)
     return unaccent_text(r->cx, row_str(r, r->n_args - 1), &r->text);
 }
 
-KERNEL_LIST(unaccent_kernel_list, K("unaccent_dict", k_unaccent))
+KERNEL_LIST(unaccent_kernel_list, K("unaccent_dict", k_unaccent, FN_READS_CATALOG))
 
 static const FnRow functions[] = {
     STABLE(0, "unaccent", "unaccent_dict", OID_TEXT, ARGS(OID_REGDICTIONARY, OID_TEXT)),

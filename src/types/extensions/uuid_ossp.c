@@ -62,7 +62,7 @@ ROW_FN(v5)
 }
 
 KERNEL_LIST(uuid_ossp_kernel_list, K("uuid_nil", k_nil), K("uuid_ns_dns", k_ns_dns), K("uuid_ns_url", k_ns_url),
-            K("uuid_ns_oid", k_ns_oid), K("uuid_ns_x500", k_ns_x500), K("uuid_generate_v1", k_v1),
+            K("uuid_ns_oid", k_ns_oid), K("uuid_ns_x500", k_ns_x500), K("uuid_generate_v1", k_v1, FN_RANDOM),
             K("uuid_generate_v3", k_v3), K("uuid_generate_v5", k_v5))
 
 static const FnRow functions[] = {

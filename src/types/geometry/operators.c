@@ -111,12 +111,12 @@ OF_POINT_BOX(k_dist_pb, double, VALUE(distance_to_box(c, q, a)))
 OF_POINT_BOX(k_close_pb, Point, r = closest(q, a); if (isnan(r.x) || isnan(r.y)) NULL_RESULT)
 
 KERNEL_LIST(geometry_kernel_list,
-    ROW(construct_point), ROW(point_box), ROW(point_left), ROW(point_right), ROW(point_below), ROW(point_above),
-    ROW(point_vert), ROW(point_horiz), ROW(point_eq), ROW(point_ne), ROW(point_distance), ROW(point_slope),
-    ROW(point_add), ROW(point_sub), ROW(point_mul), ROW(point_div), ROW(points_box), ROW(box_area), ROW(box_width),
-    ROW(box_height), ROW(box_center), ROW(box_eq), ROW(box_lt), ROW(box_le), ROW(box_gt), ROW(box_ge), ROW(box_same),
-    ROW(box_overlap), ROW(box_contain), ROW(box_contained), ROW(box_left), ROW(box_overleft), ROW(box_right),
-    ROW(box_overright), ROW(box_below), ROW(box_overbelow), ROW(box_below_eq), ROW(box_above), ROW(box_overabove),
-    ROW(box_above_eq), ROW(box_distance), ROW(boxes_bound_box), ROW(box_intersect), ROW(box_add), ROW(box_sub),
-    ROW(box_mul), ROW(box_div), ROW(box_contain_pt), ROW(dist_bp), ROW(on_pb), ROW(dist_pb), ROW(close_pb))
+    K("construct_point", k_construct_point), K("point_box", k_point_box), K("point_left", k_point_left), K("point_right", k_point_right), K("point_below", k_point_below), K("point_above", k_point_above),
+    K("point_vert", k_point_vert), K("point_horiz", k_point_horiz), K("point_eq", k_point_eq), K("point_ne", k_point_ne), K("point_distance", k_point_distance), K("point_slope", k_point_slope),
+    K("point_add", k_point_add), K("point_sub", k_point_sub), K("point_mul", k_point_mul), K("point_div", k_point_div), K("points_box", k_points_box), K("box_area", k_box_area), K("box_width", k_box_width),
+    K("box_height", k_box_height), K("box_center", k_box_center), K("box_eq", k_box_eq), K("box_lt", k_box_lt), K("box_le", k_box_le), K("box_gt", k_box_gt), K("box_ge", k_box_ge), K("box_same", k_box_same),
+    K("box_overlap", k_box_overlap), K("box_contain", k_box_contain), K("box_contained", k_box_contained), K("box_left", k_box_left), K("box_overleft", k_box_overleft), K("box_right", k_box_right),
+    K("box_overright", k_box_overright), K("box_below", k_box_below), K("box_overbelow", k_box_overbelow), K("box_below_eq", k_box_below_eq), K("box_above", k_box_above), K("box_overabove", k_box_overabove),
+    K("box_above_eq", k_box_above_eq), K("box_distance", k_box_distance), K("boxes_bound_box", k_boxes_bound_box), K("box_intersect", k_box_intersect), K("box_add", k_box_add), K("box_sub", k_box_sub),
+    K("box_mul", k_box_mul), K("box_div", k_box_div), K("box_contain_pt", k_box_contain_pt), K("dist_bp", k_dist_bp), K("on_pb", k_on_pb), K("dist_pb", k_dist_pb), K("close_pb", k_close_pb))
 /* clang-format on */

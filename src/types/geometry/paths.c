@@ -335,6 +335,6 @@ KERNEL_LIST(path_kernel_list,
     ROW(poly_overlap), ROW(poly_contain), ROW(poly_contained), ROW(poly_left), ROW(poly_overleft), ROW(poly_right),
     ROW(poly_overright), ROW(poly_below), ROW(poly_overbelow), ROW(poly_above), ROW(poly_overabove),
     ROW(poly_distance), ROW(poly_contain_pt), ROW(pt_contained_poly), ROW(dist_polyp), ROW(dist_ppoly),
-    ROW(dist_polyc), ROW(dist_cpoly), K("path_contain_pt(path, point)", k_path_contain_pt),
-    K("polygon(circle)", k_circle_dodecagon))
+    ROW(dist_polyc), ROW(dist_cpoly), K_F4("path_contain_pt(path, point)", k_path_contain_pt),
+    K_F4("polygon(circle)", k_circle_dodecagon))
 /* clang-format on */

@@ -210,6 +210,6 @@ double segment_to_segment(Calc *c, Segment s, Segment other, Point *out_point);
 #define OF_ONE(name, A, TR, ...) KERNEL1(k_##name, HELD_##A, TR, const A p = LOAD_##A(a); __VA_ARGS__)
 #define OF_TWO(name, A, B, TR, ...)                                                                                    \
     KERNEL2(k_##name, HELD_##A, HELD_##B, TR, const A p = LOAD_##A(a); const B q = LOAD_##B(b); __VA_ARGS__)
-#define ROW(name) K(#name, k_##name)
+#define ROW(name) K_F4(#name, k_##name)
 
 #endif

@@ -542,12 +542,11 @@ KERNEL1(
     } FAIL_IF(skip_members(&j, false, look, &w));
     r = (int32_t)w.count;)
 
-#define J(name, function)                                                                                              \
-    {                                                                                                                  \
-        .src = name, .kernel = function                                                                                \
-    }
-KERNEL_LIST(json_kernel_list, J("json_build_object", k_build_object), J("json_build_object_noargs", k_build_object),
-            J("json_build_array", k_build_array), J("json_build_array_noargs", k_build_array),
-            J("json_object_field", k_field), J("json_object_field_text", k_field_text),
-            J("json_array_element", k_element), J("json_array_element_text", k_element_text),
-            J("json_typeof", k_typeof), J("json_array_length", k_array_length), )
+KERNEL_LIST(json_kernel_list,
+            K("json_build_object", k_build_object, FN_READS_SETTINGS | FN_SPREADS_ARRAY_F4 | FN_TAKES_PAIRS),
+            K("json_build_object_noargs", k_build_object, FN_READS_SETTINGS),
+            K("json_build_array", k_build_array, FN_READS_SETTINGS | FN_SPREADS_ARRAY_F4),
+            K("json_build_array_noargs", k_build_array, FN_READS_SETTINGS), K("json_object_field", k_field),
+            K("json_object_field_text", k_field_text), K("json_array_element", k_element),
+            K("json_array_element_text", k_element_text), K("json_typeof", k_typeof),
+            K("json_array_length", k_array_length), )

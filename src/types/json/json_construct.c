@@ -322,4 +322,5 @@ KERNEL_FN(k_stable)
 
 KERNEL_LIST(json_construct_kernel_list, K("rustdb_json_object", k_object), K("rustdb_json_array", k_array),
             K("rustdb_json_scalar", k_scalar), K("rustdb_json_serialize", k_serialize),
-            K("rustdb_json_unique", k_unique), K("rustdb_is_json", k_is_json), K("rustdb_json_stable", k_stable))
+            K("rustdb_json_unique", k_unique), K("rustdb_is_json", k_is_json),
+            K("rustdb_json_stable", k_stable, FN_READS_CLOCK | FN_READS_SETTINGS))

@@ -340,6 +340,9 @@ Status json_untyped_rows(FnCtx *fx, SrfState *state, const void *const *values)
 }
 KERNEL0(k_untyped, StrView, FAIL_IF(json_untyped_rows(fx, NULL, NULL));)
 
-KERNEL_LIST(json_populate_kernel_list, {.src = "json_populate_record", .kernel = k_populate_record},
-            K("jsonb_populate_record", k_populate_record), K("jsonb_populate_record_valid", k_populate_valid),
-            K("json_to_record", k_untyped), K("jsonb_to_record", k_untyped))
+KERNEL_LIST(json_populate_kernel_list,
+            {.src = "json_populate_record", .kernel = k_populate_record, .flags = FN_READS_CLOCK | FN_READS_SETTINGS},
+            K("jsonb_populate_record", k_populate_record, FN_READS_CLOCK | FN_READS_SETTINGS),
+            K("jsonb_populate_record_valid", k_populate_valid, FN_READS_CLOCK | FN_READS_SETTINGS),
+            K_F4("json_to_record", k_untyped, FN_READS_CLOCK | FN_READS_SETTINGS),
+            K_F4("jsonb_to_record", k_untyped, FN_READS_CLOCK | FN_READS_SETTINGS))

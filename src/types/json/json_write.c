@@ -181,9 +181,7 @@ KERNEL_FN(k_to_json_pretty)
     return to_json(fx, args[0], args[1], sel, n, out);
 }
 
-#define J(name, function)                                                                                              \
-    {                                                                                                                  \
-        .src = name, .kernel = function                                                                                \
-    }
-KERNEL_LIST(json_write_kernel_list, J("to_json", k_to_json), J("array_to_json", k_to_json), J("row_to_json", k_to_json),
-            J("array_to_json_pretty", k_to_json_pretty), J("row_to_json_pretty", k_to_json_pretty))
+KERNEL_LIST(json_write_kernel_list, K("to_json", k_to_json, FN_READS_SETTINGS),
+            K("array_to_json", k_to_json, FN_READS_SETTINGS), K("row_to_json", k_to_json, FN_READS_SETTINGS),
+            K("array_to_json_pretty", k_to_json_pretty, FN_READS_SETTINGS),
+            K("row_to_json_pretty", k_to_json_pretty, FN_READS_SETTINGS))

@@ -392,9 +392,10 @@ JSONB_KERNEL(k_set, set)
 JSONB_KERNEL(k_set_lax, set_lax)
 JSONB_KERNEL(k_insert, insert)
 
-KERNEL_LIST(jsonb_change_kernel_list, K("jsonb_build_array", k_build_array),
-            K("jsonb_build_array_noargs", k_build_array), K("jsonb_build_object", k_build_object),
-            K("jsonb_build_object_noargs", k_build_object), K("jsonb_concat", k_concat),
+KERNEL_LIST(jsonb_change_kernel_list, K("jsonb_build_array", k_build_array, FN_READS_SETTINGS | FN_SPREADS_ARRAY_F4),
+            K("jsonb_build_array_noargs", k_build_array, FN_READS_SETTINGS),
+            K("jsonb_build_object", k_build_object, FN_READS_SETTINGS | FN_SPREADS_ARRAY_F4 | FN_TAKES_PAIRS),
+            K("jsonb_build_object_noargs", k_build_object, FN_READS_SETTINGS), K("jsonb_concat", k_concat),
             K("jsonb_strip_nulls", k_strip_nulls), K("jsonb_delete", k_delete_name),
             K("jsonb_delete_array", k_delete_names), K("jsonb_delete_idx", k_delete_index),
             K("jsonb_delete_path", k_delete_path), K("jsonb_set", k_set), K("jsonb_set_lax", k_set_lax),

@@ -174,8 +174,12 @@ Status jsonb_path_query_rows(FnCtx *fx, SrfState *state, const void *const *valu
     return st;
 }
 
-KERNEL_LIST(jsonb_path_kernel_list, KS("jsonb_path_exists", k_exists), KS("jsonb_path_exists_opr", k_exists),
-            KS("jsonb_path_exists_tz", k_exists), KS("jsonb_path_match", k_match), KS("jsonb_path_match_opr", k_match),
-            KS("jsonb_path_match_tz", k_match), KS("jsonb_path_query_first", k_first),
-            KS("jsonb_path_query_first_tz", k_first), KS("jsonb_path_query_array", k_array),
-            KS("jsonb_path_query_array_tz", k_array))
+KERNEL_LIST(jsonb_path_kernel_list, K("jsonb_path_exists", k_exists, KERNEL_SITE),
+            K("jsonb_path_exists_opr", k_exists, KERNEL_SITE),
+            K("jsonb_path_exists_tz", k_exists, KERNEL_SITE | FN_READS_SETTINGS),
+            K("jsonb_path_match", k_match, KERNEL_SITE), K("jsonb_path_match_opr", k_match, KERNEL_SITE),
+            K("jsonb_path_match_tz", k_match, KERNEL_SITE | FN_READS_SETTINGS),
+            K("jsonb_path_query_first", k_first, KERNEL_SITE),
+            K("jsonb_path_query_first_tz", k_first, KERNEL_SITE | FN_READS_SETTINGS),
+            K("jsonb_path_query_array", k_array, KERNEL_SITE),
+            K("jsonb_path_query_array_tz", k_array, KERNEL_SITE | FN_READS_SETTINGS))

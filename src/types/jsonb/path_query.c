@@ -330,5 +330,6 @@ Status json_path_has_times(FnCtx *fx, Str path, bool *out_has)
     return ST_OK;
 }
 
-KERNEL_LIST(jsonb_query_kernel_list, KS("rustdb_json_exists", k_query), KS("rustdb_json_query", k_query),
-            KS("rustdb_json_value", k_query), K("rustdb_json_checked", k_checked))
+KERNEL_LIST(jsonb_query_kernel_list, K("rustdb_json_exists", k_query, KERNEL_SITE),
+            K("rustdb_json_query", k_query, KERNEL_SITE), K("rustdb_json_value", k_query, KERNEL_SITE),
+            K("rustdb_json_checked", k_checked))

@@ -336,4 +336,4 @@ static Status pretty(FnCtx *fx, const Vector *const *args, uint32_t row, Str *ou
 JSONB_KERNEL(k_to_jsonb, to_jsonb)
 JSONB_KERNEL(k_pretty, pretty)
 
-KERNEL_LIST(jsonb_text_kernel_list, K("to_jsonb", k_to_jsonb), K("jsonb_pretty", k_pretty))
+KERNEL_LIST(jsonb_text_kernel_list, K("to_jsonb", k_to_jsonb, FN_READS_SETTINGS), K("jsonb_pretty", k_pretty))

@@ -209,30 +209,24 @@ KERNEL2(k_booland, uint8_t, uint8_t, uint8_t, r = a & b;)
 KERNEL2(k_boolor, uint8_t, uint8_t, uint8_t, r = a | b;)
 
 #define FOUR(p)                                                                                                        \
-    {#p "pl", k_##p##pl, KERNEL_TOTAL, NULL}, {#p "mi", k_##p##mi, KERNEL_TOTAL, NULL},                                \
-        {#p "mul", k_##p##mul, KERNEL_TOTAL, NULL},                                                                    \
-    {                                                                                                                  \
-#p "div", k_##p##div, 0, NULL                                                                                  \
-    }
+    K(#p "pl", k_##p##pl, KERNEL_TOTAL), K(#p "mi", k_##p##mi, KERNEL_TOTAL), K(#p "mul", k_##p##mul, KERNEL_TOTAL),   \
+        K(#p "div", k_##p##div)
 #define MORE(p)                                                                                                        \
-    FOUR(p), {#p "mod", k_##p##mod, 0, NULL}, {#p "um", k_##p##um, 0, NULL}, {#p "up", k_##p##up, KERNEL_TOTAL, NULL}, \
-        {#p "abs", k_##p##abs, 0, NULL}, {#p "and", k_##p##and, KERNEL_TOTAL, NULL},                                   \
-        {#p "or", k_##p## or, KERNEL_TOTAL, NULL}, {#p "xor", k_##p## xor, KERNEL_TOTAL, NULL},                        \
-        {#p "not", k_##p##not, KERNEL_TOTAL, NULL}, {#p "shl", k_##p##shl, KERNEL_TOTAL, NULL},                        \
-        {#p "shr", k_##p##shr, KERNEL_TOTAL, NULL}, {#p "larger", k_##p##larger, KERNEL_TOTAL, NULL},                  \
-    {                                                                                                                  \
-#p "smaller", k_##p##smaller, KERNEL_TOTAL, NULL                                                               \
-    }
+    FOUR(p), K(#p "mod", k_##p##mod), K(#p "um", k_##p##um), K(#p "up", k_##p##up, KERNEL_TOTAL),                      \
+        K(#p "abs", k_##p##abs), K(#p "and", k_##p##and, KERNEL_TOTAL), K(#p "or", k_##p## or, KERNEL_TOTAL),          \
+        K(#p "xor", k_##p## xor, KERNEL_TOTAL), K(#p "not", k_##p##not, KERNEL_TOTAL),                                 \
+        K(#p "shl", k_##p##shl, KERNEL_TOTAL), K(#p "shr", k_##p##shr, KERNEL_TOTAL),                                  \
+        K(#p "larger", k_##p##larger, KERNEL_TOTAL), K(#p "smaller", k_##p##smaller, KERNEL_TOTAL)
 
 /* clang-format off */
 KERNEL_LIST(arith_kernel_list,
     MORE(int2), MORE(int4), MORE(int8), FOUR(int24), FOUR(int42), FOUR(int28), FOUR(int82), FOUR(int48), FOUR(int84),
-    {"int4gcd", k_int4gcd, 0, NULL}, {"int8gcd", k_int8gcd, 0, NULL}, {"int4lcm", k_int4lcm, 0, NULL},
-    {"int8lcm", k_int8lcm, 0, NULL}, {"int4inc", k_int4inc, 0, NULL}, {"int8inc", k_int8inc, 0, NULL},
-    {"int8dec", k_int8dec, 0, NULL}, {"i2toi4", k_i2toi4, KERNEL_TOTAL, NULL}, {"int28", k_i2toi8, KERNEL_TOTAL, NULL},
-    {"int48", k_i4toi8, KERNEL_TOTAL, NULL}, {"i4toi2", k_i4toi2, 0, NULL}, {"int82", k_i8toi2, 0, NULL},
-    {"int84", k_i8toi4, 0, NULL}, {"i8tooid", k_i8tooid, 0, NULL}, {"oidtoi8", k_oidtoi8, KERNEL_TOTAL, NULL},
-    {"xid8toxid", k_xid8toxid, KERNEL_TOTAL, NULL}, {"int4_bool", k_int4_bool, KERNEL_TOTAL, NULL}, {"bool_int4", k_bool_int4, KERNEL_TOTAL, NULL},
-    {"chartoi4", k_chartoi4, KERNEL_TOTAL, NULL}, {"i4tochar", k_i4tochar, 0, NULL},
-    {"booland_statefunc", k_booland, 0, NULL}, {"boolor_statefunc", k_boolor, 0, NULL})
+    K("int4gcd", k_int4gcd), K("int8gcd", k_int8gcd), K("int4lcm", k_int4lcm),
+    K("int8lcm", k_int8lcm), K("int4inc", k_int4inc), K("int8inc", k_int8inc),
+    K("int8dec", k_int8dec), K("i2toi4", k_i2toi4, KERNEL_TOTAL), K("int28", k_i2toi8, KERNEL_TOTAL),
+    K("int48", k_i4toi8, KERNEL_TOTAL), K("i4toi2", k_i4toi2), K("int82", k_i8toi2),
+    K("int84", k_i8toi4), K("i8tooid", k_i8tooid), K("oidtoi8", k_oidtoi8, KERNEL_TOTAL),
+    K("xid8toxid", k_xid8toxid, KERNEL_TOTAL), K("int4_bool", k_int4_bool, KERNEL_TOTAL), K("bool_int4", k_bool_int4, KERNEL_TOTAL),
+    K("chartoi4", k_chartoi4, KERNEL_TOTAL), K("i4tochar", k_i4tochar),
+    K("booland_statefunc", k_booland), K("boolor_statefunc", k_boolor))
 /* clang-format on */

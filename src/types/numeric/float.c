@@ -373,17 +373,12 @@ KERNEL4(
     })
 
 #define F4(p)                                                                                                          \
-    {#p "pl", k_##p##pl, KERNEL_TOTAL, NULL}, {#p "mi", k_##p##mi, KERNEL_TOTAL, NULL},                                \
-        {#p "mul", k_##p##mul, KERNEL_TOTAL, NULL},                                                                    \
-    {                                                                                                                  \
-#p "div", k_##p##div, 0, NULL                                                                                  \
-    }
+    K(#p "pl", k_##p##pl, KERNEL_TOTAL), K(#p "mi", k_##p##mi, KERNEL_TOTAL), K(#p "mul", k_##p##mul, KERNEL_TOTAL),   \
+        K(#p "div", k_##p##div)
 #define FM(p)                                                                                                          \
-    F4(p), {#p "um", k_##p##um, KERNEL_TOTAL, NULL}, {#p "up", k_##p##up, KERNEL_TOTAL, NULL},                         \
-        {#p "abs", k_##p##abs, KERNEL_TOTAL, NULL}, {#p "larger", k_##p##larger, KERNEL_TOTAL, NULL},                  \
-    {                                                                                                                  \
-#p "smaller", k_##p##smaller, KERNEL_TOTAL, NULL                                                               \
-    }
+    F4(p), K(#p "um", k_##p##um, KERNEL_TOTAL), K(#p "up", k_##p##up, KERNEL_TOTAL),                                   \
+        K(#p "abs", k_##p##abs, KERNEL_TOTAL), K(#p "larger", k_##p##larger, KERNEL_TOTAL),                            \
+        K(#p "smaller", k_##p##smaller, KERNEL_TOTAL)
 #define KF(name) K(#name, k_##name)
 
 /* clang-format off */
@@ -393,5 +388,5 @@ KERNEL_LIST(float_kernel_list,
     KF(dtrunc), KF(dsign), KF(dsqrt), KF(dcbrt), KF(dexp), KF(dlog1), KF(dlog10), KF(dpow), KF(dacos), KF(dasin), KF(datan), KF(dcos),
     KF(dsin), KF(dtan), KF(dcot), KF(dasinh), KF(dacosh), KF(datanh), KF(dtanh), KF(dsinh), KF(dcosh), KF(datan2), KF(degrees),
     KF(radians), KF(dpi), KF(dsind), KF(dcosd), KF(dtand), KF(dcotd), KF(dasind), KF(dacosd), KF(datand), KF(datan2d),
-    {"width_bucket_float8", k_width_bucket, 0, NULL})
+    K("width_bucket_float8", k_width_bucket))
 /* clang-format on */

@@ -171,11 +171,11 @@ KERNEL2(k_lsn_minus, uint64_t, StrView, uint64_t, r = 0; FAIL_IF(move_lsn(fx, a,
 
 /* clang-format off */
 KERNEL_LIST(num_cast_kernel_list,
-    {"numeric_int2", k_to_int2, 0, num_resolve_any}, {"numeric_int4", k_to_int4, 0, num_resolve_any},
-    {"numeric_int8", k_to_int8, 0, num_resolve_any}, {"numeric_float4", k_to_float4, 0, num_resolve_any},
-    {"numeric_float8", k_to_float8, 0, num_resolve_any}, {"int2_numeric", k_int2_i64, 0, resolve_from_int},
-    {"int4_numeric", k_int4_i64, 0, resolve_from_int}, {"int8_numeric", k_int8_i128, 0, resolve_from_int},
-    {"float4_numeric", k_from_float4, 0, NULL}, {"float8_numeric", k_from_float8, 0, NULL},
-    {"numeric_pg_lsn", k_to_lsn, 0, num_resolve_any}, K("pg_lsn_pli", k_lsn_plus), K("pg_lsn_mii", k_lsn_minus),
-    K("numeric_pl_pg_lsn(numeric, pg_lsn)", k_plus_lsn))
+    K("numeric_int2", k_to_int2, 0, num_resolve_any), K("numeric_int4", k_to_int4, 0, num_resolve_any),
+    K("numeric_int8", k_to_int8, 0, num_resolve_any), K("numeric_float4", k_to_float4, 0, num_resolve_any),
+    K("numeric_float8", k_to_float8, 0, num_resolve_any), K("int2_numeric", k_int2_i64, 0, resolve_from_int),
+    K("int4_numeric", k_int4_i64, 0, resolve_from_int), K("int8_numeric", k_int8_i128, 0, resolve_from_int),
+    K("float4_numeric", k_from_float4), K("float8_numeric", k_from_float8),
+    K_F4("numeric_pg_lsn", k_to_lsn, 0, num_resolve_any), K_F4("pg_lsn_pli", k_lsn_plus), K_F4("pg_lsn_mii", k_lsn_minus),
+    K_F4("numeric_pl_pg_lsn(numeric, pg_lsn)", k_plus_lsn))
 /* clang-format on */

@@ -767,6 +767,7 @@ static Status to_number(FnCtx *fx, Str text, Str picture, Arena *heap, StrView *
 KERNEL2(k_to_number, StrView, StrView, StrView, if (b.len == 0) NULL_RESULT ArenaMark mark = arena_mark(fx->arena);
         FAIL_IF(to_number(fx, strview_str(&a), strview_str(&b), &out->heap, &r)); arena_rewind(fx->arena, mark);)
 
-KERNEL_LIST(template_number_kernel_list, K("int4_to_char", k_to_char), K("int8_to_char", k_to_char),
-            K("float4_to_char", k_to_char), K("float8_to_char", k_to_char), K("numeric_to_char", k_to_char),
-            K("numeric_to_number", k_to_number))
+KERNEL_LIST(template_number_kernel_list, K("int4_to_char", k_to_char, FN_READS_SETTINGS),
+            K("int8_to_char", k_to_char, FN_READS_SETTINGS), K("float4_to_char", k_to_char, FN_READS_SETTINGS),
+            K("float8_to_char", k_to_char, FN_READS_SETTINGS), K("numeric_to_char", k_to_char, FN_READS_SETTINGS),
+            K("numeric_to_number", k_to_number, FN_READS_SETTINGS))

@@ -423,4 +423,5 @@ TS_FUNCTION(current_config)
     return ST_OK;
 }
 
-KERNEL_LIST(search_config_kernel_list, K("ts_lexize", k_lexize), K("get_current_ts_config", k_current_config))
+KERNEL_LIST(search_config_kernel_list, K("ts_lexize", k_lexize),
+            K("get_current_ts_config", k_current_config, FN_READS_SETTINGS))

@@ -179,5 +179,5 @@ TS_FUNCTION(texts_match)
 KERNEL_LIST(search_document_kernel_list, TS_CONFIG_ROWS("to_tsvector", k_from_text),
             TS_CONFIG_ROWS("json_string_to_tsvector", k_from_json), TS_CONFIG_ROWS("json_to_tsvector", k_from_json),
             TS_CONFIG_ROWS("jsonb_string_to_tsvector", k_from_jsonb), TS_CONFIG_ROWS("jsonb_to_tsvector", k_from_jsonb),
-            K("ts_match_vq", k_vector_matches), K("ts_match_qv", k_query_matches), K("ts_match_tq", k_text_matches),
-            K("ts_match_tt", k_texts_match))
+            K("ts_match_vq", k_vector_matches), K("ts_match_qv", k_query_matches),
+            K("ts_match_tq", k_text_matches, FN_READS_SETTINGS), K("ts_match_tt", k_texts_match, FN_READS_SETTINGS))

@@ -378,6 +378,8 @@ TS_FUNCTION(headline)
     return type == OID_JSONB ? jsonb_parse(c->fx, c->result, &c->result) : ST_OK;
 }
 
-#define HEADLINE_ROWS(src) TS_CONFIG_ROWS(src, k_headline), K(src "_opt", k_headline), K(src "_byid_opt", k_headline)
-KERNEL_LIST(search_headline_kernel_list, HEADLINE_ROWS("ts_headline"), HEADLINE_ROWS("ts_headline_json"),
-            HEADLINE_ROWS("ts_headline_jsonb"))
+#define HEADLINE_ROWS(ROW, src)                                                                                        \
+    ROW(src, k_headline, FN_READS_SETTINGS), ROW(src "_opt", k_headline, FN_READS_SETTINGS),                           \
+        ROW(src "_byid", k_headline), ROW(src "_byid_opt", k_headline)
+KERNEL_LIST(search_headline_kernel_list, HEADLINE_ROWS(K, "ts_headline"), HEADLINE_ROWS(K_F4, "ts_headline_json"),
+            HEADLINE_ROWS(K_F4, "ts_headline_jsonb"))

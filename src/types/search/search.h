@@ -96,7 +96,7 @@ STATUS ts_each_row(FnCtx *fx, const Vector *const *args, const uint16_t *sel, ui
 STATUS ts_give_text(TsCall *c, Status st, StrBuf *text);
 
 /* The rows of a KERNEL_LIST for a function without and with a regconfig. */
-#define TS_CONFIG_ROWS(src, kernel) K(src, kernel), K(src "_byid", kernel)
+#define TS_CONFIG_ROWS(src, kernel) K(src, kernel, FN_READS_SETTINGS), K(src "_byid", kernel)
 
 /* The comparison operators of a type, and their rows. */
 #define TS_ORDER_KERNEL(name, T, ops, result)                                                                          \

@@ -80,5 +80,6 @@ static Status count_chars(FnCtx *fx, Str bytes, Str name, int32_t *out_chars)
 
 KERNEL2(k_length, StrView, StrView, int32_t, FAIL_IF(count_chars(fx, STR(a), STR(b), &r));)
 
-KERNEL_LIST(encoding_kernel_list, K("pg_convert_from", k_convert_from), K("pg_convert_to", k_convert_to),
-            K("pg_convert", k_convert), K("length_in_encoding", k_length))
+KERNEL_LIST(encoding_kernel_list, K("pg_convert_from", k_convert_from, FN_READS_SETTINGS),
+            K("pg_convert_to", k_convert_to, FN_READS_SETTINGS), K("pg_convert", k_convert, FN_READS_SETTINGS),
+            K("length_in_encoding", k_length, FN_READS_SETTINGS))

@@ -283,5 +283,6 @@ KERNEL_FN(k_format)
     return st;
 }
 
-KERNEL_LIST(format_kernel_list, {.src = "text_format", .kernel = k_format},
-            {.src = "text_format_nv", .kernel = k_format}, )
+KERNEL_LIST(format_kernel_list,
+            {.src = "text_format", .kernel = k_format, .flags = FN_READS_SETTINGS | FN_SPREADS_ARRAY},
+            {.src = "text_format_nv", .kernel = k_format, .flags = FN_READS_SETTINGS}, )

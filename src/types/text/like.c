@@ -231,9 +231,9 @@ KERNEL2(k_like_escape, StrView, StrView, StrView, FAIL_IF(like_escape(fx, &out->
 
 /* clang-format off */
 KERNEL_LIST(like_kernel_list,
-    K("textlike", k_like), K("textnlike", k_nlike), K("bpcharlike", k_like), K("bpcharnlike", k_nlike),
-    K("namelike", k_like), K("namenlike", k_nlike), K("texticlike", k_ilike), K("texticnlike", k_nilike),
-    K("bpchariclike", k_ilike), K("bpcharicnlike", k_nilike), K("nameiclike", k_ilike), K("nameicnlike", k_nilike),
+    K("textlike", k_like, FN_COLLATES_LIKE), K("textnlike", k_nlike, FN_COLLATES_LIKE), K("bpcharlike", k_like), K("bpcharnlike", k_nlike),
+    K("namelike", k_like, FN_COLLATES_LIKE), K("namenlike", k_nlike, FN_COLLATES_LIKE), K("texticlike", k_ilike, FN_COLLATES_ILIKE), K("texticnlike", k_nilike, FN_COLLATES_ILIKE),
+    K("bpchariclike", k_ilike), K("bpcharicnlike", k_nilike), K("nameiclike", k_ilike, FN_COLLATES_ILIKE), K("nameicnlike", k_nilike, FN_COLLATES_ILIKE),
     K("bytealike", k_bytealike), K("byteanlike", k_byteanlike), K("like_escape", k_like_escape),
     K("like_escape_bytea", k_like_escape))
 /* clang-format on */

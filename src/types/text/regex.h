@@ -32,10 +32,7 @@ enum { REGEX_BAD_OPTION = 1, REGEX_BAD_BRACES, REGEX_BAD_COLLATION, REGEX_BAD_PA
 int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_shortest);
 
 /* A row of a KERNEL_LIST whose kernel keeps its pattern at the call site. */
-#define KS(src, kernel)                                                                                                \
-    {                                                                                                                  \
-        src, kernel, KERNEL_SITE, NULL                                                                                 \
-    }
+#define KS(src, kernel) K(src, kernel, KERNEL_SITE | FN_COLLATES_REGEX)
 
 typedef struct Regex {
     SiteObject site; /* first */

@@ -472,14 +472,14 @@ KERNEL_FN(k_bpchar_fn)
 }
 
 /* clang-format off */
-KERNEL_LIST(text_kernel_list, KN("pg_num_nulls", k_num_nulls), KN("pg_num_nonnulls", k_num_nonnulls),
+KERNEL_LIST(text_kernel_list, K("pg_num_nulls", k_num_nulls, KERNEL_CALLED_ON_NULL | FN_SPREADS_ARRAY_F4), K("pg_num_nonnulls", k_num_nonnulls, KERNEL_CALLED_ON_NULL | FN_SPREADS_ARRAY_F4),
     K("textcat", k_textcat), K("byteacat", k_textcat), K("textanycat", k_textanycat), K("anytextcat", k_anytextcat),
-    K("textanycat(text, anynonarray)", k_textanycat), K("anytextcat(anynonarray, text)", k_anytextcat),
+    K("textanycat(text, anynonarray)", k_textanycat, FN_READS_SETTINGS | FN_CASTS_TO_TEXT), K("anytextcat(anynonarray, text)", k_anytextcat, FN_READS_SETTINGS | FN_CASTS_TO_TEXT),
     K("boolout", k_output), K("bpcharout", k_output), K("inet_out", k_output),
-    KN("text_concat", k_concat), KN("text_concat_ws", k_concat_ws), K("textlen", k_textlen),
+    K("text_concat", k_concat, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS | FN_SPREADS_ARRAY), K("text_concat_ws", k_concat_ws, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS | FN_SPREADS_ARRAY), K("textlen", k_textlen),
     K("bpcharlen", k_bpcharlen), K("textoctetlen", k_octetlen), K("bpcharoctetlen", k_octetlen),
     K("byteaoctetlen", k_octetlen), K("bit_length(text)", k_bitlen), K("bit_length(bytea)", k_bitlen),
-    K("textpos", k_textpos), K("position(text, text)", k_textpos), K("byteapos", k_byteapos),
+    K("textpos", k_textpos, FN_COLLATES_SEARCH), K("position(text, text)", k_textpos), K("byteapos", k_byteapos),
     K("text_substr", k_substr), K("text_substr_no_len", k_substr_rest), K("bytea_substr", k_bytea_substr),
     K("bytea_substr_no_len", k_bytea_substr_rest), K("text_left", k_left), K("text_right", k_right),
     K("btrim", k_btrim), K("btrim1", k_btrim1),

@@ -190,5 +190,5 @@ KERNEL1(k_initcap, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), T
 
 KERNEL1(k_casefold, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), FOLDED, &out->heap, STR(a), &r));)
 
-KERNEL_LIST(case_kernel_list, K("lower", k_lower), K("upper", k_upper), K("initcap", k_initcap),
-            K("casefold", k_casefold))
+KERNEL_LIST(case_kernel_list, K("lower", k_lower, FN_COLLATES_LOWER), K("upper", k_upper, FN_COLLATES_UPPER),
+            K("initcap", k_initcap, FN_COLLATES_INITCAP), K("casefold", k_casefold))

@@ -202,6 +202,6 @@ KERNEL_FN(k_text_to_array)
 
 /* clang-format off */
 KERNEL_LIST(replace_kernel_list,
-    K("replace_text", k_replace), K("translate", k_translate), K("split_part", k_split_part),
-    KN("text_to_array", k_text_to_array), KN("text_to_array_null", k_text_to_array))
+    K("replace_text", k_replace, FN_COLLATES_SEARCH), K("translate", k_translate), K("split_part", k_split_part, FN_COLLATES_SEARCH),
+    K("text_to_array", k_text_to_array, KERNEL_CALLED_ON_NULL | FN_COLLATES_SEARCH), K("text_to_array_null", k_text_to_array, KERNEL_CALLED_ON_NULL | FN_COLLATES_SEARCH))
 /* clang-format on */

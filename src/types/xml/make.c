@@ -346,6 +346,7 @@ MAKER(concat)
     return ST_OK;
 }
 
-KERNEL_LIST(xml_make_kernel_list, K("rustdb_xmlcontent", k_content), KN("rustdb_xmlattribute", k_attribute),
+KERNEL_LIST(xml_make_kernel_list, K("rustdb_xmlcontent", k_content, FN_READS_SETTINGS),
+            K("rustdb_xmlattribute", k_attribute, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS),
             KN("rustdb_xmlelement", k_element), K("rustdb_xmlforest", k_forest), K("xmlcomment", k_comment),
             KN("rustdb_xmlpi", k_instruction), KN("rustdb_xmlroot", k_root), KN("xmlconcat2", k_concat))

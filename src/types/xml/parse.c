@@ -424,8 +424,8 @@ static Status require_document(Ctx *cx, Str text)
 KERNEL2(k_serialize, StrView, uint8_t, StrView, FAIL_IF(b != 0 ? require_document(fx->cx, strview_str(&a)) : ST_OK);
         RESULT_STR(strview_ptr(&a), a.len);)
 
-KERNEL_LIST(xml_parse_kernel_list, K("xml_is_well_formed", k_well_formed),
+KERNEL_LIST(xml_parse_kernel_list, K("xml_is_well_formed", k_well_formed, FN_READS_SETTINGS),
             K("xml_is_well_formed_document", k_well_formed_document),
             K("xml_is_well_formed_content", k_well_formed_content), K("rustdb_xml_is_document", k_well_formed_document),
-            K("texttoxml", k_from_text), K("xmltotext", k_to_text), K("rustdb_xmlparse", k_parse),
+            K("texttoxml", k_from_text, FN_READS_SETTINGS), K("xmltotext", k_to_text), K("rustdb_xmlparse", k_parse),
             K("rustdb_xmlserialize", k_serialize))

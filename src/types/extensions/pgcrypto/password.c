@@ -128,4 +128,4 @@ ROW_FN(gen_salt)
     return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "gen_salt: Unknown salt algorithm");
 }
 
-KERNEL_LIST(pgcrypto_password_kernel_list, K("pg_crypt", k_crypt), K("pg_gen_salt", k_gen_salt))
+KERNEL_LIST(pgcrypto_password_kernel_list, K("pg_crypt", k_crypt), K("pg_gen_salt", k_gen_salt, FN_RANDOM))

@@ -117,7 +117,8 @@ ROW_FN(random_bytes)
     return row_give(r, (Str){bytes, (size_t)n});
 }
 
-KERNEL_LIST(pgcrypto_kernel_list, K("pg_digest", k_digest), K("pg_hmac", k_hmac), K("pg_random_bytes", k_random_bytes))
+KERNEL_LIST(pgcrypto_kernel_list, K("pg_digest", k_digest), K("pg_hmac", k_hmac),
+            K("pg_random_bytes", k_random_bytes, FN_RANDOM))
 
 static const FnRow functions[] = {
     IMMUTABLE(0, "digest", "pg_digest", OID_BYTEA, ARGS(OID_TEXT, OID_TEXT)),

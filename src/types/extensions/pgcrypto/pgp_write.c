@@ -149,4 +149,5 @@ ROW_FN(pub_encrypt)
     return put_data(r, &o, session.key);
 }
 
-KERNEL_LIST(pgcrypto_pgp_write_kernel_list, K("pgp_sym_encrypt", k_sym_encrypt), K("pgp_pub_encrypt", k_pub_encrypt))
+KERNEL_LIST(pgcrypto_pgp_write_kernel_list, K("pgp_sym_encrypt", k_sym_encrypt, FN_RANDOM),
+            K("pgp_pub_encrypt", k_pub_encrypt, FN_RANDOM))

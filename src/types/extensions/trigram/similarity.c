@@ -182,11 +182,13 @@ ROW_FN(show)
 
 KERNEL0(k_show_limit, float, r = (float)fx->facts->trigram_thresholds[TRIGRAM_WHOLE];)
 
-KERNEL_LIST(pg_trgm_kernel_list, K("show_trgm", k_show), K("show_limit", k_show_limit), K("similarity", k_whole),
-            K("similarity_dist", k_whole_distance), K("word_similarity", k_word),
-            K("word_similarity_commutator", k_word_exchanged), K("word_similarity_dist", k_word_distance),
-            K("word_similarity_dist_commutator", k_word_distance_exchanged), K("strict_word_similarity", k_strict),
-            K("strict_word_similarity_commutator", k_strict_exchanged),
+KERNEL_LIST(pg_trgm_kernel_list, K("show_trgm", k_show), K("show_limit", k_show_limit, FN_READS_SETTINGS),
+            K("similarity", k_whole, FN_READS_SETTINGS), K("similarity_dist", k_whole_distance),
+            K("word_similarity", k_word, FN_READS_SETTINGS),
+            K("word_similarity_commutator", k_word_exchanged, FN_READS_SETTINGS),
+            K("word_similarity_dist", k_word_distance), K("word_similarity_dist_commutator", k_word_distance_exchanged),
+            K("strict_word_similarity", k_strict, FN_READS_SETTINGS),
+            K("strict_word_similarity_commutator", k_strict_exchanged, FN_READS_SETTINGS),
             K("strict_word_similarity_dist", k_strict_distance),
             K("strict_word_similarity_dist_commutator", k_strict_distance_exchanged))
 
