@@ -179,7 +179,7 @@ static Status write_piece(Ctx *cx, LongValueWriter *w, TxnId txn, const void *bo
                          .is_compressed = w->compressed.bytes != NULL,
                          .chain.head = w->chain.head,
                          .chain.bytes = w->chain.len,
-                         .chain.tag = w->chain.len != 0 ? overflow_write_tag(&w->chain) : CHAIN_TAG_NONE,
+                         .chain.tag = w->chain.len != 0 ? w->chain.tag : CHAIN_TAG_NONE,
                          .tail = {stored.p + w->chain.len, stored.len - w->chain.len}};
     uint8_t data[PIECE_INIT_BYTES + PIECE_BYTES_MAX];
     uint8_t full_body[OVERFLOW_FULL_BODY_MAX];

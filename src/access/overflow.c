@@ -135,28 +135,6 @@ Status overflow_may_store(Ctx *cx, size_t len)
     return ST_OK;
 }
 
-/* What a writer allocates. OverflowWriter.ids points into it. */
-typedef struct NewChain {
-    uint32_t tag;
-    PageId ids[];
-} NewChain;
-
-static size_t new_chain_bytes(uint32_t n_pages)
-{
-    return sizeof(NewChain) + n_pages * sizeof(PageId);
-}
-
-static NewChain *new_chain_of(const OverflowWriter *w)
-{
-    ASSERT(w->ids != NULL);
-    return (NewChain *)(void *)((char *)w->ids - offsetof(NewChain, ids));
-}
-
-uint32_t overflow_write_tag(const OverflowWriter *w)
-{
-    return new_chain_of(w)->tag;
-}
-
 /* The LSN tells equal values apart, and the bytes tell apart what two copies of a directory wrote at one LSN. */
 static uint32_t new_tag(Store *s, const char *value, size_t len)
 {
@@ -171,17 +149,17 @@ Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const ch
     ASSERT(len > HEAP_VIEW_INLINE);
     TRY(overflow_may_store(cx, len));
     uint32_t n = pages_of((uint32_t)len);
-    NewChain *chain = mem_alloc(cx->budget, new_chain_bytes(n));
-    if (chain == NULL) {
-        return ctx_nomem(cx, new_chain_bytes(n));
+    PageId *ids = mem_alloc(cx->budget, n * sizeof *ids);
+    if (ids == NULL) {
+        return ctx_nomem(cx, n * sizeof *ids);
     }
-    chain->tag = new_tag(object_store(o), value, len);
     *w = (OverflowWriter){.object = o,
                           .value = value,
                           .len = (uint32_t)len,
                           .left = n,
                           .head = PAGE_NONE,
-                          .ids = chain->ids,
+                          .ids = ids,
+                          .tag = new_tag(object_store(o), value, len),
                           .n_pages = n,
                           .budget = cx->budget};
     return ST_OK;
@@ -190,7 +168,7 @@ Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const ch
 void overflow_write_done(OverflowWriter *w)
 {
     if (w->ids != NULL) {
-        mem_free(w->budget, new_chain_of(w), new_chain_bytes(w->n_pages));
+        mem_free(w->budget, w->ids, w->n_pages * sizeof *w->ids);
     }
     w->ids = NULL;
 }
@@ -202,7 +180,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
                          uint32_t body_len)
 {
     uint8_t data[INIT_BYTES + DATA_BYTES + TAG_BYTES];
-    const uint32_t tag = overflow_write_tag(w);
+    const uint32_t tag = w->tag;
     BufFrame *frame;
     uint32_t ordinal;
     uint32_t at = index * DATA_BYTES;

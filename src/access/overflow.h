@@ -36,6 +36,7 @@ typedef struct OverflowWriter {
     PageId head;   /* PAGE_NONE before the first step */
     PageId *ids;   /* of all pages, by index; charged to `budget` */
     uint32_t n_pages;
+    uint32_t tag; /* that each page of the chain bears */
     uint64_t undo_reserved;
     Budget *budget;
 } OverflowWriter;

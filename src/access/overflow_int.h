@@ -27,8 +27,6 @@ typedef struct ChainRef {
 #define CHAIN_TAG_NONE UINT32_C(0) /* of chains that were written before store_allow_chain_tags */
 #define CHAIN_TAG_ANY UINT32_MAX   /* no page bears it; as ChainRef.tag it accepts all */
 
-/* Between overflow_write_begin and overflow_write_done. */
-uint32_t overflow_write_tag(const OverflowWriter *w);
 /* As overflow_read and overflow_check, which accept only chains without a tag. */
 STATUS overflow_read_chain(Ctx *cx, const ChainRef *chain, uint32_t offset, uint32_t len, char *out);
 STATUS overflow_check_chain(Ctx *cx, const ChainRef *chain, uint64_t *io_pages);

@@ -61,11 +61,9 @@ Status restoring_enter_definer(Session *s, Oid owner)
     return ST_OK;
 }
 
-static const char call_mark = 0; /* its address marks the frames of restoring_call */
-
 static bool is_within_call(const Frame *f)
 {
-    while (f != NULL && f->options.describe_arg != &call_mark) {
+    while (f != NULL && !f->options.is_restoring_call) {
         f = f->parent;
     }
     return f != NULL;
@@ -77,8 +75,7 @@ Status restoring_call(Session *s, Status (*work)(void *arg), void *arg)
     if (s->own->participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
         return work(arg);
     }
-    void *mark = (void *)(uintptr_t)&call_mark;
-    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .describe_arg = mark}, &frame));
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .is_restoring_call = true}, &frame));
     const Status st = work(arg);
     return frame_pop(frame, st == ST_OK && s->sys.holds_loan ? frame_undo(frame) : st);
 }

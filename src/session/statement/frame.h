@@ -52,6 +52,7 @@ typedef struct FrameOptions {
     bool leaves_events;     /* the enclosing frame settles its constraint events, so a cascade needs no recursion */
     bool without_triggers;  /* frame_execute fires none, and the actions of foreign keys are all NO ACTION */
     bool stored_rows;       /* its statements are not cut: they mean the rows that this group has, strays included */
+    bool is_restoring_call; /* restoring_call has pushed it, and undoes it if its code borrows privileges */
     /* A materialized view that its statements may change; they need `role`'s privileges even if internal. */
     Oid refreshed;
     bool refreshes_query;       /* in FROM, the name of `refreshed` stands for its query */
