@@ -2,6 +2,7 @@
 
     tests/wire/test_projections.py PROGRAM
 """
+import contextlib
 import json
 import pathlib
 import re
@@ -391,8 +392,21 @@ def other_live_queries_are_compared() -> None:
         delta = top.news()
         assert (delta["add"], delta["remove"]) == ([{"k": 1}], [{"k": 2}])
         hidden.reaches([{"total": 149}])
-    with subscribers.live(server, "http/1.1", "SELECT timeofday()") as clock:
-        assert [clock.next()["event"] for _ in range(2)] == ["snapshot", "delta"]
+    c.query("SELECT lo_from_bytea(4711, 'a'); CREATE SEQUENCE s; CREATE ROLE watched; CREATE TYPE e AS ENUM ('a')")
+    calls = ("timeofday()", "'now'::text::timestamptz", "'{now}'::text::time[]", "'[now,)'::text::tstzrange",
+             "timestamptz_in('now', 0, -1)", "lo_get(4711)", "pg_sequence_last_value('s')")
+    defined = ("obj_description('t'::regclass)", "has_table_privilege('watched', 't', 'select')", "enum_last(NULL::e)")
+    for values, changes in ((calls, ["SELECT lo_put(4711, 0, 'b'), nextval('s')"] * len(calls)),
+                            (defined, ["COMMENT ON TABLE t IS 'x'", "GRANT pg_read_all_data TO watched",
+                                       "ALTER TYPE e ADD VALUE 'b'"])):
+        with contextlib.ExitStack() as stack:
+            lives = [stack.enter_context(subscribers.live(server, "http/1.1", f"SELECT {v}")) for v in values]
+            assert all(live.news()["event"] == "snapshot" for live in lives)
+            for live, change in zip(lives, changes):
+                before = live.result()
+                c.query(change)
+                while live.result() == before:
+                    live.news()
 
 
 def live_queries_resume_where_their_rows_are_known() -> None:

@@ -528,7 +528,7 @@ KERNEL_FN(k_icregexne)
 /* clang-format off */
 KERNEL_LIST(regex_kernel_list,
     KS("textregexeq", k_regexeq), KS("textregexne", k_regexne), KS("texticregexeq", k_icregexeq),
-    KS("texticregexne", k_icregexne), K("bpcharregexeq", k_regexeq, KERNEL_SITE), K("bpcharregexne", k_regexne, KERNEL_SITE),
-    K("bpcharicregexeq", k_icregexeq, KERNEL_SITE), K("bpcharicregexne", k_icregexne, KERNEL_SITE), KS("nameregexeq", k_regexeq),
+    KS("texticregexne", k_icregexne), KS("bpcharregexeq", k_regexeq), KS("bpcharregexne", k_regexne),
+    KS("bpcharicregexeq", k_icregexeq), KS("bpcharicregexne", k_icregexne), KS("nameregexeq", k_regexeq),
     KS("nameregexne", k_regexne), KS("nameicregexeq", k_icregexeq), KS("nameicregexne", k_icregexne))
 /* clang-format on */

@@ -2,9 +2,11 @@
  * While a cluster has nodes of an earlier release, it keeps their format, and nothing is stored that they cannot read.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/upgrade/functions.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "session/engine/engine_int.h"
 #include "sql_fixture.h"
+#include "types/srf.h"
 
 #define BODY(text) "CREATE OR REPLACE PROCEDURE p() LANGUAGE sql BEGIN ATOMIC " text "; END"
 #define MERGE(target) "MERGE INTO " target " USING (VALUES (1)) s (i) ON a = i WHEN MATCHED THEN DELETE"
@@ -21,6 +23,7 @@ static const char *const NEWER[] = {
     "CREATE VIEW v4 AS SELECT SYSTEM_USER",
     "CREATE VIEW v5 AS SELECT any_value(a) FROM t",
     "CREATE INDEX ON t (hashint4(a))",
+    "CREATE INDEX ON t (area(circle(point(0, 0), a)))",
     "ALTER TABLE t ADD CHECK (int4send(a) <> '')",
     "CREATE VIEW v6 AS SELECT inet_merge('::1', '::2')",
     "CREATE VIEW v7 AS SELECT * FROM unnest(ARRAY[ROW(1)]) AS u (i int)",
@@ -154,9 +157,44 @@ static void named_text_is_bound_by_the_upgrade(void **state)
     sql_close(&q);
 }
 
+static const Oid KERNELS_OF_3[][2] = {
+#include "kernels_of_format_3.inc"
+};
+static const Oid KERNELS_OF_4[][2] = {
+#include "kernels_of_format_4.inc"
+};
+
+static void compare_with_release(const Registry *r, int format, const Oid (*ranges)[2], size_t n)
+{
+    size_t at = 0;
+    for (const FnRow *fn = fn_rows; fn < fn_rows + fn_row_count; fn++) {
+        while (at < n && ranges[at][1] < fn->oid) {
+            at++;
+        }
+        const bool had_code = at < n && ranges[at][0] <= fn->oid;
+        const bool has_code = registry_kernel(r, fn) != NULL || srf_find(r, fn->oid) != NULL;
+        if (had_code != (has_code && catalog_format_of_function(r, fn) <= format)) {
+            fail_msg("%s (%u) %s code in format %d: see its since_format", fn->name, fn->oid,
+                     had_code ? "had" : "had no", format);
+        }
+    }
+}
+
+static void since_format_agrees_with_the_releases(void **state)
+{
+    Sql q;
+    (void)state;
+    STATIC_ASSERT(CATALOG_FORMAT == 5, "record the kernels of the release that has the format before");
+    sql_open(&q);
+    compare_with_release(&q.engine->registry, 3, KERNELS_OF_3, ARRAY_LEN(KERNELS_OF_3));
+    compare_with_release(&q.engine->registry, 4, KERNELS_OF_4, ARRAY_LEN(KERNELS_OF_4));
+    sql_close(&q);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format),
+                                       cmocka_unit_test(since_format_agrees_with_the_releases),
                                        cmocka_unit_test(views_wait_for_forms_that_changes_store_by_names),
                                        cmocka_unit_test(named_text_is_bound_by_the_upgrade)};
     return cmocka_run_group_tests(tests, NULL, NULL);
