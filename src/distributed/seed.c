@@ -10,6 +10,7 @@
 #include "session/core.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
+#include "session/worker.h"
 
 enum { LEADER_WAIT_US = 10 * 1000 * 1000 };
 
@@ -115,43 +116,20 @@ static Status begin_and_work(Seeding *z, Session *s, Oid database, SeedingWork *
 /* Runs `work` in a transaction of a new session, and commits. A failure is recorded in `cx`. */
 static Status in_session(Seeding *z, Ctx *cx, Oid database, SeedingWork *work)
 {
-    /* Whatever is set for the server, the role or the database. All definitions queue behind a wait for the members' lock. */
-    static const char *const settings[] = {"application_name",
-                                           "partition manager",
-                                           "role",
-                                           "none",
-                                           "as_of",
-                                           "",
-                                           "lock_timeout",
-                                           "1s",
-                                           "statement_timeout",
-                                           "0",
-                                           "transaction_timeout",
-                                           "0",
-                                           "default_transaction_read_only",
-                                           "off",
-                                           "cluster_single_group",
-                                           "off",
-                                           "synchronous_commit",
-                                           "on"};
     Relay relay = {.from = z->cx};
-    EngineNames names;
-    TRY(engine_names(cx, z->engine, database, &names));
-    if (names.database[0] == '\0') {
+    /* All DDL queues behind a wait for the members' lock. */
+    const SessionOptions options = {.application_name = "partition manager",
+                                    .owner = &relay,
+                                    .poll_hook = relay_interrupts,
+                                    WORKER_SETTINGS("lock_timeout", "1s", "synchronous_commit", "on")};
+    Session *s = NULL;
+    const Status opened = session_open_worker(z->engine, database, &options, cx->err, &s);
+    if (opened == ST_INVALID_CATALOG_NAME) {
+        err_clear(cx->err);
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "cannot copy the reference tables of database %u, which takes no connections", database);
     }
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = engine_new_pid(z->engine),
-                                    .internal = true,
-                                    .settings = settings,
-                                    .n_settings = ARRAY_LEN(settings) / 2,
-                                    .client_address = "",
-                                    .owner = &relay,
-                                    .poll_hook = relay_interrupts};
-    Session *s = NULL;
-    TRY(session_open(cx, z->engine, &options, &s));
+    TRY(opened);
     relay.to = s;
     session_enter(s);
     session_running(s, STR_LIT("seeding a group"));

@@ -10,6 +10,7 @@
 #include "session/core.h"
 #include "session/feed/feeds.h"
 #include "logical/slots.h"
+#include "session/worker.h"
 #include "txn/distributed.h"
 
 struct SlotExport {
@@ -65,20 +66,8 @@ static Status export_in_groups(Session *holder, Slot *slot, SlotExport *export)
 /* Only a session has participants, and the client's own ends its transaction with the command. */
 static Status export_from_session(Session *s, Slot *slot, SlotExport *export)
 {
-    static const char *const settings[][2] = {{"application_name", "slot snapshot"},
-                                              {"as_of", ""},
-                                              {"transaction_timeout", "0"},
-                                              {"idle_in_transaction_session_timeout", "0"}};
-    EngineNames names;
-    TRY(engine_names(&s->cx, s->engine, s->view.database, &names));
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = engine_new_pid(s->engine),
-                                    .internal = true,
-                                    .settings = &settings[0][0],
-                                    .n_settings = ARRAY_LEN(settings),
-                                    .client_address = ""};
-    TRY(session_open(&s->cx, s->engine, &options, &export->session));
+    const SessionOptions options = {.application_name = "slot snapshot"};
+    TRY(session_open_worker(s->engine, s->view.database, &options, s->cx.err, &export->session));
     Session *holder = export->session;
     session_enter(holder);
     holder->cx.intr = s->cx.intr; /* The client can cancel its waits. */

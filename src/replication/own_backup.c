@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "distributed/backup/backup.h"
 #include "replication/replication.h"
+#include "session/worker.h"
 #include "storage/archive/archiver.h"
 
 enum { SLEEP_US_MAX = 50 * 1000 };
@@ -105,17 +106,13 @@ static Status run_in_session(Engine *e, OwnBackup *b, Session *s)
 
 static Status open_session(Ctx *cx, Engine *e, int32_t pid, Session **out_session)
 {
-    static const char *const settings[] = {"client_min_messages", "warning"}; /* the callers read the warnings */
-    SessionOptions options = {.database = "",
-                              .application_name = "scheduled backup",
-                              .pid = pid,
-                              .settings = settings,
-                              .n_settings = ARRAY_LEN(settings) / 2,
-                              .client_address = "",
-                              .origin.replication = REPLICATION_PHYSICAL,
-                              .internal = true};
-    TRY(engine_admin_name(cx, e, &options.user));
-    return session_open(cx, e, &options, out_session);
+    /* The callers read the warnings. */
+    const SessionOptions options = {.application_name = "scheduled backup",
+                                    .database = "",
+                                    .pid = pid,
+                                    .origin.replication = REPLICATION_PHYSICAL,
+                                    WORKER_SETTINGS("client_min_messages", "warning")};
+    return session_open_worker(e, 0, &options, cx->err, out_session);
 }
 
 Status own_backup_run(Engine *e, OwnBackup *io_backup)

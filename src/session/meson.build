@@ -121,6 +121,7 @@ session_sources = files(
   'temp_file.c',
   'sys.c',
   'temp.c',
+  'worker.c',
   'trigger/after_trigger.c',
   'trigger/before_trigger.c',
   'trigger/builtin.c',

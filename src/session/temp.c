@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/worker.h"
 
 static const char prefix[] = "pg_temp_";
 
@@ -224,15 +225,9 @@ static Status sweep(Session *s)
 
 static Status sweep_as_session(Ctx *cx, Engine *e, const char *admin, const char *database)
 {
-    static const char *const settings[] = {"lock_timeout", "1s", "role", "none"};
-    Session *s;
-    const SessionOptions o = {.user = admin,
-                              .database = database,
-                              .pid = engine_new_pid(e),
-                              .internal = true,
-                              .settings = settings,
-                              .n_settings = ARRAY_LEN(settings) / 2};
-    TRY(session_open(cx, e, &o, &s));
+    const SessionOptions options = {.user = admin, .database = database, WORKER_SETTINGS("lock_timeout", "1s")};
+    Session *s = NULL;
+    TRY(session_open_worker(e, 0, &options, cx->err, &s));
     Status st = sweep(s);
     if (st != ST_OK) {
         err_copy(cx->err, &s->error);

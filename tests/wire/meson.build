@@ -151,7 +151,7 @@ if has_console
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
 
-foreach name : ['test_subscriber', 'test_migrate', 'test_stored_definitions']
+foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_stored_definitions']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),

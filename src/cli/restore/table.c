@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "session/worker.h"
 
 enum { SEND_BYTES = 256 * 1024 };
 
@@ -271,22 +272,13 @@ static Status copy_table(Copy *c)
 /* Settings that are stored for the database must not change what is read. A prepared transaction may hold a lock for ever. */
 Status table_restore_run(Ctx *cx, TableRestore *t, Engine *restored)
 {
-    /* clang-format off */
-    static const char *const settings[] = {
-        "search_path", "", "role", "none", "as_of", "", "row_security", "off", "client_encoding", "UTF8",
-        "lock_timeout", "10s", "statement_timeout", "0", "transaction_timeout", "0", "idle_session_timeout", "0",
-        "DateStyle", "ISO", "IntervalStyle", "postgres", "extra_float_digits", "3", "lc_monetary", "C",
-        "standard_conforming_strings", "on", "quote_all_identifiers", "off"};
-    /* clang-format on */
-    SessionOptions options = {.database = t->database,
-                              .pid = engine_new_pid(restored),
-                              .settings = settings,
-                              .n_settings = ARRAY_LEN(settings) / 2,
-                              .client_address = "",
-                              .internal = true};
+    const SessionOptions options = {
+        .database = t->database,
+        WORKER_SETTINGS("search_path", "", "row_security", "off", "lock_timeout", "10s", "DateStyle", "ISO",
+                        "IntervalStyle", "postgres", "extra_float_digits", "3", "lc_monetary", "C",
+                        "standard_conforming_strings", "on", "quote_all_identifiers", "off")};
     Copy c = {.cx = cx, .table = t, .texts.budget = cx->budget};
-    TRY(engine_admin_name(cx, restored, &options.user));
-    TRY(session_open(cx, restored, &options, &c.past));
+    TRY(session_open_worker(restored, 0, &options, cx->err, &c.past));
     strbuf_init(&c.rows, cx->budget);
     const Status st = copy_table(&c);
     if (st != ST_OK && cx->err->status == ST_OK) {

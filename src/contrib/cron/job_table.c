@@ -7,8 +7,7 @@
 #include "session/access/authors.h"
 #include "session/core.h"
 #include "session/trigger/trigger_call.h"
-
-enum { ARENA_BYTES = 4096 };
+#include "session/worker.h"
 
 /* ---- the trigger ---- */
 
@@ -179,38 +178,19 @@ Status cron_job_changes(Session *s, Frame *f, RoutineCall *call)
 
 /* ---- the engine's sessions ---- */
 
-/* The owner of a database can store settings for it, which must not change what these sessions see or do. */
-static Status open_session(Ctx *cx, CronWorker *w, Oid database, Session **out)
-{
-    /* clang-format off */
-    static const char *const settings[] = {
-        "application_name", "pg_cron scheduler", "search_path", "pg_catalog", "role", "none", "as_of", "",
-        "lock_timeout", "1s", "statement_timeout", "0", "transaction_timeout", "0", "DateStyle", "ISO",
-        "default_transaction_read_only", "off", "default_transaction_isolation", "read committed",
-        "client_encoding", "UTF8"};
-    /* clang-format on */
-    EngineNames names;
-    TRY(engine_names(cx, w->engine, database, &names));
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = engine_new_pid(w->engine),
-                                    .internal = true,
-                                    .settings = settings,
-                                    .n_settings = ARRAY_LEN(settings) / 2,
-                                    .client_address = ""};
-    atomic_store(&w->pid, options.pid);
-    return names.database[0] != '\0' && !atomic_load(&w->is_stopping) ? session_open(cx, w->engine, &options, out)
-                                                                      : ST_END;
-}
-
 Status cron_connect(CronWorker *w, Oid database, Error *err, Session **out)
 {
-    Arena arena;
-    Ctx cx;
-    arena_init(&arena, &w->engine->budget, ARENA_BYTES);
-    ctx_init(&cx, err, &w->engine->budget, &arena);
-    const Status st = open_session(&cx, w, database, out);
-    arena_done(&arena);
+    const SessionOptions options = {
+        .application_name = "pg_cron scheduler",
+        .pid = engine_new_pid(w->engine),
+        WORKER_SETTINGS("search_path", "pg_catalog", "lock_timeout", "1s", "DateStyle", "ISO")};
+    atomic_store(&w->pid, options.pid);
+    const Status st =
+        atomic_load(&w->is_stopping) ? ST_END : session_open_worker(w->engine, database, &options, err, out);
+    if (st == ST_INVALID_CATALOG_NAME) {
+        err_clear(err);
+        return ST_END;
+    }
     return st;
 }
 

@@ -10,6 +10,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/commit/commit_int.h"
 #include "session/two_phase.h"
+#include "session/worker.h"
 
 enum { LEADER_PATIENCE_US = 10 * 1000 * 1000 };
 /* The words of one transaction in a list. */
@@ -78,14 +79,10 @@ static Status permit_id(void *errand, Ctx *cx, const PreparedInfo *p)
 /* The session logs in as the client has, so that the audit log names the client's role. */
 static Status end_in_own_session(Session *participant, Errand *e, bool commits)
 {
-    const SessionOptions options = {.user = e->role.name,
-                                    .database = e->database.name,
-                                    .application_name = "prepared transaction",
-                                    .pid = engine_new_pid(participant->engine),
-                                    .client_address = "",
-                                    .internal = true};
+    const SessionOptions options = {
+        .application_name = "prepared transaction", .user = e->role.name, .database = e->database.name};
     Session *s = NULL;
-    TRY(session_open(&participant->cx, participant->engine, &options, &s));
+    TRY(session_open_worker(participant->engine, 0, &options, participant->cx.err, &s));
     session_enter(s);
     session_running(s, commits ? STR_LIT("COMMIT PREPARED") : STR_LIT("ROLLBACK PREPARED"));
     const Status st =

@@ -10,6 +10,7 @@
 #include "base/metrics_text.h"
 #include "session/audit/audit.h"
 #include "distributed/move/partitioner_int.h"
+#include "session/worker.h"
 #include "storage/archive/archiver.h"
 
 enum {
@@ -87,37 +88,12 @@ static Status choose_database(void *arg, Ctx *cx, CatView *v)
 
 static Status open_session(Partitioner *p, Oid database, Session **out_session)
 {
-    /* Whatever is set for the server, the role or the database. */
-    static const char *const settings[][2] = {{"application_name", "partition manager"},
-                                              {"role", "none"},
-                                              {"as_of", ""},
-                                              {"lock_timeout", "0"},
-                                              {"statement_timeout", "0"},
-                                              {"transaction_timeout", "0"},
-                                              {"default_transaction_read_only", "off"},
-                                              {"default_transaction_isolation", "read committed"},
-                                              {"cluster_single_group", "off"},
-                                              {"synchronous_commit", "on"}};
-    Engine *e = p->engine;
-    EngineNames names;
+    const SessionOptions options = {.application_name = "partition manager",
+                                    WORKER_SETTINGS("synchronous_commit", "on")};
     Lsn gate;
-    TRY(database == 0 ? engine_transact(&p->cx, e, choose_database, &database, &gate) : ST_OK);
-    TRY(engine_names(&p->cx, e, database, &names));
-    if (names.database[0] == '\0') {
-        return err_set(&p->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "database %u takes no connections", database);
-    }
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = engine_new_pid(e),
-                                    .internal = true,
-                                    .settings = &settings[0][0],
-                                    .n_settings = ARRAY_LEN(settings),
-                                    .client_address = ""};
-    TRY(session_open(&p->cx, e, &options, out_session));
-    publish_session(p, database, options.pid);
-    if ((*out_session)->view.database != database) {
-        return err_set(&p->error, ST_OBJECT_IN_USE, "database \"%s\" has been renamed", names.database);
-    }
+    TRY(database == 0 ? engine_transact(&p->cx, p->engine, choose_database, &database, &gate) : ST_OK);
+    TRY(session_open_worker(p->engine, database, &options, &p->error, out_session));
+    publish_session(p, database, session_pid(*out_session));
     return ctx_poll(&p->cx); /* partitioner_stop sees the session, or this sees the stop */
 }
 

@@ -7,6 +7,7 @@
 #include "incremental/projection/hub.h"
 
 #include "session/engine/paused_work.h"
+#include "session/worker.h"
 #include "txn/outcome.h"
 
 enum { LINGER_US = 200000, ARENA_BYTES = 4096 };
@@ -36,34 +37,17 @@ static void close_session(HubWorker *w)
 /* ST_END: the database takes no connections, or does not exist. */
 static Status open_session(Ctx *cx, HubWorker *w, Oid database)
 {
-    /*
-     * These override the settings of the server, the role and the database. If a worker's commit is lost, the worker
-     * simply repeats the pass.
-     */
-    static const char *const settings[][2] = {{"application_name", "projection worker"},
-                                              {"role", "none"},
-                                              {"as_of", ""},
-                                              {"lock_timeout", "20"},
-                                              {"statement_timeout", "0"},
-                                              {"transaction_timeout", "0"},
-                                              {"default_transaction_read_only", "off"},
-                                              {"row_security", "on"},
-                                              {"synchronous_commit", "off"}};
-    Engine *e = w->hub->engine;
-    EngineNames names;
+    /* If a worker's commit is lost, the worker simply repeats the pass. */
+    const SessionOptions options = {.application_name = "projection worker",
+                                    WORKER_SETTINGS("lock_timeout", "20", "synchronous_commit", "off")};
     close_session(w);
-    TRY(engine_names(cx, e, database, &names));
-    TRY(names.database[0] != '\0' ? ST_OK : ST_END);
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = engine_new_pid(e),
-                                    .internal = true,
-                                    .settings = &settings[0][0],
-                                    .n_settings = ARRAY_LEN(settings),
-                                    .client_address = ""};
-    TRY(session_open(cx, e, &options, &w->session));
-    const bool goes_on = publish_session(w, database, options.pid);
-    return goes_on && w->session->view.database == database ? ST_OK : ST_ADMIN_SHUTDOWN; /* or it has been renamed */
+    const Status st = session_open_worker(w->hub->engine, database, &options, cx->err, &w->session);
+    if (st == ST_INVALID_CATALOG_NAME) {
+        err_clear(cx->err);
+        return ST_END;
+    }
+    TRY(st);
+    return publish_session(w, database, session_pid(w->session)) ? ST_OK : ST_ADMIN_SHUTDOWN;
 }
 
 /* ---- one job ---- */

@@ -7,48 +7,23 @@
 #include "logical/subscriber/worker.h"
 #include "session/engine/paused_work.h"
 #include "session/origin.h"
+#include "session/worker.h"
 
 enum { ARENA_BYTES = 4096 };
 
 /* ---- sessions ---- */
 
 /* The owner of a database can store settings for it, which must not change what is applied. */
-static Status open_session(Ctx *cx, Worker *w, int32_t pid, Session **out_session)
-{
-    /* clang-format off */
-    static const char *const settings[] = {
-        "application_name", "logical replication worker", "session_replication_role", "replica", "search_path", "",
-        "role", "none", "as_of", "", "lock_timeout", "0", "statement_timeout", "0", "transaction_timeout", "0",
-        "DateStyle", "ISO", "IntervalStyle", "postgres", "extra_float_digits", "3", "array_nulls", "on",
-        "xmloption", "content", "client_encoding", "UTF8", "client_min_messages", "error", "row_security", "on",
-        "default_transaction_read_only", "off", "default_transaction_isolation", "read committed",
-        "enable_seqscan", "off", "synchronous_commit", "off", "lc_monetary", "C"};
-    /* clang-format on */
-    EngineNames names;
-    TRY(engine_names(cx, w->engine, w->database, &names));
-    if (names.database[0] == '\0') {
-        (void)err_set(cx->err, ST_INVALID_CATALOG_NAME, "database %u is gone or takes no connections", w->database);
-        return ST_INVALID_CATALOG_NAME;
-    }
-    const SessionOptions options = {.user = names.admin,
-                                    .database = names.database,
-                                    .pid = pid,
-                                    .internal = true,
-                                    .settings = settings,
-                                    .n_settings = ARRAY_LEN(settings) / 2,
-                                    .client_address = ""};
-    return session_open(cx, w->engine, &options, out_session);
-}
-
 Status worker_connect(Worker *w, int32_t pid, Error *err, Session **out_session)
 {
-    Arena arena;
-    Ctx cx;
-    arena_init(&arena, &w->engine->budget, ARENA_BYTES);
-    ctx_init(&cx, err, &w->engine->budget, &arena);
-    const Status st = open_session(&cx, w, pid, out_session);
-    arena_done(&arena);
-    return st;
+    const SessionOptions options = {.application_name = "logical replication worker",
+                                    .pid = pid,
+                                    WORKER_SETTINGS("session_replication_role", "replica", "search_path", "",
+                                                    "DateStyle", "ISO", "IntervalStyle", "postgres",
+                                                    "extra_float_digits", "3", "array_nulls", "on", "xmloption",
+                                                    "content", "client_min_messages", "error", "enable_seqscan", "off",
+                                                    "synchronous_commit", "off", "lc_monetary", "C")};
+    return session_open_worker(w->engine, w->database, &options, err, out_session);
 }
 
 Status worker_disconnect(Session *s, Status st, Error *err)

@@ -10,8 +10,9 @@
 
 #include "session/core.h"
 #include "session/engine/paused_work.h"
+#include "session/worker.h"
 
-enum { WAITING, STOPPED, ARENA_BYTES = 4096 };
+enum { WAITING, STOPPED };
 enum { COMMAND_BYTES = 5 * CAT_NAME_MAX };
 
 /* ---- whether ---- */
@@ -101,37 +102,11 @@ static void analyse(Engine *e, Session *s, const TableCounts *c)
 
 static Status open_session(Engine *e, Oid database, Error *err, Session **out)
 {
-    static const char *const settings[] = {"lock_timeout",
-                                           "1",
-                                           "application_name",
-                                           "autovacuum worker",
-                                           "role",
-                                           "none",
-                                           "statement_timeout",
-                                           "0",
-                                           "default_transaction_read_only",
-                                           "off"};
-    EngineNames names;
-    Ctx cx;
-    Arena arena;
-    arena_init(&arena, &e->budget, ARENA_BYTES);
-    ctx_init(&cx, err, &e->budget, &arena);
-    Status st = engine_names(&cx, e, database, &names);
-    if (st == ST_OK) {
-        const int32_t pid = engine_new_pid(e);
-        atomic_store_explicit(&e->analyze_database, database, memory_order_relaxed); /* relaxed: the pid publishes it */
-        atomic_store_explicit(&e->analyze_pid, pid, memory_order_seq_cst);
-        const SessionOptions o = {.user = names.admin,
-                                  .database = names.database,
-                                  .pid = pid,
-                                  .internal = true,
-                                  .settings = settings,
-                                  .n_settings = ARRAY_LEN(settings) / 2,
-                                  .client_address = ""};
-        st = names.database[0] != '\0' ? session_open(&cx, e, &o, out) : ST_END;
-    }
-    arena_done(&arena);
-    return st;
+    const SessionOptions options = {
+        .application_name = "autovacuum worker", .pid = engine_new_pid(e), WORKER_SETTINGS("lock_timeout", "1")};
+    atomic_store_explicit(&e->analyze_database, database, memory_order_relaxed); /* relaxed: the pid publishes it */
+    atomic_store_explicit(&e->analyze_pid, options.pid, memory_order_seq_cst);
+    return session_open_worker(e, database, &options, err, out);
 }
 
 static void analyse_tables(Engine *e, Session *s, const TableCounts *v, size_t n)

@@ -10,6 +10,7 @@
 #include "catalog/objects/routine.h"
 #include "catalog/upgrade/features.h"
 #include "session/core.h"
+#include "session/worker.h"
 
 enum { WHAT_BYTES = 3 * CAT_NAME_MAX + 64 };
 
@@ -90,20 +91,13 @@ static Status bind_object(Session *s, const char *database, CatAddress object, c
 
 Status named_texts_bind(Ctx *cx, Engine *e, const char *admin, const char *database, const NamedTexts *found)
 {
-    static const char *const settings[] = {
-        "role", "none", "default_transaction_read_only", "off", "default_transaction_isolation", "read committed"};
-    SessionOptions o = {.user = admin,
-                        .database = database,
-                        .internal = true,
-                        .settings = settings,
-                        .n_settings = ARRAY_LEN(settings) / 2};
+    const SessionOptions options = {.user = admin, .database = database};
     size_t n_bound = 0;
     for (size_t i = 0; i < found->n; i++) {
         char what[WHAT_BYTES] = "upgrade: a definition stays stored by names";
         Session *s = NULL;
-        o.pid = engine_new_pid(e);
         TRY(ctx_poll(cx));
-        if (session_open(cx, e, &o, &s) != ST_OK) {
+        if (session_open_worker(e, 0, &options, cx->err, &s) != ST_OK) {
             log_error(e->log, LOG_WARNING, cx->err, what);
             err_clear(cx->err);
             return ST_OK;

@@ -1,0 +1,73 @@
+/*
+ * session/worker.c: see worker.h.
+ */
+#include "session/worker.h"
+
+#include "session/core.h"
+#include "session/engine/engine_int.h"
+
+enum { ARENA_BYTES = 4096, OWN_SETTINGS_MAX = 16 };
+
+static const char *const COMMON[][2] = {
+    {"role", "none"},
+    {"as_of", ""},
+    {"row_security", "on"},
+    {"restrict_nonsystem_relation_kind", ""},
+    {"client_encoding", "UTF8"},
+    {"lock_timeout", "0"},
+    {"statement_timeout", "0"},
+    {"transaction_timeout", "0"},
+    {"idle_in_transaction_session_timeout", "0"},
+    {"idle_session_timeout", "0"},
+    {"default_transaction_read_only", "off"},
+    {"default_transaction_isolation", "read committed"},
+    {"cluster_single_group", "off"},
+};
+
+static Status no_database(Error *err, Oid database)
+{
+    (void)err_set(err, ST_INVALID_CATALOG_NAME, "database %u is gone or takes no connections", database);
+    return ST_INVALID_CATALOG_NAME;
+}
+
+static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session **out_session)
+{
+    if (o.database != NULL) {
+        TRY(o.user == NULL ? engine_admin_name(cx, e, &o.user) : ST_OK);
+        return session_open(cx, e, &o, out_session);
+    }
+    EngineNames names;
+    Session *s = NULL;
+    TRY(engine_names(cx, e, database, &names));
+    o.user = o.user != NULL ? o.user : names.admin;
+    o.database = names.database;
+    TRY(names.database[0] != '\0' ? session_open(cx, e, &o, &s) : no_database(cx->err, database));
+    if (s->view.database != database) { /* Another database has taken its name. */
+        session_close(s);
+        return no_database(cx->err, database);
+    }
+    *out_session = s;
+    return ST_OK;
+}
+
+Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session)
+{
+    const char *settings[2 * (ARRAY_LEN(COMMON) + OWN_SETTINGS_MAX)];
+    ASSERT(own->n_settings <= OWN_SETTINGS_MAX);
+    memcpy(settings, COMMON, sizeof COMMON);
+    for (uint32_t i = 0; i < 2 * own->n_settings; i++) {
+        settings[2 * ARRAY_LEN(COMMON) + i] = own->settings[i];
+    }
+    SessionOptions o = *own;
+    o.settings = settings;
+    o.n_settings += (uint32_t)ARRAY_LEN(COMMON);
+    o.pid = o.pid != 0 ? o.pid : engine_new_pid(e);
+    o.internal = true;
+    Arena arena;
+    Ctx cx;
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    const Status st = log_in(&cx, e, database, o, out_session);
+    arena_done(&arena);
+    return st;
+}

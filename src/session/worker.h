@@ -1,0 +1,25 @@
+/*
+ * session/worker.h: sessions for the engine's own work.
+ *
+ * ALTER SYSTEM, ALTER DATABASE and ALTER ROLE must not stop a worker, so its session overrides timeouts, the defaults
+ * of transactions and the role. It keeps the settings that give users' code its meaning, such as search_path and
+ * TimeZone; a worker that reads or writes text of its own overrides those too.
+ */
+#ifndef RDB_SESSION_WORKER_H
+#define RDB_SESSION_WORKER_H
+
+#include "session/session.h"
+
+/*
+ * Opens an internal session in `database`, or in own->database if that is set. `own` has the worker's application_name,
+ * and settings that take precedence over the common ones. Its user defaults to the first superuser, its pid to a new
+ * one. Fails with 3D000 if the database is gone, takes no connections, or is being renamed.
+ */
+STATUS session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session);
+
+/* In an initializer of SessionOptions: name, value, name, value ... */
+#define WORKER_SETTINGS(...)                                                                                           \
+    .settings = (const char *const[]){__VA_ARGS__},                                                                    \
+    .n_settings = sizeof((const char *[]){__VA_ARGS__}) / (2 * sizeof(char *))
+
+#endif
