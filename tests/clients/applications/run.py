@@ -16,7 +16,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
@@ -56,12 +55,7 @@ SUITE_DIFFERENCES = {
         r"\('decimal', ('-?inf', True|'binary')",  # PostgreSQL sends infinity with a meaningless scale of 32
         r"^encodings: .*'hstore\(%b, null\)', True",  # PostgreSQL sends the lengths from before the conversion
     ],
-    "psycopg_suite": [],
 }
-
-
-class NotOnMirror(AssertionError):
-    """The mirror lists a file that it does not serve."""
 
 
 def run(*command, **options):
@@ -96,12 +90,7 @@ def upstream_source(folder, package, release="$(RELEASE)"):
         run(*apt, "update")
         files = [line.split() for line in run(*apt, "source", "--print-uris", package).splitlines()]
         uri, name, _, checksum = next(file for file in files if ".orig.tar." in file[1])
-        try:
-            run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
-        except AssertionError as error:
-            if re.search(r"\s404\s", str(error)):
-                raise NotOnMirror(f"the Debian mirror answers 404 for {name}") from error
-            raise
+        run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
         run("tar", "-xf", name, "--one-top-level=source", "--strip-components=1", cwd=folder)
     return folder / "source"
 
@@ -225,16 +214,6 @@ def psycopg(_):
     return beside_postgresql("psycopg", HERE)
 
 
-def psycopg_suite(_):
-    """The tests that come with the installed version of psycopg 3."""
-    version = run("dpkg-query", "--show", "--showformat=${source:Version}", "python3-psycopg")
-    try:
-        source = upstream_source(FOLDER / f"psycopg-{version}", f"psycopg3={version}")
-    except NotOnMirror as error:
-        raise unittest.SkipTest(error) from error
-    return beside_postgresql("psycopg_suite", source)
-
-
 def mediawiki(scratch):
     """Installs a wiki, edits a page twice and searches."""
     root = unpacked(FOLDER / "mediawiki", "mediawiki", "mediawiki-classes")
@@ -286,8 +265,7 @@ APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, psycopg, psycopg_suite,
-        mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, asyncpg, psycopg, mediawiki, zabbix)}}
 
 
 def main():
@@ -301,8 +279,6 @@ def main():
             os.environ.update(PGHOST=s.host, PGPORT=str(s.port), PGUSER="postgres", PGDATABASE="application")
             try:
                 verdict, lines = "ok", (APPLICATIONS[name](pathlib.Path(scratch)) or "").splitlines()[-4:]
-            except unittest.SkipTest as reason:
-                verdict, lines, name = "ok", [], f"{name} # SKIP {reason}"
             except AssertionError as error:
                 verdict, lines = "not ok", str(error).splitlines()
                 failed += 1

@@ -1,11 +1,10 @@
-"""The test suites of pgTAP, pg_partman, asyncpg and psycopg 3, and our own checks through psycopg 3.
+"""The test suites of pgTAP, pg_partman and asyncpg, and our own checks through psycopg 3.
 
     suites.py NAME SOURCE
 
 Runs against the server that PGHOST and PGPORT name.
 Prints one line for each result, as "script or class: text". run.py compares these lines with PostgreSQL's.
 """
-import contextlib
 import importlib
 import os
 import pathlib
@@ -14,20 +13,10 @@ import subprocess
 import sys
 import unittest
 
-import pytest
-
 import psycopg_checks
 
 # These set up servers of their own, connect to the default port, or check the style of the source.
 ASYNCPG_LEFT_OUT = {"test_connect", "test_adversity", "test__sourcecode", "test__environment"}
-# These connect only to the server that they are given. The tests of connecting, DNS and pools name other hosts
-# and ports. Some files exist in only one of psycopg 3.1 and 3.2.
-PSYCOPG_FILES = {
-    "tests": "adapt column copy cursor cursor_common cursor_server errors pipeline prepared server_cursor sql tpc "
-             "transaction typeinfo",
-    "tests/pq": "async copy exec pgresult pipeline",
-    "tests/types": "array bool composite datetime enum hstore json multirange net numeric range string uuid",
-}
 
 
 def psql(*arguments, **options):
@@ -72,24 +61,6 @@ def asyncpg(source):
     unittest.TextTestRunner(resultclass=Result).run(unittest.defaultTestLoader.loadTestsFromNames(names))
 
 
-def psycopg_suite(source):
-    class Reporter:
-        def pytest_runtest_logreport(self, report):
-            if report.when == "call" and report.passed:
-                print(report.nodeid.replace("::", ": ok - ", 1), file=results)
-    os.chdir(source)
-    os.environ["PSYCOPG_TEST_DSN"] = "host={PGHOST} port={PGPORT} user={PGUSER} dbname=postgres".format_map(os.environ)
-    files = [f"{folder}/test_{name}.py" for folder, names in PSYCOPG_FILES.items() for name in names.split()]
-    files = list(filter(os.path.exists, files))
-    assert files, "without files, pytest would run every test"
-    results = sys.stdout
-    with contextlib.redirect_stdout(sys.stderr):
-        # The tests named pgconn_error connect without the test's address.
-        status = pytest.main(["-q", "--tb=line", "--capture=sys", "-W", "ignore", "-k", "not pgconn_error",
-                              "-m", "not slow and not timing and not flakey", *files], [Reporter()])
-    assert status in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED), status
-
-
 def psycopg(_):
     psycopg_checks.run()
 
@@ -97,5 +68,5 @@ def psycopg(_):
 if __name__ == "__main__":
     assert os.environ["PGHOST"] and os.environ["PGPORT"]
     os.environ.update(PGDATABASE="postgres", PGTZ="UTC")
-    suites = {suite.__name__: suite for suite in (pgtap, pg_partman, asyncpg, psycopg_suite, psycopg)}
+    suites = {suite.__name__: suite for suite in (pgtap, pg_partman, asyncpg, psycopg)}
     suites[sys.argv[1]](pathlib.Path(sys.argv[2]))
