@@ -1,6 +1,6 @@
 cluster_sources = files(
   'groups/channel.c',
-  'groups/conduits.c',
+  'groups/mux_channels.c',
   'groups/directories.c',
   'groups/group_servers.c',
   'groups/groups.c',

@@ -107,7 +107,7 @@ typedef struct NodeOptions {
      * Makes it the replica of a further group within another node (groups/groups.h). It then has no port, no manager and no token.
      * On an empty directory it founds the group, or else waits until the group's leader has added it.
      */
-    struct Seat *seat;
+    struct ReplicaEntry *entry;
     bool founds;
 } NodeOptions;
 
@@ -163,7 +163,7 @@ NodePhase cluster_node_phase(ClusterNode *node);
 uint64_t cluster_node_id(ClusterNode *node);
 bool cluster_node_is_removed(ClusterNode *node);
 struct Groups *cluster_node_groups(ClusterNode *node);  /* NULL on a simulated disk, and for a further group */
-bool cluster_node_is_vacating(const ClusterNode *node); /* seat_is_vacating; false without a seat */
+bool cluster_node_is_vacating(const ClusterNode *node); /* replica_entry_is_vacating; false without a replica entry */
 const char *cluster_node_address(const ClusterNode *node);
 Log *cluster_node_log(const ClusterNode *node);
 Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */

@@ -1,7 +1,7 @@
 peer_sources = files(
   'address.c',
   'answer.c',
-  'conduit.c',
+  'mux_stream.c',
   'frame.c',
   'hub.c',
   'identity.c',

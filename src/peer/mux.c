@@ -30,7 +30,7 @@ void mux_unlock(Mux *m)
     }
 }
 
-static void wake_locked(Conduit *c)
+static void wake_locked(MuxStream *c)
 {
     Mux *m = c->mux;
     const uint16_t word = c->number % MUX_WORDS;
@@ -50,7 +50,7 @@ static void wake_locked(Conduit *c)
 
 static void wake_senders_locked(Mux *m)
 {
-    for (Conduit *c = TAILQ_FIRST(&m->parked), *next = NULL; m->room_waiter_count > 0 && c != NULL; c = next) {
+    for (MuxStream *c = TAILQ_FIRST(&m->parked), *next = NULL; m->room_waiter_count > 0 && c != NULL; c = next) {
         next = TAILQ_NEXT(c, in_parked);
         if (c->awaits_room) {
             wake_locked(c);
@@ -59,7 +59,7 @@ static void wake_senders_locked(Mux *m)
     m->wakes_poller |= m->polling != NULL && m->polling->awaits_room;
 }
 
-static void announce_input_locked(Conduit *c)
+static void announce_input_locked(MuxStream *c)
 {
     wake_locked(c);
     if (c->mux->service != NULL && !c->is_scheduled) { /* M4 */
@@ -80,18 +80,18 @@ void mux_hand_over_locked(Mux *m)
 
 /* ---- ending ---- */
 
-void mux_end_conduit_locked(Conduit *c)
+void mux_end_stream_locked(MuxStream *c)
 {
     c->has_ended = true;
     announce_input_locked(c);
 }
 
-void mux_end_conduits_locked(Mux *m)
+void mux_end_streams_locked(Mux *m)
 {
     size_t cursor = 0;
     m->is_closing = m->wakes_poller = true;
-    for (uint64_t number = 0, address = 0; u64map_next(&m->conduits, &cursor, &number, &address);) {
-        mux_end_conduit_locked((Conduit *)(uintptr_t)address);
+    for (uint64_t number = 0, address = 0; u64map_next(&m->streams, &cursor, &number, &address);) {
+        mux_end_stream_locked((MuxStream *)(uintptr_t)address);
     }
 }
 
@@ -99,8 +99,8 @@ static void break_locked(Mux *m, const char *failure)
 {
     if (m->failure == NULL) {
         m->failure = failure;
-        m->link->ops->hang_up(m->link); /* M3: idle conduits may keep the Mux for long */
-        mux_end_conduits_locked(m);
+        m->link->ops->hang_up(m->link); /* M3: idle mux streams may keep the Mux for long */
+        mux_end_streams_locked(m);
     }
 }
 
@@ -118,9 +118,9 @@ static size_t payload_bytes(const MuxHeader *header)
     return header->type == MUX_PART || header->type == MUX_LAST_PART ? header->bytes : 0;
 }
 
-bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t conduit, size_t bytes)
+bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t stream, size_t bytes)
 {
-    const MuxHeader header = {conduit, (uint32_t)bytes, type};
+    const MuxHeader header = {stream, (uint32_t)bytes, type};
     ASSERT(payload_bytes(&header) <= MUX_PAYLOAD_BYTES_MAX);
     if (m->queued.len > PEER_QUEUE_BYTES_MAX || !strbuf_reserve(&m->queued, sizeof header + payload_bytes(&header))) {
         break_locked(m, "has run out of memory");
@@ -131,7 +131,7 @@ bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t conduit, size_t bytes)
     return m->failure == NULL;
 }
 
-/* The first credit tells the dialer that the conduit is accepted. */
+/* The first credit tells the dialer that the mux stream is accepted. */
 static bool take_open_locked(Mux *m, uint64_t number)
 {
     if (m->service == NULL || number <= m->last_number) {
@@ -139,7 +139,7 @@ static bool take_open_locked(Mux *m, uint64_t number)
     }
     m->last_number = number;
     const bool accepts = !m->is_closing && (m->service->accepts == NULL || m->service->accepts(m->service->arg));
-    Conduit *c = accepts ? conduit_new_locked(m, number) : NULL;
+    MuxStream *c = accepts ? mux_stream_new_locked(m, number) : NULL;
     if (c == NULL) {
         return mux_queue_locked(m, MUX_CLOSE, number, 0);
     }
@@ -147,7 +147,7 @@ static bool take_open_locked(Mux *m, uint64_t number)
     return mux_queue_locked(m, MUX_CREDIT, number, MUX_WINDOW_BYTES);
 }
 
-static bool take_part_locked(Conduit *c, Str frame)
+static bool take_part_locked(MuxStream *c, Str frame)
 {
     c->received_bytes += frame.len;
     if (c->received_bytes > MUX_WINDOW_BYTES) { /* M1 */
@@ -157,21 +157,21 @@ static bool take_part_locked(Conduit *c, Str frame)
         strbuf_append(&c->inbox, frame.p, frame.len);
         announce_input_locked(c);
     } else {
-        mux_end_conduit_locked(c);
+        mux_end_stream_locked(c);
     }
     return true;
 }
 
-/* False: the frame is invalid. Frames may still arrive for a conduit that this end has closed. */
+/* False: the frame is invalid. Frames may still arrive for a mux stream that this end has closed. */
 static bool take_frame_locked(Mux *m, const MuxHeader *header, Str frame)
 {
     uint64_t address = 0;
     if (header->type == MUX_OPEN) {
-        return take_open_locked(m, header->conduit);
+        return take_open_locked(m, header->stream);
     }
-    Conduit *c = u64map_get(&m->conduits, header->conduit, &address) ? (Conduit *)(uintptr_t)address : NULL;
+    MuxStream *c = u64map_get(&m->streams, header->stream, &address) ? (MuxStream *)(uintptr_t)address : NULL;
     if (c == NULL || c->has_ended) {
-        return header->conduit <= m->last_number;
+        return header->stream <= m->last_number;
     }
     switch (header->type) {
     case MUX_PART:
@@ -182,7 +182,7 @@ static bool take_frame_locked(Mux *m, const MuxHeader *header, Str frame)
         return c->credit_bytes <= MUX_WINDOW_BYTES;
     case MUX_CLOSE:
         if (!PLANTED("close_is_ignored")) {
-            mux_end_conduit_locked(c);
+            mux_end_stream_locked(c);
         }
         return true;
     default: return false;
@@ -196,7 +196,7 @@ static bool take_frames_locked(Mux *m)
     while (m->in.len - at >= sizeof header) {
         memcpy(&header, m->in.p + at, sizeof header);
         const Str frame = {m->in.p + at, sizeof header + payload_bytes(&header)};
-        if (header.conduit == UINT64_MAX || payload_bytes(&header) > MUX_PAYLOAD_BYTES_MAX) {
+        if (header.stream == UINT64_MAX || payload_bytes(&header) > MUX_PAYLOAD_BYTES_MAX) {
             return false;
         }
         if (frame.len > m->in.len - at) {
@@ -353,7 +353,7 @@ Status mux_new(PeerStream *s, Error *err, Mux **out_mux)
     m->link = stream_take_link(s);
     m->events = LINK_HAS_BYTES; /* TLS may have read ahead */
     mutex_init(&m->mutex, RANK_IO);
-    u64map_init(&m->conduits, m->budget);
+    u64map_init(&m->streams, m->budget);
     strbuf_init(&m->queued, m->budget);
     strbuf_init(&m->in, m->budget);
     strbuf_init(&m->out, m->budget);
@@ -368,12 +368,12 @@ void mux_free(Mux *m)
     if (m == NULL) {
         return;
     }
-    ASSERT(m->conduits.count == 0 && m->polling_count == 0 && !m->is_link_taken);
+    ASSERT(m->streams.count == 0 && m->polling_count == 0 && !m->is_link_taken);
     link_close(m->link);
     strbuf_done(&m->queued);
     strbuf_done(&m->in);
     strbuf_done(&m->out);
-    u64map_done(&m->conduits);
+    u64map_done(&m->streams);
     mutex_done(&m->mutex);
     mem_free(m->budget, m, sizeof *m);
 }

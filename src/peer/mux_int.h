@@ -1,5 +1,5 @@
 /*
- * peer/mux_int.h: a Mux and its conduits from inside. Mux.mutex guards every field that has no other comment.
+ * peer/mux_int.h: a Mux and its mux streams from inside. Mux.mutex guards every field that has no other comment.
  */
 #ifndef RDB_PEER_MUX_INT_H
 #define RDB_PEER_MUX_INT_H
@@ -11,7 +11,7 @@
 
 enum {
     MUX_PAYLOAD_BYTES_MAX = 64 * 1024 - 16, /* of one frame, which then fills four records of TLS */
-    MUX_WINDOW_BYTES = 1 << 20,             /* the credit of a new conduit, for frames with their headers */
+    MUX_WINDOW_BYTES = 1 << 20,             /* the credit of a new mux stream, for frames with their headers */
     MUX_WORDS = 1024,
     MUX_WAKES_MAX = 32,
 };
@@ -19,15 +19,15 @@ enum {
 typedef enum MuxFrameType { MUX_OPEN = 1, MUX_CREDIT, MUX_PART, MUX_LAST_PART, MUX_CLOSE } MuxFrameType;
 
 typedef struct MuxHeader {
-    uint64_t conduit;
+    uint64_t stream;
     uint32_t bytes; /* of the payload of a part, or of the credit */
     uint32_t type;
 } MuxHeader;
 STATIC_ASSERT(sizeof(MuxHeader) == 16, "wire format");
 
-typedef TAILQ_HEAD(ConduitQueue, Conduit) ConduitQueue;
+typedef TAILQ_HEAD(MuxStreamQueue, MuxStream) MuxStreamQueue;
 
-struct Conduit {
+struct MuxStream {
     Mux *mux;              /* constant */
     uint64_t number;       /* constant; never used again on this connection */
     StrBuf inbox;          /* the parts that have arrived, with their headers */
@@ -37,7 +37,7 @@ struct Conduit {
     bool has_ended;
     bool is_parked, awaits_room;
     bool is_scheduled; /* it is in Mux.ready, or a worker serves it */
-    TAILQ_ENTRY(Conduit) in_parked, in_ready;
+    TAILQ_ENTRY(MuxStream) in_parked, in_ready;
 
     /* Its user's own: */
     StrBuf piece;
@@ -54,23 +54,24 @@ struct Mux {
     const MuxService *service; /* NULL at the dialing end */
 
     Mutex mutex; /* RANK_IO; released by mux_unlock */
-    U64Map conduits;
+    U64Map streams;
     uint64_t last_number;
     const char *failure; /* "has ended", ...; NULL = the connection works */
-    bool is_closing;     /* all conduits have ended, and no new one is accepted */
+    bool is_closing;     /* all mux streams have ended, and no new one is accepted */
     StrBuf queued;       /* frames */
     LinkEvents events;   /* that the link has not been told of */
     bool may_read, is_full;
-    ConduitQueue parked, ready;
+    MuxStreamQueue parked, ready;
     unsigned polling_count, room_waiter_count;
-    const Conduit *polling;      /* at the dialing end, the one whose thread polls */
-    const Conduit *next_polling; /* and the one that was woken to do so, until it runs */
+    const MuxStream *polling;      /* at the dialing end, the one whose thread polls */
+    const MuxStream *next_polling; /* and the one that was woken to do so, until it runs */
 
     /* Threads are woken after the mutex is released, or they would wait for it at once. */
     bool wakes_poller;
     unsigned wake_count;
     uint16_t wakes[MUX_WAKES_MAX];
-    _Atomic uint32_t words[MUX_WORDS]; /* Conduits park here, since a conduit may be freed before it is unparked. */
+    _Atomic uint32_t
+        words[MUX_WORDS]; /* Mux streams park here, since a mux stream may be freed before it is unparked. */
 
     bool is_link_taken; /* The thread that has set it owns the link and the rest, also without the mutex. */
     StrBuf in, out;
@@ -81,24 +82,24 @@ struct Mux {
 
 void mux_unlock(Mux *m);
 /* Appends a header to `queued`, with room for its payload. False: the connection has broken. */
-bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t conduit, size_t bytes);
+bool mux_queue_locked(Mux *m, MuxFrameType type, uint64_t stream, size_t bytes);
 /* Reads and writes what the link allows, or leaves that to the thread that does so now. Releases the mutex meanwhile. */
 void mux_transfer_locked(Mux *m);
 /* Waits for an event of the link, and transfers. Releases the mutex meanwhile. */
 void mux_poll_locked(Mux *m, int64_t timeout_us);
-/* For a thread that goes away: wakes another for the conduits that are ready, or to poll in its place. */
+/* For a thread that goes away: wakes another for the mux streams that are ready, or to poll in its place. */
 void mux_hand_over_locked(Mux *m);
 /* Like mux_tend. */
 void mux_tend_locked(Mux *m);
 void mux_check_silence_locked(Mux *m);
-void mux_end_conduits_locked(Mux *m);
-void mux_end_conduit_locked(Conduit *c);
+void mux_end_streams_locked(Mux *m);
+void mux_end_stream_locked(MuxStream *c);
 
-/* ---- conduit.c ---- */
+/* ---- mux_stream.c ---- */
 
-Conduit *conduit_new_locked(Mux *m, uint64_t number); /* NULL: no memory, or too many */
-void conduit_close_locked(Conduit *c);                /* releases the mutex meanwhile */
-/* Frees the last piece if it was large. For the conduit's user. */
-void conduit_drop_piece(Conduit *c);
+MuxStream *mux_stream_new_locked(Mux *m, uint64_t number); /* NULL: no memory, or too many */
+void mux_stream_close_locked(MuxStream *c);                /* releases the mutex meanwhile */
+/* Frees the last piece if it was large. For the mux stream's user. */
+void mux_stream_drop_piece(MuxStream *c);
 
 #endif

@@ -2,7 +2,7 @@
  * peer/mux_serve.c: the workers at the serving end of a Mux.
  *
  * All idle workers poll the link, and an event wakes one of them. The last idle worker starts another before it serves a
- * conduit (M2), and a worker that has had nothing to do for a while ends. The handler's own thread only supervises.
+ * mux stream (M2), and a worker that has had nothing to do for a while ends. The handler's own thread only supervises.
  */
 #include "base/planted.h"
 #include "base/try.h"
@@ -22,7 +22,7 @@ typedef struct PoolWorker {
 struct Pool {
     Mux *mux;
     const Ctx *handler;
-    unsigned count, idle_count; /* of workers that have not been joined; of those that run and serve no conduit */
+    unsigned count, idle_count; /* of workers that have not been joined; of those that run and serve no mux stream */
     PoolWorker *ended;
     Cond worker_ended;
 };
@@ -46,7 +46,7 @@ static Status start_worker_locked(Pool *pool, Error *err)
     return ST_OK;
 }
 
-static void serve_locked(Pool *pool, Ctx *cx, Conduit *c)
+static void serve_locked(Pool *pool, Ctx *cx, MuxStream *c)
 {
     Mux *m = pool->mux;
     bool stays = true;
@@ -60,18 +60,18 @@ static void serve_locked(Pool *pool, Ctx *cx, Conduit *c)
         mux_unlock(m);
         err_clear(cx->err);
         stays = m->service->serve(m->service->arg, cx, c, c->state);
-        conduit_drop_piece(c);
+        mux_stream_drop_piece(c);
         mutex_lock(&m->mutex);
     }
     pool->idle_count++;
     c->is_scheduled = false;
     if (!stays) {
-        conduit_close_locked(c);
+        mux_stream_close_locked(c);
     }
 }
 
 /* NULL: the worker is to end. */
-static Conduit *await_conduit_locked(Pool *pool)
+static MuxStream *await_stream_locked(Pool *pool)
 {
     Mux *m = pool->mux;
     const int64_t until_us = os_monotonic_us() + WORKER_IDLE_US;
@@ -82,7 +82,7 @@ static Conduit *await_conduit_locked(Pool *pool)
         }
         mux_poll_locked(m, pool->idle_count > 1 ? WORKER_IDLE_US : -1);
     }
-    Conduit *c = TAILQ_FIRST(&m->ready);
+    MuxStream *c = TAILQ_FIRST(&m->ready);
     TAILQ_REMOVE(&m->ready, c, in_ready);
     return c;
 }
@@ -98,7 +98,7 @@ static void work(void *arg)
     ctx_init(&cx, &err, pool->handler->budget, NULL);
     cx.intr = pool->handler->intr;
     mutex_lock(&m->mutex);
-    for (Conduit *c; (c = await_conduit_locked(pool)) != NULL;) {
+    for (MuxStream *c; (c = await_stream_locked(pool)) != NULL;) {
         serve_locked(pool, &cx, c);
     }
     pool->idle_count--;
@@ -132,7 +132,7 @@ static void supervise_locked(Pool *pool)
         mux_check_silence_locked(m);
         join_ended_locked(pool);
     }
-    mux_end_conduits_locked(m);
+    mux_end_streams_locked(m);
     mux_unlock(m); /* wakes the workers */
     mutex_lock(&m->mutex);
     for (join_ended_locked(pool); pool->count > 0; join_ended_locked(pool)) {

@@ -1,6 +1,6 @@
 /*
  * tests/fuzz/peer_fuzz_frames.c: any bytes as a hello, an error and an address; and as all that a member sends on a connection
- * for messages, for a service and for conduits, and in place of its hello. The node runs under the scheduler on the simulated network.
+ * for messages, for a service and for mux streams, and in place of its hello. The node runs under the scheduler on the simulated network.
  */
 #include "os/sim/sched.h"
 #include "peer/mux.h"
@@ -53,14 +53,14 @@ static Status drain(void *arg, Ctx *cx, PeerStream *stream)
     return st;
 }
 
-static bool echo(void *arg, Ctx *cx, Conduit *c, void *state)
+static bool echo(void *arg, Ctx *cx, MuxStream *c, void *state)
 {
     Str piece;
     (void)arg, (void)state;
-    return conduit_receive(cx, c, &piece) == ST_OK && conduit_send(cx, c, &piece, 1) == ST_OK;
+    return mux_stream_receive(cx, c, &piece) == ST_OK && mux_stream_send(cx, c, &piece, 1) == ST_OK;
 }
 
-static Status serve_conduits(void *arg, Ctx *cx, PeerStream *stream)
+static Status serve_streams(void *arg, Ctx *cx, PeerStream *stream)
 {
     return mux_serve(cx, stream, &(MuxService){.serve = echo, .arg = arg});
 }
@@ -101,7 +101,7 @@ static void as_connections(void *arg)
     OK(peers_open(&config, &err, &b));
     OK(peers_set_address(b, 1, "a:1", &err));
     peers_serve(a, &(PeerService){.name = "drain", .handler = drain});
-    peers_serve(a, &(PeerService){.name = "conduits", .handler = serve_conduits});
+    peers_serve(a, &(PeerService){.name = "conduits", .handler = serve_streams});
     for (size_t i = 0; i < ARRAY_LEN(services); i++) {
         PeerStream *stream = NULL;
         OK(peer_stream_open(&cx, b, 1, services[i], TIMEOUT_US, &stream));

@@ -12,7 +12,7 @@ wire_scripts = [
   'test_bounds',
   'test_changes',
   'test_cluster_busy',
-  'test_cluster_conduits',
+  'test_cluster_mux',
   'test_cluster_failover',
   'test_cluster_founding',
   'test_cluster_groups',

@@ -236,7 +236,7 @@ def a_dead_node_is_replaced():
         serves_all_rows(c)
 
 
-def a_silent_node_breaks_its_conduits():
+def a_silent_node_breaks_its_streams():
     with Cluster(PROGRAM, *SMALL, proxied=True) as c:
         distribute(c)
         for is_paused in (True, False):
@@ -371,7 +371,7 @@ def the_tools_cover_all_groups():
 
 
 CASES = (three_nodes_lead_three_groups_and_outlast_a_kill, clients_coordinate_in_the_group_of_their_node,
-         groups_follow_the_nodes_to_five_and_back, a_dead_node_is_replaced, a_silent_node_breaks_its_conduits,
+         groups_follow_the_nodes_to_five_and_back, a_dead_node_is_replaced, a_silent_node_breaks_its_streams,
          damage_costs_only_the_damaged_replica, keys_and_the_archive_reach_all_groups, the_tools_cover_all_groups)
 WANTED = sys.argv[2] if len(sys.argv) > 2 else CASES[0].__name__
 tap.run(*(case for case in CASES if WANTED == "all" or WANTED in case.__name__))

@@ -116,7 +116,7 @@ def a_statement_sees_earlier_commands_and_not_its_own():
     c.query("ROLLBACK")
 
 
-def cursors_keep_their_snapshots_and_share_a_conduit():
+def cursors_keep_their_snapshots_and_share_a_stream():
     c = fresh()
     wide = "SELECT k, n, repeat('x', 200) || i FROM t, generate_series(1, 100) i"
     c.query(f"BEGIN; DECLARE a CURSOR FOR {wide}; FETCH 1 FROM a; UPDATE t SET n = 1")
@@ -326,7 +326,7 @@ def a_lost_participant_is_replaced_unless_it_was_used():
     assert counts(c) == [0, 1, 0]
 
 
-def a_new_session_takes_over_a_conduit_and_nothing_else() -> None:
+def a_new_session_takes_over_a_stream_and_nothing_else() -> None:
     def threads() -> set[str]:
         return set(os.listdir(f"/proc/{server.process.pid}/task"))
     first, seen = threads(), set()
@@ -338,7 +338,7 @@ def a_new_session_takes_over_a_conduit_and_nothing_else() -> None:
         seen |= threads()
         c.close()
         await_there(2, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'leaving'", "0")
-    assert len(seen - first) < 10  # each new conduit has a thread
+    assert len(seen - first) < 10  # each new mux stream has a thread
     assert counts(admin)[1] < 1000
 
 
@@ -373,11 +373,11 @@ with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
     key, other_key = {group: k for k, group in placed}, {group: k for k, group in reversed(placed)}
     tap.run(fragments_keep_their_meaning_when_slots_run_out,
             savepoints_reach_the_groups_that_were_used_since, a_statement_sees_earlier_commands_and_not_its_own,
-            cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces,
+            cursors_keep_their_snapshots_and_share_a_stream, large_rows_travel_in_pieces,
             a_transaction_has_one_snapshot_and_can_export_it,
             a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,
             a_setting_of_a_trigger_gives_way_to_the_sessions, a_participant_refuses_the_names_of_temporary_objects,
             a_change_commits_with_its_run_if_it_is_all_of_a_batch,
             interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
-            a_new_session_takes_over_a_conduit_and_nothing_else,
+            a_new_session_takes_over_a_stream_and_nothing_else,
             participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)

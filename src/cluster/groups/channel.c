@@ -1,7 +1,7 @@
 /*
  * cluster/groups/channel.c: dialing a group, and the streams to the services that a replica offers while its engine leads.
  *
- * Channels share such streams (conduits.c). While the cluster may have nodes of format 3, each has a stream of its own.
+ * Channels share such streams (mux_channels.c). While the cluster may have nodes of format 3, each has a stream of its own.
  *
  * The dialer's first piece is its NodeKey, and all further ones are the user's. A channel sends no keepalives, since there may be
  * thousands: each end asks the status whether the two nodes still hear each other.
@@ -160,32 +160,32 @@ static Status dial_stream(Ctx *cx, Groups *g, const char *address, GroupId group
  */
 static Status serve(void *arg, Ctx *cx, PeerStream *stream)
 {
-    const Seat *seat = arg;
+    const ReplicaEntry *entry = arg;
     PeerChannel c = {.base = {&STREAM_OPS}, .stream = stream};
-    if (channel_accept_stream(cx, seat->groups, stream, &c.silence) != ST_OK) {
+    if (channel_accept_stream(cx, entry->groups, stream, &c.silence) != ST_OK) {
         return ST_OK;
     }
-    const bool has_room = atomic_fetch_add(&seat->groups->served_count, 1) < SERVED_MAX;
-    if (has_room && participant_serve(cx, seat->engine, &c.base) != ST_OK) {
-        log_error(engine_log(seat->engine), LOG_DEBUG, cx->err, "serving another group");
+    const bool has_room = atomic_fetch_add(&entry->groups->served_count, 1) < SERVED_MAX;
+    if (has_room && participant_serve(cx, entry->engine, &c.base) != ST_OK) {
+        log_error(engine_log(entry->engine), LOG_DEBUG, cx->err, "serving another group");
     }
-    atomic_fetch_sub(&seat->groups->served_count, 1);
+    atomic_fetch_sub(&entry->groups->served_count, 1);
     return has_room
                ? ST_OK
                : err_set(cx->err, ST_TOO_MANY_CONNECTIONS,
-                         "the leader of group %" PRIu32 " has too many connections from other groups", seat->group);
+                         "the leader of group %" PRIu32 " has too many connections from other groups", entry->group);
 }
 
-void seat_open_channels(Seat *seat, Peers *peers, Engine *engine)
+void replica_entry_open_channels(ReplicaEntry *entry, Peers *peers, Engine *engine)
 {
-    seat->engine = engine;
-    peers_serve(peers, &(PeerService){.name = CHANNEL_SERVICE, .handler = serve, .arg = seat});
-    peers_serve(peers, &(PeerService){.name = CONDUITS_SERVICE, .handler = conduits_serve, .arg = seat});
+    entry->engine = engine;
+    peers_serve(peers, &(PeerService){.name = CHANNEL_SERVICE, .handler = serve, .arg = entry});
+    peers_serve(peers, &(PeerService){.name = MUX_SERVICE, .handler = mux_channels_serve, .arg = entry});
 }
 
-void seat_close_channels(Peers *peers)
+void replica_entry_close_channels(Peers *peers)
 {
-    peers_withdraw(peers, CONDUITS_SERVICE);
+    peers_withdraw(peers, MUX_SERVICE);
     peers_withdraw(peers, CHANNEL_SERVICE);
 }
 
@@ -207,7 +207,7 @@ static Status dial_leader(Ctx *cx, Groups *g, GroupId group, Channel **out_chann
         return ST_WOULD_BLOCK;
     }
     return atomic_load(&g->active_format) >= feature_format(FEATURE_CONDUITS)
-               ? conduits_dial(cx, g, address, group, out_channel)
+               ? mux_channels_dial(cx, g, address, group, out_channel)
                : dial_stream(cx, g, address, group, out_channel);
 }
 
@@ -238,10 +238,10 @@ static Status give_up(GroupId group, Status cause, Error *err)
 
 Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel)
 {
-    const Seat *seat = arg;
-    Groups *g = seat->groups;
+    const ReplicaEntry *entry = arg;
+    Groups *g = entry->groups;
     const int64_t begin_us = os_monotonic_us();
-    if (atomic_load(&seat->term) == 0 && seat_active_format(seat) < feature_format(FEATURE_FOLLOWER_READS)) {
+    if (atomic_load(&entry->term) == 0 && replica_entry_active_format(entry) < feature_format(FEATURE_FOLLOWER_READS)) {
         return refuse_follower(cx->err);
     }
     for (;;) {
@@ -252,7 +252,7 @@ Status channel_dial(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Chann
             return st;
         }
         /* An engine that closes waits for its dialers. */
-        const bool closes = atomic_load(&g->ends_supervisor) || cluster_node_phase(seat->node) < NODE_FOLLOWING;
+        const bool closes = atomic_load(&g->ends_supervisor) || cluster_node_phase(entry->node) < NODE_FOLLOWING;
         if (closes || (timeout_us >= 0 && os_monotonic_us() - begin_us >= timeout_us)) {
             return give_up(group, st, cx->err);
         }

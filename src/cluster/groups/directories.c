@@ -100,10 +100,10 @@ Status directory_make(Groups *g, GroupId group, Error *err)
     return write_conf(g, group, err);
 }
 
-Status seat_open_directory(const Seat *seat, Budget *budget, Error *err, Vfs **out_vfs)
+Status replica_entry_open_directory(const ReplicaEntry *entry, Budget *budget, Error *err, Vfs **out_vfs)
 {
-    const Path path = path_of(seat->group, "");
-    return vfs_open_tree(seat->groups->vfs, path.text, budget, err, out_vfs);
+    const Path path = path_of(entry->group, "");
+    return vfs_open_tree(entry->groups->vfs, path.text, budget, err, out_vfs);
 }
 
 /* A replica that joins stores its identity before any data, and a founder after all of them. */

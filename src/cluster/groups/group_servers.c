@@ -17,15 +17,15 @@ static void on_engine_failed(void *node)
 
 void group_server_open(void *arg, Engine *engine, uint64_t term)
 {
-    Seat *seat = arg;
-    Groups *g = seat->groups;
+    ReplicaEntry *entry = arg;
+    Groups *g = entry->groups;
     Listeners none = {.n = 0};
     const ServerOptions options = {.engine = engine,
                                    .listeners = &none,
                                    .protocols = g->options->group_protocols,
-                                   .cluster = router_for_server(cluster_node_router(seat->node)),
+                                   .cluster = router_for_server(cluster_node_router(entry->node)),
                                    .failed = on_engine_failed,
-                                   .arg = seat->node};
+                                   .arg = entry->node};
     Error err;
     (void)term;
     err_clear(&err);
@@ -33,9 +33,9 @@ void group_server_open(void *arg, Engine *engine, uint64_t term)
         return;
     }
     mutex_lock(&g->servers_mutex); /* first, or another node could relay a client whom no count includes */
-    if (server_start(&options, &err, &seat->server) == ST_OK) {
-        seat->next_server = g->servers;
-        g->servers = seat;
+    if (server_start(&options, &err, &entry->server) == ST_OK) {
+        entry->next_server = g->servers;
+        g->servers = entry;
     } else {
         log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients; home's leader serves them instead");
     }
@@ -44,43 +44,43 @@ void group_server_open(void *arg, Engine *engine, uint64_t term)
 
 void group_server_reload(void *arg, Engine *engine)
 {
-    const Seat *seat = arg;
+    const ReplicaEntry *entry = arg;
     (void)engine;
-    if (seat->server != NULL) {
-        server_reload(seat->server);
+    if (entry->server != NULL) {
+        server_reload(entry->server);
     }
 }
 
 /* At an orderly stop the statements have had their time already (server_drain_groups). */
 void group_server_close(void *arg, Engine *engine, NodeClosing how)
 {
-    Seat *seat = arg;
-    Groups *g = seat->groups;
+    ReplicaEntry *entry = arg;
+    Groups *g = entry->groups;
     (void)engine;
     (void)how;
-    if (seat->server == NULL) {
+    if (entry->server == NULL) {
         return;
     }
     mutex_lock(&g->servers_mutex);
-    Seat **at = &g->servers;
-    while (*at != seat) {
+    ReplicaEntry **at = &g->servers;
+    while (*at != entry) {
         at = &(*at)->next_server;
     }
-    *at = seat->next_server;
+    *at = entry->next_server;
     mutex_unlock(&g->servers_mutex);
-    server_depose(seat->server);
-    server_free(seat->server);
-    seat->server = NULL;
+    server_depose(entry->server);
+    server_free(entry->server);
+    entry->server = NULL;
 }
 
 /* A client of this node looks at `is_vacating` and joins the server under servers_mutex. The router has a mutex for the others. */
-uint32_t group_server_client_count(Seat *seat)
+uint32_t group_server_client_count(ReplicaEntry *entry)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     uint32_t count = 0;
     mutex_lock(&g->servers_mutex);
-    for (const Seat *open = g->servers; open != NULL; open = open->next_server) {
-        count = open == seat ? router_client_count(cluster_node_router(seat->node)) : count;
+    for (const ReplicaEntry *open = g->servers; open != NULL; open = open->next_server) {
+        count = open == entry ? router_client_count(cluster_node_router(entry->node)) : count;
     }
     mutex_unlock(&g->servers_mutex);
     return count;
@@ -110,9 +110,9 @@ GroupId groups_choose_server(Groups *g, Engine *home)
     Ctx cx;
     Lsn gate;
     mutex_lock(&g->servers_mutex);
-    for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
-        if (!server_is_deposed(seat->server) && !seat_is_vacating(seat)) {
-            group_list_add(&choice.open, seat->group);
+    for (const ReplicaEntry *entry = g->servers; entry != NULL; entry = entry->next_server) {
+        if (!server_is_deposed(entry->server) && !replica_entry_is_vacating(entry)) {
+            group_list_add(&choice.open, entry->group);
         }
     }
     mutex_unlock(&g->servers_mutex);
@@ -137,8 +137,8 @@ uint64_t groups_leading_node(Groups *g, GroupId group)
 void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, Server *s), void *arg)
 {
     mutex_lock(&g->servers_mutex);
-    for (const Seat *seat = g->servers; seat != NULL; seat = seat->next_server) {
-        fn(arg, seat->group, seat->server);
+    for (const ReplicaEntry *entry = g->servers; entry != NULL; entry = entry->next_server) {
+        fn(arg, entry->group, entry->server);
     }
     mutex_unlock(&g->servers_mutex);
 }

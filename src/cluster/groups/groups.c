@@ -1,5 +1,5 @@
 /*
- * cluster/groups/groups.c: the life of the Groups, and what a seat gives to its replica.
+ * cluster/groups/groups.c: the life of the Groups, and what a replica entry gives to its replica.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,131 +25,131 @@ int64_t groups_setting(const Groups *g, SettingId id)
 
 static Status confirm_lead(void *arg, Ctx *cx, int64_t staleness_us)
 {
-    const Seat *seat = arg;
-    if (atomic_load(&seat->term) == 0) {
-        return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not lead group %" PRIu32, seat->group);
+    const ReplicaEntry *entry = arg;
+    if (atomic_load(&entry->term) == 0) {
+        return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not lead group %" PRIu32, entry->group);
     }
-    return router_confirm_read(cx, cluster_node_router(seat->node), staleness_us,
-                               CONFIRM_TIMEOUTS * groups_setting(seat->groups, SETTING_cluster_election_timeout));
+    return router_confirm_read(cx, cluster_node_router(entry->node), staleness_us,
+                               CONFIRM_TIMEOUTS * groups_setting(entry->groups, SETTING_cluster_election_timeout));
 }
 
-static uint64_t term_of(void *seat)
+static uint64_t term_of(void *entry)
 {
-    return atomic_load(&((Seat *)seat)->term);
+    return atomic_load(&((ReplicaEntry *)entry)->term);
 }
 
-static void seat_init(Seat *seat, Groups *g, GroupId group)
+static void replica_entry_init(ReplicaEntry *entry, Groups *g, GroupId group)
 {
-    seat->groups = g;
-    seat->group = group;
-    seat->links =
-        (ShardLinks){.arg = seat, .here = group, .dial = channel_dial, .confirm_lead = confirm_lead, .term = term_of};
-    steer_fill_links(&seat->links);
+    entry->groups = g;
+    entry->group = group;
+    entry->links =
+        (ShardLinks){.arg = entry, .here = group, .dial = channel_dial, .confirm_lead = confirm_lead, .term = term_of};
+    steer_fill_links(&entry->links);
 }
 
-/* ---- seats of further groups ---- */
+/* ---- replica entries of further groups ---- */
 
 /* Names the group: in JSON as the first field, and in text after the time and the level (base/log.c). */
 static void write_line(void *arg, const char *line, size_t len)
 {
     enum { TEXT_HEAD_BYTES = sizeof "2026-01-02 03:04:05.678901 UTC WARNING  " - 1, LINE_BYTES = 8192 + 32 };
-    const Seat *seat = arg;
-    const Log *log = seat->groups->log;
-    const bool is_json = seat->log.format == LOG_JSON;
+    const ReplicaEntry *entry = arg;
+    const Log *log = entry->groups->log;
+    const bool is_json = entry->log.format == LOG_JSON;
     const size_t head = is_json ? 1 : TEXT_HEAD_BYTES;
     char named[LINE_BYTES];
     const int all = len <= head ? -1
-                    : is_json   ? snprintf(named, sizeof named, "{\"group\":%" PRIu32 ",%.*s", seat->group,
+                    : is_json   ? snprintf(named, sizeof named, "{\"group\":%" PRIu32 ",%.*s", entry->group,
                                            (int)(len - head), line + head)
                                 : snprintf(named, sizeof named, "%.*sgroup %" PRIu32 ": %.*s", (int)head, line,
-                                           seat->group, (int)(len - head), line + head);
+                                           entry->group, (int)(len - head), line + head);
     const bool fits = all > 0 && (size_t)all < sizeof named;
     log->write_line(log->sink, fits ? named : line, fits ? (size_t)all : len);
 }
 
 static void on_ended(void *arg)
 {
-    Seat *seat = arg;
-    atomic_store(&seat->has_ended, true);
-    supervisor_wake(seat->groups);
+    ReplicaEntry *entry = arg;
+    atomic_store(&entry->has_ended, true);
+    supervisor_wake(entry->groups);
 }
 
-Seat *seat_new(Groups *g, GroupId group)
+ReplicaEntry *replica_entry_new(Groups *g, GroupId group)
 {
-    Seat *seat = mem_alloc0(g->budget, sizeof *seat);
-    if (seat == NULL) {
+    ReplicaEntry *entry = mem_alloc0(g->budget, sizeof *entry);
+    if (entry == NULL) {
         return NULL;
     }
-    seat_init(seat, g, group);
-    (void)snprintf(seat->directory, sizeof seat->directory, "%s/" GROUPS_DIRECTORY "/%" PRIu32, vfs_root(g->vfs),
+    replica_entry_init(entry, g, group);
+    (void)snprintf(entry->directory, sizeof entry->directory, "%s/" GROUPS_DIRECTORY "/%" PRIu32, vfs_root(g->vfs),
                    group);
-    seat->options = (NodeOptions){.engine = g->options->engine,
-                                  .address = g->options->address,
-                                  .host = g->options->host,
-                                  .hooks = {.arg = seat,
-                                            .promoted = group_server_open,
-                                            .reloaded = group_server_reload,
-                                            .closing = group_server_close,
-                                            .ended = on_ended},
-                                  .seat = seat};
-    EngineOptions *engine = &seat->options.engine;
-    engine->dir = seat->directory;
+    entry->options = (NodeOptions){.engine = g->options->engine,
+                                   .address = g->options->address,
+                                   .host = g->options->host,
+                                   .hooks = {.arg = entry,
+                                             .promoted = group_server_open,
+                                             .reloaded = group_server_reload,
+                                             .closing = group_server_close,
+                                             .ended = on_ended},
+                                   .entry = entry};
+    EngineOptions *engine = &entry->options.engine;
+    engine->dir = entry->directory;
     engine->vfs = NULL;
     engine->password = NULL;
     engine->key_home = vfs_root(g->vfs);
     engine->settings = g->settings;
     engine->n_settings = g->n_settings - KEYLESS_PAIRS;
     if (g->log != NULL) {
-        seat->log = (Log){.min_level = atomic_load(&g->log->min_level),
-                          .format = g->log->format,
-                          .write_line = write_line,
-                          .sink = seat,
-                          .now_us = g->log->now_us,
-                          .clock = g->log->clock};
-        engine->log = &seat->log;
+        entry->log = (Log){.min_level = atomic_load(&g->log->min_level),
+                           .format = g->log->format,
+                           .write_line = write_line,
+                           .sink = entry,
+                           .now_us = g->log->now_us,
+                           .clock = g->log->clock};
+        engine->log = &entry->log;
     }
-    return seat;
+    return entry;
 }
 
-void seat_free(Seat *seat)
+void replica_entry_free(ReplicaEntry *entry)
 {
-    if (seat != NULL) {
-        ASSERT(seat->node == NULL);
-        mem_free(seat->groups->budget, seat, sizeof *seat);
+    if (entry != NULL) {
+        ASSERT(entry->node == NULL);
+        mem_free(entry->groups->budget, entry, sizeof *entry);
     }
 }
 
-bool seat_shuns_lead(const Seat *seat)
+bool replica_entry_shuns_lead(const ReplicaEntry *entry)
 {
-    return atomic_load(&seat->groups->is_drained) || atomic_load(&seat->groups->is_stopping);
+    return atomic_load(&entry->groups->is_drained) || atomic_load(&entry->groups->is_stopping);
 }
 
-bool seat_is_vacating(const Seat *seat)
+bool replica_entry_is_vacating(const ReplicaEntry *entry)
 {
-    return atomic_load(&seat->is_vacating);
+    return atomic_load(&entry->is_vacating);
 }
 
-int seat_active_format(const Seat *seat)
+int replica_entry_active_format(const ReplicaEntry *entry)
 {
-    return atomic_load(&seat->groups->active_format);
+    return atomic_load(&entry->groups->active_format);
 }
 
 /* G1. The last three digits show the node in the server log. */
-uint64_t seat_draw_id(const Seat *seat)
+uint64_t replica_entry_draw_id(const ReplicaEntry *entry)
 {
     const uint64_t lowest = UINT64_C(10000000000), digits = 1000;
     uint64_t random = 0;
     os_random_bytes(&random, sizeof random);
-    return (lowest + random % (9 * lowest)) * digits + atomic_load(&seat->groups->node_id) % digits;
+    return (lowest + random % (9 * lowest)) * digits + atomic_load(&entry->groups->node_id) % digits;
 }
 
-bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index)
+bool replica_entry_is_admitted(ReplicaEntry *entry, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     const ReplicaStatus *leader = NULL;
     mutex_lock(&g->mutex);
     const bool is_admitted =
-        groups_leader_locked(g, seat->group, &leader) != NULL && node_status_member(leader, id) != NULL;
+        groups_leader_locked(g, entry->group, &leader) != NULL && node_status_member(leader, id) != NULL;
     if (is_admitted) {
         memset(io_identity->contacts, 0, sizeof io_identity->contacts);
         io_identity->contact_count = 0;
@@ -167,51 +167,52 @@ bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64
     return is_admitted;
 }
 
-uint32_t seat_settings_without_keys(const Seat *seat)
+uint32_t replica_entry_settings_without_keys(const ReplicaEntry *entry)
 {
-    return seat->groups->n_settings;
+    return entry->groups->n_settings;
 }
 
-/* ---- all seats ---- */
+/* ---- all replica entries ---- */
 
-GroupId seat_group(const Seat *seat)
+GroupId replica_entry_group(const ReplicaEntry *entry)
 {
-    return seat->group;
+    return entry->group;
 }
 
-PeerHub *seat_hub(const Seat *seat)
+PeerHub *replica_entry_hub(const ReplicaEntry *entry)
 {
-    return seat->groups->hub;
+    return entry->groups->hub;
 }
 
-uint32_t seat_tenant(const Seat *seat)
+uint32_t replica_entry_tenant(const ReplicaEntry *entry)
 {
-    return seat->group != GROUP_HOME ? seat->group : 0;
+    return entry->group != GROUP_HOME ? entry->group : 0;
 }
 
-const ShardLinks *seat_links(const Seat *seat)
+const ShardLinks *replica_entry_links(const ReplicaEntry *entry)
 {
-    return &seat->links;
+    return &entry->links;
 }
 
-void seat_fill_table(Seat *seat, EngineCluster *io_table)
+void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     io_table->groups = &GROUP_OPS;
     io_table->groups_arg = g;
     io_table->engine_count = &g->engine_count;
-    if (seat->group != GROUP_HOME) {
+    if (entry->group != GROUP_HOME) {
         const uint32_t node = atomic_load(&g->node_id);
         io_table->node_id = node != 0 ? node : 1;
-        io_table->further_group = seat->group;
-        io_table->kept_format = seat_active_format(seat) < CATALOG_FORMAT ? seat_active_format(seat) : 0;
+        io_table->further_group = entry->group;
+        io_table->kept_format =
+            replica_entry_active_format(entry) < CATALOG_FORMAT ? replica_entry_active_format(entry) : 0;
         io_table->node_vfs = g->vfs;
     }
 }
 
-void seat_set_term(Seat *seat, uint64_t term)
+void replica_entry_set_term(ReplicaEntry *entry, uint64_t term)
 {
-    atomic_store(&seat->term, term);
+    atomic_store(&entry->term, term);
 }
 
 ReplicaStatus *groups_own_status_locked(Groups *g, GroupId group)
@@ -231,20 +232,20 @@ static bool is_urgent(const ReplicaStatus *a, const ReplicaStatus *b)
     return differs;
 }
 
-void seat_tell(Seat *seat, const ReplicaStatus *status)
+void replica_entry_tell(ReplicaEntry *entry, const ReplicaStatus *status)
 {
-    Groups *g = seat->groups;
-    if (seat->group == GROUP_HOME) {
+    Groups *g = entry->groups;
+    if (entry->group == GROUP_HOME) {
         atomic_store(&g->is_drained, (status->flags & NODE_IS_STOPPING) != 0);
     }
     ReplicaStatus told = *status;
-    told.group = seat->group;
-    if (told.leads && seat_active_format(seat) >= feature_format(FEATURE_VACATING)) {
-        told.is_vacating = seat_is_vacating(seat); /* first, so that no client comes after the count (G7) */
-        told.client_count = group_server_client_count(seat);
+    told.group = entry->group;
+    if (told.leads && replica_entry_active_format(entry) >= feature_format(FEATURE_VACATING)) {
+        told.is_vacating = replica_entry_is_vacating(entry); /* first, so that no client comes after the count (G7) */
+        told.client_count = group_server_client_count(entry);
     }
     mutex_lock(&g->mutex);
-    ReplicaStatus *own = groups_own_status_locked(g, seat->group);
+    ReplicaStatus *own = groups_own_status_locked(g, entry->group);
     if (own != NULL) {
         const bool hurries = is_urgent(own, &told);
         g->has_progressed |= own->flushed.v != told.flushed.v || own->replayed.v != told.replayed.v;
@@ -290,7 +291,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     if (g == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    g->home = g->home_seat.node = home;
+    g->home = g->home_entry.node = home;
     g->options = options;
     g->budget = g->rows.budget = budget;
     g->log = cluster_node_log(home);
@@ -300,7 +301,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     mutex_init(&g->mutex, RANK_ENGINE);
     mutex_init(&g->servers_mutex, RANK_NONE);
     mutex_init(&g->connections_mutex, RANK_TASK);
-    seat_init(&g->home_seat, g, GROUP_HOME);
+    replica_entry_init(&g->home_entry, g, GROUP_HOME);
     const Status st = prepare(g, err);
     if (st != ST_OK) {
         groups_free(g);
@@ -340,7 +341,7 @@ void groups_free(Groups *g)
     }
     supervisor_stop(g);
     status_sender_stop(g);
-    conduits_tend(g, true);
+    mux_channels_tend(g, true);
     peer_hub_free(g->hub);
     for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
         mem_free(g->budget, n->status, n->status != NULL ? sizeof *n->status : 0);
@@ -369,9 +370,9 @@ void groups_note_format(Groups *g, int format)
     }
 }
 
-Seat *groups_home_seat(Groups *g)
+ReplicaEntry *groups_home_entry(Groups *g)
 {
-    return &g->home_seat;
+    return &g->home_entry;
 }
 
 Status groups_each_replica(Groups *g, ReplicaTool *fn, void *arg, Error *err)
@@ -379,9 +380,9 @@ Status groups_each_replica(Groups *g, ReplicaTool *fn, void *arg, Error *err)
     GroupList groups;
     TRY(directories_list(g, false, err, &groups));
     for (uint32_t i = 0; i < groups.n; i++) {
-        Seat *seat = seat_new(g, groups.v[i]);
-        const Status st = seat != NULL ? fn(arg, &seat->options, err) : err_set(err, ST_OUT_OF_MEMORY, NULL);
-        seat_free(seat);
+        ReplicaEntry *entry = replica_entry_new(g, groups.v[i]);
+        const Status st = entry != NULL ? fn(arg, &entry->options, err) : err_set(err, ST_OUT_OF_MEMORY, NULL);
+        replica_entry_free(entry);
         TRY(st);
     }
     return ST_OK;

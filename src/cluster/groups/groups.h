@@ -3,7 +3,7 @@
  *
  * Key idea: *home* is the first Raft group, and all others are *further groups*. A replica of a further group is a
  * ClusterNode of its own, in groups/ID, without a manager and without a port. The node that the operator has started
- * has home's replica and owns the Groups. Each replica has an entry there, its Seat, through which it reports its state
+ * has home's replica and owns the Groups. Each replica has an entry there, its ReplicaEntry, through which it reports its state
  * and gets its ShardLinks.
  *
  *     groups_new --> the node's directory is ready --> groups_start ... groups_begin_stop --> home has stopped --> groups_free
@@ -16,7 +16,7 @@
 #include "session/replica/engine_cluster.h"
 
 typedef struct Groups Groups;
-typedef struct Seat Seat;
+typedef struct ReplicaEntry ReplicaEntry;
 
 /* ---- for home's replica ---- */
 
@@ -31,7 +31,7 @@ STATUS groups_start(Groups *g, Error *err);
 void groups_begin_stop(Groups *g, bool orderly);
 void groups_free(Groups *g); /* stops the replicas; home's has stopped */
 void groups_reload(Groups *g);
-Seat *groups_home_seat(Groups *g);
+ReplicaEntry *groups_home_entry(Groups *g);
 /* Records the node's id and the other members of home, both from `identity`. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
@@ -48,39 +48,40 @@ void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, struct S
 
 /* ---- for any replica, on its thread ---- */
 
-GroupId seat_group(const Seat *seat);
-PeerHub *seat_hub(const Seat *seat);
-uint32_t seat_tenant(const Seat *seat); /* PeersConfig.tenant */
-const ShardLinks *seat_links(const Seat *seat);
-void seat_fill_table(Seat *seat, EngineCluster *io_table);
-void seat_tell(Seat *seat, const ReplicaStatus *status);
+GroupId replica_entry_group(const ReplicaEntry *entry);
+PeerHub *replica_entry_hub(const ReplicaEntry *entry);
+uint32_t replica_entry_tenant(const ReplicaEntry *entry); /* PeersConfig.tenant */
+const ShardLinks *replica_entry_links(const ReplicaEntry *entry);
+void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table);
+void replica_entry_tell(ReplicaEntry *entry, const ReplicaStatus *status);
 /* The term in which the engine writes, from just before its promotion; 0 once it has closed. */
-void seat_set_term(Seat *seat, uint64_t term);
+void replica_entry_set_term(ReplicaEntry *entry, uint64_t term);
 /*
- * seat_open_channels starts to accept channels for a promoted engine. seat_close_channels breaks the channels and waits
- * for their threads; it is allowed without seat_open_channels.
+ * replica_entry_open_channels starts to accept channels for a promoted engine. replica_entry_close_channels breaks the channels and waits
+ * for their threads; it is allowed without replica_entry_open_channels.
  */
-void seat_open_channels(Seat *seat, Peers *peers, Engine *engine);
-void seat_close_channels(Peers *peers);
+void replica_entry_open_channels(ReplicaEntry *entry, Peers *peers, Engine *engine);
+void replica_entry_close_channels(Peers *peers);
 
 /* ---- for a replica of a further group ---- */
 
-STATUS seat_open_directory(const Seat *seat, Budget *budget, Error *err, Vfs **out_vfs);
+STATUS replica_entry_open_directory(const ReplicaEntry *entry, Budget *budget, Error *err, Vfs **out_vfs);
 /* Is the node drained, being removed, or stopping? */
-bool seat_shuns_lead(const Seat *seat);
-/* Does it refuse new clients, because its lead is to move or its group to retire? Any thread may ask, also about home's seat. */
-bool seat_is_vacating(const Seat *seat);
+bool replica_entry_shuns_lead(const ReplicaEntry *entry);
+/* Does it refuse new clients, because its lead is to move or its group to retire? Any thread may ask, also about home's replica entry. */
+bool replica_entry_is_vacating(const ReplicaEntry *entry);
 /* The format that is active in home, or an earlier one while this node does not know. */
-int seat_active_format(const Seat *seat);
+int replica_entry_active_format(const ReplicaEntry *entry);
 /* An id that no member of the group has ever had. */
-uint64_t seat_draw_id(const Seat *seat);
+uint64_t replica_entry_draw_id(const ReplicaEntry *entry);
 /*
  * Has the group's leader added `id` as a member? If so, this sets the contacts of *io_identity to the other members,
  * and returns the Raft index of the list of members.
  */
-bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index);
+bool replica_entry_is_admitted(ReplicaEntry *entry, uint64_t id, PeerIdentity *io_identity,
+                               uint64_t *out_members_index);
 /* Of EngineOptions.settings, those with which a directory is initialised without keys. */
-uint32_t seat_settings_without_keys(const Seat *seat);
+uint32_t replica_entry_settings_without_keys(const ReplicaEntry *entry);
 
 /* ---- for the manager at home's leader ---- */
 

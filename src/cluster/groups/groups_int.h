@@ -13,7 +13,7 @@
 #include "settings/settings.h"
 
 #define GROUPS_DIRECTORY "groups"
-#define CONDUITS_SERVICE "conduits"
+#define MUX_SERVICE "conduits"
 
 enum {
     NEIGHBOURS_MAX = 3 * SURVEY_MEMBERS_MAX,
@@ -45,7 +45,7 @@ typedef struct OrderQueue {
     GroupOrder at[ORDERS_MAX];
 } OrderQueue;
 
-struct Seat {
+struct ReplicaEntry {
     Groups *groups;
     GroupId group;
     ShardLinks links;
@@ -57,8 +57,8 @@ struct Seat {
     NodeOptions options;
     Log log;
     char directory[PATH_MAX];
-    struct Server *server; /* the replica's thread sets it, while the seat is not among the group servers */
-    Seat *next_server;
+    struct Server *server; /* the replica's thread sets it, while the replica entry is not among the group servers */
+    ReplicaEntry *next_server;
     _Atomic bool has_ended;
     _Atomic bool is_vacating; /* ORDER_VACATE; only the supervisor changes it */
     int64_t vacates_until_us; /* unless the order is repeated */
@@ -79,7 +79,7 @@ struct Groups {
     Peers *peers; /* for status and orders; its ids are NodeKeys */
     const char **settings;
     uint32_t n_settings; /* pairs */
-    Seat home_seat;
+    ReplicaEntry home_entry;
     OsThread *status_sender, *supervisor;
 
     _Atomic uint32_t node_id, engine_count;
@@ -90,11 +90,11 @@ struct Groups {
     _Atomic uint32_t supervisor_events, supervisor_intr;
     _Atomic uint32_t status_count; /* rises when a leader may have changed; dialers park on it */
 
-    Seat *seats[GROUPS_MAX - 1]; /* the supervisor's own; NULL = free */
+    ReplicaEntry *entries[GROUPS_MAX - 1]; /* the supervisor's own; NULL = free */
     NodeStatus *arriving;        /* the status sender's own */
 
     Mutex servers_mutex; /* guards the list; held around calls of servers, so it has no rank */
-    Seat *servers;
+    ReplicaEntry *servers;
 
     Mutex connections_mutex; /* RANK_TASK; guards the list */
     SharedConnection *connections;
@@ -126,8 +126,8 @@ struct Groups {
 
 int64_t groups_setting(const Groups *g, SettingId id); /* in bytes or microseconds */
 /* For a further group; NULL = no memory. It is in no list yet. */
-Seat *seat_new(Groups *g, GroupId group);
-void seat_free(Seat *seat);
+ReplicaEntry *replica_entry_new(Groups *g, GroupId group);
+void replica_entry_free(ReplicaEntry *entry);
 /* This node's own status of a group; NULL = it has no replica. */
 ReplicaStatus *groups_own_status_locked(Groups *g, GroupId group);
 
@@ -164,10 +164,10 @@ STATUS directory_delete(Groups *g, GroupId group, Error *err);
 
 /* ---- restored.c ---- */
 
-/* For a seat that would found its group: sets `restored_with` if `rustdb restore --group` has made its directory. */
-STATUS restored_recognize(Seat *seat, Error *err);
+/* For a replica entry that would found its group: sets `restored_with` if `rustdb restore --group` has made its directory. */
+STATUS restored_recognize(ReplicaEntry *entry, Error *err);
 /* G6. ST_OK: it may found its group now. ST_WOULD_BLOCK: that is not known yet. */
-STATUS restored_admit(Seat *seat, Error *err);
+STATUS restored_admit(ReplicaEntry *entry, Error *err);
 
 /* ---- supervisor.c ---- */
 
@@ -177,18 +177,18 @@ void supervisor_wake(Groups *g);
 
 /* ---- group_servers.c: the NodeHooks `promoted`, `reloaded` and `closing` ---- */
 
-void group_server_open(void *seat, Engine *engine, uint64_t term);
-void group_server_reload(void *seat, Engine *engine);
-void group_server_close(void *seat, Engine *engine, NodeClosing how);
-/* G7. Any thread. The count does not rise if the seat was vacating before the call, and still is. */
-uint32_t group_server_client_count(Seat *seat);
+void group_server_open(void *entry, Engine *engine, uint64_t term);
+void group_server_reload(void *entry, Engine *engine);
+void group_server_close(void *entry, Engine *engine, NodeClosing how);
+/* G7. Any thread. The count does not rise if the replica entry was vacating before the call, and still is. */
+uint32_t group_server_client_count(ReplicaEntry *entry);
 
-/* ---- conduits.c ---- */
+/* ---- mux_channels.c ---- */
 
-PeerHandler conduits_serve; /* its argument is the Seat */
-STATUS conduits_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel);
+PeerHandler mux_channels_serve; /* its argument is the ReplicaEntry */
+STATUS mux_channels_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel);
 /* Keeps the connections going that no thread waits on, and frees the broken ones. */
-void conduits_tend(Groups *g, bool closes_all);
+void mux_channels_tend(Groups *g, bool closes_all);
 
 /* ---- channel.c, steer.c, show.c ---- */
 
@@ -198,7 +198,7 @@ bool node_is_silent(void *silence); /* any thread; takes no lock */
 STATUS channel_open_stream(Ctx *cx, NodeSilence *silence, const char *address, GroupId group, const char *service,
                            PeerStream **out_stream);
 STATUS channel_accept_stream(Ctx *cx, Groups *g, PeerStream *stream, NodeSilence *out_silence);
-Status channel_dial(void *seat, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel);
+Status channel_dial(void *entry, Ctx *cx, GroupId group, int64_t timeout_us, Channel **out_channel);
 void steer_fill_links(ShardLinks *io_links);
 extern const ClusterGroupOps GROUP_OPS;
 

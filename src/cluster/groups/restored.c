@@ -26,9 +26,9 @@ static Status read_history(Ctx *cx, Groups *g, StrBuf *text, HistoryId *out_hist
                : err_set(cx->err, ST_CORRUPTED, "file \"%s\" is damaged; restore the group again", RESTORED_GROUP_FILE);
 }
 
-Status restored_recognize(Seat *seat, Error *err)
+Status restored_recognize(ReplicaEntry *entry, Error *err)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     HistoryId history = {0};
     bool is_restored = false;
     StrBuf text;
@@ -38,7 +38,7 @@ Status restored_recognize(Seat *seat, Error *err)
     strbuf_init(&text, g->budget);
     const Status st = is_restored ? read_history(&cx, g, &text, &history) : ST_OK;
     strbuf_done(&text);
-    seat->restored_with = history.v;
+    entry->restored_with = history.v;
     return st;
 }
 
@@ -59,23 +59,23 @@ static Status find_rival_locked(const Groups *g, GroupId group, Error *err)
     return n_members > 0 && n_up == n_members ? ST_OK : ST_WOULD_BLOCK;
 }
 
-Status restored_admit(Seat *seat, Error *err)
+Status restored_admit(ReplicaEntry *entry, Error *err)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     const uint64_t history = atomic_load(&g->home_history);
     Ctx cx;
-    if (history != seat->restored_with) {
+    if (history != entry->restored_with) {
         return history == 0
                    ? ST_WOULD_BLOCK
                    : err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                             "group %" PRIu32 " was restored with the --moment of another cluster", seat->group);
+                             "group %" PRIu32 " was restored with the --moment of another cluster", entry->group);
     }
     mutex_lock(&g->mutex);
-    const Status st = find_rival_locked(g, seat->group, err);
+    const Status st = find_rival_locked(g, entry->group, err);
     mutex_unlock(&g->mutex);
     TRY(st);
     ctx_init(&cx, err, g->budget, NULL);
     TRY(side_file_remove(&cx, g->vfs, RESTORED_GROUP_FILE));
-    seat->restored_with = 0;
+    entry->restored_with = 0;
     return ST_OK;
 }

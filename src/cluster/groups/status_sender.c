@@ -281,7 +281,7 @@ static void run(void *arg)
         }
         send_orders_locked(g);
         mutex_unlock(&g->mutex);
-        conduits_tend(g, false);
+        mux_channels_tend(g, false);
         peers_poll(g->peers, is_active ? due_us - now_us : -1, &receiver);
     }
 }

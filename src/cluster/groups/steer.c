@@ -131,39 +131,39 @@ const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSur
 
 /* ---- ShardLinks ---- */
 
-static Groups *lock_groups(void *seat)
+static Groups *lock_groups(void *entry)
 {
-    Groups *g = ((Seat *)seat)->groups;
+    Groups *g = ((ReplicaEntry *)entry)->groups;
     mutex_lock(&g->mutex);
     return g;
 }
 
-static void nodes(void *seat, ShardNodes *out_nodes)
+static void nodes(void *entry, ShardNodes *out_nodes)
 {
-    Groups *g = lock_groups(seat);
+    Groups *g = lock_groups(entry);
     *out_nodes = g->judged_changes == g->changes ? g->nodes : (ShardNodes){.n = g->nodes.n};
     mutex_unlock(&g->mutex);
 }
 
-static bool is_replicated(void *seat, GroupId group)
+static bool is_replicated(void *entry, GroupId group)
 {
-    Groups *g = lock_groups(seat);
+    Groups *g = lock_groups(entry);
     const bool is = group_list_has(&g->replicated, group);
     mutex_unlock(&g->mutex);
     return is;
 }
 
-static bool is_settled(void *seat)
+static bool is_settled(void *entry)
 {
-    Groups *g = lock_groups(seat);
+    Groups *g = lock_groups(entry);
     const bool is = g->is_settled && g->judged_changes == g->changes;
     mutex_unlock(&g->mutex);
     return is;
 }
 
-static void groups_changed(void *seat)
+static void groups_changed(void *entry)
 {
-    groups_note_change(((Seat *)seat)->groups);
+    groups_note_change(((ReplicaEntry *)entry)->groups);
 }
 
 void steer_fill_links(ShardLinks *io_links)

@@ -25,12 +25,12 @@ void supervisor_wake(Groups *g)
     os_unpark(&g->supervisor_events, 1);
 }
 
-/* ---- seats ---- */
+/* ---- replica entries ---- */
 
-/* The place of the group's seat; for group 0 a free place. NULL = none. */
-static Seat **place_of(Groups *g, GroupId group)
+/* The place of the group's replica entry; for group 0 a free place. NULL = none. */
+static ReplicaEntry **place_of(Groups *g, GroupId group)
 {
-    for (Seat **at = g->seats; at < g->seats + ARRAY_LEN(g->seats); at++) {
+    for (ReplicaEntry **at = g->entries; at < g->entries + ARRAY_LEN(g->entries); at++) {
         if ((*at != NULL ? (*at)->group : 0) == group) {
             return at;
         }
@@ -38,13 +38,13 @@ static Seat **place_of(Groups *g, GroupId group)
     return NULL;
 }
 
-static Status add_seat(Groups *g, GroupId group, bool founds, Error *err)
+static Status add_entry(Groups *g, GroupId group, bool founds, Error *err)
 {
-    Seat **place = place_of(g, 0);
+    ReplicaEntry **place = place_of(g, 0);
     if (place == NULL) {
         return err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "a node can have at most %d replicas", GROUPS_MAX);
     }
-    *place = seat_new(g, group);
+    *place = replica_entry_new(g, group);
     if (*place == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
@@ -59,85 +59,85 @@ static Status add_seat(Groups *g, GroupId group, bool founds, Error *err)
     return ST_OK;
 }
 
-static void remove_seat(Groups *g, Seat *seat)
+static void remove_entry(Groups *g, ReplicaEntry *entry)
 {
     mutex_lock(&g->mutex);
     NodeStatus *own = g->neighbours[0].status;
-    ReplicaStatus *status = groups_own_status_locked(g, seat->group);
+    ReplicaStatus *status = groups_own_status_locked(g, entry->group);
     *status = own->at[--own->count];
     status_sender_hurry_locked(g);
     mutex_unlock(&g->mutex);
     atomic_fetch_sub(&g->engine_count, 1);
-    *place_of(g, seat->group) = NULL;
-    seat_free(seat);
+    *place_of(g, entry->group) = NULL;
+    replica_entry_free(entry);
 }
 
-static ReplicaStatus own_status(const Seat *seat)
+static ReplicaStatus own_status(const ReplicaEntry *entry)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     mutex_lock(&g->mutex);
-    const ReplicaStatus status = *groups_own_status_locked(g, seat->group);
+    const ReplicaStatus status = *groups_own_status_locked(g, entry->group);
     mutex_unlock(&g->mutex);
     return status;
 }
 
 /* ---- replicas ---- */
 
-static void put_off(Seat *seat, const Error *err, const char *doing)
+static void put_off(ReplicaEntry *entry, const Error *err, const char *doing)
 {
-    log_error(seat->options.engine.log, LOG_ERROR, err, doing);
-    seat->pause_us = seat->pause_us == 0 ? RESTART_US : 2 * seat->pause_us;
-    seat->pause_us = seat->pause_us < RESTART_US_MAX ? seat->pause_us : RESTART_US_MAX;
-    seat->start_us = os_monotonic_us() + seat->pause_us;
+    log_error(entry->options.engine.log, LOG_ERROR, err, doing);
+    entry->pause_us = entry->pause_us == 0 ? RESTART_US : 2 * entry->pause_us;
+    entry->pause_us = entry->pause_us < RESTART_US_MAX ? entry->pause_us : RESTART_US_MAX;
+    entry->start_us = os_monotonic_us() + entry->pause_us;
 }
 
-static void start_replica(Seat *seat)
+static void start_replica(ReplicaEntry *entry)
 {
     Error err;
     err_clear(&err);
-    atomic_store(&seat->has_ended, false);
-    Status st = seat->restored_with != 0 ? restored_admit(seat, &err) : ST_OK;
+    atomic_store(&entry->has_ended, false);
+    Status st = entry->restored_with != 0 ? restored_admit(entry, &err) : ST_OK;
     if (st == ST_WOULD_BLOCK) {
         return;
     }
-    st = st == ST_OK ? cluster_node_start(&seat->options, &err, &seat->node) : st;
+    st = st == ST_OK ? cluster_node_start(&entry->options, &err, &entry->node) : st;
     if (st != ST_OK) {
-        put_off(seat, &err, "starting the replica");
+        put_off(entry, &err, "starting the replica");
     }
     if (status_is_damage(st)) {
-        seat_tell(seat, &(ReplicaStatus){.phase = NODE_ENDED, .flags = NODE_IS_DAMAGED});
+        replica_entry_tell(entry, &(ReplicaStatus){.phase = NODE_ENDED, .flags = NODE_IS_DAMAGED});
     }
 }
 
-static Status stop_replica(Seat *seat, bool orderly, Error *err)
+static Status stop_replica(ReplicaEntry *entry, bool orderly, Error *err)
 {
-    const Status st = seat->node != NULL ? cluster_node_stop(seat->node, orderly, err) : ST_OK;
-    seat->node = NULL;
+    const Status st = entry->node != NULL ? cluster_node_stop(entry->node, orderly, err) : ST_OK;
+    entry->node = NULL;
     return st;
 }
 
-static void delete_replica(Seat *seat, const char *why)
+static void delete_replica(ReplicaEntry *entry, const char *why)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     Error err;
-    (void)!stop_replica(seat, false, NULL); /* Why it may have ended no longer matters. */
+    (void)!stop_replica(entry, false, NULL); /* Why it may have ended no longer matters. */
     err_clear(&err);
-    if (directory_delete(g, seat->group, &err) != ST_OK) {
-        put_off(seat, &err, "deleting the replica");
+    if (directory_delete(g, entry->group, &err) != ST_OK) {
+        put_off(entry, &err, "deleting the replica");
         return;
     }
-    log_line(seat->options.engine.log, LOG_NOTICE, "deleted the replica: %s", why);
-    remove_seat(g, seat);
+    log_line(entry->options.engine.log, LOG_NOTICE, "deleted the replica: %s", why);
+    remove_entry(g, entry);
 }
 
-static void tend_ended(Seat *seat)
+static void tend_ended(ReplicaEntry *entry)
 {
     Error err;
     err_clear(&err);
-    if (cluster_node_is_removed(seat->node)) {
-        delete_replica(seat, "it has been removed from the group");
-    } else if (stop_replica(seat, false, &err) != ST_OK) {
-        put_off(seat, &err, "running the replica");
+    if (cluster_node_is_removed(entry->node)) {
+        delete_replica(entry, "it has been removed from the group");
+    } else if (stop_replica(entry, false, &err) != ST_OK) {
+        put_off(entry, &err, "running the replica");
     }
 }
 
@@ -154,12 +154,12 @@ static Status make_key(void *arg, Ctx *cx, Engine *engine)
     return ST_OK;
 }
 
-static void note_outcome(Seat *seat, Status st, const Error *err, const char *doing, int64_t retry_us)
+static void note_outcome(ReplicaEntry *entry, Status st, const Error *err, const char *doing, int64_t retry_us)
 {
-    if (st != ST_OK && atomic_load(&seat->groups->supervisor_intr) == 0) {
+    if (st != ST_OK && atomic_load(&entry->groups->supervisor_intr) == 0) {
         const bool is_refused = st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE && retry_us == RETRY_US;
-        log_error(seat->options.engine.log, is_refused ? LOG_DEBUG : LOG_WARNING, err, doing);
-        seat->quiet_until_us = os_monotonic_us() + retry_us;
+        log_error(entry->options.engine.log, is_refused ? LOG_DEBUG : LOG_WARNING, err, doing);
+        entry->quiet_until_us = os_monotonic_us() + retry_us;
     }
 }
 
@@ -171,26 +171,26 @@ static void supervisor_context(Groups *g, Error *err, Ctx *out_cx)
 }
 
 /* G5. Ids of keys only rise, so a group has followed each change in home when it has reached home's id. No clock is needed. */
-static void follow_home_key(Seat *seat)
+static void follow_home_key(ReplicaEntry *entry)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     mutex_lock(&g->mutex);
-    const ReplicaStatus *own = groups_own_status_locked(g, seat->group);
+    const ReplicaStatus *own = groups_own_status_locked(g, entry->group);
     ReplicaStatus home = *groups_home_key_locked(g);
     const bool is_due = own->leads && own->key_id < home.key_id;
     mutex_unlock(&g->mutex);
     const bool is_known = home.cipher == SEAL_AES_256_GCM || home.cipher == SEAL_CHACHA20_POLY1305;
-    if (is_due && is_known && os_monotonic_us() >= seat->quiet_until_us) {
+    if (is_due && is_known && os_monotonic_us() >= entry->quiet_until_us) {
         Error err;
         Ctx cx;
         supervisor_context(g, &err, &cx);
-        note_outcome(seat, cluster_node_as_leader(&cx, seat->node, make_key, &home), &err, "making a data key",
+        note_outcome(entry, cluster_node_as_leader(&cx, entry->node, make_key, &home), &err, "making a data key",
                      HAND_OVER_RETRY_US);
     }
 }
 
 typedef struct Change {
-    Seat *seat;
+    ReplicaEntry *entry;
     const GroupOrder *order;
 } Change;
 
@@ -198,7 +198,7 @@ static Status change_members(void *arg, Ctx *cx, Engine *engine)
 {
     const Change *c = arg;
     const GroupOrder *order = c->order;
-    RaftGroup *group = cluster_node_group(c->seat->node);
+    RaftGroup *group = cluster_node_group(c->entry->node);
     const RaftChangeKind kind = order->kind == ORDER_ADD       ? RAFT_ADD_LEARNER
                                 : order->kind == ORDER_PROMOTE ? RAFT_PROMOTE
                                                                : RAFT_REMOVE;
@@ -210,54 +210,54 @@ static Status change_members(void *arg, Ctx *cx, Engine *engine)
 }
 
 /* Returns whether the last client has left. No other comes before end_vacating (G7). */
-static bool vacate(Seat *seat)
+static bool vacate(ReplicaEntry *entry)
 {
-    seat->vacates_until_us = os_monotonic_us() + VACATE_US;
-    atomic_store(&seat->is_vacating, true);
-    const uint32_t count = group_server_client_count(seat);
-    if (count > 0 && !seat->awaits_clients) {
-        log_line(seat->options.engine.log, LOG_NOTICE,
+    entry->vacates_until_us = os_monotonic_us() + VACATE_US;
+    atomic_store(&entry->is_vacating, true);
+    const uint32_t count = group_server_client_count(entry);
+    if (count > 0 && !entry->awaits_clients) {
+        log_line(entry->options.engine.log, LOG_NOTICE,
                  "a move waits for the group's sessions to end (%" PRIu32 " now), and new ones go to other groups; "
                  "cluster_keep_sessions = off at home's leader ends them",
                  count);
     }
-    seat->awaits_clients = count > 0;
+    entry->awaits_clients = count > 0;
     return count == 0;
 }
 
-static void end_vacating(Seat *seat)
+static void end_vacating(ReplicaEntry *entry)
 {
-    const bool leads = atomic_load(&seat->term) != 0;
-    if (seat_is_vacating(seat) && (!leads || os_monotonic_us() >= seat->vacates_until_us)) {
-        if (leads && seat->awaits_clients) {
-            log_line(seat->options.engine.log, LOG_NOTICE, "no move waits for the group's sessions any more");
+    const bool leads = atomic_load(&entry->term) != 0;
+    if (replica_entry_is_vacating(entry) && (!leads || os_monotonic_us() >= entry->vacates_until_us)) {
+        if (leads && entry->awaits_clients) {
+            log_line(entry->options.engine.log, LOG_NOTICE, "no move waits for the group's sessions any more");
         }
-        seat->awaits_clients = false;
-        atomic_store(&seat->is_vacating, false);
+        entry->awaits_clients = false;
+        atomic_store(&entry->is_vacating, false);
     }
 }
 
-static void obey_as_leader(Seat *seat, const GroupOrder *order)
+static void obey_as_leader(ReplicaEntry *entry, const GroupOrder *order)
 {
     Error err;
     Ctx cx;
-    supervisor_context(seat->groups, &err, &cx);
-    if (seat->node == NULL || cluster_node_phase(seat->node) != NODE_LEADING ||
-        (order->kind >= ORDER_HAND_OVER && atomic_load(&seat->term) != order->as_of)) {
+    supervisor_context(entry->groups, &err, &cx);
+    if (entry->node == NULL || cluster_node_phase(entry->node) != NODE_LEADING ||
+        (order->kind >= ORDER_HAND_OVER && atomic_load(&entry->term) != order->as_of)) {
         return;
     }
-    if ((order->kind == ORDER_VACATE && !vacate(seat)) || os_monotonic_us() < seat->quiet_until_us) {
+    if ((order->kind == ORDER_VACATE && !vacate(entry)) || os_monotonic_us() < entry->quiet_until_us) {
         return;
     }
     if (order->kind < ORDER_HAND_OVER) {
-        Change change = {seat, order};
-        note_outcome(seat, cluster_node_as_leader(&cx, seat->node, change_members, &change), &err,
+        Change change = {entry, order};
+        note_outcome(entry, cluster_node_as_leader(&cx, entry->node, change_members, &change), &err,
                      "changing the members", RETRY_US);
     } else {
         /* Unless the operator drains or removes this node, the order only serves to spread the leads evenly. */
-        const SwitchoverKind kind = seat_shuns_lead(seat) ? SWITCHOVER_PLANNED : SWITCHOVER_OPTIONAL;
-        const Status st = cluster_node_switchover(&cx, seat->node, order->replica, kind);
-        note_outcome(seat, st, &err, "handing the lead over",
+        const SwitchoverKind kind = replica_entry_shuns_lead(entry) ? SWITCHOVER_PLANNED : SWITCHOVER_OPTIONAL;
+        const Status st = cluster_node_switchover(&cx, entry->node, order->replica, kind);
+        note_outcome(entry, st, &err, "handing the lead over",
                      st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE ? RETRY_US : HAND_OVER_RETRY_US);
     }
 }
@@ -269,7 +269,7 @@ static void make_replica(Groups *g, const GroupOrder *order)
     Error err;
     err_clear(&err);
     Status st = directory_make(g, order->group, &err);
-    st = st == ST_OK ? add_seat(g, order->group, order->kind == ORDER_FOUND, &err) : st;
+    st = st == ST_OK ? add_entry(g, order->group, order->kind == ORDER_FOUND, &err) : st;
     if (st != ST_OK) {
         log_error(g->log, LOG_ERROR, &err, "making a replica of a group");
         os_sleep_us(RETRY_US);
@@ -277,16 +277,16 @@ static void make_replica(Groups *g, const GroupOrder *order)
 }
 
 /* G3, with what the replica knows by now. */
-static bool is_still_stray(const Seat *seat, const GroupOrder *order)
+static bool is_still_stray(const ReplicaEntry *entry, const GroupOrder *order)
 {
-    const ReplicaStatus own = own_status(seat);
+    const ReplicaStatus own = own_status(entry);
     return own.id == order->replica && own.members_index < order->as_of + (own.is_new || own.id == 0) &&
            (own.id != 0 || own.phase == NODE_ENDED);
 }
 
 static void obey(Groups *g, const GroupOrder *order)
 {
-    Seat *const *place = place_of(g, order->group);
+    ReplicaEntry *const *place = place_of(g, order->group);
     if (place == NULL) {
         if (order->kind == ORDER_FOUND || order->kind == ORDER_JOIN) {
             make_replica(g, order);
@@ -315,44 +315,44 @@ static bool next_order(Groups *g, GroupOrder *out_order)
 
 /* ---- the thread ---- */
 
-static void tend(Seat *seat, bool reloads)
+static void tend(ReplicaEntry *entry, bool reloads)
 {
-    Groups *g = seat->groups;
+    Groups *g = entry->groups;
     if (g->log != NULL) {
-        atomic_store(&seat->log.min_level, atomic_load(&g->log->min_level));
+        atomic_store(&entry->log.min_level, atomic_load(&g->log->min_level));
     }
-    if (seat->node == NULL) {
-        if (reloads || os_monotonic_us() >= seat->start_us) {
-            start_replica(seat);
+    if (entry->node == NULL) {
+        if (reloads || os_monotonic_us() >= entry->start_us) {
+            start_replica(entry);
         }
-    } else if (atomic_load(&seat->has_ended)) {
-        tend_ended(seat);
+    } else if (atomic_load(&entry->has_ended)) {
+        tend_ended(entry);
     } else if (reloads) {
-        cluster_node_reload(seat->node);
+        cluster_node_reload(entry->node);
     } else {
-        follow_home_key(seat);
+        follow_home_key(entry);
     }
 }
 
 static void stop_all(Groups *g)
 {
     const bool orderly = atomic_load(&g->is_orderly);
-    for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
-        if (g->seats[i] != NULL && g->seats[i]->node != NULL) {
-            cluster_node_begin_stop(g->seats[i]->node, orderly);
+    for (size_t i = 0; i < ARRAY_LEN(g->entries); i++) {
+        if (g->entries[i] != NULL && g->entries[i]->node != NULL) {
+            cluster_node_begin_stop(g->entries[i]->node, orderly);
         }
     }
-    for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
-        if (g->seats[i] != NULL) {
-            (void)!stop_replica(g->seats[i], orderly, NULL); /* The next start meets the same failure, and logs it. */
+    for (size_t i = 0; i < ARRAY_LEN(g->entries); i++) {
+        if (g->entries[i] != NULL) {
+            (void)!stop_replica(g->entries[i], orderly, NULL); /* The next start meets the same failure, and logs it. */
         }
     }
 }
 
 static int64_t pause_us(const Groups *g)
 {
-    for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
-        if (g->seats[i] != NULL && g->seats[i]->node == NULL) {
+    for (size_t i = 0; i < ARRAY_LEN(g->entries); i++) {
+        if (g->entries[i] != NULL && g->entries[i]->node == NULL) {
             return LOOK_EVERY_US;
         }
     }
@@ -370,12 +370,12 @@ static void run(void *arg)
         if (has_order) {
             obey(g, &order);
         }
-        for (size_t i = 0; i < ARRAY_LEN(g->seats) && !atomic_load(&g->is_stopping); i++) {
-            if (g->seats[i] != NULL) {
-                tend(g->seats[i], reloads);
+        for (size_t i = 0; i < ARRAY_LEN(g->entries) && !atomic_load(&g->is_stopping); i++) {
+            if (g->entries[i] != NULL) {
+                tend(g->entries[i], reloads);
             }
-            if (g->seats[i] != NULL && !has_order) { /* Its next order may wait behind a long one. */
-                end_vacating(g->seats[i]);
+            if (g->entries[i] != NULL && !has_order) { /* Its next order may wait behind a long one. */
+                end_vacating(g->entries[i]);
             }
         }
         if (!has_order) {
@@ -392,13 +392,13 @@ Status supervisor_start(Groups *g, Error *err)
     for (uint32_t i = 0; i < groups.n; i++) {
         bool founds = false;
         TRY(directory_founds(g, groups.v[i], err, &founds));
-        TRY(add_seat(g, groups.v[i], founds, err));
+        TRY(add_entry(g, groups.v[i], founds, err));
         TRY(founds ? restored_recognize(*place_of(g, groups.v[i]), err) : ST_OK);
     }
     return os_thread_start("groups", run, g, err, &g->supervisor);
 }
 
-/* The seats go, but the status stays: a node that stops still has its replicas. */
+/* The replica entries go, but the status stays: a node that stops still has its replicas. */
 void supervisor_stop(Groups *g)
 {
     if (g->supervisor != NULL) {
@@ -406,8 +406,8 @@ void supervisor_stop(Groups *g)
         supervisor_wake(g);
         os_thread_join(g->supervisor);
     }
-    for (size_t i = 0; i < ARRAY_LEN(g->seats); i++) {
-        seat_free(g->seats[i]);
-        g->seats[i] = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(g->entries); i++) {
+        replica_entry_free(g->entries[i]);
+        g->entries[i] = NULL;
     }
 }

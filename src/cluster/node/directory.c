@@ -207,7 +207,7 @@ static Status stop_cleanly(ClusterNode *node, Error *err)
     options.vfs = node->vfs;
     TRY(node_is_further(node) ? vfs_exists(node->vfs, KEYRING_FILE, err, &has_keyring) : ST_OK);
     if (node_is_further(node) && !has_keyring) {
-        options.n_settings = seat_settings_without_keys(node->seat);
+        options.n_settings = replica_entry_settings_without_keys(node->entry);
     }
     TRY(engine_open(&options, err, &engine));
     engine_close(engine, true);
@@ -248,7 +248,7 @@ static Status found(Ctx *cx, ClusterNode *node)
 
 static Status found_further(Ctx *cx, ClusterNode *node)
 {
-    node->identity = (PeerIdentity){.node = seat_draw_id(node->seat)};
+    node->identity = (PeerIdentity){.node = replica_entry_draw_id(node->entry)};
     TRY(convert(cx, node));
     log_line(node->log, LOG_NOTICE, "founded the group in directory \"%s\"", vfs_root(node->vfs));
     return ST_OK;

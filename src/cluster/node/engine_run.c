@@ -95,7 +95,7 @@ static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
     options.entry_log = node->entry_log;
     options.recover_to = recover_to;
     options.cluster = &node->table;
-    options.links = node->seat != NULL ? seat_links(node->seat) : options.links;
+    options.links = node->entry != NULL ? replica_entry_links(node->entry) : options.links;
     node_fill_table(node);
     node->watch.refused_for_space = node->watch.audit_failures = 0;
     TRY(node_is_further(node) ? ST_OK : manager_new(node, &node->table, err, &node->manager));
@@ -139,7 +139,7 @@ static void close_engine(EngineRun *t, NodeClosing how)
         hooks->closing(hooks->arg, engine, how);
     }
     node_stop_upgrading(node);
-    seat_close_channels(node->peers);
+    replica_entry_close_channels(node->peers);
     manager_stop(node->manager);
     if (node->router != NULL) {
         router_stop(node->router);
@@ -150,8 +150,8 @@ static void close_engine(EngineRun *t, NodeClosing how)
         node_watch_store(node);
         engine_close(engine, how == NODE_CLOSING_STOP && engine_state(engine, NULL) == ST_OK);
     }
-    if (node->seat != NULL) {
-        seat_set_term(node->seat, 0);
+    if (node->entry != NULL) {
+        replica_entry_set_term(node->entry, 0);
     }
     manager_free(node->manager);
     router_free(node->router);
@@ -193,8 +193,8 @@ static Status promote(EngineRun *t, const RaftState *state, Error *err)
     }
     t->term = state->term;
     t->depositions = state->depositions;
-    if (node->seat != NULL) {
-        seat_set_term(node->seat, t->term);
+    if (node->entry != NULL) {
+        replica_entry_set_term(node->entry, t->term);
     }
     return engine_promote(node->engine, state->committed, err);
 }
@@ -259,8 +259,8 @@ static NodeStep lead(EngineRun *t)
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
     const int64_t begin_us = os_monotonic_us();
-    if (node->seat != NULL) {
-        seat_open_channels(node->seat, node->peers, node->engine);
+    if (node->entry != NULL) {
+        replica_entry_open_channels(node->entry, node->peers, node->engine);
     }
     node_set_phase(node, NODE_LEADING);
     log_line(node->log, LOG_NOTICE, "leading in term %" PRIu64, t->term);

@@ -170,7 +170,7 @@ static int format_to_store(ClusterNode *node, const Census *census, bool leads)
     const int active = engine_active_format(node->engine);
     const int known = census->highest > active ? census->highest : active;
     if (node_is_further(node)) {
-        return seat_active_format(node->seat) > known ? seat_active_format(node->seat) : known;
+        return replica_entry_active_format(node->entry) > known ? replica_entry_active_format(node->entry) : known;
     }
     if (leads && known < CATALOG_FORMAT && census->obstacle != 0) {
         name_obstacle(node, census);

@@ -1,5 +1,5 @@
 /*
- * cluster/node/further.c: what a replica tells its seat (cluster/groups), and how the replica of a further group gets its id.
+ * cluster/node/further.c: what a replica tells its replica entry (cluster/groups), and how the replica of a further group gets its id.
  */
 #include <inttypes.h>
 
@@ -9,10 +9,10 @@
 /* An id may have been added and removed while this node heard nothing, and is then refused for ever. */
 enum { DRAW_AGAIN_US = 10 * 1000 * 1000, LOOK_EVERY_US = 20 * 1000 };
 
-void node_tell_seat(ClusterNode *node, const RaftStatus *status)
+void node_tell_entry(ClusterNode *node, const RaftStatus *status)
 {
     ReplicaStatus *own = &node->status;
-    if (node->seat == NULL) {
+    if (node->entry == NULL) {
         return;
     }
     if (own->id != cluster_node_id(node)) {
@@ -41,19 +41,19 @@ void node_tell_seat(ClusterNode *node, const RaftStatus *status)
             own->members[i] = (StatusMember){m->id, key, m->voter, m->id == own->id || status->at[i].caught_up};
         }
     }
-    seat_tell(node->seat, own);
+    replica_entry_tell(node->entry, own);
 }
 
 bool cluster_node_is_vacating(const ClusterNode *node)
 {
-    return node->seat != NULL && seat_is_vacating(node->seat);
+    return node->entry != NULL && replica_entry_is_vacating(node->entry);
 }
 
 void node_fill_table(ClusterNode *node)
 {
     node->table = (EngineCluster){.node_id = cluster_node_id(node)};
-    if (node->seat != NULL) {
-        seat_fill_table(node->seat, &node->table);
+    if (node->entry != NULL) {
+        replica_entry_fill_table(node->entry, &node->table);
     }
 }
 
@@ -67,14 +67,15 @@ Status node_await_admission(Ctx *cx, ClusterNode *node)
 {
     PeerIdentity next = {0};
     uint64_t members_index = 0;
-    for (int64_t draw_us = 0; next.node == 0 || !seat_is_admitted(node->seat, next.node, &next, &members_index);) {
+    for (int64_t draw_us = 0;
+         next.node == 0 || !replica_entry_is_admitted(node->entry, next.node, &next, &members_index);) {
         const uint32_t seen = atomic_load(&node->events);
         TRY(ctx_poll(cx));
         if (os_monotonic_us() >= draw_us) {
             draw_us = os_monotonic_us() + DRAW_AGAIN_US;
-            next.node = seat_draw_id(node->seat);
+            next.node = replica_entry_draw_id(node->entry);
             atomic_store(&node->id, next.node);
-            node_tell_seat(node, NULL);
+            node_tell_entry(node, NULL);
         }
         os_park(&node->events, seen, LOOK_EVERY_US);
     }

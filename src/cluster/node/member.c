@@ -205,8 +205,8 @@ Status node_open_peers(ClusterNode *node, Error *err)
                                 .host = node->options.host,
                                 .on_removed = on_removed,
                                 .arg = node,
-                                .hub = node->seat != NULL ? seat_hub(node->seat) : NULL,
-                                .tenant = node->seat != NULL ? seat_tenant(node->seat) : 0};
+                                .hub = node->entry != NULL ? replica_entry_hub(node->entry) : NULL,
+                                .tenant = node->entry != NULL ? replica_entry_tenant(node->entry) : 0};
     return peers_open(&config, err, &node->peers);
 }
 

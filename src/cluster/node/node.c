@@ -56,7 +56,7 @@ void node_set_phase(ClusterNode *node, NodePhase phase)
     if (node->group != NULL) {
         node_report(node);
     } else {
-        node_tell_seat(node, NULL);
+        node_tell_entry(node, NULL);
     }
 }
 
@@ -158,7 +158,7 @@ static Status open_directory(ClusterNode *node, Error *err)
     const EngineOptions *o = &node->options.engine;
     EngineBasics basics = {0};
     node->vfs = o->vfs;
-    TRY(node_is_further(node) ? seat_open_directory(node->seat, &node->budget, err, &node->vfs) : ST_OK);
+    TRY(node_is_further(node) ? replica_entry_open_directory(node->entry, &node->budget, err, &node->vfs) : ST_OK);
     TRY(node->vfs != NULL ? ST_OK : vfs_open_data_dir(&node->budget, o->dir, !o->must_exist, err, &node->vfs));
     node->identity_file = (IdentityFile){.vfs = node->vfs, .budget = &node->budget};
     TRY(engine_basics_read(node_settings_vfs(node), o, &node->budget, err, &basics));
@@ -180,7 +180,7 @@ static ClusterNode *node_new(const NodeOptions *options)
         mutex_init(&node->mutex, RANK_LEAF);
         cond_init(&node->switched);
         err_clear(&node->failure);
-        node->seat = options->seat;
+        node->entry = options->entry;
         node->format.stored = CATALOG_FORMAT_OLDEST_ACTIVE;
         node_fill_table(node);
         if (node_is_further(node)) {
@@ -210,7 +210,7 @@ static Status prepare(ClusterNode *node, Error *err)
     node_context(node, err, &cx);
     TRY(open_directory(node, err));
     TRY(make_groups(node, err));
-    node->seat = node->groups != NULL ? groups_home_seat(node->groups) : node->seat;
+    node->entry = node->groups != NULL ? groups_home_entry(node->groups) : node->entry;
     TRY(node_prepare_directory(&cx, node));
     TRY(node_read_format(node, err));
     TRY(founder_resume(node, err));

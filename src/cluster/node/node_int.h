@@ -71,7 +71,7 @@ struct ClusterNode {
     ServerSettings *settings;
     OsThread *thread;
     Groups *groups; /* NULL for a further group */
-    Seat *seat;     /* in its own Groups, or in those of the node that it is a part of */
+    ReplicaEntry *entry; /* in its own Groups, or in those of the node that it is a part of */
     ReplicaStatus status;
 
     _Atomic uint32_t events; /* rises when the thread should look around */
@@ -113,7 +113,7 @@ struct ClusterNode {
 
 static inline bool node_is_further(const ClusterNode *node)
 {
-    return node->options.seat != NULL;
+    return node->options.entry != NULL;
 }
 
 /* ---- node.c ---- */
@@ -190,7 +190,7 @@ NodeStep node_run_engine(ClusterNode *node);
 
 /* ---- further.c ---- */
 
-void node_tell_seat(ClusterNode *node, const RaftStatus *status); /* NULL while Raft does not run */
+void node_tell_entry(ClusterNode *node, const RaftStatus *status); /* NULL while Raft does not run */
 void node_fill_table(ClusterNode *node);                          /* all but the manager's and the router's part */
 Vfs *node_settings_vfs(const ClusterNode *node);
 /* For a further group: draws an id, waits until the group has added it, and stores it in the identity. */

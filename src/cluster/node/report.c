@@ -159,7 +159,7 @@ static void measure_load(ClusterNode *node, int64_t now_us)
 
 static uint32_t own_flags(ClusterNode *node, const RaftState *state, int64_t now_us)
 {
-    const bool is_draining = node_is_further(node) ? seat_shuns_lead(node->seat)
+    const bool is_draining = node_is_further(node) ? replica_entry_shuns_lead(node->entry)
                                                    : node->manager != NULL && manager_is_draining(node->manager);
     uint32_t flags = 0;
     if (state->condition == RAFT_STALLED || now_us < node->watch.cannot_write_until_us) {
@@ -225,5 +225,5 @@ void node_report(ClusterNode *node)
                                        node->format.stored >= feature_format(FEATURE_LEASES));
     raft_allow_rest(node->group, node->format.stored >= feature_format(FEATURE_IDLE_GROUPS));
     w->published_us = now_us;
-    node_tell_seat(node, &status);
+    node_tell_entry(node, &status);
 }

@@ -44,7 +44,7 @@ static Status name_group(Status st, const NodeOptions *options, Error *err)
         Error cause;
         err_copy(&cause, err);
         err_clear(err);
-        st = err_set(err, st, "group %" PRIu32 ": %s", seat_group(options->seat),
+        st = err_set(err, st, "group %" PRIu32 ": %s", replica_entry_group(options->entry),
                      cause.message != NULL ? cause.message : status_text(st));
         if (cause.hint != NULL) {
             err_hint(err, "%s", cause.hint);
@@ -96,7 +96,7 @@ static Status check_further(Ctx *cx, ClusterNode *node, void *check)
 static Status check_replica(void *arg, const NodeOptions *options, Error *err)
 {
     StoreCheck *all = arg;
-    GroupCheck named = {all, seat_group(options->seat)};
+    GroupCheck named = {all, replica_entry_group(options->entry)};
     StoreCheck own = {.report = report_of_group, .arg = &named};
     const Status st = node_run_tool(options, check_further, &own, err);
     all->pages += own.pages;
@@ -124,7 +124,7 @@ static Status force_further(Ctx *cx, ClusterNode *node, void *forced)
     TRY(vfs_exists(node->vfs, "rustdb.copy", cx->err, &has_copy));
     if (has_data || has_copy) {
         TRY(node_force(cx, node));
-        group_list_add(forced, seat_group(node->seat));
+        group_list_add(forced, replica_entry_group(node->entry));
     }
     return ST_OK;
 }

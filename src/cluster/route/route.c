@@ -93,7 +93,7 @@ static Status open_to_group(Ctx *cx, const Router *r, ClusterTarget target, int6
     if (member == NULL) {
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "the leader of group %u has left the cluster", target.group);
     }
-    return peer_hub_open_stream(cx, seat_hub(groups_home_seat(cluster_node_groups(r->node))), member->address,
+    return peer_hub_open_stream(cx, replica_entry_hub(groups_home_entry(cluster_node_groups(r->node))), member->address,
                                 target.group, RELAY_SERVICE, timeout_us, out_stream);
 }
 

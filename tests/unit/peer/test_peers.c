@@ -622,7 +622,7 @@ static void test_the_identity_file(void **state)
     budget_done(&budget);
 }
 
-/* ---- conduits ---- */
+/* ---- mux streams ---- */
 
 enum { FLOOD_PIECES = 4, TALKERS = 6 };
 
@@ -648,20 +648,20 @@ static bool reaches(Shared *s, const _Atomic unsigned *counter, unsigned count)
 }
 
 /* An echo. "wait" is answered once it is released, "flood" after more than the credit, and "close" never. */
-static bool serve_conduit(void *arg, Ctx *cx, Conduit *c, void *state)
+static bool serve_stream(void *arg, Ctx *cx, MuxStream *c, void *state)
 {
     Shared *s = arg;
     Str piece = STR_LIT("");
     ASSERT(++*(int *)state == 1); /* M4 */
-    bool stays = conduit_receive(cx, c, &piece) == ST_OK && !str_eq(piece, STR_LIT("close"));
+    bool stays = mux_stream_receive(cx, c, &piece) == ST_OK && !str_eq(piece, STR_LIT("close"));
     atomic_fetch_add(&s->waiting, str_eq(piece, STR_LIT("wait")));
     while (str_eq(piece, STR_LIT("wait")) && !atomic_load(&s->is_released) && ctx_poll(cx) == ST_OK) {
         os_sleep_us(10 * 1000);
     }
     for (int i = 0; stays && str_eq(piece, STR_LIT("flood")) && i < FLOOD_PIECES; i++) {
-        stays = conduit_send(cx, c, &(Str){FILLING, sizeof FILLING}, 1) == ST_OK;
+        stays = mux_stream_send(cx, c, &(Str){FILLING, sizeof FILLING}, 1) == ST_OK;
     }
-    stays = stays && conduit_send(cx, c, &piece, 1) == ST_OK;
+    stays = stays && mux_stream_send(cx, c, &piece, 1) == ST_OK;
     atomic_fetch_add(stays ? &s->answered : &s->ended, 1);
     --*(int *)state;
     return stays;
@@ -672,54 +672,54 @@ static bool accepts(void *shared)
     return !atomic_load(&((Shared *)shared)->refuses);
 }
 
-static Status serve_conduits(void *arg, Ctx *cx, PeerStream *stream)
+static Status serve_streams(void *arg, Ctx *cx, PeerStream *stream)
 {
-    return mux_serve(cx, stream, &(MuxService){serve_conduit, arg, sizeof(int), accepts});
+    return mux_serve(cx, stream, &(MuxService){serve_stream, arg, sizeof(int), accepts});
 }
 
-static bool sends(Ctx *cx, Conduit *c, Str piece)
+static bool sends(Ctx *cx, MuxStream *c, Str piece)
 {
     const Str halves[] = {{piece.p, piece.len / 2}, {"", 0}, {piece.p + piece.len / 2, piece.len - piece.len / 2}};
-    return conduit_send(cx, c, halves, ARRAY_LEN(halves)) == ST_OK;
+    return mux_stream_send(cx, c, halves, ARRAY_LEN(halves)) == ST_OK;
 }
 
-static bool hears(Ctx *cx, Conduit *c, Str expected)
+static bool hears(Ctx *cx, MuxStream *c, Str expected)
 {
     Str piece;
-    return conduit_receive(cx, c, &piece) == ST_OK && str_eq(piece, expected);
+    return mux_stream_receive(cx, c, &piece) == ST_OK && str_eq(piece, expected);
 }
 
-static bool echoes(Ctx *cx, Conduit *c, Str piece)
+static bool echoes(Ctx *cx, MuxStream *c, Str piece)
 {
     return sends(cx, c, piece) && hears(cx, c, piece);
 }
 
-/* Gives `check` two conduits of one connection. */
-static bool holds(World *w, bool (*check)(Shared *s, Ctx *cx, Conduit *a, Conduit *b))
+/* Gives `check` two mux streams of one connection. */
+static bool holds(World *w, bool (*check)(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b))
 {
     Shared s = {.world = w, .deadline_us = os_monotonic_us() + (w->net != NULL ? 1 : 5) * (int64_t)PATIENCE_US};
     PeerStream *stream = NULL;
-    Conduit *a = NULL, *b = NULL;
-    peers_serve(w->at[2].peers, &(PeerService){"conduits", serve_conduits, &s, false});
+    MuxStream *a = NULL, *b = NULL;
+    peers_serve(w->at[2].peers, &(PeerService){"conduits", serve_streams, &s, false});
     OK(peer_stream_open(&w->cx, w->at[1].peers, 2, "conduits", PATIENCE_US, &stream));
     /* With so long a slice, a lost wake-up ends the connection. */
     peer_stream_watch(stream, &(PeerWatch){is_late, &s, PATIENCE_US, WAIT_NONE});
     OK(mux_new(stream, &w->err, &s.mux));
     peer_stream_close(stream);
-    OK(conduit_open(&w->cx, s.mux, &a));
-    OK(conduit_open(&w->cx, s.mux, &b));
+    OK(mux_stream_open(&w->cx, s.mux, &a));
+    OK(mux_stream_open(&w->cx, s.mux, &b));
     const bool has_held = check(&s, &w->cx, a, b) && !is_late(&s);
     peers_withdraw(w->at[2].peers, "conduits");
     err_clear(&w->err);
     ASSERT(!has_held || (!hears(&w->cx, b, STR_LIT("")) && w->err.status == ST_CONNECTION_FAILURE));
     err_clear(&w->err);
-    conduit_close(a);
-    conduit_close(b);
+    mux_stream_close(a);
+    mux_stream_close(b);
     mux_free(s.mux);
     return has_held;
 }
 
-static bool an_unread_conduit_holds_up_no_other(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+static bool an_unread_stream_holds_up_no_other(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b)
 {
     bool works = sends(cx, a, STR_LIT("flood"));
     (void)s;
@@ -732,27 +732,27 @@ static bool an_unread_conduit_holds_up_no_other(Shared *s, Ctx *cx, Conduit *a, 
     return works && hears(cx, a, STR_LIT("flood"));
 }
 
-static bool a_waiting_conduit_holds_up_no_other(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+static bool a_waiting_stream_holds_up_no_other(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b)
 {
     const bool works = sends(cx, a, STR_LIT("wait")) && reaches(s, &s->waiting, 1) && echoes(cx, b, STR_LIT(""));
     atomic_store(&s->is_released, true);
     return works && hears(cx, a, STR_LIT("wait"));
 }
 
-static bool each_end_learns_of_a_close(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+static bool each_end_learns_of_a_close(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b)
 {
-    Conduit *third = NULL;
-    OK(conduit_open(cx, s->mux, &third));
-    conduit_close(third);
+    MuxStream *third = NULL;
+    OK(mux_stream_open(cx, s->mux, &third));
+    mux_stream_close(third);
     atomic_store(&s->refuses, true);
-    return reaches(s, &s->ended, 1) && conduit_open(cx, s->mux, &third) == ST_CONNECTION_FAILURE &&
+    return reaches(s, &s->ended, 1) && mux_stream_open(cx, s->mux, &third) == ST_CONNECTION_FAILURE &&
            sends(cx, a, STR_LIT("last")) && sends(cx, a, STR_LIT("close")) && hears(cx, a, STR_LIT("last")) &&
-           !hears(cx, a, STR_LIT("")) && conduit_has_ended(a) && !conduit_has_ended(b) &&
+           !hears(cx, a, STR_LIT("")) && mux_stream_has_ended(a) && !mux_stream_has_ended(b) &&
            echoes(cx, b, STR_LIT("still"));
 }
 
 /* The other end answers the first of the writes with a reset, and the next one fails. */
-static bool a_failed_write_loses_no_answer(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+static bool a_failed_write_loses_no_answer(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b)
 {
     const bool works = sends(cx, a, STR_LIT("last")) && reaches(s, &s->answered, 1);
     peers_withdraw(s->world->at[2].peers, "conduits");
@@ -767,7 +767,7 @@ static void talk(void *shared)
 {
     enum { WORDS = 40 * 1000 };
     Shared *s = shared;
-    Conduit *c = NULL;
+    MuxStream *c = NULL;
     uint64_t *noise = malloc(WORDS * sizeof *noise);
     Error err;
     Ctx cx;
@@ -778,15 +778,15 @@ static void talk(void *shared)
     for (size_t i = 0; i < WORDS; i++) {
         noise[i] = rng_next(&rng);
     }
-    OK(conduit_open(&cx, s->mux, &c));
+    OK(mux_stream_open(&cx, s->mux, &c));
     for (int i = 0; i < 40; i++) {
         ASSERT(echoes(&cx, c, (Str){(char *)noise, rng_below(&rng, i % 4 == 0 ? WORDS * sizeof *noise : 100)}));
     }
-    conduit_close(c);
+    mux_stream_close(c);
     free(noise);
 }
 
-static bool threads_share_the_connection(Shared *s, Ctx *cx, Conduit *a, Conduit *b)
+static bool threads_share_the_connection(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b)
 {
     OsThread *threads[TALKERS];
     for (int i = 0; i < TALKERS; i++) {
@@ -799,42 +799,42 @@ static bool threads_share_the_connection(Shared *s, Ctx *cx, Conduit *a, Conduit
 }
 
 static const struct {
-    bool (*check)(Shared *s, Ctx *cx, Conduit *a, Conduit *b);
+    bool (*check)(Shared *s, Ctx *cx, MuxStream *a, MuxStream *b);
     const char *plant;
-} CONDUIT_CHECKS[] = {
-    {an_unread_conduit_holds_up_no_other, "credit_is_not_spent"},
-    {a_waiting_conduit_holds_up_no_other, "no_idle_worker"},
+} STREAM_CHECKS[] = {
+    {an_unread_stream_holds_up_no_other, "credit_is_not_spent"},
+    {a_waiting_stream_holds_up_no_other, "no_idle_worker"},
     {each_end_learns_of_a_close, "close_is_ignored"},
 };
 
-static void conduits(World *w)
+static void streams(World *w)
 {
-    for (size_t i = 0; i < ARRAY_LEN(CONDUIT_CHECKS); i++) {
-        ASSERT(holds(w, CONDUIT_CHECKS[i].check));
+    for (size_t i = 0; i < ARRAY_LEN(STREAM_CHECKS); i++) {
+        ASSERT(holds(w, STREAM_CHECKS[i].check));
     }
     ASSERT(holds(w, a_failed_write_loses_no_answer));
     ASSERT(holds(w, threads_share_the_connection));
 }
 
-static void planted_conduits(World *w)
+static void planted_streams(World *w)
 {
-    for (size_t i = 0; i < ARRAY_LEN(CONDUIT_CHECKS); i++) {
-        ASSERT(setenv("RDB_PLANT", CONDUIT_CHECKS[i].plant, 1) == 0);
-        ASSERT(!PLANTED(CONDUIT_CHECKS[i].plant) || !holds(w, CONDUIT_CHECKS[i].check));
+    for (size_t i = 0; i < ARRAY_LEN(STREAM_CHECKS); i++) {
+        ASSERT(setenv("RDB_PLANT", STREAM_CHECKS[i].plant, 1) == 0);
+        ASSERT(!PLANTED(STREAM_CHECKS[i].plant) || !holds(w, STREAM_CHECKS[i].check));
         ASSERT(unsetenv("RDB_PLANT") == 0);
     }
 }
 
-static void test_conduits(void **state)
+static void test_streams(void **state)
 {
     (void)state;
-    both_ways(conduits);
+    both_ways(streams);
 }
 
-static void test_planted_faults_of_conduits_are_found(void **state)
+static void test_planted_faults_of_streams_are_found(void **state)
 {
     (void)state;
-    (void)simulate(planted_conduits, 1);
+    (void)simulate(planted_streams, 1);
 }
 
 int main(void)
@@ -848,8 +848,8 @@ int main(void)
         cmocka_unit_test(test_a_detached_stream_loses_no_byte),
         cmocka_unit_test(test_tenants_share_a_port),
         cmocka_unit_test(test_a_receive_goes_on_after_an_interrupt),
-        cmocka_unit_test(test_conduits),
-        cmocka_unit_test(test_planted_faults_of_conduits_are_found),
+        cmocka_unit_test(test_streams),
+        cmocka_unit_test(test_planted_faults_of_streams_are_found),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_the_identity_file),
     };

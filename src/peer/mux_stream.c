@@ -1,8 +1,8 @@
 /*
- * peer/conduit.c: one conduit of a Mux: pieces, credit and waits.
+ * peer/mux_stream.c: one mux stream of a Mux: pieces, credit and waits.
  *
  * A piece travels in parts. A large part waits until the connection's queue is short, and a small one does not. So
- * small pieces overtake the large pieces of other conduits.
+ * small pieces overtake the large pieces of other mux streams.
  */
 #include "base/planted.h"
 #include "base/try.h"
@@ -13,7 +13,7 @@ enum {
     QUEUED_BYTES_FOR_LARGE = 64 * 1024,
     QUEUED_BYTES_FOR_SMALL = 1 << 20,
     CREDIT_BYTES_MIN = MUX_WINDOW_BYTES / 4, /* less is not worth a frame */
-    KEPT_BUFFER_BYTES = 32 * 1024,           /* conduits are many, and mostly idle */
+    KEPT_BUFFER_BYTES = 32 * 1024,           /* mux streams are many, and mostly idle */
 };
 STATIC_ASSERT(CREDIT_BYTES_MIN + sizeof(MuxHeader) + MUX_PAYLOAD_BYTES_MAX <= MUX_WINDOW_BYTES,
               "the credit that a receiver holds back stops no sender");
@@ -41,7 +41,7 @@ static Status refuse_ended(Ctx *cx, const Mux *m)
                    m->failure != NULL ? m->failure : "has ended");
 }
 
-static void park_locked(Conduit *c)
+static void park_locked(MuxStream *c)
 {
     Mux *m = c->mux;
     _Atomic uint32_t *word = &m->words[c->number % MUX_WORDS];
@@ -58,9 +58,9 @@ static void park_locked(Conduit *c)
     }
 }
 
-typedef bool Condition(const Conduit *c, size_t bytes);
+typedef bool Condition(const MuxStream *c, size_t bytes);
 
-static Status wait_locked(Ctx *cx, Conduit *c, Condition *holds, size_t bytes)
+static Status wait_locked(Ctx *cx, MuxStream *c, Condition *holds, size_t bytes)
 {
     Mux *m = c->mux;
     while (!holds(c, bytes)) {
@@ -78,7 +78,7 @@ static Status wait_locked(Ctx *cx, Conduit *c, Condition *holds, size_t bytes)
 }
 
 /* The hooks of `cx` may wait themselves, so they run without the mutex, and while another thread polls. */
-static Status await_locked(Ctx *cx, Conduit *c, Condition *holds, size_t bytes)
+static Status await_locked(Ctx *cx, MuxStream *c, Condition *holds, size_t bytes)
 {
     Mux *m = c->mux;
     Status st = ST_OK;
@@ -96,17 +96,17 @@ static Status await_locked(Ctx *cx, Conduit *c, Condition *holds, size_t bytes)
 
 /* ---- sending ---- */
 
-static bool has_credit(const Conduit *c, size_t bytes)
+static bool has_credit(const MuxStream *c, size_t bytes)
 {
     return c->credit_bytes >= sizeof(MuxHeader) + bytes;
 }
 
-static bool has_room(const Conduit *c, size_t bytes)
+static bool has_room(const MuxStream *c, size_t bytes)
 {
     return c->mux->queued.len < (bytes <= SMALL_PART_BYTES ? QUEUED_BYTES_FOR_SMALL : QUEUED_BYTES_FOR_LARGE);
 }
 
-static Status begin_part_locked(Ctx *cx, Conduit *c, MuxFrameType type, size_t bytes)
+static Status begin_part_locked(Ctx *cx, MuxStream *c, MuxFrameType type, size_t bytes)
 {
     Mux *m = c->mux;
     TRY(await_locked(cx, c, has_credit, bytes)); /* M1 */
@@ -122,7 +122,7 @@ static Status begin_part_locked(Ctx *cx, Conduit *c, MuxFrameType type, size_t b
     return is_open && mux_queue_locked(m, type, c->number, bytes) ? ST_OK : refuse_ended(cx, m);
 }
 
-static Status send_locked(Ctx *cx, Conduit *c, const Str *parts, size_t left)
+static Status send_locked(Ctx *cx, MuxStream *c, const Str *parts, size_t left)
 {
     size_t at = 0;
     do {
@@ -143,7 +143,7 @@ static Status send_locked(Ctx *cx, Conduit *c, const Str *parts, size_t left)
     return ST_OK;
 }
 
-Status conduit_send(Ctx *cx, Conduit *c, const Str *parts, unsigned part_count)
+Status mux_stream_send(Ctx *cx, MuxStream *c, const Str *parts, unsigned part_count)
 {
     const size_t len = frame_payload_bytes(parts, part_count);
     ASSERT(len <= PEER_FRAME_BYTES_MAX);
@@ -157,13 +157,13 @@ Status conduit_send(Ctx *cx, Conduit *c, const Str *parts, unsigned part_count)
 
 /* ---- receiving ---- */
 
-static bool has_input(const Conduit *c, size_t bytes)
+static bool has_input(const MuxStream *c, size_t bytes)
 {
     return c->inbox.len > bytes;
 }
 
 /* Credit is given for an empty inbox only, so the inbox never outgrows the window. */
-static void give_credit_locked(Conduit *c)
+static void give_credit_locked(MuxStream *c)
 {
     Mux *m = c->mux;
     c->taken_bytes = c->inbox.len = 0;
@@ -176,7 +176,7 @@ static void give_credit_locked(Conduit *c)
     }
 }
 
-static Status receive_locked(Ctx *cx, Conduit *c)
+static Status receive_locked(Ctx *cx, MuxStream *c)
 {
     while (!c->is_piece_whole) {
         MuxHeader header;
@@ -197,7 +197,7 @@ static Status receive_locked(Ctx *cx, Conduit *c)
     return ST_OK;
 }
 
-void conduit_drop_piece(Conduit *c)
+void mux_stream_drop_piece(MuxStream *c)
 {
     if (c->is_piece_whole) {
         c->is_piece_whole = false;
@@ -205,10 +205,10 @@ void conduit_drop_piece(Conduit *c)
     }
 }
 
-Status conduit_receive(Ctx *cx, Conduit *c, Str *out_piece)
+Status mux_stream_receive(Ctx *cx, MuxStream *c, Str *out_piece)
 {
     TRY(ctx_poll(cx));
-    conduit_drop_piece(c);
+    mux_stream_drop_piece(c);
     mutex_lock(&c->mux->mutex);
     const Status st = receive_locked(cx, c);
     leave(c->mux);
@@ -219,16 +219,16 @@ Status conduit_receive(Ctx *cx, Conduit *c, Str *out_piece)
 
 /* ---- life ---- */
 
-static size_t conduit_bytes(const Mux *m)
+static size_t stream_bytes(const Mux *m)
 {
-    return sizeof(Conduit) + (m->service != NULL ? m->service->state_bytes : 0);
+    return sizeof(MuxStream) + (m->service != NULL ? m->service->state_bytes : 0);
 }
 
-Conduit *conduit_new_locked(Mux *m, uint64_t number)
+MuxStream *mux_stream_new_locked(Mux *m, uint64_t number)
 {
-    Conduit *c = m->conduits.count < MUX_CONDUITS_MAX ? mem_alloc0(m->budget, conduit_bytes(m)) : NULL;
-    if (c == NULL || !u64map_put(&m->conduits, number, (uintptr_t)c)) {
-        mem_free(m->budget, c, c != NULL ? conduit_bytes(m) : 0);
+    MuxStream *c = m->streams.count < MUX_STREAMS_MAX ? mem_alloc0(m->budget, stream_bytes(m)) : NULL;
+    if (c == NULL || !u64map_put(&m->streams, number, (uintptr_t)c)) {
+        mem_free(m->budget, c, c != NULL ? stream_bytes(m) : 0);
         return NULL;
     }
     c->mux = m;
@@ -238,24 +238,24 @@ Conduit *conduit_new_locked(Mux *m, uint64_t number)
     return c;
 }
 
-void conduit_close_locked(Conduit *c)
+void mux_stream_close_locked(MuxStream *c)
 {
     Mux *m = c->mux;
     ASSERT(!c->is_parked && m->polling != c);
-    (void)u64map_remove(&m->conduits, c->number, NULL);
+    (void)u64map_remove(&m->streams, c->number, NULL);
     (void)mux_queue_locked(m, MUX_CLOSE, c->number, 0); /* M3 holds for a broken connection too */
     strbuf_done(&c->inbox);
     strbuf_done(&c->piece);
-    mem_free(m->budget, c, conduit_bytes(m));
+    mem_free(m->budget, c, stream_bytes(m));
     mux_transfer_locked(m);
 }
 
-static Status open_locked(Ctx *cx, Mux *m, Conduit **out_conduit)
+static Status open_locked(Ctx *cx, Mux *m, MuxStream **out_stream)
 {
-    if (m->conduits.count == MUX_CONDUITS_MAX) {
+    if (m->streams.count == MUX_STREAMS_MAX) {
         return err_set(cx->err, ST_TOO_MANY_CONNECTIONS, "too many sessions use the node at %s", m->link->remote);
     }
-    Conduit *c = conduit_new_locked(m, ++m->last_number);
+    MuxStream *c = mux_stream_new_locked(m, ++m->last_number);
     if (c == NULL) {
         return ctx_nomem(cx, sizeof *c);
     }
@@ -263,40 +263,40 @@ static Status open_locked(Ctx *cx, Mux *m, Conduit **out_conduit)
     mux_transfer_locked(m);
     const Status st = await_locked(cx, c, has_credit, 0);
     if (st == ST_OK) {
-        *out_conduit = c;
+        *out_stream = c;
     } else {
-        conduit_close_locked(c);
+        mux_stream_close_locked(c);
     }
     return st;
 }
 
-Status conduit_open(Ctx *cx, Mux *m, Conduit **out_conduit)
+Status mux_stream_open(Ctx *cx, Mux *m, MuxStream **out_stream)
 {
     ASSERT(m->service == NULL);
     mutex_lock(&m->mutex);
-    const Status st = open_locked(cx, m, out_conduit);
+    const Status st = open_locked(cx, m, out_stream);
     leave(m);
     return st;
 }
 
-void conduit_close(Conduit *c)
+void mux_stream_close(MuxStream *c)
 {
     Mux *m = c->mux;
     ASSERT(m->service == NULL);
     mutex_lock(&m->mutex);
-    conduit_close_locked(c);
+    mux_stream_close_locked(c);
     leave(m);
 }
 
-void conduit_end(Conduit *c)
+void mux_stream_end(MuxStream *c)
 {
     Mux *m = c->mux;
     mutex_lock(&m->mutex);
-    mux_end_conduit_locked(c);
+    mux_end_stream_locked(c);
     leave(m);
 }
 
-bool conduit_has_ended(Conduit *c)
+bool mux_stream_has_ended(MuxStream *c)
 {
     mutex_lock(&c->mux->mutex);
     mux_tend_locked(c->mux);

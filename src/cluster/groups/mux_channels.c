@@ -1,5 +1,5 @@
 /*
- * cluster/groups/conduits.c: channels as conduits (peer/mux.h). All engines of a node share a few connections to each
+ * cluster/groups/mux_channels.c: channels as mux streams (peer/mux.h). All engines of a node share a few connections to each
  * replica that serves them, and a participant has a thread only while it has a request.
  */
 #include "base/try.h"
@@ -23,62 +23,61 @@ struct SharedConnection {
     uint32_t user_count;
 };
 
-typedef struct ConduitChannel {
+typedef struct MuxChannel {
     Channel base;
-    Conduit *conduit;
+    MuxStream *stream;
     SharedConnection *connection; /* at the dialing end */
     ServedChannel served;         /* at the other */
-} ConduitChannel;
+} MuxChannel;
 
 /* ---- either end ---- */
 
-static Conduit *conduit_of(Channel *channel)
+static MuxStream *stream_of(Channel *channel)
 {
-    return ((ConduitChannel *)channel)->conduit;
+    return ((MuxChannel *)channel)->stream;
 }
 
 static Status send_piece(Ctx *cx, Channel *channel, const Str *parts, unsigned n_parts)
 {
-    return conduit_send(cx, conduit_of(channel), parts, n_parts);
+    return mux_stream_send(cx, stream_of(channel), parts, n_parts);
 }
 
 static Status receive_piece(Ctx *cx, Channel *channel, Str *out_piece)
 {
-    return conduit_receive(cx, conduit_of(channel), out_piece);
+    return mux_stream_receive(cx, stream_of(channel), out_piece);
 }
 
 static bool is_broken(Channel *channel)
 {
-    return conduit_has_ended(conduit_of(channel));
+    return mux_stream_has_ended(stream_of(channel));
 }
 
 /* ---- the serving end ---- */
 
 static void end_channel(Channel *channel)
 {
-    conduit_end(conduit_of(channel));
+    mux_stream_end(stream_of(channel));
 }
 
-static bool serve_message(void *arg, Ctx *cx, Conduit *conduit, void *state)
+static bool serve_message(void *arg, Ctx *cx, MuxStream *stream, void *state)
 {
     static const ChannelOps ops = {.send = send_piece, .receive = receive_piece, .is_broken = is_broken};
-    const Seat *seat = arg;
-    ConduitChannel *c = state;
+    const ReplicaEntry *entry = arg;
+    MuxChannel *c = state;
     Status st = ST_TOO_MANY_CONNECTIONS;
-    if (c->conduit == NULL) {
-        *c =
-            (ConduitChannel){.base = {&ops}, .conduit = conduit, .served = {seat->engine, &c->base, end_channel, NULL}};
+    if (c->stream == NULL) {
+        *c = (MuxChannel){.base = {&ops}, .stream = stream, .served = {entry->engine, &c->base, end_channel, NULL}};
     }
-    if (atomic_fetch_add(&seat->groups->served_count, 1) < SERVED_MAX) {
+    if (atomic_fetch_add(&entry->groups->served_count, 1) < SERVED_MAX) {
         st = participant_serve_next(cx, &c->served);
     } else {
-        log_line(engine_log(seat->engine), LOG_WARNING, "refused a request of another group: %d are running",
+        log_line(engine_log(entry->engine), LOG_WARNING, "refused a request of another group: %d are running",
                  SERVED_MAX);
         participant_end(&c->served);
     }
-    atomic_fetch_sub(&seat->groups->served_count, 1);
+    atomic_fetch_sub(&entry->groups->served_count, 1);
     if (st != ST_OK && st != ST_CONNECTION_FAILURE && cx->err->status != ST_OK) {
-        log_error(engine_log(seat->engine), LOG_DEBUG, cx->err, "serving another group");
+        log_error(engine_log(entry->engine), LOG_DEBUG, cx->err, "serving another group");
     }
     return st == ST_OK;
 }
@@ -87,16 +86,16 @@ static bool serve_message(void *arg, Ctx *cx, Conduit *conduit, void *state)
  * A request that a switchover has held back dials again at once, before the deposed engine has withdrawn its service. If it
  * were sent there and lost, its outcome would count as unknown.
  */
-static bool is_engine_running(void *seat)
+static bool is_engine_running(void *entry)
 {
-    return engine_state(((Seat *)seat)->engine, NULL) == ST_OK;
+    return engine_state(((ReplicaEntry *)entry)->engine, NULL) == ST_OK;
 }
 
-Status conduits_serve(void *seat, Ctx *cx, PeerStream *stream)
+Status mux_channels_serve(void *entry, Ctx *cx, PeerStream *stream)
 {
     NodeSilence silence;
-    TRY(channel_accept_stream(cx, ((Seat *)seat)->groups, stream, &silence));
-    return mux_serve(cx, stream, &(MuxService){serve_message, seat, sizeof(ConduitChannel), is_engine_running});
+    TRY(channel_accept_stream(cx, ((ReplicaEntry *)entry)->groups, stream, &silence));
+    return mux_serve(cx, stream, &(MuxService){serve_message, entry, sizeof(MuxChannel), is_engine_running});
 }
 
 /* ---- the dialing end ---- */
@@ -145,7 +144,7 @@ static Status connect_to(Ctx *cx, SharedConnection *c, const char *address)
     Groups *g = c->silence.groups;
     PeerStream *stream = NULL;
     Mux *mux = NULL;
-    TRY(channel_open_stream(cx, &c->silence, address, c->group, CONDUITS_SERVICE, &stream));
+    TRY(channel_open_stream(cx, &c->silence, address, c->group, MUX_SERVICE, &stream));
     const Status st = mux_new(stream, cx->err, &mux);
     peer_stream_close(stream);
     mutex_lock(&g->connections_mutex);
@@ -156,9 +155,9 @@ static Status connect_to(Ctx *cx, SharedConnection *c, const char *address)
 
 static void close_channel(Channel *channel)
 {
-    ConduitChannel *c = (ConduitChannel *)channel;
+    MuxChannel *c = (MuxChannel *)channel;
     Budget *budget = c->connection->silence.groups->budget;
-    conduit_close(c->conduit);
+    mux_stream_close(c->stream);
     release(c->connection, false);
     mem_free(budget, c, sizeof *c);
 }
@@ -183,8 +182,7 @@ static Status choose(Ctx *cx, Groups *g, NodeKey node, GroupId group, SharedConn
 }
 
 /* *out_was_stale: it has failed because an older connection has turned out to be broken. */
-static Status open_conduit(Ctx *cx, Groups *g, const char *address, GroupId group, ConduitChannel *c,
-                           bool *out_was_stale)
+static Status open_stream(Ctx *cx, Groups *g, const char *address, GroupId group, MuxChannel *c, bool *out_was_stale)
 {
     *out_was_stale = false;
     TRY(choose(cx, g, node_key(address), group, &c->connection));
@@ -193,7 +191,7 @@ static Status open_conduit(Ctx *cx, Groups *g, const char *address, GroupId grou
     const bool is_new = connection->mux == NULL;
     Status st = is_new ? connect_to(cx, connection, address) : ST_OK;
     if (st == ST_OK) {
-        st = conduit_open(cx, connection->mux, &c->conduit);
+        st = mux_stream_open(cx, connection->mux, &c->stream);
     }
     if (st != ST_OK) {
         const bool has_broken = connection->mux == NULL || !mux_tend(connection->mux);
@@ -203,18 +201,18 @@ static Status open_conduit(Ctx *cx, Groups *g, const char *address, GroupId grou
     return st;
 }
 
-Status conduits_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel)
+Status mux_channels_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Channel **out_channel)
 {
     static const ChannelOps ops = {send_piece, receive_piece, is_broken, close_channel};
-    ConduitChannel *c = mem_alloc0(g->budget, sizeof *c);
+    MuxChannel *c = mem_alloc0(g->budget, sizeof *c);
     bool was_stale = false;
     if (c == NULL) {
         return ctx_nomem(cx, sizeof *c);
     }
-    Status st = open_conduit(cx, g, address, group, c, &was_stale);
+    Status st = open_stream(cx, g, address, group, c, &was_stale);
     for (unsigned i = 0; was_stale && i < CONNECTIONS_MAX; i++) {
         err_clear(cx->err);
-        st = open_conduit(cx, g, address, group, c, &was_stale);
+        st = open_stream(cx, g, address, group, c, &was_stale);
     }
     if (st != ST_OK) {
         mem_free(g->budget, c, sizeof *c);
@@ -225,7 +223,7 @@ Status conduits_dial(Ctx *cx, Groups *g, const char *address, GroupId group, Cha
     return ST_OK;
 }
 
-void conduits_tend(Groups *g, bool closes_all)
+void mux_channels_tend(Groups *g, bool closes_all)
 {
     mutex_lock(&g->connections_mutex);
     for (SharedConnection **at = &g->connections, *c; (c = *at) != NULL;) {

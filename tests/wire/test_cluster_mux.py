@@ -1,6 +1,6 @@
 """Sessions share the connections between real nodes, and have threads at other nodes only while they work there.
 
-    tests/wire/test_cluster_conduits.py PROGRAM
+    tests/wire/test_cluster_mux.py PROGRAM
 """
 import concurrent.futures
 import contextlib
