@@ -325,6 +325,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
         TRY(call.count > 0 && call.count <= seen.length ? ST_OK : malformed(cx));
         TRY(txn_raise_published(cx, s->engine->txns, (Ts){call.now})); /* N5 */
         if (keep_range(all, &call, rel, seen.stamp) || fetches == FETCHES_MAX) {
+            ASSERT(txn_published(s->engine->txns).v >= call.now); /* N5 */
             *out_value = call.value;
             return ST_OK;
         }

@@ -428,6 +428,13 @@ static const StatusMember *surplus_voter(Planner *p, const Group *g)
     return chosen;
 }
 
+static void remove_replica(Planner *p, const Group *g, const StatusMember *m, const Census *c)
+{
+    ASSERT(!is_pinned(g, host_at(p, m->node))); /* G2 */
+    ASSERT(may_remove(p, m, c));                /* G4 */
+    (void)change(p, g, ORDER_REMOVE, m->id);
+}
+
 static void hand_over_or_remove(Planner *p, const Group *g, const Census *c)
 {
     const StatusMember *successor = best_successor(p, g);
@@ -438,7 +445,7 @@ static void hand_over_or_remove(Planner *p, const Group *g, const Census *c)
     }
     EACH_MEMBER (m, g) {
         if (m->id != g->state->id && !may_keep(g, host_at(p, m->node)) && may_remove(p, m, c)) {
-            (void)change(p, g, ORDER_REMOVE, m->id);
+            remove_replica(p, g, m, c);
             return;
         }
     }
@@ -447,7 +454,7 @@ static void hand_over_or_remove(Planner *p, const Group *g, const Census *c)
     if (has_surplus && successor != NULL && g->leader->leads > host_at(p, successor->node)->leads + 1) {
         move_lead(p, g, successor);
     } else if (surplus != NULL) {
-        (void)change(p, g, ORDER_REMOVE, surplus->id);
+        remove_replica(p, g, surplus, c);
     }
 }
 

@@ -50,6 +50,7 @@ static Status open_replica(Ctx *cx, ClusterNode *node)
                                  .changed = on_raft_change,
                                  .owner = node};
     node->members_index = UINT64_MAX;
+    ASSERT(node->mark.id == options.id); /* N4 */
     TRY(raft_start(&options, cx->err, &node->group));
     copy_source_resume(node->copy_source, NULL);
     return ST_OK;

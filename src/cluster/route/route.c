@@ -231,7 +231,7 @@ void router_start(Router *r, Engine *engine)
 
 void router_stop(Router *r)
 {
-    ASSERT(r->server == NULL);
+    ASSERT(r->server == NULL); /* RT4 */
     peers_withdraw(r->peers, RELAY_SERVICE);
     queries_withdraw(r);
 }

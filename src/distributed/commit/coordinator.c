@@ -32,7 +32,7 @@ static void unmask_interrupts(Session *s, uint32_t masked)
 static Status outcome_unknown(Session *s)
 {
     Error cause;
-    ASSERT_SLOW(atomic_load(&s->cx.intr_masked) == UINT32_MAX); /* C4 */
+    ASSERT(atomic_load(&s->cx.intr_masked) == UINT32_MAX); /* C4 */
     err_copy(&cause, &s->error);
     err_clear(&s->error);
     const Status st =
@@ -105,6 +105,7 @@ typedef struct Commit {
     DecisionRow row;   /* `shared` is the greatest mark so far, */
     GroupId at_shared; /* and this participant has it */
     bool defines;      /* in some participant */
+    Ts latest;         /* the greatest txn_now that a participant has sent */
 } Commit;
 
 static Status take_mark(void *arg, GroupId group, Str answer)
@@ -115,6 +116,7 @@ static Status take_mark(void *arg, GroupId group, Str answer)
         c->row.shared.v = word_at(answer, 0);
         c->at_shared = group;
     }
+    c->latest.v = word_at(answer, 2) > c->latest.v ? word_at(answer, 2) : c->latest.v;
     c->defines |= word_at(answer, 1) != 0;
     return txn_raise_published(&c->s->cx, c->s->engine->txns, (Ts){word_at(answer, 2)}); /* C7 */
 }
@@ -163,6 +165,7 @@ static Status decide(Commit *c, Lsn *out_gate)
 {
     Session *s = c->s;
     ASSERT_SLOW(decision_is_running(c->decisions, c->row.key)); /* C2 */
+    ASSERT(txn_published(s->engine->txns).v >= c->latest.v);    /* C7 */
     TRY(txn_commit_at(&s->cx, c->prepared != NULL ? *c->prepared : s->txn, c->row.shared));
     TRY(decision_insert(&s->cx, &s->view, &c->row));
     txn_set_async_commit(s->txn, false);

@@ -75,7 +75,7 @@ void participant_note_undo(Session *s, uint32_t savepoint)
 static void put_savepoints(const Session *s, const Calling *c, StrBuf *out)
 {
     const Block *b = &s->own->block;
-    ASSERT(c->first_savepoint <= b->savepoints.n);
+    ASSERT(c->first_savepoint <= b->savepoints.n); /* K7 */
     wire_put_u32(out, PLANTED("callback_forgets_undo") ? 0 : c->undone);
     wire_put_u32(out, (uint32_t)(b->savepoints.n - c->first_savepoint));
     for (size_t i = c->first_savepoint; i < b->savepoints.n; i++) {

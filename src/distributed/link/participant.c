@@ -591,7 +591,7 @@ Status participant_call_back(Participant *p, StrBuf *io_message, WireReader *out
 {
     Session *s = p->session;
     StrBuf head;
-    ASSERT(p->calling.is_allowed && participant_is_joined(p));
+    ASSERT(p->calling.is_allowed && participant_is_joined(p)); /* K6 */
     const Suspended outer = suspend(p);
     strbuf_init(&head, &s->budget);
     const Status st = p->is_out_of_step ? ST_CONNECTION_FAILURE : await_reply(p, io_message, &head, out_items);

@@ -144,6 +144,8 @@ static Status retire(Partitioner *p, Session *s, const PartitionTask *task)
     const Status st = await_transactions(&call, task->group.id);
     move_call_done(&call);
     group_list_remove(&members, task->group.id);
+    ASSERT(st != ST_OK ||
+           lock_held(txn_lock_owner(s->txn), (LockTag[]){catalog_members_tag()}, LOCK_EXCLUSIVE)); /* V6 */
     return st == ST_OK ? commit_group(p, s, &members, &task->group) : st;
 }
 

@@ -44,7 +44,7 @@ RosterNode *roster_node(Roster *r, uint32_t id)
 
 RosterNode *roster_insert_node(Roster *r, uint32_t id, const char *address, RosterState state)
 {
-    ASSERT(id != 0 && roster_node(r, id) == NULL && strlen(address) < SURVEY_ADDRESS_BYTES);
+    ASSERT(id != 0 && roster_node(r, id) == NULL && strlen(address) < SURVEY_ADDRESS_BYTES); /* R3 */
     if (r->node_count == ROSTER_NODES_MAX) {
         return NULL;
     }

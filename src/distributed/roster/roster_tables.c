@@ -266,6 +266,7 @@ static Status load_edit_save(void *arg, Ctx *cx, CatView *v)
         return ctx_nomem(cx, sizeof *r);
     }
     TRY(editing->edit(editing->arg, cx, r));
+    ASSERT(lock_held(txn_lock_owner(v->txn), &tag, LOCK_EXCLUSIVE)); /* R1 */
     TRY(save_head(cx, v, old, r));
     TRY(save_nodes(cx, v, old, r));
     return save_jobs(cx, v, old, r);

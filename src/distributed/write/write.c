@@ -344,6 +344,7 @@ static Status copies(void *arg, bool may_act, StrBuf **out_rows)
     TRY(need(s, &w));
     TRY(reaches_members(s) ? ST_OK : participant_refuse(s, "change a reference table"));
     TRY(w->has_members ? ST_OK : lock_members(s, w));
+    ASSERT_SLOW(lock_held(txn_lock_owner(s->view.txn), (LockTag[]){catalog_members_tag()}, LOCK_SHARE)); /* W3 */
     TRY(w->rows.len >= BATCH_BYTES ? send_rows(s, w) : ST_OK);
     for (uint32_t i = 0; may_act && !session_is_participant(s) && i < w->members.n; i++) {
         TRY(leave_unsettled(s, w, w->members.v[i]));

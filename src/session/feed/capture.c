@@ -262,7 +262,7 @@ void capture_back_to(Session *s, const CaptureMark *mark)
 /* E1 and E4 of distributed/events. */
 static Status finish(Session *s, CommitNote *out_note)
 {
-    ASSERT(!capture_has_outbox(s));
+    ASSERT(!capture_has_outbox(s)); /* E1 of distributed/events */
     TRY(feed_capture_finish(s->own->capture.feed, out_note));
     const bool is_ordered = out_note->n_batches > 0 && s->engine->links != NULL && session_group(s) == GROUP_HOME;
     return is_ordered ? txn_await_event_parts(&s->cx, s->engine->txns) : ST_OK;
