@@ -24,12 +24,6 @@ static const char *const COMMON[][2] = {
     {"cluster_single_group", "off"},
 };
 
-static Status no_database(Error *err, Oid database)
-{
-    (void)err_set(err, ST_INVALID_CATALOG_NAME, "database %u is gone or takes no connections", database);
-    return ST_INVALID_CATALOG_NAME;
-}
-
 static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session **out_session)
 {
     if (o.database != NULL) {
@@ -41,13 +35,21 @@ static Status log_in(Ctx *cx, Engine *e, Oid database, SessionOptions o, Session
     TRY(engine_names(cx, e, database, &names));
     o.user = o.user != NULL ? o.user : names.admin;
     o.database = names.database;
-    TRY(names.database[0] != '\0' ? session_open(cx, e, &o, &s) : no_database(cx->err, database));
-    if (s->view.database != database) { /* Another database has taken its name. */
-        session_close(s);
-        return no_database(cx->err, database);
+    if (names.database[0] == '\0') {
+        return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database %u is gone or takes no connections", database);
     }
-    *out_session = s;
-    return ST_OK;
+    const Status st = session_open(cx, e, &o, &s);
+    if (st == ST_OK && s->view.database == database) {
+        *out_session = s;
+        return ST_OK;
+    }
+    if (st == ST_OK) {
+        session_close(s);
+    } else if (st != ST_INVALID_CATALOG_NAME) {
+        return st;
+    }
+    err_clear(cx->err);
+    return err_set(cx->err, ST_OBJECT_IN_USE, "database \"%s\" has been renamed or dropped", names.database);
 }
 
 Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session)

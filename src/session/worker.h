@@ -13,7 +13,7 @@
 /*
  * Opens an internal session in `database`, or in own->database if that is set. `own` has the worker's application_name,
  * and settings that take precedence over the common ones. Its user defaults to the first superuser, its pid to a new
- * one. Fails with 3D000 if the database is gone, takes no connections, or is being renamed.
+ * one. Fails with 3D000 if the database is gone or takes no connections, and with 55006 if it loses its name meanwhile.
  */
 STATUS session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session);
 
