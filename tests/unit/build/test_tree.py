@@ -81,7 +81,27 @@ def formats_stand_in_one_table() -> None:
              for found in pattern.finditer(path.read_text(encoding="utf-8"))])
 
 
+def functions_declare_their_properties() -> None:
+    """Above `types`, only the places counted here look at a function's name or OID. Each implements, prints or
+    estimates one particular function. What holds for a class of functions is a flag in types/func.h."""
+    allowed = {
+        "bind/expr_call.c": 2, "bind/hypothetical.c": 1, "bind/overload.c": 2, "bind/stored/query_from.c": 1,
+        "catalog/method/classes.c": 1, "catalog/objects/trigger.c": 1, "ddl/routine/function.c": 1, "expr/compile.c": 1,
+        "expr/deparse.c": 1, "plan/build_select.c": 1, "plan/build_window.c": 1, "plan/cost.c": 2,
+        "plan/scan/scan_nearest.c": 1, "plan/selectivity.c": 1, "plpgsql/array.c": 1, "plpgsql/scalar.c": 3,
+        "session/trigger/builtin.c": 1, "sysinfo/keys/manage.c": 1, "sysinfo/restore_statistics.c": 1,
+    }
+    pattern = re.compile(
+        r"(?:\b(?:strn?cmp|strstr|memcmp|str_eq\w*|\w*(?:_with|one_of|prefix)\w*)\([^;{]{0,80}?|char \*\w+ = [^;(]*?)"
+        r"(?:\bfn->(?:name|src)|\bdef->src)\b|\bfn->oid [=!]= [A-Z1-9]|switch \(\S*fn->oid")
+    fail_on([f"{path.relative_to(ROOT)} decides by a function's name: declare a property in src/types/func.h instead"
+             for module in MODULES if module != "types" for path in sources(module)
+             if ("fn->" in (text := path.read_text(encoding="utf-8")) or "->src" in text)
+             and len(pattern.findall(text)) > allowed.get(str(path.relative_to(ROOT / "src")), 0)])
+
+
 tap.run(
+    functions_declare_their_properties,
     formats_stand_in_one_table,
     folders_are_modules,
     modules_include_only_below,
