@@ -5,11 +5,7 @@
  *                                          |                         ^                         |
  *     new node:                          token  ------------->  join_cluster --> peers_open --> base_copy_fetch --> base_copy_install
  *
- * J1  The new node sends the token's secret only to a node that has shown a certificate of the authority that the token pins.
- * J2  A token admits one key. The key is durable before it is sent, so the same node may repeat its request, and no other can.
- * J3  A copy counts only when all of it is synced. Until then the directory keeps its old data, log, term and vote.
- * J4  A copy needs no commit, no leader and no open engine, and has its own connection: it may be what restores the majority.
- * J5  A copy never takes from a replica an entry that it has acknowledged: it comes from the leader whose log begins beyond them.
+ * It keeps J1, J2, J3, J4, J5 of the invariants in join/README.md.
  *
  * Either side may be killed at any point, and the same calls go on from there.
  */

@@ -2,14 +2,17 @@
  * distributed/sequences.c: ranges of sequences, and the calls that fetch and void them (see sequences.h).
  *
  * Invariants
- *  N1  A range is durable in home before it is answered.
- *  N2  A range belongs to the storage that the sequence has in this group. Every definition that restarts or alters a sequence
- *      gives it new storage in all groups, and so voids the ranges.
- *  N3  Home locks the sequence while it gives a range. So none is given between a definition's reading the last number and its
- *      commit.
- *  N4  A range is kept only if the entry has not changed since it was asked for. So setval, which voids the entries after it has
- *      set the number, leaves no older range, and one group's numbers ascend.
- *  N5  A commit that uses a range has a later timestamp than home had when it logged the range. So a restore to a time repeats no number.
+ * N1  A range is durable in home before it is answered. Tested by `no_number_is_given_twice`.
+ * N2  A range belongs to the storage that the sequence has in this group. Every definition that restarts or alters a
+ *     sequence gives it new storage in all groups, and so voids the ranges. Tested by
+ *     `setting_and_restarting_void_the_ranges`.
+ * N3  Home locks the sequence while it gives a range. So none is given between a definition's reading the last number
+ *     and its commit. Tested by `setting_and_restarting_void_the_ranges`.
+ * N4  A range is kept only if the entry has not changed since it was asked for. So setval, which voids the entries
+ *     after it has set the number, leaves no older range, and one group's numbers ascend. Tested by
+ *     `setting_and_restarting_void_the_ranges`.
+ * N5  A commit that uses a range has a later timestamp than home had when it logged the range. So a restore to a time
+ *     repeats no number. Asserted in `shard_sequence_next`.
  */
 #include "distributed/sequences.h"
 

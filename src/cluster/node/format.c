@@ -11,7 +11,7 @@
  *
  * Nothing else is stored, so any leader goes on from where the last one stood.
  *
- * N7  Nothing is written in a new format before every member refuses the programs that lack it.
+ * It keeps N7 of the invariants in README.md.
  */
 #include <inttypes.h>
 #include <limits.h>

@@ -4,11 +4,7 @@
  * Key idea: the coordinator's own commit is the decision. It carries a row of rdb_decision, and a transaction without one has not
  * committed (presumed abort: Mohan, Lindsay, Obermarck, TODS 1986).
  *
- * C1  No participant is told to commit before the decision is durable.
- * C3  Every participant has reached the shared timestamp before the decision is made.
- * C4  From the moment that a commit may have happened, the only error is 08007.
- * C7  By their timestamps, the decision follows all that precedes a prepared part in its log, and the parts' commits follow the decision.
- * C8  The decision of a transaction that a user has prepared is void until that has ended, and only its own attempt's is left then.
+ * It keeps C1, C3, C4, C7, C8 of the invariants in README.md.
  */
 #include "base/guard.h"
 #include "base/planted.h"

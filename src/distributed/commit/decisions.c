@@ -1,7 +1,7 @@
 /*
  * distributed/commit/decisions.c: what an engine knows of the commits that it coordinates now, and its two workers.
  *
- * C2  A number is in `running` from before the first participant hears of it until its decision is committed here or never will be.
+ * It keeps C2 of the invariants in README.md.
  */
 #include "catalog/prepared.h"
 #include "base/planted.h"

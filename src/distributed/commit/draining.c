@@ -4,7 +4,7 @@
  * Key idea: such a group takes no clients, yet it is not retired until those transactions end. A participant cannot
  * coordinate, so it opens a session of the engine's own for each COMMIT PREPARED or ROLLBACK PREPARED.
  *
- * C9  Some session can reach each prepared transaction. Home says that one does not exist only if all draining groups say so.
+ * It keeps C9 of the invariants in README.md.
  */
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"

@@ -4,7 +4,7 @@
  * Key idea: both ask another group for something that it does *not* have, a decision or a part. Such an answer passes txn_fence, since
  * a deposed leader lacks much, and what is missing from memory may come back after a crash.
  *
- * C6  A decision is deleted only after each participant has said, behind a fence, that it has no part of it, or has been retired.
+ * It keeps C6 of the invariants in README.md.
  */
 #include "distributed/commit/commit_int.h"
 

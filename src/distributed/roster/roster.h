@@ -4,11 +4,11 @@
  * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token and rdb_cluster_job, which all databases share and no dump
  * contains. They are small, so they are read and changed as a whole, as a Roster.
  *
- * R1  The roster is changed at the leader, in one transaction at a time (roster_transact): by the cluster manager, and for the jobs of
- *     shards by the partition manager.
- * R2  The roster names the cluster that it belongs to. In a restored backup or a forced cluster it is another cluster's, and counts
- *     as empty (roster_adopt).
- * R3  The ids of nodes and jobs are never given twice.
+ * R1  The roster is changed at the leader, in one transaction at a time (roster_transact): by the cluster manager, and
+ *     for the jobs of shards by the partition manager. Asserted in `load_edit_save`.
+ * R2  The roster names the cluster that it belongs to. In a restored backup or a forced cluster it is another
+ *     cluster's, and counts as empty (roster_adopt). Tested by `the_roster_is_bounded_and_belongs_to_one_cluster`.
+ * R3  The ids of nodes and jobs are never given twice. Asserted in `roster_insert_node`.
  */
 #ifndef RDB_DISTRIBUTED_ROSTER_ROSTER_H
 #define RDB_DISTRIBUTED_ROSTER_ROSTER_H

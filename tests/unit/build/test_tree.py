@@ -100,7 +100,27 @@ def functions_declare_their_properties() -> None:
              and len(pattern.findall(text)) > allowed.get(str(path.relative_to(ROOT / "src")), 0)])
 
 
+def invariants_name_their_checks() -> None:
+    """In cluster and distributed, each numbered invariant names the function that asserts it, or its test."""
+    invariant = re.compile(r"^(?:- \*\*| \* +)([A-Z]+\d+)(?:\*\*|  )(.*\n(?:(?: \*  )?  .*\n)*)", re.MULTILINE)
+    tests = [*ROOT.glob("tests/wire/test_*.py"), *ROOT.glob("tests/unit/cluster/*.c"), ROOT / "tests/long.mk"]
+    known = "".join(path.read_text(encoding="utf-8") for path in tests)
+    files = [*sources("cluster"), *sources("distributed")]
+    code = "".join(path.read_text(encoding="utf-8") for path in [*files, ROOT / "src/session/feed/capture.c"])
+    asserted = {(name, number) for name, body in re.findall(r"^\w[^\n(]* \*?(\w+)\([^;{]*\n\{(.*?)^\}", code, re.M | re.S)
+                for number in re.findall(r"ASSERT\w*\([^;]*; +/\* (\w+)", body)}
+    problems = []
+    for path in [*files, *ROOT.glob("src/cluster/**/README.md"), *ROOT.glob("src/distributed/**/README.md")]:
+        for number, text in invariant.findall(path.read_text(encoding="utf-8")):
+            checks = re.findall(r"(Asserted|Tested)[\s*]+(?:in|by)[\s*]+`(\w+)`", text)
+            if not checks or not all(name in known if how == "Tested" else (name, number) in asserted
+                                     for how, name in checks):
+                problems.append(f"{path.relative_to(ROOT)}: {number} names no assert or test that exists")
+    fail_on(problems)
+
+
 tap.run(
+    invariants_name_their_checks,
     functions_declare_their_properties,
     formats_stand_in_one_table,
     folders_are_modules,
