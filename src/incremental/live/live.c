@@ -97,7 +97,7 @@ static uint64_t stamp_of(const Live *live, const DeltaShape *shape, uint64_t wor
 /* DDL makes the query run again anyway, so a function that only reads the catalog does not count. */
 static ExprVisit find_hidden_reads(void *arg, const Expr *e)
 {
-    *(bool *)arg |= (expr_properties(e) & (FN_READS_CLOCK | FN_READS_SESSION | FN_READS_STORAGE | FN_USES_KEYS)) != 0;
+    *(bool *)arg |= (expr_properties(e) & (FN_READS_CLOCK | FN_READS_SESSION | FN_READS_STORAGE)) != 0;
     return EXPR_DESCEND;
 }
 

@@ -46,7 +46,7 @@ function NewKey({ onDone, onClose }: DialogProps) {
 // One statement, so that all of the changes happen or none.
 const SET_GRANTS = `
   select case when granted then rustdb_grant_key($1, name) else rustdb_revoke_key($1, name) end
-  from json_to_recordset($2::json) r(name name, granted boolean)`;
+  from (select (e->>'name')::name, (e->>'granted')::boolean from json_array_elements($2::json) e) r(name, granted)`;
 
 function Grants({ of, onDone, onClose }: DialogProps & { of: Key }) {
   const roles = useRows<{ name: string }>(ROLES);
