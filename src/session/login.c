@@ -208,6 +208,7 @@ Status session_login(Session *s, const SessionOptions *o)
     TRY(catalog_view_init(&s->cx, s->engine->catalog, 0, OID_ADMIN, &s->view));
     facts_init(s);
     facts_from_settings(s);
+    s->own->transaction_timeout_us = s->own->lock_timeout_us = 0; /* The login may yet override the server's. */
     Status st = find_login(s, o, &database);
     block_abort(s, NULL);
     TRY(st);

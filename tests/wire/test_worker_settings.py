@@ -22,8 +22,11 @@ SETTINGS = {
     "cluster_single_group": ("on", "off"), "restrict_nonsystem_relation_kind": ("view", "")}
 
 
-def connect(**more: str) -> Connection:
-    return server.connect(role="none", **{name: usual for name, (_, usual) in SETTINGS.items()}, **more)
+class Hostile(Shards):
+    def connect(self, user: str = "postgres", database: str = "postgres", **more: str) -> Connection:
+        usual = {name: value for name, (_, value) in SETTINGS.items()}
+        c: Connection = super().connect(user, database, role="none", **usual, **more)
+        return c
 
 
 def becomes(query: str, *wanted: str) -> None:
@@ -105,13 +108,14 @@ def a_subscription_applies_changes() -> None:
 
 def a_scheduled_backup_is_taken() -> None:
     with contextlib.closing(connect()) as c:
-        for setting in f"backup_directory = '{server.folder}/b'", "backup_check = off", "backup_schedule = '0 0 29 2 *'":
+        for setting in f"backup_directory='{server.folder}/b'", "backup_check=off", "backup_schedule='0 0 29 2 *'":
             c.query(f"alter system set {setting}")
         c.query("select pg_reload_conf()")
     becomes("select count(*) from rustdb_backups where state = 'done'", "1")
 
 
-with Shards(sys.argv[1], "--set", "autovacuum_naptime=1", groups=1) as server:
+with Hostile(sys.argv[1], "--set", "autovacuum_naptime=1", groups=1) as server:
+    connect = server.connect
     prepare()
     tap.run(temporary_tables_are_swept, a_group_is_seeded_and_gets_shards, tables_are_analyzed,
             a_projection_runs_as_its_owner, a_job_runs_with_its_owners_settings, a_slot_exports_its_snapshot,

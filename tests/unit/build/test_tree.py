@@ -107,7 +107,8 @@ def invariants_name_their_checks() -> None:
     known = "".join(path.read_text(encoding="utf-8") for path in tests)
     files = [*sources("cluster"), *sources("distributed")]
     code = "".join(path.read_text(encoding="utf-8") for path in [*files, ROOT / "src/session/feed/capture.c"])
-    asserted = {(name, number) for name, body in re.findall(r"^\w[^\n(]* \*?(\w+)\([^;{]*\n\{(.*?)^\}", code, re.M | re.S)
+    asserted = {(name, number)
+                for name, body in re.findall(r"^\w[^\n(]* \*?(\w+)\([^;{]*\n\{(.*?)^\}", code, re.M | re.S)
                 for number in re.findall(r"ASSERT\w*\([^;]*; +/\* (\w+)", body)}
     problems = []
     for path in [*files, *ROOT.glob("src/cluster/**/README.md"), *ROOT.glob("src/distributed/**/README.md")]:
