@@ -10,6 +10,7 @@
 #include "distributed/link/participant_int.h"
 #include "session/cluster/served.h"
 #include "session/replica/replica.h"
+#include "session/worker.h"
 #include "txn/distributed.h"
 #include "txn/serial/serial.h"
 
@@ -645,6 +646,7 @@ static Status open_session(Participant *p, Ctx *cx, Oid database)
     const SessionOptions o = {.user = l.role.name,
                               .database = database != 0 ? l.object.name : "",
                               .application_name = "group participant",
+                              WORKER_SETTINGS("transaction_timeout", "0"), /* already during the login */
                               .pid = engine_new_pid(p->engine),
                               .owner = p,
                               .interrupted = interrupted,
