@@ -807,7 +807,7 @@ static const struct {
     {each_end_learns_of_a_close, "close_is_ignored"},
 };
 
-static void streams(World *w)
+static void mux_streams(World *w)
 {
     for (size_t i = 0; i < ARRAY_LEN(STREAM_CHECKS); i++) {
         ASSERT(holds(w, STREAM_CHECKS[i].check));
@@ -825,10 +825,10 @@ static void planted_streams(World *w)
     }
 }
 
-static void test_streams(void **state)
+static void test_mux_streams(void **state)
 {
     (void)state;
-    both_ways(streams);
+    both_ways(mux_streams);
 }
 
 static void test_planted_faults_of_streams_are_found(void **state)
@@ -848,7 +848,7 @@ int main(void)
         cmocka_unit_test(test_a_detached_stream_loses_no_byte),
         cmocka_unit_test(test_tenants_share_a_port),
         cmocka_unit_test(test_a_receive_goes_on_after_an_interrupt),
-        cmocka_unit_test(test_streams),
+        cmocka_unit_test(test_mux_streams),
         cmocka_unit_test(test_planted_faults_of_streams_are_found),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_the_identity_file),
