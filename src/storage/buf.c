@@ -15,6 +15,7 @@
  * B6  A frame's descriptor and page stay mapped until the pool closes, whatever its size becomes (pool_size.c).
  */
 #include "storage/follow/follow_int.h"
+#include "base/rng.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/prefetch.h"
 #include "storage/seal/encryption_int.h"
@@ -131,28 +132,72 @@ void pool_grow_table(BufPool *p, uint32_t n_buckets)
 
 /* ---- versions of pages that are not resident ---- */
 
-static BufVersions **orphan_slot(BufPool *p, uint64_t id, SpinLock **out_lock)
+static BufVersions **orphan_bucket(OrphanStripe *o, uint64_t id)
 {
-    uint32_t b = (uint32_t)((id * UINT64_C(0x9e3779b97f4a7c15)) >> 40) % ORPHAN_BUCKETS;
-    *out_lock = &p->orphan_lock[b % ARRAY_LEN(p->orphan_lock)];
-    return &p->orphans[b];
+    return o->n_buckets > 0 ? &o->buckets[mix64(id) / ORPHAN_STRIPES & (o->n_buckets - 1)] : &o->first;
+}
+
+static void orphan_push(BufVersions **head, BufVersions *v)
+{
+    v->next = *head;
+    *head = v;
+}
+
+/* Empties the buckets into one list. */
+static BufVersions *orphans_unlink(OrphanStripe *o)
+{
+    BufVersions *list = o->first;
+    o->first = NULL;
+    for (uint32_t i = 0; i < o->n_buckets; i++) {
+        for (BufVersions *v = o->buckets[i]; v != NULL; v = o->buckets[i]) {
+            o->buckets[i] = v->next;
+            orphan_push(&list, v);
+        }
+    }
+    return list;
+}
+
+/* Without memory the chains only get longer. */
+static void orphans_grow(Budget *budget, OrphanStripe *o, uint32_t from)
+{
+    uint32_t n = from > 0 ? 2 * from : 16;
+    BufVersions **spare = mem_alloc0(budget, n * sizeof(BufVersions *));
+    if (spare == NULL) {
+        return;
+    }
+    spin_lock(&o->lock);
+    if (o->n_buckets == from) {
+        BufVersions *list = orphans_unlink(o), **old = o->buckets;
+        o->buckets = spare;
+        o->n_buckets = n;
+        spare = old;
+        n = from;
+        for (BufVersions *v = list; v != NULL; v = list) {
+            list = v->next;
+            orphan_push(orphan_bucket(o, v->page.v), v);
+        }
+    }
+    spin_unlock(&o->lock);
+    mem_free(budget, spare, n * sizeof(BufVersions *));
 }
 
 static void orphan_put(BufPool *p, BufVersions *v)
 {
-    SpinLock *lock;
-    BufVersions **head = orphan_slot(p, v->page.v, &lock);
-    spin_lock(lock);
-    v->next = *head;
-    *head = v;
-    spin_unlock(lock);
+    OrphanStripe *o = &p->orphans[mix64(v->page.v) % ORPHAN_STRIPES];
+    spin_lock(&o->lock);
+    orphan_push(orphan_bucket(o, v->page.v), v);
+    const uint32_t n_buckets = o->n_buckets, count = ++o->count;
+    spin_unlock(&o->lock);
+    if (count > 2 * n_buckets + 8) {
+        orphans_grow(p->store->budget, o, n_buckets);
+    }
 }
 
 static BufVersions *orphan_take(BufPool *p, uint64_t id)
 {
-    SpinLock *lock;
-    BufVersions **at = orphan_slot(p, id, &lock);
-    spin_lock(lock);
+    OrphanStripe *o = &p->orphans[mix64(id) % ORPHAN_STRIPES];
+    spin_lock(&o->lock);
+    BufVersions **at = orphan_bucket(o, id);
     while (*at != NULL && (*at)->page.v != id) {
         at = &(*at)->next;
     }
@@ -160,8 +205,9 @@ static BufVersions *orphan_take(BufPool *p, uint64_t id)
     if (v != NULL) {
         *at = v->next;
         v->next = NULL;
+        o->count--;
     }
-    spin_unlock(lock);
+    spin_unlock(&o->lock);
     return v;
 }
 
@@ -190,10 +236,10 @@ void store_each_versions(Store *s, void (*fn)(void *arg, BufVersions *v), void *
             fn(arg, v);
         }
     }
-    for (uint32_t i = 0; i < ORPHAN_BUCKETS; i++) {
-        while (p->orphans[i] != NULL) {
-            BufVersions *v = p->orphans[i];
-            p->orphans[i] = v->next;
+    for (uint32_t i = 0; i < ORPHAN_STRIPES; i++) {
+        p->orphans[i].count = 0;
+        for (BufVersions *v = orphans_unlink(&p->orphans[i]), *next = NULL; v != NULL; v = next) {
+            next = v->next;
             fn(arg, v);
         }
     }

@@ -90,11 +90,78 @@ Status object_new_id(Ctx *cx, Store *s, ObjId *out_id)
 
 /* ---- registry ---- */
 
+static uint64_t hash_of(ObjId id)
+{
+    return id.v * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+static size_t bucket_count(const Store *s)
+{
+    return ARRAY_LEN(s->objects.first) << s->objects.doublings;
+}
+
+static StoreObject **buckets_of(Store *s)
+{
+    return s->objects.buckets != NULL ? s->objects.buckets : s->objects.first;
+}
+
 static StoreObject **bucket_of(Store *s, ObjId id)
 {
-    return &s->objects[(id.v * UINT64_C(0x9e3779b97f4a7c15)) >> 54];
+    return buckets_of(s) + (hash_of(id) >> (64 - OBJECT_FIRST_BITS - s->objects.doublings));
 }
-STATIC_ASSERT(OBJECT_BUCKETS == 1 << (64 - 54), "bucket_of");
+
+static void registry_link(Store *s, StoreObject *o)
+{
+    StoreObject **at = bucket_of(s, o->ref.id);
+    while (*at != NULL && hash_of((*at)->ref.id) < hash_of(o->ref.id)) {
+        at = &(*at)->next;
+    }
+    o->next = *at;
+    *at = o;
+}
+
+/* Without memory the chains only get longer. */
+static void registry_grow(Store *s)
+{
+    const size_t n = bucket_count(s);
+    StoreObject **old = buckets_of(s), **larger = mem_alloc0(s->budget, 2 * n * sizeof(StoreObject *));
+    if (larger == NULL) {
+        return;
+    }
+    spin_lock(&s->names_lock);
+    s->objects.buckets = larger;
+    s->objects.doublings++;
+    for (size_t i = 0; i < n; i++) {
+        for (StoreObject *o = old[i]; o != NULL; o = old[i]) {
+            old[i] = o->next;
+            registry_link(s, o);
+        }
+    }
+    spin_unlock(&s->names_lock);
+    if (old != s->objects.first) {
+        mem_free(s->budget, old, n * sizeof(StoreObject *));
+    }
+}
+
+static void registry_add(Store *s, StoreObject *o)
+{
+    if (++s->objects.count > bucket_count(s)) {
+        registry_grow(s);
+    }
+    spin_lock(&s->names_lock);
+    registry_link(s, o);
+    spin_unlock(&s->names_lock);
+}
+
+StoreObject *object_next_locked(Store *s, const StoreObject *from)
+{
+    StoreObject *o = from != NULL ? from->next : NULL;
+    StoreObject **bucket = from != NULL ? bucket_of(s, from->ref.id) + 1 : buckets_of(s);
+    while (o == NULL && bucket < buckets_of(s) + bucket_count(s)) {
+        o = *bucket++;
+    }
+    return o;
+}
 
 static StoreObject *registry_find(Store *s, ObjId id)
 {
@@ -169,6 +236,7 @@ void object_close(StoreObject *o)
         }
         spin_lock(&s->names_lock);
         *at = o->next;
+        s->objects.count--;
         spin_unlock(&s->names_lock);
     }
     mutex_unlock(&s->objects_mutex);
@@ -211,9 +279,8 @@ bool object_name(Store *s, ObjId id, char out[OBJECT_NAME_BYTES])
 
 void objects_done(Store *s)
 {
-    for (size_t i = 0; i < OBJECT_BUCKETS; i++) {
-        ASSERT(s->objects[i] == NULL || budget_leaks_expected(s->budget)); /* a handle was not closed */
-    }
+    ASSERT(s->objects.count == 0 || budget_leaks_expected(s->budget)); /* a handle was not closed */
+    mem_free(s->budget, s->objects.buckets, s->objects.buckets != NULL ? bucket_count(s) * sizeof(StoreObject *) : 0);
 }
 
 /* ---- loading ---- */
@@ -440,11 +507,7 @@ Status object_open(Ctx *cx, Store *s, ObjectRef ref, StoreObject **out_object)
     } else {
         o = object_new(s, ref);
         if (o != NULL) {
-            StoreObject **head = bucket_of(s, ref.id);
-            o->next = *head;
-            spin_lock(&s->names_lock);
-            *head = o;
-            spin_unlock(&s->names_lock);
+            registry_add(s, o);
         }
     }
     mutex_unlock(&s->objects_mutex);

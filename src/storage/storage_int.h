@@ -95,7 +95,16 @@ typedef struct Scanned {
     PageId pages[SCANNED_MAX];
 } Scanned;
 
-enum { BUF_LOCKS = 256, ORPHAN_BUCKETS = 1024, BUF_HIT_STRIPES = 32 };
+enum { BUF_LOCKS = 256, ORPHAN_STRIPES = 64, BUF_HIT_STRIPES = 32 };
+
+/* A hash table of the versions of pages that are not resident. */
+typedef struct OrphanStripe {
+    SpinLock lock; /* RANK_VERSION_TABLE */
+    uint32_t count;
+    uint32_t n_buckets; /* 0 while `first` is the only one */
+    BufVersions **buckets;
+    BufVersions *first;
+} OrphanStripe;
 
 struct BufPool {
     Store *store;
@@ -121,8 +130,7 @@ struct BufPool {
     _Atomic uint32_t arrivals; /* pages that came in; counted for sampled LRU only */
     _Atomic uint32_t n_dirty;
     _Atomic int32_t permits;  /* frames operations may still latch */
-    SpinLock orphan_lock[64]; /* RANK_VERSION_TABLE, striped by bucket */
-    BufVersions *orphans[ORPHAN_BUCKETS];
+    OrphanStripe orphans[ORPHAN_STRIPES];
     _Atomic uint64_t misses, reads, evictions, writes, waits_for_clean;
     _Atomic uint32_t n_waiting; /* between pool_wait_begin and pool_wait_end */
     Scanned scanned;
@@ -309,7 +317,14 @@ static inline PageId object_header(const StoreObject *o)
     return (PageId){atomic_load(&o->header)};
 }
 
-enum { OBJECT_BUCKETS = 1024 };
+/* The open objects. Buckets and chains ascend by hash, so a walk keeps its order while the table grows. */
+enum { OBJECT_FIRST_BITS = 10 };
+typedef struct ObjectTable {
+    size_t count;
+    unsigned doublings;
+    StoreObject **buckets; /* NULL before the first doubling */
+    StoreObject *first[1 << OBJECT_FIRST_BITS];
+} ObjectTable;
 
 /* ---- control file ---- */
 
@@ -449,7 +464,7 @@ struct Store {
     Lsn hidden_upto;               /* salvage: newer pages up to this LSN cannot be read (V2) */
     SpinLock names_lock;           /* RANK_LEAF: names of objects; the buckets change under this and objects_mutex */
     Mutex objects_mutex;           /* RANK_OBJECT_TABLE: buckets, reference counts */
-    StoreObject *objects[OBJECT_BUCKETS];
+    ObjectTable objects;
     SpinLock id_lock;         /* RANK_LEAF: the three below */
     Mutex id_mutex;           /* RANK_ENGINE: extending the promised range */
     uint64_t next_object;     /* the next to hand out, below usable_object */
@@ -678,6 +693,8 @@ uint16_t map_op(uint8_t *at, MapOp op, uint8_t arg8, uint16_t arg16, uint64_t va
 /* object.c, object_grow.c, object_free.c */
 enum { CREATE_BODY_MAX = 256, OBJECT_DROP_UNDO_BYTES = OBJECT_CREATE_UNDO_BYTES };
 void objects_done(Store *s);
+/* The open object after `from`, or with NULL the first. Under objects_mutex. */
+StoreObject *object_next_locked(Store *s, const StoreObject *from);
 /* What object_set_name was told; false: the object is not open or has no name. May be called under latches. */
 bool object_name(Store *s, ObjId id, char out[OBJECT_NAME_BYTES]);
 void object_ids_replay(Store *s, uint64_t below);

@@ -2,7 +2,6 @@
  * sysinfo/size.c: how much room things take, and sizes as people read them.
  */
 
-#include "catalog/define/template.h"
 #include "storage/frozen/frozen.h"
 #include "storage/page.h"
 #include "sysinfo/groups.h"
@@ -16,9 +15,9 @@ static int64_t bytes_of(StoreObject *o)
 }
 
 /* An empty index counts the root that it will get. Programs divide by its size, which is never 0 in PostgreSQL. */
-static int64_t index_bytes(BTree *tree)
+static int64_t index_bytes(StoreObject *tree)
 {
-    const int64_t bytes = bytes_of(btree_object(tree));
+    const int64_t bytes = bytes_of(tree);
     return bytes > 0 ? bytes : PAGE_BYTES;
 }
 
@@ -49,7 +48,7 @@ static SysSizes sizes_here(const CatRelation *table, Oid oid)
     }
     sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table)) : 0;
     for (unsigned i = 0; i < table->n_indexes; i++) {
-        int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(table->indexes[i].tree) : 0;
+        int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(btree_object(table->indexes[i].tree)) : 0;
         if (table->oid == oid) {
             sizes.indexes += bytes;
         } else if (table->indexes[i].oid == oid) {
@@ -168,49 +167,36 @@ SYS_FN(filenode_relation)
 
 /* ---- databases ---- */
 
-typedef struct Sum {
-    CatView *view;
-    SysSizes *sizes;
-} Sum;
-
-static Status add_table(void *arg, Ctx *cx, const CatRow *row)
+static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SysSizes *io_sizes)
 {
-    const Sum *sum = arg;
-    SysSizes s;
-    if (row->values[pg_class_relkind].u8 != 'r') {
-        return ST_OK;
+    StoreObject *object = NULL;
+    TRY(object_open(cx, store, (ObjectRef){{row[rdb_storage_object].u64}, {row[rdb_storage_header].u64}}, &object));
+    if (row[rdb_storage_root].u64 == PAGE_NONE.v) {
+        io_sizes->table += bytes_of(object);
+    } else {
+        io_sizes->indexes += index_bytes(object);
     }
-    TRY(sysinfo_relation_sizes(cx, sum->view, cat_get_oid(&row->values[pg_class_oid]), &s));
-    sum->sizes->table += s.table;
-    sum->sizes->indexes += s.indexes;
+    object_close(object);
     return ST_OK;
 }
 
-static Status add_tables(void *io_sizes, Ctx *cx, CatView *v)
-{
-    return cat_scan(cx, v, CAT_pg_class, add_table, &(Sum){v, io_sizes});
-}
-
-/* Another database is read through a view of its own in this transaction. */
+/* Reads the page maps that rdb_storage names, and no definition. */
 Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
 {
-    CatView other;
-    bool is_deferred = false;
+    enum { BATCH_ROWS = 256 };
+    HeapValue from[] = {cat_oid(database), cat_oid(UINT32_MAX)};
     *out_sizes = (SysSizes){0};
-    if (database == v->database) {
-        return add_tables(out_sizes, cx, v);
-    }
     TRY(database != 0 ? ST_OK : err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID 0 does not exist"));
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    if (is_deferred) {
-        return ST_OK;
+    for (CatRowSet batch = {.n = BATCH_ROWS}; batch.n == BATCH_ROWS;) {
+        const ArenaMark mark = arena_mark(cx->arena);
+        TRY(cat_find_last(cx, v, rdb_storage_relation_index, from, ARRAY_LEN(from), BATCH_ROWS, &batch));
+        for (uint32_t i = 0; i < batch.n; i++) {
+            TRY(add_storage(cx, txn_store(catalog_txns(v->catalog)), batch.rows[i].values, out_sizes));
+            from[1] = cat_oid(cat_get_oid(&batch.rows[i].values[rdb_storage_relid]) - 1);
+        }
+        arena_rewind(cx->arena, mark);
     }
-    TRY(catalog_view_init(cx, v->catalog, database, v->role, &other));
-    other.txn = v->txn;
-    const Status st = add_tables(out_sizes, cx, &other);
-    other.txn = NULL;
-    catalog_view_done(&other);
-    return st;
+    return ST_OK;
 }
 
 static Status database_bytes(SysRow *r, Oid database, int64_t *out)

@@ -123,12 +123,12 @@ static bool is_freezable(StoreObject *o, uint32_t extents)
 }
 
 /* The next one after `from` in the registry, with a reference. `from` has one, so it is still in its bucket. */
-static StoreObject *next_freezable(Store *s, const StoreObject *from, size_t *io_bucket, uint32_t extents)
+static StoreObject *next_freezable(Store *s, const StoreObject *from, uint32_t extents)
 {
     mutex_lock(&s->objects_mutex);
-    StoreObject *o = from != NULL ? from->next : s->objects[*io_bucket];
-    while (o != NULL ? !is_freezable(o, extents) : *io_bucket + 1 < OBJECT_BUCKETS) {
-        o = o != NULL ? o->next : s->objects[++*io_bucket];
+    StoreObject *o = object_next_locked(s, from);
+    while (o != NULL && !is_freezable(o, extents)) {
+        o = object_next_locked(s, o);
     }
     if (o != NULL) {
         o->refs++;
@@ -140,11 +140,10 @@ static StoreObject *next_freezable(Store *s, const StoreObject *from, size_t *io
 Status store_each_freezable(Ctx *cx, Store *s, uint32_t extents, Status (*fn)(void *arg, Ctx *cx, StoreObject *o),
                             void *arg)
 {
-    size_t bucket = 0;
     Status st = ST_OK;
-    for (StoreObject *o = next_freezable(s, NULL, &bucket, extents); o != NULL;) {
+    for (StoreObject *o = next_freezable(s, NULL, extents); o != NULL;) {
         st = fn(arg, cx, o);
-        StoreObject *next = st == ST_OK ? next_freezable(s, o, &bucket, extents) : NULL;
+        StoreObject *next = st == ST_OK ? next_freezable(s, o, extents) : NULL;
         object_close(o);
         o = next;
     }

@@ -155,8 +155,8 @@ Status pool_open(Ctx *cx, Store *s)
     for (int i = 0; i < BUF_LOCKS; i++) {
         spin_init(&p->locks[i], RANK_BUF_TABLE);
     }
-    for (size_t i = 0; i < ARRAY_LEN(p->orphan_lock); i++) {
-        spin_init(&p->orphan_lock[i], RANK_VERSION_TABLE);
+    for (size_t i = 0; i < ORPHAN_STRIPES; i++) {
+        spin_init(&p->orphans[i].lock, RANK_VERSION_TABLE);
     }
     spin_init(&p->free_lock, RANK_BUF_FREE);
     spin_init(&p->scanned.lock, RANK_BUF_FREE);
@@ -172,6 +172,9 @@ void pool_close(Store *s)
 {
     BufPool *p = &s->pool;
     budget_release(s->budget, (size_t)pool_frames(p) * FRAME_CHARGE);
+    for (size_t i = 0; i < ORPHAN_STRIPES; i++) {
+        mem_free(s->budget, p->orphans[i].buckets, p->orphans[i].n_buckets * sizeof(BufVersions *));
+    }
     unreserve(p);
     memset(p, 0, sizeof *p);
 }
