@@ -1,7 +1,7 @@
 /*
  * catalog/cache.c: immutable entries by key, found without a lock.
  *
- * Key idea: a fixed number of buckets, each a chain of entries that readers walk inside an epoch; a writer replaces under the
+ * Key idea: a fixed number of buckets, each a growing table of chains that readers walk inside an epoch. A writer replaces under the
  * bucket's lock and retires what it took out. An entry holds what was committed when it was read.
  *
  * K1  An entry is offered with the bucket's sequence number from before its snapshot was taken, and kept only when that has
@@ -9,8 +9,8 @@
  * K2  From before a commit is published until after it, the buckets of what it changes are blocked: nothing is found or
  *     kept there, so readers go to the tables. Locks are given up inside that span, so whoever waited for one of them finds no
  *     old entry. (cache_block, cache_unblock)
- * K3  A chain is at most CACHE_CHAIN_MAX long: the oldest entry makes room. Entries can be of any size, so the cache also
- *     gives up entries while it is larger than the memory that is left to spare. (make_room)
+ * K3  Only memory bounds the cache: it gives up entries while it is larger than what is left to spare. (make_room) A reader
+ *     may miss an entry while its bucket grows, and then loads it. (grow_bucket)
  * K4  refs counts the cache and every holder; an entry found inside an epoch has the cache's reference until the epoch ends.
  * K5  Finding an entry raises the transaction's durability gate as loading it would: by the commits that its own rows came from or were
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
@@ -22,11 +22,15 @@
 #include "catalog/objects/publication.h"
 
 #include "base/rng.h"
+#include "catalog/read_set.h"
+
+typedef struct CacheChains {
+    EpochNode node; /* first */
+    uint32_t n;     /* a power of two */
+    CatEntry *_Atomic heads[];
+} CacheChains;
 
 /* Part of the log's format: prepared transactions keep these values across restarts. */
-/* In CatView.changed it stands for all relations. */
-#define HASH_OF_ALL (UINT64_MAX - 1)
-
 uint64_t cache_hash(const CatKey *k)
 {
     const uint64_t kind = k->kind == ENTRY_PARTITIONS ? ENTRY_RELATION : k->kind; /* K6 */
@@ -42,6 +46,34 @@ uint64_t cache_hash(const CatKey *k)
 static CacheBucket *bucket_of(Catalog *c, uint64_t hash)
 {
     return &c->buckets[hash % CACHE_BUCKETS];
+}
+
+static uint32_t chain_number(uint64_t hash)
+{
+    return (uint32_t)(hash / CACHE_BUCKETS);
+}
+
+/* Under the bucket's lock, or inside an epoch. `number` wraps round. */
+static CatEntry *_Atomic *chain_at(CacheBucket *b, uint32_t number)
+{
+    CacheChains *chains = atomic_load(&b->chains);
+    return chains != NULL ? &chains->heads[number & (chains->n - 1)] : &b->head;
+}
+
+static uint32_t chain_count(CacheBucket *b)
+{
+    const CacheChains *chains = atomic_load(&b->chains);
+    return chains != NULL ? chains->n : 1;
+}
+
+static size_t chains_bytes(uint32_t n)
+{
+    return sizeof(CacheChains) + n * sizeof(CatEntry *);
+}
+
+static void free_chains(void *catalog, EpochNode *node)
+{
+    mem_free(((Catalog *)catalog)->budget, node, node != NULL ? chains_bytes(((CacheChains *)node)->n) : 0);
 }
 
 static bool entry_is(const CatEntry *e, const CatKey *k, uint64_t hash)
@@ -107,7 +139,7 @@ CatEntry *cache_get(Catalog *c, const CatKey *k, uint64_t hash, uint64_t *out_se
         return NULL;
     }
     epoch_enter(c->epoch);
-    CatEntry *e = atomic_load_explicit(&b->head, memory_order_acquire);
+    CatEntry *e = atomic_load_explicit(chain_at(b, chain_number(hash)), memory_order_acquire);
     while (e != NULL && !entry_is(e, k, hash)) {
         e = atomic_load_explicit(&e->next, memory_order_acquire);
     }
@@ -118,11 +150,10 @@ CatEntry *cache_get(Catalog *c, const CatKey *k, uint64_t hash, uint64_t *out_se
     return e;
 }
 
-/* Takes out of the chain the entries of that hash, or (oldest) the last one; returns them as a list by node.next. */
-static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
+/* Takes out of a chain the entries of that hash, or (oldest) the last one. Returns them before `out`, as a list by node.next. */
+static EpochNode *unlink_entries(CacheBucket *b, uint32_t chain, uint64_t hash, bool oldest, EpochNode *out)
 {
-    EpochNode *out = NULL;
-    CatEntry *_Atomic *at = &b->head;
+    CatEntry *_Atomic *at = chain_at(b, chain);
     CatEntry *e;
     while ((e = atomic_load_explicit(at, memory_order_relaxed)) != NULL) {
         CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
@@ -131,6 +162,7 @@ static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
             atomic_store_explicit(at, next, memory_order_release);
             e->node.next = out;
             out = &e->node;
+            b->n_entries--;
         } else {
             at = &e->next;
         }
@@ -141,7 +173,9 @@ static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
 /* Nothing is added to an entry once it is loaded. */
 static size_t entry_bytes(const CatEntry *e)
 {
-    return e->bytes + e->arena.total_bytes;
+    enum { HANDLE_BYTES = 1024 }; /* about what an open table or index takes in the modules below */
+    return e->bytes + e->arena.total_bytes +
+           (size_t)HANDLE_BYTES * (e->rel.n_indexes + (e->rel.table != NULL ? 1U : 0U));
 }
 
 static void retire_list(Catalog *c, EpochNode *list)
@@ -154,14 +188,34 @@ static void retire_list(Catalog *c, EpochNode *list)
     }
 }
 
-static unsigned chain_length(const CacheBucket *b)
+static void push_entry(CatEntry *_Atomic *head, CatEntry *e)
 {
-    unsigned n = 0;
-    for (CatEntry *e = atomic_load_explicit(&b->head, memory_order_relaxed); e != NULL;
-         e = atomic_load_explicit(&e->next, memory_order_relaxed)) {
-        n++;
+    atomic_store(&e->next, atomic_load(head));
+    atomic_store(head, e);
+}
+
+/* Without memory the chains only get longer. */
+static void grow_bucket(Catalog *c, CacheBucket *b, uint32_t n)
+{
+    CacheChains *chains = mem_alloc0(c->budget, chains_bytes(n));
+    if (chains == NULL) {
+        return;
     }
-    return n;
+    chains->n = n;
+    spin_lock(&b->lock);
+    if (chain_count(b) < n) {
+        for (uint32_t i = 0; i < chain_count(b); i++) {
+            for (CatEntry *e = atomic_exchange(chain_at(b, i), NULL), *next = NULL; e != NULL; e = next) {
+                next = atomic_load(&e->next);
+                push_entry(&chains->heads[chain_number(e->hash) & (n - 1)], e);
+            }
+        }
+        chains = atomic_exchange(&b->chains, chains);
+    }
+    spin_unlock(&b->lock);
+    if (chains != NULL) {
+        epoch_retire(c->epoch, &chains->node, free_chains, c);
+    }
 }
 
 uint64_t cache_seq(Catalog *c, uint64_t hash)
@@ -183,13 +237,18 @@ static bool is_too_large(const Catalog *c)
     return bytes > BYTES_ALWAYS_ALLOWED && bytes > budget_spare(c->budget);
 }
 
-/* K3: the buckets give up their oldest entries in turn. */
+/* K3: the chains give up their last entries in turn. */
 static void make_room(Catalog *c)
 {
-    for (unsigned i = 0; i < CACHE_BUCKETS * CACHE_CHAIN_MAX && is_too_large(c); i++) {
-        CacheBucket *b = bucket_of(c, atomic_fetch_add_explicit(&c->evict_next, 1, memory_order_relaxed));
+    enum { ROUNDS_MAX = 16 };
+    for (unsigned i = 0; i < CACHE_BUCKETS * ROUNDS_MAX && is_too_large(c); i++) {
+        const uint32_t turn = atomic_fetch_add_explicit(&c->evict_next, 1, memory_order_relaxed);
+        CacheBucket *b = bucket_of(c, turn);
+        EpochNode *oldest = NULL;
         spin_lock(&b->lock);
-        EpochNode *oldest = unlink_entries(b, 0, true);
+        for (uint32_t chain = chain_number(turn); oldest == NULL && b->n_entries > 0; chain++) {
+            oldest = unlink_entries(b, chain, 0, true, NULL);
+        }
         spin_unlock(&b->lock);
         if (oldest != NULL) {
             retire_list(c, oldest);
@@ -201,23 +260,26 @@ static void make_room(Catalog *c)
 void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
 {
     CacheBucket *b = bucket_of(c, e->hash);
-    EpochNode *old = NULL;
     spin_lock(&b->lock);
+    CatEntry *_Atomic *head = chain_at(b, chain_number(e->hash));
     bool keep = atomic_load_explicit(&b->seq, memory_order_relaxed) == seq &&
                 atomic_load_explicit(&b->blocked, memory_order_relaxed) == 0;
-    for (CatEntry *i = atomic_load_explicit(&b->head, memory_order_relaxed); keep && i != NULL;
+    for (CatEntry *i = atomic_load_explicit(head, memory_order_relaxed); keep && i != NULL;
          i = atomic_load_explicit(&i->next, memory_order_relaxed)) {
         keep = i->hash != e->hash || i->kind != e->kind; /* somebody was faster */
     }
     if (keep) {
-        old = chain_length(b) >= CACHE_CHAIN_MAX ? unlink_entries(b, 0, true) : NULL;
         atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
         atomic_fetch_add_explicit(&c->cached_bytes, entry_bytes(e), memory_order_relaxed);
-        atomic_store_explicit(&e->next, atomic_load_explicit(&b->head, memory_order_relaxed), memory_order_relaxed);
-        atomic_store_explicit(&b->head, e, memory_order_release);
+        push_entry(head, e);
+        b->n_entries++;
     }
+    const uint32_t n_chains = chain_count(b);
+    const bool is_crowded = b->n_entries > n_chains + 2;
     spin_unlock(&b->lock);
-    retire_list(c, old);
+    if (is_crowded) {
+        grow_bucket(c, b, 4 * n_chains);
+    }
     make_room(c);
 }
 
@@ -226,7 +288,10 @@ static void block_bucket(Catalog *c, CacheBucket *b, uint64_t hash)
     spin_lock(&b->lock);
     atomic_fetch_add_explicit(&b->blocked, 1, memory_order_seq_cst);
     atomic_fetch_add_explicit(&b->seq, 1, memory_order_seq_cst);
-    EpochNode *old = unlink_entries(b, hash, false);
+    EpochNode *old = NULL;
+    for (uint32_t i = 0; i < (hash == HASH_OF_ALL ? chain_count(b) : 1); i++) {
+        old = unlink_entries(b, chain_number(hash) + i, hash, false, old);
+    }
     spin_unlock(&b->lock);
     retire_list(c, old);
 }
@@ -251,6 +316,7 @@ void cache_block(Catalog *c, uint64_t hash)
     for (unsigned i = 0; i < buckets_of(hash); i++) {
         block_bucket(c, bucket_of(c, hash - i), hash);
     }
+    stamp_key(c, hash);
 }
 
 void cache_unblock(Catalog *c, uint64_t hash)
@@ -258,6 +324,7 @@ void cache_unblock(Catalog *c, uint64_t hash)
     for (unsigned i = 0; i < buckets_of(hash); i++) {
         unblock_bucket(bucket_of(c, hash - i));
     }
+    stamp_key(c, hash);
     atomic_fetch_add(&c->blocks_ended, 1);
 }
 
@@ -276,8 +343,10 @@ void cache_forget_relations(Catalog *c)
 
 void cache_init(Catalog *c)
 {
+    spin_init(&c->stamps.lock, RANK_LEAF);
     for (unsigned i = 0; i < CACHE_BUCKETS; i++) {
         spin_init(&c->buckets[i].lock, RANK_LEAF);
+        atomic_init(&c->buckets[i].chains, NULL);
         atomic_init(&c->buckets[i].head, NULL);
         atomic_init(&c->buckets[i].seq, 0);
         atomic_init(&c->buckets[i].blocked, 0);
@@ -286,15 +355,16 @@ void cache_init(Catalog *c)
 
 void cache_done(Catalog *c)
 {
-    for (unsigned i = 0; i < CACHE_BUCKETS; i++) {
-        CatEntry *e = atomic_load_explicit(&c->buckets[i].head, memory_order_relaxed);
-        while (e != NULL) {
-            CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
-            /* K4: nobody holds it any more */
-            ASSERT(atomic_load_explicit(&e->refs, memory_order_relaxed) == 1 || budget_leaks_expected(c->budget));
-            cache_release(e);
-            e = next;
+    for (CacheBucket *b = c->buckets; b < c->buckets + CACHE_BUCKETS; b++) {
+        for (uint32_t i = 0; i < chain_count(b); i++) {
+            for (CatEntry *e = atomic_load(chain_at(b, i)), *next = NULL; e != NULL; e = next) {
+                next = atomic_load(&e->next);
+                /* K4: nobody holds it any more, but a table may hold its partitions. */
+                ASSERT(atomic_load(&e->refs) == 1 || e->kind == ENTRY_PARTITIONS || budget_leaks_expected(c->budget));
+                cache_release(e);
+            }
         }
+        free_chains(c, (EpochNode *)atomic_load(&b->chains));
     }
 }
 
@@ -325,6 +395,7 @@ static STATUS changed_hash(Ctx *cx, CatView *v, uint64_t hash)
 {
     forget_local(v, hash);
     forget_local(v, hash != HASH_OF_ALL ? place_of_partitions(hash) : hash);
+    stamp_key(v->catalog, hash);
     return u64map_put(&v->changed, hash, 1) ? ST_OK : ctx_nomem(cx, sizeof hash);
 }
 
@@ -377,7 +448,9 @@ static STATUS load_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
     }
     e->local_seq = cache_seq(v->catalog, e->hash);
     Lsn earlier = txn_take_gate(v->txn);
+    CatReadSet *reads = catalog_record_reads(v, NULL); /* the entry's key stands for its rows */
     Status st = load(cx, v, e);
+    catalog_record_reads(v, reads);
     e->gate = txn_gate(v->txn);
     txn_raise_gate(v->txn, earlier);
     if (st != ST_OK) {
@@ -419,6 +492,7 @@ static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, C
 STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
 {
     uint64_t hash = cache_hash(k), seq;
+    note_read(v, hash);
     if (has_changed(v, k->kind, hash)) {
         return local_entry(cx, v, k, hash, load, out_entry);
     }

@@ -104,6 +104,8 @@ struct CatView {
     struct OidTape *oid_tape; /* records or replays the OIDs of a definition (shard/oid_tape.h); NULL = neither */
     const struct Lender *lender; /* set while a restore runs (rights/loan.h) */
     Oid former_owner; /* the author of the running routine, if that has another owner now (rights/authorship.h) */
+    struct CatReadSet *reads;  /* where look-ups are recorded (read_set.h); NULL = nowhere */
+    bool has_untracked_change; /* V2 in read_set.h; cleared by catalog_view_begin */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */
@@ -214,6 +216,7 @@ typedef struct CatKeyColumn {
     uint16_t physical; /* place in the row, when attnum is not 0 */
     bool desc;
     bool nulls_first;
+    uint8_t narrow_bytes; /* of the integers that the tree was built for, if the column is wider now; otherwise 0 */
     Oid opclass;
 } CatKeyColumn;
 void cat_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out); /* fails only as a StrBuf does */

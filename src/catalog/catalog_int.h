@@ -49,8 +49,9 @@ typedef enum CatEntryKind {
     ENTRY_RELATION = 1,
     ENTRY_NAME = 2,
     ENTRY_ENUM = 3,
-    ENTRY_SEARCH = 4, /* objects/search.c: all of a database */
+    ENTRY_SEARCH = 4,     /* objects/search.c: all of a database */
     ENTRY_PARTITIONS = 5, /* rel.partitioning without its key, and rel.children (K6 in cache.c) */
+    ENTRY_ROWS = 6,       /* read_set.c: only a key, by the catalog's OID and a value */
     ENTRY_OBJECT = 8,
     ENTRY_OBJECT_NAME = 16,
     ENTRY_USER_ROWS = 32 /* routine.c: by the catalog's OID and a name */
@@ -88,13 +89,26 @@ struct CatEntry {
     char name[]; /* ENTRY_NAME */
 };
 
-enum { CACHE_BUCKETS = 1024, CACHE_CHAIN_MAX = 16 };
+/* As the hash of a changed key it stands for all relations. Prepared transactions keep hashes across restarts. */
+#define HASH_OF_ALL (UINT64_MAX - 1)
+
+enum { CACHE_BUCKETS = 2048 };
 typedef struct CacheBucket {
-    SpinLock lock; /* RANK_LEAF: writers of the chain */
+    SpinLock lock; /* RANK_LEAF: writers of the chains, and n_entries */
+    uint32_t n_entries;
+    struct CacheChains *_Atomic chains; /* NULL: `head` is the only one */
     CatEntry *_Atomic head;
     _Atomic uint64_t seq;     /* bumped by every invalidation */
     _Atomic uint32_t blocked; /* commits underway that change something here: nothing is cached meanwhile */
 } CacheBucket;
+
+/* read_set.c */
+enum { STAMP_SLOTS = 16384 };
+typedef struct Stamps {
+    _Atomic uint64_t slots[STAMP_SLOTS];
+    _Atomic uint64_t clock, of_all;
+    SpinLock lock; /* RANK_LEAF: writers */
+} Stamps;
 
 struct Catalog {
     Budget *budget;
@@ -110,6 +124,7 @@ struct Catalog {
     U64Map collator_of;    /* OID of a collation -> Collator */
     struct CollatorSet *collators;
     CatDatabase *shared;
+    Stamps stamps;
     CacheBucket buckets[CACHE_BUCKETS];
     _Atomic uint64_t blocks_begun, blocks_ended; /* K2, of any key: catalog_generation */
     _Atomic size_t cached_bytes; /* of the entries in the buckets */
@@ -186,6 +201,12 @@ Status load_consistently(Ctx *cx, CatView *v, CatEntry *e, CatLoad *load); /* re
 /* An entry that was looked for after cache_seq is still right if nothing has changed since. */
 uint64_t cache_seq(Catalog *c, uint64_t hash);
 bool cache_unchanged(Catalog *c, uint64_t hash, uint64_t seq);
+
+/* read_set.c */
+void stamp_key(Catalog *c, uint64_t key);
+void note_read(CatView *v, uint64_t key);
+void note_rows_read(CatView *v, const CatIndexDef *index, const HeapValue *keys, unsigned n_keys);
+STATUS note_row_written(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row);
 
 void catalog_close(Catalog *c);
 /* No OID up to `highest` is given from now on. Before the first call of catalog_new_oid. */

@@ -5,6 +5,7 @@ catalog_sources = files(
   'builtin/own.c',
   'builtin/rows.c',
   'cache.c',
+  'read_set.c',
   'objects/collation.c',
   'rights/authorship.c',
   'rights/credentials.c',

@@ -9,6 +9,7 @@
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
 #include "catalog/partition/referencing.h"
+#include "catalog/read_set.h"
 #include "catalog/shard/oid_tape.h"
 #include "storage/pool/damage.h"
 #include "txn/snapshot.h"
@@ -303,6 +304,7 @@ static STATUS find_rows(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *
     BTreeCursor *cur = NULL;
     StrBuf key;
     ASSERT(n_keys <= d->n_keys);
+    note_rows_read(v, d, keys, list->last > 0 ? 1 : n_keys);
     strbuf_init(&key, cx->budget);
     for (unsigned k = 0; k < n_keys; k++) {
         parts[k] = &keys[k];
@@ -399,6 +401,7 @@ STATUS cat_scan(Ctx *cx, CatView *v, CatTableNo no, Status (*fn)(void *arg, Ctx 
     CatTable *tab;
     Arena tmp;
     bool more = true;
+    catalog_note_scan(v, no);
     Status st = view_table(cx, v, no, &tab);
     if (st != ST_OK) {
         return st;
@@ -481,6 +484,7 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
     Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, how == TAPE_INSERT) : ST_OK;
     told = told == ST_OK && v->oid_tape != NULL ? tape_note_row(cx, v, no, values, how) : told;
+    told = told == ST_OK ? note_row_written(cx, v, no, values) : told;
     if (told != ST_OK) {
         return told;
     }

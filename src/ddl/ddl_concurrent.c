@@ -36,7 +36,7 @@ static Status repeat(const Job *j, DdlStepKind step, uint32_t first, uint32_t se
 STATUS ddl_commit(Ddl *d)
 {
     ASSERT(!ddl_replays(d));
-    session_note_definitions(d->s);
+    session_note_catalog_changes(d->s);
     TRY(session_commit_and_restart(d->s));
     d->exec = session_exec_env(d->s);
     return safe_path_renew(d->s);
@@ -52,7 +52,7 @@ STATUS ddl_begin_step(Ddl *d)
 
 STATUS ddl_commit_step(Ddl *d)
 {
-    session_note_definitions(d->s);
+    session_note_catalog_changes(d->s);
     return session_commit(d->s);
 }
 

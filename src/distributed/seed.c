@@ -10,6 +10,8 @@
 #include "session/core.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
+#include "session/invalidation.h"
+#include "session/two_phase.h"
 #include "session/worker.h"
 
 enum { LEADER_WAIT_US = 10 * 1000 * 1000 };
@@ -56,7 +58,7 @@ static Status serve_alone(Session *s, Served *r)
     TRY(engine_transact(&s->cx, e, serve, r, &gate));
     if (r->head.step == STEP_APPLY) {
         atomic_fetch_add(&e->type_changes, 1);
-        atomic_fetch_add(&e->definitions, 1);
+        engine_announce_definitions(e, DID_DEFINE);
         TRY(r->head.database == 0 ? catalog_reload_locales(&s->cx, e->catalog) : ST_OK);
     }
     return wal_wait(&s->cx, engine_store(e), gate);

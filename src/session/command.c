@@ -129,8 +129,8 @@ static Status end_definition(Session *s, Frame *frame, size_t unsettled, Status 
 {
     Block *b = &s->own->block;
     st = frame_pop(frame, capture_after_definition(s, unsettled, st));
-    source_cache_clear(s);
-    s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
+    session_own_definitions_changed(s);
+    b->defined = true;
     b->serial++;
     return st;
 }
@@ -162,6 +162,7 @@ static Status define_here(Session *s, void *arg)
     Frame *frame;
     const bool runs_query = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
     TRY(frame_push(s, &(FrameOptions){.defines = !runs_query}, &frame));
+    catalog_record_reads(&s->view, NULL); /* until the frame ends */
     if (runs_query) {
         frame->variables = frame->parent->variables;
         frame->tables = frame->parent->tables;

@@ -27,6 +27,7 @@
 #include "session/engine/engine_int.h"
 #include "session/feed/capture.h"
 #include "session/in_use.h"
+#include "session/invalidation.h"
 #include "session/log/auto_explain.h"
 #include "session/log/statement_log.h"
 #include "session/statement/frame_statement.h"
@@ -70,6 +71,7 @@ struct Frame {
     bool keeps_view; /* it, or one below it, gives the transaction its view back (R5) */
     TxnNested outer_view;
     Portal *outer_live;
+    CatReadSet *outer_reads;
     uint64_t written; /* for txn_expression */
     /* Of the statement that it runs now (frame_statement.c): */
     Portal *portal;
@@ -137,8 +139,10 @@ struct Plan {
     Oid written_catalog; /* BindRewrite.catalog */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
-    uint64_t definitions;  /* for LogicalStatement.depends_on_role */
-    uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
+    uint64_t definitions;  /* for plan_refresh_bound */
+    uint64_t cache_clears; /* SessionPrivate's; counts if it depends on the role, or with names_relations */
+    bool names_relations;  /* by literals, as in nextval('s') */
+    CatReadSet reads;      /* of binding, planning and the check of privileges */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
     Plan *uncut; /* plan_uncut; NULL = none so far */
@@ -260,8 +264,8 @@ typedef struct RoutineCache {
     U64Map cached;        /* by a hash of OID and actual types */
     U64Map is_protected;  /* by role (access/authors.h) */
     U64Map authors;       /* by object (access/authors.h) */
-    uint64_t definitions; /* Engine.definitions when it was last emptied */
-    bool is_stale;        /* this session has defined something since, or rolled a definition back */
+    uint64_t generation;  /* session_generation when it was last emptied */
+    bool is_stale;        /* it is to be emptied whatever the generation */
 } RoutineCache;
 void routines_done(Session *s);
 /* Runs CALL; the portal has the plan of its arguments. */
@@ -688,7 +692,7 @@ typedef struct SessionPrivate {
     Lsn gate;
 
     /* What facts, role and path were made from. */
-    uint64_t settings_serial, definitions;
+    uint64_t settings_serial, definitions, generation;
     bool names_are_old;     /* role and path are to be looked up */
     uint16_t n_safe_paths;  /* that have begun (access/safe_path.h) */
     Oid loaded_table;       /* the setting restoring_table (access/restoring.h) */
@@ -745,13 +749,15 @@ typedef struct SessionPrivate {
         uint64_t used;      /* by cache_clock */
     } cached[SOURCE_CACHE]; /* sets of SOURCE_WAYS, chosen by hash */
     uint64_t cache_clock;
-    uint64_t own_definitions; /* rises with source_cache_clear */
+    uint64_t cache_clears;    /* counts source_cache_clear */
+    uint64_t own_definitions; /* rises with that, and with session_own_definitions_changed */
     Oid created_as; /* the table of CREATE TABLE AS, while the INSERT that fills it is planned; otherwise 0 */
     uint64_t unnamed_cursors;
     Str submitted;        /* the text as it came, when it has parameters; in `scratch` */
     SessionValue *values; /* literals of `text` that are parameters; in `scratch` */
     uint32_t n_values;
-    uint64_t cached_definitions; /* Engine.definitions when the first of them was made */
+    uint64_t cached_definitions, cached_generation; /* when `cached` was last used */
+    SessionReads reads;
 
     RoutineCache routines;
     References references;

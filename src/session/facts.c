@@ -376,11 +376,12 @@ static Status find_search_objects(Session *s)
     return ST_OK;
 }
 
-Status facts_from_catalog(Session *s)
+static Status read_catalog(Session *s)
 {
     SessionPrivate *own = s->own;
     /* Acquire: what was committed before the number rose is found by the look-ups below. */
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
+    const uint64_t generation = session_generation(s);
     TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
     TRY(find_role(s));
     const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
@@ -388,10 +389,19 @@ Status facts_from_catalog(Session *s)
     TRY(s->view.database != 0 ? find_search_objects(s) : ST_OK);
     arena_rewind(&own->scratch, mark);
     own->definitions = definitions;
+    own->generation = generation;
     own->settings_serial = settings_serial(s->settings); /* find_role may have put one */
     own->names_are_old = false;
     own->rights_serial++;
     return ST_OK;
+}
+
+Status facts_from_catalog(Session *s)
+{
+    CatReadSet *outer = session_record_reads(s);
+    const Status st = read_catalog(s);
+    catalog_record_reads(&s->view, outer);
+    return st;
 }
 
 Status session_prepare(Session *s)
@@ -404,6 +414,10 @@ Status session_prepare(Session *s)
     if (LIKELY(!own->names_are_old &&
                own->definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
         return ST_OK; /* relaxed: one committed this very moment may as well count as later */
+    }
+    if (!own->names_are_old && own->generation == session_generation(s) && session_group(s) == GROUP_HOME) {
+        own->definitions = own->reads.definitions;
+        return ST_OK;
     }
     return facts_from_catalog(s);
 }

@@ -214,6 +214,8 @@ Status session_login(Session *s, const SessionOptions *o)
     TRY(st);
     catalog_view_done(&s->view);
     TRY(catalog_view_init(&s->cx, s->engine->catalog, database, s->role, &s->view));
+    session_reads_reset(s);
+    session_record_reads(s);
     st = connect_settings(s, o);
     if (st == ST_OK) {
         facts_from_settings(s);

@@ -53,6 +53,7 @@ session_sources = files(
   'hide.c',
   'in_use.c',
   'interrupts.c',
+  'invalidation.c',
   'lock_table.c',
   'log/auto_explain.c',
   'log/shown_text.c',

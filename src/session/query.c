@@ -125,6 +125,11 @@ Status session_begin_read_committed(Session *s)
 
 void session_note_definitions(Session *s)
 {
+    s->own->block.defined = s->view.has_untracked_change = true;
+}
+
+void session_note_catalog_changes(Session *s)
+{
     s->own->block.defined = true;
 }
 

@@ -75,6 +75,7 @@ STATUS session_commit_and_restart(Session *s);
 void session_show_progress(Session *s, const SysIndexProgress *progress);
 /* This statement changes what a type means: all plans are made anew, here at once, elsewhere when it commits. */
 void session_types_changed(Session *s);
+void session_routines_changed(Session *s); /* before a row of pg_proc is written */
 
 /* Is this a session of the engine's that analyses tables in the background? */
 bool session_is_automatic(const Session *s);
@@ -87,8 +88,10 @@ void block_begin(Session *s);
 STATUS session_prepare(Session *s);
 /* Begins a transaction at READ COMMITTED, whatever the session's default is, without a snapshot. */
 STATUS session_begin_read_committed(Session *s);
-/* The transaction has changed definitions: when it commits, all sessions check their plans. */
+/* The transaction has changed definitions: when it commits, all that sessions have cached is invalid. */
 void session_note_definitions(Session *s);
+/* The same if all its changes are rows of catalogs, which tell what they invalidate. */
+void session_note_catalog_changes(Session *s);
 /* The transaction has revoked tokens: it commits synchronously, and then their sessions are terminated. */
 void session_note_revocation(Session *s);
 /* Both end the transaction and keep the portal of the running statement. */

@@ -428,6 +428,7 @@ void session_close(Session *s)
     notices_done(s);
     converter_done(&own->client.converter);
     if (s->view.catalog != NULL) {
+        cat_reads_done(&own->reads.set);
         catalog_view_done(&s->view);
     }
     session_settings_free(s->settings);

@@ -152,7 +152,10 @@ Status temp_before_commit(Session *s)
     }
     for (size_t i = 0; i < t->ends.n; i++) {
         bool gone;
-        TRY(end_one(s, &t->ends.v[i], &gone));
+        CatReadSet *reads = catalog_record_reads(&s->view, NULL);
+        const Status st = end_one(s, &t->ends.v[i], &gone);
+        catalog_record_reads(&s->view, reads);
+        TRY(st);
         t->ends.v[n] = t->ends.v[i];
         n += !gone;
     }

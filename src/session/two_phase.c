@@ -61,8 +61,7 @@ static void put_sections(Session *s, StrBuf *state)
 {
     const Block *b = &s->own->block;
     size_t begin = prepared_section_begin(state, PREPARED_SESSION);
-    strbuf_putc(state, (char)((b->defined ? DID_DEFINE : 0) | (b->revoked ? DID_DEFINE | DID_REVOKE : 0) |
-                              (b->types_changed ? DID_CHANGE_TYPES : 0)));
+    strbuf_putc(state, (char)(session_announcement(s) | (b->revoked ? DID_DEFINE : 0U)));
     strbuf_putc(state, (char)s->own->audit.changed);
     prepared_section_end(state, begin);
     begin = prepared_section_begin(state, PREPARED_COUNTS);
@@ -156,7 +155,7 @@ Status two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t)
         return st;
     }
     announce(&e->type_changes, (did & DID_CHANGE_TYPES) != 0);
-    announce(&e->definitions, defines);
+    engine_announce_definitions(e, (unsigned)did);
     definer_leave(e, defines);
     announce(&e->credentials.revocations, (did & DID_REVOKE) != 0);
     if (defines) {

@@ -10,6 +10,7 @@
 
 /* What a commit announces to other sessions. These bits are in the log: in the first byte of PREPARED_SESSION, and in NOTE_ANNOUNCE. */
 enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2, DID_REVOKE = 4 };
+enum { DID_TRACK = 8 }; /* the commit's cache keys tell all that its definitions invalidate (catalog/read_set.h) */
 
 /*
  * Checks what was deferred and prepares the session's transaction; all portals but `keep` go. On success s->txn is NULL, on failure it

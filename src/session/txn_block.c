@@ -195,8 +195,7 @@ static void roll_back(Session *s)
     settings_back_to(s, 0);
     s->own->path_serial += b->types_changed; /* plans may have been made with them */
     if (b->defined) {
-        source_cache_clear(s);
-        s->own->routines.is_stale = s->own->names_are_old = true; /* schemas of the path may be back, or gone */
+        session_own_definitions_changed(s);
     }
     ended(s, false);
 }
@@ -212,10 +211,7 @@ void block_abort(Session *s, const Portal *keep)
 /* Followers announce to their sessions what this commit announces here. */
 static Status note_announcement(Session *s)
 {
-    const Block *b = &s->own->block;
-    const unsigned did =
-        (b->defined ? DID_DEFINE : 0u) | (b->types_changed ? DID_CHANGE_TYPES : 0u) | (b->revoked ? DID_REVOKE : 0u);
-    return s->txn != NULL ? replica_note_announcement(&s->cx, s->txn, did) : ST_OK;
+    return s->txn != NULL ? replica_note_announcement(&s->cx, s->txn, session_announcement(s)) : ST_OK;
 }
 
 Status block_commit(Session *s, const Portal *keep)
@@ -254,6 +250,7 @@ Status block_commit(Session *s, const Portal *keep)
     bool synchronous =
         wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked || s->engine->replica != NULL);
     const bool defines = b->defined;
+    const unsigned did = defines ? session_announcement(s) : 0;
     definer_enter(s->engine, defines);
     Status st = ST_OK;
     if (s->txn != NULL) {
@@ -281,7 +278,7 @@ Status block_commit(Session *s, const Portal *keep)
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
     if (defines) {
-        atomic_fetch_add_explicit(&s->engine->definitions, 1, memory_order_release);
+        engine_announce_definitions(s->engine, did);
         definer_leave(s->engine, defines);
         parts_definitions_changed(s->engine);
     }
@@ -596,8 +593,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     notify_back_to(s, b->savepoints.v[at].notify);
     s->own->path_serial += b->types_changed;
     if (b->defined) {
-        source_cache_clear(s);
-        s->own->routines.is_stale = s->own->names_are_old = true; /* schemas of the path may be back, or gone */
+        session_own_definitions_changed(s);
     }
     b->read_only = b->savepoints.v[at].read_only;
     forget_savepoints(s, at + 1);

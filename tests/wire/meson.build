@@ -40,6 +40,7 @@ wire_scripts = [
   'test_import_formats',
   'test_index_kill',
   'test_interrupts',
+  'test_invalidation',
   'test_bulk',
   'test_large_transactions',
   'test_ledger',

@@ -121,6 +121,7 @@ STATUS catalog_enum_labels(Ctx *cx, CatView *v, Oid type, const EnumLabels **out
     CatEntry *e = v->last_enum;
     if (e != NULL && e->oid == type && v->changed.count == 0 &&
         cache_unchanged(v->catalog, e->hash, v->last_enum_seq)) {
+        note_read(v, e->hash);
         *out = &e->labels;
         return ST_OK;
     }

@@ -10,6 +10,7 @@
 #include "catalog/objects/large_object.h"
 #include "catalog/objects/search.h"
 #include "catalog/prepared.h"
+#include "catalog/read_set.h"
 #include "catalog/shard/whole.h"
 #include "types/extensions/extension.h"
 #include "txn/give_up.h"
@@ -261,7 +262,7 @@ void catalog_view_begin(CatView *v, Txn *t)
 {
     ASSERT(v->txn == NULL && v->changed.count == 0 && v->local.count == 0);
     v->txn = t;
-    v->used_temp = false;
+    v->used_temp = v->has_untracked_change = false;
 }
 
 static void each_changed(CatView *v, void (*fn)(Catalog *c, uint64_t hash))
@@ -270,6 +271,16 @@ static void each_changed(CatView *v, void (*fn)(Catalog *c, uint64_t hash))
     uint64_t hash, ignored;
     while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
         fn(v->catalog, hash);
+    }
+}
+
+/* V1 in read_set.h. The work is bounded, since a long transaction may roll back to savepoints many times. */
+static void stamp_undone(CatView *v)
+{
+    if (v->changed.count > STAMP_SLOTS / 16) {
+        catalog_invalidate_all(v->catalog);
+    } else if (v->changed.count > 0) {
+        each_changed(v, stamp_key);
     }
 }
 
@@ -334,6 +345,7 @@ Status catalog_abort(Ctx *cx, CatView *v)
 {
     view_forget(v);
     Status st = v->changed.count == 0 ? txn_give_up(cx, v->txn) : txn_abort(cx, v->txn);
+    stamp_undone(v);
     view_ended(v);
     return st;
 }
@@ -341,6 +353,7 @@ Status catalog_abort(Ctx *cx, CatView *v)
 void catalog_rolled_back(CatView *v)
 {
     view_forget(v); /* `changed` stays: those keys are read from the tables until the end, which is right and rare */
+    stamp_undone(v);
 }
 
 /* ---- two-phase commit ---- */
@@ -353,6 +366,7 @@ STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections
     view_forget(v); /* as before a rollback, which another session may begin at once */
     Status st = txn_prepare(cx, &v->txn, gid, owner, v->database, sections);
     if (st == ST_OK) {
+        stamp_undone(v);
         view_ended(v);
     }
     return st;

@@ -273,7 +273,7 @@ Status ddl_alter_function(Ddl *d, const AstAlterFunctionStmt *q)
     memcpy(now, row.values, (pg_proc_proacl + 1) * sizeof *now);
     TRY(routine_read_options(d, &q->actions, now, NULL));
     TRY(is_kernel_language(catalog_routine_language(now)) ? check_internal(d, now) : ST_OK);
-    session_types_changed(d->s);
+    session_routines_changed(d->s);
     TRY(cat_update(d->cx, d->v, CAT_pg_proc, &row, now));
     return routine_touch_indexes(d, oid);
 }

@@ -325,7 +325,7 @@ static Status check_routine_name(Ddl *d, const HeapValue *row, Str name, Oid sch
 Status routine_invalidate(Ddl *d, const HeapValue *row)
 {
     (void)row;
-    session_types_changed(d->s);
+    session_routines_changed(d->s);
     return ST_OK;
 }
 

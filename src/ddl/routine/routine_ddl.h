@@ -1,7 +1,7 @@
 /*
  * ddl/routine/routine_ddl.h: the statements about functions, procedures, aggregates, operators and casts. Private to ddl.
  *
- * Plans hold copies of what they call. So every change here makes all plans anew (session_types_changed).
+ * Plans hold copies of what they call. A changed routine invalidates those that have looked it up; an operator or a cast, all.
  */
 #ifndef RDB_DDL_ROUTINE_H
 #define RDB_DDL_ROUTINE_H

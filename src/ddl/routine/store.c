@@ -229,7 +229,7 @@ Status routine_store(Ddl *d, RoutineNew *r, bool replace, Oid *out_oid)
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "replacing a built-in %s is not supported",
                         kind_word((char)r->row[pg_proc_prokind].u8));
     }
-    session_types_changed(d->s);
+    session_routines_changed(d->s);
     TRY(old.values != NULL ? replace_row(d, r, &old) : insert_row(d, r));
     *out_oid = cat_get_oid(&r->row[pg_proc_oid]);
     return record_dependencies(d, r, (CatAddress){CLASS_FUNCTION, *out_oid, 0});

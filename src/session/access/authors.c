@@ -25,7 +25,10 @@ Status authors_is_protected(Session *s, Oid role, bool *out_is)
         *out_is = found != 0;
         return ST_OK;
     }
-    TRY(catalog_role_standing(&s->cx, &s->view, role, &standing));
+    CatReadSet *outer = session_record_reads(s);
+    const Status st = catalog_role_standing(&s->cx, &s->view, role, &standing);
+    catalog_record_reads(&s->view, outer);
+    TRY(st);
     *out_is = standing.is_protected;
     return u64map_put(known, role, standing.is_protected) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
 }
@@ -41,8 +44,12 @@ static Status find_author(Session *s, const CatRelation *table, Oid *io_author)
         *io_author = (Oid)found;
         return ST_OK;
     }
-    TRY(table != NULL ? catalog_relation_author(&s->cx, &s->view, table, io_author)
-                      : catalog_current_author(&s->cx, &s->view, io_author));
+    CatReadSet *outer = session_record_reads(s);
+    catalog_note_relation_read(&s->view, table != NULL ? table->oid : 0);
+    const Status st = table != NULL ? catalog_relation_author(&s->cx, &s->view, table, io_author)
+                                    : catalog_current_author(&s->cx, &s->view, io_author);
+    catalog_record_reads(&s->view, outer);
+    TRY(st);
     return u64map_put(known, key, *io_author) ? ST_OK : ctx_nomem(&s->cx, sizeof found);
 }
 

@@ -12,6 +12,7 @@
 #include "session/access/authors.h"
 #include "session/core.h"
 #include "session/reuse.h"
+#include "session/two_phase.h"
 #include "types/user_fn.h"
 
 /* Every dump begins with this SET. A default does not count, because the owner of the database can set one. */
@@ -221,7 +222,7 @@ static Status record(Family *f)
         return ST_OK;
     }
     TRY(engine_transact(&s->cx, s->engine, record_all, f, &gate));
-    atomic_fetch_add(&s->engine->definitions, 1); /* other sessions ask for their privileges again */
+    engine_announce_definitions(s->engine, DID_DEFINE); /* other sessions ask for their privileges again */
     return ST_OK;
 }
 

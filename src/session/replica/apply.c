@@ -6,6 +6,7 @@
  */
 #include "catalog/following.h"
 #include "feed/store.h"
+#include "session/invalidation.h"
 #include "session/replica/replica_int.h"
 #include "session/two_phase.h"
 #include "txn/prepared/prepared.h"
@@ -76,7 +77,7 @@ static void committed(Replica *r, const ReplayEnd *end)
     Engine *e = r->engine;
     const unsigned did = end->txn != NULL ? each_key(e, end, catalog_unblock_keys) : 0;
     raise_if(&e->type_changes, did & DID_CHANGE_TYPES);
-    raise_if(&e->definitions, did & DID_DEFINE);
+    engine_announce_definitions(e, did);
     raise_if(&e->credentials.revocations, did & DID_REVOKE);
     if ((did & DID_DEFINE) != 0) {
         atomic_fetch_sub(&e->definers, 1);

@@ -5,6 +5,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/format.h"
 #include "session/engine/named_texts.h"
+#include "session/invalidation.h"
 #include "session/replica/replica_int.h"
 #include "session/two_phase.h"
 
@@ -52,7 +53,7 @@ static Status upgrade_and_announce(void *engine, Ctx *cx, CatView *v)
     TRY(keep_definitions_out(cx, v));
     TRY(catalog_upgrade(cx, e->catalog));
     TRY(engine_bind_named_texts(cx, e));
-    atomic_fetch_add(&e->definitions, 1);
+    engine_announce_definitions(e, DID_DEFINE);
     atomic_fetch_add(&e->type_changes, 1);
     TRY(txn_assign_id(cx, v->txn));
     return replica_note_announcement(cx, v->txn, DID_DEFINE | DID_CHANGE_TYPES);

@@ -1,8 +1,7 @@
 /*
  * session/routine/cache.c: loading and compiling routines, once for each combination of actual types (routine.h).
  *
- * The cache is emptied by any definition, of this session or of another: a routine depends on types, on tables and on
- * privileges, and definitions are rare beside calls.
+ * The cache holds for one generation of the session (session/invalidation.h).
  */
 #include "base/rng.h"
 #include "bind/routine/routine.h"
@@ -50,12 +49,11 @@ void routines_done(Session *s)
 void routines_forget_if_stale(Session *s)
 {
     RoutineCache *cache = &s->own->routines;
-    /* Acquire: what was committed before the number rose is found by the look-ups that follow. */
-    const uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
-    if (UNLIKELY(cache->is_stale || cache->definitions != definitions)) {
+    const uint64_t generation = session_generation(s);
+    if (UNLIKELY(cache->is_stale || cache->generation != generation)) {
         forget_all(s);
         cache->is_stale = false;
-        cache->definitions = definitions;
+        cache->generation = generation;
     }
 }
 
@@ -206,6 +204,7 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     Routine *to = &r->routine;
     const UserFn *declared = NULL;
     CatRow row;
+    catalog_note_relation_read(&s->view, to->trigger_table);
     TRY(find_row(s, to->oid, &row));
     TRY(catalog_routine_of_row(&s->cx, &s->view, row.values, &declared));
     to->schema = declared->schema;
@@ -314,12 +313,14 @@ Status routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRou
         *out = r;
         return ST_OK;
     }
+    const uint64_t generation = s->own->routines.generation;
     TRY(routine_new(s, &(Routine){.oid = oid, .trigger_table = table}, call, &r));
     ASSERT(r != NULL);
     if (u64map_remove(cached, key, &found)) {
         routine_release(s, (CachedRoutine *)(uintptr_t)found);
     }
-    r->references += u64map_put(cached, key, (uintptr_t)r); /* without memory it serves this call alone */
+    /* It serves this call alone if a new generation has forgotten some of its reads, or without memory. */
+    r->references += generation == s->own->reads.generation && u64map_put(cached, key, (uintptr_t)r);
     *out = r;
     return ST_OK;
 }
@@ -331,8 +332,10 @@ Status routine_may_execute(Session *s, CachedRoutine *r)
         return ST_OK;
     }
     const ArenaMark mark = arena_mark(s->cx.arena);
+    CatReadSet *outer = session_record_reads(s);
     Status st = find_row(s, r->routine.oid, &row);
     st = st == ST_OK ? catalog_may_execute(&s->cx, &s->view, row.values) : st;
+    catalog_record_reads(&s->view, outer);
     arena_rewind(s->cx.arena, mark);
     r->allowed_role = st == ST_OK ? s->view.role : r->allowed_role;
     return st;

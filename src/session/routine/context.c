@@ -103,5 +103,8 @@ static Status with_former_rights(void *arg)
 Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
 {
     const AuthoredCode code = {.author = r->routine.is_validation ? 0 : r->routine.owner};
-    return authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
+    CatReadSet *outer = session_record_routine_reads(s);
+    const Status st = authors_run(s, &code, with_former_rights, &(InContext){s, r, work, arg});
+    catalog_record_reads(&s->view, outer);
+    return st;
 }

@@ -155,6 +155,7 @@ static void free_top(Session *s)
     end_confinement(s, f);
     restore_identity(s, f);
     s->own->frame = f->parent;
+    catalog_record_reads(&s->view, f->outer_reads);
     s->cx.arena = f->outer_arena;
     arena_done(&f->arena);
     mem_free(&s->budget, f, sizeof *f);
@@ -172,6 +173,7 @@ void frames_abandon(Session *s)
     s->own->filling = (InUseFilling){0};
     s->view.oid_tape = NULL;
     s->view.former_owner = 0;
+    session_record_reads(s);
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         p->active = p->pinned = false;
     }
@@ -232,6 +234,7 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
                  .restricted = parent->restricted || options->internal,
                  .defines = parent->defines || options->defines,
                  .events_from = check_queue_end(&s->own->references.events),
+                 .outer_reads = runs_routine(options) ? session_record_routine_reads(s) : s->view.reads,
                  .outer = identity_of(s),
                  .outer_arena = s->cx.arena};
     arena_init(&f->arena, &s->budget, FRAME_ARENA_BYTES);

@@ -347,7 +347,7 @@ Status frame_names(Session *s, FrameNames *out_names)
 {
     const SessionPrivate *own = s->own;
     TRY(session_prepare(s));
-    *out_names = (FrameNames){own->definitions, own->own_definitions, own->path_serial, s->role, own->frame->author};
+    *out_names = (FrameNames){own->generation, own->cache_clears, own->path_serial, s->role, own->frame->author};
     return ST_OK;
 }
 

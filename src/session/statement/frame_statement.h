@@ -105,14 +105,14 @@ STATUS frame_see_changes(Frame *f);
 
 /* What names were resolved under. Whatever was bound outside a plan is good as long as this stays the same. */
 typedef struct FrameNames {
-    uint64_t definitions, own_definitions, path;
+    uint64_t generation, cache_clears, path;
     Oid role, author;
 } FrameNames;
 /* Begins a transaction if there is none, and brings role and search path up to date. */
 STATUS frame_names(Session *s, FrameNames *out_names);
 static inline bool frame_names_same(const FrameNames *a, const FrameNames *b)
 {
-    return a->definitions == b->definitions && a->own_definitions == b->own_definitions && a->path == b->path &&
+    return a->generation == b->generation && a->cache_clears == b->cache_clears && a->path == b->path &&
            a->author == b->author && a->role == b->role;
 }
 /* For binding outside a plan. `catalog` is filled, and must outlive the result. */

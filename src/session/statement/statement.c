@@ -381,6 +381,7 @@ void plan_drop(Session *s, Plan *p)
     exec_free(wake(s, p));
     drop_uncut(s, p);
     plan_tables_done(p);
+    cat_reads_done(&p->reads);
     BindCatalog catalog = bind_catalog(&s->view);
     plan_release(p->physical);
     logical_release(&catalog, p->logical);
@@ -669,6 +670,7 @@ static Plan *plan_for_now(Session *s)
     p->role = s->role;
     p->author = author_of_statements(s->own->frame);
     p->path_serial = s->own->path_serial;
+    cat_reads_init(&p->reads, s->engine->catalog, &s->budget, UINT32_MAX);
     /* Acquire, before the types are looked at: what the number says has changed is seen changed. */
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
     p->locked_serial = s->own->block.serial;
@@ -687,9 +689,11 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
     const uint64_t regclass_reads = s->view.regclass_reads;
+    CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     Status st = make_plan(s, p, tree, text, given, n_given, use);
-    p->names_serial = s->view.regclass_reads != regclass_reads ? s->own->rights_serial : 0;
-    p->definitions = definitions_seen(s);
+    catalog_record_reads(&s->view, reads);
+    p->names_relations = s->view.regclass_reads != regclass_reads;
+    p->cache_clears = s->own->cache_clears;
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -780,22 +784,22 @@ static bool has_outgrown(Plan *p)
     return pages_of(p->logical) > TIMES * p->pages + FREE_PAGES;
 }
 
-static bool types_are_same(const Session *s, const Plan *p)
+static bool definitions_are_same(const Session *s, Plan *p)
 {
-    return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
+    return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire) &&
+           cat_reads_are_valid(&p->reads, s->engine->catalog);
 }
 
-/* Relations that literals name are neither held nor locked: after any definition the names may mean others. */
+/* No catalog tells of a restore that begins, or of temporary tables in another group. Both clear the caches. */
 static bool names_are_same(const Session *s, const Plan *p)
 {
-    return p->path_serial == s->own->path_serial && (p->names_serial == 0 || p->names_serial == s->own->rights_serial);
+    return p->path_serial == s->own->path_serial &&
+           (p->cache_clears == s->own->cache_clears || !(p->names_relations || p->logical->depends_on_role));
 }
 
-/* Policies, authors and EXECUTE depend on the attributes and memberships of roles, which no relation's version follows. */
 static bool role_is_same(const Session *s, const Plan *p)
 {
-    return p->role == s->role && p->author == author_of_statements(s->own->frame) &&
-           (!p->logical->depends_on_role || p->definitions == definitions_seen(s));
+    return p->role == s->role && p->author == author_of_statements(s->own->frame);
 }
 
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
@@ -808,14 +812,17 @@ static bool suits_isolation(const Session *s, const Plan *p)
 static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
-    if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
+    if (!role_is_same(s, p) || !names_are_same(s, p) || !definitions_are_same(s, p) || !suits_isolation(s, p) ||
         (p->has_rules && p->is_replica != session_is_replica(s)) || p->reads_past != as_of_applies(s) ||
         p->logical->reads_source || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     bool same;
-    TRY(plan_tables_lock(s, p, p->locked_serial == s->own->block.serial, &same));
-    if (!same || !types_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
+    CatReadSet *reads = catalog_record_reads(&s->view, NULL); /* the plan's own set has them */
+    const Status st = plan_tables_lock(s, p, p->locked_serial == s->own->block.serial, &same);
+    catalog_record_reads(&s->view, reads);
+    TRY(st);
+    if (!same || !definitions_are_same(s, p)) { /* a lock may have waited for ALTER DOMAIN */
         return ST_OK;
     }
     *out_good = p->locked_serial == s->own->block.serial || !has_outgrown(p);
@@ -880,16 +887,8 @@ static Status refuse_policies(Session *s, const CatRelation *rel)
     return st;
 }
 
-Status plan_may_run(Session *s, Plan *p)
+static Status check_relations(Session *s, const LogicalStatement *l)
 {
-    const LogicalStatement *l = p->logical;
-    if (UNLIKELY(l->secured != NULL) && !setting_on(s->settings, SETTING_row_security)) {
-        return refuse_policies(s, l->secured);
-    }
-    TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
-    if (LIKELY(p->rights_serial == s->own->rights_serial)) {
-        return ST_OK;
-    }
     for (uint32_t i = 0; i < l->n_relations; i++) {
         /* Its owner may fill it, whatever its ACL says. */
         bool refreshed =
@@ -901,6 +900,23 @@ Status plan_may_run(Session *s, Plan *p)
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);
     }
+    return ST_OK;
+}
+
+Status plan_may_run(Session *s, Plan *p)
+{
+    const LogicalStatement *l = p->logical;
+    if (UNLIKELY(l->secured != NULL) && !setting_on(s->settings, SETTING_row_security)) {
+        return refuse_policies(s, l->secured);
+    }
+    TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
+    if (LIKELY(p->rights_serial == s->own->rights_serial)) {
+        return ST_OK;
+    }
+    CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
+    const Status st = check_relations(s, l);
+    catalog_record_reads(&s->view, reads);
+    TRY(st);
     p->rights_serial = s->own->rights_serial;
     return ST_OK;
 }
@@ -940,7 +956,8 @@ static Status refresh_plan(Session *s, Statement *st)
 static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, SplitRows rows)
 {
     p->has_variables = false;
-    p->names_serial = 0;
+    p->names_relations = false;
+    p->cache_clears = s->own->cache_clears;
     p->reads_past = as_of_applies(s);
     TRY(bind(arg, s, &p->logical));
     p->narrow_reads = txn_records_reads(s->txn);
@@ -949,7 +966,7 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg, 
     return plan_rows(s, p->logical, rows, NULL, false, &p->physical);
 }
 
-/* Like a text that comes again, and unlike a prepared statement, it is planned anew after any definition or change of the planner's settings. */
+/* It was bound elsewhere, so its read set is not complete: it is planned anew after any definition or change of the planner's settings. */
 static Status refresh_bound(Session *s, PlanBinder *bind, void *arg, SplitRows rows, Plan **io_plan)
 {
     bool good = false;

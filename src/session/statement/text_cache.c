@@ -9,7 +9,7 @@
  * BETWEEN and IN are planned better with constants. They get parameters only once their literals have differed, in a statement on
  * nothing but one table with descendants: planning that again would cost in proportion to the descendants.
  *
- * Pinned literals were read when the plan was made: whatever changes their meaning empties the cache (source_cache_clear), and those
+ * Pinned literals were read when the plan was made: a setting that changes their meaning empties the cache (source_cache_clear), and those
  * that mean the time of reading are never kept.
  */
 #define XXH_INLINE_ALL
@@ -271,6 +271,7 @@ static void forget(Session *s, struct CachedText *slot)
 void source_cache_clear(Session *s)
 {
     references_clear(s);
+    s->own->cache_clears++;
     s->own->own_definitions++;
     for (int i = 0; i < SOURCE_CACHE; i++) {
         forget(s, &s->own->cached[i]);
@@ -374,14 +375,19 @@ static Status second_time(Session *s, struct CachedText *slot, Str text, const S
     return ST_OK;
 }
 
+/* Plans check themselves. But a text that has failed with parameters gets another try after any definition. */
 static void forget_outdated(Session *s)
 {
     SessionPrivate *own = s->own;
-    /* Acquire: what the number says has changed is seen changed. */
-    uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
-    if (own->cached_definitions != definitions) {
-        source_cache_clear(s);
-        own->cached_definitions = definitions;
+    if (own->cached_generation != session_generation(s)) {
+        own->cached_generation = own->reads.generation;
+        references_clear(s);
+    }
+    if (own->cached_definitions != own->reads.definitions) {
+        own->cached_definitions = own->reads.definitions;
+        for (int i = 0; i < SOURCE_CACHE; i++) {
+            own->cached[i].useless = false;
+        }
     }
 }
 

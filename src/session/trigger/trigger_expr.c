@@ -13,7 +13,7 @@ typedef struct TriggerExpr {
     Arena arena;
     /* It was bound under these. */
     uint64_t version; /* of the relation */
-    uint64_t definitions, own_definitions;
+    uint64_t generation, cache_clears;
     ExprEnv env;
     ExprState *state;
 } TriggerExpr;
@@ -87,8 +87,8 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
     uint64_t value = 0;
     TriggerExpr *x =
         u64map_remove(&s->own->triggers.expressions, key_of(from), &value) ? (TriggerExpr *)(uintptr_t)value : NULL;
-    if (x != NULL && x->version == from->rel->version && x->definitions == own->definitions &&
-        x->own_definitions == own->own_definitions) {
+    if (x != NULL && x->version == from->rel->version && x->generation == session_generation(s) &&
+        x->cache_clears == own->cache_clears) {
         *out = x;
         return ST_OK;
     }
@@ -98,12 +98,14 @@ static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
         return ctx_nomem(&s->cx, sizeof *x);
     }
     x->version = from->rel->version;
-    x->definitions = own->definitions;
-    x->own_definitions = own->own_definitions;
+    x->generation = session_generation(s);
+    x->cache_clears = own->cache_clears;
     arena_init(&x->arena, &s->budget, EXPRESSION_ARENA_BYTES);
     Arena *outer = s->cx.arena;
     s->cx.arena = &x->arena;
+    CatReadSet *reads = session_record_reads(s);
     const Status st = compile(s, from, x);
+    catalog_record_reads(&s->view, reads);
     s->cx.arena = outer;
     return st;
 }

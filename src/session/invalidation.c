@@ -1,0 +1,88 @@
+/*
+ * session/invalidation.c: see invalidation.h.
+ */
+#include "session/invalidation.h"
+
+#include "session/core.h"
+#include "session/two_phase.h"
+
+enum { SESSION_KEYS_MAX = 4096 };
+
+void session_reads_reset(Session *s)
+{
+    SessionReads *reads = &s->own->reads;
+    cat_reads_done(&reads->set);
+    cat_reads_init(&reads->set, s->engine->catalog, &s->budget, SESSION_KEYS_MAX);
+    reads->generation++;
+}
+
+uint64_t session_generation(Session *s)
+{
+    SessionReads *reads = &s->own->reads;
+    /* Acquire: what was committed before the number rose has its stamps, and is found by the look-ups that follow. */
+    const uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
+    if (UNLIKELY(reads->definitions != definitions)) {
+        reads->definitions = definitions;
+        if (!cat_reads_are_valid(&reads->set, s->engine->catalog)) {
+            session_reads_reset(s);
+        }
+    }
+    return reads->generation;
+}
+
+CatReadSet *session_record_reads(Session *s)
+{
+    return catalog_record_reads(&s->view, &s->own->reads.set);
+}
+
+CatReadSet *session_record_routine_reads(Session *s)
+{
+    if (UNLIKELY(s->view.reads != &s->own->reads.set)) {
+        catalog_note_scan(&s->view, CAT_pg_proc);
+    }
+    return session_record_reads(s);
+}
+
+static bool is_tracked(const Session *s)
+{
+    return !s->view.has_untracked_change && !s->own->block.types_changed;
+}
+
+void session_own_definitions_changed(Session *s)
+{
+    SessionPrivate *own = s->own;
+    if (!is_tracked(s)) {
+        session_reads_reset(s);
+        own->path_serial++; /* all plans, but none of other sessions before the commit */
+    }
+    references_clear(s);
+    own->own_definitions++;
+    own->reads.definitions = 0;
+    own->names_are_old = true;
+}
+
+/* A node of an earlier release has no read sets. */
+void session_routines_changed(Session *s)
+{
+    if (s->facts.has_older_nodes) {
+        session_types_changed(s);
+    }
+}
+
+unsigned session_announcement(const Session *s)
+{
+    const Block *b = &s->own->block;
+    return (b->defined ? DID_DEFINE : 0U) | (b->defined && is_tracked(s) ? DID_TRACK : 0U) |
+           (b->types_changed ? DID_CHANGE_TYPES : 0U) | (b->revoked ? DID_REVOKE : 0U);
+}
+
+void engine_announce_definitions(Engine *e, unsigned did)
+{
+    if ((did & DID_DEFINE) == 0) {
+        return;
+    }
+    if ((did & DID_TRACK) == 0) {
+        catalog_invalidate_all(e->catalog);
+    }
+    atomic_fetch_add(&e->definitions, 1);
+}
