@@ -170,7 +170,7 @@ typedef struct HeapColumn {
 } HeapColumn;
 
 /*
- * Column number c means the same column, with the same width and fill, in every layout that has it: a number used by an
+ * Column number c means the same column, with the same width (but see heap_width.h) and fill, in every layout that has it: a number used by an
  * aborted ADD COLUMN is not used again. Ids grow.
  */
 typedef struct HeapLayout {
@@ -279,8 +279,8 @@ STATUS heap_list_next(HeapList *it, Error *err, uint16_t *out_column, uint8_t *o
  * Overlays a before image on values read: values[i] of columns[i] (ascending) is replaced where the list has the
  * column.
  */
-STATUS heap_list_apply(const uint8_t *p, size_t len, const uint16_t *columns, unsigned n, Error *err,
-                       HeapValue *io_values);
+STATUS heap_list_apply(const HeapLayout *l, const uint8_t *p, size_t len, const uint16_t *columns, unsigned n,
+                       Error *err, HeapValue *io_values);
 
 /* Most bytes of a before image of these columns, whatever their old values are. For admission. */
 uint32_t heap_before_bytes_max(const HeapLayout *l, const uint16_t *columns, unsigned n);

@@ -4,6 +4,7 @@
  */
 #include "access/heap_int.h"
 #include "access/heap_range.h"
+#include "access/heap_width.h"
 #include "access/key_filter.h"
 #include "access/value_filter.h"
 
@@ -249,7 +250,10 @@ static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSele
     if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
         return;
     }
-    if (d->width == HEAP_STRING) {
+    const unsigned width = p->layout->columns[pred->column].width;
+    if (!heap_predicate_fits(pred, width, d->width)) {
+        heap_filter_resized(pred, width, d->width, p->page + d->offset, NULL, p->n_slots, sel->bits);
+    } else if (d->width == HEAP_STRING) {
         filter_strings(p, d, pred, sel->bits, recheck);
     } else if (d->width == HEAP_W16) {
         filter_w16(pred, p->page + d->offset, p->n_slots, sel->bits);

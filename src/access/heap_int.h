@@ -342,6 +342,8 @@ static inline uint8_t *heap_payload_write(uint8_t *at, unsigned width, const Hea
 
 /* The value of a field; strings point into it. FILL is the caller's business. */
 void heap_field_value(const HeapField *f, HeapValue *out);
+/* The same for a column of that width; false: it cannot have the field. */
+MUST_CHECK bool heap_field_as(const HeapField *f, unsigned width, HeapValue *out);
 
 /* An entry of a list: column (12 bits) and tag (4 bits), payload. Same statuses by bool. */
 static inline bool heap_entry_read(const uint8_t **io_at, const uint8_t *end, uint16_t *out_column, HeapField *out)
@@ -386,7 +388,7 @@ MUST_CHECK static inline bool heap_stored(const uint8_t *page, const HeapDir *d,
 
 /*
  * How column c reads in this page: *out_dir the entry that has an array, or NULL when every row has *out_value (fill or
- * NULL). False: page and layout contradict each other.
+ * NULL). The array may have another width (heap_width.h). False: page and layout contradict each other.
  */
 MUST_CHECK bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapValue *out_value);
 

@@ -196,17 +196,13 @@ static Status read_column(Ctx *cx, const HeapPage *p, const Image *image, unsign
         return ST_OK;
     }
     HeapField field = image_field(image, c);
-    if (!heap_tag_fits(field.tag, column->width)) {
-        return malformed(cx, p);
-    }
     if (field.tag == HEAP_STRING && field.len > HEAP_VIEW_INLINE) {
         field.p = arena_copy(cx->arena, field.p, field.len);
         if (field.p == NULL) {
             return ctx_nomem(cx, field.len);
         }
     }
-    heap_field_value(&field, out_value);
-    return ST_OK;
+    return heap_field_as(&field, column->width, out_value) ? ST_OK : malformed(cx, p);
 }
 
 Status heap_packed_read(Ctx *cx, Store *store, const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n,

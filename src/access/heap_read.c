@@ -2,6 +2,7 @@
  * access/heap_read.c: reading single rows (values, before images) and reading log records back.
  */
 #include "access/heap_int.h"
+#include "access/heap_width.h"
 
 bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapValue *out_value)
 {
@@ -16,7 +17,7 @@ bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapVal
         return true;
     }
     const HeapDir *d = &heap_dir_const(p->page)[c];
-    if (d->width != col->width) {
+    if (!heap_widths_convert(d->width, col->width)) {
         return false;
     }
     if (d->offset == 0) {
@@ -32,6 +33,18 @@ static Status contradiction(const HeapPage *p, Error *err)
     return heap_corrupted(err, p->page, "a column is not what its layout says, or a value lies outside the page");
 }
 
+/* At the layout's width. *out_dir as for heap_locate. */
+static inline bool read_value(const HeapPage *p, unsigned slot, unsigned c, const HeapDir **out_dir, HeapValue *out)
+{
+    if (!heap_locate(p, c, out_dir, out)) {
+        return false;
+    }
+    const HeapDir *d = *out_dir;
+    const unsigned width = p->layout->columns[c].width;
+    return d == NULL || (heap_stored(p->page, d, slot, out) &&
+                         (LIKELY(d->width == width) || heap_resize_value(d->width, width, out)));
+}
+
 Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n, char *strings, Error *err,
                  HeapValue *out_values)
 {
@@ -40,7 +53,7 @@ Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsi
     for (unsigned i = 0; i < n; i++) {
         const HeapDir *d;
         HeapValue *v = &out_values[i];
-        if (!heap_locate(p, columns[i], &d, v) || (d != NULL && !heap_stored(p->page, d, slot, v))) {
+        if (!read_value(p, slot, columns[i], &d, v)) {
             return contradiction(p, err);
         }
         if (d != NULL && d->width == HEAP_STRING && v->state == HEAP_PRESENT && v->view.len > HEAP_VIEW_INLINE) {
@@ -86,10 +99,17 @@ Status heap_before_image(const HeapPage *p, unsigned slot, const uint16_t *colum
         const HeapDir *d;
         HeapValue v;
         ASSERT(i == 0 || columns[i] > columns[i - 1]);
-        if (!heap_locate(p, columns[i], &d, &v) || (d != NULL && !heap_stored(p->page, d, slot, &v))) {
+        if (!read_value(p, slot, columns[i], &d, &v)) {
             return contradiction(p, err);
         }
         unsigned width = p->layout->columns[columns[i]].width;
+        const unsigned stored = columns[i] < p->n_columns ? heap_dir_const(p->page)[columns[i]].width : width;
+        if (UNLIKELY(stored < width)) { /* undo has no layout */
+            if (!heap_resize_value(width, stored, &v)) {
+                return contradiction(p, err);
+            }
+            width = stored;
+        }
         if (d != NULL && width == HEAP_STRING && v.state == HEAP_PRESENT && v.view.len > HEAP_VIEW_INLINE) {
             strings += v.view.len;
             if (strings > PAGE_BODY_BYTES) { /* what heap_before_bytes_max counts on */

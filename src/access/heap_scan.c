@@ -7,6 +7,7 @@
  * one.
  */
 #include "access/heap_int.h"
+#include "access/heap_width.h"
 #include "base/cache.h"
 
 /* No bits at or beyond n_slots: on a sound page there are none, on a damaged one they would lead outside the arrays. */
@@ -105,6 +106,15 @@ static void copy_data(const uint8_t *data, unsigned bytes, const Rows *rows, voi
     case 4: GATHER(PageU32); break;
     case 8: GATHER(PageU64); break;
     default: GATHER(Pair); break;
+    }
+}
+
+static void copy_resized(const uint8_t *data, unsigned stored, const Rows *rows, unsigned width, uint8_t *out)
+{
+    const unsigned run = rows->all ? rows->n : 1;
+    for (size_t i = 0; i < rows->n; i += run) {
+        heap_resize(stored, data + (size_t)rows->slots[i] * heap_width_bytes(stored), run, width,
+                    out + i * heap_width_bytes(width));
     }
 }
 
@@ -252,7 +262,11 @@ static bool copy_column(const HeapPage *p, const Rows *rows, HeapColumnOut *c, S
         heap_constant_column(c, p->layout->columns[c->column].width, &v, rows->n);
         return true;
     }
-    copy_data(p->page + d->offset, heap_width_bytes(d->width), rows, c->data);
+    if (LIKELY(d->width == p->layout->columns[c->column].width)) {
+        copy_data(p->page + d->offset, heap_width_bytes(d->width), rows, c->data);
+    } else {
+        copy_resized(p->page + d->offset, d->width, rows, p->layout->columns[c->column].width, c->data);
+    }
     if ((d->flags & HEAP_DIR_NULLS) != 0) {
         c->any_null = copy_nulls(heap_nulls_const(p->page, d), rows, c->nulls);
     } else {

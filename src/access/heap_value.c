@@ -8,6 +8,7 @@
  * reference [length 4][prefix 4][reference 8]; 8 (images only) the layout's fill.
  */
 #include "access/heap_int.h"
+#include "access/heap_width.h"
 
 /* ---- layouts ---- */
 
@@ -81,6 +82,15 @@ void heap_field_value(const HeapField *f, HeapValue *out)
     }
 }
 
+bool heap_field_as(const HeapField *f, unsigned width, HeapValue *out)
+{
+    if (f->tag == HEAP_TAG_FILL) {
+        return false;
+    }
+    heap_field_value(f, out);
+    return heap_tag_fits(f->tag, width) || heap_resize_value(f->tag, width, out);
+}
+
 /* ---- lists ---- */
 
 uint8_t *heap_entry_write(uint8_t *at, unsigned column, unsigned width, const HeapValue *v)
@@ -144,8 +154,8 @@ Status heap_list_next(HeapList *it, Error *err, uint16_t *out_column, uint8_t *o
     return ST_OK;
 }
 
-Status heap_list_apply(const uint8_t *p, size_t len, const uint16_t *columns, unsigned n, Error *err,
-                       HeapValue *io_values)
+Status heap_list_apply(const HeapLayout *l, const uint8_t *p, size_t len, const uint16_t *columns, unsigned n,
+                       Error *err, HeapValue *io_values)
 {
     HeapList it;
     unsigned i = 0;
@@ -160,6 +170,8 @@ Status heap_list_apply(const uint8_t *p, size_t len, const uint16_t *columns, un
                 i++;
             }
             if (i < n && columns[i] == column) {
+                const HeapColumn *c = &l->columns[column];
+                st = c->dropped || heap_resize_value(width, c->width, &v) ? ST_OK : malformed(err, "before image");
                 io_values[i] = v;
             }
         }
@@ -204,9 +216,7 @@ Status heap_image_decode(const HeapLayout *layout, const uint8_t *image, size_t 
         }
         if (f.tag == HEAP_TAG_FILL) {
             out_values[c] = layout->columns[c].fill;
-        } else if (heap_tag_fits(f.tag, layout->columns[c].width)) {
-            heap_field_value(&f, &out_values[c]);
-        } else {
+        } else if (!heap_field_as(&f, layout->columns[c].width, &out_values[c])) {
             return malformed(err, "row image");
         }
     }

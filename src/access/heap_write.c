@@ -11,12 +11,20 @@
  * since f was part of reserved. Arrays made stay.
  */
 #include "access/heap_int.h"
+#include "access/heap_width.h"
 
 /* Out-of-line bytes the value takes in a page whose column has, or will have, this fill as its shared string. */
 static uint32_t private_bytes(unsigned width, const HeapValue *v, const char *shared, uint32_t shared_len)
 {
     uint32_t len = heap_out_of_line(width, v);
     return len != 0 && len == shared_len && memcmp(v->view.ptr, shared, len) == 0 ? 0 : len;
+}
+
+/* Can the value be written at the page's width? A new array needs the fill too. */
+static bool page_takes(const HeapDir *d, const HeapColumn *col, const HeapValue *v)
+{
+    return LIKELY(d->width == col->width) ||
+           (heap_fits_narrower(col->width, v, d->width) && heap_fits_narrower(col->width, &col->fill, d->width));
 }
 
 /* ---- insert ---- */
@@ -87,6 +95,11 @@ void heap_insert_begin_new(HeapInsert *b, const HeapShape *s, PageId id, ObjId o
     }
     b->block_at = HEAP_INIT_BYTES + l->n_columns;
     b->data.len = b->block_at + HEAP_INSERT_BYTES;
+}
+
+static unsigned insert_width(const HeapInsert *b, unsigned c)
+{
+    return b->page != NULL ? heap_dir_const(b->page)[c].width : b->layout->columns[c].width;
 }
 
 static bool insert_has_array(const HeapInsert *b, unsigned c)
@@ -171,18 +184,18 @@ static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
             }
             continue;
         }
-        if (b->page != NULL && heap_dir_const(b->page)[c].width != col->width) {
-            return HEAP_NO_ROOM; /* a page that contradicts the layout: reading it reports that */
+        if (b->page != NULL && !page_takes(&heap_dir_const(b->page)[c], col, v)) {
+            return HEAP_NO_ROOM;
         }
         if (!insert_has_array(b, c)) {
             if (insert_stays_absent(b, c, v)) {
                 continue;
             }
             need.room += heap_array_room(col, b->capacity);
-            need.new_bytes += 2 + heap_payload_bytes(col->width, &col->fill);
+            need.new_bytes += 2 + heap_payload_bytes(insert_width(b, c), &col->fill);
             b->new_columns[b->n_new + need.n_new++] = (uint16_t)c;
         }
-        need.image += heap_payload_bytes(col->width, v);
+        need.image += heap_payload_bytes(insert_width(b, c), v);
         need.room += insert_private(b, c, v);
     }
     *out = need;
@@ -238,8 +251,8 @@ static uint8_t *write_values(const HeapInsert *b, const HeapValue *row, uint8_t 
             tag = HEAP_TAG_NULL; /* a column newer than the caller's layout, whose row knows nothing of it */
         } else {
             const HeapValue *v = heap_effective(col, &row[c]);
-            tag = heap_value_tag(col->width, v);
-            at = heap_payload_write(at, col->width, v);
+            tag = heap_value_tag(insert_width(b, c), v);
+            at = heap_payload_write(at, insert_width(b, c), v);
         }
         tags[c / 2] |= (uint8_t)(tag << (c % 2 * 4));
     }
@@ -297,7 +310,7 @@ static uint8_t *write_new_arrays(const HeapInsert *b, uint8_t *at)
     for (unsigned w = 0; w < ARRAY_LEN(made); w++) {
         for (uint64_t bits = made[w]; bits != 0; bits &= bits - 1) {
             unsigned c = w * 64 + (unsigned)__builtin_ctzll(bits);
-            at = heap_entry_write(at, c, b->layout->columns[c].width, &b->layout->columns[c].fill);
+            at = heap_entry_write(at, c, insert_width(b, c), &b->layout->columns[c].fill);
         }
     }
     return at;
@@ -373,19 +386,19 @@ static HeapFit update_need(const HeapPage *p, unsigned slot, const uint16_t *col
         if (step == STEP_NOTHING) {
             continue;
         }
-        if (heap_dir_const(p->page)[c].width != col->width) {
-            return HEAP_NO_ROOM; /* a page that contradicts the layout: reading it reports that */
+        const HeapDir *d = &heap_dir_const(p->page)[c];
+        if (!page_takes(d, col, &values[i])) {
+            return HEAP_NO_ROOM;
         }
         need.n++;
-        need.list_bytes += 2 + heap_payload_bytes(col->width, &values[i]);
+        need.list_bytes += 2 + heap_payload_bytes(d->width, &values[i]);
         if (step == STEP_MAKE) {
             need.n_new++;
-            need.new_bytes += 2 + heap_payload_bytes(col->width, &col->fill);
+            need.new_bytes += 2 + heap_payload_bytes(d->width, &col->fill);
             need.room += heap_array_room(col, p->capacity) + private_bytes(col->width, &values[i],
                                                                            heap_view_ptr(&col->fill.view),
                                                                            heap_out_of_line(col->width, &col->fill));
         } else if (col->width == HEAP_STRING) {
-            const HeapDir *d = &heap_dir_const(p->page)[c];
             need.room += private_bytes(HEAP_STRING, &values[i], (const char *)p->page + d->shared, d->shared_len);
             need.freed += heap_view_private(&heap_views_const(p->page, d)[slot]);
         }
@@ -419,10 +432,10 @@ HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *colu
         const HeapColumn *col = &p->layout->columns[columns[i]];
         UpdateStep step = update_step(p, columns[i], &values[i]);
         if (step == STEP_MAKE) {
-            news = heap_entry_write(news, columns[i], col->width, &col->fill);
+            news = heap_entry_write(news, columns[i], heap_dir_const(p->page)[columns[i]].width, &col->fill);
         }
         if (step != STEP_NOTHING) {
-            list = heap_entry_write(list, columns[i], col->width, &values[i]);
+            list = heap_entry_write(list, columns[i], heap_dir_const(p->page)[columns[i]].width, &values[i]);
         }
     }
     ASSERT(list == buf + len);
@@ -433,7 +446,7 @@ HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *colu
 
 /*
  * Columns of the before image that have no array now never had one since: the update changed nothing there, and
- * neither does its undo.
+ * neither does its undo. Nor has it changed an array that is wider than its before image (heap_width.h).
  */
 Status heap_restore_build(const HeapPage *p, unsigned slot, const uint8_t *list, uint32_t list_len, uint32_t stamp,
                           uint8_t *buf, Error *err, HeapData *out)
@@ -450,7 +463,8 @@ Status heap_restore_build(const HeapPage *p, unsigned slot, const uint8_t *list,
         if (n > HEAP_COLUMNS_MAX || !heap_entry_read(&at, end, &c, &f)) {
             return heap_corrupted(err, p->page, "a before image is malformed");
         }
-        if (c < p->n_columns && heap_dir_const(p->page)[c].offset != 0) {
+        const HeapDir *d = c < p->n_columns ? &heap_dir_const(p->page)[c] : NULL;
+        if (d != NULL && d->offset != 0 && !(f.tag < d->width && heap_widths_convert(f.tag, d->width))) {
             memcpy(to, entry, (size_t)(at - entry));
             to += at - entry;
             kept++;

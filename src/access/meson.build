@@ -39,6 +39,7 @@ access_sources = files(
   'heap_scan.c',
   'heap_size.c',
   'heap_value.c',
+  'heap_width.c',
   'heap_write.c',
   'key_filter.c',
   'long_compress.c',

@@ -208,7 +208,7 @@ STATUS catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid);
 /*
  * Key of an index row: for each column a byte and, when it is not NULL, the memcmp key of its type (type_key), complemented
  * for DESC. The byte is 1 for a value, 0 for NULL under NULLS FIRST, 2 for NULL under NULLS LAST; so memcmp order of keys is the
- * index's order. Version: KEY_VERSION of types/func.h.
+ * index's order. Version: KEY_VERSION of types/func.h. With `narrow_bytes`: see narrow_key.h.
  */
 typedef struct CatKeyColumn {
     ValueType type;
@@ -815,8 +815,8 @@ STATUS catalog_create_index(Ctx *cx, CatView *v, Oid table, const CatIndexNew *i
 STATUS catalog_drop_index(Ctx *cx, CatView *v, Oid oid);
 /* For a constraint that takes over a unique index. */
 STATUS catalog_mark_index(Ctx *cx, CatView *v, Oid table, Oid oid, bool primary, bool deferrable);
-/* After types of columns in it have changed: other operator classes (*out_changed: its keys are other ones), or 42704, 42804. */
-STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool *out_changed);
+/* After types of columns in it have changed: other operator classes, or 42704, 42804. Keys get their columns' collations, or keep theirs. */
+STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool keeps_collations);
 /* Sets a boolean column of pg_index for one index of the table (0: for none) and takes it from the others: indisclustered, indisreplident. */
 STATUS catalog_flag_index(Ctx *cx, CatView *v, const CatRelation *table, unsigned column, Oid index);
 /* The relation is to be looked at anew, also by plans: what it depends on is another thing now. */

@@ -277,7 +277,7 @@ typedef struct StorageRow {
     CatStorage storage;
     Ts valid_from;
     int32_t icu_version; /* collator_library_version() when the storage was created; 0 = not known */
-    Shape shape; /* empty for indexes */
+    Shape shape;         /* of an index: empty, or see narrow_key.h */
 } StorageRow;
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out); /* ST_NOT_FOUND */
 /* Sets rel->filled_at (define/filled.h). */

@@ -266,9 +266,11 @@ static Status copy_index(Ctx *cx, const Copy *c, const CatIndex *source, const U
 {
     BTreeRef ref;
     BTree *tree = NULL;
+    StorageRow old;
+    TRY(storage_find(cx, c->v, c->from->database, source->oid, &old));
     TRY(catalog_check_index_version(cx, source));
     TRY(txn_create_index(cx, c->v->txn, &ref));
-    TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, NULL));
+    TRY(storage_add(cx, c->v, c->to->oid, source->oid, &(CatStorage){ref.object, ref.root}, TS_NONE, &old.shape));
     if (moved->count == 0 && !index_is_vector(source)) {
         return ST_OK;
     }

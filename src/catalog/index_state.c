@@ -36,7 +36,7 @@ STATUS catalog_set_index_valid_from(Ctx *cx, CatView *v, Oid table, Oid index, T
     StorageRow row;
     TRY(cat_changed_relation(cx, v, table));
     TRY(storage_find(cx, v, v->database, index, &row));
-    return storage_replace(cx, v, &row, &row.storage, snapshot, NULL);
+    return storage_replace(cx, v, &row, &row.storage, snapshot, &row.shape);
 }
 
 static Status swap_filenodes(Ctx *cx, CatView *v, Oid a, Oid b)
@@ -57,8 +57,8 @@ STATUS catalog_swap_index_trees(Ctx *cx, CatView *v, Oid table, Oid a, Oid b)
     TRY(storage_find(cx, v, v->database, a, &of_a));
     TRY(storage_find(cx, v, v->database, b, &of_b));
     TRY(cat_delete(cx, v, CAT_rdb_storage, &of_b.row)); /* no two rows may name one object */
-    TRY(storage_replace(cx, v, &of_a, &of_b.storage, of_b.valid_from, NULL));
-    TRY(storage_add(cx, v, v->database, b, &of_a.storage, of_a.valid_from, NULL));
+    TRY(storage_replace(cx, v, &of_a, &of_b.storage, of_b.valid_from, &of_b.shape));
+    TRY(storage_add(cx, v, v->database, b, &of_a.storage, of_a.valid_from, &of_a.shape));
     return swap_filenodes(cx, v, a, b);
 }
 

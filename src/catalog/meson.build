@@ -42,6 +42,7 @@ catalog_sources = files(
   'rights/parameter.c',
   'other_database.c',
   'names.c',
+  'narrow_key.c',
   'partition/bound.c',
   'partition/change.c',
   'partition/constraint.c',

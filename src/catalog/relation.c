@@ -296,6 +296,19 @@ static STATUS load_key_columns(Load *l, const HeapValue *r, CatIndex *x)
     return st;
 }
 
+/* narrow_key.h. The key of a numeric does not depend on its width. */
+static void load_key_widths(const Shape *built_for, CatIndex *x)
+{
+    for (unsigned i = 0; i < built_for->n_columns && i < x->n_keys; i++) {
+        CatKeyColumn *k = &x->columns[i];
+        const unsigned width = built_for->columns[i].width;
+        if ((k->type.oid == OID_INT4 || k->type.oid == OID_INT8) && width >= HEAP_W2 &&
+            width < width_of_phys(k->type.phys)) {
+            k->narrow_bytes = (uint8_t)heap_width_bytes(width);
+        }
+    }
+}
+
 static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
 {
     CatRow class_row;
@@ -334,6 +347,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     if (st == ST_OK) {
         x->ref = (BTreeRef){s.storage.object, s.storage.root};
         x->valid_from = s.valid_from;
+        load_key_widths(&s.shape, x);
         st = btree_open(l->cx, txn_store(l->v->catalog->ts), x->ref, &x->tree);
         if (st == ST_OK) {
             object_set_name(btree_object(x->tree), "index", x->name);

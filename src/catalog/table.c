@@ -8,6 +8,7 @@
 #include "catalog/extension/members.h"
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
+#include "catalog/narrow_key.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/read_set.h"
 #include "catalog/shard/oid_tape.h"
@@ -175,6 +176,10 @@ void cat_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out)
         return;
     }
     ASSERT(value->state == HEAP_PRESENT);
+    if (UNLIKELY(c->narrow_bytes != 0)) {
+        narrow_key_append(c, value, out);
+        return;
+    }
     strbuf_putc(out, 1);
     size_t from = out->len;
     uint64_t aligned[2] VALUE_ALIGNED; /* as types expects of every value; a HeapValue is aligned to 8 bytes only */

@@ -54,6 +54,15 @@ static Status no_column(Alter *a, const CatRelation *rel, Str name, bool missing
 
 /* ---- ADD COLUMN ---- */
 
+/* A domain without checks takes every value but NULL. */
+static const Expr *under_plain_domains(const Expr *e)
+{
+    while (e->kind == EXPR_DOMAIN && e->nargs == 1 && !e->u.domain->of_elements) {
+        e = e->args[0];
+    }
+    return e;
+}
+
 /* The value of a default for rows that exist, when it is one value for all and may stand in the layout. */
 static Status fill_value(Ddl *d, const CatRelation *rel, const Expr *e, const ValueType *type, HeapValue *out,
                          bool *out_known)
@@ -65,7 +74,7 @@ static Status fill_value(Ddl *d, const CatRelation *rel, const Expr *e, const Va
     if (!expr_is_row_free(e)) {
         return ST_OK;
     }
-    TRY(expr_fold(&b, d->exec.facts, e, &folded));
+    TRY(expr_fold(&b, d->exec.facts, under_plain_domains(e), &folded));
     if (!expr_is_const(folded) || expr_is_null_const(folded) || !vec_init(&v, (PhysType)type->phys, 1, d->cx->arena)) {
         return ST_OK;
     }
@@ -130,6 +139,37 @@ static Status domain_has_a_say(Ddl *d, const CatColumn *c, bool *out)
     return ST_OK;
 }
 
+/* Is it NULL under casts, as in a column with a type modifier? */
+static bool is_cast_null(const Expr *e)
+{
+    while (e->kind == EXPR_CALL && (e->u.call->is_typmod || e->u.call->relabel || e->op == EXPR_FORM_REP)) {
+        e = e->args[0];
+    }
+    return expr_is_null_const(e);
+}
+
+/* The fill of a column without a default of its own: that of its domain, if there is one. */
+static Status domain_fill(Ddl *d, const CatRelation *rel, const CatColumn *c, HeapValue *out, bool *out_known)
+{
+    CatDomain domain = {0};
+    BindDefinition value;
+    AstNode *node = NULL;
+    bool has_domain = false;
+    TRY(catalog_has_domain(d->cx, d->v, &c->value_type, &has_domain));
+    TRY(has_domain ? catalog_domain(d->cx, d->v, c->value_type.domain, &domain) : ST_OK);
+    if (domain.default_text == NULL || domain.of_elements || domain.n_checks > 0) {
+        return ST_OK;
+    }
+    TRY(parse_expr(&parse_stored, d->cx, domain.default_text, strlen(domain.default_text), &node));
+    TRY(bind_definition(d->cx, &d->expressions, NULL, c, node, &value));
+    /* The domain may be another role's, whose code must not run with our rights. */
+    if (value.n_routines > 0 || value.n_types > 1 || (value.n_types == 1 && value.types[0] != c->type) ||
+        expr_volatility(under_plain_domains(value.expr)) != 'i') {
+        return ST_OK;
+    }
+    return fill_value(d, rel, value.expr, &c->value_type, out, out_known);
+}
+
 STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definition)
 {
     const Oid table = rel->oid;
@@ -139,9 +179,10 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     bool filled = false;
     int16_t attnum;
     bool computed = c.serial || c.identity != NULL || c.generated != NULL;
+    CatColumn column = {.name = (char *)(uintptr_t)c.as_new.name.p, .type = c.as_new.type, .typmod = c.as_new.typmod};
+    TRY(catalog_value_type(d->cx, d->v, column.type, column.typmod, &column.value_type));
+    TRY(c.default_value == NULL && !computed ? domain_fill(d, rel, &column, &fill, &filled) : ST_OK);
     if (c.default_value != NULL) {
-        CatColumn column = {.name = (char *)(uintptr_t)c.as_new.name.p, .type = c.as_new.type, .typmod = c.as_new.typmod};
-        TRY(catalog_value_type(d->cx, d->v, column.type, column.typmod, &column.value_type));
         TRY(bind_definition(d->cx, &d->expressions, NULL, &column, c.default_value->expr, &value));
         if (!expr_is_null_const(value.expr)) {
             c.as_new.default_text = value.text;
@@ -168,7 +209,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     TRY(ddl_tune_new_column(d, rel, &rel->columns[attnum - 1], &c));
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
-    if ((c.as_new.default_text.len != 0 || computed || demands) && !filled) {
+    if (((value.expr != NULL && !is_cast_null(value.expr)) || computed || demands) && !filled) {
         TRY(ddl_check_fill(d, rel, &rel->columns[attnum - 1]));
         TRY(c.serial || c.identity != NULL ? ddl_lend_numbers(d, rel, attnum) : ST_OK);
         TRY(fill_by_update(d, rel, c.as_new.name));

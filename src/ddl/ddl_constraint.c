@@ -4,8 +4,10 @@
 #include <stdio.h>
 
 #include "catalog/rights/authorship.h"
+#include "catalog/objects/record_domain.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/proof.h"
 #include "ddl/shard/place.h"
 
 /* ---- NOT NULL ---- */
@@ -19,17 +21,13 @@ STATUS ddl_set_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, bool
     }
     if (rows) {
         StrBuf name;
-        const char *table;
-        TRY(ddl_full_name(d, rel, &table));
         strbuf_init(&name, d->cx->budget);
         catalog_quote(str_from(c->name), &name);
         /* A record whose fields are all null IS NULL, but no null. */
         bool composite = type_is_composite(&c->value_type);
-        const char *sql = name.failed ? NULL
-                                      : ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s%s LIMIT 1", table,
-                                                 composite ? "0 < pg_catalog.num_nulls(" : "",
-                                                 ddl_text(d, "%s%s", name.p, composite ? ")" : " IS NULL"));
-        Status st = name.failed ? ctx_nomem(d->cx, name.len) : ddl_any_row(d, sql, &any);
+        const char *sql =
+            name.failed ? NULL : ddl_text(d, composite ? "0 < pg_catalog.num_nulls(%s)" : "%s IS NULL", name.p);
+        Status st = name.failed ? ctx_nomem(d->cx, name.len) : ddl_any_row_where(d, 0, rel, sql, &any);
         strbuf_done(&name);
         if (st != ST_OK) {
             return st;
@@ -578,6 +576,17 @@ static Status check_generated_keys(Ddl *d, const AstConstraint *c, const Foreign
     return ST_OK;
 }
 
+/* Of a column that this statement has added: is it NULL in all rows? */
+static Status is_left_empty(Ddl *d, const CatColumn *c, bool *out)
+{
+    CatDomain domain = {0};
+    bool has_domain = false;
+    TRY(catalog_has_domain(d->cx, d->v, &c->value_type, &has_domain));
+    TRY(has_domain ? catalog_domain(d->cx, d->v, c->value_type.domain, &domain) : ST_OK);
+    *out = c->default_text == NULL && domain.default_text == NULL;
+    return ST_OK;
+}
+
 /* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
@@ -625,7 +634,9 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
                           .n_reset_keys = f.n_reset};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
     TRY(rows ? ddl_check_placed_foreign_keys(d, rel->oid) : ST_OK); /* a new table is placed later */
-    return k.not_valid ? ST_OK : check_references(d, rel->oid, oid);
+    bool is_empty = false;
+    TRY(rows && column.len != 0 ? is_left_empty(d, &f.child->columns[f.keys[0] - 1], &is_empty) : ST_OK);
+    return k.not_valid || is_empty ? ST_OK : check_references(d, rel->oid, oid);
 }
 
 static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)

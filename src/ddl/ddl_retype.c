@@ -5,13 +5,18 @@
  * written once. First everything is read and checked, then the catalog says the new types, then rows go from the old storage to the new
  * (catalog_renew_storage), and what hangs on the columns is made anew: indexes, checks, foreign keys.
  *
- * Rows stay where they are when each value is its own new value: a longer varchar, or text.
+ * Rows stay where they are when each value is its own new value (relabel.h). So do the indexes whose order stays, and constraints
+ * whose meaning stays are not checked again.
  */
 #include "catalog/objects/collation.h"
+#include "catalog/define/rewrite.h"
 #include "catalog/statistics/statistics.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/collation.h"
 #include "ddl/history.h"
 #include "ddl/maintain/statistics_define.h"
+#include "ddl/relabel.h"
+#include "expr/refute.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
@@ -25,7 +30,7 @@ typedef struct Change {
     CatColumnNew as_new;
     BindDefinition value;         /* over the old row */
     BindDefinition default_value; /* text empty: there is none that has to change */
-    bool rewrites;
+    Relabeling how;
 } Change;
 
 /* An index with expressions or conditions over the columns: it is dropped, and made again from its definition. */
@@ -68,38 +73,40 @@ static bool changes_any(const Retype *r, const int16_t *attnums, unsigned n)
     return false;
 }
 
-/* ---- must rows be written? ---- */
+/* ---- what a change in place leaves valid ---- */
 
-/* "No modifier" is the widest there is. */
-static bool widens(int32_t from, int32_t to)
+static bool keeps_equality(const Retype *r, const int16_t *attnums, unsigned n)
 {
-    return to == -1 || (from != -1 && from <= to);
+    bool keeps = true;
+    for (unsigned i = 0; keeps && i < n; i++) {
+        const Change *c = change_of(r, attnums[i]);
+        keeps = c == NULL || (!r->rewrites && c->how <= RELABEL_ORDERED);
+    }
+    return keeps;
 }
 
-/* Is every value of the old type one of the new type, in the same bytes? */
-static bool same_values(const CatColumn *a, const CatColumn *b)
+/* Of an expression over the table, under the old types or the new; NULL = there is none. */
+static bool keeps_meaning(const Retype *r, const Expr *e)
 {
-    bool texts = (a->type == OID_TEXT || a->type == OID_VARCHAR) && (b->type == OID_TEXT || b->type == OID_VARCHAR);
-    if (a->type != b->type && !texts) {
-        return false;
+    bool keeps = !r->rewrites;
+    for (const Change *c = r->changes; keeps && e != NULL && c < r->changes + r->n; c++) {
+        const bool compares_alike = c->how <= RELABEL_WIDER && c->now.collation == c->was->collation;
+        keeps = expr_only_tests(e, (ColumnId)c->was->attnum - 1, compares_alike);
     }
-    if (a->value_type.phys != b->value_type.phys || a->value_type.scale != b->value_type.scale) {
-        return false; /* numerics are as wide as their precision needs */
+    return keeps;
+}
+
+/* Are the entries of the index still right? Only a B-tree has keys for a wider type. */
+static bool keeps_entries(const Retype *r, const CatIndex *x)
+{
+    const Relabeling most = x->sections == NULL && x->exclusion == NULL ? RELABEL_ORDERED : RELABEL_SAME;
+    bool keeps = keeps_meaning(r, x->computed != NULL ? x->computed->predicate : NULL);
+    for (uint16_t k = 0; keeps && k < x->n_keys; k++) {
+        const Change *c = change_of(r, x->columns[k].attnum);
+        keeps = c != NULL ? c->how <= most && c->now.collation == c->was->collation
+                          : keeps_meaning(r, x->computed != NULL ? x->computed->keys[k] : NULL);
     }
-    if (a->typmod == b->typmod || b->typmod == -1) {
-        return true;
-    }
-    switch (b->type) {
-    case OID_VARCHAR:
-    case OID_VARBIT: return widens(a->typmod, b->typmod);
-    case OID_TIME:
-    case OID_TIMETZ:
-    case OID_TIMESTAMP:
-    case OID_TIMESTAMPTZ: return widens(a->typmod, b->typmod) || b->typmod == 6;
-    case OID_NUMERIC: /* precision and scale: only the former may grow */
-        return a->typmod != -1 && ((a->typmod ^ b->typmod) & 0xffff) == 0 && a->typmod <= b->typmod;
-    default: return false;
-    }
+    return keeps;
 }
 
 /* ---- reading ---- */
@@ -157,8 +164,9 @@ static Status read_value(Retype *r, Change *c)
         TRY(old_column(d, c->was, &node));
     }
     Status st = bind_row_value(d->cx, &d->bind, &r->source, &c->now, node, true, &c->value);
-    c->rewrites = c->def->raw_default != NULL || !same_values(c->was, &c->now);
-    return st == ST_NOT_FOUND ? cannot_cast(d, c) : st;
+    TRY(st == ST_NOT_FOUND ? cannot_cast(d, c) : st);
+    c->how = ddl_relabeling(d, c->was, &c->now, c->value.expr, c->def->raw_default != NULL);
+    return ST_OK;
 }
 
 /* The default too is cast, if that needs no word from the user. */
@@ -228,7 +236,7 @@ static Status read_change(Retype *r, const AstAlterTableCmd *cmd)
     TRY(ddl_check_same_everywhere(d, r->old, c->value.expr));
     TRY(read_default(r, c));
     r->n++;
-    r->rewrites |= c->rewrites;
+    r->rewrites |= c->how == RELABEL_NONE;
     return ST_OK;
 }
 
@@ -326,7 +334,8 @@ static Status bare_table(Ddl *d, const CatRelation *rel, CatRelation *out)
 static Status contains_nulls(Ddl *d, const CatRelation *rel)
 {
     Str schema;
-    const char *column = arena_strdup(d->cx->arena, d->cx->err->column_name);
+    const char *named = d->cx->err->column_name; /* a domain's error names none */
+    const char *column = named != NULL ? arena_strdup(d->cx->arena, named) : NULL;
     if (column == NULL) {
         return ST_NOT_NULL_VIOLATION; /* in other words */
     }
@@ -444,7 +453,7 @@ static Status drop_computed_indexes(Retype *r)
         } else if (x->expressions != NULL || x->predicate != NULL || has_own_collation(r->old, x)) {
             TRY(reads_changed(r, (CatAddress){CLASS_RELATION, x->oid, 0}, &reads));
         }
-        if (reads) {
+        if (reads && !(keeps_entries(r, x) && feature_is_active(d->v->catalog, FEATURE_RETYPING_IN_PLACE))) {
             Remade *m = &r->remade[r->n_remade++];
             m->clustered = x->clustered;
             TRY(ddl_index_definition(d, x->oid, &m->stmt));
@@ -482,11 +491,10 @@ static Status retype_indexes(Retype *r)
     Ddl *d = r->d;
     for (uint16_t i = 0; i < r->old->n_indexes; i++) {
         const CatIndex *x = &r->old->indexes[i];
-        bool uses = false, changed = false, reordered = false;
+        bool uses = false;
         for (uint16_t k = 0; k < x->n_columns; k++) {
             const Change *c = change_of(r, x->columns[k].attnum);
             uses |= c != NULL;
-            reordered |= c != NULL && c->now.collation != c->was->collation;
             TRY(c != NULL ? ddl_check_key_collation(d, &(CatKeyColumn){.type.collation = c->now.collation,
                                                                        .opclass = x->columns[k].opclass})
                           : ST_OK);
@@ -494,9 +502,11 @@ static Status retype_indexes(Retype *r)
         if (!uses) {
             continue;
         }
-        TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, &changed));
+        TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, keeps_entries(r, x)));
         TRY(index_is_vector(x) ? ddl_check_method(d, r->old->oid, x->oid) : ST_OK);
-        if ((changed || reordered) && !r->rewrites) {
+        if (keeps_entries(r, x)) {
+            TRY(catalog_keep_index_keys(d->cx, d->v, r->old->oid, x));
+        } else if (!r->rewrites) {
             TRY(catalog_reset_index(d->cx, d->v, x->oid));
             TRY(ddl_fill_index(d, r->old->oid, x->oid));
         }
@@ -511,9 +521,19 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     TRY(ddl_again(r->d, reference->table, &child));
     for (uint16_t i = 0; i < child->n_constraints; i++) {
         const CatConstraint *k = &child->constraints[i];
-        uses |= k->oid == reference->constraint && k->parent == 0 && changes_any(r, k->ref_keys, k->n_ref_keys);
+        uses |= k->oid == reference->constraint && k->parent == 0 && !keeps_equality(r, k->ref_keys, k->n_ref_keys);
     }
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
+}
+
+static Status retype_check(Retype *r, const CatRelation *now, const CatConstraint *k)
+{
+    Ddl *d = r->d;
+    AstNode *n = NULL;
+    BindDefinition def;
+    TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
+    TRY(bind_definition(d->cx, &d->expressions, now, NULL, n, &def));
+    return ddl_store_check(d, now, k, n, !keeps_meaning(r, def.expr));
 }
 
 static Status retype_constraints(Retype *r)
@@ -523,15 +543,13 @@ static Status retype_constraints(Retype *r)
     TRY(ddl_again(d, r->old->oid, &now));
     for (uint16_t i = 0; i < now->n_constraints; i++) {
         const CatConstraint *k = &now->constraints[i];
-        AstNode *n = NULL;
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
-            TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
-            TRY(ddl_store_check(d, now, k, n, true));
-        } else if (k->type == 'f' && k->parent == 0 && r->rewrites && changes_any(r, k->keys, k->n_keys)) {
+            TRY(retype_check(r, now, k));
+        } else if (k->type == 'f' && k->parent == 0 && !keeps_equality(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }
     }
-    for (uint16_t i = 0; i < now->n_references && r->rewrites; i++) {
+    for (uint16_t i = 0; i < now->n_references; i++) {
         TRY(retype_reference(r, &now->references[i]));
     }
     return ST_OK;
@@ -548,6 +566,10 @@ static Status change_catalog(Retype *r)
         TRY(ddl_may_retype(d, r->old, c->was));
         TRY(c->was->identity != '\0' ? ddl_retype_identity(d, r->old->oid, c->was->attnum, c->def->type) : ST_OK);
         TRY(catalog_set_column_type(d->cx, d->v, r->old->oid, c->was->attnum, &c->as_new));
+        if (!r->rewrites && c->how != RELABEL_SAME) { /* earlier events have values of another type */
+            TRY(capture_alter(d->s, r->old, FEED_REWRITTEN));
+            TRY(c->how == RELABEL_WIDER ? catalog_widen_column(d->cx, d->v, r->old->oid, &c->now) : ST_OK);
+        }
         CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};
         TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->was->type, 0}));
         TRY(catalog_depend(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->now.type, 0}, 'n'));

@@ -46,6 +46,8 @@ ddl_sources = files(
   'maintain/maintain.c',
   'maintain/statistics_define.c',
   'large_object.c',
+  'proof.c',
+  'relabel.c',
   'object_class.c',
   'stored_records.c',
   'support_objects.c',

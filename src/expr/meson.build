@@ -14,6 +14,7 @@ expr_sources = files(
   'node_again.c',
   'node_syntax.c',
   'pred.c',
+  'refute.c',
   'require.c',
   'resolve.c',
   'walk.c',

@@ -157,7 +157,7 @@ static Status read_values(Ctx *cx, const HeapPage *p, unsigned slot, const Versi
                      st == ST_OK ? string_bytes(p, columns, n, strings, room, out_values) : 0);
     }
     for (unsigned i = 0; st == ST_OK && i < v->n_lists; i++) {
-        st = heap_list_apply(v->lists[i].p, v->lists[i].len, columns, n, cx->err, out_values);
+        st = heap_list_apply(p->layout, v->lists[i].p, v->lists[i].len, columns, n, cx->err, out_values);
     }
     return st;
 }

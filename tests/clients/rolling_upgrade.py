@@ -80,6 +80,11 @@ TRIALS = {
         """CREATE FUNCTION {0}.sees_none() RETURNS trigger LANGUAGE plpgsql
                AS 'BEGIN ASSERT NOT EXISTS (TABLE {0}.child); RETURN NULL; END';
            CREATE TRIGGER sees_none AFTER DELETE ON {0}.child FOR EACH ROW EXECUTE FUNCTION {0}.sees_none()""", None),
+    "RETYPING_IN_PLACE": Trial(
+        """CREATE TABLE {0}.narrow (id int, n int) {1}; CREATE INDEX ON {0}.narrow (n);
+           INSERT INTO {0}.narrow SELECT i, -i FROM generate_series(1, 20) i""",
+        "SET LOCAL enable_seqscan = off; SELECT sum(n) = -210 FROM {0}.narrow WHERE n < 0",
+        "ALTER TABLE {0}.narrow ALTER n TYPE bigint; INSERT INTO {0}.narrow VALUES (0, 1e10)", None),
     "AUTHORS": Trial(
         "CREATE FUNCTION {0}.who() RETURNS name LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'",
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",

@@ -39,6 +39,7 @@ wire_scripts = [
   'test_import',
   'test_import_formats',
   'test_index_kill',
+  'test_instant_ddl',
   'test_interrupts',
   'test_invalidation',
   'test_bulk',
@@ -128,6 +129,7 @@ wire_scripts = [
   'test_undo',
   'test_vacuum_full',
   'test_wide_rows',
+  'test_widening',
 ]
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

@@ -117,7 +117,7 @@ PLACES = {
     "index": (IMMUTABLE, TABLE, INDEX, "insert into t values (1, 1)"),
     "index's predicate": (IMMUTABLE, TABLE, "create index on t (id) where {id} = 1", "insert into t values (1, 1)"),
     "REINDEX": (IMMUTABLE, FILLED, INDEX, "reindex table t"),
-    "rewrite": (IMMUTABLE, FILLED, INDEX, "alter table t alter other type bigint"),
+    "rewrite": (IMMUTABLE, FILLED, INDEX, "alter table t alter other type numeric"),
     "view": (QUERY, PLAIN_VIEW, VIEW, "table v"),
     "view's condition": (QUERY, FILLED + "; create view v as table t; alter view v owner to {author}",
                          "create or replace view v as select * from t where {one} = 1", "update v set other = 2"),

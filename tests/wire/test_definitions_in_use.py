@@ -59,7 +59,7 @@ def a_function_does_not_use_half_an_index() -> None:
                create function found(int) returns int immutable language plpgsql as
                    'begin return (select count(*) from t where k = $1); end';
                create index on t (found(k)); create index on t (k)""")
-    for rebuild in "alter table t alter v type bigint", "reindex table t", "cluster t using t_k_idx":
+    for rebuild in "alter table t alter v type bigint using +v", "reindex table t", "cluster t using t_k_idx":
         expect(c, rebuild + "; select count(*) from t where found(k) = 1", "3")
     c.query("drop index t_k_idx, t_found_idx; create index on t (k, found(k))")
     expect(c, "select count(*) from t where k > 0 and found(k) = 1", "3")

@@ -182,30 +182,34 @@ def a_temporary_table_shadows() -> None:
 
 def only_dependent_plans_are_made_again() -> None:
     c, other = server.connect(), server.connect()
-    other.query("""create extension pg_stat_statements; create table kept (id serial, a int); create table apart (a int);
-        create function counted() returns int language plpgsql as 'begin return (select count(*) from kept); end'""")
-    c.query("set pg_stat_statements.track = 'all'; set pg_stat_statements.track_planning = on;"
+    other.query("""create extension pg_stat_statements;
+        create table kept (id serial, a int); create table apart (a int);
+        create function planned_at() returns timestamptz language plpgsql
+            as $$ begin return (select timestamptz 'now' from kept limit 1); end $$""")
+    c.query("set pg_stat_statements.track_planning = on;"
             "create temp table first (); prepare p as insert into kept (a) values (1)")
 
-    def plans() -> int:
-        for sql in "select counted()", "execute p", "select a from kept where a = 5":
+    def plans() -> tuple[int, str]:
+        for sql in "execute p", "select a from kept where a = 5":
             c.query(sql)
-        return int(value(other, "select sum(plans) from pg_stat_statements where query ~ 'kept|counted'"))
+        return (int(value(other, "select sum(plans) from pg_stat_statements where query ~ 'kept'")),
+                value(c, "select planned_at()"))
 
     count = max(plans() for _ in range(3))
     for session in other, c:
-        for ddl in ("create temp table scratch (id serial primary key) on commit drop", "analyze apart", "truncate apart",
-                    "create temp table made as select 1; table made; drop table made",
+        for ddl in ("create temp table scratch (id serial primary key) on commit drop", "analyze apart",
+                    "truncate apart", "create temp table made as select 1; table made; drop table made",
                     "alter table apart add b text; create index on apart (b); alter table apart drop b",
                     "create index concurrently on apart (a)", "grant select on apart to public",
                     "create schema s create table kept2 (a int) create view v as select 1; drop schema s cascade",
-                    "create or replace function unused() returns int return 1", "begin; drop table apart; rollback"):
+                    "create or replace function unused() returns int return 1" if session is other else "",
+                    "begin; drop table apart; rollback"):
             session.query(ddl)
             assert plans() == count, ddl
     for ddl in "analyze kept", "create index on kept (a)", "create role untracked":
         other.query(ddl)
         count, before = plans(), count
-        assert count >= before + 3, ddl
+        assert count[0] == before[0] + 2 and count[1] != before[1], ddl
 
 
 def on_a_follower() -> None:

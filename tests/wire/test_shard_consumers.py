@@ -227,7 +227,7 @@ def a_rewrite_is_no_change_also_as_a_groups_first_write():
     with Shards(PROGRAM) as server, connect(server) as c:
         c.query(f"{TABLE}; {FILL}; {CONSUMERS[by_slot][0]}")
         c.query("select pg_create_logical_replication_slot('s', 'pgoutput')")
-        for change in "alter n type bigint", "add z serial":
+        for change in "alter n type bigint using n + 0", "add z serial":
             server.restart()
             with connect(server) as again:
                 again.query(f"alter table a {change}")

@@ -151,7 +151,7 @@ def live_rows_follow_commits():
     assert live() == 17
     worker.query("begin; insert into live values (40); analyze live; commit")
     inserted = table("live", "n_tup_ins")
-    worker.query("alter table live alter v type bigint")
+    worker.query("alter table live alter v type bigint using v + 0")
     assert live() == 18 and table("live", "n_tup_ins") == inserted
     worker.query("insert into live values (41)")
     admin.query("begin; truncate live; insert into live values (1), (2); prepare transaction 'p'")

@@ -5,6 +5,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "access/heap_width.h"
 #include "base/try.h"
 
 enum { REBUILD_ARENA_BYTES = 96 * 1024 };
@@ -56,8 +57,9 @@ Status row_group_describe(Ctx *cx, const GroupReader *group, const RowGroupHead 
     }
     TRY(row_group_column(cx, group, number, out_stored));
     *out_constant = out_stored->is_fill ? &column->fill : NULL;
-    return out_stored->width == column->width ? ST_OK
-                                              : group_damaged(cx, group, "a column is not what its layout says");
+    return heap_widths_convert(out_stored->width, column->width)
+               ? ST_OK
+               : group_damaged(cx, group, "a column is not what its layout says");
 }
 
 Status row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColumn *column, uint32_t n_rows,
@@ -313,6 +315,8 @@ static Status fetch_value(Rebuilding *r, const HeapLayout *layout, unsigned colu
     TRY(open_rows(r, &stored, column_rows(&r->head, column), row, 1, &reader));
     TRY(column_decode(r->cx, reader, row, 1, NULL, &r->arena, &out));
     out_value->state = out.any_null ? HEAP_NULL : HEAP_PRESENT;
+    TRY(heap_resize_value(stored.width, layout->columns[column].width, out_value) ? ST_OK
+                                                                                  : row_group_contradiction(r->cx));
     HeapView *view = &out_value->view;
     if (stored.width != HEAP_STRING || view->len <= HEAP_VIEW_INLINE) {
         return ST_OK;

@@ -6,6 +6,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "access/heap_width.h"
 #include "base/code_paths.h"
 #include "base/try.h"
 
@@ -18,6 +19,7 @@ typedef struct ScanColumn {
     const HeapValue *constant; /* the value of all rows, if the row group does not have the column */
     GroupColumn stored;
     ColumnReader *reader; /* NULL until it is copied */
+    void *unresized;      /* room for decoded values, if the stored width is another */
 } ScanColumn;
 
 /* A predicate that the summary leaves open. */
@@ -173,7 +175,9 @@ static Status judge_predicate(Ctx *cx, GroupScan *g, const GroupReader *group, c
     TRY(find_column(cx, g, group, pred->column, &c));
     ColumnVerdict verdict = COLUMN_NONE_PASS;
     if (c->constant == NULL) {
-        verdict = column_summary_test(&c->stored.summary, c->width, pred);
+        verdict = heap_predicate_fits(pred, c->width, c->stored.width)
+                      ? column_summary_test(&c->stored.summary, c->stored.width, pred)
+                      : COLUMN_SOME_PASS;
     } else if (heap_value_may_pass(pred, c->width, c->constant)) {
         verdict = COLUMN_ALL_PASS;
     }
@@ -188,6 +192,11 @@ static Status load_column(Ctx *cx, GroupScan *g, const GroupReader *group, ScanC
 {
     if (c->constant != NULL || c->reader != NULL) {
         return ST_OK;
+    }
+    if (c->stored.width != c->width) {
+        const size_t bytes = (size_t)HEAP_SLOTS_MAX * heap_width_bytes(c->stored.width);
+        c->unresized = arena_alloc(&g->arena, bytes);
+        TRY(c->unresized != NULL ? ST_OK : ctx_nomem(cx, bytes));
     }
     uint8_t *room = arena_alloc(&g->arena, c->stored.bytes + (size_t)COLUMN_SLACK);
     return room != NULL ? row_group_open_column(cx, group, &c->stored, column_rows(&g->head, c->number), room,
@@ -276,6 +285,17 @@ typedef struct Range {
     HeapSelection passed;
 } Range;
 
+static Status filter_resized(Ctx *cx, GroupScan *g, const ScanTest *t, Range *r)
+{
+    const ScanColumn *c = t->column;
+    uint64_t nulls[HEAP_WORDS_MAX];
+    TRY(load_columns(cx, g, t->column, 1));
+    TRY(column_decode(cx, c->reader, r->first, r->n, NULL, &g->arena,
+                      &(HeapColumnOut){.data = c->unresized, .nulls = nulls}));
+    heap_filter_resized(&t->pred, c->width, c->stored.width, c->unresized, nulls, r->n, r->passed.bits);
+    return ST_OK;
+}
+
 static Status filter(Ctx *cx, GroupScan *g, Range *r)
 {
     r->n_passed = r->n;
@@ -283,11 +303,11 @@ static Status filter(Ctx *cx, GroupScan *g, Range *r)
     memset(r->passed.bits, 0xff, r->passed.n_words * sizeof r->passed.bits[0]);
     r->passed.bits[r->passed.n_words - 1] = UINT64_MAX >> (64 - r->n % 64) % 64;
     for (ScanTest *t = g->tests; t < g->tests + g->n_tests && r->n_passed > 0; t++) {
-        if (t->test == NULL) {
+        if (t->test == NULL && heap_predicate_fits(&t->pred, t->column->width, t->column->stored.width)) {
             TRY(load_columns(cx, g, t->column, 1));
             TRY(column_test_new(cx, t->column->reader, &t->pred, &t->test));
         }
-        TRY(column_filter(cx, t->test, r->first, r->n, &r->passed));
+        TRY(t->test != NULL ? column_filter(cx, t->test, r->first, r->n, &r->passed) : filter_resized(cx, g, t, r));
         r->n_passed = heap_selection_count(&r->passed);
     }
     return ST_OK;
@@ -326,6 +346,16 @@ static Status name_rows(Ctx *cx, GroupScan *g, const Range *r, unsigned first, G
     return ST_OK;
 }
 
+static Status decode_resized(Ctx *cx, const ScanColumn *c, const Range *r, Arena *strings, HeapColumnOut *out)
+{
+    HeapColumnOut stored = {.data = c->unresized, .nulls = out->nulls};
+    TRY(column_decode(cx, c->reader, r->first, r->n, r->n_passed < r->n ? &r->passed : NULL, strings, &stored));
+    heap_resize(c->stored.width, stored.data, r->n_passed, c->width, out->data);
+    out->any_null = stored.any_null;
+    out->constant = stored.constant;
+    return ST_OK;
+}
+
 static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
 {
     for (unsigned i = 0; i < g->query.n_columns; i++) {
@@ -334,6 +364,8 @@ static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
         out->any_overflow = false;
         if (c->constant != NULL) {
             heap_constant_column(out, c->width, c->constant, r->n_passed);
+        } else if (UNLIKELY(c->unresized != NULL)) {
+            TRY(decode_resized(cx, c, r, strings, out));
         } else {
             TRY(column_decode(cx, c->reader, r->first, r->n, r->n_passed < r->n ? &r->passed : NULL, strings, out));
         }

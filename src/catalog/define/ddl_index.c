@@ -322,22 +322,20 @@ static Status class_still_fits(Ctx *cx, const CatOpclass *opclass, const CatColu
 }
 
 /* A class that was the old type's default becomes the new one's; another must do for both. */
-static STATUS retyped_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool *out_changed,
+static STATUS retyped_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool keeps_collations,
                               IndexVectors *out)
 {
     CatKeyColumn keys[CAT_INDEX_COLUMNS_MAX];
     ASSERT(x->n_columns <= ARRAY_LEN(keys));
     memcpy(keys, x->columns, x->n_columns * sizeof *keys);
-    *out_changed = false;
     for (unsigned i = 0; i < x->n_keys; i++) {
         CatOpclass opclass = {0};
         Oid collation;
         TRY(keys[i].attnum > 0 ? catalog_opclass(cx, v, keys[i].opclass, &opclass) : ST_OK);
-        keys[i].type.collation = 0; /* the column's */
+        keys[i].type.collation = keeps_collations ? keys[i].type.collation : 0; /* 0: the column's */
         if (opclass.is_default) {
             keys[i].opclass = 0;
             TRY(key_class(cx, v, rel, x->method, &keys[i], &keys[i].opclass, &collation));
-            *out_changed |= keys[i].opclass != x->columns[i].opclass;
         } else if (opclass.oid != 0) {
             TRY(class_still_fits(cx, &opclass, &rel->columns[keys[i].attnum - 1]));
         }
@@ -346,10 +344,10 @@ static STATUS retyped_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const
     return make_vectors(cx, v, rel, &as_new, out);
 }
 
-static STATUS retype_index(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool *out_changed)
+static STATUS retype_index(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool keeps_collations)
 {
     IndexVectors vec;
-    Status st = retyped_vectors(cx, v, rel, x, out_changed, &vec);
+    Status st = retyped_vectors(cx, v, rel, x, keeps_collations, &vec);
     for (unsigned i = 0; st == ST_OK && i < x->n_keys; i++) {
         st = catalog_independent(cx, v, (CatAddress){OID_CLASS_CLASS, x->oid, 0},
                                  (CatAddress){CLASS_OPERATOR_CLASS, x->columns[i].opclass, 0});
@@ -370,7 +368,7 @@ static STATUS retype_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
     return index_set(cx, v, x->oid, sets, ARRAY_LEN(sets));
 }
 
-STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool *out_changed)
+STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool keeps_collations)
 {
     CatRelation *rel;
     Status st = catalog_relation(cx, v, table, &rel);
@@ -380,7 +378,7 @@ STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool *out
     st = cat_changed_relation(cx, v, table);
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         if (rel->indexes[i].oid == index) {
-            st = retype_index(cx, v, rel, &rel->indexes[i], out_changed);
+            st = retype_index(cx, v, rel, &rel->indexes[i], keeps_collations);
         }
     }
     catalog_release(rel);

@@ -6,6 +6,7 @@
  */
 #include "catalog/define/rewrite.h"
 
+#include "access/heap_width.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
@@ -160,4 +161,39 @@ STATUS catalog_set_column_type(Ctx *cx, CatView *v, Oid table, int16_t attnum, c
         st = catalog_forget_joint_column(cx, v, table, attnum);
     }
     return st == ST_OK ? delete_where(cx, v, pg_statistic_relid_att_inh_index, key, ARRAY_LEN(key)) : st;
+}
+
+Status catalog_widen_column(Ctx *cx, CatView *v, Oid table, const CatColumn *now)
+{
+    StorageRow s;
+    TRY(cat_changed_relation(cx, v, table));
+    TRY(storage_find(cx, v, v->database, table, &s));
+    ASSERT(now->physical < s.shape.n_columns);
+    ShapeColumn *column = &s.shape.columns[now->physical];
+    const unsigned width = width_of_phys(now->value_type.phys);
+    const bool is_wider = width > column->width && heap_resize_value(column->width, width, &column->fill);
+    ASSERT(is_wider && column->attnum == now->attnum);
+    column->width = (uint8_t)width;
+    return storage_replace(cx, v, &s, &s.storage, s.valid_from, &s.shape);
+}
+
+Status catalog_keep_index_keys(Ctx *cx, CatView *v, Oid table, const CatIndex *old)
+{
+    ShapeColumn keys[CAT_INDEX_COLUMNS_MAX];
+    CatRelation *now = NULL;
+    StorageRow s;
+    bool is_narrow = false;
+    TRY(storage_find(cx, v, v->database, old->oid, &s));
+    TRY(catalog_relation(cx, v, table, &now));
+    for (unsigned i = 0; i < old->n_keys; i++) {
+        const CatKeyColumn *k = &old->columns[i];
+        keys[i] = (ShapeColumn){k->attnum, (uint8_t)width_of_phys(k->type.phys), heap_null()};
+        is_narrow |= k->attnum > 0 && now->columns[k->attnum - 1].value_type.phys != k->type.phys;
+    }
+    catalog_release(now);
+    if (!is_narrow || s.shape.n_columns > 0) { /* an earlier change has noted the widths */
+        return ST_OK;
+    }
+    TRY(cat_changed_relation(cx, v, table));
+    return storage_replace(cx, v, &s, &s.storage, s.valid_from, &(Shape){.n_columns = old->n_keys, .columns = keys});
 }

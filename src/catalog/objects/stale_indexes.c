@@ -47,7 +47,7 @@ Status catalog_each_stale_index(Ctx *cx, CatView *v, Oid database, StaleIndexFn 
     for (uint32_t i = 0; i < storages.n; i++) {
         const HeapValue *row = storages.rows[i].values, *built_by = &row[rdb_storage_icu_version];
         Search search = {fn, arg, cat_get_oid(&row[rdb_storage_relid])};
-        const bool is_table = row[rdb_storage_layouts].state != HEAP_NULL;
+        const bool is_table = row[rdb_storage_root].u64 == PAGE_NONE.v;
         if (search.index >= OID_FIRST_NORMAL && !is_table &&
             (built_by->state == HEAP_NULL || (int32_t)built_by->u32 != current)) {
             TRY(catalog_in_database(cx, v, database, visit_index, &search));

@@ -4,6 +4,7 @@
 #include "bind/stored/partition.h"
 #include "catalog/rights/authorship.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/proof.h"
 #include "expr/fold.h"
 
 /* ---- values ---- */
@@ -279,13 +280,10 @@ static Status find_rows(Ddl *d, const CatRelation *parent, const DdlTables *tabl
     TRY(catalog_relation_author(d->cx, d->v, parent, &author));
     *out = NULL;
     for (uint32_t i = 0; i < tables->n && *out == NULL; i++) {
-        const char *name = NULL;
         bool any = false;
         if (tables->v[i]->partitioning == NULL) {
-            TRY(ddl_full_name(d, tables->v[i], &name));
-            const char *sql =
-                ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s(%s) LIMIT 1", name, wanted ? "" : "NOT ", condition);
-            TRY(ddl_any_row_by(d, author, sql, &any));
+            const char *sql = wanted ? condition : ddl_text(d, "NOT (%s)", condition);
+            TRY(ddl_any_row_where(d, author, tables->v[i], sql, &any));
         }
         *out = any ? tables->v[i] : NULL;
     }

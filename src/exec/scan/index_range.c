@@ -9,6 +9,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
+#include "catalog/narrow_key.h"
 #include "types/array/array.h"
 #include "types/place.h"
 
@@ -122,6 +123,17 @@ static Status add_prefix(Op *op, IndexRanges *r, uint32_t at)
     return add_span(op, r, &s);
 }
 
+/* The same where the key ends with a whole value. */
+static Status add_equal(Op *op, IndexRanges *r, uint32_t at)
+{
+    TRY(add_prefix(op, r, at));
+    if (UNLIKELY(index_has_narrow_keys(r->index))) {
+        strbuf_putc(&r->bytes, KEY_NEXT_MAX);
+        r->spans[r->n - 1].high_len += r->spans[r->n - 1].high_len > 0;
+    }
+    return ST_OK;
+}
+
 /* One end of a range of values. */
 typedef struct Side {
     uint32_t at, len;
@@ -154,13 +166,20 @@ static bool add_side(IndexRanges *r, Head head, TypeSide side, Side *out)
             return false;
         }
     }
-    if (place == PLACE_ABOVE_ALL) {
+    const CatKeyColumn *column = &r->index->columns[p->n_equal];
+    const bool is_last = (side == SIDE_UPPER) != column->desc; /* in the order of the keys */
+    if (place == PLACE_ABOVE_ALL && column->narrow_bytes != 0 && !is_last) {
+        narrow_key_append_start(&r->bytes);
+    } else if (place == PLACE_ABOVE_ALL) {
         strbuf_putc(&r->bytes, 1); /* begins all values */
     } else if (place == PLACE_EQUAL) {
         append_more(r, number, side == SIDE_LOWER ? p->n_more_low : p->n_more_high, side);
     }
     /* Between two values: the upper one is beyond a lower bound, whatever the operator, and not within an upper one. */
     bool exclusive = place == PLACE_BELOW ? side == SIDE_UPPER : place == PLACE_EQUAL && !inclusive;
+    if (place != PLACE_ABOVE_ALL && is_last != exclusive && index_has_narrow_keys(r->index)) {
+        strbuf_putc(&r->bytes, KEY_NEXT_MAX);
+    }
     *out = (Side){at, (uint32_t)r->bytes.len - at, exclusive};
     return true;
 }
@@ -265,7 +284,7 @@ static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at)
     if (p->prefix >= 0) {
         return add_text_prefix(op, r, at);
     }
-    return p->low >= 0 || p->high >= 0 || p->not_null ? add_between(op, r, head) : add_prefix(op, r, at);
+    return p->low >= 0 || p->high >= 0 || p->not_null ? add_between(op, r, head) : add_equal(op, r, at);
 }
 
 Status ranges_compute(Op *op, IndexRanges *r)

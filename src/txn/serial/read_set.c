@@ -174,7 +174,7 @@ static bool test_column(Arena *arena, TableRead *table, const HeapLayout *layout
         table->tested[table->n_tested++] = column;
     }
     *io_column = i;
-    return true;
+    return table->columns[column].width == layout->columns[column].width; /* it may have been widened */
 }
 
 static bool add_filter(Arena *arena, TableRead *table, const HeapLayout *layout, const HeapPredicate *preds, unsigned n)

@@ -83,12 +83,16 @@ static Status step_back(Ctx *cx, Validation *v, const UndoRec *r, Image *image)
     if (r->type != UNDO_UPDATE) {
         return ST_OK;
     }
+    const HeapLayout layout = {.n_columns = image->table->n_columns, .columns = image->table->columns};
     const uint8_t *list = undo_payload(r);
     if (undo_is_copy(&v->reader, r) && (list = arena_copy(&v->arena, list, r->payload_len)) == NULL) {
         return ctx_nomem(cx, r->payload_len);
     }
     for (unsigned i = 0; i < image->table->n_tested; i++) {
-        TRY(heap_list_apply(list, r->payload_len, &image->table->tested[i], 1, cx->err, &image->values[i]));
+        if (heap_list_apply(&layout, list, r->payload_len, &image->table->tested[i], 1, NULL, &image->values[i]) !=
+            ST_OK) {
+            return conflict_if(cx, true); /* the column has been widened since it was read */
+        }
     }
     return ST_OK;
 }

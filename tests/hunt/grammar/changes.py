@@ -114,6 +114,7 @@ def definition(q: Queries) -> str:
         f"drop index if exists ix{dice.randint(1, 15)}", f"reindex table {base}",
         f"alter table {base} add if not exists e{number} " + dice.one("int default 7", "text default 'a long default'"),
         f"alter table {base} drop if exists e{number}", f"drop trigger if exists t{number} on {base}",
-        f"alter table {base} alter " + dice.one("v type text", "b type int8 using b+1", "n type numeric(22,2)"),
+        f"alter table {base} alter " + dice.one("v type text", "b type int8 using b+1", "n type numeric(22,2)",
+                                                "k type int8", "g type int4"),
         f"alter table {base} rename b to swap; alter table {base} rename g to b; alter table {base} rename swap to g",
         f"drop rule if exists r on {base}")

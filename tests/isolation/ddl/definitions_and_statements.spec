@@ -6,7 +6,7 @@ session ddl
 step begin: BEGIN
 step add: ALTER TABLE t ADD w int DEFAULT 7
 step drop_column: ALTER TABLE t DROP v
-step rewrite: ALTER TABLE t ALTER v TYPE bigint
+step rewrite: ALTER TABLE t ALTER v TYPE bigint USING v + 0
 step constrain: ALTER TABLE t ADD CHECK (k < 4)
 step truncate: TRUNCATE t
 step drop: DROP TABLE t

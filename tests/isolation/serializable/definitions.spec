@@ -5,7 +5,7 @@ setup: CREATE TABLE t (k int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1); C
 session a
 setup: BEGIN; SAVEPOINT s
 step index: CREATE INDEX ON t (v); SET LOCAL enable_seqscan = off
-step rewrite: ALTER TABLE t ALTER v TYPE bigint
+step rewrite: ALTER TABLE t ALTER v TYPE bigint USING v + 0
 step read: SELECT k FROM t WHERE v = 2
 step back: ROLLBACK TO s
 step a_write: INSERT INTO u VALUES (1); COMMIT

@@ -321,7 +321,7 @@ bool page_model_update(Model *m, unsigned txn)
     /* The before image, applied to the new values, gives the old ones. */
     HeapValue back[MODEL_COLUMNS];
     memcpy(back, values, sizeof back);
-    assert_int_equal(heap_list_apply(before, before_len, columns, n, &m->err, back), ST_OK);
+    assert_int_equal(heap_list_apply(heap_newest(&m->shape), before, before_len, columns, n, &m->err, back), ST_OK);
     for (unsigned i = 0; i < n; i++) {
         assert_true(heap_value_eq(l->columns[columns[i]].width, &back[i], &m->rows[slot].values[columns[i]]));
         m->rows[slot].values[columns[i]] = values[i];

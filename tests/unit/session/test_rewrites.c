@@ -7,8 +7,9 @@ static const char before[] = "create table p (a int primary key, b varchar(20), 
                              "insert into p select i, 'b' || i, repeat('c', i * 20) from generate_series(1, 300) i; "
                              "create table r (a int references p); insert into r values (1), (300); "
                              "create table here (a int)";
-static const char change[] =
+static const char rewriting[] =
     "alter table p alter a type bigint, alter b type int using a, add d int not null default 7";
+static const char widening[] = "alter table p alter a type bigint; update p set a = a * 1e10 where a between 100 and 200";
 static const char question[] =
     "select count(*), sum(a), min(pg_typeof(b)::text), sum(length(c)), (select count(*) from r) from p";
 
@@ -63,32 +64,42 @@ static void look(const Sql *q, uint64_t io, uint64_t seed, const Answers *want, 
     sql_done(&found);
 }
 
-static void cut_anywhere(void **state)
+static void cut_anywhere(const char *change, const char *answer, unsigned cuts)
 {
-    enum { CUTS = 60 };
     Sql q = {0};
     unsigned changed = 0;
-    (void)state;
     open_recording(&q);
     Answers want = {.old = strdup(sql_answer(&q, question))};
     SQL(&q, "create temp table t as select * from p", "SELECT 300\n");
     uint64_t first = simdisk_io_count(q.disk);
-    SQL(&q, change, "ALTER TABLE\n");
+    SQL(&q, change, answer);
     assert_int_equal(wal_wait(&q.cx, engine_store(q.engine), session_gate(q.session)), ST_OK);
     uint64_t last = simdisk_io_count(q.disk);
     want.changed = strdup(sql_answer(&q, question));
     assert_string_not_equal(want.old, want.changed);
-    for (uint64_t i = 0; i <= CUTS; i++) {
-        look(&q, first + (last - first) * i / CUTS, i % 3 == 0 ? 0 : i, &want, &changed);
+    for (uint64_t i = 0; i <= cuts; i++) {
+        look(&q, first + (last - first) * i / cuts, i % 3 == 0 ? 0 : i, &want, &changed);
     }
-    assert_in_range(changed, 1, CUTS); /* the last one at least, and not the first */
+    assert_in_range(changed, 1, cuts); /* the last one at least, and not the first */
     free(want.old);
     free(want.changed);
     sql_close(&q);
 }
 
+static void cut_in_a_rewrite(void **state)
+{
+    (void)state;
+    cut_anywhere(rewriting, "ALTER TABLE\n", 60);
+}
+
+static void cut_in_a_widening(void **state)
+{
+    (void)state;
+    cut_anywhere(widening, "ALTER TABLE\nUPDATE 101\n", 9);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(cut_anywhere)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(cut_in_a_rewrite), cmocka_unit_test(cut_in_a_widening)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
