@@ -5,6 +5,7 @@
 After each kind of DDL, a session with warm caches must answer as a new session does.
 """
 import contextlib
+import json
 import pathlib
 import sys
 from collections.abc import Callable
@@ -212,6 +213,20 @@ def only_dependent_plans_are_made_again() -> None:
         assert count[0] == before[0] + 2 and count[1] != before[1], ddl
 
 
+def the_cache_of_definitions_grows() -> None:
+    c = server.connect()
+    names = "select count(to_regclass('name' || i)) from generate_series(1, 12000) i"  # each in two schemas
+
+    def pages() -> int:
+        plan = json.loads(value(c, f"explain (analyze, buffers, format json) {names}"))
+        return int(plan[0]["Plan"]["Shared Hit Blocks"])
+
+    first, again = pages(), pages()
+    assert again < first / 10, (first, again)
+    c.query("".join(f"create view name{i} as select;" for i in range(1, 12000, 400)))
+    assert value(c, names) == "30"
+
+
 def on_a_follower() -> None:
     with Cluster(PROGRAM) as cluster:
         compare(cluster.leader().connect(), cluster.followers()[0].local, "follower", 2)
@@ -225,4 +240,4 @@ def on_shards() -> None:
 with Directory(PROGRAM, "--set", "max_prepared_transactions=2", "--set", "synchronous_commit=off") as server:
     server.start()
     tap.run(ddl_of_another_session, own_ddl_and_its_rollback, prepared_ddl, a_temporary_table_shadows,
-            only_dependent_plans_are_made_again, on_a_follower, on_shards)
+            only_dependent_plans_are_made_again, the_cache_of_definitions_grows, on_a_follower, on_shards)
