@@ -97,7 +97,7 @@ bench-files: all deps-test ## only Parquet files beside DuckDB of it, 3 minutes:
 	bench/files.py $(BUILD) $(BENCH)
 
 .PHONY: bench-estimates
-bench-estimates: all deps-test ## the same queries with all estimates 1,000 times too low and too high: bench/ESTIMATES.md
+bench-estimates: all deps-test ## the same queries with all estimates 10 to 1,000 times too low and too high: bench/ESTIMATES.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/estimates.py $(BUILD) $(KEPT_DATA) $(BENCH)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the analytical queries with every estimate 1,000 times too low and too high, and compares answers and CPU time.
+"""Runs the analytical queries with estimates 10 to 1,000 times too low and too high; compares answers and CPU time.
 
     bench/estimates.py BUILD_FOLDER [--only SUITE] [--queries 1,5] [--size 0.1] [--keep FOLDER]
 
@@ -17,27 +17,28 @@ from collections.abc import Iterator
 from analytics import SUITES, Ours, Suite, loaded, medians_of, method_of
 from duckdb_peer import agree
 
-SCALES = (1, 0.001, 1000)
-RATIO_MAX = 5
+ERRORS = {"1/1000": 0.001, "1/100": 0.01, "1/10": 0.1, "10": 10, "100": 100, "1000": 1000}
+SCALES = (1, *ERRORS.values())
+RATIO_MAX = 3
 SECONDS_MIN = 0.002  # a faster query counts as this long
 
 
 def run_suite(suite: Suite, ours: Ours, options: argparse.Namespace) -> Iterator[str]:
     """The lines of the suite's part of the report. That of a query which fails has a remark in bold."""
-    yield from (f"## {suite.title}", "", "| query | CPU, ms | ratio at 1/1000 | ratio at 1000 | |",
-                f"| --- |{' ---: |' * 3} --- |")
+    yield from (f"## {suite.title}", "", f"| query | CPU, ms | ratio at {' | '.join(ERRORS)} | |",
+                f"| --- |{' ---: |' * len(SCALES)} --- |")
     for name, sql in suite.queries.items():
         if options.queries and name not in options.queries.split(","):
             continue
         runs = [functools.partial(ours.query, f"set debug_estimate_scale = {scale}; {sql}", 1) for scale in SCALES]
         usual, *scaled = medians_of(runs, options.rounds, options.seconds)
         if not usual.rows and usual.cpu == usual.seconds:
-            yield f"| {name} | | | | **not done** |"
+            yield f"| {name} |{' |' * len(SCALES)} **not done** |"
             continue
         ratios = [answer.cpu / max(usual.cpu, SECONDS_MIN) for answer in scaled]
         remark = ("**differs**" if not all(agree(answer.rows, usual.rows) for answer in scaled)
                   else "**slow**" if max(ratios) > RATIO_MAX else "")
-        yield f"| {name} | {usual.cpu * 1e3:.1f} | {ratios[0]:.1f} | {ratios[1]:.1f} | {remark} |"
+        yield f"| {name} | {usual.cpu * 1e3:.1f} | {' | '.join(f'{ratio:.1f}' for ratio in ratios)} | {remark} |"
     yield ""
 
 
@@ -48,7 +49,7 @@ def write_report(options: argparse.Namespace, chosen: list[Suite], failed: int, 
         "# Analytical queries under wrong estimates", "",
         f"Written by `make bench-estimates` on {time.strftime('%F')}, on one thread, with the queries of "
         f"[ANALYTICS.md](ANALYTICS.md) at size {options.size:g}.",
-        "`debug_estimate_scale` multiplies the estimate of each condition, join and grouping by 1/1000 or 1000.",
+        "`debug_estimate_scale` multiplies the estimate of each condition, join and grouping by a column's factor.",
         f"A ratio is to the CPU time without that, which counts as at least {SECONDS_MIN * 1e3:g} ms.",
         method_of(options), *([f"Sets that were not run: {'; '.join(left_out)}."] if left_out else []), "",
         f"**{count - failed} of {count}** queries give the same answer in at most {RATIO_MAX} times as long "

@@ -20,6 +20,7 @@
 #include "base/try.h"
 #include "exec/repeat/answers.h"
 #include "exec/resting.h"
+#include "plan/cost_model.h"
 #include "plan/subplan/reserve.h"
 #include "types/agg/agg.h"
 #include "types/array/array.h"
@@ -589,16 +590,15 @@ static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, c
 
 /* ---- EXISTS, by its reserve ---- */
 
-/* The work is in the planner's unit. */
 static bool is_reserve_due(const Exec *e, const ExecSubplan *s)
 {
-    enum { RUNS_MIN = 1000, RUN_WORK = 2, SCAN_TIMES = 2, KEYS_PER_WORK = 10 };
+    enum { RUNS_MIN = 1000 };
     const Expr *reserve = subplan_reserve(s->plan);
     if (reserve == NULL || s->misses < op_threshold(s->root, RUNS_MIN)) {
         return false;
     }
     const PhysicalCost *whole = &e->plan->subplans[reserve->u.number].root->cost;
-    return (double)s->misses * RUN_WORK >= SCAN_TIMES * whole->total + whole->rows / KEYS_PER_WORK;
+    return (double)s->misses * COST_LOOKUP >= COST_FAR_MORE * whole->total + whole->rows * COST_HASH_ROW;
 }
 
 static Status open_params(Exec *e, ExecSubplan *s)

@@ -10,6 +10,7 @@
 #include "plan/scan/members.h"
 #include "plan/plan_int.h"
 #include "plan/shard/split.h"
+#include "storage/frozen/frozen.h"
 #include "types/array/array.h"
 
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows)
@@ -26,6 +27,21 @@ void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, 
     const double scale = split != NULL && split->is_cut ? split_rows_scale(r, split->here, rows) : 1;
     *out_rows = fmax(1, rows) * scale;
     *out_pages = fmax(1, pages * scale);
+}
+
+double cost_frozen_share(const CatRelation *r)
+{
+    return r->table == NULL ? 0 : object_frozen_share(txn_table_object(r->table));
+}
+
+double cost_rebuilt_share(const CatRelation *r)
+{
+    return r->table == NULL ? 0 : object_rebuilt_share(txn_table_object(r->table));
+}
+
+double cost_scan(const CatRelation *r, double plain)
+{
+    return plain * (1 - cost_frozen_share(r) * (1 - COST_FROZEN_SCAN));
 }
 
 const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attribute)

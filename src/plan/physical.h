@@ -122,6 +122,7 @@ typedef struct PhysicalScan {
     bool low_inclusive, high_inclusive;
     bool not_null;  /* key column n_equal IS NOT NULL; excludes low, high and prefix */
     int32_t prefix; /* key column n_equal begins with this text */
+    double table_rows, table_cost; /* of one scan beyond the pool, which may replace the fetches of many runs */
 } PhysicalScan;
 
 /* One function of ROWS FROM or of a select list; its arguments are consecutive results of a program. */
@@ -159,6 +160,14 @@ typedef struct PhysicalBand {
     bool has_high, has_low; /* one that is missing repeats the expressions of the other */
 } PhysicalBand;
 
+/* When a loop gives up its look-ups for its fallback. All are amounts of work (cost_model.h). */
+typedef struct PhysicalChange {
+    double scan;       /* not before the look-ups have cost this, */
+    double run;        /* nor this for each run of the loop, */
+    double lookup_max; /* unless they average more than this; */
+    double lookup_min; /* and never while they average less than this */
+} PhysicalChange;
+
 /* Column i of a join's output is column output[i] of [left columns, right columns]. */
 typedef struct PhysicalJoin {
     LogicalJoinKind kind; /* NESTED_LOOP: INNER, LEFT, SEMI, ANTI; HASH_JOIN, MERGE_JOIN: all */
@@ -178,11 +187,11 @@ typedef struct PhysicalJoin {
     bool restarts; /* the right side runs for each left row, as it must with parameters; otherwise it is read once and kept */
     PhysicalBand *band; /* of a right side that is kept; NULL = none */
     /*
-     * A HASH_JOIN with the same output, which takes over if far more left rows come than `left_rows`; NULL = none. It has no number, and the
-     * loop's own left child. Its right child is the loop's if that is kept, and otherwise a scan of all rows that are looked up. Its cost.rows are the pairs with equal keys for one left row.
+     * A HASH_JOIN with the same output, which takes over as `change` says; NULL = none. It has no number, and the
+     * loop's own left child. Its right child is the loop's if that is kept, and otherwise a scan of all rows that are looked up.
      */
     struct Physical *fallback;
-    double left_rows;
+    PhysicalChange change;
     /* HASH_JOIN, MERGE_JOIN: pairwise of one type and representation; NULL equals nothing unless null_equal says so. */
     PhysicalExprs left_keys;  /* over the left chunk */
     PhysicalExprs right_keys; /* over the right chunk */
@@ -540,10 +549,6 @@ extern const PlanSettings plan_settings_default;
 typedef struct PlanStatistics {
     void *arg;
     void (*relation)(void *arg, const CatRelation *r, double *out_pages, double *out_rows);
-    /* The share of its pages that a look-up must rebuild from their encoded form. NULL = none. */
-    double (*rebuilt_share)(void *arg, const CatRelation *r);
-    /* The share of its pages that a scan reads in their encoded form. NULL = none. */
-    double (*frozen_share)(void *arg, const CatRelation *r);
     /* What ANALYZE found about a column, valid until the plan is made. NULL = nothing, or no such function. */
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
     /* The same about its columns together (CREATE STATISTICS). */

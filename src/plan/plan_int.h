@@ -21,6 +21,7 @@
 #include "base/try.h"
 #include "catalog/statistics/statistics.h"
 #include "expr/pred.h"
+#include "plan/cost_model.h"
 #include "plan/physical.h"
 
 /* A growing array in the plan's arena. */
@@ -331,6 +332,11 @@ const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attr
 double cost_base_rows(const Planner *p, const Expr *e);
 /* What a method costs more that a setting turns off, as in PostgreSQL: it is taken only when there is no other. */
 #define COST_DISABLED 1e10
+/* The shares of a table's pages that a scan reads encoded, and that a look-up must rebuild. */
+double cost_frozen_share(const CatRelation *r);
+double cost_rebuilt_share(const CatRelation *r);
+/* What a scan of the table costs, if it would cost `plain` without frozen pages. */
+double cost_scan(const CatRelation *r, double plain);
 double cost_sort(const Planner *p, double rows, double width);
 /* What the rows that `o` wants cost in its order, of a source that gives them in the order of `n_sorted` of its keys. */
 double cost_in_order(const Planner *p, const PlanOrder *o, uint32_t n_sorted, const PhysicalCost *source);

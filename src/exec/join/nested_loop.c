@@ -25,18 +25,10 @@
 #include "exec/join/merge.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/scan/lookup_ahead.h"
-#include "storage/frozen/frozen.h"
+#include "plan/cost_model.h"
 
 enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
-
-/* Work in the planner's unit, in which a scan takes about 0.02 for a row. */
-static const double LOOKUP_WORK = 2, FETCH_WORK = 0.25;   /* for a left row, and for a row that it finds */
-static const double TURN_WORK = 0.3, PAIR_WORK = 0.008;   /* the same among kept rows */
-static const double HASH_WORK = 0.1, SORT_WORK = 0.4;     /* for a right row */
-static const double HASHED_PAIR_WORK = 0.04;              /* for a pair with equal keys that a hash join tests */
-static const uint32_t CHANGE_WORK = 500;                  /* making the operators */
-static const double FAR_MORE = 4;                         /* than planned */
-static const double MATCH_PAIRS = 8; /* where one pair of so many matches, no other method is faster */
+enum { MATCH_PAIRS = 8 };    /* where one pair of so many matches, no other method is faster */
 
 typedef struct NestedLoop {
     OpExprs condition;
@@ -90,7 +82,7 @@ static Status pair_open(Op *op, NestedLoop *s)
 static double first_work_max(const Op *op)
 {
     const PhysicalJoin *j = &op->node->u.join;
-    return j->fallback != NULL || j->band != NULL ? op_threshold(op, CHANGE_WORK) : HUGE_VAL;
+    return j->fallback != NULL || j->band != NULL ? op_threshold(op, COST_CHANGE) : HUGE_VAL;
 }
 
 static Status loop_open(Op *op)
@@ -191,7 +183,7 @@ static Status open_right(Op *op, NestedLoop *s)
         band_find(s->band, sel_row(s->left->sel, s->row));
         return ST_OK;
     }
-    s->work += j->restarts ? LOOKUP_WORK : TURN_WORK;
+    s->work += j->restarts ? COST_LOOKUP : COST_TURN;
     if (!j->restarts) {
         COUNT_PATH(loop_over_kept_rows);
         return keep_right(op, s);
@@ -233,7 +225,7 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
     const ExecNodeStats *seen = &op->child[1]->stats;
     const uint64_t before = seen->rows + seen->rows_removed;
     TRY(op_next(op->child[1], out, &answer));
-    s->work += (double)(seen->rows + seen->rows_removed - before) * FETCH_WORK;
+    s->work += (double)(seen->rows + seen->rows_removed - before) * COST_FETCH;
     *out = answer == EXEC_OUTPUT ? *out : NULL;
     return ST_OK;
 }
@@ -273,7 +265,7 @@ static Status find_matches(Op *op, NestedLoop *s)
     TRY(op_exprs_filter(&s->condition, s->pair, r->sel, &n, s->matches, &s->n_matches));
     s->tested = n;
     op->stats.rows_removed += n - s->n_matches;
-    s->work += left_only(op) ? n * PAIR_WORK : fmax(0, n - s->n_matches * MATCH_PAIRS) * PAIR_WORK;
+    s->work += left_only(op) ? n * COST_PAIR : fmax(0, (double)n - s->n_matches * MATCH_PAIRS) * COST_PAIR;
     return ST_OK;
 }
 
@@ -365,41 +357,23 @@ static bool runs_by_morsels(const Op *op)
     return shared != NULL;
 }
 
-/* A plan prices all pages as plain ones. Frozen ones are scanned many times as fast, and a look-up may have to rebuild them. */
-static double work_of_reading(const Physical *n)
-{
-    enum { FROZEN_SPEEDUP = 32, REBUILD_SLOWDOWN = 8 };
-    TxnTable *table = n->kind == PHYSICAL_SEQ_SCAN ? n->u.scan.relation->table : NULL;
-    const double frozen = table != NULL ? object_frozen_share(txn_table_object(table)) : 0;
-    const double rebuilt = table != NULL ? object_rebuilt_share(txn_table_object(table)) : 0;
-    return (n->cost.total + n->cost.rows * HASH_WORK / 2) * (1 - frozen + frozen / FROZEN_SPEEDUP) / (1 + rebuilt * REBUILD_SLOWDOWN);
-}
-
-/* The work at which the other method pays. Look-ups also go on as long as they are about as many and as large as planned. */
-static double work_of_change(const Op *op, const NestedLoop *s)
+/* The work at which the other method pays. DBL_MAX: later look-ups may be larger. */
+static double change_limit(const Op *op, const NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
     if (!j->restarts) {
         const double rows = (double)rows_count(s->kept);
-        return j->fallback != NULL                           ? rows * HASH_WORK
-               : rows > op_threshold(op, 2 * BAND_PAGE_ROWS) ? rows * SORT_WORK
+        return j->fallback != NULL                           ? rows * COST_HASH_ROW
+               : rows > op_threshold(op, 2 * BAND_PAGE_ROWS) ? rows * COST_SORT_ROW
                                                              : HUGE_VAL;
     }
-    const Physical *whole = j->fallback->right;
-    const PhysicalCost *each = &op->node->right->cost;
-    const bool fetches_far_more =
-        s->work > s->lookups * (LOOKUP_WORK + FAR_MORE * fmax(each->rows * FETCH_WORK, each->total));
-    const double planned = fetches_far_more ? 0 : j->left_rows * (LOOKUP_WORK + each->rows * FETCH_WORK);
     const PhysicalExprs *rest = &j->fallback->u.join.condition;
     const bool has_subquery = rest->n > 0 && (rest->exprs[0]->facts & EXPR_HAS_SUBLINK);
-    if (op->exec->env->shared_pipeline != NULL && (has_subquery || !pipeline_is_pure(op->exec, whole))) {
+    if (op->exec->env->shared_pipeline != NULL && (has_subquery || !pipeline_is_pure(op->exec, j->fallback->right))) {
         return HUGE_VAL;
     }
-    /* The index may serve a condition that is no key of the hash join, and so spare nearly all pairs. Later look-ups may be larger. */
-    if (rest->n > 0 && s->lookups * j->fallback->cost.rows * HASHED_PAIR_WORK > s->work) {
-        return DBL_MAX;
-    }
-    return fmax(work_of_reading(whole), FAR_MORE * planned * (runs_by_morsels(op) ? 1 : s->runs + 1));
+    const double runs = s->work > s->lookups * j->change.lookup_max ? 0 : runs_by_morsels(op) ? 1 : s->runs + 1;
+    return s->work < s->lookups * j->change.lookup_min ? DBL_MAX : fmax(j->change.scan, runs * j->change.run);
 }
 
 /* Look-ups for the rest of the left chunk are sure to come if all rows are wanted, so the loop need not make them to know their work. */
@@ -421,7 +395,7 @@ static Status consider_change(Op *op, NestedLoop *s)
 {
     const PhysicalJoin *j = &op->node->u.join;
     TRY(j->restarts ? ST_OK : keep_right(op, s));
-    const double due = threshold_scaled_cost(op->exec->env->threshold_divisor, work_of_change(op, s));
+    const double due = threshold_scaled_cost(op->exec->env->threshold_divisor, change_limit(op, s));
     if (s->work + work_at_hand(op, s) < due) {
         s->work_max = j->restarts && due < HUGE_VAL ? fmin(due, 2 * s->work) : due;
         return ST_OK;

@@ -10,6 +10,7 @@
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
+#include "plan/cost_model.h"
 
 enum {
     ROWS_MIN = 1 << 15, /* a smaller table is built sooner than the join could change */
@@ -17,7 +18,6 @@ enum {
     TABLE_ROWS_FOR_ONE = 8, /* that is read ahead, */
     FULL_ROWS_FOR_ONE = 2,  /* and when the table is about to go to files */
     ROWS_PER_COST = 20,     /* about half of those that a scan reads, for when its own estimate is in doubt */
-    FAR_MORE = 4,           /* than planned */
 };
 
 struct JoinSwap {
@@ -60,7 +60,7 @@ static double rows_to_read_ahead(const JoinState *s)
     const double have = s->table.count;
     const double expected = s->doubts_sides ? fmax(have, fmax(right->rows, right->total * ROWS_PER_COST)) : have;
     const bool pays =
-        s->doubts_sides || have > FAR_MORE * right->rows || left->startup * TABLE_ROWS_FOR_ONE < right->total;
+        s->doubts_sides || have > COST_FAR_MORE * right->rows || left->startup * TABLE_ROWS_FOR_ONE < right->total;
     return expected >= op_threshold(s->op, ROWS_MIN) && pays ? expected / TABLE_ROWS_FOR_ONE : 0;
 }
 

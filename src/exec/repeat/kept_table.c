@@ -10,16 +10,9 @@
 #include "base/try.h"
 #include "exec/repeat/row_hash.h"
 #include "exec/scan/scan_reads.h"
-#include "storage/frozen/frozen.h"
+#include "plan/cost_model.h"
 
-/* Work in about microseconds. */
-static const double READ_WORK = 10; /* for a page that a fetch reads or rebuilds */
-static const double DECODE_WORK =
-    1; /* for each page of a row group, from the second on, that a fetch decodes its row from */
-static const double PLAIN_PAGE_WORK = 5, FROZEN_PAGE_WORK = 0.5, KEEP_WORK = 0.04; /* of the scan; the last for a row */
-static const uint32_t WORK_MIN = 2000;
-
-enum { ROWS_PER_PAGE = 100 /* of a table without statistics */, PREDICATES_MAX = 16 };
+enum { WORTH_COST = 4000, PREDICATES_MAX = 16 };
 
 typedef struct KeptRows {
     RowHash table; /* TupleHead.hash is address_hash */
@@ -168,34 +161,32 @@ static bool pages_stay(const Op *scan, Store *store)
 }
 
 /* The rows that have passed the filter so far tell how many would be kept. */
-static double work_of_keeping(const Op *scan, StoreObject *table)
+static double keeping_limit(const Op *scan)
 {
     const ExecNodeStats *seen = &scan->stats;
-    const double pages = object_plain_pages(table), frozen = object_frozen_share(table);
-    const double analyzed = scan->node->u.scan.relation->stat_rows;
     const double passed = ((double)seen->rows + 1) / (double)(seen->rows + seen->rows_removed + 1);
-    const double rows = (analyzed > 0 ? analyzed : pages * ROWS_PER_PAGE) * passed;
+    const double rows = scan->node->u.scan.table_rows * passed;
     const double bytes = rows * (scan->node->cost.width + sizeof(TupleHead));
     return bytes > (double)collect_allowance(scan, 0, scan->exec->env->work_mem_bytes)
                ? HUGE_VAL
-               : pages * (frozen * FROZEN_PAGE_WORK + (1 - frozen) * PLAIN_PAGE_WORK) + rows * KEEP_WORK;
+               : scan->node->u.scan.table_cost + rows * COST_HASH_ROW;
 }
 
 /* A fetch from a page in the pool costs little more than one from the kept rows, so it does not count. */
 static double work_so_far(const KeptTable *k)
 {
-    return (double)k->pages.read * READ_WORK + fmax(0, (double)k->pages.hit - (double)k->fetches) * DECODE_WORK;
+    return (double)k->pages.read * COST_COLD_FETCH + fmax(0, (double)k->pages.hit - (double)k->fetches) * COST_DECODE;
 }
 
 Status kept_table_consider(KeptTable *k, Op *scan, const ScanMap *map)
 {
     const double work = work_so_far(k);
-    if (LIKELY(work < op_threshold(scan, WORK_MIN)) || work < k->work_max) {
+    if (LIKELY(work < op_threshold(scan, WORTH_COST)) || work < k->work_max) {
         return ST_OK;
     }
     StoreObject *table = txn_table_object(scan->node->u.scan.relation->table);
     const double due = may_keep(scan, map) && !pages_stay(scan, object_store(table))
-                           ? threshold_scaled_cost(scan->exec->env->threshold_divisor, work_of_keeping(scan, table))
+                           ? threshold_scaled_cost(scan->exec->env->threshold_divisor, keeping_limit(scan))
                            : HUGE_VAL;
     k->work_max = work < due ? fmin(due, 2 * work) : HUGE_VAL;
     return work < due ? ST_OK : read_table(k, scan);

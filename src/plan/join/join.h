@@ -104,7 +104,7 @@ struct JoinTree {
     JoinMethod method;
     const JoinTree *left, *right;
     PhysicalCost cost;
-    double saved; /* the part of the cost that scans of frozen pages are spared; it counts for the choice only */
+    double saved;          /* what frozen pages take off the cost, or add to it; it counts for the choice only */
     double cautious, risk; /* rows, and a price that also counts for the choice only (join_risk.c) */
     uint64_t once;         /* leaves none of whose rows can come out twice, as unique keys prove */
     double rows_max;       /* what such keys leave of the estimates of its sides */

@@ -4,6 +4,8 @@
  * A *fallback* is a hash join with the same output. A *band* says by what the kept rows can be sorted, so that a left row finds its
  * partners without seeing the others. The band keeps the order of the left side; the fallback does not.
  */
+#include <math.h>
+
 #include "plan/join/join.h"
 #include "plan/order.h"
 
@@ -185,6 +187,25 @@ static bool may_fall_back(const Group *g, const Exprs *conds, const Physical *lo
            !(facts_of_all(conds) & obstacles) && !join_is_single_row(loop->left);
 }
 
+/*
+ * The plan is trusted until a look-up costs far more than planned, or so much that the planned ones would cost far more
+ * than the hash join. An index that serves a condition beside the keys spares each look-up the tests of `pairs`.
+ */
+static PhysicalChange price_change(const Physical *loop, double lookups, double pairs)
+{
+    const Physical *hash = loop->u.join.fallback, *whole = hash->right;
+    const CatRelation *r = whole->kind == PHYSICAL_SEQ_SCAN ? whole->u.scan.relation : NULL;
+    const double scan = r != NULL ? cost_scan(r, whole->cost.total) : whole->cost.total;
+    const double fetches = loop->right->cost.rows * COST_FETCH;
+    return (PhysicalChange){
+        .scan = r != NULL ? scan / (1 + cost_rebuilt_share(r) * COST_REBUILT_LOOKUP) : scan,
+        .run = COST_FAR_MORE * lookups * (COST_LOOKUP + fetches),
+        .lookup_max = fmin(COST_LOOKUP + COST_FAR_MORE * fmax(fetches, loop->right->cost.total),
+                           COST_FAR_MORE * (scan + whole->cost.rows * COST_HASH_ROW) / lookups),
+        .lookup_min = hash->u.join.condition.n > 0 ? pairs * COST_HASHED_PAIR : 0,
+    };
+}
+
 Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physical *loop)
 {
     const bool turned = t->method == JOIN_VALUES;
@@ -203,9 +224,8 @@ Status join_add_fallback(Group *g, const JoinTree *t, const Exprs *conds, Physic
     if (keys.left.n == 0) {
         return ST_OK;
     }
-    j->left_rows = loop->left->cost.rows * g->first_part;
     TRY(join_make_hash(g->p, j->kind, loop->left, looked_up != NULL ? looked_up->plan : loop->right, &keys,
                        &j->fallback));
-    j->fallback->cost.rows = pairs; /* for one left row, like the cost of a look-up */
+    j->change = price_change(loop, fmax(1, loop->left->cost.rows * g->first_part), pairs);
     return ST_OK;
 }

@@ -424,12 +424,11 @@ static Status price_in_order(Group *g, const Leaf *leaf, const Exprs *conds, uin
  */
 static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, Lookup *out)
 {
-    enum { LOOKUP_COST_MIN = 4 };
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     const double whole = leaf->plan->cost.total;
     Exprs all = {0};
     if (r->kind == LOGICAL_SCAN || out->in_order || !trial_is_allowed(p) || !p->plan->statement->read_only ||
-        LOOKUP_COST_MIN * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
+        COST_LOOKUP * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
         return ST_OK;
     }
     TRY(add_plain(p, &leaf->conds, &all));
@@ -573,7 +572,7 @@ static bool suits_lookups(const Choice *c, const Physical *scan, const Expr *key
  */
 static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
 {
-    enum { ROWS_MIN = 10000, ENCODED_SPEEDUP = 64 };
+    enum { ROWS_MIN = 10000 };
     const Planner *p = c->g->p;
     if (probe->method != JOIN_LEAF || c->tie.integer_key == NULL) {
         return 0;
@@ -582,16 +581,15 @@ static double saved_by_key_filter(const Choice *c, const JoinTree *probe)
     if (scan->kind != PHYSICAL_SEQ_SCAN) {
         return saved_in_subquery(c, probe, probe == c->left ? c->right : c->left);
     }
-    if (suits_lookups(c, scan, integer_key_of(c, probe)) || p->statistics == NULL || p->statistics->frozen_share == NULL) {
+    if (suits_lookups(c, scan, integer_key_of(c, probe))) {
         /* On any page, the first key that rejects a row spares it the others. */
         const double rejected = scan->cost.rows - c->rows;
         return rejected < plan_threshold(p, ROWS_MIN) ? 0
                                                       : rejected * (c->tie.n_keys - 1) * p->settings->cpu_operator_cost;
     }
-    const double skipped = p->statistics->frozen_share(p->statistics->arg, scan->u.scan.relation) *
-                           facts_fraction(1 - c->rows / scan->cost.rows);
+    const double skipped = cost_frozen_share(scan->u.scan.relation) * facts_fraction(1 - c->rows / scan->cost.rows);
     const double probing = scan->cost.rows * c->tie.n_keys * p->settings->cpu_operator_cost;
-    return skipped * (scan->cost.total * (1 - 1.0 / ENCODED_SPEEDUP) + probing);
+    return skipped * (scan->cost.total * (1 - COST_FROZEN_SCAN) + probing);
 }
 
 static void consider_hash(const Choice *c)
@@ -650,7 +648,18 @@ static Status consider_merge(const Choice *c)
 static bool may_pay(const Choice *c, double left_total, double loops)
 {
     const PlanSettings *s = c->g->p->settings;
-    return c->io->leaves == 0 || c->g->first_part < 1 || left_total + loops * 100 * s->cpu_operator_cost - c->left->saved - c->right->saved + c->risk < price(c->g, &c->io->cost, c->io->saved, c->io->risk);
+    return c->io->leaves == 0 || c->g->first_part < 1 ||
+           left_total + loops * COST_DESCENT * s->cpu_operator_cost - c->left->saved - c->right->saved + c->risk <
+               price(c->g, &c->io->cost, c->io->saved, c->io->risk);
+}
+
+/* A scan of frozen pages has its measured price, so the look-ups that compete with it cost no less than theirs. */
+static void consider_loop(const Choice *c, JoinMethod method, const PhysicalCost *keys, const PhysicalCost *each)
+{
+    const Physical *scan = c->g->v[join_first((method == JOIN_LOOKUP ? c->right : c->left)->leaves)].plan;
+    const double frozen = scan->kind == PHYSICAL_SEQ_SCAN ? cost_frozen_share(scan->u.scan.relation) : 0;
+    const double more = frozen * keys->rows * fmax(0, COST_LOOKUP + each->rows * COST_FETCH - each->total);
+    consider_saving(c, method, join_loop_cost(c->g->p, keys, each, true, 0), -more);
 }
 
 static Status consider_lookups(const Choice *c)
@@ -662,7 +671,7 @@ static Status consider_lookups(const Choice *c)
     if (b->method == JOIN_LEAF && may_pay(c, a->cost.total, a->cost.rows)) {
         TRY(lookup(c, &g->v[join_first(b->leaves)], fmax(1, a->cost.rows * g->first_part), false, &l));
         if (l->found) {
-            consider(c, JOIN_LOOKUP, join_loop_cost(g->p, &a->cost, &l->cost, true, 0));
+            consider_loop(c, JOIN_LOOKUP, &a->cost, &l->cost);
         }
     }
     if (c->tie.kind == LOGICAL_SEMI && a->method == JOIN_LEAF && c->tie.n_keys > 0 && c->tie.n_others == 0 &&
@@ -671,7 +680,7 @@ static Status consider_lookups(const Choice *c)
         values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
         TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
         if (l->found) {
-            consider(c, JOIN_VALUES, join_loop_cost(g->p, &values, &l->cost, true, 0));
+            consider_loop(c, JOIN_VALUES, &values, &l->cost);
         }
     }
     return ST_OK;

@@ -283,6 +283,8 @@ static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_
         io->bounds = (PhysicalExprs){.exprs = m->nearest->bounds, .n = NEAREST_BOUNDS};
         return ST_OK;
     }
+    io->table_rows = s->rows;
+    io->table_cost = cost_scan(s->relation, s->pages * COST_COLD_SCAN);
     TRY(whole(p, done, &io->index_condition));
     TRY(scan_make_bounds(p, m, io));
     return is_changed(s->r->l) ? build_condition(p, done, &io->recheck) : ST_OK;
@@ -400,9 +402,7 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, const Plan
     out->first_rows = order != NULL && order->n == 0 ? order->limit : -1;
     plan_table_size(p, out->relation, &out->pages, &out->rows);
     /* The pages of rows that are changed are rebuilt, however they were found. */
-    if (p->statistics != NULL && p->statistics->rebuilt_share != NULL && !is_changed(r->l)) {
-        out->rebuilt = p->statistics->rebuilt_share(p->statistics->arg, out->relation);
-    }
+    out->rebuilt = is_changed(r->l) ? 0 : cost_rebuilt_share(out->relation);
     TRY(count_calls(out, conds, order));
     for (uint32_t i = 0; i < conds->n; i++) {
         TRY(place_condition(p, r, conds->v[i], placed, out_never));

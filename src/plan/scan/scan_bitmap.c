@@ -22,12 +22,11 @@ typedef PLAN_VEC(Candidate) Candidates;
 /* Pages in order cost less the nearer they are to each other. A row by its TID costs several times what it does in a scan of pages. */
 static double fetch_cost(const Scan *s, double rows)
 {
-    enum { FETCH_TUPLES = 4 };
     const PlanSettings *c = s->p->settings;
     const double pages = scan_page_fetches(s->pages, rows, fmax(1, s->p->loops));
     const double near = pages < 2 ? 0 : sqrt(pages / s->pages);
     return pages * (scan_page_cost(s) - (scan_page_cost(s) - c->seq_page_cost) * near + scan_rebuild_cost(s)) +
-           rows * (FETCH_TUPLES * c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
+           rows * (COST_BITMAP_ROW * c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
 }
 
 static double whole_cost(const Scan *s, const PhysicalCost *source)

@@ -247,8 +247,8 @@ double scan_page_cost(const Scan *s)
 /* A look-up opens each wanted column of a row group for one row, or rebuilds the page. A scan does that once for 64 pages. */
 double scan_rebuild_cost(const Scan *s)
 {
-    enum { REBUILD_PAGES = 100, COLUMN_PAGES = 20 };
-    return s->rebuilt * fmin(REBUILD_PAGES, COLUMN_PAGES * (double)s->r->l->columns.n) * s->p->settings->seq_page_cost;
+    return s->rebuilt * fmin(COST_REBUILD_PAGE, COST_REBUILD_COLUMN * s->r->l->columns.n) *
+           s->p->settings->seq_page_cost;
 }
 
 /* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */
@@ -283,10 +283,9 @@ static bool is_used(const Match *m, const Exprs *conds, const Expr *e)
  */
 double scan_unbounded_cost(const Scan *s)
 {
-    enum { RETRY_PAGES = 100 };
     const PlanSettings *c = s->p->settings;
     const bool recorded = c->narrow_reads && s->relation->oid >= OID_FIRST_NORMAL && s->relation->persistence != 't';
-    return recorded ? RETRY_PAGES * c->random_page_cost : 0;
+    return recorded ? COST_UNBOUNDED * c->random_page_cost : 0;
 }
 
 PhysicalCost scan_tree_cost(const Scan *s, double entries)
@@ -295,7 +294,7 @@ PhysicalCost scan_tree_cost(const Scan *s, double entries)
     const PlanSettings *c = s->p->settings;
     const double pages =
         scan_page_fetches(ceil(s->rows / LEAF_ENTRIES), ceil(entries / LEAF_ENTRIES), fmax(1, s->p->loops));
-    const double startup = (ceil(log2(s->rows + 1)) + 100) * c->cpu_operator_cost;
+    const double startup = (ceil(log2(s->rows + 1)) + COST_DESCENT) * c->cpu_operator_cost;
     return (PhysicalCost){startup, startup + pages * scan_page_cost(s) + entries * c->cpu_index_tuple_cost, entries, 0};
 }
 

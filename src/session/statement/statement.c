@@ -420,18 +420,6 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
     *out_rows = pages * density;
 }
 
-static double rebuilt_share(void *arg, const CatRelation *r)
-{
-    (void)arg;
-    return r->table == NULL ? 0 : object_rebuilt_share(txn_table_object(r->table));
-}
-
-static double frozen_share(void *arg, const CatRelation *r)
-{
-    (void)arg;
-    return r->table == NULL ? 0 : object_frozen_share(txn_table_object(r->table));
-}
-
 /* What the planner asks about columns, and what came of it. */
 typedef struct Asked {
     Session *s;
@@ -493,8 +481,6 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     const PlanStatistics statistics = {
         .arg = &asked,
         .relation = relation_size,
-        .rebuilt_share = rebuilt_share,
-        .frozen_share = frozen_share,
         .column = column_statistics,
         .joint = joint_statistics,
         .facts = hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
