@@ -36,6 +36,30 @@ bool entry_list_add(EntryList *l, BTreeBytes key, Tid tid, bool marked)
     return true;
 }
 
+/* A marked entry's key is followed by the length of its payload, and the payload. */
+bool entry_list_add_whole(EntryList *l, const BTreeEntry *e)
+{
+    const size_t more = e->payload.len > 0 ? sizeof(uint16_t) + e->payload.len : 0;
+    if (!VEC_RESERVE(&l->keys, e->key.len + more + DIGIT_BYTES) || !entry_list_add(l, e->key, e->tid, more > 0)) {
+        return false;
+    }
+    if (more > 0) {
+        store_u16(l->keys.v + l->keys.n, (uint16_t)e->payload.len);
+        memcpy(l->keys.v + l->keys.n + sizeof(uint16_t), e->payload.p, e->payload.len);
+        l->keys.n += more;
+    }
+    return true;
+}
+
+BTreeEntry entry_list_whole_at(const EntryList *l, size_t i)
+{
+    BTreeEntry e = entry_list_at(l, i);
+    if (l->entries.v[i].marked) {
+        e.payload = (BTreeBytes){e.key.p + e.key.len + sizeof(uint16_t), load_u16(e.key.p + e.key.len)};
+    }
+    return e;
+}
+
 /* ---- by their digits ---- */
 
 static void insertion_sort(ListedEntry *v, size_t n)

@@ -28,6 +28,9 @@ void entry_list_init(EntryList *l, Budget *budget); /* allocates nothing */
 void entry_list_done(EntryList *l);
 /* The key is copied, and is at most BTREE_ENTRY_MAX bytes. False: no memory, and the list is as it was. */
 MUST_CHECK bool entry_list_add(EntryList *l, BTreeBytes key, Tid tid, bool marked);
+/* The same with the payload, which only entry_list_whole_at gives back. */
+MUST_CHECK bool entry_list_add_whole(EntryList *l, const BTreeEntry *e);
+BTreeEntry entry_list_whole_at(const EntryList *l, size_t i);
 /* By key and TID. Needs no memory. */
 void entry_list_sort(EntryList *l);
 

@@ -268,6 +268,7 @@ typedef struct CatIndex {
     int32_t stale_icu; /* the other release of ICU that made its keys: it must be rebuilt (collation.h); 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
+    bool has_payloads;  /* its entries hold the INCLUDE columns (method/covering.h) */
     bool replica_identity; /* REPLICA IDENTITY USING INDEX names it */
     uint16_t n_keys;    /* key columns */
     uint16_t n_columns; /* with INCLUDE ones */

@@ -265,6 +265,8 @@ typedef struct Shape {
     uint16_t *layout_columns;
 } Shape;
 unsigned width_of_phys(unsigned phys);
+/* What rdb_storage is to say of a new tree (method/covering.h); NULL = nothing. */
+const Shape *index_new_shape(const Catalog *c, Oid method, unsigned n_included);
 STATUS shape_encode(Ctx *cx, Arena *a, const Shape *s, HeapValue *out_bytes);
 STATUS shape_decode(Ctx *cx, Arena *a, const HeapValue *bytes, Shape *out);
 /* The HeapShape in the arena; columns for which dropped[attnum] are marked so. */

@@ -30,6 +30,7 @@ catalog_sources = files(
   'index_state.c',
   'keyed_rows.c',
   'method/classes.c',
+  'method/covering.c',
   'method/entries.c',
   'method/methods.c',
   'method/vectors.c',

@@ -32,3 +32,21 @@ void narrow_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *ou
     }
     put_big_endian(out, (uint64_t)number, sizeof number); /* all on one side have the same sign */
 }
+
+size_t narrow_key_decode(const CatKeyColumn *c, const uint8_t *key, size_t len, HeapValue *out)
+{
+    ASSERT(len > 0 && (c->narrow_bytes == 2 || c->narrow_bytes == 4));
+    const size_t head = key[0] == 1 ? 1U + c->narrow_bytes : 1;
+    const bool is_wide = len > head && key[head] == KEY_ESCAPE;
+    const size_t end = is_wide ? head + 1 + sizeof(uint64_t) : head;
+    if (end > len) {
+        return 0;
+    }
+    uint64_t number = 0;
+    for (size_t i = is_wide ? head + 1 : 1; i < end; i++) {
+        number = number << 8 | key[i];
+    }
+    number -= is_wide ? 0 : UINT64_C(1) << (8 * c->narrow_bytes - 1);
+    *out = end == 1 ? heap_null() : heap_i64((int64_t)(c->desc ? ~number : number));
+    return end;
+}

@@ -12,7 +12,7 @@
  * So two keys are prefixes of others. But the next column begins with at most KEY_NEXT_MAX, never with KEY_ESCAPE. A range that
  * is to end after all entries with some value therefore appends KEY_NEXT_MAX to that value's key.
  *
- * The old widths are in the index's row of rdb_storage, as a shape without layouts. A new tree has none.
+ * The old widths are in the index's row of rdb_storage, as the columns of a shape. A new tree has none.
  */
 #ifndef RDB_CATALOG_NARROW_KEY_H
 #define RDB_CATALOG_NARROW_KEY_H
@@ -23,6 +23,8 @@ enum { KEY_NEXT_MAX = 2, KEY_ESCAPE = 0xff };
 
 /* cat_key_append for a column with narrow_bytes, and a value that is not NULL. */
 void narrow_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out);
+/* Its inverse, also for NULL. Returns how many of the bytes are that key; 0: it is malformed. */
+size_t narrow_key_decode(const CatKeyColumn *c, const uint8_t *key, size_t len, HeapValue *out);
 /* Appends bytes that sort after a leading NULL, and before all values. */
 void narrow_key_append_start(StrBuf *out);
 

@@ -348,6 +348,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         x->ref = (BTreeRef){s.storage.object, s.storage.root};
         x->valid_from = s.valid_from;
         load_key_widths(&s.shape, x);
+        x->has_payloads = s.shape.n_layouts > 0;
         st = btree_open(l->cx, txn_store(l->v->catalog->ts), x->ref, &x->tree);
         if (st == ST_OK) {
             object_set_name(btree_object(x->tree), "index", x->name);

@@ -38,7 +38,7 @@ static STATUS make_row(Ctx *cx, Oid database, Oid relid, const CatStorage *s, Ts
     row[rdb_storage_valid_from] = heap_i64((int64_t)valid_from.v);
     row[rdb_storage_layouts] = heap_null();
     row[rdb_storage_icu_version] = cat_int4(collator_library_version());
-    const bool has_shape = shape != NULL && (shape->n_columns > 0 || s->root.v == PAGE_NONE.v);
+    const bool has_shape = shape != NULL && (shape->n_columns + shape->n_layouts > 0 || s->root.v == PAGE_NONE.v);
     return !has_shape ? ST_OK : shape_encode(cx, cx->arena, shape, &row[rdb_storage_layouts]);
 }
 

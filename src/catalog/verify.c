@@ -13,6 +13,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/covering.h"
 #include "catalog/method/vectors.h"
 #include "catalog/salvage/salvage_int.h"
 #include "txn/prepared/prepared_rows.h"
@@ -20,7 +21,7 @@
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
 
 typedef struct Sum {
-    uint64_t count, hash;
+    uint64_t count, hash, payloads;
 } Sum;
 
 typedef struct IndexUnderCheck {
@@ -78,7 +79,7 @@ static void pass_on(void *arg, const char *text)
 
 /* ---- keys ---- */
 
-static void sum_add(Sum *s, BTreeBytes key, Tid tid)
+static uint64_t hash_of(BTreeBytes key, Tid tid)
 {
     uint64_t h = mix64(tid.v);
     uint32_t i = 0;
@@ -87,7 +88,13 @@ static void sum_add(Sum *s, BTreeBytes key, Tid tid)
     }
     uint64_t last = (uint64_t)key.len << 56;
     memcpy(&last, key.p + i, key.len - i);
-    s->hash += mix64(h ^ last);
+    return mix64(h ^ last);
+}
+
+static void sum_add(Sum *s, const BTreeEntry *e)
+{
+    s->hash += hash_of(e->key, e->tid);
+    s->payloads += e->payload.len > 0 ? hash_of(e->payload, e->tid) : 0;
     s->count++;
 }
 
@@ -111,7 +118,7 @@ static Status make_row_keys(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
 {
     StrBuf *key = &t->entries.keys.bytes;
     if (t->rel != NULL) {
-        const Status st = catalog_index_entries(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->entries);
+        const Status st = catalog_index_whole_entries(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->entries);
         if (st != ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION) {
             return st;
         }
@@ -169,7 +176,7 @@ static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
             if (t->blame) {
                 st = look_for_entry(t, cx, x, t->entries.sorted.v[k], tid);
             } else {
-                sum_add(&x->rows, t->entries.sorted.v[k], tid);
+                sum_add(&x->rows, &(BTreeEntry){t->entries.sorted.v[k], tid, t->entries.payload});
             }
         }
     }
@@ -222,11 +229,14 @@ static Status blame_entry(TableUnderCheck *t, Ctx *cx, const BTreeEntry *e)
         st = make_row_keys(t, cx, t->index);
     }
     const bool in = found && t->entries.sorted.n > 0, same = (found && t->index->keyless) || (in && cat_entries_have(&t->entries, e->key));
-    if (st == ST_OK && !same && t->blamed++ < BLAMED_MAX) {
+    const bool has_other_values = st == ST_OK && same && t->rel != NULL &&
+                                  !index_payload_agrees(&t->rel->indexes[t->index - t->indexes], e->payload, t->row);
+    if (st == ST_OK && (!same || has_other_values) && t->blamed++ < BLAMED_MAX) {
         problem(t->check, "database \"%s\", table \"%s\": an entry of index \"%s\" names row (%llu,%u), which %s",
                 t->database, t->name, t->index->name, (unsigned long long)page_number(tid_page(e->tid)),
                 tid_slot(e->tid) + 1,
-                in      ? "has another key"
+                same    ? "has other values"
+                : in    ? "has another key"
                 : found ? "is not to be in it"
                         : "does not exist");
     }
@@ -250,7 +260,7 @@ static Status take_entry(void *arg, Ctx *cx, const BTreeEntry *e)
     if (t->blame) {
         return blame_entry(t, cx, e);
     }
-    sum_add(&t->index->entries, e->key, e->tid);
+    sum_add(&t->index->entries, e);
     return t->index->invalid || t->index->keyless ? blame_entry(t, cx, e) : ST_OK;
 }
 
@@ -300,6 +310,10 @@ static Status check_index(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
             st = scan_rows(t, cx, &ignored);
         }
         t->blame = false;
+    } else if (st == ST_OK && !x->invalid && !x->keyless && x->rows.payloads != x->entries.payloads) {
+        t->blame = true; /* after a column was widened, the same values have other bytes */
+        st = read_index(t, cx);
+        t->blame = false;
     }
     t->index = NULL;
     return st;
@@ -320,7 +334,7 @@ static Status plan_reads(TableUnderCheck *t, Ctx *cx)
     }
     for (unsigned i = 0; i < t->n_indexes; i++) {
         if (t->rel != NULL) {
-            catalog_index_reads(t->rel, &t->rel->indexes[i], wanted);
+            index_holds_columns(t->rel, &t->rel->indexes[i], wanted);
         }
         for (unsigned k = 0; t->rel == NULL && k < t->indexes[i].n_keys; k++) {
             wanted[t->indexes[i].columns[k].physical] = true;

@@ -7,6 +7,7 @@
 #include "expr/fold.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
+#include "plan/scan/scan.h"
 #include "plan/scan/source_scan.h"
 #include "plan/order.h"
 #include "plan/scan/scan_nearest.h"
@@ -235,6 +236,8 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     }
     TRY(s->source != NULL ? note_unused(p, unused, from, n->n_columns, &s->source->recheck_only) : ST_OK);
     s->attributes = attributes;
+    s->is_index_only = n->kind == PHYSICAL_INDEX_SCAN && s->nearest == NULL &&
+                       scan_is_index_only(p, &s->relation->indexes[s->index], attributes, n->n_columns);
     ExprLayout own = layout_of(n);
     TRY(s->source != NULL ? lay_source(p, s->source) : compile(p, &s->bounds, &nothing));
     if (s->nearest != NULL) {

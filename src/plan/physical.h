@@ -106,6 +106,7 @@ typedef struct PhysicalScan {
     struct PhysicalNearest *nearest; /* the rows come by distance (scan/scan_nearest.h); NULL = by keys */
     uint32_t index; /* relation->indexes[index] */
     bool backward;
+    bool is_index_only; /* the entries hold all columns, so only pages with versions need to be read */
     /*
      * Bounds on a prefix of the key columns, computed at the start of a scan (they name parameters and constants only). Keys are
      * made by type_key with the bound's own type (exprs[i]->type; of a list its element type): it may be another than the column's that
@@ -538,7 +539,7 @@ typedef struct PlanSettings {
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
-    bool enable_bitmapscan, enable_tidscan, enable_incremental_sort;
+    bool enable_bitmapscan, enable_tidscan, enable_indexonlyscan, enable_incremental_sort;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
     Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */

@@ -27,6 +27,7 @@ const PlanSettings plan_settings_default = {
     .enable_mergejoin = true,
     .enable_bitmapscan = true,
     .enable_tidscan = true,
+    .enable_indexonlyscan = true,
     .enable_incremental_sort = true,
 };
 

@@ -80,6 +80,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->enable_mergejoin = setting_on(v, SETTING_enable_mergejoin);
     out->enable_bitmapscan = setting_on(v, SETTING_enable_bitmapscan);
     out->enable_tidscan = setting_on(v, SETTING_enable_tidscan);
+    out->enable_indexonlyscan = setting_on(v, SETTING_enable_indexonlyscan);
     out->enable_incremental_sort = setting_on(v, SETTING_enable_incremental_sort);
     out->force_generic_plan = setting_i64(v, SETTING_plan_cache_mode) == 1; /* the places of its words */
     out->force_custom_plan = setting_i64(v, SETTING_plan_cache_mode) == 2;

@@ -54,7 +54,7 @@ static Status write_index(Ctx *cx, Txn *t, DeferredIndex *x)
         uint32_t n = 0;
         btree_read_listed_ahead(cx, x->tree, &x->list, at, &window);
         for (; n < AT_A_TIME && at < x->list.entries.n; n++) {
-            entries[n] = entry_list_at(&x->list, at++);
+            entries[n] = entry_list_whole_at(&x->list, at++);
             __builtin_prefetch(entries[n].key.p);
         }
         TRY(txn_index_insert_many(cx, t, x->tree, x->table, entries, n, false));
@@ -102,14 +102,14 @@ static EntryList *list_for(Txn *t, BTree *tree, TxnTable *tb)
     return &x->list;
 }
 
-Status txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid)
+Status txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *e)
 {
-    EntryList *list = key.len <= BTREE_ENTRY_MAX ? list_for(t, index, tb) : NULL;
-    if (list == NULL || !entry_list_add(list, key, tid, false)) { /* a key that is too long fails now, with its row */
-        TRY(txn_index_insert(cx, t, index, tb, key, tid, (BTreeBytes){NULL, 0}, false, NULL));
+    EntryList *list = e->key.len <= BTREE_ENTRY_MAX ? list_for(t, index, tb) : NULL;
+    if (list == NULL || !entry_list_add_whole(list, e)) { /* a key that is too long fails now, with its row */
+        TRY(txn_index_insert(cx, t, index, tb, e->key, e->tid, e->payload, false, NULL));
         return txn_write_deferred(cx, t);
     }
-    t->deferred->bytes += entry_list_cost(key);
+    t->deferred->bytes += entry_list_cost(e->key) + e->payload.len;
     const uint64_t sharing = atomic_load_explicit(&t->ts->n_deferring, memory_order_relaxed); /* relaxed: an estimate */
     return t->deferred->bytes * sharing >= txn_batch_bytes(t->ts) ? txn_write_deferred(cx, t) : ST_OK;
 }

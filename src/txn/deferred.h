@@ -14,7 +14,7 @@
  * txn_index_insert without a unique check, now or later. The handles stay open until the entry is written or its row rolled back; a
  * rollback takes back all rows with waiting entries or none.
  */
-STATUS txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid);
+STATUS txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *e);
 /* After a failure they still wait, for another call or for the rollback of their statement. */
 STATUS txn_write_deferred(Ctx *cx, Txn *t);
 

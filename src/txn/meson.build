@@ -38,6 +38,7 @@ txn_sources = files(
   'txn.c',
   'undo/undo.c',
   'undo/undo_walk.c',
+  'undo/versioned_pages.c',
   'undo/versions.c',
   'undo/versions_spill.c',
   'prepared/prepared.c',

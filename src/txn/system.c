@@ -287,6 +287,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     u64map_done(&ts->pending_chains);
     VEC_DONE(&ts->stated);
     versions_spill_close(ts);
+    versioned_pages_done(&ts->versioned, ts->budget);
     budget_done(&ts->versions_budget);
     mutex_done(&ts->mutex);
     u64map_done(&ts->exports);

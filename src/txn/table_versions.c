@@ -33,16 +33,16 @@ uint64_t txn_deleted_rows(TxnSystem *ts, ObjId table)
     return rows;
 }
 
-/* The counter is read first: a page goes on the sweep list before its version table is freed. */
+/* The clock is read first: a page goes on the sweep list before its version table is freed. */
 VersionsMark txn_versions_mark(const TxnTable *tb)
 {
-    const uint64_t freed = atomic_load(&tb->ts->version_tables_freed);
+    const uint64_t now = atomic_load(&tb->ts->versioned.clock);
     const bool is_known = atomic_load(&tb->ts->deletes_have_versions) && !txn_is_follower(tb->ts);
-    return (VersionsMark){is_known ? freed + 1 : 0};
+    return (VersionsMark){is_known ? now + 1 : 0};
 }
 
 /*
- * V5: a page that has no version table now, while none was freed since the mark, had none when the entry was read. The entry then named
+ * V5: a page that has had no version table since the mark had none when the entry was read. The entry then named
  * a row in use (N1), which had no delete mark (Y2) and was visible to all (V1). A later change of the row is younger than the snapshot.
  */
 uint64_t txn_seen_by_all(const TxnTable *tb, VersionsMark mark, const Tid *tids, uint32_t n)
@@ -54,7 +54,7 @@ uint64_t txn_seen_by_all(const TxnTable *tb, VersionsMark mark, const Tid *tids,
     SYNC_POINT("versions.after_entries");
     uint64_t seen = 0;
     for (uint32_t i = 0; i < n; i++) {
-        seen |= (uint64_t)(atomic_load(versioned_bucket(tb->ts, tid_page(tids[i]))) == 0) << i;
+        seen |= (uint64_t)versioned_pages_stayed_clear(&tb->ts->versioned, tid_page(tids[i]), mark.v - 1) << i;
     }
-    return atomic_load(&tb->ts->version_tables_freed) + 1 == mark.v ? seen : 0;
+    return seen;
 }

@@ -15,6 +15,7 @@
 #include "txn/outcome.h"
 #include "txn/purge/pace.h"
 #include "txn/txn.h"
+#include "txn/undo/versioned_pages.h"
 
 /* ---- log records of this module (types 48..63) ---- */
 
@@ -540,8 +541,6 @@ typedef struct SharedCount {
 void marks_wake(SharedCount *c); /* Those who wait for marks or parts look again. */
 STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
-enum { VERSIONED_BUCKETS = 8192 };
-
 struct TxnSystem {
     Budget *budget;
     Budget versions_budget;
@@ -627,14 +626,8 @@ struct TxnSystem {
     SharedCount shared;
     /* For readers that leave pages unread (table_versions.c): */
     _Atomic bool deletes_have_versions;            /* the sweep list is known to be empty */
-    _Atomic uint64_t version_tables_freed;
-    _Atomic uint32_t versioned[VERSIONED_BUCKETS]; /* version tables, by page */
+    VersionedPages versioned;
 };
-
-static inline _Atomic uint32_t *versioned_bucket(TxnSystem *ts, PageId page)
-{
-    return &ts->versioned[page.v % VERSIONED_BUCKETS];
-}
 
 struct TxnTable {
     TxnSystem *ts;

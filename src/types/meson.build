@@ -14,6 +14,7 @@ types_sources = files(
   'money.c',
   'inet.c',
   'io.c',
+  'key_decode.c',
   'io_functions.c',
   'kernel_lists.c',
   'jsonb/access.c',

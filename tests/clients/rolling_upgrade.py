@@ -85,6 +85,11 @@ TRIALS = {
            INSERT INTO {0}.narrow SELECT i, -i FROM generate_series(1, 20) i""",
         "SET LOCAL enable_seqscan = off; SELECT sum(n) = -210 FROM {0}.narrow WHERE n < 0",
         "ALTER TABLE {0}.narrow ALTER n TYPE bigint; INSERT INTO {0}.narrow VALUES (0, 1e10)", None),
+    "INDEX_PAYLOADS": Trial(
+        """CREATE TABLE {0}.covered (id int, k int, n int) {1};
+           INSERT INTO {0}.covered SELECT i, i, i FROM generate_series(1, 20) i""",
+        "SET LOCAL enable_seqscan = off; SELECT sum(n) = 210 FROM {0}.covered WHERE k > 0",
+        "CREATE INDEX ON {0}.covered (k) INCLUDE (n); UPDATE {0}.covered SET n = 21 - n", None),
     "AUTHORS": Trial(
         "CREATE FUNCTION {0}.who() RETURNS name LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'",
         """SELECT {0}.who() = coalesce((SELECT label FROM pg_seclabel WHERE objoid = '{0}.who'::regproc), user)""",

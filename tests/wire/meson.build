@@ -8,6 +8,7 @@ wire_scripts = [
   'test_incremental_backup',
   'test_backup_check',
   'test_buckets',
+  'test_index_only',
   'test_restore_table',
   'test_bounds',
   'test_changes',

@@ -260,7 +260,7 @@ def a_clean_stop_keeps_the_counts():
         saved = pathlib.Path(s.data, "rustdb.counts").read_bytes()
         c = s.start().connect()
         assert figures(c) == (0, 1, 5001) and c.query(since)[0].rows == began
-        c.query("select pg_stat_reset(); select * from t where k = 1; select * from t where k = 1")
+        c.query("select pg_stat_reset(); select xmin from t where k = 1; select xmin from t where k = 1")
         pages = table("t", "heap_blks_read, heap_blks_hit, idx_blks_read, idx_blks_hit", "pg_statio_user_tables", c)
         assert pages[:2] == (1, 1) and pages[2] > 0 and sum(pages[2:]) == 4, pages
         c.query("create table p (k int) partition by list (k); create table p1 partition of p default; "

@@ -207,7 +207,7 @@ static STATUS depend_on_classes(Ctx *cx, CatView *v, Oid oid, const IndexVectors
     return ST_OK;
 }
 
-static STATUS index_storage(Ctx *cx, CatView *v, Oid oid)
+static STATUS index_storage(Ctx *cx, CatView *v, Oid oid, const Shape *shape)
 {
     BTreeRef ref;
     Status st = txn_create_index(cx, v->txn, &ref);
@@ -218,7 +218,7 @@ static STATUS index_storage(Ctx *cx, CatView *v, Oid oid)
     TxnFresh fresh = txn_fresh_begin(v->txn);
     Ts now = txn_snapshot_ts(v->txn);
     txn_fresh_end(v->txn, fresh);
-    return storage_add(cx, v, v->database, oid, &s, now, NULL);
+    return storage_add(cx, v, v->database, oid, &s, now, shape);
 }
 
 static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndexNew *x, Oid *out_oid)
@@ -260,7 +260,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = depend_on_classes(cx, v, oid, &vec, x->n_keys);
     }
     if (st == ST_OK) {
-        st = index_storage(cx, v, oid);
+        st = index_storage(cx, v, oid, index_new_shape(v->catalog, method_of(x), x->n_columns - x->n_keys));
     }
     *out_oid = oid;
     return st;
@@ -385,8 +385,21 @@ STATUS catalog_retype_index(Ctx *cx, CatView *v, Oid table, Oid index, bool keep
     return st;
 }
 
+static STATUS shape_for_rebuild(Ctx *cx, CatView *v, Oid oid, const Shape **out_shape)
+{
+    const HeapValue key = cat_oid(oid);
+    CatRow index, relation;
+    TRY(cat_find_one(cx, v, pg_index_indexrelid_index, &key, 1, &index));
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &relation));
+    ASSERT(index.values != NULL && relation.values != NULL);
+    *out_shape = index_new_shape(v->catalog, cat_get_oid(&relation.values[pg_class_relam]),
+                                 index.values[pg_index_indnatts].u16 - index.values[pg_index_indnkeyatts].u16);
+    return ST_OK;
+}
+
 STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
 {
+    const Shape *shape = NULL;
     CatRelation *rel;
     StorageRow old;
     BTreeRef ref;
@@ -399,6 +412,9 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         st = storage_find(cx, v, v->database, oid, &old);
     }
     if (st == ST_OK) {
+        st = shape_for_rebuild(cx, v, oid, &shape);
+    }
+    if (st == ST_OK) {
         st = txn_create_index(cx, v->txn, &ref);
     }
     if (st == ST_OK) {
@@ -406,7 +422,7 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         TxnFresh fresh = txn_fresh_begin(v->txn);
         Ts now = txn_snapshot_ts(v->txn);
         txn_fresh_end(v->txn, fresh);
-        st = storage_replace(cx, v, &old, &s, now, NULL);
+        st = storage_replace(cx, v, &old, &s, now, shape);
     }
     if (st == ST_OK) {
         st = txn_drop_object(cx, v->txn, old.storage.object);

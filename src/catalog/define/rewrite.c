@@ -40,7 +40,8 @@ static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x, bool renumbers)
     }
     if (st == ST_OK) {
         CatStorage s = {ref.object, ref.root};
-        st = storage_replace(cx, v, &old, &s, TS_NONE, NULL);
+        st =
+            storage_replace(cx, v, &old, &s, TS_NONE, index_new_shape(v->catalog, x->method, x->n_columns - x->n_keys));
     }
     if (st == ST_OK && renumbers) {
         st = new_filenode(cx, v, x->oid);
@@ -195,5 +196,7 @@ Status catalog_keep_index_keys(Ctx *cx, CatView *v, Oid table, const CatIndex *o
         return ST_OK;
     }
     TRY(cat_changed_relation(cx, v, table));
-    return storage_replace(cx, v, &s, &s.storage, s.valid_from, &(Shape){.n_columns = old->n_keys, .columns = keys});
+    s.shape.n_columns = old->n_keys;
+    s.shape.columns = keys;
+    return storage_replace(cx, v, &s, &s.storage, s.valid_from, &s.shape);
 }

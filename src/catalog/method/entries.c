@@ -4,6 +4,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/covering.h"
 #include "catalog/method/method.h"
 
 enum { LISTS_DEFAULT = 100 };
@@ -183,6 +184,19 @@ Status catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValu
     TRY(catalog_index_key(cx, k, index, row, &e->keys.bytes, &e->kind));
     const BTreeBytes key = {(const uint8_t *)e->keys.bytes.p, (uint32_t)e->keys.bytes.len};
     return e->kind == CAT_KEY_ABSENT || VEC_PUSH(&e->sorted, key) ? ST_OK : ctx_nomem(cx, sizeof key);
+}
+
+Status catalog_index_whole_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e)
+{
+    const CatIndex *x = &k->rel->indexes[index];
+    BTreeEntry entry = {0};
+    TRY(catalog_index_entries(cx, k, index, row, e));
+    if (x->has_payloads && e->sorted.n > 0) {
+        TRY(index_make_entry(cx, x, row, TID_NONE, &e->keys.bytes, &entry));
+        e->sorted.v[0] = entry.key;
+    }
+    e->payload = entry.payload;
+    return ST_OK;
 }
 
 bool cat_entries_have(const CatEntries *e, BTreeBytes key)

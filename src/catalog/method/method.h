@@ -84,6 +84,7 @@ STATUS index_load_sections(Ctx *cx, CatView *v, Arena *a, CatIndex *x);
 typedef struct CatEntries {
     IndexKeys keys;
     VEC(BTreeBytes) sorted;
+    BTreeBytes payload; /* of each of them */
     CatKeyKind kind;
     Arena scratch;
 } CatEntries;
@@ -92,6 +93,8 @@ void cat_entries_init(CatEntries *e, Budget *budget);
 void cat_entries_done(CatEntries *e); /* also of a zeroed one */
 /* As catalog_index_key, for an index of any method: e->sorted gets the keys, ascending and each once. */
 STATUS catalog_index_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
+/* The same with e->payload, for a row that has the columns of index_holds_columns. */
+STATUS catalog_index_whole_entries(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
 /* Fills only e->keys, in any order and with repetitions. Not for btree. */
 STATUS catalog_index_collect(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *row, CatEntries *e);
 /* Is the key among e->sorted? */

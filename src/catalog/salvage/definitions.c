@@ -167,7 +167,7 @@ static Status mend_stored(Ctx *cx, Mending *m, Oid relid)
     CatRow class_row;
     TRY(storage_find(cx, &m->view, m->view.database, relid, &stored));
     TRY(find(cx, m, pg_class_oid_index, relid, &class_row));
-    if (stored.shape.n_layouts > 0) {
+    if (stored.shape.n_layouts > 0 && stored.storage.root.v == PAGE_NONE.v) {
         TRY(class_row.values == NULL ? restore_class(cx, m, relid, &class_row) : ST_OK);
         return restore_columns(cx, m, &class_row, &stored.shape);
     }

@@ -60,7 +60,7 @@ static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
             TRY(vector_insert(cx, t, &row, &tid, 1));
             continue;
         }
-        const Status st = catalog_index_entries(cx, &b->keys, i, row, &b->entries);
+        const Status st = catalog_index_whole_entries(cx, &b->keys, i, row, &b->entries);
         if (st == ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION) {
             err_clear(cx->err);
             b->indexes[i].unfilled = true;
@@ -70,7 +70,7 @@ static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
         TRY(st);
         for (size_t k = 0; k < b->entries.sorted.n; k++) {
             TRY(txn_index_insert(cx, b->txn, b->indexes[i].tree, b->table, b->entries.sorted.v[k], tid,
-                                 (BTreeBytes){NULL, 0}, b->entries.kind == CAT_KEY_ALONE, NULL));
+                                 b->entries.payload, b->entries.kind == CAT_KEY_ALONE, NULL));
         }
     }
     return ST_OK;
@@ -128,7 +128,7 @@ static Status replace(Ctx *cx, CatView *v, Oid relid, const CatStorage *storage)
 {
     StorageRow old;
     TRY(storage_find(cx, v, v->database, relid, &old));
-    return storage_replace(cx, v, &old, storage, TS_NONE, storage->root.v == 0 ? &old.shape : NULL);
+    return storage_replace(cx, v, &old, storage, TS_NONE, &old.shape);
 }
 
 static Status put_in_place(Ctx *cx, CatView *v, const Builder *b)

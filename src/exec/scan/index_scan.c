@@ -4,7 +4,7 @@
  * Key idea: the index gives addresses, the row's page says whether the snapshot sees it. Nothing more needs to be compared: the indexed
  * columns of an address never change, and an address whose slot has been used again is not found (access/README.md).
  *
- * Where no column is wanted, a page without versions is not even read (txn/table_versions.h).
+ * Where the entries hold all wanted columns, a page without versions is not even read (txn/table_versions.h).
  *
  * A point look-up copies addresses out of one leaf and opens no cursor. A scan remembers its place as a key (btree.h), so between two
  * steps nothing is latched.
@@ -15,6 +15,7 @@
 #include "base/try.h"
 #include "exec/repeat/kept_table.h"
 #include "exec/scan/index_range.h"
+#include "exec/scan/index_values.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "storage/frozen/frozen.h"
@@ -35,6 +36,7 @@ typedef struct IndexScan {
     KeptTable kept;
     ScanFilter filter;
     IndexRanges ranges;
+    IndexValues *values; /* NULL: no column is taken from the entries */
     BTreeCursor *cursor;
     Tid tids[TIDS]; /* at..n_tids are to be fetched */
     uint32_t at, n_tids;
@@ -63,6 +65,9 @@ static Status index_open(Op *op)
         op->capacity = SHORT_RANGE_ROWS;
     }
     Status st = scan_map(op, scan, &s->map);
+    if (st == ST_OK && scan->is_index_only && s->map.n > 0) {
+        st = index_values_open(op, &s->map, TIDS, &s->values);
+    }
     if (st == ST_OK) {
         st = ranges_open(op, scan, &s->ranges);
     }
@@ -108,7 +113,7 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
             record_range(op, s);
             return st;
         }
-        io_batch->n = 0;
+        io_batch->n = io_batch->bytes_used = 0;
     }
     return btree_cursor_open(op->exec->cx, s->ranges.index->tree, &range, &s->cursor);
 }
@@ -117,8 +122,10 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
 static void prefetch_pages(const Op *op, IndexScan *s)
 {
     PageId pages[TIDS];
+    Tid tids[TIDS];
     uint32_t n = 0;
     for (uint32_t i = 0; i < s->n_tids; i++) {
+        tids[n] = s->tids[i];
         pages[n] = tid_page(s->tids[i]);
         n += !bit_at(&s->visible, i);
     }
@@ -132,7 +139,7 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     relation_count_pages(s->map.counts, op->exec->cx, mark);
     if (s->reads.met_frozen && s->map.n > 0) {
         const RowsWanted rows = scan_rows_wanted(op, &s->map);
-        rows_read_ahead(op->exec->cx, &rows, s->tids, s->n_tids);
+        rows_read_ahead(op->exec->cx, &rows, tids, n);
     }
     kept_table_count(&s->kept, op->exec->cx, mark, 0);
 }
@@ -147,14 +154,19 @@ static Status skip_dead(Op *op, IndexScan *s)
 
 static bool wants_only_addresses(const IndexScan *s)
 {
-    return s->map.n == 0 && !s->map.needs_page;
+    return s->map.n == 0 && s->ranges.scan->is_index_only;
+}
+
+static VersionsMark versions_mark(const IndexScan *s)
+{
+    return s->ranges.scan->is_index_only ? txn_versions_mark(s->ranges.scan->relation->table) : (VersionsMark){0};
 }
 
 /* NULL: the scan is not expected to read the table. */
 static const RowsWanted *rows_wanted(const Op *op, const IndexScan *s, RowsWanted *room)
 {
     *room = scan_rows_wanted(op, &s->map);
-    return wants_only_addresses(s) || s->kept.is_complete ? NULL : room;
+    return wants_only_addresses(s) || versions_mark(s).v != 0 || s->kept.is_complete ? NULL : room;
 }
 
 Status index_scan_list_keys(Op *op, EntryList *io_keys)
@@ -199,7 +211,10 @@ static Status more_tids(Op *op, IndexScan *s)
             ranges_read_ahead(op, &s->ranges, s->next_range, s->counts, rows_wanted(op, s, &(RowsWanted){0}));
         }
         const PageMark pages = page_mark(op->exec->cx);
-        const VersionsMark versions = wants_only_addresses(s) ? txn_versions_mark(table) : (VersionsMark){0};
+        const VersionsMark versions = versions_mark(s);
+        if (versions.v != 0 && s->values != NULL) {
+            index_values_receive(s->values, &b);
+        }
         if (s->cursor != NULL) {
             st = s->misses >= op_threshold(op, DEAD_SKIP_AFTER) ? skip_dead(op, s) : ST_OK;
             st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
@@ -265,11 +280,18 @@ static Status fetch_some(Op *op, IndexScan *s, uint32_t *io_rows)
         s->at += most;
         return ST_OK;
     }
+    bool is_known = bit_at(&s->visible, s->at);
+    if (is_known && s->values != NULL) {
+        TRY(index_values_read(op->exec->cx, s->values, s->at, &s->strings, &s->map, &is_known));
+    }
+    if (is_known) {
+        s->at++;
+        s->misses = 0;
+        return scan_take_unread(op, s->ranges.scan, &s->map, *tids, op->out, io_rows);
+    }
     uint32_t taken = 1;
     const PageMark pages = page_mark(op->exec->cx);
-    TRY(bit_at(&s->visible, s->at)
-            ? scan_take_unread(op, s->ranges.scan, &s->map, *tids, op->out, io_rows)
-            : scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
+    TRY(scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
     kept_table_count(&s->kept, op->exec->cx, pages, taken);
     s->at += taken;
     s->misses = *io_rows > before ? 0 : s->misses + taken;

@@ -262,7 +262,7 @@ Status scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid *
 
 Status scan_take_unread(Op *op, const PhysicalScan *scan, const ScanMap *m, Tid tid, Chunk *out, uint32_t *io_rows)
 {
-    ASSERT(m->n == 0 && !m->needs_page);
+    ASSERT(!m->needs_page);
     ctx_count(op->exec->cx, COUNT_ROWS_FETCHED, 1);
     return put_row(op, scan, m, tid, 0, m->values, out, (*io_rows)++);
 }

@@ -47,7 +47,7 @@ STATUS scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *map, Tid tid, Arena
  */
 STATUS scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *map, const Tid *tids, uint32_t n_tids, Arena *strings,
                        Chunk *out, uint32_t *io_rows, uint32_t *out_taken);
-/* The same for a row that is known to be visible, when the chunk has no column of the table. */
+/* The same for a row that is known to be visible, and whose columns are in map->values. */
 STATUS scan_take_unread(Op *op, const PhysicalScan *scan, const ScanMap *map, Tid tid, Chunk *out, uint32_t *io_rows);
 
 /* The filters of a scan: `recheck` for the rows that are marked, `filter` for all. */

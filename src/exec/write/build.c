@@ -17,6 +17,7 @@
 #include "base/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
+#include "catalog/method/covering.h"
 #include "txn/index_merge.h"
 
 enum { HEAD_BYTES = 11 }; /* of a key, in COLUMN_HEAD and COLUMN_NEXT */
@@ -28,11 +29,9 @@ static const SorterKey sort_keys[] = {
     {.type = {.oid = OID_INT8, .typmod = -1, .phys = P_I64}, .never_null = true},
 };
 static const ValueType row_types[BUILD_COLUMNS] = {
-    {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
-    {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
-    {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL},
-    {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
-    {.oid = OID_INT4, .typmod = -1, .phys = P_I32},
+    {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR}, {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
+    {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL}, {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
+    {.oid = OID_INT8, .typmod = -1, .phys = P_I64},  {.oid = OID_INT4, .typmod = -1, .phys = P_I32},
     {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
 };
 
@@ -77,7 +76,7 @@ static STATUS plan_scan(Build *b, Arena *a)
     if (reads == NULL) {
         return ctx_nomem(b->env->cx, b->writer.n_physical);
     }
-    catalog_index_reads(b->rel, b->index, reads);
+    index_holds_columns(b->rel, b->index, reads);
     for (uint32_t i = 0; i < b->writer.n_physical; i++) {
         n += reads[i];
     }
@@ -153,6 +152,17 @@ static void done(Build *b)
 
 /* ---- collecting ---- */
 
+/* The row's key is in the writer. */
+static STATUS make_payload(Build *b, const HeapValue *row, uint32_t at)
+{
+    StrView *payloads = b->rows.columns[COLUMN_PAYLOAD].data;
+    BTreeEntry e;
+    TRY(index_make_entry(b->env->cx, b->index, row, TID_NONE, &b->writer.key, &e));
+    return heap_str(&b->keys, (const char *)e.payload.p, e.payload.len, &payloads[at])
+               ? ST_OK
+               : ctx_nomem(b->env->cx, e.payload.len);
+}
+
 /* *out_n: as many rows are in the index. */
 static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, uint32_t *out_n)
 {
@@ -174,6 +184,7 @@ static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, 
         if (!heap_str(&b->keys, w->key.p, w->key.len, &keys[at])) {
             return ctx_nomem(b->env->cx, w->key.len);
         }
+        TRY(b->index->has_payloads ? make_payload(b, write_row(w, rows, i), at) : ST_OK);
         tids[at] = *(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i));
         alone[at++] = kind == CAT_KEY_ALONE;
     }
@@ -268,13 +279,14 @@ static void split_keys(Chunk *rows)
 
 Status build_open_sorter(Build *b, size_t memory_bytes)
 {
-    return sorter_open(&b->sorter, b->exec->root, row_types, ENTRY_COLUMNS, sort_keys, ARRAY_LEN(sort_keys), memory_bytes);
+    const uint32_t n = b->index->has_payloads ? ENTRY_COLUMNS : COLUMN_PAYLOAD;
+    return sorter_open(&b->sorter, b->exec->root, row_types, n, sort_keys, ARRAY_LEN(sort_keys), memory_bytes);
 }
 
 Status build_sort_chunk(Build *b, const Chunk *in)
 {
     const Vector *v = b->rows.columns;
-    const Vector *const entry[ENTRY_COLUMNS] = {&v[COLUMN_KEY], &v[COLUMN_TID], &v[COLUMN_ALONE]};
+    const Vector *const entry[ENTRY_COLUMNS] = {&v[COLUMN_KEY], &v[COLUMN_TID], &v[COLUMN_ALONE], &v[COLUMN_PAYLOAD]};
     const Vector *const keys[ARRAY_LEN(sort_keys)] = {&v[COLUMN_HEAD], &v[COLUMN_NEXT], &v[COLUMN_TAIL], &v[COLUMN_TID]};
     TRY(keys_of(b, in));
     count_scanned(b, in);
@@ -446,6 +458,10 @@ static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
         b->last_tid = tid;
     }
     *out = (BTreeEntry){.key = {(const uint8_t *)strview_ptr(key), key->len}, .tid = tid};
+    if (b->index->has_payloads) {
+        const StrView *payload = vec_at(&b->page->columns[COLUMN_PAYLOAD], row);
+        out->payload = (BTreeBytes){(const uint8_t *)strview_ptr(payload), payload->len};
+    }
     return b->last.failed ? ctx_nomem(cx, key->len) : ST_OK;
 }
 

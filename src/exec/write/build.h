@@ -11,7 +11,8 @@
 enum {
     COLUMN_KEY,
     COLUMN_TID,
-    COLUMN_ALONE, /* no other row may have the key */
+    COLUMN_ALONE,   /* no other row may have the key */
+    COLUMN_PAYLOAD, /* only if the index has_payloads */
     ENTRY_COLUMNS,
     /* The key as it is sorted: its first 8 bytes; the next 3 and its length, up to 12; the rest. */
     COLUMN_HEAD = ENTRY_COLUMNS,

@@ -156,6 +156,10 @@ Status build_parts_read(Build *b)
         ((StrView *)out->columns[COLUMN_KEY].data)[out->count] = *(const StrView *)next_value(part, COLUMN_KEY);
         ((Tid *)out->columns[COLUMN_TID].data)[out->count] = *(const Tid *)next_value(part, COLUMN_TID);
         ((uint8_t *)out->columns[COLUMN_ALONE].data)[out->count] = *(const uint8_t *)next_value(part, COLUMN_ALONE);
+        if (b->index->has_payloads) {
+            ((StrView *)out->columns[COLUMN_PAYLOAD].data)[out->count] =
+                *(const StrView *)next_value(part, COLUMN_PAYLOAD);
+        }
         out->count++;
         part->at++;
         if (is_used_up(part)) {

@@ -14,6 +14,7 @@
 #include "base/sort.h"
 #include "base/threshold.h"
 #include "base/try.h"
+#include "catalog/method/covering.h"
 #include "catalog/method/vectors.h"
 #include "exec/write/writer.h"
 
@@ -38,13 +39,16 @@ static int by_key(const void *a, const void *b)
     return c != 0 ? c : (x->tid.v > y->tid.v) - (x->tid.v < y->tid.v);
 }
 
-static STATUS add_entry(Writer *w, Entries *e, BTreeBytes key, Tid tid)
+/* The row's key is in w->key. */
+static STATUS add_entry(Writer *w, Entries *e, const CatIndex *x, const HeapValue *row, Tid tid)
 {
-    const uint8_t *p = arena_copy(&w->scratch, key.p, key.len);
+    BTreeEntry made;
+    TRY(index_make_entry(&w->cx, x, row, tid, &w->key, &made));
+    const uint8_t *p = arena_copy(&w->scratch, made.key.p, made.key.len + made.payload.len);
     if (p == NULL) {
-        return ctx_nomem(w->env->cx, key.len);
+        return ctx_nomem(w->env->cx, w->key.len);
     }
-    e->v[e->n++] = (BTreeEntry){.key = {p, key.len}, .tid = tid};
+    e->v[e->n++] = (BTreeEntry){{p, made.key.len}, tid, {p + made.key.len, made.payload.len}};
     return ST_OK;
 }
 
@@ -71,7 +75,7 @@ static STATUS fill_index(Writer *w, unsigned index, const HeapValue *const *rows
         st = write_key(w, index, rows[i], &key, &kind);
         if (st == ST_OK) {
             ASSERT(kind != CAT_KEY_ABSENT);
-            st = add_entry(w, kind == CAT_KEY_ALONE ? &alone : &shared, key, tids[i]);
+            st = add_entry(w, kind == CAT_KEY_ALONE ? &alone : &shared, &w->rel->indexes[index], rows[i], tids[i]);
         }
     }
     st = st == ST_OK ? insert_entries(w, &w->rel->indexes[index], &alone, true) : st;

@@ -5,6 +5,7 @@
 
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "catalog/method/covering.h"
 #include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
 #include "storage/pool/page_stream.h"
@@ -84,7 +85,7 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     w->linked = linked;
     note_references(w, linked);
     for (uint16_t x = 0; x < rel->n_indexes; x++) {
-        catalog_index_reads(rel, &rel->indexes[x], keyed);
+        index_holds_columns(rel, &rel->indexes[x], keyed);
         if (rel->indexes[x].unique && rel->indexes[x].computed == NULL) {
             catalog_index_reads(rel, &rel->indexes[x], unique);
         }
@@ -321,13 +322,15 @@ static STATUS add_btree_entry(Writer *w, unsigned index, const HeapValue *row, T
     if (st != ST_OK || kind == CAT_KEY_ABSENT) {
         return st;
     }
+    BTreeEntry e;
+    TRY(index_make_entry(&w->cx, x, row, tid, &w->key, &e));
     bool later = kind == CAT_KEY_ALONE && !x->immediate && w->env->references != NULL;
-    st = txn_index_insert(&w->cx, w->env->txn, x->tree, w->rel->table, key, tid, (BTreeBytes){NULL, 0},
+    st = txn_index_insert(&w->cx, w->env->txn, x->tree, w->rel->table, e.key, tid, e.payload,
                           kind == CAT_KEY_ALONE && !later, &other);
     if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
         txn_wait_context(&w->cx, "inserting index", tid, x->name);
     }
-    return st == ST_OK && later ? look_for_others(w, index, key, tid) : st;
+    return st == ST_OK && later ? look_for_others(w, index, e.key, tid) : st;
 }
 
 /* An arbiter does not wait with its own row in place: two of them would wait for each other. */
@@ -376,10 +379,10 @@ STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
 
 static STATUS defer_entries(Writer *w, unsigned index, const HeapValue *row, Tid tid)
 {
-    TRY(catalog_index_entries(&w->cx, &w->keys, index, row, &w->entries));
+    TRY(catalog_index_whole_entries(&w->cx, &w->keys, index, row, &w->entries));
     for (size_t k = 0; k < w->entries.sorted.n; k++) {
-        TRY(txn_index_defer(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table, w->entries.sorted.v[k],
-                            tid));
+        TRY(txn_index_defer(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table,
+                            &(BTreeEntry){w->entries.sorted.v[k], tid, w->entries.payload}));
     }
     return ST_OK;
 }

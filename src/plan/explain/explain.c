@@ -320,11 +320,25 @@ static void put_never_true(Explain *x)
     }
 }
 
+static void put_index_only(Explain *x, const Physical *n)
+{
+    if (!n->u.scan.is_index_only || !x->o->verbose) {
+        return;
+    }
+    if (is_text(x)) {
+        explain_indent(x);
+        strbuf_puts(x->out, "Index Only: true\n");
+    } else {
+        explain_bool(x, "Index Only", true);
+    }
+}
+
 static Status node_details(Explain *x, const Shown *s)
 {
     const Physical *n = s->node;
     switch (n->kind) {
     case PHYSICAL_INDEX_SCAN:
+        put_index_only(x, n);
         TRY(explain_index_condition(x, "Index Cond", n->u.scan.index_condition));
         TRY(n->u.scan.nearest != NULL ? explain_first(x, "Order By", &n->u.scan.nearest->distance) : ST_OK);
         return explain_condition(x, "Filter", n->u.scan.condition);

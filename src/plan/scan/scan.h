@@ -79,6 +79,8 @@ STATUS scan_is_fixed(const Scan *s, const Expr *column, bool *out);
 STATUS scan_match_computed(Scan *s, uint32_t number, Match *out, bool *out_usable);
 /* Bounds, order and cost of a B+tree index; *out_useful false: it has nothing to offer. */
 STATUS scan_match(Scan *s, uint32_t number, Match *out, bool *out_useful);
+/* Can a scan take these attributes from the entries of the index? */
+bool scan_is_index_only(const Planner *p, const CatIndex *x, const int16_t *attributes, uint32_t n);
 STATUS scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io);
 /* Pages read for each of `loops` scans that fetch `n` of `pages` at random. */
 double scan_page_fetches(double pages, double n, double loops);

@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "catalog/method/covering.h"
 #include "plan/facts.h"
 #include "plan/join/join.h"
 #include "plan/scan/scan.h"
@@ -266,6 +267,34 @@ static double cost_rows_pages(const Scan *s, const Match *m, double rows, double
     return at_random + correlation * correlation * (in_order - at_random);
 }
 
+/* The catalogs have writers of their own, so their values always come from the rows. */
+bool scan_is_index_only(const Planner *p, const CatIndex *x, const int16_t *attributes, uint32_t n)
+{
+    IndexReader reader;
+    bool is = p->settings->enable_indexonlyscan;
+    index_reader_init(&reader, x);
+    for (uint32_t i = 0; i < n && is; i++) {
+        is = attributes[i] > 0 ? x->oid >= OID_FIRST_NORMAL && index_reader_want(&reader, attributes[i]) >= 0
+                               : attributes[i] != ATTRIBUTE_XMIN && attributes[i] != ATTRIBUTE_ROW;
+    }
+    return is;
+}
+
+/*
+ * What remains of `pages_cost` if the entries hold the rows. A small table is in memory, where that saves little. The
+ * sequential scan that competes is priced without its frozen pages, so an entry counts for as much more.
+ */
+static double cost_if_index_only(const Scan *s, const Match *m, double rows, double pages_cost)
+{
+    enum { WORTH_PAGES = 1024, PAGES_FOR_ONE_CHANGED = 10 };
+    const Logical *l = s->r->l;
+    if ((!m->index->has_payloads && s->pages < plan_threshold(s->p, WORTH_PAGES)) ||
+        !scan_is_index_only(s->p, m->index, l->u.scan.attributes, l->columns.n)) {
+        return pages_cost;
+    }
+    return fmin(pages_cost, pages_cost / PAGES_FOR_ONE_CHANGED + rows * COST_ENTRY_ROW / cost_scan(s->relation, 1));
+}
+
 /* One condition may bound a key and imply the predicate too. */
 static bool is_used(const Match *m, const Exprs *conds, const Expr *e)
 {
@@ -336,7 +365,7 @@ static void cost_index(const Scan *s, Match *m)
     }
     const double rows = fmax(1, s->rows * m->part);
     m->cost = scan_tree_cost(s, rows);
-    m->cost.total += cost_rows_pages(s, m, rows, fmax(1, s->p->loops)) +
+    m->cost.total += cost_if_index_only(s, m, rows, cost_rows_pages(s, m, rows, fmax(1, s->p->loops))) +
                      rows * (c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
     m->cost.total += m->lists != 0 ? (count_ranges(m, NULL, false) - 1) * log2(s->rows + 1) * c->cpu_operator_cost : 0;
     m->cost.total += m->n_used == m->not_null ? scan_unbounded_cost(s) : 0;

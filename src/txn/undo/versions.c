@@ -132,9 +132,12 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
         if (v == NULL) {
             return txn_too_large(cx, sizeof *v);
         }
+        if (!versioned_pages_set(&ts->versioned, ts->budget, buf_page_id(f))) {
+            mem_free(&ts->versions_budget, v, sizeof *v);
+            return txn_too_large(cx, sizeof *v);
+        }
         v->object = object;
         buf_set_versions(f, &v->base);
-        atomic_fetch_add(versioned_bucket(ts, v->base.page), 1);
         atomic_fetch_add_explicit(&ts->version_tables, 1, memory_order_relaxed);
     }
     TRY(versions_load(cx, ts, v));
@@ -220,8 +223,6 @@ void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot)
 
 void versions_free(TxnSystem *ts, PageVersions *v)
 {
-    atomic_fetch_add(&ts->version_tables_freed, 1); /* first: V5 */
-    atomic_fetch_sub(versioned_bucket(ts, v->base.page), 1);
     carried_free(ts, v);
     versions_free_arrays(ts, v);
     versions_requeue(ts, v);
@@ -236,6 +237,7 @@ void versions_trim(TxnSystem *ts, BufFrame *f)
     PageVersions *v = page_versions(f);
     if (v != NULL && v->n == 0 && (v->shared == NULL || v->shared->n == 0) && v->reserved == 0 && v->carried == NULL) {
         ASSERT(v->n_deletes == 0);
+        versioned_pages_clear(&ts->versioned, v->base.page);
         buf_set_versions(f, NULL);
         versions_free(ts, v);
     }

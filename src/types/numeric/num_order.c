@@ -231,3 +231,32 @@ void num_key_i128(Int128 c, int scale, bool is_nan, StrBuf *out)
     }
     key_digits(buf + sizeof buf - n, n, (int32_t)n - 1 - scale, c < 0, out);
 }
+
+size_t num_key_decode_i128(Str key, int scale, Int128 *out_coefficient)
+{
+    enum { PLACE_MAX = 37 };
+    const uint8_t *p = (const uint8_t *)key.p;
+    if (key.len == 0 || p[0] == KEY_ZERO) {
+        *out_coefficient = 0;
+        return key.len > 0;
+    }
+    const uint8_t flip = p[0] < KEY_ZERO ? 0xff : 0;
+    const int exponent = (p[0] ^ flip) - KEY_EXP_BASE + KEY_EXP_MIN;
+    int place = exponent + scale; /* of the next digit in the coefficient */
+    if (exponent < KEY_EXP_MIN || exponent > KEY_EXP_MAX || place > PLACE_MAX) {
+        return 0;
+    }
+    Int128 sum = 0;
+    for (size_t i = 1; i < key.len; i++, place -= 2) {
+        const int pair = (p[i] ^ flip) - 1;
+        if (pair < 0) {
+            *out_coefficient = flip != 0 ? -sum : sum;
+            return i + 1;
+        }
+        if (place < 0 || pair > 99) {
+            break;
+        }
+        sum += place > 0 ? pair * pow10_i128[place - 1] : pair / 10;
+    }
+    return 0;
+}

@@ -111,6 +111,8 @@ uint64_t num_hash(const Num *x);   /* of the value: display scale does not matte
 uint64_t num_hash_i128(Int128 coefficient, int scale);
 void num_key(const Num *x, StrBuf *out);
 void num_key_i128(Int128 coefficient, int scale, bool is_nan, StrBuf *out);
+/* Its inverse for finite numbers. Returns the length of the key that `key` begins with; 0: it is no such key. */
+size_t num_key_decode_i128(Str key, int scale, Int128 *out_coefficient);
 /* Enforces numeric(p,s): rounds, 22003 "numeric field overflow" with PostgreSQL's detail. */
 STATUS num_apply_typmod(Ctx *cx, Arena *a, const Num *x, int32_t typmod, Num *out);
 Status num_field_overflow(Error *err, int precision, int scale, bool infinite);

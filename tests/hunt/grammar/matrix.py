@@ -110,7 +110,8 @@ class Pair:
         for table in self.names:
             texts += [f"insert into {table} select i, {self.contents(1)}, {self.contents(7)} "
                       f"from generate_series(1, {dice.choice([50, 50, 120])}) i",
-                      f"create index on {table} (a{dice.maybe(.3, dice.direction, ', b')})"]
+                      f"create index on {table} (a{dice.maybe(.3, dice.direction, ', b')})"
+                      f"{dice.maybe(.5, ' include (id)', ' include (id, b)')}"]
         second = dice.one("btree", "hash" if self.type.hashes else "btree")
         texts += [f"create index on {plain} using {second} (b)", f"analyze {plain}, {parted}"]
         texts += [f"alter table {plain} add primary key (id)"] * (key != "a")

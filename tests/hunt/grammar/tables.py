@@ -103,6 +103,7 @@ class Table:
     def index(self) -> str:
         dice = self.dice
         method = dice.maybe(.35, "gin", "gin", "gist", *METHODS) or "btree"
+        included = ""
         if method == "btree":
             columns = list(dict.fromkeys(dice.sample(KEYS, dice.choice([1, 1, 2, 2, 3]))))
             columns += ["v"] * ("v" not in columns and dice.chance(.25))
@@ -113,13 +114,16 @@ class Table:
                 columns = [dice.choice(EXPRESSION_KEYS), *columns[1:]]
                 self.traits.append("expression index")
             keys = ", ".join(column + dice.direction() for column in columns)
+            if dice.chance(.35):
+                included = opt(f" include ({', '.join(dict.fromkeys(['id', *dice.sample(KEYS, 14)]))})")
+                self.traits.append("covering index")
         else:
             keys = dice.choice(METHODS[method])
             self.methods.append(keys)
         predicate = dice.maybe(.2, *PREDICATES)
         self.traits += [method, predicate and "partial index"]
         targets = [dice.one(*self.partitions)] if self.partitions and dice.chance(.15) else self.members()
-        text = "; ".join(f"create index i{dice.name()} on {target} using {method} ({keys})"
+        text = "; ".join(f"create index i{dice.name()} on {target} using {method} ({keys}){included}"
                          f"{predicate and opt(' where ' + predicate)}" for target in targets)
         if keys in EXTENSIONS:
             text = f"create extension if not exists {EXTENSIONS[keys]}; {text}"

@@ -154,7 +154,7 @@ static void defer_rows(Fixture *f, Txn *t, unsigned n)
         const HeapValue row[3] = {heap_i64(i % 7), heap_i64(1), heap_null()};
         uint8_t key[8];
         OK(f, txn_insert(&f->cx, t, f->table, &shape, row, &tids[i]));
-        OK(f, txn_index_defer(&f->cx, t, f->index, f->table, key_of(i % 7, key), tids[i]));
+        OK(f, txn_index_defer(&f->cx, t, f->index, f->table, &(BTreeEntry){.key = key_of(i % 7, key), .tid = tids[i]}));
     }
 }
 
