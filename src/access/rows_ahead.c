@@ -32,8 +32,9 @@ static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t
     for (uint32_t i = 0; i < n && n_frozen < ARRAY_LEN(frozen) && stream.room > 0; i++) {
         if (i == 0 || !page_eq(tid_page(tids[i - 1]), tid_page(tids[i]))) {
             page_stream_add(&stream, tid_page(tids[i]));
-            frozen[n_frozen] = tids[i];
-            n_frozen = stream.n_frozen;
+            if (stream.n_frozen > n_frozen) {
+                frozen[n_frozen++] = tids[i];
+            }
         }
     }
     page_stream_finish(&stream);
