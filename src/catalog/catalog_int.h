@@ -288,7 +288,9 @@ STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorag
                    const Shape *shape);
 STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStorage *s, Ts valid_from,
                        const Shape *shape);
-STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid);
+/* Frees an object after the commit. `rel`: its relation or that of its table; NULL if unknown. */
+STATUS storage_free(Ctx *cx, CatView *v, const CatRelation *rel, ObjectRef object);
+STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid, const CatRelation *rel);
 
 /* ---- sequences: sequence.c ---- */
 

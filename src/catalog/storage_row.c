@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/define/filled.h"
+#include "txn/objects.h"
 #include "txn/shared/birth.h"
 #include "types/text/collator.h"
 
@@ -82,8 +83,31 @@ Status storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, Ca
     return txn_row_birth(cx, v->txn, storages->heap, storage->row.tid, &rel->filled_at);
 }
 
+/* Catalogs and sequences are read without locks. A temporary table may be dropped without one. */
+static Status exclude_readers(Ctx *cx, CatView *v, const CatRelation *rel)
+{
+    if (rel == NULL || rel->oid < OID_FIRST_NORMAL || rel->kind == 'S') {
+        return ST_WOULD_BLOCK;
+    }
+    const LockTag tag = lock_tag_table(v->database, rel->index_of != 0 ? rel->index_of : rel->oid);
+    LockOwner *owner = txn_lock_owner(v->txn);
+    if (lock_held(owner, &tag, LOCK_ACCESS_EXCLUSIVE)) {
+        return ST_OK;
+    }
+    return rel->persistence == 't' ? lock_acquire(cx, owner, &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_TRY, -1) : ST_WOULD_BLOCK;
+}
+
+Status storage_free(Ctx *cx, CatView *v, const CatRelation *rel, ObjectRef object)
+{
+    const Status st = exclude_readers(cx, v, rel);
+    if (st == ST_WOULD_BLOCK) {
+        return txn_drop_object(cx, v->txn, object);
+    }
+    return st == ST_OK ? txn_drop_locked_object(cx, v->txn, object) : st;
+}
+
 /* Also frees the pages, once the transaction has committed and nobody can see them. */
-STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid)
+STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid, const CatRelation *rel)
 {
     StorageRow row;
     Status st = storage_find(cx, v, database, relid, &row);
@@ -93,5 +117,5 @@ STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid)
     if (st == ST_OK) {
         st = cat_delete(cx, v, CAT_rdb_storage, &row.row);
     }
-    return st == ST_OK ? txn_drop_object(cx, v->txn, row.storage.object) : st;
+    return st == ST_OK ? storage_free(cx, v, rel, row.storage.object) : st;
 }

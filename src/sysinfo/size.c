@@ -181,7 +181,7 @@ static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SysSizes 
 }
 
 /* Reads the page maps that rdb_storage names, and no definition. */
-Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
+static Status add_up_database(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
 {
     enum { BATCH_ROWS = 256 };
     HeapValue from[] = {cat_oid(database), cat_oid(UINT32_MAX)};
@@ -197,6 +197,15 @@ Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_s
         arena_rewind(cx->arena, mark);
     }
     return ST_OK;
+}
+
+/* No table is locked. The snapshot keeps the storage of those that are dropped meanwhile (txn/objects.h). */
+Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
+{
+    const TxnFresh fresh = txn_fresh_begin(v->txn);
+    const Status st = add_up_database(cx, v, database, out_sizes);
+    txn_fresh_end(v->txn, fresh);
+    return st;
 }
 
 static Status database_bytes(SysRow *r, Oid database, int64_t *out)

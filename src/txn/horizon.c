@@ -46,11 +46,19 @@ static void count_floor(Counting *n, uint64_t floor)
     n->census->young = floor < n->census->young ? floor : n->census->young;
 }
 
+static void count_unlocked(Census *c, uint64_t ts)
+{
+    c->unlocked = ts != 0 && ts < c->unlocked ? ts : c->unlocked;
+}
+
 /* One that `validates` needs every change since, not only the versions that it sees. */
 static void count_snapshot(Counting *n, uint64_t ts, bool validates)
 {
     if (ts < n->revoked) {
         return;
+    }
+    if (validates) { /* its reads name objects by their addresses, which must not be used again */
+        count_unlocked(n->census, ts);
     }
     if (ts >= n->pruned_to && (validates || ts + n->age >= n->census->published)) {
         count_floor(n, ts);
@@ -68,6 +76,7 @@ static void count_all_locked(TxnSystem *ts, Counting *n)
         uint64_t floor = atomic_load_explicit(&slot->floor, memory_order_seq_cst);
         SYNC_POINT("census.slot");
         uint64_t snapshot = atomic_load_explicit(&slot->ts, memory_order_seq_cst);
+        count_unlocked(n->census, atomic_load(&slot->fresh));
         if (floor != 0) {
             count_floor(n, floor);
         }
@@ -96,6 +105,7 @@ static void count_followers(TxnSystem *ts, Counting *n)
     const uint64_t counted = atomic_load(&ts->replayer->counted_floor);
     if (counted != 0 && counted < now) {
         count_snapshot(n, counted, false);
+        count_unlocked(n->census, counted < n->revoked ? 0 : counted);
     }
     if (floor > counted) {
         count_floor(n, floor);
@@ -115,6 +125,7 @@ void census_take(TxnSystem *ts, Census *out)
                   .pruned_to = atomic_load_explicit(&ts->pruned_to, memory_order_relaxed), /* relaxed: purge's own */
                   .age = (uint64_t)ts->config.old_snapshot_us * TS_PER_US};
     *out = (Census){.published = now, .horizon = now, .second = now, .young = now, .old = {.budget = ts->budget}};
+    out->unlocked = now;
     mutex_lock(&ts->export_mutex); /* a snapshot is not to slip from one holder to another unseen */
     count_all_locked(ts, &n);
     mutex_unlock(&ts->export_mutex);

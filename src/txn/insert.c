@@ -4,6 +4,7 @@
 #include "access/heap_packed.h"
 #include "base/try.h"
 #include "storage/pool/damage.h"
+#include "txn/objects.h"
 #include "txn/txn_int.h"
 #include "txn/undo/versions_spill.h"
 
@@ -508,16 +509,26 @@ Status txn_create_index(Ctx *cx, Txn *t, BTreeRef *out_ref)
     return st;
 }
 
-Status txn_drop_object(Ctx *cx, Txn *t, ObjectRef ref)
+static Status drop_object(Ctx *cx, Txn *t, ObjectRef ref, FreeRule rule)
 {
     Status st = txn_assign_id(cx, t);
     if (st == ST_OK) {
         mutex_lock(&t->undo_mutex);
-        bool ok = VEC_PUSH(&t->pending, ((PendingFree){ref, PAGE_NONE, 0, 0}));
+        bool ok = VEC_PUSH(&t->pending, ((PendingFree){ref, PAGE_NONE, rule, 0}));
         mutex_unlock(&t->undo_mutex);
         st = ok ? ST_OK : ctx_nomem(cx, sizeof(PendingFree));
     }
     return st;
+}
+
+Status txn_drop_object(Ctx *cx, Txn *t, ObjectRef ref)
+{
+    return drop_object(cx, t, ref, FREE_AT_HORIZON);
+}
+
+Status txn_drop_locked_object(Ctx *cx, Txn *t, ObjectRef ref)
+{
+    return drop_object(cx, t, ref, FREE_AT_COMMIT);
 }
 
 /* ---- handles ---- */

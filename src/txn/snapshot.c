@@ -44,6 +44,11 @@ static void leave_floor(Txn *t, uint8_t use)
     }
 }
 
+static void leave_fresh(Txn *t)
+{
+    atomic_store_explicit(&slot_of(t)->fresh, 0, memory_order_release); /* release: after its reads */
+}
+
 void snapshot_hold(Txn *t, uint64_t snapshot)
 {
     SnapshotSlot *slot = slot_of(t);
@@ -95,6 +100,7 @@ void snapshots_end(Txn *t)
         snapshot_exports_end(t); /* first: the slot keeps for importers what they validate against */
     }
     t->kept_views = t->shared_floors = t->floor_uses = 0;
+    leave_fresh(t);
     snapshot_drop(t);
 }
 
@@ -171,6 +177,9 @@ TxnFresh txn_fresh_begin(Txn *t)
     TxnFresh saved = {.snapshot = t->snapshot, .command = t->command, .last_command = t->last_command, .last = t->last};
     saved.crosscheck = t->crosscheck;
     t->crosscheck = 0;
+    if (t->fresh_depth == 0) {
+        atomic_store(&slot_of(t)->fresh, atomic_load(&t->ts->published)); /* before the snapshot is taken: T2 */
+    }
     if (t->snapshot == 0) {
         snapshot_take(t);
     } else {
@@ -202,6 +211,7 @@ void txn_fresh_end(Txn *t, TxnFresh saved)
     }
     if (--t->fresh_depth == 0) {
         leave_floor(t, FLOOR_FRESH);
+        leave_fresh(t);
     }
     t->waiting_depth = t->waiting_depth < t->fresh_depth ? t->waiting_depth : t->fresh_depth;
     if (saved.snapshot == 0) {

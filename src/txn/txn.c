@@ -606,10 +606,7 @@ static void pend_frees(Txn *t, uint64_t commit_ts, Lsn lsn)
 {
     TxnSystem *ts = t->ts;
     for (size_t i = 0; i < t->pending.n; i++) {
-        PendingFree f = t->pending.v[i];
-        f.ts = commit_ts;
-        f.lsn = lsn.v;
-        pending_put(ts, f);
+        pending_commit(ts, t->pending.v[i], commit_ts, lsn);
     }
     ts->pending_promised -= t->pending.n;
 }

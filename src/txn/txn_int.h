@@ -330,6 +330,8 @@ void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot);
 /* Drops the table when nothing is left in it: no entry, no reserved bytes, no carried lock. */
 void versions_trim(TxnSystem *ts, BufFrame *f);
 void versions_free(TxnSystem *ts, PageVersions *v);
+/* Frees the version tables of an object that nobody reads any more. Undo records may still name its pages. */
+STATUS versions_discard(Ctx *cx, TxnSystem *ts, ObjectRef object);
 void versions_add_delete(TxnSystem *ts, PageVersions *v);
 void versions_sub_delete(TxnSystem *ts, PageVersions *v);
 /* For versions_spill.c: empty arrays for v->n entries, and freeing the arrays. Neither touches the queue. */
@@ -346,9 +348,12 @@ static inline uint32_t versions_reserved(const BufFrame *f)
 typedef struct PendingFree {
     ObjectRef object;
     PageId chain; /* an overflow chain of the object, or PAGE_NONE: the whole object */
-    uint64_t ts;  /* commit */
+    uint64_t ts;  /* of the commit; until then a FreeRule */
     uint64_t lsn;
 } PendingFree;
+
+/* When a dropped object is freed. The log does not have it: no snapshot outlasts a restart. */
+typedef enum FreeRule { FREE_AT_HORIZON, FREE_AT_COMMIT, FREE_DONE } FreeRule;
 
 typedef struct Prepared Prepared; /* prepared_int.h */
 typedef struct PreparedTable {
@@ -460,6 +465,7 @@ struct Txn {
 typedef struct SnapshotSlot {
     _Alignas(64) _Atomic uint64_t ts;
     _Atomic uint64_t floor;
+    _Atomic uint64_t fresh;    /* a floor of its snapshots by txn_fresh_begin */
     _Atomic bool validates;    /* it will look at every commit since `ts` */
     _Atomic bool numbering;    /* it is taking an id, and is not yet in the list of running writers */
     _Atomic uint64_t next_txn; /* of the system when the snapshot was taken */
@@ -582,8 +588,9 @@ struct TxnSystem {
     Mutex pending_mutex; /* RANK_PENDING: pending */
     VEC(PendingFree) pending; /* a queue; its head: */
     size_t pending_head;
+    size_t pending_passed;   /* so many from the head on are not FREE_AT_COMMIT */
     size_t pending_promised; /* places that commits in progress will take */
-    U64Map pending_objects;  /* those that wait to be freed as a whole */
+    U64Map pending_objects;  /* those that wait to be freed as a whole -> FreeRule */
     U64Map pending_chains;   /* during replay: place in `pending` */
     VEC(PendingFree) stated; /* during replay: what the records of a checkpoint's state have brought so far */
     VEC(DeadRow) dead;       /* purge_mutex */
@@ -858,16 +865,20 @@ typedef struct UndoNew {
 /* Room was reserved. Links it into the transaction; returns its address. */
 UndoPtr undo_push(Txn *t, const UndoNew *n);
 
-/* pending.c; _reserve, _put, _count and object_pending: under pending_mutex */
+/* pending.c; _reserve, _put, _commit, _count and object_pending: under pending_mutex */
 STATUS pending_reserve(Ctx *cx, TxnSystem *ts, size_t n);
 STATUS pending_promise(Ctx *cx, TxnSystem *ts, size_t n); /* room that others cannot take, until _unpromise */
 void pending_unpromise(TxnSystem *ts, size_t n);
 void pending_put(TxnSystem *ts, PendingFree f);
+void pending_commit(TxnSystem *ts, PendingFree f, uint64_t commit_ts, Lsn lsn); /* puts in a free of Txn.pending */
 size_t pending_count(const TxnSystem *ts);
 bool object_pending(TxnSystem *ts, ObjectRef object); /* is it waiting to be freed as a whole? */
 /* The next free whose commit is visible to all and durable; it stays until pending_pop. */
 bool pending_due(TxnSystem *ts, uint64_t horizon, Lsn durable, PendingFree *out);
 void pending_pop(TxnSystem *ts);
+/* The next object with FREE_AT_COMMIT, if its commit is durable and not above `limit`. It stays so until pending_set_rule. */
+bool pending_due_early(TxnSystem *ts, uint64_t limit, Lsn durable, PendingFree *out);
+void pending_set_rule(TxnSystem *ts, ObjectRef object, FreeRule rule);
 void pending_clear(TxnSystem *ts);
 STATUS pending_replay_reserve(Ctx *cx, TxnSystem *ts, size_t n); /* then so many calls of the next cannot fail */
 STATUS pending_replay(Ctx *cx, TxnSystem *ts, PendingFree f);

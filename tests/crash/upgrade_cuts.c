@@ -177,9 +177,9 @@ static void age_database(Sql *q, CatView *v, void *arg)
     /* One table of each database is missing too, as a private one would be that a release adds. */
     const CatTableNo missing = v->database == 0 ? CAT_rdb_upgrade : CAT_pg_transform;
     const CatSpan indexes = v->catalog->indexes[missing];
-    OK(q, storage_drop(&q->cx, v, v->database, cat_table_defs[missing].oid));
+    OK(q, storage_drop(&q->cx, v, v->database, cat_table_defs[missing].oid, NULL));
     for (unsigned x = 0; x < indexes.n; x++) {
-        OK(q, storage_drop(&q->cx, v, v->database, cat_index_defs[indexes.first + x].oid));
+        OK(q, storage_drop(&q->cx, v, v->database, cat_index_defs[indexes.first + x].oid, NULL));
     }
 }
 

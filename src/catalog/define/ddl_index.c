@@ -425,7 +425,7 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         st = storage_replace(cx, v, &old, &s, now, shape);
     }
     if (st == ST_OK) {
-        st = txn_drop_object(cx, v->txn, old.storage.object);
+        st = storage_free(cx, v, rel, old.storage.object);
     }
     catalog_release(rel);
     return st;

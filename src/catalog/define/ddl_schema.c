@@ -6,6 +6,7 @@
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/oids.h"
 #include "catalog/shard/oid_tape.h"
+#include "txn/objects.h"
 #include "types/datetime/datetime.h"
 
 enum { OID_NAMESPACE_CLASS = 2615 };
@@ -194,7 +195,9 @@ STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)
     Status st = cat_find(cx, v, rdb_storage_relation_index, &key, 1, &set);
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
         const HeapValue *r = set.rows[i].values;
-        st = txn_drop_object(cx, v->txn, (ObjectRef){{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}});
+        const ObjectRef object = {{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}};
+        /* It has no sessions, and those of other databases read only its catalogs. */
+        st = cat_get_oid(&r[rdb_storage_relid]) >= OID_FIRST_NORMAL ? txn_drop_locked_object(cx, v->txn, object) : txn_drop_object(cx, v->txn, object);
         if (st == ST_OK) {
             st = cat_delete(cx, v, CAT_rdb_storage, &set.rows[i]);
         }

@@ -242,7 +242,7 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
         st = cat_changed_name(cx, v, rel->schema, str_from(rel->name));
     }
     if (st == ST_OK) {
-        st = storage_drop(cx, v, v->database, rel->oid);
+        st = storage_drop(cx, v, v->database, rel->oid, rel);
     }
     if (st == ST_OK) {
         st = inheritance_forget(cx, v, rel->oid);

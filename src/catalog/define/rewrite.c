@@ -2,7 +2,7 @@
  * catalog/define/rewrite.c: new storage for tables and indexes that exist: TRUNCATE, and rewrites of all rows; new types for columns.
  *
  * Key idea: old and new storage are different objects, and rdb_storage says in the transaction which one it is. So a rollback, or a crash, leaves
- * the old one as it was, and the commit frees it. Who holds a CatRelation from before still reads the old rows.
+ * the old one as it was, and the commit frees it. Who holds a CatRelation from before reads the old rows until then.
  */
 #include "catalog/define/rewrite.h"
 
@@ -30,7 +30,7 @@ static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
     return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
 }
 
-static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x, bool renumbers)
+static STATUS swap_index(Ctx *cx, CatView *v, const CatRelation *table, const CatIndex *x, bool renumbers)
 {
     StorageRow old;
     BTreeRef ref;
@@ -46,7 +46,7 @@ static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x, bool renumbers)
     if (st == ST_OK && renumbers) {
         st = new_filenode(cx, v, x->oid);
     }
-    return st == ST_OK ? txn_drop_object(cx, v->txn, old.storage.object) : st;
+    return st == ST_OK ? storage_free(cx, v, table, old.storage.object) : st;
 }
 
 /* `shape` NULL: as it was. `renumbers`: the table and its indexes get new file numbers. */
@@ -68,10 +68,10 @@ static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shap
         st = new_filenode(cx, v, rel->oid);
     }
     if (st == ST_OK) {
-        st = txn_drop_object(cx, v->txn, old.storage.object);
+        st = storage_free(cx, v, rel, old.storage.object);
     }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
-        st = swap_index(cx, v, &rel->indexes[i], renumbers);
+        st = swap_index(cx, v, rel, &rel->indexes[i], renumbers);
     }
     return st;
 }

@@ -301,7 +301,8 @@ static Status prune_record(Ctx *cx, Interval *iv, const UndoRec *r)
         return ST_OK;
     }
     TRY(table_page_fix_versions(cx, iv->pg->ts, undo_page(r), &f));
-    Status st = page_versions(f) != NULL ? prune_rows(cx, iv, f, r) : ST_OK;
+    const PageVersions *v = page_versions(f); /* another object's, if the record's table was dropped */
+    Status st = v != NULL && v->object.id.v == r->object ? prune_rows(cx, iv, f, r) : ST_OK;
     versions_trim(iv->pg->ts, f);
     buf_unfix_versions(f);
     SYNC_POINT("prune.record");

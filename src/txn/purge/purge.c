@@ -290,6 +290,30 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     return st;
 }
 
+static Status free_object_early(Ctx *cx, TxnSystem *ts, const PendingFree *f)
+{
+    TRY(horizon_announce(cx, ts, f->ts));
+    TRY(versions_discard(cx, ts, f->object));
+    for (bool done = false; !done;) {
+        TRY(ctx_poll(cx));
+        TRY(object_free_step(cx, ts->store, f->object, &done));
+    }
+    return ST_OK;
+}
+
+/* Frees the objects that were dropped under an exclusive lock (F4). One that is damaged waits for its turn. */
+static Status free_early(Ctx *cx, const Purge *pg)
+{
+    TxnSystem *ts = pg->ts;
+    for (PendingFree f; pending_due_early(ts, pg->census.unlocked, pg->durable, &f) && !undoers_are_busy(ts);) {
+        const Status st = free_object_early(cx, ts, &f);
+        TRY(status_is_damage(st) ? ST_OK : st);
+        err_clear(cx->err);
+        pending_set_rule(ts, f.object, st == ST_OK ? FREE_DONE : FREE_AT_HORIZON);
+    }
+    return ST_OK;
+}
+
 /* ---- passes ---- */
 
 static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
@@ -300,6 +324,7 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
         pg->durable = wal_end(ts->store);
         TRY(wal_wait(cx, ts->store, pg->durable));
     }
+    TRY(pg->only_forgets ? ST_OK : free_early(cx, pg));
     for (UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
         TRY(purge_lane(cx, pg, lane));
     }

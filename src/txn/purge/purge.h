@@ -15,6 +15,7 @@ typedef struct Census {
     uint64_t horizon; /* the lowest of all */
     uint64_t second;  /* what the horizon would be without those who hold it */
     uint64_t young;
+    uint64_t unlocked; /* the lowest of those who may come to an object without its lock (txn/objects.h) */
     VEC(uint64_t) old; /* ascending */
 } Census;
 

@@ -6,6 +6,7 @@
  */
 #include "access/btree_root.h"
 #include "storage/object/object_slot.h"
+#include "txn/objects.h"
 #include "txn/stress/stress_int.h"
 
 /* ---- handles ---- */
@@ -303,13 +304,13 @@ static Status create_table(Worker *w, unsigned slot)
 
 static Status drop_table(Worker *w, StressTable *tb)
 {
-    Status st = txn_drop_object(&w->cx, w->t, tb->ref);
+    Status st = txn_drop_locked_object(&w->cx, w->t, tb->ref);
     if (st == ST_OK) {
         st = catalog_remove(w, &tb->entry);
     }
     for (unsigned i = 0; i < STRESS_INDEXES && st == ST_OK; i++) {
         if (tb->index[i].tree != NULL) {
-            st = txn_drop_object(&w->cx, w->t, tb->index[i].ref.object);
+            st = txn_drop_locked_object(&w->cx, w->t, tb->index[i].ref.object);
             if (st == ST_OK) {
                 st = catalog_remove(w, &tb->index[i].entry);
             }

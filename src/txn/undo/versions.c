@@ -243,6 +243,37 @@ void versions_trim(TxnSystem *ts, BufFrame *f)
     }
 }
 
+static Status discard_page(Ctx *cx, TxnSystem *ts, ObjId owner, PageId page)
+{
+    BufFrame *f = NULL;
+    TRY(buf_fix_versions(cx, ts->store, page, &f));
+    PageVersions *v = page_versions(f);
+    if (v != NULL && v->object.id.v == owner.v) { /* an earlier attempt may have freed the page */
+        while (v->n_deletes > 0) {
+            versions_sub_delete(ts, v);
+        }
+        versioned_pages_clear(&ts->versioned, page);
+        buf_set_versions(f, NULL);
+        versions_free(ts, v);
+    }
+    buf_unfix_versions(f);
+    return ctx_poll(cx);
+}
+
+Status versions_discard(Ctx *cx, TxnSystem *ts, ObjectRef object)
+{
+    StoreObject *o = NULL;
+    Status st = object_open(cx, ts->store, object, &o);
+    for (uint32_t ordinal = 0; st == ST_OK && ordinal < object_page_count(o); ordinal++) {
+        PageId page;
+        if (object_page_at(o, ordinal, &page) && !versioned_pages_stayed_clear(&ts->versioned, page, UINT64_MAX)) {
+            st = discard_page(cx, ts, object.id, page);
+        }
+    }
+    object_close(o);
+    return st;
+}
+
 /* ---- pages with deletes to purge ---- */
 
 /* For statistics only: a row that finds no memory is not counted. */

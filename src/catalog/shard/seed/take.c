@@ -162,7 +162,7 @@ static Status drop_storage(Ctx *cx, CatView *v, Oid database, bool of_users)
         const LockTag tag = lock_tag_table(database, relation);
         if (!of_users || relation >= OID_FIRST_NORMAL) {
             TRY(lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT, -1));
-            TRY(storage_drop(cx, v, database, relation));
+            TRY(storage_drop(cx, v, database, relation, NULL));
         }
     }
     return ST_OK;
