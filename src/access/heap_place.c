@@ -3,9 +3,10 @@
  * modulo HEAP_INSERT_PAGES; each is filled until a row does not fit. Then the free-space map is asked, then a new page
  * is taken, with as many slots as rows of the table's usual size fit. Purge and rollback tell the map of the slots that they free.
  */
+#include "access/encoded/row_group.h"
 #include "access/heap_int.h"
 #include "access/piece.h"
-#include "storage/frozen/frozen.h"
+#include "storage/frozen/patch.h"
 
 enum {
     PLACE_TRIES = 3,  /* pages tried before a new one is taken */
@@ -154,7 +155,8 @@ Status heap_fix_ordinal(Ctx *cx, StoreObject *o, uint32_t ordinal, BufFrame **ou
         return st;
     }
     const PageHeader *h = page_header_const(buf_page(frame));
-    if (buf_is_frozen(frame)) { /* it is not worth thawing for the little room that it has */
+    /* It is not worth thawing for little room. */
+    if (buf_is_frozen(frame) && row_group_page_is_dense(buf_page(frame))) {
         buf_unfix(frame);
         object_note_freed(cx, o, ordinal, 0);
         return ST_NOT_FOUND;
@@ -175,9 +177,16 @@ static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame *
         buf_unfix(*out_frame);
         return ST_NOT_FOUND;
     }
+    if (st == ST_OK && buf_is_frozen(*out_frame)) {
+        buf_unfix(*out_frame);
+        pl->ordinal = ordinal;
+        atomic_store_explicit(own_ordinal(pl), ordinal, memory_order_relaxed);
+        return ST_RETRY;
+    }
     return st;
 }
 
+/* ST_RETRY: the page at pl->ordinal is frozen. The caller ends its operation, thaws the page, and begins again. */
 Status heap_place_next(Ctx *cx, StoreOp *op, HeapPlace *pl, BufFrame **out_frame)
 {
     while (pl->tries < PLACE_TRIES) {
@@ -274,7 +283,8 @@ Status heap_offer_all(Ctx *cx, StoreObject *o)
     for (uint32_t ordinal = 0; ordinal < object_page_count(o) && st == ST_OK; ordinal++) {
         PageId id;
         object_read_ahead(cx, o, &ahead, ordinal);
-        st = object_page_at(o, ordinal, &id) && !page_is_frozen(object_store(o), id) ? offer_page(cx, o, id) : ST_OK;
+        const bool may_have_room = object_page_at(o, ordinal, &id) && (!page_is_frozen(object_store(o), id) || page_may_be_patched(object_store(o), id));
+        st = may_have_room ? offer_page(cx, o, id) : ST_OK;
         st = st == ST_OK ? ctx_poll(cx) : st;
     }
     return st;

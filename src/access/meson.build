@@ -18,6 +18,7 @@ access_sources = files(
   'encoded/column_read.c',
   'encoded/column_strings.c',
   'encoded/column_summary.c',
+  'encoded/deletes.c',
   'encoded/packed.c',
   'encoded/packed_avx2.c',
   'encoded/symbol_compress.c',

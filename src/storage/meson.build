@@ -48,6 +48,7 @@ storage_sources = files(
   'frozen/holes.c',
   'frozen/objects.c',
   'frozen/pages.c',
+  'frozen/patch.c',
   'frozen/salvage.c',
   'frozen/state.c',
   'latch.c',

@@ -394,7 +394,7 @@ static void apply(const StoreRegistry *reg, const LogPage *lp)
     WalPage ref = {
         .id = buf_page_id(lp->frame), .redo = lp->redo, .flags = lp->flags, .data = lp->data, .len = lp->len};
     ASSERT(lp->redo < REDO_KINDS && reg->redo[lp->redo] != NULL);
-    ASSERT(buf_latch_mode(lp->frame) == LATCH_EXCLUSIVE && !lp->frame->frozen);
+    ASSERT(buf_latch_mode(lp->frame) == LATCH_EXCLUSIVE && lp->frame->frozen == ((lp->flags & WAL_PAGE_FROZEN) != 0));
     Status st = reg->redo[lp->redo](&ref, lp->frame->page, &err);
     ASSERT(st == ST_OK);
 }
@@ -426,7 +426,9 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
     uint32_t total = RECORD_HEADER_BYTES + 16 * n + padded(body_len);
     for (unsigned i = 0; i < n; i++) {
         total += padded(all[i].len);
-        buf_mark_dirty(all[i].frame);
+        if (LIKELY(!all[i].frame->frozen)) {
+            buf_mark_dirty(all[i].frame);
+        }
         apply(&s->registry, &all[i]);
     }
     WalSpace space = wal_take(op, total);
@@ -440,7 +442,9 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
     }
     for (unsigned i = 0; i < n; i++) {
         put(&r, all[i].data, all[i].len);
-        page_header(all[i].frame->page)->lsn = space.end.v;
+        if (LIKELY(!all[i].frame->frozen)) {
+            page_header(all[i].frame->page)->lsn = space.end.v;
+        }
     }
     put(&r, body, body_len);
     ASSERT(r.at == space.end.v);

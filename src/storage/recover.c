@@ -191,7 +191,8 @@ static Status redo_record(void *arg, Ctx *cx, const WalRecord *rec)
     }
     for (unsigned i = 0; i < rec->n_pages; i++) {
         const WalPage *ref = &rec->pages[i];
-        Status st = freed_later(r, ref->id, rec->lsn) ? ST_OK : redo_add(cx, r->queue, rec, ref);
+        const bool is_skipped = (ref->flags & WAL_PAGE_FROZEN) != 0 || freed_later(r, ref->id, rec->lsn);
+        Status st = is_skipped ? ST_OK : redo_add(cx, r->queue, rec, ref);
         if (st != ST_OK) {
             return st;
         }

@@ -39,6 +39,7 @@ enum {
     REDO_GROUP_PARTS = 8,
     REDO_PAGE_IMAGE = 9,
     REDO_OBJECT_SLOT = 10, /* slots.c */
+    REDO_GROUP_PATCH = 11, /* frozen/patch.c */
 };
 
 /* ---- frames ---- */
@@ -184,7 +185,12 @@ typedef struct ExtentEntry {
     uint8_t group_high;  /* the number of their first */
     uint32_t group_low;
 } ExtentEntry;
-enum { EXTENT_SETTLED = 1 }; /* there was nothing more to freeze */
+enum {
+    EXTENT_SETTLED = 1, /* there was nothing more to freeze */
+    EXTENT_PATCHES = 2, /* its row group has patches */
+};
+/* Beside WAL_PAGE_INIT: the change is made to the frame alone. The record's next page has the patch that makes it last. */
+enum { WAL_PAGE_FROZEN = 2 };
 STATIC_ASSERT(sizeof(ExtentEntry) == 24, "on-disk format");
 STATIC_ASSERT(PAGE_HEADER_BYTES + MAP_EXTENTS * 24 <= PAGE_BODY_END, "on-disk format");
 
@@ -447,6 +453,7 @@ struct Store {
     Error error;                                       /* of the failure; guarded by error_lock */
     _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */
     _Atomic bool allows_chain_tags;                    /* chain_tags.h */
+    _Atomic bool allows_patches;                       /* frozen/patch.h */
     BufPool pool;
     Wal *wal;
     Keyring *keyring;

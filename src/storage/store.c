@@ -157,6 +157,7 @@ static void register_own(Store *s)
     r->redo[REDO_EXTENT_GROUP] = redo_extent_group;
     r->redo[REDO_GROUP_PAGE] = redo_group_page;
     r->redo[REDO_GROUP_PARTS] = redo_group_parts;
+    r->redo[REDO_GROUP_PATCH] = redo_group_patch;
     r->redo[REDO_PAGE_IMAGE] = redo_page_image;
 }
 

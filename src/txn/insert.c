@@ -3,6 +3,7 @@
  */
 #include "access/heap_packed.h"
 #include "base/try.h"
+#include "storage/frozen/frozen.h"
 #include "storage/pool/damage.h"
 #include "txn/objects.h"
 #include "txn/txn_int.h"
@@ -303,7 +304,8 @@ static void leave_page(Ctx *cx, const InsertJob *j, HeapPlace *pl, BufFrame *f)
     }
 }
 
-static Status insert_some(Ctx *cx, InsertJob *j)
+/* ST_RETRY: the page at *out_ordinal has room, but is frozen. */
+static Status try_insert(Ctx *cx, InsertJob *j, uint32_t *out_ordinal)
 {
     Txn *t = j->t;
     const HeapLayout *l = heap_newest(j->shape);
@@ -349,10 +351,23 @@ static Status insert_some(Ctx *cx, InsertJob *j)
             }
             break;
         }
+        *out_ordinal = pl.ordinal;
     }
     mutex_unlock(&t->undo_mutex);
     op_end(&op);
     rollback_keep_reserve(t, need.undo_wal_bytes, st == ST_OK ? rollback_insert_bytes(j->done - done_before) : 0);
+    return st;
+}
+
+static Status insert_some(Ctx *cx, InsertJob *j)
+{
+    uint32_t ordinal = ORDINAL_NONE;
+    Status st;
+    while (UNLIKELY((st = try_insert(cx, j, &ordinal)) == ST_RETRY)) {
+        PageId id;
+        TRY(object_page_at(j->tb->object, ordinal, &id) ? page_thaw(cx, j->tb->object, id) : ST_OK);
+        TRY(ctx_poll(cx));
+    }
     return st;
 }
 

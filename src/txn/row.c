@@ -10,8 +10,8 @@
  *
  * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
+#include "access/encoded/deletes.h"
 #include "base/try.h"
-#include "storage/frozen/frozen.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/undo/versions_spill.h"
@@ -40,7 +40,7 @@ typedef struct RowChange {
     HeapPage page;
     unsigned slot;
     ChainCheck check;
-    bool needs_thaw;   /* the row may be changed, but its page is frozen */
+    bool is_frozen;    /* the row may be changed, but its page must first thaw, or get a patch */
     uint32_t undo_wal; /* bytes of log that undoing the change takes; 0: the row was not changed */
 } RowChange;
 
@@ -196,14 +196,15 @@ typedef struct ChangePlan {
     ChangeFn fn; /* NULL: the row is only locked */
     void *arg;
     bool only_locks; /* and no change is to follow */
+    bool only_marks; /* a frozen page can take that */
 } ChangePlan;
 
 static Status change_latched(Ctx *cx, RowChange *rc, const ChangePlan *plan, StoreOp *op)
 {
     const bool writes = rc->check.verdict == CHAIN_FREE && plan->fn != NULL && !rc->changed;
-    rc->needs_thaw = writes && buf_is_frozen(rc->frame);
+    rc->is_frozen = writes && !plan->only_marks && buf_is_frozen(rc->frame);
     if (writes) {
-        return rc->needs_thaw ? ST_OK : plan->fn(cx, rc, op, plan->arg);
+        return rc->is_frozen ? ST_OK : plan->fn(cx, rc, op, plan->arg);
     }
     switch (rc->check.verdict) {
     case CHAIN_FREE: return lock_latched(cx, rc);
@@ -255,8 +256,8 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
 {
     for (;;) {
         TRY(try_change(cx, rc, plan));
-        if (UNLIKELY(rc->needs_thaw)) {
-            TRY(page_thaw(cx, rc->tb->object, tid_page(rc->tid)));
+        if (UNLIKELY(rc->is_frozen)) {
+            TRY((plan->only_marks ? heap_delete_prepare : page_thaw)(cx, rc->tb->object, tid_page(rc->tid)));
             continue;
         }
         if (rc->partial.record != 0) {
@@ -336,9 +337,8 @@ typedef struct DeleteArg {
     CarriedLocks followers; /* result: the locks of others on a row that keeps its key */
 } DeleteArg;
 
-static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
+static Status mark_row(Ctx *cx, RowChange *rc, StoreOp *op, DeleteArg *d, HeapDelete *marking)
 {
-    DeleteArg *d = arg;
     Txn *t = rc->t;
     const bool keeps_key = rc->strength < TXN_UPDATE && !holds(rc, TXN_UPDATE);
     TRY(versions_reserve(cx, t->ts, rc->frame, rc->tb->ref, 1));
@@ -353,7 +353,7 @@ static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     store_u64(body + 20, d->moved_to.v);
     heap_mark_build(&rc->page, HEAP_REDO_MARK, &slot, &stamp, 1, t->buf, &data);
     const uint8_t flags = keeps_key ? UNDO_KEEPS_KEY : 0;
-    Lsn lsn = heap_log(op, rc->frame, &data, flags, t->id, body, sizeof body);
+    Lsn lsn = heap_delete_log(op, marking, &data, flags, t->id, body, sizeof body);
     UndoNew n = {.type = UNDO_DELETE, .old_stamp = old_stamp, .moved_to = d->moved_to.v, .lsn = lsn};
     n.flags = flags;
     chain_add(rc, &n);
@@ -362,11 +362,23 @@ static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     return ST_OK;
 }
 
+static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
+{
+    HeapDelete marking;
+    Status st = heap_delete_begin(cx, rc->frame, &marking);
+    rc->is_frozen = st == ST_NOT_FOUND;
+    if (st == ST_OK) {
+        st = mark_row(cx, rc, op, arg, &marking);
+        heap_delete_end(&marking);
+    }
+    return rc->is_frozen ? ST_OK : st;
+}
+
 static ChangePlan delete_plan(DeleteArg *arg)
 {
-    uint32_t redo = wal_record_bytes(1, heap_mark_bytes(1) + DELETE_BODY_BYTES);
+    uint32_t redo = wal_record_bytes(1, heap_mark_bytes(1) + DELETE_BODY_BYTES) + patch_wal_bytes(1);
     uint32_t undo = rollback_delete_bytes();
-    return (ChangePlan){.need = {.wal_bytes = redo, .undo_wal_bytes = undo, .frames = 2}, .fn = do_delete, .arg = arg};
+    return (ChangePlan){.need = {.wal_bytes = redo, .undo_wal_bytes = undo, .frames = 3}, .fn = do_delete, .arg = arg, .only_marks = true};
 }
 
 static Status delete_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, Tid moved_to, TxnRowResult *out_result,

@@ -71,6 +71,10 @@ TRIALS = {
            INSERT INTO {0}.long SELECT i, repeat(i::text, 40000) FROM generate_series(1, 4) i""",
         "SELECT count(*) = 4 FROM {0}.long WHERE body = repeat(id::text, length(body))",
         "UPDATE {0}.long SET body = body || id WHERE id > 2", None),
+    "FROZEN_DELETES": Trial(
+        "CREATE TABLE {0}.cold AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 6000) i",
+        "SELECT count(*) = 3000 FROM {0}.cold WHERE id % 2 = 1",
+        "DELETE FROM {0}.cold WHERE id % 20 = 0", None),
     "SEALED_SECRETS": None,  # SQL does not show it: see try_backup
     "EVENT_GENERATIONS": Trial(
         """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};

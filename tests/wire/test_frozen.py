@@ -97,6 +97,22 @@ def old_rows_do_not_depend_on_the_log():
         assert rows(s.start(), "select count(*), sum(few) from t") == expected
 
 
+def deletes_take_no_disk_and_outlast_the_loss_of_the_log():
+    total = "select count(*), sum(few), max(id) from t"
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        freeze(s)
+        expected, frozen_size = rows(s, f"{total} where id % 100 <> 0"), size(s)
+        rows(s, "delete from t where id % 100 = 0")
+        assert rows(s, total) == expected and size(s) < 1.1 * frozen_size
+        s.stop()
+        for segment in pathlib.Path(s.data, "wal").glob("*.wal"):
+            segment.unlink()
+        assert run("repair", "--yes", s.data).returncode == 0
+        assert rows(s.start(), total) == expected
+        assert_sound(s)
+
+
 def a_row_group_that_is_partly_written_costs_no_rows():
     """As after a kill in the middle of the page writer's work, if the log is lost too."""
     with server.Server(PROGRAM, *NEVER) as s:
@@ -433,6 +449,7 @@ def followers_freeze_and_thaw_with_the_leader():
         rows(leader, "update t set few = 98 where id % 300 = 0")
         thawed = size(leader)
         wait_until(lambda: not rows(leader, "vacuum freeze t") and size(leader) < 0.8 * thawed, "freezing again")
+        rows(leader, "begin; delete from t where id % 170 = 2; rollback; delete from t where id % 190 = 2")
         rows(leader, "update t set few = 99 where id % 5000 = 0")
         expected = leader.rows(DIGEST)
         assert follower.rows(DIGEST, cluster_route="local") == expected
@@ -443,7 +460,7 @@ def followers_freeze_and_thaw_with_the_leader():
 
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
-        a_row_group_that_is_partly_written_costs_no_rows,
+        a_row_group_that_is_partly_written_costs_no_rows, deletes_take_no_disk_and_outlast_the_loss_of_the_log,
         freezing_again_thaws_nothing_and_outlasts_the_loss_of_the_log, freezing_again_notices_each_changed_column,
         scattered_rows_beyond_the_pool_need_no_rebuilt_pages, repeated_look_ups_beyond_the_pool_become_one_scan,
         plain_rows_are_counted_from_the_index_alone,

@@ -5,6 +5,7 @@
  */
 #include "access/encoded/row_group_format.h"
 
+#include "access/encoded/deletes.h"
 #include "access/heap_width.h"
 #include "base/try.h"
 
@@ -251,11 +252,8 @@ static Status put_values(Rebuilding *r, unsigned column, unsigned width, uint8_t
     return ST_OK;
 }
 
-static Status rebuild(Rebuilding *r)
+static Status put_columns(Rebuilding *r)
 {
-    TRY(row_group_head(r->cx, r->group, &r->head));
-    TRY(read_ahead(r));
-    TRY(put_skeleton(r));
     for (unsigned c = 0; c < r->head.n_columns; c++) {
         const HeapDir *d = &heap_dir(r->page)[c];
         if (d->offset != 0) {
@@ -266,6 +264,18 @@ static Status rebuild(Rebuilding *r)
     if ((heap_head(r->page)->flags & HEAP_UNIFORM) == 0) {
         TRY(put_values(r, stamps_column(&r->head), HEAP_W4, (uint8_t *)heap_stamps(r->page), NULL));
     }
+    return ST_OK;
+}
+
+static Status rebuild(Rebuilding *r)
+{
+    Patch patch;
+    TRY(row_group_head(r->cx, r->group, &r->head));
+    TRY(read_ahead(r));
+    TRY(put_skeleton(r));
+    TRY(group_read_patch(r->cx, r->group, r->index, &patch));
+    TRY(deletes_free_all(&patch, r->page) ? ST_OK : put_columns(r));
+    TRY(deletes_apply(r->cx, &patch, r->page));
 #ifdef RDB_SLOW_CHECKS
     TRY(heap_page_check(r->page, r->cx->err));
 #endif
@@ -278,6 +288,30 @@ Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index,
     Rebuilding r = {.cx = cx, .group = group, .index = index, .page = page};
     arena_init(&r.arena, store_budget(group->store), REBUILD_ARENA_BYTES);
     const Status st = rebuild(&r);
+    arena_done(&r.arena);
+    return st;
+}
+
+static Status find_most_slots(Rebuilding *r, uint32_t *out_slots)
+{
+    uint32_t most = 0;
+    TRY(row_group_head(r->cx, r->group, &r->head));
+    for (uint64_t left = r->head.pages; left != 0; left &= left - 1) {
+        Skeleton s = {0};
+        r->index = (unsigned)__builtin_ctzll(left);
+        arena_reset(&r->arena);
+        TRY(read_skeleton(r, &s));
+        most = s.head.n_slots > most ? s.head.n_slots : most;
+    }
+    *out_slots = most;
+    return ST_OK;
+}
+
+Status row_group_most_slots(Ctx *cx, const GroupReader *group, uint32_t *out_slots)
+{
+    Rebuilding r = {.cx = cx, .group = group};
+    arena_init(&r.arena, store_budget(group->store), REBUILD_ARENA_BYTES);
+    const Status st = find_most_slots(&r, out_slots);
     arena_done(&r.arena);
     return st;
 }

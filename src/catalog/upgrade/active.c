@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "storage/frozen/patch.h"
 #include "storage/object/chain_tags.h"
 #include "storage/object/object_slot.h"
 #include "txn/freeze/freeze.h"
@@ -38,6 +39,9 @@ void storage_format_allow(TxnSystem *ts, int format)
     }
     if (format >= feature_format(FEATURE_OBJECT_SLOTS)) {
         store_allow_slots(txn_store(ts));
+    }
+    if (format >= feature_format(FEATURE_FROZEN_DELETES)) {
+        store_allow_patches(txn_store(ts));
     }
     if (format >= feature_format(FEATURE_CHAIN_TAGS)) {
         store_allow_chain_tags(txn_store(ts));

@@ -66,10 +66,12 @@ static Status latch_from(Ctx *cx, StoreReplay *replay, unsigned *io_first)
 {
     const WalRecord *record = replay->record;
     const unsigned first = *io_first;
+    /* Rebuilding a frozen page latches its patch. So it comes first, which is the latch order. */
+    const bool is_in_order = record->n_pages > 0 && (record->pages[0].flags & WAL_PAGE_FROZEN) != 0;
     for (unsigned n = 0, i = first; n < record->n_pages; n++, i = i + 1 < record->n_pages ? i + 1 : 0) {
         const WalPage *change = &record->pages[i];
-        const Status st =
-            buf_fix_replay(cx, replay->store, change->id, initialises(change), n == 0, &replay->frames[i]);
+        const Status st = buf_fix_replay(cx, replay->store, change->id, initialises(change), n == 0 || is_in_order,
+                                         &replay->frames[i]);
         if (st != ST_OK) {
             unlatch_from(replay, first, n);
             *io_first = i;
@@ -120,6 +122,10 @@ static Status apply_change(Ctx *cx, StoreReplay *replay, unsigned i)
     const WalRecord *record = replay->record;
     const WalPage *change = &record->pages[i];
     BufFrame *f = replay->frames[i];
+    if ((change->flags & WAL_PAGE_FROZEN) != 0) {
+        frozen_note_patch(replay->store, change->id, record->end);
+        return replay->store->registry.redo[change->redo](change, f->page, cx->err);
+    }
     if (initialises(change)) {
         f->bare = f->frozen = false;
         memset(f->page, 0, PAGE_BYTES);

@@ -18,6 +18,9 @@ static const char *judge_head(const uint8_t *page, uint32_t extent, uint32_t sta
     if (h->n_parts + 1 > entry->group_pages) {
         return "miscounts the pages of its row group";
     }
+    if (group_patch_bytes(h) > 0 && (entry->flags & EXTENT_PATCHES) == 0) {
+        return "does not tell that its row group has patches";
+    }
     return entry->used != 0 && (!group_is_whole(h) || (entry->used & ~h->pages) != 0)
                ? "has frozen pages that its row group lacks"
                : NULL;

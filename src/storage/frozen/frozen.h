@@ -3,7 +3,7 @@
  *
  * A *row group* is a string of bytes that some pages of an extent can be rebuilt from. It lies in other pages of the same
  * object, and never changes. A *frozen* page keeps its id but not its place on disk: buf_fix rebuilds it, so its readers need
- * not know. Its writers thaw it first. What the bytes mean is the business of StoreRegistry.rebuild_page. See README.md.
+ * not know. Its writers thaw it first, or use patch.h. What the bytes mean is the business of StoreRegistry.rebuild_page. See README.md.
  */
 #ifndef RDB_STORAGE_FROZEN_FROZEN_H
 #define RDB_STORAGE_FROZEN_FROZEN_H
@@ -60,7 +60,7 @@ double object_frozen_share(StoreObject *o); /* of object_plain_pages: 0 to 1. As
 /* What a scan needs to know about one extent. */
 typedef struct ExtentView {
     PageId first_page;
-    uint64_t scannable; /* frozen pages whose rows every snapshot sees as the row group has them */
+    uint64_t scannable; /* frozen pages whose rows every snapshot sees as the row group has them; group_open decides */
     uint64_t rowless;   /* pages that are free, or are known to hold row groups */
 } ExtentView;
 ExtentView object_extent_view(StoreObject *o, uint32_t start);
@@ -116,6 +116,7 @@ typedef struct ExtentAge {
     bool is_mixed;   /* the caller's own note */
     bool has_group;
     uint64_t frozen;
+    uint64_t patched; /* of these */
 } ExtentAge;
 ExtentAge object_extent_age(StoreObject *o, uint32_t start);
 void object_note_age(StoreObject *o, uint32_t start, Lsn changed, bool is_mixed);

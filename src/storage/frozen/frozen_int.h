@@ -11,7 +11,7 @@ STATIC_ASSERT((int)GROUP_PAGES == (int)EXTENT_PAGES && (int)GROUP_FIRST_ORDINAL 
 
 /* ---- on disk ---- */
 
-enum { GROUP_FORMAT = 1, GROUP_FIRST_PAGE = 1 /* PageHeader.flags */ };
+enum { GROUP_FORMAT = 1, GROUP_FIRST_PAGE = 1 /* PageHeader.flags, whose other bits are the length of a patch */ };
 
 /* The first page of a row group. Its bytes follow, and go on in the bodies of the other pages. */
 typedef struct GroupHead {
@@ -33,8 +33,16 @@ static inline const GroupHead *group_head(const uint8_t *page)
 {
     return (const GroupHead *)(const void *)page;
 }
+static inline uint32_t group_patch_bytes(const GroupHead *head)
+{
+    return head->head.flags >> 1;
+}
+uint32_t group_parts_for(uint32_t bytes); /* without those that have only patches */
 bool group_head_ok(const uint8_t *page);
 bool group_is_whole(const GroupHead *head);
+/* PageHeader.flags of a part whose patches have been changed. It may be newer than the first page, so it tells whose it is. */
+uint16_t group_part_tag(const GroupHead *head);
+bool group_has_part(const GroupHead *head, const uint8_t *page); /* False if it is of a later row group, or of none. */
 
 static inline PageId entry_group(const ExtentEntry *e)
 {
@@ -61,6 +69,7 @@ bool group_change_read(const WalPage *change, uint32_t *out_extent, GroupChange 
 Status redo_extent_group(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_group_page(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err);
+Status redo_group_patch(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_page_image(const WalPage *ref, uint8_t *page, Error *err);
 
 /* ---- in memory (state.c) ---- */
@@ -69,6 +78,9 @@ Status redo_page_image(const WalPage *ref, uint8_t *page, Error *err);
 typedef struct FrozenExtent {
     uint64_t frozen;
     uint64_t scannable;
+    uint64_t patched;    /* frozen pages whose patch has been changed */
+    uint64_t unsurveyed; /* those whose patch has not been read since the start; neither kind is scannable */
+    Lsn patched_at;      /* changes under the latch of the row group's first page */
     PageId group;
     Lsn changed;
     Lsn punch_after;    /* its frozen pages may still have blocks, which go when the log is durable up to here */
@@ -101,6 +113,8 @@ void frozen_note_change(Store *s, PageId id, Lsn lsn);          /* a clean page 
 void frozen_apply(Store *s, uint32_t extent, const GroupChange *change);
 /* A page that is latched exclusively was frozen by the record that ends at `lsn`. Its frame may be bare. */
 void frozen_mark(BufFrame *f, Lsn lsn);
+void frozen_note_patch(Store *s, PageId id, Lsn lsn); /* under the latches of its record */
+void frozen_note_survey(Store *s, uint32_t extent, uint64_t patched);
 uint32_t object_extent_at(StoreObject *o, uint32_t start);
 void object_stop_freezing(Store *s, ObjId id); /* before it is freed; waits for object_freezing_end */
 
@@ -116,7 +130,15 @@ Lsn entry_edit_log(StoreOp *op, EntryEdit *edit, LogPage *pages, unsigned n);
 
 /* ---- group.c ---- */
 
-/* The new row group becomes the extent's. An earlier one, whose frozen pages are all among `pages`, becomes the spare. */
+STATUS group_fix_head(Ctx *cx, Store *s, PageId id, ObjId object, uint32_t extent, LatchMode mode,
+                      BufFrame **out_frame);
+STATUS group_open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdentity *io_identity,
+                            GroupReader *out_reader, uint64_t *out_scannable);
+STATUS group_add_empty_part(Ctx *cx, StoreObject *o, uint32_t extent);
+/*
+ * The new row group becomes the extent's. An earlier one, whose frozen pages are all among `pages`, becomes the spare.
+ * ST_RETRY: that one has been patched since `as_of`, so the new one is the spare.
+ */
 STATUS group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes);
 /* The first page of the extent's spare row group, or PAGE_NONE. */
 STATUS group_find_spare(Ctx *cx, StoreObject *o, uint32_t extent, PageId *out_head);
@@ -124,6 +146,11 @@ STATUS group_find_spare(Ctx *cx, StoreObject *o, uint32_t extent, PageId *out_he
 STATUS group_free(Ctx *cx, StoreObject *o, uint32_t extent, PageId head);
 /* Fills a frame that is latched exclusively with a frozen page. */
 STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
+
+/* ---- patch.c ---- */
+
+/* Finds out which of the extent's unsurveyed pages are patched. */
+STATUS group_survey_patches(Ctx *cx, const GroupReader *r);
 
 /* ---- holes.c ---- */
 

@@ -7,7 +7,9 @@
 #include "storage/frozen/frozen_int.h"
 
 #include "base/cache.h"
+#include "base/rng.h"
 #include "base/try.h"
+#include "storage/frozen/patch.h"
 #include "storage/pool/damage.h"
 #include "storage/prefetch.h"
 
@@ -22,7 +24,7 @@ typedef struct PartChange {
 } PartChange;
 STATIC_ASSERT(sizeof(PartChange) == 16, "on-disk format");
 
-static uint32_t parts_for(uint32_t bytes)
+uint32_t group_parts_for(uint32_t bytes)
 {
     return bytes <= GROUP_HEAD_ROOM ? 0 : (bytes - (uint32_t)GROUP_HEAD_ROOM + PAGE_BODY_BYTES - 1) / PAGE_BODY_BYTES;
 }
@@ -30,13 +32,24 @@ static uint32_t parts_for(uint32_t bytes)
 bool group_head_ok(const uint8_t *page)
 {
     const GroupHead *h = group_head(page);
-    return h->head.type == PAGE_GROUP && h->head.format == GROUP_FORMAT && h->head.flags == GROUP_FIRST_PAGE &&
-           h->bytes <= GROUP_BYTES_MAX && h->n_parts <= parts_for(h->bytes);
+    return h->head.type == PAGE_GROUP && h->head.format == GROUP_FORMAT && (h->head.flags & GROUP_FIRST_PAGE) != 0 &&
+           group_patch_bytes(h) <= PATCH_BYTES_MAX && h->bytes <= GROUP_BYTES_MAX && h->n_parts <= ARRAY_LEN(h->parts);
 }
 
 bool group_is_whole(const GroupHead *head)
 {
-    return head->n_parts == parts_for(head->bytes);
+    return head->n_parts >= group_parts_for(head->bytes);
+}
+
+uint16_t group_part_tag(const GroupHead *head)
+{
+    return (uint16_t)((mix64(head->as_of) % INT16_MAX + 1) << 1);
+}
+
+bool group_has_part(const GroupHead *head, const uint8_t *page)
+{
+    const PageHeader *h = page_header_const(page);
+    return h->type == PAGE_GROUP && (h->flags == 0 ? h->lsn <= head->head.lsn : h->flags == group_part_tag(head));
 }
 
 /* ---- redo ---- */
@@ -70,7 +83,7 @@ Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err)
         h->spare = change.ordinal;
         return ST_OK;
     }
-    const bool adds = change.n_parts == h->n_parts + 1 && !group_is_whole(h);
+    const bool adds = change.n_parts == h->n_parts + 1 && h->n_parts < ARRAY_LEN(h->parts);
     if (!adds && (h->n_parts == 0 || change.n_parts != h->n_parts - 1)) {
         return bad_record(err, ref);
     }
@@ -83,8 +96,7 @@ Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err)
 
 /* ---- writing ---- */
 
-static Status fix_head(Ctx *cx, Store *s, PageId id, ObjId object, uint32_t extent, LatchMode mode,
-                       BufFrame **out_frame)
+Status group_fix_head(Ctx *cx, Store *s, PageId id, ObjId object, uint32_t extent, LatchMode mode, BufFrame **out_frame)
 {
     TRY(buf_fix(cx, s, id, object, mode, out_frame));
     if (!group_head_ok(buf_page(*out_frame)) || group_head(buf_page(*out_frame))->extent != extent) {
@@ -151,7 +163,8 @@ static Status write_page(Ctx *cx, Writing *w)
     BufFrame *head = NULL;
     StoreOp op;
     TRY(op_begin(cx, o->store, &need, &op));
-    Status st = head_id.v != 0 ? fix_head(cx, o->store, head_id, o->ref.id, w->extent, LATCH_EXCLUSIVE, &head) : ST_OK;
+    Status st =
+        head_id.v != 0 ? group_fix_head(cx, o->store, head_id, o->ref.id, w->extent, LATCH_EXCLUSIVE, &head) : ST_OK;
     if (st == ST_OK) {
         st = log_new_page(cx, &op, w, head);
         if (head != NULL) {
@@ -172,22 +185,42 @@ static void fill_image(Writing *w, uint32_t at, Str *io_rest)
 }
 
 /* The record freezes the frozen pages once more, so that a follower waits for those that it is rebuilding (N8). */
-static Status switch_group(Ctx *cx, const Writing *w, uint64_t described)
+static Status log_switch(Ctx *cx, StoreOp *op, const Writing *w, uint64_t described)
 {
-    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 1};
-    StoreOp op;
     EntryEdit edit;
     LogPage pages[1];
-    TRY(op_begin(cx, w->object->store, &need, &op));
-    const Status st = entry_edit_begin(cx, w->object, w->extent, &edit);
+    TRY(entry_edit_begin(cx, w->object, w->extent, &edit));
+    ASSERT((edit.change.entry.used & ~described) == 0);
+    entry_set_group(&edit.change.entry, w->head);
+    edit.change.entry.flags = 0;
+    edit.change.newly_frozen = edit.change.entry.used;
+    (void)entry_edit_log(op, &edit, pages, 0);
+    return ST_OK;
+}
+
+/* N10 */
+static Status switch_group(Ctx *cx, const Writing *w, uint64_t described, Lsn as_of)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 2};
+    Store *s = w->object->store;
+    StoreOp op;
+    BufFrame *old = NULL;
+    SYNC_POINT("frozen.before_switch");
+    TRY(op_begin(cx, s, &need, &op));
+    Status st = group_fix_head(cx, s, frozen_get(s, w->extent).group, w->object->ref.id, w->extent, LATCH_SHARED, &old);
     if (st == ST_OK) {
-        ASSERT((edit.change.entry.used & ~described) == 0);
-        entry_set_group(&edit.change.entry, w->head);
-        edit.change.newly_frozen = edit.change.entry.used;
-        (void)entry_edit_log(&op, &edit, pages, 0);
+        st = lsn_le(frozen_get(s, w->extent).patched_at, as_of) ? log_switch(cx, &op, w, described) : ST_RETRY;
+        buf_unfix(old);
     }
     op_end(&op);
     return st;
+}
+
+Status group_add_empty_part(Ctx *cx, StoreObject *o, uint32_t extent)
+{
+    GroupHead image = {.head = {.object = o->ref.id.v, .type = PAGE_GROUP, .format = GROUP_FORMAT}};
+    return write_page(cx,
+                      &(Writing){o, extent, (uint8_t *)&image, PAGE_HEADER_BYTES, frozen_get(o->store, extent).group});
 }
 
 Status group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes)
@@ -215,7 +248,7 @@ Status group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn 
         st = write_page(cx, &w);
     }
     mem_free(cx->budget, w.image, PAGE_BYTES);
-    return st == ST_OK && replaces ? switch_group(cx, &w, pages) : st;
+    return st == ST_OK && replaces ? switch_group(cx, &w, pages, as_of) : st;
 }
 
 /* ---- freeing ---- */
@@ -228,7 +261,7 @@ Status group_find_spare(Ctx *cx, StoreObject *o, uint32_t extent, PageId *out_he
     if (e.group.v == 0) {
         return ST_OK;
     }
-    TRY(fix_head(cx, o->store, e.group, o->ref.id, extent, LATCH_SHARED, &head));
+    TRY(group_fix_head(cx, o->store, e.group, o->ref.id, extent, LATCH_SHARED, &head));
     const GroupHead *h = group_head(buf_page(head));
     const bool is_sound =
         (e.frozen == 0 || group_is_whole(h)) &&
@@ -258,6 +291,7 @@ static Status log_freed_page(Ctx *cx, StoreOp *op, uint32_t extent, BufFrame *he
     edit.change.entry.group_pages--;
     if (last == head && !is_spare) {
         entry_set_group(&edit.change.entry, PAGE_NONE);
+        edit.change.entry.flags = 0;
     }
     (void)entry_edit_log(op, &edit, pages, last == head ? 1 : 2);
     return ST_OK;
@@ -267,7 +301,7 @@ static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_
 {
     const ObjId object = op->object->ref.id;
     BufFrame *head = NULL;
-    TRY(fix_head(cx, op->store, head_id, object, extent, LATCH_EXCLUSIVE, &head));
+    TRY(group_fix_head(cx, op->store, head_id, object, extent, LATCH_EXCLUSIVE, &head));
     const GroupHead *h = group_head(buf_page(head));
     BufFrame *last = head;
     Status st = ST_OK;
@@ -347,8 +381,21 @@ static void prefetch_directory(const uint8_t *page)
     }
 }
 
-static Status open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdentity *io_identity,
-                             GroupReader *out_reader, uint64_t *out_scannable)
+/* Closes the reader if it fails. */
+static Status survey_opened(Ctx *cx, GroupReader *r, FrozenExtent *io_state)
+{
+    const Status st = group_survey_patches(cx, r);
+    const FrozenExtent now = frozen_get(r->store, extent_of(r->first_page));
+    if (st != ST_OK) {
+        group_close(r);
+    } else if (page_eq(now.group, io_state->group)) {
+        *io_state = now;
+    }
+    return st;
+}
+
+Status group_open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIdentity *io_identity,
+                            GroupReader *out_reader, uint64_t *out_scannable)
 {
     const PageId id = frozen_get(o->store, extent).group;
     const bool is_known = io_identity->head.v != 0;
@@ -358,12 +405,13 @@ static Status open_in_extent(Ctx *cx, StoreObject *o, uint32_t extent, GroupIden
     }
     TRY(buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &head));
     prefetch_directory(head->page);
-    const FrozenExtent now = frozen_get(o->store, extent); /* the page may have been freed since the first look */
+    FrozenExtent now = frozen_get(o->store, extent); /* the page may have been freed since the first look */
     if (!page_eq(now.group, id) || now.frozen == 0 || (is_known && buf_page_lsn(head).v != io_identity->lsn.v)) {
         buf_unfix(head);
         return ST_NOT_FOUND;
     }
     TRY(reader_on(cx, head, extent, out_reader));
+    TRY(now.unsurveyed != 0 ? survey_opened(cx, out_reader, &now) : ST_OK);
     *io_identity = (GroupIdentity){id, buf_page_lsn(head)};
     *out_scannable = now.scannable;
     return ST_OK;
@@ -373,7 +421,7 @@ Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
                   uint64_t *out_scannable)
 {
     const bool is_known = io_identity->head.v != 0;
-    TRY(open_in_extent(cx, o, object_extent_at(o, start), io_identity, out_reader, out_scannable));
+    TRY(group_open_in_extent(cx, o, object_extent_at(o, start), io_identity, out_reader, out_scannable));
     if (!is_known) {
         note_pages_in_group(o, group_head(out_reader->head->page));
     }
@@ -383,7 +431,7 @@ Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
 Status group_open_for_page(Ctx *cx, StoreObject *o, PageId id, GroupReader *out_reader)
 {
     uint64_t scannable = 0;
-    TRY(open_in_extent(cx, o, extent_of(id), &(GroupIdentity){0}, out_reader, &scannable));
+    TRY(group_open_in_extent(cx, o, extent_of(id), &(GroupIdentity){0}, out_reader, &scannable));
     if ((scannable & page_bit(id)) == 0) {
         group_close(out_reader);
         return ST_NOT_FOUND;
@@ -410,7 +458,7 @@ void groups_prefetch(StoreObject *o, uint32_t start)
 void group_read_head_ahead(PageStream *stream, StoreObject *o, uint32_t start)
 {
     const FrozenExtent e = frozen_get(o->store, object_extent_at(o, start));
-    if (e.scannable != 0) {
+    if ((e.scannable | e.unsurveyed) != 0) {
         page_stream_add(stream, e.group);
     }
 }
@@ -432,8 +480,7 @@ static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t a
     const GroupHead *h = group_head(r->head->page);
     BufFrame *f = NULL;
     TRY(buf_fix(cx, r->store, (PageId){h->parts[part]}, (ObjId){h->head.object}, LATCH_SHARED, &f));
-    const PageHeader *header = page_header_const(f->page);
-    const bool is_part = header->type == PAGE_GROUP && header->flags == 0 && header->lsn <= h->head.lsn;
+    const bool is_part = group_has_part(h, f->page);
     memcpy(out_bytes, f->page + PAGE_HEADER_BYTES + at, len);
     buf_unfix(f);
     return is_part ? ST_OK : group_damaged(cx, r, "its row group has lost a page");
@@ -442,7 +489,7 @@ static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t a
 bool group_read_ahead(PageStream *stream, const GroupReader *r, uint32_t from, uint32_t to)
 {
     const uint32_t first = from > GROUP_HEAD_ROOM ? (from - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES : 0;
-    const uint32_t end = parts_for(to < r->bytes ? to : r->bytes);
+    const uint32_t end = group_parts_for(to < r->bytes ? to : r->bytes);
     bool is_missing = false;
     for (uint32_t part = first; part < end; part++) {
         const PageId id = {group_head(r->head->page)->parts[part]};
@@ -497,12 +544,14 @@ Status group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     BufFrame *head = NULL;
     GroupReader r = {0};
-    const PageId head_id = frozen_get(s, extent_of(id)).group;
+    FrozenExtent state = frozen_get(s, extent_of(id));
+    const PageId head_id = state.group;
     if (s->registry.rebuild_page == NULL || extent_of(head_id) == 0 || page_is_frozen(s, head_id)) {
         return page_damaged(cx, s, id, object, "it is frozen, and has no row group");
     }
     TRY(buf_fix(cx, s, head_id, object, LATCH_SHARED, &head));
     TRY(reader_on(cx, head, extent_of(id), &r));
+    TRY(state.unsurveyed != 0 ? survey_opened(cx, &r, &state) : ST_OK);
     const GroupHead *h = group_head(head->page);
     const unsigned index = (unsigned)(page_number(id) % EXTENT_PAGES);
     page_init(f->page, id, (ObjId){h->head.object}, h->start + index, PAGE_TABLE, 0);

@@ -24,8 +24,9 @@ uint32_t object_extent_at(StoreObject *o, uint32_t start)
 ExtentView object_extent_view(StoreObject *o, uint32_t start)
 {
     const struct ObjectExtent e = extent_at(o, start);
+    const FrozenExtent state = frozen_get(o->store, e.extent);
     return (ExtentView){.first_page = extent_page(e.extent, 0),
-                        .scannable = frozen_get(o->store, e.extent).scannable,
+                        .scannable = state.scannable | state.unsurveyed,
                         .rowless = ~e.used | e.in_groups};
 }
 
@@ -185,7 +186,8 @@ ExtentAge object_extent_age(StoreObject *o, uint32_t start)
                        .is_settled = e.is_settled,
                        .is_mixed = e.is_mixed,
                        .has_group = e.group.v != 0,
-                       .frozen = e.frozen};
+                       .frozen = e.frozen,
+                       .patched = e.patched};
 }
 
 void object_note_age(StoreObject *o, uint32_t start, Lsn changed, bool is_mixed)
@@ -211,7 +213,7 @@ static Status log_settled(Ctx *cx, StoreObject *o, uint32_t extent)
     if (st == ST_OK && (extent_entry(buf_page(edit.map), extent).flags & EXTENT_SETTLED) != 0) {
         buf_unfix(edit.map);
     } else if (st == ST_OK) {
-        edit.change.entry.flags = EXTENT_SETTLED;
+        edit.change.entry.flags |= EXTENT_SETTLED;
         (void)entry_edit_log(&op, &edit, pages, 0);
     }
     op_end(&op);

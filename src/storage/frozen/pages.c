@@ -85,6 +85,9 @@ static Status await_rebuilds(Ctx *cx, Store *s, uint32_t extent)
     for (uint64_t left = frozen_get(s, extent).frozen; left != 0; left &= left - 1) {
         BufFrame *f = NULL;
         TRY(buf_fix_versions(cx, s, extent_page(extent, (unsigned)__builtin_ctzll(left)), &f));
+        if (f->versions == NULL) {
+            buf_note_unversioned(f); /* it may have been patched */
+        }
         buf_unfix_versions(f);
     }
     return ST_OK;
@@ -163,8 +166,9 @@ Status group_freeze(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn
     const uint32_t extent = object_extent_at(o, start);
     TRY(groups_free_unused(cx, o, start));
     TRY(keep_plain(cx, o, extent, ~pages));
-    TRY(group_write(cx, o, start, pages, as_of, bytes));
-    for (pages &= ~frozen_get(o->store, extent).frozen; pages != 0; pages &= pages - 1) {
+    const Status st = group_write(cx, o, start, pages, as_of, bytes);
+    TRY(st == ST_RETRY ? ST_OK : st);
+    for (pages &= ~frozen_get(o->store, extent).frozen; st == ST_OK && pages != 0; pages &= pages - 1) {
         TRY(freeze_page(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(pages)), as_of));
     }
     return groups_free_unused(cx, o, start);

@@ -53,6 +53,7 @@ void frozen_survey_page(Store *s, const uint8_t *page)
         Guess guess = {.entry = {.owner = h->head.object,
                                  .used = group_is_whole(h) ? h->pages : 0,
                                  .state = EXTENT_OWNED,
+                                 .flags = group_patch_bytes(h) > 0 ? EXTENT_PATCHES : 0,
                                  .group_pages = (uint8_t)(h->n_parts + 1)},
                        .as_of = h->as_of};
         entry_set_group(&guess.entry, (PageId){h->head.id});
@@ -81,13 +82,11 @@ static Status lacks_part(Ctx *cx, Store *s, const Guess *found, uint8_t *page, b
     TRY(read_page(cx, s, entry_group(&found->entry), page));
     const bool is_readable = page_unseal(s->keyring, page) == UNSEALED_OK && group_head_ok(page);
     const GroupHead head = *group_head(page);
-    for (uint32_t i = 0; is_readable && !lacks && i < head.n_parts; i++) {
+    for (uint32_t i = 0; is_readable && !lacks && i < head.n_parts && i < group_parts_for(head.bytes); i++) {
         const PageId id = {head.parts[i]};
         TRY(read_page(cx, s, id, page));
-        lacks = page_all_zero(page) ||
-                (page_valid(page, id) && page_unseal(s->keyring, page) == UNSEALED_OK &&
-                 (page_header_const(page)->type != PAGE_GROUP || page_header_const(page)->lsn < found->as_of ||
-                  page_header_const(page)->lsn > head.head.lsn));
+        lacks = page_all_zero(page) || (page_valid(page, id) && page_unseal(s->keyring, page) == UNSEALED_OK &&
+                                        (page_header_const(page)->lsn < found->as_of || !group_has_part(&head, page)));
     }
     *out_lacks = lacks;
     return ST_OK;
@@ -154,6 +153,7 @@ static Status verify_entry(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found
     }
     TRY(guess_finds_more(cx, s, extent, found, &mapped, page, &is_mixed));
     found->mapped = is_mixed ? found->mapped : mapped;
+    found->mapped.flags |= found->newest.entry.flags;
     return !is_mixed || u64map_put(&s->survey->mixed, owner, 0) ? ST_OK : ctx_nomem(cx, sizeof owner);
 }
 

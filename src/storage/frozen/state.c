@@ -64,8 +64,10 @@ static void want_punch_locked(Frozen *fr, uint32_t extent, Lsn after)
 void frozen_load(Store *s, uint32_t extent, const ExtentEntry *e, bool may_have_blocks)
 {
     Frozen *fr = &s->space.frozen;
+    const uint64_t unsurveyed = (e->flags & EXTENT_PATCHES) != 0 ? e->used : 0;
     fr->extents[extent] = (FrozenExtent){.frozen = e->used,
-                                         .scannable = e->used,
+                                         .scannable = e->used & ~unsurveyed,
+                                         .unsurveyed = unsurveyed,
                                          .group = entry_group(e),
                                          .group_pages = e->group_pages,
                                          .is_settled = (e->flags & EXTENT_SETTLED) != 0};
@@ -108,6 +110,12 @@ void frozen_apply(Store *s, uint32_t extent, const GroupChange *change)
     FrozenExtent *e = &fr->extents[extent];
     e->frozen &= change->entry.used;
     e->scannable &= change->entry.used;
+    e->patched &= change->entry.used;
+    e->unsurveyed &= change->entry.used;
+    if (!page_eq(e->group, entry_group(&change->entry))) { /* the new row group has what the patches had */
+        e->patched = e->unsurveyed = 0;
+        e->frozen_at = ++fr->group_changes;
+    }
     e->group = entry_group(&change->entry);
     fr->group_changes += e->group_pages != change->entry.group_pages;
     e->group_pages = change->entry.group_pages;
@@ -133,6 +141,31 @@ void frozen_mark(BufFrame *f, Lsn lsn)
     spin_unlock(&s->space.lock);
 }
 
+void frozen_note_patch(Store *s, PageId id, Lsn lsn)
+{
+    spin_lock(&s->space.lock);
+    FrozenExtent *e = &s->space.frozen.extents[extent_of(id)];
+    e->patched |= page_bit(id);
+    e->scannable &= ~page_bit(id);
+    e->unsurveyed &= ~page_bit(id);
+    e->patched_at = lsn;
+    e->changed = lsn_max(e->changed, lsn);
+    e->is_settled = false;
+    spin_unlock(&s->space.lock);
+}
+
+/* A page that has been patched since its patch was read is not unsurveyed any more. */
+void frozen_note_survey(Store *s, uint32_t extent, uint64_t patched)
+{
+    spin_lock(&s->space.lock);
+    FrozenExtent *e = &s->space.frozen.extents[extent];
+    e->patched |= e->unsurveyed & patched;
+    e->scannable |= e->unsurveyed & ~patched;
+    e->unsurveyed = 0;
+    e->is_settled = e->is_settled && e->patched == 0;
+    spin_unlock(&s->space.lock);
+}
+
 bool buf_is_frozen(const BufFrame *f)
 {
     return f->frozen;
@@ -149,7 +182,7 @@ void buf_note_unversioned(const BufFrame *f)
     const PageId id = buf_page_id(f);
     spin_lock(&s->space.lock);
     FrozenExtent *e = &s->space.frozen.extents[extent_of(id)];
-    e->scannable |= e->frozen & page_bit(id);
+    e->scannable |= e->frozen & ~(e->patched | e->unsurveyed) & page_bit(id);
     spin_unlock(&s->space.lock);
 }
 
@@ -224,7 +257,7 @@ Status entry_edit_begin(Ctx *cx, StoreObject *o, uint32_t extent, EntryEdit *out
         return page_damaged(cx, o->store, extent_map_page(extent), OBJ_NONE, "it gives an extent to the wrong owner");
     }
     *out_edit = (EntryEdit){.map = map, .extent = extent, .change = {.index = extent % MAP_EXTENTS, .entry = entry}};
-    out_edit->change.entry.flags = 0;
+    out_edit->change.entry.flags &= EXTENT_PATCHES;
     return ST_OK;
 }
 

@@ -169,7 +169,7 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
         return ST_OK; /* it is not damaged, and the repair keeps its rows as they are */
     }
     if (page_is_frozen(s, id)) {
-        return ST_OK; /* its row group is damaged, and it lacks no change: it can only have had row locks */
+        return ST_OK; /* its row group is damaged, so it stays unreadable */
     }
     TRY(op_begin(cx, s, &need, &op));
     Status st = buf_fix_redo(cx, s, id, &f, &valid);

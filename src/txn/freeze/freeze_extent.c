@@ -16,7 +16,8 @@ enum {
 
 /* What the pages of an extent are like. */
 typedef struct Survey {
-    uint64_t takeable; /* among those that are not frozen */
+    uint64_t takeable; /* among those that are not frozen, or are patched */
+    uint64_t unfit;    /* the others of them */
     unsigned n_mixed;  /* of these, with rows of several transactions */
     Lsn newest;        /* LSN_MAX: a page has versions */
 } Survey;
@@ -49,20 +50,22 @@ static Status survey_page(Ctx *cx, StoreObject *o, PageId id, const FreezeRule *
     }
     if (is_takeable(f, rule)) {
         io->takeable |= UINT64_C(1) << index;
-        io->n_mixed += !row_group_page_is_uniform(buf_page(f));
+        io->n_mixed += !buf_is_frozen(f) && !row_group_page_is_uniform(buf_page(f));
+    } else {
+        io->unfit |= UINT64_C(1) << index;
     }
     buf_unfix(f);
     return ST_OK;
 }
 
 /* Ends at the first page that is too warm. */
-static Status survey(Ctx *cx, StoreObject *o, uint32_t start, uint64_t frozen, const FreezeRule *rule, Lsn cold,
+static Status survey(Ctx *cx, StoreObject *o, uint32_t start, uint64_t unchanged, const FreezeRule *rule, Lsn cold,
                      Survey *out_survey)
 {
     const ExtentView view = object_extent_view(o, start);
     Survey s = {0};
     ReadAhead ahead = {0};
-    for (uint64_t left = ~(view.rowless | frozen); left != 0 && lsn_le(s.newest, cold); left &= left - 1) {
+    for (uint64_t left = ~(view.rowless | unchanged); left != 0 && lsn_le(s.newest, cold); left &= left - 1) {
         const unsigned i = (unsigned)__builtin_ctzll(left);
         if (s.takeable != 0) {
             object_read_ahead(cx, o, &ahead, start + i);
@@ -110,18 +113,18 @@ static Status copy_row_group(Ctx *cx, StoreObject *o, uint32_t start, Arena *are
     return st;
 }
 
-static bool is_worth_it(uint64_t pages, uint64_t frozen, size_t bytes, const FreezeRule *rule)
+static bool is_worth_it(uint64_t pages, uint64_t unchanged, size_t bytes, const FreezeRule *rule)
 {
     const size_t raw_bytes = (size_t)count(pages) * PAGE_BYTES;
     if (bytes > GROUP_BYTES_MAX) {
         return false;
     }
-    return rule->everything ? (pages & ~frozen) != 0
-                            : count(pages) >= count(frozen) + NEW_PAGES_MIN && bytes <= raw_bytes - raw_bytes / 8;
+    return rule->everything ? (pages & ~unchanged) != 0
+                            : count(pages) >= count(unchanged) + NEW_PAGES_MIN && bytes <= raw_bytes - raw_bytes / 8;
 }
 
-static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, uint64_t frozen, const FreezeRule *rule,
-                     Arena *arena)
+static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, uint64_t unchanged,
+                     const FreezeRule *rule, Arena *arena)
 {
     const uint8_t *copies[GROUP_PAGES] = {0};
     const Lsn as_of = wal_end(object_store(o));
@@ -129,19 +132,21 @@ static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, ui
     TRY(copy_row_group(cx, o, start, arena, &previous));
     TRY(copy_pages(cx, o, start, arena, copies, &pages));
     TRY(pages != 0 ? row_group_encode(cx, arena, copies, previous, &pages, &bytes) : ST_OK);
-    return is_worth_it(pages, frozen, bytes.len, rule) ? group_freeze(cx, o, start, pages, as_of, bytes)
-                                                       : groups_free_unused(cx, o, start);
+    return is_worth_it(pages, unchanged, bytes.len, rule) ? group_freeze(cx, o, start, pages, as_of, bytes)
+                                                          : groups_free_unused(cx, o, start);
 }
 
 static Status freeze_surveyed(Ctx *cx, StoreObject *o, uint32_t start, const Survey *s, uint64_t frozen,
                               const FreezeRule *rule)
 {
     Arena arena;
-    if (count(s->takeable) < (rule->everything ? 1 : NEW_PAGES_MIN)) {
+    /* A row group cannot have a page that deletes have emptied, so that would thaw. */
+    const bool takes_disk = !rule->everything && count(s->unfit & frozen) > count(s->takeable & ~frozen);
+    if (takes_disk || count(s->takeable) < (rule->everything ? 1 : NEW_PAGES_MIN)) {
         return groups_free_unused(cx, o, start);
     }
     arena_init(&arena, cx->budget, ARENA_BYTES);
-    const Status st = encode(cx, o, start, s->takeable | frozen, frozen, rule, &arena);
+    const Status st = encode(cx, o, start, s->takeable | frozen, frozen & ~(s->takeable | s->unfit), rule, &arena);
     arena_done(&arena);
     return st;
 }
@@ -154,7 +159,7 @@ static Status freeze_if_cold(Ctx *cx, StoreObject *o, uint32_t start, const Free
     if (age.frozen != 0 && !rule->replaces) {
         return ST_OK;
     }
-    TRY(survey(cx, o, start, age.frozen, rule, age.is_mixed ? rule->long_cold : rule->cold, &s));
+    TRY(survey(cx, o, start, age.frozen & ~age.patched, rule, age.is_mixed ? rule->long_cold : rule->cold, &s));
     const bool is_whole = lsn_le(s.newest, age.is_mixed ? rule->long_cold : rule->cold);
     const bool is_mixed = is_whole ? (int)s.n_mixed * 4 > count(s.takeable) : age.is_mixed;
     object_note_age(o, start, lsn_min(s.newest, now), is_mixed);

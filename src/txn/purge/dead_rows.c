@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 
+#include "access/encoded/deletes.h"
 #include "access/heap_packed.h"
 #include "base/sort.h"
 #include "base/try.h"
@@ -187,6 +188,7 @@ static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, co
     unsigned n = 0;
     HeapPage p;
     HeapData data;
+    HeapDelete freeing;
     TRY(heap_open(buf_page(f), NULL, cx->err, &p));
     for (const DeadRow *row = what->rows; row < what->rows + what->n; row++) {
         if ((row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS)) == what->state && is_still_dead(f, &p, row)) {
@@ -197,13 +199,16 @@ static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, co
         return ST_OK;
     }
     TRY(pending_reserve(cx, ts, what->n_chains));
+    TRY(heap_delete_resume(cx, f, slots[0], &freeing));
     store_u64(body, horizon);
     put_object(body + 8, d->table);
     for (size_t i = 0; i < what->n_chains; i++) {
         store_u64(body + PURGE_BODY_BYTES + 8 * i, what->chains[i].v);
     }
     heap_free_build(&p, slots, n, d->pg->buf, &data);
-    const Lsn lsn = heap_log(op, f, &data, REC_PURGE, TXN_NONE, body, PURGE_BODY_BYTES + 8 * what->n_chains);
+    const Lsn lsn =
+        heap_delete_log(op, &freeing, &data, REC_PURGE, TXN_NONE, body, PURGE_BODY_BYTES + 8 * what->n_chains);
+    heap_delete_end(&freeing);
     for (unsigned i = 0; i < what->n_chains; i++) {
         pending_put(ts, (PendingFree){d->table, what->chains[i], horizon, lsn.v});
     }
@@ -225,8 +230,9 @@ static Status free_slots(Ctx *cx, const DeadTable *d, const Freeing *what)
     const uint32_t most = what->n < HEAP_SLOTS_MAX ? (uint32_t)what->n : HEAP_SLOTS_MAX;
     /* The sweep runs beside transactions and must not take their reserve. */
     const OpNeed need = {.wal_bytes =
-                             wal_record_bytes(1, heap_slots_bytes(most) + PURGE_BODY_BYTES + 8 * what->n_chains),
-                         .frames = 2,
+                             wal_record_bytes(1, heap_slots_bytes(most) + PURGE_BODY_BYTES + 8 * what->n_chains) +
+                             patch_wal_bytes(PATCH_BYTES_MAX),
+                         .frames = 3,
                          .is_undo = what->rows->ptr != 0};
     StoreOp op;
     BufFrame *f;

@@ -7,6 +7,7 @@
 #include "txn/stress/stress_int.h"
 
 #include "base/try.h"
+#include "storage/frozen/patch.h"
 #include "txn/freeze/freeze.h"
 
 static bool freezes(const Stress *s)
@@ -19,6 +20,7 @@ void frozen_tune(const Stress *s, TxnSystem *ts)
 {
     txn_stop_freezing(ts);
     txn_allow_freezing_again(ts);
+    store_allow_patches(txn_store(ts));
     txn_set_freeze_delay(ts, freezes(s) ? FREEZE_EVERYTHING : FREEZE_NEVER);
 }
 

@@ -8,6 +8,7 @@
  *     them off in the same order. A record whose index entries were removed ahead (rollback_entries.c) has none, and is popped by
  *     the next one.
  */
+#include "access/encoded/deletes.h"
 #include "storage/pool/page_stream.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
@@ -32,7 +33,7 @@ uint32_t rollback_update_bytes(uint32_t image_bytes)
 
 uint32_t rollback_delete_bytes(void)
 {
-    return wal_record_bytes(1, heap_mark_bytes(1) + CLR_BODY_BYTES);
+    return wal_record_bytes(1, heap_mark_bytes(1) + CLR_BODY_BYTES) + patch_wal_bytes(1);
 }
 
 void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed)
@@ -111,7 +112,7 @@ static ObjectRef object_of(const Undoing *u)
 static Status open_page(Ctx *cx, Undoing *u, PageId page, uint32_t wal_bytes, StoreOp *op, BufFrame **out_frame,
                         HeapPage *out_page)
 {
-    OpNeed need = {.wal_bytes = wal_bytes, .frames = 2, .is_undo = true};
+    OpNeed need = {.wal_bytes = wal_bytes, .frames = 3, .is_undo = true};
     Status st = op_begin(cx, u->ts->store, &need, op);
     if (st != ST_OK) {
         return st;
@@ -209,14 +210,19 @@ static Status undo_delete(Ctx *cx, Undoing *u)
     if (st != ST_OK) {
         return st;
     }
-    st = unlink_row(cx, u, f, slot);
+    HeapDelete unmarking;
+    st = heap_delete_resume(cx, f, slot, &unmarking);
     if (st == ST_OK) {
-        heap_mark_build(&p, HEAP_REDO_UNMARK, &slot, &u->rec.old_stamp, 1, u->t->buf, &data);
-        (void)heap_log(&op, f, &data, REC_CLR, u->t->id, u->body, sizeof u->body);
-        if (page_versions(f) != NULL) {
-            versions_sub_delete(u->ts, page_versions(f));
-            versions_trim(u->ts, f);
+        st = unlink_row(cx, u, f, slot);
+        if (st == ST_OK) {
+            heap_mark_build(&p, HEAP_REDO_UNMARK, &slot, &u->rec.old_stamp, 1, u->t->buf, &data);
+            (void)heap_delete_log(&op, &unmarking, &data, REC_CLR, u->t->id, u->body, sizeof u->body);
         }
+        heap_delete_end(&unmarking);
+    }
+    if (st == ST_OK && page_versions(f) != NULL) {
+        versions_sub_delete(u->ts, page_versions(f));
+        versions_trim(u->ts, f);
     }
     buf_unfix(f);
     op_end(&op);
