@@ -386,7 +386,7 @@ STATUS type_pair_create(Ctx *cx, CatView *v, Oid relation, Oid schema, Str name,
 /* All of a new relation but its text, storage and indexes: ddl_table.c. `shape`, of n columns, is filled for the storage. */
 STATUS relation_create(Ctx *cx, CatView *v, Oid schema, Str name, char kind, const CatColumnNew *columns, unsigned n,
                        ShapeColumn *shape, Oid *out_oid);
-STATUS relation_create_storage(Ctx *cx, CatView *v, Oid table, ShapeColumn *columns, unsigned n);
+STATUS relation_create_storage(Ctx *cx, CatView *v, Oid schema, Oid table, ShapeColumn *columns, unsigned n);
 /* The rows of one more column, not its storage; relnatts is the caller's. */
 STATUS relation_add_column(Ctx *cx, CatView *v, Oid rel, int16_t attnum, const CatColumnNew *column);
 STATUS relation_drop(Ctx *cx, CatView *v, CatRelation *rel); /* with all its parts */

@@ -16,6 +16,7 @@
 #include "catalog/method/covering.h"
 #include "catalog/method/vectors.h"
 #include "catalog/salvage/salvage_int.h"
+#include "storage/object/unlogged.h"
 #include "txn/prepared/prepared_rows.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
@@ -430,6 +431,10 @@ static Status check_user_table(Ctx *cx, CatView *v, Oid relid, TableUnderCheck *
         st = catalog_sequence_state(cx, v, rel, &last, &called);
         catalog_release(rel);
         return st;
+    }
+    if (object_is_abandoned(txn_store(v->catalog->ts), rel->object.id)) {
+        catalog_release(rel);
+        return ST_OK;
     }
     t->name = rel->name;
     t->heap = rel->table;

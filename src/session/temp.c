@@ -1,7 +1,7 @@
 /*
  * session/temp.c: temporary tables: the schema of the session, what ON COMMIT says, and their end.
  *
- * Key idea: they are ordinary tables, logged as all are, in a schema that belongs to one session, pg_temp_PID. So transactions, savepoints, indexes
+ * Key idea: they are ordinary tables with unlogged storage, in a schema that belongs to one session, pg_temp_PID. So transactions, savepoints, indexes
  * and sequences need to know nothing of them. The schema is made with the first of them and dropped when the session ends; what a crash has
  * left is dropped when the engine opens (temp_sweep), before there are sessions.
  *

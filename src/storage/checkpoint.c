@@ -101,7 +101,7 @@ static Status write_all_before(Ctx *cx, Store *s, Lsn begin)
         /* The page writer takes these pages first too, so its writes count. */
         throttle_advance(s, first_bytes, atomic_load(&s->pool.writes) - first_writes, total);
         Status st = writer_batch(cx, s, begin, &written);
-        if (st == ST_OK && written == 0) {
+        if (st == ST_OK && written == 0 && lsn_lt(oldest_dirty(s, begin), begin)) {
             /* What is left is latched, perhaps by somebody who waits for a clean frame: make some, look again. */
             uint32_t others;
             st = writer_batch(cx, s, LSN_MAX, &others);

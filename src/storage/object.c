@@ -17,6 +17,7 @@
 #include "storage/object/object_cache.h"
 #include "storage/salvage/salvage_int.h"
 #include "storage/object/slots_int.h"
+#include "storage/object/unlogged.h"
 
 enum { ID_BATCH = 256 };
 
@@ -29,6 +30,12 @@ void object_ids_replay(Store *s, uint64_t below)
     }
     /* What was promised may have been used. */
     s->next_object = s->usable_object = s->promised_object;
+    atomic_store(&s->first_own_object, s->next_object);
+}
+
+bool object_is_abandoned(Store *s, ObjId id)
+{
+    return object_is_unlogged(id) && object_number(id) < atomic_load(&s->first_own_object);
 }
 
 uint64_t object_ids_promised(Store *s)
@@ -574,7 +581,7 @@ bool object_page_at(StoreObject *o, uint32_t ordinal, PageId *out_id)
 {
     PageId id;
     spin_lock(&o->lock);
-    bool ok = page_at_locked(o, ordinal, false, &id);
+    bool ok = !object_is_abandoned(o->store, o->ref.id) && page_at_locked(o, ordinal, false, &id);
     spin_unlock(&o->lock);
     if (ok) {
         *out_id = id;

@@ -3,13 +3,15 @@
  *
  * O1  Between op_begin and op_end an operation appends at most the bytes it was admitted with and latches at most its
  *     frames: so appends never wait for the ring and the pool always keeps frames that nobody has latched.
- * O2  A page's content changes only by the redo function of a record that store_log appends (hints excepted).
+ * O2  A page's content changes only by the redo function of a record that store_log appends (hints excepted). Of an
+ *     unlogged object it appends only the changes of space.
  * O3  Disk space for the log of every admitted operation and of the undoing of every running transaction is allocated.
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
 #include "storage/wal/checkpointer.h"
 #include "storage/follow/follow_int.h"
+#include "storage/object/unlogged.h"
 #include "storage/wal_format.h"
 
 enum { ADMIT_WAIT_US = 20000, RECORD_HEADER_BYTES = 24 };
@@ -416,7 +418,7 @@ static const LogPage *gather(StoreOp *op, const LogPage *pages, unsigned n, LogP
     return all;
 }
 
-Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage *pages, unsigned n_pages,
+static Lsn log_changes(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage *pages, unsigned n_pages,
               const void *body, uint32_t body_len)
 {
     Store *s = op->store;
@@ -458,4 +460,39 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
     }
     release_space(op);
     return space.end;
+}
+
+/* The record gives the pages a new LSN, by which their readers notice a change. */
+static Lsn change_unlogged(StoreOp *op, const LogPage *pages, unsigned n_pages)
+{
+    for (unsigned i = 0; i < n_pages; i++) {
+        buf_mark_dirty_at(pages[i].frame, DIRTY_UNLOGGED);
+        apply(&op->store->registry, &pages[i]);
+    }
+    const Lsn lsn = log_changes(op, WAL_SPACE, 0, TXN_NONE, NULL, 0, NULL, 0);
+    for (unsigned i = 0; i < n_pages; i++) {
+        page_header(pages[i].frame->page)->lsn = lsn.v;
+    }
+    return lsn;
+}
+
+/* The object whose rows or entries a record changes, or OBJ_NONE. A new page has no header yet. */
+static ObjId content_owner(const StoreOp *op, uint8_t type, const LogPage *pages, unsigned n_pages)
+{
+    enum { WAL_CONTENT_LAST = 47 }; /* see StoreRegistry */
+    if (type <= WAL_STORAGE_LAST || type > WAL_CONTENT_LAST) {
+        return OBJ_NONE;
+    }
+    if (op->object != NULL) {
+        return op->object->ref.id;
+    }
+    return n_pages > 0 ? (ObjId){page_header_const(pages[0].frame->page)->object} : OBJ_NONE;
+}
+
+Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage *pages, unsigned n_pages, const void *body, uint32_t body_len)
+{
+    if (UNLIKELY(object_is_unlogged(content_owner(op, type, pages, n_pages)))) {
+        return change_unlogged(op, pages, n_pages);
+    }
+    return log_changes(op, type, flags, txn, pages, n_pages, body, body_len);
 }

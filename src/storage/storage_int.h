@@ -475,6 +475,7 @@ struct Store {
     SpinLock id_lock;         /* RANK_LEAF: the three below */
     Mutex id_mutex;           /* RANK_ENGINE: extending the promised range */
     uint64_t next_object;     /* the next to hand out, below usable_object */
+    _Atomic uint64_t first_own_object; /* earlier ones were made by another run or replica */
     uint64_t usable_object;   /* below it by a promise in the log */
     uint64_t promised_object; /* by one that is in the log or about to be: what the control file takes */
 
@@ -596,6 +597,8 @@ void dirty_remove(BufFrame *f);
 uint32_t dirty_next(const BufPool *p, uint32_t from); /* the first dirty frame from this index on, or FRAME_NIL */
 /* The lowest first-dirty LSN. Caller holds writer.mutex: the pages of a batch under way are marked clean and not yet in place. */
 Lsn dirty_oldest_locked(const BufPool *p, Lsn at_most);
+/* The first-dirty LSN of a page with only unlogged changes. No checkpoint or commit waits for it. */
+#define DIRTY_UNLOGGED ((Lsn){LSN_MAX.v - 1})
 
 /* write_strategy.c */
 Lsn strategy_due(Store *s); /* the page writer is to write what has been dirty since before this; LSN_NONE: nothing */

@@ -472,13 +472,25 @@ void space_offer(Ctx *cx, TxnSystem *ts, ObjectRef table, HeapSpace space, Store
 
 /* ---- objects ---- */
 
+static Status new_id(Ctx *cx, const Txn *t, ObjectLogging logging, ObjId *out_id)
+{
+    TRY(object_new_id(cx, t->ts->store, out_id));
+    out_id->v |= logging == TXN_UNLOGGED ? OBJECT_UNLOGGED : 0;
+    return ST_OK;
+}
+
 Status txn_create_table(Ctx *cx, Txn *t, ObjectRef *out_ref)
+{
+    return txn_create_table_as(cx, t, TXN_LOGGED, out_ref);
+}
+
+Status txn_create_table_as(Ctx *cx, Txn *t, ObjectLogging logging, ObjectRef *out_ref)
 {
     ObjId id;
     Lsn lsn;
     Status st = txn_assign_id(cx, t);
     if (st == ST_OK) {
-        st = object_new_id(cx, t->ts->store, &id);
+        st = new_id(cx, t, logging, &id);
     }
     if (st != ST_OK) {
         return st;
@@ -499,11 +511,16 @@ Status txn_create_table(Ctx *cx, Txn *t, ObjectRef *out_ref)
 
 Status txn_create_index(Ctx *cx, Txn *t, BTreeRef *out_ref)
 {
+    return txn_create_index_as(cx, t, TXN_LOGGED, out_ref);
+}
+
+Status txn_create_index_as(Ctx *cx, Txn *t, ObjectLogging logging, BTreeRef *out_ref)
+{
     BTreeCreate how = {.space = SPACE_MAIN, .wal_type = WAL_TXN_CREATE};
     Lsn lsn = LSN_NONE;
     Status st = txn_assign_id(cx, t);
     if (st == ST_OK) {
-        st = object_new_id(cx, t->ts->store, &how.id);
+        st = new_id(cx, t, logging, &how.id);
     }
     if (st != ST_OK) {
         return st;

@@ -4,7 +4,22 @@
 #ifndef RDB_TXN_OBJECTS_H
 #define RDB_TXN_OBJECTS_H
 
+#include "storage/object/unlogged.h"
 #include "txn/txn.h"
+
+typedef enum ObjectLogging {
+    TXN_LOGGED,
+    TXN_UNLOGGED /* see storage/object/unlogged.h; it needs store_allow_slots */
+} ObjectLogging;
+
+static inline ObjectLogging txn_logging_of(ObjectRef object)
+{
+    return object_is_unlogged(object.id) ? TXN_UNLOGGED : TXN_LOGGED;
+}
+
+/* As txn_create_table and txn_create_index. An index is logged if its table is. */
+STATUS txn_create_table_as(Ctx *cx, Txn *t, ObjectLogging logging, ObjectRef *out_ref);
+STATUS txn_create_index_as(Ctx *cx, Txn *t, ObjectLogging logging, BTreeRef *out_ref);
 
 /*
  * As txn_drop_object, but old snapshots do not keep the object. The caller holds a lock until its commit that excludes

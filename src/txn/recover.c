@@ -698,7 +698,7 @@ static Status dump_txn(Ctx *cx, Dump *d)
     while (st == ST_OK) {
         UndoRec *r = (UndoRec *)(void *)(d->body + d->len);
         st = undo_walk_next(cx, &walk, r);
-        if (st == ST_OK && (r->type == UNDO_LOCK ? with_locks : !d->only_locks)) {
+        if (st == ST_OK && !undo_is_unlogged(r) && (r->type == UNDO_LOCK ? with_locks : !d->only_locks)) {
             r->moved_to = r->type == UNDO_LOCK ? row_lock_name(r, walk.ptr) : r->moved_to;
             d->len += r->len;
             st = d->len >= PIECE_BYTES ? dump_flush(cx, d, 0) : ST_OK;

@@ -11,6 +11,7 @@
 #include "os/temp.h"
 #include "os/thread.h"
 #include "os/vmem.h"
+#include "storage/object/unlogged.h"
 #include "txn/commit_queue.h"
 #include "txn/outcome.h"
 #include "txn/purge/pace.h"
@@ -252,6 +253,12 @@ bool undo_chunk_state(UndoArena *u, uint64_t id, uint32_t *out_used, uint64_t *o
 static inline UndoPtr undo_ptr(uint64_t chunk, uint32_t at)
 {
     return chunk << 16 | at;
+}
+
+/* Y3: the log has neither the record nor its compensation. */
+static inline bool undo_is_unlogged(const UndoRec *r)
+{
+    return r->type != UNDO_CREATE && object_is_unlogged((ObjId){r->object});
 }
 
 /* ---- version tables ---- */

@@ -75,6 +75,11 @@ TRIALS = {
         "CREATE TABLE {0}.cold AS SELECT i AS id, repeat('x', 1000) AS body FROM generate_series(1, 6000) i",
         "SELECT count(*) = 3000 FROM {0}.cold WHERE id % 2 = 1",
         "DELETE FROM {0}.cold WHERE id % 20 = 0", None),
+    "UNLOGGED_TEMPORARIES": Trial(
+        "CREATE TABLE {0}.staged AS SELECT 1 AS id",
+        "SELECT count(*) > 0 FROM {0}.staged",
+        """CREATE TEMP TABLE staging (id int PRIMARY KEY); INSERT INTO staging SELECT generate_series(2, 5000);
+           INSERT INTO {0}.staged TABLE staging; DROP TABLE staging""", None),
     "SEALED_SECRETS": None,  # SQL does not show it: see try_backup
     "EVENT_GENERATIONS": Trial(
         """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};

@@ -211,12 +211,56 @@ static void patches_of_narrow_rows_get_pages_of_their_own(void **state)
     end_story(&s);
 }
 
+/* ---- temporary tables ---- */
+
+static void temporary_rows_are_not_logged(void **state)
+{
+    Story s;
+    (void)state;
+    begin_story(&s, "CREATE TABLE t (id int PRIMARY KEY, note text)");
+    Store *store = engine_store(s.q.engine);
+    const Lsn before = wal_end(store);
+    step(&s, "CREATE TEMP TABLE work AS " ROWS "; ALTER TABLE work ADD PRIMARY KEY (id); CREATE INDEX ON work (note)");
+    assert_true(wal_end(store).v - before.v < MB / 8);
+
+    /* The checkpoint lists deleted rows and long values that wait for purge. */
+    run(&s.q, s.other, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+    run(&s.q, s.q.session, "DROP INDEX work_note_idx; UPDATE work SET note = " LONG_VALUE " WHERE id < 4");
+    step(&s, "UPDATE work SET note = '' WHERE id < 4; DELETE FROM work WHERE id > 2700; COMMIT; CHECKPOINT");
+    run(&s.q, s.other, "COMMIT");
+
+    /* The checkpoint writes the undo of a transaction that has changed both kinds of tables. */
+    run(&s.q, s.q.session,
+        "BEGIN; INSERT INTO t VALUES (1, " LONG_VALUE "); DELETE FROM work WHERE id = 2000; SAVEPOINT a;"
+        "INSERT INTO t VALUES (2, " LONG_VALUE "); INSERT INTO work VALUES (0, " LONG_VALUE "); CHECKPOINT");
+    step(&s, "UPDATE work SET id = -id WHERE id = 2500; ROLLBACK TO a; INSERT INTO t VALUES (3)");
+    step(&s, "COMMIT");
+    assert_int_equal(number(&s, "SELECT count(*) FROM work WHERE id >= 0"), 2699);
+    end_story(&s);
+}
+
+static void checkpoints_write_no_temporary_rows(void **state)
+{
+    Story s;
+    BufStats before, after;
+    (void)state;
+    begin_story(&s, "SELECT 1");
+    run(&s.q, s.q.session, "CREATE TEMP TABLE work AS " ROWS " LIMIT 400; COMMIT; CHECKPOINT");
+    buf_stats(engine_store(s.q.engine), &before);
+    run(&s.q, s.q.session, "UPDATE work SET id = -id; COMMIT; CHECKPOINT");
+    buf_stats(engine_store(s.q.engine), &after);
+    assert_int_equal(after.writes, before.writes);
+    end_story(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_snapshot_keeps_no_dropped_storage),
         cmocka_unit_test(frozen_rows_are_deleted_in_place),
         cmocka_unit_test(patches_of_narrow_rows_get_pages_of_their_own),
+        cmocka_unit_test(temporary_rows_are_not_logged),
+        cmocka_unit_test(checkpoints_write_no_temporary_rows),
     };
     cmocka_set_test_filter(getenv("RDB_CASE"));
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -119,6 +119,7 @@ wire_scripts = [
   'test_snapshots',
   'test_stat_statements',
   'test_table_statistics',
+  'test_temporary_storage',
   'test_index_advice',
   'test_statement_firewall',
   'test_storm',

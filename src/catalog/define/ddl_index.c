@@ -8,6 +8,7 @@
 #include "catalog/partition/partition.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/objects/trigger.h"
+#include "txn/objects.h"
 #include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
@@ -207,10 +208,10 @@ static STATUS depend_on_classes(Ctx *cx, CatView *v, Oid oid, const IndexVectors
     return ST_OK;
 }
 
-static STATUS index_storage(Ctx *cx, CatView *v, Oid oid, const Shape *shape)
+static STATUS index_storage(Ctx *cx, CatView *v, const CatRelation *table, Oid oid, const Shape *shape)
 {
     BTreeRef ref;
-    Status st = txn_create_index(cx, v->txn, &ref);
+    Status st = txn_create_index_as(cx, v->txn, txn_logging_of(table->object), &ref);
     if (st != ST_OK) {
         return st;
     }
@@ -260,7 +261,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = depend_on_classes(cx, v, oid, &vec, x->n_keys);
     }
     if (st == ST_OK) {
-        st = index_storage(cx, v, oid, index_new_shape(v->catalog, method_of(x), x->n_columns - x->n_keys));
+        st = index_storage(cx, v, rel, oid, index_new_shape(v->catalog, method_of(x), x->n_columns - x->n_keys));
     }
     *out_oid = oid;
     return st;
@@ -415,7 +416,7 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         st = shape_for_rebuild(cx, v, oid, &shape);
     }
     if (st == ST_OK) {
-        st = txn_create_index(cx, v->txn, &ref);
+        st = txn_create_index_as(cx, v->txn, txn_logging_of(old.storage.object), &ref);
     }
     if (st == ST_OK) {
         CatStorage s = {ref.object, ref.root};

@@ -13,6 +13,8 @@
 #include "catalog/rights/loan.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
+#include "catalog/upgrade/features.h"
+#include "txn/objects.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_TYPE_CLASS = 1247, OID_NAMESPACE_CLASS = 2615, OID_CONSTRAINT_CLASS = 2606 };
 enum { COUNTS_AT = 64 };
@@ -141,7 +143,7 @@ static STATUS add_columns(Ctx *cx, CatView *v, Oid table, char kind, const CatCo
     return st;
 }
 
-STATUS relation_create_storage(Ctx *cx, CatView *v, Oid table, ShapeColumn *columns, unsigned n)
+STATUS relation_create_storage(Ctx *cx, CatView *v, Oid schema, Oid table, ShapeColumn *columns, unsigned n)
 {
     CatStorage s = {.root = PAGE_NONE};
     uint32_t id = 1;
@@ -151,7 +153,8 @@ STATUS relation_create_storage(Ctx *cx, CatView *v, Oid table, ShapeColumn *colu
                    .n_layouts = 1,
                    .layout_ids = &id,
                    .layout_columns = &layout_columns};
-    Status st = txn_create_table(cx, v->txn, &s.object);
+    const bool is_unlogged = schema != 0 && schema == v->temp && feature_is_active(v->catalog, FEATURE_UNLOGGED_TEMPORARIES);
+    Status st = txn_create_table_as(cx, v->txn, is_unlogged ? TXN_UNLOGGED : TXN_LOGGED, &s.object);
     return st == ST_OK ? storage_add(cx, v, v->database, table, &s, TS_NONE, &shape) : st;
 }
 
@@ -204,7 +207,7 @@ STATUS catalog_create_table(Ctx *cx, CatView *v, Oid schema, Str name, const Cat
     Status st = shape != NULL ? relation_create(cx, v, schema, name, 'r', columns, n, shape, &oid)
                               : ctx_nomem(cx, n * sizeof *shape);
     if (st == ST_OK) {
-        st = relation_create_storage(cx, v, oid, shape, n);
+        st = relation_create_storage(cx, v, schema, oid, shape, n);
     }
     if (st == ST_OK) {
         *out_oid = oid;

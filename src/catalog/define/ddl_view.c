@@ -38,7 +38,7 @@ STATUS catalog_create_view(Ctx *cx, CatView *v, Oid schema, Str name, const CatV
                     ? relation_create(cx, v, schema, name, view->kind, view->columns, view->n_columns, shape, &oid)
                     : ctx_nomem(cx, view->n_columns * sizeof *shape);
     if (st == ST_OK && view->kind == 'm') {
-        st = relation_create_storage(cx, v, oid, shape, view->n_columns);
+        st = relation_create_storage(cx, v, schema, oid, shape, view->n_columns);
     }
     if (st == ST_OK) {
         st = add_rule(cx, v, oid, view->text);

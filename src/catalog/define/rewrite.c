@@ -13,6 +13,7 @@
 #include "catalog/statistics/joint_statistics.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
+#include "txn/objects.h"
 
 /* ---- storage ---- */
 
@@ -36,7 +37,7 @@ static STATUS swap_index(Ctx *cx, CatView *v, const CatRelation *table, const Ca
     BTreeRef ref;
     Status st = storage_find(cx, v, v->database, x->oid, &old);
     if (st == ST_OK) {
-        st = txn_create_index(cx, v->txn, &ref);
+        st = txn_create_index_as(cx, v->txn, txn_logging_of(table->object), &ref);
     }
     if (st == ST_OK) {
         CatStorage s = {ref.object, ref.root};
@@ -59,7 +60,7 @@ static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shap
         st = storage_find(cx, v, v->database, rel->oid, &old);
     }
     if (st == ST_OK) {
-        st = txn_create_table(cx, v->txn, &s.object);
+        st = txn_create_table_as(cx, v->txn, txn_logging_of(rel->object), &s.object);
     }
     if (st == ST_OK) {
         st = storage_replace(cx, v, &old, &s, TS_NONE, shape != NULL ? shape : &old.shape);

@@ -10,6 +10,7 @@
 #include "storage/pool/damage.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/object/page_owner.h"
+#include "storage/object/unlogged.h"
 
 enum { LOOKS = 3, LOOK_PAUSE_US = 20 * 1000 };
 
@@ -142,7 +143,7 @@ static Status check_object(Ctx *cx, StoreCopy *copy, PageId header)
             err_clear(cx->err);
             return ST_OK;
         }
-        st = st == ST_OK ? find_lost_page(cx, copy, o, &lost) : st;
+        st = st == ST_OK && !object_is_unlogged(ref.id) ? find_lost_page(cx, copy, o, &lost) : st;
         st = st == ST_OK && lost.v != PAGE_NONE.v && look == LOOKS ? refuse(cx, copy->store, lost, ref.id) : st;
         object_close(o);
         if (st != ST_OK || lost.v == PAGE_NONE.v) {

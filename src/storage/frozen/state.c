@@ -94,7 +94,7 @@ void frozen_note_change(Store *s, PageId id, Lsn lsn)
 {
     Frozen *fr = &s->space.frozen;
     spin_lock(&s->space.lock);
-    if (extent_of(id) < fr->n) {
+    if (extent_of(id) < fr->n && lsn_lt(lsn, DIRTY_UNLOGGED)) {
         FrozenExtent *e = &fr->extents[extent_of(id)];
         e->changed = lsn_max(e->changed, (Lsn){lsn.v + 1}); /* the record ends beyond its start */
         e->is_settled = false;

@@ -10,6 +10,7 @@
 #include "storage/salvage/salvage_int.h"
 #include "storage/seal/page_seal.h"
 #include "storage/object/slots_int.h"
+#include "storage/object/unlogged.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES, FINDING_BYTES = 1024 };
 
@@ -133,12 +134,17 @@ static bool note_table_page(Survey *v, const PageHeader *h, uint32_t extent, uin
     return VEC_PUSH(&v->runs, ((TableRun){h->object, bit, extent}));
 }
 
+static void note_id(Survey *v, ObjId id)
+{
+    v->highest_object = object_number(id) > v->highest_object ? object_number(id) : v->highest_object;
+}
+
 static bool note_slots(Survey *v, const SlotsPage *page)
 {
     for (unsigned i = 0; i < PAGE_SLOTS; i++) {
         const uint64_t object = page->slots[i].object;
         const uint64_t address = slot_address((PageId){page->head.id}, i).v;
-        v->highest_object = object > v->highest_object ? object : v->highest_object;
+        note_id(v, (ObjId){object});
         if (object != 0 &&
             !(u64map_put(&v->addresses, object, address) && u64map_put(&v->slot_owners, address, object))) {
             return false;
@@ -154,7 +160,7 @@ static bool note_page(Survey *v, const uint8_t *page, bool is_newer)
     const uint64_t bit = UINT64_C(1) << (h->id % EXTENT_PAGES);
     uint64_t newer = 0;
     v->newest = lsn_max(v->newest, (Lsn){h->lsn});
-    v->highest_object = h->object > v->highest_object ? h->object : v->highest_object;
+    note_id(v, (ObjId){h->object});
     if (is_newer) {
         v->log = SALVAGED_LOG_CUT;
         v->newer[extent] |= bit;
@@ -170,7 +176,7 @@ static bool note_page(Survey *v, const uint8_t *page, bool is_newer)
     if (h->type == PAGE_OBJECT_SLOTS) {
         return note_slots(v, (const void *)page);
     }
-    return h->type != PAGE_TABLE || note_table_page(v, h, extent, bit);
+    return h->type != PAGE_TABLE || object_is_unlogged((ObjId){h->object}) || note_table_page(v, h, extent, bit);
 }
 
 static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
@@ -271,7 +277,7 @@ Status salvage_after_redo(Ctx *cx, Store *s)
 void salvage_retire_id(Store *s, ObjId object)
 {
     spin_lock(&s->id_lock);
-    object_ids_replay(s, object.v + 1);
+    object_ids_replay(s, object_number(object) + 1);
     spin_unlock(&s->id_lock);
 }
 

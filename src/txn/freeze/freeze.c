@@ -38,6 +38,9 @@ typedef struct Freezer {
 static Status freeze_object(void *arg, Ctx *cx, StoreObject *o)
 {
     const FreezeRule *rule = arg;
+    if (object_is_unlogged(object_ref(o).id)) { /* row groups are logged */
+        return ST_OK;
+    }
     for (uint32_t start = GROUP_FIRST_ORDINAL; start < object_page_count(o); start += GROUP_PAGES) {
         bool has_worked = false;
         TRY(freeze_extent(cx, o, start, rule, &has_worked));

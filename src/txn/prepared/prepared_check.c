@@ -43,6 +43,9 @@ static Status take_chain(Ctx *cx, TxnSystem *ts, PreparedFootprint *f, const Pen
     StoreObject *o;
     uint32_t len;
     uint64_t pages = 0;
+    if (object_is_abandoned(ts->store, replaced->object.id)) {
+        return ST_OK;
+    }
     TRY(object_open(cx, ts->store, replaced->object, &o));
     Status st = long_value_length(cx, o, replaced->chain, &len);
     if (st == ST_OK) {

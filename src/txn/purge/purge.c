@@ -258,7 +258,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     TRY(horizon_announce(cx, ts, pg->census.horizon));
     if (f->chain.v != 0) {
         mutex_lock(&ts->pending_mutex);
-        bool dropped = object_pending(ts, f->object);
+        bool dropped = object_pending(ts, f->object) || object_is_abandoned(ts->store, f->object.id);
         mutex_unlock(&ts->pending_mutex);
         st = dropped ? ST_CORRUPTED : object_open(cx, ts->store, f->object, &o);
         if (st == ST_CORRUPTED) {

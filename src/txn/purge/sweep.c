@@ -138,7 +138,8 @@ static Status sweep_page(Ctx *cx, Purge *pg, SweepPage sp, size_t *io_rows)
     uint16_t slots[HEAP_SLOTS_MAX];
     unsigned n;
     TRY(ctx_poll(cx));
-    Status st = ts->hooks.shape(ts->hooks.arg, cx, sp.object, &shape);
+    Status st = object_is_abandoned(ts->store, sp.object.id) ? ST_NOT_FOUND
+                                                             : ts->hooks.shape(ts->hooks.arg, cx, sp.object, &shape);
     if (st == ST_NOT_FOUND) { /* The table was dropped, and the page may be free. */
         err_clear(cx->err);
         return ST_OK;

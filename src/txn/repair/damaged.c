@@ -104,8 +104,8 @@ Status damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec)
         log_error(t->ts->log, LOG_WARNING, cx->err, "rolling back; some pages are not freed");
         err_clear(cx->err);
     }
-    if (rec->type == UNDO_LOCK) {
-        return ST_OK; /* locks have no compensation */
+    if (rec->type == UNDO_LOCK || undo_is_unlogged(rec)) {
+        return ST_OK; /* these have no compensation */
     }
     store_u64(body, chain ? rec->moved_to : rec->lsn);
     return log_record(cx, t->ts, true, WAL_TXN_SKIPPED, chain ? SKIPPED_CHAIN : 0, t->id, body, sizeof body);
