@@ -17,6 +17,7 @@
 #include "storage/follow/follow_int.h"
 #include "base/rng.h"
 #include "storage/frozen/frozen_int.h"
+#include "storage/pool/page_latch.h"
 #include "storage/prefetch.h"
 #include "storage/seal/encryption_int.h"
 
@@ -98,6 +99,7 @@ static void table_remove(BufPool *p, BufFrame *f)
     const uint32_t bucket = lock_bucket(p, buf_page_id(f).v);
     table_remove_locked(p, bucket, f);
     spin_unlock(bucket_lock(p, bucket));
+    frame_dismiss_waiters(f);
 }
 
 static void rehash_stripe(BufPool *p, uint32_t stripe, uint32_t mask)
@@ -597,11 +599,12 @@ bool buf_resident(Store *s, PageId id)
     return table_find(&s->pool, likely_bucket(&s->pool, id.v), id.v, false) != NULL;
 }
 
-static __attribute__((noinline)) void latch_after_read(Ctx *cx, BufFrame *f, LatchMode mode)
+static __attribute__((noinline)) bool latch_after_read(Ctx *cx, BufFrame *f, PageId id, LatchMode mode)
 {
     const bool has_yielded = pool_wait_begin(cx, f->pool);
-    frame_latch(f, mode);
+    const bool is_latched = frame_latch_page(f, id, mode);
     pool_wait_end(cx, f->pool, has_yielded);
+    return is_latched;
 }
 
 /* The resident frame latched in `mode`, or NULL: not resident (or, with `try_only`, latched: *out_busy). cx may be NULL. */
@@ -612,10 +615,11 @@ static BufFrame *fix_resident(Ctx *cx, BufPool *p, PageId id, LatchMode mode, bo
         if (UNLIKELY(f == NULL) && (f = table_find_surely(p, id.v)) == NULL) {
             return NULL;
         }
-        if (UNLIKELY(atomic_load_explicit(&f->reading, memory_order_relaxed)) && !try_only && cx != NULL) {
-            latch_after_read(cx, f, mode);
-        } else if (!try_only) {
-            frame_latch(f, mode);
+        if (!try_only) {
+            const bool is_read = UNLIKELY(atomic_load_explicit(&f->reading, memory_order_relaxed)) && cx != NULL;
+            if (UNLIKELY(!(is_read ? latch_after_read(cx, f, id, mode) : frame_latch_page(f, id, mode)))) {
+                continue;
+            }
         } else if (!(mode == LATCH_SHARED ? frame_try_shared(f) : frame_try_exclusive(f))) {
             *out_busy = true;
             return NULL;

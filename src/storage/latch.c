@@ -6,8 +6,11 @@
  * L2  The version grows by one at each exclusive release, so equal versions around a read mean nobody wrote meanwhile.
  * L3  A parked thread has seen the parked bit set by itself after reading `park`, and every release that finds the bit
  *     clears it and bumps `park` before waking: no wake-up is lost.
+ * L4  Nobody waits for a frame that has lost the wanted page. Its next page may come earlier in the latch order than one
+ *     that the waiter holds.
  */
 #include "base/guard.h"
+#include "storage/pool/page_latch.h"
 #include "storage/storage_int.h"
 
 enum { LATCH_SPINS = 64 };
@@ -83,21 +86,28 @@ static bool must_wait(uint64_t w, LatchMode mode)
     return (w & LATCH_EXCL) != 0 || (mode == LATCH_EXCLUSIVE && (w & LATCH_SHARED_MASK) != 0);
 }
 
-static void latch_park(BufFrame *f, LatchMode mode)
+/* Relaxed: frame_dismiss_waiters publishes the change by `park`. */
+static bool has_lost(const BufFrame *f, const PageId *wanted)
+{
+    return wanted != NULL && atomic_load_explicit(&f->page_id, memory_order_relaxed) != wanted->v;
+}
+
+static void latch_park(BufFrame *f, const PageId *wanted, LatchMode mode)
 {
     uint32_t seq = atomic_load_explicit(&f->park, memory_order_acquire);
     uint64_t w = atomic_load_explicit(&f->latch, memory_order_relaxed);
-    if (!must_wait(w, mode) && (w & LATCH_PARKED) == 0) {
+    if (has_lost(f, wanted) || (!must_wait(w, mode) && (w & LATCH_PARKED) == 0)) {
         return;
     }
     if ((w & LATCH_PARKED) == 0 && !atomic_compare_exchange_strong_explicit(
-                                       &f->latch, &w, w | LATCH_PARKED, memory_order_relaxed, memory_order_relaxed)) {
+                                       &f->latch, &w, w | LATCH_PARKED, memory_order_seq_cst, memory_order_relaxed)) {
         return;
     }
     os_park(&f->park, seq, -1);
 }
 
-void frame_latch(BufFrame *f, LatchMode mode)
+/* `wanted` NULL: whichever page the frame has. */
+static inline bool latch(BufFrame *f, const PageId *wanted, LatchMode mode)
 {
     bool waited = false;
     for (;;) {
@@ -105,12 +115,34 @@ void frame_latch(BufFrame *f, LatchMode mode)
         for (int i = 0; i < spins; i++) {
             if (try_word(f, mode, waited)) {
                 note_latched(f);
-                return;
+                return true;
             }
             os_cpu_relax();
         }
-        latch_park(f, mode);
+        latch_park(f, wanted, mode);
+        if (has_lost(f, wanted)) {
+            return false;
+        }
         waited = true;
+    }
+}
+
+void frame_latch(BufFrame *f, LatchMode mode)
+{
+    (void)latch(f, NULL, mode);
+}
+
+bool frame_latch_page(BufFrame *f, PageId id, LatchMode mode)
+{
+    return latch(f, &id, mode);
+}
+
+/* seq_cst, with the setting of the parked bit: a thread that sets it later finds `park` changed, and does not sleep. */
+void frame_dismiss_waiters(BufFrame *f)
+{
+    atomic_fetch_add(&f->park, 1);
+    if ((atomic_load(&f->latch) & LATCH_PARKED) != 0) {
+        os_unpark(&f->park, UINT_MAX);
     }
 }
 

@@ -190,6 +190,43 @@ static void growth_keeps_to_the_budget(void **state)
     finish(f, o);
 }
 
+typedef struct Waiter {
+    Fixture *fixture;
+    PageId page;
+    Status status;
+} Waiter;
+
+static void fix_page(void *arg)
+{
+    Waiter *w = arg;
+    BufFrame *frame = NULL;
+    w->status = buf_fix(&w->fixture->cx, w->fixture->store, w->page, OBJ_NONE, LATCH_SHARED, &frame);
+    if (w->status == ST_OK) {
+        buf_unfix(frame);
+    }
+}
+
+/* The frame stays latched, as it does while its next page is rebuilt from a row group that the waiter may hold. */
+static void a_waiter_follows_its_page_out_of_a_frame(void **state)
+{
+    Fixture *f = *state;
+    StoreObject *o = fill(f);
+    Waiter w = {f, last_page(o), ST_INTERNAL};
+    BufFrame *frame = NULL;
+    OsThread *thread = NULL;
+    OK(f, store_checkpoint(&f->cx, f->store));
+    OK(f, buf_fix(&f->cx, f->store, w.page, OBJ_NONE, LATCH_EXCLUSIVE, &frame));
+    assert_int_equal(os_thread_start("waiter", fix_page, &w, NULL, &thread), ST_OK);
+    while ((atomic_load(&frame->latch) & LATCH_PARKED) == 0) {
+        os_yield();
+    }
+    pool_empty_frame(frame);
+    os_thread_join(thread);
+    assert_int_equal(w.status, ST_OK);
+    pool_give_back(frame);
+    finish(f, o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +234,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_larger_table_finds_every_page, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(frames_are_never_unmapped, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(versions_follow_their_page, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_waiter_follows_its_page_out_of_a_frame, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(shrinking_waits_for_permits_and_frames, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(growth_keeps_to_the_budget, setup_sim, teardown),
     };
