@@ -197,6 +197,37 @@ static void frozen_rows_are_deleted_in_place(void **state)
     end_story(&s);
 }
 
+static void delete_meanwhile(void *arg)
+{
+    Story *s = arg;
+    run(&s->q, s->other, "DELETE FROM t WHERE id = 1001");
+}
+
+static void delete_in_a_thread(void *arg)
+{
+    OsThread *thread = NULL;
+    assert_int_equal(os_thread_start("delete", delete_meanwhile, arg, NULL, &thread), ST_OK);
+    os_thread_join(thread);
+}
+
+static void a_new_row_group_misses_no_delete(void **state)
+{
+    Story s;
+    SyncHooks *hooks = sync_hooks_new();
+    (void)state;
+    begin_story(&s, "CREATE TABLE t AS " ROWS);
+    run(&s.q, s.q.session, "VACUUM FREEZE t");
+    run(&s.q, s.q.session, "DELETE FROM t WHERE id % 10 = 0");
+    settle(&s.q);
+    sync_hooks_set(hooks, "frozen.before_switch", delete_in_a_thread, &s);
+    sync_hooks_enter(hooks);
+    step(&s, "VACUUM FREEZE t");
+    sync_hooks_enter(NULL);
+    sync_hooks_free(hooks);
+    assert_int_equal(number(&s, "SELECT count(*) FROM t"), 2800 - 280 - 1);
+    end_story(&s);
+}
+
 static void patches_of_narrow_rows_get_pages_of_their_own(void **state)
 {
     Story s;
@@ -258,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_snapshot_keeps_no_dropped_storage),
         cmocka_unit_test(frozen_rows_are_deleted_in_place),
+        cmocka_unit_test(a_new_row_group_misses_no_delete),
         cmocka_unit_test(patches_of_narrow_rows_get_pages_of_their_own),
         cmocka_unit_test(temporary_rows_are_not_logged),
         cmocka_unit_test(checkpoints_write_no_temporary_rows),

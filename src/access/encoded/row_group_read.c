@@ -282,13 +282,30 @@ static Status rebuild(Rebuilding *r)
     return ST_OK;
 }
 
-/* The memory is the store's: to the statement this is a read from the disk. */
-Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page)
+static Status rebuild_with(Ctx *cx, Budget *budget, const GroupReader *group, unsigned index, uint8_t *page)
 {
     Rebuilding r = {.cx = cx, .group = group, .index = index, .page = page};
-    arena_init(&r.arena, store_budget(group->store), REBUILD_ARENA_BYTES);
+    arena_init(&r.arena, budget, REBUILD_ARENA_BYTES);
     const Status st = rebuild(&r);
     arena_done(&r.arena);
+    return st;
+}
+
+/*
+ * The memory is the store's: to the statement this is a read from the disk. It may exceed the limit for a moment, by one
+ * column, because rollback and purge need the page to give memory back.
+ */
+Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page)
+{
+    Status st = rebuild_with(cx, store_budget(group->store), group, index, page);
+    if (st == ST_OUT_OF_MEMORY) {
+        Budget overdraft;
+        err_clear(cx->err);
+        memset(page + PAGE_HEADER_BYTES, 0, PAGE_BODY_BYTES);
+        budget_init(&overdraft, "rebuilding a page beyond the limit", NULL, 0, 0);
+        st = rebuild_with(cx, &overdraft, group, index, page);
+        budget_done(&overdraft);
+    }
     return st;
 }
 
