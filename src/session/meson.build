@@ -22,6 +22,7 @@ session_sources = files(
   'command_table.c',
   'constraint/check_queue.c',
   'constraint/deferred.c',
+  'constraint/reference_queries.c',
   'constraint/references.c',
   'constraint/unique_keys.c',
   'damaged_pages.c',

@@ -3,7 +3,7 @@
  *
  * Key idea: what can be settled when a row is written is settled there, through the indexes: a referencing row finds and locks the row it
  * references; a referenced row that changes or goes asks whether anybody references it. That is nearly always the end of it. What is left
- * becomes an event, done by SQL statements when the statement has ended (or, deferred, at COMMIT): a key that was not there may be by then, and
+ * becomes an event, done by SQL statements (reference_queries.h) when the statement has ended (or, deferred, at COMMIT): a key that was not there may be by then, and
  * actions such as CASCADE change rows, which makes events in turn. Deferrable unique keys make events too
  * (unique_keys.c). Deferred events wait in deferred.c.
  *
@@ -22,28 +22,10 @@
 #include "os/thread.h"
 #include "session/cluster/distribution.h"
 #include "session/constraint/generations.h"
+#include "session/constraint/reference_queries.h"
 #include "session/core.h"
 #include "txn/serial/serial.h"
 #include "types/text/collator.h"
-
-typedef enum RefQuery {
-    REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
-    REF_PARENT_AGAIN,
-    REF_CHILD, /* does any row reference it? */
-    REF_CHILD_OWN,
-    REF_DELETE,
-    REF_UPDATE,
-    REF_SET_NULL,
-    REF_SET_DEFAULT,
-    REF_QUERIES
-} RefQuery;
-
-/* The statements for one constraint; their texts have names in them, of these versions of the tables. */
-struct RefConstraint {
-    uint64_t child, parent;
-    uint32_t nulls; /* the columns in which REF_CHILD_OWN looks for NULL */
-    Source *sources[REF_QUERIES];
-};
 
 /* ---- the session's part ---- */
 
@@ -58,27 +40,6 @@ void references_init(Session *s)
     u64map_init(&r->constraints, &s->budget);
     deferred_init(s);
     triggers_init(s);
-}
-
-static void release_sources(Session *s, struct RefConstraint *c)
-{
-    for (unsigned i = 0; i < REF_QUERIES; i++) {
-        source_release(s, c->sources[i]);
-        c->sources[i] = NULL;
-    }
-}
-
-void references_clear(Session *s)
-{
-    References *r = &s->own->references;
-    size_t cursor = 0;
-    uint64_t oid, at;
-    while (u64map_next(&r->constraints, &cursor, &oid, &at)) {
-        struct RefConstraint *c = (struct RefConstraint *)(uintptr_t)at;
-        release_sources(s, c);
-        mem_free(&s->budget, c, sizeof *c);
-    }
-    u64map_clear(&r->constraints);
 }
 
 void references_done(Session *s)
@@ -145,16 +106,6 @@ static bool take_key(const CatRelation *rel, const int16_t *attnums, uint16_t n,
         *out_nulls = (uint16_t)(*out_nulls + (out[i].state == HEAP_NULL));
     }
     return *out_nulls == 0;
-}
-
-/* A bit for each column. Only a key that MATCH FULL refuses becomes an event with any. */
-static uint32_t null_columns(const RefEvent *e)
-{
-    uint32_t bits = 0;
-    for (uint16_t i = 0; i < e->n; i++) {
-        bits |= (uint32_t)(e->key[i].state == HEAP_NULL) << i;
-    }
-    return bits;
 }
 
 static bool same_key(const CatRelation *rel, const int16_t *attnums, uint16_t n, const HeapValue *a, const HeapValue *b)
@@ -683,265 +634,20 @@ Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValu
     return st;
 }
 
-/* ---- statements of our own ---- */
-
-static bool of_parent(RefQuery q)
-{
-    return q == REF_PARENT_OF_CHILD || q == REF_PARENT_AGAIN;
-}
-
-static Status put_relation(Session *s, const CatRelation *rel, StrBuf *sb)
-{
-    CatObject schema;
-    TRY(catalog_object(&s->cx, &s->view, CAT_SCHEMA, rel->schema, &schema));
-    catalog_quote(str_from(schema.name), sb);
-    strbuf_putc(sb, '.');
-    catalog_quote(str_from(rel->name), sb);
-    return ST_OK;
-}
-
-/* Whether trailing blanks count, and how exact numbers are rounded, is for the referenced column to say. */
-const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i)
-{
-    const Oid from = child->columns[c->keys[i] - 1].value_type.oid;
-    const Oid to = parent->columns[c->ref_keys[i] - 1].value_type.oid;
-    if (to == OID_FLOAT4 && from != OID_FLOAT4 && from != OID_FLOAT8) {
-        return "::pg_catalog.float4";
-    }
-    const bool from_padded = from == OID_BPCHAR, to_padded = to == OID_BPCHAR;
-    return from_padded == to_padded ? "" : to_padded ? "::pg_catalog.bpchar" : "::pg_catalog.text";
-}
-
-void references_put_collate(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i,
-                            StrBuf *sb)
-{
-    const CatColumn *from = &child->columns[c->keys[i] - 1];
-    const CatColumn *to = &parent->columns[c->ref_keys[i] - 1];
-    if (from->collation != to->collation && from->collation != 0 && to->collation != 0) {
-        strbuf_printf(sb, " COLLATE pg_catalog.\"#%u\"", to->collation);
-    }
-}
-
-static void put_condition(RefQuery q, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
-                          uint32_t nulls, StrBuf *sb)
-{
-    for (uint16_t i = 0; i < c->n_keys; i++) {
-        const CatColumn *column = of_parent(q) ? &parent->columns[c->ref_keys[i] - 1] : &child->columns[c->keys[i] - 1];
-        const char *cast = q == REF_PARENT_AGAIN || q == REF_CHILD_OWN ? "" : references_cast(child, parent, c, i);
-        strbuf_puts(sb, i == 0 ? " WHERE x." : " AND x.");
-        catalog_quote(str_from(column->name), sb);
-        if (nulls >> i & 1) {
-            strbuf_puts(sb, " IS NULL");
-        } else if (of_parent(q)) {
-            strbuf_printf(sb, " = $%u%s", i + 1u, cast);
-        } else {
-            strbuf_printf(sb, "%s = $%u", cast, i + 1u);
-            if (q != REF_CHILD_OWN) {
-                references_put_collate(child, parent, c, i, sb);
-            }
-        }
-    }
-}
-
-static void put_settings(const CatRelation *child, const CatConstraint *c, RefQuery q, bool on_delete, StrBuf *sb)
-{
-    bool some = on_delete && c->n_reset_keys > 0 && q != REF_UPDATE;
-    uint16_t n = some ? c->n_reset_keys : c->n_keys;
-    const int16_t *attnums = some ? c->reset_keys : c->keys;
-    for (uint16_t i = 0; i < n; i++) {
-        strbuf_puts(sb, i == 0 ? " SET " : ", ");
-        catalog_quote(str_from(child->columns[attnums[i] - 1].name), sb);
-        if (q == REF_UPDATE) {
-            strbuf_printf(sb, " = $%u", c->n_keys + i + 1u);
-        } else {
-            strbuf_puts(sb, q == REF_SET_NULL ? " = NULL" : " = DEFAULT");
-        }
-    }
-}
-
-/* Locked rows of both sides stay as they are until this transaction ends. */
-static Status put_query(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                        const CatConstraint *c, const RefEvent *e, StrBuf *sb)
-{
-    bool reads = of_parent(q) || q == REF_CHILD || q == REF_CHILD_OWN;
-    const CatRelation *rel = of_parent(q) ? parent : child;
-    strbuf_puts(sb, reads ? "SELECT 1 FROM " : q == REF_DELETE ? "DELETE FROM " : "UPDATE ");
-    strbuf_puts(sb, rel->partitioning != NULL ? "" : "ONLY ");
-    TRY(put_relation(s, rel, sb));
-    strbuf_puts(sb, " x");
-    if (!reads && q != REF_DELETE) {
-        put_settings(child, c, q, e->now == NULL, sb);
-    }
-    put_condition(q, child, parent, c, null_columns(e), sb);
-    if (q == REF_CHILD_OWN && !c->validated) { /* older rows may have the key without a parent */
-        strbuf_puts(sb, " AND x.xmin = pg_catalog.pg_current_xact_id()::pg_catalog.xid");
-    }
-    strbuf_puts(sb, reads ? " LIMIT 1 FOR KEY SHARE OF x" : "");
-    return sb->failed ? ctx_nomem(&s->cx, sb->len) : ST_OK;
-}
-
-/* Parameters are of the types that the key's values have: the child's, or the parent's. */
-static Status make_source(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                          const CatConstraint *c, const RefEvent *e, Source **out)
-{
-    StrBuf sql;
-    strbuf_init(&sql, &s->budget);
-    Status st = put_query(s, q, child, parent, c, e, &sql);
-    st = st == ST_OK ? source_own(s, strbuf_str(&sql), out) : st;
-    strbuf_done(&sql);
-    TRY(st);
-    bool of_child = q == REF_PARENT_OF_CHILD || q == REF_CHILD_OWN;
-    uint32_t n = c->n_keys * (q == REF_UPDATE ? 2u : 1u);
-    Oid *types = ARENA_ARRAY(&(*out)->arena, Oid, n);
-    if (types == NULL) {
-        source_release(s, *out);
-        return ctx_nomem(&s->cx, n * sizeof *types);
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t k = i % c->n_keys;
-        types[i] = of_child ? child->columns[c->keys[k] - 1].type : parent->columns[c->ref_keys[k] - 1].type;
-    }
-    (*out)->statements[0].given = types;
-    (*out)->statements[0].n_given = n;
-    return ST_OK;
-}
-
-/* Both tables are locked, so their names stay. */
-static Status source_of(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                        const CatConstraint *c, const RefEvent *e, Source **out)
-{
-    References *r = &s->own->references;
-    uint64_t at;
-    /* SET NULL (some columns) is for DELETE alone. */
-    uint64_t key = (uint64_t)c->oid << 1 | (e->now == NULL);
-    if (!u64map_get(&r->constraints, key, &at)) {
-        struct RefConstraint *fresh = mem_alloc0(&s->budget, sizeof *fresh);
-        if (fresh == NULL || !u64map_put(&r->constraints, key, (uintptr_t)fresh)) {
-            mem_free(&s->budget, fresh, fresh != NULL ? sizeof *fresh : 0);
-            return ctx_nomem(&s->cx, sizeof *fresh);
-        }
-        at = (uintptr_t)fresh;
-    }
-    struct RefConstraint *known = (struct RefConstraint *)(uintptr_t)at;
-    if (known->child != child->version || known->parent != parent->version) {
-        release_sources(s, known);
-        known->child = child->version;
-        known->parent = parent->version;
-    }
-    if (q == REF_CHILD_OWN && known->nulls != null_columns(e)) {
-        source_release(s, known->sources[q]);
-        known->sources[q] = NULL;
-        known->nulls = null_columns(e);
-    }
-    if (known->sources[q] == NULL) {
-        TRY(make_source(s, q, child, parent, c, e, &known->sources[q]));
-    }
-    *out = known->sources[q];
-    return ST_OK;
-}
-
-/* A numeric of a column may have another form than a parameter. */
-Status references_param(Session *s, const ValueType *from, const HeapValue *v, const ValueType *to, ExprParam *out)
-{
-    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
-    *out = (ExprParam){.is_null = v->state == HEAP_NULL};
-    if (out->is_null) {
-        return ST_OK;
-    }
-    if (from->phys == to->phys && from->oid == to->oid) {
-        memcpy(&out->value, v->bytes, phys_bytes((PhysType)from->phys));
-        return ST_OK;
-    }
-    StrBuf text;
-    HeapValue copy = *v;
-    strbuf_init(&text, &s->budget);
-    Status st = type_out(&fx, from, copy.bytes, &text);
-    st = st == ST_OK && text.failed ? ctx_nomem(&s->cx, text.len) : st;
-    st = st == ST_OK ? type_in(&fx, to, strbuf_str(&text), s->cx.arena, &out->value) : st;
-    strbuf_done(&text);
-    return st;
-}
-
-typedef struct RefWork {
-    Session *s;
-    const RefEvent *e;
-    const CatRelation *child, *parent;
-    const CatConstraint *c;
-} RefWork;
-
-/* A referenced row must be one that the transaction sees; a referencing row counts even if it is newer. */
-static FrameSnapshot snapshot_of(RefQuery q)
-{
-    switch (q) {
-    case REF_PARENT_OF_CHILD: return FRAME_SEES_SNAPSHOT;
-    case REF_PARENT_AGAIN:
-    case REF_CHILD:
-    case REF_CHILD_OWN: return FRAME_SEES_NEWEST;
-    default: return FRAME_REFUSES_NEWER;
-    }
-}
-
-static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
-{
-    Session *s = w->s;
-    const RefEvent *e = w->e;
-    const LogicalStatement *l = p->logical;
-    bool by_child = e->action == '\0';
-    ExprParam params[64];
-    FrameCounts counts;
-    for (uint32_t i = 0; i < l->n_params; i++) {
-        uint32_t k = i % e->n;
-        const CatColumn *column =
-            by_child ? &w->child->columns[w->c->keys[k] - 1] : &w->parent->columns[w->c->ref_keys[k] - 1];
-        const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
-        TRY(references_param(s, &column->value_type, v, &l->params[i], &params[i]));
-    }
-    TRY(frame_execute(frame, p, params, l->n_params, NULL, &counts));
-    *out_any = counts.rows > 0;
-    return ST_OK;
-}
-
-/* No rights are asked, and names mean what they say; what the statement calls does so as the table's owner. */
-static Status query(const RefWork *w, RefQuery q, bool *out_any)
-{
-    Session *s = w->s;
-    Source *source = NULL;
-    Frame *frame;
-    Plan *p;
-    const FrameOptions options = {.snapshot = snapshot_of(q),
-                                  .role = of_parent(q) ? w->parent->owner : w->child->owner,
-                                  .catalog_path = true,
-                                  .internal = true,
-                                  .leaves_events = true};
-    *out_any = false;
-    TRY(frame_push(s, &options, &frame));
-    Status st = source_of(s, q, w->child, w->parent, w->c, w->e, &source);
-    if (st == ST_OK) {
-        (void)source_hold(source);
-        st = frame_plan(frame, &source->statements[0], &p);
-        if (st == ST_OK) {
-            st = run_plan(w, frame, p, out_any);
-            plan_drop(s, p);
-        }
-        source_release(s, source);
-    }
-    return frame_pop(frame, st);
-}
-
 /* ---- when the statement has ended ---- */
 
 /* The key is there by now, or the row that needed it is not any more. */
 static Status settle_child(const RefWork *w)
 {
     bool any;
-    if (null_columns(w->e) != 0) {
-        TRY(query(w, REF_CHILD_OWN, &any));
+    if (references_null_columns(w->e) != 0) {
+        TRY(references_query(w, REF_CHILD_OWN, &any));
         return any ? mixed_nulls(w->s, w->child, w->c) : ST_OK;
     }
     TRY(find_parent(w->s, w->child, w->c, w->e->key, &any));
-    TRY(any ? ST_OK : query(w, REF_PARENT_OF_CHILD, &any));
+    TRY(any ? ST_OK : references_query(w, REF_PARENT_OF_CHILD, &any));
     if (!any) {
-        TRY(query(w, REF_CHILD_OWN, &any));
+        TRY(references_query(w, REF_CHILD_OWN, &any));
         return any ? violation(w->s, w->child, w->parent, w->c, w->e) : ST_OK;
     }
     return ST_OK;
@@ -951,10 +657,10 @@ static Status refuse_if_referenced(const RefWork *w, bool may_be_back)
 {
     bool any = false;
     if (may_be_back) { /* another row may have the key now */
-        TRY(query(w, REF_PARENT_AGAIN, &any));
+        TRY(references_query(w, REF_PARENT_AGAIN, &any));
     }
     if (!any) {
-        TRY(query(w, REF_CHILD, &any));
+        TRY(references_query(w, REF_CHILD, &any));
         return any ? violation(w->s, w->child, w->parent, w->c, w->e) : ST_OK;
     }
     return ST_OK;
@@ -967,10 +673,10 @@ static Status settle(const RefWork *w)
     case '\0': return settle_child(w);
     case 'u': return references_settle_repeated(w->s, w->child, w->c, w->e);
     case 'r': return refuse_if_referenced(w, false);
-    case 'c': return query(w, w->e->now != NULL ? REF_UPDATE : REF_DELETE, &unused);
-    case 'n': return query(w, REF_SET_NULL, &unused);
+    case 'c': return references_query(w, w->e->now != NULL ? REF_UPDATE : REF_DELETE, &unused);
+    case 'n': return references_query(w, REF_SET_NULL, &unused);
     case 'd':
-        TRY(query(w, REF_SET_DEFAULT, &unused));
+        TRY(references_query(w, REF_SET_DEFAULT, &unused));
         return refuse_if_referenced(w, true); /* the default may be the key that went */
     default: return refuse_if_referenced(w, true);
     }
