@@ -489,10 +489,9 @@ static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, C
     return st;
 }
 
-STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
+static STATUS find_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
 {
     uint64_t hash = cache_hash(k), seq;
-    note_read(v, hash);
     if (has_changed(v, k->kind, hash)) {
         return local_entry(cx, v, k, hash, load, out_entry);
     }
@@ -506,6 +505,17 @@ STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry *
     if (st == ST_OK && v->changed.count == 0) { /* what own changes might show through is not for others */
         SYNC_POINT("catalog.before_put");
         cache_put(v->catalog, *out_entry, seq);
+    }
+    return st;
+}
+
+STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
+{
+    const Status st = find_entry(cx, v, k, load, out_entry);
+    if (st == ST_OK) {
+        note_entry_read(v, *out_entry);
+    } else {
+        note_read(v, cache_hash(k));
     }
     return st;
 }

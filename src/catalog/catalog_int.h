@@ -205,6 +205,7 @@ bool cache_unchanged(Catalog *c, uint64_t hash, uint64_t seq);
 /* read_set.c */
 void stamp_key(Catalog *c, uint64_t key);
 void note_read(CatView *v, uint64_t key);
+void note_entry_read(CatView *v, const CatEntry *e);
 void note_rows_read(CatView *v, const CatIndexDef *index, const HeapValue *keys, unsigned n_keys);
 STATUS note_row_written(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row);
 

@@ -66,20 +66,31 @@ bool cat_reads_are_valid(CatReadSet *set, Catalog *c)
         return true;
     }
     bool is_valid = !set->is_incomplete && atomic_load(&c->stamps.of_all) <= set->valid_at;
-    uint64_t key = 0, unused = 0;
-    for (size_t cursor = 0; is_valid && u64map_next(&set->keys, &cursor, &key, &unused);) {
-        is_valid = !has_changed_since(c, key, set->valid_at);
+    uint64_t key = 0, is_free_name = 0;
+    for (size_t cursor = 0; is_valid && u64map_next(&set->keys, &cursor, &key, &is_free_name);) {
+        is_valid = (is_free_name != 0 && set->keeps_names) || !has_changed_since(c, key, set->valid_at);
     }
     set->valid_at = is_valid ? now : set->valid_at;
     return is_valid;
 }
 
-void note_read(CatView *v, uint64_t key)
+static void add_key(CatView *v, uint64_t key, bool is_free_name)
 {
     CatReadSet *set = v->reads;
     if (set != NULL && !set->is_incomplete) {
-        set->is_incomplete = set->keys.count >= set->keys_max || !u64map_put(&set->keys, key, 0);
+        set->is_incomplete = set->keys.count >= set->keys_max || !u64map_put(&set->keys, key, is_free_name);
     }
+}
+
+void note_read(CatView *v, uint64_t key)
+{
+    add_key(v, key, false);
+}
+
+void note_entry_read(CatView *v, const CatEntry *e)
+{
+    const bool is_free_type_name = e->kind == ENTRY_OBJECT_NAME + CAT_TYPE && e->object.oid == 0;
+    add_key(v, e->hash, is_free_type_name || (e->kind == ENTRY_NAME && e->found == 0));
 }
 
 void catalog_note_relation_read(CatView *v, Oid relation)

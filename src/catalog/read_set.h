@@ -18,10 +18,11 @@
 #include "catalog/catalog.h"
 
 typedef struct CatReadSet {
-    U64Map keys;
+    U64Map keys;       /* -> whether it is a name that no relation or type had */
     uint64_t valid_at; /* by the clock */
     uint32_t keys_max;
     bool is_incomplete; /* it has lost a key, so every change invalidates it */
+    bool keeps_names;   /* a new relation or type that shadows a name leaves it valid */
 } CatReadSet;
 
 /* An empty set that is valid now. It allocates nothing yet. */

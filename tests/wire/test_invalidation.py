@@ -33,10 +33,14 @@ TRIGGER = "create trigger g before insert on t for each row execute function g()
 
 # Objects in the schema back#, an expression that user# evaluates under the path "absent#, front#, back#",
 # and DDL that changes its value.
-CASES = [
+SHADOWS = [  # A prepared statement keeps the old object.
     (TABLE, SUM, "create table front#.t (a int)"),
-    (TABLE, SUM, "create schema absent# authorization user# create view t as select 9 a"),
     (TABLE + "create table front#.u (a int)", SUM, "alter table front#.u rename to t"),
+    ("create domain d int", "1.5::d", "create domain front#.d numeric"),
+]
+CASES = [
+    *SHADOWS,
+    (TABLE, SUM, "create schema absent# authorization user# create view t as select 9 a"),
     (TABLE, SUM, "alter table t rename a to b"),
     (TABLE, SUM, "truncate t"),
     (TABLE, SUM, "drop table t"),
@@ -83,7 +87,6 @@ CASES = [
      "create cast (e as text) with function f"),
     ("create type e as enum ('a')", "'a'::e", "alter type e rename value 'a' to 'b'"),
     ("create domain d int", "1::d", "alter domain d add check (value > 1)"),
-    ("create domain d int", "1.5::d", "create domain front#.d numeric"),
     ("create type c as (a int)", "to_json(row(1)::c)", "alter type c rename attribute a to b"),
     (PUT, "put()", TRIGGER),
     (PUT + TRIGGER, "put()", "alter table t disable trigger g"),
@@ -136,6 +139,8 @@ def compare(admin: Connection, connect: Callable[[], Connection], mode: str, ste
             wait_until(lambda: value(old, f"select to_regrole('user{name}')"), "the role exists")
             warm = Probe(old, name, expression)
             before = warm.warm()
+            if case in SHADOWS:
+                warm.forms.remove("execute p")
             as_owner = f"select public.as_owner('back{name}', $ddl${ddl}$ddl$)"
             inside = []
             for form in warm.forms if mode == "own" else []:
@@ -155,6 +160,7 @@ def compare(admin: Connection, connect: Callable[[], Connection], mode: str, ste
             after = Probe(new, name, expression).answer(warm.query)
             answers = inside + [warm.answer(form) for form in warm.forms]
             assert after != before and set(answers) == {after}, (ddl, before, after, answers)
+            assert case not in SHADOWS or mode != "other" or warm.answer("execute p") == before, ddl
 
 
 def ddl_of_another_session() -> None:
@@ -176,9 +182,24 @@ def prepared_ddl() -> None:
 def a_temporary_table_shadows() -> None:
     c = server.connect()
     c.query("create temp table first (); create table shadowed as select 1; prepare p as table shadowed")
-    for ddl, expected in ("", "1"), ("create temp table shadowed as select 2", "2"), ("drop table shadowed", "1"):
+    for ddl, expected in ("", "1"), ("create temp table shadowed as select 2 b", "2"), ("drop table shadowed", "1"):
         c.query(ddl)
-        assert {value(c, form) for form in ("table shadowed", "execute p") * 3} == {expected}
+        assert [value(c, form) for form in ("table shadowed", "execute p") * 3] == [expected, "1"] * 3
+
+
+def a_cascade_follows_a_renamed_schema() -> None:
+    """The deletes are one statement, because a new text makes the session check its caches."""
+    c, other = server.connect(), server.connect()
+    other.query("""create table parent (a int primary key); insert into parent values (1), (2), (3);
+        create schema live create table child (a int references parent on delete cascade);
+        insert into live.child table parent; select pg_advisory_lock(1)""")
+    c.send_query("""do $$ begin delete from parent where a = 1; perform pg_advisory_xact_lock(1);
+        delete from parent where a = 2; end $$""")
+    wait_until(lambda: value(other, "select count(*) from pg_locks where not granted") == "1", "the first delete")
+    other.query("alter schema live rename to retired; create schema live; create table live.child as select 2 a")
+    other.query("select pg_advisory_unlock(1)")
+    c.read_results()
+    assert [value(c, f"select sum(a) from {schema}.child") for schema in ("retired", "live")] == ["3", "2"]
 
 
 def only_dependent_plans_are_made_again() -> None:
@@ -240,4 +261,5 @@ def on_shards() -> None:
 with Directory(PROGRAM, "--set", "max_prepared_transactions=2", "--set", "synchronous_commit=off") as server:
     server.start()
     tap.run(ddl_of_another_session, own_ddl_and_its_rollback, prepared_ddl, a_temporary_table_shadows,
-            only_dependent_plans_are_made_again, the_cache_of_definitions_grows, on_a_follower, on_shards)
+            a_cascade_follows_a_renamed_schema, only_dependent_plans_are_made_again, the_cache_of_definitions_grows,
+            on_a_follower, on_shards)

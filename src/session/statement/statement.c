@@ -912,6 +912,8 @@ static Status refresh_plan(Session *s, Statement *st)
 {
     bool good = false;
     if (st->plan != NULL) {
+        /* As in PostgreSQL, a prepared statement stays with the tables that it has found. */
+        st->plan->reads.keeps_names = st->analysed && !st->plan->names_relations && !st->plan->logical->depends_on_role;
         TRY(plan_lock(s, st->plan, &good));
     }
     if (!good) {
