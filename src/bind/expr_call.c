@@ -662,9 +662,10 @@ Status bind_require_format(Binder *b, const char *syntax)
 
 Status bind_require_function_format(Binder *b, const FnRow *fn)
 {
-    return b->stored == 0 && b->c.view != NULL
-               ? catalog_require_function(b->c.view->catalog, b->c.b.registry, fn->oid, b->cx->err)
-               : ST_OK;
+    if (b->stored > 0 || b->c.view == NULL) {
+        return ST_OK;
+    }
+    return catalog_require_function(b->c.view->catalog, b->inlines ? NULL : b->c.b.registry, fn->oid, b->cx->err);
 }
 
 static const char *call_name(Binder *b, const AstFuncCall *e)

@@ -21,5 +21,7 @@ Status catalog_require_function(const Catalog *c, const Registry *registry, Oid 
     if (fn == NULL) {
         return ST_OK;
     }
-    return catalog_require_format(c, catalog_format_of_function(registry, fn), "function", fn->name, err);
+    const int format =
+        registry != NULL ? catalog_format_of_function(registry, fn) : catalog_format_of_builtin(function);
+    return catalog_require_format(c, format, "function", fn->name, err);
 }

@@ -22,7 +22,11 @@ static const char *const NEWER[] = {
     "CREATE VIEW v3 AS SELECT now() AT LOCAL",
     "CREATE VIEW v4 AS SELECT SYSTEM_USER",
     "CREATE VIEW v5 AS SELECT any_value(a) FROM t",
+    "SELECT any_value(a) FROM t",
     "CREATE INDEX ON t (hashint4(a))",
+    "CREATE MATERIALIZED VIEW m AS SELECT hashint4(1)",
+    "CREATE POLICY p ON t USING (hashint4(a) > 0)",
+    BODY("UPDATE t SET a = hashint4(a)"),
     "CREATE INDEX ON t (area(circle(point(0, 0), a)))",
     "ALTER TABLE t ADD CHECK (int4send(a) <> '')",
     "CREATE VIEW v6 AS SELECT inet_merge('::1', '::2')",
@@ -65,6 +69,8 @@ static void newer_sql_waits_for_the_format(void **state)
     const int format = atomic_exchange(&q.engine->catalog->active_format, 3);
     Session *s = sql_session(&q);
     SQL_AS(&q, s, "INSERT INTO t (path) VALUES ('$.bigint.datetime().double()')", "INSERT 0 1\n");
+    SQL_AS(&q, s, "DELETE FROM t WHERE NOT EXISTS (SELECT FROM pg_control_system(), ts_token_type('default'))",
+           "DELETE 0\n");
     run_all(&q, s, true);
     atomic_store(&q.engine->catalog->active_format, format);
     run_all(&q, s, false);
