@@ -10,7 +10,9 @@
  *     Where a function turns out to be less immutable than it says (another version of the time zone data), purge does not find the
  *     entry and looks for the row's address instead: txn/purge/purge.c.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/index_text.h"
 #include "catalog/partition/partition.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/search.h"
@@ -415,5 +417,31 @@ STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t 
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         st = index_computes_with(&rel->indexes[i], attnum) ? rename_in(cx, v, &n, &rel->indexes[i]) : ST_OK;
     }
+    return st;
+}
+
+Status catalog_reword_indexes(Ctx *cx, CatView *v, Oid table, int16_t attnum)
+{
+    CatRelation *now = NULL;
+    TRY(catalog_relation(cx, v, table, &now));
+    const Status st = index_rename_column(cx, v, now, attnum, str_from(now->columns[attnum - 1].name));
+    catalog_release(now);
+    return st;
+}
+
+Status catalog_indexes_compute_alike(Ctx *cx, const CatRelation *table_a, const CatIndex *a, const CatRelation *table_b,
+                                     const CatIndex *b, bool *out)
+{
+    StrBuf of_a, of_b;
+    ASSERT(a->computed != NULL && b->computed != NULL);
+    strbuf_init(&of_a, cx->budget);
+    strbuf_init(&of_b, cx->budget);
+    Status st = renamed_texts(cx, &(Naming){.rel = table_a}, a, &of_a, &of_a);
+    if (st == ST_OK) {
+        st = renamed_texts(cx, &(Naming){.rel = table_b}, b, &of_b, &of_b);
+    }
+    *out = st == ST_OK && str_eq(strbuf_str(&of_a), strbuf_str(&of_b));
+    strbuf_done(&of_a);
+    strbuf_done(&of_b);
     return st;
 }

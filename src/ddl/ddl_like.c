@@ -6,6 +6,7 @@
  */
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
+#include "os/thread.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -158,6 +159,20 @@ static Status copy_key(Ddl *d, const DdlLike *like, const CatConstraint *k, cons
     return ddl_add_constraint(d, like->table, &key, (Str){0}, like->rows);
 }
 
+/*
+ * A client's cast of ARRAY[] is applied to the elements, which would give the copy another text than its original. Older
+ * nodes do so, and all groups must store the same.
+ */
+static Status keep_array_casts(void *ddl, AstNode *n)
+{
+    const Ddl *d = ddl;
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    if (n->tag == AST_TYPE_CAST && ((AstTypeCast *)n)->arg->tag == AST_ARRAY_EXPR) {
+        ((AstTypeCast *)n)->type->stored = !d->s->facts.has_older_nodes;
+    }
+    return ast_each_child(n, keep_array_casts, ddl);
+}
+
 static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
 {
     const CatRelation *before = NULL, *now = NULL;
@@ -167,11 +182,13 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;
         TRY(ddl_exclusion_definition(d, k->oid, &clause));
+        TRY(keep_array_casts(d, &clause->node));
         TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, like->rows));
     } else if (k != NULL) {
         TRY(copy_key(d, like, k, x));
     } else {
         TRY(index_statement(d, like, x, &stmt));
+        TRY(keep_array_casts(d, &stmt->node));
         TRY(ddl_create_index(d, stmt));
     }
     if (!(like->options & AST_LIKE_COMMENTS)) {

@@ -10,6 +10,7 @@
  */
 #include "catalog/objects/collation.h"
 #include "catalog/define/rewrite.h"
+#include "catalog/index_text.h"
 #include "catalog/statistics/statistics.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/collation.h"
@@ -510,6 +511,10 @@ static Status retype_indexes(Retype *r)
             TRY(catalog_reset_index(d->cx, d->v, x->oid));
             TRY(ddl_fill_index(d, r->old->oid, x->oid));
         }
+    }
+    const bool may_keep = !r->rewrites && feature_is_active(d->v->catalog, FEATURE_RETYPING_IN_PLACE);
+    for (uint32_t i = 0; may_keep && i < r->n; i++) {
+        TRY(catalog_reword_indexes(d->cx, d->v, r->old->oid, r->changes[i].was->attnum));
     }
     return ST_OK;
 }

@@ -27,10 +27,22 @@ typedef struct Constants {
     const Collator *collator; /* that the keys are made by */
 } Constants;
 
+/* Integers of all widths compare as bigint. */
+static Oid compared_type(Oid type)
+{
+    return type == OID_INT2 || type == OID_INT4 ? OID_INT8 : type;
+}
+
 static Status add_constant(const ExprBuilder *b, const ValueType *type, const void *value, Constants *io)
 {
     StrBuf sb;
     ValueType t = *type;
+    int64_t wide;
+    if (compared_type(t.oid) != t.oid) {
+        wide = t.oid == OID_INT2 ? (int16_t)load_u16(value) : (int32_t)load_u32(value);
+        t = value_type_of(OID_INT8);
+        value = &wide;
+    }
     t.collator = io->collator;
     strbuf_init(&sb, b->cx->budget);
     type_key(&t, value, &sb);
@@ -184,7 +196,7 @@ static Status atom_implies(const ExprBuilder *b, const Expr *cond, const Expr *p
     k.collator = w.collator = wanted.collator;
     TRY(constants_of(b, &wanted, &w, &wanted_type));
     TRY(constants_of(b, &known, &k, &known_type));
-    *out = wanted_type != 0 && wanted_type == known_type && !(differs && w.has_null) &&
+    *out = wanted_type != 0 && compared_type(wanted_type) == compared_type(known_type) && !(differs && w.has_null) &&
            bound_implies(known.kind, &k, wanted.kind, &w, differs);
     return ST_OK;
 }

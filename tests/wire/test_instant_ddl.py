@@ -185,6 +185,41 @@ def changes_of_type() -> None:
     check(TYPES)
 
 
+def a_kept_partial_index_is_like_a_new_one() -> None:
+    index = "unique index on {} (k) where a in (-1, 2) and v = 'x'"
+    c.query(f"""create table whole (k int, a int, v varchar(3)) partition by list (k); create {index.format("whole")};
+        create table early partition of whole for values in (1); alter table whole alter v type text;
+        create table late (like whole); create {index.format("late")};
+        alter table whole attach partition late default""")
+    assert value(c, "select count(*) from pg_index where indrelid = 'late'::regclass") == "1"
+    assert "(v = 'x'::text)" in value(c, "select pg_get_indexdef('whole_k_idx'::regclass)")
+    c.query("alter table whole alter a type bigint; insert into whole values (1, 4294967295, 'x')")
+    c.query("insert into whole values (1, -1, 'x'), (1, 2, 'x')"
+            " on conflict (k) where a in (-1, 2) and v = 'x' do nothing")
+    assert value(c, "select count(*) from whole where k = 1 and a in (-1, 4294967295) and v = 'x'") == "2"
+
+
+def partitions_match_indexes_whose_text_changes_in_a_copy() -> None:
+    c.query("""create table job (k int, state varchar(9)) partition by list (k);
+        create index on job ((state in ('a', 'b'))) where state in ('new', 'due');
+        create table job1 partition of job for values in (1); create table job2 (like job including indexes);
+        create index on job2 ((state in ('a', 'b'))) where state in ('new', 'old');
+        create table job3 (state varchar(9), k int);
+        create index on job3 ((state in ('a', 'c'))) where state in ('new', 'due');
+        alter table job attach partition job2 for values in (2); alter table job attach partition job3 default""")
+    c.query("alter table job add exclude (k with =) where (k between 1 and 5 and state in ('new', 'due'))")
+    counts = [value(c, f"select count(*) from pg_index where indrelid = 'job{n}'::regclass") for n in (1, 2, 3)]
+    assert counts == ["2", "3", "3"], counts
+
+
+def a_copy_of_a_check_or_generated_column_matches() -> None:
+    test = "(k between 1 and 9 and k <> 5)"
+    c.query(f"""create table base (k int constraint digit check {test}, g bool generated always as {test} stored);
+        create table copied (like base including all); alter table copied inherit base;
+        create table merged (constraint digit check {test}) inherits (base)""")
+    assert value(c, "select sum(coninhcount) from pg_constraint where conname = 'digit'") == "2"
+
+
 def the_kept_indexes_match_their_tables() -> None:
     server.stop()
     status, output = server.command("check")
@@ -196,4 +231,6 @@ with Directory(sys.argv[1], "--set", "timezone=UTC", "--set", "synchronous_commi
     c.query("""create sequence schemas; create extension citext; create type mood as enum ('low', 'high');
         create domain plain int; create domain seven int default 7; create domain positive int check (value > 0);
         create domain required int not null; create domain short varchar(2)""")
-    tap.run(constraints_prove_what_rows_would, new_columns, changes_of_type, the_kept_indexes_match_their_tables)
+    tap.run(constraints_prove_what_rows_would, new_columns, changes_of_type, a_kept_partial_index_is_like_a_new_one,
+            partitions_match_indexes_whose_text_changes_in_a_copy, a_copy_of_a_check_or_generated_column_matches,
+            the_kept_indexes_match_their_tables)

@@ -204,9 +204,13 @@ def copies_and_repair() -> None:
     compare(server.connect(database="copied"))
     server.stop()
     newest = max(page.object for page in server.pages() if page.kind == INDEX)
-    server.break_pages(lambda page: page.kind == INDEX and page.object == newest - 1)
-    assert "rebuilt" in server.repair()
-    compare(server.connect(database="copied"))
+    server.break_pages(lambda page: page.kind == INDEX and page.object >= newest - 2)
+    report = server.repair()
+    assert "rebuilt" in report and "t_a_b_c_idx" in report and "t_b_a_idx" in report, report
+    c = server.connect(database="copied")
+    compare(c)
+    change(c, WIDE)
+    compare(c)
 
 
 def history_and_slots() -> None:

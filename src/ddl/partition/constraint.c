@@ -42,7 +42,9 @@ STATUS ddl_pass_on_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, 
 static Status check_mergeable(Ddl *d, const CatRelation *rel, const CatConstraint *own, const char *text,
                               bool validated)
 {
-    if (own->type != 'c' || strcmp(own->text, text) != 0) {
+    bool is_same = false;
+    TRY(own->type == 'c' ? ddl_same_expression(d, rel, own->text, text, &is_same) : ST_OK);
+    if (!is_same) {
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "constraint \"%s\" for relation \"%s\" already exists", own->name,
                         rel->name);
     }

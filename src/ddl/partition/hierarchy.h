@@ -77,6 +77,8 @@ STATUS ddl_keep_author(Ddl *d, const CatRelation *parent, Oid table, bool is_new
 
 /* ---- inherit.c: tables that exist ---- */
 
+/* Are two stored texts the same expression over the table? A copy has its original's nested ANDs and ORs flattened. */
+STATUS ddl_same_expression(Ddl *d, const CatRelation *table, const char *a, const char *b, bool *out);
 /* Checks that the child has the parent's columns and CHECK constraints, and counts them as inherited. */
 STATUS ddl_adopt_definitions(Ddl *d, const CatRelation *parent, const CatRelation *child);
 /* Undoes ddl_adopt_definitions, and removes the link between parent and child. */

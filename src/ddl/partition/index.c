@@ -6,6 +6,7 @@
  * meet in one partition.
  */
 #include "catalog/index_state.h"
+#include "catalog/index_text.h"
 #include "ddl/partition/hierarchy.h"
 
 /* ---- matching ---- */
@@ -20,12 +21,11 @@ static const char *column_name(const CatRelation *rel, const CatKeyColumn *k)
     return k->attnum > 0 ? rel->columns[k->attnum - 1].name : NULL;
 }
 
-static bool same_definition(const CatRelation *parent, const CatIndex *a, const CatRelation *child, const CatIndex *b)
+static bool same_columns(const CatRelation *parent, const CatIndex *a, const CatRelation *child, const CatIndex *b)
 {
     bool same = a->method == b->method && a->unique == b->unique && a->nulls_not_distinct == b->nulls_not_distinct &&
                 a->immediate == b->immediate && a->n_keys == b->n_keys && a->n_columns == b->n_columns &&
-                (a->exclusion == NULL) == (b->exclusion == NULL) && same_text(a->expressions, b->expressions) &&
-                same_text(a->predicate, b->predicate);
+                (a->exclusion == NULL) == (b->exclusion == NULL) && (a->predicate == NULL) == (b->predicate == NULL);
     for (unsigned i = 0; same && i < a->n_columns; i++) {
         const CatKeyColumn *x = &a->columns[i], *y = &b->columns[i];
         same = same_text(column_name(parent, x), column_name(child, y)) &&
@@ -35,18 +35,30 @@ static bool same_definition(const CatRelation *parent, const CatIndex *a, const 
     return same;
 }
 
-/* NULL: the partition has no index that could be attached to `x`. */
-static const CatIndex *find_match(const CatRelation *parent, const CatIndex *x, const CatRelation *child)
+/* Older nodes compare only the stored texts, and all groups must decide alike. */
+static Status same_definition(Ddl *d, const CatRelation *parent, const CatIndex *a, const CatRelation *child,
+                              const CatIndex *b, bool *out)
+{
+    const bool may_be = same_columns(parent, a, child, b);
+    *out = may_be && same_text(a->expressions, b->expressions) && same_text(a->predicate, b->predicate);
+    return may_be && !*out && !d->s->facts.has_older_nodes
+               ? catalog_indexes_compute_alike(d->cx, parent, a, child, b, out)
+               : ST_OK;
+}
+
+/* *out NULL: the partition has no index that could be attached to `x`. */
+static Status find_match(Ddl *d, const CatRelation *parent, const CatIndex *x, const CatRelation *child,
+                         const CatIndex **out)
 {
     const bool is_key = ddl_constraint_of_index(parent, x->oid) != NULL;
-    for (uint16_t i = 0; i < child->n_indexes; i++) {
+    *out = NULL;
+    for (uint16_t i = 0; *out == NULL && i < child->n_indexes; i++) {
         const CatIndex *own = &child->indexes[i];
-        if (own->parent == 0 && own->valid && same_definition(parent, x, child, own) &&
-            (!is_key || ddl_constraint_of_index(child, own->oid) != NULL)) {
-            return own;
-        }
+        bool matches = own->parent == 0 && own->valid && (!is_key || ddl_constraint_of_index(child, own->oid) != NULL);
+        TRY(matches ? same_definition(d, parent, x, child, own, &matches) : ST_OK);
+        *out = matches ? own : NULL;
     }
-    return NULL;
+    return ST_OK;
 }
 
 static const CatIndex *attached_to(const CatRelation *child, Oid parent_index)
@@ -72,12 +84,14 @@ static Status link_index(Ddl *d, const CatRelation *parent, const CatIndex *x, c
 static Status inherit_index(Ddl *d, const CatRelation *parent, const CatIndex *x, Oid partition)
 {
     const CatRelation *child = NULL;
+    const CatIndex *own = NULL;
     TRY(ddl_again(d, partition, &child));
-    if (find_match(parent, x, child) == NULL) {
+    TRY(find_match(d, parent, x, child, &own));
+    if (own == NULL) {
         TRY(ddl_copy_index(d, parent, x, partition));
         TRY(ddl_again(d, partition, &child));
+        TRY(find_match(d, parent, x, child, &own));
     }
-    const CatIndex *own = find_match(parent, x, child);
     return own != NULL ? link_index(d, parent, x, child, own)
                        : ddl_fail(d, -1, ST_INTERNAL, "the copy of index \"%s\" differs from it", x->name);
 }
@@ -232,7 +246,9 @@ static Status check_attachable(Ddl *d, const CatRelation *parent, const CatIndex
             d, state, own, x,
             ddl_text(d, "Index \"%s\" is not an index on any partition of table \"%s\".", own->name, parent->name));
     }
-    if (!same_definition(parent, x, child, own)) {
+    bool is_same = false;
+    TRY(same_definition(d, parent, x, child, own, &is_same));
+    if (!is_same) {
         return cannot_attach(d, ST_INVALID_OBJECT_DEFINITION, own, x, "The index definitions do not match.");
     }
     if (ddl_constraint_of_index(parent, x->oid) != NULL && ddl_constraint_of_index(child, own->oid) == NULL) {

@@ -4,6 +4,30 @@
 #include "catalog/objects/trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/history.h"
+#include "parse/parse.h"
+
+static Status text_of_copy(Ddl *d, const CatRelation *table, const char *text, Str *out)
+{
+    BindEnv env = d->expressions;
+    BindDefinition def;
+    AstNode *node = NULL;
+    env.text = NULL;
+    TRY(parse_expr(&parse_stored, d->cx, text, strlen(text), &node));
+    TRY(bind_definition(d->cx, &env, table, NULL, node, &def));
+    *out = def.text;
+    return ST_OK;
+}
+
+Status ddl_same_expression(Ddl *d, const CatRelation *table, const char *a, const char *b, bool *out)
+{
+    Str of_a = str_from(a), of_b = str_from(b);
+    if (!str_eq(of_a, of_b)) {
+        TRY(text_of_copy(d, table, a, &of_a));
+        TRY(text_of_copy(d, table, b, &of_b));
+    }
+    *out = str_eq(of_a, of_b);
+    return ST_OK;
+}
 
 static Status adopt_column(Ddl *d, const CatColumn *c, const CatRelation *child, bool is_partition)
 {
@@ -17,11 +41,15 @@ static Status adopt_column(Ddl *d, const CatColumn *c, const CatRelation *child,
                         "child table \"%s\" has different %s for column \"%s\"", child->name,
                         same_type ? "collation" : "type", c->name);
     }
-    const char *problem = c->not_null && !own->not_null                     ? "must be marked NOT NULL"
-                          : c->generated == '\0'                            ? NULL
-                          : own->generated == '\0'                          ? "must be a generated column"
-                          : strcmp(c->default_text, own->default_text) != 0 ? "has a conflicting generation expression"
-                                                                            : NULL;
+    bool is_same = false;
+    if (c->generated != '\0' && own->generated != '\0') {
+        TRY(ddl_same_expression(d, child, c->default_text, own->default_text, &is_same));
+    }
+    const char *problem = c->not_null && !own->not_null ? "must be marked NOT NULL"
+                          : c->generated == '\0'        ? NULL
+                          : own->generated == '\0'      ? "must be a generated column"
+                          : !is_same                    ? "has a conflicting generation expression"
+                                                        : NULL;
     if (problem != NULL) {
         return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "column \"%s\" in child table %s", c->name, problem);
     }
@@ -34,7 +62,9 @@ static Status adopt_check(Ddl *d, const CatConstraint *check, const CatRelation 
     if (own == NULL || own->type != 'c') {
         return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "child table is missing constraint \"%s\"", check->name);
     }
-    if (strcmp(own->text, check->text) != 0) {
+    bool is_same = false;
+    TRY(ddl_same_expression(d, child, own->text, check->text, &is_same));
+    if (!is_same) {
         return ddl_fail(d, -1, ST_DATATYPE_MISMATCH,
                         "child table \"%s\" has different definition for check constraint \"%s\"", child->name,
                         check->name);
