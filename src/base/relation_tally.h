@@ -29,6 +29,7 @@ typedef enum RelationCount {
     RELATION_UPDATED,
     RELATION_UPDATED_IN_PLACE, /* those of the updates that needed no new index entries */
     RELATION_DELETED,
+    RELATION_MOVED,       /* those of the updates that put the row on another page */
     RELATION_WORK_COUNTS, /* The counts above include rolled-back work. Those below change at a commit. */
     RELATION_CHANGED = RELATION_WORK_COUNTS,
     RELATION_LIVE, /* inserted less deleted, in two's complement */

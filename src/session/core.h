@@ -176,7 +176,7 @@ struct Statement {
     Source *for_rows; /* its copy that takes rows (param_rows.c); NULL = none has been needed */
     int64_t prepared_us;
     uint64_t allowed_at; /* Engine.definitions when the statement firewall last allowed it; 0 = never */
-    uint64_t runs;
+    uint64_t generic_plans, custom_plans;
     uint64_t fingerprint; /* 0 until statement_fingerprint is asked */
     bool hides_nothing;   /* its text is known to have no password */
     uint64_t shown;       /* own->shown when its text was the one in `activity` */

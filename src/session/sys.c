@@ -162,7 +162,8 @@ static Status tell_statement(void *arg, const Named *n)
                               .params = st->params,
                               .n_params = st->n_params,
                               .from_sql = st->from_sql,
-                              .runs = st->runs};
+                              .generic_plans = st->generic_plans,
+                              .custom_plans = st->custom_plans};
     return t->fn(t->fn_arg, &row);
 }
 

@@ -253,8 +253,7 @@ static Status add_statement(void *arg, const SysStatement *st)
     ArrayBuilder b;
     StrView name = view_of(st->name), text = view_of(st->text), types;
     const uint8_t from_sql = st->from_sql;
-    /* Plans are made without looking at the parameters' values, all of them. */
-    const int64_t generic = (int64_t)st->runs, custom = 0;
+    const int64_t generic = (int64_t)st->generic_plans, custom = (int64_t)st->custom_plans;
     array_builder_init(&b, rows->r.cx->arena, OID_REGTYPE);
     for (uint32_t i = 0; i < st->n_params; i++) {
         if (!array_builder_add(&b, &st->params[i], false)) {

@@ -107,6 +107,7 @@ COUNT_FN(table_rows_fetched, table(r).n[RELATION_ROWS_FETCHED])
 COUNT_FN(table_inserted, table(r).n[RELATION_INSERTED])
 COUNT_FN(table_updated, table(r).n[RELATION_UPDATED])
 COUNT_FN(table_updated_in_place, table(r).n[RELATION_UPDATED_IN_PLACE])
+COUNT_FN(table_moved, table(r).n[RELATION_MOVED])
 COUNT_FN(table_deleted, table(r).n[RELATION_DELETED])
 COUNT_FN(table_changed, table(r).n[RELATION_CHANGED])
 COUNT_FN(table_analyzed, table(r).analyzed[0])
@@ -123,6 +124,7 @@ COUNT_FN(xact_pages_hit, in_transaction(r, RELATION_PAGES_HIT))
 COUNT_FN(xact_inserted, in_transaction(r, RELATION_INSERTED))
 COUNT_FN(xact_updated, in_transaction(r, RELATION_UPDATED))
 COUNT_FN(xact_updated_in_place, in_transaction(r, RELATION_UPDATED_IN_PLACE))
+COUNT_FN(xact_moved, in_transaction(r, RELATION_MOVED))
 COUNT_FN(xact_deleted, in_transaction(r, RELATION_DELETED))
 
 /* ---- databases ---- */
@@ -425,6 +427,7 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_numscans", table_scans, FN_READS_SESSION),
     SYS("pg_stat_get_tuples_deleted", table_deleted, FN_READS_SESSION),
     SYS("pg_stat_get_tuples_fetched", table_rows_fetched, FN_READS_SESSION),
+    SYS("rustdb_moved_rows", table_moved, FN_READS_SESSION),
     SYS("pg_stat_get_tuples_hot_updated", table_updated_in_place, FN_READS_SESSION),
     SYS("pg_stat_get_tuples_inserted", table_inserted, FN_READS_SESSION),
     SYS("pg_stat_get_tuples_returned", table_rows_read, FN_READS_SESSION),
@@ -438,6 +441,7 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_xact_numscans", xact_scans, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_deleted", xact_deleted, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_fetched", xact_rows_fetched, FN_READS_SESSION | FN_RUNS_RESTRICTED),
+    SYS("rustdb_xact_moved_rows", xact_moved, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_hot_updated", xact_updated_in_place, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_inserted", xact_inserted, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_returned", xact_rows_read, FN_READS_SESSION | FN_RUNS_RESTRICTED),

@@ -73,7 +73,7 @@ typedef struct SysStatement {
     const Oid *params;
     uint32_t n_params;
     bool from_sql;
-    uint64_t runs;
+    uint64_t generic_plans, custom_plans;
 } SysStatement;
 
 /* One row of pg_cursors. */

@@ -1,9 +1,11 @@
 /*
- * sysinfo/trigger.c: pg_get_triggerdef, pg_trigger_depth, row_security_active.
+ * sysinfo/trigger.c: pg_get_triggerdef, pg_trigger_depth, row_security_active, rustdb_has_login_trigger.
  */
 #include "bind/stored/row_condition.h"
-#include "catalog/rights/policy.h"
+#include "catalog/define/template.h"
 #include "catalog/objects/user_trigger.h"
+#include "catalog/other_database.h"
+#include "catalog/rights/policy.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* ---- pg_get_triggerdef ---- */
@@ -166,7 +168,33 @@ SYS_FN(row_security_active_name)
     return is_secured(r, table);
 }
 
+static Status find_login_trigger(void *out_found, Ctx *cx, CatView *v)
+{
+    CatRowSet set;
+    TRY(cat_find(cx, v, pg_event_trigger_oid_index, NULL, 0, &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        *(bool *)out_found |= str_eq(cat_get_str(&set.rows[i].values[pg_event_trigger_evtevent]), STR_LIT("login"));
+    }
+    return ST_OK;
+}
+
+/* A database that has been dropped has none. */
+SYS_FN(has_login_trigger)
+{
+    CatObject database;
+    bool is_deferred = false, found = false;
+    TRY(catalog_object(r->cx, r->view, CAT_DATABASE, sys_oid(r, 0), &database));
+    TRY(catalog_is_deferred(r->cx, r->view, database.oid, &is_deferred));
+    const bool is_stored = database.oid != 0 && !is_deferred;
+    const Status st = is_stored ? catalog_in_database(r->cx, r->view, database.oid, find_login_trigger, &found) : ST_OK;
+    TRY(st == ST_INVALID_CATALOG_NAME ? ST_OK : st);
+    err_clear(r->cx->err);
+    r->value.b = found;
+    return ST_OK;
+}
+
 static const KernelDef kernels[] = {
+    SYS("rustdb_has_login_trigger", has_login_trigger, FN_READS_SESSION | FN_ANY_ROLE),
     SYS("pg_get_triggerdef", get_triggerdef, FN_READS_CATALOG),
     SYS("pg_get_triggerdef_ext", get_triggerdef, FN_READS_CATALOG),
     SYS("pg_trigger_depth", trigger_depth, FN_READS_SESSION | FN_ANY_ROLE),

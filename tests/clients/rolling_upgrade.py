@@ -80,6 +80,11 @@ TRIALS = {
         "SELECT count(*) > 0 FROM {0}.staged",
         """CREATE TEMP TABLE staging (id int PRIMARY KEY); INSERT INTO staging SELECT generate_series(2, 5000);
            INSERT INTO {0}.staged TABLE staging; DROP TABLE staging""", None),
+    "SAVED_MOVES": Trial(
+        "CREATE TABLE {0}.moved (id int, n int) {1}; CREATE INDEX ON {0}.moved (n)",
+        """SET LOCAL postgres_version = 17;
+           SELECT n_tup_newpage_upd <= n_tup_upd FROM pg_stat_all_tables WHERE relid = '{0}.moved'::regclass""",
+        "INSERT INTO {0}.moved SELECT generate_series(1, 20), 0; UPDATE {0}.moved SET n = 1", None),
     "SEALED_SECRETS": None,  # SQL does not show it: see try_backup
     "EVENT_GENERATIONS": Trial(
         """CREATE TABLE {0}.parent (id int PRIMARY KEY) {1};

@@ -247,6 +247,48 @@ def sessions_are_timed_and_their_ends_counted():
     wait_for(lambda: figures("sessions_abandoned, sessions_killed, sessions_fatal"), (1, 1, 1))
 
 
+def move_rows(c, options=""):
+    """Returns how many rows of the new table `moving` have changed their page, by their ctids."""
+    def pages():
+        return c.query("select (ctid::text::point)[0] from moving order by k")[0].rows
+    c.query(f"set postgres_version = 16; create table moving (k int, v int, w int) {options}; "
+            "create index on moving (w); insert into moving select generate_series(1, 20), 0, 0")
+    c.query("update moving set v = 1; update moving set w = 1")
+    assert table("moving", "n_tup_upd, n_tup_newpage_upd", connection=c) == (40, 0)
+    c.query("insert into moving select generate_series(21, 9000), 0, 0")
+    before = pages()
+    c.query("begin; update moving set w = 2")
+    moved = sum(a != b for a, b in zip(before, pages()))
+    assert moved > 0 and table("moving", "n_tup_newpage_upd", "pg_stat_xact_user_tables", c) == (moved,)
+    c.query("commit")
+    return moved
+
+
+def updates_onto_another_page_are_counted():
+    with Server(sys.argv[1]) as s:
+        moved = move_rows(s.connect())
+        s.stop()
+        c = s.start().connect()
+        c.query("set postgres_version = 16")
+        assert table("moving", "n_tup_newpage_upd, n_live_tup", connection=c) == (moved, 9000)
+
+
+def a_database_tells_of_its_login_triggers():
+    def flagged():
+        return admin.query("set local postgres_version = 17; "
+                           "select datname from pg_database where dathasloginevt")[-1].rows
+    admin.query("create database greeting")
+    c = server.connect(database="greeting")
+    c.query("create function f() returns event_trigger language plpgsql as 'begin end'; "
+            "create event trigger other on sql_drop execute function f()")
+    assert flagged() == []
+    c.query("create event trigger hello on login execute function f()")
+    assert flagged() == [[b"greeting"]]
+    c.query("drop event trigger hello")
+    assert flagged() == []
+    admin.query("drop database greeting with (force)")
+
+
 def a_clean_stop_keeps_the_counts():
     def figures(c):
         return table("t", "seq_scan, idx_scan, n_live_tup", connection=c)
@@ -318,6 +360,7 @@ def a_group_counts_its_own_scans_and_the_rows_of_all():
         before = table("later", "n_live_tup", connection=c)
         c.query("analyze later")
         assert before == table("later", "n_live_tup", connection=c) == (300,), before
+        move_rows(c, "with (distributed_by = 'k', shards = 3)")
 
 
 with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_transactions=2") as server:
@@ -338,6 +381,8 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         dead_rows_are_counted_until_they_are_purged,
         resets_are_for_administrators,
         sessions_are_timed_and_their_ends_counted,
+        updates_onto_another_page_are_counted,
+        a_database_tells_of_its_login_triggers,
         a_clean_stop_keeps_the_counts,
         counts_of_tables_that_never_were_are_swept,
         a_follower_counts_its_own_reads,

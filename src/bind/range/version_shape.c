@@ -54,11 +54,15 @@ typedef struct ColumnChange {
         17, relation, prefix "locale", prefix "ctype", prefix "iculocale", BARE_LOCALE(prefix)                         \
     }
 
-/* The time of a scan is not recorded. An update never moves a row to another page. */
+/* The time of a scan is not recorded. */
 #define TABLE_STATISTICS(relation)                                                                                     \
     UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
-        UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz"), UPDATE_STATISTICS(relation)
-#define UPDATE_STATISTICS(relation) CONSTANT(16, relation, "n_tup_newpage_upd", "n_tup_hot_upd", "relid", "0::int8")
+        UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz"), MOVED_ROWS(relation, "rustdb_moved_rows")
+#define UPDATE_STATISTICS(relation) MOVED_ROWS(relation, "rustdb_xact_moved_rows")
+#define MOVED_ROWS(relation, function)                                                                                 \
+    {                                                                                                                  \
+        16, relation, "n_tup_newpage_upd", "n_tup_hot_upd", NULL, function "(relid)"                                   \
+    }
 #define INDEX_STATISTICS(relation) UNKNOWN(16, relation, "last_idx_scan", "idx_scan", "timestamptz")
 
 /* Those of one relation stand together, and are applied in this order. */
@@ -86,7 +90,7 @@ static const ColumnChange CHANGES[] = {
     RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
 
     ICU_COLUMNS("pg_database", "dat"),
-    CONSTANT(17, "pg_database", "dathasloginevt", "datallowconn", "oid", "false"),
+    {17, "pg_database", "dathasloginevt", "datallowconn", NULL, "rustdb_has_login_trigger(oid)"},
 
     {16, "pg_hba_file_rules", "rule_number", "", "line_number", "CASE WHEN error IS NULL THEN line_number END"},
     CONSTANT(16, "pg_hba_file_rules", "file_name", "rule_number", "line_number", "current_setting('hba_file')"),

@@ -286,9 +286,9 @@ static void clamp_events(Participant *p)
     }
 }
 
-enum { CHANGE_KINDS = RELATION_DELETED - RELATION_INSERTED + 1 };
+enum { CHANGE_KINDS = RELATION_MOVED - RELATION_INSERTED + 1 };
 
-/* Rows that the session has inserted, updated otherwise than in place, updated in place, and deleted. */
+/* Rows that the session has inserted, updated otherwise than in place, updated in place, deleted, and moved. */
 typedef struct ChangeCounts {
     uint64_t n[CHANGE_KINDS];
 } ChangeCounts;

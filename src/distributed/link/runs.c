@@ -358,6 +358,7 @@ static void take_counts(Session *s, WireReader *items)
     for (RelationCount kind = RELATION_INSERTED; kind <= RELATION_DELETED; kind++) {
         relation_count_change(counts, kind, wire_take_u64(&r));
     }
+    relation_count(counts, RELATION_MOVED, r.left.len > 0 ? wire_take_u64(&r) : 0); /* an older node omits it */
     items->is_broken |= r.is_broken;
 }
 

@@ -479,7 +479,11 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
         st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
     }
     write_count(w, RELATION_UPDATED, st == ST_OK && *out_result == TXN_ROW_OK, pages);
-    return st == ST_OK && *out_result == TXN_ROW_OK ? write_entries(w, row, *out_tid) : st;
+    if (st != ST_OK || *out_result != TXN_ROW_OK) {
+        return st;
+    }
+    relation_count(w->counts, RELATION_MOVED, tid_page(*out_tid).v != tid_page(tid).v);
+    return write_entries(w, row, *out_tid);
 }
 
 /* *out_is_told: the row has gone to another shard, and all who care have heard of it. */

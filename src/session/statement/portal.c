@@ -194,7 +194,12 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     TRY(read_params(s, p, values, n));
     const PlanSettings *planning = &s->own->planning;
     const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
-    return anew && p->n_params > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
+    if (anew && p->n_params > 0) {
+        st->custom_plans++;
+        return plan_with_params(s, st, p->params, &p->plan);
+    }
+    st->generic_plans++;
+    return ST_OK;
 }
 
 /* A command plans its query when it runs; by then the message that brought the values is gone. */
@@ -264,6 +269,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
         return open_planned(s, p, values, n_values);
     }
     TRY(keep_values(s, p, values, n_values));
+    p->statement->generic_plans++;
     p->kind = tree->tag == AST_COPY_STMT ? PORTAL_COPY : PORTAL_COMMAND;
     return command_columns(s, tree, &p->arena, &p->columns);
 }
@@ -300,7 +306,6 @@ Status portal_open(Session *s, const char *name, Statement *st, const SessionVal
         portal_close(s, p);
         return status;
     }
-    p->statement->runs++; /* of EXECUTE: the one that it names */
     if (name != NULL && name[0] == '\0') {
         own->unnamed_portal = p;
     }

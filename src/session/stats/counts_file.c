@@ -8,12 +8,14 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "catalog/upgrade/features.h"
 #include "session/core.h"
 #include "session/stats/counts.h"
 #include "storage/seal/encryption.h"
 
 static const char COUNTS_FILE[] = "rustdb.counts";
-static const uint64_t MAGIC = UINT64_C(0x3153544e43424452); /* "RDBCNTS1" */
+static const uint64_t MAGIC = UINT64_C(0x3253544e43424452);               /* "RDBCNTS2" */
+static const uint64_t MAGIC_WITHOUT_MOVES = UINT64_C(0x3153544e43424452); /* "RDBCNTS1" */
 
 enum { FILE_BYTES_MAX = 1 << 30 };
 
@@ -28,14 +30,24 @@ typedef struct FileDatabase {
     DatabaseCounts counts;
 } FileDatabase;
 
-STATIC_ASSERT(sizeof(FileHead) == 24 && sizeof(FileDatabase) == 192 && sizeof(TableCounts) == 184,
+STATIC_ASSERT(sizeof(FileHead) == 24 && sizeof(FileDatabase) == 192 && sizeof(TableCounts) == 192,
               "another layout needs another MAGIC");
+
+enum { MOVES_AT = offsetof(TableCounts, n[RELATION_MOVED]) };
+
+/* How many bytes of a TableCounts the file omits at MOVES_AT. */
+static size_t gap_of(const FileHead *head)
+{
+    return head->magic == MAGIC_WITHOUT_MOVES ? sizeof(uint64_t) : 0;
+}
 
 /* ---- saving ---- */
 
 static void encode(Engine *e, StrBuf *out)
 {
-    const FileHead head = {MAGIC, e->stats.counted_since_us, (uint32_t)e->ended.count, (uint32_t)e->tables.count};
+    const uint64_t magic = feature_is_active(e->catalog, FEATURE_SAVED_MOVES) ? MAGIC : MAGIC_WITHOUT_MOVES;
+    const FileHead head = {magic, e->stats.counted_since_us, (uint32_t)e->ended.count, (uint32_t)e->tables.count};
+    const size_t rest_at = MOVES_AT + gap_of(&head);
     uint64_t key = 0, value = 0;
     strbuf_append(out, &head, sizeof head);
     for (size_t cursor = 0; u64map_next(&e->ended, &cursor, &key, &value);) {
@@ -43,7 +55,9 @@ static void encode(Engine *e, StrBuf *out)
         strbuf_append(out, &entry, sizeof entry);
     }
     for (size_t cursor = 0; u64map_next(&e->tables, &cursor, &key, &value);) {
-        strbuf_append(out, (const TableCounts *)(uintptr_t)value, sizeof(TableCounts));
+        const char *entry = (const char *)(uintptr_t)value;
+        strbuf_append(out, entry, MOVES_AT);
+        strbuf_append(out, entry + rest_at, sizeof(TableCounts) - rest_at);
     }
     const uint64_t checksum = out->failed ? 0 : XXH3_64bits(out->p, out->len);
     strbuf_append(out, &checksum, sizeof checksum);
@@ -77,22 +91,25 @@ static bool is_intact(Str bytes, FileHead *out_head)
     }
     const size_t len = bytes.len - sizeof(uint64_t);
     memcpy(out_head, bytes.p, sizeof *out_head);
-    return out_head->magic == MAGIC && load_u64(bytes.p + len) == XXH3_64bits(bytes.p, len) &&
+    return (out_head->magic == MAGIC || out_head->magic == MAGIC_WITHOUT_MOVES) &&
+           load_u64(bytes.p + len) == XXH3_64bits(bytes.p, len) &&
            len == sizeof *out_head + out_head->n_databases * sizeof(FileDatabase) +
-                      out_head->n_tables * sizeof(TableCounts);
+                      out_head->n_tables * (sizeof(TableCounts) - gap_of(out_head));
 }
 
 static void decode(Engine *e, const FileHead *head, const char *entries)
 {
+    const size_t rest_at = MOVES_AT + gap_of(head);
     e->stats.counted_since_us = head->counted_since_us;
     for (uint32_t i = 0; i < head->n_databases; i++, entries += sizeof(FileDatabase)) {
         FileDatabase entry;
         memcpy(&entry, entries, sizeof entry);
         database_counts_put(e, (Oid)entry.database, &entry.counts);
     }
-    for (uint32_t i = 0; i < head->n_tables; i++, entries += sizeof(TableCounts)) {
-        TableCounts entry;
-        memcpy(&entry, entries, sizeof entry);
+    for (uint32_t i = 0; i < head->n_tables; i++, entries += sizeof(TableCounts) - gap_of(head)) {
+        TableCounts entry = {0};
+        memcpy(&entry, entries, MOVES_AT);
+        memcpy((char *)&entry + rest_at, entries + MOVES_AT, sizeof entry - rest_at);
         if (e->cluster != NULL) { /* another node may have changed the table meanwhile */
             entry.n[RELATION_LIVE] = entry.knows_live = 0;
         }
