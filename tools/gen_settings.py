@@ -3,40 +3,18 @@
 
     tools/oracle.sh tools/gen_settings.py
 
-LIVE names the parameters of PostgreSQL that mean something here. All others are accepted and shown with their checks, but change
+LIVE describes the parameters of PostgreSQL that mean something here. All others are accepted and shown with their checks, but change
 nothing: they are marked inert, and tools/setting_classes.py must account for them. OWN are RustDB's. tools/settings_doc.py puts all of them into docs/reference/SETTINGS.md.
 """
 import json
 import os
 import subprocess
 
+import setting_classes
+from setting_descriptions import LIVE
+
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 VERSION = '15.18'
-LIVE = set("""
-default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
-check_function_bodies max_replication_slots wal_sender_timeout log_replication_commands
-max_worker_processes max_sync_workers_per_subscription wal_receiver_timeout wal_receiver_status_interval wal_retrieve_retry_interval
-archive_command archive_timeout max_slot_wal_keep_size
-application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
-lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
-cpu_tuple_cost data_directory DateStyle deadlock_timeout default_statistics_target default_transaction_deferrable default_transaction_isolation
-default_transaction_read_only enable_hashagg enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop enable_seqscan enable_sort
-enable_bitmapscan enable_incremental_sort enable_indexonlyscan enable_tidscan plan_cache_mode
-client_connection_check_interval extra_float_digits hba_file config_file idle_in_transaction_session_timeout idle_session_timeout in_hot_standby integer_datetimes
-IntervalStyle is_superuser listen_addresses lock_timeout log_checkpoints log_connections log_disconnections log_duration log_lock_waits
-log_min_duration_statement log_min_error_statement log_min_messages log_statement max_connections max_identifier_length max_index_keys port
-random_page_cost search_path seq_page_cost server_encoding server_version server_version_num session_authorization
-standard_conforming_strings statement_timeout superuser_reserved_connections synchronous_commit tcp_keepalives_count
-tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout TimeZone transaction_deferrable transaction_isolation
-transaction_read_only unix_socket_directories wal_segment_size work_mem block_size lc_collate lc_ctype password_encryption
-log_file_mode max_files_per_process temp_file_limit unix_socket_group unix_socket_permissions
-role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
-ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
-max_prepared_transactions zero_damaged_pages compute_query_id max_standby_streaming_delay
-force_parallel_mode max_parallel_workers max_parallel_workers_per_gather parallel_setup_cost
-log_error_verbosity log_min_duration_sample log_parameter_max_length log_parameter_max_length_on_error log_statement_sample_rate
-log_temp_files log_transaction_sample_rate
-""".split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'max_prepared_transactions': '1000', 'wal_level': 'logical', 'max_parallel_workers': '1024', 'max_parallel_workers_per_gather': '63',
          'archive_timeout': '10', 'max_standby_streaming_delay': '1000', 'max_slot_wal_keep_size': '8192',
@@ -62,6 +40,8 @@ CONNECTION, SECURITY, AUDIT = ('Connections and Authentication / Connection Sett
                                'Connections and Authentication / Authentication', 'Reporting and Logging / What to Log')
 STATISTICS, CLUSTER, JOBS = 'Statistics / Monitoring', 'Replication / Cluster', 'Scheduled Jobs'
 NO_SEARCH_LIMIT = 'Has no effect: a vector search always goes on until it has enough rows.'
+NO_EFFECT = 'Is accepted for compatibility with PostgreSQL, and has no effect.'
+LIMITED = setting_classes.limited()
 OWN = [
     ('protocols', 'string', 'sighup', '', CONNECTION, 'Lists the protocols that are served.', 'postgres,http,websocket,grpc', 0, 0, None),
     ('connection_queue_timeout', 'integer', 'sighup', 'ms', CONNECTION,
@@ -266,21 +246,21 @@ OWN = [
      'Commits serializable transactions unchecked, to prove that tests notice. Only in builds with slow checks.', 'off', 0, 0, None),
     ('as_of', 'string', 'user', '', CLIENT, 'Shows tables as they were at a time or log position; empty is the present.', '', 0, 0, None),
     ('event_triggers', 'bool', 'superuser', '', CLIENT, 'Lets event triggers fire.', 'on', 0, 0, None),
-    ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Sets the maximum allowed duration of a transaction; 0 turns it off.', '0', 0, 2147483647, None),
+    ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Ends a session whose transaction lasts this long; 0 is never.', '0', 0, 2147483647, None),
 ]
 OF_LATER_MINORS = [  # PostgreSQL 15's that the installed minor release may lack
     ('composite_type_mismatch', 'enum', 'superuser', '', 'Developer Options',
-     'Sets how version mismatches of composite values are handled.', 'error', 0, 0, 'error,warn,disabled'),
+     NO_EFFECT, 'error', 0, 0, 'error,warn,disabled'),
     ('output_plugin_libraries', 'string', 'superuser', '', 'Replication / Sending Servers',
-     'Lists libraries that may be named as logical decoding output plugins.', 'pgoutput, test_decoding', 0, 0, None),
+     NO_EFFECT, 'pgoutput, test_decoding', 0, 0, None),
 ]
 HIDDEN = [  # PostgreSQL's that its own pg_settings does not show
     ('default_with_oids', 'bool', 'user', '', 'Version and Platform Compatibility / Previous PostgreSQL Versions',
      'Is always off; old dumps set it.', 'off', 0, 0, None),
-    ('is_superuser', 'bool', 'internal', '', 'Preset Options', 'Shows whether the current user is a superuser.', 'off', 0, 0, None),
-    ('role', 'string', 'user', '', 'Ungrouped', 'Sets the current role.', 'none', 0, 0, None),
-    ('session_authorization', 'string', 'user', '', 'Ungrouped', 'Sets the session user name.', None, 0, 0, None),
-    ('seed', 'real', 'user', '', 'Ungrouped', 'Sets the seed for random-number generation.', '0', -1, 1, None),
+    ('is_superuser', 'bool', 'internal', '', 'Preset Options', 'Is on while the session acts as a superuser.', 'off', 0, 0, None),
+    ('role', 'string', 'user', '', 'Ungrouped', 'Names the role that SET ROLE has chosen.', 'none', 0, 0, None),
+    ('session_authorization', 'string', 'user', '', 'Ungrouped', 'Names the role that session_user returns.', None, 0, 0, None),
+    ('seed', 'real', 'user', '', 'Ungrouped', 'Makes random() repeatable, as setseed does.', '0', -1, 1, None),
 ]
 HEAD = """/*
  * settings/settings.def: SETTING(name, type, context, unit, category, description, boot value, min, max, words of an enum, reported, inert,
@@ -300,9 +280,17 @@ def psql(sql):
 
 
 def query():
-    sql = """select to_jsonb(s) from (select name, vartype, context, coalesce(unit, '') unit, category, short_desc, boot_val,
+    sql = """select to_jsonb(s) from (select name, vartype, context, coalesce(unit, '') unit, category, boot_val,
              coalesce(min_val, '0') min_val, coalesce(max_val, '0') max_val, enumvals from pg_settings order by lower(name)) s"""
     return [json.loads(line) for line in psql(sql)]
+
+
+def description(name: str, context: str) -> str:
+    if name in LIVE:
+        return LIVE[name]
+    if name in LIMITED:
+        return 'Has no effect, and refuses values that would need one. ' + LIMITED[name][1]
+    return "Shows a fixed value for PostgreSQL's clients, which says nothing about this server." if context == 'internal' else NO_EFFECT
 
 
 def main():
@@ -311,7 +299,7 @@ def main():
     for s in query():
         name = s['name']
         words = ','.join(s['enumvals']) if s['enumvals'] else None
-        rows.append((name, s['vartype'], CONTEXTS.get(name, s['context']), s['unit'], s['category'], s['short_desc'], FIXED.get(name, s['boot_val']),
+        rows.append((name, s['vartype'], CONTEXTS.get(name, s['context']), s['unit'], s['category'], description(name, s['context']), FIXED.get(name, s['boot_val']),
                      s['min_val'], s['max_val'], words, name in REPORT, name not in LIVE,
                      name not in shown_to_all))
     known = {row[0] for row in rows}
