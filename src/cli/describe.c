@@ -1,19 +1,16 @@
 /*
- * cli/describe.c: \d and its family, \l, \z: queries on the system catalog, as psql 15 words them.
+ * cli/describe.c: \d and its family, \l, \z: queries on the system catalog, whose results look like psql 15's.
  */
 #include <ctype.h>
 #include <string.h>
 
 #include "cli/shell_state.h"
 
-#define PRIVILEGES(acl) "pg_catalog.array_to_string(" acl ", E'\\n') AS \"Access privileges\""
-#define USER_SCHEMAS(n) n ".nspname !~ '^pg_' AND " n ".nspname <> 'information_schema'"
-
 /* A list of things: one query. */
 typedef struct Listing {
     const char *name, *title;
     const char *columns, *more, *last; /* more: for + alone */
-    const char *from;                  /* up to a condition */
+    const char *from, *where;          /* where: may be NULL */
     const char *own;                   /* condition that leaves out the system's, unless S or a name is given */
     const char *schema, *thing;        /* what a pattern is compared with */
     const char *visible;               /* without a schema in the pattern */
@@ -23,231 +20,165 @@ typedef struct Listing {
     bool symbols;       /* things are called +, ||, ... */
 } Listing;
 
+/*
+ * Parts of queries. Each list reads one catalog, as `x`, and looks up by OID whatever else it shows. A list of columns
+ * begins with a comma.
+ */
+/* clang-format off */
+#define COLUMN(title, value) ", " value " AS \"" title "\""
+#define CALL(function, arguments) "pg_catalog." function "(" arguments ")"
+#define LOOKUP(catalog, column, oid) "(SELECT " column " FROM pg_catalog." catalog " WHERE oid = " oid ")"
+/* The word for a code; `words` has them in the order of the letters of `codes`. */
+#define WORD(code, codes, words) "('{" words "}'::pg_catalog.text[])[pg_catalog.strpos('" codes "', " code "::pg_catalog.text)]"
+#define JOINED(value, separator, order, rows) \
+    "(SELECT coalesce(pg_catalog.string_agg(" value ", E'" separator "' ORDER BY " order "), '') FROM pg_catalog." rows ")"
+#define LINES(array) CALL("array_to_string", array ", E'\\n'")
+#define TYPE_NAME(oid) CALL("format_type", oid ", NULL")
+#define SCHEMA_NAME(oid) LOOKUP("pg_namespace", "nspname", oid)
+#define OWN_COLLATION(oid, type) \
+    LOOKUP("pg_collation", "collname::pg_catalog.text", "nullif(" oid ", " LOOKUP("pg_type", "typcollation", type) ")")
+#define OWNER(oid) COLUMN("Owner", CALL("pg_get_userbyid", oid))
+#define PRIVILEGES(acl) COLUMN("Access privileges", LINES(acl))
+#define COMMENT(catalog) COLUMN("Description", CALL("obj_description", "x.oid, '" catalog "'"))
+#define SHARED_COMMENT(catalog) COLUMN("Description", CALL("shobj_description", "x.oid, '" catalog "'"))
+#define PROVIDER(code) WORD(code, "cdi", "libc,default,icu")
 /* The column has another name when postgres_version is 17. */
-#define ICU_LOCALE(row, prefix)                                                                                        \
-    " coalesce(pg_catalog.to_jsonb(" row ") ->> '" prefix "iculocale', pg_catalog.to_jsonb(" row ") ->> '" prefix      \
-    "locale') AS \"ICU Locale\","
+#define ICU_LOCALE(prefix) COLUMN("ICU Locale", \
+    "coalesce(pg_catalog.to_jsonb(x) ->> '" prefix "iculocale', pg_catalog.to_jsonb(x) ->> '" prefix "locale')")
+#define RELATION_KIND COLUMN("Type", WORD("relkind", "fiImprStv", \
+    "foreign table,index,partitioned index,materialized view,partitioned table,table,sequence,TOAST table,view"))
+
+/* Objects in schemas: `prefix` begins the names of the catalog's columns. */
+#define WITH_SCHEMA(catalog, prefix) catalog " x JOIN pg_catalog.pg_namespace home ON home.oid = " prefix "namespace"
+#define NAMED(name) COLUMN("Schema", "nspname") COLUMN("Name", name)
+#define NOT_BUILT_IN "nspname NOT IN ('information_schema', 'pg_catalog')"
+#define IN_SCHEMAS(catalog, prefix, kind) .from = WITH_SCHEMA(catalog, prefix), .schema = "nspname", \
+    .thing = prefix "name", .visible = CALL("pg_" kind "_is_visible", "x.oid")
 
 static const Listing LISTINGS[] = {
-    {.name = "l",
-     .title = "List of databases",
-     .columns =
-         "d.datname AS \"Name\", pg_catalog.pg_get_userbyid(d.datdba) AS \"Owner\","
-         " pg_catalog.pg_encoding_to_char(d.encoding) AS \"Encoding\", d.datcollate AS \"Collate\", d.datctype AS "
-         "\"Ctype\","
-         ICU_LOCALE("d", "dat")
-         " CASE d.datlocprovider WHEN 'c' THEN 'libc' WHEN 'i' THEN 'icu' END AS \"Locale Provider\"," PRIVILEGES(
-             "d.datacl"),
-     .more = ", CASE WHEN pg_catalog.has_database_privilege(d.datname, 'CONNECT')"
-             " THEN pg_catalog.pg_size_pretty(pg_catalog.pg_database_size(d.datname)) ELSE 'No Access' END AS \"Size\","
-             " t.spcname AS \"Tablespace\", pg_catalog.shobj_description(d.oid, 'pg_database') AS \"Description\"",
-     .from = "pg_catalog.pg_database d JOIN pg_catalog.pg_tablespace t ON d.dattablespace = t.oid WHERE true",
-     .thing = "d.datname",
-     .order = "1"},
-    {.name = "dn",
-     .title = "List of schemas",
-     .columns = "n.nspname AS \"Name\", pg_catalog.pg_get_userbyid(n.nspowner) AS \"Owner\"",
-     .more = ", " PRIVILEGES("n.nspacl") ", pg_catalog.obj_description(n.oid, 'pg_namespace') AS \"Description\"",
-     .from = "pg_catalog.pg_namespace n WHERE true",
-     .own = USER_SCHEMAS("n"),
-     .thing = "n.nspname",
-     .order = "1"},
-    {.name = "du",
-     .title = "List of roles",
-     .columns =
-         "r.rolname AS \"Role name\", pg_catalog.concat_ws(E'\\n', pg_catalog.concat_ws(', ',"
-         " CASE WHEN r.rolsuper THEN 'Superuser' END, CASE WHEN NOT r.rolinherit THEN 'No inheritance' END,"
-         " CASE WHEN r.rolcreaterole THEN 'Create role' END, CASE WHEN r.rolcreatedb THEN 'Create DB' END,"
-         " CASE WHEN NOT r.rolcanlogin THEN 'Cannot login' END, CASE WHEN r.rolreplication THEN 'Replication' END,"
-         " CASE WHEN r.rolbypassrls THEN 'Bypass RLS' END),"
-         " CASE WHEN r.rolconnlimit = 0 THEN 'No connections' WHEN r.rolconnlimit = 1 THEN '1 connection'"
-         " WHEN r.rolconnlimit > 1 THEN r.rolconnlimit::text || ' connections' END,"
-         " 'Password valid until ' || r.rolvaliduntil::text) AS \"Attributes\","
-         " ARRAY(SELECT b.rolname FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles b ON (m.roleid = b.oid)"
-         " WHERE m.member = r.oid) AS \"Member of\"",
-     .more = ", pg_catalog.shobj_description(r.oid, 'pg_authid') AS \"Description\"",
-     .from = "pg_catalog.pg_roles r WHERE true",
-     .own = "r.rolname !~ '^pg_'",
-     .thing = "r.rolname",
-     .order = "1",
-     .uncounted = true},
-    {.name = "df",
-     .title = "List of functions",
-     .columns =
-         "n.nspname AS \"Schema\", p.proname AS \"Name\", pg_catalog.pg_get_function_result(p.oid) AS \"Result data "
-         "type\","
-         " pg_catalog.pg_get_function_arguments(p.oid) AS \"Argument data types\","
-         " CASE p.prokind WHEN 'a' THEN 'agg' WHEN 'w' THEN 'window' WHEN 'p' THEN 'proc' ELSE 'func' END AS \"Type\"",
-     .more =
-         ", CASE p.provolatile WHEN 'i' THEN 'immutable' WHEN 's' THEN 'stable' WHEN 'v' THEN 'volatile' END AS "
-         "\"Volatility\","
-         " CASE p.proparallel WHEN 'r' THEN 'restricted' WHEN 's' THEN 'safe' WHEN 'u' THEN 'unsafe' END AS "
-         "\"Parallel\","
-         " pg_catalog.pg_get_userbyid(p.proowner) AS \"Owner\","
-         " CASE WHEN prosecdef THEN 'definer' ELSE 'invoker' END AS \"Security\", " PRIVILEGES(
-             "p.proacl") ","
-                         " l.lanname AS \"Language\", COALESCE(pg_catalog.pg_get_function_sqlbody(p.oid), p.prosrc) AS "
-                         "\"Source code\","
-                         " pg_catalog.obj_description(p.oid, 'pg_proc') AS \"Description\"",
-     .from = "pg_catalog.pg_proc p LEFT JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace"
-             " LEFT JOIN pg_catalog.pg_language l ON l.oid = p.prolang WHERE true",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "p.proname",
-     .visible = "pg_catalog.pg_function_is_visible(p.oid)",
-     .order = "1, 2, 4"},
-    {.name = "da",
-     .title = "List of aggregate functions",
-     .columns =
-         "n.nspname AS \"Schema\", p.proname AS \"Name\", pg_catalog.format_type(p.prorettype, NULL) AS \"Result data "
-         "type\","
-         " CASE WHEN p.pronargs = 0 THEN '*' ELSE pg_catalog.pg_get_function_arguments(p.oid) END AS \"Argument data "
-         "types\","
-         " pg_catalog.obj_description(p.oid, 'pg_proc') AS \"Description\"",
-     .from = "pg_catalog.pg_proc p LEFT JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace WHERE p.prokind = 'a'",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "p.proname",
-     .visible = "pg_catalog.pg_function_is_visible(p.oid)",
-     .order = "1, 2, 4"},
-    {.name = "dT",
-     .title = "List of data types",
-     .columns = "n.nspname AS \"Schema\", pg_catalog.format_type(t.oid, NULL) AS \"Name\"",
-     .more = ", t.typname AS \"Internal name\", CASE WHEN t.typrelid != 0 THEN 'tuple' WHEN t.typlen < 0 THEN 'var'"
-             " ELSE t.typlen::text END AS \"Size\", pg_catalog.array_to_string(ARRAY(SELECT e.enumlabel FROM "
-             "pg_catalog.pg_enum e"
-             " WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder), E'\\n') AS \"Elements\","
-             " pg_catalog.pg_get_userbyid(t.typowner) AS \"Owner\", " PRIVILEGES("t.typacl"),
-     .from = "pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_namespace n ON n.oid = t.typnamespace"
-             " WHERE (t.typrelid = 0 OR (SELECT c.relkind = 'c' FROM pg_catalog.pg_class c WHERE c.oid = t.typrelid))"
-             " AND NOT EXISTS (SELECT 1 FROM pg_catalog.pg_type el WHERE el.oid = t.typelem AND el.typarray = t.oid)",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "t.typname",
-     .visible = "pg_catalog.pg_type_is_visible(t.oid)",
-     .order = "1, 2",
-     .last = ", pg_catalog.obj_description(t.oid, 'pg_type') AS \"Description\""},
-    {.name = "dD",
-     .title = "List of domains",
-     .columns = "n.nspname AS \"Schema\", t.typname AS \"Name\", pg_catalog.format_type(t.typbasetype, t.typtypmod) AS "
-                "\"Type\","
-                " (SELECT c.collname FROM pg_catalog.pg_collation c, pg_catalog.pg_type bt WHERE c.oid = t.typcollation"
-                " AND bt.oid = t.typbasetype AND t.typcollation <> bt.typcollation) AS \"Collation\","
-                " CASE WHEN t.typnotnull THEN 'not null' END AS \"Nullable\", t.typdefault AS \"Default\","
-                " pg_catalog.array_to_string(ARRAY(SELECT pg_catalog.pg_get_constraintdef(r.oid, true)"
-                " FROM pg_catalog.pg_constraint r WHERE t.oid = r.contypid), ' ') AS \"Check\"",
-     .more = ", " PRIVILEGES("t.typacl") ", pg_catalog.obj_description(t.oid, 'pg_type') AS \"Description\"",
-     .from = "pg_catalog.pg_type t LEFT JOIN pg_catalog.pg_namespace n ON n.oid = t.typnamespace WHERE t.typtype = 'd'",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "t.typname",
-     .visible = "pg_catalog.pg_type_is_visible(t.oid)",
-     .order = "1, 2"},
-    {.name = "dp",
-     .title = "Access privileges",
-     .columns =
-         "n.nspname AS \"Schema\", c.relname AS \"Name\", CASE c.relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view'"
-         " WHEN 'm' THEN 'materialized view' WHEN 'S' THEN 'sequence' WHEN 'f' THEN 'foreign table'"
-         " WHEN 'p' THEN 'partitioned table' END AS \"Type\", " PRIVILEGES(
-             "c.relacl") ","
-                         " pg_catalog.array_to_string(ARRAY(SELECT attname || E':\\n  ' || "
-                         "pg_catalog.array_to_string(attacl, E'\\n  ')"
-                         " FROM pg_catalog.pg_attribute a WHERE attrelid = c.oid AND NOT attisdropped AND attacl IS "
-                         "NOT "
-                         "NULL), E'\\n')"
-                         " AS \"Column privileges\", '' AS \"Policies\"",
-     .from = "pg_catalog.pg_class c LEFT JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace"
-             " WHERE c.relkind IN ('r', 'v', 'm', 'S', 'f', 'p')",
-     .own = "n.nspname !~ '^pg_'",
-     .schema = "n.nspname",
-     .thing = "c.relname",
-     .visible = "pg_catalog.pg_table_is_visible(c.oid)",
-     .order = "1, 2"},
-    {.name = "db",
-     .title = "List of tablespaces",
-     .columns = "spcname AS \"Name\", pg_catalog.pg_get_userbyid(spcowner) AS \"Owner\","
-                " pg_catalog.pg_tablespace_location(oid) AS \"Location\"",
-     .more = ", " PRIVILEGES("spcacl") ", pg_catalog.shobj_description(oid, 'pg_tablespace') AS \"Description\"",
-     .from = "pg_catalog.pg_tablespace WHERE true",
-     .thing = "spcname",
-     .order = "1"},
-    {.name = "dx",
-     .title = "List of installed extensions",
-     .columns = "e.extname AS \"Name\", e.extversion AS \"Version\", n.nspname AS \"Schema\","
-                " pg_catalog.obj_description(e.oid, 'pg_extension') AS \"Description\"",
-     .from = "pg_catalog.pg_extension e LEFT JOIN pg_catalog.pg_namespace n ON n.oid = e.extnamespace WHERE true",
-     .thing = "e.extname",
-     .order = "1"},
-    {.name = "do",
-     .title = "List of operators",
-     .columns =
-         "n.nspname AS \"Schema\", o.oprname AS \"Name\","
-         " CASE WHEN o.oprkind = 'l' THEN NULL ELSE pg_catalog.format_type(o.oprleft, NULL) END AS \"Left arg type\","
-         " pg_catalog.format_type(o.oprright, NULL) AS \"Right arg type\","
-         " pg_catalog.format_type(o.oprresult, NULL) AS \"Result type\"",
-     .more = ", o.oprcode AS \"Function\"",
-     .last = ", coalesce(pg_catalog.obj_description(o.oid, 'pg_operator'),"
-             " pg_catalog.obj_description(o.oprcode, 'pg_proc')) AS \"Description\"",
-     .from = "pg_catalog.pg_operator o LEFT JOIN pg_catalog.pg_namespace n ON n.oid = o.oprnamespace WHERE true",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "o.oprname",
-     .visible = "pg_catalog.pg_operator_is_visible(o.oid)",
-     .order = "1, 2, 3, 4",
-     .symbols = true},
-    {.name = "dO",
-     .title = "List of collations",
-     .columns =
-         "n.nspname AS \"Schema\", c.collname AS \"Name\", c.collcollate AS \"Collate\", c.collctype AS \"Ctype\","
-         ICU_LOCALE("c", "coll")
-         " CASE c.collprovider WHEN 'd' THEN 'default' WHEN 'c' THEN 'libc' WHEN 'i' THEN 'icu' END AS \"Provider\","
-         " CASE WHEN c.collisdeterministic THEN 'yes' ELSE 'no' END AS \"Deterministic?\"",
-     .more = ", pg_catalog.obj_description(c.oid, 'pg_collation') AS \"Description\"",
-     .from = "pg_catalog.pg_collation c JOIN pg_catalog.pg_namespace n ON n.oid = c.collnamespace"
-             " WHERE c.collencoding IN (-1, pg_catalog.pg_char_to_encoding(pg_catalog.getdatabaseencoding()))",
-     .own = "n.nspname <> 'pg_catalog' AND n.nspname <> 'information_schema'",
-     .schema = "n.nspname",
-     .thing = "c.collname",
-     .visible = "pg_catalog.pg_collation_is_visible(c.oid)",
-     .order = "1, 2"},
-    {.name = "ddp",
-     .title = "Default access privileges",
-     .columns = "pg_catalog.pg_get_userbyid(d.defaclrole) AS \"Owner\", n.nspname AS \"Schema\", CASE d.defaclobjtype"
-                " WHEN 'r' THEN 'table' WHEN 'S' THEN 'sequence' WHEN 'f' THEN 'function' WHEN 'T' THEN 'type'"
-                " WHEN 'n' THEN 'schema' END AS \"Type\", " PRIVILEGES("d.defaclacl"),
-     .from = "pg_catalog.pg_default_acl d LEFT JOIN pg_catalog.pg_namespace n ON n.oid = d.defaclnamespace WHERE true",
-     .thing = "pg_catalog.pg_get_userbyid(d.defaclrole)",
-     .order = "1, 2, 3"},
-    {.name = "drds",
-     .title = "List of settings",
-     .columns = "r.rolname AS \"Role\", d.datname AS \"Database\","
-                " pg_catalog.array_to_string(s.setconfig, E'\\n') AS \"Settings\"",
-     .from = "pg_catalog.pg_db_role_setting s LEFT JOIN pg_catalog.pg_database d ON d.oid = s.setdatabase"
-             " LEFT JOIN pg_catalog.pg_roles r ON r.oid = s.setrole WHERE true",
-     .thing = "r.rolname",
-     .order = "1, 2",
-     .absent = "Did not find any settings."},
-    {.name = "dconfig",
-     .title = "List of configuration parameters",
-     .columns = "s.name AS \"Parameter\", pg_catalog.current_setting(s.name) AS \"Value\"",
-     .more = ", s.vartype AS \"Type\", s.context AS \"Context\"",
-     .from = "pg_catalog.pg_settings s WHERE true",
-     .own = "s.source <> 'default' AND s.setting IS DISTINCT FROM s.boot_val",
-     .thing = "pg_catalog.lower(s.name)",
-     .order = "1"},
+    {.name = "l", .title = "List of databases", .from = "pg_database x", .thing = "datname", .order = "1",
+     .columns = COLUMN("Name", "datname") OWNER("datdba") COLUMN("Encoding", CALL("pg_encoding_to_char", "encoding"))
+                COLUMN("Collate", "datcollate") COLUMN("Ctype", "datctype") ICU_LOCALE("dat")
+                COLUMN("Locale Provider", PROVIDER("datlocprovider")) PRIVILEGES("datacl"),
+     .more = COLUMN("Size", "CASE " CALL("has_database_privilege", "x.oid, 'connect'") " WHEN false THEN 'No Access'"
+                            " ELSE " CALL("pg_size_pretty", CALL("pg_database_size", "x.oid")) " END")
+             COLUMN("Tablespace", LOOKUP("pg_tablespace", "spcname", "dattablespace")) SHARED_COMMENT("pg_database")},
+
+    {.name = "dn", .title = "List of schemas", .from = "pg_namespace x", .thing = "nspname", .order = "1",
+     .own = "nspname !~ '^(pg_|information_schema$)'",
+     .columns = COLUMN("Name", "nspname") OWNER("nspowner"),
+     .more = PRIVILEGES("nspacl") COMMENT("pg_namespace")},
+
+    {.name = "du", .title = "List of roles", .from = "pg_roles x", .thing = "rolname", .order = "1",
+     .own = "rolname !~ '^pg_'", .uncounted = true,
+     .columns = COLUMN("Role name", "rolname")
+                COLUMN("Attributes", "pg_catalog.concat_ws(E'\\n', pg_catalog.concat_ws(', ',"
+                    " CASE WHEN rolsuper THEN 'Superuser' END, CASE WHEN NOT rolinherit THEN 'No inheritance' END,"
+                    " CASE WHEN rolcreaterole THEN 'Create role' END, CASE WHEN rolcreatedb THEN 'Create DB' END,"
+                    " CASE WHEN NOT rolcanlogin THEN 'Cannot login' END,"
+                    " CASE WHEN rolreplication THEN 'Replication' END, CASE WHEN rolbypassrls THEN 'Bypass RLS' END),"
+                    " CASE WHEN rolconnlimit = 0 THEN 'No connections' WHEN rolconnlimit = 1 THEN '1 connection'"
+                    " WHEN rolconnlimit > 1 THEN rolconnlimit::text || ' connections' END,"
+                    " 'Password valid until ' || rolvaliduntil::text)")
+                COLUMN("Member of", "ARRAY(SELECT " CALL("pg_get_userbyid", "roleid")
+                                    " FROM pg_catalog.pg_auth_members WHERE member = x.oid ORDER BY roleid)"),
+     .more = SHARED_COMMENT("pg_authid")},
+
+    {.name = "df", .title = "List of functions", IN_SCHEMAS("pg_proc", "pro", "function"), .order = "1, 2, 4",
+     .own = NOT_BUILT_IN,
+     .columns = NAMED("proname") COLUMN("Result data type", CALL("pg_get_function_result", "x.oid"))
+                COLUMN("Argument data types", CALL("pg_get_function_arguments", "x.oid"))
+                COLUMN("Type", WORD("prokind", "afpw", "agg,func,proc,window")),
+     .more = COLUMN("Volatility", WORD("provolatile", "isv", "immutable,stable,volatile"))
+             COLUMN("Parallel", WORD("proparallel", "rsu", "restricted,safe,unsafe")) OWNER("proowner")
+             COLUMN("Security", WORD("prosecdef::int", "01", "invoker,definer")) PRIVILEGES("proacl")
+             COLUMN("Language", LOOKUP("pg_language", "lanname", "prolang"))
+             COLUMN("Source code", "coalesce(" CALL("pg_get_function_sqlbody", "x.oid") ", prosrc)")
+             COMMENT("pg_proc")},
+
+    {.name = "da", .title = "List of aggregate functions", IN_SCHEMAS("pg_proc", "pro", "function"), .order = "1, 2, 4",
+     .where = "prokind = 'a'", .own = NOT_BUILT_IN,
+     .columns = NAMED("proname") COLUMN("Result data type", TYPE_NAME("prorettype"))
+                COLUMN("Argument data types", "coalesce(nullif(" CALL("pg_get_function_arguments", "x.oid") ", ''), '*')")
+                COMMENT("pg_proc")},
+
+    /* Without the types that come with another type or with a relation. */
+    {.name = "dT", .title = "List of data types", IN_SCHEMAS("pg_type", "typ", "type"), .order = "1, 2",
+     .where = "x.oid NOT IN (SELECT typarray FROM pg_catalog.pg_type"
+              " UNION ALL SELECT reltype FROM pg_catalog.pg_class WHERE relkind <> 'c')",
+     .own = NOT_BUILT_IN,
+     .columns = NAMED(TYPE_NAME("x.oid")),
+     .more = COLUMN("Internal name", "typname")
+             COLUMN("Size", "CASE WHEN typlen > 0 THEN typlen::text WHEN typtype = 'c' THEN 'tuple' ELSE 'var' END")
+             COLUMN("Elements", JOINED("enumlabel", "\\n", "enumsortorder", "pg_enum WHERE enumtypid = x.oid"))
+             OWNER("typowner") PRIVILEGES("typacl"),
+     .last = COMMENT("pg_type")},
+
+    {.name = "dD", .title = "List of domains", IN_SCHEMAS("pg_type", "typ", "type"), .order = "1, 2",
+     .where = "typtype = 'd'", .own = NOT_BUILT_IN,
+     .columns = NAMED("typname") COLUMN("Type", CALL("format_type", "typbasetype, typtypmod"))
+                COLUMN("Collation", OWN_COLLATION("x.typcollation", "x.typbasetype"))
+                COLUMN("Nullable", WORD("typnotnull::int", "1", "not null")) COLUMN("Default", "typdefault")
+                COLUMN("Check", JOINED(CALL("pg_get_constraintdef", "oid, true"), " ", "oid",
+                                       "pg_constraint WHERE contypid = x.oid")),
+     .more = PRIVILEGES("typacl") COMMENT("pg_type")},
+
+    {.name = "dp", .title = "Access privileges", IN_SCHEMAS("pg_class", "rel", "table"), .order = "1, 2",
+     .where = "relkind NOT IN ('c', 'i', 'I', 't')", .own = "nspname !~ '^pg_'",
+     .columns = NAMED("relname") RELATION_KIND PRIVILEGES("relacl")
+                COLUMN("Column privileges",
+                       JOINED("attname || E':\\n  ' || " CALL("array_to_string", "attacl, E'\\n  '"), "\\n", "attnum",
+                              "pg_attribute WHERE attrelid = x.oid AND NOT attisdropped"))
+                COLUMN("Policies", "''")},
+
+    {.name = "db", .title = "List of tablespaces", .from = "pg_tablespace x", .thing = "spcname", .order = "1",
+     .columns = COLUMN("Name", "spcname") OWNER("spcowner") COLUMN("Location", CALL("pg_tablespace_location", "x.oid")),
+     .more = PRIVILEGES("spcacl") SHARED_COMMENT("pg_tablespace")},
+
+    {.name = "dx", .title = "List of installed extensions", .from = "pg_extension x", .thing = "extname", .order = "1",
+     .columns = COLUMN("Name", "extname") COLUMN("Version", "extversion") COLUMN("Schema", SCHEMA_NAME("extnamespace"))
+                COMMENT("pg_extension")},
+
+    {.name = "do", .title = "List of operators", IN_SCHEMAS("pg_operator", "opr", "operator"), .order = "1, 2, 3, 4",
+     .own = NOT_BUILT_IN, .symbols = true,
+     .columns = NAMED("oprname") COLUMN("Left arg type", TYPE_NAME("nullif(oprleft, 0)"))
+                COLUMN("Right arg type", TYPE_NAME("oprright")) COLUMN("Result type", TYPE_NAME("oprresult")),
+     .more = COLUMN("Function", "oprcode"),
+     .last = COLUMN("Description", "coalesce(" CALL("obj_description", "x.oid, 'pg_operator'") ", "
+                                               CALL("obj_description", "oprcode, 'pg_proc'") ")")},
+
+    {.name = "dO", .title = "List of collations", IN_SCHEMAS("pg_collation", "coll", "collation"), .order = "1, 2",
+     .where = CALL("pg_encoding_to_char", "collencoding") " IN ('', " CALL("getdatabaseencoding", "") ")",
+     .own = NOT_BUILT_IN,
+     .columns = NAMED("collname") COLUMN("Collate", "collcollate") COLUMN("Ctype", "collctype") ICU_LOCALE("coll")
+                COLUMN("Provider", PROVIDER("collprovider"))
+                COLUMN("Deterministic?", WORD("collisdeterministic::int", "01", "no,yes")),
+     .more = COMMENT("pg_collation")},
+
+    {.name = "ddp", .title = "Default access privileges", .from = "pg_default_acl x", .order = "1, 2, 3",
+     .thing = CALL("pg_get_userbyid", "defaclrole"),
+     .columns = OWNER("defaclrole") COLUMN("Schema", SCHEMA_NAME("defaclnamespace"))
+                COLUMN("Type", WORD("defaclobjtype", "fnrST", "function,schema,table,sequence,type"))
+                PRIVILEGES("defaclacl")},
+
+    {.name = "drds", .title = "List of settings", .from = "pg_db_role_setting x", .order = "1, 2",
+     .thing = LOOKUP("pg_roles", "rolname", "setrole"), .absent = "Did not find any settings.",
+     .columns = COLUMN("Role", LOOKUP("pg_roles", "rolname", "setrole"))
+                COLUMN("Database", LOOKUP("pg_database", "datname", "setdatabase"))
+                COLUMN("Settings", LINES("setconfig"))},
+
+    {.name = "dconfig", .title = "List of configuration parameters", .from = "pg_settings x", .order = "1",
+     .thing = CALL("lower", "name"), .own = "boot_val IS DISTINCT FROM setting AND source <> 'default'",
+     .columns = COLUMN("Parameter", "name") COLUMN("Value", CALL("current_setting", "name")),
+     .more = COLUMN("Type", "vartype") COLUMN("Context", "context")},
 };
+/* clang-format on */
 
 /* \dt and the like: letters choose kinds. */
 static const struct {
     char letter;
     const char *kinds;
 } RELATIONS[] = {{'t', "'r','p'"}, {'i', "'i','I'"}, {'v', "'v'"}, {'m', "'m'"}, {'s', "'S'"}, {'E', "'f'"}};
-
-#define KIND_NAMES                                                                                                     \
-    "CASE c.relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' WHEN 'i' THEN "       \
-    "'index'"                                                                                                          \
-    " WHEN 'S' THEN 'sequence' WHEN 't' THEN 'TOAST table' WHEN 'f' THEN 'foreign table'"                              \
-    " WHEN 'p' THEN 'partitioned table' WHEN 'I' THEN 'partitioned index' END"
 
 /* ---- patterns ---- */
 
@@ -321,8 +252,9 @@ static void show_listing(Shell *s, const Listing *l, const char *pattern, bool s
     StrBuf sql;
     Table t;
     strbuf_init(&sql, &s->budget);
-    strbuf_printf(&sql, "SELECT %s%s%s FROM %s", l->columns, more && l->more != NULL ? l->more : "",
-                  l->last != NULL ? l->last : "", l->from);
+    strbuf_printf(&sql, "SELECT%s%s%s FROM pg_catalog.%s WHERE %s", l->columns + 1,
+                  more && l->more != NULL ? l->more : "", l->last != NULL ? l->last : "", l->from,
+                  l->where != NULL ? l->where : "true");
     if (!system && pattern == NULL && l->own != NULL) {
         strbuf_printf(&sql, " AND %s", l->own);
     }
@@ -349,22 +281,18 @@ static void show_relations(Shell *s, const char *letters, const char *pattern, b
     Table t;
     bool indexes = strchr(letters, 'i') != NULL;
     strbuf_init(&sql, &s->budget);
-    strbuf_puts(&sql, "SELECT n.nspname AS \"Schema\", c.relname AS \"Name\", " KIND_NAMES " AS \"Type\","
-                      " pg_catalog.pg_get_userbyid(c.relowner) AS \"Owner\"");
-    strbuf_puts(&sql, indexes ? ", c2.relname AS \"Table\"" : "");
-    if (more) {
-        strbuf_puts(&sql, ", CASE c.relpersistence WHEN 'p' THEN 'permanent' WHEN 't' THEN 'temporary'"
-                          " WHEN 'u' THEN 'unlogged' END AS \"Persistence\"");
-        strbuf_puts(&sql, strpbrk(letters, "tmi") != NULL ? ", am.amname AS \"Access method\"" : "");
-        strbuf_puts(&sql, ", pg_catalog.pg_size_pretty(pg_catalog.pg_table_size(c.oid)) AS \"Size\","
-                          " pg_catalog.obj_description(c.oid, 'pg_class') AS \"Description\"");
+    strbuf_puts(&sql, "SELECT nspname AS \"Schema\"" COLUMN("Name", "relname") RELATION_KIND OWNER("relowner"));
+    if (indexes) {
+        strbuf_puts(&sql, COLUMN("Table", LOOKUP("pg_class", "relname",
+                                                 "(SELECT indrelid FROM pg_catalog.pg_index WHERE indexrelid = x.oid)")));
     }
-    strbuf_puts(&sql, " FROM pg_catalog.pg_class c LEFT JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace"
-                      " LEFT JOIN pg_catalog.pg_am am ON am.oid = c.relam");
-    strbuf_puts(&sql, indexes ? " LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid"
-                                " LEFT JOIN pg_catalog.pg_class c2 ON i.indrelid = c2.oid"
-                              : "");
-    strbuf_puts(&sql, " WHERE c.relkind IN (''");
+    if (more) {
+        const bool has_method = strpbrk(letters, "tmi") != NULL;
+        strbuf_puts(&sql, COLUMN("Persistence", WORD("relpersistence", "ptu", "permanent,temporary,unlogged")));
+        strbuf_puts(&sql, has_method ? COLUMN("Access method", LOOKUP("pg_am", "amname", "relam")) : "");
+        strbuf_puts(&sql, COLUMN("Size", CALL("pg_size_pretty", CALL("pg_table_size", "x.oid"))) COMMENT("pg_class"));
+    }
+    strbuf_puts(&sql, " FROM pg_catalog." WITH_SCHEMA("pg_class", "rel") " WHERE relkind IN (''");
     for (unsigned i = 0; i < ARRAY_LEN(RELATIONS); i++) {
         if (strchr(letters, RELATIONS[i].letter) != NULL) {
             strbuf_printf(&sql, ",%s", RELATIONS[i].kinds);
@@ -372,10 +300,9 @@ static void show_relations(Shell *s, const char *letters, const char *pattern, b
     }
     strbuf_puts(&sql, ")");
     if (!system && pattern == NULL) {
-        strbuf_puts(
-            &sql, " AND n.nspname <> 'pg_catalog' AND n.nspname !~ '^pg_toast' AND n.nspname <> 'information_schema'");
+        strbuf_puts(&sql, " AND " NOT_BUILT_IN " AND nspname !~ '^pg_toast'");
     }
-    append_pattern(&sql, pattern, "n.nspname", "c.relname", "pg_catalog.pg_table_is_visible(c.oid)", false);
+    append_pattern(&sql, pattern, "nspname", "relname", CALL("pg_table_is_visible", "x.oid"), false);
     strbuf_puts(&sql, " ORDER BY 1, 2");
     table_init(&t, &s->budget);
     if (ask(s, strbuf_str(&sql), false, &t)) {
@@ -413,14 +340,8 @@ static const Notes NOTES[] = {
      " JOIN pg_catalog.pg_am a ON a.oid = c.relam WHERE i.indexrelid = " OID},
     {"S", NULL, false,
      "SELECT CASE d.deptype WHEN 'a' THEN 'Owned by: ' ELSE 'Sequence for identity column: ' END"
-     " || pg_catalog.quote_ident(n.nspname) || '.' || pg_catalog.quote_ident(c.relname) || '.'"
-     " || pg_catalog.quote_ident(a.attname) FROM pg_catalog.pg_class c JOIN pg_catalog.pg_depend d ON c.oid = "
-     "d.refobjid"
-     " JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace"
-     " JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = d.refobjsubid"
-     " WHERE d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass"
-     " AND d.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass AND d.objid = " OID
-     " AND d.deptype IN ('a', 'i')"},
+     " || identity FROM pg_catalog.pg_depend d, pg_catalog.pg_identify_object(refclassid, refobjid, refobjsubid)"
+     " WHERE classid = refclassid AND objid = " OID " AND refobjsubid > 0 AND deptype IN ('a', 'i')"},
     {"vm", "View definition:", true, "SELECT pg_catalog.pg_get_viewdef(" OID "::pg_catalog.oid, true)"},
     {"rpm", "Indexes:", false,
      "SELECT concat('    \"', c2.relname, '\"', CASE WHEN con.contype = 'x' THEN ' ' || "
@@ -507,9 +428,7 @@ static void append_columns(StrBuf *sql, const char *oid, char kind, bool more)
             " pg_catalog.pg_get_indexdef(a.attrelid, a.attnum, true) AS \"Definition\"");
     } else {
         strbuf_puts(sql,
-                    "coalesce((SELECT c.collname::text FROM pg_catalog.pg_collation c, pg_catalog.pg_type t WHERE "
-                    "c.oid = a.attcollation"
-                    " AND t.oid = a.atttypid AND a.attcollation <> t.typcollation), '') AS \"Collation\","
+                    "coalesce(" OWN_COLLATION("a.attcollation", "a.atttypid") ", '') AS \"Collation\","
                     " CASE WHEN a.attnotnull THEN 'not null' ELSE '' END AS \"Nullable\", CASE a.attidentity"
                     " WHEN 'a' THEN 'generated always as identity' WHEN 'd' THEN 'generated by default as identity'"
                     " ELSE coalesce((SELECT CASE WHEN a.attgenerated = 's' THEN 'generated always as ('"
@@ -572,9 +491,9 @@ static void show_matching(Shell *s, const char *pattern, bool more)
     Table t;
     strbuf_init(&sql, &s->budget);
     table_init(&t, &s->budget);
-    strbuf_puts(&sql, "SELECT c.oid, n.nspname, c.relname, c.relkind, c.relpersistence FROM pg_catalog.pg_class c"
-                      " LEFT JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE true");
-    append_pattern(&sql, pattern, "n.nspname", "c.relname", "pg_catalog.pg_table_is_visible(c.oid)", false);
+    strbuf_puts(&sql, "SELECT x.oid, nspname, relname, relkind, relpersistence"
+                      " FROM pg_catalog." WITH_SCHEMA("pg_class", "rel") " WHERE true");
+    append_pattern(&sql, pattern, "nspname", "relname", CALL("pg_table_is_visible", "x.oid"), false);
     strbuf_puts(&sql, " ORDER BY 2, 3");
     if (ask(s, strbuf_str(&sql), false, &t)) {
         if (t.n_rows == 0) {

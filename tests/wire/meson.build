@@ -23,6 +23,7 @@ wire_scripts = [
   'test_cluster_storage',
   'test_copy_files',
   'test_parquet',
+  'test_psql_commands',
   'test_read_ahead',
   'test_read_text',
   'test_damage',

@@ -1,6 +1,5 @@
 /*
- * What clients ask must bind: every system view, with the columns the catalog says it has, and every query that psql's
- * commands send (psql.def).
+ * What clients ask must bind: every system view, with the columns the catalog says it has.
  */
 #include "sys_fixture.h"
 
@@ -76,35 +75,10 @@ static void every_system_view_binds(void **state)
     assert_int_equal(failed, 0);
 }
 
-static const struct Sent {
-    const char *command, *sql;
-} sent[] = {
-#define SENT(c, s) {c, s},
-#include "psql.def"
-};
-
-static void everything_psql_sends_binds(void **state)
-{
-    Sys *s = *state;
-    int failed = 0;
-    for (size_t i = 0; i < ARRAY_LEN(sent); i++) {
-        LogicalStatement *statement;
-        ArenaMark mark = arena_mark(&s->db.arena);
-        if (binds(s, sent[i].command, sent[i].sql, &statement)) {
-            sys_release(s, statement);
-        } else {
-            failed++;
-        }
-        arena_rewind(&s->db.arena, mark);
-    }
-    assert_int_equal(failed, 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(every_system_view_binds, sys_setup, sys_teardown),
-        cmocka_unit_test_setup_teardown(everything_psql_sends_binds, sys_setup, sys_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
