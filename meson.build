@@ -81,6 +81,7 @@ add_project_link_arguments(covered == [] ? [] : ['--coverage'], language: 'c')
 common_deps = [dependency('threads'), cc.find_library('m')]
 
 subdir('tools/pg_query')
+subdir('tools/pg_text')
 subdir('src')
 
 # The library: librustdb.so, librustdb.a, rustdb.h, rustdb.pc. Both libraries show the names of rustdb.h and no other.

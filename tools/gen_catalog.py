@@ -9,13 +9,16 @@ only this program writes it:
     tables.def      CAT_TABLE, CAT_COLUMN, CAT_INDEX: definitions of all catalog tables (and information_schema's four)
     rows/NAME.def   the rows of one table as string literals in a form of COPY's text format, see encode()
     rows.inc        the list of those
-    views.def       the system views as SQL text
+
+PostgreSQL's sentences and SQL are not written. The build takes them from its source (tools/pg_text/extract.py): the views, the
+rows of EXTRACTED, and single fields, for which a macro PG_TEXT_* stands here.
 
 The tables of information_schema have columns of domain types there; here they have the base types. What we leave out, because we do not have the thing: TOAST tables, comments on ICU collations, statistics, and the parsed form of
 views (pg_rewrite.ev_action). Sizes and statistics of relations are those of empty ones.
 """
 import json
 import os
+import re
 import subprocess
 import sys
 from collections import Counter
@@ -26,6 +29,7 @@ HEAD = '/* Written by tools/gen_catalog.py from a PostgreSQL 15. Do not edit. */
 TABLES = """c.relkind = 'r' and c.relnamespace in ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)"""
 # Catalogs whose rows bootstrap writes itself, or that stay empty.
 NO_ROWS = {'pg_database', 'pg_statistic', 'pg_shdescription'}
+EXTRACTED = {'pg_description', 'sql_features'}
 # Objects we do not have: OIDs that no row may mention.
 SKIPPED = """(select oid from pg_class where relnamespace = 'pg_toast'::regnamespace
               union all select oid from pg_collation where collprovider = 'i')"""
@@ -33,7 +37,6 @@ WHERE = {
     'pg_class': 't.relnamespace <> \'pg_toast\'::regnamespace',
     'pg_attribute': f't.attrelid not in {SKIPPED}',
     'pg_index': f't.indexrelid not in {SKIPPED}',
-    'pg_description': f't.objoid not in {SKIPPED}',
     'pg_depend': f't.objid not in {SKIPPED} and t.refobjid not in {SKIPPED}',
     'pg_namespace': "t.nspname <> 'pg_toast'",
 }
@@ -113,12 +116,27 @@ def encode(value, default, name):
     return '\\~' if text == '~' else text
 
 
-def column_text(name, type_oid):
+def macro(condition: str, name: str, otherwise: str = 'null') -> str:
+    """SQL for a field that is a macro's name between backquotes, which rows_of() moves out of the string literal."""
+    return f"case when {condition} then '`PG_TEXT_' || {name} || '`' else {otherwise} end"
+
+
+BODY = """'BODY_' || proname || (select string_agg('_' || typname, '' order by n)
+          from unnest(proargtypes) with ordinality a(oid, n) join pg_type using (oid))"""
+TEXTS = {
+    ('pg_proc', 'prosrc'): macro("prolang = 14 and prosrc <> ''", BODY, 'prosrc'),
+    ('pg_proc', 'prosqlbody'): macro('prosqlbody is not null', BODY),
+    ('sql_implementation_info', 'comments'): macro('comments is not null', "'INFO_' || implementation_info_id"),
+    ('sql_sizing', 'comments'): macro('comments is not null', "'SIZING'"),
+}
+
+
+def column_text(table, name, type_oid):
+    if (table, name) in TEXTS:
+        return f'{TEXTS[table, name]} as {name}'
     if name == 'atttypid':
         return """(select coalesce(case when c.relkind = 'r' then nullif(y.typbasetype, 0) end, t.atttypid)
                     from pg_type y, pg_class c where y.oid = t.atttypid and c.oid = t.attrelid)::text as atttypid"""
-    if name == 'prosqlbody':
-        return 'pg_get_function_sqlbody(t.oid) as prosqlbody'
     if type_oid == 194 and not name.startswith('ev_'):
         return f'pg_get_expr(t.{name}, 0) as {name}'
     reg = {24: 'oid', 2205: 'oid', 2206: 'oid'}
@@ -131,7 +149,7 @@ def rows_of(table):
     name = table['relname']
     schema = 'pg_catalog' if table['relnamespace'] == 11 else 'information_schema'
     columns = [c[0] for c in table['columns']]
-    select = ', '.join(column_text(c[0], c[1]) for c in table['columns'] if c[0] != 'ev_action')
+    select = ', '.join(column_text(name, c[0], c[1]) for c in table['columns'] if c[0] != 'ev_action')
     rows = query(f"select {select} from {schema}.{name} t where {WHERE.get(name, 'true')} order by t::text collate \"C\"")
     for row in rows:
         row.update(FIXED.get(name, {}))
@@ -146,27 +164,22 @@ def rows_of(table):
         while fields and fields[-1] == '':
             fields.pop()
         lines.append(c_string('|'.join(fields) + '\n'))
-    return lines
-
-
-def views():
-    rows = query("""select c.oid::int8, n.nspname, c.relname, pg_get_viewdef(c.oid) as text
-                    from pg_class c join pg_namespace n on n.oid = c.relnamespace where relkind = 'v' order by c.oid""")
-    write('views.def', [f'CAT_VIEW({r["oid"]}, "{r["nspname"]}", "{r["relname"]}", {c_string(r["text"])})' for r in rows])
+    return [re.sub(r'`(PG_TEXT_\w+)`', r'" \1 "', line) for line in lines]
 
 
 def main():
     all_tables = tables()
-    listed = []
+    listed = {}
     for table in all_tables:
-        lines = None if table['relname'] in NO_ROWS else rows_of(table)
+        lines = None if table['relname'] in NO_ROWS | EXTRACTED else rows_of(table)
         if lines:
             write(f"rows/{table['relname']}.def", lines)
-            listed.append(table['relname'])
-    write('rows.inc', [f'static const char rows_{n}[] =\n#include "catalog/gen/rows/{n}.def"\n    ;' for n in listed] +
+            listed[table['relname']] = 'catalog/gen/rows'
+        elif table['relname'] in EXTRACTED:
+            listed[table['relname']] = 'pg_text'
+    write('rows.inc', [f'static const char rows_{n}[] =\n#include "{listed[n]}/{n}.def"\n    ;' for n in listed] +
           ['static const CatRows cat_rows[] = {'] + [f'    {{CAT_{n}, rows_{n}, sizeof rows_{n} - 1}},' for n in listed] +
           ['};'])
-    views()
 
 
 main()

@@ -27,7 +27,8 @@ candidates() {
         printf '%s\n' "${@#./}"
     else
         find . -path './build*' -prune -o -path ./data -prune -o -name .git -prune -o -name node_modules -prune \
-            -o -path './subprojects/libpg_query-*' -prune -o -path ./packages/node/native -prune -o -type f -printf '%P\n'
+            -o -path './subprojects/libpg_query-*' -prune -o -path './subprojects/postgresql-*' -prune \
+            -o -path ./packages/node/native -prune -o -type f -printf '%P\n'
     fi
 }
 
@@ -69,10 +70,11 @@ each() {
 c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
     -isystem /usr/include/libxml2 -isystem /usr/include/fuse3)
 
-# The sources of gRPC include headers that the build generates.
+# Some sources include headers that the build generates.
 generated=$(mktemp -d)
 trap 'rm -rf "$generated"' EXIT
 tools/gen_protos.py proto "$generated/grpc"
+tools/pg_text/extract.py "$generated/pg_text"
 c_flags+=(-isystem "$generated")
 
 # The parse module includes PostgreSQL's headers, which Meson unpacks.
@@ -114,7 +116,7 @@ each check_go -- "${go_sources[@]}"
 each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"
 each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
-each env MYPYPATH=tools:tools/manual:tools/package:tests /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
+each env MYPYPATH=tools:tools/manual:tools/package:tools/pg_text:tests /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
     --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
 
 if [ $failed -eq 0 ]; then

@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "pg_text/fields.h"
 #include "types/text/collator.h"
 
 typedef struct Boot {
@@ -100,8 +101,8 @@ static STATUS insert_databases(const Boot *b, const BuiltinRows *to)
 
 static STATUS insert_rows(Boot *b, CatTableNo no)
 {
-    static const char descriptions[] = "1|1262|default template for new databases\n"
-                                       "5|1262|default administrative connection database\n";
+    static const char descriptions[] = "1|1262|" PG_TEXT_DATABASE_template1 "\n"
+                                       "5|1262|" PG_TEXT_DATABASE_postgres "\n";
     const BuiltinRows to = {b->cx, b->c, no, b->admin, insert_row, b};
     HeapValue created[CAT_COLUMNS_MAX];
     TRY(builtin_rows(&to));

@@ -3,6 +3,8 @@
  */
 #include "catalog/facts.h"
 
+#include "pg_text/fields.h"
+
 const CatTableDef cat_table_defs[CAT_TABLE_COUNT] = {
 #define CAT_TABLE(oid, name, schema, shared, rowtype) {oid, #name, schema, shared, rowtype},
 #define CAT_COLUMN(table, name, type, typmod, notnull, collation)
@@ -45,7 +47,7 @@ const size_t cat_rows_count = sizeof cat_rows / sizeof cat_rows[0];
 
 const CatViewFact cat_view_facts[] = {
 #define CAT_VIEW(oid, schema, name, text) {oid, schema, name, text},
-#include "catalog/gen/views.def"
+#include "pg_text/views.def"
 #undef CAT_VIEW
 #define OWN_VIEW(oid, name, readers, comment, query, ...) {oid, "pg_catalog", #name, query},
 #include "catalog/builtin/own_views.def"

@@ -432,7 +432,7 @@ SYS_SQL_FN(get_constraintdef)
 /* ---- views and rules ---- */
 
 /*
- * The texts of system views are as PostgreSQL shows them; the queries of others are written with the names of today. wrap: see
+ * The texts of system views are shown as they are written; the queries of others are written with the names of today. wrap: see
  * bind_view_shown.
  */
 static Status put_query(SysRow *r, const CatRelation *rel, bool pretty, int wrap, StrBuf *sb)

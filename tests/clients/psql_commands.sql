@@ -53,8 +53,8 @@ comment on column a.id is 'the key';
 \ds
 \echo == dE
 \dE
-\echo == da sum
-\da sum
+\echo == da bool_or
+\da bool_or
 \echo == dA+
 \dA+
 \echo == db

@@ -36,6 +36,9 @@ BUILTINS = {table: f"SELECT t::text FROM {table} t WHERE {column} < 16384 ORDER 
     ("pg_attribute", "attrelid"), ("pg_cast", "oid"), ("pg_class", "oid"), ("pg_depend", "objid"),
     ("pg_description", "objoid"), ("pg_init_privs", "objoid"), ("pg_operator", "oid"), ("pg_proc", "oid"),
     ("pg_rewrite", "oid"), ("pg_type", "oid"))}
+# An upgrade removes no comment, and this function is newer than the release from which the build takes the comments.
+BUILTINS["pg_description"] = BUILTINS["pg_description"].replace(
+    "WHERE", "WHERE objoid <> 'binary_upgrade_set_next_attribute_versions'::regproc AND")
 
 
 def rows(connection, query):

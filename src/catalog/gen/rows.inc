@@ -45,7 +45,7 @@ static const char rows_pg_depend[] =
 #include "catalog/gen/rows/pg_depend.def"
     ;
 static const char rows_pg_description[] =
-#include "catalog/gen/rows/pg_description.def"
+#include "pg_text/pg_description.def"
     ;
 static const char rows_pg_index[] =
 #include "catalog/gen/rows/pg_index.def"
@@ -96,7 +96,7 @@ static const char rows_pg_ts_template[] =
 #include "catalog/gen/rows/pg_ts_template.def"
     ;
 static const char rows_sql_features[] =
-#include "catalog/gen/rows/sql_features.def"
+#include "pg_text/sql_features.def"
     ;
 static const char rows_sql_implementation_info[] =
 #include "catalog/gen/rows/sql_implementation_info.def"

@@ -1,6 +1,7 @@
 /*
  * types/extensions/bloom.c: bloom: an index method for equality on any of several columns. INDEX_CLASS_SCALAR serves it.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 
 #define THIS EXTENSION_BLOOM
@@ -12,6 +13,6 @@ static const OpclassRow classes[] = {
 
 const Extension bloom_extension = {.name = "bloom",
                                    .version = "1.0",
-                                   .comment = "bloom access method - signature file based index",
+                                   .comment = PG_TEXT_EXTENSION_bloom,
                                    .methods = {OID_BLOOM_METHOD},
                                    LIST(classes)};

@@ -1,6 +1,7 @@
 /*
  * types/extensions/btree_gin.c: btree_gin: operator classes of gin for scalar types. INDEX_CLASS_SCALAR serves them all.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/macaddr.h"
 
@@ -39,8 +40,5 @@ static const OpclassRow classes[] = {
     CLASS(28, "enum", OID_ANYENUM),
 };
 
-const Extension btree_gin_extension = {.name = "btree_gin",
-                                       .version = "1.3",
-                                       .comment = "support for indexing common datatypes in GIN",
-                                       .is_trusted = true,
-                                       LIST(classes)};
+const Extension btree_gin_extension = {
+    .name = "btree_gin", .version = "1.3", .comment = PG_TEXT_EXTENSION_btree_gin, .is_trusted = true, LIST(classes)};

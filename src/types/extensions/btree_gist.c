@@ -2,6 +2,7 @@
  * types/extensions/btree_gist.c: btree_gist: operator classes of gist for scalar types, and the distance of two values.
  * INDEX_CLASS_SCALAR serves all the classes.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/macaddr.h"
 
@@ -69,7 +70,7 @@ static const OperRow operators[] = {
 
 const Extension btree_gist_extension = {.name = "btree_gist",
                                         .version = "1.7",
-                                        .comment = "support for indexing common datatypes in GiST",
+                                        .comment = PG_TEXT_EXTENSION_btree_gist,
                                         .is_trusted = true,
                                         LIST(functions),
                                         LIST(operators),

@@ -5,6 +5,7 @@
  * the first COLLATED_BYTES of them, which need no memory but the stack; between equals the code points decide.
  */
 #include "base/rng.h"
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/letters.h"
 #include "types/extensions/row.h"
@@ -224,7 +225,7 @@ static const AmopRow amops[] = {
 
 const Extension citext_extension = {.name = "citext",
                                     .version = "1.6",
-                                    .comment = "data type for case-insensitive character strings",
+                                    .comment = PG_TEXT_EXTENSION_citext,
                                     .is_trusted = true,
                                     .type_ops = ops,
                                     LIST(types),

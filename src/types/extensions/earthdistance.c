@@ -45,11 +45,9 @@ static const char script[] =
     "  CONSTRAINT not_3d CHECK (cube_dim(VALUE) <= 3)\n"
     "  CONSTRAINT on_surface CHECK (abs(cube_distance(VALUE, '(0)'::cube) / earth() - 1::float8) < 1e-6::float8);\n"
     "CREATE FUNCTION sec_to_gc(float8) RETURNS float8" FORMULA
-    "  CASE WHEN $1 < 0 THEN 0 WHEN $1 / (2 * earth()) > 1 THEN pi() * earth()\n"
-    "       ELSE 2 * earth() * asin($1 / (2 * earth())) END;\n"
+    "  asin(least(greatest($1 / (2 * earth()), 0), 1)) * (2 * earth());\n"
     "CREATE FUNCTION gc_to_sec(float8) RETURNS float8" FORMULA
-    "  CASE WHEN $1 < 0 THEN 0 WHEN $1 / earth() > pi() THEN 2 * earth()\n"
-    "       ELSE 2 * earth() * sin($1 / (2 * earth())) END;\n"
+    "  sin(least(greatest($1 / earth(), 0), pi()) / 2) * (2 * earth());\n"
     "CREATE FUNCTION ll_to_earth(float8, float8) RETURNS earth" FORMULA
     "  cube(ARRAY[earth() * cos(radians($1)) * cos(radians($2)), earth() * cos(radians($1)) * sin(radians($2)),\n"
     "             earth() * sin(radians($1))])::earth;\n"
@@ -63,7 +61,7 @@ static const char script[] =
 
 const Extension earthdistance_extension = {.name = "earthdistance",
                                            .version = "1.1",
-                                           .comment = "great-circle distances on the surface of the earth",
+                                           .comment = "distances between places on a spherical earth",
                                            .format = 4,
                                            .requires = "cube",
                                            .script = script,

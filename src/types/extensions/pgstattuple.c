@@ -2,6 +2,7 @@
  * types/extensions/pgstattuple.c: the objects of pgstattuple. Its functions read pages, so they are in
  * sysinfo/page_statistics.c.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 
 #define THIS EXTENSION_PGSTATTUPLE
@@ -38,6 +39,6 @@ static const FnRow functions[] = {
 
 const Extension pgstattuple_extension = {.name = "pgstattuple",
                                          .version = "1.5",
-                                         .comment = "show tuple-level statistics",
+                                         .comment = PG_TEXT_EXTENSION_pgstattuple,
                                          .is_restricted = true,
                                          LIST(functions)};

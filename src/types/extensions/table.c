@@ -1,6 +1,7 @@
 /*
  * types/extensions/table.c: the table of extensions.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/extension.h"
 
 extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extension, citext_extension, hstore_extension,
@@ -8,11 +9,8 @@ extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extensio
     pgstattuple_extension, bloom_extension, cube_extension, earthdistance_extension, tablefunc_extension,
     intarray_extension, moddatetime_extension, pg_cron_extension, vector_extension;
 
-static const Extension plpgsql = {.name = "plpgsql",
-                                  .version = "1.0",
-                                  .comment = "PL/pgSQL procedural language",
-                                  .is_trusted = true,
-                                  .is_resident = true};
+static const Extension plpgsql = {
+    .name = "plpgsql", .version = "1.0", .comment = PG_TEXT_EXTENSION_plpgsql, .is_trusted = true, .is_resident = true};
 /* In the extension's schema, for those who name it. The built-in objects are found first by all others. */
 static const char statement_aliases[] =
     "CREATE VIEW pg_stat_statements AS SELECT * FROM pg_catalog.pg_stat_statements;\n"

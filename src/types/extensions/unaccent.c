@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/letters.h"
 #include "types/extensions/row.h"
@@ -17,7 +18,7 @@ typedef struct Rule {
 } Rule;
 
 static const Rule rules[] = {
-#include "types/gen/unaccent_rules.def"
+#include "pg_text/unaccent_rules.def"
 };
 
 static int by_character(const void *character, const void *rule)
@@ -71,7 +72,7 @@ static const ExtensionDictionary dictionary = {.oid = OID_UNACCENT_DICTIONARY,
 
 const Extension unaccent_extension = {.name = "unaccent",
                                       .version = "1.1",
-                                      .comment = "text search dictionary that removes accents",
+                                      .comment = PG_TEXT_EXTENSION_unaccent,
                                       .is_trusted = true,
                                       .dictionary = &dictionary,
                                       LIST(functions)};

@@ -2,6 +2,7 @@
  * types/extensions/uuid_ossp.c: uuid-ossp: UUIDs of versions 1, 3, 4 and 5 (RFC 4122).
  */
 #include "os/thread.h"
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 
@@ -80,8 +81,5 @@ static const FnRow functions[] = {
               .arg_names = "namespace,name"),
 };
 
-const Extension uuid_ossp_extension = {.name = "uuid-ossp",
-                                       .version = "1.1",
-                                       .comment = "generate universally unique identifiers (UUIDs)",
-                                       .is_trusted = true,
-                                       LIST(functions)};
+const Extension uuid_ossp_extension = {
+    .name = "uuid-ossp", .version = "1.1", .comment = PG_TEXT_EXTENSION_uuid_ossp, .is_trusted = true, LIST(functions)};

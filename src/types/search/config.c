@@ -4,6 +4,7 @@
  * Each language has a built-in one of both. Its dictionary drops stop words and stems the other words with Snowball. Tokens that
  * are no words are only put into lower case, by the locale of the database.
  */
+#include "pg_text/labels.h"
 #include "types/search/config.h"
 
 #include <libstemmer.h>
@@ -12,7 +13,7 @@
 #include "base/rng.h"
 #include "types/array/array.h"
 #include "types/extensions/extension.h"
-#include "types/gen/stop_words.def"
+#include "pg_text/stop_words.def"
 #include "types/search/search.h"
 #include "types/text/collator.h"
 
@@ -83,34 +84,15 @@ Oid ts_config_of_setting(Str value)
 
 const char *ts_token_alias(unsigned type, const char **out_description)
 {
-    static const char *const names[TS_TOKEN_TYPES][2] = {
-        {"asciiword", "Word, all ASCII"},
-        {"word", "Word, all letters"},
-        {"numword", "Word, letters and digits"},
-        {"email", "Email address"},
-        {"url", "URL"},
-        {"host", "Host"},
-        {"sfloat", "Scientific notation"},
-        {"version", "Version number"},
-        {"hword_numpart", "Hyphenated word part, letters and digits"},
-        {"hword_part", "Hyphenated word part, all letters"},
-        {"hword_asciipart", "Hyphenated word part, all ASCII"},
-        {"blank", "Space symbols"},
-        {"tag", "XML tag"},
-        {"protocol", "Protocol head"},
-        {"numhword", "Hyphenated word, letters and digits"},
-        {"asciihword", "Hyphenated word, all ASCII"},
-        {"hword", "Hyphenated word, all letters"},
-        {"url_path", "URL path"},
-        {"file", "File or path name"},
-        {"float", "Decimal notation"},
-        {"int", "Signed integer"},
-        {"uint", "Unsigned integer"},
-        {"entity", "XML entity"},
-    };
+    static const char *const aliases[TS_TOKEN_TYPES] = {
+        "asciiword", "word",          "numword",    "email",           "url",   "host",  "sfloat",
+        "version",   "hword_numpart", "hword_part", "hword_asciipart", "blank", "tag",   "protocol",
+        "numhword",  "asciihword",    "hword",      "url_path",        "file",  "float", "int",
+        "uint",      "entity"};
+    static const char *const descriptions[TS_TOKEN_TYPES] = {PG_TEXT_TOKEN_TYPES};
     ASSERT(type >= 1 && type <= TS_TOKEN_TYPES);
-    *out_description = names[type - 1][1];
-    return names[type - 1][0];
+    *out_description = descriptions[type - 1];
+    return aliases[type - 1];
 }
 
 /* ---- the objects of users ---- */

@@ -5,6 +5,7 @@ test('build/test_settings_doc', python, args: [meson.project_source_root() / 'to
 test('build/test_tree', python, args: [files('test_tree.py'), modules], suite: 'unit', protocol: 'tap')
 test('build/test_pg_query', python, args: [files('test_pg_query.py'), pg_query_object, pg_query_symbols],
   suite: 'unit', protocol: 'tap')
+test('build/test_own_text', python, args: files('test_own_text.py'), suite: 'unit', protocol: 'tap', timeout: 300)
 test('build/test_links', python, args: files('test_links.py'), suite: 'unit', protocol: 'tap', timeout: 120)
 test('build/test_generated', files('../../../tools/oracle.sh'), args: [python.full_path(), files('test_generated.py')],
   suite: 'generated', protocol: 'tap', timeout: 600)

@@ -3,6 +3,7 @@
 The generators run in a copy of the tree, so a failure changes nothing.
 """
 
+import ast
 import difflib
 import pathlib
 import re
@@ -28,7 +29,8 @@ def is_same_oracle():
 def beyond_drift(generator, ours, written):
     """Minor versions of PostgreSQL differ in a few rows. None of them is one that the generator names, or RustDB's."""
     different = sorted({STAMP.sub("", line) for line in ours} ^ {STAMP.sub("", line) for line in written})
-    named = set(re.findall(r'"(\w+_\w+)"', (ROOT / "tools" / generator).read_text(encoding="utf-8")))
+    texts = [(ROOT / "tools" / name).read_text(encoding="utf-8") for name in (generator, "setting_descriptions.py")]
+    named = set(re.findall(r'"(\w+_\w+)"', "".join(texts)))
     return [line for line in different if len(different) > DRIFT_LINES_MAX or "rustdb" in line.lower()
             or named.intersection(re.findall(r"\b[a-z]\w+", line)[:1])]
 
@@ -40,7 +42,7 @@ def check(generator, output, prints=False, reads=(), is_exact=True):
         shutil.copytree(ROOT / "tools", copy / "tools")
         (copy / output).parent.mkdir(parents=True)
         for name in reads:
-            (copy / name).parent.mkdir(parents=True)
+            (copy / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(ROOT / name, copy / name)
         printed = subprocess.check_output([sys.executable, copy / "tools" / generator])
         if prints:
@@ -65,12 +67,21 @@ def types():
     check("gen_types.py", "src/types/gen", is_exact=is_same_oracle())
 
 
-def search_data():
-    check("gen_search_data.py", "src/types/gen")
+def extracted_views_mean_the_same():
+    """PostgreSQL makes the same definition of an extracted query, under the default search path."""
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        subprocess.check_call([sys.executable, ROOT / "tools/pg_text/extract.py", folder])
+        lines = pathlib.Path(folder, "views.def").read_text(encoding="utf-8").splitlines()[1:]
+    script = "set allow_system_table_mods = on;"  # for columns of type anyarray
+    for _, schema, name, query in (ast.literal_eval(line.removeprefix("CAT_VIEW")) for line in lines):
+        script += f"""create temp view v as {query}
+            select '{name}' where pg_get_viewdef('v') <> pg_get_viewdef('{schema}.{name}'); drop view v;"""
+    different = subprocess.check_output(["psql", "-XAtq", "-vON_ERROR_STOP=1"], input=script, text=True).split()
+    assert len(lines) == 140 and len(different) <= (0 if is_same_oracle() else 2), different
 
 
 def settings():
-    check("gen_settings.py", "src/settings/settings.def", is_exact=is_same_oracle())
+    check("gen_settings.py", "src/settings/settings.def", reads=["src/settings/limited.def"], is_exact=is_same_oracle())
 
 
 def encoding_exceptions():
@@ -78,4 +89,4 @@ def encoding_exceptions():
           reads=["src/base/encoding_name.c"])
 
 
-tap.run(catalog, types, search_data, settings, encoding_exceptions)
+tap.run(catalog, types, extracted_views_mean_the_same, settings, encoding_exceptions)

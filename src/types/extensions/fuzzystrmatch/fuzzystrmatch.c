@@ -1,6 +1,7 @@
 /*
  * types/extensions/fuzzystrmatch/fuzzystrmatch.c: the objects of fuzzystrmatch; edit distance and Soundex.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/fuzzystrmatch/sound.h"
 #include "types/extensions/letters.h"
@@ -129,6 +130,6 @@ static const FnRow functions[] = {
 
 const Extension fuzzystrmatch_extension = {.name = "fuzzystrmatch",
                                            .version = "1.1",
-                                           .comment = "determine similarities and distance between strings",
+                                           .comment = PG_TEXT_EXTENSION_fuzzystrmatch,
                                            .is_trusted = true,
                                            LIST(functions)};

@@ -1,6 +1,7 @@
 /*
  * types/extensions/hstore/hstore.c: the objects of hstore.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/hstore/hstore.h"
 
 #include "types/extensions/declare.h"
@@ -91,7 +92,7 @@ static const AmopRow amops[] = {BTREE_AMOPS(0, OID_HSTORE, 3), AMOP(1, METHOD_HA
 
 const Extension hstore_extension = {.name = "hstore",
                                     .version = "1.8",
-                                    .comment = "data type for storing sets of (key, value) pairs",
+                                    .comment = PG_TEXT_EXTENSION_hstore,
                                     .is_trusted = true,
                                     .type_ops = ops,
                                     LIST(types),

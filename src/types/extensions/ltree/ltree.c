@@ -3,6 +3,7 @@
  *
  * Either side of a predicate may be an array. The predicate holds if it does for any pair of elements.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/ltree/ltree.h"
 
 #include "types/extensions/declare.h"
@@ -209,7 +210,7 @@ static const AmopRow amops[] = {BTREE_AMOPS(0, OID_LTREE, 3)};
 
 const Extension ltree_extension = {.name = "ltree",
                                    .version = "1.2",
-                                   .comment = "data type for hierarchical tree-like structures",
+                                   .comment = PG_TEXT_EXTENSION_ltree,
                                    .is_trusted = true,
                                    .type_ops = ops,
                                    LIST(types),

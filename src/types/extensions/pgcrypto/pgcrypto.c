@@ -1,6 +1,7 @@
 /*
  * types/extensions/pgcrypto/pgcrypto.c: the objects of pgcrypto; its hashes and random bytes.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
 
 #include <openssl/core_names.h>
@@ -165,7 +166,7 @@ static const SrfDef srfs[] = {{.fn = FUNCTION_OID(35), .rows = armor_headers_row
 
 const Extension pgcrypto_extension = {.name = "pgcrypto",
                                       .version = "1.3",
-                                      .comment = "cryptographic functions",
+                                      .comment = PG_TEXT_EXTENSION_pgcrypto,
                                       .is_trusted = true,
                                       LIST(functions),
                                       LIST(srfs)};

@@ -3,6 +3,7 @@
  *
  * The similarity of two sets of trigrams is the size of their intersection over that of their union.
  */
+#include "pg_text/labels.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/row.h"
 #include "types/extensions/trigram/trigram.h"
@@ -235,7 +236,7 @@ static const OpclassRow classes[] = {
 
 const Extension pg_trgm_extension = {.name = "pg_trgm",
                                      .version = "1.6",
-                                     .comment = "text similarity measurement and index searching based on trigrams",
+                                     .comment = PG_TEXT_EXTENSION_pg_trgm,
                                      .is_trusted = true,
                                      LIST(functions),
                                      LIST(operators),
