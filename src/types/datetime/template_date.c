@@ -462,7 +462,7 @@ static Status to_char_row(FnCtx *fx, Oid type, const void *v, DateTemplate t, St
 }
 
 /* An empty template and infinity give NULL. A template is parsed again only where it differs from the last one. */
-KERNEL_FN(k_to_char)
+static Status format_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     Oid type = fn_arg_type(fx->call, 0)->oid;
     const ArenaMark mark = arena_mark(fx->arena);
@@ -497,5 +497,165 @@ KERNEL_FN(k_to_char)
     return st;
 }
 
-KERNEL_LIST(template_date_kernel_list, K("timestamp_to_char", k_to_char, FN_READS_SETTINGS),
-            K("timestamptz_to_char", k_to_char, FN_READS_SETTINGS), K("interval_to_char", k_to_char, FN_READS_SETTINGS))
+/* ---- one text for all moments of a day, an hour or a minute ---- */
+
+enum { KEPT_TEXTS = 2048, KEPT_TEXT_BYTES = 40, KEPT_PICTURE_BYTES = 64, KEEP_FROM_ROWS = 64 };
+
+typedef struct KeptText {
+    int64_t period; /* its number, in local time; 0 = none */
+    StrView text;
+} KeptText;
+
+/* What a call site has made of one template. */
+typedef struct KeptTexts {
+    SiteObject site; /* first */
+    Budget *budget;
+    char picture[KEPT_PICTURE_BYTES];
+    size_t picture_len;
+    KeptText texts[KEPT_TEXTS]; /* by period, modulo the size */
+    char bytes[KEPT_TEXTS][KEPT_TEXT_BYTES];
+} KeptTexts;
+
+/* For how long a field stays the same in local time; 0 if for less than a minute, or if it depends on the zone. */
+static int64_t field_period_us(DateField field)
+{
+    switch (field) {
+    case DF_FRACTION:
+    case DF_SECOND:
+    case DF_SECOND_OF_DAY:
+    case DF_ZONE:
+    case DF_ZONE_HOUR:
+    case DF_ZONE_MINUTE:
+    case DF_OFFSET: return 0;
+    case DF_MINUTE: return 60 * US_PER_SEC;
+    case DF_HALF:
+    case DF_HOUR12:
+    case DF_HOUR24: return 3600 * US_PER_SEC;
+    default: return US_PER_DAY;
+    }
+}
+
+static int64_t template_period_us(DateTemplate t)
+{
+    int64_t least = US_PER_DAY;
+    for (uint32_t i = 0; i < t.n; i++) {
+        const int64_t us = t.items[i].kind == ITEM_FIELD ? field_period_us(t.items[i].word->field) : least;
+        least = us < least ? us : least;
+    }
+    return least;
+}
+
+static void kept_texts_free(void *self)
+{
+    KeptTexts *kept = self;
+    mem_free(kept->budget, kept, sizeof *kept);
+}
+
+/* NULL: no memory. */
+static KeptTexts *kept_texts_of(FnCtx *fx, Str picture)
+{
+    KeptTexts *kept = *fx->site;
+    if (kept != NULL && str_eq(picture, (Str){kept->picture, kept->picture_len})) {
+        return kept;
+    }
+    if (kept == NULL) {
+        *fx->site = kept = mem_alloc(fx->cx->budget, sizeof *kept);
+        if (kept == NULL) {
+            return NULL;
+        }
+        kept->site.free = kept_texts_free;
+        kept->budget = fx->cx->budget;
+    }
+    memcpy(kept->picture, picture.p, picture.len);
+    kept->picture_len = picture.len;
+    memset(kept->texts, 0, sizeof kept->texts);
+    return kept;
+}
+
+typedef struct PeriodFormat {
+    Oid type;
+    DateTemplate template;
+    int64_t period_us;
+    KeptTexts *kept;
+    StrBuf text;
+} PeriodFormat;
+
+/* Periods count from before the first local time, so their numbers are positive. */
+static int64_t period_number(int64_t local_us, int64_t period_us)
+{
+    const uint64_t since_us = (uint64_t)local_us - (uint64_t)(TIMESTAMP_MIN - 365 * US_PER_DAY);
+    return (int64_t)(since_us / (uint64_t)period_us);
+}
+
+/* `moment` is any of the period. */
+static Status period_text(FnCtx *fx, PeriodFormat *f, int64_t period, int64_t moment, Arena *heap, StrView *out)
+{
+    const size_t at = (size_t)period % KEPT_TEXTS;
+    KeptText *kept = &f->kept->texts[at];
+    if (kept->period == period && kept->text.len <= STRVIEW_INLINE) {
+        *out = kept->text;
+        return ST_OK;
+    }
+    Str text = strview_str(&kept->text);
+    if (kept->period != period) {
+        strbuf_reset(&f->text);
+        TRY(to_char_row(fx, f->type, &moment, f->template, &f->text));
+        text = strbuf_str(&f->text);
+        if (text.len > 0 && text.len <= KEPT_TEXT_BYTES) {
+            memcpy(f->kept->bytes[at], text.p, text.len);
+            *kept = (KeptText){period, strview_make(f->kept->bytes[at], (uint32_t)text.len)};
+        }
+    }
+    return heap_str(heap, text.p, text.len, out) ? ST_OK : ctx_nomem(fx->cx, text.len);
+}
+
+static Status format_periods(FnCtx *fx, PeriodFormat *f, const Vector *moments, const uint16_t *sel, uint32_t n,
+                             Vector *out)
+{
+    int64_t last_period = 0;
+    StrView text = {0};
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const int64_t moment = ((const int64_t *)moments->data)[row & vec_mask(moments)];
+        int64_t local = moment;
+        fx->error_row = row;
+        if (!timestamp_is_finite(moment)) {
+            vec_set_null(out, row);
+            continue;
+        }
+        if (f->type == OID_TIMESTAMPTZ) {
+            int32_t east_s = 0;
+            const char *zone = NULL;
+            TRY(utc_to_local(fx->cx->err, fx->facts->timezone, moment, &local, &east_s, &zone));
+        }
+        const int64_t period = period_number(local, f->period_us);
+        TRY(period != last_period ? period_text(fx, f, period, moment, &out->heap, &text) : ST_OK);
+        last_period = period;
+        ((StrView *)out->data)[row] = text;
+    }
+    return ST_OK;
+}
+
+KERNEL_FN(k_timestamp_to_char)
+{
+    const bool has_many = fx->site != NULL && n >= KEEP_FROM_ROWS && args[1]->kind == VEC_CONSTANT;
+    const Str picture = has_many ? strview_str(args[1]->data) : (Str){0};
+    if (picture.len == 0 || picture.len > KEPT_PICTURE_BYTES) {
+        return format_rows(fx, args, sel, n, out);
+    }
+    const ArenaMark mark = arena_mark(fx->arena);
+    PeriodFormat f = {.type = fn_arg_type(fx->call, 0)->oid};
+    fx->error_row = sel_row(sel, 0);
+    TRY(date_template_parse(fx, picture, &f.template));
+    f.period_us = template_period_us(f.template);
+    f.kept = f.period_us > 0 ? kept_texts_of(fx, picture) : NULL;
+    strbuf_init(&f.text, fx->cx->budget);
+    const Status st = f.kept != NULL ? format_periods(fx, &f, args[0], sel, n, out) : format_rows(fx, args, sel, n, out);
+    strbuf_done(&f.text);
+    arena_rewind(fx->arena, mark);
+    return st;
+}
+
+KERNEL_LIST(template_date_kernel_list, K("timestamp_to_char", k_timestamp_to_char, KERNEL_SITE | FN_READS_SETTINGS),
+            K("timestamptz_to_char", k_timestamp_to_char, KERNEL_SITE | FN_READS_SETTINGS),
+            K("interval_to_char", format_rows, FN_READS_SETTINGS))
