@@ -11,7 +11,8 @@
  * Words of few bits are places in an array instead. And where keys come in runs, only the first row of each run is looked up.
  *
  * It is used while groups or bits are few, and given up for the rest of the execution when it has missed more rows than it has found: keys that
- * are too long, or that do not come again.
+ * are too long, or that do not come again. If strings are among keys that do come again, it starts over once, with their codes in
+ * a dictionary (key_dictionary.h) in place of their bytes.
  *
  * Invariants
  *  G2  Rows with the same word have the same bits, or NULL, in each key. So a word counts only if every value fitted its field, and the
@@ -21,6 +22,7 @@
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/key_dictionary.h"
 
 enum {
     SLOT_BITS = 11,
@@ -32,6 +34,8 @@ enum {
     WORD_BITS = 64,
     DIRECT_BITS_MAX = 16,
     DIRECT_WORK_MEM_MIN = 4 << 20,
+    DICTIONARY_ROWS_BEFORE = 16 * VECTOR_SIZE,
+    DICTIONARY_WORK_MEM_PART = 4,
     RUN_ROWS = 16, /* on average, at least */
 };
 
@@ -58,9 +62,11 @@ struct GroupCache {
     uint32_t direct_bits;
     uint64_t multiplier; /* 0 when all hashes are to be equal */
     Field fields[WORD_BITS];
+    KeyDictionary *dictionaries[WORD_BITS]; /* by key; NULL: its bytes are packed */
     /* Of one call, as long as a vector: */
     uint64_t *words;  /* by place in the selection; after look_up by place in `missed` */
     uint16_t *missed; /* rows */
+    uint16_t *codes;  /* by row; NULL while there are no dictionaries */
 };
 
 /* ---- packing ---- */
@@ -119,8 +125,14 @@ static inline __attribute__((always_inline)) Needs pack_values(PhysType phys, Fi
 }
 
 /* Adds one key to the words, whether it fits its field or not. Of a constant only row 0 may be asked for. */
-static Needs pack_key(Field f, const Vector *v, const uint16_t *sel, uint32_t n, uint64_t *words)
+static Needs pack_key(GroupCache *c, uint32_t key, const Vector *v, const uint16_t *sel, uint32_t n, uint64_t *words)
 {
+    const Field f = c->fields[key];
+    if (c->dictionaries[key] != NULL) {
+        return key_dictionary_encode(c->dictionaries[key], v, sel, n, c->codes)
+                   ? pack_values(P_I16, f, &(Vector){.data = c->codes, .nulls = v->nulls}, sel, n, words)
+                   : (Needs){.too_long = true};
+    }
     switch (v->phys) {
     case P_BOOL: return pack_values(P_BOOL, f, v, sel, n, words);
     case P_I16: return pack_values(P_I16, f, v, sel, n, words);
@@ -133,10 +145,10 @@ static Needs pack_key(Field f, const Vector *v, const uint16_t *sel, uint32_t n,
     }
 }
 
-static Needs pack_constant(Field f, const Vector *v, uint32_t n, uint64_t *words)
+static Needs pack_constant(GroupCache *c, uint32_t key, const Vector *v, uint32_t n, uint64_t *words)
 {
     uint64_t word = 0;
-    Needs needs = pack_key(f, v, NULL, 1, &word);
+    Needs needs = pack_key(c, key, v, NULL, 1, &word);
     for (uint32_t i = 0; i < n; i++) {
         words[i] |= word;
     }
@@ -163,8 +175,8 @@ static Packed pack(GroupCache *c, const Vector *const *keys, uint32_t n_keys, co
     memset(c->words, 0, n * sizeof *c->words);
     for (uint32_t k = 0; k < n_keys; k++) {
         Field f = c->fields[k];
-        Needs needs = keys[k]->kind == VEC_CONSTANT ? pack_constant(f, keys[k], n, c->words)
-                                                    : pack_key(f, keys[k], sel, n, c->words);
+        Needs needs = keys[k]->kind == VEC_CONSTANT ? pack_constant(c, k, keys[k], n, c->words)
+                                                    : pack_key(c, k, keys[k], sel, n, c->words);
         uint8_t bits = (uint8_t)(WORD_BITS - __builtin_clzll(needs.codes | 1));
         wider[k] = (Field){(uint8_t)used, bits > f.value_bits ? bits : f.value_bits, f.nullable || needs.nulls};
         same &= wider[k].value_bits == f.value_bits && wider[k].nullable == f.nullable;
@@ -243,6 +255,15 @@ static void note_missed(GroupCache *c, uint32_t n_missed, const uint32_t *groups
 
 /* ---- in front of the groups ---- */
 
+static void reset_fields(GroupCache *c, uint32_t n_keys)
+{
+    for (uint32_t k = 0; k < n_keys; k++) {
+        c->fields[k] = (Field){.shift = (uint8_t)k, .value_bits = 1};
+    }
+    c->word_bits = 0;
+    empty(c);
+}
+
 static STATUS make_cache(Groups *g)
 {
     Exec *e = g->tuples.op->exec;
@@ -255,10 +276,7 @@ static STATUS make_cache(Groups *g)
     c->words = words;
     c->missed = missed;
     c->multiplier = e->env->all_hashes_equal ? 0 : UINT64_C(0x9e3779b97f4a7c15); /* 2^64 by the golden ratio */
-    for (uint32_t k = 0; k < g->tuples.n_columns; k++) {
-        c->fields[k] = (Field){.shift = (uint8_t)k, .value_bits = 1};
-    }
-    empty(c);
+    reset_fields(c, g->tuples.n_columns);
     g->cache = c;
     return ST_OK;
 }
@@ -284,6 +302,42 @@ static bool cache_pays(const Groups *g)
 {
     return g->n_rows >= op_threshold(g->tuples.op, ROWS_BEFORE) && (g->tuples.count <= WORDS_MAX || direct_pays(g)) &&
            g->tuples.n_columns <= WORD_BITS && g->cache_gain > -FIRST_CREDIT;
+}
+
+static bool dictionaries_pay(const Groups *g)
+{
+    const Tuples *t = &g->tuples;
+    if (g->cache == NULL || g->cache->codes != NULL || g->n_rows < op_threshold(t->op, DICTIONARY_ROWS_BEFORE) ||
+        t->count > g->n_rows / 2 || t->count >= KEY_DICTIONARY_STRINGS) {
+        return false;
+    }
+    size_t bytes = 0;
+    for (uint32_t k = 0; k < t->n_columns; k++) {
+        bytes += t->columns[k].type.phys == P_STR ? sizeof(KeyDictionary) : 0;
+    }
+    return bytes > 0 && bytes <= collect_allowance(t->op, 0, t->op->exec->env->work_mem_bytes) / DICTIONARY_WORK_MEM_PART;
+}
+
+static STATUS make_dictionaries(Groups *g)
+{
+    Exec *e = g->tuples.op->exec;
+    GroupCache *c = g->cache;
+    c->codes = SCRATCH(&e->arena, uint16_t, e->env->vector_size);
+    if (c->codes == NULL) {
+        return ctx_nomem(e->cx, e->env->vector_size * sizeof *c->codes);
+    }
+    reset_fields(c, g->tuples.n_columns); /* G2 */
+    g->cache_gain = 2 * (int64_t)g->tuples.count; /* each group is missed again */
+    for (uint32_t k = 0; k < g->tuples.n_columns; k++) {
+        if (g->tuples.columns[k].type.phys == P_STR) {
+            c->dictionaries[k] = SCRATCH(&e->arena, KeyDictionary, 1);
+            if (c->dictionaries[k] == NULL) {
+                return ctx_nomem(e->cx, sizeof(KeyDictionary));
+            }
+            key_dictionary_init(c->dictionaries[k]);
+        }
+    }
+    return ST_OK;
 }
 
 static STATUS make_direct(Exec *e, GroupCache *c)
@@ -397,7 +451,10 @@ Status groups_find_keys(Groups *g, const Vector *const *keys, const uint16_t *se
     if (n >= 4 * RUN_ROWS && find_runs(keys, g->tuples.n_columns, sel, n, &runs)) {
         return find_by_runs(g, keys, sel, n, &runs, hashes, groups);
     }
-    if (!pays) {
+    if (!pays && dictionaries_pay(g)) {
+        COUNT_PATH(group_cache_dictionary);
+        TRY(make_dictionaries(g));
+    } else if (!pays) {
         return hash_and_find(g, keys, sel, n, hashes, groups);
     }
     Status st = g->cache == NULL ? make_cache(g) : ST_OK;

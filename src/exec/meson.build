@@ -22,6 +22,7 @@ exec_sources = files(
   'join/join_direct.c',
   'join/join_probe.c',
   'kept.c',
+  'key_dictionary.c',
   'key_set.c',
   'join/merge.c',
   'scan/member_scan.c',
