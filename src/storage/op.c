@@ -6,6 +6,8 @@
  * O2  A page's content changes only by the redo function of a record that store_log appends (hints excepted). Of an
  *     unlogged object it appends only the changes of space.
  * O3  Disk space for the log of every admitted operation and of the undoing of every running transaction is allocated.
+ * O4  Ring, rollback reserve and frames come from the thread's leases where they can (wal/lease.h). No operation waits,
+ *     allocates disk space or is refused before it has recalled all leases.
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
@@ -14,7 +16,7 @@
 #include "storage/object/unlogged.h"
 #include "storage/wal_format.h"
 
-enum { ADMIT_WAIT_US = 20000, RECORD_HEADER_BYTES = 24 };
+enum { ADMIT_WAIT_US = 20000, RECORD_HEADER_BYTES = 24, LEASE_FRAMES = 32 };
 
 /* What op_take_page and op_give_page may add to an operation's records, on top of what its caller counts. */
 enum { SPACE_PAGES_BYTES = OP_PAGES_MAX * (16 + 8) };
@@ -76,6 +78,54 @@ static bool frames_admit(BufPool *p, int32_t n)
     return true;
 }
 
+/* All leases together hold at most half of the ring. */
+static uint32_t lease_bytes(const Wal *w)
+{
+    return (uint32_t)(w->ring_bytes / LEASES / 4);
+}
+
+static void frames_give(BufPool *p, uint16_t n)
+{
+    const uint64_t surplus = lease_give(&p->permit_leases, n, LEASE_FRAMES);
+    if (surplus > 0) {
+        atomic_fetch_add(&p->permits, (int32_t)surplus);
+    }
+}
+
+/* A pool that waits to shrink has fewer permits than none, and busy threads must not keep theirs from it. */
+static bool frames_take(BufPool *p, uint16_t n)
+{
+    return (atomic_load(&p->permits) >= 0 && lease_take(&p->permit_leases, n)) || frames_admit(p, n);
+}
+
+static void ring_give(Wal *w, uint32_t bytes)
+{
+    const uint64_t surplus = lease_give(&w->ring_leases, bytes, lease_bytes(w));
+    if (surplus > 0) {
+        atomic_fetch_sub(&w->admitted, surplus);
+    }
+}
+
+static bool ring_take(Wal *w, uint32_t bytes, uint32_t refill_bytes)
+{
+    if (lease_take(&w->ring_leases, bytes)) {
+        return true;
+    }
+    if (!ring_admit(w, bytes + refill_bytes)) {
+        return false;
+    }
+    ring_give(w, refill_bytes);
+    return true;
+}
+
+static void undo_take(Store *s, uint32_t bytes, uint32_t refill_bytes)
+{
+    if (!lease_take(&s->wal->undo_leases, bytes)) {
+        op_reserve_undo(s, (uint64_t)bytes + refill_bytes);
+        op_release_undo(s, refill_bytes);
+    }
+}
+
 /* Too much of the pool waits for the log: pages that cannot be written are pages that cannot be replaced. */
 static bool pool_admits(Store *s)
 {
@@ -124,36 +174,41 @@ static Status admission_wait(Ctx *cx, Store *s)
 typedef enum Admitted { ADMITTED, NO_DISK, NO_ROOM } Admitted;
 
 /* Takes all or nothing: two operations that each hold half would wait for each other. */
-static Admitted try_admit(Store *s, const OpNeed *need, uint32_t wal_bytes)
+static Admitted try_admit(Store *s, const OpNeed *need, uint32_t wal_bytes, uint32_t refill_bytes)
 {
     Wal *w = s->wal;
     BufPool *p = &s->pool;
     Admitted how = NO_ROOM;
-    if (!frames_admit(p, need->frames)) {
+    if (!frames_take(p, need->frames)) {
         return NO_ROOM;
     }
-    if ((need->frames == 0 || pool_admits(s)) && ring_admit(w, wal_bytes)) {
-        atomic_fetch_add_explicit(&w->undo_reserved, need->undo_wal_bytes, memory_order_acq_rel);
+    if ((need->frames == 0 || pool_admits(s)) && ring_take(w, wal_bytes, refill_bytes)) {
+        undo_take(s, need->undo_wal_bytes, refill_bytes);
         /* Asked with our own bytes counted: operations admitted at the same time must not all rely on the same space. */
         if (need->is_undo || disk_covers(s, 0)) {
             return ADMITTED;
         }
         how = NO_DISK;
-        atomic_fetch_sub_explicit(&w->undo_reserved, need->undo_wal_bytes, memory_order_acq_rel);
-        atomic_fetch_sub_explicit(&w->admitted, wal_bytes, memory_order_acq_rel);
+        op_release_undo(s, need->undo_wal_bytes);
+        ring_give(w, wal_bytes);
     }
-    atomic_fetch_add_explicit(&p->permits, need->frames, memory_order_release);
+    frames_give(p, need->frames);
     return how;
 }
 
 static Status admit(Ctx *cx, Store *s, const OpNeed *need, uint32_t wal_bytes)
 {
+    if (LIKELY(try_admit(s, need, wal_bytes, lease_bytes(s->wal)) == ADMITTED)) {
+        return ST_OK;
+    }
     for (;;) {
+        wal_recall_leases(s->wal); /* O4 */
+        (void)pool_recall_permits(&s->pool);
         Status st = need->is_undo ? ST_OK : admit_disk(cx, s, (uint64_t)wal_bytes + need->undo_wal_bytes);
         if (st != ST_OK) {
             return st;
         }
-        Admitted how = try_admit(s, need, wal_bytes);
+        Admitted how = try_admit(s, need, wal_bytes, 0);
         if (how == ADMITTED) {
             return ST_OK;
         }
@@ -229,8 +284,8 @@ void op_end(StoreOp *op)
     if (op->n_ready > 0) {
         object_unreserve(op->object, op->ready, op->n_ready);
     }
-    atomic_fetch_sub_explicit(&s->wal->admitted, op->wal_left, memory_order_acq_rel);
-    atomic_fetch_add_explicit(&s->pool.permits, op->frames, memory_order_release);
+    ring_give(s->wal, op->wal_left);
+    frames_give(&s->pool, op->frames);
     if (UNLIKELY(atomic_load_explicit(&s->wal->room_waiters, memory_order_relaxed) > 0)) {
         /* One that starts waiting just now may miss it: it looks again by itself after ADMIT_WAIT_US. */
         mutex_lock(&s->wal->wait_mutex);
@@ -244,17 +299,21 @@ void op_end(StoreOp *op)
 
 void op_reserve_undo(Store *s, uint64_t bytes)
 {
-    atomic_fetch_add_explicit(&s->wal->undo_reserved, bytes, memory_order_acq_rel); /* as in try_admit */
+    atomic_fetch_add_explicit(&s->wal->undo_reserved, bytes, memory_order_acq_rel); /* see promises_leave */
 }
 
 void op_release_undo(Store *s, uint64_t bytes)
 {
-    uint64_t before = atomic_fetch_sub_explicit(&s->wal->undo_reserved, bytes, memory_order_relaxed);
-    ASSERT(before >= bytes);
+    const uint64_t surplus = lease_give(&s->wal->undo_leases, bytes, lease_bytes(s->wal));
+    if (surplus > 0) {
+        const uint64_t before = atomic_fetch_sub(&s->wal->undo_reserved, surplus);
+        ASSERT(before >= surplus);
+    }
 }
 
 uint64_t op_undo_reserved(Store *s)
 {
+    wal_recall_leases(s->wal);
     return atomic_load_explicit(&s->wal->undo_reserved, memory_order_relaxed);
 }
 

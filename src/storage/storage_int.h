@@ -130,7 +130,7 @@ struct BufPool {
     _Atomic uint32_t hand;     /* of the clock; the other policies count their searches with it */
     _Atomic uint32_t arrivals; /* pages that came in; counted for sampled LRU only */
     _Atomic uint32_t n_dirty;
-    _Atomic int32_t permits;  /* frames operations may still latch */
+    _Atomic int32_t permits;  /* frames operations may still latch, less permit_leases */
     OrphanStripe orphans[ORPHAN_STRIPES];
     _Atomic uint64_t misses, reads, evictions, writes, waits_for_clean;
     _Atomic uint32_t n_waiting; /* between pool_wait_begin and pool_wait_end */
@@ -139,6 +139,7 @@ struct BufPool {
     struct BufHits {
         _Alignas(64) _Atomic uint64_t n;
     } hits[BUF_HIT_STRIPES];
+    Leases permit_leases;
 };
 
 static inline uint32_t frame_index(const BufFrame *f)
@@ -515,6 +516,13 @@ Status store_failed_error(Store *s, Error *err);
 /* pool_size.c */
 STATUS pool_open(Ctx *cx, Store *s);
 void pool_close(Store *s);
+
+/* Returns the permits that no operation holds; fewer than none while the pool waits to shrink. */
+static inline int32_t pool_recall_permits(BufPool *p)
+{
+    const int32_t leased = (int32_t)leases_recall(&p->permit_leases);
+    return atomic_fetch_add(&p->permits, leased) + leased;
+}
 
 /* buf.c */
 /* Spreads the page table over more buckets, a power of two, which are committed. One caller at a time. */

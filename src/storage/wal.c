@@ -97,6 +97,16 @@ void wal_done(Wal *w, const WalSpace *space)
     }
 }
 
+void wal_recall_leases(Wal *w)
+{
+    spin_lock(&w->recall_lock);
+    const uint64_t undo_bytes = leases_recall(&w->undo_leases);
+    const uint64_t before = atomic_fetch_sub(&w->undo_reserved, undo_bytes);
+    ASSERT(before >= undo_bytes);
+    atomic_fetch_sub(&w->admitted, leases_recall(&w->ring_leases));
+    spin_unlock(&w->recall_lock);
+}
+
 /* ---- waiting ---- */
 
 /* false: it is there already. */

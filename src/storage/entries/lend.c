@@ -67,6 +67,7 @@ static void reset_for_store(Wal *w, WalOwner owner)
     err_clear(&w->error);
     atomic_store(&w->failed, false);
     atomic_store(&w->failure_told, false);
+    wal_recall_leases(w);
     atomic_store(&w->undo_reserved, 0);
     atomic_store(&w->trims, false);
     atomic_store(&w->kept_released, false);

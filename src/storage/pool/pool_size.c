@@ -310,7 +310,7 @@ static Status shrink_step(Ctx *cx, Store *s, uint32_t to)
     Status st = ST_OK;
     /* Taken at once, even below zero, so that new operations cannot keep us waiting. Acquire: as in admission. */
     atomic_fetch_sub_explicit(&p->permits, permits, memory_order_acquire);
-    while (st == ST_OK && atomic_load_explicit(&p->permits, memory_order_acquire) < 0) {
+    while (st == ST_OK && pool_recall_permits(p) < 0) {
         st = pause_or_give_up(cx, s);
     }
     st = st == ST_OK ? retire(cx, s, from, to) : st;

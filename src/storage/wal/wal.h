@@ -16,6 +16,7 @@
 
 #include "base/map.h"
 #include "storage/storage.h"
+#include "storage/wal/lease.h"
 #include "storage/wal_format.h"
 
 enum { WAL_SLOTS = 32 };
@@ -53,6 +54,11 @@ typedef struct Wal {
         _Alignas(64) _Atomic uint64_t start;
         _Atomic uint64_t records; /* written by whose slot it is */
     } slots[WAL_SLOTS];
+    Leases ring_leases; /* of `admitted` */
+    Leases undo_leases; /* of `undo_reserved` */
+    struct {
+        _Alignas(64) _Atomic uint64_t reserved; /* end of what has been handed out; every record writes this line */
+    };
 
     WalFiles files;
     Log *log;
@@ -74,15 +80,15 @@ typedef struct Wal {
 
     uint8_t *ring;
     uint64_t ring_bytes;       /* power of two */
-    _Atomic uint64_t reserved; /* end of what has been handed out */
-    _Atomic uint64_t admitted; /* reserved + what open operations may still reserve */
+    _Atomic uint64_t admitted; /* reserved + what open operations may still reserve + leases */
     _Atomic uint64_t written;  /* everything below left the ring */
     _Atomic uint64_t durable;
     _Atomic uint64_t requested;      /* somebody waits for this */
     _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
     _Atomic bool flusher_rests;      /* the flusher sleeps without a timeout; wake it for requested_soon */
     _Atomic bool forcing;            /* a lone flush is underway; a hint, flush_mutex is what excludes */
-    _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
+    _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks + leases */
+    SpinLock recall_lock;            /* RANK_LEAF: a recall returns only when the counters show earlier ones too */
 
     Mutex flush_mutex;        /* RANK_WAL_FLUSH: one flush at a time; file position, chain, buffer */
     File *file;               /* current segment */
@@ -152,6 +158,7 @@ STATUS wal_state(Wal *w, Error *err); /* ST_OK, or ST_CRASH_SHUTDOWN */
 /* wal.c: appending and waiting */
 /* `bytes` must have been admitted (W1). wal_done follows when they are copied in. */
 WalSpace wal_claim(Wal *w, uint32_t bytes);
+void wal_recall_leases(Wal *w);
 void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
 void wal_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len);
 void wal_done(Wal *w, const WalSpace *space);

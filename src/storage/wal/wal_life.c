@@ -22,6 +22,7 @@ Status wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal)
     mutex_init(&w->wait_mutex, RANK_WAL_WAIT);
     mutex_init(&w->segment_mutex, RANK_WAL_SEGMENT);
     mutex_init(&w->prepare_mutex, RANK_WAL_PREPARE);
+    spin_init(&w->recall_lock, RANK_LEAF);
     cond_init(&w->durable_cond);
     cond_init(&w->flusher_cond);
     cond_init(&w->room_cond);
@@ -45,6 +46,7 @@ Status wal_open(Ctx *cx, Wal *w, size_t ring_bytes)
 
 void wal_set_position(Wal *w, Lsn at)
 {
+    wal_recall_leases(w);
     atomic_store_explicit(&w->reserved, at.v, memory_order_seq_cst);
     atomic_store_explicit(&w->admitted, at.v, memory_order_seq_cst);
     atomic_store_explicit(&w->written, at.v, memory_order_seq_cst);

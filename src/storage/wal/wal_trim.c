@@ -58,10 +58,11 @@ void wal_note_time(Wal *w)
 /*
  * Does the free space of the log cover all promises with `bytes` to spare? An admission adds to one of the two counters and then
  * reads disk_bytes. They are read here by read-modify-write, so either this function sees the admission, or the admission sees what
- * the caller has taken from disk_bytes.
+ * the caller has taken from disk_bytes. What an admission takes from a lease is in the counters already.
  */
 static bool promises_leave(Wal *w, uint64_t bytes)
 {
+    wal_recall_leases(w);
     uint64_t written = atomic_load_explicit(&w->written, memory_order_acquire);
     uint64_t promised = atomic_fetch_add_explicit(&w->undo_reserved, 0, memory_order_acq_rel);
     promised += atomic_fetch_add_explicit(&w->admitted, 0, memory_order_acq_rel) - written;

@@ -717,6 +717,61 @@ static void a_small_log_has_room_for_a_flush_of_each_open_transaction(void **sta
     close_store(f, true);
 }
 
+/* ---- leases ---- */
+
+static void a_small_operation_writes_no_shared_counter(void **state)
+{
+    Fixture *f = *state;
+    const OpNeed need = {.wal_bytes = 64, .undo_wal_bytes = 64, .frames = 2};
+    StoreOp op;
+    open_store(f, true);
+    Wal *w = f->store->wal;
+    for (int i = 0; i < 2; i++) { /* the first may have to allocate disk space */
+        OK(f, op_begin(&f->cx, f->store, &need, &op));
+        op_end(&op);
+        op_release_undo(f->store, need.undo_wal_bytes);
+    }
+    const uint64_t admitted = w->admitted, undo_reserved = w->undo_reserved;
+    const int32_t permits = f->store->pool.permits;
+    OK(f, op_begin(&f->cx, f->store, &need, &op));
+    assert_true(w->admitted == admitted && w->undo_reserved == undo_reserved && f->store->pool.permits == permits);
+    assert_int_equal(op_undo_reserved(f->store), need.undo_wal_bytes);
+    assert_int_equal(w->admitted, w->reserved + need.wal_bytes);
+    op_end(&op);
+    close_store(f, true);
+}
+
+static void take_a_lease(void *arg)
+{
+    Fixture *f = arg;
+    StoreOp op;
+    OK(f, op_begin(&f->cx, f->store, &(OpNeed){.wal_bytes = 64, .frames = 8}, &op));
+    op_end(&op);
+}
+
+/* O4. An operation that had to wait would meet the cancellation. */
+static void the_lease_of_an_idle_thread_makes_nobody_wait(void **state)
+{
+    Fixture *f = *state;
+    StoreOp ops[2];
+    OsThread *thread = NULL;
+    _Atomic uint32_t intr = INTR_CANCEL;
+    open_store(f, true);
+    flush(f);
+    const OpNeed half = {.wal_bytes = (uint32_t)f->config.wal_ring_bytes / 2,
+                         .frames = (uint16_t)(pool_recall_permits(&f->store->pool) / 2),
+                         .is_undo = true};
+    OK(f, op_begin(&f->cx, f->store, &half, &ops[0]));
+    OK(f, os_thread_start("lessee", take_a_lease, f, &f->err, &thread));
+    os_thread_join(thread);
+    Ctx impatient = f->cx;
+    impatient.intr = &intr;
+    OK(f, op_begin(&impatient, f->store, &half, &ops[1]));
+    op_end(&ops[1]);
+    op_end(&ops[0]);
+    close_store(f, true);
+}
+
 static void ignore_finding(void *arg, Finding finding, const char *text)
 {
     (void)arg, (void)finding, (void)text;
@@ -806,6 +861,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_first_segment_grows_and_loses_nothing, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_small_log_keeps_its_promises_on_a_full_disk, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_small_log_has_room_for_a_flush_of_each_open_transaction, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_small_operation_writes_no_shared_counter, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(the_lease_of_an_idle_thread_makes_nobody_wait, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_repair_replaces_a_small_log, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_writer_at_rest_keeps_the_delay_of_write_behind, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(batches_grow_with_the_data_when_the_disk_has_room, setup_sim, teardown),

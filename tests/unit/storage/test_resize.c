@@ -20,7 +20,7 @@ static void resize(Fixture *f, size_t frames)
     OK(f, store_resize_pool(&f->cx, f->store, frames * PAGE_BYTES));
     buf_stats(f->store, &stats);
     assert_int_equal(stats.frames, frames);
-    assert_int_equal(f->store->pool.permits, frames - frames / 4);
+    assert_int_equal(pool_recall_permits(&f->store->pool), frames - frames / 4);
 }
 
 /* A pool of the largest size, with an object whose pages are all dirty. */
