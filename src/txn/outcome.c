@@ -11,12 +11,14 @@
 void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts)
 {
     Outcomes *o = &ts->outcomes;
-    const size_t place = o->n_commits++ % OUTCOME_COMMITS;
+    const size_t place = atomic_load(&ts->commits) % OUTCOME_COMMITS;
     o->commits[place].id = id.v;
     o->commits[place].ts = commit_ts;
     if (t != NULL) {
+        atomic_fetch_add(&ts->unpurged, 1);
         atomic_store_explicit(&t->committed_at, commit_ts, memory_order_release);
     }
+    count_own(&ts->commits, 1);
 }
 
 void outcome_note_abort(TxnSystem *ts, TxnId id)
@@ -35,8 +37,9 @@ static bool is_recent_commit(TxnSystem *ts, TxnId id)
     const Outcomes *o = &ts->outcomes;
     bool found = false;
     spin_lock(&ts->commit_lock);
-    for (uint64_t back = 0; !found && back < o->n_commits && back < OUTCOME_COMMITS; back++) {
-        found = o->commits[(o->n_commits - 1 - back) % OUTCOME_COMMITS].id == id.v;
+    const uint64_t n_commits = atomic_load(&ts->commits);
+    for (uint64_t back = 0; !found && back < n_commits && back < OUTCOME_COMMITS; back++) {
+        found = o->commits[(n_commits - 1 - back) % OUTCOME_COMMITS].id == id.v;
     }
     spin_unlock(&ts->commit_lock);
     return found;
@@ -120,9 +123,10 @@ static bool collect_unseen(TxnSystem *ts, uint64_t snapshot, Ids *ids)
     }
     mutex_unlock(&ts->mutex);
     spin_lock(&ts->commit_lock);
+    const uint64_t n_commits = atomic_load(&ts->commits);
     uint64_t back = 0;
-    for (; back < o->n_commits && back < OUTCOME_COMMITS; back++) {
-        const size_t place = (o->n_commits - 1 - back) % OUTCOME_COMMITS;
+    for (; back < n_commits && back < OUTCOME_COMMITS; back++) {
+        const size_t place = (n_commits - 1 - back) % OUTCOME_COMMITS;
         if (o->commits[place].ts <= snapshot) {
             break;
         }

@@ -39,16 +39,15 @@ enum { OUTCOME_COMMITS = 8192, OUTCOME_ABORTS = 4096 };
 
 typedef struct Outcomes {
     /* Guarded by commit_lock. */
-    uint64_t n_commits;
     struct {
         uint64_t id, ts;
-    } commits[OUTCOME_COMMITS]; /* a ring */
+    } commits[OUTCOME_COMMITS]; /* a ring, by TxnSystem.commits */
     /* Guarded by the system's mutex. */
     uint64_t known_from;              /* of lower ids it is not known whether they were rolled back */
     uint64_t aborted[OUTCOME_ABORTS]; /* by id modulo the size */
 } Outcomes;
 
-/* Caller holds commit_lock, and has not yet published. `t` is NULL for a replayed transaction that has no other record. */
+/* Counts it too. Caller holds commit_lock, and has not yet published. `t` is NULL for a replayed transaction that has no other record. */
 void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts);
 void outcome_note_abort(TxnSystem *ts, TxnId id); /* Before the transaction leaves the list of running ones. */
 

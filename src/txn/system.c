@@ -139,10 +139,11 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
 static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
                 const TxnHooks *hooks, const ReplayHooks *replay, bool create, TxnSystem **out_system)
 {
-    TxnSystem *ts = mem_alloc0(budget, sizeof *ts);
+    TxnSystem *ts = mem_alloc_aligned(budget, sizeof *ts, _Alignof(TxnSystem));
     if (ts == NULL) {
         return ctx_nomem(cx, sizeof *ts);
     }
+    memset(ts, 0, sizeof *ts);
     init_fields(ts, vfs, budget, log, config, hooks);
     Status st = open_parts(cx, ts, store, replay, create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);

@@ -61,6 +61,9 @@ static Status frame_new(Ctx *cx, TxnSystem *ts, int pid, bool takes_slot, Txn **
     }
     set_up(t, ts);
     t->home = NULL;
+    t->last_lane = NULL;
+    t->buf = NULL;
+    t->insert = NULL;
     mutex_init(&t->undo_mutex, RANK_TXN_UNDO);
     lock_owner_init(&t->locks, ts->locks, pid);
     *out_txn = t;
@@ -144,17 +147,24 @@ static void empty(Txn *t)
     if (t->retained.count > 0) {
         overflow_release_tables(t);
     }
-    mem_free(ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
-    mem_free(ts->budget, t->insert, t->insert != NULL ? sizeof *t->insert : 0);
     VEC_DONE(&t->pending);
     if (UNLIKELY(t->notes.cap > 0)) {
         VEC_DONE(&t->notes);
     }
 }
 
+static void free_buffers(Txn *t)
+{
+    mem_free(t->ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
+    mem_free(t->ts->budget, t->insert, t->insert != NULL ? sizeof *t->insert : 0);
+    t->buf = NULL;
+    t->insert = NULL;
+}
+
 static void free_frame(Txn *t)
 {
     TxnSystem *ts = t->ts;
+    free_buffers(t);
     lock_owner_done(&t->locks);
     if (t->slot != TXN_NO_SLOT) {
         mutex_lock(&ts->mutex);
@@ -187,7 +197,9 @@ bool txn_home_has_locks(const Txn *resting)
 
 void txn_rest_home(Txn **home)
 {
-    if (!txn_home_has_locks(*home)) {
+    if (txn_home_has_locks(*home)) {
+        free_buffers(*home);
+    } else {
         txn_forget_home(home);
     }
 }
@@ -200,6 +212,9 @@ static void go_home(Txn *t)
         prepared_ended(t);
     }
     empty(t);
+    if (t->buf != NULL && budget_surplus(t->ts->budget) == 0) {
+        free_buffers(t);
+    }
     /* A table of locks that has grown is kept only while the session has locks in it. */
     if (home != NULL && *home == NULL && (t->locks.buckets == t->locks.first_buckets || t->locks.hold_count > 0)) {
         *home = t;
@@ -210,12 +225,19 @@ static void go_home(Txn *t)
 
 /* ---- the first write ---- */
 
+/*
+ * A session takes its last lane again without taking it off the free list. So the list may have leased lanes, and whoever
+ * meets one there drops it; its return lists it again.
+ */
+enum { LANE_LEASED = 1, LANE_LISTED = 2 };
+
 Status lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
 {
     UndoLane *lane = mem_alloc0(ts->budget, sizeof *lane);
     if (lane == NULL) {
         return ctx_nomem(cx, sizeof *lane);
     }
+    atomic_init(&lane->use, LANE_LEASED);
     mutex_lock(&ts->mutex);
     lane->next_all = ts->all_lanes;
     ts->all_lanes = lane;
@@ -224,12 +246,20 @@ Status lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
     return ST_OK;
 }
 
-Status lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
+static Status lane_lease(Ctx *cx, TxnSystem *ts, UndoLane *last, UndoLane **out_lane)
 {
+    if (last != NULL && (atomic_fetch_or(&last->use, LANE_LEASED) & LANE_LEASED) == 0) {
+        *out_lane = last;
+        return ST_OK;
+    }
+    UndoLane *lane = NULL;
     mutex_lock(&ts->mutex);
-    UndoLane *lane = ts->free_lanes;
-    if (lane != NULL) {
-        ts->free_lanes = lane->next_free;
+    while (lane == NULL && ts->free_lanes != NULL) {
+        UndoLane *first = ts->free_lanes;
+        ts->free_lanes = first->next_free;
+        const uint8_t use = atomic_exchange(&first->use, LANE_LEASED);
+        ASSERT((use & LANE_LISTED) != 0);
+        lane = (use & LANE_LEASED) == 0 ? first : NULL;
     }
     mutex_unlock(&ts->mutex);
     if (lane == NULL) {
@@ -243,10 +273,14 @@ static void lane_return(TxnSystem *ts, UndoLane *lane)
 {
     atomic_store_explicit(&lane->running_bytes, 0, memory_order_relaxed); /* relaxed, both: estimates */
     atomic_store_explicit(&lane->running_rows, 0, memory_order_relaxed);
-    mutex_lock(&ts->mutex);
-    lane->next_free = ts->free_lanes;
-    ts->free_lanes = lane;
-    mutex_unlock(&ts->mutex);
+    const uint8_t use = atomic_exchange(&lane->use, LANE_LISTED);
+    ASSERT((use & LANE_LEASED) != 0);
+    if ((use & LANE_LISTED) == 0) {
+        mutex_lock(&ts->mutex);
+        lane->next_free = ts->free_lanes;
+        ts->free_lanes = lane;
+        mutex_unlock(&ts->mutex);
+    }
 }
 
 Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
@@ -268,10 +302,11 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
             return ctx_nomem(cx, 2 * HEAP_DATA_MAX);
         }
     }
-    Status st = lane_lease(cx, ts, &t->lane);
+    Status st = lane_lease(cx, ts, t->last_lane, &t->lane);
     if (st != ST_OK) {
         return st;
     }
+    t->last_lane = t->lane;
     st = undo_reserve(cx, &ts->undo, t->lane, sizeof(UndoHeader));
     if (st != ST_OK) {
         lane_return(ts, t->lane);
@@ -294,6 +329,7 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     mutex_lock(&ts->mutex);
     /* Under the mutex: a checkpoint that does not see the transaction lets go of the log only before this. */
     t->undo_from = is_replayed ? LSN_NONE : wal_end(ts->store);
+    t->prev = NULL;
     t->next = ts->running;
     if (ts->running != NULL) {
         ts->running->prev = t;
@@ -347,6 +383,12 @@ Status txn_detach(Ctx *cx, Txn **io_txn)
     snapshots_end(from);
     lock_list_between_dumps(from);
     memcpy(to, from, offsetof(Txn, home));
+    to->next = from->next;
+    to->prev = from->prev;
+    to->buf = from->buf;
+    to->insert = from->insert;
+    from->buf = NULL;
+    from->insert = NULL;
     *(to->prev != NULL ? &to->prev->next : &ts->running) = to;
     if (to->next != NULL) {
         to->next->prev = to;
@@ -443,9 +485,7 @@ void txn_publish_replayed(TxnSystem *ts, Txn *t, const QueuedCommit *commit, boo
     outcome_note_commit(ts, t, commit->xid, commit_ts);
     atomic_store_explicit(&ts->published, commit_ts, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
-    atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
     if (t != NULL) {
-        atomic_fetch_add_explicit(&ts->unpurged, 1, memory_order_relaxed);
         leave(t);
     }
 }
@@ -636,8 +676,6 @@ Lsn txn_commit_finish(Ctx *cx, Txn *t)
             pend_frees(t, commit_ts, space.end);
             mutex_unlock(&ts->pending_mutex);
         }
-        atomic_fetch_add_explicit(&ts->unpurged, 1, memory_order_relaxed);
-        atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
         leave(t);
         if (UNLIKELY(t->notes.n > 0)) { /* Followers hold its locks until they get the record, whoever waits for it. */
             wal_request(ts->store, space.end);

@@ -182,6 +182,7 @@ typedef enum LaneState { LANE_STOP, LANE_PURGE, LANE_PRUNED, LANE_SKIP } LaneSta
 typedef struct UndoLane {
     struct UndoLane *next_free;
     struct UndoLane *next_all;
+    _Atomic uint8_t use;       /* LANE_LEASED and LANE_LISTED (txn.c) */
     UndoChunk *first;          /* purge: oldest chunk */
     uint32_t purge_at;         /* purge: offset in it */
     _Atomic(UndoChunk *) last; /* writer */
@@ -394,8 +395,6 @@ typedef struct SnapshotExport {
 
 struct Txn {
     TxnSystem *ts;
-    Txn *next; /* running writers; guarded by ts->mutex */
-    Txn *prev;
     TxnState state;
     TxnIsolation isolation;
     bool read_only;
@@ -447,8 +446,6 @@ struct Txn {
     UndoPtr met_header; /* the committed writer met last: large changes are read row by row */
     uint64_t met_ts, met_shared_ts;
     Lsn met_lsn;
-    uint8_t *buf; /* HEAP_DATA_MAX bytes for building changes, and as many for images */
-    HeapInsert *insert;
     ObjId for_all; /* the table of txn_insert_for_all, 0 = none */
     PageId filled; /* the page that its last new row went to */
     void *note;    /* for commit_hook */
@@ -459,6 +456,9 @@ struct Txn {
     /* From here on not zeroed at the begin. These stay from one transaction of a session to the next (txn_begin_next): */
     Txn **home;    /* where it goes when it has ended; NULL = it is freed */
     uint32_t slot; /* of the snapshot array; TXN_NO_SLOT for one that a follower has replayed */
+    UndoLane *last_lane; /* NULL = none; another transaction may have it now */
+    uint8_t *buf;        /* HEAP_DATA_MAX bytes for building changes, and as many for images */
+    HeapInsert *insert;
     /*
      * Held while a log record and its undo record are made, so that a checkpoint dumps a transaction's undo as of one
      * LSN. RANK_TXN_UNDO. Never held over a wait for another transaction.
@@ -466,6 +466,9 @@ struct Txn {
     Mutex undo_mutex;
     LockOwner locks;
     StoreOp commit_op; /* filled by the commit */
+    /* Running writers; guarded by ts->mutex. Other sessions write these, so they lie apart from what statements use. */
+    Txn *next;
+    Txn *prev;
 };
 
 /* Its owner may read at `ts`, and at any timestamp from `floor` on; 0 = none. */
@@ -555,6 +558,17 @@ void marks_wake(SharedCount *c); /* Those who wait for marks or parts look again
 STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
 struct TxnSystem {
+    struct { /* What every first write changes, on one cache line. */
+        _Alignas(64) Mutex mutex; /* RANK_TXN_LIST: running writers, lanes, free slots */
+        Txn *running;
+        _Atomic uint64_t next_txn;
+    };
+    struct { /* What every commit changes, on another. */
+        _Alignas(64) SpinLock commit_lock; /* RANK_COMMIT: the order of commits */
+        _Atomic uint64_t published;        /* newest commit timestamp */
+        _Atomic uint64_t commits;          /* changes under commit_lock */
+        _Atomic uint64_t unpurged;
+    };
     Budget *budget;
     Budget versions_budget;
     VersionSpill spill;
@@ -570,17 +584,12 @@ struct TxnSystem {
     LockManager *locks;
     Epoch *epoch; /* of undo chunks */
     UndoArena undo;
-    Mutex mutex; /* RANK_TXN_LIST: running writers, lanes, free slots */
-    Txn *running;
     UndoLane *all_lanes;
     UndoLane *free_lanes;
     SnapshotSlot *slots; /* addresses for config.transactions_capacity: they are read without a lock */
     uint32_t n_slots;
     uint32_t free_slot;
     _Atomic uint32_t slots_top; /* no slot at or above it was ever taken */
-    _Atomic uint64_t next_txn;
-    SpinLock commit_lock;           /* RANK_COMMIT: the order of commits */
-    _Atomic uint64_t published;     /* newest commit timestamp */
     Mutex serial_mutex;             /* RANK_VALIDATION: changes of the next two */
     _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
     ReadSet *prepared_reads;
@@ -627,7 +636,7 @@ struct TxnSystem {
     OsThread *purge_thread;
     struct Freezer *freezer; /* freeze.c; NULL without background threads */
     _Atomic int64_t freeze_delay_us;
-    _Atomic uint64_t commits, aborts, purged, stale_tids, version_tables, unpurged, missing_entries, index_sweeps;
+    _Atomic uint64_t aborts, purged, stale_tids, version_tables, missing_entries, index_sweeps;
     Outcomes outcomes;
     _Atomic uint32_t n_deferring; /* transactions with deferred entries */
     /* Tests lower these three. */
@@ -693,7 +702,6 @@ STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
 STATUS txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn); /* on a follower it takes no session's slot */
 void txn_free(Txn *t);
 STATUS lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
-STATUS lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
 /* Assigns id, lane and header if there are none yet. */
 STATUS txn_start_writing(Ctx *cx, Txn *t, TxnId id);
 void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn);

@@ -3,6 +3,7 @@
  */
 #include "base/rng.h"
 #include "test_txn_fixture.h"
+#include "txn/next.h"
 #include "txn/txn_int.h"
 
 enum { ROWS = 4000, MEGABYTE = 1 << 20, ENTRIES_LIMIT = 40000, LONG_NOTE = 1900 };
@@ -220,9 +221,64 @@ static void a_stop_leaves_purge_to_the_next_start(void **state)
     assert_int_equal(committed_sum(f), 0);
 }
 
+static Txn *begin_writing(Fixture *f, Txn **home)
+{
+    Txn *t = NULL;
+    OK(f, txn_begin_next(&f->cx, f->ts, TXN_READ_COMMITTED, false, 1, home, &t));
+    OK(f, txn_assign_id(&f->cx, t));
+    return t;
+}
+
+static void sessions_share_as_many_lanes_as_write_at_once(void **state)
+{
+    enum { SESSIONS = 8, AT_ONCE = 3, ROUNDS = 300 };
+    Fixture *f = *state;
+    Txn *homes[SESSIONS] = {0}, *open[SESSIONS] = {0};
+    unsigned n_open = 0, n_lanes = 0;
+    for (unsigned round = 0; round < ROUNDS || n_open > 0; round++) {
+        const uint64_t s = mix64(round) % SESSIONS;
+        if (open[s] != NULL) {
+            commit(f, open[s]);
+            open[s] = NULL;
+            n_open--;
+        } else if (n_open < AT_ONCE && round < ROUNDS) {
+            Txn *t = begin_writing(f, &homes[s]);
+            for (unsigned i = 0; i < SESSIONS; i++) {
+                assert_true(open[i] == NULL || open[i]->lane != t->lane);
+            }
+            open[s] = t;
+            n_open++;
+        }
+    }
+    for (const UndoLane *lane = f->ts->all_lanes; lane != NULL; lane = lane->next_all) {
+        n_lanes++;
+    }
+    assert_int_equal(n_lanes, AT_ONCE);
+    for (unsigned i = 0; i < SESSIONS; i++) {
+        txn_forget_home(&homes[i]);
+    }
+}
+
+static void a_session_keeps_its_buffers_only_while_memory_is_ample(void **state)
+{
+    Fixture *f = *state;
+    Txn *home = NULL;
+    Budget *budget = f->ts->budget;
+    const size_t limit = atomic_load(&budget->limit);
+    commit(f, begin_writing(f, &home));
+    assert_true(home != NULL && home->buf != NULL);
+    budget_set_limit(budget, budget_used(budget));
+    commit(f, begin_writing(f, &home));
+    assert_true(home != NULL && home->buf == NULL);
+    budget_set_limit(budget, limit);
+    txn_forget_home(&home);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(sessions_share_as_many_lanes_as_write_at_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_session_keeps_its_buffers_only_while_memory_is_ample, setup, teardown),
         cmocka_unit_test_setup_teardown(the_reserve_follows_what_is_to_be_undone, setup, teardown),
         cmocka_unit_test_setup_teardown(spare_segments_and_kept_log_go_when_the_transaction_ends, setup, teardown),
         cmocka_unit_test_setup_teardown(spilled_version_tables_give_the_same_answers, setup, teardown),
