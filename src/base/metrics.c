@@ -9,7 +9,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/rng.h"
 
 enum { LINE = 64, WORDS_PER_LINE = LINE / 8 };
 
@@ -30,16 +29,13 @@ struct Metric {
     _Alignas(LINE) _Atomic uint64_t cells[];
 };
 
-/*
- * The calling thread's stripe. Threads are told apart by where their thread-local storage lies: no registry, no shared
- * counter. Thread-local because it is a property of the thread alone.
- */
+/* The calling thread's stripe. Threads get them in turn: by a hash, two of five threads would share one half the time. */
 static unsigned stripe(void)
 {
+    static _Atomic unsigned n_threads;
     static _Thread_local unsigned stripe_plus_one;
     if (UNLIKELY(stripe_plus_one == 0)) {
-        /* Shifted: the low bits say nothing, and an address plus mix64's constant would be no address that can be linked. */
-        stripe_plus_one = (unsigned)(mix64((uint64_t)(uintptr_t)&stripe_plus_one >> 6) % METRIC_STRIPES) + 1;
+        stripe_plus_one = atomic_fetch_add(&n_threads, 1) % METRIC_STRIPES + 1;
     }
     return stripe_plus_one - 1;
 }

@@ -2,7 +2,7 @@
  * base/metrics.h: counters, gauges and histograms of one engine.
  *
  * Key idea: adding to a counter or histogram must not make processors fight over a cache line, so their cells are
- * striped: each thread adds to a stripe of its own (by hash; two threads may meet in one, which costs time, not
+ * striped: each thread adds to a stripe of its own (two threads may meet in one, which costs time, not
  * counts), and a reader sums the stripes. Gauges are single words, or functions asked when read.
  *
  * A registry hangs off an engine and owns its metrics until metrics_done; a metric is never removed before. Names follow

@@ -520,6 +520,28 @@ STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry *
     return st;
 }
 
+/* An entry leaves its chain before a change of it is published (K2), and never comes back. */
+bool catalog_is_cached(CatView *v, const CatRelation *held)
+{
+    const CatEntry *own = held->entry;
+    if (own == NULL || &own->rel != held || has_changed(v, own->kind, own->hash)) {
+        return false;
+    }
+    epoch_enter(v->catalog->epoch);
+    const CatEntry *e = atomic_load(chain_at(bucket_of(v->catalog, own->hash), chain_number(own->hash)));
+    while (e != NULL && e != own) {
+        e = atomic_load(&e->next);
+    }
+    epoch_leave(v->catalog->epoch);
+    if (e == NULL) {
+        return false;
+    }
+    note_entry_read(v, own);
+    txn_raise_gate(v->txn, own->gate); /* K5 */
+    v->used_temp |= held->persistence == 't';
+    return true;
+}
+
 /* ---- lists of partitions (K6) ---- */
 
 /* The bucket's number must not have moved since the loader's snapshot, or the list might not belong to its other rows. */

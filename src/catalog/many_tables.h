@@ -10,6 +10,15 @@
 /* lock_set_try for the view's transaction. */
 STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables);
 
+/* The lock that catalog_open_oid takes. */
+STATUS catalog_lock_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode);
+
+/*
+ * Would catalog_relation find `held` itself in the cache? If so, this has its effects on the view and the transaction. It takes no
+ * reference, and so writes nothing that sessions share.
+ */
+bool catalog_is_cached(CatView *v, const CatRelation *held);
+
 /*
  * While this number stays the same, no definition that the view sees has changed. A change that was made under a lock shows in it
  * before that lock is free. 0: that cannot be said now, since a change is being committed, or the transaction has made one.

@@ -93,6 +93,11 @@ static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWai
     return st == ST_OK ? lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1) : st;
 }
 
+STATUS catalog_lock_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode)
+{
+    return lock_relation(cx, v, oid, mode, LOCK_WAIT);
+}
+
 /* A barrier is passed table by table. */
 STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables)
 {

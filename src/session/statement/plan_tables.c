@@ -91,12 +91,15 @@ static inline __attribute__((always_inline)) Status check_each(Session *s, const
     for (uint32_t i = first; i < end && *io_same; i++) {
         const CatRelation *used = l->relations[i];
         const LockMode mode = l->lock_modes[i];
-        CatRelation *now;
+        CatRelation *now = NULL;
         if (check == CHECK_PARENTS && used->partitioning == NULL && used->n_children == 0) {
             continue;
         }
-        const Status st = mode != 0 && check == CHECK_LOCK ? catalog_open_oid(&s->cx, &s->view, used->oid, mode, &now)
-                                                           : catalog_relation(&s->cx, &s->view, used->oid, &now);
+        Status st = mode != 0 && check == CHECK_LOCK ? catalog_lock_oid(&s->cx, &s->view, used->oid, mode) : ST_OK;
+        if (st == ST_OK && catalog_is_cached(&s->view, used)) {
+            continue;
+        }
+        st = st == ST_OK ? catalog_relation(&s->cx, &s->view, used->oid, &now) : st;
         if (st == ST_UNDEFINED_TABLE) {
             err_clear(&s->error);
             *io_same = false;
