@@ -23,6 +23,7 @@ bench: plugin deps-test $(PEER_18) ## beside PostgreSQL 15 and 18, SQLite and Du
 	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD) && bench/cliffs.py $(BUILD))
 	$(if $(BENCH),,bench/files.py $(BUILD) && $(VECTOR_BENCH))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
+	$(if $(BENCH),,[ "$$(uname -m)" != x86_64 ] || $(MAKE) bench-sharing)
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/small.py $(BUILD) && PG18="$(PG18)" bench/moving.py $(BUILD))
 
 .PHONY: bench-short
@@ -106,3 +107,17 @@ bench-large: all deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/large.py $(BUILD) $(KEPT_DATA) $(BENCH)
+
+# A Valgrind tool is a static program at a fixed address, in a folder with the core's library. This one is for x86-64.
+SHARING = $(BUILD)/bench/sharing
+.PHONY: bench-sharing
+bench-sharing: all deps-test ## writes to shared cache lines, and the CPU time of background threads, 1 minute: bench/SHARING.md
+	@tools/install-deps.sh bench
+	meson compile -C $(BUILD) rustdb:shared_library
+	@mkdir -p $(SHARING)
+	ln -sf "$$(pkg-config --variable=prefix valgrind)/libexec/valgrind/vgpreload_core-amd64-linux.so" $(SHARING)
+	$(CC) -O2 -Wall -fno-stack-protector -fno-builtin -fno-pie -static -nostdlib -u _start -o $(SHARING)/counter-amd64-linux \
+	    -Wl,-Ttext-segment=$$(pkg-config --variable=valt_load_address valgrind) bench/sharing/counter.c $$(pkg-config --cflags --libs valgrind)
+	$(CC) -O2 -Wall -Iinclude $$(pkg-config --cflags valgrind) -o $(SHARING)/sessions bench/sharing/sessions.c \
+	    -L$(BUILD) -lrustdb -Wl,-rpath,$(abspath $(BUILD))
+	bench/sharing.py $(BUILD)

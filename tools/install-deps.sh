@@ -55,7 +55,7 @@ build_packages="$build_packages $release_packages"
 test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client python3-psycopg2
-git procps python3-pytest python3-venv
+git procps python3-pytest python3-venv valgrind
 curl nginx-light python3-h2
 python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd

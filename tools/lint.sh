@@ -68,7 +68,7 @@ each() {
 }
 
 c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
-    -isystem /usr/include/libxml2 -isystem /usr/include/fuse3)
+    -isystem /usr/include/libxml2 -isystem /usr/include/fuse3 -isystem /usr/include/valgrind)
 
 # Some sources include headers that the build generates.
 generated=$(mktemp -d)
