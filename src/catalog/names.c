@@ -4,10 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/shard/barrier.h"
+#include "txn/losers/losers.h"
 
 /* ---- relations by name ---- */
 
@@ -82,6 +84,26 @@ void catalog_remove_barrier(Catalog *c)
     atomic_fetch_sub(&c->n_barriers, 1);
 }
 
+/*
+ * Stands in for the locks that a transaction had before a crash, while it is rolled back. On a table whose rows it has
+ * changed that is ROW EXCLUSIVE, or ACCESS EXCLUSIVE if it has also changed the storage of any relation.
+ */
+static STATUS wait_for_losers(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait)
+{
+    CatRelation *rel;
+    const Status st = catalog_relation(cx, v, oid, &rel);
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    const ObjId table = rel->object.id, storage = v->catalog->shared->tables[CAT_rdb_storage].storage.object.id;
+    const bool matters = rel->table != NULL && rel->persistence != 't';
+    catalog_release(rel);
+    const ObjId other = mode > LOCK_ROW_EXCLUSIVE ? table : storage;
+    return matters ? txn_wait_losers_of(cx, v->catalog->ts, table, other, wait) : ST_OK;
+}
+
 static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait)
 {
     const LockTag tag = relation_tag(v, oid);
@@ -89,6 +111,9 @@ static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWai
     if (UNLIKELY(atomic_load(&v->catalog->n_barriers) != 0) && wait == LOCK_WAIT) {
         CatBarrier *pass = atomic_load(&v->catalog->barrier);
         st = pass(cx, v, oid);
+    }
+    if (UNLIKELY(txn_has_losers(v->catalog->ts)) && st == ST_OK && oid >= OID_FIRST_NORMAL) {
+        st = wait_for_losers(cx, v, oid, mode, wait);
     }
     return st == ST_OK ? lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1) : st;
 }
@@ -98,10 +123,11 @@ STATUS catalog_lock_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode)
     return lock_relation(cx, v, oid, mode, LOCK_WAIT);
 }
 
-/* A barrier is passed table by table. */
+/* Barriers and losers are passed table by table. */
 STATUS catalog_try_lock_set(Ctx *cx, CatView *v, LockSet *tables)
 {
-    return atomic_load(&v->catalog->n_barriers) == 0 ? lock_set_try(cx, txn_lock_owner(v->txn), tables) : ST_WOULD_BLOCK;
+    const bool is_free = atomic_load(&v->catalog->n_barriers) == 0 && !txn_has_losers(v->catalog->ts);
+    return is_free ? lock_set_try(cx, txn_lock_owner(v->txn), tables) : ST_WOULD_BLOCK;
 }
 
 STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation **out_rel)

@@ -133,11 +133,12 @@ static Status log_plain(Ctx *cx, Store *s, uint8_t type, const void *body, uint3
 }
 
 /* The pages are written, and the log is durable up to `end`. */
-static Status point_control_to(Ctx *cx, Store *s, Lsn begin, Lsn redo, Lsn end)
+static Status point_control_to(Ctx *cx, Store *s, Lsn begin, Lsn redo, Lsn replay, Lsn end)
 {
     SYNC_POINT("checkpoint.before_control");
     s->control.begin_lsn = begin.v;
     s->control.redo_lsn = redo.v;
+    s->control.replay_lsn = replay.v;
     s->control.checkpoint_lsn = end.v;
     s->control.next_object = object_ids_promised(s);
     s->control.clean = 0;
@@ -159,6 +160,7 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     Lsn begin = wal_end(s);
     Lsn needed = LSN_MAX;
     Lsn end;
+    s->checkpointer.keeps_from = LSN_MAX;
     Status st = log_plain(cx, s, WAL_CHECKPOINT_BEGIN, &begin.v, sizeof begin.v, &end);
     if (st == ST_OK && s->wal->entries != NULL) {
         st = archive_state_log(cx, s, NULL);
@@ -172,7 +174,8 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st != ST_OK) {
         return st;
     }
-    Lsn redo = holds_lower_redo(s, lsn_min(needed, oldest_dirty(s, begin)));
+    const Lsn replay = holds_lower_redo(s, lsn_min(needed, oldest_dirty(s, begin)));
+    const Lsn redo = lsn_min(replay, s->checkpointer.keeps_from);
     uint64_t body[2] = {begin.v, redo.v};
     st = log_plain(cx, s, WAL_CHECKPOINT_END, body, sizeof body, &end);
     if (st == ST_OK) {
@@ -181,7 +184,7 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st != ST_OK) {
         return st;
     }
-    return point_control_to(cx, s, begin, redo, end);
+    return point_control_to(cx, s, begin, redo, replay, end);
 }
 
 /* ---- restartpoints ---- */
@@ -204,7 +207,7 @@ static Status restart_at(Ctx *cx, Store *s, Restartpoint point)
     /* A new leader may name an older position than its predecessor did. That log is no longer here, and is not needed. */
     const Lsn redo = holds_lower_redo(s, lsn_max(point.redo, (Lsn){s->control.redo_lsn}));
     TRY(write_all_before(cx, s, redo));
-    return point_control_to(cx, s, point.begin, redo, point.end);
+    return point_control_to(cx, s, point.begin, redo, redo, point.end);
 }
 
 static Status restartpoint_locked(Ctx *cx, Store *s)

@@ -89,6 +89,7 @@ storage_sources = files(
   'store.c',
   'wal.c',
   'wal/checkpointer.c',
+  'wal/kept_log.c',
   'wal/marks.c',
   'wal/store_wal.c',
   'wal/wal_end.c',

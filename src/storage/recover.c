@@ -1,5 +1,5 @@
 /*
- * storage/recover.c: redo. Every record from the checkpoint's redo position is applied to the pages whose LSN is older.
+ * storage/recover.c: redo. Every record from the checkpoint's replay position is applied to the pages whose LSN is older.
  *
  * The log is read twice: first to find its end, what it frees and which transactions it ends (analysis), then to apply it.
  *
@@ -17,6 +17,8 @@
 #include "storage/follow/follow_int.h"
 #include "storage/frozen/frozen_int.h"
 #include "storage/salvage/salvage_int.h"
+#include "storage/wal/kept_log.h"
+#include "storage/wal/wal_segment.h"
 
 enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
 
@@ -231,12 +233,37 @@ static Status redo_all(Ctx *cx, Redo *r)
     return st;
 }
 
+/* C4 of wal/kept_log.h. The control file is written before a backup or a node becomes an ordinary directory. */
+static Lsn first_to_replay(Store *s)
+{
+    Control *c = &s->control;
+    const bool is_plain_start =
+        s->config.entry_log == NULL && !store_is_salvaged(s) && !s->retention->is_backup && !s->retention->was_node;
+    if (!is_plain_start || c->replay_lsn < c->redo_lsn || c->replay_lsn > c->begin_lsn) {
+        c->replay_lsn = c->redo_lsn;
+    }
+    return (Lsn){c->replay_lsn};
+}
+
+static Status list_kept_segments(Ctx *cx, Store *s)
+{
+    const Wal *w = s->wal;
+    s->recovered.segment = w->live.v[0].number;
+    TRY(wal_list_older_segments(cx, s, 1, s->recovered.redo));
+    return lsn_le(w->live.v[0].first_lsn, s->recovered.redo)
+               ? ST_OK
+               : wal_damaged(cx, &w->files, (WalPlace){w->live.v[0].number - 1, 0},
+                             "It has changes of a transaction that ran at the last checkpoint.");
+}
+
 static Status recover(Ctx *cx, Redo *r)
 {
     Store *s = r->s;
     TRY(marks_read(cx, s));
     TRY(store_is_salvaged(s) ? ST_OK : restore_prepare(cx, s, &r->cut));
     TRY(dw_restore(cx, s));
+    s->recovered.redo.v = s->control.redo_lsn;
+    s->recovered.from = r->from = first_to_replay(s);
     Status st = wal_scan(cx, s->wal, r->from, analyse_record, r, true, &r->end);
     prefault_end(&r->prefault);
     r->end = lsn_min(r->end, r->cut);
@@ -248,6 +275,8 @@ static Status recover(Ctx *cx, Redo *r)
     }
     TRY(st);
     wal_set_position(s->wal, r->end);
+    s->recovered.end = r->end;
+    TRY(store_has_skipped_log(s) ? list_kept_segments(cx, s) : ST_OK);
     TRY(archive_state_load(cx, s));
     TRY(wal_start_append(cx, s->wal));
     return redo_all(cx, r);
@@ -256,7 +285,6 @@ static Status recover(Ctx *cx, Redo *r)
 Status store_recover(Ctx *cx, Store *s)
 {
     Redo r = {.s = s,
-              .from = {s->control.redo_lsn},
               .cut = LSN_MAX,
               .said_us = os_monotonic_us(),
               .prefault.pool = &s->pool};

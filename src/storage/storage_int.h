@@ -347,7 +347,7 @@ typedef struct Control {
     uint64_t begin_lsn;
     uint64_t redo_lsn;
     uint64_t term;
-    uint64_t applied_index;
+    uint64_t replay_lsn; /* wal/kept_log.h; it counts only if it lies between redo_lsn and begin_lsn */
     uint64_t next_object;
     uint64_t oldest_segment;
     uint32_t clean; /* stopped cleanly: nothing to redo */
@@ -415,6 +415,7 @@ typedef struct Checkpointer {
     /* Both are 0 unless a checkpoint is writing its pages or its end. They change under checkpoint_mutex. */
     _Atomic uint64_t writes_below;  /* it waits for the pages that have been dirty since before this LSN */
     _Atomic uint64_t allowed_bytes; /* operations wait while the log is this long */
+    Lsn keeps_from;                 /* checkpoint_keep_log; guarded by checkpoint_mutex */
 } Checkpointer;
 
 /* ---- a store on a borrowed log (follow/) ---- */
@@ -444,6 +445,10 @@ struct Store {
     StoreConfig config;
     StoreRegistry registry;
     Control control;
+    struct {
+        Lsn redo, from, end; /* the redo position at the start, and what was replayed */
+        uint64_t segment;    /* the first that was replayed */
+    } recovered;
     File *control_file;
     File *data;
     File *lock_file;

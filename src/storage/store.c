@@ -375,7 +375,7 @@ static uint64_t segment_of_redo(Store *s)
     if (s->config.entry_log != NULL) { /* other threads change the list of segments */
         return atomic_load_explicit(&s->wal->segment, memory_order_acquire);
     }
-    return s->wal->live.n > 0 ? s->wal->live.v[0].number : 0;
+    return s->recovered.segment != 0 ? s->recovered.segment : s->wal->live.n > 0 ? s->wal->live.v[0].number : 0;
 }
 
 static Status open_all(Ctx *cx, Store *s, bool create)

@@ -4,13 +4,12 @@
  * Key idea: the transaction leaves its session as at PREPARE, and stays an ordinary running writer until a thread has undone it. So
  * snapshots, checkpoints, recovery and followers know nothing of this. When all threads are busy, a session rolls back for itself.
  *
- * A1  No object is freed while such a rollback runs: a temporary table is dropped without waiting for locks. After a failover
- *     the new leader's losers take the place of such rollbacks, so they count too.
+ * A1  No object is freed while such a rollback runs: a temporary table is dropped without waiting for locks. After a crash or a
+ *     failover losers take the place of such rollbacks, so they count too.
  */
 #include "txn/give_up.h"
 
 #include "base/try.h"
-#include "txn/replay/replay_int.h"
 #include "txn/txn_int.h"
 
 enum { LOOK_US = 2000 };
@@ -22,7 +21,7 @@ bool is_given_up(TxnSystem *ts, TxnId id)
             return true;
         }
     }
-    return false;
+    return is_loser(ts, id);
 }
 
 bool undoers_are_busy(TxnSystem *ts)
@@ -32,7 +31,7 @@ bool undoers_are_busy(TxnSystem *ts)
             return true;
         }
     }
-    return ts->replayer != NULL && atomic_load(&ts->replayer->has_losers);
+    return txn_has_losers(ts);
 }
 
 Status undoers_wait(Ctx *cx, TxnSystem *ts)

@@ -567,6 +567,7 @@ Status txn_drop_locked_object(Ctx *cx, Txn *t, ObjectRef ref)
 
 Status txn_table_open(Ctx *cx, TxnSystem *ts, ObjectRef ref, TxnTable **out_table)
 {
+    TRY(losers_await_links(cx, ts, ref.id));
     TxnTable *tb = mem_alloc0(ts->budget, sizeof *tb);
     if (tb == NULL) {
         return ctx_nomem(cx, sizeof *tb);

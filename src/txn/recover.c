@@ -6,12 +6,15 @@
  * compensation; so when the log ends the unfinished transactions stand there as if they were running, and are rolled back by
  * the code that ROLLBACK uses. A checkpoint writes the undo of running transactions into the log again, each as of one LSN
  * (under its undo_mutex), so that replay needs nothing from before the checkpoint. But for those whose undo is a good part of what was logged
- * since it began, or since it was written last: then replay begins there, and the log stays that long.
+ * since it began, or since it was written last: then the log stays that long. Replay begins there for a small transaction; a large
+ * one becomes a *late* loser, whose records are replayed in a pass of their own (losers/README.md).
  * Prepared transactions are replayed and written again in the same way, with their row locks, but are not rolled back (prepared_recover.c).
  *
  * Y1  After the pieces of a transaction were replayed its list equals what it was when they were written.
  * Y2  Every delete mark in a page is known to somebody: a running transaction, an unpurged one in a lane, or the sweep list.
  */
+#include "base/try.h"
+#include "storage/wal/kept_log.h"
 #include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
@@ -28,22 +31,32 @@ static Status analyse(void *arg, Ctx *cx, TxnId txn, uint8_t type)
 {
     TxnSystem *ts = arg;
     if (type == WAL_TXN_COMMIT || type == WAL_TXN_ABORT) {
-        (void)u64map_remove(&ts->losers, txn.v, NULL);
+        (void)u64map_remove(&ts->unfinished, txn.v, NULL);
+        (void)u64map_remove(&ts->losers.late, txn.v, NULL);
         return ST_OK;
     }
-    return u64map_put(&ts->losers, txn.v, 0) ? ST_OK : ctx_nomem(cx, sizeof(struct U64Slot));
+    const bool is_late = type == WAL_TXN_TABLES && store_has_skipped_log(ts->store);
+    const bool noted = u64map_put(&ts->unfinished, txn.v, 0) && (!is_late || u64map_put(&ts->losers.late, txn.v, 0));
+    return noted ? ST_OK : ctx_nomem(cx, sizeof(struct U64Slot));
 }
 
 bool recover_may_lose(const TxnSystem *ts, TxnId id)
 {
     uint64_t unused;
-    return replay_is_live(ts) ? id.v != 0 : u64map_get(&ts->losers, id.v, &unused);
+    return replay_is_live(ts) ? id.v != 0 : u64map_get(&ts->unfinished, id.v, &unused);
+}
+
+/* Is the record's undo left to the pass for late losers? */
+static bool is_put_off(const TxnSystem *ts, const WalRecord *rec)
+{
+    uint64_t unused;
+    return !ts->losers.is_rebuilding && u64map_get(&ts->losers.late, rec->txn.v, &unused);
 }
 
 /* Will the record have to be undone, or does it undo one that would? */
 static bool of_loser(const TxnSystem *ts, const WalRecord *rec)
 {
-    return recover_may_lose(ts, rec->txn);
+    return ts->losers.is_rebuilding || (recover_may_lose(ts, rec->txn) && !is_put_off(ts, rec));
 }
 
 /* ---- transactions during replay ---- */
@@ -58,7 +71,7 @@ void recover_note_id(TxnSystem *ts, TxnId id)
 static Status find_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
 {
     uint64_t p;
-    if (u64map_get(&ts->replay, id.v, &p)) {
+    if (u64map_get(ts->losers.is_rebuilding ? &ts->losers.late : &ts->replay, id.v, &p)) {
         *out_txn = (Txn *)(uintptr_t)p;
         return ST_OK;
     }
@@ -167,7 +180,9 @@ static Status compensation(Ctx *cx, Txn *t, const WalRecord *rec)
 static Status sweep_note(Ctx *cx, TxnSystem *ts, ObjectRef object, PageId page)
 {
     bool failed = false;
-    sweep_add(ts, object, page, &failed);
+    if (!ts->losers.is_rebuilding) { /* The checkpoint and the first replay have listed these pages. */
+        sweep_add(ts, object, page, &failed);
+    }
     return failed ? ctx_nomem(cx, sizeof(SweepPage)) : ST_OK;
 }
 
@@ -272,6 +287,14 @@ static Status replay_delete(Ctx *cx, Txn *t, const WalRecord *rec)
     return push(cx, t, &u);
 }
 
+static Status note_table(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
+{
+    Txn *t = NULL;
+    TRY(rec->body_len >= OBJECT_BODY_BYTES ? find_txn(cx, ts, rec->txn, &t) : bad(cx, rec));
+    changed_tables_add(&t->tables, ts->budget, get_object(rec->body).id);
+    return ST_OK;
+}
+
 static Status replay_heap(void *arg, Ctx *cx, const WalRecord *rec)
 {
     TxnSystem *ts = arg;
@@ -280,6 +303,7 @@ static Status replay_heap(void *arg, Ctx *cx, const WalRecord *rec)
         return rec->type == HEAP_WAL_FREE && (rec->flags & REC_PURGE) != 0 ? replay_purge(cx, ts, rec) : ST_OK;
     }
     if (!of_loser(ts, rec)) {
+        TRY(is_put_off(ts, rec) && (rec->flags & REC_CLR) == 0 ? note_table(cx, ts, rec) : ST_OK);
         return rec->type == HEAP_WAL_DELETE && (rec->flags & REC_CLR) == 0 ? note_delete_mark(cx, ts, rec) : ST_OK;
     }
     Status st = recover_txn(cx, ts, rec->txn, &t);
@@ -578,6 +602,9 @@ static Status push_records(Ctx *cx, Txn *t, const WalRecord *rec)
 static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
 {
     Txn *t;
+    if (is_put_off(arg, rec)) {
+        return ST_OK;
+    }
     Status st = find_txn(cx, arg, rec->txn, &t);
     if (st == ST_OK && (rec->flags & UNDO_PIECE_FIRST) != 0) {
         st = pieces_begin(cx, t);
@@ -588,12 +615,25 @@ static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
     return st == ST_OK && (rec->flags & UNDO_PIECE_LAST) != 0 ? pieces_end(cx, t, true) : st;
 }
 
+static Status replay_tables(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    TxnSystem *ts = arg;
+    Txn *t;
+    if (!is_put_off(ts, rec)) {
+        return ST_OK;
+    }
+    TRY(find_txn(cx, ts, rec->txn, &t));
+    t->is_late = true;
+    TRY(u64map_put(&ts->losers.late, t->id.v, (uintptr_t)t) ? ST_OK : ctx_nomem(cx, sizeof(struct U64Slot)));
+    return changed_tables_replay(cx, t, rec);
+}
+
 /* The records of two-phase commit. That a transaction was prepared is of no interest once it has ended. */
 static Status replay_prepared(void *arg, Ctx *cx, const WalRecord *rec)
 {
     TxnSystem *ts = arg;
     Txn *t;
-    if (!of_loser(ts, rec)) {
+    if (rec->type == WAL_TXN_LOCKS ? !of_loser(ts, rec) : !recover_may_lose(ts, rec->txn)) {
         return ST_OK;
     }
     Status st = recover_txn(cx, ts, rec->txn, &t);
@@ -745,7 +785,14 @@ static Txn *next_running(TxnSystem *ts, uint64_t after, uint64_t end, bool *out_
 static bool undo_stays(const Txn *t, Lsn now)
 {
     uint64_t bytes = t->undo_bytes + t->notes.n + (prepared_in_log(t) ? t->prepared->state.len : 0);
-    return t->undo_from.v != 0 && (now.v - t->undo_from.v) / 2 < bytes;
+    return t->undo_from.v != 0 && (t->is_late || (now.v - t->undo_from.v) / 2 < bytes);
+}
+
+/* May a start leave the log with this undo to be read later? */
+static bool may_be_late(const Txn *t)
+{
+    return t->ts->replayer == NULL && t->prepared == NULL &&
+           (t->is_late || t->undo_bytes >= t->ts->config.large_undo_bytes);
 }
 
 /* undo_mutex is held. */
@@ -754,6 +801,11 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
     Dump d = {.ts = ts, .t = t, .body = body, .first = true};
     Lsn now = wal_end(ts->store);
     t->log_kept = undo_stays(t, now) ? now.v - t->undo_from.v : 0;
+    if (undo_stays(t, now) && may_be_late(t)) {
+        checkpoint_keep_log(ts->store, t->undo_from);
+        TRY(t->pending_logged ? log_pending(cx, t, true) : ST_OK); /* its commit may not log them again */
+        return changed_tables_log(cx, t, body);
+    }
     if (undo_stays(t, now)) {
         *io_needed = lsn_min(*io_needed, t->undo_from);
         return ST_OK;
@@ -928,14 +980,116 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
     return st;
 }
 
+/* ---- late losers ---- */
+
+/* The records that push or pop undo. */
+static const ReplayFn undo_replays[WAL_TYPES] = {
+    [HEAP_WAL_INSERT] = replay_heap,
+    [HEAP_WAL_UPDATE] = replay_heap,
+    [HEAP_WAL_DELETE] = replay_heap,
+    [HEAP_WAL_UNDELETE] = replay_heap,
+    [HEAP_WAL_FREE] = replay_heap,
+    [HEAP_WAL_OVERFLOW_WRITE] = replay_overflow,
+    [HEAP_WAL_OVERFLOW_FREE] = replay_overflow,
+    [WAL_BTREE_INSERT] = replay_index,
+    [WAL_BTREE_DELETE] = replay_index,
+    [WAL_TXN_UNDO] = replay_piece,
+    [WAL_TXN_CREATE] = replay_create,
+    [WAL_TXN_LOCKS] = replay_prepared,
+    [WAL_TXN_SKIPPED] = replay_skipped,
+};
+
+static Status replay_late(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    TxnSystem *ts = arg;
+    uint64_t found;
+    TRY(ctx_interrupted(cx));
+    if (undo_replays[rec->type] == NULL || !u64map_get(&ts->losers.late, rec->txn.v, &found)) {
+        return ST_OK;
+    }
+    Txn *t = (Txn *)(uintptr_t)found;
+    mutex_lock(&t->undo_mutex);
+    const Status st = undo_replays[rec->type](ts, cx, rec);
+    mutex_unlock(&t->undo_mutex);
+    return st;
+}
+
+/* Drops what an attempt that has failed has left. */
+static Status begin_late(Ctx *cx, Txn *t)
+{
+    t->replay_whole = false;
+    TRY(pieces_end(cx, t, false));
+    return pop_lsn(cx, t, UINT64_MAX, NULL);
+}
+
+static Status drop_cut_pieces(Ctx *cx, Txn *t)
+{
+    return pieces_end(cx, t, false);
+}
+
+static Status end_late(Ctx *cx, Txn *t)
+{
+    (void)cx;
+    t->is_late = false;
+    return ST_OK;
+}
+
+static Status each_late(Ctx *cx, TxnSystem *ts, Status (*fn)(Ctx *cx, Txn *t))
+{
+    uint64_t id, found;
+    for (size_t cursor = 0; u64map_next(&ts->losers.late, &cursor, &id, &found);) {
+        Txn *t = (Txn *)(uintptr_t)found;
+        mutex_lock(&t->undo_mutex);
+        const Status st = fn(cx, t);
+        mutex_unlock(&t->undo_mutex);
+        TRY(st);
+    }
+    return ST_OK;
+}
+
+Status recover_rebuild_late(Ctx *cx, TxnSystem *ts)
+{
+    if (ts->losers.late.count == 0) {
+        return ST_OK;
+    }
+    ts->losers.is_rebuilding = true;
+    TRY(each_late(cx, ts, begin_late));
+    TRY(store_scan_recovered(cx, ts->store, replay_late, ts));
+    TRY(each_late(cx, ts, drop_cut_pieces));
+    TRY(each_late(cx, ts, end_late));
+    u64map_clear(&ts->losers.late);
+    return ST_OK;
+}
+
 /* ---- the end of redo ---- */
 
 void recover_drop_lists(TxnSystem *ts)
 {
-    u64map_done(&ts->losers);
+    u64map_done(&ts->unfinished);
     VEC_DONE(&ts->stated);
     u64map_done(&ts->pending_chains);
     u64map_init(&ts->pending_chains, ts->budget);
+}
+
+/* A prepared transaction needs its undo now, and its carried locks need to know which rows are committed. */
+static bool may_defer(const TxnSystem *ts)
+{
+    uint64_t id, unused;
+    bool may = ts->config.defers_losers && (ts->prepared.by_id.count == 0 || ts->places.n == 0);
+    for (size_t cursor = 0; may && u64map_next(&ts->losers.late, &cursor, &id, &unused);) {
+        may = !u64map_get(&ts->prepared.by_id, id, &unused);
+    }
+    return may;
+}
+
+static Status defer(Ctx *cx, Txn *t)
+{
+    const Status st = changed_tables_complete(cx, t, t->buf);
+    t->undo_from = store_redo_at_open(t->ts->store);
+    t->log_kept = wal_end(t->ts->store).v - t->undo_from.v;
+    t->unlinked_from = t->header;
+    losers_add(t->ts, t, &t->tables);
+    return st;
 }
 
 /* Rolls back what was unfinished and not prepared, in any order (they never touch the same row). No page has a version table yet. */
@@ -946,6 +1100,12 @@ Status recover_redo_done(void *arg, Ctx *cx)
     uint64_t id;
     uint64_t p;
     Status st = places_replay_done(cx, ts);
+    const bool defers = may_defer(ts);
+    if (st == ST_OK && !defers) {
+        st = recover_rebuild_late(cx, ts);
+    } else if (st == ST_OK && !VEC_RESERVE(&ts->losers.all, ts->replay.count)) {
+        st = ctx_nomem(cx, ts->replay.count * sizeof(Loser));
+    }
     size_t n = ts->replay.count - ts->prepared.by_id.count;
     if (n > 0) {
         log_line(ts->log, LOG_INFO, "recovery: rolling back %zu unfinished transactions", n);
@@ -954,7 +1114,8 @@ Status recover_redo_done(void *arg, Ctx *cx)
         Txn *t = (Txn *)(uintptr_t)p;
         st = pieces_end(cx, t, false);
         if (st == ST_OK) {
-            st = prepared_adopt(t) ? ST_OK : txn_abort(cx, t);
+            const bool is_large = t->is_late || t->undo_bytes >= ts->config.large_undo_bytes;
+            st = prepared_adopt(t) ? ST_OK : defers && is_large ? defer(cx, t) : txn_abort(cx, t);
         } else {
             txn_abandon(t);
             txn_free(t);
@@ -1002,6 +1163,7 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_HORIZON, NULL, "TXN_HORIZON"},
         {WAL_TXN_NOTE, NULL, "TXN_NOTE"},
         {WAL_TXN_CEILING, ceiling_replay, "TXN_CEILING"},
+        {WAL_TXN_TABLES, replay_tables, "TXN_TABLES"},
         {WAL_TXN_SKIPPED, replay_skipped, "TXN_SKIPPED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {

@@ -26,7 +26,8 @@ void txn_config_default(TxnConfig *c)
                      .deadlock_timeout_us = 1000000,
                      .purge_every_us = 20000,
                      .last_purge_us = 250000,
-                     .background = true};
+                     .background = true,
+                     .large_undo_bytes = 256 << 10};
 }
 
 Status txn_raise_limit(Ctx *cx, TxnSystem *ts, uint32_t max_transactions)
@@ -109,7 +110,9 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->pending.budget = ts->sweep.budget = ts->dead.budget = budget;
     u64map_init(&ts->sweep_index, budget);
     u64map_init(&ts->replay, budget);
-    u64map_init(&ts->losers, budget);
+    u64map_init(&ts->unfinished, budget);
+    u64map_init(&ts->losers.late, budget);
+    ts->losers.all.budget = budget;
     u64map_init(&ts->pending_objects, budget);
     u64map_init(&ts->deleted_rows, budget);
     u64map_init(&ts->pending_chains, budget);
@@ -147,6 +150,9 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
     init_fields(ts, vfs, budget, log, config, hooks);
     Status st = open_parts(cx, ts, store, replay, create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
+    if (st == ST_OK && ts->replayer == NULL) {
+        st = losers_start(cx, ts, LOSERS_UNLINKED, config->background);
+    }
     st = st == ST_OK ? freezer_start(cx, ts, config->background) : st;
     if (st == ST_OK && config->background) {
         st = os_thread_start("purge", purge_main, ts, cx->err, &ts->purge_thread);
@@ -154,9 +160,6 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
     if (st != ST_OK) {
         txn_close(cx, ts, false);
         return st;
-    }
-    if (ts->replayer == NULL) {
-        wal_start_trimming(ts->store);
     }
     *out_system = ts;
     return ST_OK;
@@ -216,10 +219,7 @@ static void free_replayed(TxnSystem *ts)
         }
     }
     u64map_clear(&ts->replay);
-    for (size_t i = 0; ts->replayer != NULL && i < ts->replayer->losers.n; i++) {
-        txn_abandon(ts->replayer->losers.v[i]);
-        txn_free(ts->replayer->losers.v[i]);
-    }
+    losers_free(ts);
     for (Undoer *u = ts->undoers; u < ts->undoers + UNDOERS_MAX; u++) {
         if (u->txn != NULL) {
             txn_abandon(u->txn);
@@ -235,6 +235,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     }
     freezer_free(ts);
     replayer_stop(ts);
+    losers_stop(ts);
     undoers_stop(ts, checkpoint);
     checkpoint = checkpoint && !(ts->store != NULL && txn_is_follower(ts)); /* a follower has nothing to log */
     purge_stop(ts, checkpoint);
@@ -282,7 +283,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->dead);
     u64map_done(&ts->sweep_index);
     u64map_done(&ts->replay);
-    u64map_done(&ts->losers);
+    u64map_done(&ts->unfinished);
     u64map_done(&ts->pending_objects);
     u64map_done(&ts->deleted_rows);
     u64map_done(&ts->pending_chains);

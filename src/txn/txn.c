@@ -77,7 +77,7 @@ Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
 
 Status txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn)
 {
-    return frame_new(cx, ts, 0, ts->replayer == NULL, out_txn);
+    return frame_new(cx, ts, 0, false, out_txn);
 }
 
 static void go_home(Txn *t);
@@ -150,6 +150,9 @@ static void empty(Txn *t)
     VEC_DONE(&t->pending);
     if (UNLIKELY(t->notes.cap > 0)) {
         VEC_DONE(&t->notes);
+    }
+    if (UNLIKELY(t->tables.last != 0)) {
+        u64map_done(&t->tables.ids);
     }
 }
 
@@ -881,6 +884,9 @@ UndoPtr undo_push(Txn *t, const UndoNew *n)
     undo_publish(t->lane, r);
     t->changed |= n->type != UNDO_LOCK;
     t->undo_bytes += r->len;
+    if (UNLIKELY(t->undo_bytes >= t->ts->config.large_undo_bytes) && undo_is_change(r)) {
+        changed_tables_add(&t->tables, t->ts->budget, n->object.id);
+    }
     count_own(&t->lane->running_bytes, r->len);
     count_own(&t->lane->running_rows, n->n + 1u);
     t->last = ptr;

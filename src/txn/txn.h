@@ -46,6 +46,8 @@ typedef struct TxnConfig {
     int64_t purge_every_us;
     int64_t last_purge_us; /* how long txn_close lets purge go on */
     bool background;       /* run purge as a thread; false: tests call txn_purge */
+    bool defers_losers;    /* txn_open leaves the rollback of large losers to a thread (losers/losers.h) */
+    uint32_t large_undo_bytes; /* from so much undo on a transaction is large */
 } TxnConfig;
 void txn_config_default(TxnConfig *c);
 /* Allows so many transactions at a time, if that is more than so far. One caller at a time. 53200. */

@@ -13,6 +13,7 @@
 #include "os/vmem.h"
 #include "storage/object/unlogged.h"
 #include "txn/commit_queue.h"
+#include "txn/losers/losers_int.h"
 #include "txn/outcome.h"
 #include "txn/purge/pace.h"
 #include "txn/txn.h"
@@ -34,6 +35,7 @@ enum {
     WAL_TXN_HORIZON = 58, /* in a cluster: purge removes what only snapshots below this timestamp see */
     WAL_TXN_NOTE = 59,    /* in a cluster: a record of the layers above (replay/notes.c) */
     WAL_TXN_CEILING = 60, /* among groups: a timestamp above which the next leader begins (shared/count.c) */
+    WAL_TXN_TABLES = 61,  /* checkpoint: the tables of a large transaction whose undo stays in older log (losers/) */
     WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
 enum { COMMIT_BODY_BYTES = 8, COMMIT_HAS_EVENTS = 1 };
@@ -128,6 +130,10 @@ static inline bool undo_has(const UndoRec *r, unsigned flag)
 static inline bool undo_is_of_rows(const UndoRec *r)
 {
     return r->type == UNDO_INSERT || r->type == UNDO_UPDATE || r->type == UNDO_DELETE || r->type == UNDO_LOCK;
+}
+static inline bool undo_is_change(const UndoRec *r)
+{
+    return undo_is_of_rows(r) && r->type != UNDO_LOCK;
 }
 static inline PageId undo_page(const UndoRec *r)
 {
@@ -440,6 +446,9 @@ struct Txn {
     UndoPtr
         replaced; /* replay: the newest of the list that a checkpoint's pieces are to replace, 0 = none are under way */
     UndoPtr replay_touched; /* replay: the record that was pushed last, or that the last compensation has undone */
+    ChangedTables tables;   /* changes under undo_mutex */
+    bool is_late;           /* a loser whose undo has not been read yet; changes under undo_mutex */
+    UndoPtr unlinked_from;  /* a loser's records from here on are in no version chain; 0 = there are none */
     Lsn id_logged;          /* txn_show_id: the log up to here has its id; LSN_NONE before */
     VEC(uint8_t) notes;     /* replay/notes.c; changes under undo_mutex */
     UndoReader reader;
@@ -455,7 +464,7 @@ struct Txn {
     CommitNote events;
     /* From here on not zeroed at the begin. These stay from one transaction of a session to the next (txn_begin_next): */
     Txn **home;    /* where it goes when it has ended; NULL = it is freed */
-    uint32_t slot; /* of the snapshot array; TXN_NO_SLOT for one that a follower has replayed */
+    uint32_t slot; /* of the snapshot array; TXN_NO_SLOT for one that was replayed */
     UndoLane *last_lane; /* NULL = none; another transaction may have it now */
     uint8_t *buf;        /* HEAP_DATA_MAX bytes for building changes, and as many for images */
     HeapInsert *insert;
@@ -628,7 +637,8 @@ struct TxnSystem {
     bool recovering;
     bool abandoned; /* a rollback failed: no clean stop */
     U64Map replay;  /* txn id -> Txn* during recovery */
-    U64Map losers;  /* during recovery: ids of the transactions that the log does not end */
+    U64Map unfinished; /* during recovery: ids of the transactions that the log does not end */
+    Losers losers;
     Mutex job_mutex;
     Cond job_cond;
     bool stop;
@@ -699,7 +709,7 @@ UndoHeader *txn_header(Txn *t); /* of a running writer */
 /* ctx_nomem for what grows with the size of a transaction and cannot spill: the hint names memory_limit. */
 STATUS txn_too_large(Ctx *cx, size_t bytes);
 STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
-STATUS txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn); /* on a follower it takes no session's slot */
+STATUS txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn); /* it takes no session's slot */
 void txn_free(Txn *t);
 STATUS lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
 /* Assigns id, lane and header if there are none yet. */
@@ -835,6 +845,7 @@ void undo_walk_done(UndoWalk *w);
 uint32_t rollback_insert_bytes(uint32_t n);
 uint32_t rollback_update_bytes(uint32_t image_bytes);
 uint32_t rollback_delete_bytes(void);
+uint32_t rollback_reserve_of(const UndoRec *r);
 /* Admission has reserved the worst case, `admitted` bytes, for undoing an operation. The transaction keeps the `needed` ones. */
 void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed);
 STATUS rollback_to(Ctx *cx, Txn *t, UndoPtr until);
@@ -919,6 +930,8 @@ STATUS recover_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn);
 void recover_note_id(TxnSystem *ts, TxnId id); /* it is in the log, and is not given out again */
 Status recover_bad_record(Ctx *cx, const WalRecord *rec);
 void recover_drop_lists(TxnSystem *ts); /* those that only replay needs */
+/* Reads the undo of the late losers from the log. It may be called again after a failure. */
+STATUS recover_rebuild_late(Ctx *cx, TxnSystem *ts);
 STATUS recover_redo_done(void *arg, Ctx *cx);
 STATUS recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed);
 /* Appends a record that changes no page. `is_undo` as in OpNeed. */

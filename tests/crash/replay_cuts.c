@@ -110,7 +110,7 @@ static void open_engine(Group *g, Node *n)
                                          .recovery_end = entry_log_bounds(n->log).readable.end,
                                          .readers = 1 + (unsigned)rng_below(&g->rng, 2),
                                          .delay_us = rng_below(&g->rng, 2) == 0 ? 0 : 3000,
-                                         .small_loser_bytes = rng_below(&g->rng, 2) == 0 ? 0 : SIZE_MAX};
+                                         .small_loser_bytes = rng_below(&g->rng, 2) == 0 ? 0 : UINT32_MAX};
     n->engine = stress_follow(g->stress, &config);
 }
 

@@ -1,11 +1,13 @@
 /*
  * catalog/define/ddl_schema.c: schemas, roles, databases.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/oids.h"
 #include "catalog/shard/oid_tape.h"
+#include "txn/losers/losers.h"
 #include "txn/objects.h"
 #include "types/datetime/datetime.h"
 
@@ -169,6 +171,7 @@ static STATUS database_row(Ctx *cx, CatView *v, Oid oid, Str name, Oid owner)
 STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, Oid owner, Oid *out_oid)
 {
     CatObject o;
+    TRY(txn_wait_losers(cx, v->catalog->ts));
     Status st = check_name(cx, name);
     if (st == ST_OK) {
         st = catalog_object_named(cx, v, CAT_DATABASE, 0, name, &o);
@@ -192,6 +195,7 @@ STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)
     if (oid < OID_FIRST_NORMAL && oid != OID_POSTGRES_DB) {
         return err_set(cx->err, ST_WRONG_OBJECT_TYPE, "cannot drop a template database");
     }
+    TRY(txn_wait_losers(cx, v->catalog->ts));
     Status st = cat_find(cx, v, rdb_storage_relation_index, &key, 1, &set);
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
         const HeapValue *r = set.rows[i].values;

@@ -20,6 +20,7 @@
 #include "catalog/define/template.h"
 #include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "txn/losers/losers.h"
 
 enum { ROOT_FORMAT = 1, ROOT_TABLE = 2, ROOT_INDEXES = 4, ROOT_DIGEST = 10, ROOT_COLUMNS = 11, ROOT_SUM = 15 };
 enum { ROOT_WORDS = 16, ROOT_INDEX_COUNT = 2, ROOT_INDEX_WORDS = 3 };
@@ -194,6 +195,7 @@ Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
     const bool is_current = root.words[ROOT_FORMAT] == CATALOG_FORMAT && root.words[ROOT_DIGEST] == digest;
     const int format = (int)root.words[ROOT_FORMAT];
     const bool upgrades = !is_current && !atomic_load(&c->follows) && c->kept_format == 0;
+    TRY(upgrades ? txn_wait_losers(cx, ts) : ST_OK);
     TRY(upgrades ? upgrade(cx, c, format) : open_as_it_is(cx, c, format, is_current));
     atomic_store_explicit(&c->ready, true, memory_order_release); /* release: purge reads the rest after it */
     return ST_OK;

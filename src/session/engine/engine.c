@@ -498,6 +498,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
     sc.entry_log = o->entry_log;
     sc.recovery_end = o->recover_to;
     sc.background = tc.background = e->has_threads;
+    tc.defers_losers = o->serves;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
     size_t most = sizes.memory_bytes / 4, undo = (size_t)server_value(e, SETTING_undo_memory);
     tc.undo_memory_bytes = undo < most ? undo : most;

@@ -12,6 +12,7 @@
 #include "session/replica/replica_int.h"
 #include "session/stats/metrics.h"
 #include "session/two_phase.h"
+#include "txn/losers/losers.h"
 
 enum { ARENA_BYTES = 4096 };
 

@@ -8,6 +8,7 @@
 #include "session/invalidation.h"
 #include "session/replica/replica_int.h"
 #include "session/two_phase.h"
+#include "txn/losers/losers.h"
 
 enum { ARENA_BYTES = 4096, LOCK_WAIT_US = 1000 * 1000 };
 

@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/archive/side_file.h"
+#include "storage/wal/kept_log.h"
 
 static uint64_t checksum_of(const ArchiveState *state)
 {
@@ -101,34 +102,9 @@ static Status read_state(Ctx *cx, Store *s, ArchiveState *out_state)
     return st;
 }
 
-/* Recovery has listed the segments from its redo position on. Those before, back to `oldest`, are put in front. */
-static Status list_older_segments(Ctx *cx, BlockReader *r, uint64_t oldest)
-{
-    Wal *w = r->store->wal;
-    const size_t n_replayed = w->live.n;
-    bool started = true;
-    for (uint64_t number = w->live.v[0].number; started && number-- > oldest;) {
-        TRY(block_reader_open(cx, r, number, &started));
-        if (started && !VEC_PUSH(&w->live, ((WalLive){number, {r->header.first_lsn}}))) {
-            return ctx_nomem(cx, sizeof(WalLive));
-        }
-    }
-    const uint64_t first = w->live.v[0].number - (w->live.n - n_replayed);
-    for (size_t i = 0; i < w->live.n; i++) { /* the numbers have no gaps, so each says where it belongs */
-        while (w->live.v[i].number != first + i) {
-            WalLive *home = &w->live.v[w->live.v[i].number - first];
-            const WalLive displaced = *home;
-            *home = w->live.v[i];
-            w->live.v[i] = displaced;
-        }
-    }
-    return ST_OK;
-}
-
 Status archive_state_load(Ctx *cx, Store *s)
 {
     ArchiveState state = {0};
-    BlockReader reader;
     bool exists = false;
     if (s->wal->entries != NULL) { /* it comes with the log */
         return ST_OK;
@@ -138,9 +114,7 @@ Status archive_state_load(Ctx *cx, Store *s)
     if (state.next.segment == 0) {
         return ST_OK;
     }
-    Status st = block_reader_init(cx, s, &reader);
-    st = st == ST_OK ? list_older_segments(cx, &reader, state.next.segment) : st;
-    block_reader_done(&reader);
+    const Status st = wal_list_older_segments(cx, s, state.next.segment, LSN_NONE);
     if (st == ST_OK && state.next.segment < s->wal->live.v[0].number) {
         if (state.history.v != 0) {
             log_line(s->log, LOG_WARNING, "log that was not archived is missing; take a new backup");

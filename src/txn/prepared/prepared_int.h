@@ -64,6 +64,8 @@ bool prepared_adopt(Txn *t);
 STATUS prepared_restore_all(Ctx *cx, TxnSystem *ts);
 /* Puts the changes of a transaction that a follower has recovered, prepared or not, into the version chains. */
 STATUS link_changes(Ctx *cx, Txn *t);
+/* Makes the record the head of its rows' chains. The page is latched, and `v` has room. */
+STATUS link_as_newest(Ctx *cx, Txn *t, PageVersions *v, const UndoRec *r, UndoPtr ptr);
 /* On a follower: lists the transaction as prepared, if replay has its whole state and it is not listed yet. It takes no lock. */
 STATUS prepared_replay_publish(Ctx *cx, Txn *t);
 /* On a follower: it is not prepared any more, or never was completely. */

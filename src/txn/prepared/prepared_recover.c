@@ -138,16 +138,6 @@ static Status check_row(Ctx *cx, const Txn *t, const BufFrame *f, const HeapPage
                    (unsigned long long)buf_page_id(f).v, slot + 1, (unsigned long long)t->id.v);
 }
 
-static Status link_inserted(Ctx *cx, const Txn *t, BufFrame *f, const HeapPage *page, const UndoRec *r, UndoPtr ptr)
-{
-    for (unsigned i = 0; i < r->n; i++) {
-        unsigned slot = undo_slot(r, i);
-        TRY(check_row(cx, t, f, page, slot));
-        versions_set(page_versions(f), slot, ptr);
-    }
-    return ST_OK;
-}
-
 /* Makes the record point to the chain that begins at `head`. All that other transactions have in it are locks (K1). */
 static Status put_above(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, UndoPtr head)
 {
@@ -155,7 +145,7 @@ static Status put_above(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, UndoPtr 
     const UndoRec *below;
     epoch_enter(t->ts->epoch);
     Status st = undo_head(cx, u, &t->reader, head, &below);
-    bool foreign_locks = st == ST_OK && (below->txn != t->id.v || undo_has(below, UNDO_LOCKS_BELOW));
+    bool foreign_locks = st == ST_OK && below != NULL && (below->txn != t->id.v || undo_has(below, UNDO_LOCKS_BELOW));
     epoch_leave(t->ts->epoch);
     if (foreign_locks) {
         st = undo_set_flags(cx, u, ptr, atomic_load(&r->flags) | UNDO_LOCKS_BELOW);
@@ -197,17 +187,13 @@ static Status put_below_changes(Ctx *cx, Txn *t, PageVersions *v, unsigned slot,
     return ST_OK;
 }
 
-static Status link_row(Ctx *cx, Txn *t, BufFrame *f, const HeapPage *page, const UndoRec *r, UndoPtr ptr)
+Status link_as_newest(Ctx *cx, Txn *t, PageVersions *v, const UndoRec *r, UndoPtr ptr)
 {
-    PageVersions *v = page_versions(f);
-    unsigned slot = tid_slot((Tid){r->tid});
-    TRY(check_row(cx, t, f, page, slot));
-    if (r->type == UNDO_LOCK && t->ts->replayer != NULL) {
-        return put_below_changes(cx, t, v, slot, ptr);
-    }
-    UndoPtr head = versions_head(v, slot);
+    const UndoPtr head = r->type != UNDO_INSERT ? versions_head(v, undo_slot(r, 0)) : 0;
     TRY(head != 0 ? put_above(cx, t, r, ptr, head) : ST_OK);
-    versions_set(v, slot, ptr);
+    for (unsigned i = 0; i < undo_n_slots(r); i++) {
+        versions_set(v, undo_slot(r, i), ptr);
+    }
     if (r->type == UNDO_UPDATE) {
         v->reserved += r->aux;
     } else if (r->type == UNDO_DELETE) {
@@ -216,9 +202,19 @@ static Status link_row(Ctx *cx, Txn *t, BufFrame *f, const HeapPage *page, const
     return ST_OK;
 }
 
+static Status link_rows(Ctx *cx, Txn *t, BufFrame *f, const HeapPage *page, const UndoRec *r, UndoPtr ptr)
+{
+    for (unsigned i = 0; i < undo_n_slots(r); i++) {
+        TRY(check_row(cx, t, f, page, undo_slot(r, i)));
+    }
+    if (r->type == UNDO_LOCK && t->ts->replayer != NULL) {
+        return put_below_changes(cx, t, page_versions(f), undo_slot(r, 0), ptr);
+    }
+    return link_as_newest(cx, t, page_versions(f), r, ptr);
+}
+
 static Status link_record(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr)
 {
-    const bool insert = r->type == UNDO_INSERT;
     const ObjectRef table = {{r->object}, {r->object_header}};
     BufFrame *f;
     HeapPage page;
@@ -228,7 +224,7 @@ static Status link_record(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr)
         st = versions_reserve(cx, t->ts, f, table, undo_n_slots(r));
     }
     if (st == ST_OK) {
-        st = insert ? link_inserted(cx, t, f, &page, r, ptr) : link_row(cx, t, f, &page, r, ptr);
+        st = link_rows(cx, t, f, &page, r, ptr);
     }
     versions_trim(t->ts, f);
     buf_unfix(f);

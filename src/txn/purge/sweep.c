@@ -194,7 +194,9 @@ static Status sweep_slice(Ctx *cx, Purge *pg)
 
 Status sweep_some(Ctx *cx, Purge *pg, SweepExtent extent)
 {
-    for (bool go_on = true; go_on && sweep_pages_left(pg->ts) > 0; go_on = extent == SWEEP_ALL) {
+    /* L1 of losers/: until then the list has rows that a rollback will bring back. */
+    for (bool go_on = !losers_are_unlinked(pg->ts); go_on && sweep_pages_left(pg->ts) > 0;
+         go_on = extent == SWEEP_ALL) {
         TRY(sweep_slice(cx, pg));
     }
     return ST_OK;

@@ -9,99 +9,30 @@
 #include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
 
-enum { INTERRUPT_LOOK_US = 10000 };
-
-/* ---- large losers ---- */
-
-static void losers_main(void *arg)
+/* Prepared transactions belong to their table from here on. One with notes may have changed definitions, under locks that nobody holds any more. */
+static Status end_unfinished(Ctx *cx, TxnSystem *ts)
 {
-    Replayer *r = arg;
-    Error err;
-    Ctx cx;
-    err_clear(&err);
-    ctx_init(&cx, &err, r->ts->budget, NULL);
-    while (r->losers.n > 0 && abort_unless_stopped(&cx, r->losers.v[r->losers.n - 1], &r->losers_stop)) {
-        r->losers.n--;
-    }
-    if (r->losers.n == 0 && store_state(r->ts->store, NULL) == ST_OK) {
-        log_line(r->ts->log, LOG_INFO, "promotion: all unfinished transactions are rolled back");
-        mutex_lock(&r->mutex);
-        atomic_store(&r->has_losers, false);
-        cond_broadcast(&r->losers_gone);
-        mutex_unlock(&r->mutex);
-    }
-}
-
-/* Those that are left stay running writers. The last checkpoint keeps their undo for the next leader. */
-void losers_stop(Replayer *r)
-{
-    if (r->losers_thread != NULL) {
-        atomic_store(&r->losers_stop, true);
-        os_thread_join(r->losers_thread);
-        r->losers_thread = NULL;
-    }
-}
-
-static Status wait_for_losers(Ctx *cx, Replayer *r)
-{
-    while (atomic_load(&r->has_losers)) {
-        TRY(store_state(r->ts->store, cx->err));
-        TRY(ctx_interrupted(cx));
-        mutex_lock(&r->mutex);
-        if (atomic_load(&r->has_losers)) {
-            (void)cond_wait_for(&r->losers_gone, &r->mutex, INTERRUPT_LOOK_US);
-        }
-        mutex_unlock(&r->mutex);
-    }
-    return ST_OK;
-}
-
-Status txn_wait_losers(Ctx *cx, TxnSystem *ts)
-{
-    if (ts->replayer == NULL || !atomic_load(&ts->replayer->has_losers)) {
-        return ST_OK;
-    }
-    ctx_wait_begin(cx, WAIT_LOCK_TRANSACTION);
-    const Status st = wait_for_losers(cx, ts->replayer);
-    ctx_wait_end(cx);
-    return st;
-}
-
-/* ---- promotion ---- */
-
-/* Prepared transactions belong to their table from here on, and all others to Replayer.losers. */
-static Status sort_unfinished(Ctx *cx, TxnSystem *ts)
-{
-    Replayer *r = ts->replayer;
-    uint64_t id, found;
-    if (!VEC_RESERVE(&r->losers, ts->replay.count)) {
-        return ctx_nomem(cx, ts->replay.count * sizeof(Txn *));
-    }
+    uint64_t id = 0, found = 0;
+    Status st = ST_OK;
+    size_t n_losers = 0;
     for (size_t cursor = 0; u64map_next(&ts->replay, &cursor, &id, &found);) {
         Txn *t = (Txn *)(uintptr_t)found;
-        if (t->prepared == NULL) {
-            prepared_replay_forget(t); /* a PREPARE that was cut off */
-            r->losers.v[r->losers.n++] = t;
+        if (t->prepared != NULL) {
+            continue;
+        }
+        n_losers++;
+        prepared_replay_forget(t); /* a PREPARE that was cut off */
+        if (st == ST_OK && (t->undo_bytes < ts->config.large_undo_bytes || t->notes.n > 0)) {
+            st = txn_abort(cx, t);
+        } else {
+            losers_add(ts, t, &(ChangedTables){0});
         }
     }
     u64map_clear(&ts->replay);
-    return ST_OK;
-}
-
-/* One with notes may have changed definitions, under locks that nobody holds any more. */
-static Status roll_back_small_losers(Ctx *cx, Replayer *r)
-{
-    if (r->losers.n > 0) {
-        log_line(r->ts->log, LOG_INFO, "promotion: rolling back %zu unfinished transactions", r->losers.n);
+    if (n_losers > 0) {
+        log_line(ts->log, LOG_INFO, "promotion: rolling back %zu unfinished transactions", n_losers);
     }
-    for (size_t i = r->losers.n; i-- > 0;) {
-        Txn *t = r->losers.v[i];
-        if (t->undo_bytes <= r->small_loser_bytes || t->notes.n > 0) {
-            r->losers.v[i] = r->losers.v[--r->losers.n];
-            TRY(txn_abort(cx, t));
-        }
-    }
-    return ST_OK;
+    return st;
 }
 
 /* The caller holds purge_mutex, so no pass works under the one role and ends under the other. */
@@ -116,18 +47,20 @@ static Status take_over_locked(Ctx *cx, TxnSystem *ts)
     }
     r->forgotten_to = published;
     TRY(places_replay_done(cx, ts));
-    TRY(sort_unfinished(cx, ts));
+    if (!VEC_RESERVE(&ts->losers.all, ts->replay.count)) {
+        return ctx_nomem(cx, ts->replay.count * sizeof(Loser));
+    }
     recover_drop_lists(ts);
     r->live = false;
     atomic_store(&r->led_from, atomic_load(&ts->next_txn));
     ceiling_take_over(ts);
     store_end_following(ts->store);
-    TRY(roll_back_small_losers(cx, r));
+    TRY(end_unfinished(cx, ts));
     TRY(prepared_restore_promoted(cx, ts));
     if (atomic_load(&ts->purge_ready)) {
         (void)sweep_begin_locked(ts);
     }
-    return ST_OK;
+    return losers_start(cx, ts, LOSERS_LINKED, true); /* before purge can free their tables */
 }
 
 static Status replay_to(Ctx *cx, TxnSystem *ts, Lsn end)
@@ -147,23 +80,16 @@ static Status replay_to(Ctx *cx, TxnSystem *ts, Lsn end)
 
 Status txn_promote(Ctx *cx, TxnSystem *ts, Lsn end, Status (*replayed)(void *arg, Ctx *cx), void *arg)
 {
-    Replayer *r = ts->replayer;
     ASSERT(txn_is_follower(ts));
     TRY(replay_to(cx, ts, end));
     TRY(replayed != NULL ? replayed(arg, cx) : ST_OK);
     mutex_lock(&ts->purge_mutex);
-    Status st = take_over_locked(cx, ts);
-    atomic_store(&r->has_losers, st == ST_OK && r->losers.n > 0); /* before purge can free their tables */
+    const Status st = take_over_locked(cx, ts);
     mutex_unlock(&ts->purge_mutex);
-    if (atomic_load(&r->has_losers)) {
-        st = os_thread_start("losers", losers_main, r, cx->err, &r->losers_thread);
-    }
     if (st != ST_OK) { /* a checkpoint would lack what the prepared transactions have not got back */
         Error stopped;
         err_copy(&stopped, cx->err);
         (void)store_stop(ts->store, "taking over as the leader; the engine stops", &stopped);
-        return st;
     }
-    wal_start_trimming(ts->store);
-    return ST_OK;
+    return st;
 }

@@ -164,11 +164,4 @@ void txn_set_followers_replayed(TxnSystem *ts, Lsn replayed);
  */
 STATUS txn_promote(Ctx *cx, TxnSystem *ts, Lsn end, Status (*replayed)(void *arg, Ctx *cx), void *arg);
 
-/*
- * Waits until the rollbacks that txn_promote left to its thread are done; one load if there are none. It must precede
- * every table or database lock that conflicts with ROW EXCLUSIVE or waits for writers. Statuses: interrupts,
- * ST_CRASH_SHUTDOWN.
- */
-STATUS txn_wait_losers(Ctx *cx, TxnSystem *ts);
-
 #endif

@@ -7,7 +7,7 @@
  *   apply.c      one record: which steps it takes; commits and rollbacks
  *   rows.c       records of table pages: version chains and free-space hints
  *   conflict.c   HORIZON, cancelling snapshots, and what the leader learns of its followers
- *   promote.c    promotion, and the rollback of losers
+ *   promote.c    promotion
  */
 #ifndef RDB_TXN_REPLAY_INT_H
 #define RDB_TXN_REPLAY_INT_H
@@ -32,7 +32,7 @@ typedef struct Replayer {
     _Atomic uint32_t interrupts;
     _Atomic uint64_t replayed;
     _Atomic uint64_t awaited; /* the lowest position that a waiter wants, or UINT64_MAX; changes under `mutex` */
-    Mutex mutex;              /* RANK_TASK: `over`, and the waits on the three conditions */
+    Mutex mutex;              /* RANK_TASK: `over`, and the waits on the two conditions */
     Cond progress, urged;
     int64_t short_since_us; /* memory or disk space has been lacking since then; 0 = it has not */
 
@@ -55,12 +55,6 @@ typedef struct Replayer {
 
     /* promote.c */
     _Atomic uint64_t led_from; /* the first id that this system has given out; UINT64_MAX on a follower */
-    size_t small_loser_bytes;  /* of undo; tests lower it */
-    VEC(Txn *) losers;         /* left to the thread */
-    OsThread *losers_thread;
-    _Atomic bool has_losers; /* falls under `mutex` */
-    _Atomic bool losers_stop;
-    Cond losers_gone;
 } Replayer;
 
 /* replayer.c */
@@ -103,9 +97,6 @@ STATUS replay_horizon(Ctx *cx, TxnSystem *ts, uint64_t horizon);
 STATUS horizon_announce(Ctx *cx, TxnSystem *ts, uint64_t horizon);
 /* For the census: 0 if there is none to heed. */
 uint64_t follower_floor(const TxnSystem *ts);
-
-/* promote.c */
-void losers_stop(Replayer *r);
 
 static inline bool replay_is_live(const TxnSystem *ts)
 {

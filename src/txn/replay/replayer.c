@@ -4,7 +4,7 @@
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 
-enum { DELAY_US = 1000000, SMALL_LOSER_BYTES = 256 << 10 };
+enum { DELAY_US = 1000000 };
 
 bool txn_is_replicated(const TxnSystem *ts)
 {
@@ -35,7 +35,7 @@ static Status redo_done(void *arg, Ctx *cx)
     for (size_t cursor = 0; u64map_next(&ts->replay, &cursor, &id, &unused);) {
         TRY(keep_unfinished(cx, ts, (TxnId){id}));
     }
-    u64map_done(&ts->losers);
+    u64map_done(&ts->unfinished);
     ts->recovering = false;
     ts->replayer->live = true;
     atomic_store(&ts->replayer->replayed, wal_end(ts->store).v);
@@ -59,8 +59,6 @@ Status replayer_new(Ctx *cx, TxnSystem *ts, const ReplayHooks *hooks, StoreRegis
     }
     r->ts = ts;
     r->hooks = hooks != NULL ? *hooks : (ReplayHooks){0};
-    r->small_loser_bytes = SMALL_LOSER_BYTES;
-    r->losers.budget = ts->budget;
     atomic_init(&r->awaited, UINT64_MAX);
     atomic_init(&r->led_from, UINT64_MAX);
     atomic_init(&r->delay_us, DELAY_US);
@@ -68,7 +66,6 @@ Status replayer_new(Ctx *cx, TxnSystem *ts, const ReplayHooks *hooks, StoreRegis
     mutex_init(&r->mutex, RANK_TASK);
     cond_init(&r->progress);
     cond_init(&r->urged);
-    cond_init(&r->losers_gone);
     memcpy(r->decode, registry->replay, sizeof r->decode);
     registry->replay[WAL_TXN_NOTE] = note_recover;
     registry->replay_arg[WAL_TXN_NOTE] = ts;
@@ -82,7 +79,6 @@ void replayer_stop(TxnSystem *ts)
 {
     if (ts->replayer != NULL) {
         txn_replay_stop(ts);
-        losers_stop(ts->replayer);
     }
 }
 
@@ -92,9 +88,7 @@ void replayer_free(TxnSystem *ts)
     if (r == NULL) {
         return;
     }
-    VEC_DONE(&r->losers);
     u64map_done(&r->tables);
-    cond_done(&r->losers_gone);
     cond_done(&r->urged);
     cond_done(&r->progress);
     mutex_done(&r->mutex);

@@ -239,7 +239,7 @@ static Status open_follower(Ctx *cx, StressFollower *f)
     store.recovery_end = c->recovery_end;
     TRY(txn_open_follower(cx, c->vfs, c->budget, c->log, &store, &s->config.txn, &hooks, &replay, &f->ts));
     stress_tune(s, f->ts);
-    f->ts->replayer->small_loser_bytes = c->small_loser_bytes;
+    f->ts->config.large_undo_bytes = c->small_loser_bytes;
     txn_set_replay_delay(f->ts, c->delay_us);
     TRY(txn_replay_start(cx, f->ts));
     for (unsigned i = 0; i < c->readers; i++) {

@@ -16,9 +16,9 @@ typedef struct StressFollowerConfig {
     Log *log;
     struct EntryLog *entry_log;
     Lsn recovery_end;
-    unsigned readers;         /* threads, at most STRESS_READERS_MAX */
-    int64_t delay_us;         /* txn_set_replay_delay */
-    size_t small_loser_bytes; /* of undo; larger losers are rolled back in the background */
+    unsigned readers;           /* threads, at most STRESS_READERS_MAX */
+    int64_t delay_us;           /* txn_set_replay_delay */
+    uint32_t small_loser_bytes; /* of undo; larger losers are rolled back in the background */
 } StressFollowerConfig;
 enum { STRESS_READERS_MAX = 4 };
 

@@ -42,6 +42,8 @@ void stress_config(uint64_t seed, StressConfig *out)
     out->store.direct_io = false;
     out->store.background = rng_below(&r, 3) != 0;
     out->txn.background = rng_below(&r, 3) != 0;
+    out->txn.defers_losers = seed % 7 > 1;
+    out->txn.large_undo_bytes = seed % 7 == 0 ? out->txn.large_undo_bytes : (uint32_t)(seed % 3) * 300;
     out->txn.max_transactions = 64;
     out->txn.deadlock_timeout_us = 20000;
     /* Hardly more than the chunks that writers fill: the others go to the file. */

@@ -2,6 +2,7 @@
  * txn/stress/stress_check.c: the verifier of the stress workload: after all transactions ended and purge ran nothing is left over, and
  * tables, indexes, pages and extents agree with each other and with the model.
  */
+#include "txn/losers/losers.h"
 #include "txn/replay/replay.h"
 #include "txn/stress/stress_int.h"
 

@@ -3,6 +3,7 @@
  * able to say what it must see.
  */
 #include "base/try.h"
+#include "txn/losers/losers.h"
 #include "txn/replay/replay.h"
 #include "txn/serial/read_set.h"
 #include "txn/stress/stress_int.h"

@@ -45,7 +45,7 @@ void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed)
     }
 }
 
-static uint32_t reserve_of(const UndoRec *r)
+uint32_t rollback_reserve_of(const UndoRec *r)
 {
     switch (r->type) {
     case UNDO_INSERT: return rollback_insert_bytes(r->n);
@@ -61,7 +61,7 @@ static uint32_t reserve_of(const UndoRec *r)
 /* The record is undone. A transaction that recovery rolls back has reserved nothing. */
 static void release_reserve(Txn *t, const UndoRec *r)
 {
-    uint64_t bytes = reserve_of(r);
+    uint64_t bytes = rollback_reserve_of(r);
     bytes = bytes < t->undo_wal ? bytes : t->undo_wal;
     t->undo_wal -= bytes;
     op_release_undo(t->ts->store, bytes);
@@ -130,10 +130,16 @@ static Status open_page(Ctx *cx, Undoing *u, PageId page, uint32_t wal_bytes, St
     return st;
 }
 
+/* After a crash a record may stand in no version chain. */
+static bool is_linked(const Undoing *u, const BufFrame *f)
+{
+    return page_versions(f) != NULL && (u->t->unlinked_from == 0 || (u->ptr < u->t->unlinked_from && undo_is_change(&u->rec)));
+}
+
 static Status unlink_row(Ctx *cx, Undoing *u, BufFrame *f, unsigned slot)
 {
-    if (page_versions(f) == NULL) {
-        return ST_OK; /* after a crash there are none */
+    if (!is_linked(u, f)) {
+        return ST_OK;
     }
     UndoPtr prev;
     epoch_enter(u->ts->epoch);
@@ -152,11 +158,11 @@ static Status undo_insert(Ctx *cx, Undoing *u)
     HeapPage p;
     HeapData data;
     const uint16_t *slots = (const uint16_t *)(const void *)u->payload;
-    Status st = open_page(cx, u, (PageId){u->rec.tid}, reserve_of(&u->rec), &op, &f, &p);
+    Status st = open_page(cx, u, (PageId){u->rec.tid}, rollback_reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
-    for (unsigned i = 0; i < u->rec.n && page_versions(f) != NULL; i++) {
+    for (unsigned i = 0; i < u->rec.n && is_linked(u, f); i++) {
         versions_remove(page_versions(f), slots[i]);
         carried_forget(u->ts, page_versions(f), slots[i]);
     }
@@ -177,7 +183,7 @@ static Status undo_update(Ctx *cx, Undoing *u)
     HeapPage p;
     HeapData data;
     Tid tid = {u->rec.tid};
-    Status st = open_page(cx, u, tid_page(tid), reserve_of(&u->rec), &op, &f, &p);
+    Status st = open_page(cx, u, tid_page(tid), rollback_reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
@@ -188,7 +194,7 @@ static Status undo_update(Ctx *cx, Undoing *u)
     }
     if (st == ST_OK) {
         (void)heap_log(&op, f, &data, REC_CLR, u->t->id, u->body, sizeof u->body);
-        if (page_versions(f) != NULL) {
+        if (is_linked(u, f)) {
             page_versions(f)->reserved -= u->rec.aux;
             versions_trim(u->ts, f);
         }
@@ -206,7 +212,7 @@ static Status undo_delete(Ctx *cx, Undoing *u)
     HeapData data;
     Tid tid = {u->rec.tid};
     uint16_t slot = (uint16_t)tid_slot(tid);
-    Status st = open_page(cx, u, tid_page(tid), reserve_of(&u->rec), &op, &f, &p);
+    Status st = open_page(cx, u, tid_page(tid), rollback_reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
@@ -220,7 +226,7 @@ static Status undo_delete(Ctx *cx, Undoing *u)
         }
         heap_delete_end(&unmarking);
     }
-    if (st == ST_OK && page_versions(f) != NULL) {
+    if (st == ST_OK && is_linked(u, f)) {
         versions_sub_delete(u->ts, page_versions(f));
         versions_trim(u->ts, f);
     }

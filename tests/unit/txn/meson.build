@@ -1,6 +1,7 @@
 txn_tests = files(
   'test_bounds.c',
   'test_bulk.c',
+  'test_losers.c',
   'test_pace.c',
   'test_prepared.c',
   'test_replay.c',

@@ -7,6 +7,7 @@
 #include "storage/storage_int.h"
 #include "test_txn_fixture.h"
 #include "txn/distributed.h"
+#include "txn/losers/losers.h"
 #include "txn/outcome.h"
 #include "txn/prepared/prepared.h"
 #include "txn/replay/replay_int.h"
@@ -466,7 +467,7 @@ static void promotion_ends_losers_and_keeps_prepared_ones(void **state)
     refused(follower, prepared_claim(&follower->cx, follower->ts, STR_LIT("gid"), NULL, NULL, &claimed),
             ST_READ_ONLY_SQL_TRANSACTION);
     promote(&p->follower);
-    assert_non_null(follower->ts->replayer->losers_thread);
+    assert_non_null(follower->ts->losers.thread);
     (void)commit_row(follower, 100, 1); /* waits for the key */
     OK(follower, txn_wait_losers(&follower->cx, follower->ts));
     assert_int_equal(count_rows(follower), 2);
@@ -534,7 +535,7 @@ static void a_stop_leaves_losers_to_the_next_leader(void **state)
     Txn *large = begin(leader, TXN_READ_COMMITTED);
     (void)insert_rows(leader, large, 0, 2000);
     replay(p);
-    follower->ts->replayer->losers_stop = true; /* as if the stop came at once */
+    follower->ts->losers.stop = true; /* as if the stop came at once */
     promote(&p->follower);
     close_node(&p->follower);
     open_node(&p->follower);
@@ -555,7 +556,7 @@ static void a_dropped_table_outlives_its_losers(void **state)
     OK(leader, txn_drop_object(&leader->cx, dropper, leader->table->ref));
     commit(leader, dropper);
     replay(p);
-    follower->ts->replayer->losers_stop = true; /* so the rollback is still to come */
+    follower->ts->losers.stop = true; /* so the rollback is still to come */
     promote(&p->follower);
     OK(follower, txn_purge(&follower->cx, follower->ts, &left));
     assert_int_equal(pending_count(follower->ts), 1);

@@ -39,6 +39,7 @@ typedef struct Fixture {
     BTreeRef index_ref;
     bool forgets_keys; /* keys that purge is told are computed, and wrong or not known any more */
     bool unreadable;   /* the table's definition */
+    bool defers_losers; /* the next opening leaves them to a thread, and does not open the table */
 } Fixture;
 
 #define OK(f, call)                                                                                                    \
@@ -99,13 +100,13 @@ static inline void open_system(Fixture *f, bool create)
     sc.checkpoint_wal_bytes = 2 << 20;
     sc.direct_io = false;
     sc.background = false;
-    tc.background = false;
+    tc.background = tc.defers_losers = f->defers_losers;
     tc.max_transactions = 64;
     TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes};
     OK(f, simdisk_vfs(f->disk, &f->err, &f->vfs));
     OK(f, txn_open(&f->cx, f->vfs, &f->root, f->log, &sc, &tc, &hooks, create, &f->ts));
     if (!create) {
-        OK(f, txn_table_open(&f->cx, f->ts, f->table_ref, &f->table));
+        OK(f, f->defers_losers ? ST_OK : txn_table_open(&f->cx, f->ts, f->table_ref, &f->table));
         OK(f, btree_open(&f->cx, txn_store(f->ts), f->index_ref, &f->index));
         OK(f, txn_sweep(&f->cx, f->ts));
     }
