@@ -254,41 +254,45 @@ Status wal_next_segment_locked(Ctx *cx, Wal *w, uint64_t first_lsn)
     return ST_OK;
 }
 
-/* Writes one block of at most what fits; *io_at moves on. */
-static Status write_block(Ctx *cx, Wal *w, uint64_t *io_at, uint64_t end)
+/* Blocks in Wal.block that follow file_pos. */
+typedef struct BlockRun {
+    uint64_t bytes, end_lsn, chain;
+} BlockRun;
+
+/* Adds a block of at most what fits the segment. */
+static void add_block(Wal *w, BlockRun *run, uint64_t end)
 {
-    uint64_t room = w->files.segment_bytes - w->file_pos;
-    if (room < WAL_BLOCK_ALIGN) {
-        Status st = wal_next_segment_locked(cx, w, *io_at);
-        if (st != ST_OK) {
-            return st;
-        }
-        room = w->files.segment_bytes - w->file_pos;
-    }
+    const uint64_t room = w->files.segment_bytes - w->file_pos - run->bytes;
     const uint32_t key_id = w->keyring != NULL ? keyring_current(w->keyring) : 0;
-    WalBlockHeader *h = (WalBlockHeader *)(void *)w->block;
+    WalBlockHeader *h = (WalBlockHeader *)(void *)(w->block + run->bytes);
     *h = (WalBlockHeader){.magic = key_id != 0 ? WAL_SEALED_MAGIC : WAL_BLOCK_MAGIC,
-                          .start_lsn = *io_at,
-                          .chain = w->chain,
+                          .start_lsn = run->end_lsn,
+                          .chain = run->chain,
                           .incarnation = w->incarnation};
     const uint64_t max = (room < WAL_BLOCK_MAX ? room : WAL_BLOCK_MAX) - wal_block_head_bytes(h);
-    const uint32_t payload = h->payload_bytes = (uint32_t)(end - *io_at < max ? end - *io_at : max);
-    const uint32_t total = wal_block_disk_bytes(h);
-    Status st = wal_grow(cx, w, w->file_pos + total); /* W8 */
-    if (st != ST_OK) {
-        return st == ST_DISK_FULL ? ST_RETRY : st;
-    }
-    wal_copy_out(w, *io_at, w->block + wal_block_head_bytes(h), payload);
+    const uint32_t payload = h->payload_bytes = (uint32_t)(end - run->end_lsn < max ? end - run->end_lsn : max);
+    wal_copy_out(w, run->end_lsn, (uint8_t *)h + wal_block_head_bytes(h), payload);
     wal_block_finish(h, w->keyring, key_id);
-    st = file_write(w->file, w->block, total, w->file_pos, cx->err);
-    if (st != ST_OK) {
-        return st;
-    }
+    *run = (BlockRun){run->bytes + wal_block_disk_bytes(h), run->end_lsn + payload, h->checksum};
+}
+
+/* Writes as many blocks as one write takes; *io_at moves on. */
+static Status write_blocks(Ctx *cx, Wal *w, uint64_t *io_at, uint64_t end)
+{
+    TRY(w->files.segment_bytes - w->file_pos < WAL_BLOCK_ALIGN ? wal_next_segment_locked(cx, w, *io_at) : ST_OK);
+    BlockRun run = {0, *io_at, w->chain};
+    do { /* Only the first block may need new disk space, so a full disk holds back no block that has room. */
+        add_block(w, &run, end);
+    } while (run.end_lsn < end && run.bytes + WAL_BLOCK_MAX <= wal_write_bytes_max(w) &&
+             w->file_pos + run.bytes + WAL_BLOCK_MAX <= wal_allocated_end(w));
+    const Status st = wal_grow(cx, w, w->file_pos + run.bytes); /* W8 */
+    TRY(st == ST_DISK_FULL ? ST_RETRY : st);
+    TRY(file_write(w->file, w->block, run.bytes, w->file_pos, cx->err));
     count_own(&w->writes, 1);
-    w->chain = h->checksum;
-    w->file_pos += total;
-    atomic_fetch_sub_explicit(&w->disk_bytes, total, memory_order_acq_rel);
-    *io_at += payload;
+    w->chain = run.chain;
+    w->file_pos += run.bytes;
+    atomic_fetch_sub_explicit(&w->disk_bytes, run.bytes, memory_order_acq_rel);
+    *io_at = run.end_lsn;
     return ST_OK;
 }
 
@@ -309,7 +313,7 @@ static Status flush_locked(Ctx *cx, Wal *w, Lsn target)
     ASSERT(at <= end);
     Status st = ST_OK;
     while (st == ST_OK && at < end) {
-        st = write_block(cx, w, &at, end);
+        st = write_blocks(cx, w, &at, end);
         /* Release: the ring below may be overwritten now. A later flush must not write these bytes again. */
         atomic_store_explicit(&w->written, at, memory_order_release);
     }

@@ -176,7 +176,7 @@ static Status put_block(Ctx *cx, Append *a, const Entry *entry, uint32_t flags, 
     h.payload_bytes = (uint32_t)(io_rest->len < most ? io_rest->len : most);
     h.flags = flags | (h.payload_bytes < io_rest->len ? WAL_BLOCK_GOES_ON : 0) |
               (log->has_unsynced ? 0 : WAL_BLOCK_AFTER_SYNC);
-    TRY(a->buffered + wal_block_disk_bytes(&h) > WAL_BLOCK_MAX ? write_buffered(cx, a) : ST_OK);
+    TRY(a->buffered + wal_block_disk_bytes(&h) > wal_write_bytes_max(w) ? write_buffered(cx, a) : ST_OK);
     WalBlockHeader *block = (WalBlockHeader *)(void *)(w->block + a->buffered);
     *block = h;
     if (h.payload_bytes > 0) {

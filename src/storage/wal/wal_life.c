@@ -5,7 +5,14 @@
 #include "os/vmem.h"
 #include "storage/wal/wal.h"
 
-enum { BLOCK_BUFFER_BYTES = WAL_BLOCK_MAX + FILE_ALIGN_MAX };
+enum { WRITE_BYTES_MOST = 2 << 20 };
+
+size_t wal_write_bytes_max(const Wal *w)
+{
+    return w->ring_bytes < WAL_BLOCK_MAX      ? WAL_BLOCK_MAX
+           : w->ring_bytes < WRITE_BYTES_MOST ? w->ring_bytes
+                                              : WRITE_BYTES_MOST;
+}
 
 Status wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal)
 {
@@ -39,7 +46,7 @@ Status wal_open(Ctx *cx, Wal *w, size_t ring_bytes)
     ASSERT((ring_bytes & (ring_bytes - 1)) == 0 && w->files.segment_bytes > 0);
     w->ring_bytes = ring_bytes;
     w->ring = vmem_alloc(budget, ring_bytes);
-    w->block = w->ring != NULL ? vmem_alloc(budget, BLOCK_BUFFER_BYTES) : NULL;
+    w->block = w->ring != NULL ? vmem_alloc(budget, wal_write_bytes_max(w) + FILE_ALIGN_MAX) : NULL;
     w->zeros = w->block != NULL ? vmem_alloc(budget, wal_zeros_bytes(w)) : NULL;
     return w->zeros != NULL ? vfs_mkdir(w->files.vfs, "wal", cx->err) : ctx_nomem(cx, ring_bytes);
 }
@@ -71,7 +78,7 @@ void wal_free(Wal *w)
     ASSERT(w->flusher == NULL && w->waiters == NULL);
     file_close(w->file);
     vmem_free(budget, w->ring, w->ring_bytes);
-    vmem_free(budget, w->block, BLOCK_BUFFER_BYTES);
+    vmem_free(budget, w->block, wal_write_bytes_max(w) + FILE_ALIGN_MAX);
     vmem_free(budget, w->zeros, wal_zeros_bytes(w));
     VEC_DONE(&w->live);
     cond_done(&w->durable_cond);

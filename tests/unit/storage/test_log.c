@@ -67,6 +67,26 @@ static void a_reserved_place_holds_the_end_until_it_is_filled(void **state)
     close_store(f, false);
 }
 
+static void the_blocks_of_a_flush_are_written_together(void **state)
+{
+    Fixture *f = *state;
+    f->config.wal_ring_bytes = f->config.wal_segment_bytes = 2 << 20;
+    open_store(f, true);
+    for (unsigned round = 0; round < 3; round++) { /* the last one reaches the second segment */
+        const uint64_t writes = atomic_load(&f->store->wal->writes);
+        for (unsigned i = 0; i < 45; i++) {
+            append(f, 16000);
+        }
+        flush(f);
+        assert_true(round == 2 || atomic_load(&f->store->wal->writes) == writes + 1);
+    }
+    const Lsn end = wal_end(f->store);
+    close_store(f, false);
+    open_store(f, false);
+    assert_int_equal(wal_end(f->store).v, end.v);
+    close_store(f, false);
+}
+
 static void what_nobody_waits_for_is_written_soon(void **state)
 {
     Fixture *f = *state;
@@ -121,7 +141,8 @@ static void the_log_is_readable_with_another_alignment(void **state)
 static void a_redo_position_inside_a_dead_tail_is_found(void **state)
 {
     Fixture *f = *state;
-    f->config.wal_ring_bytes = f->config.wal_segment_bytes = 1 << 20;
+    f->config.wal_ring_bytes = 1 << 20;
+    f->config.wal_segment_bytes = 2 * WAL_BLOCK_MAX; /* the second block gets a write of its own */
     open_store(f, true);
     uint64_t block_end = wal_durable(f->store).v + WAL_BLOCK_MAX - WAL_BLOCK_HEADER_BYTES;
     Lsn last_whole = LSN_NONE;
@@ -853,6 +874,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_late_announcement_does_not_pull_the_end_back, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_reserved_place_holds_the_end_until_it_is_filled, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(the_blocks_of_a_flush_are_written_together, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(what_nobody_waits_for_is_written_soon, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(the_log_is_readable_with_another_alignment, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_redo_position_inside_a_dead_tail_is_found, setup_sim, teardown),
