@@ -785,7 +785,7 @@ static Txn *next_running(TxnSystem *ts, uint64_t after, uint64_t end, bool *out_
 static bool undo_stays(const Txn *t, Lsn now)
 {
     uint64_t bytes = t->undo_bytes + t->notes.n + (prepared_in_log(t) ? t->prepared->state.len : 0);
-    return t->undo_from.v != 0 && (t->is_late || (now.v - t->undo_from.v) / 2 < bytes);
+    return t->undo_from.v != 0 && (t->is_late || (now.v - t->undo_from.v) / t->ts->kept_log_ratio < bytes);
 }
 
 /* May a start leave the log with this undo to be read later? */

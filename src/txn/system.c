@@ -132,6 +132,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     spin_init(&ts->marks_lock, RANK_VERSION_TABLE);
     dead_ranges_init(ts);
     ts->sweep_rows = SWEEP_ROWS;
+    ts->kept_log_ratio = 2;
     ts->sorted_undo_bytes = SORTED_UNDO_BYTES;
     ts->give_up_bytes = GIVE_UP_BYTES;
     atomic_init(&ts->next_txn, 2);

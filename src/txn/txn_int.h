@@ -639,6 +639,7 @@ struct TxnSystem {
     U64Map replay;  /* txn id -> Txn* during recovery */
     U64Map unfinished; /* during recovery: ids of the transactions that the log does not end */
     Losers losers;
+    _Atomic uint32_t kept_log_ratio; /* bytes of log that are kept for a byte of undo (undo_stays); tests raise it */
     Mutex job_mutex;
     Cond job_cond;
     bool stop;

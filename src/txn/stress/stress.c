@@ -474,6 +474,7 @@ void stress_tune(const Stress *s, TxnSystem *ts)
         ts->sorted_undo_bytes = 0;
         ts->sweep_rows = s->config.seed % 4 == 1 ? 1 : ts->sweep_rows;
         ts->give_up_bytes = 1024;
+        ts->kept_log_ratio = s->config.seed % 4 == 2 ? ts->kept_log_ratio : 200;
         ts->ranges.learn_least = 1;
     }
 }
