@@ -11,7 +11,6 @@
 
 #include "session/core.h"
 #include "session/worker.h"
-#include "txn/losers/losers.h"
 
 static const char prefix[] = "pg_temp_";
 
@@ -241,15 +240,10 @@ static Status sweep_as_session(Ctx *cx, Engine *e, const char *admin, const char
     return st;
 }
 
-/* Losers get out of the way. A prepared transaction does not, and nobody can end it before the engine is open. */
+/* A prepared transaction can be in the way, or one that is being rolled back. The start waits for neither. */
 Status temp_sweep(Ctx *cx, Engine *e, const char *admin, const char *database)
 {
-    Status st = ST_LOCK_NOT_AVAILABLE;
-    for (bool tries = true; tries && st == ST_LOCK_NOT_AVAILABLE;) {
-        tries = txn_has_losers(e->txns);
-        err_clear(cx->err);
-        st = sweep_as_session(cx, e, admin, database);
-    }
+    Status st = sweep_as_session(cx, e, admin, database);
     if (st == ST_LOCK_NOT_AVAILABLE) {
         log_error(e->log, LOG_WARNING, cx->err, "temporary tables stay until the next start");
         err_clear(cx->err);

@@ -166,7 +166,8 @@ static Status retreat(Ctx *cx, RowChange *rc)
 static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait, const char *doing)
 {
     TRY(rc->partial.record != 0 ? retreat(cx, rc) : ST_OK);
-    if (wait != LOCK_WAIT && is_given_up(rc->t->ts, rc->check.wait_for)) { /* to its client it has ended */
+    /* To its client it has ended. A loser has none, and must not hold up a queue. */
+    if (wait != LOCK_WAIT && is_given_up(rc->t->ts, rc->check.wait_for) && !is_loser(rc->t->ts, rc->check.wait_for)) {
         return wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
     }
     if (wait == LOCK_TRY) {

@@ -229,6 +229,16 @@ static void free_replayed(TxnSystem *ts)
     }
 }
 
+/* While losers are left the stop is not clean: a repair would take the log for dispensable. */
+static void close_store(Ctx *cx, TxnSystem *ts, bool checkpoint)
+{
+    const bool needs_log = ts->replayer == NULL && txn_has_losers(ts);
+    if (checkpoint && needs_log && store_checkpoint(cx, ts->store) != ST_OK) {
+        err_clear(cx->err); /* the next start replays more */
+    }
+    store_close(cx, ts->store, checkpoint && !needs_log);
+}
+
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
 {
     if (ts == NULL) {
@@ -258,7 +268,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         for (Txn *t = ts->running; t != NULL; t = t->next) {
             overflow_release_tables(t); /* A transaction that is left to the next start is freed after the store. */
         }
-        store_close(cx, ts->store, checkpoint && !ts->abandoned && !l.failed);
+        close_store(cx, ts, checkpoint && !ts->abandoned && !l.failed);
     }
     free_replayed(ts);
     dead_ranges_done(ts);

@@ -57,6 +57,12 @@ def the_start_replays_only_the_log_since_the_checkpoint():
         assert value(server, "UPDATE orders SET amount = amount + 1", SUMS) == f"{ROWS} {ROWS}"
 
 
+def temporary_tables_can_be_made_at_once():
+    with crashed_in("TRUNCATE scratch", *CHANGES) as server:
+        assert value(server, "CREATE TEMP TABLE scratch AS SELECT 1", "TABLE scratch") == "1"
+        assert value(server, "ANALYZE (SKIP_LOCKED) orders", SUMS) == WHOLE
+
+
 def ddl_on_its_table_sees_the_old_rows():
     with crashed_in(*CHANGES, f"INSERT INTO orders SELECT generate_series(1, {ROWS}), 5, 5") as server:
         value(server, "CREATE UNIQUE INDEX ON orders (amount, id)", "ALTER TABLE orders ADD CHECK (amount = 0)")
@@ -91,5 +97,6 @@ def a_prepare_after_the_checkpoint_counts():
 
 
 tap.run(the_start_replays_only_the_log_since_the_checkpoint, ddl_on_its_table_sees_the_old_rows,
-        a_migration_leaves_nothing, the_rollback_goes_on_after_another_crash_and_a_stop,
+        temporary_tables_can_be_made_at_once, a_migration_leaves_nothing,
+        the_rollback_goes_on_after_another_crash_and_a_stop,
         a_commit_after_the_checkpoint_counts, a_prepare_after_the_checkpoint_counts)

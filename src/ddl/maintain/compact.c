@@ -71,12 +71,13 @@ static Status await_move(Ddl *d, const CatRelation *rel, bool skips_locked)
 /* *out_rel NULL: the table is locked by another, has an unfinished move, or is gone. */
 static Status lock_table(Ddl *d, Oid table, bool skips_locked, const CatRelation **out_rel)
 {
-    const LockTag tag = lock_tag_table(d->v->database, table);
     const CatRelation *rel = NULL;
     Status st = ddl_again(d, table, &rel);
     st = st == ST_OK ? await_move(d, rel, skips_locked) : st;
     if (st == ST_OK && skips_locked) {
-        st = lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, LOCK_ACCESS_EXCLUSIVE, LOCK_TRY, -1);
+        CatRelation *locked = NULL;
+        st = catalog_open_oid_wait(d->cx, d->v, table, LOCK_ACCESS_EXCLUSIVE, LOCK_TRY, &locked);
+        catalog_release(locked);
     }
     st = st == ST_OK ? ddl_open_oid(d, table, LOCK_ACCESS_EXCLUSIVE, &rel) : st;
     st = st == ST_OK ? await_move(d, rel, skips_locked) : st; /* it may have been distributed meanwhile */

@@ -160,8 +160,13 @@ typedef struct Maintenance {
 static Status try_lock(const Maintenance *m, Oid table, const char *name, LockMode mode, bool *out_skips)
 {
     Ddl *d = m->d;
-    const LockTag tag = lock_tag_table(d->v->database, table);
-    Status st = m->skip_locked ? lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, mode, LOCK_TRY, -1) : ST_OK;
+    CatRelation *rel = NULL;
+    Status st = m->skip_locked ? catalog_open_oid_wait(d->cx, d->v, table, mode, LOCK_TRY, &rel) : ST_OK;
+    catalog_release(rel);
+    if (st == ST_UNDEFINED_TABLE) { /* the caller finds that too */
+        err_clear(d->cx->err);
+        st = ST_OK;
+    }
     *out_skips = st == ST_WOULD_BLOCK;
     if (*out_skips) {
         session_notice(d->s, "WARNING", ST_LOCK_NOT_AVAILABLE, NULL, "skipping %s of \"%s\" --- lock not available",

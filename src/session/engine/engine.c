@@ -37,6 +37,7 @@
 #include "storage/pool/warm.h"
 #include "sysinfo/sysinfo.h"
 #include "txn/freeze/freeze.h"
+#include "txn/losers/losers.h"
 
 static const char secret_name[] = "rustdb.secret";
 
@@ -476,6 +477,16 @@ Status engine_bind_named_texts(Ctx *cx, Engine *e)
 
 /* ---- opening ---- */
 
+/* A loser may hold the name of a temporary schema, which has its session's pid. Pids usually begin at 1. */
+static void avoid_pids_of_losers(Engine *e)
+{
+    if (txn_has_losers(e->txns)) {
+        uint32_t random;
+        os_random_bytes(&random, sizeof random);
+        e->last_pid = (int32_t)(random >> 2);
+    }
+}
+
 static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o)
 {
     StoreConfig sc;
@@ -521,6 +532,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
         notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
         txn_watch_freezing(e->txns, e->crash_watch, background_key(e, BACKGROUND_FREEZING, 0, 0));
         locks_attach(e);
+        avoid_pids_of_losers(e);
         apply_settings(e);
     }
     return st;

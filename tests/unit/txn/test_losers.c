@@ -1,6 +1,7 @@
 /*
  * After a crash a thread reads, links and rolls back large transactions. The stories hold it between these steps.
  */
+#include "storage/control.h"
 #include "storage/wal/kept_log.h"
 #include "test_txn_fixture.h"
 #include "txn/txn_int.h"
@@ -145,6 +146,8 @@ static void only_its_tables_wait_and_then_only_its_rows(void **state)
 {
     Fixture *f = *state;
     uint64_t left = 0;
+    TxnRowResult result;
+    Tid now;
     crash_in_a_large_transaction(f);
     assert_false(opens_at_once(f, f->table_ref));
     assert_false(opens_at_once(f, touched_last));
@@ -158,11 +161,28 @@ static void only_its_tables_wait_and_then_only_its_rows(void **state)
     has_its_old_rows(f);
     t = begin(f, TXN_READ_COMMITTED);
     assert_int_equal(update(f, t, tids[0], 1, "w"), TXN_ROW_OK);
+    assert_int_equal(
+        txn_lock_row(&f->cx, t, f->table, tids[1], TXN_UPDATE, LOCK_NOWAIT, (TxnSeen){TS_NONE}, &result, &now),
+        ST_LOCK_NOT_AVAILABLE);
+    err_clear(&f->err);
     commit(f, t);
     OK(f, txn_purge(&f->cx, f->ts, &left));
     assert_int_equal(txn_wait_losers_of(&f->cx, f->ts, f->table_ref.id, touched_last.id, LOCK_TRY), ST_WOULD_BLOCK);
     OK(f, txn_wait_losers_of(&f->cx, f->ts, f->table_ref.id, untouched.id, LOCK_TRY));
     ends_as_it_began(f);
+}
+
+static bool has_stopped_cleanly(Fixture *f)
+{
+    Vfs *vfs = NULL;
+    File *file = NULL;
+    Control control;
+    OK(f, simdisk_vfs(f->disk, &f->err, &vfs));
+    OK(f, vfs_open(vfs, "control", 0, &f->err, &file));
+    OK(f, control_load(&f->cx, file, &control));
+    file_close(file);
+    vfs_free(vfs);
+    return control.clean != 0;
 }
 
 static void it_outlasts_checkpoints_crashes_and_stops_at_each_step(void **state)
@@ -180,6 +200,7 @@ static void it_outlasts_checkpoints_crashes_and_stops_at_each_step(void **state)
             crash(f, NULL);
         } else {
             close_system(f, true);
+            assert_false(has_stopped_cleanly(f));
             reopen(f);
         }
     }
