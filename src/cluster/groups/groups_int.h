@@ -91,7 +91,7 @@ struct Groups {
     _Atomic uint32_t status_count; /* rises when a leader may have changed; dialers park on it */
 
     ReplicaEntry *entries[GROUPS_MAX - 1]; /* the supervisor's own; NULL = free */
-    NodeStatus *arriving;        /* the status sender's own */
+    NodeStatus *arriving;                  /* the status sender's own */
 
     Mutex servers_mutex; /* guards the list; held around calls of servers, so it has no rank */
     ReplicaEntry *servers;

@@ -70,7 +70,7 @@ struct ClusterNode {
     File *lock;
     ServerSettings *settings;
     OsThread *thread;
-    Groups *groups; /* NULL for a further group */
+    Groups *groups;      /* NULL for a further group */
     ReplicaEntry *entry; /* in its own Groups, or in those of the node that it is a part of */
     ReplicaStatus status;
 
@@ -191,7 +191,7 @@ NodeStep node_run_engine(ClusterNode *node);
 /* ---- further.c ---- */
 
 void node_tell_entry(ClusterNode *node, const RaftStatus *status); /* NULL while Raft does not run */
-void node_fill_table(ClusterNode *node);                          /* all but the manager's and the router's part */
+void node_fill_table(ClusterNode *node);                           /* all but the manager's and the router's part */
 Vfs *node_settings_vfs(const ClusterNode *node);
 /* For a further group: draws an id, waits until the group has added it, and stores it in the identity. */
 STATUS node_await_admission(Ctx *cx, ClusterNode *node);

@@ -76,7 +76,8 @@ Status restoring_call(Session *s, Status (*work)(void *arg), void *arg)
     if (s->own->participant != NULL || !runs_code_of_table(s) || is_within_call(s->own->frame)) {
         return work(arg);
     }
-    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .is_restoring_call = true}, &frame));
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_VOLATILE, .savepoint = true, .is_restoring_call = true},
+                   &frame));
     const Status st = work(arg);
     return frame_pop(frame, st == ST_OK && s->sys.holds_loan ? frame_undo(frame) : st);
 }

@@ -135,7 +135,7 @@ typedef struct Wal {
 /* Touches no file. */
 STATUS wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal);
 STATUS wal_open(Ctx *cx, Wal *w, size_t ring_bytes); /* makes the buffers for writing, and the directory */
-size_t wal_write_bytes_max(const Wal *w); /* of blocks that Wal.block takes, to be written together */
+size_t wal_write_bytes_max(const Wal *w);            /* of blocks that Wal.block takes, to be written together */
 void wal_set_position(Wal *w, Lsn at);
 STATUS wal_start_flusher(Ctx *cx, Wal *w);
 void wal_stop_flusher(Wal *w); /* also if there is none */
