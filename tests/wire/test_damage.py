@@ -330,7 +330,8 @@ def rollback_at_start_passes_over_damaged_pages(d):
     broken = d.break_pages(lambda page: (page.kind == TABLE and b"label number 1500." in page.content)
                            or (page.kind == INDEX and b"zz uncommitted" in page.content)
                            or (page.kind == OVERFLOW and b"unfinished " in page.content))
-    assert d.start().value("INSERT INTO other VALUES (0)", "SELECT count(*) FROM other") == "101"
+    d.start().run("BEGIN; LOCK item; COMMIT")  # waits for the rollback
+    assert d.value("INSERT INTO other VALUES (0)", "SELECT count(*) FROM other") == "101"
     d.kill()
     for page in broken:  # the damage passes, and the uncommitted changes must not come back with the pages
         d.overwrite("data", page.offset, page.content)
