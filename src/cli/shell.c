@@ -15,7 +15,6 @@ enum { CLOCK_US = 1000000 };
 
 static ConnectOptions connect_to;
 static const char *script, *quiet, *tuples_only, *unaligned, *expanded, *csv;
-static const char *password; /* of the environment or a connection string; "" = ask */
 static OptionValues texts, variables, formats;
 
 static const Option options[] = {
@@ -35,7 +34,7 @@ const Command shell_command = {
     .name = "shell",
     .summary = "Runs SQL statements, typed or from a file, on a server or a data directory.",
     .more =
-        "\\? lists the commands of the shell itself; they are psql's. A password comes from $PGPASSWORD or is asked "
+        "\\? lists the commands of the shell itself; they are psql's. A password comes from $PGPASSWORD or ~/.pgpass, or is asked "
         "for.\n"
         "With -c, -f or input that is no terminal the exit status is 1 when a statement failed, 3 when ON_ERROR_STOP\n"
         "(-v ON_ERROR_STOP=1) ended it there.",
@@ -144,7 +143,7 @@ static void signals_main(void *arg)
 
 static const char *ask_password(void)
 {
-    return password[0] != '\0' ? password : isatty(STDIN_FILENO) ? getpass("Password: ") : NULL;
+    return isatty(STDIN_FILENO) ? getpass("Password: ") : NULL;
 }
 
 static void tell_variables(Shell *s)
@@ -178,6 +177,26 @@ static Status use_local_encoding(const Shell *s, Link *link, Error *err)
     return st;
 }
 
+/* The first connection chooses among the hosts, and later ones stay with that choice. */
+static Status open_wire(Shell *s, Error *err, Link **out_link)
+{
+    const ClientTarget target = {.host = s->host, .port = s->port, .tries_all = s->link == NULL, .user = s->user, .database = s->database,
+        .ask_password = ask_password, .info = &s->info, .encoding = shell_wanted_encoding(s), .replication = s->replicates ? "true" : NULL};
+    const Status st = link_open_wire(&target, &s->budget, err, out_link);
+    if (st != ST_OK || !target.tries_all) {
+        return st;
+    }
+    const ClientTarget *chosen = &link_wire_client(*out_link)->target;
+    free(s->host);
+    s->host = strdup(chosen->host);
+    s->port = chosen->port;
+    if (s->host == NULL) {
+        (*out_link)->ops->close(*out_link);
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    return ST_OK;
+}
+
 Status connect_shell(Shell *s, Error *err)
 {
     Link *before = s->link, *new = NULL;
@@ -189,15 +208,7 @@ Status connect_shell(Shell *s, Error *err)
         st = link_open_local(s->data, s->key_file, s->user, s->database, &s->budget, err, &new);
         st = st == ST_OK ? use_local_encoding(s, new, err) : st;
     } else {
-        const ClientTarget target = {.host = s->host,
-                                     .port = s->port,
-                                     .user = s->user,
-                                     .database = s->database,
-                                     .ask_password = ask_password,
-                                     .info = &s->info,
-                                     .encoding = shell_wanted_encoding(s),
-                                     .replication = s->replicates ? "true" : NULL};
-        st = link_open_wire(&target, &s->budget, err, &new);
+        st = open_wire(s, err, &new);
     }
     if (st != ST_OK) {
         return st;
@@ -227,7 +238,6 @@ static bool take_target(Shell *s, const Command *c, const ConnectOptions *o)
         [CONN_SSLROOTCERT] = o->sslrootcert,
     };
     ConnInfo *i = &s->info;
-    uint64_t port_number = 0;
     Error err;
     Status st = ST_OK;
     err_clear(&err);
@@ -246,12 +256,8 @@ static bool take_target(Shell *s, const Command *c, const ConnectOptions *o)
         (void)say_failed(c->name, &err);
         return false;
     }
-    if (!option_number(c, "port", i->v[CONN_PORT], 1, 65535, &port_number)) {
-        return false;
-    }
-    password = i->v[CONN_PASSWORD];
-    s->port = (uint16_t)port_number;
-    s->host = strdup(i->v[CONN_HOST]);
+    s->port = i->hosts[0].port;
+    s->host = strdup(i->hosts[0].name);
     s->user = strdup(i->v[CONN_USER]);
     s->database = strdup(i->v[CONN_DATABASE]);
     return s->host != NULL && s->user != NULL && s->database != NULL;

@@ -111,6 +111,10 @@ static void note_parameter(Client *c, Str body)
     const Str name = message_string(&body), value = message_string(&body);
     if (str_eq(name, STR_LIT("server_version"))) {
         c->version = (int)strtol(value.p, NULL, 10);
+    } else if (str_eq(name, STR_LIT("in_hot_standby"))) {
+        c->is_standby = str_eq(value, STR_LIT("on")) ? 't' : 'f';
+    } else if (str_eq(name, STR_LIT("default_transaction_read_only"))) {
+        c->is_read_only = str_eq(value, STR_LIT("on")) ? 't' : 'f';
     }
     if (c->target.report != NULL) {
         c->target.report(c->target.report_arg, name, value);
@@ -123,6 +127,8 @@ static ClientMessage take_message(Client *c, uint32_t bytes)
     c->at += 1 + (size_t)bytes;
     if (m.type == 'S') {
         note_parameter(c, m.body);
+    } else if (m.type == 'N' && c->target.notice != NULL) {
+        c->target.notice(c->target.report_arg, m.body);
     } else if (m.type == 'Z' && m.body.len > 0) {
         c->state = m.body.p[0];
     }

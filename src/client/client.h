@@ -17,15 +17,19 @@ typedef struct Client {
     int version; /* the major number of server_version */
 
     /* Private. */
-    bool encrypted; /* TLS was tried last */
+    char is_standby, is_read_only; /* as the server has reported: 't', 'f', or 0 */
+    bool is_reached;               /* the server has answered the start-up packet */
+    bool encrypted;                /* TLS was tried last */
     StrBuf in, out;
     size_t at;      /* bytes of `in` that have been taken */
     uint8_t key[8]; /* pid and secret, as they came */
 } Client;
 
-/* The target that a completed ConnInfo describes. Fails if its port is no number. */
+/* The target that a completed ConnInfo describes. Its host is the first of those that are tried. */
 STATUS client_target(const ConnInfo *info, Error *err, ClientTarget *out_target);
-/* Connects and logs in. The target is copied, but not what it points to. */
+/* Appends the password that was given, or else the one that the passfile has for the target's host, if any. */
+STATUS client_password(const ClientTarget *target, StrBuf *out, Error *err);
+/* Connects and logs in. The target is copied, but not what it points to; the copy names the host that was chosen. */
 STATUS client_open(const ClientTarget *target, Budget *budget, Error *err, Client **out_client);
 void client_close(Client *c); /* NULL is allowed */
 /* Asks the server, on a connection of its own, to cancel the running statement. From any thread. */

@@ -1,35 +1,10 @@
 /*
- * client/conninfo.c: see conninfo.h (PostgreSQL's manual, sections "Connection Strings" and "Parameter Key Words").
+ * client/conninfo.c: reads connection strings and URIs (PostgreSQL's manual, "Connection Strings").
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/str.h"
-#include "client/conninfo.h"
-
-typedef struct Param {
-    const char *name, *variable, *usual;
-} Param;
-/* A usual value that begins with "~/" lies in the home directory. */
-static const Param params[CONN_PARAMS] = {
-    [CONN_HOST] = {"host", "PGHOST", "127.0.0.1"},
-    [CONN_PORT] = {"port", "PGPORT", "5432"},
-    [CONN_USER] = {"user", "PGUSER", "postgres"},
-    [CONN_DATABASE] = {"dbname", "PGDATABASE", ""}, /* the user's name */
-    [CONN_PASSWORD] = {"password", "PGPASSWORD", ""},
-    [CONN_APPLICATION] = {"application_name", "PGAPPNAME", "rustdb shell"},
-    [CONN_OPTIONS] = {"options", "PGOPTIONS", ""},
-    [CONN_ENCODING] = {"client_encoding", "PGCLIENTENCODING", "UTF8"},
-    [CONN_SSLMODE] = {"sslmode", "PGSSLMODE", "prefer"},
-    [CONN_SSLNEGOTIATION] = {"sslnegotiation", "PGSSLNEGOTIATION", "postgres"},
-    [CONN_SSLROOTCERT] = {"sslrootcert", "PGSSLROOTCERT", "~/.postgresql/root.crt"},
-    [CONN_SSLCERT] = {"sslcert", "PGSSLCERT", "~/.postgresql/postgresql.crt"},
-    [CONN_SSLKEY] = {"sslkey", "PGSSLKEY", "~/.postgresql/postgresql.key"},
-    [CONN_SSLCRL] = {"sslcrl", "PGSSLCRL", "~/.postgresql/root.crl"},
-    [CONN_BINDING] = {"channel_binding", "PGCHANNELBINDING", "prefer"},
-    [CONN_TIMEOUT] = {"connect_timeout", "PGCONNECT_TIMEOUT", "10"},
-};
+#include "client/client_int.h"
 
 static Status no_memory(Error *err)
 {
@@ -41,26 +16,29 @@ static Status wrong(Error *err, const char *what, Str which)
     return err_set(err, ST_INVALID_PARAMETER_VALUE, "%s \"%.*s\"", what, (int)which.len, which.p);
 }
 
-/* The value becomes the struct's, also on failure. */
+Status conninfo_set(ConnInfo *c, ConnParam what, const char *value, Error *err)
+{
+    char *copy = value != NULL ? strdup(value) : NULL;
+    if (copy == NULL) {
+        return value != NULL ? no_memory(err) : ST_OK;
+    }
+    free(c->v[what]);
+    c->v[what] = copy;
+    return ST_OK;
+}
+
+/* Frees the value. */
 static Status take_value(ConnInfo *c, Str name, char *value, const char *unknown, Error *err)
 {
+    const ConnParam what = keyword_named(name);
     if (value == NULL) {
         return no_memory(err);
     }
-    for (unsigned i = 0; i < CONN_PARAMS; i++) {
-        if (str_eq(name, str_from(params[i].name))) {
-            free(c->v[i]);
-            c->v[i] = value;
-            return ST_OK;
-        }
-    }
+    const Status st = what != CONN_PARAMS ? conninfo_set(c, what, value, err)
+                      : str_eq(name, STR_LIT("requiressl")) ? conninfo_set(c, CONN_SSLMODE, value[0] == '1' ? "require" : "prefer", err)
+                      : wrong(err, unknown, name);
     free(value);
-    return wrong(err, unknown, name);
-}
-
-Status conninfo_set(ConnInfo *c, ConnParam what, const char *value, Error *err)
-{
-    return value == NULL ? ST_OK : take_value(c, str_from(params[what].name), strdup(value), "", err);
+    return st;
 }
 
 /* ---- "name=value name='value'" ---- */
@@ -149,7 +127,9 @@ static Status take_part(ConnInfo *c, ConnParam what, Str part, Error *err)
         return ST_OK;
     }
     char *value = decode(part, err);
-    return value != NULL ? take_value(c, str_from(params[what].name), value, "", err) : err->status;
+    const Status st = value != NULL ? conninfo_set(c, what, value, err) : err->status;
+    free(value);
+    return st;
 }
 
 /* Everything up to one of the stops; *io_text goes on with it. */
@@ -185,19 +165,23 @@ static Status parse_user(ConnInfo *c, Str *io_text, Error *err)
     return st == ST_OK ? take_part(c, CONN_PASSWORD, before, err) : st;
 }
 
-static Status parse_host(ConnInfo *c, Str *io_text, Error *err)
+/* "a:1,[::1]:2" becomes the lists "a,::1" and "1,2". Each buffer has room for the whole text. */
+static Status parse_hosts(ConnInfo *c, Str *io_text, char *hosts, char *ports, Error *err)
 {
-    bool bracket = skip(io_text, '[');
-    Str host = cut(io_text, bracket ? "]" : ":/?,");
-    if (bracket && !skip(io_text, ']')) {
-        return wrong(err, "end of string reached when looking for matching \"]\" in IPv6 host address in URI:", host);
-    }
-    Status st = take_part(c, CONN_HOST, host, err);
-    if (st == ST_OK && skip(io_text, ':')) {
-        st = take_part(c, CONN_PORT, cut(io_text, "/?,"), err);
-    }
-    return st == ST_OK && skip(io_text, ',') ? err_set(err, ST_FEATURE_NOT_SUPPORTED, "several hosts are not supported")
-                                             : st;
+    char *hosts_end = hosts, *ports_end = ports;
+    do {
+        const bool bracket = skip(io_text, '[');
+        const Str host = cut(io_text, bracket ? "]" : ":/?,");
+        if (bracket && !skip(io_text, ']')) {
+            return wrong(err, "end of string reached when looking for matching \"]\" in IPv6 host address in URI:", host);
+        }
+        const Str port = skip(io_text, ':') ? cut(io_text, "/?,") : STR_LIT("");
+        hosts_end = mempcpy(hosts_end, host.p, host.len);
+        ports_end = mempcpy(ports_end, port.p, port.len);
+        *hosts_end++ = *ports_end++ = ',';
+    } while (skip(io_text, ','));
+    TRY(take_part(c, CONN_HOST, (Str){hosts, (size_t)(hosts_end - hosts) - 1}, err));
+    return take_part(c, CONN_PORT, (Str){ports, (size_t)(ports_end - ports) - 1}, err);
 }
 
 static Status parse_parameters(ConnInfo *c, Str text, Error *err)
@@ -228,16 +212,12 @@ static Status parse_parameters(ConnInfo *c, Str text, Error *err)
 
 static Status parse_uri(ConnInfo *c, Str text, Error *err)
 {
-    Status st = parse_user(c, &text, err);
-    if (st == ST_OK) {
-        st = parse_host(c, &text, err);
-    }
-    if (st == ST_OK && skip(&text, '/')) {
-        st = take_part(c, CONN_DATABASE, cut(&text, "?"), err);
-    }
-    if (st != ST_OK) {
-        return st;
-    }
+    TRY(parse_user(c, &text, err));
+    char *lists = calloc(2, text.len + 1);
+    const Status st = lists != NULL ? parse_hosts(c, &text, lists, lists + text.len + 1, err) : no_memory(err);
+    free(lists);
+    TRY(st);
+    TRY(skip(&text, '/') ? take_part(c, CONN_DATABASE, cut(&text, "?"), err) : ST_OK);
     return text.len == 0 || skip(&text, '?') ? parse_parameters(c, text, err)
                                              : wrong(err, "unexpected text in connection URI:", text);
 }
@@ -258,117 +238,14 @@ Status conninfo_parse(ConnInfo *c, const char *text, Error *err)
     return n > 0 ? parse_uri(c, str_from(text + n), err) : parse_pairs(c, text, err);
 }
 
-/* ---- what was not said ---- */
-
-static char *usual_value(const ConnInfo *c, ConnParam what)
-{
-    bool checked = what == CONN_SSLMODE && strcmp(c->v[CONN_SSLROOTCERT], "system") == 0;
-    const char *usual = what == CONN_DATABASE ? c->v[CONN_USER] : checked ? "verify-full" : params[what].usual;
-    const char *home = getenv("HOME");
-    char path[4096];
-    if (strncmp(usual, "~/", 2) != 0) {
-        return strdup(usual);
-    }
-    snprintf(path, sizeof path, "%s/%s", home != NULL ? home : "", usual + 2);
-    return strdup(home != NULL ? path : "");
-}
-
-static Status choose_word(const ConnInfo *c, ConnParam what, const char *const *words, unsigned n, unsigned *out,
-                          Error *err)
-{
-    for (unsigned i = 0; i < n; i++) {
-        if (strcmp(c->v[what], words[i]) == 0) {
-            *out = i;
-            return ST_OK;
-        }
-    }
-    return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid %s value: \"%s\"", params[what].name, c->v[what]);
-}
-
-static Status complete_value(ConnInfo *c, ConnParam what, bool environment, Error *err)
-{
-    /* The client encoding describes the terminal and scripts, not a server, so it counts for a directory too. */
-    const char *value = environment || what == CONN_ENCODING ? getenv(params[what].variable) : NULL;
-    if (c->v[what] != NULL && c->v[what][0] != '\0') {
-        return ST_OK;
-    }
-    free(c->v[what]);
-    c->v[what] = value != NULL && value[0] != '\0' ? strdup(value) : usual_value(c, what);
-    return c->v[what] != NULL ? ST_OK : no_memory(err);
-}
-
-/* Of two words only the strong one goes with some others. */
-static Status refuse_weak(const ConnInfo *c, Error *err)
-{
-    if (strcmp(c->v[CONN_SSLROOTCERT], "system") == 0 && c->sslmode != SSL_VERIFY_FULL) {
-        return err_set(err, ST_INVALID_PARAMETER_VALUE,
-                       "weak sslmode \"%s\" may not be used with sslrootcert=system (use \"verify-full\")",
-                       c->v[CONN_SSLMODE]);
-    }
-    return c->direct && c->sslmode < SSL_REQUIRE
-               ? err_set(err, ST_INVALID_PARAMETER_VALUE,
-                         "weak sslmode \"%s\" may not be used with sslnegotiation=direct (use \"require\", "
-                         "\"verify-ca\", or \"verify-full\")",
-                         c->v[CONN_SSLMODE])
-               : ST_OK;
-}
-
-/* 0 or less means no limit, which is an hour here. */
-static Status read_timeout(ConnInfo *c, Error *err)
-{
-    char *end = NULL;
-    const long seconds = strtol(c->v[CONN_TIMEOUT], &end, 10);
-    c->timeout_ms = (seconds > 0 && seconds < 3600 ? (int)seconds : 3600) * 1000;
-    return *end == '\0' ? ST_OK : wrong(err, "invalid connect_timeout value:", str_from(c->v[CONN_TIMEOUT]));
-}
-
-Status conninfo_complete(ConnInfo *c, bool environment, Error *err)
-{
-    static const char *const modes[] = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"};
-    static const char *const bindings[] = {"disable", "prefer", "require"};
-    static const char *const negotiations[] = {"postgres", "direct"};
-    unsigned mode = 0, binding = 0, direct = 0;
-    Status st = complete_value(c, CONN_SSLROOTCERT, environment, err); /* the usual mode depends on it */
-    for (unsigned i = 0; st == ST_OK && i < CONN_PARAMS; i++) {
-        st = complete_value(c, (ConnParam)i, environment, err);
-    }
-    if (st == ST_OK) {
-        st = choose_word(c, CONN_SSLMODE, modes, ARRAY_LEN(modes), &mode, err);
-    }
-    if (st == ST_OK) {
-        st = choose_word(c, CONN_BINDING, bindings, ARRAY_LEN(bindings), &binding, err);
-    }
-    if (st == ST_OK) {
-        st = choose_word(c, CONN_SSLNEGOTIATION, negotiations, ARRAY_LEN(negotiations), &direct, err);
-    }
-    if (st == ST_OK) {
-        st = read_timeout(c, err);
-    }
-    c->sslmode = (SslMode)mode;
-    c->binding = (ChannelBinding)binding;
-    c->direct = direct != 0;
-    return st == ST_OK ? refuse_weak(c, err) : st;
-}
-
-void conninfo_write(ConnParam what, const char *value, StrBuf *out)
-{
-    strbuf_printf(out, " %s='", params[what].name);
-    for (const char *p = value; *p != '\0'; p++) {
-        strbuf_puts(out, *p == '\'' || *p == '\\' ? "\\" : "");
-        strbuf_putc(out, *p);
-    }
-    strbuf_putc(out, '\'');
-}
-
-const char *conninfo_variable(ConnParam what)
-{
-    return params[what].variable;
-}
-
 void conninfo_done(ConnInfo *c)
 {
     for (unsigned i = 0; i < CONN_PARAMS; i++) {
         free(c->v[i]);
-        c->v[i] = NULL;
     }
+    for (unsigned i = 0; i < c->n_hosts; i++) {
+        free(c->hosts[i].name);
+        free(c->hosts[i].address);
+    }
+    *c = (ConnInfo){0};
 }

@@ -1,14 +1,14 @@
 /*
- * client/login.c: from a connected socket to a session: the start-up packet, SCRAM-SHA-256, and a clear password.
+ * client/login.c: from a connected socket to a session: the start-up packet, SCRAM-SHA-256, MD5, and a clear password.
  */
-#include <stdlib.h>
+#include <openssl/evp.h>
+#include <stdio.h>
 
 #include "auth/scram.h"
-#include "base/try.h"
-#include "client/client.h"
+#include "client/client_int.h"
 #include "os/net/socket.h"
 
-enum { PROTOCOL = 3 << 16 };
+enum { PROTOCOL = 3 << 16, MD5_BYTES = 16, MD5_TEXT_BYTES = 2 * MD5_BYTES + 1, MD5_SALT_BYTES = 4 };
 
 /* How far a login has come. A server that has begun to ask for a password must prove that it knows it, too, before anything else counts. */
 typedef enum LoginState { LOGIN_BEGUN, LOGIN_SCRAM, LOGIN_PROVED, LOGIN_ACCEPTED } LoginState;
@@ -18,13 +18,39 @@ typedef struct Login {
     LoginState state;
     bool bound;   /* the password's proof covers the server's certificate */
     bool refused; /* by the server, so that the other choice of encryption may work */
+    StrBuf password;
     ScramClient scram;
 } Login;
 
-static const char *password_of(const Client *c)
+static Status check_method(const Login *l, ConnMethod method, Error *err)
 {
-    const char *given = c->target.info->v[CONN_PASSWORD];
-    return c->target.ask_password != NULL ? c->target.ask_password() : given[0] != '\0' ? given : NULL;
+    static const char *const requests[] = {"did not complete authentication", "requested a cleartext password",
+                                           "requested a hashed password", "requested SASL authentication"};
+    const ConnInfo *info = l->client->target.info;
+    return (info->methods >> method & 1) != 0
+               ? ST_OK
+               : err_set(err, ST_CONNECTION_FAILURE, "authentication method requirement \"%s\" failed: server %s",
+                         info->v[CONN_REQUIRE_AUTH], requests[method]);
+}
+
+/* Fills l->password, if the server may ask for it by this method. */
+static Status fetch_password(Login *l, ConnMethod method, Error *err)
+{
+    const ClientTarget *t = &l->client->target;
+    TRY(check_method(l, method, err));
+    if (t->info->binding == BINDING_REQUIRE && method != CONN_BY_SCRAM) {
+        return err_set(err, ST_CONNECTION_FAILURE,
+                       "channel binding required but not supported by server's authentication request");
+    }
+    const Status st = l->password.len == 0 ? client_password(t, &l->password, err) : ST_OK;
+    const char *typed = l->password.len == 0 && t->ask_password != NULL ? t->ask_password() : NULL;
+    if (typed != NULL) {
+        err_clear(err);
+        strbuf_puts(&l->password, typed);
+    }
+    TRY(l->password.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : typed == NULL ? st : ST_OK);
+    return l->password.len > 0 ? ST_OK
+                               : err_set(err, ST_INVALID_PASSWORD, "the server asks for a password and none was given");
 }
 
 /* `mechanism` NULL: not the first answer. */
@@ -63,10 +89,7 @@ static Status begin_scram(Login *l, Str mechanisms, Error *err)
 {
     uint8_t binding[TLS_BINDING_BYTES_MAX];
     ChannelBinding wish = l->client->target.info->binding;
-    const char *password = password_of(l->client);
-    if (password == NULL) {
-        return err_set(err, ST_INVALID_PASSWORD, "the server asks for a password and none was given");
-    }
+    TRY(fetch_password(l, CONN_BY_SCRAM, err));
     bool can_bind = l->client->stream.tls != NULL && wish != BINDING_DISABLE;
     size_t n = can_bind ? tls_binding(l->client->stream.tls, binding) : 0;
     l->bound = n > 0 && offers(mechanisms, STR_LIT(SCRAM_MECHANISM_PLUS));
@@ -81,7 +104,7 @@ static Status begin_scram(Login *l, Str mechanisms, Error *err)
         return err_set(err, ST_FEATURE_NOT_SUPPORTED,
                        "none of the server's SASL authentication mechanisms are supported");
     }
-    ScramClientOptions o = {.password = str_from(password),
+    ScramClientOptions o = {.password = strbuf_str(&l->password),
                             .tls = l->client->stream.tls != NULL,
                             .plus = l->bound,
                             .not_offered = n > 0 && !l->bound,
@@ -100,19 +123,40 @@ static bool is_local_host(const char *host)
 /* As libpq, but never where others could read it. */
 static Status send_clear_password(Login *l, Error *err)
 {
-    if (l->client->target.info->binding == BINDING_REQUIRE) {
-        return err_set(err, ST_CONNECTION_FAILURE,
-                       "channel binding required but not supported by server's authentication request");
-    }
-    if (l->client->stream.tls == NULL && !is_local_host(l->client->target.host)) {
+    if (l->client->stream.tls == NULL && !is_local_host(target_address(&l->client->target))) {
         return err_set(err, ST_CONNECTION_FAILURE, "the server asks for a clear password, but SSL is not in use");
     }
-    const char *password = password_of(l->client);
-    if (password == NULL) {
-        return err_set(err, ST_INVALID_PASSWORD, "the server asks for a password and none was given");
-    }
+    TRY(fetch_password(l, CONN_BY_PASSWORD, err));
     l->state = LOGIN_PROVED;
-    return client_send(l->client, 'p', password, strlen(password) + 1, err);
+    return client_send(l->client, 'p', l->password.p, l->password.len + 1, err);
+}
+
+/* The hexadecimal digest of both texts; `out` may overlap them. OpenSSL has no MD5 in FIPS mode. */
+static Status md5_text(Str first, Str second, Error *err, char out[MD5_TEXT_BYTES])
+{
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    EVP_MD_CTX *md = EVP_MD_CTX_new();
+    const bool is_done = md != NULL && EVP_DigestInit(md, EVP_md5()) == 1 &&
+                         EVP_DigestUpdate(md, first.p, first.len) == 1 &&
+                         EVP_DigestUpdate(md, second.p, second.len) == 1 && EVP_DigestFinal(md, digest, NULL) == 1;
+    EVP_MD_CTX_free(md);
+    for (size_t i = 0; is_done && i < MD5_BYTES; i++) {
+        (void)snprintf(out + 2 * i, sizeof "ff", "%02x", digest[i]);
+    }
+    return is_done ? ST_OK : err_set(err, ST_CONNECTION_FAILURE, "could not compute MD5 hash");
+}
+
+static Status send_md5_password(Login *l, Str salt, Error *err)
+{
+    char answer[3 + MD5_TEXT_BYTES] = "md5", *hash = answer + 3;
+    if (salt.len != MD5_SALT_BYTES) {
+        return err_set(err, ST_PROTOCOL_VIOLATION, "the server sent a malformed salt");
+    }
+    TRY(fetch_password(l, CONN_BY_MD5, err));
+    TRY(md5_text(strbuf_str(&l->password), str_from(l->client->target.user), err, hash));
+    TRY(md5_text(str_from(hash), salt, err, hash));
+    l->state = LOGIN_PROVED;
+    return client_send(l->client, 'p', answer, sizeof answer, err);
 }
 
 static Status accept_login(Login *l, Error *err)
@@ -124,13 +168,14 @@ static Status accept_login(Login *l, Error *err)
     if (l->state == LOGIN_SCRAM) {
         return err_set(err, ST_CONNECTION_FAILURE, "server did not complete authentication");
     }
+    TRY(l->state == LOGIN_BEGUN ? check_method(l, CONN_BY_NOTHING, err) : ST_OK);
     l->state = LOGIN_ACCEPTED;
     return ST_OK;
 }
 
 static Status authenticate(Login *l, Str body, Error *err)
 {
-    enum { OK = 0, CLEARTEXT = 3, SASL = 10, SASL_CONTINUE = 11, SASL_FINAL = 12 };
+    enum { OK = 0, CLEARTEXT = 3, HASHED = 5, SASL = 10, SASL_CONTINUE = 11, SASL_FINAL = 12 };
     uint32_t what = message_u32(&body);
     bool in_turn = what == SASL_CONTINUE || what == SASL_FINAL ? l->state == LOGIN_SCRAM : l->state == LOGIN_BEGUN;
     if (what == OK && l->state != LOGIN_ACCEPTED) {
@@ -141,6 +186,7 @@ static Status authenticate(Login *l, Str body, Error *err)
     }
     switch (what) {
     case CLEARTEXT: return send_clear_password(l, err);
+    case HASHED: return send_md5_password(l, body, err);
     case SASL: return begin_scram(l, body, err);
     case SASL_CONTINUE:
     case SASL_FINAL: return answer_scram(l, body, NULL, err);
@@ -198,6 +244,7 @@ static Status exchange(Login *l, Error *err)
     TRY(send_startup(l->client, err));
     for (ClientMessage m = {0}; m.type != 'Z';) {
         TRY(client_receive(l->client, err, &m));
+        l->client->is_reached = true;
         TRY(take_message(l, m, err));
     }
     return ST_OK;
@@ -244,36 +291,12 @@ static Status begin_either_way(Login *l, Error *err)
     return ST_OK;
 }
 
-Status client_target(const ConnInfo *info, Error *err, ClientTarget *out_target)
+Status client_log_in(Client *c, Error *err)
 {
-    char *end = NULL;
-    const long port = strtol(info->v[CONN_PORT], &end, 10);
-    if (*end != '\0' || port < 1 || port > UINT16_MAX) {
-        return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid port number in connection string");
-    }
-    *out_target = (ClientTarget){.host = info->v[CONN_HOST],
-                                 .port = (uint16_t)port,
-                                 .user = info->v[CONN_USER],
-                                 .database = info->v[CONN_DATABASE],
-                                 .info = info};
-    return ST_OK;
-}
-
-Status client_open(const ClientTarget *target, Budget *budget, Error *err, Client **out_client)
-{
-    Client *c = mem_alloc(budget, sizeof *c);
-    if (c == NULL) {
-        return err_set(err, ST_OUT_OF_MEMORY, NULL);
-    }
-    *c = (Client){.target = *target, .budget = budget, .stream.fd = -1, .state = 'I'};
-    strbuf_init(&c->in, budget);
-    strbuf_init(&c->out, budget);
     Login login = {.client = c};
+    strbuf_init(&login.password, c->budget);
     const Status st = begin_either_way(&login, err);
-    if (st != ST_OK) {
-        client_close(c);
-        return st;
-    }
-    *out_client = c;
-    return ST_OK;
+    auth_wipe(login.password.p, login.password.len);
+    strbuf_done(&login.password);
+    return st;
 }

@@ -1,13 +1,15 @@
 /*
  * client/stream.c: see stream.h. Modes and files mean what they mean to PostgreSQL's clients (manual, section "SSL Support").
  */
+#include <pwd.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/try.h"
 #include "client/stream.h"
 #include "os/net/socket.h"
 
-enum { SSL_REQUEST = 1234 << 16 | 5679, POLL_MS = 20 };
+enum { SSL_REQUEST = 1234 << 16 | 5679, POLL_MS = 20, PASSWD_BYTES = 4096 };
 
 static Status lost(Error *err)
 {
@@ -95,7 +97,8 @@ static bool exists(const char *path)
 static Status make_context(const ConnInfo *i, Budget *budget, Error *err, TlsContext **out_context)
 {
     const char *root = i->v[CONN_SSLROOTCERT], *key = i->v[CONN_SSLKEY];
-    bool system = strcmp(root, "system") == 0, has_root = system || exists(root), shows = exists(i->v[CONN_SSLCERT]);
+    bool system = strcmp(root, "system") == 0, has_root = system || exists(root);
+    bool shows = i->number[CONN_SSLCERTMODE] != 0 && exists(i->v[CONN_SSLCERT]);
     if (!has_root && i->sslmode >= SSL_VERIFY_CA) {
         err_set(err, ST_CONFIG_FILE_ERROR, "root certificate file \"%s\" does not exist", root);
         err_hint(err, "Either provide the file, use the system's trusted roots with sslrootcert=system, or change "
@@ -111,7 +114,7 @@ static Status make_context(const ConnInfo *i, Budget *budget, Error *err, TlsCon
                           .ca_file = root,
                           .crl_file = exists(i->v[CONN_SSLCRL]) ? i->v[CONN_SSLCRL] : "",
                           .cert_file = shows ? i->v[CONN_SSLCERT] : "",
-                          .key_file = key};
+                          .key_file = key, .passphrase = i->v[CONN_SSLPASSWORD], .crl_dir = i->v[CONN_SSLCRLDIR], .version_min = i->number[CONN_SSL_VERSION_MIN], .version_max = i->number[CONN_SSL_VERSION_MAX], .omits_sni = i->number[CONN_SSLSNI] == 0};
     return tls_client_context(&o, budget, err, out_context);
 }
 
@@ -182,17 +185,37 @@ static Status negotiate(Stream *s, const ClientTarget *target, Budget *budget, E
 
 /* ---- begin and end ---- */
 
+static Status connect_unix(const ClientTarget *target, Error *err, int *out_fd)
+{
+    const char *wanted = target->info->v[CONN_REQUIRE_PEER];
+    struct passwd room, *peer = NULL;
+    char texts[PASSWD_BYTES];
+    uint32_t uid = 0, pid = 0;
+    TRY(net_connect_unix(target->host, target->port, err, out_fd));
+    if (wanted[0] == '\0') {
+        return ST_OK;
+    }
+    TRY(net_peer_credentials(*out_fd, err, &uid, &pid));
+    const char *name = getpwuid_r(uid, &room, texts, sizeof texts, &peer) == 0 && peer != NULL ? peer->pw_name : "";
+    return strcmp(name, wanted) == 0 ? ST_OK : err_set(err, ST_CONNECTION_FAILURE, "requirepeer specifies \"%s\", but actual peer user name is \"%s\"", wanted, name);
+}
+
+/* As in libpq, keepalives=0 also turns tcp_user_timeout off. */
+static Status connect_tcp(const ClientTarget *target, Error *err, int *out_fd)
+{
+    const int *n = target->info->number;
+    const NetKeepalive keepalive = {.idle_s = n[CONN_KEEPALIVES_IDLE], .interval_s = n[CONN_KEEPALIVES_INTERVAL], .count = n[CONN_KEEPALIVES_COUNT], .user_timeout_ms = n[CONN_TCP_USER_TIMEOUT]};
+    TRY(net_connect_tcp(target_address(target), target->port, target->info->timeout_ms, err, out_fd));
+    return n[CONN_KEEPALIVES] != 0 ? net_set_keepalive(*out_fd, &keepalive, err) : ST_OK;
+}
+
 Status stream_open(const ClientTarget *target, bool encrypted, Budget *budget, Error *err, bool *out_refused,
                    Stream *out_stream)
 {
-    bool local = target->host[0] == '/';
+    bool local = target_address(target)[0] == '/';
     Stream s = {.fd = -1, .wait_ms = target->info->timeout_ms, .cx = target->cx};
     *out_refused = false;
-    Status st = local ? net_connect_unix(target->host, target->port, err, &s.fd)
-                      : net_connect_tcp(target->host, target->port, s.wait_ms, err, &s.fd);
-    if (st == ST_OK && !local) { /* so that a server which has vanished is noticed */
-        st = net_set_keepalive(s.fd, &(NetKeepalive){.idle_s = 30, .interval_s = 10, .count = 6}, err);
-    }
+    Status st = (local ? connect_unix : connect_tcp)(target, err, &s.fd);
     if (st == ST_OK && encrypted && !local) {
         st = negotiate(&s, target, budget, err, out_refused);
     }

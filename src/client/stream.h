@@ -11,15 +11,24 @@
 typedef struct ClientTarget {
     const char *host; /* a name or address, or a directory with a Unix socket */
     uint16_t port;
+    bool tries_all; /* any host of `info` will do */
+    char address[SOCKET_ADDR_TEXT_BYTES]; /* set by client_open; "" = `host` is resolved */
     const char *user, *database;
-    const char *(*ask_password)(void); /* called when the server wants one; NULL: that of `info` is used */
+    const char *(*ask_password)(void); /* called when the server wants one and `info` has none; may be NULL */
     const ConnInfo *info;              /* everything else; outlives the connection */
     const char *encoding;              /* client_encoding; NULL = UTF8 */
     const char *replication;           /* "true" (physical), "database" (logical); NULL = an ordinary connection */
     Ctx *cx;                           /* its interrupts end every wait but that for TCP's handshake; may be NULL */
     void (*report)(void *arg, Str name, Str value); /* a setting that the server tells of; may be NULL */
-    void *report_arg;
+    void (*notice)(void *arg, Str body); /* a NoticeResponse; may be NULL */
+    void *report_arg; /* of both */
 } ClientTarget;
+
+/* Where the socket connects to. */
+static inline const char *target_address(const ClientTarget *t)
+{
+    return t->address[0] != '\0' ? t->address : t->host;
+}
 
 typedef struct Stream {
     int fd;      /* -1 = closed */

@@ -169,7 +169,7 @@ static MUST_CHECK bool expect_host(Tls *t, const char *host)
     NetAddr address;
     X509_VERIFY_PARAM *rules = SSL_get0_param(t->ssl);
     bool is_address = net_addr_parse(host, &address);
-    if (!is_address && SSL_set_tlsext_host_name(t->ssl, host) != 1) {
+    if (!is_address && !t->context->omits_sni && SSL_set_tlsext_host_name(t->ssl, host) != 1) {
         return false;
     }
     if (t->context->trust != TLS_TRUST_HOST) {

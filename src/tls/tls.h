@@ -67,6 +67,9 @@ typedef struct TlsClientOptions {
     const char *ca_file; /* "system": the ones that this machine trusts; unused for TLS_TRUST_ANY */
     const char *crl_file;
     const char *cert_file, *key_file; /* what we show when asked; "" = nothing */
+    const char *passphrase, *crl_dir; /* may be NULL */
+    int version_min, version_max; /* as for a server */
+    bool omits_sni;
 } TlsClientOptions;
 STATUS tls_client_context(const TlsClientOptions *o, Budget *budget, Error *err, TlsContext **out_context);
 

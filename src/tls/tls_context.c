@@ -91,26 +91,33 @@ static Status check_key_file(const char *path, Error *err)
     return ST_OK;
 }
 
-/* libssl asks for the key's passphrase: nobody knows it, and it must not ask at the terminal. */
-static int no_passphrase(char *out, int room, int writing, void *arg)
+typedef struct Passphrase {
+    const char *text; /* NULL or "" = none is known */
+    bool is_missed;
+} Passphrase;
+
+/* Without this callback libssl would ask at the terminal. */
+static int give_passphrase(char *out, int room, int writing, void *arg)
 {
-    (void)out;
-    (void)room;
+    Passphrase *p = arg;
+    const size_t len = p->text != NULL ? strnlen(p->text, (size_t)room) : 0;
     (void)writing;
-    *(bool *)arg = true;
-    return 0;
+    p->is_missed = len == 0;
+    if (len > 0) {
+        memcpy(out, p->text, len);
+    }
+    return (int)len;
 }
 
-static Status load_key(SSL_CTX *ssl, const char *path, Error *err)
+static Status load_key(SSL_CTX *ssl, const char *path, Passphrase passphrase, Error *err)
 {
     char buf[128];
-    bool asked = false;
     Status st = check_key_file(path, err);
     if (st != ST_OK) {
         return st;
     }
-    SSL_CTX_set_default_passwd_cb(ssl, no_passphrase);
-    SSL_CTX_set_default_passwd_cb_userdata(ssl, &asked);
+    SSL_CTX_set_default_passwd_cb(ssl, give_passphrase);
+    SSL_CTX_set_default_passwd_cb_userdata(ssl, &passphrase);
     int loaded = SSL_CTX_use_PrivateKey_file(ssl, path, SSL_FILETYPE_PEM);
     SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
     if (loaded == 1) {
@@ -118,7 +125,7 @@ static Status load_key(SSL_CTX *ssl, const char *path, Error *err)
                    ? ST_OK
                    : err_set(err, ST_CONFIG_FILE_ERROR, "check of private key failed: %s", tls_reason(buf));
     }
-    if (asked) {
+    if (passphrase.is_missed) {
         err_set(err, ST_CONFIG_FILE_ERROR, "private key file \"%s\" cannot be loaded because it requires a passphrase",
                 path);
         err_hint(err, "Take the passphrase off: openssl pkey -in KEY -out NEW_KEY.");
@@ -127,14 +134,14 @@ static Status load_key(SSL_CTX *ssl, const char *path, Error *err)
     return err_set(err, ST_CONFIG_FILE_ERROR, "could not load private key file \"%s\": %s", path, tls_reason(buf));
 }
 
-static Status load_pair(SSL_CTX *ssl, const char *cert_file, const char *key_file, const char *whose, Error *err)
+static Status load_pair(SSL_CTX *ssl, const char *cert_file, const char *key_file, const char *passphrase, const char *whose, Error *err)
 {
     char buf[128];
     if (SSL_CTX_use_certificate_chain_file(ssl, cert_file) != 1) {
         return err_set(err, ST_CONFIG_FILE_ERROR, "could not load %scertificate file \"%s\": %s", whose, cert_file,
                        tls_reason(buf));
     }
-    return load_key(ssl, key_file, err);
+    return load_key(ssl, key_file, (Passphrase){.text = passphrase}, err);
 }
 
 /* ---- how connections are encrypted ---- */
@@ -289,7 +296,7 @@ Status tls_server_context(const TlsServerOptions *o, Budget *budget, Error *err,
     SSL_CTX_set_options(c->ssl, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(c->ssl, 0);
     SSL_CTX_set_alpn_select_cb(c->ssl, choose_protocol, c);
-    st = load_pair(c->ssl, o->cert_file, o->key_file, "server ", err);
+    st = load_pair(c->ssl, o->cert_file, o->key_file, NULL, "server ", err);
     if (st == ST_OK) {
         st = set_versions(c->ssl, o->version_min, o->version_max, err);
     }
@@ -323,7 +330,7 @@ static Status trust(TlsContext *c, const TlsClientOptions *o, Error *err)
                        tls_reason(buf));
     }
     SSL_CTX_set_verify(c->ssl, SSL_VERIFY_PEER, NULL);
-    return load_revoked(c->ssl, o->crl_file, "", err);
+    return load_revoked(c->ssl, o->crl_file, o->crl_dir != NULL ? o->crl_dir : "", err);
 }
 
 Status tls_client_context(const TlsClientOptions *o, Budget *budget, Error *err, TlsContext **out_context)
@@ -334,7 +341,8 @@ Status tls_client_context(const TlsClientOptions *o, Budget *budget, Error *err,
         return st;
     }
     c->trust = o->trust;
-    st = set_versions(c->ssl, 3, 0, err);
+    c->omits_sni = o->omits_sni;
+    st = set_versions(c->ssl, o->version_min, o->version_max, err);
     if (st == ST_OK && SSL_CTX_set_alpn_protos(c->ssl, PROTOCOL, PROTOCOL_BYTES) != 0) {
         st = err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
@@ -342,7 +350,7 @@ Status tls_client_context(const TlsClientOptions *o, Budget *budget, Error *err,
         st = trust(c, o, err);
     }
     if (st == ST_OK && o->cert_file[0] != '\0') {
-        st = load_pair(c->ssl, o->cert_file, o->key_file, "", err);
+        st = load_pair(c->ssl, o->cert_file, o->key_file, o->passphrase, "", err);
     }
     if (st != ST_OK) {
         tls_context_release(c);

@@ -18,6 +18,7 @@ struct TlsContext {
     unsigned offered_bytes;
     bool allows_unnamed; /* tls_context_allow_unnamed */
     bool has_authorities;
+    bool omits_sni;
     TlsTrust trust;      /* of a client's */
     EVP_PKEY *authority; /* of a cluster; see tls_node.c */
 };

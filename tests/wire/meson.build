@@ -161,5 +161,7 @@ endif
 foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_stored_definitions']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
+test('wire/test_connection_strings', python, args: [files('test_connection_strings.py'), rustdb_program], suite: 'wire',
+  protocol: 'tap', timeout: 600)
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('test_logical_postgres.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

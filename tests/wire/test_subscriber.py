@@ -456,6 +456,37 @@ def an_origin_moves_with_its_transaction():
     assert value(c, "select pg_replication_origin_oid('o')") is None
 
 
+def keys_are_rounded_as_their_rows_were():
+    table = "create table t (a {}, b {}, c {}, n int {}); alter table t replica identity {}".format
+    for key, identity, binary in ((", primary key (a, b, c)", "default", "on"), ("", "full", "off")):
+        with Pair("create domain cents as numeric(6, 2)", there=table("timestamp", "numeric", "time[]", key, identity),
+                  here=table("timestamp(3)", "cents", "time(0)[]", key, identity)) as x:
+            x.subscribe(f"copy_data = off, binary = {binary}")
+            x.there.query("insert into t select '2024-01-01 10:00:00.123456', i + 0.126, '{1:02:03.6}', i"
+                          " from generate_series(1, 2) i; update t set n = 10 where n = 1; delete from t where n = 2")
+            x.catch_up()
+            assert rows(x.here, "select b, n from t") == [["1.13", "10"]]
+
+
+def a_trigger_on_the_key_fires_for_each_update():
+    with Pair("create table t (id int primary key, n int)", there="insert into t values (1, 1)", here="""
+            create function f() returns trigger language plpgsql as 'begin new.n = -new.n; return new; end';
+            create trigger f before update of id on t for each row execute function f();
+            alter table t enable always trigger f""") as x:
+        x.subscribe()
+        x.catch_up()
+        x.there.query("update t set n = 2")
+        x.catch_up()
+        assert value(x.here, "select n from t") == "-2"
+
+
+def warnings_of_the_publisher_are_logged():
+    with Pair("create table t (id int primary key)") as x:
+        x.there.query(f"alter database {x.name} set default_text_search_config = missing")
+        x.subscribe()
+        wait_until(lambda: f'the publisher of subscription "{x.name}"' in ours.log(), "the warning is logged")
+
+
 def the_manuals_examples_run():
     oracle.connect().query("create database shop")
     oracle.connect("shop").query("create table orders (id int primary key, region text, total numeric);"
@@ -474,4 +505,5 @@ with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
             distributed_tables_are_applied_once_across_a_kill, frozen_rows_change_and_a_dump_has_the_subscription,
             rustdb_publishes_over_tls_and_the_password_stays_secret, an_origin_moves_with_its_transaction,
             origin_none_leaves_out_what_the_publisher_has_received, two_servers_follow_each_other_without_a_loop,
-            the_manuals_examples_run)
+            keys_are_rounded_as_their_rows_were, a_trigger_on_the_key_fires_for_each_update,
+            warnings_of_the_publisher_are_logged, the_manuals_examples_run)

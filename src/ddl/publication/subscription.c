@@ -226,9 +226,8 @@ static Status store_tables(Ddl *d, Oid subscription, U64Map *published, bool cop
 static Status create_slot(Ddl *d, const CatSubscription *sub, Publisher *p)
 {
     TRY(client_query(
-        p->client,
-        sql_format(d->cx->arena, "CREATE_REPLICATION_SLOT %I LOGICAL pgoutput (SNAPSHOT 'nothing')", sub->slot), NULL,
-        d->cx->err, NULL));
+        p->client, sql_format(d->cx->arena, "CREATE_REPLICATION_SLOT %I LOGICAL pgoutput NOEXPORT_SNAPSHOT", sub->slot),
+        NULL, d->cx->err, NULL));
     session_notice(d->s, "NOTICE", ST_OK, NULL, "created replication slot \"%s\" on publisher", sub->slot);
     return ST_OK;
 }

@@ -143,19 +143,30 @@ static bool same_value(const SessionValue *x, const SessionValue *y)
     return x->p != NULL && y->p != NULL && str_eq((Str){x->p, x->len}, (Str){y->p, y->len});
 }
 
-/* Generated columns are computed here. A key that stays as it is need not be set. */
+static void add_param(Target *t, const TargetColumn *c, const SessionValue *v, uint32_t *io_n)
+{
+    t->typmods[*io_n] = c->local->value_type.typmod;
+    t->params[(*io_n)++] = *v;
+}
+
+/* Generated columns are computed here. A key that stays as it is is set only for the sake of triggers. */
 static Status shape_sets(Applier *a, Target *t, char type, const SessionValue *old, uint32_t *io_n)
 {
     for (unsigned i = 0; type != 'D' && i < t->n_columns; i++) {
         const TargetColumn *c = &t->columns[i];
         const SessionValue *v = is_unsent(&t->new_row[i]) && type == 'I' ? NULL : &t->new_row[i];
         if (v == NULL) {
-            return malformed(a, "a new row without one of its long values");
+            const Status st = malformed(a, "a new row without one of its long values");
+            err_hint(&a->session->error,
+                     "An update has brought a row of \"%s.%s\" into a row filter. Give the publisher's table REPLICA "
+                     "IDENTITY FULL.",
+                     t->schema, t->name);
+            return st;
         }
-        const bool stays = type == 'U' && c->is_key && !t->compares_rows && same_value(v, &old[i]);
+        const bool stays = type == 'U' && c->is_key && !t->compares_rows && !t->sets_keys && same_value(v, &old[i]);
         if (c->local->generated == '\0' && !is_unsent(v) && !stays) {
             t->shape[1 + i] = SHAPE_SETS;
-            t->params[(*io_n)++] = *v;
+            add_param(t, c, v, io_n);
         }
     }
     return ST_OK;
@@ -174,13 +185,13 @@ static Status shape_conditions(Applier *a, Target *t, const SessionValue *old, u
         has_key = true;
         t->shape[1 + i] |= old[i].p != NULL ? SHAPE_EQUALS : SHAPE_IS_NULL;
         if (old[i].p != NULL) {
-            t->params[(*io_n)++] = old[i];
+            add_param(t, &t->columns[i], &old[i], io_n);
         }
     }
     return has_key ? ST_OK : malformed(a, "a change of a table without a replica identity");
 }
 
-static Status execute(Applier *a, Plan *p, const SessionValue *values, uint32_t n, uint64_t *out_changed)
+static Status execute(Applier *a, Plan *p, const Target *t, uint32_t n, uint64_t *out_changed)
 {
     Session *s = a->session;
     FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
@@ -189,11 +200,13 @@ static Status execute(Applier *a, Plan *p, const SessionValue *values, uint32_t 
     ASSERT(p->logical->n_params == n);
     TRY(params != NULL ? ST_OK : ctx_nomem(&s->cx, n * sizeof *params));
     for (uint32_t i = 0; i < n; i++) {
-        params[i].is_null = values[i].p == NULL;
-        TRY(params[i].is_null ? ST_OK
-                              : (values[i].binary ? type_recv : type_in)(&fx, &p->logical->params[i],
-                                                                         (Str){values[i].p, values[i].len}, s->cx.arena,
-                                                                         &params[i].value));
+        const SessionValue *v = &t->params[i];
+        ValueType type = p->logical->params[i];
+        type.typmod = t->typmods[i]; /* A key is rounded as it was when its row was stored. */
+        params[i].is_null = v->p == NULL;
+        TRY(v->p == NULL
+                ? ST_OK
+                : (v->binary ? type_recv : type_in)(&fx, &type, (Str){v->p, v->len}, s->cx.arena, &params[i].value));
     }
     TRY(frame_execute_often(a->frame, p, params, n, &counts));
     *out_changed = counts.changed;
@@ -209,7 +222,7 @@ static Status run_shape(Applier *a, Target *t, uint32_t n_params, uint64_t *out_
     Plan *p = NULL;
     TRY(target_statement(a->session, t, &statement));
     TRY(frame_plan(a->frame, statement, &p));
-    const Status st = execute(a, p, t->params, n_params, out_changed);
+    const Status st = execute(a, p, t, n_params, out_changed);
     plan_drop(a->session, p);
     return st;
 }

@@ -28,12 +28,14 @@ typedef struct Target {
     uint16_t n_columns;
     TargetColumn *columns;
     SessionValue *old_row, *new_row, *params; /* room for one change */
+    int32_t *typmods;                         /* of `params` */
     uint8_t *shape;                           /* likewise: the type of its message, then a byte for each column */
 
     CatRelation *rel;
     uint64_t locked_in; /* Applier.group */
     uint64_t from_lsn;  /* earlier transactions are left out; UINT64_MAX: it is not subscribed to */
     bool is_mapped;     /* the fields below, and `local` and `is_key` of its columns, are of `rel` */
+    bool sets_keys;     /* also those that an update leaves as they are */
     bool compares_rows; /* it has no key, so one row is looked for that has all the old values */
     struct {
         const uint8_t *shape;

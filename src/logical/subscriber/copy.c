@@ -74,8 +74,9 @@ static Status published_columns(Copier *c, const char *published, const char **o
         sql_format(&c->arena,
                    "SELECT a.attname FROM pg_attribute a WHERE a.attnum > 0 AND NOT a.attisdropped %s"
                    " AND a.attrelid = (SELECT format('%%I.%%I', schemaname, tablename) %s LIMIT 1)::regclass"
-                   " AND a.attname IN (SELECT unnest(attnames) %s) ORDER BY a.attnum",
-                   client->version < 18 ? "AND a.attgenerated = ''" : "", published, published),
+                   " AND a.attname IN (SELECT %s %s) ORDER BY a.attnum",
+                   client->version < 18 ? "AND a.attgenerated = ''" : "", published,
+                   client->version < 15 ? "a.attname" : "unnest(attnames)", published),
         &c->arena, &c->session->error, &rows));
     for (size_t i = 0; list != NULL && i < rows.n; i++) {
         if (!is_generated(c->rel, rows_text(&rows, i, 0))) {
@@ -90,9 +91,10 @@ static Status begin_reading(Copier *c, const char *schema, const char **out_colu
 {
     Error *err = &c->session->error;
     const char *name = sql_format(&c->arena, "%I.%I", schema, c->rel->name);
-    const char *published =
-        sql_format(&c->arena, "FROM pg_publication_tables WHERE pubname IN (%s) AND schemaname = %L AND tablename = %L",
-                   c->all->publications, schema, c->rel->name);
+    const char *published = sql_format(
+        &c->arena, "FROM pg_publication_tables%s WHERE pubname IN (%s) AND schemaname = %L AND tablename = %L",
+        c->publisher.client->version < 15 ? ", (SELECT NULL::text AS rowfilter) unfiltered" : "", c->all->publications,
+        schema, c->rel->name);
     ClientRows facts;
     TRY(client_query(c->publisher.client,
                      sql_format(&c->arena,
@@ -278,7 +280,7 @@ static Status take_snapshot(Copying *all)
     TRY(client_query(a->publisher.client,
                      arena_printf(&a->arena,
                                   "CREATE_REPLICATION_SLOT rustdb_copy_%" PRIx64
-                                  " TEMPORARY LOGICAL pgoutput (SNAPSHOT 'export')",
+                                  " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT",
                                   unique),
                      &a->arena, &s->error, &slot));
     all->lsn = lsn_from_text(rows_text(&slot, 0, 1));

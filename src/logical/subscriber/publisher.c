@@ -1,10 +1,11 @@
 /*
  * logical/subscriber/publisher.c: connections to a publisher (see subscriber.h).
  */
-#include "base/try.h"
-#include "logical/subscriber/subscriber.h"
+#include <stdio.h>
 
-enum { PUBLISHER_VERSION_MIN = 15 };
+#include "logical/subscriber/worker.h"
+
+enum { PUBLISHER_VERSION_MIN = 13 };
 
 /* The messages of the parser quote the text, which may be a mistyped password. */
 static Status read_connection(const char *connection, const char *application, ConnInfo *io_info, Error *err,
@@ -12,11 +13,10 @@ static Status read_connection(const char *connection, const char *application, C
 {
     Error hidden;
     err_clear(&hidden);
-    TRY(conninfo_set(io_info, CONN_APPLICATION, application, err));
+    TRY(conninfo_set(io_info, CONN_FALLBACK_APPLICATION, application, err));
     if (conninfo_parse(io_info, connection, &hidden) != ST_OK) {
         (void)err_set(err, ST_SYNTAX_ERROR, "invalid connection string syntax");
-        err_hint(err, "Write a URI, or name=value for host, port, user, password, dbname, options, application_name, "
-                      "connect_timeout, channel_binding, sslmode, sslrootcert, sslcert, sslkey and sslcrl.");
+        err_hint(err, "Write a URI, or name=value with the keywords of libpq, such as host, port, user and dbname.");
         return ST_SYNTAX_ERROR;
     }
     TRY(conninfo_complete(io_info, false, err));
@@ -32,6 +32,18 @@ Status publisher_check_connection(const char *connection, Error *err)
     return st;
 }
 
+/* PostgreSQL 18 only warns when it skips the changes of a missing publication. */
+static void log_warning(void *arg, Str body)
+{
+    const Publisher *p = arg;
+    char severity[SEVERITY_BYTES];
+    Error notice;
+    message_problem(body, &notice, severity);
+    if (strcmp(severity, "WARNING") == 0) {
+        log_error(p->log, LOG_WARNING, &notice, p->description);
+    }
+}
+
 Status publisher_open(Session *s, const CatSubscription *sub, bool for_replication, Publisher *io_publisher)
 {
     ClientTarget target;
@@ -41,9 +53,18 @@ Status publisher_open(Session *s, const CatSubscription *sub, bool for_replicati
     TRY(read_connection(sub->connection, sub->name, &io_publisher->info, &s->error, &target));
     target.replication = for_replication ? "database" : NULL;
     target.cx = &s->cx;
+    target.notice = log_warning;
+    target.report_arg = io_publisher;
+    io_publisher->log = s->engine->log;
+    (void)snprintf(io_publisher->description, sizeof io_publisher->description, "the publisher of subscription \"%s\"",
+                   sub->name);
     if (client_open(&target, &s->budget, &why, &io_publisher->client) != ST_OK) {
         TRY(ctx_poll(&s->cx));
-        return err_set(&s->error, ST_CONNECTION_FAILURE, "could not connect to the publisher: %s", why.message);
+        (void)err_set(&s->error, ST_CONNECTION_FAILURE, "could not connect to the publisher: %s", why.message);
+        if (why.detail != NULL) {
+            err_detail(&s->error, "%s", why.detail);
+        }
+        return ST_CONNECTION_FAILURE;
     }
     if (io_publisher->client->version < PUBLISHER_VERSION_MIN) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "publishers older than PostgreSQL %d are not supported",

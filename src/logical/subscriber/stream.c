@@ -373,12 +373,13 @@ static Status start(Follower *f)
     TRY(publisher_open(f->session, &a->sub, true, &a->publisher));
     TRY(check_slot(f));
     TRY(a->sub.only_local ? choose_filter(f) : ST_OK);
+    const bool is_13 = a->publisher.client->version == 13; /* It sends only whole transactions, as text. */
     TRY(client_copy_begin(
         a->publisher.client,
-        sql_format(&a->arena, "START_REPLICATION SLOT %I LOGICAL %s (proto_version '2', publication_names %R%s%s%s)",
-                   a->sub.slot, lsn_to_text(a->start_lsn, text), publisher_name_list(&a->arena, &a->sub, "%I"),
-                   a->sub.binary ? ", binary 'true'" : "",
-                   a->sub.streaming && !f->filters_origins ? ", streaming 'on'" : "",
+        sql_format(&a->arena, "START_REPLICATION SLOT %I LOGICAL %s (proto_version '%s', publication_names %R%s%s%s)",
+                   a->sub.slot, lsn_to_text(a->start_lsn, text), is_13 ? "1" : "2",
+                   publisher_name_list(&a->arena, &a->sub, "%I"), a->sub.binary && !is_13 ? ", binary 'true'" : "",
+                   a->sub.streaming && !is_13 && !f->filters_origins ? ", streaming 'on'" : "",
                    a->sub.only_local && !f->filters_origins ? ", origin 'none'" : ""),
         &f->session->error));
     attempt_set_state(a, WORKER_FOLLOWING);

@@ -21,6 +21,8 @@ STATUS subscription_check_table(Session *s, const CatRelation *rel);
 typedef struct Publisher {
     ConnInfo info;
     Client *client;
+    Log *log; /* for its warnings */
+    char description[128];
 } Publisher;
 
 /* 42601 for a connection string that cannot be used. The error quotes no part of it. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "catalog/objects/publication.h"
+#include "catalog/objects/trigger.h"
 #include "logical/subscriber/apply.h"
 
 enum { ARENA_BYTES = 1024, COLUMNS_MAX = 1664 };
@@ -25,7 +26,9 @@ static Status read_description(Session *s, Target *t, Str body)
     t->columns = ARENA_ARRAY(&t->arena, TargetColumn, n + 1);
     t->old_row = ARENA_ARRAY(&t->arena, SessionValue, 4 * n + 1);
     t->shape = ARENA_ARRAY(&t->arena, uint8_t, n + 1);
-    if (t->schema == NULL || t->name == NULL || t->columns == NULL || t->old_row == NULL || t->shape == NULL) {
+    t->typmods = ARENA_ARRAY(&t->arena, int32_t, 2 * n + 1);
+    if (t->typmods == NULL || t->schema == NULL || t->name == NULL || t->columns == NULL || t->old_row == NULL ||
+        t->shape == NULL) {
         return ctx_nomem(&s->cx, body.len);
     }
     t->new_row = t->old_row + n;
@@ -108,6 +111,16 @@ static void choose_key(Target *t)
     }
 }
 
+/* Does a trigger see which columns an update sets? */
+static bool watches_updates(const CatRelation *rel)
+{
+    bool watches = false;
+    for (unsigned i = 0; i < rel->n_triggers; i++) {
+        watches |= rel->triggers[i].enabled == 'A' || rel->triggers[i].enabled == 'R';
+    }
+    return watches;
+}
+
 static int by_table(const void *a, const void *b)
 {
     const Oid x = ((const CatSubscribed *)a)->table, y = ((const CatSubscribed *)b)->table;
@@ -148,6 +161,7 @@ Status target_lock(Applier *a, Target *t, bool *out_applies)
             TRY(map_column(a->session, t, &t->columns[i]));
         }
         choose_key(t);
+        t->sets_keys = watches_updates(t->rel);
         t->is_mapped = true;
     }
     return ST_OK;

@@ -276,7 +276,7 @@ static void connection_strings_are_taken_apart(void **state)
         {"postgresql://%75%40@%2Ftmp/d%20d?ssl=true", {"/tmp", "", "u@", "d d", "require"}, NULL},
         {"postgresql://[::1]:7?user=u&host=x", {"x", "7", "u", "", ""}, NULL},
         {"postgresql:///d?host=/tmp", {"/tmp", "", "", "d", ""}, NULL},
-        {"postgresql://a,b/d", {NULL}, "several hosts are not supported"},
+        {"postgresql://a:1,b,[::1]:3/d?requiressl=1", {"a,b,::1", "1,,3", "", "d", "require"}, NULL},
         {"postgresql://a%4/d", {NULL}, "invalid percent-encoded token: \"a%4\""},
         {"postgresql://a%00/d", {NULL}, "invalid percent-encoded token: \"a%00\""},
         {"postgresql://h/d?x", {NULL}, "missing key/value separator \"=\" in URI query parameter: \"x\""},
