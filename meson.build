@@ -52,6 +52,8 @@ endif
 
 if get_option('optimization') == '2' # Calls of libc go without a stub, and the parser's functions may be inlined.
   args += ['-fno-plt', '-fno-semantic-interposition']
+  # On Skylake a loop with a jump on a 32-byte boundary is up to a third slower, so any change would move some query.
+  args += cc.first_supported_argument('-mbranches-within-32B-boundaries', '-Wa,-mbranches-within-32B-boundaries')
 endif
 
 if sanitized

@@ -23,7 +23,7 @@ HOT_FILES = {
     "os": "clock epoch lock net/socket thread",
     "lock": "lock lock_fast lock_owner lock_table",
     "settings": "settings",
-    "storage": "buf latch object op store_wal wal",
+    "storage": "buf latch object op wal wal/store_wal",
     "access": "btree btree_node btree_scan btree_write heap_page heap_place heap_read heap_redo heap_redo_insert "
               "heap_value heap_write",
     "txn": "index insert read row snapshot txn undo/undo undo/versions",
@@ -37,6 +37,7 @@ HOT_FILES = {
     "net": "batch_io connection gate outq worker",
     "pgwire": "order pgwire_frame pgwire_message pgwire_read protocol query reply rows",
 }
+HOT_NAMES = [f"{module}/{file}" for module, files in HOT_FILES.items() for file in files.split()]
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "src"
 
 # Threads race for the counters. Code that the training runs rarely or never must not be optimised for size.
@@ -54,16 +55,10 @@ def words_of(command: str) -> list[str]:
 
 
 def compile_commands(build: pathlib.Path) -> dict[str, list[str]]:
-    """By the path of the new object. A hot file that has been renamed only loses its optimisation."""
+    """By the path of the new object."""
     entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
     known = {(build / e["file"]).resolve(): e["command"] for e in entries if e["output"].startswith("src/")}
-    commands = {}
-    for name in (f"{module}/{file}" for module, files in HOT_FILES.items() for file in files.split()):
-        if SOURCES / f"{name}.c" in known:
-            commands[f"optimized/{name.replace('/', '-')}.o"] = words_of(known[SOURCES / f"{name}.c"])
-        else:
-            print(f"{sys.argv[0]}: warning: the build has no src/{name}.c", file=sys.stderr)
-    return commands
+    return {f"optimized/{name.replace('/', '-')}.o": words_of(known[SOURCES / f"{name}.c"]) for name in HOT_NAMES}
 
 
 def link_command(build: pathlib.Path) -> list[str]:

@@ -3,6 +3,7 @@
 Arguments: the modules, bottom up.
 """
 
+import importlib
 import pathlib
 import re
 import sys
@@ -120,7 +121,14 @@ def invariants_name_their_checks() -> None:
     fail_on(problems)
 
 
+def hot_files_exist() -> None:
+    sys.path.append(str(ROOT / "tools/package"))
+    fail_on([f"tools/package/optimize.py names src/{name}.c, which is missing"
+             for name in importlib.import_module("optimize").HOT_NAMES if not (ROOT / f"src/{name}.c").is_file()])
+
+
 tap.run(
+    hot_files_exist,
     invariants_name_their_checks,
     functions_declare_their_properties,
     formats_stand_in_one_table,
