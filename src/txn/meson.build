@@ -27,6 +27,7 @@ txn_sources = files(
   'purge/range_set.c',
   'read.c',
   'reader.c',
+  'checkpoint.c',
   'recover.c',
   'undo/rollback.c',
   'undo/rollback_entries.c',

@@ -7,6 +7,7 @@
 
 #include "txn/replay/replay_int.h"
 #include "txn/snapshot.h"
+#include "txn/writers.h"
 
 void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts)
 {
@@ -72,17 +73,17 @@ TxnOutcome txn_outcome(Txn *t, TxnId id)
     if (id.v >= settled_next_id(ts)) {
         return OUTCOME_FUTURE;
     }
-    mutex_lock(&ts->mutex);
-    const Txn *other = ts->running;
+    Writers writers = writers_open(ts);
+    const Txn *other = writers_next(&writers);
     while (other != NULL && other->id.v != id.v) {
-        other = other->next;
+        other = writers_next(&writers);
     }
     const bool runs = other != NULL && runs_for(other, atomic_load_explicit(&ts->published, memory_order_acquire));
     TxnOutcome outcome = runs                                                  ? OUTCOME_RUNNING
                          : ts->outcomes.aborted[id.v % OUTCOME_ABORTS] == id.v ? OUTCOME_ABORTED
                          : id.v < ts->outcomes.known_from || ts->abandoned     ? OUTCOME_FORGOTTEN
                                                                                : OUTCOME_COMMITTED;
-    mutex_unlock(&ts->mutex);
+    writers_close(&writers);
     /* Another leader may have given the id to a transaction of which the log has nothing. So only a replayed commit counts. */
     if (!runs && outcome != OUTCOME_ABORTED && ts->replayer != NULL && id.v < atomic_load(&ts->replayer->led_from)) {
         if (!is_recent_commit(ts, id)) {
@@ -115,13 +116,13 @@ static void add(Ids *ids, uint64_t id)
 static bool collect_unseen(TxnSystem *ts, uint64_t snapshot, Ids *ids)
 {
     const Outcomes *o = &ts->outcomes;
-    mutex_lock(&ts->mutex);
-    for (const Txn *other = ts->running; other != NULL; other = other->next) {
+    Writers writers = writers_open(ts);
+    for (const Txn *other; (other = writers_next(&writers)) != NULL;) {
         if (runs_for(other, snapshot)) {
             add(ids, other->id.v);
         }
     }
-    mutex_unlock(&ts->mutex);
+    writers_close(&writers);
     spin_lock(&ts->commit_lock);
     const uint64_t n_commits = atomic_load(&ts->commits);
     uint64_t back = 0;

@@ -2,13 +2,14 @@
  * txn/running.c: the transactions of this moment, as pg_stat_activity shows them. Copied under the mutex of their list, told with nothing
  * locked.
  */
-#include "txn/txn_int.h"
+#include "txn/writers.h"
 
-/* `infos` has a place for each slot below `top`. Caller holds ts->mutex. */
+/* `infos` has a place for each slot below `top`. */
 static void copy_infos(TxnSystem *ts, TxnInfo *infos, uint32_t top)
 {
     uint64_t oldest = UINT64_MAX;
-    for (const Txn *t = ts->running; t != NULL; t = t->next) {
+    Writers writers = writers_open(ts);
+    for (const Txn *t; (t = writers_next(&writers)) != NULL;) {
         oldest = t->id.v < oldest ? t->id.v : oldest;
         if (t->slot < top) {
             infos[t->slot] = (TxnInfo){.pid = t->locks.pid, .id = t->id};
@@ -23,6 +24,7 @@ static void copy_infos(TxnSystem *ts, TxnInfo *infos, uint32_t top)
             infos[i].oldest_unseen = (TxnId){oldest < next ? oldest : next};
         }
     }
+    writers_close(&writers);
 }
 
 Status txn_each(Ctx *cx, TxnSystem *ts, void (*fn)(void *arg, const TxnInfo *info), void *arg)
@@ -33,9 +35,7 @@ Status txn_each(Ctx *cx, TxnSystem *ts, void (*fn)(void *arg, const TxnInfo *inf
     if (infos == NULL) {
         return top == 0 ? ST_OK : ctx_nomem(cx, bytes);
     }
-    mutex_lock(&ts->mutex);
     copy_infos(ts, infos, top);
-    mutex_unlock(&ts->mutex);
     for (uint32_t i = 0; i < top; i++) {
         if (infos[i].id.v != 0 || infos[i].oldest_unseen.v != 0) {
             fn(arg, &infos[i]);

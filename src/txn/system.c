@@ -7,6 +7,7 @@
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 #include "txn/undo/versions_spill.h"
+#include "txn/writers.h"
 
 enum {
     SWEEP_ROWS = 16, /* so many entries by their keys cost about as much as reading a leaf through */
@@ -265,7 +266,8 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         if (checkpoint) {
             tell_rows_left(ts);
         }
-        for (Txn *t = ts->running; t != NULL; t = t->next) {
+        Writers writers = {ts, ts->all_lanes}; /* No other thread is left. */
+        for (Txn *t; (t = writers_next(&writers)) != NULL;) {
             overflow_release_tables(t); /* A transaction that is left to the next start is freed after the store. */
         }
         close_store(cx, ts, checkpoint && !ts->abandoned && !l.failed);

@@ -11,6 +11,7 @@
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 #include "txn/serial/read_set.h"
+#include "txn/writers.h"
 
 enum { PENDING_PER_RECORD = 64, PENDING_BYTES = 24 };
 
@@ -332,13 +333,7 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     mutex_lock(&ts->mutex);
     /* Under the mutex: a checkpoint that does not see the transaction lets go of the log only before this. */
     t->undo_from = is_replayed ? LSN_NONE : wal_end(ts->store);
-    t->prev = NULL;
-    t->next = ts->running;
-    if (ts->running != NULL) {
-        ts->running->prev = t;
-    }
-    ts->running = t;
-    t->listed = true;
+    atomic_store_explicit(&t->lane->writer, t, memory_order_relaxed); /* Relaxed: under the mutex. */
     mutex_unlock(&ts->mutex);
     if (numbering != NULL) {
         atomic_store_explicit(numbering, false, memory_order_release);
@@ -371,7 +366,7 @@ Status txn_detach(Ctx *cx, Txn **io_txn)
 {
     Txn *from = *io_txn, *to = NULL;
     TxnSystem *ts = from->ts;
-    ASSERT(from->listed);
+    ASSERT(from->lane != NULL);
     Status st = frame_new(cx, ts, 0, !from->is_shared, &to); /* max_transactions has no room for those */
     if (st != ST_OK) {
         return st;
@@ -386,16 +381,11 @@ Status txn_detach(Ctx *cx, Txn **io_txn)
     snapshots_end(from);
     lock_list_between_dumps(from);
     memcpy(to, from, offsetof(Txn, home));
-    to->next = from->next;
-    to->prev = from->prev;
     to->buf = from->buf;
     to->insert = from->insert;
     from->buf = NULL;
     from->insert = NULL;
-    *(to->prev != NULL ? &to->prev->next : &ts->running) = to;
-    if (to->next != NULL) {
-        to->next->prev = to;
-    }
+    atomic_store(&to->lane->writer, to);
     mutex_unlock(&ts->mutex);
     set_up(from, ts);
     go_home(from);
@@ -421,18 +411,7 @@ UndoHeader *txn_header(Txn *t)
 /* A checkpoint that found the transaction in the list may still hold its mutex: it lets go before the memory does. */
 static void unlist(Txn *t)
 {
-    TxnSystem *ts = t->ts;
-    mutex_lock(&ts->mutex);
-    if (t->prev != NULL) {
-        t->prev->next = t->next;
-    } else {
-        ts->running = t->next;
-    }
-    if (t->next != NULL) {
-        t->next->prev = t->prev;
-    }
-    t->listed = false;
-    mutex_unlock(&ts->mutex);
+    writers_leave(t);
     mutex_lock(&t->undo_mutex);
     mutex_unlock(&t->undo_mutex);
 }

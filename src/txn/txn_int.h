@@ -188,6 +188,7 @@ typedef enum LaneState { LANE_STOP, LANE_PURGE, LANE_PRUNED, LANE_SKIP } LaneSta
 typedef struct UndoLane {
     struct UndoLane *next_free;
     struct UndoLane *next_all;
+    _Atomic(Txn *) writer;     /* writers.h; NULL = none */
     _Atomic uint8_t use;       /* LANE_LEASED and LANE_LISTED (txn.c) */
     UndoChunk *first;          /* purge: oldest chunk */
     uint32_t purge_at;         /* purge: offset in it */
@@ -405,7 +406,6 @@ struct Txn {
     TxnIsolation isolation;
     bool read_only;
     _Atomic uint64_t committed_at; /* 0 until its commit point; for outcome.c */
-    bool listed;
     bool ended;              /* its end is published; guarded by undo_mutex */
     uint64_t snapshot;       /* 0 = none taken */
     uint64_t first_snapshot; /* above READ COMMITTED: the one of all its statements */
@@ -475,9 +475,6 @@ struct Txn {
     Mutex undo_mutex;
     LockOwner locks;
     StoreOp commit_op; /* filled by the commit */
-    /* Running writers; guarded by ts->mutex. Other sessions write these, so they lie apart from what statements use. */
-    Txn *next;
-    Txn *prev;
 };
 
 /* Its owner may read at `ts`, and at any timestamp from `floor` on; 0 = none. */
@@ -569,7 +566,6 @@ STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 struct TxnSystem {
     struct { /* What every first write changes, on one cache line. */
         _Alignas(64) Mutex mutex; /* RANK_TXN_LIST: running writers, lanes, free slots */
-        Txn *running;
         _Atomic uint64_t next_txn;
     };
     struct { /* What every commit changes, on another. */
@@ -593,6 +589,7 @@ struct TxnSystem {
     LockManager *locks;
     Epoch *epoch; /* of undo chunks */
     UndoArena undo;
+    _Atomic bool writers_are_open; /* writers.h */
     UndoLane *all_lanes;
     UndoLane *free_lanes;
     SnapshotSlot *slots; /* addresses for config.transactions_capacity: they are read without a lock */
@@ -922,7 +919,8 @@ STATUS drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned
 /* sweep.c; under free_mutex, or with no other thread running */
 void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed);
 
-/* recover.c */
+/* recover.c and checkpoint.c */
+enum { STATE_HEAD_BYTES = 24 }; /* of a checkpoint's state record */
 void recover_register(TxnSystem *ts, StoreRegistry *r);
 /* Must replay keep the undo of this transaction? */
 bool recover_may_lose(const TxnSystem *ts, TxnId id);

@@ -286,7 +286,7 @@ void prepared_ended(Txn *t)
     PreparedTable *table = &t->ts->prepared;
     const Lsn end = wal_end(t->ts->store);
     mutex_lock(&table->mutex);
-    ASSERT(t->prepared->phase != PHASE_WAITING && !t->listed);
+    ASSERT(t->prepared->phase != PHASE_WAITING && t->lane == NULL);
     remove_locked(table, t->prepared);
     table->gate = lsn_max(table->gate, end);
     mutex_unlock(&table->mutex);

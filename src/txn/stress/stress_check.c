@@ -48,6 +48,9 @@ static void check_lanes(Stress *s)
 {
     for (const UndoLane *l = s->ts->all_lanes; l != NULL; l = l->next_all) {
         const UndoChunk *last = atomic_load_explicit(&l->last, memory_order_acquire);
+        if (atomic_load(&l->writer) != NULL) {
+            stress_fail(s, "a transaction is still running");
+        }
         if (l->first != last ||
             (last != NULL && l->purge_at != atomic_load_explicit(&last->used, memory_order_acquire))) {
             stress_fail(s, "an undo lane has records that purge left");
@@ -60,13 +63,11 @@ static void check_counters(Stress *s)
     TxnStats t;
     txn_stats(s->ts, &t);
     uint64_t reserved = op_undo_reserved(s->ts->store);
-    if (t.stale_tids != 0 || reserved != 0 || s->ts->running != NULL || s->ts->pending_promised != 0 ||
-        s->ts->sweep.n != 0) {
+    if (t.stale_tids != 0 || reserved != 0 || s->ts->pending_promised != 0 || s->ts->sweep.n != 0) {
         stress_fail(s,
-                    "left over: %llu stale TIDs, %llu reserved bytes of log, %zu promised frees, %zu pages to sweep, "
-                    "running: %d",
+                    "left over: %llu stale TIDs, %llu reserved bytes of log, %zu promised frees, %zu pages to sweep",
                     (unsigned long long)t.stale_tids, (unsigned long long)reserved, s->ts->pending_promised,
-                    s->ts->sweep.n, s->ts->running != NULL);
+                    s->ts->sweep.n);
     }
     lockmgr_check(s->ts->locks);
     check_lanes(s);
