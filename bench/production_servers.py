@@ -1,5 +1,6 @@
 """RustDB and PostgreSQL 18 on a slow disk, with the same memory, and what can be read off them while they work."""
 import contextlib
+import mmap
 import os
 import pathlib
 import re
@@ -15,6 +16,7 @@ from systems import PostgreSQL18, RustDB, System
 
 READ_US, SYNC_US = 1000, 3000
 MB = 1 << 20
+MAP_LOCKED = 0x2000
 
 
 class Sizes(NamedTuple):
@@ -72,12 +74,18 @@ class Server(System):
         return Gauges(disk_mb(self.files() / self.wal_folder), self.data_mb(), memory_mb, dead_rows,
                       self.purge_lag_seconds())
 
-    def fill_device(self) -> None:
-        """The files below the mount come into memory, so that the real disk adds no latency of its own."""
-        with open(os.devnull, "wb") as nowhere:
+    @contextlib.contextmanager
+    def device_in_memory(self) -> Iterator[None]:
+        """So the real disk adds no latency of its own. Large files are locked in memory, if the limits allow it."""
+        with contextlib.ExitStack() as locked, open(os.devnull, "wb") as nowhere:
             for path in filter(pathlib.Path.is_file, self.files().rglob("*")):
                 with open(path, "rb") as file:
                     shutil.copyfileobj(file, nowhere, MB)
+                    if file.tell() > MB and path.parent.name != self.wal_folder:
+                        with contextlib.suppress(OSError):
+                            locked.enter_context(
+                                mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
+            yield
 
     @contextlib.contextmanager
     def on_slow_disk(self, slow_disk: pathlib.Path, sizes: Sizes) -> Iterator[None]:
@@ -86,8 +94,8 @@ class Server(System):
         self.sizes = sizes
         mount.rename(self.files())
         mount.mkdir()
-        self.fill_device()
-        with subprocess.Popen([slow_disk, self.files(), mount, str(READ_US), str(SYNC_US)]) as disk:
+        with self.device_in_memory(), \
+                subprocess.Popen([slow_disk, self.files(), mount, str(READ_US), str(SYNC_US)]) as disk:
             try:
                 with contextlib.suppress(PermissionError):  # a real disk does not wait for a processor
                     os.setpriority(os.PRIO_PROCESS, disk.pid, -20)

@@ -9,7 +9,7 @@
 #include "access/heap_width.h"
 #include "base/try.h"
 
-enum { REBUILD_ARENA_BYTES = 96 * 1024 };
+enum { REBUILD_ARENA_BYTES = 48 * 1024 }; /* small enough for the allocator's cache of the thread */
 
 /* ---- parts ---- */
 
