@@ -442,6 +442,43 @@ static Status add_generated(Create *c)
     return ST_OK;
 }
 
+/* `options` are those of LIKE. */
+static Status copy_storage(Create *c, const CatRelation *from, int options)
+{
+    Ddl *d = c->d;
+    const CatRelation *to = NULL;
+    TRY(ddl_again(d, c->oid, &to));
+    for (const CatColumn *k = from->columns; k < from->columns + from->n_columns; k++) {
+        const HeapValue key[] = {cat_oid(from->oid), cat_int2(k->attnum)};
+        CatRow row;
+        TRY(cat_find_one(d->cx, d->v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &row));
+        if (k->dropped || row.values == NULL) {
+            continue;
+        }
+        const HeapValue storage = row.values[pg_attribute_attstorage], method = row.values[pg_attribute_attcompression];
+        if ((options & AST_LIKE_STORAGE) != 0 && storage.u8 != (uint8_t)type_by_oid(k->value_type.oid)->storage) {
+            TRY(catalog_set_attribute(d->cx, d->v, c->oid, ddl_column(to, str_from(k->name))->attnum,
+                                      pg_attribute_attstorage, storage));
+        }
+        if ((options & AST_LIKE_COMPRESSION) != 0 && method.u8 != 0) {
+            TRY(catalog_set_attribute(d->cx, d->v, c->oid, ddl_column(to, str_from(k->name))->attnum,
+                                      pg_attribute_attcompression, method));
+        }
+    }
+    return ST_OK;
+}
+
+static Status inherit_storage(Create *c, const DdlTables *parents)
+{
+    for (uint32_t i = 0; i < parents->n; i++) {
+        TRY(copy_storage(c, parents->v[i], AST_LIKE_ALL));
+    }
+    for (uint32_t i = 0; i < c->n_likes; i++) {
+        TRY(copy_storage(c, c->likes[i].from, c->likes[i].options));
+    }
+    return ST_OK;
+}
+
 static Status add_defaults(Create *c)
 {
     const CatRelation *rel = NULL;
@@ -568,6 +605,7 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(default_acl_of_relation(d, 'r', c.oid, schema));
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
     TRY(q->of_type != NULL ? typed_table_set(d, c.oid, q->of_type) : ST_OK);
+    TRY(inherit_storage(&c, &parents));
     TRY(add_defaults(&c));
     TRY(add_generated(&c));
     TRY(mark_inherited(&c));
