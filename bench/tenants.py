@@ -19,7 +19,8 @@ STATEMENTS = 50000
 
 class PostgreSQL(systems.PostgreSQL18):
     def settings(self) -> dict[str, Any]:
-        return {**super().settings(), "max_locks_per_transaction": 4096}  # pg_dump locks all tables
+        return {**super().settings(), "max_locks_per_transaction": 4096,  # pg_dump locks all tables
+                "fsync": "off"}  # a stop would sync 400,000 files
 
 
 def cpu(db: systems.System, work: Callable[[], object]) -> float:

@@ -4,6 +4,8 @@
 #include "access/rows_ahead.h"
 
 #include "access/encoded/row_group.h"
+#include "access/heap_int.h"
+#include "storage/frozen/frozen.h"
 
 /* Each round finds the pages that those of the round before point to. Rows drop out once nothing of them is missing. */
 static void read_frozen(Ctx *cx, const RowsWanted *rows, Tid *tids, uint32_t n)
@@ -20,6 +22,44 @@ static void read_frozen(Ctx *cx, const RowsWanted *rows, Tid *tids, uint32_t n)
         page_stream_finish(&stream);
         n = left;
     }
+}
+
+static void add_long_values(PageStream *stream, const RowsWanted *rows, const uint8_t *page, Tid tid, Error *err)
+{
+    char strings[PAGE_BYTES];
+    HeapPage p;
+    unsigned slot = 0;
+    if (heap_open(page, rows->long_values, err, &p) != ST_OK || p.packed || !heap_find(&p, tid, &slot)) {
+        return;
+    }
+    for (unsigned i = 0; i < rows->n_columns; i++) {
+        HeapValue value;
+        if (heap_read(&p, slot, &rows->columns[i], 1, strings, err, &value) != ST_OK) {
+            return;
+        }
+        if (value.state == HEAP_OVERFLOW) {
+            page_stream_add(stream, (PageId){value.view.ref & ((UINT64_C(1) << HEAP_REF_PAGE_BITS) - 1)});
+        }
+    }
+}
+
+/* The page that each reference names. It holds the whole value, unless that is longer than a page. */
+static __attribute__((noinline)) void read_long_values(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n)
+{
+    Store *s = object_store(rows->table);
+    PageStream stream;
+    page_stream_init(&stream, cx, s, BUF_AHEAD);
+    for (uint32_t i = 0; i < n && stream.room > 0; i++) {
+        const PageId id = tid_page(tids[i]);
+        QuietCtx quiet;
+        BufFrame *f = NULL;
+        if (!page_is_frozen(s, id) &&
+            buf_fix(quiet_ctx(&quiet, cx), s, id, object_ref(rows->table).id, LATCH_SHARED, &f) == ST_OK) {
+            add_long_values(&stream, rows, buf_page(f), tids[i], &quiet.err);
+            buf_unfix(f);
+        }
+    }
+    page_stream_finish(&stream);
 }
 
 static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t n, BufUse use)
@@ -39,6 +79,9 @@ static void read_rows(Ctx *cx, const RowsWanted *rows, const Tid *tids, uint32_t
     }
     page_stream_finish(&stream);
     read_frozen(cx, rows, frozen, n_frozen);
+    if (rows->long_values != NULL && rows->columns != NULL) {
+        read_long_values(cx, rows, tids, n);
+    }
     relation_count_pages(rows->counts, cx, mark);
 }
 
@@ -61,7 +104,8 @@ void rows_read_listed_ahead(Ctx *cx, const RowsWanted *rows, const Tid *tids, si
     }
     if (end > at) {
         const BufUse use = page_stream_scan_use(s, pages * n / (end - at), pages * at / (end - at));
-        read_rows(cx, rows, tids + at, (uint32_t)(end - at), rows->will_change ? BUF_AHEAD : use);
+        read_rows(cx, rows, tids + at, (uint32_t)(end - at),
+                  rows->will_change || rows->long_values != NULL ? BUF_AHEAD : use);
         io_window->end = end;
     }
 }

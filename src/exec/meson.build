@@ -101,6 +101,7 @@ exec_sources = files(
   'window/window_value.c',
   'write/again.c',
   'write/batch.c',
+  'write/batch_ahead.c',
   'write/batch_before.c',
   'write/build.c',
   'write/build_parallel.c',

@@ -36,7 +36,7 @@ double cost_frozen_share(const CatRelation *r)
 
 double cost_rebuilt_share(const CatRelation *r)
 {
-    return r->table == NULL ? 0 : object_rebuilt_share(txn_table_object(r->table));
+    return r->table == NULL ? 0 : cost_frozen_share(r) * object_cold_share(txn_table_object(r->table));
 }
 
 double cost_scan(const CatRelation *r, double plain)

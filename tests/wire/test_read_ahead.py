@@ -62,6 +62,8 @@ def load(server):
           f"CREATE TABLE cart AS SELECT {CODE.format('g')} AS code FROM unnest(array{WANTED}) g",
           "CREATE TABLE doc (body text)", "ALTER TABLE doc ALTER body SET STORAGE EXTERNAL",
           "INSERT INTO doc VALUES (repeat('long value', 800000))",
+          "CREATE TABLE page (id int PRIMARY KEY, LIKE doc INCLUDING STORAGE)",
+          f"INSERT INTO page SELECT g, repeat(md5(g::text), 400) FROM unnest(array{WANTED}) g",
           f"""CREATE TABLE cold AS SELECT g AS id, md5(g::text) || repeat(md5((-g)::text), 24) AS note
               FROM generate_series(1, {ROWS}) g""",
           "CREATE INDEX ON cold (id)", "VACUUM FREEZE cold", "ANALYZE item, cart, cold")
@@ -78,6 +80,15 @@ STATEMENTS = {
     "foreign keys": ("BEGIN; INSERT INTO line SELECT code FROM cart; ROLLBACK", None),
     "new entries": (f"BEGIN; INSERT INTO item SELECT g, {CODE.format('g')} FROM generate_series(-500, -1) g", None),
     "an update": ("BEGIN; UPDATE item SET id = id WHERE id % 50 = 0", None),
+    "an upsert": ("BEGIN; INSERT INTO item SELECT 0, code FROM cart ON CONFLICT (code) DO UPDATE SET id = 0", None),
+    "an upsert of new rows": (f"""BEGIN; INSERT INTO item SELECT g, {CODE.format('g')}
+        FROM generate_series(-1000, -501) g ON CONFLICT DO NOTHING""", None),
+    "new unique keys": ("BEGIN; UPDATE item SET code = md5(code) WHERE code < '03'", None),
+    "MERGE": (f"""{LOOPS} BEGIN; MERGE INTO item USING cart ON item.code = cart.code
+        WHEN MATCHED THEN UPDATE SET code = md5(cart.code)""", None),
+    "long values of a range": (f"""{LOOPS} SELECT count(md5(body))
+        FROM (SELECT body FROM page ORDER BY id DESC OFFSET 0) x""", KEYS),
+    "long values of a list": (f"{LOOPS} SELECT count(md5(body)) FROM page WHERE id = ANY (array{WANTED})", KEYS),
     "a long value": ("SELECT body = repeat('long value', 800000) FROM doc", "t"),
     "ANALYZE": ("ANALYZE item", None),
     "a frozen scan": ("SELECT sum(length(note)) FROM cold", 800 * ROWS),
@@ -99,7 +110,8 @@ def known_pages_are_read_together():
         for number, (name, (sql, expected)) in enumerate(STATEMENTS.items()):
             s.options = options(buffer_pool_size="32MB", io_uring=("on", "off")[number % 2])
             restart(s)
-            value(s, FILL_POOL, "EXPLAIN SELECT sum(length(body)) FROM item NATURAL JOIN cart, line, doc, cold")
+            value(s, FILL_POOL, "EXPLAIN SELECT sum(length(body)) FROM item NATURAL JOIN cart, line, doc, cold",
+                  "EXPLAIN TABLE page")
             found, pages, reads = cost(s, lambda sql=sql: value(s, sql))
             assert found == (None if expected is None else str(expected)), (name, found)
             problems += check_batched(name, pages, reads)
@@ -122,6 +134,14 @@ def rollback_and_purge_read_together():
     assert not problems, problems
 
 
+def a_wide_count_beyond_the_pool_reads_only_the_index():
+    with Server(PROGRAM, *options(buffer_pool_size="8MB")) as s:
+        value(s, "CREATE TABLE t AS SELECT hashint4(g) AS k, repeat('n', 300) FROM generate_series(1, 100000) g",
+              "CREATE INDEX ON t (k)", "VACUUM ANALYZE t")
+        _, pages, _ = cost(s, lambda: value(s, "SELECT count(*) FROM t WHERE k > 800000000"))
+        assert pages < 500, pages
+
+
 def a_start_reads_the_pages_of_the_last_run():
     with Server(PROGRAM, *options(buffer_pool_size="128MB")) as s:
         listed = pathlib.Path(s.data, "pool_pages")
@@ -140,4 +160,5 @@ def a_start_reads_the_pages_of_the_last_run():
         assert not s.has_warned(), s.log()
 
 
-tap.run(known_pages_are_read_together, rollback_and_purge_read_together, a_start_reads_the_pages_of_the_last_run)
+tap.run(known_pages_are_read_together, rollback_and_purge_read_together,
+        a_wide_count_beyond_the_pool_reads_only_the_index, a_start_reads_the_pages_of_the_last_run)

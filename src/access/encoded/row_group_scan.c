@@ -89,7 +89,8 @@ static Status add_columns(Ctx *cx, const GroupScan *g, const GroupQuery *q, cons
     for (unsigned i = 0; i < q->n_preds; i++) {
         const HeapPredicate *pred = &q->preds[i];
         TRY(row_group_describe(cx, group, &head, q->layout, pred->column, &c, &constant));
-        if (constant == NULL && column_summary_test(&c.summary, c.width, pred) == COLUMN_NONE_PASS) {
+        if (constant == NULL && heap_predicate_fits(pred, q->layout->columns[pred->column].width, c.width) &&
+            column_summary_test(&c.summary, c.width, pred) == COLUMN_NONE_PASS) {
             return ST_OK;
         }
     }

@@ -98,7 +98,7 @@ static void prefetch_pages(const Op *op, BitmapScan *s)
 
 static void read_ahead(const Op *op, BitmapScan *s)
 {
-    const RowsWanted rows = scan_rows_wanted(op, &s->map);
+    const RowsWanted rows = scan_rows_wanted(&op->node->u.scan, &s->map);
     s->window = s->at == 0 ? (ReadWindow){0} : s->window;
     rows_read_listed_ahead(op->exec->cx, &rows, s->set.v, s->set.n, s->at, &s->window);
 }

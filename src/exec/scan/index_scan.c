@@ -33,6 +33,7 @@ typedef struct IndexScan {
     ScanMap map;
     RelationCounts *counts; /* of the index */
     ReadTogether reads;
+    bool has_long_values; /* those of `tids` have been read ahead */
     KeptTable kept;
     ScanFilter filter;
     IndexRanges ranges;
@@ -124,6 +125,7 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     PageId pages[TIDS];
     Tid tids[TIDS];
     uint32_t n = 0;
+    s->has_long_values = false;
     for (uint32_t i = 0; i < s->n_tids; i++) {
         tids[n] = s->tids[i];
         pages[n] = tid_page(s->tids[i]);
@@ -138,7 +140,7 @@ static void prefetch_pages(const Op *op, IndexScan *s)
     object_read_together(op->exec->cx, table, &s->reads, pages, n);
     relation_count_pages(s->map.counts, op->exec->cx, mark);
     if (s->reads.met_frozen && s->map.n > 0) {
-        const RowsWanted rows = scan_rows_wanted(op, &s->map);
+        const RowsWanted rows = scan_rows_wanted(&op->node->u.scan, &s->map);
         rows_read_ahead(op->exec->cx, &rows, tids, n);
     }
     kept_table_count(&s->kept, op->exec->cx, mark, 0);
@@ -165,7 +167,7 @@ static VersionsMark versions_mark(const IndexScan *s)
 /* NULL: the scan is not expected to read the table. */
 static const RowsWanted *rows_wanted(const Op *op, const IndexScan *s, RowsWanted *room)
 {
-    *room = scan_rows_wanted(op, &s->map);
+    *room = scan_rows_wanted(&op->node->u.scan, &s->map);
     return wants_only_addresses(s) || versions_mark(s).v != 0 || s->kept.is_complete ? NULL : room;
 }
 
@@ -292,6 +294,11 @@ static Status fetch_some(Op *op, IndexScan *s, uint32_t *io_rows)
     uint32_t taken = 1;
     const PageMark pages = page_mark(op->exec->cx);
     TRY(scan_fetch_some(op, s->ranges.scan, &s->map, tids, most, &s->strings, op->out, io_rows, &taken));
+    if (UNLIKELY(s->map.met_long_value) && !s->has_long_values && page_mark(op->exec->cx).read > pages.read) {
+        const RowsWanted rows = scan_rows_wanted(&op->node->u.scan, &s->map);
+        rows_read_ahead(op->exec->cx, &rows, tids + taken, left - taken);
+        s->has_long_values = true;
+    }
     kept_table_count(&s->kept, op->exec->cx, pages, taken);
     s->at += taken;
     s->misses = *io_rows > before ? 0 : s->misses + taken;

@@ -7,15 +7,16 @@
 #include "access/rows_ahead.h"
 #include "exec/scan/scan.h"
 
-static inline RowsWanted scan_rows_wanted(const Op *op, const ScanMap *map)
+static inline RowsWanted scan_rows_wanted(const PhysicalScan *scan, const ScanMap *map)
 {
-    const CatRelation *r = op->node->u.scan.relation;
+    const CatRelation *r = scan->relation;
     return (RowsWanted){txn_table_object(r->table),
                         heap_newest(&r->shape),
                         map->needs_page ? NULL : map->physical,
                         map->n,
                         map->counts,
-                        map->needs_page};
+                        map->needs_page,
+                        map->met_long_value ? &r->shape : NULL};
 }
 
 /*

@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/shard/placement.h"
+#include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "plan/shard/row_identity.h"
 #include "txn/fetch_run.h"
@@ -145,7 +146,7 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
 }
 
 /* A row that was found goes into the chunk. Long values are read into cx->arena. */
-static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m, Tid tid, uint32_t stamp, HeapValue *values,
+static inline Status put_row(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint32_t stamp, HeapValue *values,
                              Chunk *out, uint32_t row)
 {
     Exec *e = op->exec;
@@ -154,6 +155,7 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m,
     }
     for (uint32_t i = 0; i < m->n; i++) {
         if (values[i].state == HEAP_OVERFLOW) {
+            m->met_long_value = true;
             TRY(txn_fetch_overflow(e->cx, e->env->txn, scan->relation->table, &values[i], e->cx->arena));
         }
         put(&out->columns[m->column[i]], row, &values[i]);
@@ -225,7 +227,14 @@ static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid 
         return ST_OK;
     }
     TRY(st);
+    bool has_read_ahead = false;
     for (uint32_t i = 0; i < run.n; i++) {
+        if (UNLIKELY(m->met_long_value) && !has_read_ahead && page_mark(e->cx).read > pages.read) {
+            RowsWanted rows = scan_rows_wanted(scan, m);
+            rows.counts = NULL;
+            rows_read_ahead(e->cx, &rows, run.tids + i, run.n - i);
+            has_read_ahead = true;
+        }
         TRY(put_row(op, scan, m, run.tids[i], run.stamps[i], &run.values[(size_t)i * m->n], out, *io_rows));
         ++*io_rows;
     }
@@ -260,7 +269,7 @@ Status scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid *
     return st;
 }
 
-Status scan_take_unread(Op *op, const PhysicalScan *scan, const ScanMap *m, Tid tid, Chunk *out, uint32_t *io_rows)
+Status scan_take_unread(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Chunk *out, uint32_t *io_rows)
 {
     ASSERT(!m->needs_page);
     ctx_count(op->exec->cx, COUNT_ROWS_FETCHED, 1);

@@ -14,6 +14,7 @@ typedef struct ScanMap {
     uint16_t *physical; /* their numbers on pages, ascending: what txn wants */
     uint16_t *column;   /* and in the chunk */
     HeapValue *values;  /* room for one row of them */
+    bool met_long_value;
     bool system;        /* there are system columns, too; */
     bool stamps;        /* xmin is among them */
     bool needs_page;    /* for xmin, or since the row will be changed or locked */
@@ -48,7 +49,7 @@ STATUS scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *map, Tid tid, Arena
 STATUS scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *map, const Tid *tids, uint32_t n_tids, Arena *strings,
                        Chunk *out, uint32_t *io_rows, uint32_t *out_taken);
 /* The same for a row that is known to be visible, and whose columns are in map->values. */
-STATUS scan_take_unread(Op *op, const PhysicalScan *scan, const ScanMap *map, Tid tid, Chunk *out, uint32_t *io_rows);
+STATUS scan_take_unread(Op *op, const PhysicalScan *scan, ScanMap *map, Tid tid, Chunk *out, uint32_t *io_rows);
 
 /* The filters of a scan: `recheck` for the rows that are marked, `filter` for all. */
 typedef struct ScanFilter {

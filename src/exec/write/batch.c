@@ -204,6 +204,7 @@ void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
     b->sel = sel;
     b->n = b->limit = n;
     b->next = 0;
+    b->window.end = 0;
     b->old = NULL;
     if (UNLIKELY(b->fires_before)) {
         ASSERT(n == 1);
@@ -605,6 +606,9 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
     if (UNLIKELY(b->leaves)) {
         TRY(target_move(b, tid, out_result, out_tid));
         return refuse_if_changed_since(b, *out_result);
+    }
+    if (b->n > 1 && b->set->keyed) {
+        batch_read_ahead(b, i, false);
     }
     ArenaMark mark = arena_mark(&w->scratch);
     bool is_told = false;

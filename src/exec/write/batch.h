@@ -18,6 +18,7 @@
 #define RDB_EXEC_BATCH_H
 
 #include "exec/write/writer.h"
+#include "storage/pool/page_stream.h"
 
 /* The columns that a change sets, ascending by physical number, as txn_update wants them. */
 typedef struct BatchSet {
@@ -66,6 +67,7 @@ typedef struct Batch {
     uint16_t *found; /* own memory for sel */
     uint16_t *done;  /* numbers of rows written that RETURNING has not shown */
     uint32_t n_done;
+    ReadWindow window;
 
     Chunk *row;            /* view: the row's columns, then the child's, */
     Vector *system;        /* then these, plan->system, with memory of their own */
@@ -110,6 +112,9 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
 void batch_note_done(Batch *b, uint32_t i, Tid tid);
 /* RETURNING's values of the rows done into `out`, a view of the node's types. */
 STATUS batch_return(Batch *b, Chunk *out);
+
+/* Called before the row at position `at` is written. Once the statement has read from disk, it reads for the next rows too. */
+void batch_read_ahead(Batch *b, uint32_t at, bool only_arbiters);
 
 /* ---- batch_before.c ---- */
 

@@ -144,6 +144,7 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
     }
     if (st == ST_OK && !*out_met) {
         *out_tid = tid;
+        m->has_inserted = true;
         relation_count_change(w->counts, RELATION_INSERTED, 1);
         st = write_capture(w, NULL, m->new_row);
         return st == ST_OK ? write_tell(w, NULL, m->new_row) : st;
@@ -276,6 +277,7 @@ STATUS conflict_insert(Modify *m, uint32_t i, bool *out_own_way)
     Writer *w = &m->writer;
     TxnRowResult result = TXN_ROW_CHANGED;
     Status st = ST_OK;
+    batch_read_ahead(&m->main, i, !m->has_inserted && !m->conflict_set.keyed);
     batch_new_row(&m->main, i, m->new_row);
     while (st == ST_OK && (result == TXN_ROW_CHANGED || result == TXN_ROW_GONE)) {
         ArenaMark mark = arena_mark(&w->scratch);

@@ -29,6 +29,7 @@ typedef struct Modify {
     OpExprs condition;
     Chunk *both;        /* view: the row that is there, the new one */
     bool *arbiters;     /* by index of the relation */
+    bool has_inserted;
     uint16_t number;    /* the one row of `one` */
     HeapValue *new_row; /* physical */
 } Modify;

@@ -9,6 +9,7 @@
 #include "plan/facts.h"
 #include "plan/join/join.h"
 #include "plan/scan/scan.h"
+#include "storage/frozen/frozen.h"
 #include "types/text/collator.h"
 
 /* ---- bounds ---- */
@@ -282,7 +283,7 @@ bool scan_is_index_only(const Planner *p, const CatIndex *x, const int16_t *attr
 
 /*
  * What remains of `pages_cost` if the entries hold the rows. A small table is in memory, where that saves little. The
- * sequential scan that competes is priced without its frozen pages, so an entry counts for as much more.
+ * sequential scan that competes is priced as if its pages were plain and in the pool, so an entry's price is scaled to match.
  */
 static double cost_if_index_only(const Scan *s, const Match *m, double rows, double pages_cost)
 {
@@ -292,7 +293,9 @@ static double cost_if_index_only(const Scan *s, const Match *m, double rows, dou
         !scan_is_index_only(s->p, m->index, l->u.scan.attributes, l->columns.n)) {
         return pages_cost;
     }
-    return fmin(pages_cost, pages_cost / PAGES_FOR_ONE_CHANGED + rows * COST_ENTRY_ROW / cost_scan(s->relation, 1));
+    const double cold = s->relation->table != NULL ? object_cold_share(txn_table_object(s->relation->table)) : 0;
+    const double scanned = cost_scan(s->relation, 1) + cold * (1 - cost_frozen_share(s->relation)) * COST_COLD_SCAN;
+    return fmin(pages_cost, pages_cost / PAGES_FOR_ONE_CHANGED + rows * COST_ENTRY_ROW / scanned);
 }
 
 /* One condition may bound a key and imply the predicate too. */

@@ -51,8 +51,8 @@ typedef struct FrozenCounts {
 FrozenCounts object_frozen_counts(StoreObject *o); /* takes time in proportion to the object's size */
 /* object_page_count without the pages of row groups: a figure that freezing does not change. Mostly takes constant time. */
 uint32_t object_plain_pages(StoreObject *o);
-/* How many of the pages that are fixed at random must be rebuilt, if the object has the pool to itself: 0 to 1. As cheap. */
-double object_rebuilt_share(StoreObject *o);
+/* The share of its plain size that is beyond the pool, if it has the pool to itself: 0 to 1. As cheap. */
+double object_cold_share(StoreObject *o);
 double object_frozen_share(StoreObject *o); /* of object_plain_pages: 0 to 1. As cheap. */
 
 /* ---- reading a row group ---- */

@@ -98,11 +98,11 @@ double object_frozen_share(StoreObject *o)
     return frozen == 0 ? 0 : frozen < pages ? frozen / pages : 1;
 }
 
-double object_rebuilt_share(StoreObject *o)
+double object_cold_share(StoreObject *o)
 {
     const double pages = object_plain_pages(o);
     const double frames = pool_frames(&o->store->pool);
-    return pages <= frames ? 0 : object_frozen_share(o) * (1 - frames / pages);
+    return pages <= frames ? 0 : 1 - frames / pages;
 }
 
 /* ---- which objects ---- */
