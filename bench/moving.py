@@ -6,6 +6,7 @@ The publisher is PostgreSQL 15 with pgbench's tables.
 
 RDB_SCALE is pgbench's scale (100). PG18 is where PostgreSQL 18 is installed (BUILD/postgresql-18), or none.
 """
+import concurrent.futures
 import contextlib
 import functools
 import os
@@ -13,6 +14,7 @@ import pathlib
 import re
 import statistics
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
@@ -26,6 +28,7 @@ SCALE = int(os.environ.get("RDB_SCALE", "100"))
 TRANSACTIONS = 1000 * SCALE
 LARGE_ROWS = 10_000_000
 TURNS = 3
+RATE = 200
 
 
 class Publisher(systems.PostgreSQL):
@@ -129,14 +132,41 @@ def memory_under_a_large_transaction(build: pathlib.Path) -> Iterator[Figure]:
                  f"{peak_mb} MB", "under 400 MB", peak_mb < 400)
 
 
+def run_step(build: pathlib.Path, source: Publisher, target: systems.System, *words: str) -> float:
+    begin = time.monotonic()
+    subprocess.run([build / "rustdb", "migrate", *words, "--from", address(source), "--to", address(target, "moved")],
+                   stdout=subprocess.DEVNULL, check=True)
+    return time.monotonic() - begin
+
+
+def longest_commit_ms(source: Publisher, work: Callable[[], object]) -> float:
+    """Of pgbench's transactions while the work runs, each from its BEGIN to the end of its durable COMMIT."""
+    with concurrent.futures.ThreadPoolExecutor() as pool, tempfile.TemporaryDirectory() as folder:
+        running = pool.submit(work)
+        while not running.done():
+            systems.pgbench(source, "-n", "-c2", f"-R{RATE}", "-T2", "-l", f"--log-prefix={folder}/log",
+                            database="dbname=postgres options=-csynchronous_commit=on")
+        running.result()
+        lines = [line.split() for log in pathlib.Path(folder).iterdir()
+                 for line in log.read_text(encoding="utf-8").splitlines()]
+    return max(int(line[2]) - int(line[6]) for line in lines) / 1000  # the time, less the lag behind the schedule
+
+
+def commits_during_a_move(build: pathlib.Path) -> Iterator[Figure]:
+    with publisher() as source, systems.RustDB(build / "rustdb") as target:
+        source.do("CHECKPOINT")
+        seconds: list[float] = []
+        during = longest_commit_ms(source, lambda: seconds.extend(
+            run_step(build, source, target, step) for step in ("start", "verify", "abort")))
+        without = longest_commit_ms(source, lambda: time.sleep(sum(seconds)))
+    yield Figure(f"the source's longest commit during `start`, `verify` and `abort`, at {RATE} transactions a second",
+                 f"{during:.0f} ms")
+    yield Figure(f"the same without a move, also over {sum(seconds):.0f} s", f"{without:.0f} ms")
+
+
 def migrating(build: pathlib.Path) -> Iterator[Figure]:
     with publisher() as source, systems.RustDB(build / "rustdb") as target:
-        def step(*words: str) -> float:
-            begin = time.monotonic()
-            subprocess.run([build / "rustdb", "migrate", *words, "--from", address(source), "--to",
-                            address(target, "moved")],
-                           stdout=subprocess.DEVNULL, check=True)
-            return time.monotonic() - begin
+        step = functools.partial(run_step, build, source, target)
 
         def cpu_seconds() -> float:
             commands = os.times()
@@ -153,6 +183,6 @@ def migrating(build: pathlib.Path) -> Iterator[Figure]:
 
 
 if __name__ == "__main__":
-    figures.main([copying_and_applying, memory_under_a_large_transaction, migrating], "Subscribing and migrating",
-                 "moving",
+    figures.main([copying_and_applying, memory_under_a_large_transaction, migrating, commits_during_a_move],
+                 "Subscribing and migrating", "moving",
                  f"The publisher is PostgreSQL 15 on the same processors. Ratios are of the medians of {TURNS} turns.")

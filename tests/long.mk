@@ -3,7 +3,7 @@
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes subscriber \
         restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
-        oracle coverage-of-sql corpus corpus-hostile hostile-each coverage release-check
+        oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves release-check
 
 # Each run of the simulator is a new process, and would spend a third of its time in page faults.
 FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
@@ -56,6 +56,9 @@ kill-changes: all deps-test ## kill -9 KILL_ROUNDS (1000) times while a reader f
 
 subscriber: all deps-test ## PostgreSQL 15 subscribes and stays equal while either side is killed, SUBSCRIBER_KILLS (1000) times
 	tools/oracle.sh tests/crash/kill_subscriber.py $(BUILD)/rustdb --kills $${SUBSCRIBER_KILLS:-1000}
+
+moves: all deps-test ## the schemas of ../shared/corpus move in and back under writes, DDL and kills; RDB_SEED repeats a run
+	tests/crash/kill_moves.py $(BUILD)/rustdb
 
 restores: all deps-test ## backups under load with DDL and kills, restored to RESTORES (100) random moments, clear and encrypted
 	tests/crash/restore_moments.py $(BUILD)/rustdb $${RESTORES:-100}
@@ -189,7 +192,7 @@ SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECOND
     KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 MIX_ROUNDS=100 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
     CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100
 RELEASE_STEPS := lint-all asan clients oracle hunt hostile-each tsan fuzz sqlsmith soak replay crash-encrypted kill kill-subscribers \
-    kill-changes subscriber restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
+    kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
     test-via-follower cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants \
     corpus coverage
 

@@ -147,12 +147,14 @@ Status client_copy_end(Client *c, Error *err)
     return read_results(c, NULL, err);
 }
 
+/* Money with other decimals keeps its locale: under C, 1,500 yen would be written as $15.00 (money.h). */
 Status client_set_up_transfer(Client *c, Error *err)
 {
     return client_query(c,
                         "SELECT pg_catalog.set_config('search_path', '', false); SET datestyle = ISO;"
                         " SET intervalstyle = postgres; SET extra_float_digits = 3; SET statement_timeout = 0;"
-                        " SET lc_monetary = 'C'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
+                        " SELECT set_config('lc_monetary', 'C', false) WHERE scale(0::money::numeric) = 2;"
+                        " SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
                         " SELECT set_config(name, '0', false) FROM pg_settings"
                         " WHERE name IN ('transaction_timeout', 'idle_session_timeout')",
                         NULL, err, NULL);

@@ -158,7 +158,8 @@ if has_console
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
 
-foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_stored_definitions']
+foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_migrate_guarantees',
+                'test_stored_definitions']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 test('wire/test_connection_strings', python, args: [files('test_connection_strings.py'), rustdb_program], suite: 'wire',

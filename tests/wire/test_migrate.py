@@ -2,12 +2,11 @@
 
     tests/wire/test_migrate.py PROGRAM
 
-RDB_SCHEMAS names a folder of applications' schemas, and RDB_KILLS, RDB_SCALE and RDB_RATE size the test under pgbench.
+RDB_KILLS, RDB_SCALE and RDB_RATE size the test under pgbench.
 """
 import concurrent.futures
 import contextlib
 import itertools
-import json
 import os
 import pathlib
 import random
@@ -17,74 +16,17 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "unit/build")]
 import manual  # noqa: E402
 import oracle  # noqa: E402
-import sample_rows  # noqa: E402
-import server  # noqa: E402
 import tap  # noqa: E402
+from moves import PROGRAM, Move, dump, facts, findings, interrupt, migrate, ours  # noqa: E402
 from streams import rows, value, wait_until  # noqa: E402
 
-PROGRAM = sys.argv[1]
 SCALE, KILLS = os.environ.get("RDB_SCALE", "1"), int(os.environ.get("RDB_KILLS", "8"))
 RATE = os.environ.get("RDB_RATE", "100")
-numbers = itertools.count()
-
-
-def migrate(*arguments, ok=True):
-    """The events that it prints."""
-    done = subprocess.run([PROGRAM, "migrate", *arguments, "--json"], capture_output=True, text=True, timeout=3600,
-                          check=False)
-    events = [json.loads(line) for line in done.stdout.splitlines()]
-    said = "\n".join(str(e) for e in events if e["event"] != "progress") + done.stderr
-    assert done.returncode == (0 if ok else 1) and events[-1]["ok"] == ok, (arguments[0], done.returncode, said)
-    return events
-
-
-def findings(events, severity="error"):
-    return {e["object"]: e["problem"] for e in events if e.get("severity") == severity}
-
-
-def facts(events):
-    return {e["name"]: e["value"] for e in events if e["event"] == "fact"}
-
-
-def dump(address, *options):
-    text = subprocess.run(["pg_dump", *options, address], capture_output=True, text=True, check=True).stdout
-    return [line for line in text.splitlines() if not line.startswith("\\")]
-
-
-class Move:
-    """A new database in PostgreSQL, and its target of another name."""
-
-    def __init__(self, sql="", options=""):
-        self.name = f"d{next(numbers)}"
-        oracle.connect().query(f"create database {self.name} {options}")
-        self.there = oracle.connect(self.name)
-        self.there.query(sql)
-        self.source = oracle.address(self.name)
-        self.target = f"postgresql://postgres@127.0.0.1:{ours.port}/new_{self.name}"
-
-    def here(self, **more):
-        return ours.connect(database=f"new_{self.name}", **more)
-
-    def arguments(self, step):
-        return [step, "--from", self.source] + (["--to", self.target] if step != "check" else [])
-
-    def run(self, step, *options, ok=True):
-        return migrate(*self.arguments(step), *options, ok=ok)
-
-    def traces(self):
-        return rows(self.there, "select slot_name from pg_replication_slots where database = current_database()"
-                                " and not temporary union all select pubname from pg_publication")
-
-    def is_equal(self, sql):
-        with contextlib.closing(self.here(TimeZone="UTC")) as here:
-            return sorted(rows(here, sql), key=str) == sorted(rows(self.there, sql), key=str)
-
 
 EVERYTHING = r"""
     create role app login password 'open-sesame' connection limit 9; create role "odd "" role";
@@ -198,15 +140,14 @@ def verify_names_the_rows_that_differ():
 def changed_definitions_are_named():
     x = Move("create table t (id int primary key); create view v as select 1")
     x.run("start")
-    ddl = "alter table t add c int; drop view v; create table new (a int); create index i on t (c)"
-    x.there.query(ddl + "; insert into t values (1, 1); insert into new values (1); update new set a = 2")
+    ddl = "alter table t add c int; drop view v; create index i on t (c)"
+    x.there.query(ddl + "; insert into t values (1, 1)")
     assert "missing replicated column" in x.run("verify", ok=False)[-1]["error"]
-    named = {"TABLE public.t", "VIEW public.v", "TABLE public.new", "INDEX public.i"}
-    assert named < set(findings(x.run("status", ok=False)))
-    x.here().query(ddl)
-    assert set(findings(x.run("finish", ok=False))) == named
-    x.run("finish", "--accept-ddl")
-    assert x.is_equal("table t") and x.is_equal("table new") and x.traces() == []
+    assert {"TABLE public.t", "VIEW public.v", "INDEX public.i"} < set(findings(x.run("status", ok=False)))
+    x.here().query(ddl.replace("drop view v;", ""))
+    assert findings(x.run("finish", "--accept-ddl", ok=False)) == {"VIEW public.v": "it is only in the target"}
+    assert "VIEW public.v" in findings(x.run("finish", "--accept", "VIEW public.v"), "warning")
+    assert x.is_equal("table t") and x.traces() == []
 
 
 def generated_columns_in_an_identity_break_no_writes():
@@ -226,10 +167,10 @@ def a_finish_that_is_run_again_sees_what_has_changed():
     x = Move("create extension pg_stat_statements; create table t (id int primary key); create unlogged table u ()")
     x.run("start")
     x.target += "?password=back-sesame"
-    x.there.query("create table new (a int)")
+    x.there.query("create view v as select 1")
     assert "TABLE public.u" in findings(x.run("finish", "--way-back", ok=False), "warning")
     here = x.here()
-    here.query("create table new (a int)")
+    x.there.query("create table new (a int)")
     x.run("finish", "--way-back", "--accept-ddl")
     here.query("insert into new values (1)")
     wait_until(lambda: x.is_equal("table new"), "the new table has gone back")
@@ -274,8 +215,9 @@ def rows_that_a_definition_has_changed_are_noticed():
     x.there.query("alter table a alter n type int using n + 1; alter table b drop n, add n int; truncate e;"
                   "alter table c rename to x; alter table d rename to c; alter table x rename to d")
     x.there.query("vacuum full analyze e")
-    assert set(findings(x.run("finish", "--no-verify", ok=False))) == {f"TABLE public.{t}" for t in "abcd"}
-    x.run("abort")
+    assert {o for o in findings(x.run("status"), "warning") if "ROWS" in o} == {f"ROWS of public.{t}" for t in "abcd"}
+    x.run("finish", "--no-verify")
+    assert all(x.is_equal(f"table {t}") for t in "abcde")
 
 
 def no_trigger_fires_twice():
@@ -337,7 +279,8 @@ def what_is_refused_is_listed_and_can_be_left_out():
     assert set(findings(x.run("start", ok=False))) == refused and x.traces() == []
     assert refused <= set(findings(x.run("start", "--skip-refused"), "warning"))
     assert rows(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
-    x.run("finish")
+    for step in "status", "verify", "finish":
+        assert refused <= set(findings(x.run(step), "warning")), step
     assert x.is_equal("table t")
 
 
@@ -408,22 +351,6 @@ def pgbench_writing(address):
         thread.join()
 
 
-def interrupt(x, step, rng, victim, activity=None):
-    """Kills one of the three while the step runs, soon after it has begun this activity, or else some early one."""
-    with subprocess.Popen([PROGRAM, "migrate", *x.arguments(step), "--json", "--jobs", "2"], stdout=subprocess.PIPE,
-                          stderr=subprocess.DEVNULL, text=True) as command:
-        for line in itertools.islice(command.stdout, None if activity else rng.randint(1, 5)):
-            if activity and activity in line:
-                break
-        time.sleep(rng.random() / 5)
-        if victim == "source":
-            oracle.crash()
-        elif victim == "target":
-            ours.kill()
-            ours.start()
-        command.kill()
-
-
 def pgbench_moves_while_it_writes_and_all_are_killed():
     x, seed = Move(), random.randrange(10 ** 6)
     rng, victims = random.Random(seed), itertools.cycle(("command", "target", "source"))
@@ -447,39 +374,6 @@ def pgbench_moves_while_it_writes_and_all_are_killed():
     assert x.is_equal("table pgbench_history") and x.is_equal("select count(*), sum(abalance) from"
                                                               " pgbench_accounts") and x.traces() == []
     assert x.is_equal("select conname from pg_constraint where contype in ('p', 'f') and conname ~ 'pgbench'")
-
-
-def schemas_of_applications_move_in_and_restore_back():
-    if "RDB_SCHEMAS" not in os.environ:
-        raise tap.Skip("RDB_SCHEMAS is not set")
-    for path in sorted(pathlib.Path(os.environ["RDB_SCHEMAS"]).glob(os.environ.get("RDB_SCHEMA", "*") + ".sql*")):
-        print(f"# {path.name}", flush=True)
-        x, back = Move(), Move()
-        text = subprocess.run(["zstd", "-dcf", path], capture_output=True, check=True).stdout
-        subprocess.run(["psql", "-X", "-q", x.source], input=text, capture_output=True, check=True)
-        tables = sample_rows.tables(x.there)
-        sample_rows.insert(x.there, tables, 0)
-        sample_rows.remove_orphans(x.there)
-        x.run("start")
-        sample_rows.insert(x.there, tables, 2)
-        sample_rows.change(x.there, tables)
-        x.run("verify")
-        warned = findings(x.run("finish", "--way-back"), "warning")
-        here, going_back = x.here(TimeZone="UTC"), [t for t in tables if f"TABLE {t.name}" not in warned]
-        sample_rows.insert(here, going_back, 4)
-        sample_rows.change(here, going_back)
-        for sql in (f"select (t.*)::text from only {t.name} t" for t in tables):
-            wait_until(lambda a=here, b=x.there, sql=sql: sorted(rows(a, sql)) == sorted(rows(b, sql)), sql)
-        filled = sum(bool(rows(here, f"select from only {t.name} limit 1")) for t in tables)
-        print(f"# {filled} of {len(tables)} tables have rows, and {len(going_back)} go back", flush=True)
-        assert filled >= len(tables) * 0.75
-        x.run("abort")
-        sample_rows.remove_orphans(here)
-        done = subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", back.source], capture_output=True,
-                              text=True, check=False,
-                              input=subprocess.run(["pg_dump", x.target], capture_output=True, text=True,
-                                                   check=True).stdout)
-        assert done.returncode == 0, done.stderr
 
 
 def pgcopydb_clones_and_follows():
@@ -519,7 +413,7 @@ def the_manuals_examples_run():
     assert value(x.there, "select nextval('orders_id_seq')") == "4"
 
 
-with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set", "log_statement=ddl") as ours:
+with ours:
     tap.run(the_manuals_examples_run, everything_moves_and_the_source_follows_back, verify_names_the_rows_that_differ,
             changed_definitions_are_named, abort_leaves_the_source_as_it_was,
             generated_columns_in_an_identity_break_no_writes, a_finish_that_is_run_again_sees_what_has_changed,
@@ -528,4 +422,4 @@ with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set
             an_owner_with_replication_suffices, finish_notices_every_late_write,
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice,
             bad_requests_name_their_cause, pgbench_moves_while_it_writes_and_all_are_killed,
-            pgcopydb_clones_and_follows, schemas_of_applications_move_in_and_restore_back)
+            pgcopydb_clones_and_follows)

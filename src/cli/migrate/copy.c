@@ -1,5 +1,5 @@
 /*
- * cli/migrate/copy.c: rows, sequences and materialized views, from the source into the target.
+ * cli/migrate/copy.c: rows and materialized views, from the sender into the receiver.
  */
 #include "cli/migrate/migrate.h"
 
@@ -12,60 +12,104 @@ static Status pass_rows(Job *job, StrBuf *portion)
     int64_t n_rows = 0;
     for (Status st = ST_OK; st != ST_END;) {
         Str row = {"", 0};
-        st = client_copy_next(job->source.client, -1, &job->err, &row);
-        TRY(st != ST_END ? endpoint_outcome(&job->source, st) : ST_OK);
+        st = client_copy_next(job->sender.client, -1, &job->err, &row);
+        TRY(st != ST_END ? endpoint_outcome(&job->sender, st) : ST_OK);
         n_rows += st == ST_OK;
         strbuf_append(portion, row.p, row.len);
         TRY(portion->failed ? err_set(&job->err, ST_OUT_OF_MEMORY, NULL) : ST_OK);
         if (portion->len >= PORTION_BYTES || (st == ST_END && portion->len > 0)) {
-            TRY(endpoint_outcome(&job->target,
-                                 client_send(job->target.client, 'd', portion->p, portion->len, &job->err)));
+            TRY(endpoint_outcome(&job->receiver,
+                                 client_send(job->receiver.client, 'd', portion->p, portion->len, &job->err)));
             strbuf_reset(portion);
             report_advance(job->report, n_rows);
             n_rows = 0;
         }
     }
-    return endpoint_outcome(&job->target, client_copy_end(job->target.client, &job->err));
+    return endpoint_outcome(&job->receiver, client_copy_end(job->receiver.client, &job->err));
+}
+
+/* As when it applies changes, PostgreSQL fires no trigger, and has no search path that another role has chosen. */
+static Status begin_writing(Job *job)
+{
+    return RUN(
+        &job->receiver, "BEGIN; %s %s", OWN_SETTINGS,
+        job->all->migration->is_back
+            ? "SET LOCAL search_path = ''; SET LOCAL row_security = off; SET LOCAL session_replication_role = replica"
+            : "");
 }
 
 static Status copy_rows(Job *job, const SourceTable *t)
 {
-    const char *columns = t->stored[0] != '\0' ? sql_format(&job->target.arena, "(%s)", t->stored) : "";
     StrBuf portion;
-    TRY(endpoint_copy(&job->source, sql_format(&job->source.arena, "COPY (SELECT %s FROM ONLY %s %s) TO STDOUT",
-                                               t->stored, t->name, t->filter)));
-    TRY(endpoint_copy(&job->target, sql_format(&job->target.arena, "COPY %s %s FROM STDIN", t->name, columns)));
-    strbuf_init(&portion, &job->target.budget);
+    TRY(endpoint_copy(&job->receiver,
+                      sql_format(&job->receiver.arena,
+                                 t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN" : "COPY %s FROM STDIN", t->name,
+                                 t->stored)));
+    TRY(table_read(&job->sender, t, t->stored, true));
+    strbuf_init(&portion, &job->receiver.budget);
     const Status st = pass_rows(job, &portion);
     strbuf_done(&portion);
     return st;
 }
 
+/* TRUNCATE is faster, and works on a published table without a key. But a foreign key forbids it. */
+static Status replace_rows(Job *job, const SourceTable *t)
+{
+    Endpoint *c = &job->receiver;
+    ClientRows some;
+    TRY(ASK(c, &some, "SELECT FROM ONLY %s LIMIT 1", t->name));
+    if (some.n > 0) {
+        TRY(ASK(c, &some,
+                "SELECT FROM pg_constraint WHERE confrelid = %L::regclass OR confrelid IN (SELECT relid FROM"
+                " pg_partition_ancestors(%L))",
+                t->name, t->name));
+        TRY(RUN(c, "%s ONLY %s %s", some.n > 0 || t->is_of_extension ? "DELETE FROM" : "TRUNCATE", t->name, t->filter));
+    }
+    return copy_rows(job, t);
+}
+
 /* M2. The session of a command that was killed may still commit this table; the INSERT waits for it. */
-static Status copy_once(Job *job, const SourceTable *t)
+static Status copy_and_mark(Job *job, SourceTable *t)
 {
     const Jobs *all = job->all;
-    ClientRows mine;
-    TRY(ASK(&job->target, &mine,
-            "BEGIN; INSERT INTO rustdb_migrate.copied VALUES (%L, nullif(%L, '')::pg_lsn) ON CONFLICT DO NOTHING"
-            " RETURNING name",
-            t->name, all->lsn != NULL ? all->lsn : ""));
-    TRY(mine.n > 0 ? copy_rows(job, t) : ST_OK);
-    if (mine.n > 0 && all->lsn != NULL) {
-        TRY(RUN(&job->target, "SELECT rustdb_set_copy_position(%L, %L, %L)", all->migration->name, t->name, all->lsn));
+    TRY(begin_writing(job));
+    TRY(RUN(&job->receiver,
+            "INSERT INTO rustdb_migrate.copied VALUES (%L, %s, %L) ON CONFLICT (name)"
+            " DO UPDATE SET lsn = excluded.lsn, version = excluded.version",
+            t->name, all->lsn != NULL ? sql_format(&job->receiver.arena, "%L", all->lsn) : "NULL", t->version));
+    TRY(replace_rows(job, t));
+    if (all->lsn != NULL) {
+        TRY(RUN(&job->receiver, "SELECT pg_catalog.rustdb_set_copy_position(%L, %L, %L)", all->migration->name, t->name,
+                all->lsn));
     }
-    return RUN(&job->target, "COMMIT");
+    return RUN(&job->receiver, "COMMIT");
 }
 
-static Status copy_anew(Job *job, const SourceTable *t)
+static Status copy_anew(Job *job, SourceTable *t)
 {
-    TRY(RUN(&job->target, "BEGIN; DELETE FROM ONLY %s %s", t->name, t->filter));
-    TRY(copy_rows(job, t));
-    return RUN(&job->target, "COMMIT");
+    TRY(begin_writing(job));
+    TRY(replace_rows(job, t));
+    return RUN(&job->receiver, "COMMIT");
 }
 
-static Status copy_all(Migration *m, const Tables *tables, bool with_position,
-                       Status (*work)(Job *job, const SourceTable *t))
+static Status copy_sample(Job *job, SourceTable *t)
+{
+    if (t->plan_runs_code || t->is_of_extension) {
+        return ST_OK;
+    }
+    t->filter = "LIMIT 1000";
+    TRY(begin_writing(job));
+    const Status st = copy_rows(job, t);
+    if (st != ST_OK) {
+        TRY(error_is_refusal(&job->err) && job->receiver.client->state == 'E' ? ST_OK : st);
+        report_difference(job->all->migration, sql_format(&job->receiver.arena, "ROWS of %s", t->label),
+                          job->err.message, "start would fail on them.");
+        err_clear(&job->err);
+    }
+    return RUN(&job->receiver, "ROLLBACK");
+}
+
+static Status copy_all(Migration *m, const Tables *tables, bool with_position, Status (*work)(Job *job, SourceTable *t))
 {
     Jobs jobs;
     Status st = jobs_open(m, tables, with_position, &jobs);
@@ -74,68 +118,52 @@ static Status copy_all(Migration *m, const Tables *tables, bool with_position,
     return st;
 }
 
-Status copy_first(Migration *m)
+Status copy_first(Migration *m, const Tables *tables)
 {
-    Tables tables;
-    ClientRows copied;
-    TRY(tables_to_move(m, &tables));
-    TRY(ASK(&m->target, &copied, "SELECT name FROM rustdb_migrate.copied"));
-    tables_keep(&tables, false);
-    tables_remove(&tables, &copied, false);
-    return copy_all(m, &tables, !m->is_offline, copy_once);
+    return copy_all(m, tables, !m->is_offline, copy_and_mark);
 }
 
-Status copy_rest(Migration *m)
+Status copy_rest(Migration *m, unsigned states)
 {
     Tables tables;
-    TRY(tables_to_move(m, &tables));
-    tables_keep(&tables, true);
+    TRY(tables_to_move(m, states, &tables));
+    TRY(m->is_back && tables.n > 0 ? way_back_refuse_code(m) : ST_OK);
     return copy_all(m, &tables, false, copy_anew);
 }
 
-/* ---- sequences and materialized views ---- */
-
-/* Only a query on the sequence itself tells the next value of one that has not been called. Each query reads 100. */
-Status copy_sequences(Migration *m)
+Status copy_samples(Migration *m)
 {
-    ClientRows queries, values;
-    TRY(ASK(&m->source, &queries,
-            "SELECT string_agg(format('SELECT %%L, last_value, is_called FROM %%1$s', name), ' UNION ALL ') FROM"
-            " (SELECT oid::regclass AS name, row_number() OVER () / 100 AS batch FROM pg_class WHERE relkind = 'S'"
-            " AND relpersistence <> 't') s GROUP BY batch"));
-    for (size_t i = 0; i < queries.n; i++) {
-        TRY(ASK(&m->source, &values,
-                "SELECT string_agg(format('(%%L, %%L::int8, %%L::bool)', name, value, is_called), ',')"
-                " FROM (%s) s (name, value, is_called)",
-                rows_text(&queries, i, 0)));
-        TRY(RUN(&m->target,
-                "SELECT setval(to_regclass(name), value, is_called) FROM (VALUES %s) s (name, value, is_called)",
-                rows_text(&values, 0, 0)));
-    }
-    return ST_OK;
+    Tables tables;
+    TRY(replica_triggers_suspend(m));
+    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
+    return copy_all(m, &tables, false, copy_sample);
 }
 
-/* The order of their entries is that of their dependencies. Those without an entry are newer. */
+/* ---- materialized views ---- */
+
+/* A view is refreshed after those that it reads. That is the order of the entries, and else mostly that of the OIDs. */
 Status refresh_views(Migration *m)
 {
-    ClientRows filled, views;
-    TRY(ASK(&m->source, &filled,
-            "SELECT coalesce(array_agg(schemaname || '.' || matviewname), '{}') FROM pg_matviews WHERE ispopulated"));
-    TRY(ASK(&m->target, &views,
-            "SELECT format('%%I.%%I', schemaname, matviewname) FROM pg_matviews LEFT JOIN rustdb_migrate.entries"
-            " ON object = 'MATERIALIZED VIEW ' || schemaname || '.' || matviewname"
-            " WHERE schemaname || '.' || matviewname = ANY (%L::text[]) ORDER BY n, to_regclass(format('%%I.%%I',"
-            " schemaname, matviewname))::oid",
-            rows_text(&filled, 0, 0)));
+    ClientRows sent, order, views;
+    TRY(ASK(sender_of(m), &sent, "SELECT ARRAY[schemaname, matviewname], ispopulated FROM pg_matviews"));
+    rows_sort(&sent);
+    TRY(ASK(&m->target, &order,
+            "SELECT ARRAY(SELECT object FROM rustdb_migrate.entries WHERE object LIKE 'MATERIALIZED VIEW %%'"
+            " GROUP BY 1 ORDER BY max(n))"));
+    TRY(ASK(
+        receiver_of(m), &views,
+        "SELECT ARRAY[nspname, relname], c.oid::regclass FROM pg_class c JOIN pg_namespace s ON s.oid = relnamespace"
+        " LEFT JOIN unnest(%L::text[]) WITH ORDINALITY e (object, n) ON object = 'MATERIALIZED VIEW ' || nspname ||"
+        " '.' || relname WHERE relkind = 'm' ORDER BY n, c.oid",
+        rows_text(&order, 0, 0)));
     for (size_t i = 0; i < views.n; i++) {
+        const char *const *view = rows_find(&sent, rows_text(&views, i, 0));
         if (i == 0) {
             report_activity(m->report, "refreshing materialized views", "views", (int64_t)views.n);
         }
-        /* Their functions may rely on the usual search path, and their values on the time zone. */
-        TRY(RUN(&m->target,
-                "SET LOCAL search_path TO DEFAULT; SET LOCAL timezone TO DEFAULT; SET LOCAL row_security = on;"
-                " REFRESH MATERIALIZED VIEW %s",
-                rows_text(&views, i, 0)));
+        TRY(view != NULL ? RUN(receiver_of(m), "%s REFRESH MATERIALIZED VIEW %s %s", OWN_SETTINGS,
+                               rows_text(&views, i, 1), view[1][0] == 't' ? "" : "WITH NO DATA")
+                         : ST_OK);
         report_advance(m->report, 1);
     }
     return ST_OK;

@@ -8,6 +8,7 @@ enum { FAILURES_TOLERATED = 1 }; /* a connection may have broken once */
 
 Status follow_pause(Migration *m, const char *lsn)
 {
+    TRY(lsn != NULL ? rules_require(m, AT_PAUSE) : ST_OK);
     return RUN(&m->target, "SELECT rustdb_pause_subscription(%L, nullif(%L, '')::pg_lsn)", m->name,
                lsn != NULL ? lsn : "");
 }
@@ -52,10 +53,26 @@ Status follow_await(Migration *m, const char *lsn)
     }
 }
 
+static Status catch_up_back(Migration *m)
+{
+    bool has_arrived = false;
+    report_activity(m->report, "waiting until the source has applied the changes", NULL, 0);
+    TRY(way_back_await(m, (int64_t)m->from.wait_s * SECOND_US, &has_arrived));
+    if (has_arrived) {
+        return ST_OK;
+    }
+    (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the source has not applied all changes of the target");
+    err_hint(&m->err, "If it is stuck, the source's log has the cause. Otherwise run the step again, or give --wait.");
+    return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+}
+
 /* The commit of a message flushes the log, also the commits that did not wait for that. */
 Status follow_catch_up(Migration *m)
 {
     ClientRows mark;
+    if (m->is_back || m->is_offline) {
+        return m->is_back ? catch_up_back(m) : ST_OK;
+    }
     TRY(ASK(&m->source, &mark, "SELECT pg_logical_emit_message(true, 'rustdb_migrate', '')"));
     return follow_await(m, rows_text(&mark, 0, 0));
 }

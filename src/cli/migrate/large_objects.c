@@ -10,34 +10,35 @@ static const char OBJECTS[] =
     "WITH RECURSIVE pieces (id, n, digest, bytes) AS (SELECT oid, -1::int8, '', " PIECE_BYTES
     " FROM pg_largeobject_metadata UNION ALL SELECT id, n + 1, md5(lo_get(id, (n + 1) * " PIECE_BYTES ", " PIECE_BYTES
     ")), length(lo_get(id, (n + 1) * " PIECE_BYTES ", " PIECE_BYTES ")) FROM pieces WHERE bytes = " PIECE_BYTES ")"
-    " SELECT oid, digest, concat(format('ALTER LARGE OBJECT %s OWNER TO %s; COMMENT ON LARGE OBJECT %1$s IS %3$L;', "
-    "oid,"
-    " lomowner::regrole, obj_description(oid, 'pg_largeobject')), (SELECT string_agg(DISTINCT format("
-    "' GRANT %s ON LARGE OBJECT %s TO %s%s;', privilege_type, oid, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE"
-    " grantee::regrole::text END, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END) COLLATE \"C\", '')"
-    " FROM aclexplode(lomacl) WHERE grantee <> lomowner)), n_pieces FROM pg_largeobject_metadata JOIN (SELECT id,"
+    " SELECT oid, digest, concat(format('ALTER LARGE OBJECT %s OWNER TO %s; COMMENT ON LARGE OBJECT %1$s IS %3$L;',"
+    " oid, lomowner::regrole, obj_description(oid, 'pg_largeobject')), (SELECT string_agg(DISTINCT format(' GRANT %s"
+    " ON LARGE OBJECT %s TO %s%s;', privilege_type, oid, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE"
+    " grantee::regrole::text END, CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END) COLLATE \"C\", '') FROM"
+    " aclexplode(lomacl) WHERE grantee <> lomowner)), n_pieces FROM pg_largeobject_metadata JOIN (SELECT id,"
     " md5(string_agg(digest, '' ORDER BY n)) AS digest, max(n) + 1 AS n_pieces FROM pieces GROUP BY id) d ON id = oid"
     " ORDER BY oid";
 
 Status large_objects_version(Migration *m, ClientRows *out_rows)
 {
-    return ASK(&m->source, out_rows, "SELECT 'pg_largeobject', sum(hashtextextended(o::text, 0)) FROM (%s) o", OBJECTS);
+    return ASK(sender_of(m), out_rows, "SELECT 'pg_largeobject', sum(hashtextextended(o::text, 0)) FROM (%s) o",
+               OBJECTS);
 }
 
 static Status copy_object(Migration *m, const ClientRows *objects, size_t i)
 {
     const char *id = rows_text(objects, i, 0);
-    TRY(RUN(&m->target, "BEGIN; SELECT lo_create(%L); %s", id, rows_text(objects, i, 2)));
+    TRY(RUN(receiver_of(m), "BEGIN; SELECT lo_create(%L); %s", id, rows_text(objects, i, 2)));
     for (int64_t n = 0; n < rows_number(objects, i, 3); n++) {
-        const ArenaMark source_mark = arena_mark(&m->source.arena), target_mark = arena_mark(&m->target.arena);
-        const char *offset = arena_printf(&m->target.arena, "%lld::int8 * " PIECE_BYTES, (long long)n);
+        const ArenaMark sender_mark = arena_mark(&sender_of(m)->arena),
+                        receiver_mark = arena_mark(&receiver_of(m)->arena);
+        const char *offset = arena_printf(&receiver_of(m)->arena, "%lld::int8 * " PIECE_BYTES, (long long)n);
         ClientRows piece;
-        TRY(ASK(&m->source, &piece, "SELECT lo_get(%L, %s, " PIECE_BYTES ")", id, offset));
-        TRY(RUN(&m->target, "SELECT lo_put(%L, %s, %L)", id, offset, rows_text(&piece, 0, 0)));
-        arena_rewind(&m->source.arena, source_mark);
-        arena_rewind(&m->target.arena, target_mark);
+        TRY(ASK(sender_of(m), &piece, "SELECT lo_get(%L, %s, " PIECE_BYTES ")", id, offset));
+        TRY(RUN(receiver_of(m), "SELECT lo_put(%L, %s, %L)", id, offset, rows_text(&piece, 0, 0)));
+        arena_rewind(&sender_of(m)->arena, sender_mark);
+        arena_rewind(&receiver_of(m)->arena, receiver_mark);
     }
-    return RUN(&m->target, "COMMIT");
+    return RUN(receiver_of(m), "COMMIT");
 }
 
 static bool is_same(const ClientRows *there, size_t i, const ClientRows *here, size_t k)
@@ -49,8 +50,8 @@ static bool is_same(const ClientRows *there, size_t i, const ClientRows *here, s
 Status large_objects_compare(Migration *m, bool copies)
 {
     ClientRows there, here;
-    TRY(ASK(&m->source, &there, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", OBJECTS));
-    TRY(ASK(&m->target, &here, "%s", OBJECTS));
+    TRY(ASK(sender_of(m), &there, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", OBJECTS));
+    TRY(ASK(receiver_of(m), &here, "%s", OBJECTS));
     if (there.n > 0 && copies) {
         report_activity(m->report, "copying large objects", "objects", (int64_t)there.n);
     }
@@ -61,15 +62,15 @@ Status large_objects_compare(Migration *m, bool copies)
         const char *id = order <= 0 ? rows_text(&there, i, 0) : rows_text(&here, k, 0);
         const bool differs = order != 0 || !is_same(&there, i, &here, k);
         if (differs && copies) {
-            TRY(order >= 0 ? RUN(&m->target, "SELECT lo_unlink(%L)", id) : ST_OK);
+            TRY(order >= 0 ? RUN(receiver_of(m), "SELECT lo_unlink(%L)", id) : ST_OK);
             TRY(order <= 0 ? copy_object(m, &there, i) : ST_OK);
         } else if (differs) {
-            report_finding(m->report, SEVERITY_ERROR, sql_format(&m->arena, "LARGE OBJECT %s", id),
-                           difference_text(order), NULL);
+            report_difference(m, sql_format(&m->arena, "LARGE OBJECT %s", id),
+                              difference_text(m->is_back ? -order : order), NULL);
         }
         report_advance(m->report, order <= 0);
         i += order <= 0;
         k += order >= 0;
     }
-    return RUN(&m->source, "COMMIT");
+    return RUN(sender_of(m), "COMMIT");
 }

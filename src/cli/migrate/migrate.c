@@ -1,21 +1,24 @@
 /*
  * cli/migrate/migrate.c: the command line of `rustdb migrate`.
  */
-#include <stdlib.h>
-
 #include "cli/cli_int.h"
 #include "cli/migrate/migrate.h"
 
-enum { ARENA_BYTES = 64 * 1024, JOBS_USUAL = 4 };
+enum { ARENA_BYTES = 64 * 1024, JOBS_USUAL = 4, WAIT_S_USUAL = 30, WAIT_S_MAX = 24 * 3600 };
 
 static MigrateOptions given;
 static const Option options[] = {
-    {NULL, 0, "STEP", "check, start, status, verify, finish or abort", &given.step, NULL, true},
+    {NULL, 0, "STEP", "check, start, status, verify, finish, back or abort", &given.step, NULL, true},
     {"from", 0, "SOURCE", "the database of PostgreSQL, as a URI or connection string", &given.from, NULL, false},
     {"to", 0, "TARGET", "the database of RustDB; start creates it if it is missing", &given.to, NULL, false},
     {"json", 0, NULL, "prints one JSON object for each line", &given.json, NULL, false},
     {"jobs", 'j', "N", "tables that are copied or compared at once (4)", &given.jobs, NULL, false},
-    {"pg-dump", 0, "PROGRAM", "PostgreSQL's pg_dump, no older than the source (pg_dump)", &given.pg_dump, NULL, false},
+    {"pg-dump", 0, "PROGRAM", "PostgreSQL's pg_dump, no older than 15 and the source\n(the first such on the PATH)",
+     &given.pg_dump, NULL, false},
+    {"wait", 0, "SECONDS", "the longest wait for a lock or a transaction (30)", &given.wait, NULL, false},
+    {"accept", 0, "OBJECT", "an object, as a finding names it, that may differ or be\nleft out; can be repeated", NULL,
+     &given.accept, false},
+    {"copy-again", 0, "TABLE", "start: copies this table again; can be repeated", NULL, &given.copy_again, false},
     {"dump", 0, "FILE", "check: a schema as SQL, instead of --from", &given.dump, NULL, false},
     {"offline", 0, NULL, "check, start: copies once, and follows no changes", &given.offline, NULL, false},
     {"skip-refused", 0, NULL, "start: leaves out the objects that RustDB refuses", &given.skip_refused, NULL, false},
@@ -23,18 +26,20 @@ static const Option options[] = {
      "start: how the target's server reaches the source (--from);\nfinish --way-back: the reverse (--to)", &given.link,
      NULL, false},
     {"way-back", 0, NULL, "finish: the source then follows the target", &given.way_back, NULL, false},
-    {"accept-ddl", 0, NULL, "finish: the source's changes of definitions have been\nmade in the target too",
-     &given.accept_ddl, NULL, false},
-    {"no-verify", 0, NULL, "finish: compares no rows", &given.no_verify, NULL, false},
+    {"accept-ddl", 0, NULL, "finish: accepts DDL that has run on both sides (always on)", &given.accept_ddl, NULL,
+     false},
+    {"no-verify", 0, NULL, "finish, back: compares only definitions", &given.no_verify, NULL, false},
 };
 const Command migrate_command = {
     .name = "migrate",
     .summary = "Moves a database from PostgreSQL to RustDB while it is in use.",
     .more = "  check   lists what would be refused or would differ; it changes nothing, and needs no target\n"
             "  start   copies roles, settings, schema and rows, and returns once the target follows the source\n"
-            "  status  shows the lag, and definitions that have changed in the source\n"
-            "  verify  compares all rows, while the source is written to\n"
+            "          run again, it creates and follows what is new\n"
+            "  status  shows the lag, and the definitions that differ\n"
+            "  verify  compares definitions, rights, settings and all rows, while applications write\n"
             "  finish  waits until the source is quiet, verifies, and ends the migration\n"
+            "  back    after finish --way-back: does the same in the other direction, to return to PostgreSQL\n"
             "  abort   leaves the source as it was; without --to if the target is lost\n\n"
             "Each step can be interrupted and run again.",
     .options = options,
@@ -48,12 +53,13 @@ typedef struct Step {
 } Step;
 
 static const Step steps[] = {
-    {"check", migrate_check, "", " from dump json pg-dump offline "},
-    {"start", migrate_start, " from to ", " json jobs pg-dump offline skip-refused link "},
-    {"status", migrate_status, " from to ", " json pg-dump "},
-    {"verify", migrate_verify, " from to ", " json jobs "},
-    {"finish", migrate_finish, " from to ", " json jobs pg-dump way-back link accept-ddl no-verify "},
-    {"abort", migrate_abort, " from ", " to json "},
+    {"check", migrate_check, "", " from dump json wait pg-dump accept offline "},
+    {"start", migrate_start, " from to ", " json wait jobs pg-dump accept offline skip-refused link copy-again "},
+    {"status", migrate_status, " from to ", " json wait pg-dump accept "},
+    {"verify", migrate_verify, " from to ", " json wait jobs pg-dump accept "},
+    {"finish", migrate_finish, " from to ", " json wait jobs pg-dump accept way-back link accept-ddl no-verify "},
+    {"back", migrate_back, " from to ", " json wait jobs pg-dump accept no-verify "},
+    {"abort", migrate_abort, " from ", " to json wait "},
 };
 
 static const Step *wrong(const char *problem, const char *what)
@@ -79,10 +85,11 @@ static const Step *choose_step(void)
         }
     }
     for (const Option *o = options + 1; o < options + ARRAY_LEN(options); o++) {
-        if (*o->out == NULL && is_listed(step->required, o->name)) {
+        const bool is_given = o->values != NULL ? o->values->n > 0 : *o->out != NULL;
+        if (!is_given && is_listed(step->required, o->name)) {
             return wrong("this step needs --", o->name);
         }
-        if (*o->out != NULL && !is_listed(step->required, o->name) && !is_listed(step->allowed, o->name)) {
+        if (is_given && !is_listed(step->required, o->name) && !is_listed(step->allowed, o->name)) {
             return wrong("this step does not take --", o->name);
         }
     }
@@ -93,41 +100,39 @@ static const Step *choose_step(void)
     return given.link == NULL || links ? step : wrong("no server follows the other, so there is no use for ", "--link");
 }
 
-/* pg_dump is told through the environment: so the shell interprets nothing, and no password shows among the arguments. */
-static Status prepare_pg_dump(Migration *m)
-{
-    const char *password = m->from.info.v[CONN_PASSWORD];
-    const char *source =
-        address_with_options(&m->from, m->from.text_without_password, "-c standard_conforming_strings=on", &m->arena);
-    const bool is_set = source != NULL && setenv("RUSTDB_SOURCE", source, 1) == 0 &&
-                        setenv("RUSTDB_PG_DUMP", given.pg_dump != NULL ? given.pg_dump : "pg_dump", 1) == 0 &&
-                        (password[0] == '\0' || setenv("PGPASSWORD", password, 1) == 0);
-    return is_set ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
-}
-
 static Status run(Migration *m, const Step *step)
 {
     TRY(given.to != NULL ? address_read("target", given.to, true, &m->arena, &m->err, &m->to) : ST_OK);
     TRY(given.link != NULL ? address_read("link", given.link, false, &m->arena, &m->err, &m->link) : ST_OK);
     if (given.from != NULL) {
         TRY(address_read("source", given.from, true, &m->arena, &m->err, &m->from));
-        TRY(prepare_pg_dump(m));
+        TRY(pg_dump_prepare(m));
     }
     TRY(report_watch(m->report, &m->err));
-    return step->run(m);
+    Waits waits = {0};
+    TRY(waits_watch(m, &waits));
+    const Status st = step->run(m);
+    waits_end(&waits);
+    if (st != ST_OK && strcmp(m->err.sqlstate, "55P03") == 0) {
+        err_hint(&m->err, "Run the step again when the other session has ended, or allow more time with --wait.");
+    }
+    return st;
 }
 
 int migrate_main(int argc, char **argv)
 {
     Report report = {0};
     Migration m = {.given = &given, .report = &report};
-    uint64_t n_jobs = JOBS_USUAL;
+    uint64_t n_jobs = JOBS_USUAL, wait_s = WAIT_S_USUAL;
     const OptionsResult parsed = options_parse(&migrate_command, argc, argv);
     const Step *step = parsed == OPTIONS_OK ? choose_step() : NULL;
-    if (step == NULL || !option_number(&migrate_command, "jobs", given.jobs, 1, JOBS_MAX, &n_jobs)) {
+    if (step == NULL || !option_number(&migrate_command, "jobs", given.jobs, 1, JOBS_MAX, &n_jobs) ||
+        !option_number(&migrate_command, "wait", given.wait, 1, WAIT_S_MAX, &wait_s)) {
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
     m.n_jobs = (unsigned)n_jobs;
+    m.from.wait_s = m.to.wait_s = (int)wait_s;
+    m.is_offline = given.offline != NULL;
     report.is_json = given.json != NULL;
     err_clear(&m.err);
     budget_init(&m.budget, "migrate", NULL, 0, 0);

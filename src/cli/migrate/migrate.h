@@ -3,6 +3,8 @@
  *
  * Terms
  *   source, target  the database of PostgreSQL that moves, and that of RustDB
+ *   sender          the one that applications write to: the source, and on the way back the target
+ *   receiver        the other one
  *   entry           the statements that create one object, or give one setting
  *   followed table  one whose changes come through the subscription; `finish` copies the others
  *   finding         an object, what is wrong with it, and what to do
@@ -10,19 +12,27 @@
 #ifndef RDB_CLI_MIGRATE_MIGRATE_H
 #define RDB_CLI_MIGRATE_MIGRATE_H
 
+#include <stdio.h>
+
 #include "base/map.h"
 #include "base/try.h"
+#include "cli/options.h"
 #include "client/query.h"
 
-enum { JOBS_MAX = 64, POLL_US = 10 * 1000, VERSION_MIN = 15 };
+enum { JOBS_MAX = 64, POLL_US = 10 * 1000, SECOND_US = 1000 * 1000, VERSION_MIN = 13 };
+
+#define THIS_DATABASE " FROM pg_database WHERE datname = current_database()"
+#define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
 
 /* ---- endpoint.c ---- */
 
-/* Where a database is. Both texts are connection strings with only what the user has given. */
+/* Where a database is. The texts are connection strings with only what the user has given. */
 typedef struct Address {
     const char *role; /* "source" or "target" */
     ConnInfo info;
-    const char *text, *text_without_password;
+    const char *text, *text_without_password, *text_without_file; /* that is the password file */
+    int wait_s;                                                   /* the longest wait for a lock */
+    int postgres_version;                                         /* that RustDB's sessions get; 0 = the database's */
 } Address;
 
 /* It belongs to one thread at a time, and must not move. Zeroed, it can be closed. */
@@ -53,6 +63,10 @@ STATUS endpoint_copy(Endpoint *c, const char *sql); /* begins a COPY */
 /* Both take the arguments of sql_format. */
 #define RUN(c, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), NULL)
 #define ASK(c, out_rows, ...) endpoint_query(c, sql_format(&(c)->arena, __VA_ARGS__), out_rows)
+/* For statements that lock a table: applications would queue behind the request, so it gives up soon and is repeated. */
+STATUS endpoint_run_politely(Endpoint *c, const char *sql);
+/* Statements that give the rest of the transaction the settings under which the database's own code usually runs. */
+extern const char OWN_SETTINGS[];
 /* Has the server refused the statement as such, so that it would do so again? */
 bool error_is_refusal(const Error *err);
 
@@ -61,15 +75,33 @@ static inline bool rows_true(const ClientRows *rows, size_t row, uint32_t column
     return rows_text(rows, row, column)[0] == 't';
 }
 int64_t rows_number(const ClientRows *rows, size_t row, uint32_t column);
+void rows_sort(ClientRows *io_rows); /* by the first column, which is never NULL */
+/* The values of the sorted row that begins with `key`, or NULL. */
+const char *const *rows_find(const ClientRows *rows, const char *key);
+
+static inline bool text_begins(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
 
 /* ---- a run of the command ---- */
 
 typedef struct MigrateOptions {
-    const char *step, *from, *to, *link, *dump, *pg_dump, *jobs; /* NULL = not given */
+    const char *step, *from, *to, *link, *dump, *pg_dump, *jobs, *wait; /* NULL = not given */
     const char *json, *offline, *skip_refused, *way_back, *accept_ddl, *no_verify;
+    OptionValues accept, copy_again;
 } MigrateOptions;
 
-typedef enum Stage { STAGE_NONE, STAGE_STARTING, STAGE_STARTED, STAGE_FINISHING, STAGE_FINISHED, STAGE_ABORTED } Stage;
+typedef enum Stage {
+    STAGE_NONE,
+    STAGE_STARTING,
+    STAGE_STARTED,
+    STAGE_FINISHING,
+    STAGE_FINISHED,
+    STAGE_ABORTED,
+    STAGE_RETURNING,
+    STAGE_RETURNED
+} Stage;
 
 typedef struct Migration {
     const MigrateOptions *given;
@@ -80,17 +112,35 @@ typedef struct Migration {
     Arena arena;
     Address from, to, link;
     Endpoint source, target;
+    const char *pg_dump;   /* the program; NULL = not looked for yet */
+    char dump_session[32]; /* its application_name */
     /* Of state_read: */
     Stage stage;
-    const char *name; /* of the publication, the slot and the subscription */
+    const char *name, *back_name; /* of the publication, the slot and the subscription, for each direction */
     bool is_offline, has_way_back;
+    bool is_back;        /* the target is the sender */
+    ClientRows accepted; /* the objects that earlier steps have left out or accepted, sorted */
 } Migration;
+
+/* The connection string by which the other server reaches the database of `c`, with its password. */
+STATUS link_address(Migration *m, const Endpoint *c, const char **out_text);
+
+static inline Endpoint *sender_of(Migration *m)
+{
+    return m->is_back ? &m->target : &m->source;
+}
+
+static inline Endpoint *receiver_of(Migration *m)
+{
+    return m->is_back ? &m->source : &m->target;
+}
 
 STATUS migrate_check(Migration *m);
 STATUS migrate_start(Migration *m);
 STATUS migrate_status(Migration *m);
 STATUS migrate_verify(Migration *m);
 STATUS migrate_finish(Migration *m);
+STATUS migrate_back(Migration *m);
 STATUS migrate_abort(Migration *m);
 
 /* ---- report.c: all output; any thread may call these ---- */
@@ -121,10 +171,41 @@ void report_number(Report *r, const char *name, int64_t value);
 void report_activity(Report *r, const char *activity, const char *unit, int64_t total);
 void report_advance(Report *r, int64_t units);
 
-/* ---- check.c ---- */
+/* ---- waits.c: a thread that names the sessions that a step waits for ---- */
 
-/* Gives findings on the source's settings, and on the rights of the role. */
-STATUS check_source(Migration *m);
+typedef struct Waits {
+    const Migration *migration;
+    struct OsThread *thread;
+    _Atomic bool is_ending;
+} Waits;
+
+STATUS waits_watch(Migration *m, Waits *io_waits);
+void waits_end(Waits *waits);
+/* Describes the row `a` of pg_stat_activity. */
+#define SESSION_TEXT                                                                                                   \
+    "concat_ws(', ', 'role ' || a.usename, 'application ' || nullif(a.application_name, ''), a.state, 'transaction "   \
+    "since ' || date_trunc('second', a.xact_start))"
+
+/* ---- rules.c: what the source must be like ---- */
+
+typedef enum Occasion { AT_CHECK = 1, AT_START = 2, AT_STATUS = 4, AT_COMPARISON = 8, AT_PAUSE = 16 } Occasion;
+
+/* Gives findings on the source's settings and objects, and on the rights of the role. */
+STATUS rules_apply(Migration *m, Occasion occasion);
+/* The same, and fails if one is an error. */
+STATUS rules_require(Migration *m, Occasion occasion);
+
+/* ---- trial.c: a temporary RustDB in this process ---- */
+
+typedef struct Trial {
+    char folder[32]; /* of its socket, which only this user can reach; "" = none */
+    struct Engine *engine;
+    struct Server *server;
+} Trial;
+
+/* The caller calls trial_stop and conninfo_done, also after a failure. */
+STATUS trial_start(Migration *m, const char *database, Trial *io_trial, Address *out_address);
+void trial_stop(Trial *t);
 
 /* ---- state.c ---- */
 
@@ -133,17 +214,23 @@ STATUS open_source(Migration *m);
 STATUS open_target(Migration *m);
 /* Creates the target with the source's locale, through another database of its server. */
 STATUS create_target(Migration *m);
-/* Waits for other steps that change the migration. */
-STATUS state_lock(Migration *m);
+/* Waits for the other step that changes the migration, or ends that step. */
+STATUS state_lock(Migration *m, bool ends_other);
 /* Fails if the target is that of another source. */
 STATUS state_read(Migration *m);
-/* Opens both, and reads the state of a migration whose start is complete. */
-STATUS state_open_started(Migration *m, bool locks);
+/* Opens both, locks, and reads the state of a migration whose start is complete. */
+STATUS state_open_started(Migration *m);
 STATUS state_create(Migration *m);
 STATUS state_store(Migration *m, Stage stage);
 const char *stage_name(Stage stage);
 
-/* ---- script.c, globals.c, load.c: the schema ---- */
+STATUS accepted_read(Migration *m);
+/* By --accept, or by an earlier step. */
+bool is_accepted(const Migration *m, const char *object);
+/* An error, or a warning if the object is accepted. */
+void report_difference(Migration *m, const char *object, const char *problem, const char *advice);
+
+/* ---- script.c, dump.c, globals.c: the schema as entries ---- */
 
 typedef enum Phase { PHASE_BEFORE_ROWS, PHASE_AFTER_ROWS, PHASE_CONSISTENT } Phase;
 
@@ -151,35 +238,82 @@ typedef struct Entry {
     const char *object; /* "TABLE public.t" */
     const char *sql;
     Phase phase;
+    bool is_global; /* of globals.c */
 } Entry;
 typedef VEC(Entry) Script;
 
-/* Roles, settings, and pg_dump's schema. The texts are in m->arena and m->source.arena. */
-STATUS script_of_source(Migration *m, Script *io_script);
+/* These append. The texts are in the arenas of `m` and `c`. The statements in `ignored`, which is sorted, are left out. */
+STATUS script_read(Migration *m, FILE *in, const ClientRows *ignored, Script *io_script);
 STATUS script_of_file(Migration *m, const char *path, Script *io_script);
-bool text_ends(Str text, const char *end);
-STATUS globals_list(Migration *m, Script *io_script);
-/* Of the roles that the migration has created. */
+STATUS script_of_pg_dump(Migration *m, const Address *address, const ClientRows *ignored, Script *io_script);
+/* Roles, pg_dump's schema, and settings. */
+STATUS script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script);
+STATUS globals_list_roles(Migration *m, Endpoint *c, Script *io_script);
+STATUS globals_list_settings(Migration *m, Endpoint *c, Script *io_script);
+/* Of the roles that the migration has created. On the way back it only names those that differ. */
 STATUS globals_copy_passwords(Migration *m);
+/* Hands the passwords to later runs of pg_dump. No other thread may exist yet. */
+STATUS pg_dump_prepare(Migration *m);
 
+/* ---- definitions.c: the entries of both sides ---- */
+
+/*
+ * Appends the sender's entries that the receiver lacks and that are not accepted, in the order of their creation.
+ * Without `repeats`, an object that the migration has created before is left out.
+ */
+STATUS definitions_missing(Migration *m, bool repeats, Script *io_script);
+/* Gives a finding for each object that differs. Roles and settings have the severity `of_globals`. */
+STATUS definitions_compare(Migration *m, Severity of_globals);
+STATUS locales_compare(Migration *m);
+
+/* ---- load.c ---- */
+
+/* Replaces the stored entries that have not run. */
 STATUS entries_store(Migration *m, const Script *script);
 /* Runs the stored entries that have not run. One that is refused is a finding, and with `leaves_out` is not tried again. */
 STATUS entries_run(Migration *m, Phase phase, bool leaves_out, unsigned *io_refused);
-/* Gives a finding for each object of the source that is not as it was stored. */
-STATUS entries_compare(Migration *m, Severity severity, unsigned *out_changed);
 
 /* ---- tables.c ---- */
 
+/*
+ * A query for each object (classid, objid) that calls a function whose author is neither a superuser nor the current role,
+ * also through an operator or the check of a domain (M8).
+ */
+#define PLAIN_CODE                                                                                                     \
+    "WITH RECURSIVE uses (classid, objid, function) AS (SELECT 'pg_proc'::regclass::oid, p.oid, p.oid FROM pg_proc p"  \
+    " JOIN pg_roles r ON r.oid = proowner JOIN pg_language l ON l.oid = prolang WHERE NOT rolsuper"                    \
+    " AND rolname <> current_user AND lanname NOT IN ('c', 'internal') AND NOT prosecdef UNION SELECT d.classid, "     \
+    "d.objid,"                                                                                                         \
+    " function FROM uses u JOIN (SELECT classid, objid, refclassid, refobjid FROM pg_depend WHERE refclassid IN"       \
+    " ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass) UNION ALL SELECT 'pg_type'::regclass, "      \
+    "contypid,"                                                                                                        \
+    " 'pg_constraint'::regclass, oid FROM pg_constraint WHERE contypid <> 0) d"                                        \
+    " ON refclassid = u.classid AND refobjid = u.objid) TABLE uses"
+
+typedef enum TableState {
+    TABLE_CURRENT = 1,
+    TABLE_NEW = 2,         /* it has not been copied */
+    TABLE_ALTERED = 4,     /* since its copy, which may have changed rows without replicating them */
+    TABLE_COPIED_LAST = 8, /* it is not followed; finish or back copies it */
+    TABLE_JOBS = 16,       /* the same, but start copies it too: cron.job */
+    TABLE_ABSENT = 32,     /* the receiver lacks it */
+    TABLE_PRESENT = TABLE_ABSENT - 1,
+} TableState;
+
 typedef struct SourceTable {
     const char *name;     /* quoted */
-    const char *label;    /* unquoted, as pg_dump names it */
+    const char *label;    /* unquoted, as pg_dump names it; it need not be unique */
+    const char *key;      /* unique, and the same on both sides */
+    const char *version;  /* of its definition */
     const char *filter;   /* "", or the WHERE clause of an extension's table */
     const char *stored;   /* the columns that are not generated */
     const char *compared; /* all columns, those of the key first */
     unsigned n_keys;
     int64_t rows; /* estimated */
     bool can_be_followed, is_followed, lacks_identity, is_of_extension;
-    bool is_copied_last; /* by finish; set by tables_to_move */
+    bool plan_runs_code; /* M8; `compared` then has no generated column */
+    TableState state;    /* set by tables_to_move */
+    bool differs;        /* set by a comparison of its rows */
 } SourceTable;
 
 typedef struct Tables {
@@ -189,37 +323,64 @@ typedef struct Tables {
 
 /* The tables that hold rows in the database of `c`, largest first, in its arena. */
 STATUS tables_list(Endpoint *c, const char *publication, Tables *out_tables);
-/* Those of the source, without the ones whose definition was left out. */
-STATUS tables_to_move(Migration *m, Tables *out_tables);
-void tables_keep(Tables *io_tables, bool is_copied_last);
-/* Removes those that a result of one column names. It sorts that result. */
-void tables_remove(Tables *io_tables, ClientRows *names, bool are_labels);
+/* Those of the sender that are in one of `states`. An absent one that is accepted is left out. */
+STATUS tables_to_move(Migration *m, unsigned states, Tables *out_tables);
+/* The quoted names of the target's tables that hold the rows of one that a user has named. */
+STATUS tables_named(Migration *m, const char *name, ClientRows *out_names);
+/* Begins a COPY TO of t->stored or t->compared. */
+STATUS table_read(Endpoint *c, const SourceTable *t, const char *columns, bool is_sender);
+
+/* ---- start.c, way_back.c ---- */
+
+/* If tables are in one of `states`: creates the source's new objects in the target, and copies and follows the tables. */
+STATUS follow_tables(Migration *m, unsigned states);
+
+/* Publishes the target's tables. The source's subscription is disabled, and has no slot yet. */
+STATUS way_back_prepare(Migration *m);
+STATUS way_back_open(Migration *m);
+/* On the sides that are connected. */
+STATUS way_back_remove(Migration *m);
+/* Fails unless the migration is finished, and the slot of its way back exists. */
+STATUS way_back_require(Migration *m);
+/* Fails if PostgreSQL would run a plain role's function as a superuser when it stores rows. */
+STATUS way_back_refuse_code(Migration *m);
+/* Creates the target's new objects in the source, and follows its new tables. */
+STATUS way_back_extend(Migration *m);
+/* Waits up to limit_us until all that has been committed in the target by now is visible in the source. */
+STATUS way_back_await(Migration *m, int64_t limit_us, bool *out_has_arrived);
+/* Gives findings for the changes that have not gone back after a short wait, and for those that never will. */
+STATUS way_back_report_backlog(Migration *m, Severity severity);
 
 /* ---- publication.c ---- */
 
 /* Publishes the tables that can be followed. The publication's comment records the replica identities that this changes. */
-STATUS publication_create(Migration *m, Endpoint *c, const char *name, const Tables *tables);
+STATUS publication_create(Endpoint *c, const char *name, const Tables *tables);
 /* Drops the slot and the publication of this name if they exist, and restores the replica identities. */
-STATUS publication_remove(Migration *m, Endpoint *c, const char *name);
+STATUS publication_remove(Endpoint *c, const char *name);
 STATUS ensure_slot(Endpoint *c, const char *name, bool may_create);
+STATUS drop_slot(Endpoint *c, const char *name);
+/* It does not connect to the publisher, which may be gone. */
+STATUS drop_subscription(Endpoint *c, const char *name);
+/* One array: what pg_dump writes about the replica identities that the publication has changed, before and after. */
+STATUS publication_changed_statements(Endpoint *c, const char *name, ClientRows *out_array);
 
 /* ---- follow.c: the subscription of the target ---- */
 
 /* Transactions that commit at `lsn` or later wait; NULL: none does. */
 STATUS follow_pause(Migration *m, const char *lsn);
 STATUS follow_await(Migration *m, const char *lsn);
-/* Waits until all that has been committed in the source by now is visible in the target. */
+/* Waits until all that has been committed in the sender by now is visible in the receiver. */
 STATUS follow_catch_up(Migration *m);
 
 /* ---- writes.c ---- */
 
-/* The state of the source at one time. The caller initializes and frees `versions`. */
+/* The state of the sender at one time. The caller initializes and frees `versions`. */
 typedef struct Writes {
-    bool has_open;   /* a transaction that has written */
+    char open[512];  /* a transaction that has written; "" = none */
     StrBuf versions; /* lines of a name, a tab and a version */
 } Writes;
 
-/* Waits until nothing has been written for a moment, and the target has caught up. */
+/* Waits until nothing has been written for a moment, and the receiver has caught up. */
 STATUS writes_await_quiet(Migration *m, Writes *io_writes);
 /* Fails with 55006 if rows, sequences, large objects, definitions or roles have changed since. */
 STATUS writes_refuse_newer(Migration *m, Writes *io_writes);
@@ -229,6 +390,8 @@ STATUS writes_refuse_newer(Migration *m, Writes *io_writes);
 /* Both are about the target, and can be repeated. */
 STATUS replica_triggers_suspend(Migration *m);
 STATUS replica_triggers_restore(Migration *m);
+/* One array: the statements that a dump of the target lacks while they are suspended. */
+STATUS replica_triggers_statements(Migration *m, ClientRows *out_array);
 /* Gives a finding for each of the source, because the way back would fire it. */
 STATUS replica_triggers_warn(Migration *m);
 
@@ -237,7 +400,7 @@ STATUS replica_triggers_warn(Migration *m);
 typedef struct Job {
     struct Jobs *all;
     Report *report;
-    Endpoint source, target;
+    Endpoint sender, receiver;
     Error err;
     Status outcome;
     struct OsThread *thread;
@@ -246,7 +409,7 @@ typedef struct Job {
 typedef struct Jobs {
     Migration *migration;
     const Tables *tables;
-    Status (*work)(Job *job, const SourceTable *t);
+    Status (*work)(Job *job, SourceTable *t);
     const char *lsn; /* of the snapshot, if it has a position */
     Job *v;
     unsigned n;
@@ -254,25 +417,36 @@ typedef struct Jobs {
     _Atomic int64_t rows_compared;
 } Jobs;
 
-/* Connects, and gives all jobs one snapshot of the source. The caller closes them, also after a failure. */
+/* Connects, and gives all jobs one snapshot of the sender. The caller closes them, also after a failure. */
 STATUS jobs_open(Migration *m, const Tables *tables, bool with_position, Jobs *out_jobs);
-STATUS jobs_run(Jobs *jobs, const char *activity, Status (*work)(Job *job, const SourceTable *t));
+STATUS jobs_run(Jobs *jobs, const char *activity, Status (*work)(Job *job, SourceTable *t));
 void jobs_close(Jobs *jobs);
 
-/* ---- copy.c, large_objects.c, verify.c ---- */
+/* ---- copy.c, sequences.c, cron.c, large_objects.c, verify.c ---- */
 
-/* The first copy of those tables that have not been copied yet. */
-STATUS copy_first(Migration *m);
-/* Replaces the rows of the tables that the first copy leaves out. */
-STATUS copy_rest(Migration *m);
-STATUS copy_sequences(Migration *m);
+/* Replaces the rows of new or altered tables, and marks them as copied (M2). The subscription is disabled. */
+STATUS copy_first(Migration *m, const Tables *tables);
+/* Replaces the rows of tables that are not followed. */
+STATUS copy_rest(Migration *m, unsigned states);
+/* Gives a finding for each table whose first rows the target refuses. It keeps none. */
+STATUS copy_samples(Migration *m);
 STATUS refresh_views(Migration *m);
+STATUS sequences_copy(Migration *m);
+/* Without `is_final`, it is no error if the receiver is behind. */
+STATUS sequences_compare(Migration *m, bool is_final);
+/* If the table is cron.job, restricts it to the jobs of this database and gives it the state TABLE_JOBS. */
+void cron_adapt_table(SourceTable *io_table);
+extern const char CRON_COLUMNS_SENT[];
+/* Activates the sender's active jobs in the receiver, and deactivates them in the sender (M9). It can be repeated. */
+STATUS cron_hand_over(Migration *m);
 /* Finds the large objects that differ, and copies them or gives a finding for each. */
 STATUS large_objects_compare(Migration *m, bool copies);
-/* One row: a name, and a digest of all large objects of the source. */
+/* One row: a name, and a digest of all large objects of the sender. */
 STATUS large_objects_version(Migration *m, ClientRows *out_rows);
-/* With `is_final` the source is quiet, and what finish has copied is compared too. Fails if anything differs. */
-STATUS verify_all(Migration *m, bool is_final);
+/* Compares rows, large objects and sequences. With `is_final` the sender is quiet, and all has been copied. */
+STATUS verify_data(Migration *m, bool is_final);
+/* Fails with 22000 if a finding has been an error. */
+STATUS verify_outcome(Migration *m);
 /* `order` is negative for what only the source has, and positive for what only the target has. */
 const char *difference_text(int64_t order);
 

@@ -7,38 +7,24 @@
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
 
-enum { LOCK_RETRY_US = 300 * 1000 };
+/* The tables `c` whose identity the publication `p` has changed; was[2] is the former one. Takes its name. */
+#define CHANGED_TABLES                                                                                                 \
+    " FROM pg_publication p, regexp_matches(obj_description(p.oid, 'pg_publication'), '([0-9]+)([dni])', 'g') was,"    \
+    " pg_class c WHERE pubname = %L AND c.oid = was[1]::oid AND relreplident = 'f'"
 
-/* Queries of the application would queue behind a request for a lock, so that request gives up soon and is repeated. */
-static Status run_politely(Migration *m, Endpoint *c, const char *sql)
-{
-    for (;;) {
-        const ArenaMark mark = arena_mark(&c->arena);
-        const Status st = RUN(c, "SET LOCAL lock_timeout = '100ms'; %s", sql);
-        arena_rewind(&c->arena, mark);
-        if (st == ST_OK || strcmp(c->err->sqlstate, "55P03") != 0) {
-            return st;
-        }
-        err_clear(c->err);
-        report_activity(m->report, "waiting for a lock on a table without a key", NULL, 0);
-        os_sleep_us(LOCK_RETRY_US);
-    }
-}
-
-static Status give_identity(Migration *m, Endpoint *c, const char *name, const SourceTable *t)
+static Status give_identity(Endpoint *c, const char *name, const SourceTable *t)
 {
     ClientRows comment;
     TRY(ASK(c, &comment,
             "SELECT concat(obj_description(p.oid, 'pg_publication'), c.oid, relreplident, ' ')"
             " FROM pg_publication p, pg_class c WHERE pubname = %L AND c.oid = %L::regclass",
             name, t->name));
-    return run_politely(m, c,
-                        sql_format(&c->arena,
-                                   "ALTER TABLE ONLY %s REPLICA IDENTITY FULL; COMMENT ON PUBLICATION %I IS %L",
-                                   t->name, name, rows_text(&comment, 0, 0)));
+    return endpoint_run_politely(
+        c, sql_format(&c->arena, "ALTER TABLE ONLY %s REPLICA IDENTITY FULL; COMMENT ON PUBLICATION %I IS %L", t->name,
+                      name, rows_text(&comment, 0, 0)));
 }
 
-Status publication_create(Migration *m, Endpoint *c, const char *name, const Tables *tables)
+Status publication_create(Endpoint *c, const char *name, const Tables *tables)
 {
     /* Version 18 refuses the updates of a table whose identity has a generated column that is not published. */
     const char *options = c->client->version >= 18 ? "WITH (publish_generated_columns = stored)" : "";
@@ -46,19 +32,27 @@ Status publication_create(Migration *m, Endpoint *c, const char *name, const Tab
     TRY(ASK(c, &found, "SELECT FROM pg_publication WHERE pubname = %L", name));
     TRY(found.n == 0 ? RUN(c, "CREATE PUBLICATION %I %s", name, options) : ST_OK);
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
-        if (t->can_be_followed && !t->is_followed) {
+        if (t->can_be_followed) {
             const ArenaMark mark = arena_mark(&c->arena);
-            TRY(t->lacks_identity ? give_identity(m, c, name, t) : ST_OK);
-            TRY(RUN(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
+            TRY(t->lacks_identity ? give_identity(c, name, t) : ST_OK);
+            TRY(t->is_followed ? ST_OK : RUN(c, "ALTER PUBLICATION %I ADD TABLE ONLY %s", name, t->name));
             arena_rewind(&c->arena, mark);
         }
     }
     return ST_OK;
 }
 
+Status publication_changed_statements(Endpoint *c, const char *name, ClientRows *out_array)
+{
+    return ASK(c, out_array,
+               "SELECT ARRAY(SELECT format('ALTER TABLE ONLY %%s REPLICA IDENTITY %%s;', c.oid::regclass,"
+               " unnest('{FULL,NOTHING}'::text[]))" CHANGED_TABLES ")",
+               name);
+}
+
 /* ---- the slot ---- */
 
-/* The session of a command that was killed may still be creating it. */
+/* The session of a command that was killed may still be creating it, up to its lock_timeout. */
 Status ensure_slot(Endpoint *c, const char *name, bool may_create)
 {
     for (;; os_sleep_us(POLL_US)) {
@@ -81,8 +75,9 @@ Status ensure_slot(Endpoint *c, const char *name, bool may_create)
     }
 }
 
-static Status drop_slot(Endpoint *c, const char *name)
+Status drop_slot(Endpoint *c, const char *name)
 {
+    const int64_t end_us = os_monotonic_us() + (int64_t)c->address->wait_s * SECOND_US;
     for (;; os_sleep_us(POLL_US)) {
         const ArenaMark mark = arena_mark(&c->arena);
         const Status st = RUN(c,
@@ -91,7 +86,8 @@ static Status drop_slot(Endpoint *c, const char *name)
                               " WHERE slot_name = %L",
                               name, name);
         arena_rewind(&c->arena, mark);
-        if (st == ST_OK || (strcmp(c->err->sqlstate, "55006") != 0 && strcmp(c->err->sqlstate, "42704") != 0)) {
+        if (st == ST_OK || os_monotonic_us() >= end_us ||
+            (strcmp(c->err->sqlstate, "55006") != 0 && strcmp(c->err->sqlstate, "42704") != 0)) {
             return st;
         }
         err_clear(c->err);
@@ -99,7 +95,7 @@ static Status drop_slot(Endpoint *c, const char *name)
 }
 
 /* A table leaves the publication before it loses its identity, so that no update of it fails. */
-Status publication_remove(Migration *m, Endpoint *c, const char *name)
+Status publication_remove(Endpoint *c, const char *name)
 {
     ClientRows changed;
     TRY(drop_slot(c, name));
@@ -107,12 +103,21 @@ Status publication_remove(Migration *m, Endpoint *c, const char *name)
             "SELECT DISTINCT concat(CASE WHEN EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid"
             " AND prrelid = c.oid) THEN format('ALTER PUBLICATION %%I DROP TABLE ONLY %%s; ', pubname, c.oid::regclass)"
             " END, format('ALTER TABLE ONLY %%s REPLICA IDENTITY %%s', c.oid::regclass, CASE was[2] WHEN 'd' THEN"
-            " 'DEFAULT' ELSE 'NOTHING' END)) FROM pg_publication p, regexp_matches(obj_description(p.oid,"
-            " 'pg_publication'), '([0-9]+)([dni])', 'g') was, pg_class c WHERE pubname = %L AND c.oid = was[1]::oid"
-            " AND relreplident = 'f'",
+            " 'DEFAULT' ELSE 'NOTHING' END))" CHANGED_TABLES,
             name));
     for (size_t i = 0; i < changed.n; i++) {
-        TRY(run_politely(m, c, rows_text(&changed, i, 0)));
+        TRY(endpoint_run_politely(c, rows_text(&changed, i, 0)));
     }
     return RUN(c, "DROP PUBLICATION IF EXISTS %I", name);
+}
+
+Status drop_subscription(Endpoint *c, const char *name)
+{
+    ClientRows found;
+    TRY(ASK(c, &found, "SELECT FROM pg_subscription WHERE subname = %L", name));
+    return found.n == 0 ? ST_OK
+                        : RUN(c,
+                              "ALTER SUBSCRIPTION %I DISABLE; ALTER SUBSCRIPTION %I SET (slot_name = NONE);"
+                              " DROP SUBSCRIPTION %I",
+                              name, name, name);
 }

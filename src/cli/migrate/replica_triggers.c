@@ -8,8 +8,8 @@
 /* A partition has a row of its own for a trigger of its parent. */
 static const char ALL[] =
     "WITH t (id, mode, kind, name, relation) AS (SELECT oid, tgenabled, 'TRIGGER', tgname, tgrelid::regclass"
-    " FROM pg_trigger WHERE NOT tgisinternal UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM "
-    "pg_rewrite)";
+    " FROM pg_trigger WHERE NOT tgisinternal UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM"
+    " pg_rewrite)";
 
 /* The query gives statements, which run in one transaction. */
 static Status run_listed(Migration *m, const char *query)
@@ -29,9 +29,20 @@ Status replica_triggers_suspend(Migration *m)
 
 Status replica_triggers_restore(Migration *m)
 {
-    return run_listed(m, "SELECT format('ALTER TABLE ONLY %s ENABLE %s %s %I', relation, CASE s.mode WHEN 'A' THEN"
-                         " 'ALWAYS' ELSE 'REPLICA' END, kind, name) FROM t JOIN rustdb_migrate.suspended s USING (id)"
-                         " WHERE t.mode = 'O'");
+    TRY(run_listed(m, "SELECT format('ALTER TABLE ONLY %s ENABLE %s %s %I', relation, CASE s.mode WHEN 'A' THEN"
+                      " 'ALWAYS' ELSE 'REPLICA' END, kind, name) FROM t JOIN rustdb_migrate.suspended s USING (id)"
+                      " WHERE t.mode = 'O'"));
+    return RUN(&m->target, "DELETE FROM rustdb_migrate.suspended");
+}
+
+Status replica_triggers_statements(Migration *m, ClientRows *out_array)
+{
+    return ASK(
+        &m->target, out_array,
+        "%s SELECT ARRAY(SELECT format('ALTER TABLE %%s ENABLE %%s %%s %%I;', relation, CASE s.mode WHEN 'A' THEN"
+        " 'ALWAYS' ELSE 'REPLICA' END, kind, name) FROM t JOIN rustdb_migrate.suspended s USING (id) WHERE t.mode ="
+        " 'O')",
+        ALL);
 }
 
 /* PostgreSQL applies changes without rules. */

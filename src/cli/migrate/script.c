@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cli/child.h"
 #include "cli/migrate/migrate.h"
 #include "cli/shell.h"
 
@@ -16,10 +15,11 @@ enum { OBJECT_BYTES_SHOWN = 70 };
 typedef struct Reader {
     Migration *migration;
     Script *script;
+    const ClientRows *ignored;
     Splitter splitter;
     const char *object; /* of the entry in `sql`; NULL = none */
     StrBuf sql;
-    bool is_of_pg_dump, has_headers;
+    bool is_of_pg_dump, has_headers, has_late_objects;
     Phase phase;
 } Reader;
 
@@ -28,7 +28,7 @@ static bool begins(Str text, const char *start)
     return text.len >= strlen(start) && memcmp(text.p, start, strlen(start)) == 0;
 }
 
-bool text_ends(Str text, const char *end)
+static bool text_ends(Str text, const char *end)
 {
     return text.len >= strlen(end) && memcmp(text.p + text.len - strlen(end), end, strlen(end)) == 0;
 }
@@ -48,7 +48,13 @@ static Status close_entry(Reader *r)
     if (r->sql.len == 0 && !r->sql.failed) {
         return ST_OK;
     }
-    const Entry entry = {r->object, arena_strdup(&m->arena, r->sql.p), r->phase};
+    /* The functions that check a row have only their author's rights. A view may itself have to wait for a key. */
+    const bool is_early_right = r->object != NULL && text_begins(r->object, "ACL ") && !r->has_late_objects;
+    r->has_late_objects |= r->phase != PHASE_BEFORE_ROWS &&
+                           (text_begins(r->sql.p, "CREATE MATERIALIZED ") || text_begins(r->sql.p, "CREATE VIEW ") ||
+                            text_begins(r->sql.p, "CREATE FUNCTION ") || text_begins(r->sql.p, "CREATE PROCEDURE "));
+    const Entry entry = {r->object, arena_strdup(&m->arena, r->sql.p), is_early_right ? PHASE_BEFORE_ROWS : r->phase,
+                         false};
     const bool is_kept = !r->sql.failed && entry.object != NULL && entry.sql != NULL && VEC_PUSH(r->script, entry);
     strbuf_reset(&r->sql);
     return is_kept ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
@@ -57,9 +63,9 @@ static Status close_entry(Reader *r)
 /* Foreign keys hold only once all tables are at one position. A comment follows its object. */
 static Phase phase_of(Str type, Phase previous)
 {
-    static const char *const later[] = {"CONSTRAINT", "CHECK CONSTRAINT", "INDEX",         "STATISTICS",
-                                        "RULE",       "TRIGGER",          "POLICY",        "ROW SECURITY",
-                                        "ACL",        "DEFAULT ACL",      "EVENT TRIGGER", "PUBLICATION"};
+    static const char *const later[] = {"CONSTRAINT",  "CHECK CONSTRAINT", "INDEX",      "STATISTICS",
+                                        "RULE",        "TRIGGER",          "POLICY",     "ROW SECURITY",
+                                        "DEFAULT ACL", "EVENT TRIGGER",    "PUBLICATION"};
     for (size_t i = 0; i < ARRAY_LEN(later); i++) {
         if (str_eq(type, str_from(later[i]))) {
             return PHASE_AFTER_ROWS;
@@ -71,11 +77,78 @@ static Phase phase_of(Str type, Phase previous)
     return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
 }
 
-/* "t; Type: TABLE; Schema: public; Owner: o" */
-static Status take_header(Reader *r, Str line)
+/* Is `words` in the statement, outside of quotes? pg_dump quotes every name that has a capital letter. */
+static bool has_keywords(Str sql, const char *words)
 {
-    Str name = take_until(&line, "; Type: ");
-    const Str type = take_until(&line, "; Schema: ");
+    for (char quote = '\0'; sql.len > 0;) {
+        if (quote == '\0' && begins(sql, words)) {
+            return true;
+        }
+        const char c = message_byte(&sql);
+        quote = (char)(c == quote ? '\0' : quote == '\0' && (c == '"' || c == '\'') ? c : quote);
+    }
+    return false;
+}
+
+/* Can an entry of this type begin with this statement? */
+static bool is_type_of(Str type, Str sql)
+{
+    static const char *const types[][2] = {{"COMMENT ON ", "COMMENT"},
+                                           {"SECURITY LABEL ", "SECURITY LABEL"},
+                                           {"DEFAULT PRIVILEGES ", "DEFAULT ACL"},
+                                           {"GRANT ", "ACL"},
+                                           {"REVOKE ", "ACL"},
+                                           {" FOREIGN KEY ", "FK CONSTRAINT"},
+                                           {" CHECK ", "CHECK CONSTRAINT"},
+                                           {" ADD CONSTRAINT ", "CONSTRAINT"},
+                                           {" SET DEFAULT ", "DEFAULT"},
+                                           {" ADD GENERATED ", "SEQUENCE"},
+                                           {" OWNED BY ", "SEQUENCE OWNED BY"},
+                                           {"ALTER INDEX ", "INDEX ATTACH"},
+                                           {" ATTACH ", "TABLE ATTACH"},
+                                           {" ROW LEVEL ", "ROW SECURITY"},
+                                           {" ADD TABLE ", "PUBLICATION TABLE"},
+                                           {" ADD TABLES ", "PUBLICATION TABLES IN SCHEMA"}};
+    if (begins(sql, "CREATE ")) {
+        size_t n = 0;
+        while (n < sql.len && (sql.p[n] == ' ' || (sql.p[n] >= 'A' && sql.p[n] <= 'Z'))) {
+            n++;
+        }
+        return n >= type.len + 2 && sql.p[n - type.len - 2] == ' ' &&
+               str_eq(type, (Str){sql.p + n - type.len - 1, type.len});
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (has_keywords(sql, types[i][0])) {
+            return str_eq(type, str_from(types[i][1]));
+        }
+    }
+    return false;
+}
+
+/* A header has its names without quotes, so it may seem to have several types. Then the statement decides. */
+static Str take_type(Str *io_line, Str sql, Str *out_name)
+{
+    const Str whole = *io_line;
+    for (Str rest = whole; rest.len > 0;) {
+        const Str before = take_until(&rest, "; Type: ");
+        const bool is_only = before.p == whole.p && memmem(rest.p, rest.len, "; Type: ", strlen("; Type: ")) == NULL;
+        *io_line = rest;
+        const Str type = take_until(io_line, "; Schema: ");
+        if (is_only || is_type_of(type, sql)) {
+            *out_name = (Str){whole.p, (size_t)(before.p - whole.p) + before.len};
+            return type;
+        }
+    }
+    *out_name = whole;
+    *io_line = STR_LIT("-");
+    return STR_LIT("OBJECT");
+}
+
+/* "t; Type: TABLE; Schema: public; Owner: o" */
+static Status take_header(Reader *r, Str line, Str sql)
+{
+    Str name;
+    const Str type = take_type(&line, sql, &name);
     if (begins(type, "USER MAPPING")) { /* its name repeats that */
         (void)take_until(&name, "USER MAPPING ");
     }
@@ -97,25 +170,35 @@ static Status take_header(Reader *r, Str line)
 /* The target's sessions have the settings that a dump asks for. */
 static bool is_setting_of_dump(Str sql)
 {
-    return begins(sql, "SET ") || begins(sql, "SELECT pg_catalog.set_config('search_path', ''");
+    return (begins(sql, "SET ") && !begins(sql, "SET SESSION AUTHORIZATION ")) ||
+           begins(sql, "SELECT pg_catalog.set_config('search_path', ''");
+}
+
+static bool is_ignored(const Reader *r, Str sql)
+{
+    const char *text =
+        r->ignored->n > 0 && begins(sql, "ALTER TABLE ") ? arena_strndup(&r->migration->arena, sql.p, sql.len) : NULL;
+    return text != NULL && rows_find(r->ignored, text) != NULL;
 }
 
 static Status take_statement(Reader *r, Str sql)
 {
+    Str header = {"", 0};
     for (sql = str_trim(sql); begins(sql, "--"); sql = str_trim(sql)) {
         Str line = take_until(&sql, "\n");
         r->is_of_pg_dump |= begins(line, "-- PostgreSQL database dump");
         if (r->is_of_pg_dump && begins(line, "-- Name: ")) {
             (void)take_until(&line, ": ");
-            TRY(take_header(r, line));
+            header = line;
         }
     }
+    TRY(header.len > 0 ? take_header(r, header, sql) : ST_OK);
     if (begins(sql, "COPY ") && text_ends(sql, "FROM stdin;")) {
         (void)err_set(&r->migration->err, ST_FEATURE_NOT_SUPPORTED, "the dump has rows");
         err_hint(&r->migration->err, "Make it with pg_dump --schema-only.");
         return ST_FEATURE_NOT_SUPPORTED;
     }
-    if (sql.len == 0 || (r->is_of_pg_dump && is_setting_of_dump(sql))) {
+    if (sql.len == 0 || is_ignored(r, sql) || (r->is_of_pg_dump && is_setting_of_dump(sql))) {
         return ST_OK;
     }
     if (begins(sql, "CREATE USER MAPPING ")) { /* entries are stored, and its options hold a password */
@@ -142,9 +225,9 @@ static Status take_line(Reader *r, Str line)
     return r->splitter.text.failed ? err_set(&r->migration->err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 
-static Status read_script(Migration *m, FILE *in, Script *io_script)
+Status script_read(Migration *m, FILE *in, const ClientRows *ignored, Script *io_script)
 {
-    Reader r = {.migration = m, .script = io_script};
+    Reader r = {.migration = m, .script = io_script, .ignored = ignored};
     char *line = NULL;
     size_t room = 0;
     Status st = ST_OK;
@@ -170,76 +253,7 @@ Status script_of_file(Migration *m, const char *path, Script *io_script)
     if (in == NULL) {
         return err_set(&m->err, ST_IO_ERROR, "could not open \"%s\": %s", path, strerror(errno));
     }
-    const Status st = read_script(m, in, io_script);
+    const Status st = script_read(m, in, &(ClientRows){0}, io_script);
     (void)fclose(in);
     return st;
-}
-
-/* ---- pg_dump; migrate.c has set the variables ---- */
-
-static Status start_pg_dump(Migration *m, const char *command, Child *out_child)
-{
-    return child_start(out_child, command, CHILD_READ) && out_child->stream != NULL
-               ? ST_OK
-               : err_set(&m->err, ST_IO_ERROR, "could not start pg_dump: %s", strerror(errno));
-}
-
-static Status check_pg_dump(Migration *m)
-{
-    const int needed = m->source.client->version;
-    char line[128] = "";
-    Child child;
-    TRY(start_pg_dump(m, "exec \"$RUSTDB_PG_DUMP\" --version 2>/dev/null", &child));
-    const char *number = fgets(line, sizeof line, child.stream) != NULL ? strstr(line, ") ") : NULL;
-    const long version = child_end(&child) == 0 && number != NULL ? strtol(number + 1, NULL, 10) : 0;
-    if (version >= needed) {
-        return ST_OK;
-    }
-    (void)(version == 0 ? err_set(&m->err, ST_IO_ERROR, "pg_dump is needed to read the schema, but is missing")
-                        : err_set(&m->err, ST_IO_ERROR, "pg_dump %ld is too old for the source", version));
-    err_hint(&m->err, "Install the client programs of PostgreSQL %d or later, or name their pg_dump with --pg-dump.",
-             needed);
-    return ST_IO_ERROR;
-}
-
-static int by_first_column(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-/*
- * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
- * replicating them, and may leave the dump as it was. So a table's entry names the versions of its rows in the catalog.
- */
-static Status note_table_versions(Migration *m, Script *io_script)
-{
-    ClientRows tables;
-    TRY(ASK(&m->source, &tables,
-            "SELECT 'TABLE ' || nspname || '.' || relname, c.oid || ' ' || sum(a.xmin::text::int8) FROM pg_class c"
-            " JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute a ON attrelid = c.oid WHERE relkind = 'r'"
-            " GROUP BY 1, c.oid"));
-    qsort(tables.values, tables.n, 2 * sizeof(char *), by_first_column);
-    for (Entry *e = io_script->v; e < io_script->v + io_script->n; e++) {
-        const char *const *row = bsearch(&e->object, tables.values, tables.n, 2 * sizeof(char *), by_first_column);
-        e->sql = row != NULL ? sql_format(&m->arena, "-- version %s\n%s", row[1], e->sql) : e->sql;
-        TRY(e->sql != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
-    }
-    return ST_OK;
-}
-
-Status script_of_source(Migration *m, Script *io_script)
-{
-    Child child;
-    report_activity(m->report, "reading the schema", NULL, 0);
-    TRY(check_pg_dump(m));
-    TRY(globals_list(m, io_script));
-    TRY(start_pg_dump(m,
-                      "exec \"$RUSTDB_PG_DUMP\" --schema-only --no-tablespaces --no-subscriptions --no-password"
-                      " --encoding=UTF8 --exclude-schema=rustdb_migrate --dbname=\"$RUSTDB_SOURCE\"",
-                      &child));
-    const Status st = read_script(m, child.stream, io_script);
-    const int status = child_end(&child);
-    TRY(st);
-    return status == 0 ? note_table_versions(m, io_script)
-                       : err_set(&m->err, ST_IO_ERROR, "pg_dump has failed with status %d", status);
 }

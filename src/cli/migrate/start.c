@@ -17,10 +17,7 @@ static Status open_or_create_target(Migration *m)
 
 static Status check_target(Migration *m)
 {
-    static const char LOCALE[] =
-        "SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate)"
-        " FROM pg_database d WHERE datname = current_database()";
-    ClientRows used, there, here;
+    ClientRows used;
     TRY(ASK(&m->target, &used,
             "SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
             " WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'"
@@ -30,38 +27,28 @@ static Status check_target(Migration *m)
         err_hint(&m->err, "Name a database that does not exist yet.");
         return ST_OBJECT_IN_USE;
     }
-    TRY(ASK(&m->source, &there, "%s", LOCALE));
-    TRY(ASK(&m->target, &here, "%s", LOCALE));
-    if (strcmp(rows_text(&there, 0, 0), rows_text(&here, 0, 0)) != 0) {
-        report_finding(m->report, SEVERITY_WARNING, "DATABASE",
-                       sql_format(&m->arena, "its locale is %s in the source, and %s in the target",
-                                  rows_text(&there, 0, 0), rows_text(&here, 0, 0)),
-                       "Texts may sort otherwise. A target that start creates has the source's locale.");
-    }
-    return ST_OK;
+    return locales_compare(m);
 }
 
-static Status record(Migration *m, Script *script)
+/* Stores the entries of a new migration, or those that the target lacks by now. */
+static Status record(Migration *m, bool repeats, Script *script)
 {
-    TRY(check_target(m));
-    TRY(check_source(m));
-    if (report_error_count(m->report) > 0) {
-        return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the source is not ready; nothing was copied");
+    const bool is_new = m->stage == STAGE_NONE;
+    TRY(is_new ? script_of_database(m, &m->source, &(ClientRows){0}, script) : definitions_missing(m, repeats, script));
+    for (size_t i = 0; m->stage == STAGE_STARTED && i < script->n; i++) {
+        report_finding(m->report, SEVERITY_NOTE, script->v[i].object, "it is new, and is created in the target", NULL);
     }
-    TRY(script_of_source(m, script));
     TRY(RUN(&m->target, "BEGIN"));
-    TRY(state_create(m));
+    TRY(is_new ? state_create(m) : ST_OK);
     TRY(entries_store(m, script));
     return RUN(&m->target, "COMMIT");
 }
 
-static Status begin_or_resume(Migration *m)
+static Status check_stage(Migration *m)
 {
     if (m->stage == STAGE_NONE) {
-        Script script = {.budget = &m->budget};
-        const Status st = record(m, &script);
-        VEC_DONE(&script);
-        return st;
+        TRY(check_target(m));
+        return rules_require(m, AT_START);
     }
     if (m->stage > STAGE_STARTED) {
         (void)err_set(&m->err, ST_OBJECT_IN_USE, "the migration into this target is %s", stage_name(m->stage));
@@ -77,37 +64,36 @@ static Status begin_or_resume(Migration *m)
 static Status run_phase(Migration *m, Phase phase)
 {
     unsigned n_refused = 0;
-    TRY(entries_run(m, phase, m->given->skip_refused != NULL, &n_refused));
+    TRY(entries_run(m, phase, false, &n_refused));
     if (n_refused == 0) {
         return ST_OK;
     }
     (void)err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "the target has refused %u of the objects", n_refused);
-    err_hint(&m->err, "Go on without them by start --skip-refused. Or abort, drop the target, change the source and "
-                      "start anew.");
+    err_hint(&m->err,
+             "Change the source and run start again, or go on without them by start --accept or --skip-refused.");
     return ST_FEATURE_NOT_SUPPORTED;
 }
 
-/* The set of followed tables is fixed once the slot exists: its changes were published as the publication then stood. */
-static Status subscribe(Migration *m)
+/* A table is published before the snapshot of its copy is taken. Only start says where the source is. */
+static Status subscribe(Migration *m, const Tables *tables, bool is_start)
 {
-    const char *address = m->given->link != NULL ? m->link.text : m->from.text;
-    ClientRows subscription, slot;
-    Tables tables;
+    const char *address = NULL;
+    ClientRows subscription;
+    TRY(link_address(m, &m->source, &address));
+    TRY(rules_require(m, AT_PAUSE));
     TRY(ASK(&m->target, &subscription, "SELECT FROM rustdb_subscriptions WHERE name = %L", m->name));
-    TRY(ASK(&m->source, &slot, "SELECT FROM pg_replication_slots WHERE slot_name = %L", m->name));
-    if (subscription.n == 0 && slot.n == 0) {
-        report_activity(m->report, "publishing the tables", NULL, 0);
-        TRY(tables_to_move(m, &tables));
-        TRY(publication_create(m, &m->source, m->name, &tables));
-        report_activity(m->report, "waiting for the source's open transactions", NULL, 0);
+    const bool is_first = subscription.n == 0 && m->stage == STAGE_STARTING;
+    TRY(is_first ? ST_OK : ensure_slot(&m->source, m->name, false));
+    report_activity(m->report, "publishing the tables", NULL, 0);
+    TRY(publication_create(&m->source, m->name, tables));
+    if (!is_first) {
+        return is_start ? RUN(&m->target, "ALTER SUBSCRIPTION %I CONNECTION %L", m->name, address) : ST_OK;
     }
-    TRY(ensure_slot(&m->source, m->name, subscription.n == 0));
-    if (subscription.n > 0) {
-        return RUN(&m->target, "ALTER SUBSCRIPTION %I CONNECTION %L", m->name, address);
-    }
+    report_activity(m->report, "waiting for the source's open transactions", NULL, 0);
+    TRY(ensure_slot(&m->source, m->name, true));
     const Status st = RUN(&m->target,
                           "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
-                          " WITH (create_slot = false, enabled = false, streaming = on)",
+                          " WITH (create_slot = false, enabled = false, copy_data = false, streaming = on)",
                           m->name, address, m->name);
     if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
         err_hint(&m->err, "If the target's server reaches the source at another address, give that with --link.");
@@ -115,52 +101,119 @@ static Status subscribe(Migration *m)
     return st;
 }
 
-/* After an interruption the tables have been copied at several positions. They agree from the last of these on. */
+/*
+ * The tables may have been copied at several positions. They agree from the last of these on. A constraint that is
+ * newer than the start may hold only after the latest changes.
+ */
 static Status reach_one_position(Migration *m)
 {
     ClientRows last;
-    TRY(ASK(&m->target, &last, "SELECT coalesce(max(lsn), '0/1') FROM rustdb_migrate.copied"));
+    TRY(m->stage == STAGE_STARTING
+            ? ASK(&m->target, &last, "SELECT coalesce(max(lsn), '0/1') FROM rustdb_migrate.copied")
+            : ASK(&m->source, &last, "SELECT pg_logical_emit_message(true, 'rustdb_migrate', '')"));
     TRY(follow_pause(m, rows_text(&last, 0, 0)));
     TRY(RUN(&m->target, "ALTER SUBSCRIPTION %I ENABLE", m->name));
     return follow_await(m, rows_text(&last, 0, 0));
 }
 
-/* A new session has the settings that the database has been given. */
-static Status reconnect(Migration *m)
+static Status copy_and_index(Migration *m, const Tables *due)
 {
-    endpoint_close(&m->target);
-    TRY(open_target(m));
-    TRY(state_lock(m));
-    return state_read(m);
+    TRY(replica_triggers_suspend(m));
+    TRY(copy_first(m, due));
+    TRY(run_phase(m, PHASE_AFTER_ROWS));
+    return replica_triggers_suspend(m);
 }
 
-static Status copy_everything(Migration *m)
+/* The subscription must not pass the position of a copy. After a failure it goes on, so that the source keeps no log. */
+static Status copy_due(Migration *m, Tables *io_tables, unsigned states)
 {
+    size_t n = 0;
+    Error unwanted;
+    for (size_t i = 0; i < io_tables->n; i++) {
+        io_tables->v[n] = io_tables->v[i];
+        n += (io_tables->v[i].state & states) != 0;
+    }
+    io_tables->n = n;
+    TRY(m->is_offline ? ST_OK : RUN(&m->target, "ALTER SUBSCRIPTION %I DISABLE", m->name));
+    const Status st = copy_and_index(m, io_tables);
+    err_clear(&unwanted);
+    if (st != ST_OK && !m->is_offline && m->stage == STAGE_STARTED &&
+        client_query(m->target.client, sql_format(&m->arena, "ALTER SUBSCRIPTION %I ENABLE", m->name), NULL, &unwanted,
+                     NULL) != ST_OK) {
+        err_detail(&m->err, "The subscription stays disabled until this step is run again.");
+    }
+    return st;
+}
+
+/* Creates what the target lacks, and copies the tables that are in one of `states`. */
+static Status extend(Migration *m, unsigned states, bool is_start)
+{
+    Script script = {.budget = &m->budget};
+    Tables tables;
+    const Status st = record(m, is_start, &script);
+    VEC_DONE(&script);
+    TRY(st);
     TRY(run_phase(m, PHASE_BEFORE_ROWS));
     TRY(globals_copy_passwords(m));
-    TRY(m->is_offline ? ST_OK : subscribe(m));
-    TRY(copy_first(m));
-    TRY(run_phase(m, PHASE_AFTER_ROWS));
-    TRY(replica_triggers_suspend(m));
+    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
+    TRY(m->is_offline ? ST_OK : subscribe(m, &tables, is_start));
+    TRY(copy_due(m, &tables, states));
     TRY(m->is_offline ? ST_OK : reach_one_position(m));
     TRY(run_phase(m, PHASE_CONSISTENT));
-    TRY(reconnect(m));
-    TRY(begin_or_resume(m));
+    TRY(replica_triggers_suspend(m)); /* those that a partition has got from its parent */
+    return m->is_offline ? ST_OK : follow_pause(m, NULL);
+}
+
+/* A step that was interrupted here has left entries that have not run, or a disabled subscription. */
+Status follow_tables(Migration *m, unsigned states)
+{
+    Tables due;
+    ClientRows unfinished;
+    TRY(tables_to_move(m, states, &due));
+    TRY(ASK(&m->target, &unfinished,
+            "SELECT FROM rustdb_migrate.entries WHERE outcome IS NULL"
+            " UNION ALL SELECT FROM pg_subscription WHERE subname = %L AND NOT subenabled",
+            m->name));
+    return due.n + unfinished.n > 0 ? extend(m, states, false) : ST_OK;
+}
+
+static Status forget_copies(Migration *m)
+{
+    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
+        ClientRows names;
+        TRY(tables_named(m, m->given->copy_again.v[i], &names));
+        for (size_t k = 0; k < names.n; k++) {
+            TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) = %L::regclass",
+                    rows_text(&names, k, 0)));
+        }
+    }
+    return ST_OK;
+}
+
+static Status start_or_resume(Migration *m)
+{
+    TRY(check_stage(m));
+    TRY(forget_copies(m));
+    TRY(extend(m, TABLE_NEW | TABLE_ALTERED, true));
+    if (m->stage == STAGE_STARTED) {
+        return ST_OK;
+    }
     TRY(large_objects_compare(m, true));
-    TRY(copy_sequences(m));
     report_activity(m->report, "analyzing", NULL, 0);
-    TRY(RUN(&m->target, "ANALYZE"));
+    TRY(RUN(&m->target, "%s ANALYZE", OWN_SETTINGS));
     TRY(refresh_views(m));
-    return m->stage == STAGE_STARTING ? state_store(m, STAGE_STARTED) : ST_OK;
+    return state_store(m, STAGE_STARTED);
 }
 
 Status migrate_start(Migration *m)
 {
     TRY(open_source(m));
     TRY(open_or_create_target(m));
-    TRY(state_lock(m));
+    TRY(state_lock(m, false));
     TRY(state_read(m));
-    TRY(begin_or_resume(m));
-    TRY(m->stage == STAGE_STARTING ? copy_everything(m) : m->is_offline ? ST_OK : subscribe(m));
-    return m->is_offline ? ST_OK : follow_catch_up(m);
+    TRY(m->is_back ? way_back_require(m) : ST_OK);
+    TRY(m->is_back ? way_back_extend(m) : start_or_resume(m));
+    TRY(copy_rest(m, TABLE_JOBS));
+    TRY(sequences_copy(m));
+    return follow_catch_up(m);
 }

@@ -6,7 +6,8 @@
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
 
-static const char *const stages[] = {"none", "starting", "started", "finishing", "finished", "aborted"};
+static const char *const stages[] = {"none",     "starting", "started",   "finishing",
+                                     "finished", "aborted",  "returning", "returned"};
 static const char IS_RUSTDB[] = "SELECT to_regclass('pg_catalog.rustdb_subscriptions') IS NOT NULL";
 
 const char *stage_name(Stage stage)
@@ -24,10 +25,11 @@ Status open_source(Migration *m)
     if (rows_true(&rows, 0, 0)) {
         return err_set(&m->err, ST_WRONG_OBJECT_TYPE, "--from must name a database of PostgreSQL, but it is RustDB");
     }
-    return m->source.client->version >= VERSION_MIN
-               ? ST_OK
-               : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "sources older than PostgreSQL %d are not supported",
-                         VERSION_MIN);
+    const int version = m->source.client->version;
+    m->to.postgres_version = version < 15 ? 15 : version > 17 ? 17 : version;
+    return version >= VERSION_MIN ? ST_OK
+                                  : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED,
+                                            "sources older than PostgreSQL %d are not supported", VERSION_MIN);
 }
 
 static Status open_rustdb(Migration *m, Endpoint *c, const char *database)
@@ -53,11 +55,12 @@ static Status create_database(Migration *m, Endpoint *other)
     ClientRows locale = {0};
     if (m->source.client != NULL) {
         TRY(ASK(&m->source, &locale,
-                "SELECT format('TEMPLATE template0 LC_COLLATE %%L LC_CTYPE %%L', CASE datlocprovider WHEN 'b' THEN l"
-                " ELSE datcollate END, CASE datlocprovider WHEN 'b' THEN l ELSE datctype END) || CASE datlocprovider"
+                "SELECT format('TEMPLATE template0 LC_COLLATE %%L LC_CTYPE %%L', CASE provider WHEN 'b' THEN l"
+                " ELSE datcollate END, CASE provider WHEN 'b' THEN l ELSE datctype END) || CASE provider"
                 " WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %%L', l) ELSE '' END"
                 " || coalesce(' ICU_RULES ' || quote_literal(to_jsonb(d) ->> 'daticurules'), '')"
-                " FROM pg_database d, coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale') l"
+                " FROM pg_database d, coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale') l,"
+                " concat(to_jsonb(d) ->> 'datlocprovider') provider"
                 " WHERE datname = current_database()"));
     }
     TRY(open_rustdb(m, other, "postgres"));
@@ -74,13 +77,17 @@ Status create_target(Migration *m)
 
 /* ---- the record ---- */
 
-Status state_lock(Migration *m)
+Status state_lock(Migration *m, bool ends_other)
 {
     static const char key[] = "hashtext('rustdb_migrate'), 0";
     ClientRows got;
     TRY(ASK(&m->target, &got, "SELECT pg_try_advisory_lock(%s)", key));
     if (rows_true(&got, 0, 0)) {
         return ST_OK;
+    }
+    if (ends_other) {
+        TRY(RUN(&m->target, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database()"
+                            " AND application_name = 'rustdb migrate' AND pid <> pg_backend_pid()"));
     }
     report_activity(m->report, "waiting for another step of this migration", NULL, 0);
     return RUN(&m->target, "SELECT pg_advisory_lock(%s)", key);
@@ -97,11 +104,38 @@ static Status identify_source(Migration *m, const char **out_identity)
     return ST_OK;
 }
 
+/*
+ * Adds what a new record lacks, or one of an earlier release. That kept a table's version in its entry. Each table has a
+ * replica identity, because a publication FOR ALL TABLES covers it.
+ */
+static Status complete_record(Migration *m)
+{
+    return RUN(&m->target,
+               "ALTER TABLE rustdb_migrate.state ADD IF NOT EXISTS equal_scripts text, REPLICA IDENTITY FULL;"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.entries (n int PRIMARY KEY, phase int, object text, sql"
+               " text, outcome text); CREATE TABLE IF NOT EXISTS rustdb_migrate.copied (name text PRIMARY KEY, lsn"
+               " pg_lsn); CREATE TABLE IF NOT EXISTS rustdb_migrate.suspended (id oid PRIMARY KEY, mode \"char\");"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.accepted (object text); ALTER TABLE rustdb_migrate.copied"
+               " ADD IF NOT EXISTS version text; UPDATE rustdb_migrate.copied SET version = substring(sql FROM '^--"
+               " version ([0-9 ]+)') FROM rustdb_migrate.entries WHERE version IS NULL AND object = 'TABLE ' ||"
+               " array_to_string(parse_ident(name), '.')");
+}
+
+static Status set_names(Migration *m, const char *name)
+{
+    m->name = sql_format(&m->arena, "%s", name);
+    m->back_name = sql_format(&m->arena, "%s_back", m->name);
+    return m->back_name != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
 Status state_read(Migration *m)
 {
     const char *identity = NULL;
     ClientRows rows;
-    TRY(ASK(&m->target, &rows, "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL"));
+    TRY(ASK(
+        &m->target, &rows,
+        "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL, to_regclass('rustdb_migrate.accepted') IS NOT NULL"));
+    const bool is_complete = rows_true(&rows, 0, 1);
     m->stage = STAGE_NONE;
     if (!rows_true(&rows, 0, 0)) {
         return ST_OK;
@@ -111,19 +145,22 @@ Status state_read(Migration *m)
     for (unsigned i = 0; i < ARRAY_LEN(stages); i++) {
         m->stage = strcmp(rows_text(&rows, 0, 1), stages[i]) == 0 ? (Stage)i : m->stage;
     }
-    m->name = rows_text(&rows, 0, 2);
+    TRY(set_names(m, rows_text(&rows, 0, 2)));
     m->is_offline = rows_true(&rows, 0, 3);
     m->has_way_back = rows_true(&rows, 0, 4);
-    return strcmp(rows_text(&rows, 0, 0), identity) == 0
-               ? ST_OK
-               : err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
+    m->is_back = m->has_way_back && (m->stage == STAGE_FINISHED || m->stage >= STAGE_RETURNING);
+    if (m->source.client != NULL && strcmp(rows_text(&rows, 0, 0), identity) != 0) {
+        return err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
+    }
+    TRY(is_complete ? ST_OK : complete_record(m));
+    return accepted_read(m);
 }
 
-Status state_open_started(Migration *m, bool locks)
+Status state_open_started(Migration *m)
 {
     TRY(open_source(m));
     TRY(open_target(m));
-    TRY(locks ? state_lock(m) : ST_OK);
+    TRY(state_lock(m, false));
     TRY(state_read(m));
     if (m->stage == STAGE_ABORTED) {
         return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration was aborted");
@@ -138,29 +175,56 @@ Status state_create(Migration *m)
     const char *identity = NULL;
     uint32_t unique = 0;
     os_random_bytes(&unique, sizeof unique);
-    m->name = arena_printf(&m->arena, "rustdb_migrate_%08" PRIx32, unique);
+    TRY(set_names(m, arena_printf(&m->arena, "rustdb_migrate_%08" PRIx32, unique)));
     m->stage = STAGE_STARTING;
-    m->is_offline = m->given->offline != NULL;
     TRY(identify_source(m, &identity));
-    return RUN(
-        &m->target,
-        "CREATE SCHEMA rustdb_migrate;"
-        " CREATE TABLE rustdb_migrate.state (source text, stage text, name text, is_offline bool,"
-        " has_way_back bool); INSERT INTO rustdb_migrate.state VALUES (%L, %L, %L, %s, false);"
-        " CREATE TABLE rustdb_migrate.entries (n int PRIMARY KEY, phase int, object text, sql text, outcome text);"
-        " CREATE TABLE rustdb_migrate.copied (name text PRIMARY KEY, lsn pg_lsn);"
-        " CREATE TABLE rustdb_migrate.suspended (id oid PRIMARY KEY, mode \"char\")",
-        identity, stages[m->stage], m->name, m->is_offline ? "true" : "false");
+    TRY(RUN(&m->target,
+            "CREATE SCHEMA rustdb_migrate;"
+            " CREATE TABLE rustdb_migrate.state (source text, stage text, name text, is_offline bool,"
+            " has_way_back bool); INSERT INTO rustdb_migrate.state VALUES (%L, %L, %L, %s, false)",
+            identity, stages[m->stage], m->name, m->is_offline ? "true" : "false"));
+    return complete_record(m);
 }
 
-/* The last row stays, so that a step that is run again knows the outcome. */
+/* What finish has accepted stays accepted on the way back. */
 Status state_store(Migration *m, Stage stage)
 {
     ASSERT(stage > m->stage);
     m->stage = stage;
-    return RUN(&m->target, "UPDATE rustdb_migrate.state SET stage = %L, has_way_back = %s; %s", stages[stage],
-               m->has_way_back ? "true" : "false",
-               stage >= STAGE_FINISHED
-                   ? "DROP TABLE rustdb_migrate.entries, rustdb_migrate.copied, rustdb_migrate.suspended"
-                   : "");
+    TRY(RUN(&m->target, "BEGIN"));
+    for (unsigned i = 0; stage == STAGE_FINISHING && i < m->given->accept.n; i++) {
+        TRY(RUN(&m->target, "INSERT INTO rustdb_migrate.accepted VALUES (%L)", m->given->accept.v[i]));
+    }
+    return RUN(&m->target, "UPDATE rustdb_migrate.state SET stage = %L, has_way_back = %s; COMMIT", stages[stage],
+               m->has_way_back ? "true" : "false");
+}
+
+/* ---- accepted differences ---- */
+
+Status accepted_read(Migration *m)
+{
+    TRY(endpoint_outcome(
+        &m->target,
+        client_query(
+            m->target.client,
+            "TABLE rustdb_migrate.accepted UNION SELECT object FROM rustdb_migrate.entries WHERE outcome = 'left out'",
+            &m->arena, &m->err, &m->accepted)));
+    rows_sort(&m->accepted);
+    return ST_OK;
+}
+
+bool is_accepted(const Migration *m, const char *object)
+{
+    bool is = object != NULL && rows_find(&m->accepted, object) != NULL;
+    for (unsigned i = 0; object != NULL && i < m->given->accept.n; i++) {
+        is |= strcmp(m->given->accept.v[i], object) == 0;
+    }
+    return is;
+}
+
+void report_difference(Migration *m, const char *object, const char *problem, const char *advice)
+{
+    const bool accepts = is_accepted(m, object);
+    report_finding(m->report, accepts ? SEVERITY_WARNING : SEVERITY_ERROR, object, problem,
+                   accepts ? "It has been left out or accepted." : advice);
 }

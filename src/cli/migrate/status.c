@@ -26,7 +26,7 @@ static Status show_subscription(Migration *m)
         report_finding(m->report, SEVERITY_ERROR, object, rows_text(&here, 0, 2), "It goes on when the cause is gone.");
     } else if (m->stage == STAGE_STARTED && (here.n == 0 || strcmp(state, "disabled") == 0)) {
         report_finding(m->report, SEVERITY_ERROR, object, "it does not follow the source",
-                       "Enable it in the target, or abort.");
+                       "Unless a step is copying a table, run start again, or abort.");
     }
     if (rows_number(&here, 0, 3) > 0) {
         report_finding(m->report, SEVERITY_WARNING, object, "it has found no row for some changes",
@@ -35,27 +35,46 @@ static Status show_subscription(Migration *m)
     return ST_OK;
 }
 
-static Status show_way_back(Migration *m)
+/* The sender refuses the updates of a published table that has lost its key. */
+static Status show_tables(Migration *m)
 {
-    ClientRows slot;
-    TRY(ASK(&m->target, &slot,
-            "SELECT active, greatest(pg_current_wal_lsn() - confirmed_flush_lsn, 0) FROM pg_replication_slots"
-            " WHERE slot_name = %L || '_back'",
-            m->name));
-    report_text(m->report, "way_back", slot.n == 0 ? "closed" : rows_true(&slot, 0, 0) ? "following" : "not connected");
-    if (slot.n > 0) {
-        report_number(m->report, "lag_bytes", rows_number(&slot, 0, 1));
-    }
-    if (slot.n > 0 && !rows_true(&slot, 0, 0)) {
-        report_finding(m->report, SEVERITY_ERROR, sql_format(&m->arena, "SUBSCRIPTION %s_back", m->name),
-                       "the source does not follow the target", "The source's log has the cause.");
+    Tables tables;
+    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        if (t->is_followed && t->lacks_identity) {
+            report_finding(m->report, SEVERITY_ERROR, sql_format(&m->arena, "TABLE %s", t->label),
+                           "it has lost its replica identity, so its updates and deletes fail", "Run start again.");
+        } else if (!m->is_back && (t->state == TABLE_NEW || t->state == TABLE_ALTERED)) {
+            report_finding(m->report, SEVERITY_WARNING, sql_format(&m->arena, "ROWS of %s", t->label),
+                           t->state == TABLE_NEW ? "they have not been copied"
+                                                 : "the table has been altered since they were copied",
+                           "Run verify or start again, or else finish copies them.");
+        }
     }
     return ST_OK;
 }
 
+/* Applications are usually locked out of the source by now, so its roles and rights may differ. */
+static Status show_way_back(Migration *m)
+{
+    static const char SLOT[] = "SELECT active, greatest(pg_current_wal_lsn() - confirmed_flush_lsn, 0) FROM "
+                               "pg_replication_slots WHERE slot_name = %L";
+    ClientRows slot;
+    TRY(ASK(&m->target, &slot, SLOT, m->back_name));
+    if (slot.n == 0) {
+        report_text(m->report, "way_back", "closed");
+        return ST_OK;
+    }
+    TRY(way_back_report_backlog(m, SEVERITY_ERROR));
+    TRY(ASK(&m->target, &slot, SLOT, m->back_name));
+    report_text(m->report, "way_back", rows_true(&slot, 0, 0) ? "following" : "not connected");
+    report_number(m->report, "lag_bytes", rows_number(&slot, 0, 1));
+    TRY(show_tables(m));
+    return definitions_compare(m, SEVERITY_WARNING);
+}
+
 Status migrate_status(Migration *m)
 {
-    unsigned n_changed = 0;
     TRY(open_source(m));
     TRY(open_target(m));
     TRY(state_read(m));
@@ -66,7 +85,11 @@ Status migrate_status(Migration *m)
     report_text(m->report, "name", m->name);
     if (m->stage <= STAGE_STARTED) {
         TRY(m->is_offline ? ST_OK : show_subscription(m));
-        TRY(entries_compare(m, SEVERITY_ERROR, &n_changed));
+        TRY(rules_apply(m, AT_STATUS));
+    }
+    if (m->stage == STAGE_STARTED) {
+        TRY(show_tables(m));
+        TRY(definitions_compare(m, SEVERITY_ERROR));
     }
     TRY(m->stage == STAGE_FINISHED && m->has_way_back ? show_way_back(m) : ST_OK);
     return report_error_count(m->report) == 0

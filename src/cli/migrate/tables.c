@@ -1,13 +1,14 @@
 /*
  * cli/migrate/tables.c: the tables that hold rows (see migrate.h).
  */
-#include <stdlib.h>
-
 #include "cli/migrate/migrate.h"
 
 /*
  * An extension creates its tables with their rows, but for those that it has marked as its users'.
  * Before version 18 no generated column is published, so a key that has one identifies no row.
+ * The planner evaluates the functions in the expressions of indexes and statistics (M8).
+ * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
+ * replicating them, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
  */
 static const char TABLES[] =
     " identities AS (SELECT indrelid, t.relreplident = 'i' AS is_chosen, indisvalid AND indimmediate AND NOT EXISTS"
@@ -16,27 +17,31 @@ static const char TABLES[] =
     " WHERE CASE t.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END),"
     " keys AS (SELECT indrelid, indkey::int2[] AS columns FROM pg_index WHERE indisprimary),"
     " configured AS (SELECT unnest(extconfig) AS id, unnest(extcondition) AS filter FROM pg_extension),"
-    " columns AS (SELECT attrelid, string_agg(quote_ident(attname), ',' ORDER BY attnum) FILTER (WHERE attgenerated = "
-    "'')"
-    " AS stored, string_agg(quote_ident(attname), ',' ORDER BY attnum = ANY (k.columns) DESC, attnum) AS compared,"
-    " count(*) FILTER (WHERE attnum = ANY (k.columns)) AS n_keys"
-    " FROM pg_attribute LEFT JOIN keys k ON indrelid = attrelid"
-    " WHERE attnum > 0 AND NOT attisdropped GROUP BY attrelid)"
-    " SELECT format('%I.%I', nspname, relname), nspname || '.' || relname, x.filter, a.stored, a.compared,"
-    " a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p' AND x.id IS NULL"
-    " AND (i.is_chosen AND NOT i.is_usable) IS NOT TRUE,"
-    " c.oid IN (SELECT prrelid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given"
-    " WHERE pubname = publication), relreplident <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL"
-    " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON x.id = c.oid"
-    " LEFT JOIN identities i ON i.indrelid = c.oid"
-    " LEFT JOIN columns a ON attrelid = c.oid WHERE relkind = 'r' AND relpersistence <> 't'"
-    " AND nspname NOT IN ('pg_catalog', 'information_schema', 'rustdb_migrate') AND (x.id IS NOT NULL OR c.oid NOT IN"
-    " (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')) ORDER BY 7 DESC, 1";
+    " with_code AS (SELECT relation FROM (SELECT indexrelid, indrelid FROM pg_index UNION ALL SELECT oid, stxrelid"
+    " FROM pg_statistic_ext) o (id, relation) JOIN (" PLAIN_CODE ") d ON objid = id),"
+    " columns AS (SELECT attrelid, string_agg(quote_ident(attname), ',' ORDER BY attnum) FILTER (WHERE attgenerated ="
+    " '') AS stored, string_agg(quote_ident(attname), ',' ORDER BY attnum = ANY (k.columns) DESC, attnum) FILTER"
+    " (WHERE is_compared) AS compared, count(*) FILTER (WHERE is_compared AND attnum = ANY (k.columns)) AS n_keys"
+    " FROM (SELECT attrelid, attname, attnum, attgenerated, attisdropped, attgenerated = '' OR attrelid NOT IN (TABLE"
+    " with_code) AS is_compared FROM pg_attribute) a LEFT JOIN keys k ON indrelid = attrelid WHERE attnum > 0 AND NOT"
+    " attisdropped GROUP BY attrelid) SELECT format('%I.%I', nspname, relname), nspname || '.' || relname, x.filter,"
+    " a.stored, a.compared, a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p'"
+    " AND x.id IS NULL AND (i.is_chosen AND NOT i.is_usable) IS NOT TRUE, c.oid IN (SELECT prrelid FROM"
+    " pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given WHERE pubname = publication), relreplident"
+    " <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL, c.oid IN (TABLE with_code), ARRAY[nspname, relname],"
+    " c.oid || ' ' || v.version FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON"
+    " x.id = c.oid LEFT JOIN identities i ON i.indrelid = c.oid LEFT JOIN versions v ON v.id = c.oid LEFT JOIN"
+    " columns a ON attrelid = c.oid WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog',"
+    " 'information_schema', 'rustdb_migrate') AND (x.id IS NOT NULL OR c.oid NOT IN (SELECT objid FROM pg_depend"
+    " WHERE classid = 'pg_class'::regclass AND deptype = 'e')) ORDER BY 7 DESC, 1";
 
 Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
 {
     ClientRows rows;
-    TRY(ASK(c, &rows, "WITH given (publication) AS (SELECT %L::name),%s", publication, TABLES));
+    TRY(ASK(c, &rows, "WITH given (publication) AS (SELECT %L::name), versions (id, version) AS (%s),%s", publication,
+            c->address->postgres_version != 0 ? "SELECT 0::oid, 0"
+                                              : "SELECT attrelid, sum(xmin::text::int8) FROM pg_attribute GROUP BY 1",
+            TABLES));
     SourceTable *tables = ARENA_ARRAY(&c->arena, SourceTable, rows.n + 1);
     TRY(tables != NULL ? ST_OK : err_set(c->err, ST_OUT_OF_MEMORY, NULL));
     for (size_t i = 0; i < rows.n; i++) {
@@ -50,52 +55,79 @@ Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
                                   .can_be_followed = rows_true(&rows, i, 7),
                                   .is_followed = rows_true(&rows, i, 8),
                                   .lacks_identity = rows_true(&rows, i, 9),
-                                  .is_of_extension = rows_true(&rows, i, 10)};
+                                  .is_of_extension = rows_true(&rows, i, 10),
+                                  .plan_runs_code = rows_true(&rows, i, 11),
+                                  .key = rows_text(&rows, i, 12),
+                                  .version = rows_text(&rows, i, 13)};
     }
     *out_tables = (Tables){tables, rows.n};
     return ST_OK;
 }
 
-void tables_keep(Tables *io_tables, bool is_copied_last)
+/* For each table of the receiver: its key, whether it is subscribed to, and the version that has been copied. */
+static Status list_received(Migration *m, ClientRows *out_rows)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < io_tables->n; i++) {
-        if (io_tables->v[i].is_copied_last == is_copied_last) {
-            io_tables->v[n++] = io_tables->v[i];
-        }
-    }
-    io_tables->n = n;
-}
-
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-void tables_remove(Tables *io_tables, ClientRows *names, bool are_labels)
-{
-    size_t n = 0;
-    ASSERT(names->n_columns == 1);
-    qsort(names->values, names->n, sizeof(char *), by_text);
-    for (size_t i = 0; i < io_tables->n; i++) {
-        const SourceTable *t = &io_tables->v[i];
-        if (bsearch(are_labels ? &t->label : &t->name, names->values, names->n, sizeof(char *), by_text) == NULL) {
-            io_tables->v[n++] = *t;
-        }
-    }
-    io_tables->n = n;
-}
-
-Status tables_to_move(Migration *m, Tables *out_tables)
-{
-    ClientRows left_out;
     TRY(ASK(
-        &m->target, &left_out,
-        "SELECT substr(object, 7) FROM rustdb_migrate.entries WHERE outcome = 'left out' AND object LIKE 'TABLE %%'"));
-    TRY(tables_list(&m->source, m->name, out_tables));
-    tables_remove(out_tables, &left_out, true);
-    for (SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
-        t->is_copied_last = m->is_offline ? t->is_of_extension : !t->is_followed;
-    }
+        receiver_of(m), out_rows,
+        "SELECT ARRAY[nspname, relname], c.oid IN (SELECT srrelid FROM pg_subscription_rel JOIN pg_subscription s"
+        " ON s.oid = srsubid WHERE subname = %L), version FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
+        " LEFT JOIN (%s) k (id, version) ON id = c.oid WHERE relkind = 'r'",
+        m->is_back ? m->back_name : m->name,
+        m->is_back ? "SELECT 0::oid, ''"
+                   : "SELECT to_regclass(name)::oid, concat(version) FROM rustdb_migrate.copied"));
+    rows_sort(out_rows);
     return ST_OK;
+}
+
+static TableState state_of(const Migration *m, const SourceTable *t, const char *const *received)
+{
+    const bool follows = m->is_back || !m->is_offline;
+    if (follows ? !t->can_be_followed : t->is_of_extension) {
+        return TABLE_COPIED_LAST;
+    }
+    if ((follows && (!t->is_followed || received[1][0] != 't')) || (!m->is_back && received[2] == NULL)) {
+        return TABLE_NEW;
+    }
+    return m->is_back || strcmp(received[2], t->version) == 0 ? TABLE_CURRENT : TABLE_ALTERED;
+}
+
+Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
+{
+    ClientRows received;
+    size_t n = 0;
+    TRY(tables_list(sender_of(m), m->is_back ? m->back_name : m->name, out_tables));
+    TRY(list_received(m, &received));
+    for (SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
+        const char *const *row = rows_find(&received, t->key);
+        t->state = row != NULL ? state_of(m, t, row) : TABLE_ABSENT;
+        cron_adapt_table(t);
+        if ((t->state & states) != 0 &&
+            (row != NULL || !(t->is_of_extension || is_accepted(m, sql_format(&m->arena, "TABLE %s", t->label))))) {
+            out_tables->v[n++] = *t;
+        }
+    }
+    out_tables->n = n;
+    return ST_OK;
+}
+
+Status tables_named(Migration *m, const char *name, ClientRows *out_names)
+{
+    TRY(ASK(&m->target, out_names,
+            "%s SELECT format('%%I.%%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
+            " WHERE relkind = 'r' AND (c.oid = %L::regclass OR c.oid IN (SELECT relid FROM pg_partition_tree(%L)))",
+            OWN_SETTINGS, name, name));
+    return out_names->n > 0 ? ST_OK : err_set(&m->err, ST_WRONG_OBJECT_TYPE, "%s is no table that holds rows", name);
+}
+
+/* M8: the COPY of a table makes no plan. */
+Status table_read(Endpoint *c, const SourceTable *t, const char *columns, bool is_sender)
+{
+    if (t->plan_runs_code && t->filter[0] == '\0') {
+        return endpoint_copy(c,
+                             sql_format(&c->arena, columns[0] != '\0' ? "COPY %s (%s) TO STDOUT" : "COPY %s TO STDOUT",
+                                        t->name, columns));
+    }
+    return endpoint_copy(c, sql_format(&c->arena, "COPY (SELECT %s FROM ONLY %s %s) TO STDOUT",
+                                       t->state == TABLE_JOBS && is_sender ? CRON_COLUMNS_SENT : columns, t->name,
+                                       t->filter));
 }

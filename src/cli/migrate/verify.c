@@ -8,10 +8,11 @@
 #include <xxhash.h>
 
 #include "cli/migrate/migrate.h"
+#include "os/thread.h"
 
-enum { BUCKETS = 1 << 16, BUCKETS_NAMED = 10, KEY_BYTES_SHOWN = 200, ROWS_PER_TURN = 1024 };
+enum { BUCKETS = 1 << 16, BUCKETS_NAMED = 10, KEY_BYTES_SHOWN = 200, ROWS_PER_TURN = 1024, HOLD_US = SECOND_US };
 
-/* The source adds to it, and the target subtracts. */
+/* The sender adds to it, and the receiver subtracts. */
 typedef struct Sum {
     uint64_t hashes;
     int64_t rows;
@@ -24,7 +25,8 @@ typedef struct Suspect {
 
 typedef struct Comparison {
     Job *job;
-    const SourceTable *table;
+    SourceTable *table;
+    bool is_silent; /* it only sets table->differs */
     Sum *buckets;
     bool names;            /* the second reading */
     VEC(Suspect) suspects; /* the keys of the buckets that are not zero */
@@ -56,7 +58,7 @@ static Status find_suspect(Comparison *x, Str key, uint64_t hash, Sum **out_sum)
 {
     uint64_t at = x->suspects.n;
     if (!u64map_get(&x->by_key, hash, &at)) {
-        char *text = arena_strndup(&x->job->target.arena, key.p, utf8_clip(key.p, key.len, KEY_BYTES_SHOWN));
+        char *text = arena_strndup(&x->job->receiver.arena, key.p, utf8_clip(key.p, key.len, KEY_BYTES_SHOWN));
         if (text == NULL || !u64map_put(&x->by_key, hash, at) || !VEC_PUSH(&x->suspects, (Suspect){.key = text})) {
             return err_set(&x->job->err, ST_OUT_OF_MEMORY, NULL);
         }
@@ -102,21 +104,19 @@ static Status take_turn(Comparison *x, Endpoint *c, int sign, bool *io_is_done)
 static Status read_both(Comparison *x)
 {
     Job *job = x->job;
-    const char *sql = sql_format(&job->source.arena, "COPY (SELECT %s FROM ONLY %s %s) TO STDOUT", x->table->compared,
-                                 x->table->name, x->table->filter);
-    bool source_is_done = false, target_is_done = false;
-    TRY(endpoint_copy(&job->source, sql));
-    TRY(endpoint_copy(&job->target, sql));
-    while (!source_is_done || !target_is_done) {
-        TRY(take_turn(x, &job->source, 1, &source_is_done));
-        TRY(take_turn(x, &job->target, -1, &target_is_done));
+    bool sender_is_done = false, receiver_is_done = false;
+    TRY(table_read(&job->sender, x->table, x->table->compared, true));
+    TRY(table_read(&job->receiver, x->table, x->table->compared, false));
+    while (!sender_is_done || !receiver_is_done) {
+        TRY(take_turn(x, &job->sender, 1, &sender_is_done));
+        TRY(take_turn(x, &job->receiver, -1, &receiver_is_done));
     }
     return ST_OK;
 }
 
 static Status compare(Comparison *x)
 {
-    Arena *arena = &x->job->target.arena;
+    Arena *arena = &x->job->receiver.arena;
     unsigned n_buckets = 0;
     TRY(x->buckets != NULL ? read_both(x) : err_set(&x->job->err, ST_OUT_OF_MEMORY, NULL));
     for (Sum *sum = x->buckets; sum < x->buckets + BUCKETS; sum++) {
@@ -124,16 +124,23 @@ static Status compare(Comparison *x)
             *sum = (Sum){0};
         }
     }
-    if (n_buckets == 0) {
+    x->table->differs = n_buckets > 0;
+    if (n_buckets == 0 || x->is_silent) {
         return ST_OK;
     }
+    Migration *m = x->job->all->migration;
+    const char *advice = x->table->state == TABLE_JOBS
+                             ? "Run start again to copy the jobs."
+                             : sql_format(arena, "Run start --copy-again '%s', or give --accept 'ROWS of %s'.",
+                                          x->table->name, x->table->label);
     x->names = true;
     TRY(read_both(x));
     for (size_t i = 0; i < x->suspects.n; i++) {
         const Suspect *s = &x->suspects.v[i];
         if (!is_zero(s->sum)) {
-            report_finding(x->job->report, SEVERITY_ERROR, sql_format(arena, "ROW (%s) of %s", s->key, x->table->label),
-                           difference_text(-s->sum.rows), NULL);
+            report_difference(m, sql_format(arena, "ROW (%s) of %s", s->key, x->table->label),
+                              difference_text(m->is_back ? s->sum.rows : -s->sum.rows), advice);
+            advice = NULL;
         }
     }
     if (n_buckets > BUCKETS_NAMED) {
@@ -143,20 +150,41 @@ static Status compare(Comparison *x)
     return ST_OK;
 }
 
-static Status compare_table(Job *job, const SourceTable *t)
+static Status compare_table(Job *job, SourceTable *t, bool is_silent)
 {
     Comparison x = {.job = job,
                     .table = t,
-                    .buckets = ARENA_ARRAY(&job->source.arena, Sum, BUCKETS),
-                    .suspects.budget = &job->target.budget};
-    u64map_init(&x.by_key, &job->target.budget);
+                    .is_silent = is_silent,
+                    .buckets = ARENA_ARRAY(&job->sender.arena, Sum, BUCKETS),
+                    .suspects.budget = &job->receiver.budget};
+    u64map_init(&x.by_key, &job->receiver.budget);
     const Status st = compare(&x);
     u64map_done(&x.by_key);
     VEC_DONE(&x.suspects);
     return st;
 }
 
-/* M4: the subscription waits from before the snapshot is taken, so it cannot be past it. */
+static Status name_rows(Job *job, SourceTable *t)
+{
+    return compare_table(job, t, false);
+}
+
+static Status mark_table(Job *job, SourceTable *t)
+{
+    return compare_table(job, t, true);
+}
+
+/* ---- both sides at one position (M4) ---- */
+
+static Status take_receivers_snapshots(Jobs *jobs)
+{
+    for (Job *job = jobs->v; job < jobs->v + jobs->n; job++) {
+        TRY(RUN(&job->receiver, BEGIN_SNAPSHOT "; SELECT FROM pg_database"));
+    }
+    return ST_OK;
+}
+
+/* The subscription waits from before the snapshot is taken, so it cannot be past it. */
 static Status compare_tables(Migration *m, const Tables *tables, bool at_position, Jobs *io_jobs)
 {
     TRY(at_position ? follow_pause(m, "0/1") : ST_OK);
@@ -165,44 +193,117 @@ static Status compare_tables(Migration *m, const Tables *tables, bool at_positio
         TRY(follow_pause(m, io_jobs->lsn));
         TRY(follow_await(m, io_jobs->lsn));
     }
-    for (Job *job = io_jobs->v; job < io_jobs->v + io_jobs->n; job++) {
-        TRY(RUN(&job->target, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT FROM rustdb_migrate.state"));
-    }
+    TRY(take_receivers_snapshots(io_jobs));
     TRY(at_position ? follow_pause(m, NULL) : ST_OK);
-    return jobs_run(io_jobs, "comparing rows", compare_table);
+    return jobs_run(io_jobs, "comparing rows", name_rows);
 }
 
-Status verify_all(Migration *m, bool is_final)
+/* Holds back the writers of one table of the target until the source has its changes, and both snapshots are taken. */
+static Status compare_held(Migration *m, const Tables *one, Jobs *io_jobs)
 {
-    const bool at_position = !is_final && !m->is_offline;
-    const unsigned errors_before = report_error_count(m->report);
-    Tables tables;
-    Jobs jobs = {0};
-    TRY(tables_to_move(m, &tables));
-    for (size_t i = 0; !is_final && i < tables.n; i++) {
-        if (tables.v[i].is_copied_last) {
-            report_finding(m->report, SEVERITY_NOTE, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
-                           "it is not followed; finish copies and compares it", NULL);
+    const int64_t end_us = os_monotonic_us() + (int64_t)m->to.wait_s * SECOND_US;
+    bool has_arrived = false;
+    TRY(jobs_open(m, one, false, io_jobs));
+    do {
+        TRY(follow_catch_up(m));
+        Endpoint *holder = &io_jobs->v->sender;
+        TRY(RUN(holder, "ROLLBACK"));
+        TRY(endpoint_run_politely(
+            holder,
+            sql_format(&m->arena,
+                       BEGIN_SNAPSHOT "; SAVEPOINT unlocked; LOCK ONLY %s IN SHARE MODE; SELECT FROM pg_database",
+                       one->v->name)));
+        TRY(way_back_await(m, HOLD_US, &has_arrived));
+        TRY(has_arrived ? take_receivers_snapshots(io_jobs) : ST_OK);
+        TRY(RUN(holder, "ROLLBACK TO unlocked"));
+    } while (!has_arrived && os_monotonic_us() < end_us);
+    return has_arrived
+               ? jobs_run(io_jobs, "comparing rows", name_rows)
+               : err_set(&m->err, ST_OBJECT_IN_USE, "the source lags too far behind to compare %s", one->v->name);
+}
+
+/* PostgreSQL's subscription cannot pause at a position. So a table that seems to differ is compared again. */
+static Status compare_tables_back(Migration *m, const Tables *tables, Jobs *io_jobs)
+{
+    TRY(follow_catch_up(m));
+    TRY(jobs_open(m, tables, false, io_jobs));
+    TRY(take_receivers_snapshots(io_jobs));
+    TRY(jobs_run(io_jobs, "comparing rows", mark_table));
+    jobs_close(io_jobs);
+    for (SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
+        const Tables one = {t, 1};
+        Jobs jobs = {0};
+        const Status st = t->differs ? compare_held(m, &one, &jobs) : ST_OK;
+        jobs_close(&jobs);
+        TRY(st);
+    }
+    return ST_OK;
+}
+
+/* ---- the step ---- */
+
+/* An interrupted switch may have handed the jobs over, and a crash makes the sender's sequences skip values. */
+static bool is_switching(const Migration *m)
+{
+    return m->stage == STAGE_FINISHING || m->stage == STAGE_RETURNING;
+}
+
+static Status choose_tables(Migration *m, bool is_final, Tables *out_tables)
+{
+    size_t n = 0;
+    TRY(tables_to_move(m, is_switching(m) ? TABLE_PRESENT - TABLE_JOBS : TABLE_PRESENT, out_tables));
+    for (const SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
+        const char *rows = sql_format(&m->arena, "ROWS of %s", t->label);
+        if (is_accepted(m, rows) || (!is_final && t->state == TABLE_NEW)) {
+            report_difference(m, rows, "they are not compared", "The table is new. Run start again to follow it.");
+        } else if (!is_final && t->state == TABLE_COPIED_LAST) {
+            report_finding(
+                m->report, SEVERITY_NOTE, sql_format(&m->arena, "TABLE %s", t->label),
+                sql_format(&m->arena, "it is not followed; %s copies and compares it", m->is_back ? "back" : "finish"),
+                NULL);
+        } else {
+            out_tables->v[n++] = *t;
         }
     }
-    if (!is_final) {
-        tables_keep(&tables, false);
-    }
-    const Status st = compare_tables(m, &tables, at_position, &jobs);
+    out_tables->n = n;
+    return ST_OK;
+}
+
+/* An altered table that has proved equal needs no new copy. */
+Status verify_data(Migration *m, bool is_final)
+{
+    const bool is_in_use = !is_final && (m->is_back || !m->is_offline);
+    Tables tables;
+    Jobs jobs = {0};
+    TRY(choose_tables(m, is_final, &tables));
+    const Status st =
+        is_in_use && m->is_back ? compare_tables_back(m, &tables, &jobs) : compare_tables(m, &tables, is_in_use, &jobs);
     jobs_close(&jobs);
     TRY(st);
-    TRY(at_position ? ST_OK : large_objects_compare(m, false));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        if (t->state == TABLE_ALTERED && !t->differs) {
+            TRY(RUN(&m->target, "UPDATE rustdb_migrate.copied SET version = %L WHERE name = %L", t->version, t->name));
+        }
+    }
+    TRY(is_in_use ? ST_OK : large_objects_compare(m, false));
+    TRY(is_switching(m) ? ST_OK : sequences_compare(m, is_final));
     report_number(m->report, "tables_compared", (int64_t)tables.n);
     report_number(m->report, "rows_compared", atomic_load(&jobs.rows_compared));
-    return report_error_count(m->report) == errors_before
+    return ST_OK;
+}
+
+Status verify_outcome(Migration *m)
+{
+    return report_error_count(m->report) == 0
                ? ST_OK
                : err_set(&m->err, ST_DATA_EXCEPTION, "the target differs from the source");
 }
 
 Status migrate_verify(Migration *m)
 {
-    TRY(state_open_started(m, true));
-    return m->stage == STAGE_STARTED
-               ? verify_all(m, false)
-               : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration is %s", stage_name(m->stage));
+    TRY(state_open_started(m));
+    TRY(m->stage == STAGE_STARTED ? follow_tables(m, TABLE_NEW | TABLE_ABSENT) : way_back_require(m));
+    TRY(definitions_compare(m, SEVERITY_ERROR));
+    TRY(verify_data(m, false));
+    return verify_outcome(m);
 }

@@ -13,16 +13,20 @@ enum { ARENA_BYTES = 4096 };
 
 /* ---- sessions ---- */
 
-/* The owner of a database can store settings for it, which must not change what is applied. */
+/*
+ * The owner of a database can store settings for it, which must not change what is applied. But `rustdb migrate` moves a
+ * database with its settings, and its checks and indexes need the last three as they were in the source.
+ */
 Status worker_connect(Worker *w, int32_t pid, Error *err, Session **out_session)
 {
-    const SessionOptions options = {.application_name = "logical replication worker",
-                                    .pid = pid,
-                                    WORKER_SETTINGS("session_replication_role", "replica", "search_path", "",
-                                                    "DateStyle", "ISO", "IntervalStyle", "postgres",
-                                                    "extra_float_digits", "3", "array_nulls", "on", "xmloption",
-                                                    "content", "client_min_messages", "error", "enable_seqscan", "off",
-                                                    "synchronous_commit", "off", "lc_monetary", "C")};
+    SessionOptions options = {.application_name = "logical replication worker",
+                              .pid = pid,
+                              WORKER_SETTINGS("session_replication_role", "replica", "extra_float_digits", "3",
+                                              "array_nulls", "on", "xmloption", "content", "client_min_messages",
+                                              "error", "enable_seqscan", "off", "synchronous_commit", "off",
+                                              "lc_monetary", "C", "search_path", "", "DateStyle", "ISO",
+                                              "IntervalStyle", "postgres")};
+    options.n_settings -= w->is_of_migration ? 3 : 0;
     return session_open_worker(w->engine, w->database, &options, err, out_session);
 }
 
@@ -108,6 +112,10 @@ static Status run(Attempt *a)
     TRY(worker_commit_txn(s));
     if (!a->sub.enabled) {
         return ST_OK;
+    }
+    if (a->worker->is_of_migration != (strncmp(a->sub.name, "rustdb_migrate_", strlen("rustdb_migrate_")) == 0)) {
+        a->worker->is_of_migration = !a->worker->is_of_migration;
+        return err_set(&s->error, ST_ADMIN_SHUTDOWN, NULL); /* the next attempt begins at once, with other settings */
     }
     if (background_is_paused(s->engine, BACKGROUND_SUBSCRIPTION, a->worker->database, a->sub.oid)) {
         return ST_OK;

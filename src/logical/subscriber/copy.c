@@ -277,6 +277,7 @@ static Status take_snapshot(Copying *all)
     ClientRows slot;
     os_random_bytes(&unique, sizeof unique);
     TRY(publisher_open(s, &a->sub, true, &a->publisher));
+    TRY(publisher_check_money(a));
     TRY(client_query(a->publisher.client,
                      arena_printf(&a->arena,
                                   "CREATE_REPLICATION_SLOT rustdb_copy_%" PRIx64

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "client/money.h"
 #include "logical/subscriber/worker.h"
 
 enum { PUBLISHER_VERSION_MIN = 13 };
@@ -71,6 +72,33 @@ Status publisher_open(Session *s, const CatSubscription *sub, bool for_replicati
                        PUBLISHER_VERSION_MIN);
     }
     return client_set_up_transfer(io_publisher->client, &s->error);
+}
+
+Status publisher_check_money(Attempt *a)
+{
+    Client *client = a->publisher.client;
+    Error *err = &a->session->error;
+    ClientRows found;
+    TRY(client_query(client, CLIENT_OTHER_LOCALE, &a->arena, err, &found));
+    if (found.n > 0) {
+        TRY(client_query(
+            client,
+            sql_format(&a->arena,
+                       "SELECT name, tablename, decimals, locale FROM (" CLIENT_OTHER_MONEY
+                       ") m JOIN pg_publication_tables t"
+                       " ON relation::regclass::text = format('%%I.%%I', schemaname, tablename) WHERE pubname IN (%s)"
+                       " AND (to_jsonb(t) -> 'attnames' ? name) IS NOT FALSE",
+                       publisher_name_list(&a->arena, &a->sub, "%L")),
+            &a->arena, err, &found));
+    }
+    if (found.n == 0) {
+        return ST_OK;
+    }
+    (void)err_set(err, ST_FEATURE_NOT_SUPPORTED,
+                  "column \"%s\" of table \"%s\" has money with %s decimals under the publisher's lc_monetary \"%s\"",
+                  rows_text(&found, 0, 0), rows_text(&found, 0, 1), rows_text(&found, 0, 2), rows_text(&found, 0, 3));
+    err_hint(err, "Here money has 2 decimals. Change the column to numeric, or leave it out of the publication.");
+    return ST_FEATURE_NOT_SUPPORTED;
 }
 
 void publisher_close(Publisher *p)

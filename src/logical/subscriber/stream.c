@@ -371,6 +371,7 @@ static Status start(Follower *f)
     Attempt *a = f->attempt;
     char text[LSN_TEXT_BYTES];
     TRY(publisher_open(f->session, &a->sub, true, &a->publisher));
+    TRY(publisher_check_money(a));
     TRY(check_slot(f));
     TRY(a->sub.only_local ? choose_filter(f) : ST_OK);
     const bool is_13 = a->publisher.client->version == 13; /* It sends only whole transactions, as text. */

@@ -169,6 +169,9 @@ Status target_lock(Applier *a, Target *t, bool *out_applies)
 
 /* ---- statements ---- */
 
+/* No name depends on the search path (worker_connect). */
+#define EQUALS " OPERATOR(pg_catalog.=) "
+
 typedef struct Text {
     Session *session;
     const Target *target;
@@ -248,15 +251,15 @@ static Status put_equals(Text *x, const TargetColumn *c)
 static Status put_same_text(Text *x, const TargetColumn *c)
 {
     Session *s = x->session;
-    strbuf_puts(&x->sql, "format('%s', ");
+    strbuf_puts(&x->sql, "pg_catalog.format('%s', ");
     put_name(x, c->name);
-    strbuf_puts(&x->sql, ") COLLATE \"C\" = format('%s', CAST(");
+    strbuf_puts(&x->sql, ") COLLATE pg_catalog.\"C\"" EQUALS "pg_catalog.format('%s', CAST(");
     put_param(x, c);
     strbuf_puts(&x->sql, " AS ");
     TRY(catalog_format_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
-    strbuf_puts(&x->sql, ")) AND num_nulls(");
+    strbuf_puts(&x->sql, ")) AND pg_catalog.num_nulls(");
     put_name(x, c->name);
-    strbuf_puts(&x->sql, ") = 0");
+    strbuf_puts(&x->sql, ")" EQUALS "0");
     return ST_OK;
 }
 
@@ -265,9 +268,9 @@ static Status put_condition(Text *x, const TargetColumn *c, uint8_t shape)
 {
     strbuf_puts(&x->sql, " AND ");
     if ((shape & SHAPE_IS_NULL) != 0) {
-        strbuf_puts(&x->sql, "num_nulls(");
+        strbuf_puts(&x->sql, "pg_catalog.num_nulls(");
         put_name(x, c->name);
-        strbuf_puts(&x->sql, ") = 1");
+        strbuf_puts(&x->sql, ")" EQUALS "1");
         return ST_OK;
     }
     if (x->target->compares_rows && !equality_is_identity(c->local)) {
@@ -282,8 +285,8 @@ static Status put_where(Text *x)
     const Target *t = x->target;
     if (t->compares_rows) {
         put_table(x,
-                  t->rel->partitioning != NULL ? " WHERE (tableoid, ctid) = (SELECT tableoid, ctid FROM "
-                                               : " WHERE ctid = (SELECT ctid FROM ",
+                  t->rel->partitioning != NULL ? " WHERE (tableoid, ctid)" EQUALS "(SELECT tableoid, ctid FROM "
+                                               : " WHERE ctid" EQUALS "(SELECT ctid FROM ",
                   true);
     }
     strbuf_puts(&x->sql, " WHERE true");

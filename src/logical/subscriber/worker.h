@@ -55,6 +55,7 @@ typedef struct Worker {
     WorkerReport report;
     /* Of its thread: */
     uint64_t singly_up_to; /* transactions up to this position commit one by one */
+    bool is_of_migration;  /* known from its first attempt on */
 } Worker;
 
 typedef struct Subscriber {
@@ -111,5 +112,7 @@ STATUS copy_tables(Attempt *a);
 /* Returns only with a failure. */
 STATUS stream_follow(Attempt *a);
 STATUS subscriber_register(Registry *registry, Error *err);
+/* 0A000 if a published column has money that would be read as another amount. a->publisher is open. */
+STATUS publisher_check_money(Attempt *a);
 
 #endif

@@ -1,0 +1,321 @@
+/*
+ * cli/migrate/definitions.c: compares the entries of the source with those of the target (see migrate.h).
+ *
+ * Key idea: equal objects mostly have equal dumps. But servers may word one expression differently, even PostgreSQL after
+ * a restore. So if texts differ, the source's entries are run in a temporary server, and its dump stands in for them.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "cli/migrate/migrate.h"
+
+typedef struct Definitions {
+    Script source, target;
+    Script differing; /* an entry of either side for each text that the other lacks */
+    Script reworded;  /* the temporary server's dump, and the entries that it has refused */
+} Definitions;
+
+static int by_object(const void *a, const void *b)
+{
+    return strcmp(((const Entry *)a)->object, ((const Entry *)b)->object);
+}
+
+static int by_text(const void *a, const void *b)
+{
+    const int order = by_object(a, b);
+    return order != 0 ? order : strcmp(((const Entry *)a)->sql, ((const Entry *)b)->sql);
+}
+
+static void sort_entries(Script *script)
+{
+    if (script->n > 0) {
+        qsort(script->v, script->n, sizeof(Entry), by_text);
+    }
+}
+
+static const Entry *find(const Script *sorted, const Entry *e, int (*order)(const void *, const void *))
+{
+    return sorted->n > 0 ? bsearch(e, sorted->v, sorted->n, sizeof *e, order) : NULL;
+}
+
+static Status append(Migration *m, Script *io_script, Entry e)
+{
+    return VEC_PUSH(io_script, e) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
+/* ---- reading ---- */
+
+static bool is_of_migration(const Migration *m, const Entry *e)
+{
+    static const char *const starts[] = {"CREATE PUBLICATION ", "ALTER PUBLICATION ", "COMMENT ON PUBLICATION "};
+    bool is = false;
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+        is |= text_begins(e->sql, starts[i]) && text_begins(e->sql + strlen(starts[i]), m->name);
+    }
+    return is;
+}
+
+static Status read_side(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script)
+{
+    size_t n = 0;
+    TRY(script_of_database(m, c, ignored, io_script));
+    for (size_t i = 0; i < io_script->n; i++) {
+        io_script->v[n] = io_script->v[i];
+        n += !is_of_migration(m, &io_script->v[i]);
+    }
+    io_script->n = n;
+    return ST_OK;
+}
+
+/* What the migration itself has changed for its duration is no difference. */
+static Status read_both(Migration *m, Definitions *d)
+{
+    ClientRows there, here, triggers, ignored;
+    d->source.budget = d->target.budget = d->differing.budget = d->reworded.budget = &m->budget;
+    TRY(publication_changed_statements(&m->source, m->name, &there));
+    TRY(publication_changed_statements(&m->target, m->back_name, &here));
+    TRY(replica_triggers_statements(m, &triggers));
+    TRY(ASK(&m->target, &ignored, "SELECT unnest(%L::text[] || %L::text[] || %L::text[])", rows_text(&there, 0, 0),
+            rows_text(&here, 0, 0), rows_text(&triggers, 0, 0)));
+    rows_sort(&ignored);
+    TRY(read_side(m, &m->source, &ignored, &d->source));
+    return read_side(m, &m->target, &ignored, &d->target);
+}
+
+static void definitions_done(Definitions *d)
+{
+    VEC_DONE(&d->source);
+    VEC_DONE(&d->target);
+    VEC_DONE(&d->differing);
+    VEC_DONE(&d->reworded);
+}
+
+/* ---- what is missing ---- */
+
+/*
+ * `outcome` is that of the object's stored entry: "" if it has not run, NULL if there is none. An entry that has not run
+ * may be one that changes an existing object. The way back leaves the source's roles and settings alone. A role that
+ * has become read-only since the start is being locked out of the source.
+ */
+static bool is_wanted(const Migration *m, const Script *received, const Entry *e, const char *outcome, bool repeats)
+{
+    if (outcome != NULL && outcome[0] == '\0' && m->stage == STAGE_STARTING) {
+        return find(received, e, e->is_global || !text_begins(e->sql, "CREATE ") ? by_text : by_object) == NULL;
+    }
+    return find(received, e, by_object) == NULL && !is_accepted(m, e->object) &&
+           (repeats || outcome == NULL || outcome[0] == '\0') &&
+           !(e->is_global && (m->is_back || text_begins(e->object, "SETTING default_transaction_read_only ")));
+}
+
+/* A partition is attached last, because it would otherwise get its parent's indexes before its own. */
+static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *io_script)
+{
+    Script *sent = m->is_back ? &d->target : &d->source, *received = m->is_back ? &d->source : &d->target;
+    ClientRows stored;
+    TRY(read_both(m, d));
+    TRY(ASK(&m->target, &stored, "SELECT object, min(concat(outcome)) FROM rustdb_migrate.entries GROUP BY 1"));
+    rows_sort(&stored);
+    sort_entries(received);
+    for (size_t i = 0; i < sent->n; i++) {
+        Entry e = sent->v[i];
+        const char *const *row = rows_find(&stored, e.object);
+        if (text_begins(e.sql, "ALTER ") &&
+            (text_begins(e.object, "TABLE ATTACH ") || text_begins(e.object, "INDEX ATTACH ") ||
+             text_begins(e.object, "TRIGGER "))) {
+            e.phase = PHASE_CONSISTENT;
+        }
+        TRY(is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats) ? append(m, io_script, e) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* A table that is followed and absent has been renamed. A copy under its new name would leave the old one behind. */
+static Status refuse_renamed(Migration *m)
+{
+    Tables absent;
+    ClientRows copied;
+    TRY(tables_to_move(m, TABLE_ABSENT, &absent));
+    TRY(ASK(&m->target, &copied,
+            "SELECT split_part(version, ' ', 1), name FROM rustdb_migrate.copied"
+            " WHERE version IS NOT NULL AND to_regclass(name) IS NOT NULL"));
+    rows_sort(&copied);
+    for (const SourceTable *t = absent.v; t < absent.v + absent.n; t++) {
+        const char *oid = arena_strndup(&m->arena, t->version, strcspn(t->version, " "));
+        if (m->is_back ? t->is_followed : oid != NULL && rows_find(&copied, oid) != NULL) {
+            (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the table %s has been renamed", t->name);
+            err_hint(&m->err, "Rename it in the %s too.", receiver_of(m)->address->role);
+            return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+        }
+    }
+    return ST_OK;
+}
+
+Status definitions_missing(Migration *m, bool repeats, Script *io_script)
+{
+    Definitions d = {0};
+    TRY(refuse_renamed(m));
+    const Status st = list_missing(m, &d, repeats, io_script);
+    definitions_done(&d);
+    return st;
+}
+
+/* ---- the target's wording of the source's entries ---- */
+
+static Status load_and_dump(Migration *m, const Script *script, const Address *address, Endpoint *c,
+                            Script *io_reworded)
+{
+    TRY(endpoint_open(c, address, (EndpointKind){.is_target = true}, &m->err));
+    for (const Entry *e = script->v; e < script->v + script->n; e++) {
+        const Status st = !e->is_global || !text_begins(e->object, "SETTING ") ? RUN(c, "%s", e->sql) : ST_OK;
+        TRY(st != ST_OK && error_is_refusal(&m->err) ? append(m, io_reworded, *e) : st);
+        err_clear(&m->err);
+        arena_reset(&c->arena);
+        report_advance(m->report, 1);
+    }
+    return script_of_pg_dump(m, address, &(ClientRows){0}, io_reworded);
+}
+
+static Status reword(Migration *m, const Script *script, Script *io_reworded)
+{
+    Trial trial = {0};
+    Address address = {0};
+    Endpoint session = {0};
+    report_activity(m->report, "comparing definitions", "objects", (int64_t)script->n);
+    Status st = trial_start(m, "postgres", &trial, &address);
+    st = st == ST_OK ? load_and_dump(m, script, &address, &session, io_reworded) : st;
+    endpoint_close(&session);
+    conninfo_done(&address.info);
+    trial_stop(&trial);
+    sort_entries(io_reworded);
+    return st;
+}
+
+/* ---- comparing ---- */
+
+/* Do both have the same entries for the object? Several objects may share its name. */
+static bool agree(const Script *x, const Script *y, const Entry *object)
+{
+    const Script *const sides[] = {x, y};
+    for (unsigned i = 0; i < ARRAY_LEN(sides); i++) {
+        const Script *s = sides[i];
+        const Entry *e = find(s, object, by_object);
+        while (e != NULL && e > s->v && by_object(e - 1, object) == 0) {
+            e--;
+        }
+        for (; e != NULL && e < s->v + s->n && by_object(e, object) == 0; e++) {
+            if (find(sides[1 - i], e, by_text) == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Rewording cannot excuse what is missing: the target might drop it in silence. */
+static bool may_be_wording(const Migration *m, const Definitions *d, const Entry *e)
+{
+    return !e->is_global && !is_accepted(m, e->object) && find(&d->target, e, by_object) != NULL;
+}
+
+/* *out_digest stands for the differences that may be of wording; 0: there are none. */
+static Status list_differing(Migration *m, Definitions *d, uint64_t *out_digest)
+{
+    *out_digest = 0;
+    for (size_t i = 0; i < d->source.n + d->target.n; i++) {
+        const Entry *e = i < d->source.n ? &d->source.v[i] : &d->target.v[i - d->source.n];
+        if (find(i < d->source.n ? &d->target : &d->source, e, by_text) == NULL) {
+            TRY(append(m, &d->differing, *e));
+            *out_digest += may_be_wording(m, d, e) ? XXH3_64bits_withSeed(e->sql, strlen(e->sql), i < d->source.n) : 0;
+        }
+    }
+    sort_entries(&d->differing);
+    return ST_OK;
+}
+
+/* The first line in which two texts differ. A setting's value may be a secret. */
+static const char *describe(Migration *m, const Entry *there, const Entry *here)
+{
+    enum { BYTES_SHOWN = 200 };
+    if (there == NULL || here == NULL || text_begins(there->object, "SETTING ")) {
+        return difference_text((here != NULL) - (there != NULL));
+    }
+    size_t line = 0;
+    for (size_t i = 0; there->sql[i] != '\0' && there->sql[i] == here->sql[i]; i++) {
+        line = there->sql[i] == '\n' || (there->is_global && there->sql[i] == ';') ? i + 1 : line;
+    }
+    const Str x = str_trim((Str){there->sql + line, strcspn(there->sql + line, "\n")});
+    const Str y = str_trim((Str){here->sql + line, strcspn(here->sql + line, "\n")});
+    return arena_printf(&m->arena, "it differs: the source has `%.*s`, and the target `%.*s`",
+                        (int)utf8_clip(x.p, x.len, BYTES_SHOWN), x.p, (int)utf8_clip(y.p, y.len, BYTES_SHOWN), y.p);
+}
+
+static void name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
+{
+    const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
+    if (e->is_global && of_globals != SEVERITY_ERROR) {
+        report_finding(m->report, of_globals, e->object, describe(m, there, here), NULL);
+        return;
+    }
+    report_difference(m, e->object, describe(m, there, here),
+                      (m->is_back ? there == NULL && !e->is_global : here == NULL)
+                          ? "Run start again to create it, or give --accept."
+                          : "Make it the same on both sides, or give --accept.");
+}
+
+/* The record remembers differences that have proved to be of wording, so that finish seldom needs the temporary server. */
+static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severity of_globals)
+{
+    uint64_t digest = 0;
+    ClientRows known;
+    TRY(read_both(m, d));
+    for (size_t i = 0; i < d->source.n; i++) {
+        TRY(append(m, io_in_order, d->source.v[i]));
+    }
+    sort_entries(&d->source);
+    sort_entries(&d->target);
+    TRY(list_differing(m, d, &digest));
+    const char *text = arena_printf(&m->arena, "%" PRIx64, digest);
+    TRY(ASK(&m->target, &known, "SELECT FROM rustdb_migrate.state WHERE equal_scripts = %L", text));
+    bool is_proved = digest != 0 && known.n == 0;
+    TRY(is_proved ? reword(m, io_in_order, &d->reworded) : ST_OK);
+    for (size_t i = 0; i < d->differing.n; i++) {
+        const Entry *e = &d->differing.v[i];
+        const bool may_be = may_be_wording(m, d, e);
+        if ((i == 0 || by_object(e - 1, e) != 0) && !(may_be && (known.n > 0 || agree(&d->reworded, &d->target, e)))) {
+            name_difference(m, d, e, of_globals);
+            is_proved &= !may_be;
+        }
+    }
+    return is_proved ? RUN(&m->target, "UPDATE rustdb_migrate.state SET equal_scripts = %L", text) : ST_OK;
+}
+
+Status definitions_compare(Migration *m, Severity of_globals)
+{
+    Definitions d = {0};
+    Script in_order = {.budget = &m->budget};
+    const Status st = compare(m, &d, &in_order, of_globals);
+    VEC_DONE(&in_order);
+    definitions_done(&d);
+    TRY(st);
+    TRY(locales_compare(m));
+    return m->is_back ? ST_OK : rules_apply(m, AT_COMPARISON);
+}
+
+Status locales_compare(Migration *m)
+{
+    static const char LOCALE[] =
+        "SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate)"
+        " FROM pg_database d WHERE datname = current_database()";
+    ClientRows there, here;
+    TRY(ASK(&m->source, &there, "%s", LOCALE));
+    TRY(ASK(&m->target, &here, "%s", LOCALE));
+    if (strcmp(rows_text(&there, 0, 0), rows_text(&here, 0, 0)) != 0) {
+        report_finding(m->report, SEVERITY_WARNING, "DATABASE",
+                       sql_format(&m->arena, "its locale is %s in the source, and %s in the target",
+                                  rows_text(&there, 0, 0), rows_text(&here, 0, 0)),
+                       "Texts may sort otherwise. A target that start creates has the source's locale.");
+    }
+    return ST_OK;
+}

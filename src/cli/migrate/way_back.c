@@ -1,0 +1,274 @@
+/*
+ * cli/migrate/way_back.c: the source's subscription to the target (see migrate.h).
+ */
+#include "cli/migrate/migrate.h"
+#include "os/thread.h"
+
+enum { BACKLOG_WAIT_US = 10 * SECOND_US }; /* PostgreSQL may take 5 s to start a worker */
+
+/* ---- opening and closing ---- */
+
+/* M8. The target has every function that the source has or will get. Applied changes evaluate no default. */
+Status way_back_refuse_code(Migration *m)
+{
+    const unsigned errors_before = report_error_count(m->report);
+    ClientRows functions;
+    TRY(ASK(&m->target, &functions,
+            "SELECT DISTINCT 'CODE of ' || function::regprocedure FROM (" PLAIN_CODE
+            ") u JOIN pg_proc p ON p.oid = function"
+            " WHERE pg_get_userbyid(proowner) <> %L AND (classid IN ('pg_constraint'::regclass, 'pg_class'::regclass,"
+            " 'pg_statistic_ext'::regclass) OR objid IN (SELECT d.oid FROM pg_attrdef d JOIN pg_attribute ON"
+            " (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> '' UNION ALL SELECT oid FROM pg_trigger"
+            " WHERE tgenabled IN ('A', 'R') UNION ALL SELECT id FROM rustdb_migrate.suspended))",
+            m->from.info.v[CONN_USER]));
+    for (size_t i = 0; i < functions.n; i++) {
+        report_difference(m, rows_text(&functions, i, 0),
+                          "PostgreSQL would run it as the role of --from for the rows that go back",
+                          "Make the function SECURITY DEFINER on both sides, or give --accept if you trust its owner.");
+    }
+    return report_error_count(m->report) == errors_before
+               ? ST_OK
+               : err_set(&m->err, ST_INSUFFICIENT_PRIVILEGE,
+                         "the way back would run code with more rights than its author has");
+}
+
+/* From version 16 on PostgreSQL applies changes as their table's owner, and fails if a policy applies to that role. */
+static Status choose_applying_role(Migration *m, const char *name)
+{
+    ClientRows forced;
+    TRY(ASK(&m->source, &forced,
+            "SELECT 'TABLE ' || c.oid::regclass FROM pg_class c JOIN pg_roles r ON r.oid = relowner WHERE relkind = 'r'"
+            " AND relrowsecurity AND relforcerowsecurity AND NOT rolsuper AND NOT rolbypassrls LIMIT 1"));
+    if (m->source.client->version < 16 || forced.n == 0) {
+        return ST_OK;
+    }
+    TRY(way_back_refuse_code(m));
+    report_finding(m->report, SEVERITY_WARNING, rows_text(&forced, 0, 0),
+                   "it forces row-level security, so the source applies all changes of the way back as a superuser",
+                   "Use the way back only if you trust the code of the tables' owners.");
+    return RUN(&m->source, "ALTER SUBSCRIPTION %I SET (run_as_owner = true)", name);
+}
+
+/* PostgreSQL finds the row of a table without a key by comparing all columns, as DISTINCT does. */
+static Status warn_of_unfindable_rows(Migration *m)
+{
+    ClientRows keyless;
+    TRY(ASK(&m->source, &keyless,
+            "SELECT oid::regclass FROM pg_class c WHERE relkind = 'r' AND relpersistence = 'p' AND relnatts > 0"
+            " AND oid >= 16384 AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR"
+            " indisreplident))"));
+    for (size_t i = 0; i < keyless.n; i++) {
+        const char *sql = sql_format(&m->arena, "SELECT DISTINCT * FROM ONLY %s", rows_text(&keyless, i, 0));
+        const Status st =
+            sql != NULL ? client_parse(m->source.client, sql, &m->err) : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+        TRY(st != ST_OK && error_is_refusal(&m->err) ? ST_OK : st);
+        if (st != ST_OK && strcmp(m->err.sqlstate, "42883") == 0) {
+            report_finding(m->report, SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", rows_text(&keyless, i, 0)),
+                           "it has no key and a column without equality, so an update or delete stops the way back",
+                           "Give it a primary key on both sides, unless rows are only added.");
+        }
+        err_clear(&m->err);
+    }
+    return ST_OK;
+}
+
+/* PostgreSQL would write the target's password into its log and into pg_stat_statements. */
+static Status subscribe_source(Migration *m, const char *name, const char *address)
+{
+    TRY(RUN(&m->source,
+            "BEGIN; SELECT set_config(name, value, true) FROM (VALUES ('log_statement', 'none'),"
+            " ('log_min_error_statement', 'panic'), ('log_min_duration_statement', '-1'),"
+            " ('log_min_duration_sample', '-1'), ('pg_stat_statements.track_utility', 'off')) s (name, value)"
+            " JOIN pg_settings USING (name) WHERE %s",
+            m->source.client->version >= 15 ? "has_parameter_privilege(name, 'SET')"
+                                            : "current_setting('is_superuser')::bool"));
+    TRY(RUN(&m->source,
+            "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
+            " WITH (create_slot = false, enabled = false, copy_data = false%s)",
+            name, address, name, m->source.client->version >= 14 ? ", streaming = off" : ""));
+    return RUN(&m->source, "COMMIT");
+}
+
+/*
+ * The subscription is disabled, and has no slot yet. So it cannot send the source's own changes back. That of a run
+ * that has failed is replaced, because it would ignore the tables that are newer.
+ */
+Status way_back_prepare(Migration *m)
+{
+    const Address *target = m->given->link != NULL ? &m->link : &m->to;
+    const char *address = NULL;
+    TRY(link_address(m, &m->target, &address));
+    /* Of a newer version a subscriber would ask what RustDB cannot answer. */
+    address = address_with_options(target, address, "-c postgres_version=15", &m->arena);
+    const char *name = m->back_name;
+    Tables tables = {0};
+    TRY(m->source.client->version < 16 ? way_back_refuse_code(m) : ST_OK);
+    m->is_back = true;
+    const Status listed = tables_to_move(m, TABLE_PRESENT, &tables);
+    m->is_back = false;
+    TRY(listed);
+    for (size_t i = 0; i < tables.n; i++) {
+        if (!tables.v[i].can_be_followed) {
+            report_finding(m->report, SEVERITY_WARNING, sql_format(&m->arena, "TABLE %s", tables.v[i].label),
+                           "its changes are not followed", "back copies its rows.");
+        }
+    }
+    TRY(replica_triggers_warn(m));
+    TRY(warn_of_unfindable_rows(m));
+    TRY(publication_create(&m->target, name, &tables));
+    TRY(drop_subscription(&m->source, name));
+    const Status st = subscribe_source(m, name, address);
+    if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
+        err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
+    }
+    TRY(st);
+    return choose_applying_role(m, name);
+}
+
+Status way_back_open(Migration *m)
+{
+    TRY(ensure_slot(&m->target, m->back_name, true));
+    return RUN(&m->source, "ALTER SUBSCRIPTION %I ENABLE", m->back_name);
+}
+
+Status way_back_remove(Migration *m)
+{
+    TRY(m->target.client != NULL ? drop_slot(&m->target, m->back_name) : ST_OK);
+    TRY(m->source.client != NULL ? drop_subscription(&m->source, m->back_name) : ST_OK);
+    return m->target.client != NULL ? publication_remove(&m->target, m->back_name) : ST_OK;
+}
+
+Status way_back_require(Migration *m)
+{
+    ClientRows slot;
+    TRY(ASK(&m->target, &slot, "SELECT FROM pg_replication_slots WHERE slot_name = %L", m->back_name));
+    return m->stage == STAGE_FINISHED && slot.n > 0
+               ? ST_OK
+               : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration is %s, and has no open way back",
+                         stage_name(m->stage));
+}
+
+/* ---- waiting ---- */
+
+/* The worker applies messages in turn, so it has applied all before the position of the last keepalive that it has read. */
+Status way_back_await(Migration *m, int64_t limit_us, bool *out_has_arrived)
+{
+    const int64_t end_us = os_monotonic_us() + limit_us;
+    ClientRows position, worker;
+    TRY(ASK(&m->target, &position, "SELECT pg_logical_emit_message(true, 'rustdb_migrate', '')"));
+    for (;; os_sleep_us(POLL_US)) {
+        const ArenaMark mark = arena_mark(&m->source.arena);
+        TRY(ASK(
+            &m->source, &worker,
+            "SELECT FROM pg_stat_subscription WHERE subname = %L AND relid IS NULL AND latest_end_lsn >= %L"
+            " AND NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srsubid = subid AND srsubstate NOT IN ('s', 'r'))",
+            m->back_name, rows_text(&position, 0, 0)));
+        arena_rewind(&m->source.arena, mark);
+        if (worker.n > 0 || os_monotonic_us() >= end_us) {
+            *out_has_arrived = worker.n > 0;
+            return ST_OK;
+        }
+    }
+}
+
+Status way_back_report_backlog(Migration *m, Severity severity)
+{
+    const int64_t wait_us = (int64_t)m->from.wait_s * SECOND_US;
+    bool has_arrived = false;
+    Tables tables;
+    report_activity(m->report, "waiting until the source has applied the changes", NULL, 0);
+    TRY(way_back_await(m, m->given->wait != NULL ? wait_us : BACKLOG_WAIT_US, &has_arrived));
+    if (!has_arrived) {
+        report_finding(m->report, severity, sql_format(&m->arena, "SUBSCRIPTION %s", m->back_name),
+                       "the source has not applied all changes of the target",
+                       "If it is stuck, the source's log has the cause.");
+    }
+    TRY(tables_to_move(m, TABLE_NEW | TABLE_ABSENT, &tables));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        report_finding(m->report, severity, sql_format(&m->arena, "ROWS of %s", t->label),
+                       "the table is new, so they have not gone back",
+                       severity == SEVERITY_ERROR ? "Run start again to follow it." : NULL);
+    }
+    return ST_OK;
+}
+
+/* ---- new objects and tables ---- */
+
+static Status create_missing(Migration *m, Script *io_script)
+{
+    TRY(definitions_missing(m, true, io_script));
+    TRY(io_script->n > 0 ? way_back_refuse_code(m) : ST_OK);
+    for (Phase phase = PHASE_BEFORE_ROWS; phase <= PHASE_CONSISTENT; phase++) {
+        for (size_t i = 0; i < io_script->n; i++) {
+            const Entry *e = &io_script->v[i];
+            if (e->phase == phase) {
+                report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
+                TRY(endpoint_run_politely(&m->source,
+                                          sql_format(&m->arena, "SET LOCAL timezone TO DEFAULT; %s", e->sql)));
+            }
+        }
+    }
+    return ST_OK;
+}
+
+static Status refresh_subscription(Migration *m)
+{
+    return RUN(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
+}
+
+/* Afterwards the table is new and empty. */
+static Status forget_table(Migration *m, const char *name)
+{
+    ClientRows published;
+    TRY(ASK(&m->target, &published,
+            "SELECT FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid"
+            " WHERE pubname = %L AND prrelid = %L::regclass",
+            m->back_name, name));
+    TRY(published.n > 0 ? RUN(&m->target, "ALTER PUBLICATION %I DROP TABLE ONLY %s", m->back_name, name) : ST_OK);
+    TRY(refresh_subscription(m));
+    return RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", name);
+}
+
+/* PostgreSQL copies a new table itself, and keeps the rows that it has. */
+static Status follow_new_tables(Migration *m)
+{
+    Tables tables;
+    size_t n_new = 0;
+    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        ClientRows some = {0};
+        if (t->state == TABLE_NEW) {
+            TRY(n_new++ == 0 ? way_back_refuse_code(m) : ST_OK);
+            TRY(ASK(&m->source, &some, "SELECT FROM ONLY %s LIMIT 1", t->name));
+        }
+        if (some.n > 0) {
+            (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", t->name);
+            err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
+            return ST_OBJECT_IN_USE;
+        }
+    }
+    TRY(publication_create(&m->target, m->back_name, &tables));
+    if (n_new == 0) {
+        return ST_OK;
+    }
+    TRY(choose_applying_role(m, m->back_name));
+    TRY(warn_of_unfindable_rows(m));
+    return refresh_subscription(m);
+}
+
+Status way_back_extend(Migration *m)
+{
+    Script script = {.budget = &m->budget};
+    const Status st = create_missing(m, &script);
+    VEC_DONE(&script);
+    TRY(st);
+    TRY(m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
+    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
+        ClientRows names;
+        TRY(tables_named(m, m->given->copy_again.v[i], &names));
+        for (size_t k = 0; k < names.n; k++) {
+            TRY(forget_table(m, rows_text(&names, k, 0)));
+        }
+    }
+    return follow_new_tables(m);
+}

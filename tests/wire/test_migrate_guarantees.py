@@ -1,0 +1,359 @@
+"""`rustdb migrate` spares its source, proves the two databases equal, follows what is new, and returns.
+
+    tests/wire/test_migrate_guarantees.py PROGRAM
+"""
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import threading
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS), str(TESTS / "unit/build")]
+os.environ["LOCPATH"] = "."  # PostgreSQL then finds a locale in its data directory
+import oracle  # noqa: E402
+import tap  # noqa: E402
+from moves import PROGRAM, Move, facts, findings, migrate, ours  # noqa: E402
+from streams import rows, value, wait_until  # noqa: E402
+
+ORACLE = pathlib.Path(oracle.HOST)
+VERSION = int(value(oracle.connect(), "show server_version_num")) // 10000
+
+
+def configure(name, setting):
+    """None resets it."""
+    with contextlib.closing(oracle.connect()) as c:
+        before = value(c, "select pg_conf_load_time()")
+        c.query(f"alter system set {name} = '{setting}'" if setting else f"alter system reset {name}")
+        c.query("select pg_reload_conf()")
+        wait_until(lambda: value(c, "select pg_conf_load_time()") != before, "the setting is read")
+
+
+@contextlib.contextmanager
+def configured(name, setting):
+    configure(name, setting)
+    try:
+        yield
+    finally:
+        configure(name, None)
+
+
+# ---- the source comes first ----
+
+def the_target_is_no_synchronous_standby():
+    started, new = Move("create table t (a int)"), Move()
+    started.run("start")
+    with configured("synchronous_standby_names", "*"):
+        for x, step in (new, "check"), (new, "start"), (started, "status"), (started, "verify"):
+            assert list(findings(x.run(step, ok=False))) == ["SETTING synchronous_standby_names"], step
+        started.run("abort")
+    assert started.traces() == new.traces() == []
+
+
+def names_its_blocker(x, step, pid):
+    with subprocess.Popen([PROGRAM, "migrate", *x.arguments(step), "--json", "--wait", "300"],
+                          stdout=subprocess.PIPE) as p:
+        is_named = any(json.loads(line).get("object") == f"SESSION {pid}" for line in p.stdout)
+        p.kill()
+    return is_named
+
+
+def waits_are_bounded_and_name_their_cause():
+    x = Move("create table keyless (a int)")
+    for holds in "lock keyless", "table keyless":
+        x.there.query(f"begin; {holds}")
+        x.run("start", "--wait", "1", ok=False)
+        assert names_its_blocker(x, "start", x.there.pid), holds
+        x.there.query("rollback")
+    x.run("start")
+    x.there.query("begin; insert into keyless values (1)")
+    assert "--wait" in x.run("verify", "--wait", "1", ok=False)[-1]["advice"]
+    x.run("abort", "--wait", "1", ok=False)
+    x.there.query("rollback")
+    assert len(x.traces()) == 1, "the slot is gone, and the publication waits for the lock"
+    x.run("abort")
+    assert x.traces() == []
+
+
+def abort_needs_no_target_and_waits_for_no_step():
+    x = Move("create table t (a int primary key)")
+    x.run("start")
+    assert "TARGET" in findings(migrate("abort", "--from", x.source, "--to", x.target + "_gone"), "warning")
+    assert x.traces() == []
+    step = x.here(application_name="rustdb migrate")
+    step.query("select pg_advisory_lock(hashtext('rustdb_migrate'), 0)")
+    x.run("abort")
+    assert rows(x.here(), "table rustdb_subscriptions") == []
+
+
+def no_code_runs_as_the_sources_superuser():
+    x = Move("""create extension pg_stat_statements; create role author; grant create on schema public to author;
+        set role author; create function seen(int) returns int immutable language plpgsql as
+            $$begin raise log 'seen by %', current_user; return $1; end$$;
+        create domain amount as int check (public.seen(value) > 0); create temp table scratch ();
+        create table t (a int); create index on t ((a + seen(1))); insert into t values (1);
+        create unlogged table u (like t including all); insert into u values (1)""")
+    x.there.query("explain select '{1}'::amount[], (select 1 from scratch)")
+    for step in "check", "start", "verify":
+        x.run(step)
+    if VERSION < 16:
+        assert list(findings(x.run("finish", "--way-back", ok=False))) == ["CODE of public.seen(integer)"]
+    x.run("finish")
+    log = (ORACLE / "server.log").read_text()
+    assert "seen by author" in log and "seen by postgres" not in log and x.is_equal("table t union all table u")
+
+
+def names_stay_names():
+    ours.connect().query("create role ops password 'of the target'")
+    password = "select rolpassword from pg_authid where rolname = 'ops'"
+    before = value(ours.connect(), password)
+    names = ['"ops; Type: ROLE; Schema: -; Owner: x"', '"i; Type: INDEX; Schema: "', '"a.b".c', 'a."b.c"',
+             '"new\nline %s"']
+    x = Move("create role ops password 'of the source'; create schema a; create schema \"a.b\";" + "".join(
+        f"create table {t} (id serial primary key, up int references {t}); insert into {t} default values;"
+        for t in names))
+    x.run("start")
+    x.run("finish")
+    assert value(ours.connect(), password) == before and all(x.is_equal(f"table {t}") for t in names)
+
+
+def passwords_come_from_a_file_for_each_side():
+    x = Move("create role filed superuser login password 'one'; create table t as select 1 as a")
+    ours.connect().query("create role filed_here superuser login password 'two'")
+    rules = ORACLE / "data/pg_hba.conf"
+    rules.write_text("local all filed md5\n" + rules.read_text())
+    configure("work_mem", None)
+    with tempfile.NamedTemporaryFile("w") as one, tempfile.NamedTemporaryFile("w") as two:
+        print("*:*:*:filed:one", file=one, flush=True)
+        print("*:*:*:filed_here:two", file=two, flush=True)
+        x.source += f" user=filed passfile={one.name}"
+        x.target += f"?user=filed_here&passfile={two.name}"
+        x.run("start")
+        assert "passfile" not in value(x.here(), "select string_agg(subconninfo, '') from pg_subscription")
+        for step in ["finish", "--way-back"], ["back"]:
+            x.run(*step)
+
+
+# ---- success means equal ----
+
+PLANTS = {
+    "ROW (1) of public.t": "update t set n = 2",
+    "TABLE public.t": "alter table t alter n set default 5",
+    "TABLE public.worded": "alter table worded drop constraint c, add constraint c check (v in ('a', 'c'))",
+    "TABLE public.extra": "create table extra ()",
+    "TABLE public.owned": "alter table owned owner to reader",
+    "VIEW public.v": "create or replace view v as select n + 1 as n from t",
+    "FUNCTION public.f()": "alter function f security definer",
+    "TRIGGER public.t g": "alter table t disable trigger g",
+    "INDEX public.one": "drop index one",
+    "FK CONSTRAINT public.owned k": "alter table owned drop constraint k",
+    "POLICY public.t p": "alter policy p on t using (true)",
+    "ROW SECURITY public.t": "alter table t disable row level security",
+    "ACL public: TABLE t": "grant delete on t to reader",
+    "ROLE reader": "alter role reader bypassrls",
+    "MEMBERSHIP of reader in pg_monitor": "grant pg_monitor to reader",
+    "RIGHT to SET log_statement of reader": "grant set on parameter log_statement to reader",
+    "DATABASE": "revoke connect on database {database} from public",
+    "SETTING app.region": "alter database {database} set app.region = 'south'",
+    "SETTING work_mem of reader": "alter role reader in database {database} set work_mem = '9MB'",
+    "SEQUENCE public.s": "alter sequence s cycle",
+    "VALUE of public.t_id_seq": "select setval('t_id_seq', 99)"}
+
+
+def verify_finds_a_planted_difference_of_each_kind():
+    x = Move("""create role reader; create table t (id serial primary key, n int); insert into t (n) values (1);
+        create table worded (v varchar constraint c check (v in ('a', 'b')));
+        create table kept (like worded including all);
+        create table owned (t int constraint k references t); create view v as select n from t; create sequence s;
+        create function f() returns trigger language plpgsql as 'begin return new; end';
+        create trigger g before insert on t execute function f(); create unique index one on t (n);
+        alter table t enable row level security; create policy p on t using (n > 0); grant select on t to reader""")
+    x.there.query(f"alter database {x.name} set app.region = 'north'")
+    x.run("start")
+    x.run("verify")
+    x.here().query(";".join(PLANTS.values()).format(database=f"new_{x.name}"))
+    assert set(findings(x.run("verify", ok=False))) == set(PLANTS)
+    accepts = [f"--accept={name}" for name in PLANTS]
+    assert set(PLANTS) <= set(findings(x.run("verify", *accepts), "warning"))
+    but_one = [option for option in accepts if "POLICY" not in option]
+    assert list(findings(x.run("finish", "--no-verify", *but_one, ok=False))) == ["POLICY public.t p"]
+    x.run("finish", *accepts)
+    x.here().query("drop owned by reader; alter role reader nobypassrls; revoke pg_monitor from reader")
+
+
+def jobs_are_compared_and_active_on_one_side():
+    """The source has only pg_cron's table, through a setting of Debian's PostgreSQL."""
+    x = Move()
+    if not rows(x.there, "select from pg_settings where name = 'extension_destdir'"):
+        raise tap.Skip("PostgreSQL is not Debian's")
+    shared = value(x.there, "select setting from pg_config where name = 'SHAREDIR'")
+    folder = pathlib.Path(f"{ORACLE}{shared}/extension")
+    folder.mkdir(parents=True)
+    (folder / "pg_cron.control").write_text("default_version = '1.6'\nschema = pg_catalog\n")
+    (folder / "pg_cron--1.6.sql").write_text("""create schema cron; create table cron.job (jobid bigint primary key,
+        schedule text, command text, nodename text, nodeport int, database text default current_database(),
+        username text, active bool, jobname text); select pg_extension_config_dump('cron.job', '')""")
+    x.there.query(f"set extension_destdir = '{ORACLE}'; create extension pg_cron; insert into cron.job select i,"
+                  f" '0 0 30 2 *', 'select 1', 'localhost', {oracle.PORT}, current_database(), user, i = 1"
+                  " from generate_series(1, 2) i")
+    x.run("start")
+    here = x.here()
+
+    def active():
+        return [rows(c, "select jobid from cron.job where active and database = current_database()")
+                for c in (x.there, here)]
+    here.query("update cron.job set command = 'select 2' where jobid = 2")
+    assert list(findings(x.run("verify", ok=False))) == ["ROW (2) of cron.job"] and active() == [[["1"]], []]
+    x.run("finish", "--way-back")
+    assert active() == [[], [["1"]]]
+    x.run("back")
+    assert active() == [[["1"]], []]
+
+
+def rows_are_loaded_under_the_databases_settings():
+    x = Move("""create schema lib; set search_path = public, lib; set timezone = 'Asia/Tokyo';
+        create function lib.inner_day(timestamptz) returns date immutable language sql as 'select $1::date';
+        create function day_of(timestamptz) returns date immutable language plpgsql as
+            'begin return inner_day($1); end';
+        create table t (at timestamptz, day date generated always as (day_of(at)) stored);
+        create index on t (day_of(at));
+        insert into t values ('2024-03-01 01:00'); create publication everything for all tables""")
+    assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
+    x.there.query(f"alter database {x.name} set search_path from current;"
+                  f"alter database {x.name} set timezone from current")
+    x.run("check")
+    x.run("start")
+    x.there.query("insert into t values ('2024-03-01 02:00')")
+    x.run("finish")
+    assert value(x.here(), "set enable_seqscan = off; select count(*) from t where day_of(at) = '2024-03-01'") == "2"
+
+
+def settings_and_grantors_arrive_or_are_named():
+    x = Move("create role hider superuser login; alter role hider set timezone = 'UTC'; create role giver;"
+             "create table t (); grant select on t to giver with grant option; set role giver;"
+             "grant select on t to hider; reset role", "encoding 'LATIN1' template template0")
+    x.source += " user=hider"
+    with configured("timezone", "America/Chicago"), configured("transform_null_equals", "on"):
+        for step in "start", "finish":
+            assert "SETTING transform_null_equals" in findings(x.run(step), "warning")
+    stored = value(x.here(), "select setconfig from pg_db_role_setting join pg_database d on d.oid = setdatabase"
+                             " where datname = current_database()")
+    assert "TimeZone=America/Chicago" in stored and "client_encoding=LATIN1" in stored
+    assert x.is_equal("select relacl from pg_class where relname = 't'")
+
+
+def money_with_other_decimals_is_refused():
+    if subprocess.run(f"localedef -f UTF-8 -i ja_JP {ORACLE}/data/ja_JP.UTF-8", shell=True, capture_output=True,
+                      check=False).returncode != 0:
+        raise tap.Skip("the package locales is missing")
+    x = Move("create domain price as money; create table t (p price[]); insert into t values ('{1500}');"
+             "create publication p for table t")
+    x.there.query(f"alter database {x.name} set lc_monetary = 'ja_JP.UTF-8'")
+    assert list(findings(x.run("start", ok=False))) == ["COLUMN public.t.p"]
+    here = x.here()
+    here.query("create table t (p money[])")
+    here.query(f"create subscription yen connection '{x.source}' publication p")
+    wait_until(lambda: rows(here, "select from rustdb_subscriptions where error ~ 'money with 0 decimals'"), "it fails")
+    here.query("drop subscription yen")
+    assert rows(here, "table t") == []
+
+
+def check_refuses_partitions_by_the_hash_of_an_enum():
+    x = Move("create type e as enum ('a'); create table t (k e) partition by hash (k)")
+    assert list(findings(x.run("check", ok=False))) == ["PARTITION KEY of public.t"]
+
+
+# ---- life goes on, in both directions ----
+
+PARTITIONED = """create table kind (id int primary key); insert into kind values (1);
+    create table job (id serial, month int, kind int references kind, primary key (id, month))
+        partition by list (month);
+    create index on job (kind); create table job_1 partition of job for values in (1);
+    insert into job (month, kind) select 1, 1 from generate_series(1, 10); create unlogged table scratch (a int)"""
+NEW_TABLES = """create table job_2 partition of job for values in (2); update job set month = 2 where id <= 4;
+    create type size as enum ('s'); create table tenant (id serial, size size, kind int references kind);
+    insert into kind values (2); insert into tenant (kind) values (2)"""
+
+
+def new_tables_are_followed_and_one_is_copied_again():
+    x = Move(PARTITIONED)
+    x.run("start")
+    x.there.query(NEW_TABLES)
+    assert "TABLE public.job_2" in findings(x.run("status", ok=False))
+    x.run("verify")
+    x.there.query("update tenant set size = 's'; insert into job (month) values (2)")
+    wait_until(lambda: x.is_equal("table job") and x.is_equal("table tenant"), "the new tables follow")
+    x.here().query("delete from job where id in (1, 9)")
+    x.run("start", "--copy-again", "job")
+    assert x.is_equal("table job")
+    ddl = "alter table tenant rename to client; alter table kind add created timestamptz default now()"
+    x.there.query(ddl)
+    assert "renamed" in x.run("start", ok=False)[-1]["error"]
+    x.here().query(ddl)
+    x.run("finish")
+    assert x.is_equal("table kind") and x.traces() == []
+
+
+@contextlib.contextmanager
+def repeating(c, sql):
+    stop = threading.Event()
+
+    def write():
+        while not stop.wait(0.01):
+            c.query(sql)
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+def the_way_back_is_verified_and_taken():
+    x = Move(PARTITIONED + "; create materialized view total as select count(*) from job")
+    x.run("start")
+    x.run("finish", "--way-back")
+    here = x.here()
+    here.query(NEW_TABLES + "; insert into scratch values (1); select lo_from_bytea(5000, 'x')")
+    assert "ROWS of public.job_2" in findings(x.run("status", ok=False))
+    with repeating(here, "insert into job (month) values (1), (2)"):
+        x.run("start")
+        x.there.query("delete from job where id = 7")
+        assert findings(x.run("verify", ok=False)) == {"ROW (7,1) of public.job_1": "it is only in the target"}
+    x.run("back", ok=False)
+    x.run("start", "--copy-again", "job_1")
+    here.query("refresh materialized view total")
+    for _ in range(2):
+        x.run("back")
+    for sql in "table job", "table tenant", "table scratch", "table total":
+        assert x.is_equal(sql), sql
+    assert x.is_equal("select lo_get(5000), nextval('job_id_seq')")
+    assert rows(here, "select from pg_replication_slots where database = current_database()") == []
+    assert facts(x.run("status"))["stage"] == "returned"
+
+
+def a_backlog_is_not_dropped_in_silence():
+    x = Move("create table t (id int primary key)")
+    x.run("start")
+    subscription = f"SUBSCRIPTION {facts(x.run('status'))['name']}_back"
+    x.run("finish", "--way-back")
+    for c in x.there, x.here():
+        c.query("insert into t values (1)")
+    assert subscription in findings(x.run("status", "--wait", "2", ok=False))
+    x.run("back", "--wait", "2", ok=False)
+    assert subscription in findings(x.run("abort"), "warning")
+
+
+configure("wal_retrieve_retry_interval", "200ms")
+with ours:
+    tap.run(the_target_is_no_synchronous_standby, waits_are_bounded_and_name_their_cause,
+            abort_needs_no_target_and_waits_for_no_step, no_code_runs_as_the_sources_superuser, names_stay_names,
+            passwords_come_from_a_file_for_each_side, verify_finds_a_planted_difference_of_each_kind,
+            jobs_are_compared_and_active_on_one_side, rows_are_loaded_under_the_databases_settings,
+            settings_and_grantors_arrive_or_are_named, check_refuses_partitions_by_the_hash_of_an_enum,
+            new_tables_are_followed_and_one_is_copied_again, the_way_back_is_verified_and_taken,
+            a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused)
