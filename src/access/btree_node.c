@@ -123,6 +123,15 @@ bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out)
     return true;
 }
 
+uint32_t node_count_shorter(const Node *n, uint32_t from, uint32_t count, uint32_t len)
+{
+    uint32_t i = 0;
+    while (i < count && n->h.prefix_len + (uint32_t)(slot_read(n->page, from + i).len & SLOT_LEN_MASK) < len) {
+        i++;
+    }
+    return i;
+}
+
 bool node_cell(const Node *n, uint32_t slot, NodeCell *out)
 {
     if (slot >= n->h.count) {

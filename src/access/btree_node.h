@@ -155,6 +155,8 @@ MUST_CHECK bool node_load(const uint8_t *page, Node *out);
 MUST_CHECK bool node_cell(const Node *n, uint32_t slot, NodeCell *out);
 /* The TIDs of a leaf's slots from..to-1. False when one of them lies outside. */
 MUST_CHECK bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out);
+/* How many of the `count` slots from `from` on come before the first key of at least `len` bytes. */
+uint32_t node_count_shorter(const Node *n, uint32_t from, uint32_t count, uint32_t len);
 /* First slot from `first` on whose entry is >= key; count if none. False when the node is damaged. */
 MUST_CHECK bool node_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot, bool *out_exact);
 /* Sign of entry minus key; both have the node's prefix. False when the entry lies outside. */

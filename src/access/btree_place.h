@@ -22,5 +22,10 @@ bool btree_cursor_place(const BTreeCursor *c, BTreePlace *out_place);
  * before the cursor's start.
  */
 void btree_cursor_move(BTreeCursor *c, BTreePlace place);
+/*
+ * As btree_cursor_next, but stops before a key of at least `stop_len` bytes; 0: before none. After an empty batch the
+ * cursor is at its end, or btree_cursor_place has that key.
+ */
+STATUS btree_cursor_next_shorter(Ctx *cx, BTreeCursor *c, uint32_t stop_len, BTreeBatch *io_batch);
 
 #endif

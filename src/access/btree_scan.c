@@ -20,6 +20,7 @@ typedef struct Span {
     bool end_inf;
     bool backward;
     bool without_keys;
+    uint32_t stop_len; /* a key of so many bytes or more fits no batch; 0 = any does */
     Tid only_tid;
 } Span;
 
@@ -137,7 +138,8 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
         return LEAF_DAMAGED;
     }
     if (b->items == NULL && !s->backward && s->only_tid.v == 0 && from + 1 < to) { /* a run of TIDs needs no decoding */
-        const uint32_t run = to - from < b->max - b->n ? to - from : b->max - b->n;
+        const uint32_t most = to - from < b->max - b->n ? to - from : b->max - b->n;
+        const uint32_t run = s->stop_len > 0 ? node_count_shorter(n, from, most, s->stop_len) : most;
         if (!node_tids(n, from, from + run, b->tids + b->n)) {
             return LEAF_DAMAGED;
         }
@@ -153,7 +155,7 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
         if (s->only_tid.v != 0 && c.tid != s->only_tid.v) {
             continue;
         }
-        if (!batch_add(b, n, &c, s->without_keys)) {
+        if ((s->stop_len > 0 && n->h.prefix_len + c.suffix.len >= s->stop_len) || !batch_add(b, n, &c, s->without_keys)) {
             rest_at_slot(n, &c, out_rest);
             if (s->backward) {
                 out_rest->tid++; /* an end is exclusive, and this entry is still to come */
@@ -482,7 +484,7 @@ static void read_next_leaves(Ctx *cx, BTreeCursor *c)
     btree_read_range_ahead(cx, c->tree, &rest, &c->window);
 }
 
-static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
+static Status cursor_fill(Ctx *cx, BTreeCursor *c, uint32_t stop_len, BTreeBatch *b)
 {
     LeafEnd end = LEAF_DONE;
     while (!c->done && end == LEAF_DONE && b->n < b->max) {
@@ -494,6 +496,7 @@ static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
                   .end = keybuf_key(&c->end),
                   .end_inf = c->end_inf,
                   .backward = c->backward,
+                  .stop_len = stop_len,
                   .only_tid = c->only_tid};
         SYNC_POINT("btree.scan.before_leaf");
         st = collect(cx, c->tree, &s, b, &c->rest, &end);
@@ -513,6 +516,11 @@ static Status cursor_fill(Ctx *cx, BTreeCursor *c, BTreeBatch *b)
 
 Status btree_cursor_next(Ctx *cx, BTreeCursor *c, BTreeBatch *io_batch)
 {
+    return btree_cursor_next_shorter(cx, c, 0, io_batch);
+}
+
+Status btree_cursor_next_shorter(Ctx *cx, BTreeCursor *c, uint32_t stop_len, BTreeBatch *io_batch)
+{
     batch_start(io_batch);
     if (c->done) {
         return ST_OK;
@@ -522,7 +530,7 @@ Status btree_cursor_next(Ctx *cx, BTreeCursor *c, BTreeBatch *io_batch)
     if (!(c->backward && end_inf)) {
         keybuf_copy(&c->saved, edge);
     }
-    Status st = cursor_fill(cx, c, io_batch);
+    Status st = cursor_fill(cx, c, stop_len, io_batch);
     if (st != ST_OK) {
         if (!(c->backward && end_inf)) {
             keybuf_copy(edge, &c->saved);

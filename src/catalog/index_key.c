@@ -13,6 +13,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_text.h"
+#include "catalog/method/long_key.h"
 #include "catalog/partition/partition.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/search.h"
@@ -300,6 +301,9 @@ STATUS catalog_index_key(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *r
     Status st = catalog_index_values(cx, k, index, row, values, out_kind);
     for (unsigned i = 0; st == ST_OK && *out_kind != CAT_KEY_ABSENT && i < x->n_keys; i++) {
         cat_key_append(&x->columns[i], &values[i], out_key);
+    }
+    if (UNLIKELY(out_key->len > BTREE_ENTRY_MAX)) {
+        long_key_cut(out_key, 0);
     }
     return st == ST_OK && out_key->failed ? ctx_nomem(cx, out_key->len) : st;
 }

@@ -31,6 +31,7 @@ catalog_sources = files(
   'keyed_rows.c',
   'method/classes.c',
   'method/covering.c',
+  'method/long_key.c',
   'method/entries.c',
   'method/methods.c',
   'method/vectors.c',

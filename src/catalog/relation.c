@@ -658,7 +658,8 @@ static STATUS load_class(Load *l, Oid oid, const HeapValue **out_row)
     rel->row_type = cat_get_oid(&r[pg_class_reltype]);
     rel->kind = cat_plain_kind((char)r[pg_class_relkind].u8);
     rel->persistence = (char)r[pg_class_relpersistence].u8;
-    rel->stat_pages = r[pg_class_relpages].u32;
+    const uint32_t plain_pages = r[pg_class_relallvisible].u32; /* statistics/page_counts.h */
+    rel->stat_pages = plain_pages > 0 ? plain_pages : r[pg_class_relpages].u32;
     rel->stat_rows = r[pg_class_reltuples].f32;
     rel->shared = r[pg_class_relisshared].u8 != 0;
     rel->populated = r[pg_class_relispopulated].u8 != 0;

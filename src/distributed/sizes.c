@@ -12,10 +12,11 @@
 #include "distributed/home/home.h"
 #include "distributed/backup/backup.h"
 #include "distributed/commit/commit.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/sequences.h"
 
 /* The numbers are sent. */
-typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1 } SizeKind;
+typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_LENGTH = 2 } SizeKind;
 
 typedef struct SizeRequest {
     uint32_t kind;
@@ -36,7 +37,8 @@ Status sizes_serve(Session *s, Str request, StrBuf *answer)
     }
     memcpy(&asked, request.p, sizeof asked);
     switch (asked.kind) {
-    case SIZE_RELATION: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
+    case SIZE_RELATION: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, MEASURE_DISK, &sizes)); break;
+    case SIZE_LENGTH: TRY(sysinfo_relation_sizes(&s->cx, &s->view, asked.oid, MEASURE_LENGTH, &sizes)); break;
     case SIZE_DATABASE: TRY(sysinfo_database_sizes(&s->cx, &s->view, asked.oid, &sizes)); break;
     default: return malformed(&s->cx);
     }
@@ -72,7 +74,8 @@ static Status add_groups(Session *s, GroupList groups, SizeRequest request, SysS
 }
 
 /* Each copy of a reference table counts. */
-static Status relation_sizes(void *session, const CatRelation *table, Oid relation, SysSizes *io_sizes)
+static Status relation_sizes(void *session, const CatRelation *table, Oid relation, SizeMeasure measure,
+                             SysSizes *io_sizes)
 {
     Session *s = session;
     GroupList groups = {0};
@@ -82,7 +85,8 @@ static Status relation_sizes(void *session, const CatRelation *table, Oid relati
         group_list_add(&groups, GROUP_HOME);
         *io_sizes = (SysSizes){0};
     }
-    return add_groups(s, groups, (SizeRequest){SIZE_RELATION, relation}, io_sizes);
+    const bool asks_length = measure == MEASURE_LENGTH && feature_is_active(s->view.catalog, FEATURE_SHARD_LENGTHS);
+    return add_groups(s, groups, (SizeRequest){asks_length ? SIZE_LENGTH : SIZE_RELATION, relation}, io_sizes);
 }
 
 static Status database_sizes(void *session, Oid database, SysSizes *io_sizes)

@@ -18,6 +18,7 @@ exec_sources = files(
   'join/swap.c',
   'scan/index_range.c',
   'scan/index_scan.c',
+  'scan/index_ties.c',
   'scan/index_values.c',
   'join/join_direct.c',
   'join/join_probe.c',

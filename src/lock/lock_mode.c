@@ -65,7 +65,7 @@ const char *lock_kind_name(LockKind kind)
     UNREACHABLE();
 }
 
-/* The wording of PostgreSQL's DescribeLockTag; a row's address as ctid shows it. */
+/* The wording of PostgreSQL's DescribeLockTag; a row's page has its number in the store, unlike in a ctid. */
 const char *lock_tag_text(const LockTag *tag, char *buf, size_t bytes)
 {
     const uint64_t *f = tag->field;

@@ -52,6 +52,7 @@ plan_sources = files(
   'scan/scan.c',
   'scan/scan_bitmap.c',
   'scan/scan_bound.c',
+  'scan/scan_ctids.c',
   'scan/scan_match.c',
   'scan/scan_method.c',
   'scan/scan_nearest.c',

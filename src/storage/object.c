@@ -20,6 +20,7 @@
 #include "storage/object/unlogged.h"
 
 enum { ID_BATCH = 256 };
+enum { EXTENT_ROOM_BYTES = sizeof(struct ObjectExtent) + 2 * sizeof(uint32_t) }; /* extent_table follows the extents */
 
 /* ---- ids ---- */
 
@@ -218,7 +219,7 @@ static void object_destroy(StoreObject *o)
     if (cache != NULL) {
         cache->free(cache);
     }
-    mem_free(s->budget, o->extents, (size_t)o->cap_extents * sizeof *o->extents);
+    mem_free(s->budget, o->extents, (size_t)o->cap_extents * EXTENT_ROOM_BYTES);
     VEC_DONE(&o->maps);
     VEC_DONE(&o->unit_max);
     mutex_done(&o->load_mutex);
@@ -298,10 +299,18 @@ static void raise_max(UnitMax *max, unsigned space_class)
     *of_kind = space_class > *of_kind ? (uint8_t)space_class : *of_kind;
 }
 
+static struct ObjectExtent *append_extent(StoreObject *o, uint32_t extent)
+{
+    ASSERT(o->n_extents < o->cap_extents);
+    struct ObjectExtent *e = &o->extents[o->n_extents];
+    *e = (struct ObjectExtent){.extent = extent};
+    *extent_table_slot(o, o->extent_table, o->cap_extents, extent) = ++o->n_extents;
+    return e;
+}
+
 static void load_extent(StoreObject *o, uint32_t extent, const uint8_t *classes, UnitMax *io_max)
 {
-    struct ObjectExtent *e = &o->extents[o->n_extents++];
-    *e = (struct ObjectExtent){.extent = extent};
+    struct ObjectExtent *e = append_extent(o, extent);
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
         if (classes[i] != CLASS_FREE) {
             e->used |= UINT64_C(1) << i;
@@ -321,17 +330,22 @@ Status object_note_extent_room(Ctx *cx, StoreObject *o)
     /* Readers walk the array under the lock: a new one is filled outside and swapped in. */
     Store *s = o->store;
     uint32_t cap = o->cap_extents == 0 ? 8 : o->cap_extents * 2;
-    struct ObjectExtent *v = mem_alloc(s->budget, (size_t)cap * sizeof *v);
+    struct ObjectExtent *v = mem_alloc0(s->budget, (size_t)cap * EXTENT_ROOM_BYTES);
     if (v == NULL) {
-        return ctx_nomem(cx, (size_t)cap * sizeof *v);
+        return ctx_nomem(cx, (size_t)cap * EXTENT_ROOM_BYTES);
+    }
+    uint32_t *table = (void *)(v + cap);
+    for (uint32_t i = 0; i < o->n_extents; i++) {
+        *extent_table_slot(o, table, cap, o->extents[i].extent) = i + 1;
     }
     struct ObjectExtent *old = o->extents;
-    size_t old_bytes = (size_t)o->cap_extents * sizeof *v;
+    size_t old_bytes = (size_t)o->cap_extents * EXTENT_ROOM_BYTES;
     spin_lock(&o->lock);
     if (old != NULL) {
         memcpy(v, old, (size_t)o->n_extents * sizeof *v);
     }
     o->extents = v;
+    o->extent_table = table;
     o->cap_extents = cap;
     spin_unlock(&o->lock);
     mem_free(s->budget, old, old_bytes);
@@ -498,6 +512,9 @@ static Status object_load(Ctx *cx, StoreObject *o)
 
 static void unload(StoreObject *o)
 {
+    if (o->n_extents > 0) {
+        memset(o->extent_table, 0, 2 * sizeof *o->extent_table * o->cap_extents);
+    }
     o->n_singles = 0;
     o->n_extents = 0;
     o->n_free = 0;
@@ -707,8 +724,7 @@ void object_note_single(StoreObject *o, PageId page)
 void object_note_extent(StoreObject *o, uint32_t extent)
 {
     spin_lock(&o->lock);
-    ASSERT(o->n_extents < o->cap_extents);
-    o->extents[o->n_extents++] = (struct ObjectExtent){.extent = extent};
+    append_extent(o, extent);
     o->n_free += EXTENT_PAGES;
     spin_unlock(&o->lock);
 }

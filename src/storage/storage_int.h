@@ -310,8 +310,8 @@ struct StoreObject {
         uint64_t used, busy;
         uint64_t in_groups; /* a hint for scans: some of the pages that hold row groups */
         uint32_t extent;
-        uint32_t reserved;
     } * extents;
+    uint32_t *extent_table; /* [2 * cap_extents] hashes an extent to its index in `extents` plus one; 0 = empty */
     _Atomic uint32_t n_free; /* pages neither used nor busy */
     uint32_t extent_hint;  /* no extent below has a free page */
     uint32_t dirs_made;    /* directory pages that exist; guarded by grow_mutex */
@@ -735,6 +735,8 @@ void object_note_single(StoreObject *o, PageId page);
 STATUS object_note_extent_room(Ctx *cx, StoreObject *o);
 STATUS object_note_map_room(Ctx *cx, StoreObject *o);
 void object_note_extent(StoreObject *o, uint32_t extent);
+/* The slot of an extent_table for `cap` extents that has the extent, or the empty one where it belongs. */
+uint32_t *extent_table_slot(const StoreObject *o, uint32_t *table, uint32_t cap, uint64_t extent);
 /*
  * One page out of a shared extent, in three steps: prepare (no latch held; takes a fresh extent when no shared one has
  * room), latch (the extent map page; the page and the change to log are known then; ST_RETRY: let go of all latches and prepare

@@ -16,6 +16,9 @@ typedef struct SysSizes {
     int64_t indexes;
 } SysSizes;
 
+/* A frozen page takes no disk, but ctids count it. */
+typedef enum SizeMeasure { MEASURE_DISK, MEASURE_LENGTH } SizeMeasure;
+
 /* The numbers are sent. */
 typedef enum AdvisoryAction { ADVISORY_LOCK = 1, ADVISORY_TRY, ADVISORY_UNLOCK, ADVISORY_UNLOCK_ALL } AdvisoryAction;
 
@@ -40,7 +43,8 @@ typedef struct SysGroups {
     bool (*is_participant)(void *arg);
     Status (*advisory)(void *arg, Ctx *cx, const AdvisoryRequest *request, bool *out_is_done); /* in home */
     /* Turns the sizes in the own group into those in the cluster. `relation` is `table` or one of its indexes. */
-    Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SysSizes *io_sizes);
+    Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SizeMeasure measure,
+                             SysSizes *io_sizes);
     Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);
     /* Has the other groups archive their commits, and warns of each that does not. */
     Status (*flush_archives)(void *arg);
@@ -53,7 +57,7 @@ typedef struct SysGroups {
 } SysGroups;
 
 /* The sizes in the view's group; zeros if there is no such relation. */
-STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SysSizes *out_sizes);
+STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SizeMeasure measure, SysSizes *out_sizes);
 STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes);
 
 #endif

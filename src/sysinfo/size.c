@@ -8,16 +8,16 @@
 #include "sysinfo/sysinfo_int.h"
 #include "types/numeric/numeric.h"
 
-static int64_t bytes_of(StoreObject *o)
+static int64_t bytes_of(StoreObject *o, SizeMeasure measure)
 {
-    const int64_t frozen = object_frozen_counts(o).frozen_pages;
+    const int64_t frozen = measure == MEASURE_DISK ? object_frozen_counts(o).frozen_pages : 0;
     return (object_page_count(o) - frozen) * PAGE_BYTES;
 }
 
 /* An empty index counts the root that it will get. Programs divide by its size, which is never 0 in PostgreSQL. */
 static int64_t index_bytes(StoreObject *tree)
 {
-    const int64_t bytes = bytes_of(tree);
+    const int64_t bytes = bytes_of(tree, MEASURE_LENGTH);
     return bytes > 0 ? bytes : PAGE_BYTES;
 }
 
@@ -40,13 +40,13 @@ static Status table_of(Ctx *cx, CatView *v, Oid oid, CatRelation **out_table)
 }
 
 /* `oid` is the table or one of its indexes. The rows of a partitioned table are those of its partitions. */
-static SysSizes sizes_here(const CatRelation *table, Oid oid)
+static SysSizes sizes_here(const CatRelation *table, Oid oid, SizeMeasure measure)
 {
     SysSizes sizes = {0};
     if (table == NULL || table->partitioning != NULL) {
         return sizes;
     }
-    sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table)) : 0;
+    sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table), measure) : 0;
     for (unsigned i = 0; i < table->n_indexes; i++) {
         int64_t bytes = table->indexes[i].tree != NULL ? index_bytes(btree_object(table->indexes[i].tree)) : 0;
         if (table->oid == oid) {
@@ -58,42 +58,53 @@ static SysSizes sizes_here(const CatRelation *table, Oid oid)
     return sizes;
 }
 
-Status sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SysSizes *out_sizes)
+Status sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SizeMeasure measure, SysSizes *out_sizes)
 {
     CatRelation *table = NULL;
     TRY(table_of(cx, v, relation, &table));
-    *out_sizes = sizes_here(table, relation);
+    *out_sizes = sizes_here(table, relation, measure);
     catalog_release(table);
     return ST_OK;
 }
 
 /* In all groups. *out_found false: there is no such relation. */
-static Status sizes_of(SysRow *r, Oid oid, SysSizes *out, bool *out_found)
+static Status sizes_of(SysRow *r, Oid oid, SizeMeasure measure, SysSizes *out, bool *out_found)
 {
     const SysGroups *groups = r->session->groups;
     CatRelation *table = NULL;
     TRY(table_of(r->cx, r->view, oid, &table));
-    *out = sizes_here(table, oid);
+    *out = sizes_here(table, oid, measure);
     *out_found = table != NULL;
-    const Status st = table != NULL && groups != NULL ? groups->relation_sizes(r->session->arg, table, oid, out) : ST_OK;
+    const Status st = table != NULL && groups != NULL ? groups->relation_sizes(r->session->arg, table, oid, measure, out) : ST_OK;
     catalog_release(table);
     return st;
 }
 
-SYS_FN(relation_size)
+static Status own_size(SysRow *r, SizeMeasure measure)
 {
     SysSizes s;
     bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
+    TRY(sizes_of(r, sys_oid(r, 0), measure, &s, &found));
     r->value.i64 = s.table;
     return found ? ST_OK : sys_null(r);
+}
+
+/* Tools divide it into ranges of ctid, so it counts every page. */
+SYS_FN(relation_size)
+{
+    return own_size(r, MEASURE_LENGTH);
+}
+
+SYS_FN(table_size)
+{
+    return own_size(r, MEASURE_DISK);
 }
 
 SYS_FN(indexes_size)
 {
     SysSizes s;
     bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
+    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &s, &found));
     r->value.i64 = s.indexes;
     return found ? ST_OK : sys_null(r);
 }
@@ -102,7 +113,7 @@ SYS_FN(total_size)
 {
     SysSizes s;
     bool found;
-    TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
+    TRY(sizes_of(r, sys_oid(r, 0), MEASURE_DISK, &s, &found));
     r->value.i64 = s.table + s.indexes;
     return found ? ST_OK : sys_null(r);
 }
@@ -172,7 +183,7 @@ static Status add_storage(Ctx *cx, Store *store, const HeapValue *row, SysSizes 
     StoreObject *object = NULL;
     TRY(object_open(cx, store, (ObjectRef){{row[rdb_storage_object].u64}, {row[rdb_storage_header].u64}}, &object));
     if (row[rdb_storage_root].u64 == PAGE_NONE.v) {
-        io_sizes->table += bytes_of(object);
+        io_sizes->table += bytes_of(object, MEASURE_DISK);
     } else {
         io_sizes->indexes += index_bytes(object);
     }
@@ -375,7 +386,7 @@ static const KernelDef kernels[] = {
     SYS("pg_column_compression", column_compression, FN_READS_CATALOG | FN_ANY_ROLE),
     SYS("pg_relation_filenode", filenode, FN_READS_SESSION),
     SYS_F4("pg_filenode_relation", filenode_relation, FN_READS_SESSION),
-    SYS("pg_table_size", relation_size, FN_READS_STORAGE | FN_ANY_ROLE),
+    SYS("pg_table_size", table_size, FN_READS_STORAGE | FN_ANY_ROLE),
     SYS("pg_indexes_size", indexes_size, FN_READS_STORAGE | FN_ANY_ROLE),
     SYS("pg_total_relation_size", total_size, FN_READS_STORAGE | FN_ANY_ROLE),
     SYS("pg_database_size_name", database_size, FN_READS_STORAGE | FN_RUNS_RESTRICTED),

@@ -12,9 +12,11 @@
  */
 #include "access/encoded/deletes.h"
 #include "base/try.h"
+#include "storage/object/page_owner.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/undo/versions_spill.h"
+#include "txn/wait_context.h"
 
 /* ---- a request for a row ---- */
 
@@ -119,10 +121,10 @@ static Status lock_latched(Ctx *cx, RowChange *rc)
 
 /* ---- waiting for others ---- */
 
-void txn_wait_context(Ctx *cx, const char *doing, Tid tid, const char *relation)
+void txn_set_wait_context(Ctx *cx, const char *doing, TxnTable *tb, Tid tid, const char *relation)
 {
-    err_context(cx->err, "while %s tuple (%llu,%u) in relation \"%s\"", doing, (unsigned long long)tid_page(tid).v,
-                tid_slot(tid) + 1, relation);
+    err_context(cx->err, "while %s tuple (%u,%u) in relation \"%s\"", doing,
+                object_page_ordinal(txn_table_object(tb), tid_page(tid)), tid_slot(tid) + 1, relation);
 }
 
 /* These conflict with one another as the strengths do. */
@@ -181,7 +183,7 @@ static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait, const char *doing
     }
     Status st = wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
     if (st != ST_OK && rc->tb->name != NULL) {
-        txn_wait_context(cx, doing, rc->tid, rc->tb->name);
+        txn_set_wait_context(cx, doing, rc->tb, rc->tid, rc->tb->name);
     }
     return st;
 }

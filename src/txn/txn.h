@@ -284,9 +284,6 @@ STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
 /* After TXN_ROW_SELF: was it a later command that changed the row, run by a trigger or a function of this one? */
 bool txn_changed_by_later_command(const Txn *t);
 
-/* Gives the error that ended a wait PostgreSQL's CONTEXT: while `doing` tuple (1,2) in relation "t". */
-void txn_wait_context(Ctx *cx, const char *doing, Tid tid, const char *relation);
-
 /* ---- reading ---- */
 
 /*

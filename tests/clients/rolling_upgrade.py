@@ -99,6 +99,15 @@ TRIALS = {
            INSERT INTO {0}.narrow SELECT i, -i FROM generate_series(1, 20) i""",
         "SET LOCAL enable_seqscan = off; SELECT sum(n) = -210 FROM {0}.narrow WHERE n < 0",
         "ALTER TABLE {0}.narrow ALTER n TYPE bigint; INSERT INTO {0}.narrow VALUES (0, 1e10)", None),
+    "LONG_KEYS": Trial(
+        """CREATE TABLE {0}.link (id int, url text) {1}; CREATE INDEX ON {0}.link (url);
+           INSERT INTO {0}.link SELECT i, repeat('a', 4029) || i FROM generate_series(1, 9) i""",
+        "SET LOCAL enable_seqscan = off; SELECT sum(id) = 24 FROM {0}.link WHERE url > repeat('a', 4029) || 6",
+        "INSERT INTO {0}.link VALUES (0, repeat('a', 9000))", "54000"),
+    "SHARD_LENGTHS": Trial(
+        "CREATE TABLE {0}.sized (id int) {1}; INSERT INTO {0}.sized SELECT generate_series(1, 20)",
+        "SELECT pg_relation_size('{0}.sized') >= pg_table_size('{0}.sized')",
+        "INSERT INTO {0}.sized VALUES (0)", None),
     "INDEX_PAYLOADS": Trial(
         """CREATE TABLE {0}.covered (id int, k int, n int) {1};
            INSERT INTO {0}.covered SELECT i, i, i FROM generate_series(1, 20) i""",

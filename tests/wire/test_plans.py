@@ -87,7 +87,7 @@ def a_set_of_tids_keeps_to_work_mem() -> None:
 def rows_are_found_by_ctid() -> None:
     reads(10, "delete from t where ctid = any (array(select ctid from t where id < 6)) returning id", "Tid Scan")
     reads(10, "delete from t where ctid in (select ctid from t where id < 6) returning id", "Tid Scan")
-    assert rows_of("select * from t where ctid = any (array(select ctid from u where id % 50 = 0))") == []
+    assert rows_of("select * from t where ctid = '(9999,1)'") == []
     assert rows_of("select count(*) from u, generate_series(0, 1500) p where ctid = format('(%s,1)', p)::tid and "
                    "name is distinct from 'u' || id") == [[b"0"]]
 

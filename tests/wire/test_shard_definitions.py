@@ -42,7 +42,7 @@ def catalogs(c: Connection) -> dict[str, set[str]]:
     tables = rows(c, "select relname from pg_class where relnamespace = 11 and relkind = 'r'")
     first = {"pg_attribute": "attrelid", "pg_proc": "oid", "pg_type": "oid", "pg_description": "objoid",
              "pg_depend": "objid", "pg_operator": "oid", "pg_collation": "oid", "pg_amop": "oid", "pg_class": "oid"}
-    return {table: set(rows(c, f"select to_jsonb(t) - '{{relpages, reltuples}}'::text[] from {table} t "
+    return {table: set(rows(c, f"select to_jsonb(t) - '{{relpages, relallvisible, reltuples}}'::text[] from {table} t "
                                f"where {first.get(table, 'tableoid')} >= {16384 if table in first else 0}"))
             for table in tables if table not in OWN_TO_EACH_GROUP}
 

@@ -51,7 +51,7 @@ def statements_find_shard_and_partition():
         t.run("merge into ev using probe p on ev.k = p.k and day = 31 when matched then update set day = 17 "
               "when not matched then insert values (p.k, 27)")
         t.run("select * from ev where day > 20 order by day, k limit 9 for update")
-        t.run("delete from ev where ctid in (select ctid from ev order by day desc, k limit 7)")
+        t.run("delete from ev where (tableoid, ctid) in (select tableoid, ctid from ev order by day desc, k limit 7)")
         t.run("delete from owners where k % 5 = 0")
         t.run("select day, count(*), max(v) from ev join owners using (k) where day < 30 group by 1 order by 1")
         plan = "\n".join(rows(t.spread, "explain select * from ev where k = 3 and day = 15"))

@@ -59,7 +59,7 @@ CATALOGS = """select relname from pg_class where relnamespace = 'pg_catalog'::re
 
 def catalogs(s: server.Server, database: str) -> dict[str, str]:
     c = s.connect(database=database)
-    row = {"pg_class": "(to_jsonb(t) - 'relpages' - 'reltuples')::text"}
+    row = {"pg_class": "(to_jsonb(t) - 'relpages' - 'relallvisible' - 'reltuples')::text"}
     return {name: one(c, f"""select md5(string_agg(r, '' order by r collate "C")) from (
                                  select {row.get(name, "t::text")} r from {name} t) all_rows""")
             for name in rows(c, CATALOGS)}

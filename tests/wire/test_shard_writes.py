@@ -199,6 +199,8 @@ def batches_are_deleted_by_ctid() -> None:
     with twins(db, "batches") as t:
         t.run("create table a (k int, v int) with (distributed_by = 'k'); create table places (p tid);"
               "insert into a select g % 50, g from generate_series(1, 400) g")
+        t.run("""select count(*) from a where ctid >= '(0,0)'
+                 and ctid < (select format('(%s,0)', pg_relation_size('a') / 16384)::tid)""")
         batch = "select ctid from a order by v limit 7"
         for sql in (f"delete from a where ctid in ({batch})", f"delete from a where ctid = any (array({batch}))",
                     f"with b as ({batch} for update skip locked) delete from a using b where a.ctid = b.ctid",

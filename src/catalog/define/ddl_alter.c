@@ -5,6 +5,7 @@
 
 #include "catalog/catalog_int.h"
 #include "catalog/frozen_xid.h"
+#include "catalog/statistics/page_counts.h"
 
 enum { OID_NAMESPACE_CLASS = 2615, OID_CLASS_CLASS = 1259, OID_TYPE_CLASS = 1247 };
 
@@ -20,10 +21,17 @@ STATUS catalog_touch_relation(Ctx *cx, CatView *v, Oid oid)
 
 STATUS catalog_set_statistics(Ctx *cx, CatView *v, Oid oid, uint32_t pages, float rows)
 {
+    return catalog_set_page_counts(cx, v, oid, pages, pages, rows);
+}
+
+STATUS catalog_set_page_counts(Ctx *cx, CatView *v, Oid oid, uint32_t pages, uint32_t plain_pages, float rows)
+{
+    const uint32_t visible = plain_pages < pages ? plain_pages : 0;
     CatRow row;
     HeapValue key = cat_oid(oid);
     const CatSet sets[] = {{pg_class_relpages, cat_int4((int32_t)pages)},
                            {pg_class_reltuples, cat_float4(rows)},
+                           {pg_class_relallvisible, cat_int4((int32_t)visible)},
                            {pg_class_relfrozenxid, cat_oid(CAT_FROZEN_XID)},
                            {pg_class_relminmxid, cat_oid(CAT_MIN_MULTIXACT)}};
     Status st = cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row);
@@ -31,11 +39,12 @@ STATUS catalog_set_statistics(Ctx *cx, CatView *v, Oid oid, uint32_t pages, floa
         return st == ST_OK ? err_set(cx->err, ST_UNDEFINED_TABLE, "relation with OID %u does not exist", oid) : st;
     }
     const bool is_old = lacks_frozen_xid(&row);
-    if (!is_old && row.values[pg_class_relpages].u32 == pages && row.values[pg_class_reltuples].f32 == rows) {
+    if (!is_old && row.values[pg_class_relpages].u32 == pages && row.values[pg_class_reltuples].f32 == rows &&
+        row.values[pg_class_relallvisible].u32 == visible) {
         return ST_OK; /* plans that name the relation stay good */
     }
     st = cat_changed_relation(cx, v, oid);
-    return st == ST_OK ? cat_set(cx, v, CAT_pg_class, &row, sets, is_old ? ARRAY_LEN(sets) : 2) : st;
+    return st == ST_OK ? cat_set(cx, v, CAT_pg_class, &row, sets, is_old ? ARRAY_LEN(sets) : 3) : st;
 }
 
 STATUS catalog_set_type_owner(Ctx *cx, CatView *v, Oid type, Oid owner)

@@ -15,6 +15,7 @@
 
 #include "access/rows_ahead.h"
 #include "base/sort.h"
+#include "catalog/statistics/page_counts.h"
 #include "catalog/statistics/row_sample.h"
 #include "ddl/ddl_int.h"
 #include "distributed/samples.h"
@@ -525,9 +526,11 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, ColumnRows *rows,
 /* The pages grow as the rows do, because the planner multiplies their ratio by the pages of the own group. */
 static Status set_sizes(Ddl *d, const CatRelation *rel, double own_rows, double rows)
 {
-    const double own_pages = object_plain_pages(txn_table_object(rel->table));
-    const double pages = rows == own_rows ? own_pages : own_rows > 0 ? round(own_pages * rows / own_rows) : 0;
-    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, (uint32_t)fmin(pages, INT32_MAX), (float)rows));
+    StoreObject *o = txn_table_object(rel->table);
+    const double scale = rows == own_rows ? 1 : own_rows > 0 ? rows / own_rows : 0;
+    const uint32_t plain_pages = (uint32_t)fmin(round(object_plain_pages(o) * scale), INT32_MAX);
+    const uint32_t pages = (uint32_t)fmin(round(object_page_count(o) * scale), INT32_MAX);
+    TRY(catalog_set_page_counts(d->cx, d->v, rel->oid, pages, plain_pages, (float)rows));
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         uint32_t n_pages = 0;
         TRY(index_pages(d, &rel->indexes[i], &n_pages));

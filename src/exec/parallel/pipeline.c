@@ -7,6 +7,7 @@
  */
 #include "exec/parallel/pipeline.h"
 
+#include "catalog/method/long_key.h"
 #include "exec/repeat/keyed_scan.h"
 #include "os/thread.h"
 #include "plan/scan/member_scan.h"
@@ -76,6 +77,15 @@ static void check_exprs(Check *c, const PhysicalExprs *exprs)
     }
 }
 
+/* A scan computes long keys again (scan/index_ties.h). */
+static void check_index(Check *c, const CatIndex *x)
+{
+    for (unsigned k = 0; x->computed != NULL && index_may_have_long_keys(x) && k <= x->n_keys; k++) {
+        const Expr *e = k < x->n_keys ? x->computed->keys[k] : x->computed->predicate;
+        check_exprs(c, &(PhysicalExprs){.exprs = &e, .n = e != NULL});
+    }
+}
+
 /* Rows whose addresses are read are about to be changed or locked, or a cursor stands on them. */
 static void check_scan(Check *c, const Physical *node)
 {
@@ -87,6 +97,9 @@ static void check_scan(Check *c, const Physical *node)
     check_exprs(c, &scan->recheck);
     check_exprs(c, &scan->filter);
     check_exprs(c, &scan->bounds);
+    if (node->kind == PHYSICAL_INDEX_SCAN) {
+        check_index(c, &scan->relation->indexes[scan->index]);
+    }
 }
 
 static void check_node(Check *c, const Physical *n)

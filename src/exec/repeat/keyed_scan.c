@@ -48,7 +48,7 @@ typedef struct KeyedScan {
 static const PhysicalExprs *condition_of(const Physical *node)
 {
     if (node->kind == PHYSICAL_SEQ_SCAN) {
-        return node->u.scan.cursor == NULL ? &node->u.scan.filter : NULL;
+        return node->u.scan.cursor == NULL && node->u.scan.bounds.n == 0 ? &node->u.scan.filter : NULL;
     }
     const bool over_same_rows = node->kind == PHYSICAL_FILTER && !node->u.filter.once &&
                                 (node->left->kind == PHYSICAL_SOURCE_SCAN ||

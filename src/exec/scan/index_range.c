@@ -9,6 +9,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
+#include "catalog/method/long_key.h"
 #include "catalog/narrow_key.h"
 #include "types/array/array.h"
 #include "types/place.h"
@@ -197,7 +198,7 @@ static Status add_between(Op *op, IndexRanges *r, Head head)
         low = high;
         high = t;
     }
-    IndexSpan s = {low.at, low.len, high.at, high.len, low.exclusive, high.exclusive};
+    IndexSpan s = {low.at, low.len, high.at, high.len, low.exclusive, high.exclusive, 0};
     return add_span(op, r, &s);
 }
 
@@ -287,14 +288,30 @@ static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at)
     return p->low >= 0 || p->high >= 0 || p->not_null ? add_between(op, r, head) : add_equal(op, r, at);
 }
 
+static Status note_long_bounds(Op *op, IndexRanges *r)
+{
+    for (uint32_t i = 0; i < r->n && !r->bytes.failed; i++) {
+        IndexSpan *s = &r->spans[i];
+        r->is_inexact |= s->low_len >= KEY_HEAD_BYTES || s->high_len >= KEY_HEAD_BYTES;
+        if (r->whole_keys && s->low_len >= KEY_HEAD_BYTES) {
+            TRY(ctx_poll(op->exec->cx));
+            s->stored = begin_key(r, (Head){s->low, s->low_len});
+            long_key_cut(&r->bytes, s->stored);
+        }
+    }
+    return ST_OK;
+}
+
 Status ranges_compute(Op *op, IndexRanges *r)
 {
     r->n = 0;
+    r->is_inexact = false;
     r->window = (ReadWindow){0};
     r->whole_keys = r->scan->n_equal == r->index->n_keys;
     strbuf_reset(&r->bytes);
     TRY(op_exprs_eval(&r->bounds, NULL, NULL, 1));
     TRY(add_from(op, r, 0, 0));
+    TRY(r->bytes.len >= KEY_HEAD_BYTES ? note_long_bounds(op, r) : ST_OK);
     if (r->bytes.failed) {
         return ctx_nomem(op->exec->cx, r->bytes.len);
     }
@@ -315,6 +332,14 @@ static BTreeBound bound(const IndexRanges *r, uint32_t at, uint32_t len, bool ex
     };
 }
 
+static void widen_to_head(BTreeBound *io)
+{
+    if (io->key.len > KEY_HEAD_BYTES) {
+        io->key.len = KEY_HEAD_BYTES;
+        io->edge = BTREE_INCLUSIVE;
+    }
+}
+
 void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out)
 {
     const IndexSpan *s = &r->spans[i];
@@ -323,6 +348,29 @@ void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out)
         .upper = bound(r, s->high, s->high_len, s->high_exclusive),
         .backward = r->scan->backward,
     };
+    if (LIKELY(!r->is_inexact)) {
+        return;
+    }
+    if (r->whole_keys && s->low_len >= KEY_HEAD_BYTES) {
+        out->lower = out->upper = bound(r, s->stored, s->low_len < BTREE_ENTRY_MAX ? s->low_len : BTREE_ENTRY_MAX, false);
+    } else {
+        widen_to_head(&out->lower);
+        widen_to_head(&out->upper);
+    }
+}
+
+/* 0: the key begins with the bound. */
+static int compare_with_bound(const IndexRanges *r, Str key, uint32_t at, uint32_t len)
+{
+    return len == 0 ? 0 : str_cmp((Str){key.p, key.len < len ? key.len : len}, (Str){r->bytes.p + at, len});
+}
+
+bool ranges_contain(const IndexRanges *r, uint32_t i, Str key)
+{
+    const IndexSpan *s = &r->spans[i];
+    const int low = compare_with_bound(r, key, s->low, s->low_len);
+    const int high = compare_with_bound(r, key, s->high, s->high_len);
+    return (s->low_exclusive ? low > 0 : low >= 0) && (s->high_exclusive ? high < 0 : high <= 0);
 }
 
 void ranges_list_keys(const IndexRanges *r, uint32_t first, uint32_t n, EntryList *io_keys)

@@ -25,10 +25,12 @@ typedef struct IndexRanges {
     struct IndexSpan { /* one range: offsets into bytes */
         uint32_t low, low_len, high, high_len;
         bool low_exclusive, high_exclusive;
+        uint32_t stored; /* with whole_keys, of a long key: as the tree has it */
     } * spans;
     uint32_t n; /* ranges, ascending and apart from one another */
     uint32_t max;
     bool whole_keys; /* each is a single key, all its columns given: btree_lookup will do */
+    bool is_inexact; /* a bound is long (catalog/method/long_key.h), so ranges_get may give too many entries */
     ReadWindow window;
 } IndexRanges;
 
@@ -36,7 +38,10 @@ STATUS ranges_open(Op *op, const PhysicalScan *scan, IndexRanges *out);
 void ranges_end(IndexRanges *r);
 /* Computes the bounds and from them the ranges; none when a bound is NULL. */
 STATUS ranges_compute(Op *op, IndexRanges *r);
+/* The entries of the tree that may be in range i. */
 void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out);
+/* Is this key, which is not cut, in range i? */
+bool ranges_contain(const IndexRanges *r, uint32_t i, Str key);
 /* Before a scan begins another range, after `done` of them: reads the pages of the next ones. The rest is as for rows_read_ahead_by_keys. */
 void ranges_read_ahead(Op *op, IndexRanges *r, uint32_t done, RelationCounts *counts, const RowsWanted *rows);
 /* Adds the beginnings of n ranges, for rows_read_ahead_by_keys. */

@@ -11,10 +11,13 @@
  *
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
+#include "access/btree_place.h"
 #include "base/code_paths.h"
 #include "base/try.h"
+#include "catalog/method/long_key.h"
 #include "exec/repeat/kept_table.h"
 #include "exec/scan/index_range.h"
+#include "exec/scan/index_ties.h"
 #include "exec/scan/index_values.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
@@ -39,6 +42,7 @@ typedef struct IndexScan {
     IndexRanges ranges;
     IndexValues *values; /* NULL: no column is taken from the entries */
     BTreeCursor *cursor;
+    IndexTies *ties; /* NULL until the cursor meets a long key */
     Tid tids[TIDS]; /* at..n_tids are to be fetched */
     uint32_t at, n_tids;
     uint64_t visible;    /* bit i: tids[i] is known to be, and its page is not needed */
@@ -80,9 +84,14 @@ static Status index_open(Op *op)
 
 /* ---- addresses ---- */
 
+static uint32_t range_number(const IndexScan *s)
+{
+    return s->ranges.scan->backward ? s->ranges.n - s->next_range : s->next_range - 1;
+}
+
 static void current_range(const IndexScan *s, BTreeRange *out)
 {
-    ranges_get(&s->ranges, s->ranges.scan->backward ? s->ranges.n - s->next_range : s->next_range - 1, out);
+    ranges_get(&s->ranges, range_number(s), out);
 }
 
 /* Only as far as the scan has come: who takes the first row of a queue has not read its end. */
@@ -108,7 +117,7 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
         relation_count_scan(s->counts);
     }
     current_range(s, &range);
-    if (s->ranges.whole_keys) {
+    if (s->ranges.whole_keys && !key_may_be_cut(range.lower.key.len)) {
         Status st = btree_lookup(op->exec->cx, s->ranges.index->tree, range.lower.key, io_batch, &more);
         if (st != ST_OK || !more) {
             record_range(op, s);
@@ -152,6 +161,27 @@ static Status skip_dead(Op *op, IndexScan *s)
     s->misses = 0;
     return txn_skip_dead(op->exec->cx, op->exec->env->txn, s->ranges.scan->relation->table, s->ranges.index->tree,
                          s->cursor);
+}
+
+/* The next addresses of the cursor's range; none at its end. *out_are_ties: they come without their entries. */
+static Status read_cursor(Op *op, IndexScan *s, BTreeBatch *io_batch, bool *out_are_ties)
+{
+    const uint32_t stop_len = index_may_have_long_keys(s->ranges.index) ? KEY_HEAD_BYTES : 0;
+    for (;;) { /* each round moves the cursor on */
+        BTreePlace place;
+        TRY(s->ties != NULL ? index_ties_next(s->ties, io_batch) : ST_OK);
+        *out_are_ties = io_batch->n > 0;
+        if (*out_are_ties) {
+            return ST_OK;
+        }
+        TRY(s->misses >= op_threshold(op, DEAD_SKIP_AFTER) ? skip_dead(op, s) : ST_OK);
+        TRY(btree_cursor_next_shorter(op->exec->cx, s->cursor, stop_len, io_batch));
+        if (io_batch->n > 0 || !btree_cursor_place(s->cursor, &place)) {
+            return ST_OK;
+        }
+        TRY(s->ties == NULL ? index_ties_open(op, &s->ranges, &s->ties) : ST_OK);
+        TRY(index_ties_collect(s->ties, range_number(s), s->cursor, place.key));
+    }
 }
 
 static bool wants_only_addresses(const IndexScan *s)
@@ -217,9 +247,9 @@ static Status more_tids(Op *op, IndexScan *s)
         if (versions.v != 0 && s->values != NULL) {
             index_values_receive(s->values, &b);
         }
+        bool are_ties = false;
         if (s->cursor != NULL) {
-            st = s->misses >= op_threshold(op, DEAD_SKIP_AFTER) ? skip_dead(op, s) : ST_OK;
-            st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
+            st = read_cursor(op, s, &b, &are_ties);
             if (st == ST_OK) {
                 record_range(op, s);
             }
@@ -231,7 +261,7 @@ static Status more_tids(Op *op, IndexScan *s)
             b.max = TIDS;
             st = begin_range(op, s, &b);
         }
-        s->visible = st == ST_OK && versions.v != 0 ? txn_seen_by_all(table, versions, s->tids, b.n) : 0;
+        s->visible = st == ST_OK && versions.v != 0 && !are_ties ? txn_seen_by_all(table, versions, s->tids, b.n) : 0;
         st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
         COUNT_PATH_IF(index_only, s->visible != 0);
@@ -360,6 +390,7 @@ static Status index_restart(Op *op)
     IndexScan *s = op->state;
     btree_cursor_close(s->cursor);
     s->cursor = NULL;
+    index_ties_clear(s->ties);
     s->started = false;
     s->given = s->n = 0;
     op_exprs_restart(&s->ranges.bounds);
@@ -386,6 +417,7 @@ static void index_end(Op *op)
     IndexScan *s = op->state;
     btree_cursor_close(s->cursor);
     kept_table_end(&s->kept);
+    index_ties_end(s->ties);
     ranges_end(&s->ranges);
     scan_filter_end(&s->filter);
     arena_done(&s->strings);

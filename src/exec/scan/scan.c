@@ -1,11 +1,13 @@
 /*
  * exec/scan/scan.c: what the table scans share (see scan.h).
  */
+#include "access/ctid.h"
 #include "base/try.h"
 #include "catalog/shard/placement.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "plan/shard/row_identity.h"
+#include "storage/object/page_owner.h"
 #include "txn/fetch_run.h"
 #include "txn/freeze/freeze.h"
 
@@ -54,17 +56,33 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
     return ST_OK;
 }
 
+static void make_ctids(const CatRelation *rel, const Tid *tids, uint32_t n, int64_t *out_ctids)
+{
+    PageId page = PAGE_NONE;
+    uint32_t ordinal = ORDINAL_NONE;
+    for (uint32_t i = 0; i < n; i++) {
+        if (!page_eq(page, tid_page(tids[i]))) {
+            page = tid_page(tids[i]);
+            ordinal = object_page_ordinal(txn_table_object(rel->table), page);
+        }
+        out_ctids[i] = (int64_t)ctid_make(ordinal, tid_slot(tids[i]) + 1);
+    }
+}
+
 void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
                         const uint32_t *stamps, uint32_t n)
 {
     int64_t *wide = (int64_t *)v->data + at;
     uint32_t *narrow = (uint32_t *)v->data + at;
+    if (attribute == ATTRIBUTE_CTID) {
+        make_ctids(rel, tids, n, wide);
+        return;
+    }
     for (uint32_t i = 0; i < n; i++) {
         switch (attribute) {
         case ATTRIBUTE_ROW: wide[i] = (int64_t)tids[i].v; break;
         case ATTRIBUTE_SNAPSHOT_CTID:
-        case ATTRIBUTE_CLUSTER_CTID:
-        case ATTRIBUTE_CTID: wide[i] = (int64_t)(page_number(tid_page(tids[i])) << 16 | (tid_slot(tids[i]) + 1)); break;
+        case ATTRIBUTE_CLUSTER_CTID: wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), tid_slot(tids[i]) + 1); break;
         case ATTRIBUTE_XMIN: narrow[i] = stamps[i]; break;
         case ATTRIBUTE_TABLEOID: narrow[i] = rel->oid; break;
         default: narrow[i] = 0; break; /* cmin, cmax, xmax: nothing on a page says them */

@@ -26,7 +26,7 @@ STATUS scan_map(Op *op, const PhysicalScan *scan, ScanMap *out);
 /* With exec_records_reads, when a scan of all pages starts (scan_reads.c). */
 STATUS scan_record_table(Op *op, const ScanMap *map, Arena *scratch);
 
-/* A ctid has the slot plus one in its low 16 bits, and the page above. ATTRIBUTE_CLUSTER_CTID has the group above both. */
+/* ATTRIBUTE_SNAPSHOT_CTID is a store ctid (access/ctid.h). ATTRIBUTE_CLUSTER_CTID has the group above one. */
 enum { CTID_BITS = 16 + PAGE_NO_BITS };
 
 /* Fills the system columns of rows at.. of the chunk. `stamps` may be NULL when the map does not want them. */

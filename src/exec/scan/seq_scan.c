@@ -18,6 +18,7 @@
  *  Q4  A fill with strings takes rows from one row group at most: the strings lie in the scan's copy of it.
  *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
  */
+#include "access/ctid.h"
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/runtime/filter.h"
@@ -40,6 +41,7 @@ typedef struct SeqScan {
     ScanMap map;
     ScanFilter filter;
     ScanTests tests;
+    OpExprs bounds;         /* of ctid (plan/scan/scan_ctids.c) */
     HeapColumnOut *columns; /* [map.n]; data, null and overflow words as of the last page */
     char **data;            /* [map.n] buffers of ROOM rows */
     uint64_t **nulls;       /* [map.n] */
@@ -163,6 +165,7 @@ static Status seq_open(Op *op)
     if (st != ST_OK || scan->cursor != NULL) {
         return st; /* a single row needs no buffers */
     }
+    TRY(op_exprs_open(op, &scan->bounds, 1, &s->bounds));
     st = buffers(op, s);
     return st == ST_OK ? output(op, s) : st;
 }
@@ -521,6 +524,28 @@ static Status one_row(Op *op, SeqScan *s, const ExecPinned *pinned, ExecAnswer *
     return st;
 }
 
+/* Leaves the pages that may have ctids within the bounds. */
+static Status narrow_pages(const Op *op, SeqScan *s)
+{
+    const PhysicalScan *scan = &op->node->u.scan;
+    op_exprs_restart(&s->bounds);
+    TRY(op_exprs_eval(&s->bounds, NULL, NULL, 1));
+    for (uint32_t i = 0; i < scan->bounds.n; i++) {
+        if (vec_is_null(s->bounds.values[i], 0)) {
+            s->n_pages = 0;
+            break;
+        }
+        const uint64_t ctid = load_u64(vec_at(s->bounds.values[i], 0));
+        const uint32_t page = ctid_ordinal(ctid) < s->n_pages ? ctid_ordinal(ctid) : s->n_pages;
+        if ((int32_t)i < scan->high) {
+            s->page = page > s->page ? page : s->page;
+        } else if (page < s->n_pages) {
+            s->n_pages = page + (ctid_offset(ctid) > 0);
+        }
+    }
+    return ST_OK;
+}
+
 static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     (void)in;
@@ -563,6 +588,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->is_counted = true;
         relation_use(s->map.counts);
         relation_count(s->map.counts, RELATION_SCANS, s->page == 0);
+        TRY(op->node->u.scan.bounds.n > 0 ? narrow_pages(op, s) : ST_OK);
     }
     if (s->at == s->n_rows) {
         const PageMark pages = page_mark(op->exec->cx);
@@ -597,6 +623,7 @@ static void seq_end(Op *op)
 {
     SeqScan *s = op->state;
     scan_filter_end(&s->filter);
+    op_exprs_end(&s->bounds);
     scan_tests_end(op, &s->tests);
     if (s->one != NULL) {
         chunk_done(s->one);

@@ -3,6 +3,7 @@
  */
 #include "exec/scan/tid_source.h"
 
+#include "access/ctid.h"
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "exec/method/source.h"
@@ -24,6 +25,7 @@ static Status collect_ranges(Op *op, const TidSource *source, void *state, TidSe
     IndexRanges *r = state;
     op_exprs_restart(&r->bounds);
     TRY(ranges_compute(op, r));
+    io_set->inexact |= r->is_inexact;
     for (uint32_t i = 0; i < r->n; i++) {
         BTreeRange range;
         ranges_read_ahead(op, r, i, NULL, NULL);
@@ -57,17 +59,20 @@ static Status record_absence(Op *op, const CatRelation *rel, Tid tid)
     return ST_OK;
 }
 
-/* A ctid is the page's number and the slot plus one (scan_system_column). The client may name any page of the file, or none. */
-static Status add_ctid(Op *op, const CatRelation *rel, uint64_t ctid, TidSet *io_set)
+/* The client may name a page that the table lacks. The recheck compares the group, if the ctid has one. */
+static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *io_set)
 {
     const Exec *e = op->exec;
-    const unsigned offset = (unsigned)(ctid & 0xffff);
-    const PageId page =
-        page_id(SPACE_MAIN, ctid >> 16 & PAGE_NO_MAX); /* without the group, which the recheck compares */
+    const unsigned offset = ctid_offset(ctid);
+    const CatRelation *rel = scan->relation;
+    StoreObject *table = txn_table_object(rel->table);
+    PageId page = store_ctid_page(ctid);
+    const bool has_page = scan->attributes[0] == ATTRIBUTE_CTID ? object_page_at(table, ctid_ordinal(ctid), &page)
+                                                                : object_has_page(table, page);
     Tid tid = TID_NONE;
     uint32_t n = 0;
     TRY(ctx_poll(e->cx));
-    if (offset > 0 && object_has_page(txn_table_object(rel->table), page)) {
+    if (offset > 0 && has_page) {
         TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, offset - 1, 1, &tid, &n));
     }
     TRY(exec_records_reads(e->env, rel) ? record_absence(op, rel, tid) : ST_OK);
@@ -77,13 +82,12 @@ static Status add_ctid(Op *op, const CatRelation *rel, uint64_t ctid, TidSet *io
 static Status collect_ctid(Op *op, const TidSource *source, void *state, TidSet *io_set)
 {
     COUNT_PATH(bitmap_ctid);
-    const CatRelation *rel = source->scan.relation;
     ExprValue value;
     bool is_null;
     op_exprs_restart(state);
     TRY(op_exprs_value(state, 0, &value, &is_null));
     if (is_null || source->scan.bounds.exprs[0]->type.oid == OID_TID) {
-        return is_null ? ST_OK : add_ctid(op, rel, (uint64_t)value.i64, io_set);
+        return is_null ? ST_OK : add_ctid(op, &source->scan, (uint64_t)value.i64, io_set);
     }
     ArrayView a;
     array_view(&value.str, &a);
@@ -91,7 +95,7 @@ static Status collect_ctid(Op *op, const TidSource *source, void *state, TidSet 
         ExprValue element;
         if (!array_is_null(&a, i)) {
             array_element(&a, i, &element);
-            TRY(add_ctid(op, rel, (uint64_t)element.i64, io_set));
+            TRY(add_ctid(op, &source->scan, (uint64_t)element.i64, io_set));
         }
     }
     return ST_OK;

@@ -9,6 +9,7 @@
 #include "exec/method/key_search.h"
 #include "exec/write/writer.h"
 #include "txn/rival.h"
+#include "txn/wait_context.h"
 
 typedef struct Check {
     Writer *w;
@@ -217,7 +218,8 @@ static Status find_decided_rival(Check *c, bool waits, TxnRival *out_rival)
         }
         st = txn_await_rival(&w->cx, w->env->txn, out_rival);
         if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
-            txn_wait_context(&w->cx, "checking exclusion constraint on", out_rival->tid, w->rel->name);
+            txn_set_wait_context(&w->cx, "checking exclusion constraint on", w->rel->table, out_rival->tid,
+                                 w->rel->name);
         }
         TRY(st);
     }

@@ -6,11 +6,13 @@
 #include "base/code_paths.h"
 #include "base/try.h"
 #include "catalog/method/covering.h"
+#include "catalog/method/long_key.h"
 #include "catalog/partition/key_parts.h"
 #include "exec/shard/placed_rows.h"
 #include "storage/pool/page_stream.h"
 #include "txn/commit_queue.h"
 #include "txn/deferred.h"
+#include "txn/wait_context.h"
 
 enum { SCRATCH_BYTES = 4096 }; /* enough for one row that is inserted; it grows */
 enum { SEARCH_BYTES = 128 * 1024 };
@@ -299,7 +301,7 @@ STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *ou
 {
     Status st = catalog_index_key(&w->cx, &w->keys, index, row, &w->key, out_kind);
     *out_key = (BTreeBytes){(const uint8_t *)w->key.p, (uint32_t)w->key.len};
-    return st;
+    return UNLIKELY(key_may_be_cut(w->key.len)) && st == ST_OK ? long_key_check(&w->cx, &w->keys, index, row) : st;
 }
 
 /* The entry is there already: of two transactions that insert the same key at least one sees both entries. */
@@ -328,7 +330,7 @@ static STATUS add_btree_entry(Writer *w, unsigned index, const HeapValue *row, T
     st = txn_index_insert(&w->cx, w->env->txn, x->tree, w->rel->table, e.key, tid, e.payload,
                           kind == CAT_KEY_ALONE && !later, &other);
     if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
-        txn_wait_context(&w->cx, "inserting index", tid, x->name);
+        txn_set_wait_context(&w->cx, "inserting index", w->rel->table, tid, x->name);
     }
     return st == ST_OK && later ? look_for_others(w, index, e.key, tid) : st;
 }
@@ -381,6 +383,7 @@ static STATUS defer_entries(Writer *w, unsigned index, const HeapValue *row, Tid
 {
     TRY(catalog_index_whole_entries(&w->cx, &w->keys, index, row, &w->entries));
     for (size_t k = 0; k < w->entries.sorted.n; k++) {
+        TRY(key_may_be_cut(w->entries.sorted.v[k].len) ? long_key_check(&w->cx, &w->keys, index, row) : ST_OK);
         TRY(txn_index_defer(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table,
                             &(BTreeEntry){w->entries.sorted.v[k], tid, w->entries.payload}));
     }

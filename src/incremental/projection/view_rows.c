@@ -2,9 +2,12 @@
  * incremental/projection/view_rows.c: adds rows to a projection and removes them by their values (projection_int.h).
  *
  * The view is changed by ordinary INSERT and DELETE plans, so its indexes, counts and events need nothing special. It
- * need not have a key: a section of the state leads from the bytes of a row to the ctid of each of its copies.
+ * need not have a key: a section of the state leads from the bytes of a row to the *place* of each of its copies.
+ * A place is a store ctid (access/ctid.h).
  */
+#include "access/ctid.h"
 #include "incremental/projection/projection_int.h"
+#include "storage/object/page_owner.h"
 #include "types/array/array.h"
 
 enum { SECTION_ROWS = UINT8_MAX }; /* the other sections are numbers of leaves */
@@ -62,6 +65,21 @@ static Status make_key(ViewRows *rows, RowValues values, CatStateKey *out)
     return rows->key.failed ? ctx_nomem(&rows->session->cx, rows->key.len) : ST_OK;
 }
 
+static uint64_t place_of(const ViewRows *rows, uint64_t ctid)
+{
+    PageId page = PAGE_NONE;
+    const bool found = object_page_at(txn_table_object(rows->view->table), ctid_ordinal(ctid), &page);
+    ASSERT(found);
+    return ctid_make(page_number(page), ctid_offset(ctid));
+}
+
+/* A place outside the view gives a ctid that no row has. */
+static uint64_t ctid_of(const ViewRows *rows, uint64_t place)
+{
+    const PageId page = store_ctid_page(place);
+    return ctid_make(object_page_ordinal(txn_table_object(rows->view->table), page), ctid_offset(place));
+}
+
 /* ---- adding ---- */
 
 static Status note_place(void *arg, RowValues values, int64_t weight)
@@ -70,7 +88,8 @@ static Status note_place(void *arg, RowValues values, int64_t weight)
     CatStateKey key = {0};
     rows->n_added += (uint64_t)weight;
     TRY(make_key(rows, values, &key));
-    return catalog_state_add_place(&rows->session->cx, &rows->session->view, &key, load_u64(values[rows->type.n]));
+    return catalog_state_add_place(&rows->session->cx, &rows->session->view, &key,
+                                   place_of(rows, load_u64(values[rows->type.n])));
 }
 
 Status view_rows_flush(ViewRows *rows)
@@ -123,7 +142,8 @@ static Status delete_places(ViewRows *rows, Places *places)
     const ArenaMark mark = arena_mark(s->cx.arena);
     array_builder_init(&array, s->cx.arena, OID_TID);
     for (uint32_t i = 0; i < places->n; i++) {
-        TRY(array_builder_add(&array, &places->v[i], false) ? ST_OK : ctx_nomem(&s->cx, places->n * sizeof(uint64_t)));
+        const uint64_t ctid = ctid_of(rows, places->v[i]);
+        TRY(array_builder_add(&array, &ctid, false) ? ST_OK : ctx_nomem(&s->cx, places->n * sizeof(uint64_t)));
     }
     TRY(array_builder_finish(&array, &s->cx, s->cx.arena, &param.value.str));
     TRY(frame_execute(rows->frame, rows->delete, &param, 1, NULL, &counts));

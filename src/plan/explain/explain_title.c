@@ -96,7 +96,7 @@ Title explain_title(const Physical *n)
     }
     const char *name = names[n->kind];
     switch (n->kind) {
-    case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : name; break;
+    case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : n->u.scan.bounds.n > 0 ? "Tid Range Scan" : name; break;
     case PHYSICAL_BITMAP_SCAN: name = is_tid_scan(n) ? "Tid Scan" : "Bitmap Heap Scan"; break;
     case PHYSICAL_WINDOW: name = window_is_hashed(n) ? "HashWindowAgg" : name; break;
     case PHYSICAL_SORT: name = n->u.sort.n_presorted > 0 ? "Incremental Sort" : name; break;

@@ -21,8 +21,8 @@ static void cost_pages(const Scan *s, Match *m)
     for (uint32_t i = 0; i < s->conds->n; i++) {
         operations += s->conds->v[i]->kind == EXPR_OR ? s->conds->v[i]->nargs : 1;
     }
-    m->cost = (PhysicalCost){.total = scan_unbounded_cost(s) + s->pages * c->seq_page_cost +
-                                      s->rows * (c->cpu_tuple_cost + operations * c->cpu_operator_cost)};
+    m->cost = (PhysicalCost){.total = scan_unbounded_cost(s) + s->ctids.share * s->pages * c->seq_page_cost +
+                                      s->ctids.share * s->rows * (c->cpu_tuple_cost + operations * c->cpu_operator_cost)};
 }
 
 /* What the rows cost that are wanted, sorted where that is asked for. */
@@ -123,8 +123,9 @@ static Status choose_bitmap(Scan *s, const Exprs *written, double best, Match *i
 
 static void estimate_rows(Scan *s)
 {
-    const double part = s->conds->n > 0 ? cost_scaled(s->p, cost_conditions(s->p, s->conds, s->rows)) : 1;
-    s->rows_out = fmax(1, s->rows * part);
+    const Exprs *conds = s->ctids.bounds.n > 0 ? &s->ctids.others : s->conds;
+    const double part = conds->n > 0 ? cost_scaled(s->p, cost_conditions(s->p, conds, s->rows)) : 1;
+    s->rows_out = fmax(1, s->rows * s->ctids.share * part);
 }
 
 static Status choose_access(Scan *s, const Exprs *written, Match *out)
@@ -162,6 +163,7 @@ static Status choose(Scan *s, const Exprs *written, Match *out)
         out->cost = (PhysicalCost){.total = c->random_page_cost + c->cpu_tuple_cost, .rows = 1, .width = s->width};
         return ST_OK;
     }
+    TRY(scan_find_ctid_range(s));
     samples->are_put_off = true;
     samples->were_missed = false;
     const Status st = choose_by_guesses(s, written, out);
@@ -274,6 +276,8 @@ static Status make_access(Scan *s, const Match *m, const Exprs *done, Exprs *io_
         return ST_OK;
     }
     if (m->index == NULL) {
+        io->bounds = (PhysicalExprs){.exprs = s->ctids.bounds.v, .n = s->ctids.bounds.n};
+        io->high = (int32_t)s->ctids.n_lower;
         return make_page(p, s->r, io_rest, io);
     }
     scan_index_taken(p, m->index);
@@ -467,6 +471,6 @@ Status scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     *out = m.cost;
     out->rows = m.one_row ? 1 : s.rows_out;
     out->width = s.width;
-    *out_by_index = (m.index != NULL || m.source != NULL) && !never && (order == NULL || m.ordered);
+    *out_by_index = (m.index != NULL || m.source != NULL || s.ctids.bounds.n > 0) && !never && (order == NULL || m.ordered);
     return ST_OK;
 }

@@ -5,6 +5,7 @@
  *   scan_match.c   what a B+tree index can do: bounds and order
  *   scan_bound.c   what one condition says about one key
  *   scan_bitmap.c  sets of TIDs, with AND and OR
+ *   scan_ctids.c   ranges of ctid
  */
 #ifndef RDB_PLAN_SCAN_H
 #define RDB_PLAN_SCAN_H
@@ -13,6 +14,13 @@
 #include "plan/scan/tid_source.h"
 
 enum { KEYS_MAX = 32 }; /* of an index */
+
+typedef struct CtidRange {
+    Exprs bounds; /* the lower ones first; none: there is no range */
+    uint32_t n_lower;
+    Exprs conds, others; /* with bounds: the conditions that they come from, and the rest */
+    double share;        /* of the table's pages */
+} CtidRange;
 
 typedef struct Scan {
     Planner *p;
@@ -32,6 +40,7 @@ typedef struct Scan {
     const Expr *common;   /* then: one of the conditions; a good part of the rows satisfies it, */
     double common_factor; /* which is so many times its selectivity */
     bool wants_params;
+    CtidRange ctids;
 } Scan;
 
 /* What an index can do for the scan. */
@@ -114,6 +123,10 @@ STATUS scan_match_nearest(Scan *s, uint32_t number, Match *out, bool *out_useful
 STATUS scan_bitmap(Scan *s, Match *out);
 /* Notes that the plan depends on the indexes that the source reads (P4 of physical.h). */
 void scan_bitmap_taken(Planner *p, const TidSource *source);
+
+/* ---- scan_ctids.c ---- */
+
+STATUS scan_find_ctid_range(Scan *s); /* sets s->ctids */
 
 /* ---- scan.c ---- */
 

@@ -72,6 +72,7 @@ static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_fo
     *out_found = false;
     for (uint32_t i = 0; s->p->settings->enable_tidscan && i < l->columns.n && !*out_found; i++) {
         attribute = l->u.scan.attributes[i];
+        out->scan.attributes = &l->u.scan.attributes[i];
         TRY(attribute_is_ctid(attribute)
                 ? expr_index_bound(&s->p->b, cond, l->columns.v[i].id, NULL, NULL, out_found, &b)
                 : ST_OK);

@@ -14,7 +14,7 @@
 typedef enum TidSourceKind {
     TID_SOURCE_RANGES, /* key ranges of a B+tree index, given as for an INDEX_SCAN */
     TID_SOURCE_METHOD, /* a search by another index method, for the values of scan.bounds */
-    TID_SOURCE_CTID,   /* ctid = the one value of scan.bounds, or = ANY of it if it is an array */
+    TID_SOURCE_CTID,   /* scan.attributes[0] = the one value of scan.bounds, or = ANY of it if it is an array */
     TID_SOURCE_AND,
     TID_SOURCE_OR,
     TID_SOURCE_KIND_COUNT

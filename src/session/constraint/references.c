@@ -14,6 +14,7 @@
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
 #include "access/rows_ahead.h"
+#include "catalog/method/long_key.h"
 #include "catalog/objects/trigger.h"
 #include "catalog/partition/key_parts.h"
 #include "catalog/partition/partition.h"
@@ -128,7 +129,7 @@ static bool same_type(const ValueType *a, const ValueType *b)
 
 /*
  * The key of an index that begins with the columns of the foreign key, in whatever order: a prefix where it has more. `from` has the values, of
- * these columns of another table. *out_usable false: the index begins with others, or they are of other types.
+ * these columns of another table. *out_usable false: the index begins with others, they are of other types, or the key is long.
  */
 static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, uint16_t n, const CatRelation *from,
                         const int16_t *from_attnums, const HeapValue *key, StrBuf *out, bool *out_usable)
@@ -146,6 +147,7 @@ static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, u
             cat_key_append(&x->columns[k], &key[i], out);
         }
     }
+    *out_usable &= out->len < KEY_HEAD_BYTES;
     return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
 }
 

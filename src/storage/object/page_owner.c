@@ -1,48 +1,59 @@
 /*
- * storage/object/page_owner.c: whether a page belongs to an object (see page_owner.h).
+ * storage/object/page_owner.c: where a page stands in an object (see page_owner.h).
  */
 #include "storage/object/page_owner.h"
 
+#include "base/rng.h"
 #include "storage/storage_int.h"
 
-/* Returns n_extents if the object lacks it. Extents ascend unless freed ones were used again; only then does bisection miss one. */
-static uint32_t find_extent_locked(const StoreObject *o, uint64_t extent)
+/* Linear probing. At least half of the slots are empty. */
+uint32_t *extent_table_slot(const StoreObject *o, uint32_t *table, uint32_t cap, uint64_t extent)
 {
-    uint32_t low = 0;
-    for (uint32_t high = o->n_extents; low < high;) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (o->extents[middle].extent < extent) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+    const uint64_t mask = 2 * (uint64_t)cap - 1;
+    uint64_t at = mix64(extent) & mask;
+    while (table[at] != 0 && o->extents[table[at] - 1].extent != extent) {
+        at = (at + 1) & mask;
     }
-    if (low < o->n_extents && o->extents[low].extent == extent) {
-        return low;
-    }
-    uint32_t at = 0;
-    while (at < o->n_extents && o->extents[at].extent != extent) {
-        at++;
-    }
-    return at;
+    return &table[at];
 }
 
-static bool has_page_locked(const StoreObject *o, PageId id)
+static uint32_t ordinal_locked(const StoreObject *o, PageId id, bool *out_is_used)
 {
+    const uint32_t in_extent = page_number(id) % EXTENT_PAGES;
+    const uint32_t found =
+        o->n_extents > 0 ? *extent_table_slot(o, o->extent_table, o->cap_extents, page_number(id) / EXTENT_PAGES) : 0;
+    if (found > 0) {
+        *out_is_used = (o->extents[found - 1].used >> in_extent & 1) != 0;
+        return SINGLES_MAX + (found - 1) * EXTENT_PAGES + in_extent;
+    }
     for (uint32_t i = 0; i < o->n_singles; i++) {
         if (page_eq(o->singles[i], id)) {
-            return (o->singles_used >> i & 1) != 0;
+            *out_is_used = (o->singles_used >> i & 1) != 0;
+            return i;
         }
     }
-    const uint32_t at = find_extent_locked(o, page_number(id) / EXTENT_PAGES);
-    return at < o->n_extents && (o->extents[at].used >> page_number(id) % EXTENT_PAGES & 1) != 0;
+    *out_is_used = false;
+    return ORDINAL_NONE;
+}
+
+static uint32_t find_page(StoreObject *o, PageId id, bool *out_is_used)
+{
+    ASSERT(page_space(id) == SPACE_MAIN);
+    spin_lock(&o->lock);
+    const uint32_t ordinal = ordinal_locked(o, id, out_is_used);
+    spin_unlock(&o->lock);
+    return ordinal;
 }
 
 bool object_has_page(StoreObject *o, PageId id)
 {
-    ASSERT(page_space(id) == SPACE_MAIN);
-    spin_lock(&o->lock);
-    const bool has = has_page_locked(o, id);
-    spin_unlock(&o->lock);
-    return has;
+    bool is_used = false;
+    find_page(o, id, &is_used);
+    return is_used;
+}
+
+uint32_t object_page_ordinal(StoreObject *o, PageId id)
+{
+    bool is_used = false;
+    return find_page(o, id, &is_used);
 }

@@ -26,7 +26,7 @@ static Status give_row(void *arg, Ctx *cx, const CatRow *row)
     /* The group counts its own rows. */
     if (g->table == CAT_pg_class && cat_get_oid(&row->values[pg_class_oid]) >= OID_FIRST_NORMAL &&
         row->values[pg_class_relkind].u8 != 'S') {
-        row->values[pg_class_relpages] = cat_int4(0);
+        row->values[pg_class_relpages] = row->values[pg_class_relallvisible] = cat_int4(0);
         row->values[pg_class_reltuples] = cat_float4(-1);
     }
     seed_put_row(g->v->catalog, g->table, row->values, g->out);
