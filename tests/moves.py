@@ -20,7 +20,7 @@ def migrate(*arguments, ok=True):
     done = subprocess.run([PROGRAM, "migrate", *arguments, "--json"], capture_output=True, text=True, timeout=3600,
                           check=False)
     events = [json.loads(line) for line in done.stdout.splitlines()]
-    said = "\n".join(str(e) for e in events if e["event"] != "progress") + done.stderr
+    said = "\n".join(str(e) for e in events if e["event"] != "progress" and e.get("severity") != "note") + done.stderr
     assert done.returncode == (0 if ok else 1) and events[-1]["ok"] == ok, (arguments[0], done.returncode, said)
     return events
 

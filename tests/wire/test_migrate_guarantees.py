@@ -94,13 +94,15 @@ def no_code_runs_as_the_sources_superuser():
         set role author; create function seen(int) returns int immutable language plpgsql as
             $$begin raise log 'seen by %', current_user; return $1; end$$;
         create domain amount as int check (public.seen(value) > 0); create temp table scratch ();
+        create table calls (a text check (set_config('app.a', a, true) <> ''));
         create table t (a int); create index on t ((a + seen(1))); insert into t values (1);
         create unlogged table u (like t including all); insert into u values (1)""")
     x.there.query("explain select '{1}'::amount[], (select 1 from scratch)")
     for step in "check", "start", "verify":
         x.run(step)
     if VERSION < 16:
-        assert list(findings(x.run("finish", "--way-back", ok=False))) == ["CODE of public.seen(integer)"]
+        assert list(findings(x.run("finish", "--way-back", ok=False))) == [
+            "CODE of public.seen(integer)", "CODE of the check calls_a_check of public.calls"]
     x.run("finish")
     log = (ORACLE / "server.log").read_text()
     assert "seen by author" in log and "seen by postgres" not in log and x.is_equal("table t union all table u")
@@ -220,6 +222,8 @@ def rows_are_loaded_under_the_databases_settings():
             'begin return inner_day($1); end';
         create table t (at timestamptz, day date generated always as (day_of(at)) stored);
         create index on t (day_of(at));
+        create function inlined(timestamptz) returns date immutable language sql as 'select inner_day($1)';
+        alter table t add check (inlined(at) = '2024-03-01');
         insert into t values ('2024-03-01 01:00'); create publication everything for all tables""")
     assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
     x.there.query(f"alter database {x.name} set search_path from current;"
@@ -275,7 +279,7 @@ PARTITIONED = """create table kind (id int primary key); insert into kind values
     insert into job (month, kind) select 1, 1 from generate_series(1, 10); create unlogged table scratch (a int)"""
 NEW_TABLES = """create table job_2 partition of job for values in (2); update job set month = 2 where id <= 4;
     create type size as enum ('s'); create table tenant (id serial, size size, kind int references kind);
-    insert into kind values (2); insert into tenant (kind) values (2)"""
+    insert into kind values (2); insert into tenant (size, kind) values ('s', 2)"""
 
 
 def new_tables_are_followed_and_one_is_copied_again():
@@ -284,7 +288,7 @@ def new_tables_are_followed_and_one_is_copied_again():
     x.there.query(NEW_TABLES)
     assert "TABLE public.job_2" in findings(x.run("status", ok=False))
     x.run("verify")
-    x.there.query("update tenant set size = 's'; insert into job (month) values (2)")
+    x.there.query("update tenant set kind = 1; insert into job (month) values (2)")
     wait_until(lambda: x.is_equal("table job") and x.is_equal("table tenant"), "the new tables follow")
     x.here().query("delete from job where id in (1, 9)")
     x.run("start", "--copy-again", "job")

@@ -12,7 +12,7 @@ enum { BACKLOG_WAIT_US = 10 * SECOND_US }; /* PostgreSQL may take 5 s to start a
 Status way_back_refuse_code(Migration *m)
 {
     const unsigned errors_before = report_error_count(m->report);
-    ClientRows functions;
+    ClientRows functions, checks;
     TRY(ASK(&m->target, &functions,
             "SELECT DISTINCT 'CODE of ' || function::regprocedure FROM (" PLAIN_CODE
             ") u JOIN pg_proc p ON p.oid = function"
@@ -25,6 +25,20 @@ Status way_back_refuse_code(Migration *m)
         report_difference(m, rows_text(&functions, i, 0),
                           "PostgreSQL would run it as the role of --from for the rows that go back",
                           "Make the function SECURITY DEFINER on both sides, or give --accept if you trust its owner.");
+    }
+    TRY(ASK(
+        &m->target, &checks,
+        "SELECT DISTINCT format('CODE of the check %%I of %%s', conname, coalesce(t.oid::regclass::text,"
+        " contypid::regtype::text)) FROM pg_constraint c LEFT JOIN pg_class t ON t.oid = conrelid LEFT JOIN pg_type d"
+        " ON d.oid = contypid JOIN pg_roles r ON r.oid = coalesce(relowner, typowner),"
+        " regexp_matches(pg_get_constraintdef(c.oid), '([a-z0-9_]+)[(]', 'g') called WHERE contype = 'c' AND NOT"
+        " rolsuper AND rolname <> %L AND called[1] IN (SELECT proname::text FROM pg_proc WHERE provolatile = 'v' AND"
+        " NOT prosecdef AND proname <> 'clock_timestamp')",
+        m->from.info.v[CONN_USER]));
+    for (size_t i = 0; i < checks.n; i++) {
+        report_difference(m, rows_text(&checks, i, 0),
+                          "PostgreSQL would call its volatile function as the role of --from",
+                          "Give --accept if you trust its owner.");
     }
     return report_error_count(m->report) == errors_before
                ? ST_OK

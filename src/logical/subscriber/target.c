@@ -169,9 +169,6 @@ Status target_lock(Applier *a, Target *t, bool *out_applies)
 
 /* ---- statements ---- */
 
-/* No name depends on the search path (worker_connect). */
-#define EQUALS " OPERATOR(pg_catalog.=) "
-
 typedef struct Text {
     Session *session;
     const Target *target;
@@ -247,19 +244,24 @@ static Status put_equals(Text *x, const TargetColumn *c)
     return ST_OK;
 }
 
-/* format shows a value as its output function does, which a cast to text need not. */
+/*
+ * format shows a value as its output function does, which a cast to text need not. The cast rounds to the column's
+ * modifier. Only built-in types need that, and only their names are found whatever the session's search path.
+ */
 static Status put_same_text(Text *x, const TargetColumn *c)
 {
     Session *s = x->session;
-    strbuf_puts(&x->sql, "pg_catalog.format('%s', ");
+    strbuf_puts(&x->sql, "format('%s', ");
     put_name(x, c->name);
-    strbuf_puts(&x->sql, ") COLLATE pg_catalog.\"C\"" EQUALS "pg_catalog.format('%s', CAST(");
+    strbuf_puts(&x->sql, ") COLLATE \"C\" = format('%s', ");
     put_param(x, c);
-    strbuf_puts(&x->sql, " AS ");
-    TRY(catalog_format_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
-    strbuf_puts(&x->sql, ")) AND pg_catalog.num_nulls(");
+    if (c->local->type < OID_FIRST_NORMAL) {
+        strbuf_puts(&x->sql, "::");
+        TRY(catalog_format_type(&s->cx, &s->view, c->local->type, c->local->typmod, &x->sql));
+    }
+    strbuf_puts(&x->sql, ") AND num_nulls(");
     put_name(x, c->name);
-    strbuf_puts(&x->sql, ")" EQUALS "0");
+    strbuf_puts(&x->sql, ") = 0");
     return ST_OK;
 }
 
@@ -268,9 +270,9 @@ static Status put_condition(Text *x, const TargetColumn *c, uint8_t shape)
 {
     strbuf_puts(&x->sql, " AND ");
     if ((shape & SHAPE_IS_NULL) != 0) {
-        strbuf_puts(&x->sql, "pg_catalog.num_nulls(");
+        strbuf_puts(&x->sql, "num_nulls(");
         put_name(x, c->name);
-        strbuf_puts(&x->sql, ")" EQUALS "1");
+        strbuf_puts(&x->sql, ") = 1");
         return ST_OK;
     }
     if (x->target->compares_rows && !equality_is_identity(c->local)) {
@@ -285,8 +287,8 @@ static Status put_where(Text *x)
     const Target *t = x->target;
     if (t->compares_rows) {
         put_table(x,
-                  t->rel->partitioning != NULL ? " WHERE (tableoid, ctid)" EQUALS "(SELECT tableoid, ctid FROM "
-                                               : " WHERE ctid" EQUALS "(SELECT ctid FROM ",
+                  t->rel->partitioning != NULL ? " WHERE (tableoid, ctid) = (SELECT tableoid, ctid FROM "
+                                               : " WHERE ctid = (SELECT ctid FROM ",
                   true);
     }
     strbuf_puts(&x->sql, " WHERE true");
