@@ -778,6 +778,8 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         return coerce_cast(&b->c, call.args[0], &to, e->node.location, out);
     }
     TRY(misuse(b, e, name, &call, o.fn));
+    /* A new definition is checked too, because indexes and partition bounds run its calls without a statement. */
+    TRY(b->inlines || (!e->stored && b->stored == 0) ? routine_may_execute_builtin(b, o.fn) : ST_OK);
     Status st;
     if (o.fn->kind == 'f') {
         ExprForm form = e->variadic                        ? EXPR_FORM_VARIADIC

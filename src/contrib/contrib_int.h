@@ -27,7 +27,8 @@ typedef struct TextRows {
     void *arg;
 } TextRows;
 
-/* Runs a text that is one query; 42601 otherwise. */
+/* Both run a text that is one query; 42601 otherwise. */
+STATUS native_query(Session *s, Frame *f, Str sql, const RowSink *sink);
 STATUS text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows);
 /* Adds a row to the call's result; there is a text for each of its columns. */
 STATUS text_rows_return(Session *s, RoutineCall *call, const Str *values);

@@ -9,4 +9,5 @@ contrib_sources = files(
   'language.c',
   'moddatetime.c',
   'text_rows.c',
+  'ts_stat.c',
 )

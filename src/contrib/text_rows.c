@@ -61,18 +61,14 @@ static Status give_rows(void *arg, const LogicalColumns *columns, const Chunk *c
     return ST_OK;
 }
 
-Status text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows)
+Status native_query(Session *s, Frame *f, Str sql, const RowSink *sink)
 {
-    Reading reading = {.s = s, .rows = rows};
-    const RowSink sink = {.take = give_rows, .arg = &reading};
     Source *source = NULL;
     FrameCounts unwanted;
-    arena_init(&reading.arena, &s->budget, ROW_ARENA_BYTES);
-    strbuf_init(&reading.text, &s->budget);
     Status st = source_new(s, sql, &source);
     if (st == ST_OK) {
         Statement *only = source_only_statement(source);
-        st = only != NULL ? frame_run(f, only, &(FrameRun){.sink = &sink}, &unwanted)
+        st = only != NULL ? frame_run(f, only, &(FrameRun){.sink = sink}, &unwanted)
                           : err_set(&s->error, ST_SYNTAX_ERROR, "the provided SQL must be one query");
     }
     if (st != ST_OK) {
@@ -82,6 +78,15 @@ Status text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows)
         s->error.position = 0; /* in a text that the client has not sent */
     }
     source_release(s, source);
+    return st;
+}
+
+Status text_rows_query(Session *s, Frame *f, Str sql, const TextRows *rows)
+{
+    Reading reading = {.s = s, .rows = rows};
+    arena_init(&reading.arena, &s->budget, ROW_ARENA_BYTES);
+    strbuf_init(&reading.text, &s->budget);
+    const Status st = native_query(s, f, sql, &(RowSink){.take = give_rows, .arg = &reading});
     strbuf_done(&reading.text);
     arena_done(&reading.arena);
     return st;

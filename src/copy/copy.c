@@ -162,6 +162,7 @@ static Status open_relation(Copy *c, const AstCopyStmt *q, AstNode **out_tree)
     CatRelation *rel;
     LockMode mode = c->from ? LOCK_ROW_EXCLUSIVE : LOCK_ACCESS_SHARE;
     TRY(catalog_open_relation(&c->s->cx, &c->s->view, q->relation->schema, q->relation->name, mode, &rel));
+    c->progress.table = rel->oid;
     Status st = check_relation(c, rel);
     if (st == ST_OK) {
         st = column_error(c, rel, &q->columns);
@@ -270,7 +271,7 @@ Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
     if (c == NULL) {
         return ctx_nomem(&s->cx, sizeof *c);
     }
-    *c = (Copy){.s = s, .from = stmt->is_from};
+    *c = (Copy){.s = s, .from = stmt->is_from, .has_where = stmt->where != NULL};
     strbuf_init(&c->in.buffer, s->cx.budget);
     strbuf_init(&c->in.sent.lines, s->cx.budget);
     arena_init(&c->in.batch, s->cx.budget, 4096);
@@ -282,13 +283,25 @@ Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
         copy_free(c);
         return st;
     }
+    c->progress.command = c->from ? SYS_COPY_FROM : SYS_COPY_TO;
+    c->progress.type = c->file != NULL ? SYS_COPY_FILE : SYS_COPY_PIPE;
+    copy_show_progress(c);
     *out_copy = c;
     return ST_OK;
+}
+
+void copy_show_progress(Copy *c)
+{
+    c->progress.tuples_done = c->rows;
+    c->progress.tuples_excluded = c->has_where ? c->rows_filtered - c->rows : 0;
+    c->progress.tuples_skipped = c->in.skip.rows;
+    session_show_copy(c->s, &c->progress);
 }
 
 void copy_free(Copy *c)
 {
     if (c != NULL) {
+        session_show_copy(c->s, &(SysCopyProgress){0});
         exec_free(c->exec);
         copy_from_done(c);
         copy_to_done(c);
@@ -343,6 +356,7 @@ static Status read_file(Copy *c, File *f, char *portion)
 {
     uint64_t size;
     TRY(file_size(f, &c->s->error, &size));
+    c->progress.bytes_total = size;
     for (uint64_t at = 0; at < size;) {
         size_t n = size - at < FILE_PORTION_BYTES ? (size_t)(size - at) : FILE_PORTION_BYTES;
         TRY(file_read(f, portion, n, at, &c->s->error));

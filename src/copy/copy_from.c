@@ -126,6 +126,8 @@ Status copy_feed(Copy *c)
     TRY(run_plan(c, false));
     TRY(in->sent.row_at != NULL ? note_sent(c) : ST_OK);
     c->rows = exec_rows_changed(c->exec);
+    c->rows_filtered += in->rows.count;
+    copy_show_progress(c);
     chunk_reset(&in->rows);
     arena_reset(&in->batch);
     return ctx_poll(&c->s->cx);
@@ -409,6 +411,8 @@ Status copy_write(Copy *c, const char *data, size_t len)
 {
     CopyFrom *in = &c->in;
     bool binary = c->o.format == COPY_BINARY;
+    c->progress.bytes_done += len;
+    copy_show_progress(c);
     if (c->o.format == COPY_PARQUET) {
         return copy_parquet_receive(c, data, len);
     }

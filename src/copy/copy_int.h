@@ -184,10 +184,14 @@ struct Copy {
     ExecEnv env;
     Exec *exec;
     uint64_t rows;
+    uint64_t rows_filtered; /* those that a WHERE has been given */
+    bool has_where;
+    SysCopyProgress progress;
     CopyFrom in;
     CopyTo to;
 };
 
+void copy_show_progress(Copy *c);
 STATUS copy_from_open(Copy *c);
 void copy_from_done(Copy *c);
 /* Makes a row of the line at in.at, which in.lines describes, or fails with all that is known about it. */

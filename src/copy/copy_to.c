@@ -233,6 +233,7 @@ static Status put_row(Copy *c, const Chunk *chunk, uint32_t row)
 
 static Status next_chunk(Copy *c)
 {
+    copy_show_progress(c);
     CopyTo *to = &c->to;
     Chunk *chunk = NULL;
     ExecAnswer answer;
@@ -272,12 +273,9 @@ static Status read_parquet(Copy *c, Str *out_data)
     return ST_OK;
 }
 
-Status copy_read(Copy *c, Str *out_data)
+static Status read_row(Copy *c, Str *out_data)
 {
     CopyTo *to = &c->to;
-    if (to->parquet != NULL) {
-        return read_parquet(c, out_data);
-    }
     strbuf_reset(&to->out);
     *out_data = (Str){"", 0};
     if (to->ended) {
@@ -302,6 +300,13 @@ Status copy_read(Copy *c, Str *out_data)
     }
     *out_data = strbuf_str(&to->out);
     return to->out.failed ? ctx_nomem(&c->s->cx, to->out.len) : ST_OK;
+}
+
+Status copy_read(Copy *c, Str *out_data)
+{
+    TRY((c->to.parquet != NULL ? read_parquet : read_row)(c, out_data));
+    c->progress.bytes_done += out_data->len;
+    return ST_OK;
 }
 
 static Status open_parquet(Copy *c)

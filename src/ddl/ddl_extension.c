@@ -2,6 +2,7 @@
  * ddl/ddl_extension.c: extensions as a class of objects, for DROP and COMMENT. extension/ has the other statements.
  */
 #include "ddl/extension/extension.h"
+#include "ddl/text_search.h"
 
 /* ---- the class ---- */
 
@@ -43,6 +44,18 @@ static Status must_own(Ddl *d, const HeapValue *row)
                : ddl_must_own(d, oid, cat_get_oid(&row[pg_extension_extowner]), "extension", text);
 }
 
+/* Indexes can be built with the usual stemmers only when the row is gone. */
+static Status drop(Ddl *d, const HeapValue *values)
+{
+    CatRow row;
+    if (extension_named(cat_get_str(&values[pg_extension_extname])) != extensions[EXTENSION_STEMMERS_18]) {
+        return ST_OK;
+    }
+    TRY(object_row(d, &EXTENSION_CLASS, cat_get_oid(&values[pg_extension_oid]), &row));
+    TRY(cat_delete(d->cx, d->v, CAT_pg_extension, &row));
+    return ddl_stemmers_changed(d);
+}
+
 /* It has no column `schema`, because an extension is not in the schema of its members. */
 const ObjectClass EXTENSION_CLASS = {.class_id = CLASS_EXTENSION,
                                      .table = CAT_pg_extension,
@@ -52,7 +65,8 @@ const ObjectClass EXTENSION_CLASS = {.class_id = CLASS_EXTENSION,
                                      .name = pg_extension_extname,
                                      .owner = pg_extension_extowner,
                                      .lookup = lookup,
-                                     .must_own = must_own};
+                                     .must_own = must_own,
+                                     .drop = drop};
 
 Status extension_open(Ddl *d, Str name, LockMode mode, CatRow *out_row)
 {

@@ -54,6 +54,8 @@ static const OptionDef option_defs[] = {
     {"parallel_workers", OPTION_INT, 0, 1024, "r"},
     {"autovacuum_vacuum_threshold", OPTION_INT, 0, INT32_MAX, "rt"},
     {"autovacuum_vacuum_insert_threshold", OPTION_INT, -1, INT32_MAX, "rt"},
+    {"autovacuum_vacuum_max_threshold", OPTION_INT, -1, INT32_MAX, "rt"},
+    {"vacuum_max_eager_freeze_failure_rate", OPTION_REAL, 0, 1, "rt"},
     {"autovacuum_analyze_threshold", OPTION_INT, 0, INT32_MAX, "r"},
     {"autovacuum_vacuum_cost_limit", OPTION_INT, 1, 10000, "rt"},
     {"autovacuum_freeze_min_age", OPTION_INT, 0, 1000000000, "rt"},

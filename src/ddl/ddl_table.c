@@ -413,6 +413,29 @@ static Status mark_inherited(Create *c)
     return ST_OK;
 }
 
+/* A table constraint NOT NULL becomes that of its column, which may be an inherited one. */
+static Status fold_not_null(Create *c)
+{
+    uint32_t kept = 0;
+    for (const NewConstraint *n = c->constraints; n < c->constraints + c->n_constraints; n++) {
+        if (n->c->kind != AST_CONSTRAINT_NOT_NULL) {
+            c->constraints[kept++] = *n;
+            continue;
+        }
+        const Str name = n->c->keys.items[0];
+        uint32_t i = 0;
+        while (i < c->n_columns && !str_eq(c->as_new[i].name, name)) {
+            i++;
+        }
+        if (i == c->n_columns) {
+            return ddl_fail(c->d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", name.p, c->table);
+        }
+        c->as_new[i].not_null = true;
+    }
+    c->n_constraints = kept;
+    return ST_OK;
+}
+
 static Status one_primary_key(Create *c)
 {
     bool seen = false;
@@ -598,6 +621,7 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
         TRY(read_element(&c, q->elements.items[i]));
     }
     TRY(parents.n > 0 || q->of_type != NULL ? inherit_columns(&c, q, &parents) : ST_OK);
+    TRY(fold_not_null(&c));
     TRY(one_primary_key(&c));
     TRY(exists_already(d, q, schema, &exists));
     TRY(catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));

@@ -199,6 +199,12 @@ static Status refresh_indexes(Ddl *d, Oid object)
     return st;
 }
 
+Status ddl_stemmers_changed(Ddl *d)
+{
+    TRY(invalidate(d, NULL));
+    return refresh_indexes(d, SEARCH_STEMMERS);
+}
+
 /* ---- CREATE ---- */
 
 /* Writes the row, of which the caller has filled what follows the owner, and its dependency on the schema. */

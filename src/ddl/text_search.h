@@ -13,5 +13,7 @@ STATUS ddl_create_dictionary(Ddl *d, const AstDefineStmt *q);
 /* Both build the indexes again whose keys they change. */
 STATUS ddl_alter_mapping(Ddl *d, const AstAlterMappingStmt *q);
 STATUS ddl_alter_dictionary(Ddl *d, const AstAlterDictionaryStmt *q);
+/* The extension stemmers_18 has come or gone. This builds the indexes again too. */
+STATUS ddl_stemmers_changed(Ddl *d);
 
 #endif

@@ -6,6 +6,7 @@
 #include "logical/functions.h"
 
 #include "base/try.h"
+#include "catalog/objects/routine.h"
 #include "feed/limit.h"
 #include "session/audit/audit.h"
 #include "session/feed/feeds.h"
@@ -239,9 +240,7 @@ Status logical_call_rows(SuperuserFn *fn, FnCtx *fx, const Vector *const *args, 
     const FnRow *function = fx->call->fn;
     Session *s = NULL;
     TRY(logical_caller(fx, &s));
-    if (!s->superuser) {
-        return err_set(fx->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", function->name);
-    }
+    TRY(catalog_may_call_restricted(&s->cx, &s->view, fx->call->fn, s->role, 0));
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
         SuperuserCall call = {.name = function->name, .result = vec_at(out, row)};
@@ -306,7 +305,7 @@ static Status reset_one(FnCtx *fx, const Vector *const *args, uint32_t row, void
     Session *s = NULL;
     (void)out_value;
     TRY(logical_caller(fx, &s));
-    TRY(session_must_be_superuser(s, "permission denied for function pg_stat_reset_replication_slot"));
+    TRY(catalog_may_call_restricted(&s->cx, &s->view, fx->call->fn, s->role, 0));
     return slots_reset_counts(s->engine, name)
                ? ST_OK
                : err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "replication slot \"%.*s\" does not exist",

@@ -9,7 +9,7 @@
 /* The session that calls the function; 0A000 outside of one. */
 STATUS logical_caller(FnCtx *fx, Session **out_session);
 
-/* One row of a call of a function that only superusers may call. */
+/* One row of a call of a function that only superusers and its grantees may call. */
 typedef struct SuperuserCall {
     const char *name;
     const void *values[3]; /* NULL = NULL */

@@ -2,6 +2,7 @@
  * logical/origins.c: the SQL functions of replication origins. Unlike in PostgreSQL, a rollback undoes an advance.
  */
 #include "catalog/objects/origin.h"
+#include "catalog/objects/routine.h"
 #include "logical/functions.h"
 #include "session/core.h"
 #include "session/origin.h"
@@ -143,11 +144,9 @@ static Status status_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
     Session *s = NULL;
     CatRowSet all;
-    bool may = false;
     (void)values;
     TRY(logical_caller(fx, &s));
-    TRY(session_has_role(s, ROLE_READ_ALL_STATS, &may));
-    TRY(may ? ST_OK : session_must_be_superuser(s, "permission denied for function pg_show_replication_origin_status"));
+    TRY(catalog_may_call_restricted(&s->cx, &s->view, fx->call->fn, s->role, ROLE_READ_ALL_STATS));
     TRY(cat_find(&s->cx, &s->view, pg_replication_origin_roiident_index, NULL, 0, &all));
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
         const Oid id = cat_get_oid(&row->values[pg_replication_origin_roident]);

@@ -187,6 +187,27 @@ static void unqualify_json_object(const Conv *cv, AstFuncCall *d)
     }
 }
 
+/* See tokens.h. With NOT VALID or NO INHERIT the constraint stays a CHECK, which can have those. */
+static void recognize_not_null(const Conv *cv, AstConstraint *d)
+{
+    (void)cv;
+    if (d->kind == AST_CONSTRAINT_CHECK && d->expr->tag == AST_NULL_TEST && d->expr->location < 0 && !d->skip_validation && !d->no_inherit) {
+        const AstNode *column = ((const AstNullTest *)d->expr)->arg;
+        *d = (AstConstraint){.node = d->node, .kind = AST_CONSTRAINT_NOT_NULL, .keys = AST_CAST(column, ColumnRef, COLUMN_REF)->names};
+    }
+}
+
+static void set_not_null(const Conv *cv, AstAlterTableCmd *d)
+{
+    const AstConstraint *c = d->kind == AST_ALTER_ADD_CONSTRAINT ? (const AstConstraint *)d->def : NULL;
+    (void)cv;
+    if (c != NULL && c->kind == AST_CONSTRAINT_NOT_NULL) {
+        d->kind = AST_ALTER_SET_NOT_NULL;
+        d->name = c->keys.items[0];
+        d->def = NULL;
+    }
+}
+
 /* Enumerations: our value for PostgreSQL's, or -1. */
 
 #define VALUE(ours, theirs)                                                                                            \

@@ -19,6 +19,9 @@ int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner);
 void tokens_set_filter(TokenFilter *filter)
 {
     current = filter;
+    if (filter != NULL) {
+        filter->place = AT_STATEMENT;
+    }
 }
 
 static bool is_new_keyword(int token)
@@ -67,7 +70,7 @@ static void refuse_junk_after_parameter(YYLTYPE location, core_yyscan_t scanner)
     }
 }
 
-int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
+static int scan_token(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
 {
     int token;
     do {
@@ -84,4 +87,79 @@ int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
     }
     current->met_new_keyword |= is_new;
     return token;
+}
+
+/* ---- NOT NULL as a table constraint ---- */
+
+static TokenPlace place_in_element(TokenFilter *f, int token)
+{
+    f->depth += (token == '(' || token == '[') - (token == ')' || token == ']');
+    if (f->depth != 0) {
+        return f->depth < 0 ? AT_OTHER_STATEMENT : AT_REST_OF_ELEMENT;
+    }
+    return token != ',' ? AT_REST_OF_ELEMENT : f->alters ? AT_COMMAND : AT_ELEMENT;
+}
+
+static TokenPlace place_after(TokenFilter *f, int token)
+{
+    switch (f->place) {
+    case AT_STATEMENT:
+        f->depth = 0;
+        f->alters = token == ALTER;
+        return token == CREATE || token == ALTER ? AT_KIND : AT_OTHER_STATEMENT;
+    case AT_KIND:
+        return token == TABLE ? AT_TABLE_NAME
+               : token == UNLOGGED || token == TEMP || token == TEMPORARY || token == LOCAL || token == GLOBAL
+                   ? AT_KIND
+                   : AT_OTHER_STATEMENT;
+    case AT_TABLE_NAME:
+        if (!f->alters) {
+            return token == '(' ? AT_ELEMENT : token == AS || token == FOR ? AT_OTHER_STATEMENT : AT_TABLE_NAME;
+        }
+        /* The first command begins somewhere here. An expression, in which ADD may be a name, follows ALTER. */
+        return token == ADD_P                                   ? AT_ELEMENT
+               : token == ALTER || token == '(' || token == ',' ? place_in_element(f, token)
+                                                                : AT_TABLE_NAME;
+    case AT_COMMAND: return token == ADD_P ? AT_ELEMENT : AT_REST_OF_ELEMENT;
+    case AT_ELEMENT:
+        return token == NOT ? AT_NULL : token == CONSTRAINT ? AT_CONSTRAINT_NAME : place_in_element(f, token);
+    case AT_CONSTRAINT_NAME: return AT_ELEMENT;
+    case AT_REST_OF_ELEMENT: return place_in_element(f, token);
+    default: return AT_OTHER_STATEMENT;
+    }
+}
+
+/* Gives the tokens behind CHECK. */
+static int next_of_not_null(TokenFilter *f, core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
+{
+    const TokenPlace place = f->place;
+    f->place = place == AT_CLOSING ? AT_REST_OF_ELEMENT : (TokenPlace)(place + 1);
+    if (place >= AT_TEST) {
+        *location = -1;
+        return place == AT_TEST ? NOTNULL : ')';
+    }
+    const int token = scan_token(value, location, scanner);
+    if (place == AT_NULL && token != NULL_P) {
+        scanner_yyerror("syntax error", scanner);
+    }
+    if (place == AT_COLUMN && token != IDENT) {
+        if (token < ABORT_P) { /* the first of the keywords */
+            scanner_yyerror("syntax error", scanner);
+        }
+        value->str = pstrdup(value->keyword);
+    }
+    return place == AT_NULL ? '(' : IDENT;
+}
+
+int tokens_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scanner)
+{
+    TokenFilter *f = current;
+    if (f->place >= AT_NULL) {
+        return next_of_not_null(f, value, location, scanner);
+    }
+    const int token = scan_token(value, location, scanner);
+    if (token == ';' || f->place != AT_OTHER_STATEMENT) {
+        f->place = token == ';' ? AT_STATEMENT : place_after(f, token);
+    }
+    return f->place == AT_NULL ? CHECK : token;
 }

@@ -3,16 +3,39 @@
  *
  * Key idea: PostgreSQL 16 and 17 made keywords of words that were names before (json_value, merge_action, format). A text
  * that uses one as a name is a syntax error to their grammar. It is parsed once more with all of those words as names.
+ *
+ * The grammar lacks PostgreSQL 18's table constraint NOT NULL c. It is given CHECK (c NOTNULL), whose test has no location.
  */
 #ifndef RDB_PARSE_TOKENS_H
 #define RDB_PARSE_TOKENS_H
 
 #include <stdbool.h>
 
+/* How far a statement has come towards a table constraint, and through NOT NULL c. */
+typedef enum TokenPlace {
+    AT_STATEMENT,
+    AT_OTHER_STATEMENT,
+    AT_KIND, /* behind CREATE or ALTER */
+    AT_TABLE_NAME,
+    AT_COMMAND, /* of ALTER TABLE, behind a comma */
+    AT_ELEMENT, /* a table constraint may begin */
+    AT_CONSTRAINT_NAME,
+    AT_REST_OF_ELEMENT,
+    AT_NULL,
+    AT_COLUMN,
+    AT_TEST, /* these two tokens are not in the text */
+    AT_CLOSING,
+} TokenPlace;
+
 typedef struct TokenFilter {
     const char *text;     /* what the parser reads */
     bool as_names;        /* the newer keywords are names */
     bool met_new_keyword; /* out: the grammar was given one as a keyword */
+
+    /* Private. */
+    TokenPlace place;
+    bool alters;
+    int depth; /* of brackets within the element */
 } TokenFilter;
 
 /* The filter of the calling thread's parser, until the next call. NULL between parses. */

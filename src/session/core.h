@@ -806,6 +806,7 @@ typedef struct SessionPrivate {
         Oid role;
         char application[CAT_NAME_MAX + 1];
         SysIndexProgress index_progress;
+        SysCopyProgress copy_progress;
     } activity;
 } SessionPrivate;
 

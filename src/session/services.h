@@ -73,6 +73,7 @@ STATUS session_prevent_block(Session *s, const char *command);
 STATUS session_commit_and_restart(Session *s);
 /* What pg_stat_progress_create_index shows of this session from now on. */
 void session_show_progress(Session *s, const SysIndexProgress *progress);
+void session_show_copy(Session *s, const SysCopyProgress *progress); /* likewise for pg_stat_progress_copy */
 /* This statement changes what a type means: all plans are made anew, here at once, elsewhere when it commits. */
 void session_types_changed(Session *s);
 void session_routines_changed(Session *s); /* before a row of pg_proc is written */

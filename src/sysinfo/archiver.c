@@ -1,6 +1,7 @@
 /*
  * sysinfo/archiver.c: pg_switch_wal.
  */
+#include "catalog/objects/routine.h"
 #include "storage/archive/archiver.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
@@ -15,11 +16,8 @@ SYS_FN(switch_wal)
 {
     Store *store = store_of(r);
     Archiver *archiver = store_archiver(store);
-    bool may = false, done = true;
-    TRY(catalog_is_member(r->cx, r->view, r->session->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, &may));
-    if (!may) {
-        return err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_switch_wal");
-    }
+    bool done = true;
+    TRY(catalog_may_call_restricted(r->cx, r->view, r->fx->call->fn, r->session->role, ROLE_ADMINISTRATOR));
     TRY(sys_refuse_in_recovery(r));
     TRY(r->session->audit(r->session->arg, AUDIT_ADMIN, STR_LIT("")));
     TRY(r->session->groups != NULL ? r->session->groups->flush_archives(r->session->arg) : ST_OK);

@@ -3,6 +3,7 @@
  */
 #include <sys/stat.h>
 
+#include "catalog/objects/routine.h"
 #include "catalog/upgrade/upgrade.h"
 #include "os/file.h"
 #include "sysinfo/sysinfo_int.h"
@@ -45,12 +46,10 @@ static Status add_segment(void *arg, const char *name)
 static Status list_log(FnCtx *fx, SrfState *state, const void *const *values)
 {
     Listing l = {.state = state};
-    bool may = false;
     (void)values;
     TRY(sys_begin(fx, &l.r));
-    TRY(catalog_is_member(fx->cx, l.r.view, l.r.session->role, ROLE_MONITOR, CAT_PRIVILEGED, &may));
-    return may ? vfs_list(l.r.session->directory, "wal", add_segment, &l, fx->cx->err)
-               : sys_fail(&l.r, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_ls_waldir");
+    TRY(catalog_may_call_restricted(fx->cx, l.r.view, fx->call->fn, l.r.session->role, 0));
+    return vfs_list(l.r.session->directory, "wal", add_segment, &l, fx->cx->err);
 }
 
 /* Both versions are the format of the directory. The identifier is that of IDENTIFY_SYSTEM. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "auth/hba.h"
+#include "catalog/objects/routine.h"
 #include "os/process.h"
 #include "settings/file_report.h"
 #include "sysinfo/sysinfo_int.h"
@@ -110,13 +111,9 @@ static Status add_line(SysRow *r, SrfState *state, const HbaLine *line)
     return srf_add(r->fx, state, cells);
 }
 
-static Status may_see(const SysRow *r, const char *function)
+static Status may_see(const SysRow *r)
 {
-    CatObject o;
-    TRY(catalog_object(r->cx, r->view, CAT_ROLE, r->view->role, &o));
-    return o.superuser
-               ? ST_OK
-               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", function);
+    return catalog_may_call_restricted(r->cx, r->view, r->fx->call->fn, r->view->role, 0);
 }
 
 Status sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values)
@@ -126,7 +123,7 @@ Status sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values)
     HbaRules *rules = NULL;
     (void)values;
     TRY(sys_begin(fx, &r));
-    TRY(may_see(&r, "pg_hba_file_rules"));
+    TRY(may_see(&r));
     strbuf_init(&path, fx->cx->budget);
     strbuf_init(&text, fx->cx->budget);
     Status st = path_of(&r, &path);
@@ -180,7 +177,7 @@ Status sys_file_settings(FnCtx *fx, SrfState *state, const void *const *values)
     bool found = false;
     (void)values;
     TRY(sys_begin(fx, &rows.row));
-    TRY(may_see(&rows.row, "pg_show_all_file_settings"));
+    TRY(may_see(&rows.row));
     const SysSession *s = rows.row.session;
     strbuf_init(&rows.directory, fx->cx->budget);
     Status st = s->setting(s->arg, fx->cx, STR_LIT("data_directory"), &rows.directory, &found);

@@ -176,42 +176,52 @@ static Status all_activity(FnCtx *fx, SrfState *state, const void *const *values
     return (s->groups != NULL ? s->groups->activity : s->activity)(s->arg, fx->cx, add_activity, &rows);
 }
 
-/* ---- pg_stat_progress_create_index ---- */
+/* ---- the views pg_stat_progress_* ---- */
 
-static Status add_index_progress(void *arg, const SysActivity *a)
+enum { PARAMS = 20 };
+
+/* The subscripts of `params` are the numbers of the function's columns param1 to param20. */
+static Status add_progress(Rows *rows, const SysActivity *a, Oid table, const uint64_t params[1 + PARAMS])
 {
-    enum { PARAMS = 20 };
-    Rows *rows = arg;
-    const SysIndexProgress *p = &a->index_progress;
     bool may_see;
-    if (p->command == SYS_NO_INDEX_COMMAND) {
-        return ST_OK;
-    }
-    /* Subscripts are the numbers of the function's columns param1 to param20. */
-    const uint64_t params[1 + PARAMS] = {
-        [1] = p->command,       [4] = p->lockers_total, [5] = p->lockers_done,  [6] = (uint64_t)p->locker_pid,
-        [7] = p->index,         [9] = METHOD_BTREE,     [10] = p->phase,        [11] = (uint64_t)p->step,
-        [12] = p->tuples_total, [13] = p->tuples_done,  [16] = p->blocks_total, [17] = p->blocks_done};
     TRY(sys_may_watch(&rows->r, a, &may_see));
-    const void *cells[3 + PARAMS] = {&a->pid, &a->database, may_see ? &p->table : NULL};
+    const void *cells[3 + PARAMS] = {&a->pid, &a->database, may_see ? &table : NULL};
     for (unsigned i = 1; may_see && i <= PARAMS; i++) {
         cells[2 + i] = &params[i];
     }
     return srf_add(rows->r.fx, rows->state, cells);
 }
 
-/* Only CREATE INDEX and backups report their progress. */
+static Status add_copy_progress(void *arg, const SysActivity *a)
+{
+    const SysCopyProgress *p = &a->copy_progress;
+    const uint64_t params[1 + PARAMS] = {[1] = p->bytes_done, [2] = p->bytes_total, [3] = p->tuples_done, [4] = p->tuples_excluded, [5] = p->command, [6] = p->type, [7] = p->tuples_skipped};
+    return p->command != SYS_NO_COPY ? add_progress(arg, a, p->table, params) : ST_OK;
+}
+
+static Status add_index_progress(void *arg, const SysActivity *a)
+{
+    const SysIndexProgress *p = &a->index_progress;
+    const uint64_t params[1 + PARAMS] = {
+        [1] = p->command,       [4] = p->lockers_total, [5] = p->lockers_done,  [6] = (uint64_t)p->locker_pid,
+        [7] = p->index,         [9] = METHOD_BTREE,     [10] = p->phase,        [11] = (uint64_t)p->step,
+        [12] = p->tuples_total, [13] = p->tuples_done,  [16] = p->blocks_total, [17] = p->blocks_done};
+    return p->command != SYS_NO_INDEX_COMMAND ? add_progress(arg, a, p->table, params) : ST_OK;
+}
+
+/* Only COPY, CREATE INDEX and backups report their progress. */
 static Status all_progress(FnCtx *fx, SrfState *state, const void *const *values)
 {
     Rows rows = {.state = state};
     if (str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("BASEBACKUP"))) {
         return sys_backup_progress(fx, state);
     }
-    if (!str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("CREATE INDEX"))) {
+    const bool of_copy = str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("COPY"));
+    if (!of_copy && !str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("CREATE INDEX"))) {
         return ST_OK;
     }
     TRY(sys_begin(fx, &rows.r));
-    return rows.r.session->activity(rows.r.session->arg, fx->cx, add_index_progress, &rows);
+    return rows.r.session->activity(rows.r.session->arg, fx->cx, of_copy ? add_copy_progress : add_index_progress, &rows);
 }
 
 /* ---- pg_prepared_xacts ---- */

@@ -1,6 +1,7 @@
 /*
  * sysinfo/session.c: who and where the session is, its settings, other sessions by pid.
  */
+#include "catalog/objects/routine.h"
 #include "catalog/shard/far_temp.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -196,6 +197,7 @@ SYS_FN(set_setting)
 
 SYS_FN(reload)
 {
+    TRY(catalog_may_call_restricted(r->cx, r->view, r->fx->call->fn, r->session->role, ROLE_ADMINISTRATOR));
     TRY(r->session->reload(r->session->arg, r->cx));
     r->value.b = true;
     return ST_OK;

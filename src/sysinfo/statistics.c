@@ -3,6 +3,7 @@
  *
  * A figure is counted, or is 0 because the event cannot happen here or its timing is off.
  */
+#include "catalog/objects/routine.h"
 #include "storage/archive/archiver.h"
 #include "storage/pool/health.h"
 #include "sysinfo/counts.h"
@@ -288,11 +289,7 @@ static Status archiver_row(FnCtx *fx, SrfState *state, const void *const *values
 
 static Status may_reset(SysRow *r)
 {
-    bool may = false;
-    TRY(catalog_is_member(r->cx, r->view, r->view->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, &may));
-    return may ? ST_OK
-               : err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s",
-                         r->fx->call->fn->name);
+    return catalog_may_call_restricted(r->cx, r->view, r->fx->call->fn, r->view->role, ROLE_ADMINISTRATOR);
 }
 
 SYS_FN(reset_database)

@@ -39,6 +39,14 @@ typedef struct SysIndexProgress {
     uint64_t blocks_total, blocks_done, tuples_total, tuples_done;
 } SysIndexProgress;
 
+/* One row of pg_stat_progress_copy, with the numbers that the view decodes. */
+typedef struct SysCopyProgress {
+    enum { SYS_NO_COPY, SYS_COPY_FROM, SYS_COPY_TO } command;
+    enum { SYS_COPY_FILE = 1, SYS_COPY_PIPE = 3 } type;
+    Oid table; /* 0 for a query */
+    uint64_t bytes_done, bytes_total, tuples_done, tuples_excluded, tuples_skipped;
+} SysCopyProgress;
+
 /* One row of pg_stat_activity. Texts live until the call returns; times are microseconds since 2000-01-01 UTC, as everywhere here. */
 typedef struct SysActivity {
     int32_t pid;
@@ -55,6 +63,7 @@ typedef struct SysActivity {
     uint64_t query_id;                                                        /* 0 = none */
     uint64_t oldest_unseen; /* by its snapshot (TxnInfo); 0 = it has none */
     SysIndexProgress index_progress;
+    SysCopyProgress copy_progress;
 } SysActivity;
 
 /* One row of pg_settings. */

@@ -122,6 +122,7 @@ types_sources = files(
   'search/query_fn.c',
   'search/query_parse.c',
   'search/rank.c',
+  'search/stems.c',
   'search/tokens.c',
   'search/vector.c',
   'search/vector_fn.c',
@@ -202,6 +203,7 @@ types_sources += files(
   'extensions/pgcrypto/pgp_packet.c',
   'extensions/pgcrypto/pgp_read.c',
   'extensions/pgcrypto/pgp_write.c',
+  'extensions/pg_prewarm.c',
   'extensions/pgstattuple.c',
   'extensions/pgvector/distance.c',
   'extensions/pgvector/functions.c',
@@ -214,6 +216,7 @@ types_sources += files(
   'extensions/trigram/index.c',
   'extensions/trigram/similarity.c',
   'extensions/trigram/trigram.c',
+  'extensions/tsm_system_rows.c',
   'extensions/unaccent.c',
   'extensions/uuid_ossp.c',
 )

@@ -164,7 +164,8 @@ foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test
                 'test_stored_definitions']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
-test('wire/test_connection_strings', python, args: [files('test_connection_strings.py'), rustdb_program], suite: 'wire',
-  protocol: 'tap', timeout: 600)
+foreach name : ['test_connection_strings', 'test_hosted_schemas']
+  test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
+endforeach
 test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('test_logical_postgres.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

@@ -1,18 +1,39 @@
 /*
- * bind/range/sample.c: see sample.h. The whole table is read, also for the method SYSTEM.
+ * bind/range/sample.c: see sample.h. The whole table is read, also for the methods SYSTEM and system_rows.
  */
 #include "bind/range/sample.h"
 
 #include "bind/stored/query_text.h"
+#include "catalog/objects/routine.h"
 #include "catalog/upgrade/features.h"
+#include "types/extensions/extension.h"
 
-static Status read_method(Binder *b, const AstTableSample *sample, bool *out_by_page)
+typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, SYSTEM_ROWS } Method;
+
+Status sample_method_schema(Binder *b, Str method, CatObject *out_schema)
+{
+    const FnRow *handler = NULL;
+    *out_schema = (CatObject){0};
+    if (b->c.view != NULL && str_eq(method, STR_LIT("system_rows"))) {
+        TRY(catalog_routine(b->cx, b->c.view, OID_SYSTEM_ROWS, &handler));
+    }
+    return handler != NULL ? catalog_object(b->cx, b->c.view, CAT_SCHEMA, user_fn(handler)->schema, out_schema) : ST_OK;
+}
+
+/* A stored query does not depend on the extension, and goes on without it. */
+static Status read_method(Binder *b, const AstTableSample *sample, Method *out)
 {
     const AstNames *method = &sample->method;
-    const Str name = method->items[method->count - 1];
-    *out_by_page = str_eq(name, STR_LIT("system"));
-    if ((!*out_by_page && !str_eq(name, STR_LIT("bernoulli"))) ||
-        (method->count > 1 && !str_eq(method->items[method->count - 2], STR_LIT("pg_catalog")))) {
+    const Str name = method->items[method->count - 1],
+              schema = method->count > 1 ? method->items[method->count - 2] : (Str){0};
+    CatObject of_extension;
+    TRY(sample_method_schema(b, name, &of_extension));
+    const char *home = of_extension.oid != 0 ? of_extension.name : "pg_catalog";
+    *out = str_eq(name, STR_LIT("system"))                                                    ? SYSTEM
+           : str_eq(name, STR_LIT("bernoulli"))                                               ? BERNOULLI
+           : str_eq(name, STR_LIT("system_rows")) && (of_extension.oid != 0 || b->stored > 0) ? SYSTEM_ROWS
+                                                                                              : NO_METHOD;
+    if (*out == NO_METHOD || (b->stored == 0 && schema.p != NULL && !str_eq(schema, str_from(home)))) {
         return bind_error(b, sample->node.location, ST_UNDEFINED_OBJECT, "tablesample method %s does not exist",
                           name.p);
     }
@@ -58,30 +79,55 @@ static Status bind_once(Binder *b, Scope *s, AstNode *node, Oid type, const char
     return bind_number(b, s, &once->node, type, clause, out);
 }
 
+enum { TABLE, ADDRESS, BY_PAGE, SIZE, SEED, N_ARGS };
+
+static Status take_lowest(Binder *b, const Expr *const args[N_ARGS], Logical **io_rows)
+{
+    const Expr *const row[] = {args[TABLE], args[ADDRESS], args[SEED]};
+    LogicalSort *order = ARENA_NEW(b->c.b.arena, LogicalSort);
+    if (order == NULL) {
+        return ctx_nomem(b->cx, sizeof *order);
+    }
+    TRY(bind_call(b, "rustdb_sample_rank", row, ARRAY_LEN(row), -1, &order->key));
+    TRY(bind_logical(b, LOGICAL_SORT, *io_rows, NULL, io_rows));
+    (*io_rows)->u.sort.keys = order;
+    (*io_rows)->u.sort.n = 1;
+    TRY(bind_logical(b, LOGICAL_LIMIT, *io_rows, NULL, io_rows));
+    return bind_call(b, "rustdb_sample_size", &args[SIZE], 1, -1, &(*io_rows)->u.limit.count);
+}
+
 Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem *item, Logical **io_rows)
 {
-    enum { TABLE, ADDRESS, BY_PAGE, PERCENT, SEED, N_ARGS };
     const Expr *args[N_ARGS] = {0};
     const Expr *is_taken = NULL;
-    bool by_page = false, found = false;
+    Method method = NO_METHOD;
+    bool found = false;
     if (item->rel == NULL || !cat_is_table(item->rel) || item->scan == NULL) {
         return bind_error(b, sample->relation->location, ST_FEATURE_NOT_SUPPORTED,
                           "TABLESAMPLE clause can only be applied to tables and materialized views");
     }
-    TRY(read_method(b, sample, &by_page));
+    TRY(read_method(b, sample, &method));
+    if (method == SYSTEM_ROWS && sample->repeatable != NULL) {
+        return bind_error(b, sample->node.location, ST_FEATURE_NOT_SUPPORTED,
+                          "tablesample method system_rows does not support REPEATABLE");
+    }
     TRY(b->stored == 0 && b->c.view != NULL
             ? feature_require(b->c.view->catalog, FEATURE_TABLESAMPLE, "TABLESAMPLE", b->cx->err)
             : ST_OK);
-    TRY(bind_once(b, s, sample->args.items[0], OID_FLOAT4, "TABLESAMPLE", &args[PERCENT]));
+    TRY(bind_once(b, s, sample->args.items[0], method == SYSTEM_ROWS ? OID_INT8 : OID_FLOAT4, "TABLESAMPLE",
+                  &args[SIZE]));
     TRY(bind_once(b, s, sample->repeatable, OID_FLOAT8, "REPEATABLE", &args[SEED]));
     if (b->notes != NULL) {
-        return note_sample(b, sample, args[PERCENT], args[SEED]);
+        return note_sample(b, sample, args[SIZE], args[SEED]);
     }
     const uint32_t n_uses = b->uses.n;
     TRY(scope_system_column(b, s, item, "tableoid", -1, &args[TABLE], &found));
     TRY(scope_system_column(b, s, item, "ctid", -1, &args[ADDRESS], &found));
     b->uses.n = n_uses; /* The statement does not see these columns, so it needs no privilege on them. */
-    TRY(expr_const_bool(&b->c.b, by_page, &args[BY_PAGE]));
+    if (method == SYSTEM_ROWS) {
+        return take_lowest(b, args, io_rows);
+    }
+    TRY(expr_const_bool(&b->c.b, method == SYSTEM, &args[BY_PAGE]));
     TRY(bind_call(b, "rustdb_is_sampled", args, N_ARGS, sample->node.location, &is_taken));
     TRY(bind_logical(b, LOGICAL_FILTER, *io_rows, NULL, io_rows));
     (*io_rows)->u.filter.condition = is_taken;

@@ -126,7 +126,8 @@ static const ColumnChange CHANGES[] = {
 
     CONSTANT(16, "pg_stat_database_conflicts", "confl_active_logicalslot", "confl_deadlock", "datid", "0::int8"),
     CONSTANT(16, "pg_stat_gssapi", "credentials_delegated", "encrypted", "pid", "false"),
-    CONSTANT(17, "pg_stat_progress_copy", "tuples_skipped", "tuples_excluded", "pid", "0::int8"),
+    CONSTANT(17, "pg_stat_progress_copy", "tuples_skipped", "tuples_excluded", "relid",
+             "(SELECT param7 FROM pg_catalog.pg_stat_get_progress_info('COPY') p (id) WHERE id = pid)"),
 
     RENAME(17, "pg_stat_progress_vacuum", "max_dead_tuples", "max_dead_tuple_bytes", "index_vacuum_count"),
     UNKNOWN(17, "pg_stat_progress_vacuum", "dead_tuple_bytes", "max_dead_tuple_bytes", "int8"),

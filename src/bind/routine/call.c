@@ -217,6 +217,15 @@ Status routine_user_may_execute(Binder *b, const HeapValue *row)
     return st;
 }
 
+Status routine_may_execute_builtin(Binder *b, const FnRow *fn)
+{
+    CatRow row = {0};
+    if (b->c.view != NULL && fn->oid < OID_FIRST_NORMAL) {
+        TRY(catalog_altered_builtin(b->cx, b->c.view, fn, &row));
+    }
+    return row.values != NULL ? routine_user_may_execute(b, row.values) : ST_OK;
+}
+
 /* A function with a body is asked at each call, and so is any in an index. Text to be stored asks nothing. */
 static Status may_execute(Binder *b, const UserFn *u)
 {
@@ -315,6 +324,7 @@ Status routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, u
         return routine_call(b, NULL, u, u->oper != 0 ? EXPR_FORM_OPERATOR : EXPR_FORM_FUNCTION, converted, location,
                             out);
     }
+    TRY(b->inlines ? routine_may_execute_builtin(b, fn) : ST_OK);
     TRY(author_mark_built_in(b, converted, &fn));
     TRY(expr_function(&b->c.b, fn, EXPR_FORM_FUNCTION, converted, n, result,
                       bind_collation(converted, n, result, &conflict), location, out));

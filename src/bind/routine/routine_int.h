@@ -62,5 +62,7 @@ STATUS routine_aggregate(Binder *b, UserFn *io);
 
 /* call.c: EXECUTE on a row of pg_proc for BindEnv.user, since the engine's own statements are bound as a superuser. */
 STATUS routine_user_may_execute(Binder *b, const HeapValue *row);
+/* 42501 for a built-in function that REVOKE has taken from the statement's user. */
+STATUS routine_may_execute_builtin(Binder *b, const FnRow *fn);
 
 #endif

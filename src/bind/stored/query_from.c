@@ -1,6 +1,7 @@
 /*
  * bind/stored/query_from.c: the text of FROM (get_from_clause_item).
  */
+#include "bind/range/sample.h"
 #include "bind/derive/collation.h"
 #include "bind/stored/forms.h"
 #include "bind/stored/query_text_int.h"
@@ -269,8 +270,16 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
 
 static Status put_sample(Text *t, const AstTableSample *sample, const FromNote *n)
 {
+    const Str method = sample->method.items[sample->method.count - 1];
+    CatObject schema;
+    TRY(sample_method_schema(t->b, method, &schema));
     TRY(put_from_item(t, sample->relation));
-    strbuf_printf(t->out, " TABLESAMPLE %s", sample->method.items[sample->method.count - 1].p);
+    strbuf_puts(t->out, " TABLESAMPLE ");
+    if (schema.oid != 0) {
+        catalog_quote(str_from(schema.name), t->out);
+        strbuf_putc(t->out, '.');
+    }
+    strbuf_puts(t->out, method.p);
     for (uint32_t i = 0; i < n->n_calls; i++) {
         strbuf_puts(t->out, i == 0 ? " (" : " REPEATABLE (");
         TRY(text_expr(t, n->calls[i], EXPR_IS_CONDITION));

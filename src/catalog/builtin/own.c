@@ -169,6 +169,10 @@ static Status role_rows(const BuiltinRows *to)
         {ROLE_ADMINISTRATOR, "pg_administrator", {ROLE_DEVELOPER, ROLE_SIGNAL_BACKEND, ROLE_CHECKPOINT}},
         {ROLE_MAINTAIN, "pg_maintain", {0}},
         {ROLE_FORMER_OWNER, "pg_former_owner", {0}},
+        /* Dumps of PostgreSQL 16 to 18 grant these. They allow nothing here. */
+        {16076, "pg_create_subscription", {0}},
+        {16077, "pg_use_reserved_connections", {0}},
+        {16078, "pg_signal_autovacuum_worker", {0}},
     };
     for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
         TRY(row(to, CAT_pg_authid, "%u|%s|f|t|f|f|f|f|f|-1|~|~", roles[i].oid, roles[i].name));

@@ -121,6 +121,8 @@ static Status add_function(const Members *m, const FnRow *fn)
     row[pg_proc_provolatile] = cat_char(fn->volatility);
     row[pg_proc_proparallel] = cat_char(fn->parallel);
     row[pg_proc_pronargs] = cat_int2(fn->nargs);
+    row[pg_proc_pronargdefaults] = cat_int2(fn->ndefaults);
+    row[pg_proc_proargdefaults] = fn->defaults != NULL ? cat_text(fn->defaults) : heap_null();
     row[pg_proc_prorettype] = cat_oid(fn->rettype);
     row[pg_proc_prosrc] = cat_text(fn->src);
     TRY(set_arguments(m, fn, row));

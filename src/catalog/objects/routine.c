@@ -302,6 +302,17 @@ static Status copy_row(Ctx *cx, const CatShape *shape, uint32_t n_columns, const
     return out->values != NULL ? ST_OK : ctx_nomem(cx, n_columns * sizeof *row);
 }
 
+/* Has the built-in function had privileges of its own from the start? */
+static Status is_restricted(Ctx *cx, CatView *v, Oid function, bool *out_is)
+{
+    const HeapValue key[] = {cat_oid(function), cat_oid(cat_table_defs[CAT_pg_proc].oid), cat_int4(0)};
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_init_privs_o_c_o_index, key, ARRAY_LEN(key), &row));
+    *out_is = row.values != NULL;
+    return ST_OK;
+}
+
+/* It also keeps the rows that catalog_altered_builtin gives. */
 static Status keep_user_rows(Ctx *cx, CatView *v, CatTableNo table, CatEntry *e)
 {
     const HeapValue name = cat_str((Str){e->name, e->name_len});
@@ -311,7 +322,12 @@ static Status keep_user_rows(Ctx *cx, CatView *v, CatTableNo table, CatEntry *e)
     CatRowSet all;
     TRY(cat_find(cx, v, index, &name, table != CAT_pg_cast, &all));
     for (uint32_t i = 0; i < all.n; i++) {
-        if (cat_get_oid(&all.rows[i].values[0]) < OID_FIRST_NORMAL) {
+        const Oid oid = cat_get_oid(&all.rows[i].values[0]);
+        bool is_skipped = oid < OID_FIRST_NORMAL;
+        if (is_skipped && table == CAT_pg_proc && all.rows[i].values[pg_proc_proacl].state == HEAP_PRESENT) {
+            TRY(is_restricted(cx, v, oid, &is_skipped));
+        }
+        if (is_skipped) {
             continue;
         }
         e->rows.rows = e->rows.rows != NULL ? e->rows.rows : ARENA_ARRAY(&e->arena, CatRow, all.n - i);
@@ -350,7 +366,7 @@ static Status candidates_of(Ctx *cx, CatView *v, CatTableNo table, const CatRowS
         CatCandidate *c = &found[n];
         c->schema = cat_get_oid(&row[table == CAT_pg_proc ? pg_proc_pronamespace : pg_operator_oprnamespace]);
         TRY(table == CAT_pg_proc ? function_of_row(cx, v, row, &c->fn) : operator_of_row(cx, v, row, &c->oper));
-        n += c->fn != NULL || c->oper != NULL;
+        n += (c->fn != NULL || c->oper != NULL) && cat_get_oid(&row[0]) >= OID_FIRST_NORMAL;
     }
     *out = (CatCandidates){found, n};
     return ST_OK;
@@ -373,6 +389,43 @@ static Status candidates_named(Ctx *cx, CatView *v, CatTableNo table, Str name, 
 Status catalog_routines_named(Ctx *cx, CatView *v, Str name, CatCandidates *out)
 {
     return candidates_named(cx, v, CAT_pg_proc, name, out);
+}
+
+Status catalog_altered_builtin(Ctx *cx, CatView *v, const FnRow *fn, CatRow *out_row)
+{
+    const CatKey key = key_of(v, CAT_pg_proc, str_from(fn->name));
+    const HeapValue oid = cat_oid(fn->oid);
+    CatEntry *e = NULL;
+    bool is_altered = false;
+    TRY(cat_entry(cx, v, &key, load_user_rows, &e));
+    for (uint32_t i = 0; i < e->rows.n; i++) {
+        is_altered |= cat_get_oid(&e->rows.rows[i].values[pg_proc_oid]) == fn->oid;
+    }
+    cache_release(e);
+    *out_row = (CatRow){0};
+    return is_altered ? cat_find_one(cx, v, pg_proc_oid_index, &oid, 1, out_row) : ST_OK;
+}
+
+Status catalog_may_call_restricted(Ctx *cx, CatView *v, const FnRow *fn, Oid role, Oid entitled)
+{
+    const HeapValue oid = cat_oid(fn->oid);
+    AclMode granted = 0;
+    CatObject caller;
+    CatRow row = {0};
+    bool is_entitled = false, has_privileges = false;
+    TRY(catalog_object(cx, v, CAT_ROLE, role, &caller));
+    TRY(entitled != 0 ? catalog_is_member(cx, v, role, entitled, CAT_PRIVILEGED, &is_entitled) : ST_OK);
+    if (caller.superuser || is_entitled) {
+        return ST_OK;
+    }
+    /* The privileges of any other function, such as an alias of LANGUAGE internal, include PUBLIC by default. */
+    TRY(fn->oid < OID_FIRST_NORMAL ? is_restricted(cx, v, fn->oid, &has_privileges) : ST_OK);
+    TRY(has_privileges ? cat_find_one(cx, v, pg_proc_oid_index, &oid, 1, &row) : ST_OK);
+    if (row.values != NULL && row.values[pg_proc_proacl].state == HEAP_PRESENT) {
+        TRY(catalog_acl(cx, v, 'f', OID_ADMIN, &row.values[pg_proc_proacl], role, ACL_EXECUTE, &granted, NULL));
+    }
+    return granted != 0 ? ST_OK
+                        : err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", fn->name);
 }
 
 Status catalog_operators_named(Ctx *cx, CatView *v, Str name, CatCandidates *out)

@@ -38,6 +38,16 @@ STATUS catalog_casts(Ctx *cx, CatView *v, const CastRow **out_rows, uint32_t *ou
 STATUS catalog_parameter_type(Ctx *cx, CatView *v, Oid oid, ValueType *out);
 /* May v->role call the routine whose row of pg_proc this is? 42501 "permission denied for function f". */
 STATUS catalog_may_execute(Ctx *cx, CatView *v, const HeapValue *row);
+/*
+ * A built-in function that PUBLIC may call at first is checked by the binder, once GRANT or REVOKE has changed its
+ * privileges. out_row->values is then its row of pg_proc, and otherwise NULL.
+ */
+STATUS catalog_altered_builtin(Ctx *cx, CatView *v, const FnRow *fn, CatRow *out_row);
+/*
+ * Any other calls this when it runs. 42501 unless `role` is a superuser, has been granted EXECUTE, or has the
+ * privileges of `entitled` (0 = none).
+ */
+STATUS catalog_may_call_restricted(Ctx *cx, CatView *v, const FnRow *fn, Oid role, Oid entitled);
 
 /* Values for rows of pg_proc, in cx->arena: an array with one dimension and this lower bound; `items` are physical. */
 STATUS catalog_array_value(Ctx *cx, Oid element, int32_t lower, const void *items, uint32_t n, HeapValue *out);

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "types/extensions/extension.h"
+#include "types/user_fn.h"
 
 /* ---- dictionaries ---- */
 
@@ -85,7 +86,9 @@ static STATUS load_config(Ctx *cx, CatView *v, Arena *arena, const HeapValue *oi
 
 static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **out)
 {
+    const HeapValue name = cat_text(extensions[EXTENSION_STEMMERS_18]->name);
     CatRowSet configs, dictionaries;
+    CatRow stemmers;
     TRY(cat_find(cx, v, pg_ts_config_oid_index, NULL, 0, &configs));
     TRY(cat_find(cx, v, pg_ts_dict_oid_index, NULL, 0, &dictionaries));
     TsLookup *lookup = ARENA_NEW(arena, TsLookup);
@@ -94,7 +97,9 @@ static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **ou
     if (lookup == NULL || own_configs == NULL || own_dictionaries == NULL) {
         return ctx_nomem(cx, configs.n * sizeof *own_configs);
     }
-    *lookup = (TsLookup){.configs = own_configs, .dictionaries = {own_dictionaries, 0}};
+    TRY(cat_find_one(cx, v, pg_extension_name_index, &name, 1, &stemmers));
+    *lookup = (TsLookup){
+        .configs = own_configs, .dictionaries = {own_dictionaries, 0}, .stems_as_18 = stemmers.values != NULL};
     for (uint32_t i = 0; i < configs.n; i++) {
         const HeapValue *oid = &configs.rows[i].values[pg_ts_config_oid];
         TRY(cat_get_oid(oid) >= OID_FIRST_NORMAL ? load_config(cx, v, arena, oid, &own_configs[lookup->n_configs++])
@@ -200,7 +205,7 @@ Status catalog_search_config_text(Ctx *cx, CatView *v, Str text, Str *out_name)
 typedef struct Uses {
     const TsLookup *lookup;
     Oid object;
-    bool names_any;    /* of users */
+    bool may_stem;     /* it names any object, or calls a user's function */
     bool names_object; /* itself, or a configuration that has it */
     bool computes_one;
 } Uses;
@@ -219,13 +224,14 @@ static bool config_has(const struct TsLanguage *config, Oid dictionary)
 static ExprVisit note_use(void *arg, const Expr *e)
 {
     Uses *u = arg;
+    u->may_stem |= e->kind == EXPR_CALL && e->u.call->call.fn != NULL && user_fn(e->u.call->call.fn) != NULL;
     if (e->type.oid != OID_REGCONFIG && e->type.oid != OID_REGDICTIONARY) {
         return EXPR_DESCEND;
     }
     u->computes_one |= !expr_is_const(e);
     if (expr_is_const(e) && !expr_is_null_const(e)) {
         const Oid named = (Oid)e->u.value->i32;
-        u->names_any |= named >= OID_FIRST_NORMAL;
+        u->may_stem = true;
         u->names_object |= named == u->object || config_has(ts_users_config(u->lookup, named), u->object);
     }
     return EXPR_DESCEND;
@@ -243,13 +249,13 @@ Status search_load_for_index(Ctx *cx, CatView *v, Arena *arena, unsigned n_keys,
 {
     Uses uses = {0};
     TRY(find_uses(cx, io_computed, n_keys, &uses));
-    return uses.names_any || uses.computes_one ? load_lookup(cx, v, arena, &io_computed->search) : ST_OK;
+    return uses.may_stem || uses.computes_one ? load_lookup(cx, v, arena, &io_computed->search) : ST_OK;
 }
 
 Status search_index_uses(Ctx *cx, const CatIndex *index, Oid object, bool *out_uses)
 {
     Uses uses = {.lookup = index->computed != NULL ? index->computed->search : NULL, .object = object};
     TRY(uses.lookup != NULL ? find_uses(cx, index->computed, index->n_keys, &uses) : ST_OK);
-    *out_uses = uses.computes_one || (object != 0 && uses.names_object);
+    *out_uses = uses.computes_one || (object == SEARCH_STEMMERS ? uses.may_stem : object != 0 && uses.names_object);
     return ST_OK;
 }

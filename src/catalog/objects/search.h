@@ -35,5 +35,7 @@ STATUS search_index_uses(Ctx *cx, const CatIndex *index, Oid object, bool *out_u
 /* For the catalog itself. The first sets io_computed->search if the expressions need it. */
 STATUS search_load_for_index(Ctx *cx, CatView *v, Arena *arena, unsigned n_keys, CatComputed *io_computed);
 void search_release(CatView *v, bool also_current);
+/* As the `object` of search_index_uses: whatever may stem a word. */
+enum { SEARCH_STEMMERS = OID_TS_SNOWBALL_TEMPLATE };
 
 #endif

@@ -10,9 +10,11 @@
 #include "catalog/rights/parameter.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/extension/extension.h"
 #include "ddl/object_class.h"
 #include "ddl/role/grant_parameter.h"
 #include "ddl/shard/steps.h"
+#include "types/extensions/extension.h"
 
 /* An object that has an ACL. */
 typedef struct Target {
@@ -155,7 +157,9 @@ static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
     }
     TRY(c == &LANGUAGE_CLASS ? feature_require(g->d->v->catalog, FEATURE_LANGUAGE_RIGHTS, "LANGUAGE", g->d->cx->err)
                              : ST_OK);
-    if (oid < OID_FIRST_NORMAL && !c->any_oid && c != &LANGUAGE_CLASS) {
+    if (oid < OID_FIRST_NORMAL && c->table == CAT_pg_proc) {
+        TRY(feature_require(g->d->v->catalog, FEATURE_BUILTIN_RIGHTS, "FUNCTION", g->d->cx->err));
+    } else if (oid < OID_FIRST_NORMAL && !c->any_oid && c != &LANGUAGE_CLASS) {
         return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a built-in %s is not supported",
                         g->q->is_grant ? "GRANT" : "REVOKE", ast_object_name(g->q->object_kind));
     }
@@ -163,10 +167,29 @@ static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
     return add_target(g, c->acl_kind, c->table, oid);
 }
 
+/* A dump has a GRANT for each function of an extension that ALL FUNCTIONS or a default privilege has reached. */
+static Status skip_omitted(Ddl *d, const AstNames *names, Status missing)
+{
+    const char *name = names->items[names->count - 1].p;
+    const Extension *x = extension_omitting(name);
+    CatRow installed = {0};
+    TRY(x != NULL ? extension_find_row(d, str_from(x->name), &installed) : ST_OK);
+    if (x == NULL || installed.values == NULL) {
+        return missing;
+    }
+    err_clear(d->cx->err);
+    session_notice(d->s, "NOTICE", ST_OK, NULL, "extension \"%s\" has no function %s here, skipping", x->name, name);
+    return ST_OK;
+}
+
 static Status find_of_class(Grant *g, const ObjectClass *c, const AstNode *name)
 {
     Oid oid = 0;
-    TRY(c->lookup(g->d, g->q->object_kind, name, false, &oid));
+    const Status st = c->lookup(g->d, g->q->object_kind, name, false, &oid);
+    if (c->table == CAT_pg_proc && (st == ST_UNDEFINED_FUNCTION || st == ST_UNDEFINED_OBJECT)) {
+        return skip_omitted(g->d, &AST_CAST(name, ObjectWithArgs, OBJECT_WITH_ARGS)->name, st);
+    }
+    TRY(st);
     return add_of_class(g, c, oid);
 }
 

@@ -215,6 +215,10 @@ static ExprVisit stamp_call(void *arg, const Expr *e)
                          : names_search_object(e)) {
         walk->work->functions = mix64(walk->work->functions ^ ts_lookup_hash(walk->work->session->facts.search));
     }
+    const TsLookup *search = walk->work->session->facts.search;
+    if ((u != NULL || names_search_object(e)) && search != NULL && search->stems_as_18) {
+        walk->work->functions = mix64(walk->work->functions + 1);
+    }
     if (u != NULL && walk->failed == ST_OK) {
         walk->failed = stamp_function(walk->work, u->quantified != NULL ? u->quantified->oid : u->row.oid);
     }

@@ -38,6 +38,9 @@ typedef enum ExtensionNo {
     EXTENSION_MODDATETIME,
     EXTENSION_PG_CRON,
     EXTENSION_VECTOR,
+    EXTENSION_PG_PREWARM,
+    EXTENSION_TSM_SYSTEM_ROWS,
+    EXTENSION_STEMMERS_18,
     EXTENSION_COUNT
 } ExtensionNo;
 
@@ -79,6 +82,7 @@ enum {
     OID_SPARSEVEC = OID_VECTOR + 4,
     OID_HNSW_METHOD = EXTENSION_OID(EXTENSION_VECTOR, BLOCK_METHODS),
     OID_IVFFLAT_METHOD,
+    OID_SYSTEM_ROWS = EXTENSION_OID(EXTENSION_TSM_SYSTEM_ROWS, BLOCK_FUNCTIONS),
 };
 
 static inline bool oid_is_of_extension(Oid oid)
@@ -125,6 +129,8 @@ const Extension *extension_of(Oid oid);
 /* The extension that a library's name stands for, with or without "$libdir/"; NULL = none. */
 const Extension *extension_of_library(Str name);
 Oid extension_function_named(const char *name); /* the first of any extension; 0 = none */
+/* The extension that has a function of this name in PostgreSQL but not here, such as an index's support function. */
+const Extension *extension_omitting(const char *function);
 /* For the OID of an extension's type; NULL for that of its arrays. */
 const TypeOps *extension_type_ops(Oid type);
 const SrfDef *extension_srf(Oid function); /* NULL = it has none in this module */

@@ -1,13 +1,16 @@
 /*
  * types/extensions/table.c: the table of extensions.
  */
+#include <fnmatch.h>
+
 #include "pg_text/labels.h"
 #include "types/extensions/extension.h"
 
 extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extension, citext_extension, hstore_extension,
     ltree_extension, unaccent_extension, fuzzystrmatch_extension, btree_gin_extension, btree_gist_extension,
     pgstattuple_extension, bloom_extension, cube_extension, earthdistance_extension, tablefunc_extension,
-    intarray_extension, moddatetime_extension, pg_cron_extension, vector_extension;
+    intarray_extension, moddatetime_extension, pg_cron_extension, vector_extension, pg_prewarm_extension,
+    tsm_system_rows_extension;
 
 static const Extension plpgsql = {
     .name = "plpgsql", .version = "1.0", .comment = PG_TEXT_EXTENSION_plpgsql, .is_trusted = true, .is_resident = true};
@@ -23,6 +26,12 @@ static const Extension pg_stat_statements = {.name = "pg_stat_statements",
                                              .comment = "statistics of the planning and execution of statements",
                                              .script = statement_aliases,
                                              .is_resident = true};
+/* Its row in pg_extension is all that it has (TsLookup.stems_as_18). */
+static const Extension stemmers_18 = {.name = "stemmers_18",
+                                      .version = "1.0",
+                                      .comment = "text search stems words as PostgreSQL 18 does",
+                                      .format = 5,
+                                      .schema = "pg_catalog"};
 
 const Extension *const extensions[EXTENSION_COUNT] = {
     [EXTENSION_PLPGSQL] = &plpgsql,
@@ -46,6 +55,9 @@ const Extension *const extensions[EXTENSION_COUNT] = {
     [EXTENSION_MODDATETIME] = &moddatetime_extension,
     [EXTENSION_PG_CRON] = &pg_cron_extension,
     [EXTENSION_VECTOR] = &vector_extension,
+    [EXTENSION_PG_PREWARM] = &pg_prewarm_extension,
+    [EXTENSION_TSM_SYSTEM_ROWS] = &tsm_system_rows_extension,
+    [EXTENSION_STEMMERS_18] = &stemmers_18,
 };
 
 const Extension *extension_named(Str name)
@@ -82,6 +94,35 @@ Oid extension_function_named(const char *name)
         }
     }
     return 0;
+}
+
+const Extension *extension_omitting(const char *function)
+{
+    static const char *const patterns[EXTENSION_COUNT] = {
+        [EXTENSION_PG_STAT_STATEMENTS] = "pg_stat_statements?(_info|_reset)",
+        [EXTENSION_PGCRYPTO] = "fips_mode",
+        [EXTENSION_PG_TRGM] = "@(gtrgm_*|gin_*trgm*)",
+        [EXTENSION_CITEXT] = "citext_hash_extended",
+        [EXTENSION_HSTORE] = "@(ghstore_*|gin_*_hstore*|hstore_@(subscript_handler|hash_extended|version_diag))",
+        [EXTENSION_LTREE] =
+            "@(?(_)ltree_@(?(de)compress|consistent|gist_*|penalty|picksplit|same|union)|ltreeparentsel|hash_ltree*)",
+        [EXTENSION_FUZZYSTRMATCH] = "daitch_mokotoff",
+        [EXTENSION_BTREE_GIN] =
+            "gin_@(btree_consistent|compare_prefix_*|extract_@(query|value)_*|enum_cmp|numeric_cmp)",
+        [EXTENSION_BTREE_GIST] = "@(gbt_*|gbtreekey*|gist_translate_cmptype_btree)",
+        [EXTENSION_PGSTATTUPLE] = "pgstat@(gin|hash)index",
+        [EXTENSION_BLOOM] = "blhandler",
+        [EXTENSION_CUBE] = "g_cube_*",
+        [EXTENSION_INTARRAY] = "@(g_int?(big)_*|ginint4_*|_intbig_*|_int_*sel|querytree)",
+        [EXTENSION_VECTOR] = "@(hnsw|ivfflat)@(handler|_*_support)",
+        [EXTENSION_PG_PREWARM] = "autoprewarm_*",
+    };
+    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+        if (patterns[i] != NULL && fnmatch(patterns[i], function, FNM_EXTMATCH) == 0) {
+            return extensions[i];
+        }
+    }
+    return NULL;
 }
 
 const TypeOps *extension_type_ops(Oid type)

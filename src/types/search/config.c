@@ -7,7 +7,6 @@
 #include "pg_text/labels.h"
 #include "types/search/config.h"
 
-#include <libstemmer.h>
 #include <stdlib.h>
 
 #include "base/rng.h"
@@ -181,7 +180,7 @@ static uint64_t hash_dictionaries(uint64_t hash, TsDictionaries all)
 
 uint64_t ts_lookup_hash(const TsLookup *lookup)
 {
-    uint64_t hash = lookup != NULL ? hash_dictionaries(0, lookup->dictionaries) : 0;
+    uint64_t hash = lookup != NULL ? hash_dictionaries(lookup->stems_as_18, lookup->dictionaries) : 0;
     for (uint32_t i = 0; lookup != NULL && i < lookup->n_configs; i++) {
         for (unsigned type = 1; type <= TS_TOKEN_TYPES; type++) {
             hash = hash_dictionaries(hash, lookup->configs[i].map[type]);
@@ -231,38 +230,6 @@ Status ts_call_language(const TsCall *c, const TsLanguage **out, unsigned *out_n
 
 /* ---- lexemes ---- */
 
-void ts_free_stemmers(TsCall *c)
-{
-    for (size_t i = 0; i < ARRAY_LEN(c->stemmers); i++) {
-        if (c->stemmers[i].stemmer != NULL) {
-            sb_stemmer_delete(c->stemmers[i].stemmer);
-        }
-    }
-}
-
-static Status stem(TsCall *c, const TsLanguage *language, Str *io_word)
-{
-    const size_t slot = language != ENGLISH;
-    struct sb_stemmer **stemmer = &c->stemmers[slot].stemmer;
-    if (c->stemmers[slot].language != language) {
-        if (*stemmer != NULL) {
-            sb_stemmer_delete(*stemmer);
-        }
-        *stemmer = sb_stemmer_new(language->name, "UTF_8");
-        c->stemmers[slot].language = language;
-    }
-    const sb_symbol *found =
-        *stemmer != NULL ? sb_stemmer_stem(*stemmer, (const sb_symbol *)io_word->p, (int)io_word->len) : NULL;
-    if (found == NULL) {
-        return ctx_nomem(c->fx->cx, io_word->len);
-    }
-    const size_t len = (size_t)sb_stemmer_length(*stemmer);
-    if (len > 0 && len <= TS_LEXEME_BYTES_MAX) {
-        *io_word = (Str){arena_copy(c->fx->arena, found, len), len};
-    }
-    return io_word->p != NULL ? ctx_work(c->fx->cx, WORK_NODE) : ctx_nomem(c->fx->cx, len);
-}
-
 static int compare_words(const void *a, const void *b)
 {
     return str_cmp(*(const Str *)a, *(const Str *)b);
@@ -287,7 +254,7 @@ static Status normalize(TsCall *c, const TsDictionary *d, Str word, Str *out)
     if (!d->accepts && out->len > 0) {
         *out = (Str){NULL, 0};
     }
-    return d->stemmer != NULL && out->len > 0 && out->len <= STEMMED_BYTES_MAX ? stem(c, d->stemmer, out) : ST_OK;
+    return d->stemmer != NULL && out->len > 0 && out->len <= STEMMED_BYTES_MAX ? ts_stem(c, d->stemmer, out) : ST_OK;
 }
 
 static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)

@@ -37,6 +37,7 @@ typedef struct TsLookup {
     const struct TsLanguage *configs;
     uint32_t n_configs;
     TsDictionaries dictionaries;
+    bool stems_as_18; /* the database has the extension stemmers_18 */
 } TsLookup;
 
 const struct TsLanguage *ts_users_config(const TsLookup *lookup, Oid config); /* NULL = none; `lookup` may be NULL */

@@ -286,6 +286,11 @@ STATUS ts_default_language(FnCtx *fx, const TsLanguage **out);
 STATUS ts_lexeme(TsCall *c, const TsLanguage *language, const TsToken *token, Str *out);
 /* Adds the lexemes of a text, at the positions after *io_position. */
 STATUS ts_add_text(TsCall *c, const TsLanguage *language, Str text, uint32_t *io_position, TsWords *words);
+
+/* ---- stems.c ---- */
+
+/* Replaces a word in lower case by its stem, in fx->arena. */
+STATUS ts_stem(TsCall *c, const TsLanguage *language, Str *io_word);
 void ts_free_stemmers(TsCall *c);
 
 /* ---- headline_options.c ---- */

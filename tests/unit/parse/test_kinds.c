@@ -171,7 +171,7 @@ static void syntax_of_18_is_named(void **state)
         {"alter table t add foreign key (a) references u not enforced", "NOT ENFORCED"},
         {"create table t (a int, primary key (a, b without overlaps))", "WITHOUT OVERLAPS"},
         {"create table t (a int, foreign key (a, period b) references u)", "PERIOD"},
-        {"alter table t add constraint c not null a not valid", "NOT NULL as a table constraint"},
+        {"alter table t add a int not null no inherit", "NO INHERIT on a column's NOT NULL"},
         {"delete from t returning with (old as o) o.a", "RETURNING WITH"},
         {"vacuum only t", "ONLY in VACUUM"},
     };
