@@ -5,11 +5,13 @@
  * a restore. So if texts differ, the source's entries are run in a temporary server, and its dump stands in for them.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "cli/migrate/migrate.h"
+#include "types/extensions/extension.h"
 
 typedef struct Definitions {
     Script source, target;
@@ -254,6 +256,11 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
 static void name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
 {
     const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
+    char function[64];
+    if (here == NULL && sscanf(e->object, "ACL %*[^:]: FUNCTION %63[^(]", function) == 1 &&
+        extension_omitting(function) != NULL) {
+        return; /* The target has no such function to grant. */
+    }
     if (e->is_global && of_globals != SEVERITY_ERROR) {
         report_finding(m->report, of_globals, e->object, describe(m, there, here), NULL);
         return;

@@ -124,8 +124,12 @@ Status script_of_pg_dump(Migration *m, const Address *address, const ClientRows 
 /* A setting may name an object of the schema. */
 Status script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script)
 {
+    const Entry stemmers = {"EXTENSION stemmers_18",
+                            "CREATE EXTENSION IF NOT EXISTS stemmers_18 WITH SCHEMA pg_catalog;\n", PHASE_BEFORE_ROWS,
+                            false};
     report_activity(m->report, "reading the schema", NULL, 0);
     TRY(globals_list_roles(m, c, io_script));
+    TRY(c->client->version < 18 || VEC_PUSH(io_script, stemmers) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
     TRY(script_of_pg_dump(m, c->address, ignored, io_script));
     return globals_list_settings(m, c, io_script);
 }

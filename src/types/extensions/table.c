@@ -26,12 +26,8 @@ static const Extension pg_stat_statements = {.name = "pg_stat_statements",
                                              .comment = "statistics of the planning and execution of statements",
                                              .script = statement_aliases,
                                              .is_resident = true};
-/* Its row in pg_extension is all that it has (TsLookup.stems_as_18). */
-static const Extension stemmers_18 = {.name = "stemmers_18",
-                                      .version = "1.0",
-                                      .comment = "text search stems words as PostgreSQL 18 does",
-                                      .format = 5,
-                                      .schema = "pg_catalog"};
+/* Its row in pg_extension is all that it has (TsLookup.stems_as_18). A comment would be a second entry in dumps. */
+static const Extension stemmers_18 = {.name = "stemmers_18", .version = "1.0", .format = 5, .schema = "pg_catalog"};
 
 const Extension *const extensions[EXTENSION_COUNT] = {
     [EXTENSION_PLPGSQL] = &plpgsql,
