@@ -6,8 +6,8 @@
 #include "base/try.h"
 #include "os/thread.h"
 
-enum { PACE_BATCH_US = 200000, PACE_ROWS_LEAST = 500 }; /* smaller batches measure little but fixed costs */
-enum { PACE_ROW_NS_MAX = 1000000, DEBT_US_MAX = 3000000 };
+enum { PACE_BATCH_US = 200000, PACE_ROWS_LEAST = 200 }; /* smaller batches measure little but fixed costs */
+enum { PACE_ROW_NS_MAX = 20000000, DEBT_US_MAX = 2000000 };
 enum { NS_PER_US = 1000, RENEW_US = 1000000, SLEEP_US_LEAST = 1000, SLEEP_US_MAX = 20000 };
 
 static int64_t get(const _Atomic int64_t *from)
@@ -37,14 +37,17 @@ int64_t pace_lag_us(const PurgePace *p, int64_t now_us)
     return since_us != 0 && now_us > since_us ? now_us - since_us : 0;
 }
 
-/* Writers get nine tenths of the rate that the batch has at best, so a backlog shrinks. */
+/*
+ * Writers get two thirds of the rate that the batch has at best. So a backlog soon shrinks to rows whose pages are still in the
+ * pool, which cost far less.
+ */
 static int64_t measured_row_ns(const PurgePace *p, int64_t now_us)
 {
     const int64_t took_us = now_us - get(&p->batch_began_us), rows = get(&p->batch_rows);
     if (took_us < PACE_BATCH_US || rows < PACE_ROWS_LEAST) {
         return 0;
     }
-    const int64_t row_ns = took_us * NS_PER_US / rows * 10 / 9;
+    const int64_t row_ns = took_us * NS_PER_US / rows * 3 / 2;
     return row_ns < PACE_ROW_NS_MAX ? row_ns : PACE_ROW_NS_MAX;
 }
 

@@ -53,6 +53,17 @@ static void the_lag_stays_bounded_under_faster_writers(void **state)
     }
 }
 
+/* As with many indexes, or a disk that limits its operations. */
+static void the_lag_stays_bounded_when_rows_are_dear(void **state)
+{
+    Model m = {.now_us = SECOND_US, .purge_row_us = 5000, .writer_row_us = 2000, .dead = 50};
+    (void)state;
+    for (unsigned pass = 0; pass < 100; pass++) {
+        run_pass(&m);
+        assert_in_range(m.lag_us_max, 0, 10 * SECOND_US);
+    }
+}
+
 static void one_large_delete_does_not_slow_a_modest_writer(void **state)
 {
     Model m = {.now_us = SECOND_US, .purge_row_us = 100, .writer_row_us = 200, .dead = 600000};
@@ -75,6 +86,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_lag_stays_bounded_under_faster_writers),
+        cmocka_unit_test(the_lag_stays_bounded_when_rows_are_dear),
         cmocka_unit_test(one_large_delete_does_not_slow_a_modest_writer),
         cmocka_unit_test(a_slow_batch_of_few_rows_slows_nobody),
     };
