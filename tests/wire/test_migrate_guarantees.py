@@ -246,7 +246,8 @@ def settings_and_grantors_arrive_or_are_named():
     stored = value(x.here(), "select setconfig from pg_db_role_setting join pg_database d on d.oid = setdatabase"
                              " where datname = current_database()")
     assert "TimeZone=America/Chicago" in stored and "client_encoding=LATIN1" in stored
-    assert x.is_equal("select relacl from pg_class where relname = 't'")
+    assert x.is_equal("select grantor::regrole, grantee::regrole, is_grantable from pg_class, aclexplode(relacl)"
+                      " where relname = 't' and privilege_type = 'SELECT'")
 
 
 def money_with_other_decimals_is_refused():

@@ -146,7 +146,7 @@ static Status set_up(Endpoint *c, EndpointKind kind)
             " lock_timeout = %L",
             arena_printf(&c->arena, "%ds", c->address->wait_s)));
     if (!kind.is_target) {
-        return RUN(c, "SET synchronous_commit = local; SET constraint_exclusion = off");
+        return RUN(c, "SET synchronous_commit = local; SET constraint_exclusion = off; SET jit = off");
     }
     const int version = c->address->postgres_version;
     return RUN(c, "SET role = none; SET synchronous_commit = on; SET session_replication_role = replica; %s",
