@@ -65,7 +65,20 @@ def each_partition_counts_its_own_pages():
     assert column("delete from p where ctid < '(0,2)' returning k") == ["1", "2"]
 
 
+def batches_by_ctid_tell_partitions_apart():
+    c.query("""create table q (k int, n int) partition by list (k);
+               create table q1 partition of q for values in (1); create table q2 partition of q default;
+               insert into q select k, n from generate_series(1, 2) k, generate_series(1, 20) n""")
+    batch = "select ctid from q where k = 2 order by n limit 1"
+    c.query(f"prepare batch as delete from q where ctid in ({batch}) returning k")
+    for sql in (*["execute batch"] * 7, f"delete from q where ctid = any (array({batch})) returning k",
+                f"with b as ({batch} for update skip locked) delete from q using b where q.ctid = b.ctid returning k",
+                f"update q set n = -n where ctid = ({batch}) returning k",
+                "delete from q where ctid in (select ctid from q2 limit 1) returning k"):
+        assert column(sql) == ["2"], sql
+
+
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
     c = server.connect()
     tap.run(ctids_ascend_in_pages_that_are_used_again, frozen_pages_count, a_range_reads_only_its_pages,
-            each_partition_counts_its_own_pages)
+            each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart)

@@ -1,8 +1,8 @@
 /*
- * plan/shard/ctids.c: statements that compare the ctids of a table that is in several groups.
+ * plan/shard/ctids.c: statements that compare the ctids of a table that is in several groups or partitions.
  *
- * Equal ctids of different groups mean different rows. So a statement such as DELETE ... WHERE ctid IN (SELECT ctid ...
- * LIMIT n) reads ATTRIBUTE_CLUSTER_CTID, which has the group too. Such a value means nothing outside the statement, so
+ * Equal ctids of different ones mean different rows. So a statement such as DELETE ... WHERE ctid IN (SELECT ctid ...
+ * LIMIT n) reads ATTRIBUTE_CLUSTER_CTID, which no two rows share. Such a value means nothing outside the statement, so
  * that is done only if its ctids are compared with each other and with nothing else.
  */
 #include "plan/shard/cutter.h"
@@ -52,14 +52,21 @@ static void note_expr(TreeWalk *w, const Expr *e)
     w->c->widens_ctids &= !has_tids || keeps_tids_inside(e);
 }
 
+static bool may_widen(Cutter *c, const CatRelation *rel)
+{
+    if (c->split != NULL) {
+        return spread_of_table(c, rel).site == SITE_SHARDS;
+    }
+    return rel->placement == NULL || cat_is_distributed(rel); /* each copy of a reference table has other ctids */
+}
+
 /* No other table, function or RETURNING may give a tid, and none may be stored. */
 static Status note_node(TreeWalk *w, const Logical *l)
 {
     Cutter *c = w->c;
     for (uint32_t i = 0; l->kind == LOGICAL_SCAN && i < l->columns.n; i++) {
-        c->widens_ctids &=
-            !holds_tids(&l->columns.v[i].type) ||
-            (l->u.scan.attributes[i] == ATTRIBUTE_CTID && spread_of_table(c, l->u.scan.relation).site == SITE_SHARDS);
+        c->widens_ctids &= !holds_tids(&l->columns.v[i].type) ||
+                           (l->u.scan.attributes[i] == ATTRIBUTE_CTID && may_widen(c, l->u.scan.relation));
     }
     if (l->kind == LOGICAL_FUNCTIONS || l->kind == LOGICAL_SOURCE || l->kind == LOGICAL_INPUT) {
         c->widens_ctids &= !any_holds_tids(&l->columns);
@@ -94,6 +101,35 @@ Status ctids_widen(Cutter *c, Logical *io_scan)
     }
     io_scan->u.scan.attributes = attributes;
     return ST_OK;
+}
+
+static Status count_ctids(TreeWalk *w, const Logical *l)
+{
+    for (uint32_t i = 0; l->kind == LOGICAL_SCAN && i < l->columns.n; i++) {
+        const bool is_ctid = l->u.scan.attributes[i] == ATTRIBUTE_CTID;
+        w->c->n_ctids += is_ctid;
+        w->c->widens_ctids |= is_ctid && l->u.scan.hierarchy != NULL;
+    }
+    return ST_OK;
+}
+
+static Status widen_in_place(TreeWalk *w, const Logical *l)
+{
+    (void)w;
+    for (uint32_t i = 0; l->kind == LOGICAL_SCAN && i < l->columns.n; i++) {
+        if (l->u.scan.attributes[i] == ATTRIBUTE_CTID) {
+            *(int16_t *)(uintptr_t)&l->u.scan.attributes[i] = ATTRIBUTE_CLUSTER_CTID;
+        }
+    }
+    return ST_OK;
+}
+
+Status ctids_widen_of_members(Ctx *cx, const LogicalStatement *s, const SplitOptions *options)
+{
+    Cutter c = {.p = {.cx = cx}, .options = options, .statement = s};
+    TRY(tree_walk(&(TreeWalk){.c = &c, .node = count_ctids}, s->query));
+    TRY(c.widens_ctids ? ctids_survey(&c) : ST_OK);
+    return c.widens_ctids ? tree_walk(&(TreeWalk){.c = &c, .node = widen_in_place}, s->query) : ST_OK;
 }
 
 /* Other ctids may meet only within one fragment. */

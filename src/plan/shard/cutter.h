@@ -359,6 +359,8 @@ STATUS lock_apart(Cutter *c, const Logical *lock, const Logical *sort, const Log
 /* ctids.c */
 STATUS ctids_survey(Cutter *c);
 STATUS ctids_widen(Cutter *c, Logical *io_scan);
+/* For partitions and child tables, also on one server. It changes the statement, for all its plans. */
+STATUS ctids_widen_of_members(Ctx *cx, const LogicalStatement *s, const SplitOptions *options);
 STATUS ctids_check(Cutter *c); /* after finishing */
 
 /* cut_pair.c */
