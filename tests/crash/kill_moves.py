@@ -100,8 +100,8 @@ def move_in_and_back(path):
     def there():
         return oracle.connect(x.name)
 
-    def step(name, *options, kill_at=()):
-        interrupt(x, name, rng, rng.choice(("command", "source", "target")), rng.choice((None, *kill_at)), options)
+    def step(name, *options, kill_at=(), victims=("command", "source", "target")):
+        interrupt(x, name, rng, rng.choice(victims), rng.choice((None, *kill_at)), options)
         return x.run(name, "--wait", "300", *options)
 
     def live(n, sender, receiver, tables):
@@ -127,7 +127,8 @@ def move_in_and_back(path):
     assert_equal(x, dumped_rows)
     with writing(x.here):
         live(2, x.here, there, [t for t in tables if "no key" not in warned.get(f"TABLE {t.name}", "")])
-    step("back", kill_at=("comparing rows", "ending"))
+    # A crash of the target would make its sequences skip values after they have been copied.
+    step("back", kill_at=("comparing rows", "ending"), victims=("command", "source"))
     assert_equal(x, dumped_rows)
     assert_equal(x, dumped_schema)
     x.there = there()

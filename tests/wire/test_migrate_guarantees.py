@@ -302,6 +302,19 @@ def new_tables_are_followed_and_one_is_copied_again():
     assert x.is_equal("table kind") and x.traces() == []
 
 
+def a_record_of_an_earlier_release_is_finished():
+    x = Move("create table t as select 1 as a", "encoding 'LATIN1' template template0")
+    x.run("start")
+    here = x.here(client_encoding="UTF8")
+    here.query(f"""set search_path = rustdb_migrate; alter database new_{x.name} reset client_encoding;
+        delete from entries where object = 'SETTING client_encoding';
+        update entries set sql = '-- version ' || version || chr(10) || sql from copied where object = 'TABLE public.t';
+        drop table accepted; alter table copied drop version; alter table state drop equal_scripts""")
+    copied_at = value(here, "select lsn from copied")
+    assert "SETTING client_encoding" in findings(x.run("finish"), "note")
+    assert value(here, "select lsn from copied") == copied_at
+
+
 @contextlib.contextmanager
 def repeating(c, sql):
     stop = threading.Event()
@@ -361,4 +374,5 @@ with ours:
             jobs_are_compared_and_active_on_one_side, rows_are_loaded_under_the_databases_settings,
             settings_and_grantors_arrive_or_are_named, check_refuses_partitions_by_the_hash_of_an_enum,
             new_tables_are_followed_and_one_is_copied_again, the_way_back_is_verified_and_taken,
-            a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused)
+            a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused,
+            a_record_of_an_earlier_release_is_finished)

@@ -59,6 +59,13 @@ static bool is_of_migration(const Migration *m, const Entry *e)
     return is;
 }
 
+/* RustDB's extensions lack some support functions, and it ignores a grant on one. */
+static bool is_right_on_omitted(const Entry *e)
+{
+    char function[64];
+    return sscanf(e->object, "ACL %*[^:]: FUNCTION %63[^(]", function) == 1 && extension_omitting(function) != NULL;
+}
+
 static Status read_side(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script)
 {
     size_t n = 0;
@@ -107,7 +114,7 @@ static bool is_wanted(const Migration *m, const Script *received, const Entry *e
         return find(received, e, e->is_global || !text_begins(e->sql, "CREATE ") ? by_text : by_object) == NULL;
     }
     return find(received, e, by_object) == NULL && !is_accepted(m, e->object) &&
-           (repeats || outcome == NULL || outcome[0] == '\0') &&
+           ((repeats && !is_right_on_omitted(e)) || outcome == NULL || outcome[0] == '\0') &&
            !(e->is_global && (m->is_back || text_begins(e->object, "SETTING default_transaction_read_only ")));
 }
 
@@ -256,10 +263,8 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
 static void name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
 {
     const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
-    char function[64];
-    if (here == NULL && sscanf(e->object, "ACL %*[^:]: FUNCTION %63[^(]", function) == 1 &&
-        extension_omitting(function) != NULL) {
-        return; /* The target has no such function to grant. */
+    if (here == NULL && is_right_on_omitted(e)) {
+        return;
     }
     if (e->is_global && of_globals != SEVERITY_ERROR) {
         report_finding(m->report, of_globals, e->object, describe(m, there, here), NULL);

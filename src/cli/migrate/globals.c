@@ -38,8 +38,8 @@ static const char RIGHTS_ON_SETTINGS[] =
     "SELECT format('RIGHT to %s %s of %s', privilege_type, parname, role), format('GRANT %s ON PARAMETER %I TO %s%s',"
     " privilege_type, parname, role, CASE WHEN bool_or(is_grantable) THEN ' WITH GRANT OPTION' END)"
     " FROM pg_parameter_acl, aclexplode(paracl), coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC') role"
-    " WHERE grantee = 0 OR grantee <> 10 AND grantee IN (TABLE moved) GROUP BY privilege_type, parname, role ORDER BY"
-    " 1";
+    " WHERE grantee = 0 OR grantee <> 10 AND grantee IN (TABLE moved) GROUP BY privilege_type, parname, role"
+    " ORDER BY 1";
 
 /* The settings of the server that change what statements mean. They become settings of the target database. */
 #define FOR_CLIENTS                                                                                                    \
@@ -57,9 +57,9 @@ static const char OF_SERVER[] =
 /* pg_settings lacks an application's own settings, such as app.region. */
 static const char OF_FILES[] =
     " UNION ALL SELECT 0, 0, true, coalesce(s.name, f.name), f.setting FROM (SELECT DISTINCT ON (lower(name)) name,"
-    " setting"
-    " FROM pg_file_settings WHERE error IS NULL ORDER BY lower(name), seqno DESC) f LEFT JOIN (SELECT name, " IS_HIDDEN
-    " AND " FOR_CLIENTS " FROM usual) s (name, is_wanted) ON lower(s.name) = lower(f.name) WHERE is_wanted"
+    " setting FROM pg_file_settings WHERE error IS NULL ORDER BY lower(name), seqno DESC) f"
+    " LEFT JOIN (SELECT name, " IS_HIDDEN " AND " FOR_CLIENTS
+    " FROM usual) s (name, is_wanted) ON lower(s.name) = lower(f.name) WHERE is_wanted"
     " OR f.name LIKE '%.%' AND lower(f.name) NOT IN (SELECT lower(name) FROM pg_settings)";
 
 static const char STORED[] =

@@ -121,6 +121,18 @@ static Status complete_record(Migration *m)
                " array_to_string(parse_ident(name), '.')");
 }
 
+/*
+ * An entry that has not run makes the next step create what the earlier release has overlooked. But its indexes have been
+ * built without the stemmers of version 18, which must not change under them.
+ */
+static Status upgrade_record(Migration *m)
+{
+    TRY(RUN(&m->target, "BEGIN"));
+    TRY(complete_record(m));
+    return RUN(&m->target, "INSERT INTO rustdb_migrate.entries VALUES (-1, 0, '', '') ON CONFLICT DO NOTHING;"
+                           " INSERT INTO rustdb_migrate.accepted VALUES ('EXTENSION stemmers_18'); COMMIT");
+}
+
 static Status set_names(Migration *m, const char *name)
 {
     m->name = sql_format(&m->arena, "%s", name);
@@ -152,7 +164,7 @@ Status state_read(Migration *m)
     if (m->source.client != NULL && strcmp(rows_text(&rows, 0, 0), identity) != 0) {
         return err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
     }
-    TRY(is_complete ? ST_OK : complete_record(m));
+    TRY(is_complete ? ST_OK : upgrade_record(m));
     return accepted_read(m);
 }
 
