@@ -25,6 +25,7 @@ wire_scripts = [
   'test_parquet',
   'test_psql_commands',
   'test_read_ahead',
+  'test_analyze_beside_purge',
   'test_start_after_crash',
   'test_read_text',
   'test_damage',

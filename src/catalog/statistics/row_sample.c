@@ -42,8 +42,10 @@ static Status read_page(const RowSampling *how, uint32_t page, Rng *rng, Tid *ti
     TRY(how->poll(how->arg));
     arena_reset(io->scratch);
     cx->arena = io->scratch;
+    const TxnFresh fresh = txn_fresh_begin(how->txn);
     Status st = txn_scan_page(cx, how->txn, how->rel->table, &how->rel->shape, page, NULL, 0, NULL, 0, &batch, tids,
                               marks, &more);
+    txn_fresh_end(how->txn, fresh);
     cx->arena = outer;
     TRY(st);
     for (uint32_t i = 0; i < batch.n_rows; i++) {
@@ -108,9 +110,7 @@ Status row_sample_choose(const RowSampling *how, uint32_t max, RowSample *out_sa
 {
     RowSample sample = {.max = max, .scratch = how->scratch};
     ASSERT(max > 0 && how->rel->table != NULL);
-    const TxnFresh fresh = txn_fresh_begin(how->txn);
     const Status st = choose(how, &sample);
-    txn_fresh_end(how->txn, fresh);
     if (st == ST_OK) {
         *out_sample = sample;
     }

@@ -40,6 +40,14 @@ static Status poll(Ddl *d, const CatRelation *rel)
                : ST_OK;
 }
 
+/* On a slow disk a sample takes seconds, for which one snapshot would stop purge. */
+static void renew_snapshot(Ddl *d)
+{
+    if (session_is_automatic(d->s)) {
+        txn_statement(d->v->txn);
+    }
+}
+
 typedef struct Polling {
     Ddl *d;
     const CatRelation *rel;
@@ -48,6 +56,7 @@ typedef struct Polling {
 static Status poll_table(void *arg)
 {
     const Polling *p = arg;
+    renew_snapshot(p->d);
     return poll(p->d, p->rel);
 }
 
@@ -216,7 +225,6 @@ static Status read_own_rows(Pass *p)
 {
     Ddl *d = p->d;
     const RowSample *rows = &p->rows->own;
-    const TxnFresh fresh = txn_fresh_begin(d->v->txn);
     const RowsWanted wanted = {.table = txn_table_object(p->rel->table), .layout = heap_newest(&p->rel->shape)};
     ReadWindow window = {0};
     Status st = ST_OK;
@@ -225,10 +233,12 @@ static Status read_own_rows(Pass *p)
         arena_reset(rows->scratch);
         rows_read_listed_ahead(d->cx, &wanted, rows->tids, rows->n, i, &window);
         st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, p->rel) : ST_OK;
+        renew_snapshot(d);
+        const TxnFresh fresh = txn_fresh_begin(d->v->txn);
         st = st == ST_OK ? read_row(p, rows->tids[i]) : st;
+        txn_fresh_end(d->v->txn, fresh);
     }
     d->cx->arena = p->keep;
-    txn_fresh_end(d->v->txn, fresh);
     return st;
 }
 
