@@ -343,6 +343,8 @@ def the_way_back_is_verified_and_taken():
         x.there.query("delete from job where id = 7")
         assert findings(x.run("verify", ok=False)) == {"ROW (7,1) of public.job_1": "it is only in the target"}
     x.run("back", ok=False)
+    if VERSION >= 14:  # as after a crash at the end of a table's copy
+        x.there.query("update pg_subscription_rel set srsubstate = 'f' where srrelid = 'tenant'::regclass")
     x.run("start", "--copy-again", "job_1")
     here.query("refresh materialized view total")
     for _ in range(2):

@@ -243,6 +243,25 @@ static Status forget_table(Migration *m, const char *name)
     return RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", name);
 }
 
+/* PostgreSQL drops the slot of a table's copy before it records the end. After a crash between, it retries for ever. */
+static Status forget_broken_copies(Migration *m)
+{
+    ClientRows slots, tables;
+    TRY(ASK(&m->source, &tables,
+            "SELECT format('pg_%%s_sync_%%s_', srsubid, srrelid), srrelid::regclass FROM pg_subscription_rel"
+            " JOIN pg_subscription s ON s.oid = srsubid WHERE subname = %L AND srsubstate = 'f'",
+            m->back_name));
+    TRY(ASK(&m->target, &slots, "SELECT rtrim(slot_name, '0123456789') FROM pg_replication_slots"));
+    rows_sort(&slots);
+    for (size_t i = 0; i < tables.n; i++) {
+        if (rows_find(&slots, rows_text(&tables, i, 0)) == NULL) {
+            TRY(way_back_refuse_code(m));
+            TRY(forget_table(m, rows_text(&tables, i, 1)));
+        }
+    }
+    return ST_OK;
+}
+
 /* PostgreSQL copies a new table itself, and keeps the rows that it has. */
 static Status follow_new_tables(Migration *m)
 {
@@ -284,5 +303,6 @@ Status way_back_extend(Migration *m)
             TRY(forget_table(m, rows_text(&names, k, 0)));
         }
     }
+    TRY(forget_broken_copies(m));
     return follow_new_tables(m);
 }
