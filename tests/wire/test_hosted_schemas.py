@@ -101,6 +101,7 @@ def each_database_has_its_stemmers():
     new, _ = database("create extension stemmers_18")
     for language, word, *stems in STEMS:
         assert [value(c, f"select (ts_lexize('{language}_stem', $${word}$$))[1]") for c in (old, new)] == stems, word
+    assert value(old, "select to_tsvector('greek', 'ισαισε') @@ to_tsquery('greek', 'ισαισε')") == "t"
 
 
 def indexes_follow_the_stemmers():

@@ -4,6 +4,7 @@
  * PostgreSQL 13 to 17 stem as Snowball 2.2 does. PostgreSQL 18 has changed a few rules of eight languages, and matches
  * no release of Snowball. Its stems are made by the same library, from an adjusted word or with an adjusted result.
  */
+#include <errno.h>
 #include <libstemmer.h>
 
 #include "types/search/config.h"
@@ -29,10 +30,11 @@ static Status stem(TsCall *c, const TsLanguage *language, Str *io_word)
         *stemmer = sb_stemmer_new(language->name, "UTF_8");
         c->stemmers[slot].language = language;
     }
+    errno = 0;
     const sb_symbol *found =
         *stemmer != NULL ? sb_stemmer_stem(*stemmer, (const sb_symbol *)io_word->p, (int)io_word->len) : NULL;
-    if (found == NULL) {
-        return ctx_nomem(c->fx->cx, io_word->len);
+    if (found == NULL) { /* The Greek rules also fail on a few words, which stay as they are. */
+        return *stemmer == NULL || errno == ENOMEM ? ctx_nomem(c->fx->cx, io_word->len) : ST_OK;
     }
     const size_t len = (size_t)sb_stemmer_length(*stemmer);
     if (len > 0 && len <= TS_LEXEME_BYTES_MAX) {
