@@ -14,7 +14,9 @@ import threading
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "unit/build")]
 os.environ["LOCPATH"] = "."  # PostgreSQL then finds a locale in its data directory
+import certificates  # noqa: E402
 import oracle  # noqa: E402
+import server  # noqa: E402
 import tap  # noqa: E402
 from moves import PROGRAM, Move, facts, findings, migrate, ours  # noqa: E402
 from streams import rows, value, wait_until  # noqa: E402
@@ -139,6 +141,24 @@ def passwords_come_from_a_file_for_each_side():
             x.run(*step)
 
 
+def a_passphrase_is_no_argument_of_pg_dump():
+    x = Move()
+    authority = certificates.Authority(ours.folder, "root")
+    certificate, key = authority.sign("server", "db.invalid", "DNS:db.invalid")
+    shown, locked = authority.sign("client", "postgres", passphrase="open $sesame")
+    wrapper = pathlib.Path(ours.folder, "pg_dump")
+    wrapper.write_text('#!/bin/sh\necho "$@" >>"$0.log"\nexec pg_dump "$@"\n')
+    wrapper.chmod(0o700)
+    with server.Server(PROGRAM, "--set", "ssl=on", "--set", f"ssl_cert_file={certificate}",
+                       "--set", f"ssl_key_file={key}") as s:
+        x.target = (f"host=127.0.0.1 port={s.port} user=postgres dbname=postgres sslmode=require sslcert={shown}"
+                    f" sslkey={locked} sslpassword='open $sesame'")
+        x.run("start", "--offline")
+        x.run("verify", "--pg-dump", str(wrapper))
+    arguments = wrapper.with_suffix(".log").read_text()
+    assert "sslkey" in arguments and "sesame" not in arguments, arguments
+
+
 # ---- success means equal ----
 
 PLANTS = {
@@ -184,6 +204,16 @@ def verify_finds_a_planted_difference_of_each_kind():
     assert list(findings(x.run("finish", "--no-verify", *but_one, ok=False))) == ["POLICY public.t p"]
     x.run("finish", *accepts)
     x.here().query("drop owned by reader; alter role reader nobypassrls; revoke pg_monitor from reader")
+
+
+def a_dropped_role_and_a_new_member_are_differences():
+    x = Move("create role leaver superuser login; create role team")
+    x.run("start", "--offline")
+    x.there.query("drop role leaver")
+    x.here().query("create user joiner in role team; create user unrelated")
+    assert set(findings(x.run("finish", ok=False))) == {"ROLE leaver", "ROLE joiner", "MEMBERSHIP of joiner in team"}
+    x.here().query("drop role leaver, joiner")
+    x.run("finish")
 
 
 def jobs_are_compared_and_active_on_one_side():
@@ -373,6 +403,7 @@ with ours:
     tap.run(the_target_is_no_synchronous_standby, waits_are_bounded_and_name_their_cause,
             abort_needs_no_target_and_waits_for_no_step, no_code_runs_as_the_sources_superuser, names_stay_names,
             passwords_come_from_a_file_for_each_side, verify_finds_a_planted_difference_of_each_kind,
+            a_passphrase_is_no_argument_of_pg_dump, a_dropped_role_and_a_new_member_are_differences,
             jobs_are_compared_and_active_on_one_side, rows_are_loaded_under_the_databases_settings,
             settings_and_grantors_arrive_or_are_named, check_refuses_partitions_by_the_hash_of_an_enum,
             new_tables_are_followed_and_one_is_copied_again, the_way_back_is_verified_and_taken,

@@ -14,15 +14,21 @@
     "-c standard_conforming_strings=on -c timezone=UTC -c bytea_output=hex -c lc_monetary=C"                           \
     " -c quote_all_identifiers=off -c statement_timeout=0"
 
+static Status set_variable(Migration *m, const char *name, const char *value)
+{
+    return value == NULL || setenv(name, value, 1) == 0 ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
 /* Passwords go through the environment, because every user of the machine can read arguments. */
 Status pg_dump_prepare(Migration *m)
 {
     uint32_t unique = 0;
     os_random_bytes(&unique, sizeof unique);
     (void)snprintf(m->dump_session, sizeof m->dump_session, "rustdb migrate dump %08" PRIx32, unique);
-    const bool is_set = setenv("RUSTDB_SOURCE_PASSWORD", m->from.info.v[CONN_PASSWORD], 1) == 0 &&
-                        (m->given->to == NULL || setenv("RUSTDB_TARGET_PASSWORD", m->to.info.v[CONN_PASSWORD], 1) == 0);
-    return is_set ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+    TRY(set_variable(m, "RUSTDB_SOURCE_PASSWORD", m->from.info.v[CONN_PASSWORD]));
+    TRY(set_variable(m, "RUSTDB_SOURCE_PASSPHRASE", m->from.info.v[CONN_SSLPASSWORD]));
+    TRY(set_variable(m, "RUSTDB_TARGET_PASSWORD", m->to.info.v[CONN_PASSWORD]));
+    return set_variable(m, "RUSTDB_TARGET_PASSPHRASE", m->to.info.v[CONN_SSLPASSWORD]);
 }
 
 /* One word for the shell. NULL, also as `text`: no memory. */
@@ -84,13 +90,24 @@ static Status find_pg_dump(Migration *m)
     return ST_IO_ERROR;
 }
 
-/* The user's variables are not meant for the temporary server. */
-static const char *environment_for(const Migration *m, const Address *address)
+/*
+ * Commands for the shell. The user's variables are not meant for the temporary server. libpq has no variable for
+ * sslpassword, so it reads that from a service file, which is its standard input.
+ */
+static const char *environment_for(Migration *m, const Address *address)
 {
-    return address == &m->from ? "export PGPASSWORD=\"$RUSTDB_SOURCE_PASSWORD\""
-           : address == &m->to
-               ? "export PGPASSWORD=\"$RUSTDB_TARGET_PASSWORD\""
-               : "unset PGSERVICE PGHOSTADDR PGCHANNELBINDING PGREQUIREAUTH PGREQUIREPEER PGTARGETSESSIONATTRS";
+    if (address != &m->from && address != &m->to) {
+        return "unset PGSERVICE PGHOSTADDR PGCHANNELBINDING PGREQUIREAUTH PGREQUIREPEER PGTARGETSESSIONATTRS";
+    }
+    const char *side = address == &m->from ? "SOURCE" : "TARGET";
+    const char *export = sql_format(&m->arena, "export PGPASSWORD=\"$RUSTDB_%s_PASSWORD\"", side);
+    if (!address->info.is_given[CONN_SSLPASSWORD]) {
+        return export;
+    }
+    return sql_format(&m->arena,
+                      "exec <<END\n[key]\nsslpassword=$RUSTDB_%s_PASSPHRASE\nEND\n"
+                      "%s PGSERVICE=key PGSERVICEFILE=/dev/stdin",
+                      side, export);
 }
 
 Status script_of_pg_dump(Migration *m, const Address *address, const ClientRows *ignored, Script *io_script)

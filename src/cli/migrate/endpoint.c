@@ -43,8 +43,9 @@ Status address_read(const char *role, const char *text, bool environment, Arena 
     is_given[CONN_HOST] = is_given[CONN_PORT] = is_given[CONN_USER] = is_given[CONN_DATABASE] = true;
     is_given[CONN_ENCODING] = is_given[CONN_APPLICATION] = false;
     out->text = write_address(info, is_given, arena);
-    is_given[CONN_PASSWORD] = false;
+    is_given[CONN_PASSWORD] = is_given[CONN_SSLPASSWORD] = false;
     out->text_without_password = write_address(info, is_given, arena);
+    is_given[CONN_SSLPASSWORD] = info->is_given[CONN_SSLPASSWORD];
     is_given[CONN_PASSFILE] = false;
     out->text_without_file = write_address(info, is_given, arena);
     return out->text != NULL && out->text_without_file != NULL && out->text_without_password != NULL

@@ -2,7 +2,7 @@
  * cli/migrate/globals.c: entries for what pg_dump leaves out: roles, memberships, the database's rights, and settings.
  *
  * Each query gives an object and its statements. Those of both sides read alike if the objects are equal. The column
- * given.target is the name of the target, and `moved` has the roles that the source has too.
+ * given.target is the name of the target, and `moved` has the roles that concern this migration.
  */
 #include "cli/migrate/migrate.h"
 
@@ -79,15 +79,20 @@ static const char SETTINGS[] =
     " format('ALTER ROLE %s IN DATABASE %I', role::regrole, target) ELSE format('ALTER ROLE %s', role::regrole) END,"
     " name, value) FROM stored, given WHERE role <> 0 OR name <> 'default_transaction_read_only' ORDER BY 1, rank DESC";
 
+/* The source may have dropped a role that was copied, and the target may have given one a new member. */
+static const char COPIED_ROLES_AND_MEMBERS[] =
+    " UNION SELECT unnest(ARRAY[r.oid, member]) FROM rustdb_migrate.entries JOIN pg_roles r ON object = 'ROLE ' ||"
+    " rolname LEFT JOIN pg_auth_members ON roleid = r.oid WHERE outcome = 'done'";
+
 static Status add_entries(Migration *m, Endpoint *c, const char *query, Script *io_script)
 {
     ClientRows roles, rows;
     TRY(ASK(&m->source, &roles, "SELECT array_agg(rolname) FROM pg_roles"));
     TRY(ASK(c, &rows,
             "WITH given (target, version) AS (SELECT %L::text, %L::text), moved AS (SELECT oid FROM pg_roles"
-            " JOIN unnest(%L::name[]) r (rolname) USING (rolname)) %s",
+            " JOIN unnest(%L::name[]) r (rolname) USING (rolname) %s) %s",
             m->to.info.v[CONN_DATABASE], arena_printf(&m->arena, "%d", m->to.postgres_version), rows_text(&roles, 0, 0),
-            query));
+            c == &m->target ? COPIED_ROLES_AND_MEMBERS : "", query));
     for (size_t i = 0; i < rows.n; i++) {
         const Entry entry = {rows_text(&rows, i, 0), rows_text(&rows, i, 1), PHASE_BEFORE_ROWS, true};
         TRY(VEC_PUSH(io_script, entry) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
