@@ -40,7 +40,7 @@ bench-transactions: all deps-test $(PEER_18) ## only pgbench, sysbench, the TPC-
 	bench/transactions.py $(BUILD) --pg18 "$(PG18)" $(if $(TURNS),--turns $(TURNS)) $(BENCH)
 
 .PHONY: bench-production
-bench-production: all deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 12 minutes: bench/PRODUCTION.md
+bench-production: all deps-test $(PEER_18) ## data ten times the pool on a slow disk, beside PostgreSQL 18, 7 minutes: bench/PRODUCTION.md
 	@tools/install-deps.sh bench
 	@mkdir -p $(BUILD)/bench
 	$(CC) -O2 -Wall -D_GNU_SOURCE -o $(BUILD)/bench/slow_disk bench/slow_disk.c $$(pkg-config --cflags --libs fuse3)

@@ -14,7 +14,7 @@ from production_servers import READ_US, SYNC_US, Gauges, Own, Peer, Server, Size
 from transactions import BUSY_SHARE, BUSY_WARNING, seconds_of_others
 
 DATA_OVER_POOL, POOL_MB_LEAST, WAL_MB_LEAST = 10, 16, 256
-INTERVALS_MOST, INTERVAL_SECONDS_LEAST, READ_SECONDS_MOST = 60, 2, 30
+INTERVALS_MOST, INTERVAL_SECONDS_LEAST, READ_SECONDS_MOST = 60, 2, 16
 
 
 def watch(db: Server, client: "subprocess.Popen[str]", ends: list[float]) -> list[Gauges]:
@@ -86,8 +86,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--pg18", metavar="FOLDER", help="its installation; default BUILD/postgresql-18")
-    parser.add_argument("--scale", type=float, default=1, help="1 is about 400 MB of accounts and 800 MB of TPC-C")
-    parser.add_argument("--seconds", type=int, default=60, help="of each workload that writes, on each system")
+    parser.add_argument("--scale", type=float, default=1, help="1 is about 200 MB of accounts and 400 MB of TPC-C")
+    parser.add_argument("--seconds", type=int, default=40, help="of each workload that writes, on each system")
     parser.add_argument("--only", help="print the workloads whose names begin with this; write no report")
     options = parser.parse_args()
     options.pg18 = pathlib.Path(options.pg18 or options.build / "postgresql-18").resolve()

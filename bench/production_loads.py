@@ -7,7 +7,7 @@ import tpcc
 from systems import System
 
 CLIENTS, LISTED_KEYS = 64, 500
-ACCOUNTS, WAREHOUSES = 1_000_000, 8  # at scale 1
+ACCOUNTS, WAREHOUSES = 500_000, 4  # at scale 1
 
 
 @dataclass
