@@ -99,6 +99,12 @@ TRIALS = {
            INSERT INTO {0}.narrow SELECT i, -i FROM generate_series(1, 20) i""",
         "SET LOCAL enable_seqscan = off; SELECT sum(n) = -210 FROM {0}.narrow WHERE n < 0",
         "ALTER TABLE {0}.narrow ALTER n TYPE bigint; INSERT INTO {0}.narrow VALUES (0, 1e10)", None),
+    "BUILTIN_RIGHTS": Trial(
+        "CREATE ROLE {0}_caller", "SET LOCAL ROLE {0}_caller; SELECT cbrt(8) = 2",
+        "REVOKE EXECUTE ON FUNCTION cbrt FROM PUBLIC; GRANT EXECUTE ON FUNCTION cbrt TO {0}_caller", "55000"),
+    "MORE_EXTENSIONS": Trial(
+        "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
+        "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),
     "LONG_KEYS": Trial(
         """CREATE TABLE {0}.link (id int, url text) {1}; CREATE INDEX ON {0}.link (url);
            INSERT INTO {0}.link SELECT i, repeat('a', 4029) || i FROM generate_series(1, 9) i""",
@@ -141,7 +147,8 @@ def try_features(leader: Node, are_active: bool) -> None:
             if are_active:
                 leader.rows(trial.change.format(schema))
             elif trial.refusal:
-                assert failure(leader, trial.change.format(schema)) == trial.refusal, trial
+                refusals = (trial.refusal, "0A000") if leader.program == OLD else (trial.refusal,)
+                assert failure(leader, trial.change.format(schema)) in refusals, trial
             assert value(leader, trial.use.format(schema)) == "t", trial
 
 
