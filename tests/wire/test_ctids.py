@@ -76,6 +76,8 @@ def batches_by_ctid_tell_partitions_apart():
                 f"update q set n = -n where ctid = ({batch}) returning k",
                 "delete from q where ctid in (select ctid from q2 limit 1) returning k"):
         assert column(sql) == ["2"], sql
+    chosen = column(batch)
+    assert column(f"delete from q where ctid in ({batch}) returning ctid") == chosen
 
 
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:

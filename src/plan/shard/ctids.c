@@ -60,6 +60,19 @@ static bool may_widen(Cutter *c, const CatRelation *rel)
     return rel->placement == NULL || cat_is_distributed(rel); /* each copy of a reference table has other ctids */
 }
 
+/* Are the only tids in the statement's result those of the rows that it changes? They do not come from its scans. */
+static bool returns_only_changed_ctids(const Cutter *c, const Logical *l)
+{
+    bool is = c->split == NULL && l == c->statement->query->root && l->kind == LOGICAL_MODIFY;
+    for (uint32_t i = 0; is && i < l->u.modify.returning.n; i++) {
+        const Expr *e = l->u.modify.returning.v[i];
+        is = !holds_tids(&e->type)
+                 ? !(e->facts & EXPR_HAS_SUBLINK)
+                 : e->kind == EXPR_COLUMN && columns_find(&l->u.modify.system, e->u.column) != NO_COLUMN;
+    }
+    return is;
+}
+
 /* No other table, function or RETURNING may give a tid, and none may be stored. */
 static Status note_node(TreeWalk *w, const Logical *l)
 {
@@ -73,7 +86,7 @@ static Status note_node(TreeWalk *w, const Logical *l)
     }
     if (l->kind == LOGICAL_MODIFY) {
         const CatRelation *rel = l->u.modify.relation;
-        c->widens_ctids &= !any_holds_tids(&l->u.modify.system);
+        c->widens_ctids &= !any_holds_tids(&l->u.modify.system) || returns_only_changed_ctids(c, l);
         for (uint32_t i = 0; i < rel->n_columns; i++) {
             c->widens_ctids &= !holds_tids(&rel->columns[i].value_type);
         }
@@ -84,7 +97,8 @@ static Status note_node(TreeWalk *w, const Logical *l)
 Status ctids_survey(Cutter *c)
 {
     const LogicalQuery *q = c->statement->query;
-    c->widens_ctids = c->n_ctids > 1 && lock_has_snapshot_ctid(c->options->view) && !any_holds_tids(&q->output);
+    c->widens_ctids = c->n_ctids > 1 && lock_has_snapshot_ctid(c->options->view) &&
+                      (!any_holds_tids(&q->output) || returns_only_changed_ctids(c, q->root));
     return c->widens_ctids ? tree_walk(&(TreeWalk){.c = c, .node = note_node, .expr = note_expr}, q) : ST_OK;
 }
 
