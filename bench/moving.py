@@ -185,4 +185,5 @@ def migrating(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     figures.main([copying_and_applying, memory_under_a_large_transaction, migrating, commits_during_a_move],
                  "Subscribing and migrating", "moving",
-                 f"The publisher is PostgreSQL 15 on the same processors. Ratios are of the medians of {TURNS} turns.")
+                 "The publisher is PostgreSQL 15 on the same processors and disk, so its WAL syncs wait behind the"
+                 f" target's writes. Ratios are of the medians of {TURNS} turns.")
