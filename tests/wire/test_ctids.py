@@ -6,6 +6,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
 
 ROWS = "select i, repeat('x', 900) from generate_series(1, 4000) i"
@@ -62,7 +63,7 @@ def each_partition_counts_its_own_pages():
     c.query("""create table p (k int) partition by list (k);
                create table p1 partition of p for values in (1); create table p2 partition of p default""")
     assert column("insert into p values (1), (2), (2) returning ctid") == ["(0,1)", "(0,1)", "(0,2)"]
-    assert column("delete from p where ctid < '(0,2)' returning k") == ["1", "2"]
+    assert column("select k from p where ctid < '(0,2)'") == ["1", "2"]
 
 
 def batches_by_ctid_tell_partitions_apart():
@@ -74,13 +75,37 @@ def batches_by_ctid_tell_partitions_apart():
     for sql in (*["execute batch"] * 7, f"delete from q where ctid = any (array({batch})) returning k",
                 f"with b as ({batch} for update skip locked) delete from q using b where q.ctid = b.ctid returning k",
                 f"update q set n = -n where ctid = ({batch}) returning k",
+                "delete from q where ctid in (select unnest((array_agg(ctid))[2:2]) from q where k = 2) returning k",
                 "delete from q where ctid in (select ctid from q2 limit 1) returning k"):
         assert column(sql) == ["2"], sql
     chosen = column(batch)
     assert column(f"delete from q where ctid in ({batch}) returning ctid") == chosen
 
 
+def no_change_goes_by_a_ctid_that_repeats():
+    c.query("""create table r (k int, n int) partition by list (k);
+               create table r1 partition of r for values in (1); create table r2 partition of r default;
+               insert into r values (1, 0), (2, 0); create table saved as select ctid as place from r where k = 2;
+               create table up (k int); create table down () inherits (up)""")
+    for sql in ("delete from r where ctid = '(0,1)'", "delete from up where ctid = '(0,1)' and k = 1",
+                "update r set n = 1 where ctid::text = '(0,1)' and k > 0", "delete from r where ctid in (table saved)",
+                "merge into r using saved on r.ctid = place when matched then delete",
+                "delete from r where ctid <= '(0,1)'",
+                "insert into up select k from r where ctid = any ('{\"(0,1)\"}')",
+                "delete from r using r other where r.ctid = other.ctid returning r.ctid = other.ctid"):
+        try:
+            c.query(sql)
+        except PgError as e:
+            assert e.sqlstate == "0A000", sql
+        else:
+            raise AssertionError(sql)
+    for condition in "k = 2", "tableoid = 'r2'::regclass":
+        assert column(f"update r set n = 1 where ctid in (table saved) and {condition} returning k") == ["2"]
+    assert sorted(column("insert into up select distinct on (ctid) k from r returning k")) == ["1", "2"]
+
+
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
     c = server.connect()
     tap.run(ctids_ascend_in_pages_that_are_used_again, frozen_pages_count, a_range_reads_only_its_pages,
-            each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart)
+            each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
+            no_change_goes_by_a_ctid_that_repeats)
