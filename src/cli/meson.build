@@ -51,6 +51,7 @@ cli_sources = files(
   'migrate/verify.c',
   'migrate/waits.c',
   'migrate/way_back.c',
+  'migrate/wording.c',
   'migrate/writes.c',
   'options.c',
   'repair/repair.c',

@@ -73,3 +73,14 @@ Status session_open_worker(Engine *e, Oid database, const SessionOptions *own, E
     arena_done(&arena);
     return st;
 }
+
+Status session_worker_prefer_database(Session *s, const SessionOptions *own)
+{
+    TRY(s->engine->ddl->apply_stored_settings(s, s->view.database, 0));
+    for (size_t i = 0; i < ARRAY_LEN(COMMON) + own->n_settings; i++) {
+        const char *const *pair = i < ARRAY_LEN(COMMON) ? COMMON[i] : &own->settings[2 * (i - ARRAY_LEN(COMMON))];
+        TRY(setting_set(s->settings, str_from(pair[0]), str_from(pair[1]), SETTING_CONNECT, true, &s->error));
+    }
+    facts_from_settings(s);
+    return ST_OK;
+}

@@ -16,6 +16,8 @@
  * one. Fails with 3D000 if the database is gone or takes no connections, and with 55006 if it loses its name meanwhile.
  */
 STATUS session_open_worker(Engine *e, Oid database, const SessionOptions *own, Error *err, Session **out_session);
+/* Lets the database's stored settings outrank those of the worker's role. Needs a transaction, and the same `own`. */
+STATUS session_worker_prefer_database(Session *s, const SessionOptions *own);
 
 /* In an initializer of SessionOptions: name, value, name, value ... */
 #define WORKER_SETTINGS(...)                                                                                           \

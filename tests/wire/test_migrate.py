@@ -145,7 +145,9 @@ def changed_definitions_are_named():
     assert "missing replicated column" in x.run("verify", ok=False)[-1]["error"]
     assert {"TABLE public.t", "VIEW public.v", "INDEX public.i"} < set(findings(x.run("status", ok=False)))
     x.here().query(ddl.replace("drop view v;", ""))
-    assert findings(x.run("finish", "--accept-ddl", ok=False)) == {"VIEW public.v": "it is only in the target"}
+    events = x.run("finish", "--accept-ddl", ok=False)
+    assert findings(events) == {"VIEW public.v": "it is only in the target"}
+    assert "OPTION --accept-ddl" in findings(events, "warning")
     assert "VIEW public.v" in findings(x.run("finish", "--accept", "VIEW public.v"), "warning")
     assert x.is_equal("table t") and x.traces() == []
 

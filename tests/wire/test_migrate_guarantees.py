@@ -2,6 +2,7 @@
 
     tests/wire/test_migrate_guarantees.py PROGRAM
 """
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -53,6 +54,23 @@ def the_target_is_no_synchronous_standby():
             assert list(findings(x.run(step, ok=False))) == ["SETTING synchronous_standby_names"], step
         started.run("abort")
     assert started.traces() == new.traces() == []
+
+
+def no_commit_counts_on_the_target():
+    x = Move("create table t (a int)")
+    x.run("start")
+    x.there.query("set synchronous_commit = local")
+    slot = f"select from pg_replication_slots, pg_stat_replication where pid = active_pid and database = '{x.name}'"
+    with configured("synchronous_standby_names", "*"):
+        lsn = value(x.there, "insert into t values (1) returning pg_current_wal_insert_lsn()")
+        wait_until(lambda: x.is_equal("table t"), "the row arrives")
+        applied = value(x.there, "select now()")
+        wait_until(lambda: rows(x.there, f"{slot} and reply_time - '{applied}' > '2 s'"), "the target reports")
+        assert rows(x.there, f"{slot} and (sync_state = 'sync' or confirmed_flush_lsn > '{lsn}')") == []
+    wait_until(lambda: rows(x.there, f"{slot} and confirmed_flush_lsn > '{lsn}'"), "the slot advances")
+    assert "TARGET" in findings(migrate("abort", "--from", x.source, "--to", x.target + "?dbname=postgres"), "warning")
+    assert x.traces() == [], "abort needs no record"
+    x.run("abort")
 
 
 def names_its_blocker(x, step, pid):
@@ -108,6 +126,18 @@ def no_code_runs_as_the_sources_superuser():
     x.run("finish")
     log = (ORACLE / "server.log").read_text()
     assert "seen by author" in log and "seen by postgres" not in log and x.is_equal("table t union all table u")
+
+
+def later_code_on_the_way_back_is_named():
+    x = Move("create role late; create table t (a text); alter table t owner to late, enable row level security,"
+             " force row level security")
+    x.run("start")
+    x.run("finish", "--way-back")
+    for c in x.there, x.here():
+        c.query("alter table t add constraint c check (set_config('app.a', a, true) <> '')")
+    for step in "status", "verify":
+        assert list(findings(x.run(step, "--wait", "300", ok=False))) == ["CODE of the check c of public.t"]
+    x.run("abort")
 
 
 def names_stay_names():
@@ -206,6 +236,46 @@ def verify_finds_a_planted_difference_of_each_kind():
     x.here().query("drop owned by reader; alter role reader nobypassrls; revoke pg_monitor from reader")
 
 
+def what_rustdb_does_not_keep_is_named():
+    x = Move("""create table t (a varchar check (a in ('x', 'y'))) with (toast.autovacuum_enabled = off);
+        create extension pg_stat_statements; create role resetter;
+        grant execute on function pg_stat_statements_reset to resetter""")
+    x.run("start", "--offline")
+    wrapper = pathlib.Path(ours.folder, "other_dump")  # with a dropped clause that is not known to be harmless
+    wrapper.write_text('#!/bin/sh\npg_dump "$@" | sed "s/WITH (toast.*)/WITHOUT OIDS/"\n')
+    wrapper.chmod(0o700)
+    for step in "verify", "finish", "check":
+        assert list(findings(x.run(step, "--pg-dump", str(wrapper), ok=False))) == ["CLAUSE of TABLE public.t"]
+        warnings = findings(x.run(step), "warning")
+        assert warnings["CLAUSE of TABLE public.t"].endswith(": WITH autovacuum_enabled off"), warnings
+        assert "RIGHT to EXECUTE pg_stat_statements_reset of resetter" in warnings
+
+
+def check_loads_every_row():
+    x = Move("""create function fits(int) returns bool language sql as 'select true';
+        create table t (a int check (fits(a)), b text); insert into t select generate_series(1, 4000), repeat('x', 900);
+        create or replace function fits(int) returns bool language sql as 'select $1 <> 2000'""")
+    assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
+    x.run("check", "--no-verify")
+
+
+def two_starts_create_one_target():
+    x = Move()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda _: x.run("start", "--offline", "--wait", "300"), range(2)))
+    assert rows(x.here(), "select stage from rustdb_migrate.state") == [["started"]]
+
+
+def an_interrupted_switch_advances_sequences():
+    x = Move("create sequence up; create sequence down increment -1; create sequence used")
+    x.run("start", "--offline")
+    here = x.here()
+    here.query("update rustdb_migrate.state set stage = 'finishing'; select setval('used', 9), nextval('down')")
+    x.there.query("select setval('up', 5), setval('down', -5), setval('used', 5)")
+    x.run("finish")
+    assert rows(here, "select nextval('up'), nextval('down'), nextval('used')") == [["6", "-6", "10"]]
+
+
 def a_dropped_role_and_a_new_member_are_differences():
     x = Move("create role leaver superuser login; create role team")
     x.run("start", "--offline")
@@ -257,7 +327,8 @@ def rows_are_loaded_under_the_databases_settings():
         insert into t values ('2024-03-01 01:00'); create publication everything for all tables""")
     assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
     x.there.query(f"alter database {x.name} set search_path from current;"
-                  f"alter database {x.name} set timezone from current")
+                  f"alter database {x.name} set timezone from current;"
+                  f"alter role postgres in database {x.name} set timezone = 'America/Lima'")
     x.run("check")
     x.run("start")
     x.there.query("insert into t values ('2024-03-01 02:00')")
@@ -408,4 +479,6 @@ with ours:
             settings_and_grantors_arrive_or_are_named, check_refuses_partitions_by_the_hash_of_an_enum,
             new_tables_are_followed_and_one_is_copied_again, the_way_back_is_verified_and_taken,
             a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused,
-            a_record_of_an_earlier_release_is_finished)
+            a_record_of_an_earlier_release_is_finished, no_commit_counts_on_the_target, check_loads_every_row,
+            later_code_on_the_way_back_is_named, what_rustdb_does_not_keep_is_named,
+            an_interrupted_switch_advances_sequences, two_starts_create_one_target)

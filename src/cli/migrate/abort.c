@@ -94,17 +94,16 @@ Status migrate_abort(Migration *m)
         return abort_alone(m);
     }
     st = open_record(m);
-    if (st == ST_OBJECT_IN_USE || st == ST_WRONG_OBJECT_TYPE) { /* --to names something else */
+    if (st == ST_OBJECT_IN_USE || st == ST_WRONG_OBJECT_TYPE) { /* --from may be the wrong one of the two */
+        err_hint(&m->err, "Without --to, abort removes what any migration has made in the source.");
         return st;
+    }
+    if (st == ST_OK && m->stage == STAGE_NONE) {
+        st = err_set(&m->err, ST_UNDEFINED_OBJECT, "the database of --to has no record of a migration");
     }
     if (st != ST_OK) {
         go_on_without(m, &m->target, "TARGET");
         return abort_alone(m);
-    }
-    if (m->stage == STAGE_NONE) {
-        (void)err_set(&m->err, ST_UNDEFINED_OBJECT, "no migration into this target has been started");
-        err_hint(&m->err, "Without --to, abort removes what any migration has made in the source.");
-        return ST_UNDEFINED_OBJECT;
     }
     if (m->is_back) {
         return close_way_back(m);

@@ -130,7 +130,8 @@ static Status check(Migration *m, Trial *t, Script *script)
         TRY(rules_apply(m, AT_CHECK));
     }
     TRY(load_schema(m, t, script));
-    TRY(m->given->from != NULL ? copy_samples(m) : ST_OK);
+    TRY(m->given->from != NULL ? definitions_check_kept(m, script) : ST_OK);
+    TRY(m->given->from != NULL && m->given->no_verify == NULL ? copy_on_trial(m) : ST_OK);
     TRY(statements.n > 0 ? check_statements(m, &statements) : ST_OK);
     return report_error_count(m->report) == 0
                ? ST_OK

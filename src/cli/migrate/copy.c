@@ -3,23 +3,26 @@
  */
 #include "cli/migrate/migrate.h"
 
-enum { PORTION_BYTES = 256 * 1024 };
+enum { PORTION_BYTES = 256 * 1024, TRIAL_BYTES = 4 * PORTION_BYTES };
 
 /* ---- rows ---- */
 
-static Status pass_rows(Job *job, StrBuf *portion)
+/* Passes about bytes_max of the sender's COPY to the receiver's, which it ends. *io_has_more: the sender's goes on. */
+static Status pass_rows(Job *job, StrBuf *portion, size_t bytes_max, bool *io_has_more)
 {
     int64_t n_rows = 0;
-    for (Status st = ST_OK; st != ST_END;) {
+    for (size_t n_bytes = 0; *io_has_more && n_bytes < bytes_max;) {
         Str row = {"", 0};
-        st = client_copy_next(job->sender.client, -1, &job->err, &row);
+        const Status st = client_copy_next(job->sender.client, -1, &job->err, &row);
         TRY(st != ST_END ? endpoint_outcome(&job->sender, st) : ST_OK);
+        *io_has_more = st == ST_OK;
         n_rows += st == ST_OK;
         strbuf_append(portion, row.p, row.len);
         TRY(portion->failed ? err_set(&job->err, ST_OUT_OF_MEMORY, NULL) : ST_OK);
         if (portion->len >= PORTION_BYTES || (st == ST_END && portion->len > 0)) {
             TRY(endpoint_outcome(&job->receiver,
                                  client_send(job->receiver.client, 'd', portion->p, portion->len, &job->err)));
+            n_bytes += portion->len;
             strbuf_reset(portion);
             report_advance(job->report, n_rows);
             n_rows = 0;
@@ -38,16 +41,15 @@ static Status begin_writing(Job *job)
             : "");
 }
 
-static Status copy_rows(Job *job, const SourceTable *t)
+static Status copy_rows(Job *job, const SourceTable *t, size_t bytes_max, bool *io_has_more)
 {
     StrBuf portion;
     TRY(endpoint_copy(&job->receiver,
                       sql_format(&job->receiver.arena,
                                  t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN" : "COPY %s FROM STDIN", t->name,
                                  t->stored)));
-    TRY(table_read(&job->sender, t, t->stored, true));
     strbuf_init(&portion, &job->receiver.budget);
-    const Status st = pass_rows(job, &portion);
+    const Status st = pass_rows(job, &portion, bytes_max, io_has_more);
     strbuf_done(&portion);
     return st;
 }
@@ -65,7 +67,8 @@ static Status replace_rows(Job *job, const SourceTable *t)
                 t->name, t->name));
         TRY(RUN(c, "%s ONLY %s %s", some.n > 0 || t->is_of_extension ? "DELETE FROM" : "TRUNCATE", t->name, t->filter));
     }
-    return copy_rows(job, t);
+    TRY(table_read(&job->sender, t, t->stored, true));
+    return copy_rows(job, t, SIZE_MAX, &(bool){true});
 }
 
 /* M2. The session of a command that was killed may still commit this table; the INSERT waits for it. */
@@ -92,21 +95,35 @@ static Status copy_anew(Job *job, SourceTable *t)
     return RUN(&job->receiver, "COMMIT");
 }
 
-static Status copy_sample(Job *job, SourceTable *t)
+static Status skip_rows(Job *job)
 {
-    if (t->plan_runs_code || t->is_of_extension) {
-        return ST_OK;
+    Status st = ST_OK;
+    for (Str row; st == ST_OK;) {
+        st = client_copy_next(job->sender.client, -1, &job->err, &row);
     }
-    t->filter = "LIMIT 1000";
-    TRY(begin_writing(job));
-    const Status st = copy_rows(job, t);
-    if (st != ST_OK) {
-        TRY(error_is_refusal(&job->err) && job->receiver.client->state == 'E' ? ST_OK : st);
-        report_difference(job->all->migration, sql_format(&job->receiver.arena, "ROWS of %s", t->label),
-                          job->err.message, "start would fail on them.");
-        err_clear(&job->err);
+    return st == ST_END ? ST_OK : endpoint_outcome(&job->sender, st);
+}
+
+/* The temporary server is in memory, so it rolls the rows back part by part. */
+static Status copy_and_discard(Job *job, SourceTable *t)
+{
+    bool has_more = !t->is_of_extension;
+    Status st = ST_OK;
+    TRY(has_more ? table_read(&job->sender, t, t->stored, true) : ST_OK);
+    while (has_more && st == ST_OK) {
+        const ArenaMark mark = arena_mark(&job->receiver.arena);
+        TRY(begin_writing(job));
+        st = copy_rows(job, t, TRIAL_BYTES, &has_more);
+        if (st != ST_OK) {
+            TRY(error_is_refusal(&job->err) && job->receiver.client->state == 'E' ? ST_OK : st);
+            report_difference(job->all->migration, sql_format(&job->receiver.arena, "ROWS of %s", t->label),
+                              job->err.message, "start would fail on them.");
+            err_clear(&job->err);
+        }
+        TRY(RUN(&job->receiver, "ROLLBACK"));
+        arena_rewind(&job->receiver.arena, mark);
     }
-    return RUN(&job->receiver, "ROLLBACK");
+    return has_more ? skip_rows(job) : ST_OK;
 }
 
 static Status copy_all(Migration *m, const Tables *tables, bool with_position, Status (*work)(Job *job, SourceTable *t))
@@ -131,12 +148,12 @@ Status copy_rest(Migration *m, unsigned states)
     return copy_all(m, &tables, false, copy_anew);
 }
 
-Status copy_samples(Migration *m)
+Status copy_on_trial(Migration *m)
 {
     Tables tables;
     TRY(replica_triggers_suspend(m));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
-    return copy_all(m, &tables, false, copy_sample);
+    return copy_all(m, &tables, false, copy_and_discard);
 }
 
 /* ---- materialized views ---- */

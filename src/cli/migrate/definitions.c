@@ -3,6 +3,7 @@
  *
  * Key idea: equal objects mostly have equal dumps. But servers may word one expression differently, even PostgreSQL after
  * a restore. So if texts differ, the source's entries are run in a temporary server, and its dump stands in for them.
+ * A clause that RustDB drops is missing there too, so wording.c looks for those.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -203,16 +204,41 @@ static Status reword(Migration *m, const Script *script, Script *io_reworded)
 
 /* ---- comparing ---- */
 
+static const Entry *find_first(const Script *sorted, const Entry *object)
+{
+    const Entry *e = find(sorted, object, by_object);
+    while (e != NULL && e > sorted->v && by_object(e - 1, object) == 0) {
+        e--;
+    }
+    return e;
+}
+
+/* The statements of all entries of the object. NULL: no memory. */
+static const char *text_of(Migration *m, const Script *sorted, const Entry *object)
+{
+    const char *text = "";
+    const Entry *e = find_first(sorted, object);
+    for (; e != NULL && e < sorted->v + sorted->n && by_object(e, object) == 0; e++) {
+        text = sql_format(&m->arena, "%s%s", text, e->sql);
+    }
+    return text;
+}
+
+static Status name_lost_clauses(Migration *m, const Script *source, const Script *target, const Entry *object)
+{
+    const Entry whole = {.object = object->object, .sql = text_of(m, source, object)};
+    const char *reworded = text_of(m, target, object);
+    return whole.sql != NULL && reworded != NULL ? wording_compare(m, &whole, reworded)
+                                                 : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
 /* Do both have the same entries for the object? Several objects may share its name. */
 static bool agree(const Script *x, const Script *y, const Entry *object)
 {
     const Script *const sides[] = {x, y};
     for (unsigned i = 0; i < ARRAY_LEN(sides); i++) {
         const Script *s = sides[i];
-        const Entry *e = find(s, object, by_object);
-        while (e != NULL && e > s->v && by_object(e - 1, object) == 0) {
-            e--;
-        }
+        const Entry *e = find_first(s, object);
         for (; e != NULL && e < s->v + s->n && by_object(e, object) == 0; e++) {
             if (find(sides[1 - i], e, by_text) == NULL) {
                 return false;
@@ -264,6 +290,7 @@ static void name_difference(Migration *m, const Definitions *d, const Entry *e, 
 {
     const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
     if (here == NULL && is_right_on_omitted(e)) {
+        report_finding(m->report, SEVERITY_NOTE, e->object, "it is left out, because RustDB lacks the function", NULL);
         return;
     }
     if (e->is_global && of_globals != SEVERITY_ERROR) {
@@ -295,7 +322,12 @@ static Status compare(Migration *m, Definitions *d, Script *io_in_order, Severit
     for (size_t i = 0; i < d->differing.n; i++) {
         const Entry *e = &d->differing.v[i];
         const bool may_be = may_be_wording(m, d, e);
-        if ((i == 0 || by_object(e - 1, e) != 0) && !(may_be && (known.n > 0 || agree(&d->reworded, &d->target, e)))) {
+        if (i > 0 && by_object(e - 1, e) == 0) {
+            continue;
+        }
+        if (may_be && (known.n > 0 || agree(&d->reworded, &d->target, e))) {
+            TRY(name_lost_clauses(m, &d->source, &d->target, e));
+        } else {
             name_difference(m, d, e, of_globals);
             is_proved &= !may_be;
         }
@@ -313,6 +345,35 @@ Status definitions_compare(Migration *m, Severity of_globals)
     TRY(st);
     TRY(locales_compare(m));
     return m->is_back ? ST_OK : rules_apply(m, AT_COMPARISON);
+}
+
+static Status check_kept(Migration *m, Script *io_script, Script *io_kept)
+{
+    const Address trial = m->to; /* pg_dump would take m->to for an address of the user's */
+    TRY(script_of_pg_dump(m, &trial, &(ClientRows){0}, io_kept));
+    sort_entries(io_script);
+    sort_entries(io_kept);
+    for (size_t i = 0; i < io_script->n; i++) {
+        const Entry *e = &io_script->v[i];
+        if (e->is_global || is_accepted(m, e->object) || (i > 0 && by_object(e - 1, e) == 0)) {
+            continue;
+        }
+        if (find(io_kept, e, by_object) != NULL) {
+            TRY(name_lost_clauses(m, io_script, io_kept, e));
+        } else if (!is_right_on_omitted(e)) {
+            report_difference(m, e->object, "RustDB accepts it, but does not keep it",
+                              "Remove it from the source, or give --accept.");
+        }
+    }
+    return ST_OK;
+}
+
+Status definitions_check_kept(Migration *m, Script *io_script)
+{
+    Script kept = {.budget = &m->budget};
+    const Status st = check_kept(m, io_script, &kept);
+    VEC_DONE(&kept);
+    return st;
 }
 
 Status locales_compare(Migration *m)

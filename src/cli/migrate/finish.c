@@ -50,6 +50,7 @@ static Status check_still_equal(Migration *m)
     TRY(definitions_compare(m, SEVERITY_ERROR));
     TRY(verify_data(m, true));
     const Status st = verify_outcome(m);
+    TRY(st == ST_OK ? sequences_advance(m) : ST_OK);
     if (st != ST_OK) {
         err_hint(&m->err,
                  "If the %s has been written to since this step was interrupted, abort and copy the database anew. "
@@ -74,6 +75,11 @@ static Status switch_over(Migration *m)
 Status migrate_finish(Migration *m)
 {
     const bool wants_way_back = m->given->way_back != NULL;
+    if (m->given->accept_ddl != NULL) {
+        report_finding(m->report, SEVERITY_WARNING, "OPTION --accept-ddl",
+                       "it has no effect: DDL that has run on both sides is always accepted",
+                       "Name each object that may differ with --accept.");
+    }
     TRY(state_open_started(m));
     if (m->stage >= STAGE_RETURNING) {
         return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration has returned to the source");

@@ -110,7 +110,7 @@ Status globals_list_roles(Migration *m, Endpoint *c, Script *io_script)
 
 /*
  * Gives the clause of WITH for `usual`: pg_settings without what this session has set. While that is read, the search path
- * is the database owner's choice (M8).
+ * is the database owner's choice (M8). The alias keeps a later check from taking the statement for an application's.
  */
 static Status read_usual_settings(Endpoint *c, const char **out_clause)
 {
@@ -119,8 +119,9 @@ static Status read_usual_settings(Endpoint *c, const char **out_clause)
             "BEGIN; RESET ALL; SELECT pg_catalog.json_agg(s) FROM (SELECT name, pg_catalog.current_setting(name) AS"
             " setting, source, category, context FROM pg_catalog.pg_settings WHERE context OPERATOR(pg_catalog.=)"
             " 'user') s; ROLLBACK"));
-    *out_clause = sql_format(&c->arena, "usual AS (SELECT * FROM json_populate_recordset(NULL::pg_settings, %L))",
-                             rows_text(&all, 0, 0));
+    *out_clause =
+        sql_format(&c->arena, "usual AS (SELECT * FROM json_populate_recordset(NULL::pg_settings, %L) rustdb_settings)",
+                   rows_text(&all, 0, 0));
     return ST_OK;
 }
 

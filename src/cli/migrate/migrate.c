@@ -26,9 +26,8 @@ static const Option options[] = {
      "start: how the target's server reaches the source (--from);\nfinish --way-back: the reverse (--to)", &given.link,
      NULL, false},
     {"way-back", 0, NULL, "finish: the source then follows the target", &given.way_back, NULL, false},
-    {"accept-ddl", 0, NULL, "finish: accepts DDL that has run on both sides (always on)", &given.accept_ddl, NULL,
-     false},
-    {"no-verify", 0, NULL, "finish, back: compares only definitions", &given.no_verify, NULL, false},
+    {"accept-ddl", 0, NULL, "finish: has no effect; see --accept", &given.accept_ddl, NULL, false},
+    {"no-verify", 0, NULL, "check: loads no rows; finish, back: compares none", &given.no_verify, NULL, false},
 };
 const Command migrate_command = {
     .name = "migrate",
@@ -53,7 +52,7 @@ typedef struct Step {
 } Step;
 
 static const Step steps[] = {
-    {"check", migrate_check, "", " from dump json wait pg-dump accept offline "},
+    {"check", migrate_check, "", " from dump json wait pg-dump accept offline no-verify "},
     {"start", migrate_start, " from to ", " json wait jobs pg-dump accept offline skip-refused link copy-again "},
     {"status", migrate_status, " from to ", " json wait pg-dump accept "},
     {"verify", migrate_verify, " from to ", " json wait jobs pg-dump accept "},

@@ -255,7 +255,7 @@ STATUS globals_copy_passwords(Migration *m);
 /* Hands the passwords to later runs of pg_dump. No other thread may exist yet. */
 STATUS pg_dump_prepare(Migration *m);
 
-/* ---- definitions.c: the entries of both sides ---- */
+/* ---- definitions.c, wording.c: the entries of both sides ---- */
 
 /*
  * Appends the sender's entries that the receiver lacks and that are not accepted, in the order of their creation.
@@ -264,6 +264,10 @@ STATUS pg_dump_prepare(Migration *m);
 STATUS definitions_missing(Migration *m, bool repeats, Script *io_script);
 /* Gives a finding for each object that differs. Roles and settings have the severity `of_globals`. */
 STATUS definitions_compare(Migration *m, Severity of_globals);
+/* For check, whose temporary server has run the entries: gives a finding for what it has not kept. Sorts the script. */
+STATUS definitions_check_kept(Migration *m, Script *io_script);
+/* Gives a finding if `reworded`, which is RustDB's dump of the entry, lacks one of its clauses. */
+STATUS wording_compare(Migration *m, const Entry *e, const char *reworded);
 STATUS locales_compare(Migration *m);
 
 /* ---- load.c ---- */
@@ -344,6 +348,8 @@ STATUS way_back_remove(Migration *m);
 STATUS way_back_require(Migration *m);
 /* Fails if PostgreSQL would run a plain role's function as a superuser when it stores rows. */
 STATUS way_back_refuse_code(Migration *m);
+/* Gives a finding for such code if the open way back applies changes as a superuser. */
+STATUS way_back_report_code(Migration *m);
 /* Creates the target's new objects in the source, and follows its new tables. */
 STATUS way_back_extend(Migration *m);
 /* Waits up to limit_us until all that has been committed in the target by now is visible in the source. */
@@ -428,10 +434,12 @@ void jobs_close(Jobs *jobs);
 STATUS copy_first(Migration *m, const Tables *tables);
 /* Replaces the rows of tables that are not followed. */
 STATUS copy_rest(Migration *m, unsigned states);
-/* Gives a finding for each table whose first rows the target refuses. It keeps none. */
-STATUS copy_samples(Migration *m);
+/* Gives a finding for each table with a row that the target refuses. The target keeps no rows. */
+STATUS copy_on_trial(Migration *m);
 STATUS refresh_views(Migration *m);
 STATUS sequences_copy(Migration *m);
+/* The same, but it sets none back: the receiver may be in use. */
+STATUS sequences_advance(Migration *m);
 /* Without `is_final`, it is no error if the receiver is behind. */
 STATUS sequences_compare(Migration *m, bool is_final);
 /* If the table is cron.job, restricts it to the jobs of this database and gives it the state TABLE_JOBS. */

@@ -78,7 +78,7 @@ static const Rule rules[] = {
      " FROM pg_replication_slots WHERE database = current_database() AND slot_name !~ '^rustdb_'",
      "Create it in the target after finish."},
     {SEVERITY_ERROR, AT_FIRST | AT_STATUS | AT_PAUSE | ONLY_ONLINE,
-     "SELECT 'SETTING synchronous_standby_names', 'it lets the target count as a synchronous standby'"
+     "SELECT 'SETTING synchronous_standby_names', 'it matches the target, which then confirms no changes'"
      " WHERE current_setting('synchronous_standby_names') ~* '[*]|rustdb.migrate'",
      "List the real standbys by name and reload the source's configuration, or move with --offline."},
     {SEVERITY_ERROR, AT_FIRST | AT_COMPARISON,
@@ -98,6 +98,11 @@ static const Rule rules[] = {
      " THEN"
      " (SELECT datcollate" THIS_DATABASE " AND " IS_LIBC ") END !~ '^(C|POSIX)([.]|$)')",
      "start fails on such a row. Give --accept if the keys differ only in letters and digits."},
+    {SEVERITY_WARNING, AT_FIRST | AT_COMPARISON,
+     "SELECT DISTINCT format('RIGHT to EXECUTE %s of %s', proname, coalesce(rolname, 'PUBLIC')), 'it has no effect in"
+     " RustDB' FROM pg_proc, aclexplode(proacl) LEFT JOIN pg_roles r ON r.oid = grantee WHERE proname ="
+     " 'pg_stat_statements_reset' AND probin IS NOT NULL AND rolsuper IS NOT TRUE",
+     "Let the role call it through a SECURITY DEFINER function of an administrator."},
     {SEVERITY_WARNING, AT_FIRST | AT_COMPARISON,
      "SELECT 'SETTING ' || name, 'the jobs of pg_cron are in the database ' || setting || ', and are not copied' FROM"
      " pg_settings WHERE name = 'cron.database_name' AND setting <> current_database()",

@@ -35,6 +35,19 @@ Status sequences_copy(Migration *m)
     return for_each_batch(m, sender_of(m), set_values);
 }
 
+static Status advance_values(Migration *m, const char *table)
+{
+    return RUN(receiver_of(m),
+               "SELECT setval(id, value) FROM %s WHERE is_called"
+               " AND ((value::numeric - pg_sequence_last_value(id)) * seqincrement > 0) IS NOT FALSE",
+               table);
+}
+
+Status sequences_advance(Migration *m)
+{
+    return for_each_batch(m, sender_of(m), advance_values);
+}
+
 /* The sender is read second, so its values are the newer ones. */
 static Status compare_values(Migration *m, const char *table, bool is_final)
 {

@@ -11,7 +11,10 @@ static Status open_or_create_target(Migration *m)
     }
     err_clear(&m->err);
     endpoint_close(&m->target);
-    TRY(create_target(m));
+    /* The session of a command that was killed may have created it meanwhile. */
+    const Status created = create_target(m);
+    TRY(strcmp(m->err.sqlstate, "23505") == 0 || strcmp(m->err.sqlstate, "42P04") == 0 ? ST_OK : created);
+    err_clear(&m->err);
     return open_target(m);
 }
 

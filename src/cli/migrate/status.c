@@ -70,6 +70,7 @@ static Status show_way_back(Migration *m)
     report_text(m->report, "way_back", rows_true(&slot, 0, 0) ? "following" : "not connected");
     report_number(m->report, "lag_bytes", rows_number(&slot, 0, 1));
     TRY(show_tables(m));
+    TRY(way_back_report_code(m));
     return definitions_compare(m, SEVERITY_WARNING);
 }
 

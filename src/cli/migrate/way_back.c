@@ -9,9 +9,8 @@ enum { BACKLOG_WAIT_US = 10 * SECOND_US }; /* PostgreSQL may take 5 s to start a
 /* ---- opening and closing ---- */
 
 /* M8. The target has every function that the source has or will get. Applied changes evaluate no default. */
-Status way_back_refuse_code(Migration *m)
+static Status name_code(Migration *m)
 {
-    const unsigned errors_before = report_error_count(m->report);
     ClientRows functions, checks;
     TRY(ASK(&m->target, &functions,
             "SELECT DISTINCT 'CODE of ' || function::regprocedure FROM (" PLAIN_CODE
@@ -40,6 +39,21 @@ Status way_back_refuse_code(Migration *m)
                           "PostgreSQL would call its volatile function as the role of --from",
                           "Give --accept if you trust its owner.");
     }
+    return ST_OK;
+}
+
+Status way_back_report_code(Migration *m)
+{
+    ClientRows as_superuser;
+    TRY(ASK(&m->source, &as_superuser, "SELECT FROM pg_subscription WHERE subname = %L AND %s", m->back_name,
+            m->source.client->version < 16 ? "true" : "subrunasowner"));
+    return as_superuser.n > 0 ? name_code(m) : ST_OK;
+}
+
+Status way_back_refuse_code(Migration *m)
+{
+    const unsigned errors_before = report_error_count(m->report);
+    TRY(name_code(m));
     return report_error_count(m->report) == errors_before
                ? ST_OK
                : err_set(&m->err, ST_INSUFFICIENT_PRIVILEGE,

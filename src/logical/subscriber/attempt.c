@@ -13,6 +13,13 @@ enum { ARENA_BYTES = 4096 };
 
 /* ---- sessions ---- */
 
+static Status prefer_database(Session *s, const SessionOptions *options)
+{
+    TRY(worker_begin_txn(s, "reading the settings"));
+    TRY(session_worker_prefer_database(s, options));
+    return worker_commit_txn(s);
+}
+
 /*
  * The owner of a database can store settings for it, which must not change what is applied. But `rustdb migrate` moves a
  * database with its settings, and its checks and indexes need the last three as they were in the source.
@@ -27,7 +34,16 @@ Status worker_connect(Worker *w, int32_t pid, Error *err, Session **out_session)
                                               "lc_monetary", "C", "search_path", "", "DateStyle", "ISO",
                                               "IntervalStyle", "postgres")};
     options.n_settings -= w->is_of_migration ? 3 : 0;
-    return session_open_worker(w->engine, w->database, &options, err, out_session);
+    Session *s = NULL;
+    TRY(session_open_worker(w->engine, w->database, &options, err, &s));
+    const Status st = w->is_of_migration ? SESSION_GUARDED(s, prefer_database(s, &options)) : ST_OK;
+    if (st != ST_OK) {
+        const Status closed = worker_disconnect(s, st, err);
+        ASSERT(closed != ST_OK);
+        return closed;
+    }
+    *out_session = s;
+    return ST_OK;
 }
 
 Status worker_disconnect(Session *s, Status st, Error *err)

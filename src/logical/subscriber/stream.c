@@ -12,8 +12,9 @@
 enum {
     GROUP_CHANGES = 10000,
     GROUP_US = 50 * 1000,
-    REPORT_US = 200 * 1000, /* how often the publisher hears of progress */
-    STORE_US = 1000 * 1000, /* how often a position without changes is stored */
+    REPORT_US = 200 * 1000,   /* how often the publisher hears of progress */
+    STORE_US = 1000 * 1000,   /* how often a position without changes is stored */
+    CONFIRM_US = 1000 * 1000, /* how often the worker of a migration confirms a position */
     WAIT_MS = 100,
     GATHER_US = 500,
     PAUSE_US = 2000,
@@ -25,6 +26,7 @@ typedef struct Follower {
     Session *session;
     Applier applier;
     Spools spools;
+    Publisher for_queries;   /* W7: a second connection, only for a migration */
     StreamProgress progress; /* its counts are of committed groups */
     bool is_eager;           /* each commit is reported at once */
     bool filters_origins;    /* for `origin = none`, because the publisher cannot */
@@ -36,7 +38,7 @@ typedef struct Follower {
     uint64_t n_changes, end_lsn;
     int64_t begun_us;
     /* By the monotonic clock: */
-    int64_t stored_us, told_us, silent_us;
+    int64_t stored_us, told_us, silent_us, asked_us;
     uint64_t stored_lsn; /* W3: the publisher is told of no more than this */
     Lsn stored_gate;     /* stored_lsn is durable once our log is durable up to here */
     struct {
@@ -123,21 +125,51 @@ static void note_position(Follower *f, uint64_t lsn)
 
 /* ---- telling the publisher ---- */
 
-/* W3 */
-static Status send_status(Follower *f, uint64_t durable_lsn, bool wants_reply)
+static Status send_positions(Follower *f, uint64_t durable_lsn, bool wants_reply)
 {
-    Session *s = f->session;
     char message[1 + 4 * sizeof(uint64_t) + 1] = {'r'};
-    f->told_us = os_monotonic_us();
-    f->progress.reported_lsn = durable_lsn;
-    f->progress.reported_us = timestamp_now();
     store_be64(message + 1, f->progress.received_lsn);
     store_be64(message + 9, durable_lsn);
     store_be64(message + 17, durable_lsn);
     store_be64(message + 25, (uint64_t)f->progress.reported_us);
     message[33] = wants_reply;
+    return client_send(f->attempt->publisher.client, 'd', message, sizeof message, &f->session->error);
+}
+
+/* W7. The slot advances only by a flush position, which would also release the commits that wait for a standby. */
+static Status confirm_unless_synchronous(Follower *f, uint64_t durable_lsn)
+{
+    Attempt *a = f->attempt;
+    const ArenaMark mark = arena_mark(&a->arena);
+    ClientRows matching;
+    if (durable_lsn == f->progress.reported_lsn || f->told_us - f->asked_us < CONFIRM_US) {
+        return ST_OK;
+    }
+    f->asked_us = f->told_us;
+    TRY(client_query(f->for_queries.client,
+                     "SELECT WHERE current_setting('synchronous_standby_names') ~* '[*]|rustdb.migrate'", &a->arena,
+                     &f->session->error, &matching));
+    arena_rewind(&a->arena, mark);
+    if (matching.n > 0) {
+        return ST_OK;
+    }
+    f->progress.reported_lsn = durable_lsn;
+    return send_positions(f, durable_lsn, false);
+}
+
+/* W3, W7 */
+static Status send_status(Follower *f, uint64_t durable_lsn, bool wants_reply)
+{
+    const bool is_of_migration = f->attempt->worker->is_of_migration;
+    f->told_us = os_monotonic_us();
+    f->progress.reported_us = timestamp_now();
+    if (is_of_migration) {
+        TRY(confirm_unless_synchronous(f, durable_lsn));
+    } else {
+        f->progress.reported_lsn = durable_lsn;
+    }
     publish_progress(f);
-    return client_send(f->attempt->publisher.client, 'd', message, sizeof message, &s->error);
+    return send_positions(f, is_of_migration ? 0 : durable_lsn, wants_reply);
 }
 
 static Status tell(Follower *f, bool wants_reply)
@@ -371,6 +403,7 @@ static Status start(Follower *f)
     Attempt *a = f->attempt;
     char text[LSN_TEXT_BYTES];
     TRY(publisher_open(f->session, &a->sub, true, &a->publisher));
+    TRY(a->worker->is_of_migration ? publisher_open(f->session, &a->sub, false, &f->for_queries) : ST_OK);
     TRY(publisher_check_money(a));
     TRY(check_slot(f));
     TRY(a->sub.only_local ? choose_filter(f) : ST_OK);
@@ -453,6 +486,7 @@ Status stream_follow(Attempt *a)
     ASSERT(st != ST_OK);
     (void)(s->error.status == ST_OK && err_set(&s->error, st, NULL));
     note_failure(&f);
+    publisher_close(&f.for_queries);
     spools_done(&f.spools);
     applier_done(&f.applier, st);
     return st;
