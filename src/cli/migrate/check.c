@@ -10,7 +10,7 @@ enum { STATEMENT_BYTES_SHOWN = 300 };
 /*
  * Each row has a statement, and a role as which the source may parse it. A typed literal is shown as `date $1`, which is
  * no valid SQL. M8: the parser runs a domain's checks when it reads a literal, and prepares them for SQL/JSON's
- * RETURNING. So such a statement gets no role.
+ * RETURNING. So such a statement gets no role. pg_dump's queries are left out: it words them for each server's version.
  */
 static Status list_statements(Migration *m, ClientRows *out_statements)
 {
@@ -18,18 +18,19 @@ static Status list_statements(Migration *m, ClientRows *out_statements)
     *out_statements = (ClientRows){0};
     TRY(ASK(&m->source, &schema,
             "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_stat_statements'"));
-    const Status st = schema.n == 0
-                          ? ST_OK
-                          : ASK(&m->source, out_statements,
-                                "SELECT regexp_replace(query, "
-                                "'\\m(interval|date|time|timestamp|timestamptz|json|jsonb|uuid|numeric|text)"
-                                " +([$][0-9]+)', '\\2::\\1', 'gi'), min(CASE WHEN pg_has_role(r.oid, 'MEMBER') THEN"
-                                " rolname::text ELSE 'none' END) FILTER (WHERE query !~*"
-                                " '['']|[$][^0-9]|json_(value|query|table|exists)') FROM %s.pg_stat_statements LEFT"
-                                " JOIN pg_roles r ON r.oid = userid WHERE dbid = "
-                                "(SELECT oid" THIS_DATABASE
-                                ") AND queryid IS NOT NULL AND query !~ 'rustdb_' GROUP BY 1 ORDER BY sum(calls) DESC",
-                                rows_text(&schema, 0, 0));
+    const Status st =
+        schema.n == 0 ? ST_OK
+                      : ASK(&m->source, out_statements,
+                            "SELECT regexp_replace(query, "
+                            "'\\m(interval|date|time|timestamp|timestamptz|json|jsonb|uuid|numeric|text)"
+                            " +([$][0-9]+)', '\\2::\\1', 'gi'), min(CASE WHEN pg_has_role(r.oid, 'MEMBER') THEN"
+                            " rolname::text ELSE 'none' END) FILTER (WHERE query !~*"
+                            " '['']|[$][^0-9]|json_(value|query|table|exists)') FROM %s.pg_stat_statements LEFT"
+                            " JOIN pg_roles r ON r.oid = userid WHERE dbid = "
+                            "(SELECT oid" THIS_DATABASE
+                            ") AND queryid IS NOT NULL AND query !~ 'rustdb_|^SELECT [a-z]+[.]tableoid, [a-z]+[.]oid,'"
+                            " GROUP BY 1 ORDER BY sum(calls) DESC",
+                            rows_text(&schema, 0, 0));
     TRY(st == ST_OK || error_is_refusal(&m->err) ? ST_OK : st);
     if (schema.n == 0 || st != ST_OK) {
         report_finding(m->report, SEVERITY_NOTE, "EXTENSION pg_stat_statements",
