@@ -170,6 +170,17 @@ def subqueries_run_beside_their_rows_or_once():
     SELECT k FROM a WHERE (SELECT max(v) FROM c WHERE c.v = a.g) BETWEEN 2 AND 3 => all: a; all: c""")
 
 
+def the_values_of_parameters_decide_which_rows_travel():
+    for c in db.spread, db.plain:
+        c.query("""BEGIN; SET LOCAL debug_threshold_divisor = 1000;
+                   PREPARE below AS SELECT count(*) FROM a JOIN c ON c.a = a.k WHERE c.a < $1""")
+    for bound, is_sent in ("10", True), ("10000", False), ("NULL", True):
+        assert ("Inputs" in str(rows(db.spread, f"EXPLAIN EXECUTE below({bound})"))) == is_sent, bound
+        assert rows(db.spread, f"EXECUTE below({bound})") == rows(db.plain, f"EXECUTE below({bound})")
+    for c in db.spread, db.plain:
+        c.query("ROLLBACK")
+
+
 def a_correlated_subquery_is_repeated_only_if_that_is_cheaper() -> None:
     db.both("""CREATE TABLE sale (k int, item int, day int);
                INSERT INTO sale SELECT i, i % 3000, i % 100 FROM generate_series(1, 60000) i;
@@ -399,7 +410,7 @@ with Shards(sys.argv[1]) as server:
     db = Copies(server, SCHEMA, PLACEMENTS)
     db.spread.query("ANALYZE a, b, n, c, s, r, h, big")
     tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
-            a_cached_plan_finds_its_groups_each_time,
+            a_cached_plan_finds_its_groups_each_time, the_values_of_parameters_decide_which_rows_travel,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
             a_group_expects_the_rows_that_an_input_joins, a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,

@@ -111,6 +111,11 @@ static Status pass_chunk(const Pass *p, const Chunk *rows)
     return own.sel_count > 0 ? remote->feed(p->run, p->input, &own) : ST_OK;
 }
 
+static bool has_all_groups(const Pass *p)
+{
+    return p->groups != NULL && p->groups->n == p->rel->placement->colocation.groups.n;
+}
+
 static Status pass(const Pass *p)
 {
     RowStore *store;
@@ -119,7 +124,7 @@ static Status pass(const Pass *p)
     TRY(exec_cte_rows(p->call->op->exec, p->call->plan->inputs[p->input].cte, &store));
     TRY(rows_read_begin(store, &reader));
     Status st = rows_read(&reader, &rows);
-    while (st == ST_OK && rows != NULL) {
+    while (st == ST_OK && rows != NULL && !has_all_groups(p)) {
         st = pass_chunk(p, rows);
         st = st == ST_OK ? rows_read(&reader, &rows) : st;
     }

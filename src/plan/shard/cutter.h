@@ -107,7 +107,6 @@ typedef struct Survey {
     bool needs_groups; /* it names a table that has rows in other groups */
     bool has_strays;   /* it scans a table that has strays in this group */
     bool may_go_whole; /* all its tables are sharded or everywhere, and all its functions travel */
-    bool is_volatile;  /* it calls such a function */
     bool draws;        /* from a sequence */
     bool may_set;      /* a call may change a setting from one row to the next */
     uint32_t cte_end;  /* numbers from here on are free */
@@ -117,6 +116,7 @@ struct Cutter {
     /* For memory, column ids and estimates. Of a Column, `uses` says that something names it, and `at` and `place` are stamps. */
     Planner p;
     const SplitOptions *options;
+    const PlanStatistics *with_values; /* as p.statistics, but with the values of parameters, if they are known */
     const LogicalStatement *statement;
     SplitStatement *split;
     Survey survey;

@@ -108,7 +108,7 @@ static bool is_needed(Cutter *c, const LogicalColumn *column, const Expr *value)
 /* A subtree with a volatile call runs anew for each outer row as long as it names one, even in a column that nobody reads. */
 static Status keep_outer_names(const Finishing *f, const Logical *l, const LogicalExprs *values, uint32_t first_column)
 {
-    for (uint32_t i = 0; f->c->survey.is_volatile && i < values->n; i++) {
+    for (uint32_t i = 0; f->c->split->is_volatile && i < values->n; i++) {
         Named named;
         TRY(tree_names(f->c, values->v[i], &l->left->columns, &named));
         if (named.other) {

@@ -70,7 +70,7 @@ static void survey_expr(TreeWalk *w, const Expr *e)
         c->split->has_local_functions = true;
         c->split->calls_routines |= fn == NULL || (user_fn(fn) != NULL && user_fn_has_body(user_fn(fn)));
         c->split->needs_client |= function_needs_client(c->p.b.registry, fn);
-        c->survey.is_volatile |= fn != NULL && fn->volatility == 'v';
+        c->split->is_volatile |= fn != NULL && fn->volatility == 'v';
         c->survey.draws |= (expr_properties(e) & (FN_DRAWS | FN_SETS_SEQUENCE)) != 0;
         c->survey.may_set |= effects_may_set(e) && (e->facts & EXPR_HAS_COLUMN);
         /* A volatile routine takes snapshots of its own. */
@@ -192,7 +192,15 @@ static Status find_remotes(Planner *p, const Physical *n, Nodes *to)
     return ST_OK;
 }
 
-static Status list_remotes(Planner *p, const PhysicalPlan *plan, SplitStatement *io)
+/* Between several fragments, the values of parameters decide which rows should travel. */
+static bool is_worth_cutting_anew(const Planner *p, const Physical *n)
+{
+    enum { WORTH_COST = 2000 };
+    return n->kind == PHYSICAL_REMOTE && n->u.remote->logical->groups == REMOTE_ALL &&
+           n->u.remote->call.fragment->statement->n_params > 0 && n->cost.total > plan_threshold(p, WORTH_COST);
+}
+
+static Status list_remotes(Planner *p, PhysicalPlan *plan, SplitStatement *io)
 {
     Nodes nodes = {0};
     TRY(find_remotes(p, plan->root, &nodes));
@@ -201,6 +209,9 @@ static Status list_remotes(Planner *p, const PhysicalPlan *plan, SplitStatement 
     }
     for (uint32_t i = 0; i < plan->n_subplans; i++) {
         TRY(find_remotes(p, plan->subplans[i].root, &nodes));
+    }
+    for (uint32_t i = 0; i < nodes.n && nodes.n > 1 && plan->statement->n_params > 0; i++) {
+        plan->wants_params |= is_worth_cutting_anew(p, nodes.v[i]);
     }
     io->remotes = nodes.v;
     io->n_remotes = nodes.n;
@@ -256,6 +267,7 @@ Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
                       .loops = 1,
                       .failed = &failed},
                 .options = options,
+                .with_values = statistics,
                 .statement = s};
     const Status st = GUARDED(cx, split_and_plan(&c, statistics, plan));
     if (st != ST_OK) {

@@ -32,6 +32,7 @@ typedef struct SplitStatement {
     bool is_open;      /* see RemoteReach */
     bool rests_on_map; /* its form is right only while certain shards share a group, whatever its keys are */
     bool has_local_functions; /* whose results depend on more than their arguments and the settings */
+    bool is_volatile;         /* it calls a volatile function */
     bool calls_routines;      /* that are not immutable */
     bool may_run_user_code;   /* also immutable routines, aggregates and the checks of domains, which can read tables */
     bool needs_client;        /* see session_functions.h; or it reads a catalog or a sequence */
