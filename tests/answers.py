@@ -47,3 +47,12 @@ def start_blocked(pool: concurrent.futures.Executor, waiter: Connection, query: 
     wait_until(lambda: running.done() or one(holder, f"select pg_blocking_pids({waiter.pid})") != "{}", query)
     assert not running.done(), (query, running.result())
     return running
+
+
+def sqlstate(action: Callable[..., object], *arguments: object) -> str | None:
+    """That of the error which the call raises; None if it raises none."""
+    try:
+        action(*arguments)
+    except PgError as e:
+        return e.sqlstate
+    return None

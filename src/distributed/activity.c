@@ -15,7 +15,13 @@
 enum { LEADER_WAIT_US = 1000 * 1000 };
 
 /* The numbers are sent, as the first word of a Question. */
-typedef enum Topic { TOPIC_SESSIONS = 1, TOPIC_LOCKS = 2, TOPIC_BLOCKERS = 3, TOPIC_SIGNAL = 4 } Topic;
+typedef enum Topic {
+    TOPIC_SESSIONS = 1,
+    TOPIC_LOCKS = 2,
+    TOPIC_BLOCKERS = 3,
+    TOPIC_SIGNAL = 4,
+    TOPIC_LOCALITY = 5
+} Topic;
 
 typedef struct Question {
     uint32_t topic;
@@ -232,6 +238,14 @@ static void answer_signal(const Answer *a, const Question *q)
     }
 }
 
+static void answer_locality(const Answer *a)
+{
+    uint64_t counts[REACHES];
+    locality_read(&a->session->engine->locality, counts);
+    wire_put_u32(a->out, session_group(a->session));
+    strbuf_append(a->out, counts, sizeof counts);
+}
+
 static Status answer_topic(Ctx *cx, Answer *a, const Question *q)
 {
     Session *s = a->session;
@@ -240,6 +254,7 @@ static Status answer_topic(Ctx *cx, Answer *a, const Question *q)
     case TOPIC_LOCKS: return lock_each(cx, txn_locks(s->engine->txns), answer_lock, a);
     case TOPIC_BLOCKERS: return answer_blockers(cx, a, q->pid);
     case TOPIC_SIGNAL: answer_signal(a, q); return ST_OK;
+    case TOPIC_LOCALITY: answer_locality(a); return ST_OK;
     default: return wire_check(cx, &(WireReader){0}, false);
     }
 }
@@ -405,6 +420,32 @@ Status activity_blockers(void *session, Ctx *cx, int32_t pid, void (*fn)(void *a
     Status st = ask_all(cx, s, &others, &(Question){.topic = TOPIC_BLOCKERS, .pid = pid}, &records);
     st = st == ST_OK ? give_blockers(cx, strbuf_str(&records), &given, fn, arg) : st;
     u64map_done(&given);
+    strbuf_done(&records);
+    return st;
+}
+
+static Status give_locality(Ctx *cx, Str records, LocalityTaker *fn, void *arg)
+{
+    for (WireReader r = {.left = records}; r.left.len > 0;) {
+        const GroupId group = wire_take_u32(&r);
+        uint64_t counts[REACHES];
+        for (unsigned i = 0; i < REACHES; i++) {
+            counts[i] = wire_take_u64(&r);
+        }
+        TRY(wire_check(cx, &r, true));
+        TRY(fn(arg, group, counts));
+    }
+    return ST_OK;
+}
+
+Status activity_locality(Session *s, Ctx *cx, LocalityTaker *fn, void *arg)
+{
+    GroupList others;
+    StrBuf records;
+    TRY(list_others(cx, s, &others));
+    strbuf_init(&records, cx->budget);
+    Status st = ask_all(cx, s, &others, &(Question){.topic = TOPIC_LOCALITY}, &records);
+    st = st == ST_OK ? give_locality(cx, strbuf_str(&records), fn, arg) : st;
     strbuf_done(&records);
     return st;
 }

@@ -9,6 +9,7 @@
 #define RDB_DISTRIBUTED_ACTIVITY_H
 
 #include "distributed/remote.h"
+#include "session/cluster/locality.h"
 #include "sysinfo/groups.h"
 
 /* The handler of CALL_ACTIVITY. */
@@ -18,6 +19,10 @@ CallHandler activity_serve;
 STATUS activity_sessions(void *session, Ctx *cx, Status (*fn)(void *arg, const SysActivity *a), void *arg);
 STATUS activity_locks(void *session, Ctx *cx, void (*fn)(void *arg, const LockInfo *info), void *arg);
 STATUS activity_blockers(void *session, Ctx *cx, int32_t pid, void (*fn)(void *arg, int32_t blocker_pid), void *arg);
+
+/* The counts of locality_read in each group. Only with FEATURE_LOCALITY. */
+typedef Status LocalityTaker(void *arg, GroupId group, const uint64_t counts[REACHES]);
+STATUS activity_locality(Session *s, Ctx *cx, LocalityTaker *fn, void *arg);
 
 /* Distribution.signal_elsewhere. */
 STATUS activity_signal(Session *s, int32_t pid, uint32_t bits, Oid *io_role);

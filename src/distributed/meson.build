@@ -69,6 +69,7 @@ distributed_sources = files(
   'move/strays.c',
   'part.c',
   'roster/functions.c',
+  'roster/locality_view.c',
   'roster/metrics.c',
   'roster/replicas.c',
   'roster/roster.c',

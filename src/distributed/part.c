@@ -91,4 +91,5 @@ const EnginePart DISTRIBUTED_PART = {
     .close = close_all,
     .write_metrics = write_metrics,
     .session_ends = session_ends,
+    .holds_session = home_has_session_locks,
 };

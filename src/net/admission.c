@@ -25,6 +25,13 @@ Status server_admit(Server *s, bool superuser, Error *err)
     return st;
 }
 
+void server_readmit(Server *s)
+{
+    mutex_lock(&s->table);
+    s->sessions++;
+    mutex_unlock(&s->table);
+}
+
 /* Only the first task of the queue is woken. It wakes the next one when it leaves. */
 static void wake_first_locked(Server *s)
 {
@@ -123,10 +130,25 @@ bool connection_register(Connection *c, int32_t pid)
     return registered;
 }
 
-void connection_unregister(Connection *c, int32_t pid)
+bool connection_register_alias(Connection *c, uint64_t alias)
 {
     Server *s = c->server;
     mutex_lock(&s->table);
+    c->alias = u64map_put(&s->aliases, alias, c->slot) ? alias : 0;
+    mutex_unlock(&s->table);
+    return c->alias != 0;
+}
+
+void connection_unregister(Connection *c, int32_t pid)
+{
+    Server *s = c->server;
+    uint64_t slot = 0;
+    mutex_lock(&s->table);
+    /* A session that was offered twice has its alias at the later connection. */
+    if (c->alias != 0 && u64map_get(&s->aliases, c->alias, &slot) && slot == c->slot) {
+        u64map_remove(&s->aliases, c->alias, NULL);
+    }
+    c->alias = 0;
     u64map_remove(&s->pids, (uint64_t)pid, NULL);
     if (c->pid == pid) {
         c->pid = 0;
@@ -134,11 +156,11 @@ void connection_unregister(Connection *c, int32_t pid)
     mutex_unlock(&s->table);
 }
 
-void server_visit(Server *s, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+void server_visit(Server *s, int32_t pid, uint64_t alias, void (*fn)(void *arg, const Connection *c), void *arg)
 {
     uint64_t slot;
     mutex_lock(&s->table);
-    if (u64map_get(&s->pids, (uint64_t)pid, &slot)) {
+    if (u64map_get(&s->aliases, alias, &slot) || u64map_get(&s->pids, (uint32_t)pid, &slot)) {
         fn(arg, &s->blocks[slot / SLOTS_PER_BLOCK][slot % SLOTS_PER_BLOCK]);
     }
     mutex_unlock(&s->table);

@@ -283,6 +283,20 @@ Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer)
     return c;
 }
 
+Connection *connection_new_client(Server *s, int fd, const NetAddr *peer)
+{
+    if (firewall_enter(&s->firewall, peer) != NULL) {
+        return NULL;
+    }
+    Connection *c = take_slot(s, SLOT_CLIENT);
+    if (c != NULL) {
+        reset(c, fd, peer);
+    } else {
+        firewall_leave(&s->firewall, peer);
+    }
+    return c;
+}
+
 Status connection_watch(Connection *c, Error *err)
 {
     Server *s = c->server;

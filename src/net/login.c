@@ -231,6 +231,19 @@ Status login_proved(Connection *c, const LoginAttempt *attempt, Status proof, Er
     return login_refuse_banned(err);
 }
 
+Status login_proved_earlier(Connection *c, LoginAttempt *attempt, const SessionOrigin *origin, Error *err)
+{
+    const bool has_shown_secret = origin->method == LOGIN_SCRAM || origin->method == LOGIN_PASSWORD || origin->by_token;
+    attempt->who.origin = *origin;
+    attempt->is_guess = false;
+    if (attempt->proof != PROOF_NONE && (!has_shown_secret || origin->by_trust)) {
+        return err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION,
+                       "the session cannot move to this node, whose host rules ask user \"%s\" for a password",
+                       attempt->who.user);
+    }
+    return login_confirm(c, &attempt->who, err);
+}
+
 static Status check_is_open(const Server *s, Error *err)
 {
     return server_is_draining(s) ? err_set(err, ST_CANNOT_CONNECT_NOW, "the database system is shutting down") : ST_OK;

@@ -115,6 +115,11 @@ STATUS login_prove_clear(Connection *c, LoginAttempt *attempt, Str secret, Error
  * in parallel learn nothing once the ban has begun.
  */
 STATUS login_proved(Connection *c, const LoginAttempt *attempt, Status proof, Error *err);
+/*
+ * In place of the proof, for a session that has logged in at another server as `origin` says. 28000 if this server's
+ * rule asks for a secret and the client has shown none, or if its token has ended.
+ */
+STATUS login_proved_earlier(Connection *c, LoginAttempt *attempt, const SessionOrigin *origin, Error *err);
 /* The name in the certificate, role and database. */
 STATUS login_finish(Connection *c, const LoginAttempt *attempt, Error *err);
 /* Logs, audits and counts the outcome; `refusal` is NULL after a success. Wipes the attempt's password record. */

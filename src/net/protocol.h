@@ -107,8 +107,9 @@ typedef struct Connection {
     Fence fence;
     NetKeepalive keepalive; /* of the socket */
     OutQueue out;
-    const Ctx *cx; /* of the session that runs statements; NULL = none */
-    int32_t pid;   /* registered last; 0 = none */
+    const Ctx *cx;  /* of the session that runs statements; NULL = none */
+    int32_t pid;    /* registered last; 0 = none */
+    uint64_t alias; /* connection_register_alias; 0 = none */
     int64_t since_us;
     Deadline deadline;
     bool unread;         /* there may be bytes to read */
@@ -160,8 +161,11 @@ struct Protocol {
     Str (*refusal)(Status why);
     /* Serves an uplink that a connection of this protocol has dialed. NULL = none. */
     const Protocol *when_relayed;
-    /* After `open`: takes the bytes that another server has read (HandedClient). False: no memory. NULL = none. */
-    bool (*take_opening)(Connection *c, Str opening);
+    /*
+     * After `open`: takes the bytes that another server has read (HandedClient), and RelayedClient.parcel_bytes. False: no
+     * memory. NULL = none.
+     */
+    bool (*take_opening)(Connection *c, Str opening, uint32_t parcel_bytes);
     /* Closes the sessions that are left and frees what the state holds. Called once. */
     void (*close)(Connection *c);
 };
@@ -241,15 +245,19 @@ STATUS connection_has_place(Connection *c, Error *err);
 
 /* Takes one of the max_connections places for a session. Fails with 53300 when none is left for such a role. */
 STATUS server_admit(Server *s, bool superuser, Error *err);
+/* Takes one even above the limit, for a session that another server has admitted. */
+void server_readmit(Server *s);
 void server_release(Server *s);
 /* A registered session is interrupted when the server stops, and server_visit finds it. False: no memory. */
 MUST_CHECK bool connection_register(Connection *c, int32_t pid);
 void connection_unregister(Connection *c, int32_t pid);
+/* Until then server_visit also finds it by this number, which is neither 0 nor UINT64_MAX. False: no memory. */
+MUST_CHECK bool connection_register_alias(Connection *c, uint64_t alias);
 /*
- * Calls fn with the connection of a registered session, if there is one. Another thread may own that connection: fn may
- * read only what was written before the registration, and takes no lock above RANK_SERVER.
+ * Calls fn with the connection that has the alias, or else the pid, if there is one. Another thread may own that
+ * connection: fn may read only what was written before the registration, and takes no lock above RANK_SERVER.
  */
-void server_visit(Server *s, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg);
+void server_visit(Server *s, int32_t pid, uint64_t alias, void (*fn)(void *arg, const Connection *c), void *arg);
 
 /* The hooks of Ctx and SessionOptions; `owner` is the Connection. */
 void worker_wait_begin(void *owner);

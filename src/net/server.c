@@ -297,6 +297,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     mutex_init(&s->queue_lock, RANK_TASK);
     throttle_init(&s->throttle, THROTTLE_CROWD_PER_CPU * os_cpu_count());
     u64map_init(&s->pids, &s->budget);
+    u64map_init(&s->aliases, &s->budget);
     firewall_init(&s->firewall, engine_settings(s->engine), &s->budget);
     logins_init(&s->logins, &s->budget);
     member_init(s, o->cluster);
@@ -496,6 +497,7 @@ void server_free(Server *s)
     logins_done(&s->logins);
     firewall_done(&s->firewall);
     u64map_done(&s->pids);
+    u64map_done(&s->aliases);
     throttle_done(&s->throttle);
     mutex_done(&s->queue_lock);
     mutex_done(&s->table);

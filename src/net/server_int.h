@@ -106,7 +106,7 @@ typedef struct FenceWaiter {
 /* Of a cluster's node, by the files in cluster/. */
 typedef struct ClusterState {
     const ServerCluster *ops; /* NULL on a single server */
-    _Atomic bool is_deposed;
+    _Atomic bool is_deposed, ends_pinned;
     Mutex mutex; /* RANK_WAL_WAIT; guards the rest */
     VEC(FenceWaiter) waiters;
     uint64_t ended_ticket;
@@ -147,6 +147,7 @@ struct Server {
     Connection *waiting_first, *waiting_last; /* tasks that wait for a place */
     uint32_t sessions;                        /* counted against max_connections */
     U64Map pids;                              /* pid -> address of a slot */
+    U64Map aliases;                           /* Connection.alias -> the same */
     Rules *rules;                             /* NULL = hba_default */
     TlsContext *tls;                          /* for new connections; NULL: off */
 
@@ -257,6 +258,7 @@ void connections_resume(ThrottleEntry *released);
 /* A slot that the caller owns, without a socket. NULL: all are taken, or no memory. */
 Connection *connection_new_task(Server *s, TaskKind kind);
 Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer); /* the same with a socket */
+Connection *connection_new_client(Server *s, int fd, const NetAddr *peer);  /* ... that the firewall admits and counts */
 /* Starts the time for the login, and has the poller watch the socket. After a failure the connection is closed. */
 STATUS connection_watch(Connection *c, Error *err);
 /* connection_close for a socket that the poller no longer watches, and that another server has taken with its Tls. */

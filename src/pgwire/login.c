@@ -11,6 +11,8 @@
 #include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
+#include "pgwire/relay_scan.h"
+#include "session/cluster/carry.h"
 #include "settings/value.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
@@ -19,7 +21,6 @@ struct Login {
     size_t body_bytes;
     WireStart start; /* points into `body` */
     RelayedClient from;
-    uint32_t group; /* the further group that cluster_key names; 0 = none */
     bool is_served_here;
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
@@ -178,7 +179,8 @@ void session_counted_out(Connection *c)
 
 /* ---- the session ---- */
 
-static Status open_session(Connection *c)
+/* The cancel key has its secret already. */
+static Status open_session(Connection *c, Str carried)
 {
     Server *s = c->server;
     Login *l = pg(c)->login;
@@ -210,6 +212,7 @@ static Status open_session(Connection *c)
         .server_port = local.port,
         .tls = l->from.client.encrypted ? &l->from.client.tls : NULL,
         .origin = l->attempt.who.origin,
+        .carried = carried,
         .owner = c,
         .wait_begin = worker_wait_begin,
         .wait_end = worker_wait_end,
@@ -228,8 +231,7 @@ static Status open_session(Connection *c)
     }
     c->cx = session_ctx(pg(c)->session);
     TRY(l->replication != REPLICATION_NONE ? walsender_open(c, err) : ST_OK);
-    os_random_bytes(pg(c)->secret, sizeof pg(c)->secret);
-    pg(c)->secret_bytes = pg(c)->login->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
+    pg(c)->told_pid = carried.len > 0 ? pg(c)->told_pid : o.pid;
     return connection_register(c, o.pid) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
@@ -277,7 +279,9 @@ static void finish(Connection *c)
     if (!take_settings(c)) {
         return;
     }
-    st = open_session(c);
+    os_random_bytes(pg(c)->secret, sizeof pg(c)->secret);
+    pg(c)->secret_bytes = l->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
+    st = open_session(c, (Str){0});
     arena_reset(&c->scratch->arena);
     if (st != ST_OK) {
         login_log_refusal(c, &l->attempt, err);
@@ -296,6 +300,58 @@ static void finish(Connection *c)
     wire_set_phase(&pg(c)->in, WIRE_MAIN);
     connection_set_deadline(c, DEADLINE_NONE, 0);
     login_free(c);
+}
+
+/* ---- a session from another server ---- */
+
+/* The pid alone would not do: its node may have restarted, and given it to another session that has moved here. */
+static uint64_t cancel_alias(int32_t pid, const void *secret)
+{
+    return (uint64_t)load_u32(secret) << 32 | ((uint32_t)pid & INT32_MAX);
+}
+
+static Status check_again(Connection *c, const CarriedLogin *carried, Error *err)
+{
+    Login *l = pg(c)->login;
+    const LoginRequest request = {.protocol = l->from.protocol,
+                                  .client = &l->from.client,
+                                  .credentials = {.user = carried->user, .database = carried->database},
+                                  .may_trust = l->from.may_trust};
+    TRY(login_begin(c, &request, err, &l->attempt));
+    TRY(login_proved_earlier(c, &l->attempt, &carried->origin, err));
+    return login_finish(c, &l->attempt, err);
+}
+
+Status login_continue(Connection *c, Str carried)
+{
+    Error *err = &c->scratch->err;
+    CarriedLogin who;
+    err_clear(err);
+    TRY(carried_login(carried, err, &who));
+    Login *l = pg(c)->login = mem_alloc0(server_budget(c->server), sizeof *l);
+    if (l == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    connection_relayed_client(c, &l->from);
+    Status st = check_again(c, &who, err);
+    login_report(c, &l->attempt, st == ST_OK ? NULL : err);
+    TRY(st);
+    server_readmit(c->server);
+    pg(c)->counted = true;
+    st = open_session(c, carried);
+    if (st != ST_OK) {
+        login_log_refusal(c, &l->attempt, err);
+        return st;
+    }
+    for (SessionNotice repeated; session_next_notice(pg(c)->session, &repeated);) {
+    }
+    if (engine_setting(server_engine(c->server), "log_connections") != 0) {
+        log_authorized(c);
+    }
+    login_free(c);
+    return connection_register_alias(c, cancel_alias(pg(c)->told_pid, pg(c)->secret))
+               ? ST_OK
+               : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
 /* ---- proof ---- */
@@ -394,9 +450,15 @@ void login_answer(Connection *c, Str body)
 
 /* ---- the first packet ---- */
 
+typedef struct Cancel {
+    const WireStart *start;
+    bool is_done;
+} Cancel;
+
 static void cancel_if_key_matches(void *arg, const Connection *target)
 {
-    const WireStart *start = arg;
+    Cancel *cancel = arg;
+    const WireStart *start = cancel->start;
     if (target->protocol != &PGWIRE_PROTOCOL) {
         return;
     }
@@ -405,7 +467,8 @@ static void cancel_if_key_matches(void *arg, const Connection *target)
         differs |= (uint8_t)start->cancel_key.p[i] ^ pg(target)->secret[i]; /* in constant time */
     }
     if (differs == 0) {
-        engine_interrupt(server_engine(target->server), (int32_t)start->cancel_pid, INTR_CANCEL);
+        engine_interrupt(server_engine(target->server), target->pid, INTR_CANCEL);
+        cancel->is_done = true;
     }
 }
 
@@ -513,13 +576,15 @@ static Str asked_key(const Login *l)
 }
 
 /* A backup or a slot must not depend on which group a node leads. A key does not override the wish for a follower. */
-static void choose_route(Login *l, const LoginRouting *routing)
+static void choose_route(Connection *c, const LoginRouting *routing)
 {
-    const ClusterRoute route = (ClusterRoute)routing->route;
+    Login *l = pg(c)->login;
+    const ClusterRoute route = l->is_served_here ? l->from.route : (ClusterRoute)routing->route;
     const bool wants_leader = route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY;
     const bool is_client = l->replication == REPLICATION_NONE;
     l->from.route = wants_leader && (!is_client || routing->group != 0) ? CLUSTER_ROUTE_LEADER : route;
-    l->group = wants_leader && is_client && routing->group != GROUP_HOME ? routing->group : 0;
+    pg(c)->route = is_client ? l->from.route : CLUSTER_ROUTE_LOCAL;
+    pg(c)->key_group = wants_leader && is_client && routing->group != GROUP_HOME ? routing->group : 0;
 }
 
 static void begin_seeking(Connection *c)
@@ -535,17 +600,14 @@ static void begin_seeking(Connection *c)
         return;
     }
     l->is_served_here = c->relayed != NULL;
-    const Str key = l->is_served_here ? STR_LIT("") : asked_key(l);
-    if (login_routing(c, l->start.user, l->start.database, key, err, &routing) != ST_OK) {
+    if (login_routing(c, l->start.user, l->start.database, asked_key(l), err, &routing) != ST_OK) {
         connection_end(c, err);
         return;
     }
     read_asked(l, SETTING_cluster_route, &routing.route);
     read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
     arena_reset(&c->scratch->arena);
-    if (!l->is_served_here) {
-        choose_route(l, &routing);
-    }
+    choose_route(c, &routing);
     fence_raise(c, 1000 * routing.staleness_ms);
     pg(c)->seeks_node = true;
 }
@@ -559,7 +621,7 @@ bool login_seek_node(Connection *c)
     const UplinkOrder order = {
         .protocol = &PGWIRE_PROTOCOL,
         .client = &l->from,
-        .group = l->group,
+        .group = pg(c)->key_group,
         .opening = {(const char *)l + offsetof(Login, length), is_all_read ? sizeof l->length + l->body_bytes : 0},
         .since_us = l->heard_us};
     err_clear(err);
@@ -581,7 +643,7 @@ bool login_seek_node(Connection *c)
     if (st != ST_OK) {
         connection_end(c, err);
     } else if (c->uplink != NULL) {
-        relay_begin(c, (Str){l->body, l->body_bytes}, false);
+        relay_begin(c, (Str){l->body, l->body_bytes});
         login_free(c);
     } else {
         begin_login(c);
@@ -619,10 +681,31 @@ static void begin_session(Connection *c, Str body)
     }
 }
 
-static void cancel_in_group(void *start, uint32_t group, Server *s)
+static void cancel_in_server(void *cancel, uint32_t group, Server *s)
 {
+    const WireStart *start = ((const Cancel *)cancel)->start;
+    const int32_t pid = (int32_t)start->cancel_pid;
     (void)group;
-    server_visit(s, (int32_t)((const WireStart *)start)->cancel_pid, cancel_if_key_matches, start);
+    server_visit(s, pid, start->cancel_key.len >= 4 ? cancel_alias(pid, start->cancel_key.p) : 0, cancel_if_key_matches,
+                 cancel);
+}
+
+/* The client gets no answer, whatever the key: as in PostgreSQL. */
+static void take_cancel(Connection *c, const WireStart *start, Str packet)
+{
+    const ServerCluster *cluster = server_cluster(c->server);
+    Cancel cancel = {.start = start};
+    cancel_in_server(&cancel, 0, c->server);
+    if (cluster != NULL) {
+        cluster->each_group_server(cluster->arg, cancel_in_server, &cancel);
+    }
+    if (cancel.is_done && move_is_behind_relay(c) && engine_moves_sessions(server_engine(c->server))) {
+        outq_append(&c->out, &(char){RELAY_MARK}, 1);
+        connection_sent(c, outq_commit(&c->out, LSN_NONE, NULL));
+        connection_finish(c);
+    } else if (cancel.is_done || !relay_cancel(c, packet, (int32_t)start->cancel_pid)) {
+        connection_close(c);
+    }
 }
 
 void login_start(Connection *c, Str body)
@@ -637,16 +720,7 @@ void login_start(Connection *c, Str body)
     switch (start.kind) {
     case WIRE_START_SSL:
     case WIRE_START_GSSENC: answer_encryption(c, start.kind == WIRE_START_SSL); break;
-    case WIRE_START_CANCEL: /* without an answer, whatever the key: as PostgreSQL */
-        server_visit(c->server, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
-        if (server_cluster(c->server) != NULL) {
-            const ServerCluster *cluster = server_cluster(c->server);
-            cluster->each_group_server(cluster->arg, cancel_in_group, &start); /* their pids name the node too */
-        }
-        if (!relay_cancel(c, body, (int32_t)start.cancel_pid)) {
-            connection_close(c);
-        }
-        break;
+    case WIRE_START_CANCEL: take_cancel(c, &start, body); break;
     case WIRE_START_SESSION: begin_session(c, body); break;
     }
 }

@@ -2,6 +2,7 @@ pgwire_sources = files(
   'call.c',
   'convert.c',
   'login.c',
+  'move.c',
   'order.c',
   'pgwire_frame.c',
   'pgwire_message.c',

@@ -70,6 +70,10 @@ void wire_set_phase(WireIn *in, WirePhase phase);
 /* Room to read into: *out_p, at least one byte. ST_OUT_OF_MEMORY when there is not even the base buffer. */
 STATUS wire_space(WireIn *in, Error *err, char **out_p, size_t *out_bytes);
 void wire_filled(WireIn *in, size_t bytes); /* that many were read there */
+/* Fills an empty buffer with bytes that were read elsewhere, however many. False: no memory. */
+MUST_CHECK bool wire_preload(WireIn *in, Str bytes);
+/* Do the pending bytes begin with a message? */
+bool wire_is_between_messages(const WireIn *in);
 /*
  * The next frame; ST_WOULD_BLOCK (not an error: nothing recorded) when bytes are missing. Anything else ends the
  * connection: 08P01 "invalid length of startup packet", "invalid message length", "invalid frontend message type %d".

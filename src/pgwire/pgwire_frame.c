@@ -206,6 +206,23 @@ void wire_filled(WireIn *in, size_t bytes)
     in->end += bytes;
 }
 
+bool wire_preload(WireIn *in, Str bytes)
+{
+    ASSERT(in->start == in->end);
+    if (!resize(in, bytes.len > WIRE_BASE_BYTES ? bytes.len : WIRE_BASE_BYTES)) {
+        return false;
+    }
+    memcpy(in->buf, bytes.p, bytes.len);
+    in->start = 0;
+    in->end = bytes.len;
+    return true;
+}
+
+bool wire_is_between_messages(const WireIn *in)
+{
+    return !in->skipping && in->copy_bytes == 0;
+}
+
 /* Hands out what is there of the CopyData in progress. */
 static Status next_copy_piece(WireIn *in, WireFrame *out)
 {

@@ -20,6 +20,7 @@ enum { SECRET_BYTES = 32 }; /* of the cancel key of protocol 3.2; 3.0 uses the f
 
 typedef struct Login Login; /* login.c */
 typedef struct Relay Relay; /* relay.c */
+typedef struct Move Move;   /* move.c */
 
 /* What a connection does for its client at the moment. */
 typedef enum Work {
@@ -39,7 +40,9 @@ typedef struct PgState {
     Session *session;         /* after ReadyForQuery */
     Replication *replication; /* NULL unless it is a replication connection */
     Relay *relay;             /* NULL unless another node serves the client */
+    Move *move;               /* NULL unless the session is between two servers */
     uint64_t settings_seen;   /* see session_keepalive */
+    int32_t told_pid;         /* of the cancel key; a session gets another pid when it moves */
     uint8_t secret[SECRET_BYTES];
     uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
     uint8_t encryption_asked;
@@ -50,6 +53,13 @@ typedef struct PgState {
     bool skips_password; /* the next message may be a password that nobody has asked for */
     bool only_notified;  /* the last answer has left, and what is being sent are notifications */
     uint8_t n_ready;     /* ReadyForQuery messages of this turn, counted up to 2 */
+
+    /* For move.c. */
+    ClusterRoute route;      /* of the login; CLUSTER_ROUTE_LOCAL for a replication connection */
+    uint32_t key_group;      /* the further group that cluster_key names; 0 = none */
+    bool is_leaving;         /* as soon as its answers have left */
+    int64_t next_look_us;    /* for a better server */
+    uint64_t received_bytes; /* of the client's, in all */
 
     Work work;
     Portal *portal;    /* being run; NULL: the next statement is due */
@@ -65,20 +75,28 @@ static inline PgState *pg(const Connection *c)
     return c->state;
 }
 
+/* ---- protocol.c ---- */
+
+void pgwire_close_session(Connection *c, SessionEnd how); /* it may have none */
+
 /* ---- login.c ---- */
 
 void login_start(Connection *c, Str body);  /* a start-up packet */
 void login_answer(Connection *c, Str body); /* a password or SASL message */
 /* With seeks_node: goes on with the login, here or by a relay. False: it waits, and SIGNAL_WAKE follows. */
 bool login_seek_node(Connection *c);
+/* Opens a session from its carried state, under the cancel key in PgState. It sends nothing, and sets the scratch error. */
+STATUS login_continue(Connection *c, Str carried);
 void login_free(Connection *c);
 void session_counted_out(Connection *c); /* gives back its place among the sessions */
 
 /* ---- relay.c ---- */
 
 /* From now on the connection's uplink serves the client, beginning with this start-up packet. */
-void relay_begin(Connection *c, Str packet, bool is_cancel);
-/* Passes a cancel request on to the node that its pid names. False: that is no other node. */
+void relay_begin(Connection *c, Str packet);
+/* The same for a session that has moved there, with the bytes that have been read from either side. */
+void relay_continue(Connection *c, Str requests, Str answers);
+/* Passes a cancel request on to the other nodes in turn, until one has its session. False: there is none to ask. */
 bool relay_cancel(Connection *c, Str packet, int32_t pid);
 Turn relay_turn(Connection *c);
 /*
@@ -87,6 +105,21 @@ Turn relay_turn(Connection *c);
  */
 bool relay_last_words(const Connection *c, Error *out_problem);
 void relay_free(Connection *c);
+
+/* ---- move.c ---- */
+
+/*
+ * For an idle session outside a transaction. True: no message may be taken, because the session has left or ended, or
+ * is_leaving. The connection may be closed then.
+ */
+bool move_if_due(Connection *c);
+/* The connection begins with a parcel and requests. What `bytes` lacks of the parcel follows on the socket. */
+void move_take_parcel(Connection *c, Str bytes, size_t parcel_bytes);
+/* A relay that has sent so many bytes has read RELAY_MARK, and these behind it. */
+void move_collect(Connection *c, Str first_bytes, uint64_t sent_bytes);
+bool move_is_behind_relay(const Connection *c); /* the socket leads to a relay, and not to the client */
+Turn move_turn(Connection *c);
+void move_free(Connection *c);
 
 /* ---- query.c ---- */
 

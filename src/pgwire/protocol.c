@@ -5,6 +5,7 @@
 
 #include "base/guard.h"
 #include "pgwire/pgwire_int.h"
+#include "session/cluster/carry.h"
 #include "session/replica/reads.h"
 
 /* ---- open and close ---- */
@@ -16,22 +17,13 @@ static void open_connection(Connection *c)
     pg(c)->is_fenced = server_cluster(c->server) != NULL;
 }
 
-static bool take_opening(Connection *c, Str opening)
+static bool take_opening(Connection *c, Str opening, uint32_t parcel_bytes)
 {
-    Error ignored;
-    err_clear(&ignored);
-    while (opening.len > 0) {
-        char *p = NULL;
-        size_t room = 0;
-        if (wire_space(&pg(c)->in, &ignored, &p, &room) != ST_OK) {
-            return false;
-        }
-        const size_t n = room < opening.len ? room : opening.len;
-        memcpy(p, opening.p, n);
-        wire_filled(&pg(c)->in, n);
-        opening = (Str){opening.p + n, opening.len - n};
+    if (parcel_bytes == 0) {
+        return wire_preload(&pg(c)->in, opening);
     }
-    return true;
+    move_take_parcel(c, opening, parcel_bytes);
+    return !c->broken;
 }
 
 static void log_disconnection(const Connection *c)
@@ -44,7 +36,7 @@ static void log_disconnection(const Connection *c)
     }
 }
 
-static void close_session(Connection *c, SessionEnd how)
+void pgwire_close_session(Connection *c, SessionEnd how)
 {
     guard_hold(); /* net/protocol_guard.h */
     if (pg(c)->session != NULL) {
@@ -71,7 +63,7 @@ static void fail_connection(Connection *c, const Error *problem)
     err_clear(&err);
     order_event(&pg(c)->order, ORDER_CLOSE);
     connection_sent(c, convert_problem(c, LSN_NONE, REPLY_FATAL, problem, &err));
-    close_session(c, session_end_by(problem->status));
+    pgwire_close_session(c, session_end_by(problem->status));
 }
 
 static Str refusal(Status why)
@@ -84,8 +76,9 @@ static Str refusal(Status why)
 
 static void close_connection(Connection *c)
 {
-    close_session(c, SESSION_END_ABANDONED);
+    pgwire_close_session(c, c->fd >= 0 ? SESSION_END_ABANDONED : SESSION_END_ASKED); /* else it has moved */
     relay_free(c);
+    move_free(c);
     wire_in_done(&pg(c)->in);
 }
 
@@ -115,6 +108,11 @@ static void abandon_connection(Connection *c, bool had_output)
         if (had_output || !relay_last_words(c, &problem)) {
             return; /* the queue of a relay is cut anywhere */
         }
+    } else if (pg(c)->move != NULL) {
+        if (had_output || move_is_behind_relay(c)) {
+            return; /* that relay knows what to do */
+        }
+        (void)fence_lost_server(&problem);
     } else if (!pg(c)->has_logged_in) {
         (void)fence_not_begun(&problem);
     } else if (had_output || !is_idle(c) || wire_pending_bytes(&pg(c)->in) > 0) {
@@ -163,6 +161,7 @@ static void deadline_passed(Connection *c)
 static void request_read(Connection *c, size_t bytes)
 {
     wire_filled(&pg(c)->in, bytes);
+    pg(c)->received_bytes += bytes;
     if (UNLIKELY(pg(c)->is_fenced) && pg(c)->session != NULL && pg(c)->work != WORK_REPLICATION) {
         fence_raise_for(c, pg(c)->session);
     }
@@ -261,7 +260,7 @@ static void take_message(Connection *c, const WireFrame *frame)
         break;
     case ORDER_PASS_OVER: break;
     case ORDER_END: /* the answers to what came before it may still be queued */
-        close_session(c, SESSION_END_ASKED);
+        pgwire_close_session(c, SESSION_END_ASKED);
         connection_finish(c);
         break;
     case ORDER_WAIT:
@@ -316,7 +315,16 @@ static bool cluster_lets_on(Connection *c)
     if (pg(c)->seeks_node && (!login_seek_node(c) || c->fd < 0 || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
+    if (is_idle(c) && session_status(pg(c)->session) == 'I' && move_if_due(c)) {
+        return false;
+    }
     return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
+}
+
+/* A server that stops lets the client of another node finish its transaction, and then move. */
+static bool is_drained(const Connection *c)
+{
+    return c->draining && is_idle(c) && !(move_is_behind_relay(c) && session_is_mobile(pg(c)->session));
 }
 
 /* Works until the client, the socket or the log must do something first. True: others wait, and it should go on later. */
@@ -347,7 +355,7 @@ static bool serve(Connection *c)
             return false;
         }
         if (UNLIKELY(pg(c)->is_fenced) && !cluster_lets_on(c)) {
-            return pg(c)->relay != NULL;
+            return pg(c)->relay != NULL || pg(c)->move != NULL;
         }
         WireFrame frame;
         err_reuse(err);
@@ -360,7 +368,7 @@ static bool serve(Connection *c)
             }
         } else if (st != ST_WOULD_BLOCK) {
             connection_end(c, err);
-        } else if ((c->terminated || c->draining) && (is_idle(c) || c->terminated)) {
+        } else if (c->terminated || is_drained(c)) {
             end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
         } else if (!read_more(c)) {
             if (pg(c)->session != NULL && pg(c)->order.state == ORDER_EXTENDED) {
@@ -461,6 +469,10 @@ static Turn turn(Connection *c, uint32_t bits)
     if (UNLIKELY(pg(c)->relay != NULL)) {
         return relay_turn(c);
     }
+    if (UNLIKELY(pg(c)->move != NULL)) {
+        return move_turn(c);
+    }
+    pg(c)->is_leaving = false;
     if ((bits & SIGNAL_DEADLINE) != 0) {
         deadline_passed(c);
     }
@@ -477,12 +489,12 @@ static Turn turn(Connection *c, uint32_t bits)
         return TURN_HELD;
     }
     if (c->fd >= 0) {
-        if (!more && has_answered_one_request(c)) {
+        if (!more && !pg(c)->is_leaving && has_answered_one_request(c)) {
             connection_flush_last(c);
         } else {
             connection_flush(c, true);
         }
-        more |= send_notifications(c);
+        more |= send_notifications(c) || (pg(c)->is_leaving && (c->unwritable || outq_queued_bytes(&c->out) == 0));
     }
     if (c->fd >= 0 && !c->ending && !c->broken) {
         await_client(c, bits);

@@ -3,62 +3,144 @@
  * directions, so every part of the protocol works as it does there.
  *
  * A side is read only while the other one has taken nearly all that it was given. The relay adds one message of its own: the error
- * with which it ends when the other node is lost. It never dials again, so no request runs twice.
+ * with which it ends when the other node is lost. It never repeats a request. If the other node gives the session back, move.c
+ * takes over.
  */
 #include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
 #include "pgwire/relay_scan.h"
+#include "session/cluster/carry.h"
 
 enum { READ_BYTES = 32 * 1024, ROUNDS_PER_TURN = 16 };
 
+enum { CANCEL_BYTES_MAX = 8 + SECRET_BYTES };
+
 struct Relay {
     RelayScan scan;
+    uint64_t sent_bytes;
+    /* Of a cancel request: its packet, and the nodes that are still to be asked, from the last to the first. */
+    uint8_t cancel_bytes, n_nodes;
+    char cancel[CANCEL_BYTES_MAX];
+    uint64_t nodes[CLUSTER_VIEW_NODES_MAX];
 };
+
+/* NULL: there is no memory, and the connection is broken. */
+static Relay *relay_new(Connection *c)
+{
+    pg(c)->relay = mem_alloc0(server_budget(c->server), sizeof(Relay));
+    connection_sent(c, pg(c)->relay != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    return pg(c)->relay;
+}
+
+static void send_bytes(Connection *c, Str bytes)
+{
+    if (bytes.len > 0) {
+        pg(c)->relay->sent_bytes += bytes.len;
+        outq_append(&c->uplink->out, bytes.p, bytes.len);
+        connection_sent(c, outq_commit(&c->uplink->out, LSN_NONE, NULL));
+    }
+}
+
+static void send_packet(Connection *c, Str packet)
+{
+    char length[4];
+    store_be32(length, (uint32_t)(sizeof length + packet.len));
+    send_bytes(c, (Str){length, sizeof length});
+    send_bytes(c, packet);
+}
 
 static void pass_request(Connection *c, Str bytes)
 {
-    relay_scan_requests(&pg(c)->relay->scan, bytes);
-    outq_append(&c->uplink->out, bytes.p, bytes.len);
-    connection_sent(c, outq_commit(&c->uplink->out, LSN_NONE, NULL));
+    (void)relay_scan_requests(&pg(c)->relay->scan, bytes);
+    send_bytes(c, bytes);
 }
 
-void relay_begin(Connection *c, Str packet, bool is_cancel)
+void relay_begin(Connection *c, Str packet)
 {
-    uint8_t length[4];
-    pg(c)->relay = mem_alloc0(server_budget(c->server), sizeof(Relay));
-    if (pg(c)->relay == NULL) {
-        connection_sent(c, ST_OUT_OF_MEMORY);
-        return;
+    if (relay_new(c) != NULL) {
+        send_packet(c, packet);
+        pass_request(c, wire_pending(&pg(c)->in));
+        wire_in_done(&pg(c)->in);
+        wire_in_init(&pg(c)->in, server_budget(c->server));
+        connection_set_deadline(c, DEADLINE_NONE, 0); /* the other node keeps the time */
     }
-    pg(c)->relay->scan.is_over = is_cancel;
-    store_be32(length, (uint32_t)(sizeof length + packet.len));
-    outq_append(&c->uplink->out, length, sizeof length);
-    outq_append(&c->uplink->out, packet.p, packet.len);
-    pass_request(c, wire_pending(&pg(c)->in));
-    wire_in_done(&pg(c)->in);
-    wire_in_init(&pg(c)->in, server_budget(c->server));
-    connection_set_deadline(c, DEADLINE_NONE, 0); /* the other node keeps the time */
 }
 
-bool relay_cancel(Connection *c, Str packet, int32_t pid)
+void relay_continue(Connection *c, Str requests, Str answers)
 {
-    const ServerCluster *cluster = server_cluster(c->server);
-    const uint64_t node = cluster != NULL && c->relayed == NULL ? cluster->node_of_pid(cluster->arg, pid) : 0;
-    if (node == 0) {
-        return false;
+    Relay *relay = relay_new(c);
+    if (relay != NULL) {
+        relay->scan.has_logged_in = true;
+        pass_request(c, requests);
     }
+    if (relay != NULL && answers.len > 0) {
+        outq_append(&c->out, answers.p, relay_scan_answers(&relay->scan, answers));
+        connection_sent(c, outq_commit(&c->out, LSN_NONE, NULL));
+    }
+}
+
+/* ---- cancel requests ---- */
+
+static bool ask_next_node(Connection *c)
+{
+    Relay *relay = pg(c)->relay;
     RelayedClient client;
     connection_relayed_client(c, &client);
     client.route = CLUSTER_ROUTE_LOCAL;
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &client, .is_last = true};
-    err_clear(&c->scratch->err);
-    if (uplink_open(c, (ClusterTarget){.node = node}, &order, &c->scratch->err) != ST_OK) {
+    uplink_close(c);
+    while (relay->n_nodes > 0) {
+        const ClusterTarget target = {.node = relay->nodes[--relay->n_nodes]};
+        err_clear(&c->scratch->err);
+        if (uplink_open(c, target, &order, &c->scratch->err) == ST_OK) {
+            send_packet(c, (Str){relay->cancel, relay->cancel_bytes});
+            (void)uplink_flush(c);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The pid names the node of the login, which has the session unless that has moved. */
+bool relay_cancel(Connection *c, Str packet, int32_t pid)
+{
+    const ServerCluster *cluster = server_cluster(c->server);
+    Relay *relay = cluster != NULL && c->relayed == NULL && packet.len <= CANCEL_BYTES_MAX ? relay_new(c) : NULL;
+    if (relay == NULL) {
         return false;
     }
-    relay_begin(c, packet, true); /* the client takes the end of the connection as the sign that it has been heard */
-    return true;
+    const uint64_t named = cluster->node_of_pid(cluster->arg, pid);
+    ClusterView view;
+    cluster->view(cluster->arg, &view);
+    bool is_named_alive = false;
+    for (uint32_t i = 0; i < view.n_alive; i++) {
+        is_named_alive |= view.alive[i] == named;
+        if (view.alive[i] != named && view.alive[i] != view.self && engine_moves_sessions(server_engine(c->server))) {
+            relay->nodes[relay->n_nodes++] = view.alive[i];
+        }
+    }
+    if (is_named_alive) {
+        relay->nodes[relay->n_nodes++] = named;
+    }
+    relay->scan.is_over = true;
+    relay->cancel_bytes = (uint8_t)packet.len;
+    memcpy(relay->cancel, packet.p, packet.len);
+    connection_set_deadline(c, DEADLINE_GOODBYE, CLUSTER_PATIENCE_US);
+    return ask_next_node(c);
 }
+
+/* A node that has the session sends RELAY_MARK. The client takes the end of the connection as the sign that it has been heard. */
+static void await_cancel(Connection *c)
+{
+    char mark;
+    (void)uplink_flush(c);
+    if (uplink_read(c, &mark, 1) > 0 || c->terminated || (c->uplink->has_ended && !ask_next_node(c))) {
+        connection_close(c);
+    }
+}
+
+/* ---- sessions ---- */
 
 void relay_free(Connection *c)
 {
@@ -99,8 +181,13 @@ static bool move_answers(Connection *c, char *buffer)
     size_t n = 1;
     while (n > 0 && outq_queued_bytes(&c->out) + outq_open_bytes(&c->out) < SEND_BYTES && !c->out.failed) {
         n = uplink_read(c, buffer, READ_BYTES);
-        relay_scan_answers(&pg(c)->relay->scan, (Str){buffer, n});
-        outq_append(&c->out, buffer, n);
+        const size_t for_client = relay_scan_answers(&pg(c)->relay->scan, (Str){buffer, n});
+        outq_append(&c->out, buffer, for_client);
+        if (UNLIKELY(for_client < n)) {
+            move_collect(c, (Str){buffer + for_client + 1, n - for_client - 1}, pg(c)->relay->sent_bytes);
+            relay_free(c);
+            n = 0;
+        }
     }
     if (outq_open_bytes(&c->out) > 0 || c->out.failed) {
         connection_sent(c, outq_commit(&c->out, LSN_NONE, NULL));
@@ -125,12 +212,19 @@ Turn relay_turn(Connection *c)
 {
     char buffer[READ_BYTES];
     bool has_more = !c->ending;
+    if (pg(c)->relay->cancel_bytes > 0) {
+        await_cancel(c);
+        return TURN_DONE;
+    }
     for (unsigned round = 0; has_more && round < ROUNDS_PER_TURN; round++) {
         has_more = move_requests(c, buffer);
         if (c->fd < 0) {
             return TURN_DONE;
         }
         has_more = (move_answers(c, buffer) || has_more) && !c->broken;
+        if (pg(c)->relay == NULL) {
+            return TURN_MORE;
+        }
     }
     if (!c->ending &&
         (c->uplink->has_ended || c->terminated || (c->draining && !relay_scan_is_open(&pg(c)->relay->scan)))) {

@@ -58,17 +58,25 @@ static void note_request(RelayScan *scan, uint8_t type)
     }
 }
 
-void relay_scan_requests(RelayScan *scan, Str bytes)
+size_t relay_scan_requests(RelayScan *scan, Str bytes)
 {
+    const size_t len = bytes.len;
     while (next_message(&scan->requests, &bytes) > 0) {
         note_request(scan, scan->requests.start[0]);
     }
+    return len;
 }
 
-void relay_scan_answers(RelayScan *scan, Str bytes)
+static bool is_at_mark(const ScanStream *s, Str bytes)
 {
+    return s->seen == 0 && bytes.len > 0 && bytes.p[0] == RELAY_MARK;
+}
+
+size_t relay_scan_answers(RelayScan *scan, Str bytes)
+{
+    const size_t len = bytes.len;
     const uint8_t *start = scan->answers.start;
-    for (uint64_t size; (size = next_message(&scan->answers, &bytes)) > 0;) {
+    for (uint64_t size; !is_at_mark(&scan->answers, bytes) && (size = next_message(&scan->answers, &bytes)) > 0;) {
         if (start[0] == 'Z') {
             scan->n_unanswered -= scan->has_logged_in && scan->n_unanswered > 0;
             scan->has_logged_in = true;
@@ -76,4 +84,5 @@ void relay_scan_answers(RelayScan *scan, Str bytes)
             scan->is_over |= memcmp(start + SCAN_HEAD_BYTES, "SFATAL", SCAN_KEPT_BYTES - SCAN_HEAD_BYTES) == 0;
         }
     }
+    return len - bytes.len;
 }

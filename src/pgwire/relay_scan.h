@@ -11,6 +11,9 @@
 
 enum { SCAN_HEAD_BYTES = 5, SCAN_KEPT_BYTES = SCAN_HEAD_BYTES + 6 }; /* type, length, and room for "SFATAL" */
 
+/* In place of a message's type, from a server to a relay: what follows is not for the client. From FEATURE_MOVING_SESSIONS. */
+enum { RELAY_MARK = '>' };
+
 typedef struct ScanStream {
     uint8_t start[SCAN_KEPT_BYTES]; /* of the message in progress */
     uint64_t seen;                  /* bytes of it */
@@ -26,8 +29,9 @@ typedef struct RelayScan {
     bool is_over; /* by Terminate or a FATAL error */
 } RelayScan;
 
-void relay_scan_requests(RelayScan *scan, Str bytes);
-void relay_scan_answers(RelayScan *scan, Str bytes);
+/* Both return how many bytes they have scanned: all, but answers only up to RELAY_MARK. */
+size_t relay_scan_requests(RelayScan *scan, Str bytes);
+size_t relay_scan_answers(RelayScan *scan, Str bytes);
 
 static inline bool relay_scan_is_open(const RelayScan *scan)
 {

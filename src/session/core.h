@@ -688,6 +688,14 @@ typedef struct SessionPrivate {
     bool undo_is_due; /* the last call failed, and what S4 says is yet to be done */
     Block block;
     _Atomic uint32_t replica_use; /* a ReplicaUse (replica/replica_int.h) */
+    _Atomic bool is_mobile;       /* it will leave when its transaction has ended (cluster/carry.h) */
+    uint64_t mobile_at;           /* Block.n_ended when that was last said */
+    bool has_defined;             /* some transaction of it has run definitions */
+    UsedGroups used_groups;
+    struct {
+        uint64_t definitions; /* Engine.definitions + 1 when `shards` was computed; 0 = never */
+        uint64_t shards, told;
+    } map_version; /* cluster/cluster_key.h */
     Txn *last_txn; /* one that has ended, of which the next is made */
     Lsn gate;
 

@@ -12,6 +12,7 @@
 #include "session/access/restoring.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
+#include "session/known_roles.h"
 #include "session/resources/sizing.h"
 #include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
@@ -193,16 +194,20 @@ Status facts_know_role(Session *s, const CatObject *role)
     return ST_OK;
 }
 
+Oid facts_known_role(const Session *s, Str name)
+{
+    char cut[CAT_NAME_MAX + 1];
+    (void)snprintf(cut, sizeof cut, "%.*s", (int)name.len, name.p);
+    const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->known_roles, cut);
+    return known != NULL && !str_eq(name, STR_LIT("none")) ? known->oid : 0;
+}
+
 /* `wanted`, unless it is none or has been dropped; else the role with this OID. */
 static Status role_or(Session *s, Str wanted, Oid other, CatObject *out)
 {
-    char name[CAT_NAME_MAX + 1];
-    (void)snprintf(name, sizeof name, "%.*s", (int)wanted.len, wanted.p);
-    const KnownRole *known = (const KnownRole *)(void *)names_find(&s->own->known_roles, name);
+    const Oid known = facts_known_role(s, wanted);
     out->oid = 0;
-    if (known != NULL && !str_eq(wanted, STR_LIT("none"))) {
-        TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, known->oid, out));
-    }
+    TRY(known != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, known, out) : ST_OK);
     return out->oid != 0 ? ST_OK : catalog_object(&s->cx, &s->view, CAT_ROLE, other, out);
 }
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "catalog/rights/role_rights.h"
+#include "session/cluster/carry.h"
 #include "session/core.h"
 #include "session/trigger/event_trigger.h"
 
@@ -42,7 +43,7 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     s->superuser = s->own->login_superuser = role.superuser;
     *out_database = database.oid;
     TRY(facts_know_role(s, &role));
-    TRY(s->engine->ddl->apply_stored_settings(s, database.oid, role.oid));
+    TRY(o->carried.len == 0 ? s->engine->ddl->apply_stored_settings(s, database.oid, role.oid) : ST_OK);
     return setting_put(s->settings, SETTING_session_authorization, str_from(role.name), &s->error);
 }
 
@@ -187,6 +188,7 @@ static Status enter_database(Session *s)
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
     const SessionOptions *o = &s->own->options;
+    limits = o->carried.len == 0 ? limits : (SessionLimits){-1, -1}; /* it was admitted at its login */
     Status st = sessions_add(s->engine, s, &limits, &s->error);
     if (st == ST_TOO_MANY_CONNECTIONS && o->make_room != NULL) {
         err_clear(&s->error);
@@ -216,13 +218,13 @@ Status session_login(Session *s, const SessionOptions *o)
     TRY(catalog_view_init(&s->cx, s->engine->catalog, database, s->role, &s->view));
     session_reads_reset(s);
     session_record_reads(s);
-    st = connect_settings(s, o);
+    st = o->carried.len == 0 ? connect_settings(s, o) : carry_restore(s, o->carried);
     if (st == ST_OK) {
         facts_from_settings(s);
         st = enter_database(s);
     }
     if (st == ST_OK && database != 0 && !o->internal && !s->own->automatic) {
-        st = event_triggers_login(s);
+        st = o->carried.len == 0 ? event_triggers_login(s) : carry_check_roles(s);
     }
     block_abort(s, NULL);
     return st;

@@ -359,7 +359,10 @@ Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Sess
         return st;
     }
     stats_logged_in(s);
-    cluster_key_check(s);
+    s->own->options.carried = (Str){0};
+    if (options->carried.len == 0) {
+        cluster_key_check(s);
+    }
     *out_session = s;
     return ST_OK;
 }
@@ -465,6 +468,10 @@ bool session_next_report(Session *s, const char **out_name, const char **out_val
 {
     strbuf_reset(&s->own->report);
     bool more = settings_next_report(s->settings, out_name, &s->own->report);
+    if (UNLIKELY(s->engine->cluster != NULL) && !more && cluster_map_has_changed(s, &s->own->report)) {
+        *out_name = "rustdb_map_version";
+        more = true;
+    }
     *out_value = s->own->report.p;
     return more;
 }

@@ -39,6 +39,7 @@ typedef struct SessionOptions {
     int32_t client_port;
     const struct NetTls *tls; /* how its bytes are encrypted (os/net/socket.h); NULL = they are not */
     SessionOrigin origin;
+    Str carried; /* the state of a session that goes on here (cluster/carry.h), in place of all settings */
     /* Around waits, and at every interrupt poll (see Ctx): how a server gives up its run token. NULL = nothing. */
     void *owner;
     void (*wait_begin)(void *owner);

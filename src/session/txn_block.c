@@ -159,6 +159,8 @@ static void ended(Session *s, bool committed)
         notify_end(s, committed);
     }
     atomic_store_explicit(&s->own->replica_use, USE_NONE, memory_order_release); /* release: its locks are free */
+    s->own->has_defined |= b->defined;
+    s->own->used_groups = (UsedGroups){0};
     b->begun = b->defined = b->revoked = b->types_changed = false;
     b->statements = b->only_bound = 0;
     b->savepoints_made = 0;
@@ -226,6 +228,9 @@ Status block_commit(Session *s, const Portal *keep)
     if (held == ST_OK) {
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);
+    }
+    if (UNLIKELY(s->engine->links != NULL) && held == ST_OK) {
+        locality_count(s);
     }
     bool is_shared = false;
     if (UNLIKELY(own->participant != NULL)) {

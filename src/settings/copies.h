@@ -13,5 +13,11 @@ bool setting_next_touched_custom(const SessionSettings *s, uint64_t serial, uint
                                  Str *out_value);
 /* RESET without checks. It does nothing unless a SET is in force. */
 STATUS setting_unset(SessionSettings *s, Str name, Error *err);
+/*
+ * Outside a transaction: calls `fn` with the arguments of setting_set that give a new session the same values, and the
+ * same ones for RESET. What setting_put has stored is left out. After a lack of memory scratch->failed is set.
+ */
+typedef void SettingCopier(void *arg, Str name, Str value, SettingHow how);
+void settings_each_own(const SessionSettings *s, StrBuf *scratch, SettingCopier *fn, void *arg);
 
 #endif

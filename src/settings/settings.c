@@ -555,6 +555,42 @@ bool setting_next_touched_custom(const SessionSettings *s, uint64_t serial, uint
     return false;
 }
 
+static void write_exactly(SettingId id, const SettingValue *v, StrBuf *out)
+{
+    if (setting_defs[id].type == SETTING_REAL) {
+        strbuf_printf(out, "%.17g", v->r);
+    } else if (setting_takes_auto(id) && v->i == SETTING_AUTO) {
+        strbuf_puts(out, "auto");
+    } else {
+        setting_write(&setting_defs[id], v, false, out);
+    }
+}
+
+static Str exact_text(const Cell *c, const SettingValue *v, StrBuf *scratch)
+{
+    if (c->id == SETTING_COUNT) {
+        return v->s;
+    }
+    const size_t begin = scratch->len;
+    write_exactly(c->id, v, scratch);
+    return (Str){scratch->p + begin, scratch->len - begin};
+}
+
+void settings_each_own(const SessionSettings *s, StrBuf *scratch, SettingCopier *fn, void *arg)
+{
+    ASSERT(s->undo.n == 0);
+    for (size_t i = 0; i < s->cells.n; i++) {
+        const Cell *c = &s->cells.v[i];
+        const Str name = c->id == SETTING_COUNT ? c->name : str_from(setting_defs[c->id].name);
+        if (c->has_reset && c->reset_by != SETTING_SET) {
+            fn(arg, name, exact_text(c, &c->reset, scratch), (SettingHow)c->reset_by);
+        }
+        if (c->is_set || c->id == SETTING_COUNT) { /* A two-part name goes on existing after RESET. */
+            fn(arg, name, c->is_set ? exact_text(c, &c->now, scratch) : (Str){0}, SETTING_SET);
+        }
+    }
+}
+
 /* ---- changing ---- */
 
 static bool new_cell(SessionSettings *s, SettingId id, Str name, uint32_t *out)

@@ -66,6 +66,8 @@ TRIALS = {
            END""",
         "SELECT {0}.put(3) = 1",
         "ALTER TABLE {0}.t RENAME id TO key; ALTER TABLE {0}.t RENAME TO u; ALTER SEQUENCE {0}.s RENAME TO z", "0A000"),
+    "MOVING_SESSIONS": None,  # SQL does not show it: a relay of the old program would pass the state on to its client
+    "LOCALITY": None,  # it stores nothing, and the old program lacks the functions
     "CHAIN_TAGS": Trial(
         """CREATE TABLE {0}.long (id int, body text) {1}; ALTER TABLE {0}.long ALTER body SET STORAGE EXTERNAL;
            INSERT INTO {0}.long SELECT i, repeat(i::text, 40000) FROM generate_series(1, 4) i""",

@@ -21,7 +21,10 @@ static RelayScan scan_in_portions(Str bytes, size_t portion)
         relay_scan_requests(&scan, portion_at(bytes, at, portion));
     }
     for (size_t at = 0; at < bytes.len; at += portion) {
-        relay_scan_answers(&scan, portion_at(bytes, at, portion));
+        const Str piece = portion_at(bytes, at, portion);
+        if (relay_scan_answers(&scan, piece) < piece.len) {
+            break;
+        }
     }
     return scan;
 }

@@ -179,7 +179,7 @@ def clients_coordinate_in_the_group_of_their_node():
             assert repeat(c, "SELECT sum(n), (SELECT note FROM plain) FROM t") == [(str(7 * ROWS), "from a group")]
             order(c, f"SELECT rustdb_drain_node({node.node_id()})")
             wait_until(lambda: str(group) not in directories(node), "the end of the group")
-            assert refusal(session, "SELECT 1") == "57P01"
+            assert session.query("TABLE rustdb_nodes")[0].rows  # the session has moved to home
         assert is_served_by_home(node)
         kept = wait_until(lambda: list(pathlib.Path(node.data, "group-audit").glob(f"{group}-*/audit")), "its audit")
         assert tool("audit", "verify", kept[0].parent)[0] == 0

@@ -86,6 +86,7 @@ def followers_miss_no_commit_and_a_draining_group_serves_nobody():
         assert reader.read_results()[0].rows == hasty.read_results()[0].rows == [[b"50"]]
 
         with contextlib.closing(home.connect()) as report:  # which keeps the shards in the group
+            writer.query("SET cluster_move_sessions = off")
             report.query("BEGIN; TABLE t")
             home.rows(f"SELECT rustdb_drain_node({node.node_id()})")
             wait_until(lambda: f"group {group}: gives up its shards" in home.log(), "the draining")

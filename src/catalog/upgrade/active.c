@@ -10,13 +10,13 @@
 #include "storage/object/object_slot.h"
 #include "txn/freeze/freeze.h"
 
-/* RustDB's own built-in objects get their OIDs from one range for each format. A later range is cut out of the
+/* RustDB's own built-in objects get their OIDs from the ranges of their format. A later range is cut out of the
  * unused OIDs of an earlier one. */
 static const struct {
     int format;
     Oid first, last;
-} builtin_ranges[] = {{4, 16000, 16383}, {5, 16010, 16079}};
-STATIC_ASSERT(ARRAY_LEN(builtin_ranges) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST_ACTIVE, "one range for each format");
+} builtin_ranges[] = {{4, 16000, 16383}, {5, 16010, 16079}, {5, 16163, 16199}};
+STATIC_ASSERT(CATALOG_FORMAT == 5, "a new format needs a range");
 
 int catalog_format_of_builtin(Oid oid)
 {

@@ -4,6 +4,8 @@
  * Home's server accepts every client. It hands the client's socket to the group server, or relays the client if that
  * server is on another node (`cluster_key`). The group server does the login, and fences its reads by its own router.
  */
+#include <stdio.h>
+
 #include "cluster/groups/groups_int.h"
 #include "cluster/route/route.h"
 #include "net/protocol.h"
@@ -32,6 +34,7 @@ void group_server_open(void *arg, Engine *engine, uint64_t term)
     if (options.protocols == NULL) {
         return;
     }
+    router_know_groups(cluster_node_router(entry->node), g);
     mutex_lock(&g->servers_mutex); /* first, or another node could relay a client whom no count includes */
     if (server_start(&options, &err, &entry->server) == ST_OK) {
         entry->next_server = g->servers;
@@ -86,7 +89,64 @@ uint32_t group_server_client_count(ReplicaEntry *entry)
     return count;
 }
 
+void group_server_wake_sessions(ReplicaEntry *entry, bool ends_pinned)
+{
+    Groups *g = entry->groups;
+    mutex_lock(&g->servers_mutex);
+    for (const ReplicaEntry *open = g->servers; open != NULL; open = open->next_server) {
+        if (open == entry) {
+            server_wake_sessions(entry->server, ends_pinned);
+        }
+    }
+    mutex_unlock(&g->servers_mutex);
+}
+
+bool groups_hand_back(Groups *g, const HandedClient *client)
+{
+    mutex_lock(&g->servers_mutex);
+    const bool is_taken = g->home_server != NULL && server_take_back(g->home_server, client);
+    mutex_unlock(&g->servers_mutex);
+    return is_taken;
+}
+
 /* ---- for home's router ---- */
+
+/* A list of addresses, or a wildcard, makes no valid address. */
+static void default_client_address(const Groups *g, uint16_t port, char out[RAFT_ADDRESS_BYTES])
+{
+    const char *listen = server_setting(cluster_node_settings(g->home), SETTING_listen_addresses).s.p;
+    const char *own = g->options->address;
+    (void)snprintf(out, RAFT_ADDRESS_BYTES, strchr(listen, ':') != NULL ? "[%s]:%u" : "%s:%u", listen, port);
+    if (peer_address_check(out, NULL) != ST_OK) {
+        (void)snprintf(out, RAFT_ADDRESS_BYTES, "%.*s:%u", (int)(strrchr(own, ':') - own), own, port);
+    }
+}
+
+static void note_client_address(Groups *g, uint16_t port)
+{
+    const Str given = server_setting(cluster_node_settings(g->home), SETTING_cluster_client_address).s;
+    char by_default[RAFT_ADDRESS_BYTES];
+    Error err;
+    err_clear(&err);
+    const bool is_given = given.len > 0 && peer_address_check(given.p, &err) == ST_OK;
+    if (given.len > 0 && !is_given) {
+        log_error(g->log, LOG_WARNING, &err, "reading cluster_client_address");
+    }
+    default_client_address(g, port, by_default);
+    mutex_lock(&g->mutex);
+    (void)snprintf(g->client_address, sizeof g->client_address, "%s", is_given ? given.p : by_default);
+    mutex_unlock(&g->mutex);
+}
+
+void groups_attach_home_server(Groups *g, Server *s)
+{
+    if (s != NULL) {
+        note_client_address(g, server_port(s));
+    }
+    mutex_lock(&g->servers_mutex);
+    g->home_server = s;
+    mutex_unlock(&g->servers_mutex);
+}
 
 typedef struct Choice {
     GroupList open;
@@ -103,12 +163,20 @@ static Status choose_active(void *arg, Ctx *cx, const CatGroup *rows, uint32_t c
     return ST_OK;
 }
 
-GroupId groups_choose_server(Groups *g, Engine *home)
+static GroupId choose_open(Groups *g, Engine *home, Choice *choice)
 {
-    Choice choice = {0};
     Error err;
     Ctx cx;
     Lsn gate;
+    err_clear(&err);
+    ctx_init(&cx, &err, g->budget, NULL);
+    return choice->open.n > 0 && cluster_read_groups(&cx, home, choose_active, choice, &gate) == ST_OK ? choice->chosen
+                                                                                                       : 0;
+}
+
+GroupId groups_choose_server(Groups *g, Engine *home)
+{
+    Choice choice = {0};
     mutex_lock(&g->servers_mutex);
     for (const ReplicaEntry *entry = g->servers; entry != NULL; entry = entry->next_server) {
         if (!server_is_deposed(entry->server) && !replica_entry_is_vacating(entry)) {
@@ -116,10 +184,23 @@ GroupId groups_choose_server(Groups *g, Engine *home)
         }
     }
     mutex_unlock(&g->servers_mutex);
-    err_clear(&err);
-    ctx_init(&cx, &err, g->budget, NULL);
-    return choice.open.n > 0 && cluster_read_groups(&cx, home, choose_active, &choice, &gate) == ST_OK ? choice.chosen
-                                                                                                       : 0;
+    return choose_open(g, home, &choice);
+}
+
+bool groups_node_takes_clients(Groups *g, Engine *home, uint64_t node)
+{
+    Choice choice = {0};
+    mutex_lock(&g->mutex);
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        for (uint32_t i = 0; n->id == node && n->status != NULL && i < n->status->count; i++) {
+            const ReplicaStatus *r = &n->status->at[i];
+            if (r->group != GROUP_HOME && r->leads && !r->is_vacating) {
+                group_list_add(&choice.open, r->group);
+            }
+        }
+    }
+    mutex_unlock(&g->mutex);
+    return choose_open(g, home, &choice) != 0;
 }
 
 uint64_t groups_leading_node(Groups *g, GroupId group)

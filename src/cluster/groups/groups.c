@@ -245,6 +245,9 @@ void replica_entry_tell(ReplicaEntry *entry, const ReplicaStatus *status)
         told.client_count = group_server_client_count(entry);
     }
     mutex_lock(&g->mutex);
+    if (replica_entry_active_format(entry) >= feature_format(FEATURE_LOCALITY)) {
+        memcpy(g->neighbours[0].status->client_address, g->client_address, sizeof g->client_address);
+    }
     ReplicaStatus *own = groups_own_status_locked(g, entry->group);
     if (own != NULL) {
         const bool hurries = is_urgent(own, &told);

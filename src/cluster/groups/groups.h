@@ -42,7 +42,13 @@ void groups_note_history(Groups *g, uint64_t history); /* home's HistoryId */
 GroupId groups_choose_server(Groups *g, Engine *home);
 /* The id in home of the node that is up, leads the further group and takes clients for it; 0 = none is known. */
 uint64_t groups_leading_node(Groups *g, GroupId group);
+/* Would groups_choose_server find a group on that node, as far as this one knows? */
+bool groups_node_takes_clients(Groups *g, Engine *home, uint64_t node);
 struct Server;
+struct HandedClient;
+void groups_attach_home_server(Groups *g, struct Server *s); /* NULL: it closes */
+/* server_take_back by that server. False also if there is none. */
+bool groups_hand_back(Groups *g, const struct HandedClient *client);
 /* No server closes while `fn` runs. */
 void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, struct Server *s), void *arg);
 

@@ -62,8 +62,9 @@ struct ReplicaEntry {
     _Atomic bool has_ended;
     _Atomic bool is_vacating; /* ORDER_VACATE; only the supervisor changes it */
     int64_t vacates_until_us; /* unless the order is repeated */
-    bool awaits_clients;      /* it had some at the last such order, and has logged that */
-    uint64_t restored_with;   /* the history of home that it was restored with, until it may found its group; else 0 */
+    int64_t vacates_since_us;
+    bool awaits_clients;    /* it had some at the last such order, and has logged that */
+    uint64_t restored_with; /* the history of home that it was restored with, until it may found its group; else 0 */
     int64_t start_us, pause_us; /* after a failure: when it is started again, and how long that was put off */
     int64_t quiet_until_us;     /* after a failed order: no other is tried before */
 };
@@ -89,12 +90,14 @@ struct Groups {
     _Atomic bool is_stopping, is_orderly, is_drained, wants_reload, ends_status_sender, ends_supervisor;
     _Atomic uint32_t supervisor_events, supervisor_intr;
     _Atomic uint32_t status_count; /* rises when a leader may have changed; dialers park on it */
+    _Atomic uint64_t leaders_hash; /* in the lower half; the upper one says when it was computed (show.c) */
 
     ReplicaEntry *entries[GROUPS_MAX - 1]; /* the supervisor's own; NULL = free */
     NodeStatus *arriving;                  /* the status sender's own */
 
-    Mutex servers_mutex; /* guards the list; held around calls of servers, so it has no rank */
+    Mutex servers_mutex; /* guards these two; held around calls of servers, so it has no rank */
     ReplicaEntry *servers;
+    struct Server *home_server;
 
     Mutex connections_mutex; /* RANK_TASK; guards the list */
     SharedConnection *connections;
@@ -104,11 +107,12 @@ struct Groups {
     uint64_t loaded_changes;
     LayoutPlan plan;
 
-    Mutex mutex;                          /* RANK_ENGINE; guards the rest */
-    bool is_active;                       /* The cluster has or had further groups. Until then no status is sent. */
-    bool has_status;                      /* this node's status is to be sent now, ahead of its schedule */
-    bool has_progressed;                  /* a log of this node has grown since the last status was sent */
-    Neighbour neighbours[NEIGHBOURS_MAX]; /* the first is this node */
+    Mutex mutex;                             /* RANK_ENGINE; guards the rest */
+    bool is_active;                          /* The cluster has or had further groups. Until then no status is sent. */
+    bool has_status;                         /* this node's status is to be sent now, ahead of its schedule */
+    bool has_progressed;                     /* a log of this node has grown since the last status was sent */
+    Neighbour neighbours[NEIGHBOURS_MAX];    /* the first is this node */
+    char client_address[RAFT_ADDRESS_BYTES]; /* of this node; empty until its first server has started */
     OrderQueue inbox, outbox;
     void (*wake_manager)(void *arg);
     void *manager;
@@ -182,6 +186,7 @@ void group_server_reload(void *entry, Engine *engine);
 void group_server_close(void *entry, Engine *engine, NodeClosing how);
 /* G7. Any thread. The count does not rise if the replica entry was vacating before the call, and still is. */
 uint32_t group_server_client_count(ReplicaEntry *entry);
+void group_server_wake_sessions(ReplicaEntry *entry, bool ends_pinned); /* server_wake_sessions, if it is open */
 
 /* ---- mux_channels.c ---- */
 

@@ -74,6 +74,9 @@ void node_status_write(const NodeStatus *status, StrBuf *out)
             store_u32(out->p + begin - sizeof(uint32_t), (uint32_t)(out->len - begin));
         }
     }
+    if (status->client_address[0] != '\0') {
+        wire_put_text(out, str_from(status->client_address));
+    }
 }
 
 static bool is_id(uint64_t id)
@@ -125,6 +128,10 @@ bool node_status_read(Str bytes, NodeStatus *out_status)
     for (uint32_t i = 0; !r.failed && i < out_status->count; i++) {
         const bool is_read = read_replica(wire_text(&r), &out_status->at[i]);
         r.failed |= !is_read;
+    }
+    out_status->client_address[0] = '\0';
+    if (r.rest.len > 0) {
+        wire_name(&r, out_status->client_address, sizeof out_status->client_address);
     }
     return !r.failed;
 }

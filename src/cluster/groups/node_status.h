@@ -43,7 +43,8 @@ typedef struct ReplicaStatus {
 typedef struct NodeStatus {
     char address[RAFT_ADDRESS_BYTES];
     uint32_t count;
-    ReplicaStatus at[GROUPS_MAX]; /* all that it has, home too */
+    ReplicaStatus at[GROUPS_MAX];            /* all that it has, home too */
+    char client_address[RAFT_ADDRESS_BYTES]; /* HOST:PORT, from FEATURE_LOCALITY; not sent if it is empty */
 } NodeStatus;
 
 /* NULL = none. `status` may be NULL. */

@@ -1,6 +1,7 @@
 /*
  * cluster/groups/show.c: the status as the views and the metrics show it.
  */
+#include "base/rng.h"
 #include "cluster/groups/groups_int.h"
 
 static const ReplicaStatus *newest_list_locked(Groups *g, GroupId group)
@@ -80,4 +81,57 @@ static bool is_upgrading(void *groups)
     return upgrades;
 }
 
-const ClusterGroupOps GROUP_OPS = {.survey = survey, .is_converting = is_converting, .is_upgrading = is_upgrading};
+/* NULL = none is known. */
+static const char *leader_address_locked(Groups *g, GroupId group)
+{
+    const ReplicaStatus *replica = NULL;
+    const Neighbour *leader = groups_leader_locked(g, group, &replica);
+    return leader != NULL && leader->status->client_address[0] != '\0' ? leader->status->client_address : NULL;
+}
+
+static bool leader_address(void *groups, GroupId group, StrBuf *out)
+{
+    Groups *g = groups;
+    mutex_lock(&g->mutex);
+    const char *address = leader_address_locked(g, group);
+    strbuf_puts(out, address != NULL ? address : "");
+    mutex_unlock(&g->mutex);
+    return address != NULL;
+}
+
+static uint32_t hash_leaders_locked(Groups *g)
+{
+    uint64_t hash = 0;
+    bool has_further = false;
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        for (uint32_t i = 0; n->status != NULL && i < n->status->count; i++) {
+            const ReplicaStatus *r = &n->status->at[i];
+            if (r->leads && leader_address_locked(g, r->group) == n->status->client_address) {
+                hash += mix64(node_key(n->status->client_address) + r->group);
+                has_further |= r->group != GROUP_HOME;
+            }
+        }
+    }
+    return has_further ? (uint32_t)hash | 1 : 0;
+}
+
+/* Sessions ask after each transaction. It is computed for a new leader, and once a second for one that has fallen silent. */
+static uint32_t leaders_hash(void *groups)
+{
+    Groups *g = groups;
+    const uint32_t stamp = atomic_load(&g->status_count) + (uint32_t)(os_monotonic_us() / (1000 * 1000));
+    uint64_t known = atomic_load(&g->leaders_hash);
+    if (known >> 32 != stamp) {
+        mutex_lock(&g->mutex);
+        known = (uint64_t)stamp << 32 | hash_leaders_locked(g);
+        atomic_store(&g->leaders_hash, known);
+        mutex_unlock(&g->mutex);
+    }
+    return (uint32_t)known;
+}
+
+const ClusterGroupOps GROUP_OPS = {.survey = survey,
+                                   .is_converting = is_converting,
+                                   .is_upgrading = is_upgrading,
+                                   .leader_address = leader_address,
+                                   .leaders_hash = leaders_hash};

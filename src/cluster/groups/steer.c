@@ -87,12 +87,16 @@ static LayoutNode describe_locked(Groups *g, const RosterNode *node, const Clust
     return out;
 }
 
-/* An operator who drains or removes a node has asked for the moves that it takes. */
+/* An operator who drains or removes a node has asked for its moves. So sessions get only the time to move away. */
 static bool keeps_sessions(const Groups *g, const Roster *roster)
 {
+    enum { MOVING_AWAY_US = 10 * 1000 * 1000 };
+    const bool can_move = atomic_load(&g->active_format) >= feature_format(FEATURE_MOVING_SESSIONS);
+    const int64_t due_us = can_move ? os_wall_us() - MOVING_AWAY_US : INT64_MAX;
     bool is_asked = false;
     for (const RosterJob *job = roster->jobs; job < roster->jobs + roster->job_count; job++) {
-        is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE);
+        is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE) &&
+                    job->started_us <= due_us;
     }
     return !is_asked && atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
            server_setting(cluster_node_settings(g->home), SETTING_cluster_keep_sessions).i != 0;

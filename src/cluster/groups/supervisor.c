@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "cluster/groups/groups_int.h"
 #include "storage/pool/damage.h"
 #include "storage/seal/encryption.h"
@@ -17,6 +18,7 @@ enum {
     RETRY_US = 500 * 1000,
     HAND_OVER_RETRY_US = 5 * 1000 * 1000, /* each attempt holds transactions back */
     VACATE_US = 10 * 1000 * 1000,         /* after the last ORDER_VACATE */
+    LEAVING_US = 1000 * 1000,             /* a longer wait for sessions is logged */
 };
 
 void supervisor_wake(Groups *g)
@@ -209,19 +211,32 @@ static Status change_members(void *arg, Ctx *cx, Engine *engine)
     return raft_change_members(cx, group, kind, order->replica, order->address, CHANGE_TIMEOUT_US);
 }
 
+/* While no session can move, the limit would end them all. */
+static bool has_waited_enough(const ReplicaEntry *entry, int64_t waited_us)
+{
+    const int64_t limit_us = groups_setting(entry->groups, SETTING_cluster_session_wait);
+    return limit_us >= 0 && waited_us >= limit_us &&
+           replica_entry_active_format(entry) >= feature_format(FEATURE_MOVING_SESSIONS);
+}
+
 /* Returns whether the last client has left. No other comes before end_vacating (G7). */
 static bool vacate(ReplicaEntry *entry)
 {
-    entry->vacates_until_us = os_monotonic_us() + VACATE_US;
-    atomic_store(&entry->is_vacating, true);
+    const int64_t now_us = os_monotonic_us();
+    entry->vacates_until_us = now_us + VACATE_US;
+    if (!atomic_exchange(&entry->is_vacating, true)) {
+        entry->vacates_since_us = now_us;
+    }
+    group_server_wake_sessions(entry, has_waited_enough(entry, now_us - entry->vacates_since_us));
     const uint32_t count = group_server_client_count(entry);
-    if (count > 0 && !entry->awaits_clients) {
+    const bool awaits_clients = count > 0 && now_us - entry->vacates_since_us >= LEAVING_US;
+    if (awaits_clients && !entry->awaits_clients) {
         log_line(entry->options.engine.log, LOG_NOTICE,
-                 "a move waits for the group's sessions to end (%" PRIu32 " now), and new ones go to other groups; "
-                 "cluster_keep_sessions = off at home's leader ends them",
+                 "a move waits for the group's sessions to leave (%" PRIu32 " now), and new ones go to other groups; "
+                 "those that cannot move end after cluster_session_wait",
                  count);
     }
-    entry->awaits_clients = count > 0;
+    entry->awaits_clients = awaits_clients;
     return count == 0;
 }
 
@@ -234,6 +249,7 @@ static void end_vacating(ReplicaEntry *entry)
         }
         entry->awaits_clients = false;
         atomic_store(&entry->is_vacating, false);
+        group_server_wake_sessions(entry, false);
     }
 }
 

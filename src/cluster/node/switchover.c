@@ -2,12 +2,15 @@
  * cluster/node/switchover.c: handing the lead to another node on purpose.
  *
  * Writes pause from the moment that transactions are held until the target is promoted. So the target first catches up with
- * replay while writes go on, and the pause ends as soon as the running transactions have.
+ * replay while writes go on, and the pause ends as soon as the running transactions have. Sessions that can move
+ * leave during the pause, and their nodes take them to the next leader.
  */
 #include <inttypes.h>
 
 #include "base/try.h"
 #include "cluster/node/node_int.h"
+#include "cluster/route/route.h"
+#include "session/cluster/carry.h"
 
 enum {
     CATCH_UP_US_MAX = 5 * 1000 * 1000,
@@ -119,6 +122,11 @@ static Status outwait(Ctx *cx, const Switchover *s)
 static Status drain(Ctx *cx, const Switchover *s)
 {
     const int64_t deadline_us = drain_deadline_us(s);
+    router_wake_sessions(cluster_node_router(s->node), false);
+    while (engine_has_mobile_sessions(s->node->engine) && os_monotonic_us() < deadline_us) {
+        TRY(may_wait(cx, s));
+        os_sleep_us(LOOK_EVERY_US);
+    }
     while (!engine_wait_drained(s->node->engine, DRAIN_SLICE_US)) {
         TRY(may_wait(cx, s));
         if (os_monotonic_us() >= deadline_us) {

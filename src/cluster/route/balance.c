@@ -142,7 +142,8 @@ void balance_view(void *router, ClusterView *out_view)
     NodeReport report;
     int64_t age_us = 0;
     raft_status(r->group, &status);
-    *out_view = (ClusterView){.leader = status.state.leader,
+    *out_view = (ClusterView){.self = r->self,
+                              .leader = status.state.leader,
                               .is_leader = balance_leads(r),
                               .offloaded = atomic_load(&r->offloaded),
                               .offloads_failed = atomic_load(&r->offloads_failed)};

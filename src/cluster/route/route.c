@@ -124,7 +124,34 @@ static Status await_promotion(Ctx *cx, Router *r)
 
 static bool takes_clients(void *router)
 {
-    return !cluster_node_is_vacating(((Router *)router)->node);
+    const Router *r = router;
+    return !cluster_node_is_vacating(r->node) && !engine_is_held(r->engine);
+}
+
+static bool leads_open_group(void *router, uint64_t node)
+{
+    const Router *r = router;
+    Groups *groups = cluster_node_groups(r->node);
+    return groups != NULL && groups_node_takes_clients(groups, r->engine, node);
+}
+
+void router_know_groups(Router *r, Groups *groups)
+{
+    r->groups = groups;
+}
+
+static bool hand_back(void *router, const HandedClient *client)
+{
+    return groups_hand_back(((Router *)router)->groups, client);
+}
+
+void router_wake_sessions(Router *r, bool ends_pinned)
+{
+    mutex_lock(&r->server_mutex);
+    if (r->server != NULL) {
+        server_wake_sessions(r->server, ends_pinned);
+    }
+    mutex_unlock(&r->server_mutex);
 }
 
 uint32_t router_client_count(Router *r)
@@ -141,8 +168,8 @@ static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, Clus
     const Str answer = STR_LIT("y");
     ClusterSocket socket = {.fd = -1};
     /* A server that stops still takes cancel requests. */
-    if (r->server == NULL || server_is_deposed(r->server) || !takes_clients(r) ||
-        (route != CLUSTER_ROUTE_LOCAL && server_is_draining(r->server))) {
+    if (r->server == NULL || server_is_deposed(r->server) ||
+        (route != CLUSTER_ROUTE_LOCAL && server_evicts(r->server))) {
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "node %llu takes no clients now", (unsigned long long)r->self);
     }
     const uint64_t from = peer_stream_node(stream);
@@ -190,6 +217,9 @@ static void attach(void *router, Server *server)
     mutex_lock(&r->server_mutex);
     r->server = server;
     mutex_unlock(&r->server_mutex);
+    if (cluster_node_groups(r->node) != NULL) {
+        groups_attach_home_server(cluster_node_groups(r->node), server);
+    }
 }
 
 /* ---- life ---- */
@@ -210,6 +240,8 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .confirm = confirm,
                                     .choose = balance_choose,
                                     .takes_clients = takes_clients,
+                                    .leads_open_group = leads_open_group,
+                                    .hand_back = hand_back,
                                     .node_of_pid = balance_node_of_pid,
                                     .each_group_server = each_group_server,
                                     .dial = dial,

@@ -22,6 +22,7 @@
 #include "cluster/node.h"
 #include "session/replica/engine_cluster.h"
 
+struct Groups;
 typedef struct Router Router;
 
 /*
@@ -39,6 +40,10 @@ void router_free(Router *r); /* NULL is allowed */
 const struct ServerCluster *router_for_server(Router *r);
 /* The connections of that server. They include every client that another node has been told to relay. */
 uint32_t router_client_count(Router *r);
+/* server_wake_sessions for that server, if there is one. */
+void router_wake_sessions(Router *r, bool ends_pinned);
+/* For the router of a further group, before its server starts: the node's groups, through which it reaches home's server. */
+void router_know_groups(Router *r, struct Groups *groups);
 
 /*
  * The rule for linearizable reads, for a caller that uses sessions without a Server and may block. On a follower, call it after a

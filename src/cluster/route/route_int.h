@@ -22,6 +22,7 @@ struct Router {
     uint64_t self;
     RaftGroup *group;
     struct Peers *peers;
+    struct Groups *groups; /* router_know_groups */
     ServerCluster for_server;
     Engine *engine; /* NULL before router_start */
     _Atomic uint64_t offloaded, offloads_failed;

@@ -466,6 +466,7 @@ static void put_request(Link *link, Request *r)
     link->awaits_answer = true;
     link->request = r;
     link->is_told = r == NULL;
+    locality_note_use(&link->session->own->used_groups, link->group);
 }
 
 static void put_session_state(Link *link)

@@ -16,7 +16,11 @@ bool cluster_survey(Engine *e, ClusterSurvey *out_survey);
 /* The functions and, through cluster_views_register, the rows of the views. */
 STATUS cluster_sql_register(Registry *registry, Error *err);
 void cluster_views_register(Registry *registry);
-STATUS cluster_shards_register(Registry *registry, Error *err); /* rustdb_shards, rustdb_shard_of */
+STATUS cluster_shards_register(Registry *registry, Error *err); /* rustdb_shards, rustdb_shard_of, rustdb_node_of */
+void cluster_locality_register(Registry *registry);             /* rustdb_locality */
+/* ClusterGroupOps.leader_address as a value in `heap`. None is known on a single server. */
+STATUS cluster_leader_address(Ctx *cx, const Engine *e, uint32_t group, Arena *heap, StrView *out_address,
+                              bool *out_is_known);
 
 /*
  * At the leader, each other member that is up has a row in pg_stat_activity and one in pg_stat_get_wal_senders, which

@@ -38,6 +38,17 @@ static bool has_groups(const Engine *e)
     return e->cluster != NULL && e->cluster->groups != NULL;
 }
 
+Status cluster_leader_address(Ctx *cx, const Engine *e, uint32_t group, Arena *heap, StrView *out_address,
+                              bool *out_is_known)
+{
+    StrBuf text;
+    strbuf_init(&text, cx->budget);
+    *out_is_known = has_groups(e) && e->cluster->groups->leader_address(e->cluster->groups_arg, group, &text);
+    const Status st = !text.failed && heap_str(heap, text.p, text.len, out_address) ? ST_OK : ctx_nomem(cx, text.len);
+    strbuf_done(&text);
+    return st;
+}
+
 /* ---- rustdb_replicas ---- */
 
 typedef struct Listing {
@@ -164,7 +175,7 @@ Status cluster_write_group_metrics(Ctx *cx, Engine *e, StrBuf *out)
                        "How many more voters of the group may fail; negative if it has no majority."},
         [LAG_BYTES] = {"rustdb_group_replay_lag_bytes", "How far the slowest replica that is up is behind."},
         [AWAITED] = {"rustdb_group_awaited_sessions",
-                     "Sessions of the group that must end before its lead moves or it gives up its shards."}};
+                     "Sessions of the group that must leave before its lead moves or it gives up its shards."}};
     GroupFigures f = {.cluster = e->cluster};
     Lsn gate;
     TRY(has_groups(e) ? cluster_read_groups(cx, e, measure_groups, &f, &gate) : ST_OK);

@@ -1,6 +1,8 @@
 /*
- * distributed/roster/shards_view.c: the rows of rustdb_shards, and rustdb_shard_of. Both ask only this group's catalog, and lock no table.
+ * distributed/roster/shards_view.c: the rows of rustdb_shards, rustdb_shard_of and rustdb_node_of.
+ * They ask only this group's catalog, and lock no table.
  */
+#include "catalog/upgrade/features.h"
 #include "distributed/roster/cluster_sql.h"
 #include "session/core.h"
 #include "distributed/move/partitioner.h"
@@ -95,7 +97,7 @@ static Status get_shards(FnCtx *fx, SrfState *state, const void *const *values)
     return add_tables(&l, NO_COLOCATION);
 }
 
-/* ---- rustdb_shard_of ---- */
+/* ---- rustdb_shard_of and rustdb_node_of ---- */
 
 /* A key of another type is read from its text, as a literal would be. */
 static Status convert_key(FnCtx *fx, const ValueType *from, const void *value, const ValueType *to, HeapValue *out_key)
@@ -111,7 +113,7 @@ static Status convert_key(FnCtx *fx, const ValueType *from, const void *value, c
 }
 
 /* `value` NULL is the key NULL. */
-static Status find_shard(FnCtx *fx, const CatRelation *rel, const void *value, int32_t *out_shard)
+static Status find_shard(FnCtx *fx, const CatRelation *rel, const void *value, int32_t *out_shard, GroupId *out_owner)
 {
     if (!cat_is_distributed(rel)) {
         return err_set(fx->cx->err, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a distributed table", rel->name);
@@ -124,11 +126,24 @@ static Status find_shard(FnCtx *fx, const CatRelation *rel, const void *value, i
         given = column;
         value = converted.bytes;
     }
-    *out_shard = (int32_t)(c->first_shard + shard_of_key(given, value, c->n_shards));
+    const uint32_t index = shard_of_key(given, value, c->n_shards);
+    *out_shard = (int32_t)(c->first_shard + index);
+    *out_owner = c->owners[index];
     return ST_OK;
 }
 
-static Status one_row(FnCtx *fx, const Vector *const *args, uint32_t row, Vector *out)
+static Status put_node(FnCtx *fx, const Engine *e, GroupId group, uint32_t row, Vector *out)
+{
+    bool is_known = false;
+    TRY(feature_require(e->catalog, FEATURE_LOCALITY, fx->call->fn->name, fx->cx->err));
+    TRY(cluster_leader_address(fx->cx, e, group, &out->heap, vec_at(out, row), &is_known));
+    if (!is_known) {
+        vec_set_null(out, row);
+    }
+    return ST_OK;
+}
+
+static Status one_row(FnCtx *fx, const Vector *const *args, uint32_t row, bool gives_node, Vector *out)
 {
     Session *s = NULL;
     CatRelation *rel = NULL;
@@ -144,16 +159,31 @@ static Status one_row(FnCtx *fx, const Vector *const *args, uint32_t row, Vector
     }
     TRY(st);
     const ArenaMark mark = arena_mark(fx->cx->arena);
-    st = find_shard(fx, rel, vec_is_null(args[1], row) ? NULL : vec_at(args[1], row), vec_at(out, row));
+    int32_t shard = 0;
+    GroupId owner = 0;
+    st = find_shard(fx, rel, vec_is_null(args[1], row) ? NULL : vec_at(args[1], row), &shard, &owner);
     arena_rewind(fx->cx->arena, mark);
     catalog_release(rel);
-    return st;
+    TRY(st);
+    if (gives_node) {
+        return put_node(fx, s->engine, owner, row, out);
+    }
+    *(int32_t *)vec_at(out, row) = shard;
+    return ST_OK;
 }
 
 static Status shard_of(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     for (uint32_t i = 0; i < n; i++) {
-        TRY(fn_fail(fx, sel_row(sel, i), one_row(fx, args, sel_row(sel, i), out)));
+        TRY(fn_fail(fx, sel_row(sel, i), one_row(fx, args, sel_row(sel, i), false, out)));
+    }
+    return ST_OK;
+}
+
+static Status node_of(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(fn_fail(fx, sel_row(sel, i), one_row(fx, args, sel_row(sel, i), true, out)));
     }
     return ST_OK;
 }
@@ -161,8 +191,12 @@ static Status shard_of(FnCtx *fx, const Vector *const *args, const uint16_t *sel
 Status cluster_shards_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {
-        {.src = "rustdb_shard_of", .kernel = shard_of, .flags = FN_READS_CATALOG | FN_ASKS_PRIVILEGES}};
+        {.src = "rustdb_shard_of", .kernel = shard_of, .flags = FN_READS_CATALOG | FN_ASKS_PRIVILEGES},
+        {.src = "rustdb_node_of",
+         .kernel = node_of,
+         .flags = FN_READS_CATALOG | FN_ASKS_PRIVILEGES | FN_READS_SESSION}};
     static const SrfDef srfs[] = {{.fn = OID_GET_SHARDS, .rows = get_shards, .flags = FN_READS_SESSION}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
+    cluster_locality_register(registry);
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

@@ -35,6 +35,7 @@ typedef struct ClusterRead {
 
 /* The cluster as this node sees it. */
 typedef struct ClusterView {
+    uint64_t self;
     uint64_t leader;     /* 0 = unknown */
     bool hears_leader;   /* within the election timeout; a leader hears itself */
     bool is_leader;      /* and takes writes */
@@ -74,8 +75,12 @@ typedef struct ServerCluster {
      * one for `route`. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
      */
     bool (*choose)(void *arg, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
-    /* False: new clients must go to another server, while those who are here stay. */
+    /* False: new clients must go to another server, and so should the sessions that can move. */
     bool (*takes_clients)(void *arg);
+    /* Does that node lead a further group which would serve a client with CLUSTER_ROUTE_ANY? Only home's server asks. */
+    bool (*leads_open_group)(void *arg, uint64_t node);
+    /* server_take_back by home's server on this node. Only the server of a further group asks. */
+    bool (*hand_back)(void *arg, const HandedClient *client);
     /* The other member that gives out this pid; 0 = none. */
     uint64_t (*node_of_pid)(void *arg, int32_t pid);
     /* Calls `fn`, which must not wait, for the server of each further group that this node leads. */
@@ -88,6 +93,9 @@ typedef struct ServerCluster {
 
 const ServerCluster *server_cluster(const Server *s); /* NULL on a single server */
 bool server_is_deposed(const Server *s);
+/* Should the sessions that can move leave this server? And should the others end, once they are between transactions? */
+bool server_evicts(const Server *s);
+bool server_ends_pinned(const Server *s);
 /*
  * Should an outside balancer send this server the clients of a route? CLUSTER_ROUTE_LOCAL stands for any client. NULL: yes.
  * Otherwise why not, as a static string. A single server counts as a leader.
@@ -107,5 +115,9 @@ void server_round_ended(Server *s, uint64_t ticket);
 void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket);
 /* Serves a client of another server of this node. False: it cannot, and the socket is still the caller's. */
 MUST_CHECK bool server_take_over(Server *s, const HandedClient *client);
+/* The same for home's server, which treats the client as one that it has accepted. */
+MUST_CHECK bool server_take_back(Server *s, const HandedClient *client);
+/* Gives each session a turn, in which it looks at server_evicts. `ends_pinned` holds until the next call. */
+void server_wake_sessions(Server *s, bool ends_pinned);
 
 #endif

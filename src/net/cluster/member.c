@@ -129,6 +129,32 @@ void member_look(Server *s, int64_t now_us)
     uplinks_expire(s, now_us);
 }
 
+/* ---- sessions that leave ---- */
+
+bool server_evicts(const Server *s)
+{
+    return server_is_draining(s) || !s->cluster.ops->takes_clients(s->cluster.ops->arg);
+}
+
+bool server_ends_pinned(const Server *s)
+{
+    return atomic_load(&s->cluster.ends_pinned);
+}
+
+void server_wake_sessions(Server *s, bool ends_pinned)
+{
+    size_t cursor = 0;
+    atomic_store(&s->cluster.ends_pinned, ends_pinned);
+    mutex_lock(&s->table);
+    for (uint64_t pid = 0, slot = 0; u64map_next(&s->pids, &cursor, &pid, &slot);) {
+        Connection *c = &s->blocks[slot / SLOTS_PER_BLOCK][slot % SLOTS_PER_BLOCK];
+        if (!c->is_task) {
+            connection_poke(c, SIGNAL_WAKE);
+        }
+    }
+    mutex_unlock(&s->table);
+}
+
 /* ---- deposed ---- */
 
 bool server_is_deposed(const Server *s)

@@ -70,6 +70,9 @@ void relayed_client_encode(const RelayedClient *r, StrBuf *out)
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         put_field(out, texts[i], strlen(texts[i]) + 1);
     }
+    if (r->parcel_bytes != 0) {
+        put_field(out, &r->parcel_bytes, sizeof r->parcel_bytes);
+    }
     strbuf_putc(out, '\0');
 }
 
@@ -141,7 +144,10 @@ bool relayed_client_decode(Str *io_bytes, RelayedClient *out_client)
                     take_text(io_bytes, c->tls.serial, sizeof c->tls.serial) &&
                     take_text(io_bytes, c->common_name, sizeof c->common_name) &&
                     take_text(io_bytes, c->distinguished_name, sizeof c->distinguished_name);
-    for (Str field = STR_LIT("more"); is_valid && field.len > 0;) {
+    Str field = {0};
+    is_valid = is_valid && take_field(io_bytes, &field);
+    r.parcel_bytes = field.len == sizeof r.parcel_bytes ? load_u32(field.p) : 0;
+    while (is_valid && field.len > 0) {
         is_valid = take_field(io_bytes, &field);
     }
     if (is_valid) {
@@ -183,10 +189,11 @@ static Connection *new_connection(Server *s, Str hello, ClusterSocket socket, co
     return c;
 }
 
-static void begin_serving(Connection *c, const Protocol *protocol, Str opening)
+static void begin_serving(Connection *c, const Protocol *protocol, Str opening, uint32_t parcel_bytes)
 {
-    if (connection_watch(c, NULL) == ST_OK && connection_adopt_protocol(c, protocol) && opening.len > 0) {
-        c->broken |= !protocol->take_opening(c, opening);
+    const bool has_opening = protocol->take_opening != NULL && (opening.len > 0 || parcel_bytes > 0);
+    if (connection_watch(c, NULL) == ST_OK && connection_adopt_protocol(c, protocol) && has_opening) {
+        c->broken |= !protocol->take_opening(c, opening, parcel_bytes);
     }
     atomic_fetch_or(&c->signals, SIGNAL_READ); /* the Tls may hold bytes of which no event tells */
     queue_push(c->server, c);
@@ -205,17 +212,29 @@ void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket)
         return;
     }
     atomic_store(&c->linked_node, from);
-    begin_serving(c, protocol, (Str){0});
+    begin_serving(c, protocol, STR_LIT(""), c->relayed->parcel_bytes);
 }
 
 bool server_take_over(Server *s, const HandedClient *client)
 {
     const Protocol *protocol = NULL;
     const char *why = NULL;
-    const bool is_open = !server_is_draining(s) && s->cluster.ops->takes_clients(s->cluster.ops->arg);
-    Connection *c = is_open ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
+    Connection *c = !server_evicts(s) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
     if (c != NULL) {
-        begin_serving(c, protocol, client->opening);
+        c->relayed->is_handed = true;
+        begin_serving(c, protocol, client->opening, c->relayed->parcel_bytes);
+    }
+    return c != NULL;
+}
+
+bool server_take_back(Server *s, const HandedClient *client)
+{
+    RelayedClient facts;
+    const Protocol *protocol = !server_evicts(s) ? read_hello(s, client->hello, &facts) : NULL;
+    Connection *c = protocol != NULL ? connection_new_client(s, client->socket.fd, &facts.client.peer) : NULL;
+    if (c != NULL) {
+        c->tls = client->socket.tls;
+        begin_serving(c, protocol, client->opening, facts.parcel_bytes);
     }
     return c != NULL;
 }

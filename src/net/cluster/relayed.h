@@ -16,6 +16,8 @@ typedef struct RelayedClient {
     bool may_trust;
     uint8_t binding_bytes;
     uint8_t binding[TLS_BINDING_BYTES_MAX]; /* tls_binding of the client's own connection */
+    uint32_t parcel_bytes; /* so many bytes, before the client's, describe a session that goes on; 0 = it logs in */
+    bool is_handed;        /* this server has the client's own socket; not sent */
 } RelayedClient;
 
 /* The facts of a connection's client, whether it is relayed or not. It leaves `route` at the default if it is not. */

@@ -212,7 +212,9 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
     put_hello(order, &hello);
     Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening}};
     net_poller_remove(&s->poller, c->fd);
-    if (!hello.failed) {
+    if (!hello.failed && group == 0) {
+        h.is_done = s->cluster.ops->hand_back(s->cluster.ops->arg, &h.client);
+    } else if (!hello.failed) {
         s->cluster.ops->each_group_server(s->cluster.ops->arg, offer, &h);
     }
     strbuf_done(&hello);
@@ -222,6 +224,14 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
     }
     c->broken |= net_poller_watch(&s->poller, c->fd, connection_key(c), true, c->watch_write, NULL) != ST_OK;
     return err_set(err, ST_CANNOT_CONNECT_NOW, "group %u takes no clients now", group);
+}
+
+bool connection_hand_back(Connection *c, Str opening, uint32_t parcel_bytes)
+{
+    ASSERT(c->relayed != NULL && c->relayed->is_handed && outq_queued_bytes(&c->out) == 0);
+    c->relayed->parcel_bytes = parcel_bytes;
+    const UplinkOrder order = {.protocol = c->protocol, .client = c->relayed, .opening = opening};
+    return hand_over(c, 0, &order, NULL) == ST_OK;
 }
 
 /* ---- finding the server ---- */
@@ -246,7 +256,7 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         return ST_OK;
     }
     const int64_t now_us = os_monotonic_us();
-    if (now_us < order->since_us + CLUSTER_PATIENCE_US) {
+    if (order->waits_on || now_us < order->since_us + CLUSTER_PATIENCE_US) {
         task_wake_at(c, now_us + (is_chosen ? DIAL_AGAIN_US : CHOOSE_AGAIN_US));
         return ST_WOULD_BLOCK;
     }

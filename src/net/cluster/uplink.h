@@ -12,12 +12,13 @@
 
 typedef struct Uplink {
     OutQueue out;   /* the owner commits bytes with LSN_NONE */
+    bool is_ending; /* nothing more can be sent */
     bool has_ended; /* nothing more will be read */
     /* The rest is private. */
     ClusterSocket socket;
     ClusterTarget target;
     ClusterRoute route;
-    bool unread, is_ending, unwritable, watch_write;
+    bool unread, unwritable, watch_write;
     int64_t idle_since_us;
     struct Uplink *next_idle;
 } Uplink;
@@ -30,6 +31,7 @@ typedef struct UplinkOrder {
     Str opening;      /* see HandedClient; without one the client's socket stays with this server */
     bool may_reuse;   /* one that uplink_keep has kept will do */
     bool is_last;     /* no attempt will follow this one, so it is given the longest time */
+    bool waits_on;    /* the caller bounds the wait, in place of CLUSTER_PATIENCE_US */
     int64_t since_us; /* the client waits since then */
 } UplinkOrder;
 
@@ -46,6 +48,12 @@ void uplink_close(Connection *c); /* it may have none */
  * In place of uplink_close, for an uplink with no request or answer outstanding: the server keeps it open for a while.
  */
 void uplink_keep(Connection *c);
+
+/*
+ * Gives a handed socket back to home's server, with an opening as in HandedClient. True: the connection is closed. No
+ * output may be queued.
+ */
+MUST_CHECK bool connection_hand_back(Connection *c, Str opening, uint32_t parcel_bytes);
 
 /* Reads up to `room` bytes and returns their number. 0: there are none now, or it has ended. */
 size_t uplink_read(Connection *c, char *p, size_t room);

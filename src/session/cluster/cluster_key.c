@@ -3,11 +3,17 @@
  */
 #include "session/cluster/cluster_key.h"
 
+#include <inttypes.h>
+
+#include "base/rng.h"
 #include "catalog/shard/placement.h"
+#include "session/cluster/group_ops.h"
 #include "session/core.h"
+#include "session/replica/engine_cluster.h"
 
 typedef struct KeyName {
     Str schema, table, value;
+    GroupId owner; /* once it is looked up */
 } KeyName;
 
 static Status parse(Ctx *cx, Str key, KeyName *out_name)
@@ -44,8 +50,9 @@ static Status find_owner(Ctx *cx, const CatRelation *rel, Str text, GroupId *out
     return ST_OK;
 }
 
-static Status look_up(Ctx *cx, CatView *v, const KeyName *name, GroupId *out_group)
+static Status look_up(void *key_name, Ctx *cx, CatView *v)
 {
+    KeyName *name = key_name;
     CatObject schema;
     CatRelation *rel = NULL;
     Oid table = 0;
@@ -56,12 +63,13 @@ static Status look_up(Ctx *cx, CatView *v, const KeyName *name, GroupId *out_gro
         return err_set(cx->err, st, "relation \"%.*s.%.*s\" does not exist", (int)name->schema.len, name->schema.p,
                        (int)name->table.len, name->table.p);
     }
-    st = st == ST_OK ? find_owner(cx, rel, name->value, out_group) : st;
+    st = st == ST_OK ? find_owner(cx, rel, name->value, &name->owner) : st;
     catalog_release(rel);
     return st;
 }
 
-static Status look_up_in(Ctx *cx, Catalog *catalog, Oid database, const KeyName *name, GroupId *out_group)
+static Status read_database(Ctx *cx, Catalog *catalog, Oid database, Status (*fn)(void *arg, Ctx *cx, CatView *v),
+                            void *arg)
 {
     CatView view;
     Txn *txn = NULL;
@@ -69,7 +77,7 @@ static Status look_up_in(Ctx *cx, Catalog *catalog, Oid database, const KeyName 
     Status st = txn_begin(cx, catalog_txns(catalog), TXN_READ_COMMITTED, true, 0, &txn);
     if (st == ST_OK) {
         catalog_view_begin(&view, txn);
-        st = look_up(cx, &view, name, out_group);
+        st = fn(arg, cx, &view);
         (void)catalog_abort(cx, &view);
     }
     catalog_view_done(&view);
@@ -93,37 +101,110 @@ Status cluster_key_group(Ctx *cx, CatView *shared, Oid database, Str key, GroupI
 {
     const LockTag tag = lock_tag_object(0, cat_table_defs[CAT_pg_database].oid, database);
     KeyName name = {0};
-    GroupId owner = 0;
     bool is_open = false;
     TRY(parse(cx, key, &name));
     const Status st = lock_acquire(cx, txn_lock_owner(shared->txn), &tag, LOCK_ACCESS_SHARE, LOCK_TRY, -1);
     TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "the database is being changed") : st);
-    TRY(look_up_in(cx, shared->catalog, database, &name, &owner));
-    TRY(takes_clients(cx, shared, owner, &is_open));
-    *out_group = is_open ? owner : 0;
+    TRY(read_database(cx, shared->catalog, database, look_up, &name));
+    TRY(takes_clients(cx, shared, name.owner, &is_open));
+    *out_group = is_open ? name.owner : 0;
     return ST_OK;
 }
 
-static Status check_key(void *session, Ctx *cx, CatView *shared)
+/* ---- for a session, outside its transactions ---- */
+
+typedef struct Search {
+    Oid database;
+    Str key;
+    GroupId owner;
+    uint64_t hash;
+} Search;
+
+static Status search_catalog(Session *s, Status (*fn)(void *search, Ctx *cx, CatView *shared), Search *search,
+                             Error *err)
 {
-    const Session *s = session;
-    GroupId group = 0;
-    return cluster_key_group(cx, shared, s->view.database, setting_str(s->settings, SETTING_cluster_key), &group);
+    Ctx cx;
+    Lsn gate;
+    err_clear(err);
+    ctx_init(&cx, err, &s->budget, NULL);
+    search->database = s->view.database;
+    return engine_transact(&cx, s->engine, fn, search, &gate);
+}
+
+static Status search_key(void *arg, Ctx *cx, CatView *shared)
+{
+    Search *search = arg;
+    return cluster_key_group(cx, shared, search->database, search->key, &search->owner);
 }
 
 /* A wrong place costs only time, and a pool may connect before a migration has made the table. */
 void cluster_key_check(Session *s)
 {
+    Search search = {.key = setting_str(s->settings, SETTING_cluster_key)};
     Error err;
-    Ctx cx;
-    Lsn gate;
-    if (LIKELY(setting_str(s->settings, SETTING_cluster_key).len == 0) || s->own->options.internal ||
-        s->view.database == 0) {
-        return;
-    }
-    err_clear(&err);
-    ctx_init(&cx, &err, &s->budget, NULL);
-    if (engine_transact(&cx, s->engine, check_key, s, &gate) != ST_OK) {
+    if (UNLIKELY(search.key.len > 0) && !s->own->options.internal && s->view.database != 0 &&
+        search_catalog(s, search_key, &search, &err) != ST_OK) {
         session_notice(s, "WARNING", ST_INVALID_PARAMETER_VALUE, NULL, "cluster_key has no effect: %s", err.message);
     }
+}
+
+GroupId cluster_key_owner(Session *s)
+{
+    Error ignored;
+    StrBuf key;
+    strbuf_init(&key, &s->budget);
+    setting_reset_text(s->settings, SETTING_cluster_key, &key);
+    Search search = {.key = strbuf_str(&key)};
+    const bool is_found = !key.failed && search_catalog(s, search_key, &search, &ignored) == ST_OK;
+    strbuf_done(&key);
+    return is_found ? search.owner : 0;
+}
+
+static Status hash_owners(void *search, Ctx *cx, CatView *v)
+{
+    CatColocation *all = NULL;
+    uint32_t n = 0;
+    TRY(catalog_colocations(cx, v, &all, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        for (uint32_t k = 0; k < all[i].n_shards; k++) {
+            ((Search *)search)->hash += mix64((uint64_t)(all[i].first_shard + k) << 32 | all[i].owners[k]);
+        }
+    }
+    return ST_OK;
+}
+
+static Status search_shards(void *search, Ctx *cx, CatView *shared)
+{
+    return read_database(cx, shared->catalog, ((Search *)search)->database, hash_owners, search);
+}
+
+/* After a failure the next call tries again. */
+bool cluster_map_has_changed(Session *s, StrBuf *out_version)
+{
+    SessionPrivate *own = s->own;
+    const EngineCluster *cluster = s->engine->cluster;
+    if (own->block.begun || cluster->groups == NULL || s->view.database == 0) {
+        return false;
+    }
+    const uint32_t leaders = cluster->groups->leaders_hash(cluster->groups_arg);
+    const uint64_t definitions = atomic_load(&s->engine->definitions) + 1;
+    if (leaders == 0 && own->map_version.told == 0) {
+        return false;
+    }
+    if (own->map_version.definitions != definitions) {
+        Search search = {0};
+        Error ignored;
+        if (search_catalog(s, search_shards, &search, &ignored) != ST_OK) {
+            return false;
+        }
+        own->map_version.definitions = definitions;
+        own->map_version.shards = search.hash;
+    }
+    const uint64_t version = mix64(own->map_version.shards + leaders) | 1;
+    if (version == own->map_version.told) {
+        return false;
+    }
+    own->map_version.told = version;
+    strbuf_printf(out_version, "%016" PRIx64, version);
+    return true;
 }

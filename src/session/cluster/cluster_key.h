@@ -17,5 +17,12 @@
 STATUS cluster_key_group(Ctx *cx, CatView *shared, Oid database, Str key, GroupId *out_group);
 /* After a login: warns the client if its setting names no key. */
 void cluster_key_check(Session *s);
+/* cluster_key_group for the key that the session had at its login; 0 also after a failure. */
+GroupId cluster_key_owner(Session *s);
+/*
+ * The *map* says which node has which key: the owners of the database's shards, and the leaders of the groups. True: the
+ * client has not been told its present version, which is appended. Always false in a transaction.
+ */
+bool cluster_map_has_changed(Session *s, StrBuf *out_version);
 
 #endif

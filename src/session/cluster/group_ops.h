@@ -29,6 +29,10 @@ typedef struct ClusterGroupOps {
     bool (*is_converting)(void *arg, uint32_t key_id);
     /* Does the leader of some group still have an earlier active format than its program? */
     bool (*is_upgrading)(void *arg);
+    /* Appends the HOST:PORT for clients of the node that leads the group, which may be home. False: none is known. */
+    bool (*leader_address)(void *arg, GroupId group, StrBuf *out);
+    /* A hash of those addresses, which is the same on all nodes that agree on them; 0 = no further group has a leader. */
+    uint32_t (*leaders_hash)(void *arg);
 } ClusterGroupOps;
 
 /* Hands all rows of rdb_group to `take`, in a transaction of its own. They are durable when the log is up to *out_gate. */

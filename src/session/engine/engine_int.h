@@ -18,6 +18,7 @@
 #include "os/thread.h"
 #include "session/auth/credentials_int.h"
 #include "session/access/firewall.h"
+#include "session/cluster/locality.h"
 #include "session/command.h"
 #include "session/engine/encryption.h"
 #include "session/engine/engine.h"
@@ -126,6 +127,7 @@ struct Engine {
 
     NotifyHub notify;
     EngineStats stats;
+    Locality locality;
     LastLogins last_logins;
     struct BackupRecord *backups;
     struct BackupScheduler *backup_scheduler; /* NULL unless it serves the home group */

@@ -43,11 +43,14 @@ static ReplicaUse use_of(const Session *s)
 /*
  * The transactions that a switchover waits for may need other groups to call this one: for a cancel request, a
  * deadlock, a range of a sequence or the end of a part. So participants may log in and begin. A participant that is to
- * join a client's transaction asks engine_is_held.
+ * join a client's transaction asks engine_is_held. A session that is arriving, or is mobile, leaves again by itself
+ * (cluster/carry.h).
  */
 static bool passes_hold(const Session *s)
 {
-    return session_is_participant(s) || (s->own->options.internal && !s->own->stats.is_logged_in);
+    const SessionPrivate *own = s->own;
+    return session_is_participant(s) || (own->options.internal && !own->stats.is_logged_in) ||
+           own->options.carried.len > 0 || (atomic_load(&own->is_mobile) && own->mobile_at == own->block.n_ended);
 }
 
 /* A session that is ending drops its temporary tables whatever is held, since nothing can interrupt it. */
@@ -64,6 +67,7 @@ Status replica_admit(Session *s)
             return ST_OK;
         }
         atomic_store(&s->own->replica_use, USE_NONE);
+        atomic_store(&s->own->is_mobile, false);
         if (admission == ADMISSION_ENDED) {
             TRY(engine_state(s->engine, &s->error));
             return err_set(&s->error, ST_ADMIN_SHUTDOWN, NULL);
@@ -135,6 +139,7 @@ static void change_use(Session *s, ReplicaUse from, ReplicaUse to)
 
 void session_forgo_drain(Session *s)
 {
+    atomic_store(&s->own->is_mobile, false);
     change_use(s, USE_AS_LEADER, USE_NONE);
     change_use(s, USE_WATCHED, USE_NONE);
 }

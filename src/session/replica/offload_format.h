@@ -1,5 +1,5 @@
 /*
- * session/replica/offload_format.h: the bytes of an offloaded statement. Private to offload*.c.
+ * session/replica/offload_format.h: the bytes of an offloaded statement. Private to session.
  *
  * Numbers have eight bytes, little-endian. A field is its length in four bytes, its bytes and a zero; a length of all ones is NULL.
  *

@@ -11,7 +11,7 @@
 #include "pgwire/relay_scan.h"
 
 /* One message without a body for each letter, byte by byte. */
-static void pass(RelayScan *scan, void (*fn)(RelayScan *, Str), const char *types)
+static void pass(RelayScan *scan, size_t (*fn)(RelayScan *, Str), const char *types)
 {
     for (; *types != '\0'; types++) {
         const char message[] = {*types, 0, 0, 0, 4};
