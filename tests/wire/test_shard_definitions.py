@@ -138,12 +138,10 @@ def rewrites_keep_all_rows() -> None:
     expect(c, "select count(distinct s), max(s), count(distinct i), min(i), count(distinct u), count(distinct pid), "
               "sum(v::int) from t", "100|100|100|802|100|1|10100")
     expect(c, "insert into t (k) values (0) returning s, i", "101|800")
-    for change in ("add s serial", "add x float8 default random()", "alter n type float8 using random()"):
-        refused(c, "alter table r " + change, "volatile values")
+    refused(c, "alter table r alter n type float8 using random()", "volatile values")
+    refused(c, "alter table r alter n type bigint using n + txid_current()", "not parallel safe")
     c.query("create domain positive as bigint check (value > 0); create domain stamp as bigint default txid_current()")
-    for change in ("alter n type bigint using n + txid_current()", "add p positive default pg_backend_pid()",
-                   "add x stamp"):
-        refused(c, "alter table r " + change, "not parallel safe")
+    c.query("alter table r add p positive default pg_backend_pid(), add x stamp")
     c.query("alter table r add writer bigint default txid_current(), add day date; "
             "alter table r alter day type timestamptz using now()")
     c.query("alter table r add made timestamptz default now(), alter n type text using n + 1")
@@ -153,6 +151,24 @@ def rewrites_keep_all_rows() -> None:
             "create trigger b before truncate on t execute function count_rows(); "
             "create trigger a after truncate on t execute function count_rows()")
     expect(c, "truncate t; select n from log order by n", "0", "101")
+
+
+def all_copies_of_a_reference_table_get_the_same_new_values() -> None:
+    c = fresh("numbered")
+    c.query("create table r (n int primary key, gone int, small int, body text) with (reference); "
+            "create table t (k int, n int references r on delete cascade) with (distributed_by = k); "
+            "insert into r select i, i, i, repeat(md5(i::text), i * 100) from generate_series(1, 30) i; "
+            "insert into t select i, i % 30 + 1 from generate_series(1, 900) i")
+    copies = "select count(*), count(distinct md5(r::text)) from t join r using (n)"
+    fails(c, "alter table r add s serial check (s < 30)", "23514")
+    c.query("begin; alter table r add s serial; rollback")
+    expect(c, copies, "900|30")
+    c.query("insert into r values (0); alter table r drop gone, add s serial unique, alter small type text, "
+            "add i int generated always as identity (start 100), add u uuid default gen_random_uuid()")
+    expect(c, copies, "900|30")
+    expect(c, "insert into r values (31) returning s, i", "32|131")
+    expect(c, "select count(*) from t join r on r.s = t.k", "32")
+    expect(c, "delete from r where n = 1; " + copies, "870|29")
 
 
 def locks_and_indexes_wait_for_other_groups() -> None:
@@ -273,6 +289,7 @@ if __name__ == "__main__":
     with Shards(PROGRAM) as SERVER:
         tap.run(all_kinds_of_definitions_run, an_event_trigger_hears_of_a_renamed_key,
                 each_group_checks_its_own_rows, rewrites_keep_all_rows,
+                all_copies_of_a_reference_table_get_the_same_new_values,
                 locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
                 an_older_snapshot_is_refused_after_undistribute,
                 a_template_is_copied_in_all_groups, nothing_takes_a_part_for_the_whole,

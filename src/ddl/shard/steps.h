@@ -65,8 +65,8 @@ STATUS ddl_send_new_table(Ddl *d, const AstCreateStmt *stmt);
 STATUS ddl_agree_on_value(Ddl *d, const ValueType *type, HeapValue *io_value, bool *io_is_known);
 /* 0A000 if each member would compute other values for its copy of a reference table. `value` may be NULL. */
 STATUS ddl_check_same_everywhere(Ddl *d, const CatRelation *rel, const Expr *value);
-/* The same for the values that a new column gives to the rows there are. */
-STATUS ddl_check_fill(Ddl *d, const CatRelation *rel, const CatColumn *column);
+/* Before a new column of a reference table is filled: if the members would compute other values, they get home's. */
+STATUS ddl_agree_on_fill(Ddl *d, const CatRelation *rel, const CatColumn *column);
 /* Before a new serial or identity column is filled: gives each group as many numbers of its sequence as it has rows. */
 STATUS ddl_lend_numbers(Ddl *d, const CatRelation *rel, int16_t attnum);
 

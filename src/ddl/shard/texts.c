@@ -136,7 +136,7 @@ static ExprVisit find_session_function(void *out_fn, const Expr *e)
 
 Status ddl_check_same_everywhere(Ddl *d, const CatRelation *rel, const Expr *value)
 {
-    static const char hint[] = "Add a column without a default, fill it with UPDATE, and then set its default.";
+    static const char hint[] = "Change the type first, and then set the values with UPDATE.";
     const FnRow *fn = NULL;
     if (!cat_is_reference(rel) || definition_others(d->s) == NULL || value == NULL) {
         return ST_OK;
@@ -153,7 +153,7 @@ Status ddl_check_same_everywhere(Ddl *d, const CatRelation *rel, const Expr *val
                                          fn->name, rel->name);
 }
 
-Status ddl_check_fill(Ddl *d, const CatRelation *rel, const CatColumn *column)
+Status ddl_agree_on_fill(Ddl *d, const CatRelation *rel, const CatColumn *column)
 {
     CatDomain domain = {0};
     BindDefinition value = {0};
@@ -170,7 +170,12 @@ Status ddl_check_fill(Ddl *d, const CatRelation *rel, const CatColumn *column)
     }
     TRY(parse_expr(&parse_stored, d->cx, text, strlen(text), &tree));
     TRY(bind_definition(d->cx, &d->expressions, NULL, column, tree, &value));
-    return ddl_check_same_everywhere(d, rel, value.expr);
+    const FnRow *fn = NULL;
+    if (value.expr == NULL) {
+        return ST_OK;
+    }
+    TRY(expr_walk(value.expr, find_session_function, (void *)&fn, d->cx->err));
+    return fn != NULL || expr_volatility(value.expr) == 'v' ? definition_copy_rows(d->s, rel) : ST_OK;
 }
 
 /* ---- numbers for a new serial column ---- */

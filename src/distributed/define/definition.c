@@ -10,6 +10,7 @@
 #include "session/core.h"
 #include "distributed/define/request.h"
 #include "distributed/link/shard_locks.h"
+#include "distributed/move/rows.h"
 
 /* ---- requests ---- */
 
@@ -57,7 +58,27 @@ static Status send(Definition *definition, DefineHeader header, Str body)
     tape->digest = 0;
     tape->wrote_permanent = false;
     definition->has_sent = true;
+    while (header.kind == DEFINE_TEXT && definition->to_copy.n > 0) {
+        const RowSet all = {.table = definition->to_copy.v[--definition->to_copy.n]};
+        TRY(rows_copy(s, &all, GROUP_HOME, &definition->others, NULL));
+    }
     return ST_OK;
+}
+
+Status definition_copy_rows(Session *s, const CatRelation *rel)
+{
+    Definition *definition = running(s);
+    ASSERT(definition != NULL && definition->others.n > 0 && cat_is_reference(rel));
+    for (size_t i = 0; i < definition->to_copy.n; i++) {
+        if (definition->to_copy.v[i] == rel->oid) {
+            return ST_OK;
+        }
+    }
+    TRY(definition_lock_table(s, rel, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT));
+    for (uint32_t i = 0; i < definition->others.n; i++) {
+        TRY(rows_delete(s, &(RowSet){.table = rel->oid}, definition->others.v[i], NULL));
+    }
+    return VEC_PUSH(&definition->to_copy, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
 }
 
 static Status refuse_mixture(Session *s)
@@ -146,6 +167,7 @@ static Status keep_members(Definition *definition)
     definition->locker = locker;
     definition->had_used_temp = s->view.used_temp;
     s->view.used_temp = false;
+    definition->to_copy.budget = &s->budget;
     strbuf_init(&definition->tape.recorded, &s->budget);
     TRY(catalog_member_groups(&s->cx, &s->view, &definition->others));
     group_list_remove(&definition->others, GROUP_HOME);
@@ -194,6 +216,8 @@ Status definition_end(Definition *definition, Status st)
         ASSERT(released);
         s->view.used_temp |= definition->had_used_temp;
         strbuf_done(&definition->tape.recorded);
+        ASSERT(st != ST_OK || definition->to_copy.n == 0);
+        VEC_DONE(&definition->to_copy);
     }
     s->view.oid_tape = definition->outer;
     return st;

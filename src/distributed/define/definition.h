@@ -10,6 +10,7 @@
 #ifndef RDB_DISTRIBUTED_DEFINE_DEFINITION_H
 #define RDB_DISTRIBUTED_DEFINE_DEFINITION_H
 
+#include "base/map.h"
 #include "catalog/shard/oid_tape.h"
 #include "distributed/remote.h"
 
@@ -22,6 +23,7 @@ typedef struct Definition {
     GroupList others;  /* the members but home */
     const AstNode *tree;
     Str text;
+    VEC(Oid) to_copy; /* see definition_copy_rows */
     bool has_sent;
     bool had_used_temp;
 } Definition;
@@ -44,6 +46,11 @@ const GroupList *definition_others(const Session *s);
  */
 STATUS definition_send_text(Session *s, Str text);
 STATUS definition_send_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
+/*
+ * For a reference table whose new values only home can compute. The other members, of which there must be one, lose its rows now.
+ * They run the text on the empty table, and then get home's rows.
+ */
+STATUS definition_copy_rows(Session *s, const CatRelation *rel);
 /* For a definition that cannot be sent. There must be no other member. */
 STATUS definition_keep_in_home(Session *s);
 
