@@ -669,7 +669,8 @@ static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
     if (follows) {
         return replica_start(cx, e);
     }
-    TRY(parts_step(cx, e, STEP_SERVE));
+    /* An engine that only founds a further group must not start the backups, jobs and subscriptions of home. */
+    TRY(e->cluster == NULL || e->cluster->further_group == 0 ? parts_step(cx, e, STEP_SERVE) : ST_OK);
     return e->has_threads ? auto_analyze_start(e, cx->err) : ST_OK;
 }
 
