@@ -42,7 +42,8 @@ class Node(Server):
     def join_with(self, token):
         path = pathlib.Path(self.folder, "token")
         path.write_text(token + "\n", encoding="utf-8")
-        self.options += ("--join", str(path))
+        if "--join" not in self.options:
+            self.options += ("--join", str(path))
 
     def start(self, seconds=PATIENCE_SECONDS):
         """Returns when the node serves reads, which takes a majority; launch() does not wait."""

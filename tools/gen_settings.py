@@ -54,6 +54,8 @@ OWN = [
 
     ('cluster_listen_address', 'string', 'postmaster', '', CLUSTER,
      'Sets the HOST:PORT on which a node listens for its peers; empty is the address of --cluster.', '', 0, 0, None),
+    ('cluster_zone', 'string', 'sighup', '', CLUSTER,
+     'Names the zone of this node; the voters of each group are spread over the zones.', '', 0, 0, None),
     ('cluster_replicas', 'integer', 'sighup', '', CLUSTER, 'Sets how many nodes vote; further nodes are learners.', '3', 1, 7, None),
     ('cluster_election_timeout', 'integer', 'postmaster', 'ms', CLUSTER,
      'Sets how long a follower waits for its leader before it starts an election.', '1000', 100, 60000, None),

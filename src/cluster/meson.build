@@ -32,6 +32,7 @@ cluster_sources = files(
   'node/identity.c',
   'node/member.c',
   'node/node.c',
+  'node/own_name.c',
   'node/replica.c',
   'node/report.c',
   'node/report_format.c',

@@ -39,6 +39,7 @@ const char *node_phase_name(NodePhase phase); /* "joining", "copying", ... */
 enum {
     NODE_REPORT_EVERY_US = 100 * 1000,
     NODE_VERSION_BYTES = 16,
+    NODE_ZONE_BYTES = 64,
 };
 
 /* Bits of NodeReport.flags. A receiver ignores those that it does not know. */
@@ -70,6 +71,7 @@ typedef struct NodeReport {
     uint64_t disk_free_bytes;
     char version[NODE_VERSION_BYTES]; /* of the program; ends with a zero */
     uint16_t format, newest_format;   /* of its directory; that its program can write */
+    char zone[NODE_ZONE_BYTES];       /* cluster_zone, from FEATURE_ZONES; ends with a zero */
 } NodeReport;
 
 /* ---- start and stop ---- */

@@ -1,6 +1,7 @@
 contrib_sources = files(
   'connectby.c',
   'cron/copies.c',
+  'cron/due.c',
   'cron/job_table.c',
   'cron/names.c',
   'cron/run.c',

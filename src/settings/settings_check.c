@@ -222,6 +222,16 @@ static Status check_header_value(const SettingDef *d, Str text, Error *err)
     return ST_OK;
 }
 
+static Status check_zone(const SettingDef *d, Str text, Error *err)
+{
+    enum { ZONE_BYTES_MAX = 63 };
+    const Status st = text.len > ZONE_BYTES_MAX ? setting_invalid(d, text, err) : check_header_value(d, text, err);
+    if (st != ST_OK) {
+        err_hint(err, "The name of a zone has up to %d ASCII characters, and no spaces.", ZONE_BYTES_MAX);
+    }
+    return st;
+}
+
 static Status check_storage_class(const SettingDef *d, Str text, Error *err)
 {
     if (!str_eq(text, STR_LIT("GLACIER")) && !str_eq(text, STR_LIT("DEEP_ARCHIVE"))) {
@@ -241,6 +251,7 @@ Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
     case SETTING_archive_directory:
     case SETTING_backup_directory: return check_location(d, *io_text, err);
     case SETTING_backup_schedule: return check_schedule(d, *io_text, err);
+    case SETTING_cluster_zone: return check_zone(d, *io_text, err);
     case SETTING_s3_endpoint: return check_endpoint(d, *io_text, err);
     case SETTING_s3_addressing_style: return check_addressing_style(d, *io_text, err);
     case SETTING_s3_server_side_encryption:

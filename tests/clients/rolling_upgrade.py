@@ -107,6 +107,18 @@ TRIALS = {
     "MORE_EXTENSIONS": Trial(
         "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),
+    "ZONES": Trial(
+        "CREATE VIEW {0}.nodes AS SELECT * FROM rustdb_nodes", "SELECT count(*) >= 3 FROM {0}.nodes",
+        "SELECT zone FROM rustdb_nodes", "42703"),
+    "VACANCIES": None,  # SQL does not show it. Each pass of the manager would read its table.
+    "DUE_JOBS": Trial(
+        "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('{0}', '1 seconds', 'SELECT 1')",
+        """DO $$ BEGIN FOR i IN 1..900 LOOP
+               EXIT WHEN EXISTS (SELECT FROM cron.job_run_details WHERE status = 'succeeded' AND start_time > now());
+               PERFORM pg_sleep(0.1);
+           END LOOP; END $$;
+           SELECT max(start_time) > now() FROM cron.job_run_details WHERE status = 'succeeded'""",
+        "SELECT cron.schedule('{0}', '2 seconds', 'SELECT 2')", None),
     "LONG_KEYS": Trial(
         """CREATE TABLE {0}.link (id int, url text) {1}; CREATE INDEX ON {0}.link (url);
            INSERT INTO {0}.link SELECT i, repeat('a', 4029) || i FROM generate_series(1, 9) i""",

@@ -15,8 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     ASSERT(report.phase <= NODE_ENDED && report.version[NODE_VERSION_BYTES - 1] == '\0');
-    node_report_encode(&report, first);
-    const bool is_valid = node_report_decode(first, sizeof first, &report);
+    const bool is_valid = node_report_decode(first, node_report_encode(&report, first), &report);
     node_report_encode(&report, second);
     ASSERT(is_valid && memcmp(first, second, sizeof first) == 0);
     return 0;

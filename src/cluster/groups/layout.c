@@ -2,12 +2,14 @@
  * cluster/groups/layout.c: the next steps from the replicas as they are to the replicas as they should be.
  *
  * Each group is mended by itself, one change at a time. Only when all are in order does one lead or one replica move for the sake of
- * evenness. A replica moves in two independent steps: an additional replica is made, and a surplus one is removed. Where there is a
+ * zones or evenness. A replica moves in two independent steps: an additional replica is made, and a surplus one is removed. Where there is a
  * choice of groups, the one whose clients leave soonest moves.
  */
 #include "cluster/groups/layout.h"
 
 #include <stdio.h>
+
+#include "base/planted.h"
 
 typedef struct Host {
     const LayoutNode *node;
@@ -116,6 +118,31 @@ static bool may_lead(Planner *p, const Group *g, const StatusMember *m)
            (replica_on(h, g)->flags & NODE_IS_STOPPING) == 0;
 }
 
+/* ---- zones ---- */
+
+static bool share_zone(const Host *h, const Host *other)
+{
+    return other != NULL && other != h && h->node->zone[0] != '\0' && strcmp(h->node->zone, other->node->zone) == 0 &&
+           !PLANTED("groups_ignore_zones");
+}
+
+/* How many other nodes of the host's zone have a replica of the group that may stay, or are getting one. */
+static uint32_t zone_mates(Planner *p, const Group *g, const Host *h)
+{
+    uint32_t count = 0;
+    EACH_HOST (other, p) {
+        count += share_zone(h, other) && may_keep(g, other) &&
+                 (member_on(other, g) != NULL || is_waiting(replica_on(other, g), g));
+    }
+    return count;
+}
+
+/* A replica goes to the host for which this is lowest, and leaves that for which it is highest (G8). */
+static uint32_t burden(uint32_t mates, const Host *h)
+{
+    return mates * GROUPS_MAX + h->replicas;
+}
+
 /* ---- orders ---- */
 
 static GroupOrder *give(Planner *p, GroupOrderKind kind, GroupId group, const Host *to, uint64_t replica,
@@ -190,7 +217,6 @@ static void take_stock(Planner *p)
     for (; p->host_count < l->node_count; p->host_count++) {
         const LayoutNode *node = &l->nodes[p->host_count];
         p->hosts[p->host_count] = (Host){.node = node, .leads = node->key == l->home_leader};
-        p->plan->nodes.n += node->stance == STANCE_STAYS;
     }
     for (uint32_t i = 0; i < l->group_count && p->group_count < GROUPS_MAX - 1; i++) {
         if (l->groups[i].state != GROUP_RETIRED && l->groups[i].id != GROUP_HOME) {
@@ -207,6 +233,21 @@ static void take_stock(Planner *p)
                 is_to_found || member_on(h, g) != NULL || (g->state != NULL && is_waiting(replica_on(h, g), g));
         }
     }
+}
+
+static void count_groups_wanted(Planner *p)
+{
+    uint32_t present = 1, up = 0, staying = 0;
+    EACH_GROUP (g, p) {
+        present += g->row->state != GROUP_DRAINING;
+    }
+    EACH_HOST (h, p) {
+        staying += h->node->stance == STANCE_STAYS;
+        up += h->node->stance == STANCE_STAYS && !h->node->is_down_in_home;
+    }
+    const uint32_t wanted = roster_groups_wanted(present, up, staying + p->layout->vacancies);
+    p->plan->nodes.n = wanted;
+    p->plan->vacancies = wanted > staying ? wanted - staying : 0;
 }
 
 static bool has_surplus_group(const Planner *p)
@@ -269,6 +310,7 @@ static void describe_nodes(Planner *p)
     EACH_GROUP (g, p) {
         knows_leaders &= g->leader != NULL || g->row->state == GROUP_FORMING;
     }
+    count_groups_wanted(p);
     choose_to_retire(p);
     EACH_HOST (h, p) {
         if (nodes->idle_node == 0 && knows_leaders && stays(h) && h->node->serves && h->leads == 0) {
@@ -350,6 +392,7 @@ static bool is_drained_voter(Planner *p, const StatusMember *m)
 static Census count_replicas(Planner *p, const Group *g)
 {
     Census c = {0};
+    uint32_t least = UINT32_MAX;
     EACH_MEMBER (m, g) {
         const bool may_stay = may_keep(g, host_at(p, m->node)) && !is_lost(p, g, m);
         c.voters += may_stay && m->is_voter;
@@ -358,7 +401,9 @@ static Census count_replicas(Planner *p, const Group *g)
     }
     EACH_HOST (h, p) {
         c.coming += may_keep(g, h) && is_waiting(replica_on(h, g), g);
-        if (may_join(g, h) && (c.free_host == NULL || h->replicas < c.free_host->replicas)) {
+        const uint32_t own = may_join(g, h) ? burden(zone_mates(p, g, h), h) : UINT32_MAX;
+        if (own < least) {
+            least = own;
             c.free_host = h;
         }
     }
@@ -412,15 +457,16 @@ static bool may_remove(Planner *p, const StatusMember *m, const Census *c)
            (leaves && (!is_up || (c->coming == 0 && c->free_host == NULL)));
 }
 
-/* Those that are down go first, then those whose nodes have the most replicas. */
-static const StatusMember *surplus_voter(Planner *p, const Group *g)
+/* The voter to remove, also once the host `added` has got one; it may be NULL. Those that are down go first. */
+static const StatusMember *surplus_voter(Planner *p, const Group *g, const Host *added)
 {
     const StatusMember *chosen = NULL;
     uint32_t chosen_rank = 0;
     EACH_MEMBER (m, g) {
         const Host *h = host_at(p, m->node);
         if (m->is_voter && h != NULL && h != g->leader && !is_pinned(g, h)) {
-            const uint32_t rank = h->replicas + (h->node->is_up ? 0 : GROUPS_MAX);
+            const uint32_t rank =
+                burden(zone_mates(p, g, h) + share_zone(h, added) + (h->node->is_up ? 0 : ROSTER_NODES_MAX), h);
             chosen = rank >= chosen_rank ? m : chosen;
             chosen_rank = rank >= chosen_rank ? rank : chosen_rank;
         }
@@ -449,7 +495,7 @@ static void hand_over_or_remove(Planner *p, const Group *g, const Census *c)
             return;
         }
     }
-    const StatusMember *surplus = has_surplus ? surplus_voter(p, g) : NULL;
+    const StatusMember *surplus = has_surplus ? surplus_voter(p, g, NULL) : NULL;
     /* A voter may have been added in order to lead, and must not count as the surplus. */
     if (has_surplus && successor != NULL && g->leader->leads > host_at(p, successor->node)->leads + 1) {
         move_lead(p, g, successor);
@@ -562,6 +608,30 @@ static bool even_out_leads(Planner *p)
     return best.group != NULL;
 }
 
+/* G8. Adds one replica in a zone that has at least two fewer than another, which then has the surplus. */
+static bool even_out_zones(Planner *p)
+{
+    EACH_GROUP (g, p) {
+        const Census c = count_replicas(p, g);
+        const StatusMember *surplus = surplus_voter(p, g, NULL);
+        if (c.free_host != NULL && surplus != NULL && c.voters == p->layout->voters_wanted &&
+            zone_mates(p, g, c.free_host) < zone_mates(p, g, host_at(p, surplus->node))) {
+            join(p, g, c.free_host);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* How many replicas more than `h` the node has that would give up its replica for one on `h`; 0 = none would. */
+static uint32_t gain_of_replica(Planner *p, const Group *g, const Host *h)
+{
+    const StatusMember *surplus = surplus_voter(p, g, h);
+    const Host *from = surplus != NULL ? host_at(p, surplus->node) : NULL;
+    const bool keeps_spread = from != NULL && zone_mates(p, g, from) + share_zone(from, h) >= zone_mates(p, g, h);
+    return keeps_spread && from->replicas > h->replicas ? from->replicas - h->replicas : 0;
+}
+
 /*
  * Adds one replica. A node that leads no group gets a replica of a group that it could lead. Otherwise the node with
  * the fewest replicas gets one that a node with more can give up.
@@ -572,12 +642,8 @@ static void even_out_replicas(Planner *p)
     const Host *target = NULL;
     uint32_t best_gain = 1;
     EACH_GROUP (g, p) {
-        const StatusMember *surplus = surplus_voter(p, g);
-        const uint32_t most = surplus != NULL ? host_at(p, surplus->node)->replicas : 0;
         EACH_HOST (h, p) {
-            const uint32_t gain = h->leads == 0 && g->leader->leads > 1 ? GROUPS_MAX
-                                  : most > h->replicas                  ? most - h->replicas
-                                                                        : 0;
+            const uint32_t gain = h->leads == 0 && g->leader->leads > 1 ? GROUPS_MAX : gain_of_replica(p, g, h);
             if (gain > best_gain && may_join(g, h)) {
                 chosen = g;
                 target = h;
@@ -601,7 +667,7 @@ static void even_out(Planner *p)
     EACH_HOST (h, p) {
         is_all_up &= !stays(h) || takes_work(h);
     }
-    if (!even_out_leads(p) && is_all_up) {
+    if (!even_out_zones(p) && !even_out_leads(p) && is_all_up) {
         even_out_replicas(p);
     }
 }

@@ -21,10 +21,13 @@ typedef struct LayoutNode {
     bool is_up;               /* its status is fresh */
     bool is_given_up;         /* it has been silent for cluster_replace_after */
     const NodeStatus *status; /* the last; NULL = none */
+    const char *zone;         /* "" = none, which it shares with no other node */
+    bool is_down_in_home;     /* known also before the first further group, when no node sends a status */
 } LayoutNode;
 
 typedef struct Layout {
     uint32_t voters_wanted;
+    uint32_t vacancies; /* of the roster */
     NodeKey home_leader;
     uint32_t key_id;     /* of home's data key */
     bool keeps_sessions; /* G7: a group loses its lead, or is named to retire, only when it has no clients */
@@ -59,6 +62,7 @@ enum { LAYOUT_ORDERS_MAX = 2 * GROUPS_MAX };
 
 typedef struct LayoutPlan {
     ShardNodes nodes;
+    uint32_t vacancies;   /* those that no node has filled */
     GroupList replicated; /* ShardLinks.is_replicated */
     bool is_settled;      /* also while a lead waits for clients, who may stay for hours */
     NodeHolds holds;

@@ -72,6 +72,8 @@ static LayoutNode describe_locked(Groups *g, const RosterNode *node, const Clust
     LayoutNode out = {.id = node->id,
                       .key = node_key(node->address),
                       .address = node->address,
+                      .zone = node->zone,
+                      .is_down_in_home = member == NULL || !member->is_up,
                       .stance = node->state == ROSTER_LEAVING    ? STANCE_LEAVES
                                 : node->state == ROSTER_DRAINING ? STANCE_DRAINS
                                                                  : STANCE_STAYS,
@@ -106,6 +108,7 @@ const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSur
 {
     LayoutPlan *plan = &g->plan;
     Layout layout = {.voters_wanted = survey->voters_wanted,
+                     .vacancies = roster->vacancies,
                      .home_leader = atomic_load(&g->neighbours[0].key),
                      .keeps_sessions = keeps_sessions(g, roster),
                      .groups = g->rows.v,

@@ -122,7 +122,9 @@ static Step plan_with_groups(Pass *pass, const Situation *s)
 {
     Groups *groups = pass->m->groups;
     Situation held = *s;
-    held.holds = &groups_steer(groups, s->roster, s->survey, true)->holds;
+    const LayoutPlan *layout = groups_steer(groups, s->roster, s->survey, true);
+    held.holds = &layout->holds;
+    s->roster->vacancies = layout->vacancies;
     const Step step = plan_next(&held);
     pass->has_moving_groups = !groups_steer(groups, s->roster, s->survey, false)->is_settled;
     return step;

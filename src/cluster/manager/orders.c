@@ -116,6 +116,7 @@ Status order_readmit(const Situation *s, const char *address, uint32_t old_id, R
         return too_many_nodes(err);
     }
     node->replaces = old_id;
+    memcpy(node->zone, roster_node(r, old_id)->zone, sizeof node->zone);
     node->has_token = node->is_admitted = true;
     node->token_expires_us = s->now_us;
     node->key = key;
@@ -172,7 +173,7 @@ static Status order_removal(const Situation *s, RosterNode *node, Error *err)
     const SurveyMember *member = survey_member(s->survey, node->id);
     TRY(must_have_heir(s, "remove", node->id, err));
     TRY(member != NULL && member->is_voter ? must_keep_majority(s, node->id, err) : ST_OK);
-    node->state = ROSTER_LEAVING;
+    roster_give_up(s->roster, node, s->survey, s->now_us);
     return ST_OK;
 }
 

@@ -6,6 +6,8 @@
  */
 #include "cluster/manager/plan.h"
 
+#include "base/planted.h"
+
 /* A switchover that has been held up for so long, by a failover for instance, would come as a surprise. */
 #define SWITCHOVER_US_MAX INT64_C(60000000)
 
@@ -52,18 +54,56 @@ static bool has_free_vote(const Situation *s)
     return staying_voters(s) < s->survey->voters_wanted;
 }
 
-/* The ready voter or learner, other than the leader, that has replayed the most; NULL = none. */
+/* How many other voters that stay are in the member's zone. A node without a zone shares none. */
+static uint32_t zone_mates(const Situation *s, const SurveyMember *member)
+{
+    const RosterNode *node = roster_node(s->roster, member->id);
+    uint32_t count = 0;
+    for (uint32_t i = 0; node != NULL && node->zone[0] != '\0' && i < s->survey->count; i++) {
+        const SurveyMember *m = &s->survey->at[i];
+        count += m != member && m->is_voter && plan_is_staying(s, m) &&
+                 strcmp(roster_node(s->roster, m->id)->zone, node->zone) == 0;
+    }
+    return PLANTED("home_ignores_zones") ? 0 : count;
+}
+
+static bool is_better(const Situation *s, const SurveyMember *m, const SurveyMember *than)
+{
+    const uint32_t mates = zone_mates(s, m), other_mates = zone_mates(s, than);
+    return !m->is_voter && mates != other_mates ? mates < other_mates : lsn_lt(than->replayed, m->replayed);
+}
+
+/*
+ * The ready voter or learner, other than the leader, that has replayed the most; NULL = none. A learner is taken from the zone
+ * with the fewest voters.
+ */
 static const SurveyMember *best_ready(const Situation *s, bool voter)
 {
     const SurveyMember *best = NULL;
     for (uint32_t i = 0; i < s->survey->count; i++) {
         const SurveyMember *m = &s->survey->at[i];
         if (m->is_voter == voter && m->id != s->survey->self && is_ready(s, m) &&
-            (best == NULL || lsn_lt(best->replayed, m->replayed))) {
+            (best == NULL || is_better(s, m, best))) {
             best = m;
         }
     }
     return best;
+}
+
+/*
+ * Is a vote free, or would the learner's vote spread the voters over the zones (M7)? demote_voter then takes one from the
+ * fullest zone. It would take that of a voter that is down instead, so no vote moves until all are up.
+ */
+static bool deserves_vote(const Situation *s, const SurveyMember *learner)
+{
+    bool spreads = false, are_all_up = true;
+    for (const SurveyMember *m = s->survey->at; m < s->survey->at + s->survey->count; m++) {
+        if (m->is_voter && plan_is_staying(s, m)) {
+            spreads |= zone_mates(s, learner) < zone_mates(s, m);
+            are_all_up &= m->is_up;
+        }
+    }
+    return has_free_vote(s) || (spreads && are_all_up && staying_voters(s) == s->survey->voters_wanted);
 }
 
 /*
@@ -107,7 +147,7 @@ static void follow_join(const Situation *s, RosterNode *node, const SurveyMember
         roster_note(job, member->has_report && !member->is_copying ? "catching up" : "copying the data");
     } else if (job != NULL && job->kind == JOB_DRAIN && (member->is_voter || !has_free_vote(s))) {
         node->state = ROSTER_DRAINING; /* It was drained under its former id. */
-    } else if (member->is_voter || !has_free_vote(s)) {
+    } else if (member->is_voter || !deserves_vote(s, member)) {
         const bool awaits_shards = s->has_shards && job != NULL && job->kind == JOB_ADD;
         roster_note(job, "waiting for its shards");
         roster_end_job(awaits_shards ? NULL : job, JOB_DONE, s->now_us,
@@ -134,7 +174,7 @@ static void follow_drain(const Situation *s, RosterJob *job, const SurveyMember 
 
 static void follow_resume(const Situation *s, RosterJob *job, const SurveyMember *member)
 {
-    const bool awaits_vote = !member->is_voter && has_free_vote(s) && plan_is_fit(s, member);
+    const bool awaits_vote = !member->is_voter && deserves_vote(s, member) && plan_is_fit(s, member);
     if (!member->is_up || (!member->is_stopping && !awaits_vote)) {
         roster_end_job(job, JOB_DONE, s->now_us, "back in service");
     }
@@ -191,10 +231,21 @@ static void replace_dead_voter(const Situation *s)
     for (uint32_t i = 0; i < s->survey->count && !has_free_vote(s) && best_ready(s, false) != NULL; i++) {
         const SurveyMember *m = &s->survey->at[i];
         if (m->is_voter && state_of(s, m) == ROSTER_SERVING && is_given_up(s, m)) {
-            roster_node(s->roster, m->id)->state = ROSTER_LEAVING;
+            roster_give_up(s->roster, roster_node(s->roster, m->id), s->survey, s->now_us);
             (void)roster_start_job(s->roster, JOB_REPLACE, m->id, s->now_us);
         }
     }
+}
+
+/* The groups of dead nodes wait for cluster_replace_after, and beyond it while a node is on its way. */
+static void expire_vacancies(const Situation *s)
+{
+    Roster *r = s->roster;
+    bool waits = s->survey->replace_after_us == 0 || s->now_us - r->vacant_since_us < s->survey->replace_after_us;
+    for (uint32_t i = 0; i < r->node_count; i++) {
+        waits |= r->nodes[i].state == ROSTER_INVITED || r->nodes[i].state == ROSTER_JOINING;
+    }
+    r->vacancies = waits ? r->vacancies : 0;
 }
 
 /* ---- steps ---- */
@@ -229,7 +280,8 @@ static Step add_learner(const Situation *s)
 
 static Step promote_learner(const Situation *s)
 {
-    return step_for(STEP_PROMOTE, has_free_vote(s) ? best_ready(s, false) : NULL);
+    const SurveyMember *learner = best_ready(s, false);
+    return step_for(STEP_PROMOTE, learner != NULL && deserves_vote(s, learner) ? learner : NULL);
 }
 
 static Step switch_over(const Situation *s)
@@ -281,7 +333,7 @@ static Step remove_member(const Situation *s)
     return step_for(STEP_REMOVE, chosen);
 }
 
-/* Drained voters go first, then those that are down, then the youngest. */
+/* Drained voters go first, then those that are down, then those of the fullest zone, then the youngest. */
 static Step demote_voter(const Situation *s)
 {
     const bool has_surplus = staying_voters(s) > s->survey->voters_wanted;
@@ -290,7 +342,7 @@ static Step demote_voter(const Situation *s)
     for (uint32_t i = 0; i < s->survey->count && !has_free_vote(s); i++) {
         const SurveyMember *m = &s->survey->at[i];
         const bool is_drained = state_of(s, m) == ROSTER_DRAINING;
-        const int rank = 2 * is_drained + !m->is_up;
+        const int rank = (2 * is_drained + !m->is_up) * SURVEY_MEMBERS_MAX + (int)zone_mates(s, m);
         if (m->is_voter && m->id != s->survey->self && (is_drained || (has_surplus && plan_is_staying(s, m))) &&
             has_majority_without(s, m->id) && rank >= chosen_rank) {
             chosen = m;
@@ -311,6 +363,7 @@ Step plan_next(const Situation *s)
     }
     follow_switchover(s);
     replace_dead_voter(s);
+    expire_vacancies(s);
     Step step = {.kind = STEP_NONE};
     for (size_t i = 0; step.kind == STEP_NONE && i < ARRAY_LEN(rules); i++) {
         step = rules[i](s);

@@ -7,6 +7,7 @@
 STATIC_ASSERT((int)SURVEY_MEMBERS_MAX == (int)RAFT_MEMBERS_MAX, "a survey holds all members");
 STATIC_ASSERT((int)SURVEY_ADDRESS_BYTES == (int)RAFT_ADDRESS_BYTES, "and their addresses");
 STATIC_ASSERT((int)SURVEY_VERSION_BYTES == (int)NODE_VERSION_BYTES, "and their versions");
+STATIC_ASSERT((int)SURVEY_ZONE_BYTES == (int)NODE_ZONE_BYTES, "and their zones");
 
 enum { DOWN_AFTER_TIMEOUTS = 2, PROBE_TIMEOUT_US = 1000 * 1000, PROBES_BEFORE_GIVING_UP = 4 };
 
@@ -64,6 +65,7 @@ static void add_report(const NodeReport *report, SurveyMember *out)
     out->cpu_permille = report->cpu_permille;
     out->memory_bytes = report->memory_bytes;
     out->disk_free_bytes = report->disk_free_bytes;
+    memcpy(out->zone, report->zone, sizeof out->zone);
     /* Another node has written the version, and it becomes text. */
     for (size_t i = 0; i + 1 < sizeof out->version && report->version[i] > ' ' && report->version[i] <= '~'; i++) {
         out->version[i] = report->version[i];

@@ -209,6 +209,7 @@ static Status prepare(ClusterNode *node, Error *err)
     Ctx cx;
     node_context(node, err, &cx);
     TRY(open_directory(node, err));
+    TRY(node_await_own_name(node, err));
     TRY(make_groups(node, err));
     node->entry = node->groups != NULL ? groups_home_entry(node->groups) : node->entry;
     TRY(node_prepare_directory(&cx, node));

@@ -157,6 +157,11 @@ STATUS node_choose_seal(ClusterNode *node, Error *err);
  */
 void node_tend_seal(ClusterNode *node);
 
+/* ---- own_name.c ---- */
+
+/* Waits up to two minutes until the node can listen under its host name. Returns at once for a numeric address. */
+STATUS node_await_own_name(ClusterNode *node, Error *err);
+
 /* ---- founder.c ---- */
 
 /*

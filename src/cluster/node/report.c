@@ -214,10 +214,13 @@ void node_report(ClusterNode *node)
         report->phase == NODE_FOLLOWING ? txn_oldest_snapshot(engine_txns(node->engine)) : TS_NONE;
     report->sessions = has_engine ? engine_session_count(node->engine) : 0;
     (void)snprintf(report->version, sizeof report->version, "%s", RDB_VERSION);
+    if (node->format.stored >= feature_format(FEATURE_ZONES) && !node_is_further(node)) {
+        const Str zone = server_setting(node->settings, SETTING_cluster_zone).s;
+        (void)snprintf(report->zone, sizeof report->zone, "%.*s", (int)zone.len, zone.p);
+    }
 
     uint8_t bytes[NODE_REPORT_BYTES];
-    node_report_encode(report, bytes);
-    raft_publish(node->group, bytes, sizeof bytes, is_urgent(&before, report));
+    raft_publish(node->group, bytes, node_report_encode(report, bytes), is_urgent(&before, report));
     /* A node that would have to recover first leaves the election to one that need not. */
     raft_set_eligible(node->group,
                       (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));

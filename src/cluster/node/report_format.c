@@ -16,10 +16,11 @@ enum {
     AT_MEMORY = 40,
     AT_DISK_FREE = 48,
     AT_VERSION = 56,
+    AT_ZONE = NODE_REPORT_BYTES_MIN,
 };
-STATIC_ASSERT(AT_VERSION + NODE_VERSION_BYTES == NODE_REPORT_BYTES, "the version is the last field");
+STATIC_ASSERT(AT_VERSION + NODE_VERSION_BYTES == AT_ZONE, "the version is the last field of fixed size");
 
-void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES])
+size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES])
 {
     memset(out_bytes, 0, NODE_REPORT_BYTES);
     store_u32(out_bytes + AT_PHASE, report->phase);
@@ -34,6 +35,17 @@ void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_
     store_u64(out_bytes + AT_MEMORY, report->memory_bytes);
     store_u64(out_bytes + AT_DISK_FREE, report->disk_free_bytes);
     memcpy(out_bytes + AT_VERSION, report->version, NODE_VERSION_BYTES);
+    const size_t zone_bytes = report->zone[0] != '\0' ? strlen(report->zone) + 1 : 0;
+    memcpy(out_bytes + AT_ZONE, report->zone, zone_bytes);
+    return AT_ZONE + zone_bytes;
+}
+
+/* `out_text` is zeroed, and has at least `len` bytes. */
+static void load_text(const uint8_t *bytes, size_t len, char *out_text)
+{
+    for (size_t i = 0; i + 1 < len && bytes[i] >= ' ' && bytes[i] <= '~'; i++) {
+        out_text[i] = (char)bytes[i];
+    }
 }
 
 static uint16_t load_format(const uint8_t *bytes)
@@ -44,7 +56,7 @@ static uint16_t load_format(const uint8_t *bytes)
 
 bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report)
 {
-    if (len < NODE_REPORT_BYTES || load_u32(bytes + AT_PHASE) > NODE_ENDED) {
+    if (len < NODE_REPORT_BYTES_MIN || load_u32(bytes + AT_PHASE) > NODE_ENDED) {
         return false;
     }
     *out_report = (NodeReport){.phase = (NodePhase)load_u32(bytes + AT_PHASE),
@@ -58,9 +70,7 @@ bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report
                                .disk_free_bytes = load_u64(bytes + AT_DISK_FREE),
                                .format = load_format(bytes + AT_FORMAT),
                                .newest_format = load_format(bytes + AT_NEWEST_FORMAT)};
-    const uint8_t *version = bytes + AT_VERSION;
-    for (unsigned i = 0; i + 1 < NODE_VERSION_BYTES && version[i] >= ' ' && version[i] <= '~'; i++) {
-        out_report->version[i] = (char)version[i];
-    }
+    load_text(bytes + AT_VERSION, NODE_VERSION_BYTES, out_report->version);
+    load_text(bytes + AT_ZONE, len < NODE_REPORT_BYTES ? len - AT_ZONE : NODE_ZONE_BYTES, out_report->zone);
     return true;
 }

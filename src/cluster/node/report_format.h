@@ -8,6 +8,7 @@
  *         16     8  oldest_snapshot          40     8  memory_bytes
  *         24     4  sessions                 48     8  disk_free_bytes
  *         28     4  processors               56    16  version
+ *                                          72        zone, and a zero; absent if it is empty
  *
  * A program of format 3 sends zero for both formats. A later version of the program may append fields, which this one ignores.
  */
@@ -16,10 +17,11 @@
 
 #include "cluster/node.h"
 
-enum { NODE_REPORT_BYTES = 72 };
+enum { NODE_REPORT_BYTES_MIN = 72, NODE_REPORT_BYTES = NODE_REPORT_BYTES_MIN + NODE_ZONE_BYTES };
 
-void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES]);
-/* False if the bytes are too few or name no phase. The version is cut at its first byte that is not printable ASCII. */
+/* Returns how many of the bytes are to be sent. */
+size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES]);
+/* False if the bytes are too few or name no phase. A text is cut at its first byte that is not printable ASCII. */
 MUST_CHECK bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report);
 
 #endif

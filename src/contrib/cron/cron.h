@@ -10,6 +10,7 @@
  * C3  A job has at most one run at a time.
  * C4  No role gets another role's job by getting its name (cron_name_changed).
  * C5  A job that runs in its own database does so also after a rename, and in a copy (names.c, copies.c).
+ * C6  In a cluster, a job that has fallen due starts once, whichever nodes come to lead (due.c).
  */
 #ifndef RDB_CONTRIB_CRON_CRON_H
 #define RDB_CONTRIB_CRON_CRON_H
@@ -47,6 +48,26 @@ STATUS cron_start(Engine *e, Error *err);
 /* Is it known that no database has the extension? */
 bool cron_is_unused(const Engine *e);
 
+/* ---- due.c ---- */
+
+/* The last minutes since 1970 that the scheduler has dealt with. */
+typedef struct CronClock {
+    int64_t utc_minute, local_minute;
+} CronClock;
+
+typedef struct DueJobs {
+    CronClock clock; /* zero if none has been stored */
+    VEC(JobKey) keys;
+} DueJobs;
+
+/* Is this a node of a cluster whose format has the tables? The next three need that. */
+bool cron_stores_due_jobs(const Engine *e);
+STATUS cron_due_load(Engine *e, Error *err, DueJobs *io_due);
+/* Stores the clock, adds the jobs of `added`, and removes those of `removed`. */
+STATUS cron_due_save(Engine *e, const DueJobs *added, const DueJobs *removed, Error *err);
+/* Removes the job, and waits until no later leader can find it. ST_END: the worker is stopping. */
+STATUS cron_due_take(CronWorker *w, JobKey key, Error *err);
+
 /* ---- names.c ---- */
 
 /* False for a database that is damaged, or has just been dropped. */
@@ -68,6 +89,8 @@ enum { CRON_VALUES_MAX = 6 };
 /* Takes the values of a row as texts, which end with a zero byte; NULL is "". */
 typedef Status CronRow(void *arg, const Str *values);
 
+/* engine_transact, with a context of its own. */
+STATUS cron_transact(Engine *e, Status (*work)(void *arg, Ctx *cx, CatView *v), void *arg, Error *err, Lsn *out_gate);
 /* A session of the first superuser. ST_END: the database is gone or takes no connections. */
 STATUS cron_connect(CronWorker *w, Oid database, Error *err, Session **out);
 /* Runs a statement of the engine's own as a transaction. Its parameters are texts, up to one that is NULL. */

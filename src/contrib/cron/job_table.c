@@ -6,6 +6,7 @@
 #include "contrib/cron/cron.h"
 #include "session/access/authors.h"
 #include "session/core.h"
+#include "session/engine/engine_int.h"
 #include "session/trigger/trigger_call.h"
 #include "session/worker.h"
 
@@ -267,4 +268,16 @@ Status cron_query(Session *s, const char *sql, const char *const *params, CronRo
     st = st == ST_OK ? give_rows(s, row, arg, &text) : st;
     strbuf_done(&text);
     return cron_end_batch(s, st);
+}
+
+Status cron_transact(Engine *e, EngineWork *work, void *arg, Error *err, Lsn *out_gate)
+{
+    enum { ARENA_BYTES = 4096 };
+    Arena arena;
+    Ctx cx;
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    const Status st = engine_transact(&cx, e, work, arg, out_gate);
+    arena_done(&arena);
+    return st;
 }

@@ -181,6 +181,7 @@ static Status run_job(Run *r)
     r->pid = engine_new_pid(r->worker->engine);
     TRY(cron_connect(r->worker, r->key.database, &r->err, &s));
     TRY(cron_disconnect(r->worker, s, read_and_record(r, s), &r->err));
+    TRY(cron_stores_due_jobs(r->worker->engine) ? cron_due_take(r->worker, r->key, &r->err) : ST_OK);
     return r->job[COMMAND] != NULL ? record_outcome(r, run_command(r)) : ST_OK;
 }
 

@@ -13,7 +13,7 @@
 #include "session/engine/paused_work.h"
 #include "session/services.h"
 
-enum { SECOND_US = 1000000, MINUTE_US = 60 * SECOND_US, TICK_US = 100000, STOP_POLL_US = 10000, ARENA_BYTES = 4096 };
+enum { SECOND_US = 1000000, MINUTE_US = 60 * SECOND_US, TICK_US = 100000, STOP_POLL_US = 10000 };
 /* A clock that jumps further has been set. The minutes between are then neither made up for nor waited out. */
 enum { JUMP_MINUTES_MAX = 180 };
 
@@ -39,8 +39,9 @@ typedef struct Cron {
     bool is_resuming;          /* the server has just started or come to lead, and the jobs have not been read since */
     Jobs jobs;                 /* sorted by key */
     VEC(CronRun *) runs;
-    size_t next_to_start;             /* so that all get their turn under cron.max_running_jobs */
-    int64_t utc_minute, local_minute; /* the last that have been dealt with */
+    size_t next_to_start; /* so that all get their turn under cron.max_running_jobs */
+    CronClock clock;
+    int64_t saved_minute; /* the `utc_minute` that this leader has stored last */
 } Cron;
 
 static int by_key(const void *a, const void *b)
@@ -86,13 +87,7 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
 static Status find_databases(Engine *e, Str only, Error *err, CronDatabases *out)
 {
     Search search = {only, {.budget = &e->budget}};
-    Lsn gate = LSN_NONE;
-    Arena arena;
-    Ctx cx;
-    arena_init(&arena, &e->budget, ARENA_BYTES);
-    ctx_init(&cx, err, &e->budget, &arena);
-    const Status st = engine_transact(&cx, e, search_databases, &search, &gate);
-    arena_done(&arena);
+    const Status st = cron_transact(e, search_databases, &search, err, &(Lsn){0});
     *out = search.found;
     return st;
 }
@@ -133,10 +128,10 @@ static Status take_job(void *arg, const Str *values)
 static Status take_last_minute(void *arg, const Str *values)
 {
     Cron *c = arg;
-    const int64_t ahead = strtoll(values[0].p, NULL, 10) - c->utc_minute;
+    const int64_t ahead = strtoll(values[0].p, NULL, 10) - c->clock.utc_minute;
     if (ahead > 0 && ahead <= JUMP_MINUTES_MAX) {
-        c->utc_minute += ahead;
-        c->local_minute += ahead;
+        c->clock.utc_minute += ahead;
+        c->clock.local_minute += ahead;
     }
     return ST_OK;
 }
@@ -220,6 +215,24 @@ static void detach_copies(Loading *l, const CronDatabases *databases)
     }
 }
 
+/* C6. After a longer pause than a clock may jump, as in a restored backup, nothing is made up for. */
+static Status resume_due_jobs(Cron *c, Error *err)
+{
+    DueJobs due = {.keys.budget = &c->worker.engine->budget};
+    const Status st = cron_due_load(c->worker.engine, err, &due);
+    if (st == ST_OK && llabs(c->clock.utc_minute - due.clock.utc_minute) <= JUMP_MINUTES_MAX) {
+        c->clock = due.clock;
+        for (size_t i = 0; i < due.keys.n; i++) {
+            Job *job = find_job(c, due.keys.v[i]);
+            if (job != NULL) {
+                job->is_due = true;
+            }
+        }
+    }
+    VEC_DONE(&due.keys);
+    return st;
+}
+
 static void load(Cron *c, Str only)
 {
     Engine *e = c->worker.engine;
@@ -243,6 +256,10 @@ static void load(Cron *c, Str only)
     }
     VEC_DONE(&c->jobs);
     c->jobs = l.jobs;
+    if (c->is_resuming && cron_stores_due_jobs(e) && resume_due_jobs(c, &l.err) != ST_OK) {
+        atomic_store(&c->is_stale, true);
+        return;
+    }
     c->is_resuming = false;
     if (!atomic_load(&c->is_stale)) {
         forget_crashes_of_removed(c);
@@ -279,19 +296,20 @@ static bool has_any(const Schedule *schedule, int64_t after, int64_t last)
 static void note_minutes(Cron *c)
 {
     const int64_t utc = os_wall_us() / MINUTE_US;
-    if (utc <= c->utc_minute && c->utc_minute - utc <= JUMP_MINUTES_MAX) {
+    if (utc <= c->clock.utc_minute && c->clock.utc_minute - utc <= JUMP_MINUTES_MAX) {
         return;
     }
     const int64_t local = utc + offset_minutes(c->worker.engine, utc);
-    const int64_t passed = llabs(utc - c->utc_minute) <= JUMP_MINUTES_MAX ? utc - c->utc_minute : 1;
-    c->local_minute = llabs(local - c->local_minute) <= JUMP_MINUTES_MAX ? c->local_minute : local - 1;
+    const int64_t passed = llabs(utc - c->clock.utc_minute) <= JUMP_MINUTES_MAX ? utc - c->clock.utc_minute : 1;
+    c->clock.local_minute =
+        llabs(local - c->clock.local_minute) <= JUMP_MINUTES_MAX ? c->clock.local_minute : local - 1;
     for (size_t i = 0; i < c->jobs.n; i++) {
         Job *job = &c->jobs.v[i];
         job->is_due |=
-            has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->local_minute : local - passed, local);
+            has_any(&job->schedule, schedule_is_fixed(&job->schedule) ? c->clock.local_minute : local - passed, local);
     }
-    c->utc_minute = utc;
-    c->local_minute = local > c->local_minute ? local : c->local_minute;
+    c->clock.utc_minute = utc;
+    c->clock.local_minute = local > c->clock.local_minute ? local : c->clock.local_minute;
 }
 
 static void note_intervals(Cron *c)
@@ -374,15 +392,62 @@ static size_t running_jobs_max(ServerSettings *settings)
     return workers > 0 ? (size_t)workers : 1;
 }
 
+static void skip_paused(Cron *c)
+{
+    Engine *e = c->worker.engine;
+    const bool launches = server_setting(e->settings, SETTING_cron_launch_active_jobs).i != 0;
+    for (size_t i = 0; i < c->jobs.n; i++) {
+        Job *job = &c->jobs.v[i];
+        job->is_due =
+            job->is_due && launches && !background_is_paused(e, BACKGROUND_JOB, job->key.database, job->key.id);
+    }
+}
+
+/* A job that is running is removed by its run. */
+static Status save_due_jobs(const Cron *c, DueJobs *added, DueJobs *removed, Error *err)
+{
+    size_t n_removed = 0;
+    TRY(cron_due_load(c->worker.engine, err, removed));
+    for (size_t i = 0; i < removed->keys.n; i++) {
+        const Job *job = find_job(c, removed->keys.v[i]);
+        if (job == NULL || (!job->is_due && !job->is_running)) {
+            removed->keys.v[n_removed++] = removed->keys.v[i];
+        }
+    }
+    removed->keys.n = n_removed;
+    for (size_t i = 0; i < c->jobs.n; i++) {
+        if (c->jobs.v[i].is_due && !VEC_PUSH(&added->keys, c->jobs.v[i].key)) {
+            return err_set(err, ST_OUT_OF_MEMORY, NULL);
+        }
+    }
+    return cron_due_save(c->worker.engine, added, removed, err);
+}
+
+/* C6. False: no job may start yet, because the next leader would start it again. */
+static bool save_minute(Cron *c)
+{
+    Engine *e = c->worker.engine;
+    if (c->saved_minute == c->clock.utc_minute || !cron_stores_due_jobs(e)) {
+        return true;
+    }
+    DueJobs added = {c->clock, {.budget = &e->budget}}, removed = added;
+    Error err;
+    err_clear(&err);
+    if (save_due_jobs(c, &added, &removed, &err) == ST_OK) {
+        c->saved_minute = c->clock.utc_minute;
+    } else {
+        log_error(e->log, LOG_DEBUG, &err, "storing the jobs that are due");
+    }
+    VEC_DONE(&added.keys);
+    VEC_DONE(&removed.keys);
+    return c->saved_minute == c->clock.utc_minute;
+}
+
 static void start_runs(Cron *c)
 {
-    ServerSettings *settings = c->worker.engine->settings;
-    const size_t runs_max = running_jobs_max(settings);
-    const bool launches = server_setting(settings, SETTING_cron_launch_active_jobs).i != 0;
+    const size_t runs_max = running_jobs_max(c->worker.engine->settings);
     for (size_t i = 0; i < c->jobs.n && c->runs.n < runs_max; i++) {
         Job *job = &c->jobs.v[c->next_to_start++ % c->jobs.n];
-        job->is_due = job->is_due && launches &&
-                      !background_is_paused(c->worker.engine, BACKGROUND_JOB, job->key.database, job->key.id);
         if (job->is_due && !job->is_running && !job->may_be_copy) {
             start_run(c, job);
         }
@@ -394,8 +459,8 @@ static void scheduler_main(void *arg)
     Cron *c = arg;
     Engine *e = c->worker.engine;
     Str only = STR_LIT("");
-    c->utc_minute = os_wall_us() / MINUTE_US;
-    c->local_minute = c->utc_minute + offset_minutes(e, c->utc_minute);
+    c->clock.utc_minute = os_wall_us() / MINUTE_US;
+    c->clock.local_minute = c->clock.utc_minute + offset_minutes(e, c->clock.utc_minute);
     for (int64_t load_us = 0; !atomic_load(&c->worker.is_stopping); os_park(&c->state, CRON_RUNNING, TICK_US)) {
         const Str named = server_setting(e->settings, SETTING_cron_database_name).s;
         if (os_monotonic_us() >= load_us &&
@@ -404,10 +469,16 @@ static void scheduler_main(void *arg)
             load(c, only);
             load_us = os_monotonic_us() + SECOND_US;
         }
+        if (c->is_resuming) {
+            continue;
+        }
         note_minutes(c);
         note_intervals(c);
         reap(c, false);
-        start_runs(c);
+        skip_paused(c);
+        if (save_minute(c)) {
+            start_runs(c);
+        }
     }
     reap(c, true);
     atomic_store(&c->worker.is_done, true);
@@ -430,7 +501,8 @@ static Status start(Cron *c, bool is_resuming, Error *err)
 
 Status cron_start(Engine *e, Error *err)
 {
-    return start(e->cron, false, err);
+    /* On a new leader a session may come before start_if_installed. */
+    return start(e->cron, e->cron != NULL && !atomic_load(&e->cron->has_searched), err);
 }
 
 bool cron_is_unused(const Engine *e)

@@ -83,16 +83,24 @@ bool jobs_need_partitioner(const Roster *r)
 }
 
 /* What ShardLinks.nodes says or is about to say; 0 = not known. */
-static uint32_t count_nodes(const Engine *e, const Roster *r)
+static uint32_t count_nodes(Engine *e, const Roster *r, const ShardLayout *layout)
 {
-    ShardNodes nodes = {0};
-    if (e->cluster == NULL) {
+    ClusterSurvey survey;
+    uint32_t present = 1, up = 0, places = r->vacancies;
+    if (!cluster_survey(e, &survey)) {
+        ShardNodes nodes = {0};
         e->links->nodes(e->links->arg, &nodes);
+        return nodes.n;
     }
-    for (uint32_t i = 0; e->cluster != NULL && i < r->node_count; i++) {
-        nodes.n += r->nodes[i].state == ROSTER_SERVING;
+    for (const RosterNode *node = r->nodes; node < r->nodes + r->node_count; node++) {
+        const SurveyMember *member = survey_member(&survey, node->id);
+        places += node->state == ROSTER_SERVING;
+        up += node->state == ROSTER_SERVING && member != NULL && member->is_up;
     }
-    return nodes.n;
+    for (uint32_t i = 0; i < layout->n_groups; i++) {
+        present += layout->groups[i].state == GROUP_ACTIVE || layout->groups[i].state == GROUP_FORMING;
+    }
+    return roster_groups_wanted(present, up, places);
 }
 
 Status partitioner_is_due(Ctx *cx, Engine *e, const Roster *roster, bool *out_is_due)
@@ -100,8 +108,8 @@ Status partitioner_is_due(Ctx *cx, Engine *e, const Roster *roster, bool *out_is
     ShardLayout layout;
     *out_is_due = false;
     if (e->partitioner != NULL) {
-        const uint32_t n_nodes = count_nodes(e, roster);
         TRY(layout_load(cx, e, &layout));
+        const uint32_t n_nodes = count_nodes(e, roster, &layout);
         *out_is_due = (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE;
     }
     return ST_OK;
@@ -130,6 +138,7 @@ static RosterJob *start_rebalancing(Roster *r, int64_t now_us)
 static Status order_rebalancing(void *arg, Ctx *cx, Roster *r)
 {
     (void)cx;
+    r->vacancies = 0;
     ((Order *)arg)->job = start_rebalancing(r, os_wall_us())->id;
     return ST_OK;
 }
@@ -273,17 +282,22 @@ static void settle_move(const Settling *s, RosterJob *job)
     }
 }
 
-static void settle_rebalancing(const Settling *s, Roster *r)
+static bool awaits_replicas(const Settling *s, RosterJob *job)
 {
     const ShardLinks *links = s->engine->links;
+    const bool waits = links->is_settled != NULL && !links->is_settled(links->arg);
+    roster_note(waits ? job : NULL, "waiting for replicas and leaders to reach their nodes");
+    return waits;
+}
+
+static void settle_rebalancing(const Settling *s, Roster *r)
+{
     RosterJob *job = roster_rebalancing(r);
     if (job == NULL || policy_rebalance(s->layout, s->nodes, SHARDS_MAX).kind != TASK_NONE) {
         return;
     }
     job->progress.shards_total = job->progress.shards_done;
-    if (links->is_settled != NULL && !links->is_settled(links->arg)) {
-        roster_note(job, "waiting for replicas and leaders to reach their nodes");
-    } else {
+    if (!awaits_replicas(s, job)) {
         roster_end_job(job, JOB_DONE, s->now_us, "the shards are spread evenly");
     }
 }
@@ -291,7 +305,7 @@ static void settle_rebalancing(const Settling *s, Roster *r)
 static Status settle(void *arg, Ctx *cx, Roster *r)
 {
     const Settling *s = arg;
-    const uint32_t n_nodes = count_nodes(s->engine, r);
+    const uint32_t n_nodes = count_nodes(s->engine, r, s->layout);
     (void)cx;
     if (roster_rebalancing(r) == NULL && policy_groups_differ(s->layout, s->nodes->n)) {
         roster_note(start_rebalancing(r, s->now_us), "starting");
@@ -301,7 +315,7 @@ static Status settle(void *arg, Ctx *cx, Roster *r)
     for (RosterJob *job = r->jobs; job < r->jobs + r->job_count && !is_rebalancing; job++) {
         if (is_running(job, JOB_MOVE) && job->id <= s->last_job) {
             settle_move(s, job);
-        } else if (awaits_shards(r, job) && !policy_groups_differ(s->layout, n_nodes)) {
+        } else if (awaits_shards(r, job) && !policy_groups_differ(s->layout, n_nodes) && !awaits_replicas(s, job)) {
             job->progress.shards_total = job->progress.shards_done;
             roster_end_job(job, JOB_DONE, s->now_us, "joined; the shards are spread");
         }

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/planted.h"
 #include "base/scrub.h"
 
 /* A later release may store kinds and states that this one does not know. */
@@ -64,6 +65,22 @@ void roster_delete_node(Roster *r, uint32_t id)
     ASSERT(node != NULL && roster_job_of(r, id) == NULL);
     r->node_count--;
     memmove(node, node + 1, (size_t)(&r->nodes[r->node_count] - node) * sizeof *node);
+}
+
+void roster_give_up(Roster *r, RosterNode *node, const ClusterSurvey *survey, int64_t now_us)
+{
+    const SurveyMember *member = survey_member(survey, node->id);
+    if (node->state == ROSTER_SERVING && member != NULL && !member->is_up && !PLANTED("no_vacancy")) {
+        r->vacancies++;
+        r->vacant_since_us = now_us;
+    }
+    node->state = ROSTER_LEAVING;
+}
+
+uint32_t roster_groups_wanted(uint32_t present, uint32_t up, uint32_t places)
+{
+    ASSERT(up <= places);
+    return present < up ? up : present > places ? places : present;
 }
 
 /* ---- jobs ---- */
@@ -170,12 +187,16 @@ void roster_adopt(Roster *r, const ClusterSurvey *survey)
 {
     if (memcmp(r->cluster, survey->cluster, sizeof r->cluster) != 0) {
         memcpy(r->cluster, survey->cluster, sizeof r->cluster);
-        r->last_node = r->node_count = r->job_count = 0;
+        r->last_node = r->node_count = r->job_count = r->vacancies = 0;
     }
     for (uint32_t i = 0; i < survey->count; i++) {
         /* A member with a lower id has been removed since the survey was taken. */
         if (survey->at[i].id > r->last_node) {
             (void)roster_insert_node(r, survey->at[i].id, survey->at[i].address, ROSTER_SERVING);
+        }
+        RosterNode *node = roster_node(r, survey->at[i].id);
+        if (node != NULL && survey->at[i].is_up && survey->at[i].serves) {
+            memcpy(node->zone, survey->at[i].zone, sizeof node->zone);
         }
     }
 }

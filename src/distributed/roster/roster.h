@@ -1,8 +1,8 @@
 /*
  * distributed/roster/roster.h: the cluster's metadata: its nodes, their join tokens, and its jobs.
  *
- * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token and rdb_cluster_job, which all databases share and no dump
- * contains. They are small, so they are read and changed as a whole, as a Roster.
+ * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token, rdb_zone, rdb_vacancy and rdb_cluster_job, which all
+ * databases share and no dump contains. They are small, so they are read and changed as a whole, as a Roster.
  *
  * R1  The roster is changed at the leader, in one transaction at a time (roster_transact): by the cluster manager, and
  *     for the jobs of shards by the partition manager. Asserted in `load_edit_save`.
@@ -69,8 +69,9 @@ typedef struct RosterNode {
     RosterState state;
     uint32_t replaces; /* the id that it had before it was damaged; 0 = none */
     char address[SURVEY_ADDRESS_BYTES];
-    bool has_token, is_admitted; /* the first node has neither */
-    RosterDigest token;          /* the hash of its join token; zero for a node that rejoins */
+    char zone[SURVEY_ZONE_BYTES]; /* as it last reported; "" = none */
+    bool has_token, is_admitted;  /* the first node has neither */
+    RosterDigest token;           /* the hash of its join token; zero for a node that rejoins */
     int64_t token_expires_us;
     RosterDigest key; /* with is_admitted: the hash of the public key that has used the token */
 } RosterNode;
@@ -96,6 +97,9 @@ typedef struct Roster {
     uint8_t cluster[SURVEY_CLUSTER_BYTES]; /* zero before the first write */
     uint32_t last_node;
     int64_t last_job;
+    /* Nodes that were removed while they were down, and whose groups wait for a successor; when the last one was. */
+    uint32_t vacancies;
+    int64_t vacant_since_us;
     uint32_t node_count, job_count;
     RosterNode nodes[ROSTER_NODES_MAX]; /* both in the order of their ids */
     RosterJob jobs[ROSTER_JOBS_MAX];
@@ -120,7 +124,18 @@ RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us);
 void roster_note(RosterJob *job, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void roster_end_job(RosterJob *job, JobState state, int64_t now_us, const char *fmt, ...) PRINTF_LIKE(4, 5);
 
-/* Empties another cluster's roster (R2), and adds the members that the roster lacks, such as the first node. */
+/* Makes the node LEAVING. One that served and is down leaves a vacancy. */
+void roster_give_up(Roster *r, RosterNode *node, const ClusterSurvey *survey, int64_t now_us);
+/*
+ * How many groups there should be, if `present` are active or forming. `places` counts the serving nodes and the vacancies, and
+ * `up` those of the nodes that are up. So a dead node keeps its group, and a new node gets that one and founds none.
+ */
+uint32_t roster_groups_wanted(uint32_t present, uint32_t up, uint32_t places);
+
+/*
+ * Empties another cluster's roster (R2), adds the members that the roster lacks, such as the first node, and takes over the
+ * zones that they report.
+ */
 void roster_adopt(Roster *r, const ClusterSurvey *survey);
 
 /* ---- in the tables (roster_tables.c) ---- */

@@ -2,10 +2,11 @@
  * distributed/roster/roster_tables.c: a roster in its tables. Saving writes only the rows that differ from what was loaded.
  */
 #include "base/try.h"
+#include "catalog/upgrade/features.h"
 #include "distributed/roster/roster.h"
 #include "session/engine/engine_int.h"
 
-enum { HEAD_ID = 1 }; /* of the only row of rdb_cluster */
+enum { HEAD_ID = 1 }; /* of the only row of rdb_cluster, and of rdb_vacancy */
 
 static HeapValue time_value(int64_t us)
 {
@@ -88,6 +89,32 @@ static Status load_tokens(Ctx *cx, CatView *v, Roster *r)
     return ST_OK;
 }
 
+static Status load_zones(Ctx *cx, CatView *v, Roster *r)
+{
+    CatRowSet set;
+    TRY(all_rows(cx, v, rdb_zone_node_index, ROSTER_NODES_MAX, &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        const CatRow *row = &set.rows[i];
+        RosterNode *node = roster_node(r, row->values[rdb_zone_node].u32);
+        if (node != NULL) {
+            copy_out(&row->values[rdb_zone_name], node->zone, sizeof node->zone - 1);
+        }
+    }
+    return ST_OK;
+}
+
+static Status load_vacancies(Ctx *cx, CatView *v, Roster *r)
+{
+    const HeapValue key = cat_int4(HEAD_ID);
+    CatRow row;
+    TRY(cat_find_one(cx, v, rdb_vacancy_id_index, &key, 1, &row));
+    if (row.values != NULL) {
+        r->vacancies = row.values[rdb_vacancy_nodes].u32;
+        r->vacant_since_us = time_of(&row.values[rdb_vacancy_since]);
+    }
+    return ST_OK;
+}
+
 static Status load_jobs(Ctx *cx, CatView *v, Roster *r)
 {
     CatRowSet set;
@@ -123,6 +150,8 @@ Status roster_load(Ctx *cx, CatView *v, Roster **out_roster)
     TRY(load_head(cx, v, r));
     TRY(load_nodes(cx, v, r));
     TRY(load_tokens(cx, v, r));
+    TRY(feature_is_active(v->catalog, FEATURE_ZONES) ? load_zones(cx, v, r) : ST_OK);
+    TRY(feature_is_active(v->catalog, FEATURE_VACANCIES) ? load_vacancies(cx, v, r) : ST_OK);
     TRY(load_jobs(cx, v, r));
     *out_roster = r;
     return ST_OK;
@@ -199,6 +228,37 @@ static Status save_nodes(Ctx *cx, CatView *v, Roster *old, Roster *r)
     return ST_OK;
 }
 
+static const char *zone_of(Roster *r, uint32_t id)
+{
+    const RosterNode *node = roster_node(r, id);
+    return node != NULL ? node->zone : "";
+}
+
+static Status save_zones(Ctx *cx, CatView *v, Roster *old, Roster *r)
+{
+    for (const RosterNode *node = old->nodes; node < old->nodes + old->node_count; node++) {
+        if (node->zone[0] != '\0' && zone_of(r, node->id)[0] == '\0') {
+            TRY(delete_row(cx, v, CAT_rdb_zone, rdb_zone_node_index, cat_int4((int32_t)node->id)));
+        }
+    }
+    for (const RosterNode *node = r->nodes; node < r->nodes + r->node_count; node++) {
+        const HeapValue row[] = {[rdb_zone_node] = cat_int4((int32_t)node->id), [rdb_zone_name] = cat_text(node->zone)};
+        if (node->zone[0] != '\0' && strcmp(zone_of(old, node->id), node->zone) != 0) {
+            TRY(put_row(cx, v, CAT_rdb_zone, rdb_zone_node_index, row));
+        }
+    }
+    return ST_OK;
+}
+
+static Status save_vacancies(Ctx *cx, CatView *v, const Roster *old, const Roster *r)
+{
+    const HeapValue row[] = {[rdb_vacancy_id] = cat_int4(HEAD_ID),
+                             [rdb_vacancy_nodes] = cat_int4((int32_t)r->vacancies),
+                             [rdb_vacancy_since] = time_value(r->vacant_since_us)};
+    const bool is_same = old->vacancies == r->vacancies && old->vacant_since_us == r->vacant_since_us;
+    return is_same ? ST_OK : put_row(cx, v, CAT_rdb_vacancy, rdb_vacancy_id_index, row);
+}
+
 static bool progress_equal(const JobProgress *a, const JobProgress *b)
 {
     return a->shards_done == b->shards_done && a->shards_total == b->shards_total && a->rows == b->rows;
@@ -269,6 +329,8 @@ static Status load_edit_save(void *arg, Ctx *cx, CatView *v)
     ASSERT(lock_held(txn_lock_owner(v->txn), &tag, LOCK_EXCLUSIVE)); /* R1 */
     TRY(save_head(cx, v, old, r));
     TRY(save_nodes(cx, v, old, r));
+    TRY(feature_is_active(v->catalog, FEATURE_ZONES) ? save_zones(cx, v, old, r) : ST_OK);
+    TRY(feature_is_active(v->catalog, FEATURE_VACANCIES) ? save_vacancies(cx, v, old, r) : ST_OK);
     return save_jobs(cx, v, old, r);
 }
 

@@ -2,7 +2,7 @@
  * distributed/roster/views.c: the rows of rustdb_nodes and rustdb_cluster_jobs, and the members in
  * pg_stat_replication.
  *
- * Everybody sees the nodes' ids, states and roles. Addresses, load and jobs are for members of pg_read_all_stats.
+ * Everybody sees the nodes' ids, states, zones and roles. Addresses, load and jobs are for members of pg_read_all_stats.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,16 +106,17 @@ static Status capabilities_of(const Listing *l, const SurveyMember *member, StrV
 
 static Status add_node(const Listing *l, const RosterNode *node)
 {
-    enum { ID, ADDRESS, STATUS_WORD, CAPABILITIES, CPU, MEMORY, CONNECTIONS, DISK_FREE, COLUMNS };
+    enum { ID, ADDRESS, STATUS_WORD, CAPABILITIES, CPU, MEMORY, CONNECTIONS, DISK_FREE, ZONE, COLUMNS };
     const SurveyMember *m = survey_member(&l->survey, node->id);
-    const StrView address = view_of(node->address), status = view_of(status_of(node, m));
+    const StrView address = view_of(node->address), status = view_of(status_of(node, m)), zone = view_of(node->zone);
     const double cpu = m != NULL ? m->cpu_permille / 1000.0 : 0;
     StrView capabilities = {0};
     TRY(capabilities_of(l, m, &capabilities));
     const void *cells[COLUMNS] = {[ID] = &node->id,
                                   [ADDRESS] = l->with_details ? &address : NULL,
                                   [STATUS_WORD] = &status,
-                                  [CAPABILITIES] = &capabilities};
+                                  [CAPABILITIES] = &capabilities,
+                                  [ZONE] = zone.len > 0 ? &zone : NULL};
     if (l->with_details && m != NULL && m->is_up && m->has_report) {
         cells[CPU] = &cpu;
         cells[MEMORY] = &m->memory_bytes;

@@ -28,7 +28,7 @@ struct Channel {
 
 /* What the partition manager must know of the nodes. */
 typedef struct ShardNodes {
-    uint32_t n;          /* 0 = not known yet; ask again */
+    uint32_t n;          /* the groups that they call for; 0 = not known yet, ask again */
     uint32_t idle_node;  /* one that serves and leads no group, to found the next; 0 = none */
     GroupId to_retire;   /* if there are more groups than `n`: the one that should go; never home */
     bool awaits_clients; /* `to_retire` is 0 until the clients of that group have left */

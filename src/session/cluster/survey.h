@@ -17,6 +17,7 @@ enum {
     SURVEY_ADDRESS_BYTES = 264, /* HOST:PORT and a zero */
     SURVEY_CLUSTER_BYTES = 16,
     SURVEY_VERSION_BYTES = 16,
+    SURVEY_ZONE_BYTES = 64,
 };
 
 typedef struct SurveyMember {
@@ -40,6 +41,7 @@ typedef struct SurveyMember {
     uint32_t sessions, processors, cpu_permille;
     uint64_t memory_bytes, disk_free_bytes;
     char version[SURVEY_VERSION_BYTES];
+    char zone[SURVEY_ZONE_BYTES];
     int newest_format; /* that its program can write */
 } SurveyMember;
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/planted.h"
 #include "base/rng.h"
 #include "cluster/groups/layout.h"
 
@@ -21,7 +22,8 @@ typedef struct Model {
     unsigned foundings[IDS_MAX], joins;
     uint64_t last_replica;
     uint32_t last_node;
-    bool recycles; /* clients come and go */
+    uint32_t zone_count; /* 0 = nodes have none */
+    bool recycles;       /* clients come and go */
 } Model;
 
 /* ---- the model ---- */
@@ -59,6 +61,12 @@ static ReplicaStatus *leader_of(Model *m, GroupId group, LayoutNode **out_node)
     return NULL;
 }
 
+static const char *draw_zone(Model *m)
+{
+    static const char *const zones[] = {"a", "b", "c", "d"};
+    return m->zone_count > 0 ? zones[rng_below(&m->rng, m->zone_count)] : "";
+}
+
 static void add_node(Model *m)
 {
     for (NodeStatus *status = m->status; status < m->status + NODES_MAX; status++) {
@@ -66,8 +74,9 @@ static void add_node(Model *m)
             const uint32_t id = ++m->last_node;
             status->count = 0;
             (void)snprintf(status->address, sizeof status->address, "n%u:1", id);
-            m->layout.nodes[m->layout.node_count++] =
-                (LayoutNode){id, node_key(status->address), status->address, STANCE_STAYS, true, true, false, status};
+            m->layout.nodes[m->layout.node_count++] = (LayoutNode){
+                id,   node_key(status->address), status->address, STANCE_STAYS, true, true, false, status, draw_zone(m),
+                false};
             return;
         }
     }
@@ -271,6 +280,7 @@ static void settle(Model *m)
         assert_true(pass < PASSES_MAX);
         for (LayoutNode *node = m->layout.nodes; node < m->layout.nodes + m->layout.node_count; node++) {
             node->serves = node->is_up && node->stance == STANCE_STAYS;
+            node->is_down_in_home = !node->is_up;
         }
         for (uint32_t i = 0; i < m->layout.group_count; i++) {
             elect(m, m->rows[i].id);
@@ -279,6 +289,7 @@ static void settle(Model *m)
             recycle_clients(m);
         }
         layout_plan(&m->layout, &m->plan);
+        m->layout.vacancies = m->plan.vacancies;
         for (uint32_t i = 0; i < m->plan.order_count; i++) {
             if (rng_below(&m->rng, 4) != 0) {
                 obey(m, &m->plan.orders[i]);
@@ -291,12 +302,11 @@ static void settle(Model *m)
     }
 }
 
-/* With all nodes up: a group for each node that stays, its leader there, and the replicas nearly even. */
+/* With all nodes up: a group for each node that stays, its leader there, and the replicas of each zone nearly even. */
 static void check_even(Model *m)
 {
     const Layout *l = &m->layout;
     const uint32_t staying = m->plan.nodes.n, wanted = l->voters_wanted < staying ? l->voters_wanted : staying;
-    uint32_t fewest = UINT32_MAX, most = 0;
     for (const LayoutNode *node = l->nodes; node < l->nodes + l->node_count; node++) {
         uint32_t leads = node->key == l->home_leader, voters = 0;
         for (const ReplicaStatus *r = node->status->at; r < node->status->at + node->status->count; r++) {
@@ -307,10 +317,11 @@ static void check_even(Model *m)
         }
         assert_int_equal(leads, node->stance == STANCE_STAYS);
         assert_true(node->stance == STANCE_STAYS || staying < l->voters_wanted || node->status->count == 0);
-        fewest = node->stance == STANCE_STAYS && node->status->count < fewest ? node->status->count : fewest;
-        most = node->stance == STANCE_STAYS && node->status->count > most ? node->status->count : most;
+        for (const LayoutNode *other = l->nodes; other < l->nodes + l->node_count; other++) {
+            assert_true(node->stance != STANCE_STAYS || other->stance != STANCE_STAYS ||
+                        strcmp(node->zone, other->zone) != 0 || node->status->count <= other->status->count + 1);
+        }
     }
-    assert_in_range(most - fewest, 0, 1);
 }
 
 static Model *model_new(uint64_t seed, uint32_t nodes, uint32_t voters)
@@ -394,6 +405,93 @@ static void test_random_changes_end_even(void **state)
             settle(m);
             check_even(m);
         }
+        free(m);
+    }
+}
+
+static uint32_t replicas_in(Model *m, GroupId group, const char *zone)
+{
+    uint32_t count = 0;
+    for (const LayoutNode *node = m->layout.nodes; node < m->layout.nodes + m->layout.node_count; node++) {
+        count += strcmp(node->zone, zone) == 0 && replica_of(m, node, group) != NULL;
+    }
+    return count;
+}
+
+/* G8: no zone has two replicas of a group more than a zone that has a node left for one. */
+static bool is_spread(Model *m)
+{
+    const Layout *l = &m->layout;
+    bool is = true;
+    for (const CatGroup *g = m->rows; g < m->rows + l->group_count; g++) {
+        for (const LayoutNode *to = l->nodes; to < l->nodes + l->node_count; to++) {
+            for (const LayoutNode *from = l->nodes; from < l->nodes + l->node_count; from++) {
+                is &= to->stance != STANCE_STAYS || replica_of(m, to, g->id) != NULL ||
+                      replicas_in(m, g->id, from->zone) < replicas_in(m, g->id, to->zone) + 2;
+            }
+        }
+    }
+    return is;
+}
+
+/* A cluster that gets its zones when it has been running. */
+static Model *model_with_zones(uint32_t seed)
+{
+    Model *m = model_new(seed, 4 + seed % 5, 3);
+    m->zone_count = 2 + seed % 3;
+    m->recycles = m->layout.keeps_sessions = seed % 2 == 0;
+    for (uint32_t i = 0; i < m->layout.node_count; i++) {
+        m->layout.nodes[i].zone = draw_zone(m);
+    }
+    settle(m);
+    return m;
+}
+
+static void test_random_changes_end_spread_over_the_zones(void **state)
+{
+    (void)state;
+    for (uint32_t seed = 1; seed <= SEEDS; seed++) {
+        Model *m = model_with_zones(seed);
+        for (unsigned i = 0; i < EVENTS; i++) {
+            check_even(m);
+            assert_true(is_spread(m));
+            happen(m);
+            m->layout.nodes[rng_below(&m->rng, m->layout.node_count)].zone = draw_zone(m);
+            settle(m);
+        }
+        free(m);
+    }
+}
+
+static void test_the_planted_disregard_of_zones_is_found(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv("RDB_PLANT", "groups_ignore_zones", 1), 0);
+    Model *m = model_with_zones(4);
+    assert_int_equal(is_spread(m), !PLANTED("groups_ignore_zones"));
+    assert_int_equal(unsetenv("RDB_PLANT"), 0);
+    free(m);
+}
+
+static void test_the_successor_of_a_dead_node_changes_no_group(void **state)
+{
+    (void)state;
+    for (uint32_t seed = 0; seed < 20; seed++) {
+        Model *m = model_new(seed, 3 + seed % 5, 3);
+        const uint32_t group_count = m->layout.group_count;
+        LayoutNode *dead = &m->layout.nodes[rng_below(&m->rng, m->layout.node_count)];
+        dead->is_up = false;
+        for (unsigned step = 0; step < 2; step++) {
+            if (step == seed % 2) {
+                add_node(m);
+            } else {
+                dead->stance = STANCE_LEAVES;
+                m->layout.vacancies++;
+            }
+            settle(m);
+        }
+        check_even(m);
+        assert_true(m->layout.group_count == group_count && m->layout.vacancies == 0);
         free(m);
     }
 }
@@ -510,6 +608,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_changes_end_even),
+        cmocka_unit_test(test_random_changes_end_spread_over_the_zones),
+        cmocka_unit_test(test_the_planted_disregard_of_zones_is_found),
+        cmocka_unit_test(test_the_successor_of_a_dead_node_changes_no_group),
         cmocka_unit_test(test_a_new_leader_of_home_moves_no_data),
         cmocka_unit_test(test_a_group_gets_no_data_before_the_key_of_home),
         cmocka_unit_test(test_a_voter_of_a_group_without_a_leader_is_not_locked_out),

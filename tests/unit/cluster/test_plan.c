@@ -6,9 +6,11 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
+#include "base/planted.h"
 #include "cluster/manager/plan.h"
 
 #define MINUTE_US INT64_C(60000000)
@@ -320,6 +322,58 @@ static void the_voters_follow_cluster_replicas(void **state)
     assert_string_equal(settle(&w), "l2 l5 l4 l3");
 }
 
+/* A letter for each member. */
+static void set_zones(World *w, const char *zones)
+{
+    for (uint32_t i = 0; i < w->survey.count; i++) {
+        w->survey.at[i].zone[0] = zones[i];
+    }
+    roster_adopt(&w->roster, &w->survey);
+}
+
+static void the_voters_spread_over_the_zones(void **state)
+{
+    World w;
+    (void)state;
+    begin(&w, 7, 3);
+    set_zones(&w, "aaabbcc");
+    assert_string_equal(settle(&w), "v4 l3 v6 l2");
+    assert_int_equal(order(&w, JOB_REMOVE, 6), ST_OK);
+    assert_string_equal(settle(&w), "v7 -6");
+    w.survey.voters_wanted = 5;
+    assert_string_equal(settle(&w), "v2 v5");
+
+    assert_int_equal(setenv("RDB_PLANT", "home_ignores_zones", 1), 0);
+    begin(&w, 4, 3);
+    set_zones(&w, "aabc");
+    assert_string_equal(settle(&w), PLANTED("home_ignores_zones") ? "" : "v4 l2");
+    assert_int_equal(unsetenv("RDB_PLANT"), 0);
+}
+
+static void only_a_dead_node_leaves_a_vacancy_and_that_expires(void **state)
+{
+    World w;
+    (void)state;
+    begin(&w, 6, 3);
+    set_up(&w, 5, false);
+    assert_int_equal(order(&w, JOB_REMOVE, 5), ST_OK);
+    assert_int_equal(order(&w, JOB_REMOVE, 6), ST_OK);
+    (void)settle(&w);
+    w.s.now_us += w.survey.replace_after_us;
+    assert_int_equal(order_invite(&w.s, "x", digest(1), MINUTE_US, &w.err), ST_OK);
+    (void)settle(&w);
+    assert_int_equal(w.roster.vacancies, 1);
+    w.s.now_us += MINUTE_US;
+    (void)settle(&w);
+    assert_int_equal(w.roster.vacancies, 0);
+
+    assert_int_equal(setenv("RDB_PLANT", "no_vacancy", 1), 0);
+    set_up(&w, 4, false);
+    assert_int_equal(order(&w, JOB_REMOVE, 4), ST_OK);
+    assert_int_equal(w.roster.vacancies, !PLANTED("no_vacancy"));
+    assert_int_equal(unsetenv("RDB_PLANT"), 0);
+}
+
 static void the_roster_is_bounded_and_belongs_to_one_cluster(void **state)
 {
     World w;
@@ -375,6 +429,8 @@ static void all_jobs_end_once_all_nodes_are_up(void **state)
         begin(&w, 4, 3);
         w.survey.voters_wanted = 1 + draw(&seed, 5);
         for (unsigned i = 0; i < 60; i++) {
+            w.survey.at[draw(&seed, w.survey.count)].zone[0] = "\0abc"[draw(&seed, 4) * (run % 2)];
+            roster_adopt(&w.roster, &w.survey);
             disturb(&w, &seed);
             (void)(draw(&seed, 2) == 0 ? settle(&w) : NULL);
         }
@@ -408,6 +464,8 @@ int main(void)
         cmocka_unit_test(a_damaged_node_returns_under_a_new_id),
         cmocka_unit_test(a_drained_node_stays_drained_under_its_new_id),
         cmocka_unit_test(the_voters_follow_cluster_replicas),
+        cmocka_unit_test(the_voters_spread_over_the_zones),
+        cmocka_unit_test(only_a_dead_node_leaves_a_vacancy_and_that_expires),
         cmocka_unit_test(the_roster_is_bounded_and_belongs_to_one_cluster),
         cmocka_unit_test(all_jobs_end_once_all_nodes_are_up),
     };

@@ -1,0 +1,60 @@
+"""Nodes whose host names come late, or are stale. It needs root, for its namespaces.
+
+    tests/wire/test_cluster_names.py PROGRAM
+"""
+import contextlib
+import os
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import names  # noqa: E402
+import tap  # noqa: E402
+from cluster import Node, wait_until  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB"
+WAITS = "to resolve to this machine"
+
+
+@contextlib.contextmanager
+def named(name, plant=""):
+    if plant.encode() not in pathlib.Path(PROGRAM).read_bytes():
+        raise tap.Skip("the build has no planted bugs")
+    node = Node(PROGRAM, *OPTIONS, peer_host=name)
+    node.environment["RDB_PLANT"] = plant
+    with contextlib.ExitStack() as stack:
+        stack.push(node)
+        stack.callback(lambda: node.is_running() and node.kill())
+        yield node
+
+
+def outlasts(node, words):
+    """Starts the node. Does it get as far as to log these words?"""
+    seen = node.log().count(words) if node.process else 0
+    node.launch()
+    wait_until(lambda: not node.is_running() or node.log().count(words) > seen, words)
+    return node.is_running()
+
+
+def a_node_waits_for_its_name_and_heeds_a_stop_meanwhile():
+    with named("late") as node:
+        assert outlasts(node, WAITS)
+        node.process.terminate()
+        node.process.wait(90)
+        names.publish({"late": "192.0.2.1"})
+        assert outlasts(node, WAITS)
+        names.publish({"late": "127.0.0.5"})
+        wait_until(node.role, "the start")
+
+
+def the_planted_impatience_is_found():
+    with named("never", "name_not_awaited") as node:
+        assert not outlasts(node, WAITS)
+
+
+if not names.enter():
+    print("1..0 # SKIP it needs ip and the right to make namespaces")
+    sys.exit()
+tap.run(a_node_waits_for_its_name_and_heeds_a_stop_meanwhile, the_planted_impatience_is_found)
