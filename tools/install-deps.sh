@@ -56,7 +56,7 @@ test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client python3-psycopg2
 git procps python3-pytest python3-venv valgrind
-curl nginx-light python3-h2
+curl iproute2 nginx-light python3-h2 python3-yaml
 python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter

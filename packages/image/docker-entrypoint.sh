@@ -243,6 +243,26 @@ initialise() {
     printf '\n%s\n\n' 'PostgreSQL init process complete; ready for start up.' # Test libraries wait for these words.
 }
 
+# ---- clusters ----
+
+# answers HOST PORT
+answers() {
+    pg_isready --host "$1" --port "$2" --username "$POSTGRES_USER" --dbname postgres
+}
+
+# ask_node HOST PORT SQL, where :'address' is this node's.
+ask_node() {
+    PGCONNECT_TIMEOUT=15 PGPASSWORD=$POSTGRES_PASSWORD docker_process_sql --host "$1" --port "$2" --dbname postgres -At \
+        --set "address=$RUSTDB_CLUSTER" <<<"$3"
+}
+
+# store_token HOST PORT
+store_token() {
+    local token
+    token=$(ask_node "$1" "$2" "SELECT rustdb_add_node(:'address')") && mkdir -p "$PGDATA" &&
+        (umask 077 && printf '%s\n' "$token" >"$PGDATA/rustdb.token")
+}
+
 # Asks the node RUSTDB_JOIN for a token, until it answers. A node that has begun to join has rustdb.node, and its token.
 fetch_token() {
     local host=${RUSTDB_JOIN%:*} port=5432
@@ -250,18 +270,69 @@ fetch_token() {
     [ ! -e "$PGDATA/rustdb.node" ] || return 0
     demand_password
     [ "$host" = "$RUSTDB_JOIN" ] || port=${RUSTDB_JOIN##*:}
-    mkdir -p "$PGDATA"
     trap 'exit 143' TERM INT
-    until pg_isready --host "$host" --port "$port" --username "$POSTGRES_USER" --dbname postgres; do
+    until answers "$host" "$port"; do
         sleep 1
     done
-    (umask 077 && PGPASSWORD=$POSTGRES_PASSWORD docker_process_sql --host "$host" --port "$port" --dbname postgres -At \
-        --set "address=$RUSTDB_CLUSTER" <<<"SELECT rustdb_add_node(:'address')" >"$PGDATA/rustdb.token")
+    store_token "$host" "$port"
     trap - TERM INT
 }
 
+# join_any HOST...: a member at this node's address has lost its volume, and is removed once the others miss it.
+join_any() {
+    local host
+    for host; do
+        answers "$host" "$_port" && ask_node "$host" "$_port" "SELECT rustdb_remove_node(id) FROM rustdb_nodes
+            WHERE address = :'address' AND status IN ('down', 'joining')" >/dev/null &&
+            store_token "$host" "$_port" && return
+    done
+    return 1
+}
+
+# A seed that is silent may have data. So a seed without data says so, by a server on _empty_port that lets nobody in.
+show_emptiness() {
+    echo 'host all all all reject' >"$_run/reject.conf"
+    rustdb serve --temporary --listen "$_listen" --port "$_empty_port" --set "hba_file=$_run/reject.conf" \
+        --set buffer_pool_size=16MB --set log_min_messages=panic &
+    _server=$!
+}
+
+# are_empty HOST...
+are_empty() {
+    local host
+    for host; do
+        answers "$host" "$_empty_port" || return
+    done
+}
+
+# For a node without data: gets a token from one of RUSTDB_SEEDS. The first of them founds the cluster if all others are empty.
+find_cluster() {
+    local seeds host others=() own=${RUSTDB_CLUSTER%:*}
+    [[ $RUSTDB_CLUSTER =~ :[0-9]+$ ]] ||
+        refuse "RUSTDB_SEEDS needs RUSTDB_CLUSTER, the HOST:PORT at which peers reach this node."
+    demand_password
+    _empty_port=$((10#${RUSTDB_CLUSTER##*:} + 1)) _server=
+    read -ra seeds <<<"${RUSTDB_SEEDS//,/ }"
+    for host in "${seeds[@]}"; do
+        [ "$host" = "$own" ] || others+=("$host")
+    done
+    rm -f "$PGDATA/rustdb.token"
+    trap '[ -z "$_server" ] || stop_first_server || true; exit 143' TERM INT
+    until join_any "${others[@]}"; do
+        if [ "$own" = "${seeds[0]}" ]; then
+            ! are_empty "${others[@]}" || break
+        elif [ -z "$_server" ] && [ ${#others[@]} -lt ${#seeds[@]} ]; then
+            show_emptiness
+        fi
+        sleep 1
+    done
+    [ -z "$_server" ] || stop_first_server || true
+    trap - TERM INT
+    [ -e "$PGDATA/rustdb.token" ] || initialise
+}
+
 main() {
-    local rules
+    local rules joins=$RUSTDB_JOIN
     [[ $1 != -* ]] || set -- postgres "$@"
     [ "${1:-postgres}" = postgres ] || exec "$@"
     case $2 in
@@ -281,7 +352,7 @@ main() {
     if [ -n "$RUSTDB_JOIN" ]; then
         fetch_token
     elif [ ! -e "$PGDATA/catalog.root" ] && [ ! -e "$PGDATA/rustdb.node" ]; then
-        initialise
+        if [ -n "$RUSTDB_SEEDS" ]; then find_cluster; else initialise; fi
     fi
     rules=$PGDATA/pg_hba.conf
     if [ ! -e "$rules" ]; then # The data came from a backup, or from another node.
@@ -290,9 +361,10 @@ main() {
         host_rules >"$rules"
     fi
     serve_command "$rules"
+    [ -z "$RUSTDB_SEEDS" ] || [ ! -e "$PGDATA/rustdb.token" ] || joins=yes
     unset "${!POSTGRES_@}"
     exec "${_serve[@]}" --listen "$_listen" ${RUSTDB_CLUSTER:+--cluster "$RUSTDB_CLUSTER"} \
-        ${RUSTDB_JOIN:+--join "$PGDATA/rustdb.token"}
+        ${joins:+--join "$PGDATA/rustdb.token"} ${RUSTDB_ZONE:+--set "cluster_zone=$RUSTDB_ZONE"}
 }
 
 main "$@"

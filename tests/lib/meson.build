@@ -13,6 +13,7 @@ endforeach
 test('lib/test_package', python, args: [files('test_package.py'), meson.project_build_root(), library_examples],
   suite: 'lib', protocol: 'tap', timeout: 600)
 test('lib/test_entry_point', python, args: [files('test_entry_point.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
+test('lib/test_kubernetes', python, args: [files('test_kubernetes.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
 if not sanitized
   test('lib/test_python', python, args: [files('test_python.py'), meson.project_build_root()], depends: [rustdb_shared, rustdb_program],
     suite: 'lib', protocol: 'tap', timeout: 600)
