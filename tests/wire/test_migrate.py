@@ -29,6 +29,7 @@ SCALE, KILLS = os.environ.get("RDB_SCALE", "1"), int(os.environ.get("RDB_KILLS",
 RATE = os.environ.get("RDB_RATE", "100")
 
 EVERYTHING = r"""
+    set password_encryption = 'scram-sha-256';
     create role app login password 'open-sesame' connection limit 9; create role "odd "" role";
     grant "odd "" role" to app;
     create schema "odd schema" authorization app; create extension citext; create type mood as enum ('sad', 'fine');
@@ -62,7 +63,6 @@ EVERYTHING = r"""
     create materialized view z_counts as select count(*) from keyless;
     create materialized view a_more as select count + 1 as n from z_counts;
     create materialized view unfilled as select 1 with no data;
-    create function atomic() returns int begin atomic select 1; select 2; end;
     create function note() returns trigger language plpgsql as $$ begin
 --
 -- Name: no header; Type: INDEX; Schema: public; Owner: app
@@ -88,6 +88,9 @@ TABLES = ("kinds", "keyless", "nothing", "deferred", "parts", "child", '"odd sch
 
 def everything_moves_and_the_source_follows_back():
     x = Move(EVERYTHING)
+    version = int(value(x.there, "show server_version_num")) // 10000
+    if version >= 14:
+        x.there.query("create function atomic() returns int begin atomic select 1; select 2; end")
     before = dump(x.source, "--schema-only")
     assert "TABLE public.keyless" in findings(x.run("check"), "note")
     x.run("start")
@@ -105,7 +108,7 @@ def everything_moves_and_the_source_follows_back():
     assert x.is_equal("select matviewname, ispopulated from pg_matviews")
     here, app = x.here(), x.here(user="app", password="open-sesame")
     assert rows(here, "select nextval('unused'), n = (select count(*) + 1 from keyless) from a_more") == [["50", "t"]]
-    assert value(here, "show postgres_version") == str(min(17, int(value(x.there, "show server_version_num")) // 10000))
+    assert value(here, "show postgres_version") == str(min(17, max(15, version)))
     assert rows(app, "select current_setting('search_path'), current_setting('work_mem'),"
                      " has_database_privilege(current_database(), 'temp'),"
                      " pg_has_role('odd \" role', 'member'), b from keyless") == [['"odd schema", public', "7MB", "f",

@@ -5,11 +5,11 @@
  */
 #include "cli/migrate/migrate.h"
 
-/* A partition has a row of its own for a trigger of its parent. */
+/* A partition has a row of its own for a trigger of its parent. Before PostgreSQL 15 that row is marked internal. */
 static const char ALL[] =
     "WITH t (id, mode, kind, name, relation) AS (SELECT oid, tgenabled, 'TRIGGER', tgname, tgrelid::regclass"
-    " FROM pg_trigger WHERE NOT tgisinternal UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM"
-    " pg_rewrite)";
+    " FROM pg_trigger WHERE NOT tgisinternal OR (tgparentid <> 0 AND tgconstrindid = 0)"
+    " UNION ALL SELECT oid, ev_enabled, 'RULE', rulename, ev_class FROM pg_rewrite)";
 
 /* The query gives statements, which run in one transaction. */
 static Status run_listed(Migration *m, const char *query)
