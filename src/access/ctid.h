@@ -6,13 +6,20 @@
  *
  * A *store ctid* has the page's number in the store instead, so it differs between the partitions of a table. SQL never
  * shows one. Statements on shards and projections identify rows by them.
+ *
+ * A *marked ctid* is a store ctid with CTID_MARK added to its offset, which tells it from a *plain* one. SQL shows it for a
+ * row that is read through a parent table (plan/ctid/forms.h).
  */
 #ifndef RDB_ACCESS_CTID_H
 #define RDB_ACCESS_CTID_H
 
 #include "base/ids.h"
 
-enum { CTID_OFFSET_BITS = 16 };
+enum {
+    CTID_OFFSET_BITS = 16,
+    CTID_NO_ROW = 2049, /* the offset behind those of all slots */
+    CTID_MARK = 16384,  /* clear of 32767 and 65535, with which tools end a range */
+};
 
 static inline uint64_t ctid_make(uint64_t page, unsigned offset)
 {
@@ -32,6 +39,11 @@ static inline PageId store_ctid_page(uint64_t ctid)
 static inline unsigned ctid_offset(uint64_t ctid)
 {
     return (uint16_t)ctid;
+}
+
+static inline bool ctid_is_marked(uint64_t ctid)
+{
+    return ctid_offset(ctid) > CTID_MARK && ctid_offset(ctid) <= CTID_MARK + CTID_NO_ROW;
 }
 
 #endif

@@ -12,6 +12,7 @@
 #include "plan/shard/split.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
+#include "plan/ctid/forms.h"
 
 static const double distinct_default = 200;
 enum { ELEMENTS_DEFAULT = 10, FUNCTION_ROWS_DEFAULT = 1000 };
@@ -99,7 +100,7 @@ Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
     if (r != NULL) {
         double pages;
         plan_table_size(p, r, &pages, &rows);
-        f.unique = attribute_is_ctid(attribute) || facts_is_unique(r, attribute);
+        f.unique = attribute_is_any_ctid(attribute) || facts_is_unique(r, attribute);
         f.s = f.unique && !values ? NULL : statistics_of(p, e, r, attribute);
     }
     const bool of_source = r == NULL && cost_base_rows(p, e) > 0;

@@ -12,6 +12,8 @@ plan_sources = files(
   'conditions.c',
   'cost.c',
   'cte_conditions.c',
+  'ctid/convert.c',
+  'ctid/forms.c',
   'delta/repeatable.c',
   'delta/shape.c',
   'delta/term.c',

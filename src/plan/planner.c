@@ -9,6 +9,7 @@
 #include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
 #include "plan/sample.h"
+#include "plan/ctid/forms.h"
 
 const PlanSettings plan_settings_default = {
     .seq_page_cost = 1.0,
@@ -158,7 +159,7 @@ Status plan_allocate(Ctx *cx, PhysicalPlan **out_plan)
     return ST_OK;
 }
 
-Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSettings *settings,
+static Status fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSettings *settings,
                  const PlanStatistics *statistics, PhysicalPlan *plan)
 {
     Status failed = ST_OK;
@@ -179,7 +180,6 @@ Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSett
         .n_columns = s->next_column,
         .columns_cap = s->next_column + 1u,
     };
-    plan->statement = s;
     if (statistics != NULL && statistics->snapshot.v != TS_NONE.v) {
         p.snapshot = statistics->snapshot;
     }
@@ -187,6 +187,14 @@ Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSett
     TRY(failed);
     ASSERT_SLOW((plan_check(plan), true));
     return ST_OK;
+}
+
+Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSettings *settings,
+                 const PlanStatistics *statistics, PhysicalPlan *plan)
+{
+    plan->statement = s;
+    TRY(ctid_forms_choose(b, &s));
+    return fill(b, s, settings, statistics, plan);
 }
 
 Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *settings,

@@ -62,7 +62,8 @@ def a_range_reads_only_its_pages():
 def each_partition_counts_its_own_pages():
     c.query("""create table p (k int) partition by list (k);
                create table p1 partition of p for values in (1); create table p2 partition of p default""")
-    assert column("insert into p values (1), (2), (2) returning ctid") == ["(0,1)", "(0,1)", "(0,2)"]
+    c.query("insert into p values (1), (2), (2)")
+    assert column("select ctid from p1 union all select ctid from p2") == ["(0,1)", "(0,1)", "(0,2)"]
     assert column("select k from p where ctid < '(0,2)'") == ["1", "2"]
 
 
@@ -82,30 +83,69 @@ def batches_by_ctid_tell_partitions_apart():
     assert column(f"delete from q where ctid in ({batch}) returning ctid") == chosen
 
 
-def no_change_goes_by_a_ctid_that_repeats():
+def undone(sql):
+    """The sorted first column of a statement that is rolled back, or its SQLSTATE."""
+    c.query("begin")
+    try:
+        return sorted(column(sql))
+    except PgError as e:
+        return e.sqlstate
+    finally:
+        c.query("rollback")
+
+
+def a_ctid_from_a_parent_names_one_row():
     c.query("""create table r (k int, n int) partition by list (k);
                create table r1 partition of r for values in (1); create table r2 partition of r default;
-               insert into r values (1, 0), (2, 0); create table saved as select ctid as place from r where k = 2;
-               create table up (k int); create table down () inherits (up)""")
+               create table up (k int, n int); create table down () inherits (up);
+               insert into r values (1, 0); insert into down values (1, 0); create table saved (place tid)""")
+    for parent, own, other in ("r", "r2", "r1"), ("up", "only up", "down"):
+        (ctid,) = column(f"insert into {parent} values (2, 0) returning ctid")
+        assert column(f"truncate saved; insert into saved select ctid from {parent} where k = 2 returning *") == [ctid]
+        for table, found in (parent, ["2"]), (own, ["2"]), (other, []):
+            for condition in (f"ctid = '{ctid}'", f"ctid in ('{ctid}', null)", "ctid in (table saved)",
+                              "ctid = any (array(table saved))", "not ctid is distinct from (table saved)",
+                              f"ctid::text = '{ctid}'", f"ctid::text in ('{ctid}', '', '(0,01)', repeat('x', 99))",
+                              f"case ctid when '{ctid}' then true end", f"(select x.ctid) = '{ctid}'",
+                              f"'{ctid}' = any (array(select x.ctid))",
+                              "exists (select from saved where place = x.ctid)"):
+                for setting in "on", "off":
+                    sql = f"set enable_tidscan = {setting}; delete from {table} x where {condition} returning k"
+                    assert undone(sql) == found, sql
+            assert undone(f"select k from {table} where ctid between '{ctid}' and '{ctid}'") == found
+            c.query(f"deallocate all; prepare one as update {table} set n = 1 where ctid = $1 returning k")
+            assert undone(f"execute one('{ctid}')") == found
+            assert "Tid Scan" in str(column(f"explain execute one('{ctid}')"))
+
+
+def a_plain_ctid_changes_no_row_of_another_partition():
+    c.query("truncate saved; insert into saved select ctid from r2")
+    assert undone("select k from r where ctid = '(0,1)'") == ["1", "2"]
     for sql in ("delete from r where ctid = '(0,1)'", "delete from up where ctid = '(0,1)' and k = 1",
-                "update r set n = 1 where ctid::text = '(0,1)' and k > 0", "delete from r where ctid in (table saved)",
-                "merge into r using saved on r.ctid = place when matched then delete",
-                "delete from r where ctid <= '(0,1)'",
-                "insert into up select k from r where ctid = any ('{\"(0,1)\"}')",
-                "delete from r using r other where r.ctid = other.ctid returning r.ctid = other.ctid"):
-        try:
-            c.query(sql)
-        except PgError as e:
-            assert e.sqlstate == "0A000", sql
-        else:
-            raise AssertionError(sql)
+                "delete from r where ctid in (table saved)", "select k from r where (ctid, k) < ('(0,2)', 0)",
+                "merge into r using saved on r.ctid = place when matched then delete"):
+        assert undone(sql) == "0A000", sql
     for condition in "k = 2", "tableoid = 'r2'::regclass":
-        assert column(f"update r set n = 1 where ctid in (table saved) and {condition} returning k") == ["2"]
-    assert sorted(column("insert into up select distinct on (ctid) k from r returning k")) == ["1", "2"]
+        assert undone(f"delete from r where ctid = '(0,1)' and {condition} returning k") == ["2"]
+
+
+def ranges_on_a_parent_count_the_pages_of_each_partition():
+    c.query(f"""create table h (i int, v text) partition by range (i); create table h2 partition of h default;
+                create table h1 partition of h for values from (0) to (1500); insert into h {ROWS}""")
+    part = "where ctid between '(3,2)' and '(8,65535)'"
+    expected = undone(f"select i from h1 {part} union all select i from h2 {part}")
+    assert len(expected) > 100 and str(column(f"explain select from h {part}")).count("Tid Range Scan") == 2
+    for sql in f"delete from h {part} returning i", f"select i from (select ctid, i from h offset 0) s {part}":
+        assert undone(sql) == expected, sql
+    seen = ["(0,0)"]
+    for _ in range(5):
+        seen += column(f"select ctid from h where ctid > '{seen[-1]}' order by ctid limit 999")
+    assert len(set(seen)) == len(seen) == 4001
 
 
 with Server(sys.argv[1], "--set", "freeze_after=-1") as server:
     c = server.connect()
     tap.run(ctids_ascend_in_pages_that_are_used_again, frozen_pages_count, a_range_reads_only_its_pages,
             each_partition_counts_its_own_pages, batches_by_ctid_tell_partitions_apart,
-            no_change_goes_by_a_ctid_that_repeats)
+            a_ctid_from_a_parent_names_one_row, a_plain_ctid_changes_no_row_of_another_partition,
+            ranges_on_a_parent_count_the_pages_of_each_partition)

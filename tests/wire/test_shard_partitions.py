@@ -59,6 +59,23 @@ def statements_find_shard_and_partition():
         same_events(t)
 
 
+def a_ctid_from_a_parent_names_one_row():
+    with twins(db, "ctids") as t:
+        t.run(EVENTS + "create table up (k int); create table down () inherits (up); insert into down values (3)")
+        assert t.run("select count(*) from ev where ctid >= '(0,1)' and ctid < '(9,0)'") == t.run("select 144")
+        t.run("""do $$ declare r record; place tid := (select ctid from up); begin
+                 for r in select ctid, k from ev where day = 15 and k < 7 loop
+                     update ev set v = '+' where ctid = r.ctid and k = r.k;
+                     update ev1 set v = v || '+' where ctid = r.ctid and k = r.k;
+                 end loop;
+                 delete from ev where k = (select k from up where ctid = place);
+                 insert into ev values (9, 11, (select '++' from up where ctid = place))
+                     returning (select k from down where ctid = place) into r;
+                 assert r.k = 3; end $$""")
+        assert t.run("select v, count(*) from ev where v like '%+' group by v") == t.run("select '++', 6")
+        t.refuses("select from (select ctid from ev limit 9) s where ctid < '(9,0)'", "cannot mix a ctid")
+
+
 def a_statement_may_also_name_tables_that_only_home_has() -> None:
     with twins(db, "beside") as t:
         t.run("""create table p (k int, n int) partition by range (n) with (distributed_by = 'k');
@@ -138,6 +155,6 @@ def shards_move_under_changes_and_calls():
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     tap.run(statements_find_shard_and_partition, a_statement_may_also_name_tables_that_only_home_has,
-            definitions_reach_all_partitions_in_all_groups,
+            a_ctid_from_a_parent_names_one_row, definitions_reach_all_partitions_in_all_groups,
             a_partition_may_come_while_a_statement_is_underway, a_tree_is_converted_and_dumped_whole,
             shards_move_under_changes_and_calls)

@@ -10,6 +10,7 @@
 #include "storage/object/page_owner.h"
 #include "txn/fetch_run.h"
 #include "txn/freeze/freeze.h"
+#include "plan/ctid/forms.h"
 
 static void sort_by_physical(ScanMap *m)
 {
@@ -56,6 +57,8 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
     return ST_OK;
 }
 
+STATIC_ASSERT(CTID_NO_ROW == HEAP_SLOTS_MAX + 1, "no row has this offset");
+
 static void make_ctids(const CatRelation *rel, const Tid *tids, uint32_t n, int64_t *out_ctids)
 {
     PageId page = PAGE_NONE;
@@ -83,6 +86,9 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
         case ATTRIBUTE_ROW: wide[i] = (int64_t)tids[i].v; break;
         case ATTRIBUTE_SNAPSHOT_CTID:
         case ATTRIBUTE_CLUSTER_CTID: wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), tid_slot(tids[i]) + 1); break;
+        case ATTRIBUTE_MARKED_CTID:
+            wide[i] = (int64_t)ctid_make(page_number(tid_page(tids[i])), CTID_MARK + tid_slot(tids[i]) + 1);
+            break;
         case ATTRIBUTE_XMIN: narrow[i] = stamps[i]; break;
         case ATTRIBUTE_TABLEOID: narrow[i] = rel->oid; break;
         default: narrow[i] = 0; break; /* cmin, cmax, xmax: nothing on a page says them */
@@ -199,8 +205,9 @@ static void replace_ctids(const Op *op, const PhysicalScan *scan, Chunk *out, ui
         const int16_t attribute = scan->attributes[i];
         if (attribute == ATTRIBUTE_SNAPSHOT_CTID && pin->first.v != 0) {
             scan_system_column(scan->relation, attribute, &out->columns[i], row, &pin->first, NULL, 1);
-        } else if (attribute_is_ctid(attribute) && pin->hides_ctid && !may_be_found_by_ctid(op->exec, scan->relation)) {
-            ((int64_t *)out->columns[i].data)[row] |= UINT16_MAX;
+        } else if (attribute_is_any_ctid(attribute) && pin->hides_ctid && !may_be_found_by_ctid(op->exec, scan->relation)) {
+            uint64_t *ctid = (uint64_t *)out->columns[i].data + row;
+            *ctid = ctid_make(*ctid >> CTID_OFFSET_BITS, CTID_NO_ROW + (ctid_is_marked(*ctid) ? CTID_MARK : 0));
             pin->gave_ctid = true;
         }
     }

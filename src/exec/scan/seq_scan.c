@@ -536,6 +536,9 @@ static Status narrow_pages(const Op *op, SeqScan *s)
             break;
         }
         const uint64_t ctid = load_u64(vec_at(s->bounds.values[i], 0));
+        if (ctid_is_marked(ctid)) { /* those do not ascend with the pages */
+            continue;
+        }
         const uint32_t page = ctid_ordinal(ctid) < s->n_pages ? ctid_ordinal(ctid) : s->n_pages;
         if ((int32_t)i < scan->high) {
             s->page = page > s->page ? page : s->page;

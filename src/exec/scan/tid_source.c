@@ -12,6 +12,7 @@
 #include "storage/object/page_owner.h"
 #include "txn/purge/page_tids.h"
 #include "types/array/array.h"
+#include "plan/ctid/forms.h"
 
 /* ---- ranges of a B+tree ---- */
 
@@ -63,7 +64,8 @@ static Status record_absence(Op *op, const CatRelation *rel, Tid tid)
 static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *io_set)
 {
     const Exec *e = op->exec;
-    const unsigned offset = ctid_offset(ctid);
+    const unsigned mark = scan->attributes[0] == ATTRIBUTE_MARKED_CTID ? CTID_MARK : 0;
+    const unsigned offset = ctid_offset(ctid) > mark ? ctid_offset(ctid) - mark : 0;
     const CatRelation *rel = scan->relation;
     StoreObject *table = txn_table_object(rel->table);
     PageId page = store_ctid_page(ctid);

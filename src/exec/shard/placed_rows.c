@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "exec/shard/write_hooks.h"
 #include "txn/deferred.h"
+#include "plan/ctid/forms.h"
 
 STATUS placed_open(Writer *w, bool *keyed)
 {
@@ -95,7 +96,8 @@ static STATUS check_new_key(Batch *b, HeapValue was, const HeapValue *is, StrBuf
     TRY(shard_of(w, &was) != shard_of(w, is) ? hooks->shards->relocations(hooks->arg, out_rows) : ST_OK);
     for (uint32_t k = 0; *out_rows != NULL && k < b->plan->system.n; k++) {
         const int16_t attribute = b->plan->system.v[k].attribute;
-        if (attribute <= ATTRIBUTE_CTID && attribute > ATTRIBUTE_TABLEOID) { /* they describe the new version */
+        /* These describe the new version. */
+        if (attribute_is_any_ctid(attribute) || (attribute < ATTRIBUTE_CTID && attribute > ATTRIBUTE_TABLEOID)) {
             return placement_refuse(w->env->cx, "Return the primary key in its place.",
                                     "RETURNING cannot give system columns of a row that changes its shard");
         }

@@ -7,6 +7,7 @@
 #include "plan/facts.h"
 #include "plan/join/join.h"
 #include "plan/order.h"
+#include "plan/ctid/forms.h"
 
 /* ---- rows ---- */
 
@@ -350,7 +351,8 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     if (r->kind != LOGICAL_SCAN || !p->settings->enable_indexscan) {
         return false;
     }
-    if (is_named(p, r, conds, ATTRIBUTE_CTID) || is_named(p, r, conds, ATTRIBUTE_CLUSTER_CTID)) {
+    if (is_named(p, r, conds, ATTRIBUTE_CTID) || is_named(p, r, conds, ATTRIBUTE_CLUSTER_CTID) ||
+        is_named(p, r, conds, ATTRIBUTE_MARKED_CTID)) {
         return true;
     }
     const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;

@@ -9,6 +9,7 @@
 
 #include "plan/facts.h"
 #include "plan/scan/scan.h"
+#include "plan/ctid/forms.h"
 
 typedef struct Candidate {
     TidSource source;
@@ -73,7 +74,7 @@ static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_fo
     for (uint32_t i = 0; s->p->settings->enable_tidscan && i < l->columns.n && !*out_found; i++) {
         attribute = l->u.scan.attributes[i];
         out->scan.attributes = &l->u.scan.attributes[i];
-        TRY(attribute_is_ctid(attribute)
+        TRY(attribute_is_any_ctid(attribute)
                 ? expr_index_bound(&s->p->b, cond, l->columns.v[i].id, NULL, NULL, out_found, &b)
                 : ST_OK);
     }
@@ -269,7 +270,7 @@ static bool may_have_source(const Scan *s)
 {
     bool may = s->n_bounded > 1 || takes_one_tree(s);
     for (uint32_t i = 0; i < s->r->l->columns.n; i++) {
-        may |= attribute_is_ctid(s->r->l->u.scan.attributes[i]);
+        may |= attribute_is_any_ctid(s->r->l->u.scan.attributes[i]);
     }
     for (uint32_t i = 0; i < s->conds->n; i++) {
         may |= s->conds->v[i]->kind == EXPR_OR && s->relation->n_indexes > 0;

@@ -8,12 +8,14 @@
 
 #include "access/ctid.h"
 #include "plan/scan/scan.h"
+#include "plan/ctid/forms.h"
 
 static Status add_bound(Scan *s, const Expr *cond, ColumnId ctid)
 {
     CtidRange *r = &s->ctids;
     ExprBound b;
     bool found = false;
+    TRY(ctid_order_as_written(&s->p->b, cond, &cond));
     TRY(expr_index_bound(&s->p->b, cond, ctid, NULL, NULL, &found, &b));
     const bool is_lower = found && (b.kind == EXPR_BOUND_GE || b.kind == EXPR_BOUND_GT);
     if (!is_lower && !(found && (b.kind == EXPR_BOUND_LE || b.kind == EXPR_BOUND_LT))) {
@@ -35,7 +37,7 @@ static double share_of_pages(const Scan *s)
     double first = 0, end = pages;
     for (uint32_t i = 0; i < r->bounds.n; i++) {
         const Expr *bound = r->bounds.v[i];
-        if (bound->kind != EXPR_CONST || expr_is_null_const(bound)) {
+        if (bound->kind != EXPR_CONST || expr_is_null_const(bound) || ctid_is_marked((uint64_t)bound->u.value->i64)) {
             return cost_conditions(s->p, &r->conds, s->rows);
         }
         const double page = ctid_ordinal((uint64_t)bound->u.value->i64);
@@ -49,7 +51,8 @@ Status scan_find_ctid_range(Scan *s)
 {
     const Logical *l = s->r->l;
     uint32_t column = 0;
-    while (column < l->columns.n && l->u.scan.attributes[column] != ATTRIBUTE_CTID) {
+    while (column < l->columns.n && l->u.scan.attributes[column] != ATTRIBUTE_CTID &&
+           l->u.scan.attributes[column] != ATTRIBUTE_MARKED_CTID) {
         column++;
     }
     for (uint32_t i = 0; column < l->columns.n && s->p->settings->enable_tidscan && i < s->conds->n; i++) {

@@ -359,9 +359,6 @@ STATUS lock_apart(Cutter *c, const Logical *lock, const Logical *sort, const Log
 /* ctids.c */
 STATUS ctids_survey(Cutter *c);
 STATUS ctids_widen(Cutter *c, Logical *io_scan);
-/* For partitions and child tables, also on one server. It changes the statement, for all its plans, or fails with 0A000. */
-STATUS ctids_widen_of_members(Ctx *cx, const LogicalStatement *s, const SplitOptions *options,
-                              const Registry *registry);
 STATUS ctids_check(Cutter *c); /* after finishing */
 
 /* cut_pair.c */

@@ -247,8 +247,6 @@ Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptio
                             const PlanSettings *settings, const PlanStatistics *statistics, const Registry *registry,
                             PhysicalPlan **out_plan)
 {
-    TRY(s->hierarchies != NULL && options->rows == SPLIT_ALL ? ctids_widen_of_members(cx, s, options, registry)
-                                                             : ST_OK);
     if (!concerns_groups(s, options)) {
         return plan_statement(cx, s, settings, statistics, registry, out_plan);
     }
