@@ -7,7 +7,6 @@ All nodes share the machine, so throughput says nothing. The figures are process
 A part that fails or overruns its time leaves a row that says so, and the others still run.
 """
 import collections
-import concurrent.futures
 import contextlib
 import functools
 import pathlib
@@ -22,10 +21,10 @@ import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-import tpcc
-import tpcc_procedures
+import shard_tpcc
 import tpch
 from figures import Case, Figure, main, medians
+from growing import Growing
 from replicas import Node, fill, value
 from systems import RustDB, pgbench
 from pgwire import Connection
@@ -33,58 +32,12 @@ from pgwire import Connection
 TURNS, SECONDS, CLIENTS, KEY_CLIENTS = 3, 2, 4, 16
 TRANSACTIONS_MIN = 2000  # of a turn that runs for a time
 SCALE, TPCH_SCALE = 2, "1"
-TPCH_AIMS = {3: 0.5, 5: 0.35}
+TPCH_AIMS = {3: 0.6, 5: 0.5}
 CALLS, IDLE_SECONDS = 200, 4
 TIDY_SECONDS = 65
-TPCC_CLIENTS, TPCC_TRANSACTIONS = 2, 300  # for each warehouse; of each client in a turn
-TPCC_CALLS = 900  # in their place for procedures, whose first calls in a session are not shipped
-TPCC_KINDS = (("TPC-C, clients name their warehouse", False, True), ("TPC-C as procedures, any node", True, False),
-              ("TPC-C as statements, any node", False, False))
 SELECT = "select abalance from pgbench_accounts"
-RESTING_LOAD, REST_SECONDS_MAX = 0.3, 10  # the load is in processors
-TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
-             "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
 TPCH_KEYS = {"lineitem": "l_orderkey", "orders": "o_orderkey", "part": "p_partkey", "partsupp": "ps_partkey",
              "customer": "c_custkey", "supplier": None, "nation": None, "region": None}
-
-
-class Growing(contextlib.ExitStack):
-    """A cluster that begins with one node, which leads home."""
-
-    def __init__(self, build: pathlib.Path) -> None:
-        super().__init__()
-        self.build = build
-        self.nodes = [self.enter_context(self.new_node())]
-        self.first = self.nodes[0]
-
-    def new_node(self) -> Node:
-        return Node(self.build, buffer_pool_size="2GB", memory_limit="1GB")
-
-    def distribute(self, keys: dict[str, str | None], shards: int = 32) -> None:
-        for table, key in keys.items():
-            self.first.do(f"select rustdb_distribute('{table}', '{key}', {shards})" if key
-                          else f"select rustdb_replicate_table('{table}')")
-
-    def grow_to(self, size: int) -> None:
-        invited = [self.new_node().invited_by(self.first) for _ in range(size - len(self.nodes))]
-        self.nodes += [self.enter_context(node) for node in invited]
-        value(self.first, "select rustdb_cluster_wait()")
-
-    def key_of(self, node: Node) -> str:
-        """An account in the group that the node leads."""
-        return value(node, f"""select min(aid) from generate_series(1, 1000) aid, rustdb_shards
-                               join rustdb_replicas r using (group_id) join rustdb_nodes n on id = r.node
-                               where role = 'leader' and n.address = '{node.address}'
-                               and shard = rustdb_shard_of('pgbench_accounts', aid)""")
-
-    def rest(self) -> None:
-        """After moves, the old owners purge the rows that have left, and the new ones analyze theirs."""
-        self.first.settle()
-        for _ in range(REST_SECONDS_MAX):
-            before = sum(node.cpu_seconds() for node in self.nodes)
-            time.sleep(1)
-            if sum(node.cpu_seconds() for node in self.nodes) - before < RESTING_LOAD:
-                return
 
 
 def messages(node: RustDB) -> float:
@@ -298,67 +251,14 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
 
 # ---- what limits growth ----
 
-def place_warehouses(cluster: Growing) -> None:
-    """Warehouse n goes to the group that node n leads."""
-    for number, node in enumerate(cluster.nodes, 1):
-        cluster.first.do(f"""select rustdb_move_shard(rustdb_shard_of('warehouse', {number}), group_id)
-                             from rustdb_replicas join rustdb_nodes on id = node
-                             where role = 'leader' and address = '{node.address}'""", "select rustdb_cluster_wait()")
-    if value(cluster.first, "select count(distinct rustdb_shard_of('warehouse', w)) "
-                            f"from generate_series(1, {len(cluster.nodes)}) w") != str(len(cluster.nodes)):
-        raise RuntimeError("two warehouses share a shard")
-
-
-def tpcc_work(servers: Sequence[RustDB], as_procedures: bool, has_key: bool) -> Callable[[], int]:
-    """There is a warehouse for each entry of `servers`. The clients of each entry run as many transactions."""
-    count = TPCC_CALLS if as_procedures else TPCC_TRANSACTIONS
-
-    def run(warehouse: int) -> int:
-        db = servers[warehouse - 1]
-        with tempfile.TemporaryDirectory(dir=db.folder) as folder:
-            arguments = (tpcc_procedures if as_procedures else tpcc).arguments(folder, len(servers))
-            for script in pathlib.Path(folder).iterdir() if has_key else ():
-                script.write_text(script.read_text().replace("set w random(1, :warehouses)", f"set w {warehouse}"))
-            option = f"cluster_key=warehouse:{warehouse}" if has_key else "cluster_route=any"
-            pgbench(db, "-n", "-M", "prepared", "-c", str(TPCC_CLIENTS), "-t", str(count), *arguments,
-                    database=f"dbname=postgres options=-c{option}" if isinstance(db, Node) else "postgres")
-        return TPCC_CLIENTS * count
-
-    def run_all() -> int:
-        with concurrent.futures.ThreadPoolExecutor(len(servers)) as pool:
-            return sum(pool.map(run, range(1, len(servers) + 1)))
-    return run_all
-
-
-def tpcc_on(build: pathlib.Path, size: int, aims: Sequence[float]) -> Iterator[Figure]:
-    with Growing(build) as cluster, RustDB(build / "rustdb") as single:
-        cluster.grow_to(size)
-        cluster.first.do(*(f"create table {name} ({columns})" for name, columns in tpcc.TABLES.items()))
-        cluster.distribute(TPCC_KEYS, shards=64)  # of 32, warehouses 1 and 2 would share one
-        value(cluster.first, "select rustdb_cluster_wait()")
-        place_warehouses(cluster)
-        cluster.first.do(*tpcc.data(size), *("create index on " + index for index in tpcc.INDEXES))
-        tpcc.load(single, size)
-        for db in (cluster.first, single):
-            tpcc_procedures.create(db)
-        cluster.rest()
-        for (work, as_procedures, has_key), aim in zip(TPCC_KINDS, aims, strict=True):
-            cost = cost_of(cluster.nodes, tpcc_work(cluster.nodes, as_procedures, has_key), uncounted=0)
-            alone = cost_of([single], tpcc_work([single] * size, as_procedures, has_key), uncounted=0)
-            yield growth(work, size, cost, alone, aim)
-            if has_key and size == 3:
-                relayed = tpcc_work([*cluster.nodes[1:], cluster.first], as_procedures, has_key)
-                yield growth(f"{work} and another node relays them", size, cost_of(cluster.nodes, relayed, 0), alone)
-
-
-@within(200, "TPC-C, 3 nodes")
+@within(400, "TPC-C, 3 nodes")
 def tpcc_on_three(build: pathlib.Path) -> Iterator[Figure]:
-    return tpcc_on(build, 3, (0.6, 0.9, 1.2))
+    return shard_tpcc.measure(build, 3)
 
 
-@within(300, "TPC-C, 5 nodes")
+@within(500, "TPC-C, 5 nodes")
 def tpcc_on_five(build: pathlib.Path) -> Iterator[Figure]:
-    return tpcc_on(build, 5, (0.4, 0.6, 0.8))
+    return shard_tpcc.measure(build, 5)
 
 
 def same_rows(ours: list[list[bytes]], theirs: list[list[bytes]]) -> bool:
@@ -411,4 +311,7 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     main([one_shard, tpcc_on_three, tpcc_on_five, tpch_queries], "Shards", "shards",
          "All nodes share them too, and one disk. Leases are off unless a row names them. "
-         "From 3 nodes on, each group has three replicas.")
+         "From 3 nodes on, each group has three replicas.\n"
+         "TPC-C ([shard_tpcc.py](shard_tpcc.py)) gives the busiest node's CPU time over that of the leader of three "
+         "nodes without shards.\nIn parentheses, for a transaction: that time and the time of all nodes; the machine's "
+         "context switches, disk flushes and TCP segments.")

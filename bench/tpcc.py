@@ -3,8 +3,13 @@
 Sizes, shares, key distributions and what each transaction reads and writes follow the specification (revision 5.11), so the districts' order numbers, the
 warehouses' sums and the popular items are fought over. Left out are thinking times, terminals and the rules for a published result. The items of one order
 ascend, as most drivers sort them, so that orders cannot deadlock.
+
+With RDB_SMALL_WAREHOUSES in the environment there are a tenth of the items and a third of the customers.
 """
-ITEMS, CUSTOMERS, DISTRICTS, LINES = 100000, 3000, 10, 15
+import os
+
+ITEMS, CUSTOMERS = (10000, 1000) if os.environ.get("RDB_SMALL_WAREHOUSES") else (100000, 3000)
+DISTRICTS, LINES, DELIVERED = 10, 15, CUSTOMERS * 7 // 10
 SYLLABLES = "array['BAR','OUGHT','ABLE','PRI','PRES','ESE','ANTI','CALLY','ATION','EING']"
 MONEY = "numeric(12, 2) not null"
 ADDRESS = "{0}_street varchar(20), {0}_city varchar(20), {0}_state char(2), {0}_zip char(9)"
@@ -45,11 +50,11 @@ def data(warehouses):
            "case when c % 10 = 0 then 'BC' else 'GC' end, 50000, c % 50 / 100.0, -10, 10, 1, 0, repeat('customer data ', 25) "
            f"from {w}, {d}, generate_series(1, {CUSTOMERS}) c")
     yield f"insert into history select c, d, w, d, w, now(), 10, 'history' from {w}, {d}, generate_series(1, {CUSTOMERS}) c"
-    yield (f"insert into orders select w, d, o, o * 7919 % {CUSTOMERS} + 1, now(), case when o <= 2100 then o % 10 + 1 end, o % 11 + 5, 1 "
+    yield (f"insert into orders select w, d, o, o * 7919 % {CUSTOMERS} + 1, now(), case when o <= {DELIVERED} then o % 10 + 1 end, o % 11 + 5, 1 "
            f"from {w}, {d}, generate_series(1, {CUSTOMERS}) o")
-    yield f"insert into new_order select w, d, o from {w}, {d}, generate_series(2101, {CUSTOMERS}) o"
-    yield ("insert into order_line select o_w_id, o_d_id, o_id, l, (o_id * 7919 + l * 104729) % 100000 + 1, o_w_id, case when o_id <= 2100 then now() end, 5, "
-           "case when o_id <= 2100 then 0 else o_id % 10000 end, 'district information....' from orders, generate_series(1, 15) l where l <= o_ol_cnt")
+    yield f"insert into new_order select w, d, o from {w}, {d}, generate_series({DELIVERED + 1}, {CUSTOMERS}) o"
+    yield (f"insert into order_line select o_w_id, o_d_id, o_id, l, (o_id * 7919 + l * 104729) % {ITEMS} + 1, o_w_id, case when o_id <= {DELIVERED} then now() end, 5, "
+           f"case when o_id <= {DELIVERED} then 0 else o_id % 10000 end, 'district information....' from orders, generate_series(1, 15) l where l <= o_ol_cnt")
     yield f"insert into item select i, i % 10000, 'item ' || i, i % 9900 / 100.0 + 1, 'data of the item ' || i from generate_series(1, {ITEMS}) i"
     yield (f"insert into stock select w, i, i % 91 + 10, repeat('district information....', 10), 0, 0, 0, 'data of the stock ' || i "
            f"from {w}, generate_series(1, {ITEMS}) i")
